@@ -54,8 +54,7 @@ std::optional<int64_t> WholeNumber(const Json& json) {
   if (json.is_string() && absl::SimpleAtoi(json.get_ref<const std::string&>(), &number)) return number;
   if (json.is_number_unsigned()) return static_cast<int64_t>(std::min<uint64_t>(json.get<uint64_t>(), INT64_MAX));
   if (json.is_number_integer()) return json.get<int64_t>();
-  constexpr double kExactMax = int64_t{1} << 53;
-  if (!json.is_number_float() || std::abs(json.get<double>()) > kExactMax) return std::nullopt;
+  if (!json.is_number_float() || std::abs(json.get<double>()) > kExactInDoubles) return std::nullopt;
   number = static_cast<int64_t>(json.get<double>());
   return static_cast<double>(number) == json.get<double>() ? std::optional(number) : std::nullopt;
 }

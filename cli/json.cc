@@ -9,8 +9,6 @@
 namespace henge::cli {
 namespace {
 
-constexpr uint64_t kExactInDoubles = uint64_t{1} << 53;
-
 void SpellLargeNumbers(Json& json) {
   if (json.is_structured()) {
     for (Json& part : json) SpellLargeNumbers(part);

@@ -15,6 +15,9 @@ namespace henge::cli {
 
 using Json = nlohmann::ordered_json;
 
+// From here on, a double may stand for several whole numbers.
+inline constexpr uint64_t kExactInDoubles = uint64_t{1} << 53;
+
 // Sets `name` to `bytes` if they are text, else `name`_b64 to their base64.
 void SetBytes(Json& object, const std::string& name, std::string_view bytes);
 

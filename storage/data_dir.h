@@ -35,7 +35,9 @@ class DataDir {
   DataDir& operator=(const DataDir&) = delete;
 
   const std::string& path() const { return path_; }
-  std::string DatabasePath() const { return path_ + "/data"; }
+  // Of the data directory `path`, whether it exists or not.
+  static std::string DatabasePathIn(const std::string& path) { return path + "/data"; }
+  std::string DatabasePath() const { return DatabasePathIn(path_); }
   std::string SyncedPath() const { return path_ + "/synced"; }
   // Any thread.
   ReleaseLevel level() const { return level_.load(std::memory_order_acquire); }

@@ -8,6 +8,7 @@
 #include "node/config/config_value.h"
 #include "node/config/initial_cluster.h"
 #include "process/host_port.h"
+#include "storage/data_dir.h"
 
 namespace henge {
 namespace {
@@ -45,7 +46,7 @@ absl::Status FillMember(NodeConfig* config) {
   }
   // Only the data directory knows the members that have joined since the first start.
   std::error_code error;
-  const bool may_have_grown = std::filesystem::exists(std::filesystem::path(config->store.data_dir) / "data", error);
+  const bool may_have_grown = std::filesystem::exists(DataDir::DatabasePathIn(config->store.data_dir), error);
   for (const auto& [name, address] : config->peer_dial) {
     const bool listed =
         may_have_grown || std::any_of(config->members.begin(), config->members.end(),

@@ -90,6 +90,14 @@ class Owners {
     for (auto& node : nodes_) EXPECT_TRUE(node->Start().ok());
   }
   SimNode& node(uint32_t i) { return *nodes_[i - 1]; }
+  // Flips a bit in a table of the node, which is down afterwards.
+  void DamageTable(uint32_t i) {
+    node(i).Kill();
+    ASSERT_TRUE(node(i).Start().ok());  // turns its log into a table
+    scheduler.RunFor(seconds(1));
+    node(i).Kill();
+    ASSERT_TRUE(node(i).FlipBitInTable());
+  }
   SimNetwork& network() { return network_; }
 
   CommitItem ItemOf(int i) {
@@ -203,11 +211,7 @@ TEST(EntropyScenarioTest, H44AFlippedBitInATableIsFoundByTheScrubAndMended) {
   Owners cluster(3, {.pause = milliseconds(20)});
   cluster.StartAll();
   cluster.Load({1, 2, 3}, kRecords);
-  cluster.node(1).Kill();
-  ASSERT_TRUE(cluster.node(1).Start().ok());  // turns its log into a table
-  cluster.scheduler.RunFor(seconds(1));
-  cluster.node(1).Kill();
-  ASSERT_TRUE(cluster.node(1).FlipBitInTable());
+  ASSERT_NO_FATAL_FAILURE(cluster.DamageTable(1));
   ASSERT_TRUE(cluster.node(1).Start().ok());
   const uint64_t mends = cluster.node(1).scrub_figures().leaves_mended;
   EXPECT_EQ(mends, 0u);
@@ -226,12 +230,8 @@ TEST(EntropyScenarioTest, H44DamageIsMendedOnceAllOwnersAreBack) {
   Owners cluster(3, {.pause = milliseconds(20)});
   cluster.StartAll();
   cluster.Load({1, 2, 3}, kRecords);
-  cluster.node(1).Kill();
-  ASSERT_TRUE(cluster.node(1).Start().ok());  // turns its log into a table
-  cluster.scheduler.RunFor(seconds(1));
-  cluster.node(1).Kill();
+  ASSERT_NO_FATAL_FAILURE(cluster.DamageTable(1));
   cluster.node(2).Kill();
-  ASSERT_TRUE(cluster.node(1).FlipBitInTable());
   ASSERT_TRUE(cluster.node(1).Start().ok());
   const auto scrub = [&cluster] { return cluster.node(1).scrub_figures(); };
   ASSERT_TRUE(cluster.Await([&] { return scrub().passes > 0; }, seconds(600)));
