@@ -1,4 +1,4 @@
-// What members report about their work with others, and what an operator should do about it. Pure.
+// Lists the problems that a member reports, each with advice for the operator. Pure.
 #pragma once
 
 #include <string>

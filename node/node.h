@@ -167,8 +167,8 @@ class Node {
   void StartMoves();
   absl::Status StartUpgrades();
   void RestLater();
-  // The partitions whose reads clients miss here (P15). What this node copies for a move is none of them yet: its
-  // former owners answer these reads.
+  // The partitions of which this node is an owner that answers no reads (P15). Partitions that it copies for a move
+  // don't count, because their former owners answer these reads.
   size_t CountRecovering() const;
   void TellRecovering();
   // Looks at the service of this node now, and tells a change. Control loop only.

@@ -120,7 +120,7 @@ void CheckConnections(const ExaminedCluster& cluster, std::vector<Finding>* find
   }
 }
 
-// What members report of each other and of their hints.
+// Members report problems with each other and with their hints.
 void CheckReports(const ExaminedCluster& cluster, std::vector<Finding>* findings) {
   for (const MemberAnswer& answer : cluster.answers) {
     if (!answer.status.ok()) continue;

@@ -36,7 +36,7 @@ constexpr size_t kKeysMax = 100'000;
 constexpr size_t kFirstBatchKeys = 32;
 constexpr size_t kBatchKeysMax = 500;
 constexpr size_t kBatchBytes = size_t{16} << 20;
-constexpr std::chrono::milliseconds kQuickBatch(100);
+constexpr std::chrono::milliseconds kQuickBatch(100);  // of deletes: the next one may be larger
 // An escaped byte takes four.
 constexpr uint64_t kKeyLineBytesMax = uint64_t{4} * kKeyBytesMax;
 

@@ -52,8 +52,8 @@ struct BackupWork {
   uint64_t total = 0;
   uint64_t records = 0;  // kRestore: that the owners have now; kRead: that can be restored
   uint64_t bytes = 0;    // of these records
-  uint64_t refused =
-      0;  // kRestore: values that the owners lack, and refuse because deleted records were erased there since
+  // kRestore: values that the owners lack, and refuse because deleted records were erased there since.
+  uint64_t refused = 0;
   uint64_t stale = 0;    // kRestore: records that owners refused for that reason, also those that they have
   uint64_t damaged = 0;  // kRestore, kRead: records that are damaged in all parts that have them
   std::vector<PartitionId> damaged_in;  // the first kDamagedPartitionsMax partitions with such records, ascending

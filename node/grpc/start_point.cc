@@ -43,8 +43,7 @@ absl::StatusOr<StartPoint> Found(const NodeConfig& config, MetaStore& engine) {
   // Earlier releases took any name for a single node.
   if (!note.has_value() && !IsMemberName(config.name)) {
     return absl::InvalidArgumentError(
-        "the name of this node has other characters than letters, digits, '-', '_' and "
-        "'.': choose another one");
+        "the name of this node has other characters than letters, digits, '-', '_' and '.': choose another one");
   }
   OsRandom random;
   HENGE_RETURN_IF_ERROR(CheckFirstStart(engine, random, &first));
