@@ -4,6 +4,7 @@
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
+#include <openssl/pem.h>
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
@@ -25,6 +26,16 @@ using X509Ptr = std::unique_ptr<X509, OpensslDelete<X509_free>>;
 using KeyPtr = std::unique_ptr<EVP_PKEY, OpensslDelete<EVP_PKEY_free>>;
 using BioPtr = std::unique_ptr<BIO, OpensslDelete<BIO_free_all>>;
 using FilePtr = std::unique_ptr<std::FILE, OpensslDelete<std::fclose>>;
+
+// Reads `text`, which must outlive the result.
+inline BioPtr BioOver(const std::string& text) {
+  return BioPtr(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
+}
+
+// Null if no PEM certificate follows.
+inline X509Ptr NextCertificate(const BioPtr& bio) {
+  return X509Ptr(PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr));
+}
 
 // Clears the thread's queue of errors.
 inline std::string OpensslError() {

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -16,8 +17,9 @@ namespace henge {
 
 class TlsCopy {
  public:
-  // An error is that of CheckTlsFiles().
-  static absl::StatusOr<std::unique_ptr<TlsCopy>> Open(TlsFiles source);
+  // An error is that of CheckTlsFiles(). With a `member`, each certificate must also have that among its alternative
+  // names, or the other members would refuse it.
+  static absl::StatusOr<std::unique_ptr<TlsCopy>> Open(TlsFiles source, std::string member = "");
   ~TlsCopy();
   TlsCopy(const TlsCopy&) = delete;
   TlsCopy& operator=(const TlsCopy&) = delete;
@@ -29,9 +31,10 @@ class TlsCopy {
   absl::StatusOr<bool> Refresh();
 
  private:
-  explicit TlsCopy(TlsFiles source) : source_(std::move(source)) {}
+  TlsCopy(TlsFiles source, std::string member) : source_(std::move(source)), member_(std::move(member)) {}
 
   const TlsFiles source_;
+  const std::string member_;
   TlsFiles copy_;
   TlsTexts texts_;
   int own_ = -1;  // file descriptors: the certificate with its key, so that both change in one step

@@ -18,17 +18,13 @@ namespace {
 
 constexpr size_t kFileBytesMax = size_t{1} << 20;
 
-BioPtr Over(const std::string& text) { return BioPtr(BIO_new_mem_buf(text.data(), static_cast<int>(text.size()))); }
-
-X509Ptr NextCertificate(const BioPtr& bio) { return X509Ptr(PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr)); }
-
 absl::Status NoCertificate(const std::string& path) {
   return absl::FailedPreconditionError(absl::StrCat(path, " holds no PEM certificate: ", OpensslError()));
 }
 
 // Reads to the end, because a file that is still being copied may lack an authority.
 absl::Status CheckBundle(const std::string& text, const std::string& path) {
-  const BioPtr bio = Over(text);
+  const BioPtr bio = BioOver(text);
   if (NextCertificate(bio) == nullptr) return NoCertificate(path);
   while (NextCertificate(bio) != nullptr) continue;
   const bool ended = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
@@ -48,7 +44,7 @@ absl::Status CheckKey(X509* certificate, const TlsTexts& texts, const TlsFiles& 
         absl::StrCat("the key ", files.key, " has a passphrase, which nobody can enter here: `openssl pkey -in ",
                      files.key, " -out NEW` writes it without one"));
   }
-  const KeyPtr key(PEM_read_bio_PrivateKey(Over(texts.key).get(), nullptr, nullptr, nullptr));
+  const KeyPtr key(PEM_read_bio_PrivateKey(BioOver(texts.key).get(), nullptr, nullptr, nullptr));
   if (key == nullptr) {
     return absl::FailedPreconditionError(absl::StrCat(files.key, " holds no PEM key: ", OpensslError()));
   }
@@ -60,7 +56,7 @@ absl::Status CheckKey(X509* certificate, const TlsTexts& texts, const TlsFiles& 
 
 absl::Status ReadOwn(const TlsFiles& files, TlsTexts* texts) {
   HENGE_ASSIGN_OR_RETURN(texts->certificate, ReadFile(files.certificate, kFileBytesMax));
-  const X509Ptr certificate = NextCertificate(Over(texts->certificate));
+  const X509Ptr certificate = NextCertificate(BioOver(texts->certificate));
   if (certificate == nullptr) return NoCertificate(files.certificate);
   if (X509_cmp_current_time(X509_get0_notAfter(certificate.get())) < 0) {
     return absl::FailedPreconditionError(
@@ -77,7 +73,7 @@ absl::Status ReadOwn(const TlsFiles& files, TlsTexts* texts) {
 // When the last of the first `certificates_max` in a file expires.
 absl::StatusOr<int64_t> LastExpiry(const std::string& path, int certificates_max) {
   HENGE_ASSIGN_OR_RETURN(const std::string text, ReadFile(path, kFileBytesMax));
-  const BioPtr bio = Over(text);
+  const BioPtr bio = BioOver(text);
   std::optional<int64_t> last;
   for (int i = 0; i < certificates_max; ++i) {
     const X509Ptr certificate = NextCertificate(bio);

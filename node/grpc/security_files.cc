@@ -35,8 +35,10 @@ void WarnOfSharedAuthorities(const NodeConfig& config, Tracer& tracer) {
 absl::StatusOr<std::unique_ptr<SecurityFiles>> SecurityFiles::Open(const NodeConfig& config, const Clock& clock,
                                                                    Tracer& tracer) {
   std::unique_ptr<SecurityFiles> files(new SecurityFiles(clock, tracer));
-  HENGE_RETURN_IF_ERROR(files->OpenTls("certificates for clients", config.tls, &files->client_tls_));
-  HENGE_RETURN_IF_ERROR(files->OpenTls("certificates between members", config.peer_tls, &files->peer_tls_));
+  HENGE_RETURN_IF_ERROR(files->OpenTls("certificates for clients", config.tls, /*member=*/"", &files->client_tls_));
+  // Without a name in the settings, only the data directory knows the member.
+  HENGE_RETURN_IF_ERROR(files->OpenTls("certificates between members", config.peer_tls, config.named ? config.name : "",
+                                       &files->peer_tls_));
   WarnOfSharedAuthorities(config, tracer);
   HENGE_RETURN_IF_ERROR(files->OpenAccess(config.access_file));
   if (!files->groups_.empty()) files->thread_ = std::thread([raw = files.get()] { raw->Run(); });
@@ -53,9 +55,10 @@ SecurityFiles::~SecurityFiles() {
   thread_.join();
 }
 
-absl::Status SecurityFiles::OpenTls(const char* name, const TlsFiles& files, std::unique_ptr<TlsCopy>* copy) {
+absl::Status SecurityFiles::OpenTls(const char* name, const TlsFiles& files, std::string member,
+                                    std::unique_ptr<TlsCopy>* copy) {
   if (files.empty()) return absl::OkStatus();
-  HENGE_ASSIGN_OR_RETURN(*copy, TlsCopy::Open(files));
+  HENGE_ASSIGN_OR_RETURN(*copy, TlsCopy::Open(files, std::move(member)));
   groups_.push_back({name, [tls = copy->get()](bool) { return tls->Refresh(); }});
   return absl::OkStatus();
 }

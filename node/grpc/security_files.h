@@ -66,7 +66,8 @@ class SecurityFiles {
   SecurityFiles(const Clock& clock, Tracer& tracer) : tracer_(tracer), audit_(clock, tracer) {}
 
   static TlsFiles FilesOf(const std::unique_ptr<TlsCopy>& copy) { return copy == nullptr ? TlsFiles() : copy->files(); }
-  absl::Status OpenTls(const char* name, const TlsFiles& files, std::unique_ptr<TlsCopy>* copy);
+  // `member`: as for TlsCopy::Open.
+  absl::Status OpenTls(const char* name, const TlsFiles& files, std::string member, std::unique_ptr<TlsCopy>* copy);
   absl::Status OpenAccess(const std::string& path);
   absl::StatusOr<bool> RefreshAccess(const std::string& path, bool at_once);
   void Run();

@@ -96,6 +96,18 @@ class HengedTls : public ::testing::Test {
             "--tls-peer-key=" + Path(peer + ".key"), "--tls-peer-ca=" + Path("peers-trust.crt")};
   }
 
+  // Both the start and the check of the settings must say `why`.
+  void ExpectRefusedStart(const std::vector<std::string>& settings, const std::string& why) const {
+    for (const char* more : {"--log-level=info", "--check-config"}) {
+      std::vector<std::string> flags = settings;
+      flags.emplace_back(more);
+      HengedProcess node(scratch_, flags);
+      const auto exit = node.AwaitExit();
+      EXPECT_EQ(exit.has_value() ? exit->code : -1, 1) << more;
+      EXPECT_THAT(node.Stderr(), HasSubstr(why)) << more;
+    }
+  }
+
   ClientOptions As(const std::string& name) const {
     ClientOptions options;
     if (!name.empty()) options.tls = {Path("clients-trust.crt"), Path(name + ".crt"), Path(name + ".key")};
@@ -191,14 +203,7 @@ TEST_F(HengedTls, TheCommandWritesNoLinesOfALibrary) {
 // Says what the start says.
 TEST_F(HengedTls, ACheckOfTheSettingsFindsFilesThatAStartRefuses) {
   std::filesystem::permissions(Path("n1.key"), std::filesystem::perms::others_read, std::filesystem::perm_options::add);
-  for (const char* more : {"--log-level=info", "--check-config"}) {
-    std::vector<std::string> flags = Flags(0);
-    flags.emplace_back(more);
-    HengedProcess node(scratch_, flags);
-    const auto exit = node.AwaitExit();
-    EXPECT_EQ(exit.has_value() ? exit->code : -1, 1) << more;
-    EXPECT_THAT(node.Stderr(), HasSubstr("other users can read or change " + Path("n1.key"))) << more;
-  }
+  ExpectRefusedStart(Flags(0), "other users can read or change " + Path("n1.key"));
 }
 
 // Whether a client that knows nothing newer than `version` gets a connection.
@@ -250,36 +255,39 @@ TEST_F(HengedTls, IdleClientsComeBackAfterARestart) {
   }
 }
 
-TEST_F(HengedTls, AMemberWithTheCertificateOfAnotherOneIsRefused) {
-  HengedProcess first(scratch_, Flags(0));
-  HengedProcess liar(scratch_, Flags(1, "n3-peer"));
-  ASSERT_TRUE(first.AwaitListening()) << first.Stderr();
+TEST_F(HengedTls, AMemberDoesNotStartWithTheCertificateOfAnotherOne) {
+  ExpectRefusedStart(Flags(1, "n3-peer"), Path("n3-peer.crt") + " does not name n2");
+}
+
+// A node without a name in its settings doesn't check its own certificate. The others do.
+TEST_F(HengedTls, MembersLetANodeInOnlyByTheCertificateThatNamesIt) {
+  const std::string ports[] = {FreeAddress(), FreeAddress()};
+  const auto flags = [&](size_t i, const std::string& certificate, std::vector<std::string> all) {
+    const std::string name = "n" + std::to_string(i + 1);
+    for (const std::string& flag : TlsFlags(name, certificate)) all.push_back(flag);
+    all.insert(all.end(),
+               {"--client-listen=" + addresses_[i], "--peer-listen=" + ports[i], "--data-dir=" + Path(name + ".data")});
+    return all;
+  };
+  const std::string join = "--join=" + ports[0];
+  HengedProcess first(scratch_, flags(0, "n1-peer", {"--name=n1"}));
+  ASSERT_TRUE(first.AwaitReady()) << first.Stderr();
+  HengedProcess stranger(scratch_, flags(1, "n3-peer", {join}));
+  const auto exit = stranger.AwaitExit();
+  ASSERT_TRUE(exit.has_value());
+  EXPECT_NE(exit->code, 0);
+  EXPECT_THAT(stranger.Stderr(), HasSubstr("does not name it"));
+
+  HengedProcess second(scratch_, flags(1, "n2-peer", {join, "--name=n2"}));
+  EXPECT_TRUE(second.AwaitStderr("Joined")) << second.Stderr();
+  ASSERT_TRUE(second.AwaitReady()) << second.Stderr();
+  second.Kill();
+
+  HengedProcess liar(scratch_, flags(1, "n3-peer", {join}));
   ASSERT_TRUE(liar.AwaitListening()) << liar.Stderr();
   EXPECT_TRUE(first.AwaitStderr("certificate does not name n2")) << first.Stderr();
   EXPECT_TRUE(liar.AwaitStderr("PeerRefused")) << liar.Stderr();
   EXPECT_THAT(liar.Stderr(), Not(HasSubstr("GivenUp"))) << "it is still a member, and its data counts";
-}
-
-TEST_F(HengedTls, ANodeJoinsByTheCertificateThatNamesIt) {
-  const auto flags = [this](size_t i, const std::string& name, const std::string& join) {
-    std::vector<std::string> all = TlsFlags("n" + std::to_string(i + 1), "n" + std::to_string(i + 1) + "-peer");
-    for (const std::string& more : {"--client-listen=" + addresses_[i], "--peer-listen=" + FreeAddress(),
-                                    "--data-dir=" + Path(name + ".data"), "--name=" + name}) {
-      all.push_back(more);
-    }
-    if (!join.empty()) all.push_back("--join=" + join);
-    return all;
-  };
-  HengedProcess first(scratch_, flags(0, "n1", ""));
-  ASSERT_TRUE(first.AwaitReady()) << first.Stderr();
-  HengedProcess liar(scratch_, flags(2, "n4", first.peer_address()));
-  const auto exit = liar.AwaitExit();
-  ASSERT_TRUE(exit.has_value());
-  EXPECT_NE(exit->code, 0);
-  EXPECT_THAT(liar.Stderr(), HasSubstr("does not name it"));
-  HengedProcess second(scratch_, flags(1, "n2", first.peer_address()));
-  EXPECT_TRUE(second.AwaitStderr("Joined")) << second.Stderr();
-  EXPECT_TRUE(second.AwaitReady()) << second.Stderr();
 }
 
 TEST_F(HengedTls, AClientsCertificateDoesNotOpenThePeerPort) {

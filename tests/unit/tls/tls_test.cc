@@ -216,6 +216,27 @@ TEST_F(TlsTest, ACopyTakesOverOnlyFilesThatFitTogether) {
   Serve((*copy)->files());
 }
 
+TEST_F(TlsTest, AMembersCopyTakesOverOnlyCertificatesThatNameIt) {
+  const auto issue = [this](const std::string& name) {
+    EXPECT_TRUE(IssueCertificate(Path("ca"), Path("node"), {"n1.zone.example", {name}, 10}).ok());
+  };
+  for (const char* other : {"n2.zone.example", "*.zone.example", "10.0.0.1"}) {
+    issue(other);
+    EXPECT_THAT(std::string(TlsCopy::Open(Files("node"), "n1.zone.example").status().message()),
+                HasSubstr("node.crt does not name n1.zone.example"))
+        << other;
+  }
+  EXPECT_TRUE(TlsCopy::Open(Files("node"), "10.0.0.1").ok());
+
+  issue("n_1");
+  auto copy = TlsCopy::Open(Files("node"), "n_1");
+  ASSERT_TRUE(copy.ok()) << copy.status();
+  const TlsTexts before = *ReadTlsFiles((*copy)->files());
+  issue("n_2");
+  EXPECT_THAT(std::string((*copy)->Refresh().status().message()), HasSubstr("does not name n_1"));
+  EXPECT_EQ(*ReadTlsFiles((*copy)->files()), before);
+}
+
 TEST_F(TlsTest, ABundleThatIsCutOffIsRefused) {
   const auto append = [this](const std::string& name) {
     std::ofstream(Path("bundle.crt"), std::ios::app) << std::ifstream(Path(name + ".crt")).rdbuf();
