@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <map>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -21,6 +22,7 @@
 #include "cli/table.h"
 #include "cli/upgrade_command.h"
 #include "core/model/membership/clock_watch.h"
+#include "core/model/reaping/reap_wait.h"
 #include "henge/admin.h"
 
 namespace henge::cli {
@@ -166,8 +168,25 @@ void SayMissingCopies(Context& context, const ClusterState& state) {
   if (partitions > 0) context.Say(ShortOfCopiesText(partitions, state.version.value(), !state.moves.empty()));
 }
 
-// Says what the deleted records of the whole cluster wait for.
-void SayReapingWaits(Context& context, const std::vector<MemberAnswer>& answers) {
+// The members that a node with deleted records believes dead.
+std::set<uint32_t> DeadBesideDeletedRecords(const ClusterState& state, const std::vector<MemberAnswer>& answers) {
+  std::set<uint32_t> dead;
+  for (const MemberAnswer& answer : answers) {
+    if (!answer.status.ok()) continue;
+    const BucketKeysView keys = KeysHeldBy(state, *answer.status);
+    if (keys.records <= keys.live) continue;
+    for (const PeerView& peer : answer.status->peers) {
+      const Member* const member = state.FindMember(MemberId(peer.member));
+      if (member == nullptr || member->status == MemberStatus::kRemoved) continue;
+      if (peer.liveness == "dead") dead.insert(peer.member);
+    }
+  }
+  return dead;
+}
+
+// Says what the deleted records of the whole cluster wait for. The first owner of each partition reports that. A dead
+// member reports nothing, so it is named even if no other one waits for it.
+void SayReapingWaits(Context& context, const ClusterState& state, const std::vector<MemberAnswer>& answers) {
   std::map<std::string, uint64_t> partitions;
   for (const MemberAnswer& answer : answers) {
     if (!answer.status.ok()) continue;
@@ -176,6 +195,10 @@ void SayReapingWaits(Context& context, const std::vector<MemberAnswer>& answers)
   for (const auto& [text, count] : partitions) {
     context.Say(
         absl::StrCat("deleted records stay for now in ", count, count == 1 ? " partition: " : " partitions: ", text));
+  }
+  for (const uint32_t member : DeadBesideDeletedRecords(state, answers)) {
+    const std::string text = TextOf({.why = ReapHold::kDown, .member = MemberId(member)}, state);
+    if (!partitions.contains(text)) context.Say(absl::StrCat("deleted records stay for now: ", text));
   }
 }
 
@@ -275,7 +298,7 @@ ExitCode Show(Context& context, const Ring& ring, const std::vector<MemberAnswer
     PrintForPeople(context, ring, answers, health, all_peers);
   SayProblems(context, ring, answers);
   SayMissingCopies(context, ring.state());
-  SayReapingWaits(context, answers);
+  SayReapingWaits(context, ring.state(), answers);
   SayUpgrade(context, answers);
   return health.whole() ? ExitCode::kOk : ExitCode::kUnavailable;
 }

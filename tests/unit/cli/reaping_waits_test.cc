@@ -48,6 +48,21 @@ TEST_F(ReapingWaitsTest, StatusAddsUpThePartitionsThatWaitForTheSame) {
   EXPECT_EQ(wait["partitions"], 3);
 }
 
+// Its own partitions have nobody else who reports on them.
+TEST_F(ReapingWaitsTest, StatusNamesADeadMemberOnceIfThereAreDeletedRecords) {
+  const auto said = [this] {
+    cluster_.node(0).SetStatus(statuses_[0]);
+    return Run({"status"}).err;
+  };
+  statuses_[0].mutable_peers(1)->set_liveness("dead");
+  EXPECT_EQ(said(), "henge: deleted records stay for now: n3 is down or does not answer\n");
+  *statuses_[0].add_reaping_waits() = Told({.why = ReapHold::kDown, .member = MemberId(3)}, 2);
+  EXPECT_EQ(said(), "henge: deleted records stay for now in 2 partitions: n3 is down or does not answer\n");
+  statuses_[0].clear_reaping_waits();
+  statuses_[0].mutable_keys(0)->set_records(statuses_[0].keys(0).live());
+  EXPECT_EQ(said(), "");
+}
+
 TEST_F(ReapingWaitsTest, ExplainSaysWhatTheRecordOfADeletedKeyWaitsFor) {
   const std::pair<ReapHold, const char*> reasons[] = {
       {ReapHold::kDown, "n2 is down or does not answer"},
