@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "client/src/wire.h"
 #include "core/base/text.h"
 
@@ -264,8 +265,14 @@ void Dispatcher::OnLate(CallPtr call, Connection& from) {
 }
 
 void Dispatcher::OnExpired(CallPtr call, Connection& from) {
-  absl::Status status =
-      Expired(*call, absl::StrCat("no answer from ", AbslText(from.address()), " before the deadline"));
+  std::string what = absl::StrCat("no answer from ", AbslText(from.address()), " before the deadline");
+  // A node waits for missing owners until shortly before the deadline. On a busy machine its report comes too late.
+  const std::vector<std::string> missing = topology_->view()->OwnersNotConnected(call->key);
+  if (!missing.empty()) {
+    absl::StrAppend(&what, ". It may have waited for ", absl::StrJoin(missing, " and "),
+                    ", to which this client has no connection");
+  }
+  absl::Status status = Expired(*call, what);
   NoteDoubt(*call, status);
   End(std::move(call), std::move(status));
 }

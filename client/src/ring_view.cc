@@ -67,4 +67,14 @@ bool RingView::HasOther(const Connection& than) const {
                      [&than](const auto& connection) { return connection.get() != &than && connection->ready(); });
 }
 
+std::vector<std::string> RingView::OwnersNotConnected(std::string_view key) const {
+  std::vector<std::string> names;
+  if (ring_ == nullptr) return names;
+  for (MemberId owner : ring_->Owners(PartitionOf(key))) {
+    const Connection* connection = FindMember(owner);
+    if (connection != nullptr && !connection->ready()) names.push_back(ring_->state().NameOf(owner));
+  }
+  return names;
+}
+
 }  // namespace henge::sdk

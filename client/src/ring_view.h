@@ -2,6 +2,8 @@
 #pragma once
 
 #include <memory>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -22,6 +24,8 @@ class RingView {
   Connection* Choose(Call& call, SteadyTime now) const;
   // Whether any node but `than` is connected.
   bool HasOther(const Connection& than) const;
+  // The names of the owners of `key` whose connection is down, in preference order.
+  std::vector<std::string> OwnersNotConnected(std::string_view key) const;
 
   const RingPtr& ring() const { return ring_; }
   uint64_t version() const { return ring_ == nullptr ? 0 : ring_->version().value(); }

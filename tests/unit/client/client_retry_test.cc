@@ -374,8 +374,18 @@ TEST_F(ClientRetryTest, ACallThatNobodyAnswersEndsAtItsDeadlineInDoubt) {
   EXPECT_EQ(write.status.code(), absl::StatusCode::kDeadlineExceeded);
   EXPECT_EQ(write.outcome, Outcome::kUnknown);
   EXPECT_THAT(std::string(write.status.message()), HasSubstr(owner(0).address()));
+  EXPECT_THAT(std::string(write.status.message()), testing::Not(HasSubstr("may have waited")));
   EXPECT_GE(Since(begun), milliseconds(99)) << "gRPC's timers count whole milliseconds";
   EXPECT_LT(Since(begun), milliseconds(5000));
+}
+
+// A node waits for a dead owner until shortly before the deadline. On a busy machine its report comes too late.
+TEST_F(ClientRetryTest, ACallWithoutAnAnswerNamesTheOwnersThatAreNotConnected) {
+  owner(0).Stop();
+  ASSERT_TRUE(client_.Get(key_).ok());
+  cluster_.OnRequest([](const v1::Request&) { return std::nullopt; });
+  EXPECT_THAT(std::string(client_.Get(key_, Short()).status().message()),
+              HasSubstr("before the deadline. It may have waited for n1, to which this client has no connection"));
 }
 
 TEST_F(ClientRetryTest, ASilentNodeIsGivenUpForTheOtherCallsToo) {
