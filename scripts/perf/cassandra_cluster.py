@@ -13,6 +13,7 @@ RESOLVE = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:build-classpat
 HEAP = "1g"
 
 # Each write is synced before its answer. While it waits for that it holds a thread, so there are enough for all clients.
+# A slow request is measured as slow, and doesn't fail: the nodes wait as long as the driver does.
 SETTINGS = """\
 cluster_name: compare
 partitioner: org.apache.cassandra.dht.Murmur3Partitioner
@@ -28,6 +29,8 @@ native_transport_port: {client_port}
 commitlog_sync: batch
 concurrent_writes: 256
 concurrent_reads: 32
+write_request_timeout: 10s
+read_request_timeout: 10s
 """
 LOG = """\
 <configuration>

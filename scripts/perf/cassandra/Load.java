@@ -17,12 +17,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Random;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
@@ -33,6 +36,7 @@ import org.HdrHistogram.Histogram;
 public final class Load {
   private static final int POOL_BYTES = 1 << 20;
   private static final int PREFILL_CLIENTS = 256;
+  private static final int PREFILL_PASSES_MAX = 3;
   private static final int WARM_UP_CLIENTS = 64;
   private static final long LATENCY_NS_MAX = Duration.ofMinutes(1).toNanos();
   private static final Duration REQUEST_TIME = Duration.ofSeconds(10);
@@ -59,7 +63,7 @@ public final class Load {
   private static final class Phase {
     final ConcurrentHistogram latencies = new ConcurrentHistogram(LATENCY_NS_MAX, 3);
     final AtomicLong misses = new AtomicLong();
-    final AtomicLong errors = new AtomicLong();
+    final Queue<Long> failed = new ConcurrentLinkedQueue<>(); // the keys' indexes
     final AtomicReference<String> firstError = new AtomicReference<>("");
     double seconds;
   }
@@ -96,14 +100,14 @@ public final class Load {
       }
       final long begun = System.nanoTime();
       session.executeAsync(reads ? get.bind(keyName(index)) : putOf(index, random)).whenComplete((rows, error) -> {
-        note(begun, rows, error);
+        note(index, begun, rows, error);
         go();
       });
     }
 
-    private void note(long begun, AsyncResultSet rows, Throwable error) {
+    private void note(long index, long begun, AsyncResultSet rows, Throwable error) {
       if (error != null) {
-        phase.errors.incrementAndGet();
+        phase.failed.add(index);
         phase.firstError.compareAndSet("", error.toString());
         return;
       }
@@ -128,13 +132,20 @@ public final class Load {
         : java.util.concurrent.ThreadLocalRandom.current().nextLong(keys));
   }
 
+  /** Writes each key. Until Java has compiled the nodes, some writes may take too long; another pass repeats them. */
   private void prefill() throws InterruptedException {
-    final AtomicLong index = new AtomicLong();
-    final Phase phase = run(PREFILL_CLIENTS, false, () -> {
-      final long mine = index.getAndIncrement();
-      return mine < keys ? mine : -1;
-    });
-    if (phase.errors.get() > 0) throw new IllegalStateException("prefill: " + phase.firstError);
+    Queue<Long> missing = LongStream.range(0, keys).boxed().collect(Collectors.toCollection(ConcurrentLinkedQueue::new));
+    for (int pass = 1; !missing.isEmpty(); ++pass) {
+      final Queue<Long> left = missing;
+      final Phase phase = run(PREFILL_CLIENTS, false, () -> {
+        final Long index = left.poll();
+        return index == null ? -1 : index;
+      });
+      missing = phase.failed;
+      if (!missing.isEmpty() && pass == PREFILL_PASSES_MAX) {
+        throw new IllegalStateException("prefill: " + phase.firstError);
+      }
+    }
   }
 
   private static double cpuSeconds(long pid) {
@@ -160,7 +171,7 @@ public final class Load {
     return String.format(Locale.ROOT, "{\"ops\": %d, \"ops_per_s\": %.1f, \"latency_us\": {%s, \"max\": %.1f}, "
         + "\"misses\": %d, \"errors\": %d, \"first_error\": %s}", latencies.getTotalCount(),
         latencies.getTotalCount() / phase.seconds, percentiles, latencies.getMaxValue() / 1e3, phase.misses.get(),
-        phase.errors.get(), json(phase.firstError.get()));
+        phase.failed.size(), json(phase.firstError.get()));
   }
 
   private String stage(int clients, boolean reads, double warmUp, double seconds, List<Long> watched)
