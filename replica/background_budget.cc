@@ -29,7 +29,7 @@ BackgroundBudgetOptions PatientBudget(BackgroundBudgetOptions all) {
   constexpr uint64_t kShare = 32;
   all.bytes_per_second_max = std::max<uint64_t>(1, all.bytes_per_second_max / kShare);
   all.busy_share = 0.5;
-  all.floor_share = 0.2;
+  all.floor_share = 0.1;
   all.slowdown_max = 1.2;
   all.latency_goal_min = std::chrono::microseconds(200);
   all.slow_share = 0.02;

@@ -59,7 +59,7 @@ constexpr std::pair<std::string_view, Part> kParts[] = {
     {"delete", Part::kDelete}, {"down", Part::kDown}, {"expire", Part::kExpire}};
 
 struct Options {
-  int keys = 100'000, nodes = 3, value_bytes = 20, rate = 400, rise_max = 20, limit_s = 1800,
+  int keys = 100'000, nodes = 3, value_bytes = 20, rate = 400, rise_max = 20, limit_s = 3600,
       partitions = kPartitionCount;
   std::string_view only;
 };

@@ -249,7 +249,7 @@ TEST(BackgroundBudgetTest, APatientBudgetIsSmallAndYieldsToASlightDelay) {
     Send(one, &now, seconds(20), 100, milliseconds(13));
   }
   EXPECT_FALSE(budget.yielding());
-  EXPECT_DOUBLE_EQ(patient.rate(), 31'250 * 0.2) << "under any load";
+  EXPECT_DOUBLE_EQ(patient.rate(), 31'250 * 0.1) << "under any load";
 }
 
 TEST(BackgroundBudgetTest, APatientBudgetIsSmallerWhileClientsSendRequests) {
