@@ -41,22 +41,38 @@ void HengeTarget::AsyncPut(uint64_t index, std::string_view key, std::string_vie
 
 void HengeTarget::ReadThenPut(uint64_t index, std::string_view key, std::string_view value, Done done) {
   context_reads_.fetch_add(1, std::memory_order_relaxed);
-  client_.GetAsync(key, call_options_,
-                   [this, index, key = std::string(key), value = std::string(value),
-                    done = std::move(done)](absl::StatusOr<ReadResult> read) mutable {
-                     if (!read.ok()) return done({read.status(), false});
-                     Put(index, key, value, read->context, std::move(done));
-                   });
+  client_.GetAsync(
+      key, call_options_,
+      [this, index, key = std::string(key), value, done = std::move(done)](absl::StatusOr<ReadResult> read) mutable {
+        if (!read.ok()) return done({read.status(), false});
+        Put(index, key, value, read->context, std::move(done));
+      });
 }
 
 void HengeTarget::Put(uint64_t index, std::string_view key, std::string_view value, std::string_view context,
                       Done done) {
-  client_.PutAsync(key, value, context, call_options_, [this, index, done = std::move(done)](WriteResult written) {
-    if (written.facts.attempts > 1) retries_.fetch_add(1, std::memory_order_relaxed);
-    if (written.facts.fallbacks > 0) fallback_writes_.fetch_add(1, std::memory_order_relaxed);
-    if (written.ok() && contexts_.Covers(index)) contexts_.Keep(index, std::move(written.context));
-    done({std::move(written.status), true});
+  auto on_result = [this, index, key = std::string(key), value, done = std::move(done)](WriteResult written) mutable {
+    const bool full = absl::IsFailedPrecondition(written.status) && written.outcome == Outcome::kNotApplied;
+    if (full) return ReplaceAll(index, key, value, std::move(done));
+    EndPut(index, std::move(written), done);
+  };
+  client_.PutAsync(key, value, context, call_options_, std::move(on_result));
+}
+
+void HengeTarget::ReplaceAll(uint64_t index, std::string_view key, std::string_view value, Done done) {
+  full_records_.fetch_add(1, std::memory_order_relaxed);
+  CallOptions options = call_options_;
+  options.blind = false;
+  client_.PutAsync(key, value, {}, std::move(options), [this, index, done = std::move(done)](WriteResult written) {
+    EndPut(index, std::move(written), done);
   });
+}
+
+void HengeTarget::EndPut(uint64_t index, WriteResult written, const Done& done) {
+  if (written.facts.attempts > 1) retries_.fetch_add(1, std::memory_order_relaxed);
+  if (written.facts.fallbacks > 0) fallback_writes_.fetch_add(1, std::memory_order_relaxed);
+  if (written.ok() && contexts_.Covers(index)) contexts_.Keep(index, std::move(written.context));
+  done({std::move(written.status), true});
 }
 
 std::vector<std::pair<std::string, uint64_t>> HengeTarget::TakeNotes() {
@@ -64,6 +80,7 @@ std::vector<std::pair<std::string, uint64_t>> HengeTarget::TakeNotes() {
           {"reads with several versions", conflicts_read_.exchange(0)},
           {"reads that met a stale replica", stale_replicas_.exchange(0)},
           {"writes with a fallback", fallback_writes_.exchange(0)},
+          {"writes repeated for a full record", full_records_.exchange(0)},
           {"retried requests", retries_.exchange(0)}};
 }
 

@@ -2,7 +2,8 @@
 //
 // A put replaces the version that the benchmark last wrote, as an application with contexts does; blind puts would pile
 // up siblings. If the context is unknown, or others wrote meanwhile, the put reads first. Both steps count as one put,
-// and TakeNotes counts these reads.
+// and TakeNotes counts these reads. It also counts the puts that are repeated because the record had no room for
+// another version.
 #pragma once
 
 #include <array>
@@ -47,6 +48,9 @@ class HengeTarget : public BenchTarget {
 
   void ReadThenPut(uint64_t index, std::string_view key, std::string_view value, Done done);
   void Put(uint64_t index, std::string_view key, std::string_view value, std::string_view context, Done done);
+  // The SDK reads and writes until the record has room, or until the deadline.
+  void ReplaceAll(uint64_t index, std::string_view key, std::string_view value, Done done);
+  void EndPut(uint64_t index, WriteResult written, const Done& done);
 
   Client client_;
   CallOptions call_options_;
@@ -56,6 +60,7 @@ class HengeTarget : public BenchTarget {
   std::atomic<uint64_t> retries_{0};
   std::atomic<uint64_t> stale_replicas_{0};
   std::atomic<uint64_t> fallback_writes_{0};
+  std::atomic<uint64_t> full_records_{0};
 };
 
 }  // namespace henge::bench

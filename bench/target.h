@@ -30,8 +30,8 @@ class BenchTarget {
   // For reports: "henge", "etcd".
   virtual std::string name() const = 0;
 
-  // `key` and `value` are valid during the call only; `index` is the number in `key`. Every operation ends, by a
-  // deadline if need be.
+  // `key` is valid during the call only, `value` until `done` runs. `index` is the number in `key`. Every operation
+  // ends, by a deadline if need be.
   virtual void AsyncGet(uint64_t index, std::string_view key, Done done) = 0;
   virtual void AsyncPut(uint64_t index, std::string_view key, std::string_view value, Done done) = 0;
 

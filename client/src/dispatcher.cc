@@ -155,6 +155,12 @@ void Dispatcher::Continue(CallPtr call) {
   Attempt(loop_, std::move(call), *view, Connection::When::kNow);
 }
 
+void Dispatcher::ContinueAfter(SteadyDuration pause, CallPtr call) {
+  in_flight_.fetch_add(1);
+  in_flight_bytes_.fetch_add(call->bytes());
+  RetryLater(loop_, std::move(call), pause, /*cost=*/0);
+}
+
 void Dispatcher::StartAll(std::vector<CallPtr> calls) {
   RingViewPtr view = topology_->view();
   std::vector<Connection*> used;

@@ -37,6 +37,8 @@ class Dispatcher final : public CallSink {
   // Starts the second step of an operation whose first one has just ended. It takes over that one's room, and never
   // waits. The step has time left.
   void Continue(CallPtr call);
+  // As Continue, for a call that passed the checks before. The call keeps its room during the pause.
+  void ContinueAfter(SteadyDuration pause, CallPtr call);
   // Sends the calls to one node in as few frames as hold them.
   void StartAll(std::vector<CallPtr> calls);
 

@@ -54,9 +54,11 @@ class Client::Impl : public std::enable_shared_from_this<Client::Impl> {
  private:
   struct Mutation;  // mutation.cc
   // The read of `replicas` (0: a majority) whose context `mutation` then replaces. If a majority is out of reach and
-  // the mutation asks for a single replica, a read of one follows.
+  // the mutation asks for a single replica, a read of one follows. The caller starts the read after `pause`.
   sdk::CallPtr ReadBefore(std::shared_ptr<Mutation> mutation, std::string_view key, std::string value,
-                          uint32_t replicas);
+                          uint32_t replicas, sdk::SteadyDuration pause);
+  // Begins `mutation` anew with the value of `write`, which a node has refused. Returns false if no time is left.
+  bool ReadAgain(const std::shared_ptr<Mutation>& mutation, sdk::Call& write, const absl::Status& refusal);
 
   const std::shared_ptr<sdk::Engine> engine_;
 };

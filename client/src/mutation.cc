@@ -1,9 +1,11 @@
-// Puts and deletes. Without a context the client reads the key first: what it replaces is then what it saw.
+// Puts and deletes. Without a context the client reads the key first: what it replaces is then what it saw. If other
+// writers fill the record between the read and the put, the client reads again.
 #include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "client/src/impl.h"
+#include "client/src/retry_policy.h"
 #include "core/base/release_level.h"
 
 namespace henge {
@@ -12,6 +14,7 @@ inline namespace v0 {
 using sdk::CallPtr;
 using sdk::NotApplied;
 using sdk::SteadyClock;
+using sdk::SteadyDuration;
 using sdk::SteadyTime;
 
 bool Client::Impl::IsStrict(const CallOptions& options) const {
@@ -33,6 +36,8 @@ struct Client::Impl::Mutation {
   sdk::WriteDone done;
   bool may_be_blind = false;  // a sloppy put is always taken (P14)
   bool one_will_do = false;   // a sloppy mutation of a single replica
+  int refusals = 0;           // of writes, after each of which the key was read again
+  absl::Status refusal{};     // the last of them
 };
 
 CallPtr Client::Impl::MutationCall(ClientOp op, std::string_view key, std::string value, std::string_view context,
@@ -54,14 +59,16 @@ CallPtr Client::Impl::MutationCall(ClientOp op, std::string_view key, std::strin
                                                         .done = std::move(done),
                                                         .may_be_blind = put && sloppy,
                                                         .one_will_do = one && sloppy}),
-                    key, std::move(value), /*replicas=*/0);
+                    key, std::move(value), /*replicas=*/0, SteadyDuration::zero());
 }
 
 CallPtr Client::Impl::ReadBefore(std::shared_ptr<Mutation> mutation, std::string_view key, std::string value,
-                                 uint32_t replicas) {
+                                 uint32_t replicas, SteadyDuration pause) {
   CallOptions options = mutation->options;
   options.quorum = {.replicas = replicas, .strict = mutation->options.quorum.strict};
   CallPtr call = NewCall(ClientOp::kGet, key, options);
+  call->started += pause;
+  call->last_error = mutation->refusal;
   const bool has_next = mutation->one_will_do && replicas == 0;
   const SteadyTime half = call->started + (mutation->deadline - call->started) / 2;
   call->deadline = mutation->may_be_blind || has_next ? half : mutation->deadline;
@@ -81,23 +88,46 @@ CallPtr Client::Impl::ReadBefore(std::shared_ptr<Mutation> mutation, std::string
     if (impl == nullptr) return mutation->done(NotApplied(absl::CancelledError("the client has ended")));
     const Millis left = std::chrono::duration_cast<Millis>(mutation->deadline - SteadyClock::now());
     if (left <= Millis::zero()) {
-      return mutation->done(NotApplied(absl::DeadlineExceededError("the read before the write took all the time")));
+      const absl::Status late = absl::DeadlineExceededError("the read before the write took all the time");
+      return mutation->done(NotApplied(mutation->refusals > 0 ? mutation->refusal : late));
     }
     if (!seen.ok() && has_next) {
       return impl->dispatcher().Continue(
-          impl->ReadBefore(mutation, first->key, std::move(first->value), /*replicas=*/1));
+          impl->ReadBefore(mutation, first->key, std::move(first->value), /*replicas=*/1, SteadyDuration::zero()));
     }
     mutation->options.timeout = left;
     CallPtr write = impl->NewCall(mutation->op, first->key, mutation->options);
     write->value = std::move(first->value);
     if (seen.ok()) write->context = std::move(seen->context);
-    write->write_done = [done = std::move(mutation->done), blind = !seen.ok()](WriteResult result) {
+    write->last_error = mutation->refusal;
+    write->write_done = [weak, second = write.get(), mutation, blind = !seen.ok()](WriteResult result) {
+      // The context is fresh, so the node refuses for versions that came after the read.
+      const bool full = absl::IsFailedPrecondition(result.status) && result.outcome == Outcome::kNotApplied;
+      if (full && mutation->op == ClientOp::kPut) {
+        const std::shared_ptr<Impl> still = weak.lock();
+        if (still != nullptr && still->ReadAgain(mutation, *second, result.status)) return;
+      }
       result.blind = blind;
-      done(std::move(result));
+      result.facts.attempts += mutation->refusals;
+      mutation->done(std::move(result));
     };
     impl->dispatcher().Continue(std::move(write));
   };
   return call;
+}
+
+bool Client::Impl::ReadAgain(const std::shared_ptr<Mutation>& mutation, sdk::Call& write, const absl::Status& refusal) {
+  // The pauses are those after any refusal that passes.
+  const sdk::AttemptFailure failure{.code = absl::StatusCode::kUnavailable, .did_nothing = true};
+  const SteadyDuration left = mutation->deadline - SteadyClock::now();
+  const sdk::RetryVerdict verdict =
+      DecideRetry(engine_->options().retry, failure, mutation->refusals + 1, left, engine_->random().Next());
+  if (!verdict.retry) return false;
+  ++mutation->refusals;
+  mutation->refusal = refusal;
+  dispatcher().ContinueAfter(verdict.delay,
+                             ReadBefore(mutation, write.key, std::move(write.value), /*replicas=*/0, verdict.delay));
+  return true;
 }
 
 }  // namespace v0

@@ -108,5 +108,15 @@ TEST(HengeCommand, ABenchmarkLeavesNothingBehind) {
   EXPECT_EQ(nlohmann::json::parse(wrong.out)["code"], "INVALID_ARGUMENT");
 }
 
+// A record has room for three of these values.
+TEST(HengeCommand, ABenchmarkRepeatsThePutsThatFindTheRecordFull) {
+  HengedCluster cluster(3);
+  ASSERT_TRUE(cluster.StartAll());
+  const HengeResult bench = Henge(
+      cluster.client_address(0), {"bench", "--keys", "1", "--value-size", "1MiB", "--clients", "6", "--read-share", "0",
+                                  "--ops", "24", "--warm-up", "0", "--timeout", "60s", "-o", "json"});
+  EXPECT_EQ(bench.code, ExitCode::kOk) << bench.out << bench.err;
+}
+
 }  // namespace henge_command_test
 }  // namespace henge::chaos

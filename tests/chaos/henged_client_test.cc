@@ -63,6 +63,20 @@ TEST_F(HengedClient, ManyLargeValuesReadAtOnceAllArrive) {
   EXPECT_GE(FigureOf(status, "henge_client_connections"), 2u) << "one of each client";
 }
 
+// A record has room for four of these values.
+TEST_F(HengedClient, ManyLargePutsOfOneKeyAtOnceAllSucceed) {
+  HengedProcess henged(scratch_, Flags("n1"));
+  ASSERT_TRUE(henged.AwaitReady()) << henged.Stderr();
+  auto client = Client::Connect(henged.client_address(), Patient());
+  ASSERT_TRUE(client.ok()) << client.status();
+  std::vector<std::future<WriteResult>> puts;
+  for (char fill = 'a'; fill < 'm'; ++fill) puts.push_back(client->PutFuture("k", std::string(kLarge, fill)));
+  for (auto& future : puts) {
+    const WriteResult put = future.get();
+    EXPECT_TRUE(put.ok()) << put.status;
+  }
+}
+
 TEST_F(HengedClient, ANodeWithLittleRoomTakesABatchThatIsLarger) {
   HengedProcess henged(scratch_, Flags("n1", {"--limits-in-flight-bytes=1MiB"}));
   ASSERT_TRUE(henged.AwaitReady()) << henged.Stderr();

@@ -144,6 +144,45 @@ TEST_F(ClientCallTest, APutWithoutAContextReadsAndReplacesWhatItSaw) {
   EXPECT_EQ(requests[1].context(), "seen by the read");
 }
 
+v1::Reply FullRecord(v1::Outcome outcome = v1::OUTCOME_NOT_APPLIED) {
+  return Failure(static_cast<int>(absl::StatusCode::kFailedPrecondition), "too many concurrent versions", outcome);
+}
+
+TEST_F(ClientCallTest, APutWithoutAContextReadsAgainWhileOthersFillTheRecord) {
+  std::atomic<int> reads{0};
+  node().OnRequest([&reads](const v1::Request& request) {
+    if (request.op() != v1::OP_GET) return request.context() == "read 6" ? Ok() : FullRecord();
+    v1::Reply reply = OkValue("old");
+    reply.set_context("read " + std::to_string(++reads));
+    return reply;
+  });
+  const WriteResult put = client_.Put("k", "v", {}, {.timeout = Millis(60'000)});
+  EXPECT_TRUE(put.ok()) << put.status;
+  EXPECT_EQ(put.facts.attempts, 6);
+  ASSERT_EQ(node().requests().size(), 12u);
+  EXPECT_EQ(node().requests().back().value(), "v");
+}
+
+TEST_F(ClientCallTest, APutEndsWithTheRefusalIfTheRecordStaysFull) {
+  node().OnRequest([](const v1::Request& request) { return request.op() == v1::OP_GET ? OkValue("v") : FullRecord(); });
+  const WriteResult put = client_.Put("k", "v", {}, {.timeout = Millis(1000)});
+  EXPECT_FALSE(put.ok());
+  EXPECT_THAT(std::string(put.status.message()), HasSubstr("too many concurrent versions"));
+  EXPECT_LT(node().requests().size(), 100u) << "the client pauses between the attempts";
+}
+
+// Only the caller can resolve what its own context misses. A put that may have been applied is not made twice.
+TEST_F(ClientCallTest, NoOtherPutReadsAgainForAFullRecord) {
+  node().OnRequest([](const v1::Request& request) {
+    if (request.op() == v1::OP_GET) return OkValue("v");
+    return request.key() == "in doubt" ? FullRecord(v1::OUTCOME_UNKNOWN) : FullRecord();
+  });
+  EXPECT_EQ(client_.Put("k", "v", "its own").status.code(), absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(client_.Put("k", "v", {}, {.blind = true}).status.code(), absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(client_.Put("in doubt", "v").outcome, Outcome::kUnknown);
+  EXPECT_EQ(node().requests().size(), 4u);
+}
+
 TEST_F(ClientCallTest, ABlindPutIsOneRequestWithoutAContext) {
   EXPECT_TRUE(client_.Put("k", "v", {}, {.blind = true}).ok());
   auto requests = node().requests();
