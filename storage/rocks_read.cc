@@ -147,7 +147,11 @@ std::vector<StoreEngine::ReadResult> RocksEngine::ReadRecords(std::span<const Re
   } else {
     // One by one: RocksDB 7.8's MultiGet reads data blocks from the disk in spite of the tier.
     options.read_tier = rocksdb::kBlockCacheTier;
-    for (size_t i = 0; i < keys.size(); ++i) statuses[i] = parts_.db->Get(options, records, slices[i], &values[i]);
+    for (size_t i = 0; i < keys.size(); ++i) {
+      statuses[i] = parts_.db->Get(options, records, slices[i], &values[i]);
+      // If a table that may hold the key is not open, RocksDB answers "found" with no bytes. No record is empty.
+      if (statuses[i].ok() && values[i].empty()) statuses[i] = rocksdb::Status::Incomplete("the table is not open");
+    }
   }
 
   std::vector<ReadResult> results;

@@ -19,9 +19,10 @@ std::string Show(const RunResult& result) {
 }
 
 // Seeds that were chosen for what happens in them stay as they were.
-void LeaveUpdatesOut(WorldOptions* options) {
+void LeaveLaterOptionsOut(WorldOptions* options) {
   options->updates.clients = 0;
   options->clocks_apart = Duration(0);
+  options->open_files_max = -1;
 }
 
 TEST(SeedsTest, CorrectClustersAreCleanUnderFaults) {
@@ -66,7 +67,17 @@ TEST(SeedsTest, SeedsOfFormerViolationsAreClean) {
                         3914, 3941, 4335, 4687, 5950, 6447, 6758, 8794, 8942, 9849}) {
     WorldOptions options = WorldOptions::FromSeed(seed);
     if (seed != 246) options.workload.expiring = 0;  // as it was then
-    LeaveUpdatesOut(&options);
+    LeaveLaterOptionsOut(&options);
+    const RunResult result = RunWorld(options);
+    EXPECT_TRUE(result.violations.empty()) << Show(result);
+  }
+}
+
+// A restarted node took each record of a table that it had not opened yet for a broken one (I5).
+TEST(SeedsTest, SeedsWithTablesThatAreNotOpenAreClean) {
+  for (uint64_t seed : {29, 60}) {
+    const WorldOptions options = WorldOptions::FromSeed(seed);
+    ASSERT_GT(options.open_files_max, 0);
     const RunResult result = RunWorld(options);
     EXPECT_TRUE(result.violations.empty()) << Show(result);
   }
@@ -112,7 +123,7 @@ uint64_t FirstSeed(PlantedBug bug, const std::string& invariant, uint64_t runs, 
   for (uint64_t seed = after + 1; run < runs; ++seed) {
     WorldOptions options = WorldOptions::FromSeed(seed, profile);
     if (!CanShow(bug, profile, options)) continue;
-    LeaveUpdatesOut(&options);
+    LeaveLaterOptionsOut(&options);
     if (bug != PlantedBug::kForgetExpiries) options.workload.expiring = 0;  // only takes time
     ++run;
     options.bug = bug;

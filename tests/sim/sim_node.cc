@@ -174,6 +174,7 @@ absl::Status SimNode::Start() {
   };
   StoreOptions engine_options = EngineOptions(env_.get());
   engine_options.levels = levels_;
+  engine_options.open_files_max = options_.open_files_max;
   auto engine = OpenStoreEngine(engine_options, process_->workers(), process_->tracer(), on_fatal);
   if (!engine.ok()) {
     process_.reset();

@@ -56,6 +56,7 @@ struct SimNodeOptions {
   PlantedBug planted = PlantedBug::kNone;  // any other bug that is planted around the node
   SwimSettings gossip;
   uint64_t hint_bytes_max = uint64_t{1} << 30;
+  int open_files_max = -1;  // as StoreOptions has it
   BackgroundBudgetOptions background;
   AntiEntropyOptions anti_entropy;
   ScrubOptions scrub;

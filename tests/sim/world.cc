@@ -146,6 +146,7 @@ void World::AddNode(SimNodeOptions n) {
   if (options_.faults.releases) n.upgrade = QuickUpgrades();
   n.planted = options_.bug;
   n.hint_bytes_max = options_.hint_bytes_max;
+  n.open_files_max = options_.open_files_max;
   n.forget_dead = options_.bug == PlantedBug::kForgetDead;
   n.lying_syncs = options_.bug == PlantedBug::kSyncDoesNothing;
   nodes_.push_back(std::make_unique<SimNode>(scheduler_, network_, random_, monitor_, serious_, std::move(n),

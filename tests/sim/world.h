@@ -78,6 +78,7 @@ struct WorldOptions {
   bool converge_alone = false;    // after the heal, no client reads until anti-entropy has made the replicas equal
   SwimSettings gossip;
   uint64_t hint_bytes_max = uint64_t{1} << 30;  // of a node; some runs have room for a few only (P17)
+  int open_files_max = -1;     // of a store; with a limit, it opens most tables only when it reads them
   bool inspect_images = true;  // at some acks, read the version back from the disks' durable images (I12)
 
   static WorldOptions FromSeed(uint64_t seed, Profile profile = Profile::kDrawn);

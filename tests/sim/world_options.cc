@@ -126,6 +126,8 @@ SwimSettings DrawGossip(SimRandom random) {
 // One seed in twelve moves data. More would take time from the other faults.
 constexpr double kChurnShare = 0.08;
 constexpr double kHotKeysShare = 0.15;  // of these
+// RocksDB takes no lower limit. It then opens two tables at its start.
+constexpr int kOpenFilesFewest = 20;
 // One seed in eight has backups.
 constexpr double kBackupShare = 0.125;
 // One seed in six has values that expire. Moves are left out: their runs take long as it is.
@@ -210,6 +212,7 @@ WorldOptions WorldOptions::FromSeed(uint64_t seed, Profile profile) {
   o.gossip = DrawGossip(SimRandom(seed).Split("gossip"));
   SimRandom hints = SimRandom(seed).Split("hint-room");
   if (hints.Chance(0.3)) o.hint_bytes_max = 256 << hints.Below(6);
+  if (SimRandom(seed).Split("open-files").Chance(0.3)) o.open_files_max = kOpenFilesFewest;
   SimRandom lww = SimRandom(seed).Split("lww");
   if (lww.Chance(0.25)) {
     o.lww = DrawWorkload(lww, o.faults.wipe);
@@ -291,7 +294,7 @@ std::string WorldOptions::Describe() const {
                                           " clocks_apart_ms=", us(clocks_apart) / 1000, " |"),
       blackout_at_rest ? " blackout-at-rest" : "", converge_alone ? " converge-alone" : "",
       " large=", workload.padding_large, " state_changes=", state.changes, " topology_orders=", topology.orders,
-      " joins=", topology.joins, " backups=", backups, " hint_bytes=", hint_bytes_max,
+      " joins=", topology.joins, " backups=", backups, " hint_bytes=", hint_bytes_max, " open_files=", open_files_max,
       " | gossip: probe_ms=", us(gossip.probe_interval) / 1000);
 }
 

@@ -102,6 +102,29 @@ TEST(RocksEngineTest, AReadThatMayNotBlockSaysThatItNeedsTheDisk) {
   EXPECT_TRUE(absent.ok() && !absent->has_value()) << "the filters are always in memory";
 }
 
+// With a limit of open files, RocksDB opens only a few tables at its start.
+TEST(RocksEngineTest, ARecordInATableThatIsNotOpenIsNotBroken) {
+  SimStore store;
+  store.options.open_files_max = 20;
+  // Each open writes the log to a table. Tables whose keys don't overlap are never merged.
+  const auto key_of = [](uint16_t table) { return RecordKey{PartitionId(table), BucketId(1), "k"}; };
+  constexpr uint16_t kTables = 30;
+  for (uint16_t table = kTables; table > 0; --table) {
+    ASSERT_TRUE(store.Open().ok());
+    ASSERT_TRUE(store.Commit({{key_of(table), {"v"}}}).ok());
+    store.Close();
+  }
+  ASSERT_TRUE(store.Open().ok());
+  ASSERT_GT(store.Files(".sst").size(), 20u);
+  for (uint16_t table = 1; table <= kTables; ++table) {
+    const absl::Status cached = store.ReadCached(key_of(table)).status();
+    EXPECT_TRUE(cached.ok() || absl::IsUnavailable(cached)) << cached;
+    const StoreEngine::ReadResult read = store.Read(key_of(table));
+    EXPECT_TRUE(read.ok() && read->has_value() && (*read)->object == "v") << read.status();
+  }
+  EXPECT_EQ(store.tracer.Count("RecordBroken"), 0);
+}
+
 TEST(RocksEngineTest, AReadOfARecordDoesNotWaitForScans) {
   SimStore store;
   ASSERT_TRUE(store.Open().ok());
