@@ -426,7 +426,8 @@ void ReplicaStore::Impl::RestIfIdle() {
 
 void ReplicaStore::Impl::EmptyCache() {
   if (used_ || !cache_.Shrink(kRecordsPerSlice)) return;
-  loop_.Post([self = weak_from_this()] {
+  // A timer that is due runs in the next turn. Posts would run in this one, a thousand of them.
+  loop_.RunAt(MonotonicTime(), [self = weak_from_this()] {
     if (auto alive = self.lock()) alive->EmptyCache();
   });
 }

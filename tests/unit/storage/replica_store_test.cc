@@ -329,6 +329,22 @@ TEST_P(ReplicaStoreTest, AtRestTheCacheIsEmpty) {
   EXPECT_TRUE(reads_the_disk());
 }
 
+// A cache of millions of records would keep the loop from all other work for seconds.
+TEST_P(ReplicaStoreTest, OneTurnEmptiesOnlyASliceOfTheCache) {
+  constexpr int kKeys = 4000;
+  store = std::make_unique<ReplicaStore>(*sim.engine, sim.loop, size_t{64} << 20);
+  for (int i = 0; i < kKeys; ++i) Mint(absl::StrCat("k", i), "v");
+  sim.Settle();
+  for (int i = 0; i < 2; ++i) sim.engine->RestIfIdle();
+  sim.Settle();
+  for (int i = 0; i < 2; ++i) store->RestIfIdle();
+  sim.loop.RunTurn();
+  int cached = 0;
+  for (int i = 0; i < kKeys; ++i) cached += Durable(absl::StrCat("k", i)) == "v" ? 1 : 0;
+  EXPECT_GT(cached, kKeys / 2);
+  EXPECT_LT(cached, kKeys) << "no read of the others may be answered without the disk";
+}
+
 INSTANTIATE_TEST_SUITE_P(Cache, ReplicaStoreTest, ::testing::Values(0, 64 << 10),
                          [](const auto& info) { return info.param == 0 ? "Without" : "With"; });
 
