@@ -11,11 +11,14 @@
 #include "core/base/hash.h"
 #include "core/base/status_macros.h"
 #include "storage/rocks_status.h"
+#include "storage/worker_pool.h"
 
 namespace henge {
 namespace {
 
 constexpr char kStoreIdName[] = "store_id";
+// So many reads of records may wait for the disk at the same time.
+constexpr size_t kReadWorkers = 8;
 
 }  // namespace
 
@@ -30,11 +33,15 @@ absl::Status RocksEngine::Start(rocksdb::Env& env, WorkerFactory& workers) {
   HENGE_RETURN_IF_ERROR(StartStoreId(env));
   parts_.disk->Look();
   parts_.commit_worker = workers.MakeWorker("commit", [this](auto work) { RunCommits(std::move(work)); });
-  parts_.read_worker = workers.MakeWorker("read", [this](auto work) { RunReads(std::move(work)); });
+  parts_.read_worker =
+      std::make_unique<WorkerPool>(workers, "read", read_workers(), [this](auto work) { RunReads(std::move(work)); });
   // Clients wait for single records, and a node that gives data away scans hundreds of pages at once.
   parts_.scan_worker = workers.MakeWorker("scan", [this](auto work) { RunReads(std::move(work)); });
   return absl::OkStatus();
 }
+
+// The disk of a deterministic store makes nobody wait.
+size_t RocksEngine::read_workers() const { return parts_.flush_bytes != 0 ? 1 : kReadWorkers; }
 
 absl::Status RocksEngine::StartStoreId(rocksdb::Env& env) {
   HENGE_ASSIGN_OR_RETURN(std::optional<std::string> stored, ReadMeta(kStoreIdName));

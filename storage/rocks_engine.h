@@ -1,6 +1,6 @@
 // StoreEngine over one RocksDB. Internal to storage.
 //
-// Thread-safe: the loops call it, and three workers do the blocking work. A batch enters the memtable only after its
+// Thread-safe: the loops call it, and workers do the blocking work. A batch enters the memtable only after its
 // log record is synced, so every read returns durable records.
 #pragma once
 
@@ -97,8 +97,10 @@ class RocksEngine final : public StoreEngine {
   absl::Status EmptyLeaves();
   void ScanForTrees();
   void Rest();
-  // On the read worker and on the scan worker.
+  size_t read_workers() const;
+  // On the read workers and on the scan worker.
   void RunReads(std::vector<std::unique_ptr<WorkItem>> work);
+  void RunReadJob(ReadJob& job);
   void CountBroken(const RecordKey& key, const absl::Status& why);
   absl::Status StartStoreId(rocksdb::Env& env);
 

@@ -2,6 +2,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/options.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -17,9 +18,11 @@
 namespace henge {
 namespace {
 
-// The kinds of work of the read worker (records, looks at the disk) and of the scan worker (the others).
+// The kinds of work of the read workers (records, looks at the disk) and of the scan worker (the others).
 enum class ReadKind { kRecords, kPage, kSeek, kLeaf, kDiskLook };
 
+// A worker reads its keys one after another. A read of more keys is divided among the workers.
+constexpr size_t kKeysPerJob = 2;
 // A search reads this much before it answers, so that the other scans don't wait for long.
 constexpr size_t kSeekBytesMax = size_t{4} << 20;
 // So many pages are answered together, but the first ones must not wait for long.
@@ -76,11 +79,19 @@ class PageAnswers {
 
 }  // namespace
 
+// Some keys of one call of ReadBlocking. The job that ends last answers the call.
 struct RocksEngine::ReadJob : ReadWork {
+  struct Call {
+    std::vector<RecordKey> keys;
+    std::vector<ReadResult> results;  // each job writes those of its keys
+    std::atomic<size_t> jobs_open{0};
+    Executor* loop = nullptr;
+    ReadDone done;
+  };
   ReadJob() : ReadWork(ReadKind::kRecords) {}
-  std::vector<RecordKey> keys;
-  Executor* loop = nullptr;
-  ReadDone done;
+  std::shared_ptr<Call> call;
+  size_t begin = 0;
+  size_t end = 0;
 };
 
 struct RocksEngine::ScanJob : ReadWork {
@@ -184,11 +195,32 @@ void RocksEngine::CountBroken(const RecordKey& key, const absl::Status& why) {
 
 void RocksEngine::ReadBlocking(std::vector<RecordKey> keys, Executor& loop, ReadDone done) {
   uses_.fetch_add(1, std::memory_order_relaxed);
-  auto job = std::make_unique<ReadJob>();
-  job->keys = std::move(keys);
-  job->loop = &loop;
-  job->done = std::move(done);
-  parts_.read_worker->Submit(std::move(job));
+  const size_t count = keys.size();
+  const size_t jobs = std::clamp<size_t>((count + kKeysPerJob - 1) / kKeysPerJob, 1, read_workers());
+  auto call = std::make_shared<ReadJob::Call>();
+  call->keys = std::move(keys);
+  call->results.resize(count);
+  call->jobs_open.store(jobs, std::memory_order_relaxed);
+  call->loop = &loop;
+  call->done = std::move(done);
+  for (size_t i = 0; i < jobs; ++i) {
+    auto job = std::make_unique<ReadJob>();
+    job->call = call;
+    job->begin = count * i / jobs;
+    job->end = count * (i + 1) / jobs;
+    parts_.read_worker->Submit(std::move(job));
+  }
+}
+
+void RocksEngine::RunReadJob(ReadJob& job) {
+  ReadJob::Call& call = *job.call;
+  std::vector<const RecordKey*> keys;
+  keys.reserve(job.end - job.begin);
+  for (size_t i = job.begin; i < job.end; ++i) keys.push_back(&call.keys[i]);
+  std::vector<ReadResult> results = ReadRecords(keys, Blocking::kYes);
+  std::ranges::move(results, call.results.begin() + static_cast<ptrdiff_t>(job.begin));
+  if (call.jobs_open.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
+  call.loop->Post([done = std::move(call.done), all = std::move(call.results)]() mutable { done(std::move(all)); });
 }
 
 void RocksEngine::Scan(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) {
@@ -235,16 +267,9 @@ void RocksEngine::RunReads(std::vector<std::unique_ptr<WorkItem>> work) {
     const ReadKind kind = static_cast<ReadWork&>(*item).kind;
     if (kind != ReadKind::kPage) pages.Post();
     switch (kind) {
-      case ReadKind::kRecords: {
-        auto& job = static_cast<ReadJob&>(*item);
-        std::vector<const RecordKey*> keys;
-        keys.reserve(job.keys.size());
-        for (const RecordKey& key : job.keys) keys.push_back(&key);
-        job.loop->Post([done = std::move(job.done), results = ReadRecords(keys, Blocking::kYes)]() mutable {
-          done(std::move(results));
-        });
+      case ReadKind::kRecords:
+        RunReadJob(static_cast<ReadJob&>(*item));
         break;
-      }
       case ReadKind::kPage: {
         auto& job = static_cast<ScanJob&>(*item);
         absl::StatusOr<Page> page = ReadPage(job);

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
@@ -88,6 +89,26 @@ TEST_F(PosixEngineTest, MakesItsDirectoriesAndKeepsWhatIsCommitted) {
   StoreFigures figures = engine->figures();
   EXPECT_GT(figures.data_bytes, 0);
   EXPECT_GT(figures.memory_bytes, 0);
+}
+
+// Several workers share the keys of one read.
+TEST_F(PosixEngineTest, EachResultOfAReadBelongsToItsKey) {
+  ASSERT_TRUE(Open().ok());
+  for (int i = 0; i < 100; i += 3) ASSERT_TRUE(Put(absl::StrCat("key", i), absl::StrCat("value", i)).ok());
+  for (const size_t count : {0, 1, 5, 17, 100}) {
+    std::vector<RecordKey> keys;
+    for (size_t i = 0; i < count; ++i) keys.push_back(Key(absl::StrCat("key", i)));
+    std::promise<std::vector<StoreEngine::ReadResult>> answer;
+    auto future = answer.get_future();
+    engine->ReadBlocking(std::move(keys), loop,
+                         [answer = std::move(answer)](auto read) mutable { answer.set_value(std::move(read)); });
+    const std::vector<StoreEngine::ReadResult> results = future.get();
+    ASSERT_EQ(results.size(), count);
+    for (size_t i = 0; i < count; ++i) {
+      ASSERT_TRUE(results[i].ok()) << results[i].status();
+      EXPECT_EQ(results[i]->has_value() ? (*results[i])->object : "", i % 3 == 0 ? absl::StrCat("value", i) : "");
+    }
+  }
 }
 
 TEST_F(PosixEngineTest, AnotherProcessIsRefusedWhileThisOneHoldsTheLock) {
