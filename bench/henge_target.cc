@@ -3,6 +3,12 @@
 #include <utility>
 
 namespace henge::bench {
+namespace {
+
+// Of one put that finds the record full.
+constexpr int kRepeatsMax = 32;
+
+}  // namespace
 
 std::string HengeTarget::ContextTable::Take(uint64_t index) {
   const std::lock_guard lock(mutexes_[index % mutexes_.size()]);
@@ -52,20 +58,24 @@ void HengeTarget::ReadThenPut(uint64_t index, std::string_view key, std::string_
 void HengeTarget::Put(uint64_t index, std::string_view key, std::string_view value, std::string_view context,
                       Done done) {
   auto on_result = [this, index, key = std::string(key), value, done = std::move(done)](WriteResult written) mutable {
-    const bool full = absl::IsFailedPrecondition(written.status) && written.outcome == Outcome::kNotApplied;
-    if (full) return ReplaceAll(index, key, value, std::move(done));
+    if (absl::IsFailedPrecondition(written.status)) return ReplaceAll(index, key, value, kRepeatsMax, std::move(done));
     EndPut(index, std::move(written), done);
   };
   client_.PutAsync(key, value, context, call_options_, std::move(on_result));
 }
 
-void HengeTarget::ReplaceAll(uint64_t index, std::string_view key, std::string_view value, Done done) {
+void HengeTarget::ReplaceAll(uint64_t index, std::string_view key, std::string_view value, int repeats, Done done) {
   full_records_.fetch_add(1, std::memory_order_relaxed);
   CallOptions options = call_options_;
   options.blind = false;
-  client_.PutAsync(key, value, {}, std::move(options), [this, index, done = std::move(done)](WriteResult written) {
+  auto on_result = [this, index, key = std::string(key), value, repeats,
+                    done = std::move(done)](WriteResult written) mutable {
+    // The SDK doesn't repeat a put that may have been applied. To a benchmark a second one does no harm.
+    const bool in_doubt = absl::IsFailedPrecondition(written.status) && written.outcome == Outcome::kUnknown;
+    if (in_doubt && repeats > 1) return ReplaceAll(index, key, value, repeats - 1, std::move(done));
     EndPut(index, std::move(written), done);
-  });
+  };
+  client_.PutAsync(key, value, {}, std::move(options), std::move(on_result));
 }
 
 void HengeTarget::EndPut(uint64_t index, WriteResult written, const Done& done) {

@@ -48,8 +48,8 @@ class HengeTarget : public BenchTarget {
 
   void ReadThenPut(uint64_t index, std::string_view key, std::string_view value, Done done);
   void Put(uint64_t index, std::string_view key, std::string_view value, std::string_view context, Done done);
-  // The SDK reads and writes until the record has room, or until the deadline.
-  void ReplaceAll(uint64_t index, std::string_view key, std::string_view value, Done done);
+  // The SDK reads and writes until the record has room, or until the deadline. Asks it `repeats` times at most.
+  void ReplaceAll(uint64_t index, std::string_view key, std::string_view value, int repeats, Done done);
   void EndPut(uint64_t index, WriteResult written, const Done& done);
 
   Client client_;

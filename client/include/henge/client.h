@@ -226,7 +226,7 @@ class Client {
   // Replaces what `context` covers. Without a context the client reads the key first, with the default quorum, and
   // replaces what it saw. If too few owners are in reach for that, a sloppy put is made all the same
   // (WriteResult::blind). If other writers fill the record with versions after that read, the client reads again, until
-  // the deadline. A put with a context ends with FAILED_PRECONDITION in that case.
+  // the deadline. FAILED_PRECONDITION ends a put with a context instead, and one whose outcome is unknown by then.
   WriteResult Put(std::string_view key, std::string_view value, std::string_view context = {},
                   CallOptions options = {});
   // Without a context the client reads first, with the default quorum, and deletes what it saw. All attempts carry that
