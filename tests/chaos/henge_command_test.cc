@@ -115,7 +115,8 @@ TEST(HengeCommand, ABenchmarkRepeatsThePutsThatFindTheRecordFull) {
   const HengeResult bench = Henge(
       cluster.client_address(0), {"bench", "--keys", "1", "--value-size", "1MiB", "--clients", "6", "--read-share", "0",
                                   "--ops", "24", "--warm-up", "0", "--timeout", "60s", "-o", "json"});
-  EXPECT_EQ(bench.code, ExitCode::kOk) << bench.out << bench.err;
+  ASSERT_EQ(bench.code, ExitCode::kOk) << bench.out << bench.err;
+  EXPECT_EQ(nlohmann::json::parse(bench.out)["stages"][0]["put"]["errors"], 0) << bench.out;
 }
 
 }  // namespace henge_command_test
