@@ -34,11 +34,10 @@ Supervision::~Supervision() {
 }
 
 void Supervision::Started() {
-  {
-    std::lock_guard lock(mutex_);
-    started_ = true;
-  }
+  // First, so that no message about the running node overtakes it.
   manager_.Notify("READY=1");
+  std::lock_guard lock(mutex_);
+  started_ = true;
 }
 
 void Supervision::Run() {

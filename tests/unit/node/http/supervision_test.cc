@@ -19,6 +19,8 @@ namespace supervision_test {
 
 using testing::HasSubstr;
 
+constexpr std::chrono::seconds kPatience(10);
+
 // The side of the service manager: receives what the process says.
 class Manager {
  public:
@@ -29,7 +31,7 @@ class Manager {
     socklen_t size = sizeof(address);
     EXPECT_EQ(getsockname(socket_.get(), reinterpret_cast<sockaddr*>(&address), &size), 0);
     name_ = "@" + std::string(address.sun_path + 1, size - offsetof(sockaddr_un, sun_path) - 1);
-    const timeval patience{.tv_sec = 10, .tv_usec = 0};
+    const timeval patience{.tv_sec = kPatience.count(), .tv_usec = 0};
     setsockopt(socket_.get(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
   }
 
@@ -37,13 +39,16 @@ class Manager {
 
   // The next message that contains `text`; empty if none comes for a while.
   std::string Await(const std::string& text) {
-    for (;;) {
+    // The watchdog's messages never cease, so the socket's own timeout is not enough.
+    const auto until = std::chrono::steady_clock::now() + kPatience;
+    while (std::chrono::steady_clock::now() < until) {
       char message[1024];
       const ssize_t size = recv(socket_.get(), message, sizeof(message), 0);
       if (size < 0) return "";
       const std::string got(message, static_cast<size_t>(size));
       if (got.find(text) != std::string::npos) return got;
     }
+    return "";
   }
 
  private:
