@@ -42,6 +42,7 @@ std::string DefaultLines() {
   for (int i = 0; i < sk_CONF_VALUE_num(values); ++i) {
     const CONF_VALUE* value = sk_CONF_VALUE_value(values, i);
     if (absl::EndsWithIgnoreCase(value->name, "Protocol")) continue;  // MinProtocol as well
+    if (absl::EqualsIgnoreCase(value->name, "NumTickets")) continue;
     absl::StrAppend(&lines, value->name, " = ", Quoted(value->value), "\n");
   }
   return lines;
@@ -53,9 +54,10 @@ absl::Status RequireTls13() {
   // OpenSSL would load the system's configuration later, and undo this.
   OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, nullptr);
   // gRPC sets a minimum of its own, which replaces MinProtocol, but not the list of versions.
+  // A ticket costs a quarter of a handshake, and none outlives the process: it is no help after a restart.
   const std::string text =
       absl::StrCat("openssl_conf = henge\n[henge]\nssl_conf = contexts\n[contexts]\nsystem_default = rules\n[rules]\n",
-                   DefaultLines(), "Protocol = -ALL, TLSv1.3\n");
+                   DefaultLines(), "Protocol = -ALL, TLSv1.3\nNumTickets = 0\n");
   ERR_clear_error();  // a system without a configuration is fine
   const BioPtr source(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
   const ConfPtr config(NCONF_new(nullptr));

@@ -8,14 +8,26 @@ namespace henge {
 // Calls at once on one connection; more wait in the client. The SDK needs one stream, peers one for each shard.
 inline constexpr int kClientStreamsMax = 1024;
 inline constexpr int kPeerStreamsMax = 64;
+// Calls that one connection may begin in a second and cancel or leave open. A client may cancel all its calls and
+// begin as many anew. Beyond it the connection is cut.
+inline constexpr int kUnfinishedCallsPerSecond = 2048;
+// Bytes that a connection may send without the end of a message, beside one largest message for each open call. Beyond
+// it the connection is cut. Below it, a client that is merely wrong gets gRPC's error with both sizes.
+inline constexpr int kBytesWithoutMessageMax = 16 << 20;
+// The new connections of a host on probation wait for their turns, until so long after its last cut.
+inline constexpr int kProbationMs = 10'000;
+// From one turn to the next.
+inline constexpr int kProbationPauseMs = 1'000;
+// So many of one host may wait. Beyond it the oldest one is closed.
+inline constexpr size_t kProbationWaitingMax = 64;
 // Threads of gRPC for one port.
 inline constexpr int kServerThreadsMax = 16;
 // New connections of clients in a second, for each four cores, if the port encrypts. A handshake takes a thread about a
 // millisecond, and all open connections of that thread wait for it.
 inline constexpr int kHandshakesPerSecond = 150;
 inline constexpr int kCoresForHandshakes = 4;
-// With fewer than three cores, no more than this for each core.
-inline constexpr int kHandshakesPerCore = 50;
+// With fewer than four cores, no more than this for each core.
+inline constexpr int kHandshakesPerCore = 45;
 // So many may come at once after a quiet time.
 inline constexpr int kHandshakesAtOnce = 50;
 // So many may wait for their turn. Beyond it the oldest one is closed.

@@ -6,6 +6,10 @@
 // gRPC 1.51 has no bound for handshakes, and makes each on a thread that serves open connections as well. So this
 // listener hands the connections over at a pace. Those that come faster wait here, and the newest goes first.
 //
+// gRPC 1.51 has no bound for cancelled calls either, and finds a message too long only at its end. So this listener
+// cuts such connections (node/grpc/reset_watch.h, node/grpc/oversize_watch.h), and slows their hosts down
+// (process/probation.h).
+//
 // Owned by the process's set-up code, whose thread calls all methods. A thread of its own accepts, from Start() to
 // Stop().
 #pragma once
@@ -13,6 +17,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -23,23 +28,29 @@
 #include "core/runtime/clock.h"
 #include "core/runtime/repeat_guard.h"
 #include "core/runtime/tracer.h"
+#include "node/grpc/call_counts.h"
 #include "node/grpc/refused_connections.h"
 #include "process/accept_pace.h"
+#include "process/accepted_connection.h"
 #include "process/connection_count.h"
 #include "process/file_descriptor.h"
 #include "process/listen_address.h"
+#include "process/probation.h"
 
 namespace henge {
 
 struct ListenerFigures : FigureSet {
   SharedCounter refused{this, "henge_connections_refused_total",
                         "Connections refused because the node, or one host, had too many open."};
+  SharedCounter cut{this, "henge_connections_cut_total",
+                    "Connections cut for too many cancelled calls, or for a message that is far too long."};
 };
 
 struct ListenerLimits {
-  int descriptor_bound = 0;  // connections with a descriptor that is not below it are refused
-  int per_host = 0;          // connections of one client's host; 0: any number
-  int per_second = 0;        // new connections, on average; 0: any number
+  int descriptor_bound = 0;   // connections with a descriptor that is not below it are refused
+  int per_host = 0;           // connections of one client's host; 0: any number
+  int per_second = 0;         // new connections, on average; 0: any number
+  int64_t message_bytes = 0;  // the most that the server takes in one message
 };
 
 // How many encrypted connections of clients a node with so many cores takes in a second, on average. At least 1.
@@ -47,6 +58,7 @@ int HandshakesPerSecond(double cores);
 
 // Those of the clients' port. With encryption, new connections are taken at a pace that the machine's cores allow.
 ListenerLimits LimitsForClients(int descriptor_bound, int per_host, bool encrypted);
+ListenerLimits LimitsForPeers(int descriptor_bound);
 
 class Listener {
  public:
@@ -61,40 +73,42 @@ class Listener {
   // Any thread.
   const ListenerFigures& figures() const { return figures_; }
 
-  // Starts to accept, for the running server that `acceptor` belongs to. Errors as BindAddress().
+  // Starts to accept, for the running server that `acceptor` belongs to. The process has built no other server since.
+  // Errors as BindAddress().
   absl::Status Start(std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor);
   // Accepts no more. Connections that were handed over stay. A second call does nothing.
   void Stop();
 
  private:
-  struct Waiting {
-    FileDescriptor connection;
-    int socket = -1;  // that accepted it
-  };
-
   void Run();
   // False if the port can't be served any more.
   bool Accept(int socket);
   bool AcceptFailed(int error);
+  void Queue(AcceptedConnection accepted);
   // Gives gRPC as many of the waiting connections as the pace allows.
   void HandOver();
   void NoteRefusal(const std::string& why, MonotonicTime now);
+  void Cut(const std::set<TcpEnds>& connections, const char* misuse, Probation::Begins begins);
 
   const std::string address_;
   const int descriptor_bound_;
+  const int64_t message_bytes_;
   const Clock& clock_;
   Tracer& tracer_;
   const std::function<void(absl::Status)> on_broken_;
   std::vector<FileDescriptor> sockets_;
   FileDescriptor end_;  // readable once the thread has to end
   std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
+  std::unique_ptr<CallCounts> calls_;
   ListenerFigures figures_;
   // The thread's:
   RefusedConnections refused_;
   ConnectionCount count_;
   AcceptPace pace_;
-  std::deque<Waiting> waiting_;   // accepted, but not handed over; the oldest is first
-  MonotonicTime accepts_from_{};  // not earlier, after a failure
+  Probation probation_;
+  int descriptor_max_ = -1;                 // the highest that gRPC was given
+  std::deque<AcceptedConnection> waiting_;  // accepted, but not handed over; the oldest is first
+  MonotonicTime accepts_from_{};            // not earlier, after a failure
   RepeatGuard said_;
 
   std::thread thread_;

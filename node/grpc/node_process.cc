@@ -210,7 +210,7 @@ absl::Status NodeProcess::Impl::BindPorts() {
       LimitsForClients(files.client_bound, config_.connections_per_host_max, /*encrypted=*/!config_.tls.empty());
   client_port_ = std::make_unique<Listener>(std::move(clients), limits, clock_, tracer_, on_broken);
   peer_port_ =
-      std::make_unique<Listener>(std::move(peers), ListenerLimits{files.peer_bound}, clock_, tracer_, on_broken);
+      std::make_unique<Listener>(std::move(peers), LimitsForPeers(files.peer_bound), clock_, tracer_, on_broken);
   tracer_.Event(Severity::kInfo, "OpenFiles",
                 {{"most", files_max_},
                  {"for_clients", static_cast<uint64_t>(files.client_bound)},

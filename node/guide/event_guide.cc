@@ -163,6 +163,10 @@ constexpr EventRow kEventRows[] = {
      "If it happens at each stop, look for a slow disk."},
     {"ClusterRecovered", Severity::kWarning, "This node now belongs to the cluster that the survivors have made.",
      kNothing},
+    {"ConnectionCut", Severity::kWarning,
+     "The node cut the connection of a client that cancelled too many calls, or sent a message that is far too long.",
+     "Give it longer deadlines or smaller values. If you don't know it, block its address "
+     "([limits.md](limits.md#connections-that-are-cut))."},
     {"ConnectionsRefused", Severity::kWarning, "Clients have too many connections open. New ones are refused.",
      "As for [HengeFewFileDescriptors](runbooks.md#hengefewfiledescriptors)."},
     {"DataStaysReadable", Severity::kWarning,

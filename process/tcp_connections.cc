@@ -1,0 +1,77 @@
+#include "process/tcp_connections.h"
+
+#include <fcntl.h>
+#include <linux/tcp.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#include "process/connection_count.h"
+#include "process/file_descriptor.h"
+
+namespace henge {
+namespace {
+
+// `get` is getsockname or getpeername. The family is AF_UNSPEC if it fails.
+sockaddr_storage AddressOf(int descriptor, int (*get)(int, sockaddr*, socklen_t*)) {
+  sockaddr_storage address{};
+  socklen_t size = sizeof(address);
+  return get(descriptor, reinterpret_cast<sockaddr*>(&address), &size) == 0 ? address : sockaddr_storage{};
+}
+
+std::optional<TcpEnd> EndOf(const sockaddr_storage& address) {
+  constexpr size_t kMappedPrefixBytes = sizeof(in6_addr) - sizeof(in_addr);
+  if (address.ss_family == AF_INET) {
+    const auto& v4 = reinterpret_cast<const sockaddr_in&>(address);
+    return TcpEnd{std::string(reinterpret_cast<const char*>(&v4.sin_addr), sizeof(in_addr)), ntohs(v4.sin_port)};
+  }
+  if (address.ss_family != AF_INET6) return std::nullopt;
+  const auto& v6 = reinterpret_cast<const sockaddr_in6&>(address);
+  const std::string ip(reinterpret_cast<const char*>(&v6.sin6_addr), sizeof(in6_addr));
+  return TcpEnd{IN6_IS_ADDR_V4MAPPED(&v6.sin6_addr) ? ip.substr(kMappedPrefixBytes) : ip, ntohs(v6.sin6_port)};
+}
+
+}  // namespace
+
+std::optional<TcpEnds> EndsOf(int descriptor) {
+  const std::optional<TcpEnd> remote = EndOf(AddressOf(descriptor, getpeername));
+  if (!remote.has_value()) return std::nullopt;
+  const std::optional<TcpEnd> local = EndOf(AddressOf(descriptor, getsockname));
+  if (!local.has_value()) return std::nullopt;
+  return TcpEnds{*local, *remote};
+}
+
+std::map<TcpEnds, int64_t> BytesReceived(int descriptor_max, int64_t least) {
+  std::map<TcpEnds, int64_t> received;
+  for (int descriptor = 0; descriptor <= descriptor_max; ++descriptor) {
+    const auto bytes_now = [descriptor] {
+      tcp_info info{};
+      socklen_t size = sizeof(info);
+      const bool told = getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) == 0;
+      return told ? static_cast<int64_t>(info.tcpi_bytes_received) : 0;
+    };
+    const int64_t bytes = bytes_now();
+    if (bytes <= least) continue;
+    const std::optional<TcpEnds> ends = EndsOf(descriptor);
+    // If another connection has got the number meanwhile, the count has begun anew.
+    if (ends.has_value() && bytes_now() >= bytes) received[*ends] = bytes;
+  }
+  return received;
+}
+
+std::vector<std::string> CutConnections(const std::set<TcpEnds>& connections, int descriptor_max) {
+  std::vector<std::string> hosts;
+  for (int descriptor = 0; descriptor <= descriptor_max && hosts.size() < connections.size(); ++descriptor) {
+    const std::optional<TcpEnds> ends = EndsOf(descriptor);
+    if (!ends.has_value() || !connections.contains(*ends)) continue;
+    // The owner may close the descriptor at any moment, and another connection may get its number. A copy stays.
+    const FileDescriptor copy(fcntl(descriptor, F_DUPFD_CLOEXEC, 0));
+    if (EndsOf(copy.get()) != ends) continue;
+    hosts.push_back(ClientHost(AddressOf(copy.get(), getpeername)));
+    // connect(2) with this family dissolves the connection. After shutdown() the owner would still read megabytes.
+    const sockaddr nowhere{.sa_family = AF_UNSPEC, .sa_data = {}};
+    if (connect(copy.get(), &nowhere, sizeof(nowhere)) != 0) shutdown(copy.get(), SHUT_RDWR);
+  }
+  return hosts;
+}
+
+}  // namespace henge

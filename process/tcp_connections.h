@@ -1,0 +1,40 @@
+// Looks at and ends TCP connections whose descriptors belong to a library.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace henge {
+
+struct TcpEnd {
+  std::string ip;  // 4 or 16 bytes, in the order of the network. An IPv4 address that is mapped to IPv6 has 4
+  uint16_t port = 0;
+
+  auto operator<=>(const TcpEnd&) const = default;
+};
+
+struct TcpEnds {
+  TcpEnd local;
+  TcpEnd remote;
+
+  auto operator<=>(const TcpEnds&) const = default;
+};
+
+// Those of a descriptor; none if it is no connected TCP socket.
+std::optional<TcpEnds> EndsOf(int descriptor);
+
+// The bytes that have come over each connection with a descriptor up to `descriptor_max`, if they are more than
+// `least`.
+std::map<TcpEnds, int64_t> BytesReceived(int descriptor_max, int64_t least);
+
+// Resets these connections, and drops what they have received. The owner's next read fails, and the owner closes the
+// descriptor. Returns the remote host of each connection that a descriptor up to `descriptor_max` still had, as
+// ClientHost() names it. Any thread.
+std::vector<std::string> CutConnections(const std::set<TcpEnds>& connections, int descriptor_max);
+
+}  // namespace henge
