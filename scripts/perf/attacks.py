@@ -2,8 +2,6 @@
 """Bad clients, made of plain sockets: attacks.py NAME HOST:PORT. Prints a line once the attack has begun, and goes on
 until it is killed. scripts/measure-overload measures what good clients notice of it."""
 
-import contextlib
-import os
 import selectors
 import socket
 import struct
@@ -263,7 +261,7 @@ def oversized(address):
 
 
 def begun():
-    print("begun", flush=True)
+    print("begun", file=sys.stderr, flush=True)
 
 
 ATTACKS = {
@@ -275,17 +273,6 @@ ATTACKS = {
 }
 
 
-def yield_the_cores():
-    """Takes only what the nodes and the good clients leave of the cores, as if the attacker had a machine of its own."""
-    os.nice(19)
-    # Linux may share the cores among sessions first (sched(7), autogroup). Then only the session's own value counts.
-    with contextlib.suppress(OSError):
-        os.setsid()
-        with open("/proc/self/autogroup", "w", encoding="ascii") as group:
-            group.write("19")
-
-
 if __name__ == "__main__":
-    yield_the_cores()
     host, _, port = sys.argv[2].rpartition(":")
     ATTACKS[sys.argv[1]]((host, int(port)))

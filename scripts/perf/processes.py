@@ -47,9 +47,23 @@ def _die_with_parent():
     os.setsid()
 
 
-def _spawn(command, **settings):
-    return subprocess.Popen(command, stdin=subprocess.DEVNULL, preexec_fn=_die_with_parent, env=environment(),
-                            **settings)
+def _yield_the_cores():
+    """Takes only what the nodes and the good clients leave of the cores, as if this process had a machine of its own."""
+    os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
+    # Linux may share the cores among sessions first (sched(7), autogroup). Then only the session's own value counts.
+    with contextlib.suppress(OSError):
+        os.setsid()
+        with open("/proc/self/autogroup", "w", encoding="ascii") as group:
+            group.write("19")
+
+
+def _spawn(command, yields=False, **settings):
+    def prepare():
+        _die_with_parent()
+        if yields:
+            _yield_the_cores()
+
+    return subprocess.Popen(command, stdin=subprocess.DEVNULL, preexec_fn=prepare, env=environment(), **settings)
 
 
 class Processes:
@@ -114,8 +128,9 @@ def run_to_end(command, processes, timeout_s):
 class Load:
     """A program that runs beside the script, such as a load generator that announces its phases on stderr."""
 
-    def __init__(self, command):
-        self._child = _spawn(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+    def __init__(self, command, yields=False):
+        """`yields`: it runs at the lowest priority."""
+        self._child = _spawn(command, yields, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
     @property
     def pid(self):
