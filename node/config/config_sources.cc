@@ -22,20 +22,6 @@ constexpr char kPrefix[] = "HENGE_";
 // Variables of the `henge` command and of our scripts, which may well be set where a node is started.
 constexpr std::string_view kForeignVariables[] = {"HENGE_ENDPOINT", "HENGE_ENDPOINTS", "HENGE_TOKEN_FILE"};
 
-struct ActionFlag {
-  std::string_view flag;
-  CommandAction action;
-};
-constexpr ActionFlag kActionFlags[] = {{"--help", CommandAction::kHelp},
-                                       {"-h", CommandAction::kHelp},
-                                       {"--version", CommandAction::kVersion},
-                                       {"--print-config", CommandAction::kPrintConfig},
-                                       {"--print-reference", CommandAction::kPrintReference},
-                                       {"--print-events", CommandAction::kPrintEvents},
-                                       {"--print-errors", CommandAction::kPrintErrors},
-                                       {"--print-man", CommandAction::kPrintMan},
-                                       {"--check-config", CommandAction::kCheckConfig}};
-
 absl::Status Unknown(const char* what, const std::string& name, const std::vector<std::string>& known,
                      const std::string& where) {
   const std::string nearest = NearestName(name, known);

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -30,6 +31,26 @@ enum class CommandAction : uint8_t {
   kPrintMan,
   kCheckConfig,
 };
+
+// A flag that makes henged print something and end. The parser, --help and the manual page read this list.
+struct ActionFlag {
+  std::string_view flag;
+  CommandAction action;
+  std::string_view doc;
+};
+inline constexpr ActionFlag kActionFlags[] = {
+    {"--check-config", CommandAction::kCheckConfig,
+     "Prints the settings with where each is from. If a node would not start with them, it says why, and the exit "
+     "status is that of the start."},
+    {"--print-config", CommandAction::kPrintConfig, "Prints a sample file with every setting."},
+    {"--print-reference", CommandAction::kPrintReference, "Prints the page about all settings in Markdown."},
+    {"--print-events", CommandAction::kPrintEvents,
+     "Prints what the events of the log mean, and what to do about them."},
+    {"--print-errors", CommandAction::kPrintErrors, "Prints what the codes of errors mean, and what to do about them."},
+    {"--print-man", CommandAction::kPrintMan, "Prints the manual page."},
+    {"--version", CommandAction::kVersion, "Prints the version."},
+    {"--help", CommandAction::kHelp, "Prints the options and the settings."},
+    {"-h", CommandAction::kHelp, "The same as --help."}};
 
 struct Command {
   CommandAction action = CommandAction::kRun;

@@ -8,11 +8,15 @@
 #include "absl/strings/str_replace.h"
 #include "core/base/manual_page.h"
 #include "node/config/config_schema.h"
+#include "node/config/config_sources.h"
 #include "node/config/config_value.h"
 #include "node/version.h"
 
 namespace henge {
 namespace {
+
+constexpr char kFileOption[] = "--config FILE";
+constexpr char kFileOptionDoc[] = "Settings in TOML. HENGE_CONFIG does the same.";
 
 std::string Quoted(const ConfigKey& key, const std::string& value) {
   if (key.kind == ConfigKind::kInteger) return value;
@@ -61,17 +65,14 @@ std::string HelpText() {
       "henged: a node of a Henge cluster\n\n"
       "  henged                              a single node, data in ./henge-data\n"
       "  henged --name n1 --initial-cluster  n1=10.0.0.1:7400/10.0.0.1:7401,n2=...   a first member of a cluster\n"
-      "  henged --join 10.0.0.1:7401         a new member of a running cluster\n\n"
-      "  --config FILE        settings in TOML (HENGE_CONFIG)\n"
-      "  --check-config       prints the settings with where each is from, says whether a node would start, and ends\n"
-      "  --print-config       prints a sample file with every setting, and ends\n"
-      "  --print-reference    prints the page about all settings in Markdown, and ends\n"
-      "  --print-events       prints what the events of the log mean and what to do about them, and ends\n"
-      "  --print-errors       prints the same for the codes of errors, and ends\n"
-      "  --print-man          prints the manual page, and ends\n"
-      "  --version, --help\n\n"
-      "Every setting is a flag, a variable of the environment and a key of the file; the first of these that is given "
-      "counts. A flag for no or yes may stand alone, and then means yes.\n\n";
+      "  henged --join 10.0.0.1:7401         a new member of a running cluster\n\n";
+  absl::StrAppend(&out, "  ", kFileOption, "\n", Wrapped(kFileOptionDoc, "      "));
+  for (const ActionFlag& one : kActionFlags) {
+    absl::StrAppend(&out, "  ", std::string(one.flag), "\n", Wrapped(one.doc, "      "));
+  }
+  out +=
+      "\nEvery setting is a flag, a variable of the environment and a key of the file; the first of these that is "
+      "given counts. A flag for no or yes may stand alone, and then means yes.\n\n";
   for (const ConfigKey& key : ConfigSchema()) {
     absl::StrAppend(&out, "  ", FlagOf(key), "  (", EnvironmentOf(key), "; ", std::string(key.name), ")",
                     DefaultOf(key).empty() ? "" : absl::StrCat("  default ", DefaultOf(key)), "\n",
@@ -137,14 +138,8 @@ std::string HengedManualPage() {
       "A node keeps a part of the data of a Henge cluster and serves clients. Without settings it is a cluster of its "
       "own, with its data in ./henge-data. henge(1) reads and writes, and looks after the cluster.");
   page.Section("OPTIONS");
-  page.Item("--config FILE", "Settings in TOML. HENGE_CONFIG does the same.");
-  page.Item("--check-config",
-            "Print the settings with where each is from, and end. If a node would not start with them, say why. "
-            "The exit status is then that of the start.");
-  page.Item("--print-config", "Print a sample file with every setting, and end.");
-  page.Item("--print-reference", "Print the page about all settings in Markdown, and end.");
-  page.Item("--print-man", "Print this page, and end.");
-  page.Item("--version, --help", "Print the version or a summary, and end.");
+  page.Item(kFileOption, kFileOptionDoc);
+  for (const ActionFlag& one : kActionFlags) page.Item(std::string(one.flag), std::string(one.doc));
   page.Section("SETTINGS");
   page.Text(
       "Each setting is a flag, a variable of the environment and a key of the file. The first of these that is given "

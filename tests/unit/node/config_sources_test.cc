@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "absl/strings/str_replace.h"
 #include "node/config/config_file.h"
 #include "node/config/config_schema.h"
 #include "node/config/config_texts.h"
@@ -288,6 +289,14 @@ TEST(ConfigTexts, TheSampleIsTheDefaults) {
   for (const ConfigKey& key : ConfigSchema()) {
     EXPECT_EQ(command->settings.at(std::string(key.name)).value, DefaultOf(key)) << key.name;
     EXPECT_THAT(command->settings.at(std::string(key.name)).origin, HasSubstr("file")) << key.name;
+  }
+}
+
+TEST(ConfigTexts, HelpAndManualNameEveryOption) {
+  const std::string manual = absl::StrReplaceAll(HengedManualPage(), {{"\\-", "-"}});
+  for (const ActionFlag& one : kActionFlags) {
+    EXPECT_THAT(HelpText(), HasSubstr(one.flag));
+    EXPECT_THAT(manual, HasSubstr(one.flag));
   }
 }
 
