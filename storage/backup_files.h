@@ -64,7 +64,7 @@ class BackupWriter final : public PartWriter {
   // Copies the two stores in `place.scratch`, "data" and "hints". Tables that this store already has in backup `base`
   // are only read there, and copied again if they are damaged. `head` has everything except the list of files.
   // ALREADY_EXISTS: there is such a part. RESOURCE_EXHAUSTED: a disk has too little space. NOT_FOUND: there is no
-  // backup `base`.
+  // backup `base`. FAILED_PRECONDITION: its part of this name is of another cluster.
   static absl::StatusOr<std::unique_ptr<BackupWriter>> Begin(BackupPlace place, BackupManifest head, std::string base);
   ~BackupWriter() override;
 

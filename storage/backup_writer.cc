@@ -73,8 +73,12 @@ absl::StatusOr<std::unique_ptr<BackupWriter>> BackupWriter::Begin(BackupPlace pl
       return absl::NotFoundError(absl::StrCat("there is no backup ", base, " in ", writer->place_.dir,
                                               " to build on: name another one, or make a full backup"));
     }
-    // A member that was not there yet, or has another store by now, copies everything.
     absl::StatusOr<BackupManifest> found = ReadManifest(part);
+    if (found.ok() && found->state.origin() != writer->manifest_.state.origin()) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "the backup ", base, " is of another cluster: build on one of this cluster, or make a full backup"));
+    }
+    // A member that was not there yet, or has another store by now, copies everything.
     if (found.ok() && found->store == writer->manifest_.store) earlier = *std::move(found);
   }
   HENGE_RETURN_IF_ERROR(writer->Plan(earlier.has_value() ? &*earlier : nullptr));

@@ -307,6 +307,15 @@ TEST_F(BackupFilesTest, AnIncrementIsReadTogetherWithItsBase) {
   EXPECT_TRUE(fs::is_empty(place.dir));
 }
 
+TEST_F(BackupFilesTest, ABaseOfAnotherClusterIsRefused) {
+  FillAndTake("full");
+  BackupManifest head = ManifestOf("more", 1);
+  head.state.cluster = ClusterId(head.state.cluster.value() + 1);
+  const absl::Status refused = BackupWriter::Begin(place, head, "full").status();
+  EXPECT_THAT(std::string(refused.message()), HasSubstr("the backup full is of another cluster"));
+  EXPECT_FALSE(fs::exists(fs::path(place.dir) / "more"));
+}
+
 TEST_F(BackupFilesTest, AnIncrementWhoseBaseIsDeletedMeanwhileIsNoBackup) {
   FillAndTake("full");
   auto writer = Copy("more", "full");
