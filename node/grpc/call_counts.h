@@ -1,4 +1,4 @@
-// What a server has counted of its connections. The watches of a port read it, on the thread that accepts.
+// The counts of calls and messages on the connections of a server. The thread that accepts reads them.
 #pragma once
 
 #include <cstdint>
