@@ -231,8 +231,7 @@ absl::StatusOr<uint64_t> RocksEngine::Rewrite(LeafId leaf) {
   return wrong;
 }
 
-// From both ends of the segment up to a block that can't be read. No range is deleted at once: RocksDB 7.8 can't do
-// that in memtables with insert hints.
+// From both ends of the segment up to a block that can't be read.
 void RocksEngine::DeleteReadable(LeafId leaf, rocksdb::WriteBatch* batch) {
   const std::string begin = SegmentBegin(leaf), end = SegmentEnd(leaf);
   const rocksdb::Slice begin_slice = begin, end_slice = end;

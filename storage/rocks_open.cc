@@ -101,7 +101,10 @@ absl::StatusOr<RocksBase> OpenRocksBase(const StoreOptions& options, RocksFamili
   rocks.sst_file_manager =
       CompactionRoom::MakeFileManager(*env, dir.DatabasePath(), slowly ? kBytesDeletedPerSecond : 0);
   std::vector<rocksdb::ColumnFamilyDescriptor> descriptors = {{rocksdb::kDefaultColumnFamilyName, rocks}};
-  if (families == RocksFamilies::kWithLeaves) descriptors.emplace_back(kLeavesFamily, MakeLeavesOptions(rocks));
+  if (families == RocksFamilies::kWithLeaves) {
+    descriptors.front().options = MakeRecordsOptions(options, rocks);
+    descriptors.emplace_back(kLeavesFamily, MakeLeavesOptions(rocks));
+  }
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   rocksdb::Status status = rocksdb::DB::Open(rocks, dir.DatabasePath(), descriptors, &handles, &opened);
   base.db.reset(opened);

@@ -18,6 +18,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "storage/compaction_room.h"
+#include "storage/record_memtable.h"
 #include "storage/rocks_status.h"
 #include "storage/write_pace.h"
 
@@ -273,12 +274,21 @@ rocksdb::Options MakeRocksOptions(const StoreOptions& wanted, rocksdb::Env* env,
   return options;
 }
 
+rocksdb::ColumnFamilyOptions MakeRecordsOptions(const StoreOptions& wanted, const rocksdb::Options& store) {
+  rocksdb::ColumnFamilyOptions records(store);
+  // A simulated store has few records and many flushes, each of which would clear all buckets.
+  records.memtable_factory = MakeRecordMemtables(wanted.deterministic ? kSmallArenaBytes : wanted.write_buffer_bytes);
+  records.memtable_insert_with_hint_prefix_extractor = nullptr;
+  return records;
+}
+
 rocksdb::ColumnFamilyOptions MakeLeavesOptions(const rocksdb::Options& store) {
   rocksdb::ColumnFamilyOptions leaves(store);
   leaves.enable_blob_files = false;
   leaves.memtable_whole_key_filtering = false;
   leaves.memtable_prefix_bloom_size_ratio = 0;
   // Leaves are read once, at the open: sorting them can wait for the flush.
+  leaves.memtable_insert_with_hint_prefix_extractor = nullptr;
   leaves.memtable_factory = std::make_shared<rocksdb::VectorRepFactory>();
   leaves.compression = rocksdb::kNoCompression;  // hashes don't shrink
   leaves.bottommost_compression = rocksdb::kNoCompression;

@@ -21,6 +21,9 @@ std::shared_ptr<rocksdb::Cache> MakeBlockCache(const StoreOptions& options);
 rocksdb::Options MakeRocksOptions(const StoreOptions& options, rocksdb::Env* env, std::shared_ptr<rocksdb::Cache> cache,
                                   std::shared_ptr<StickyStatus> sticky);
 
+// The column family of the records. Hints have other keys, and keep the options of their store.
+rocksdb::ColumnFamilyOptions MakeRecordsOptions(const StoreOptions& options, const rocksdb::Options& store);
+
 // The column family of the Merkle leaves: a few million small values at most, each overwritten now and then.
 inline constexpr char kLeavesFamily[] = "leaves";
 rocksdb::ColumnFamilyOptions MakeLeavesOptions(const rocksdb::Options& store);
