@@ -27,6 +27,7 @@ namespace {
 
 constexpr int kBloomBitsPerKey = 10;
 constexpr size_t kBlockBytes = 8192;
+constexpr int kRecordsPerRestart = 2;
 constexpr int kBackgroundJobs = 2;
 constexpr size_t kLevelsAsTheyAre = 2;
 constexpr size_t kDenseLevelsFrom = 4;
@@ -195,6 +196,10 @@ void SetTables(const StoreOptions& wanted, std::shared_ptr<rocksdb::Cache> cache
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kBloomBitsPerKey));
   table.cache_index_and_filter_blocks = false;  // a read that may not block always finds them
   table.format_version = 5;
+  // Each step from one record of a block to the next misses the processor's caches. Keys begin with hashes, so they
+  // share little that longer runs could save.
+  table.block_restart_interval = kRecordsPerRestart;
+  table.data_block_index_type = rocksdb::BlockBasedTableOptions::kDataBlockBinaryAndHash;
   options->table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   SetCompression(options);
   options->enable_blob_files = true;
