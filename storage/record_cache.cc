@@ -1,6 +1,9 @@
 #include "storage/record_cache.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "absl/container/inlined_vector.h"
 
 namespace henge {
 namespace {
@@ -8,11 +11,37 @@ namespace {
 constexpr size_t kShareOfOneRecord = 8;
 // An index entry with its share of free places, and malloc's overhead for the strings.
 constexpr size_t kOverheadBytes = 24;
+constexpr size_t kCacheLineBytes = 64;
+// Beyond it the processor sees by itself that a record is read in order.
+constexpr size_t kPrefetchedBytesMax = 512;
+constexpr size_t kPrefetchedKeysUsual = 64;
+
+void PrefetchBytes(const void* begin, size_t bytes) {
+  for (size_t at = 0; at < std::min(bytes, kPrefetchedBytesMax); at += kCacheLineBytes) {
+    __builtin_prefetch(static_cast<const char*>(begin) + at);
+  }
+}
 
 }  // namespace
 
 size_t RecordCache::BytesOf(const Slot& slot) {
   return sizeof(Slot) + kOverheadBytes + slot.key.key.capacity() + slot.record.object.capacity();
+}
+
+void RecordCache::Prefetch(std::span<const size_t> hashes) const {
+  for (const size_t hash : hashes) indexes_[IndexNumber(hash)].prefetch(AnyKey{hash});
+  absl::InlinedVector<const Slot*, kPrefetchedKeysUsual> slots;
+  for (const size_t hash : hashes) {
+    const Index& index = indexes_[IndexNumber(hash)];
+    const auto found = index.find(AnyKey{hash});
+    if (found == index.end()) continue;
+    slots.push_back(&slots_[found->at]);
+    PrefetchBytes(slots.back(), sizeof(Slot));
+  }
+  for (const Slot* slot : slots) {
+    PrefetchBytes(slot->key.key.data(), slot->key.key.size());
+    PrefetchBytes(slot->record.object.data(), slot->record.object.size());
+  }
 }
 
 const StoredRecord* RecordCache::Find(HashedKey key, Place* place) {

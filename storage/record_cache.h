@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <span>
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
@@ -38,6 +39,10 @@ class RecordCache {
   using Place = uint32_t;
   static constexpr Place kNoPlace = UINT32_MAX;
 
+  // Lets the processor fetch what Find() will read for keys with these hashes, and the first bytes of their records. It
+  // changes nothing. One Find() waits for the memory four times in a row; here the waits of all keys overlap.
+  void Prefetch(std::span<const size_t> hashes) const;
+
   // The record, or null if it is not cached. Valid until the next Put or Erase.
   const StoredRecord* Find(HashedKey key, Place* place = nullptr);
 
@@ -66,10 +71,15 @@ class RecordCache {
     uint32_t at;
     uint32_t hash;
   };
+  // Matches the entry of any key with this hash.
+  struct AnyKey {
+    size_t hash;
+  };
   struct EntryHash {
     using is_transparent = void;
     size_t operator()(const Entry& entry) const { return entry.hash; }
     size_t operator()(const HashedKey& key) const { return static_cast<uint32_t>(key.hash); }
+    size_t operator()(AnyKey key) const { return static_cast<uint32_t>(key.hash); }
   };
   struct EntryEqual {
     using is_transparent = void;
@@ -77,12 +87,14 @@ class RecordCache {
     bool operator()(const Entry& entry, const HashedKey& key) const {
       return entry.hash == static_cast<uint32_t>(key.hash) && (*slots)[entry.at].key == key.key;
     }
+    bool operator()(const Entry& entry, AnyKey key) const { return entry.hash == static_cast<uint32_t>(key.hash); }
     const std::deque<Slot>* slots;
   };
   using Index = absl::flat_hash_set<Entry, EntryHash, EntryEqual>;  // looked up only, never iterated
   static constexpr size_t kIndexes = 256;
 
-  Index& IndexOf(HashedKey key) { return indexes_[(key.hash >> 32) % kIndexes]; }
+  static size_t IndexNumber(size_t hash) { return (hash >> 32) % kIndexes; }
+  Index& IndexOf(HashedKey key) { return indexes_[IndexNumber(key.hash)]; }
   void Unindex(HashedKey key) { IndexOf(key).erase(key); }
   static size_t BytesOf(const Slot& slot);
   Place PlaceOf(HashedKey key);

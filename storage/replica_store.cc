@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
 #include "absl/container/node_hash_map.h"
 #include "core/base/check.h"
 #include "core/model/ring/slot.h"
@@ -109,6 +110,7 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
  private:
   void EmptyCache();
   void NoteBroken(const RecordKey& key, const absl::Status& status);
+  void Prefetch(const std::vector<Request>& requests) const;
   void FlushReads();
   bool NeedsStore(const Request& request) const;
   bool MayBeCached(const RecordKey& key) const {
@@ -172,6 +174,12 @@ bool ReplicaStore::Impl::NeedsStore(const Request& request) const {
   return !IsOverlaid(KeyOf(request)) && !IsOnDisk(KeyOf(request));
 }
 
+void ReplicaStore::Impl::Prefetch(const std::vector<Request>& requests) const {
+  absl::InlinedVector<size_t, Batch::kItemsUsual> hashes;
+  for (const Request& request : requests) hashes.push_back(KeyOf(request).hash);
+  cache_.Prefetch(hashes);
+}
+
 // The cache takes new records only after all answers are delivered, because these point into the cache.
 void ReplicaStore::Impl::FlushReads() {
   std::vector<Request> requests = std::exchange(requests_, {});
@@ -179,6 +187,7 @@ void ReplicaStore::Impl::FlushReads() {
     for (Request& request : requests) Refuse(request, health);
     return;
   }
+  Prefetch(requests);
   std::vector<Seen> seen(requests.size());
   std::vector<const RecordKey*> keys;
   std::vector<size_t> asked;  // the index in `requests` of each key
