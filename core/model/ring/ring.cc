@@ -32,6 +32,17 @@ std::vector<uint16_t> NextLists(const std::vector<PreferenceList>& lists) {
   return next;
 }
 
+// Ring::run_start_
+std::vector<uint16_t> RunStarts(const ClusterState& state) {
+  std::vector<uint16_t> starts(state.owners.size());
+  for (size_t i = 1; i < starts.size(); ++i) {
+    const bool same =
+        i < state.epochs.size() && state.epochs[i] == state.epochs[i - 1] && state.owners[i] == state.owners[i - 1];
+    starts[i] = same ? starts[i - 1] : static_cast<uint16_t>(i);
+  }
+  return starts;
+}
+
 // Ring::moves_
 std::vector<const PartitionMove*> MovesByPartition(const ClusterState& state) {
   std::vector<const PartitionMove*> moves;
@@ -49,17 +60,19 @@ Ring::Ring(ClusterState state)
     : state_(std::move(state)),
       digest_(state_.Digest()),
       next_list_(NextLists(state_.owners)),
+      run_start_(RunStarts(state_)),
       moves_(MovesByPartition(state_)) {}
 
 Ring::Ring(ClusterState state, uint64_t digest)
     : state_(std::move(state)),
       digest_(digest),
       next_list_(NextLists(state_.owners)),
+      run_start_(RunStarts(state_)),
       moves_(MovesByPartition(state_)) {}
 
 std::span<const MemberId> Ring::Owners(PartitionId partition) const {
   if (partition.value() >= state_.owners.size()) return {};
-  return state_.owners[partition.value()];
+  return state_.owners[run_start_[partition.value()]];
 }
 
 bool Ring::IsOwner(PartitionId partition, MemberId member) const {
@@ -83,8 +96,8 @@ bool Ring::Holds(PartitionId partition, MemberId member) const {
 }
 
 LayoutEpoch Ring::Epoch(PartitionId partition) const {
-  if (partition.value() >= state_.epochs.size()) return LayoutEpoch(0);
-  return state_.epochs[partition.value()];
+  if (partition.value() >= std::min(state_.epochs.size(), run_start_.size())) return LayoutEpoch(0);
+  return state_.epochs[run_start_[partition.value()]];
 }
 
 ConflictPolicy Ring::ConflictOf(BucketId bucket) const {

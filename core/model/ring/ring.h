@@ -46,7 +46,10 @@ class Ring {
  private:
   ClusterState state_;
   uint64_t digest_;
-  std::vector<uint16_t> next_list_;          // for each partition, the first one after it (wrapping) whose list differs
+  std::vector<uint16_t> next_list_;  // for each partition, the first one after it (wrapping) whose list differs
+  // For each partition, the first of its neighbours with the same list and epoch. Requests read those few, which stay
+  // in the processor's cache.
+  std::vector<uint16_t> run_start_;
   std::vector<const PartitionMove*> moves_;  // for each partition, in state_; empty if none moves
 };
 

@@ -22,6 +22,13 @@ ClusterState StateOf(int members, int zones) {
   return *MakeInitialState("token", 3, list);
 }
 
+TEST(RingTest, NeighboursWithOneListMayDifferInTheirEpochs) {
+  ClusterState state = StateOf(1, 0);
+  state.epochs[1] = state.epochs[2] = LayoutEpoch(9);
+  const Ring ring(state);
+  for (uint16_t p = 0; p < 4; ++p) EXPECT_EQ(ring.Epoch(PartitionId(p)), state.epochs[p]) << p;
+}
+
 TEST(RingTest, OwnersAndEpochsAreThoseOfTheState) {
   const Ring ring(StateOf(5, 0));
   EXPECT_EQ(ring.digest(), ring.state().Digest());
