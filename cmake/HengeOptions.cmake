@@ -40,6 +40,8 @@ endif()
 
 add_compile_options(-Wall -Wextra -Wpedantic -Werror -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough
                     -fno-omit-frame-pointer -fstack-protector-strong)
+# Otherwise position-independent code inlines no function that another library could replace at run time.
+add_compile_options(-fno-semantic-interposition)
 # GCC 12 reports these inside the standard library and inlined Abseil for correct code.
 add_compile_options(-Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread
                     -Wno-restrict -Wno-missing-field-initializers -Wno-dangling-pointer)
