@@ -6,6 +6,7 @@
 // with a read can still commit and send.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <utility>
 
@@ -30,8 +31,9 @@ class Executor {
   virtual void Post(Closure closure) = 0;
 
   // As Post, but a sleeping loop may run a few turns on the caller's thread before this returns, instead of waking its
-  // own thread. The caller must hold no lock and have nothing more urgent to do. Any thread.
-  virtual void PostAndHelp(Closure closure) { Post(std::move(closure)); }
+  // own thread. The caller must hold no lock and have nothing more urgent to do. `items` is the number of requests or
+  // answers that the closure brings. Any thread.
+  virtual void PostAndHelp(size_t /*items*/, Closure closure) { Post(std::move(closure)); }
 
   // Runs `closure` at `when` or soon after. Loop only.
   virtual TimerId RunAt(MonotonicTime when, Closure closure) = 0;

@@ -324,8 +324,9 @@ void ClientServer::Dispatch(Pass pass, const std::shared_ptr<Session>& session,
     if (by_shard[i].empty()) continue;
     const int shard = static_cast<int>(i);
     std::shared_ptr<ReplyStream> stream = session;
+    const size_t count = by_shard[i].size();
     node_.executor(shard).PostAndHelp(
-        [pass, edge = edges_[i].get(), stream = std::move(stream), calls = std::move(by_shard[i])]() mutable {
+        count, [pass, edge = edges_[i].get(), stream = std::move(stream), calls = std::move(by_shard[i])]() mutable {
           edge->Serve(pass, std::move(stream), std::move(calls));
         });
   }

@@ -128,7 +128,8 @@ void ShardTransport::SendTo(int peer) {
 }
 
 void ShardTransport::PostAnswers(std::vector<Answer> answers) {
-  loop_.PostAndHelp([this, answers = std::move(answers)]() mutable {
+  const size_t count = answers.size();
+  loop_.PostAndHelp(count, [this, answers = std::move(answers)]() mutable {
     for (Answer& answer : answers) {
       PendingCalls::Call* call = pending_.Find(answer.id);
       if (call == nullptr) continue;  // it has failed already

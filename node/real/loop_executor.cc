@@ -62,14 +62,20 @@ void LoopExecutor::Post(Closure closure) {
   if (wake) wake_.notify_one();
 }
 
-void LoopExecutor::PostAndHelp(Closure closure) {
+void LoopExecutor::PostAndHelp(size_t items, Closure closure) {
   if (OnLoop()) {
     loop_.Post(std::move(closure));
     return;
   }
   {
-    std::lock_guard lock(mutex_);
+    std::unique_lock lock(mutex_);
     if (closed_) return;
+    if (items >= kItemsOfHighLoad) posts_without_loan_ = kPostsWithoutLoan;
+    if (posts_without_loan_ > 0) {
+      --posts_without_loan_;
+      lock.unlock();
+      return Post(std::move(closure));
+    }
     inbox_.push_back(std::move(closure));
     if (!sleeping_ || stopping_) return;
     sleeping_ = false;

@@ -5,7 +5,8 @@
 // timers that are due, and the phases. Only the first post to a sleeping loop wakes its thread.
 //
 // PostAndHelp lends a sleeping loop to the caller. While `lent_` is set, the caller's thread is the loop, and the
-// loop's own thread stays asleep. The loan saves two context switches for each incoming frame.
+// loop's own thread stays asleep. The loan saves two context switches for each incoming frame. Large frames show a high
+// load, and suspend the loans. The caller then goes on to read further frames, so that one turn serves them all.
 //
 // Before Start(), the thread that made the loop counts as the loop; after Join(), the thread that joined it. That
 // thread may create and destroy the objects that live on the loop.
@@ -29,6 +30,10 @@ struct LoopOptions {
   size_t turn_closures_max = 1024;  // from other threads in one turn, and as many from the loop itself
 };
 
+// After a PostAndHelp with so many items, that call and the following ones only post.
+inline constexpr size_t kItemsOfHighLoad = 8;
+inline constexpr int kPostsWithoutLoan = 32;
+
 class LoopExecutor final : public Executor {
  public:
   LoopExecutor(const Clock& clock, LoopOptions options);
@@ -49,7 +54,7 @@ class LoopExecutor final : public Executor {
   bool OnLoop() const { return std::this_thread::get_id() == home_.load(std::memory_order_relaxed); }
 
   void Post(Closure closure) override;
-  void PostAndHelp(Closure closure) override;
+  void PostAndHelp(size_t items, Closure closure) override;
   TimerId RunAt(MonotonicTime when, Closure closure) override;
   void Cancel(TimerId timer) override;
   void AtTurnEnd(TurnPhase phase, Closure closure) override;
@@ -75,6 +80,7 @@ class LoopExecutor final : public Executor {
   bool sleeping_ = false;
   MonotonicTime sleeps_until_;  // while it sleeps
   bool lent_ = false;
+  int posts_without_loan_ = 0;  // that are left
   bool awaits_return_ = false;  // its own thread woke while it was lent
   bool stopping_ = false;
   bool closed_ = false;

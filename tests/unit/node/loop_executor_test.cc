@@ -50,7 +50,7 @@ TEST_F(LoopExecutorTest, AHelperRunsTheTurnOfASleepingLoop) {
   bool on_loop = false;
   const auto give_up = std::chrono::steady_clock::now() + std::chrono::seconds(20);
   while (!helped && std::chrono::steady_clock::now() < give_up) {
-    loop_.PostAndHelp([&, me = std::this_thread::get_id()] {
+    loop_.PostAndHelp(1, [&, me = std::this_thread::get_id()] {
       if (std::this_thread::get_id() != me) return;
       on_loop = loop_.OnLoop();
       helped = true;
@@ -60,6 +60,22 @@ TEST_F(LoopExecutorTest, AHelperRunsTheTurnOfASleepingLoop) {
   EXPECT_TRUE(on_loop) << "the helping thread acts as the loop during the turn";
   EXPECT_FALSE(loop_.OnLoop()) << "the thread is not the loop after the turn";
   EXPECT_TRUE(RunAndWait(loop_, [] {}));
+}
+
+TEST_F(LoopExecutorTest, ALargeFrameSuspendsTheLoansForAWhile) {
+  loop_.Start();
+  const auto is_helped = [this](size_t items) {
+    std::promise<std::thread::id> ran;
+    loop_.PostAndHelp(items, [&ran] { ran.set_value(std::this_thread::get_id()); });
+    return ran.get_future().get() == std::this_thread::get_id();
+  };
+  const auto give_up = std::chrono::steady_clock::now() + std::chrono::seconds(20);
+  for (int round = 0; round < 20; ++round) {
+    // After a loan the loop sleeps, so the next call could borrow it too.
+    while (!is_helped(kItemsOfHighLoad - 1)) ASSERT_LT(std::chrono::steady_clock::now(), give_up);
+    ASSERT_FALSE(is_helped(kItemsOfHighLoad));
+    for (int i = 1; i < kPostsWithoutLoan; ++i) ASSERT_FALSE(is_helped(1)) << i;
+  }
 }
 
 TEST_F(LoopExecutorTest, HelpersAndTheThreadAreNeverTheLoopAtOnce) {
@@ -83,7 +99,7 @@ TEST_F(LoopExecutorTest, HelpersAndTheThreadAreNeverTheLoopAtOnce) {
         if (i % 3 == 0) {
           loop_.Post(closure);
         } else {
-          loop_.PostAndHelp(closure);
+          loop_.PostAndHelp(1, closure);
         }
       }
     });
@@ -105,7 +121,7 @@ TEST_F(LoopExecutorTest, ATimerThatAHelperArmedFires) {
   ASSERT_TRUE(RunAndWait(loop_, [this] { loop_.RunAt(clock_.Now() + std::chrono::hours(5), [] {}); }));
   for (int i = 0; i < 50; ++i) {
     std::promise<void> fired;
-    loop_.PostAndHelp([&] { loop_.RunAt(clock_.Now() + milliseconds(1), [&fired] { fired.set_value(); }); });
+    loop_.PostAndHelp(1, [&] { loop_.RunAt(clock_.Now() + milliseconds(1), [&fired] { fired.set_value(); }); });
     ASSERT_EQ(fired.get_future().wait_for(std::chrono::seconds(20)), std::future_status::ready) << i;
   }
 }
@@ -114,7 +130,7 @@ TEST_F(LoopExecutorTest, WhatIsPostedDuringALentTurnRuns) {
   loop_.Start();
   for (int i = 0; i < 200; ++i) {
     std::promise<void> ran;
-    loop_.PostAndHelp([&] { std::thread([&] { loop_.Post([&ran] { ran.set_value(); }); }).join(); });
+    loop_.PostAndHelp(1, [&] { std::thread([&] { loop_.Post([&ran] { ran.set_value(); }); }).join(); });
     ASSERT_EQ(ran.get_future().wait_for(std::chrono::seconds(20)), std::future_status::ready) << i;
   }
 }
@@ -122,10 +138,10 @@ TEST_F(LoopExecutorTest, WhatIsPostedDuringALentTurnRuns) {
 TEST_F(LoopExecutorTest, ALentLoopCanBeStopped) {
   loop_.Start();
   ASSERT_TRUE(RunAndWait(loop_, [] {}));
-  loop_.PostAndHelp([this] { loop_.Stop(); });
+  loop_.PostAndHelp(1, [this] { loop_.Stop(); });
   loop_.Join();
   bool ran = false;
-  loop_.PostAndHelp([&ran] { ran = true; });
+  loop_.PostAndHelp(1, [&ran] { ran = true; });
   EXPECT_FALSE(ran);
 }
 
