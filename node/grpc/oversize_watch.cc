@@ -3,11 +3,19 @@
 #include <algorithm>
 #include <chrono>
 
+#include "node/grpc/connection_limits.h"
+
 namespace henge {
 namespace {
 
-constexpr Duration kOversizeLookPause = std::chrono::milliseconds(100);
-constexpr int kPausesForEachLook = 100;  // in units of the time that the look took
+// From one look to the next.
+struct LookPause {
+  Duration least;
+  int looks;  // in units of the time that the look took
+};
+constexpr LookPause kWhileCalm{std::chrono::milliseconds(100), 100};
+constexpr LookPause kAfterFinding{std::chrono::milliseconds(10), 10};
+constexpr Duration kAfterFindingLength = std::chrono::milliseconds(kProbationMs);
 
 }  // namespace
 
@@ -19,7 +27,9 @@ std::set<TcpEnds> OversizeWatch::Look() {
     return one.second - MarkOf(one.first).bytes > limits_.spare_bytes;
   });
   std::set<TcpEnds> beyond = many ? Compare(received) : std::set<TcpEnds>();
-  next_look_ = now + std::max(kOversizeLookPause, kPausesForEachLook * (clock_.Now() - now));
+  if (!beyond.empty()) alert_until_ = now + kAfterFindingLength;
+  const LookPause& pause = now < alert_until_ ? kAfterFinding : kWhileCalm;
+  next_look_ = now + std::max(pause.least, pause.looks * (clock_.Now() - now));
   return beyond;
 }
 

@@ -4,7 +4,9 @@
 // memory of all connections, and gRPC ends calls of other clients to make room.
 //
 // The system counts the bytes of each connection, and those counts are cheap. The watch reads the server's counts of
-// messages only if a connection has got many bytes. Both take at most a hundredth of the thread's time.
+// messages only if a connection has got many bytes. Both take at most a hundredth of the thread's time. After a
+// finding they may take a tenth, since the client may dial again, and each moment until the next look lets megabytes
+// in.
 //
 // Owned by the thread that accepts.
 #pragma once
@@ -53,6 +55,7 @@ class OversizeWatch {
   const Clock& clock_;
   const OversizeLimits limits_;
   MonotonicTime next_look_{};
+  MonotonicTime alert_until_{};  // looks are frequent until then
   std::map<TcpEnds, Mark> marks_;
 };
 

@@ -69,6 +69,15 @@ TEST_F(OversizeWatchTest, MessagesThatComeDuringALookAreNotHeldAgainstTheConnect
   EXPECT_FALSE(IsNamedAfter(0, 0));
 }
 
+TEST_F(OversizeWatchTest, LooksMoreOftenForAWhileAfterAFinding) {
+  const Duration soon = std::chrono::milliseconds(10);
+  ASSERT_TRUE(IsNamedAfter(2 * kSpare, 0));
+  EXPECT_TRUE(IsNamedAfter(0, 0, soon));
+  ASSERT_FALSE(IsNamedAfter(0, 1, std::chrono::seconds(10)));
+  EXPECT_FALSE(IsNamedAfter(2 * kSpare, 0, soon));
+  EXPECT_TRUE(IsNamedAfter(0, 0));
+}
+
 TEST_F(OversizeWatchTest, SlowLooksAreRare) {
   read_time_ = std::chrono::milliseconds(300);
   IsNamedAfter(2 * kSpare, 1);
