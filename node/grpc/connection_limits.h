@@ -27,7 +27,7 @@ inline constexpr int kServerThreadsMax = 16;
 inline constexpr int kHandshakesPerSecond = 150;
 inline constexpr int kCoresForHandshakes = 4;
 // With fewer than four cores, no more than this for each core.
-inline constexpr int kHandshakesPerCore = 45;
+inline constexpr int kHandshakesPerCore = 40;
 // So many may come at once after a quiet time.
 inline constexpr int kHandshakesAtOnce = 50;
 // So many may wait for their turn. Beyond it the oldest one is closed.
