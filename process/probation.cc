@@ -13,9 +13,11 @@ bool Probation::Has(const std::string& host) const {
 
 void Probation::NoteMisuse(const std::string& host, Begins begins, MonotonicTime now) {
   Host& state = hosts_.try_emplace(host, Host{.first_misuse = now}).first->second;
+  if (!state.on_probation) state.began = now;
   if (begins == Begins::kAtOnce || now >= state.first_misuse + rules_.pause) state.on_probation = true;
   state.ends = now + rules_.length;
-  state.next_turn = now + rules_.pause;
+  const bool relapsed = now >= state.began + rules_.pause;
+  state.next_turn = now + (relapsed ? std::max(rules_.pause, rules_.long_pause) : rules_.pause);
 }
 
 void Probation::Hold(const std::string& host, AcceptedConnection accepted) {

@@ -21,6 +21,7 @@ namespace henge {
 struct ProbationRules {
   Duration length{};       // from the host's last misuse
   Duration pause{};        // before each of its new connections
+  Duration long_pause{};   // at least, after a misuse that comes `pause` or more into the probation
   size_t waiting_max = 0;  // connections of one host; beyond it the oldest is closed
 };
 
@@ -48,6 +49,7 @@ class Probation {
   struct Host {
     MonotonicTime first_misuse{};
     bool on_probation = false;
+    MonotonicTime began{};  // the probation
     MonotonicTime ends{};
     MonotonicTime next_turn{};
     std::deque<AcceptedConnection> waiting;  // the oldest is first

@@ -18,6 +18,8 @@ inline constexpr int kBytesWithoutMessageMax = 16 << 20;
 inline constexpr int kProbationMs = 10'000;
 // From one turn to the next.
 inline constexpr int kProbationPauseMs = 1'000;
+// From a further cut to the next turn. Each turn of an attacker holds up the node for some tenths of a second.
+inline constexpr int kProbationLongPauseMs = 4'000;
 // So many of one host may wait. Beyond it the oldest one is closed.
 inline constexpr size_t kProbationWaitingMax = 64;
 // Threads of gRPC for one port.

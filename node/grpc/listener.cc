@@ -34,6 +34,7 @@ constexpr char kCancelsTooMuch[] = "has cancelled too many calls in a second";
 constexpr char kSendsTooMuch[] = "sends a message that is far too long";
 constexpr ProbationRules kProbationRules{.length = std::chrono::milliseconds(kProbationMs),
                                          .pause = std::chrono::milliseconds(kProbationPauseMs),
+                                         .long_pause = std::chrono::milliseconds(kProbationLongPauseMs),
                                          .waiting_max = kProbationWaitingMax};
 
 // As poll() takes it.

@@ -40,6 +40,23 @@ class ProbationTest : public testing::Test {
   std::vector<FileDescriptor> clients_;
 };
 
+TEST(ProbationRelapseTest, AMisuseOnProbationMakesTheNextConnectionWaitLonger) {
+  using std::chrono::seconds;
+  Probation probation({.length = seconds(10), .pause = seconds(1), .long_pause = seconds(4), .waiting_max = 2});
+  std::vector<FileDescriptor> clients;
+  for (int i = 0; i < 2; ++i) {
+    probation.NoteMisuse(kHost, kAtOnce, kStart);  // connections that are cut together
+    int ends[2];
+    ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends), 0);
+    probation.Hold(kHost, {FileDescriptor(ends[0]), i});
+    clients.emplace_back(ends[1]);
+  }
+  EXPECT_EQ(probation.Release(kStart + seconds(1)).size(), 1u);
+  probation.NoteMisuse(kHost, kAtOnce, kStart + seconds(1));
+  EXPECT_EQ(probation.Release(kStart + seconds(4)).size(), 0u);
+  EXPECT_EQ(probation.Release(kStart + seconds(5)).size(), 1u);
+}
+
 TEST_F(ProbationTest, TheNewestGoesFirstAndTheRestAtTheEnd) {
   EXPECT_TRUE(probation_.Has(kHost));
   Dial(4);
