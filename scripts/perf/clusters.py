@@ -16,8 +16,19 @@ NODES = 3
 FILL_PREFIX = "key"  # of the keys of HengeCluster.fill()
 HOT_KEYS = 100_000  # of them, for the clients of HengeCluster.latencies_us()
 REST_CORE_SHARE = 0.2  # of all nodes together, once the compactions after a load have ended
-REST_MAX_S = 60
+REST_BYTES = 1 << 20  # by so much the files of all nodes may grow or shrink in one look
+REST_LOOK_S = 3
+REST_MAX_S = 300
 METRICS_PAUSE_S = 0.25  # the nodes need some time for each answer
+
+
+def _bytes_in(folder):
+    total = 0
+    for parent, _, names in os.walk(folder):
+        for name in names:
+            with contextlib.suppress(FileNotFoundError):  # a node has just deleted it
+                total += os.path.getsize(os.path.join(parent, name))
+    return total
 
 
 class Cluster:
@@ -233,9 +244,14 @@ class HengeCluster(Cluster):
         processes.wait_until(ready, self._processes, what, timeout_s, pause_s)
 
     def await_rest(self):
-        """Waits until the nodes have little left to do after a load, but not for ever."""
-        for _ in range(REST_MAX_S):
-            if sum(proc.cpu_shares(self.pids, 1)) <= REST_CORE_SHARE:
+        """Waits until the nodes have little left to do after a load, but not for ever.
+
+        After its compactions a node deletes the old tables slowly. That keeps the disk busy, but no processor.
+        """
+        for _ in range(REST_MAX_S // REST_LOOK_S):
+            had = _bytes_in(self.folder)
+            cores = sum(proc.cpu_shares(self.pids, REST_LOOK_S))
+            if cores <= REST_CORE_SHARE and abs(_bytes_in(self.folder) - had) <= REST_BYTES:
                 return
             self.check()
         print(f"  the nodes are still busy after {REST_MAX_S} s: the figures may suffer", file=sys.stderr, flush=True)
