@@ -21,7 +21,7 @@ bool DifferenceWatch::Differs(MemberId peer, PartitionId partition, uint8_t segm
 }
 
 void DifferenceWatch::LeafIsEqual(MemberId peer, PartitionId partition, uint8_t segment) {
-  since_.erase({peer, partition, segment});
+  since_.erase(Leaf{peer, partition, segment});
 }
 
 void DifferenceWatch::PartitionIsEqual(MemberId peer, PartitionId partition) {
@@ -29,10 +29,12 @@ void DifferenceWatch::PartitionIsEqual(MemberId peer, PartitionId partition) {
 }
 
 void DifferenceWatch::KeepOnly(MemberId peer, const std::vector<PartitionId>& shared) {
-  std::erase_if(since_, [peer, &shared](const auto& one) {
-    const Leaf& leaf = one.first;
-    return leaf.peer == peer && !std::binary_search(shared.begin(), shared.end(), leaf.partition);
-  });
+  auto at = since_.lower_bound({peer, PartitionId(), 0});
+  while (at != since_.end() && at->first.peer == peer) {
+    const PartitionId partition = at->first.partition;
+    const auto next = since_.upper_bound({peer, partition, kLastSegment});
+    at = std::binary_search(shared.begin(), shared.end(), partition) ? next : since_.erase(at, next);
+  }
 }
 
 DifferencesOf DifferenceWatch::Of(MemberId peer) const {

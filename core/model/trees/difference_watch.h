@@ -8,10 +8,10 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <vector>
 
+#include "absl/container/btree_map.h"
 #include "core/base/ids.h"
 #include "core/base/time.h"
 
@@ -68,7 +68,7 @@ class DifferenceWatch {
 
   Duration wait_;
   size_t leaves_max_;
-  std::map<Leaf, Since> since_;
+  absl::btree_map<Leaf, Since> since_;  // each round walks it, and a copy fills it
 };
 
 }  // namespace henge

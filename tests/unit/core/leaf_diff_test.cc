@@ -106,11 +106,14 @@ TEST(DifferenceWatchTest, CountsPerPeer) {
 TEST(DifferenceWatchTest, ForgetsWhatIsSharedNoLonger) {
   DifferenceWatch watch(milliseconds(100), 10);
   for (const uint16_t partition : {3, 4, 5}) watch.Differs(kPeer, PartitionId(partition), 1, At(0));
-  watch.Differs(MemberId(1), PartitionId(3), 1, At(0));
+  watch.Differs(kPeer, PartitionId(3), 255, At(0));
+  const MemberId next(kPeer.value() + 1);
+  for (const MemberId other : {MemberId(1), next}) watch.Differs(other, PartitionId(3), 1, At(0));
   watch.KeepOnly(kPeer, {PartitionId(4), PartitionId(9)});
   ASSERT_EQ(watch.Of(kPeer).partitions.size(), 1);
   EXPECT_EQ(watch.Of(kPeer).partitions[0].partition, PartitionId(4));
   EXPECT_EQ(watch.Of(MemberId(1)).leaves, 1);
+  EXPECT_EQ(watch.Of(next).leaves, 1);
 }
 
 // The oldest missing write was made between `missing_since` and `seen`. Without an earlier comparison only `seen` is
