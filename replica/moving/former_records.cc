@@ -14,9 +14,9 @@
 namespace henge {
 namespace {
 
-// The price of a deletion in the budget, which counts bytes of copies. To list a segment, and then read and delete its
-// record, takes about as much time as to copy a record of this size.
-constexpr uint64_t kDeletionPrice = 512;
+// The price of a deletion in the budget, which counts bytes of copies. To list a record, read it from the disk and
+// delete it disturbs clients about as much as to copy a record of this size.
+constexpr uint64_t kDeletionPrice = 1024;
 constexpr size_t kPassPageBytes = size_t{64} << 10;
 // Of the records that a pass lists before it deletes them. All keys with one hash tag are in one partition.
 constexpr size_t kPassListBytesMax = size_t{1} << 20;
