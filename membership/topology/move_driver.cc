@@ -8,6 +8,14 @@
 #include "core/runtime/timer_await.h"
 
 namespace henge {
+namespace {
+
+constexpr int kQuietForEachPause = 4;  // the pause is at most this part of the time since the last steps
+constexpr int kPauseGrowthMax = 8;
+constexpr size_t kWaitingForEachOfFew = 4;  // with more moves that wait for each ready one, the ready ones are few
+constexpr int kGatherTimesOfFew = 4;
+
+}  // namespace
 
 struct MoveDriver::Gathering {
   std::shared_ptr<MoveReports> reports = std::make_shared<MoveReports>();
@@ -20,7 +28,11 @@ MoveDriver::MoveDriver(MoveDriverOptions options, MemberId self, const ShardEnvi
     : options_(options), self_(self), home_(home), ring_(std::move(ring)), hooks_(std::move(hooks)) {}
 
 void MoveDriver::UpdateRing(RingPtr ring) {
-  ring_ = std::move(ring);
+  const RingPtr former = std::exchange(ring_, std::move(ring));
+  const ClusterState &before = former->state(), &state = ring_->state();
+  if (!running_ || state.epochs != before.epochs || state.moves.size() != before.moves.size()) {
+    stepped_at_ = home_.clock.Now();
+  }
   CountTheCopies();
   if (running_ || draining_ || !GoesOn(ring_->state())) return;
   running_ = true;
@@ -49,6 +61,18 @@ void MoveDriver::Serve(MemberId from, std::string body, MonotonicTime, ReplyFn r
   if (!ask.ok()) return reply(ask.status());
   if (absl::Status known = CheckPeerCluster(ring_->state(), ask->cluster, from); !known.ok()) return reply(known);
   reply(hooks_.report().Encode());
+}
+
+Duration MoveDriver::NextPause() {
+  const Duration quiet = home_.clock.Now() - stepped_at_;
+  const Duration pause = std::clamp(quiet / kQuietForEachPause, options_.pause, kPauseGrowthMax * options_.pause);
+  return pause - Duration(static_cast<int64_t>(home_.random.Below(static_cast<uint64_t>(pause.count() / 4 + 1))));
+}
+
+bool MoveDriver::WaitsForMore(const NextSteps& next) const {
+  if (next.ready.size() >= 2 * next.waiting) return false;
+  const bool few = next.ready.size() * kWaitingForEachOfFew < next.waiting;
+  return home_.clock.Now() < stepped_at_ + (few ? kGatherTimesOfFew : 1) * options_.gather_time;
 }
 
 // The first living voter acts all the time.
@@ -84,20 +108,17 @@ std::set<MemberId> MoveDriver::FindStopped(const MoveReports& reports) {
 Task<void> MoveDriver::Run() {
   acted_at_ = home_.clock.Now();
   while (!draining_ && GoesOn(ring_->state())) {
-    const auto jitter =
-        Duration(static_cast<int64_t>(home_.random.Below(static_cast<uint64_t>(options_.pause.count() / 4 + 1))));
-    co_await SleepUntil(home_.executor, home_.clock.Now() + options_.pause - jitter);
+    co_await SleepUntil(home_.executor, home_.clock.Now() + NextPause());
     if (draining_ || !IsItsTurn()) continue;
     acted_at_ = home_.clock.Now();
     const std::shared_ptr<const MoveReports> reports = co_await Gather();
     const StateVersion seen = ring_->version();
     NextSteps next = NextStepsOf(ring_->state(), *reports, AtOnce(*reports));
-    const MonotonicTime now = home_.clock.Now();
-    const bool gathers = next.ready.size() < 2 * next.waiting && now < stepped_at_ + options_.gather_time;
+    const bool gathers = WaitsForMore(next);
     const Departures departures = DeparturesOf(ring_->state(), *reports, FindStopped(*reports));
     if (!departures.to_remove.empty()) co_await Decide(RemoveMembers(departures.to_remove, seen), "MembersRemoved");
     if (!next.ready.empty() && !gathers) {
-      stepped_at_ = now;
+      stepped_at_ = home_.clock.Now();  // also if the decision fails
       co_await Decide(TakeSteps(std::move(next.ready)), "MovesWentOn");
     }
     if (!departures.to_forget.empty()) co_await Decide(ForgetMembers(departures.to_forget), "MembersForgotten");

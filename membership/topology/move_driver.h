@@ -24,7 +24,9 @@
 namespace henge {
 
 struct MoveDriverOptions {
-  Duration pause = std::chrono::milliseconds(500);  // between two questions to all members
+  // Between two questions to all members. Each costs them a walk over all moves, so the pause grows to eight times as
+  // much while no step is taken.
+  Duration pause = std::chrono::milliseconds(500);
   Duration answer_time = std::chrono::seconds(2);
   Duration decision_time = std::chrono::seconds(5);
   // How often the second living member acts. The third one does so half as often, and so on.
@@ -34,8 +36,8 @@ struct MoveDriverOptions {
   size_t under_way_max = 2048;
   size_t under_way_small_max = 8192;
   uint64_t under_way_bytes = uint64_t{128} << 20;
-  // Ready moves wait so long for others, unless two thirds are ready. Each change of the cluster state costs every
-  // member a new ring, and clients' requests wait meanwhile.
+  // Ready moves wait so long for others, unless two thirds are ready. Fewer than a fifth wait four times as long. Each
+  // change of the cluster state costs every member a new ring, and clients' requests wait meanwhile.
   Duration gather_time = std::chrono::seconds(5);
   // A removed member counts as stopped after this time without an answer. Then the others forget it.
   Duration forget_time = std::chrono::hours(1);
@@ -74,7 +76,9 @@ class MoveDriver : public ControlService {
   Task<void> RunLook(absl::AnyInvocable<void(MoveProgress)> done);
   std::shared_ptr<Gathering> AskOthers();
   Task<std::shared_ptr<const MoveReports>> Gather();
+  Duration NextPause();
   bool IsItsTurn() const;
+  bool WaitsForMore(const NextSteps& next) const;
   std::set<MemberId> FindStopped(const MoveReports& reports);
   size_t AtOnce(const MoveReports& reports) const;
 
@@ -87,7 +91,7 @@ class MoveDriver : public ControlService {
   uint32_t copies_ = 0;
   uint32_t listed_copies_ = 0;  // of these, the ones of moves in the present state
   std::optional<MonotonicTime> begun_;
-  MonotonicTime stepped_at_{};                      // this node had the last steps decided
+  MonotonicTime stepped_at_{};                      // it learned of the last steps, whoever took them
   MonotonicTime acted_at_{};                        // it last asked the others, or began to watch the moves
   std::map<MemberId, MonotonicTime> silent_since_;  // removed members without an answer
   bool running_ = false;

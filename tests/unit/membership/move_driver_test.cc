@@ -16,7 +16,7 @@ using std::chrono::seconds;
 
 constexpr size_t kMoves = 100;
 
-// A single member, which completes one more partition every second.
+// A single member, which completes one partition after the other.
 class MoveDriverTest : public ::testing::Test {
  protected:
   MoveDriverTest() {
@@ -24,7 +24,10 @@ class MoveDriverTest : public ::testing::Test {
       state_.moves[PartitionId(p)] = {.step = MoveStep::kCopying, .others = {MemberId(1)}};
     }
     MoveDriverHooks hooks;
-    hooks.report = [this] { return Report(); };
+    hooks.report = [this] {
+      ++looks_;
+      return Report();
+    };
     hooks.is_alive = [](MemberId) { return true; };
     hooks.propose = [this](const StateChange& change, Duration, StateProposer::Done done) {
       absl::StatusOr<ClusterState> next = topology_test::After(state_, change);
@@ -43,7 +46,7 @@ class MoveDriverTest : public ::testing::Test {
 
   MoveReport Report() const {
     MoveReport report{.settled = state_.version};
-    for (auto p = static_cast<size_t>((clock_.now - begun_) / seconds(1)); p < kMoves; ++p) report.partial.set(p);
+    for (auto p = static_cast<size_t>((clock_.now - begun_) / copy_time_); p < kMoves; ++p) report.partial.set(p);
     return report;
   }
 
@@ -53,16 +56,48 @@ class MoveDriverTest : public ::testing::Test {
   coordinator_test::FakeTransport transport_{loop_};
   coordinator_test::RecordingTracer tracer_;
   const MonotonicTime begun_ = clock_.now;
+  Duration copy_time_ = seconds(1);
   ClusterState state_ = topology_test::Cluster(1);
   int changes_ = 0;
+  int looks_ = 0;
   std::unique_ptr<MoveDriver> driver_;
 };
 
 // Clients wait while a node takes over a new state, and copies are slow while clients send requests.
 TEST_F(MoveDriverTest, AFewReadyMovesWaitForOthers) {
-  loop_.Pass(seconds(30));
+  copy_time_ = seconds(5);
+  loop_.Pass(seconds(80));
   EXPECT_LT(state_.moves.size(), kMoves) << "some have ended";
-  EXPECT_LE(changes_, 7);
+  EXPECT_LE(changes_, 4);
+}
+
+TEST_F(MoveDriverTest, AFifthOfTheMovesWaitsLess) {
+  copy_time_ = std::chrono::milliseconds(250);
+  loop_.Pass(seconds(4));
+  EXPECT_EQ(changes_, 0);
+  loop_.Pass(seconds(4));
+  EXPECT_EQ(changes_, 1);
+}
+
+// Otherwise each member that stands in would add changes of its own.
+TEST_F(MoveDriverTest, TheStepsOfAnotherMemberCountAsTheLastOnes) {
+  copy_time_ = seconds(5);
+  loop_.Pass(seconds(18));
+  state_ = *topology_test::After(state_, TakeSteps({{PartitionId(0), state_.epochs[0], MoveStep::kCopying}}));
+  driver_->UpdateRing(std::make_shared<const Ring>(state_));
+  loop_.Pass(seconds(18));
+  EXPECT_EQ(changes_, 0);
+}
+
+TEST_F(MoveDriverTest, ItAsksLessOftenWhileNothingGetsReady) {
+  copy_time_ = std::chrono::hours(1);
+  loop_.Pass(seconds(2));
+  EXPECT_GE(looks_, 4);
+  loop_.Pass(seconds(58));
+  looks_ = 0;
+  loop_.Pass(seconds(60));
+  EXPECT_GE(looks_, 15);
+  EXPECT_LE(looks_, 20);
 }
 
 TEST_F(MoveDriverTest, MovesWaitUntilTwoThirdsAreReady) {
