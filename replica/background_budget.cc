@@ -41,7 +41,7 @@ BackgroundBudgetOptions PatientBudget(BackgroundBudgetOptions all) {
 }
 
 BackgroundBudgetOptions MoveBudget(BackgroundBudgetOptions all) {
-  all.floor_share *= 0.4;
+  all.floor_share *= 0.2;
   all.slowdown_max = 1.3;
   all.latency_goal_min = std::chrono::microseconds(500);
   // A sync or a flush delays a few requests at once, however slow the copies are.

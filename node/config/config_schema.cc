@@ -254,7 +254,7 @@ constexpr ConfigKey kSchema[] = {
      [](NodeConfig& c) { return &c.node.background.bytes_per_second_max; },
      {1 << 16, int64_t{1} << 40},
      "How many bytes per second this node moves at most for hints, repairs and backups. Moves of partitions may take "
-     "as much again. Both rates fall while requests of clients are slow: at most to 5 %, and to 2 % for moves."},
+     "as much again. Both rates fall while requests of clients are slow: at most to 5 %, and to 1 % for moves."},
     {"lww.future_stamps",
      ConfigKind::kChoice,
      [](NodeConfig& c) { return &c.node.exceed_future_stamps; },

@@ -237,7 +237,7 @@ TEST(BackgroundBudgetTest, AMoveYieldsSoonerAndFurtherThanHints) {
     Send(one, &now, seconds(20), 100, milliseconds(14));
   }
   EXPECT_FALSE(budget.yielding());
-  EXPECT_DOUBLE_EQ(moves.rate(), kFloor * 0.4);
+  EXPECT_DOUBLE_EQ(moves.rate(), kFloor * 0.2);
 }
 
 TEST(BackgroundBudgetTest, APatientBudgetIsSmallAndYieldsToASlightDelay) {
