@@ -47,6 +47,9 @@ Shard::Shard(CoordinatorOptions options, ShardEnvironment environment, StoreEngi
           [this](LeafId leaf, absl::AnyInvocable<void(bool)> done) { anti_entropy_->Mend(leaf, std::move(done)); })),
       former_(std::make_unique<FormerRecords>(FormerRecordsOptions(), AntiEntropyPlace{options.self, shards_, shard_},
                                               environment, engine, *replica_, moving_budget_, ring)),
+      dropped_(std::make_unique<DroppedRecords>(DroppedRecordsOptions(),
+                                                AntiEntropyPlace{options.self, shards_, shard_}, environment, engine,
+                                                *replica_, moving_budget_, ring)),
       coordinator_(std::make_unique<Coordinator>(options, environment, *replica_, ring, keeper_.get())),
       early_(environment.clock, environment.executor, *this) {
   for (PartitionId partition : entropy.recovering) {
@@ -97,6 +100,7 @@ void Shard::StartAntiEntropy() {
   anti_entropy_->Start();
   scrub_->Start();
   former_->Start();
+  dropped_->Start();
 }
 
 void Shard::MarkRecovering(const std::vector<PartitionId>& partitions) {
@@ -217,6 +221,7 @@ void Shard::UpdateRing(RingPtr ring, Closure settled) {
   }
   anti_entropy_->UpdateRing(ring);
   former_->UpdateRing(ring);
+  dropped_->UpdateRing(ring);
   reap_member_->UpdateRing(ring);
   reaper_->UpdateRing(ring);
   coordinator_->UpdateRing(std::move(ring), std::move(settled));
@@ -237,6 +242,7 @@ void Shard::Drain(Closure idle) {
   anti_entropy_->Stop();
   scrub_->Stop();
   former_->Stop();
+  dropped_->Stop();
   reaper_->Stop();
   if (delivery_ != nullptr) {
     delivery_->Stop();
@@ -254,6 +260,7 @@ NodeFigures Shard::Figures() {
   figures.figures.Add(anti_entropy_->figures());
   figures.figures.Add(scrub_->figures());
   figures.figures.Add(former_->figures());
+  figures.figures.Add(dropped_->figures());
   figures.figures.Add(reaping_figures_);
   figures.hints = std::move(hints.pending);
   figures.peers = anti_entropy_->PeerFigures();

@@ -26,6 +26,7 @@
 #include "replica/hints/hint_keeper.h"
 #include "replica/hints/hint_marks.h"
 #include "replica/moving/former_records.h"
+#include "replica/reaping/dropped_records.h"
 #include "replica/reaping/reap_member.h"
 #include "replica/reaping/reaper.h"
 #include "replica/replica.h"
@@ -128,6 +129,7 @@ class Shard : public PeerHandler {
   std::unique_ptr<AntiEntropy> anti_entropy_;
   std::unique_ptr<Scrub> scrub_;
   std::unique_ptr<FormerRecords> former_;
+  std::unique_ptr<DroppedRecords> dropped_;
   std::unique_ptr<Coordinator> coordinator_;
   std::unique_ptr<HintDelivery> delivery_;
   std::unique_ptr<HintMarks> marks_;

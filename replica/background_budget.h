@@ -41,8 +41,13 @@ struct BackgroundBudgetOptions {
 // For work that may take hours: a small part of the rate of `all`, and hardly a request of a client gets slower.
 BackgroundBudgetOptions PatientBudget(BackgroundBudgetOptions all);
 // For the data that a node gets or gives up by a move. Until the end of the move, its former owners have that data too.
-// So clients come first, and the floor only keeps the move from standing still.
+// So clients come first, and the floor only keeps the move from standing still. Also for the records of dropped
+// buckets.
 BackgroundBudgetOptions MoveBudget(BackgroundBudgetOptions all);
+
+// The price of a deletion in the budget, which counts bytes of copies. To list a record, read it from the disk and
+// delete it disturbs clients about as much as to copy a record of this size.
+inline constexpr uint64_t kDeletionPriceBytes = 1024;
 
 enum class ForegroundKind { kRead, kWrite };
 

@@ -58,8 +58,8 @@ class Replica : public LocalReplica {
   // The partition's present era here.
   Era EraOf(PartitionId partition) const;
 
-  // ---- For reaping, and for records that this node gives up (P28). `done` gets false if the record has changed: its
-  // RecordHash is not `hash`.
+  // ---- For reaping, dropped buckets, and records that this node gives up (P28). `done` gets false if the record has
+  // changed: its RecordHash is not `hash`.
   using ReapedFn = absl::AnyInvocable<void(absl::StatusOr<bool>)>;
   void Erase(RecordKey key, uint64_t hash, Sync sync, ReapedFn done);
   // Deletes a whole leaf that can't be read (StoreEngine::DropLeaf).

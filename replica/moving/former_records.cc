@@ -14,9 +14,6 @@
 namespace henge {
 namespace {
 
-// The price of a deletion in the budget, which counts bytes of copies. To list a record, read it from the disk and
-// delete it disturbs clients about as much as to copy a record of this size.
-constexpr uint64_t kDeletionPrice = 1024;
 constexpr size_t kPassPageBytes = size_t{64} << 10;
 // Of the records that a pass lists before it deletes them. All keys with one hash tag are in one partition.
 constexpr size_t kPassListBytesMax = size_t{1} << 20;
@@ -242,7 +239,7 @@ Task<bool> FormerRecords::GiveUpRecords(PartitionId partition, LayoutEpoch epoch
 }
 
 Task<void> FormerRecords::Pay(size_t deletions) {
-  const Duration wait = budget_.Take(deletions * kDeletionPrice, env_.clock.Now());
+  const Duration wait = budget_.Take(deletions * kDeletionPriceBytes, env_.clock.Now());
   if (wait > Duration{0}) co_await SleepUntil(env_.executor, env_.clock.Now() + wait);
 }
 

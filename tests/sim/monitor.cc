@@ -108,6 +108,7 @@ void Monitor::CheckExpired(const NodeKey& place) {
 }
 
 void Monitor::OnErase(int node, const RecordKey& key, const Ring& ring) {
+  if (ring.state().IsDropped(key.bucket)) return;  // P34: anybody may erase it
   const NodeKey place{node, key.key};
   if (ring.Holds(key.partition, MemberId(static_cast<uint32_t>(node)))) {
     CheckExpired(place);

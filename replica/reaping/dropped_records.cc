@@ -1,0 +1,119 @@
+#include "replica/reaping/dropped_records.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/model/trees/merkle.h"
+#include "core/runtime/timer_await.h"
+
+namespace henge {
+
+DroppedRecords::DroppedRecords(DroppedRecordsOptions options, AntiEntropyPlace place, ShardEnvironment environment,
+                               StoreEngine& engine, Replica& replica, BackgroundBudget& budget, RingPtr ring)
+    : options_(options),
+      place_(place),
+      env_(environment),
+      engine_(engine),
+      replica_(replica),
+      budget_(budget),
+      ring_(std::move(ring)) {}
+
+void DroppedRecords::UpdateRing(RingPtr ring) {
+  ring_ = std::move(ring);
+  Consider();
+}
+
+std::vector<BucketId> DroppedRecords::WithRecords() const {
+  std::vector<BucketId> buckets;
+  for (const BucketKeys& keys : engine_.CountKeys(env_.clock.WallNow().time_since_epoch().count())) {
+    if (keys.records > 0 && ring_->state().IsDropped(keys.bucket)) buckets.push_back(keys.bucket);
+  }
+  return buckets;
+}
+
+void DroppedRecords::Consider() {
+  if (stopped_) return;
+  for (BucketId bucket : WithRecords()) wanted_ |= noticed_.insert(bucket).second;
+  if (wanted_ && tasks_.running() == 0) tasks_.Spawn(Run());
+}
+
+Task<void> DroppedRecords::Run() {
+  std::vector<PartitionId> left;
+  while (!stopped_ && (wanted_ || !left.empty())) {
+    const bool all = std::exchange(wanted_, false);
+    co_await SleepUntil(env_.executor, env_.clock.Now() + (all ? options_.delay : options_.retry_time));
+    if (all) {
+      left.clear();
+      for (uint32_t p = place_.shard; p < kPartitionCount; p += place_.shards)
+        left.emplace_back(static_cast<uint16_t>(p));
+    }
+    left = co_await Pass(std::move(left));
+    if (WithRecords().empty()) left.clear();  // anti-entropy or a move was faster
+  }
+}
+
+Task<std::vector<PartitionId>> DroppedRecords::Pass(std::vector<PartitionId> partitions) {
+  std::vector<PartitionId> left;
+  for (PartitionId partition : partitions) {
+    if (engine_.ReadRoot(partition) == 0) continue;
+    if (stopped_ || WithRecords().empty()) break;
+    const bool gone = co_await EraseIn(partition);
+    if (!gone) left.push_back(partition);
+  }
+  co_return left;
+}
+
+Task<bool> DroppedRecords::EraseIn(PartitionId partition) {
+  bool all_gone = true;
+  std::string cursor;
+  for (bool done = false; !done;) {
+    if (stopped_) co_return false;
+    Completion<absl::StatusOr<StoreEngine::Page>> read;
+    engine_.Scan(partition, std::move(cursor), options_.page_bytes, env_.executor,
+                 [read](absl::StatusOr<StoreEngine::Page> page) mutable { read.Set(std::move(page)); });
+    absl::StatusOr<StoreEngine::Page> page = co_await read;
+    if (!page.ok()) co_return false;
+    uint64_t bytes = 0;
+    std::vector<LeafRecord> dropped;
+    for (const auto& [key, stored] : page->items) {
+      bytes += key.key.size() + stored.object.size();
+      if (!ring_->state().IsDropped(key.bucket)) continue;
+      dropped.push_back({key.bucket, key.key, RecordHash(engine_.tree_key(), key.bucket, key.key, stored.object)});
+    }
+    co_await Pay(bytes);
+    const bool gone = co_await Erase(partition, std::move(dropped));
+    all_gone = all_gone && gone;
+    cursor = std::move(page->cursor);
+    done = page->done;
+  }
+  co_return all_gone;
+}
+
+Task<bool> DroppedRecords::Erase(PartitionId partition, std::vector<LeafRecord> records) {
+  bool all_gone = true;
+  for (size_t begin = 0; begin < records.size(); begin += options_.records_at_once) {
+    std::vector<Completion<bool>> erasures(std::min(options_.records_at_once, records.size() - begin));
+    co_await Pay(erasures.size() * kDeletionPriceBytes);
+    if (stopped_) co_return false;
+    for (size_t i = 0; i < erasures.size(); ++i) {
+      LeafRecord& record = records[begin + i];
+      replica_.Erase({partition, record.bucket, std::move(record.key)}, record.hash, Sync::kLater,
+                     [done = erasures[i]](absl::StatusOr<bool> gone) mutable { done.Set(gone.ok() && *gone); });
+    }
+    for (Completion<bool>& erasure : erasures) {
+      const bool gone = co_await erasure;
+      figures_.erased += gone ? 1 : 0;
+      all_gone = all_gone && gone;
+    }
+  }
+  co_return all_gone;
+}
+
+Task<void> DroppedRecords::Pay(uint64_t bytes) {
+  const Duration wait = budget_.Take(bytes, env_.clock.Now());
+  if (wait > Duration{0}) co_await SleepUntil(env_.executor, env_.clock.Now() + wait);
+}
+
+}  // namespace henge
