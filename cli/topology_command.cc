@@ -145,16 +145,13 @@ std::string HoldUpText(const PlanView::OfMember& member) {
 ExitCode ShowPlan(Context& context) {
   const auto plan = GetPlan(context.flags().endpoints, context.ForAdmin());
   if (!plan.ok()) return context.Fail(plan.status());
-  if (context.output() == Output::kJson) {
-    context.out() << PrettyJson(JsonOfPlan(*plan)) << '\n';
-    return ExitCode::kOk;
+  if (context.output() == Output::kJson) context.out() << PrettyJson(JsonOfPlan(*plan)) << '\n';
+  if (!plan->refusal.empty() && !AnythingMoves(*plan)) {
+    return context.Fail(absl::FailedPreconditionError(absl::StrCat("there is no plan: ", plan->refusal)));
   }
+  if (context.output() == Output::kJson) return ExitCode::kOk;
   if (AnythingMoves(*plan)) {
     ShowMoves(context, *plan);
-    return ExitCode::kOk;
-  }
-  if (!plan->refusal.empty()) {
-    context.out() << "there is no plan: " << plan->refusal << '\n';
     return ExitCode::kOk;
   }
   ShowMembers(context, *plan);

@@ -68,6 +68,18 @@ TEST_F(TopologyCommandTest, APlanShowsWhatMovesAndHowToBeginIt) {
   EXPECT_THAT(shown.out, HasSubstr("henge cluster commit 12 --force"));
 }
 
+TEST_F(TopologyCommandTest, ARefusedPlanIsAFailure) {
+  plan_.set_refusal("every member is leaving");
+  Serve();
+  CliResult shown = Run({"cluster", "plan"});
+  EXPECT_EQ(shown.code, ExitCode::kError);
+  EXPECT_EQ(shown.out, "");
+  EXPECT_THAT(shown.err, HasSubstr("there is no plan: every member is leaving"));
+  shown = Run({"cluster", "plan", "-o", "json"});
+  EXPECT_EQ(shown.code, ExitCode::kError);
+  EXPECT_EQ(json::parse(shown.out)["refusal"], "every member is leaving");
+}
+
 TEST_F(TopologyCommandTest, APlanNamesTheMemberThatIsDownAndWhatItWouldHoldUp) {
   plan_.mutable_members(0)->set_holds_up(70);
   Serve();
@@ -102,6 +114,7 @@ TEST_F(TopologyCommandTest, MovesAreShownWithWhomTheyWaitFor) {
   wait->set_partitions(3);
   Serve();
   const CliResult shown = Run({"cluster", "plan"});
+  EXPECT_EQ(shown.code, ExitCode::kOk);
   EXPECT_THAT(shown.out, HasSubstr("7 partitions are moving"));
   EXPECT_THAT(shown.out, HasSubstr("3 partitions wait for n2, which does not answer"));
   wait->set_partitions(0);
