@@ -53,6 +53,11 @@ void FakeStoreEngine::Commit(std::vector<CommitItem> items, Executor& loop, Comm
 }
 
 void FakeStoreEngine::Scan(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) {
+  ++scans;
+  if (!scan_error.ok()) {
+    loop.Post([error = scan_error, done = std::move(done)]() mutable { done(error); });
+    return;
+  }
   Page page{.cursor = cursor, .done = true};
   size_t bytes = 0;
   for (const auto& [key, record] : records) {
@@ -66,6 +71,14 @@ void FakeStoreEngine::Scan(PartitionId partition, std::string cursor, size_t byt
     page.items.emplace_back(key, record);
   }
   loop.Post([page = std::move(page), done = std::move(done)]() mutable { done(std::move(page)); });
+}
+
+std::vector<BucketKeys> FakeStoreEngine::CountKeys(int64_t /*now_ms*/) const {
+  std::map<BucketId, uint64_t> counts;
+  for (const auto& [key, record] : records) ++counts[key.bucket];
+  std::vector<BucketKeys> keys;
+  for (const auto& [bucket, count] : counts) keys.push_back({.bucket = bucket, .records = count});
+  return keys;
 }
 
 void FakeStoreEngine::Seek(PartitionId from, BucketId bucket, std::string prefix, Executor& loop, SeekDone done) {

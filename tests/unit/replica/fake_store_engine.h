@@ -39,7 +39,7 @@ class FakeStoreEngine final : public StoreEngine {
   ReleaseLevel level() const override { return level_; }
   absl::Status WriteLevel(ReleaseLevel level) override;
   void CommitLevel(ReleaseLevel level, Executor& loop, MetaDone done) override;
-  std::vector<BucketKeys> CountKeys(int64_t) const override { return {}; }
+  std::vector<BucketKeys> CountKeys(int64_t now_ms) const override;  // only counts records
   DiskClass disk_class() const override { return disk; }
   StoreFigures figures() const override { return {}; }
   absl::Status health() const override { return broken; }
@@ -51,10 +51,12 @@ class FakeStoreEngine final : public StoreEngine {
 
   bool hold_commits = false;
   bool on_disk = false;  // reads wait for ReleaseReads
+  int scans = 0;         // of pages of partitions
   int leaf_scans = 0;
   DiskClass disk = DiskClass::kPlenty;
   absl::Status broken;                        // the sticky status
   absl::Status commit_error;                  // of the next commits
+  absl::Status scan_error;                    // of the next scans of partitions
   std::set<std::string> unreadable;           // keys
   bool mended_by_writing = false;             // `unreadable` keys are readable after a write
   std::set<LeafId> unreadable_leaves;         // for scans: a block is broken
