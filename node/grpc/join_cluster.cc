@@ -1,5 +1,6 @@
 #include "node/grpc/join_cluster.h"
 
+#include <algorithm>
 #include <chrono>
 #include <future>
 #include <optional>
@@ -9,7 +10,9 @@
 #include <grpcpp/client_context.h>
 #include <grpcpp/security/credentials.h>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
 #include "henge/v1/peer.grpc.pb.h"
 #include "node/grpc/channel_settings.h"
@@ -20,6 +23,7 @@ namespace henge {
 namespace {
 
 constexpr auto kAnswerTime = std::chrono::seconds(8);
+constexpr auto kSeedCheckTime = std::chrono::seconds(2);
 constexpr auto kRoundPause = std::chrono::milliseconds(500);
 // How soon the end of the process is noticed.
 constexpr auto kStopCheck = std::chrono::milliseconds(50);
@@ -39,6 +43,16 @@ v1::JoinRequest RequestOf(const JoinOrder& order) {
   return request;
 }
 
+// Lists nobody.
+v1::JoinRequest QuestionAbout(ClusterId cluster, MemberId member, StateVersion version) {
+  v1::JoinRequest request;
+  request.set_protocol(kPeerProtocol);
+  request.mutable_leaver()->set_cluster(cluster.value());
+  request.mutable_leaver()->set_member(member.value());
+  request.mutable_leaver()->set_state_version(version.value());
+  return request;
+}
+
 // Whether another attempt or another member may give another answer.
 bool MayPass(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) || absl::IsResourceExhausted(status) ||
@@ -51,11 +65,12 @@ absl::Status Stopped(StopEvent& stop) {
 }
 
 absl::StatusOr<Newcomer> AskToJoin(const std::string& seed, const v1::JoinRequest& request,
-                                   const std::shared_ptr<grpc::ChannelCredentials>& credentials, StopEvent& stop) {
+                                   const std::shared_ptr<grpc::ChannelCredentials>& credentials, Duration time,
+                                   StopEvent& stop) {
   // A new channel each time, which resolves the name again.
   const auto stub = v1::Peer::NewStub(MakePeerChannel(seed, "", credentials));
   grpc::ClientContext context;
-  context.set_deadline(std::chrono::system_clock::now() + kAnswerTime);
+  context.set_deadline(std::chrono::system_clock::now() + time);
   v1::JoinReply reply;
   std::promise<grpc::Status> answered;
   std::future<grpc::Status> answer = answered.get_future();
@@ -81,7 +96,7 @@ absl::StatusOr<Newcomer> AskInTurn(const std::vector<std::string>& seeds, const 
   std::set<std::string> told;
   for (;;) {
     for (const std::string& seed : seeds) {
-      absl::StatusOr<Newcomer> admission = AskToJoin(seed, request, credentials, stop);
+      absl::StatusOr<Newcomer> admission = AskToJoin(seed, request, credentials, kAnswerTime, stop);
       HENGE_RETURN_IF_ERROR(Stopped(stop));
       if (admission.ok()) return admission;
       if (!MayPass(admission.status())) return Refused(seed, admission.status());
@@ -106,13 +121,31 @@ absl::StatusOr<bool> IsStillListed(std::vector<std::string> seeds, const Cluster
   for (const Member& member : state.members) {
     if (member.id != leaver) seeds.push_back(member.peer_address);
   }
-  v1::JoinRequest request;
-  request.set_protocol(kPeerProtocol);
-  request.mutable_leaver()->set_cluster(state.cluster.value());
-  request.mutable_leaver()->set_member(leaver.value());
-  request.mutable_leaver()->set_state_version(state.version.value());
+  const v1::JoinRequest request = QuestionAbout(state.cluster, leaver, state.version);
   HENGE_ASSIGN_OR_RETURN(const Newcomer found, AskInTurn(seeds, request, tls, stop, tracer));
   return found.member != MemberId();
+}
+
+absl::Status CheckSeeds(const std::vector<std::string>& seeds, const ClusterState& state, MemberId self,
+                        const TlsFiles& tls, StopEvent& stop) {
+  if (seeds.empty()) return absl::OkStatus();
+  HENGE_ASSIGN_OR_RETURN(const auto credentials, MakeChannelCredentials(tls, ServerName::kAny));
+  // Members know the first id of their cluster, whichever recoveries they have missed.
+  const v1::JoinRequest request = QuestionAbout(state.origin(), self, state.version);
+  const auto is_foreign = [&](const std::string& address) {
+    const absl::Status answer = AskToJoin(address, request, credentials, kSeedCheckTime, stop).status();
+    return absl::IsFailedPrecondition(answer) && absl::StartsWith(answer.message(), kOfAnotherCluster);
+  };
+  const auto is_replaced = [&](const Member& member) { return member.id != self && is_foreign(member.peer_address); };
+  const bool wrong = std::all_of(seeds.begin(), seeds.end(), is_foreign) &&
+                     std::none_of(state.members.begin(), state.members.end(), is_replaced);
+  HENGE_RETURN_IF_ERROR(Stopped(stop));
+  if (!wrong) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("the data directory belongs to member ", state.NameOf(self), " of another cluster than the one at ",
+                   absl::StrJoin(seeds, ", "),
+                   ": nothing was changed. To join there, give an empty data directory. To go on in the node's own "
+                   "cluster, give its members in join"));
 }
 
 }  // namespace henge

@@ -17,6 +17,7 @@
 #include "node/grpc/channel_settings.h"
 #include "node/grpc/connection_limits.h"
 #include "node/grpc/frame_codec.h"
+#include "node/grpc/join_cluster.h"
 #include "node/grpc/status_convert.h"
 #include "wire/peer_codec.h"
 #include "wire/wire_util.h"
@@ -43,14 +44,14 @@ LevelRange LevelsOf(const v1::JoinRequest& request) {
   return {ReleaseLevel(request.oldest_level()), ReleaseLevel(request.newest_level())};
 }
 
-// Answers a member that has left. UNAVAILABLE if this node has yet to learn that it ever came.
+// Answers a member that has left, or that checks its seeds. UNAVAILABLE if this node has yet to learn that it ever
+// came.
 absl::Status TellWhetherListed(const ClusterState& state, const v1::PeerHello& leaver, v1::JoinReply* reply) {
   const ClusterId cluster(leaver.cluster());
   const MemberId member(leaver.member());
   if (cluster != state.cluster && !state.HasFormer(cluster)) {
     return absl::FailedPreconditionError(
-        "its data directory belongs to a member that has left another cluster, and nothing was deleted. Give an empty "
-        "data directory");
+        absl::StrCat(kOfAnotherCluster, ", and nothing was deleted. Give an empty data directory"));
   }
   if (state.FindMember(member) != nullptr) {
     reply->set_member(leaver.member());

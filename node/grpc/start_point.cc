@@ -197,7 +197,12 @@ absl::StatusOr<StartPoint> FindStartPoint(const NodeConfig& config, MetaStore& e
   const bool joins = !config.seeds.empty();
   if (joins || (joined.has_value() && config.single())) {
     HENGE_ASSIGN_OR_RETURN(std::optional<StartPoint> known, GoOn(config, engine, joined.value_or(config.token)));
-    if (known.has_value()) return *std::move(known);
+    if (known.has_value()) {
+      // This node doesn't answer yet, so a question to itself would only delay its start.
+      const bool is_seed = std::count(config.seeds.begin(), config.seeds.end(), AddressesOf(config).peer) > 0;
+      if (!is_seed) HENGE_RETURN_IF_ERROR(CheckSeeds(config.seeds, known->state, known->self, config.peer_tls, stop));
+      return *std::move(known);
+    }
   }
   if (joins) return Join(config, engine, stop, tracer);
   if (!joined.has_value()) return Found(config, engine);

@@ -54,7 +54,7 @@ absl::Status EmptyStores(const std::string& data_dir);
 absl::Status DeleteAside(const std::string& data_dir);
 
 // FAILED_PRECONDITION for a store that belongs to another cluster or member; CANCELLED because of `stop`; a refusal of
-// JoinCluster().
+// JoinCluster() or CheckSeeds().
 absl::StatusOr<StartPoint> FindStartPoint(const NodeConfig& config, MetaStore& engine, StopEvent& stop, Tracer& tracer);
 
 }  // namespace henge

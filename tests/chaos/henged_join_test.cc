@@ -159,6 +159,37 @@ TEST_F(HengedJoinTest, WhoCanNotJoinIsToldWhyAndWhoHasLeftJoinsAnew) {
   EXPECT_EQ(plan->members[1].name, "n3") << "it is a new member";
 }
 
+TEST_F(HengedJoinTest, AMemberIsRefusedOnlyIfAllItsSeedsBelongToAnotherCluster) {
+  auto first = Start("a", "");
+  auto other = Start("o", "");
+  ASSERT_TRUE(first->AwaitReady() && other->AwaitReady());
+  const std::string own = first->peer_address(), foreign = other->peer_address();
+  auto second = Start("b", own);
+  ASSERT_TRUE(second->AwaitReady());
+  second->Kill();
+  second = Start("b", foreign);
+  const auto refused = second->AwaitExit();
+  ASSERT_TRUE(refused.has_value());
+  EXPECT_EQ(refused->code, 1);
+  EXPECT_THAT(second->Stderr(), HasSubstr("member n2 of another cluster than the one at " + foreign));
+
+  const auto starts_with = [&](const std::string& seeds) {
+    second = Start("b", seeds);
+    const bool started = second->AwaitListening();
+    second->Kill();
+    return started;
+  };
+  EXPECT_TRUE(starts_with(foreign + "," + own));
+  first->Signal(SIGSTOP);
+  EXPECT_TRUE(starts_with(own)) << "the seed hangs";
+  first->Kill();
+  first = std::make_unique<HengedProcess>(
+      scratch_, std::vector<std::string>{"--data-dir=" + scratch_ / "empty", "--client-listen=127.0.0.1:0",
+                                         "--peer-listen=" + own});
+  ASSERT_TRUE(first->AwaitReady());
+  EXPECT_TRUE(starts_with(own)) << "the seed has lost its disk, and founded a cluster of its own";
+}
+
 // The others would dial themselves.
 TEST_F(HengedJoinTest, AMemberDoesNotMoveToWhereTheOthersCanNotReachIt) {
   auto first = Start("a", "", {"--peer-advertise=192.0.2.1:7401"});

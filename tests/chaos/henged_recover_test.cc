@@ -113,6 +113,12 @@ TEST_F(HengedRecoverTest, P32TheSurvivorsGoOnAndAnOldNodeIsRefused) {
   ASSERT_TRUE(cluster_.Start(1));
   ASSERT_TRUE(cluster_.AwaitPeers(1, 1));
   EXPECT_EQ(cluster_.client(1).Status().cluster(), done->cluster);
+
+  cluster_.process(1).Kill();
+  HengedProcess survivor(cluster_.scratch(),
+                         {"--data-dir=" + cluster_.DataDir(1), "--client-listen=" + cluster_.client_address(1),
+                          "--peer-listen=" + cluster_.peer_address(1), "--join=" + cluster_.peer_address(0)});
+  EXPECT_TRUE(survivor.AwaitListening()) << "a seed that has missed the recovery belongs to no other cluster";
 }
 
 }  // namespace henged_recover_test
