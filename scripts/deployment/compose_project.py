@@ -1,5 +1,6 @@
 """The containers of deploy/docker-compose.yml under a project name of the tests' own, and clients in further containers."""
 
+import contextlib
 import json
 import os
 import subprocess
@@ -62,6 +63,9 @@ class Project:
         done = self.docker.run("exec", self.container("n1"), "henge", "-o", "json", *arguments, check=False)
         return json.loads(done.stdout or "{}")
 
+    def has(self, key):
+        return self.docker.run("exec", self.container("n1"), "henge", "get", key, check=False).returncode == 0
+
     def all_serve(self, count=len(NODES), may_fail=1):
         """Whether there are `count` members, all serve and see each other, and so many may fail."""
         status = self.ask("status")
@@ -88,7 +92,9 @@ class Writer:
 
     def __init__(self, project, path):
         self.count = 0
+        self._project = project
         self._path = path
+        self._feeding = threading.Lock()
         self._client = project.start_client("import", "-")
         self._stop = threading.Event()
         self._thread = threading.Thread(target=self._feed)
@@ -97,14 +103,26 @@ class Writer:
     def _feed(self):
         with open(self._path, "w", encoding="utf-8") as copy:
             while not self._stop.wait(0.05):
-                lines = [record(f"during-faults-{self.count + i}") for i in range(5)]
-                try:
-                    self._client.stdin.writelines(lines)
-                    self._client.stdin.flush()
-                except BrokenPipeError:
-                    return
-                copy.writelines(lines)
-                self.count += len(lines)
+                with self._feeding:
+                    lines = [record(self._key(self.count + i)) for i in range(5)]
+                    try:
+                        self._client.stdin.writelines(lines)
+                        self._client.stdin.flush()
+                    except BrokenPipeError:
+                        return
+                    copy.writelines(lines)
+                    self.count += len(lines)
+
+    @staticmethod
+    def _key(number):
+        return f"during-faults-{number}"
+
+    @contextlib.contextmanager
+    def resting(self):
+        """Meanwhile the client runs on, but has nothing to write."""
+        with self._feeding:
+            processes.wait_until(lambda: self._project.has(self._key(self.count - 1)), None, "the last write", 60)
+            yield
 
     def advance(self, count=FAULT_RECORDS):
         """Returns when so many more records were taken."""
