@@ -27,7 +27,7 @@ SWEEP = """ninja: no work to do.
 coverage marks, and how many seeds hit each:
   H2  MintWithoutHistory            10  a coordinator replaced versions of which it had no record
   H3  HistoryByHint                  0  a hint and the record that it reached knew nothing of each other
-seeds with violations: 2, not deterministic: 0
+seeds with violations: 2, not deterministic: 0, crashed: 0
 """
 
 

@@ -16,14 +16,17 @@
 #include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <climits>
 #include <cstdio>
 #include <cstring>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
+#include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "tests/sim/hazard_marks.h"
 #include "tests/sim/world.h"
 
@@ -56,6 +59,7 @@ struct Totals {
   uint64_t plans = 0, turned_back = 0, members_left = 0, members_joined = 0, copies_checked = 0;
   uint64_t backups = 0, backups_judged = 0, backups_thin = 0, backups_restored = 0, records_refused = 0;
   uint64_t updates = 0, updates_in_doubt = 0;
+  uint64_t crashed = 0;                       // seeds whose process ended before its run did
   uint64_t marked[kHazardMarks.size()] = {};  // seeds that hit each mark
 
   void Add(const Totals& o) {
@@ -72,7 +76,7 @@ struct Totals {
     members_left += o.members_left, members_joined += o.members_joined;
     backups += o.backups, backups_judged += o.backups_judged, backups_thin += o.backups_thin;
     backups_restored += o.backups_restored, records_refused += o.records_refused;
-    updates += o.updates, updates_in_doubt += o.updates_in_doubt;
+    updates += o.updates, updates_in_doubt += o.updates_in_doubt, crashed += o.crashed;
     for (size_t i = 0; i < kHazardMarks.size(); ++i) marked[i] += o.marked[i];
   }
 };
@@ -198,16 +202,64 @@ Totals RunSeed(const Arguments& args, uint64_t seed) {
   return t;
 }
 
-// Runs every jobs-th seed from args.first + job, in this process, while there is time.
-Totals RunShare(const Arguments& args, int job) {
-  const auto started = std::chrono::steady_clock::now();
-  Totals totals;
-  for (uint64_t seed = args.first + static_cast<uint64_t>(job); seed <= args.last;
-       seed += static_cast<uint64_t>(args.jobs)) {
-    if (args.time_max.count() > 0 && std::chrono::steady_clock::now() - started >= args.time_max) break;
-    totals.Add(RunSeed(args, seed));
+// One seed in a process of its own, so that a crash ends no other seed.
+struct Job {
+  uint64_t seed = 0;
+  int pipe = -1;  // brings its Totals
+};
+
+// False if the system makes no further process.
+bool StartJob(const Arguments& args, uint64_t seed, std::map<pid_t, Job>* jobs) {
+  int ends[2];
+  if (pipe(ends) != 0) return false;
+  std::fflush(nullptr);
+  const pid_t pid = fork();
+  if (pid == 0) {
+    const Totals totals = RunSeed(args, seed);
+    const bool sent = write(ends[1], &totals, sizeof totals) == static_cast<ssize_t>(sizeof totals);
+    std::fflush(nullptr);
+    _exit(sent ? 0 : kExitCrash);
   }
-  return totals;
+  close(ends[1]);
+  if (pid > 0) (*jobs)[pid] = {seed, ends[0]};
+  if (pid < 0) close(ends[0]);
+  return pid > 0;
+}
+
+// Waits until one of the `jobs` has ended.
+Totals AwaitJob(const Arguments& args, std::map<pid_t, Job>* jobs) {
+  static_assert(sizeof(Totals) <= PIPE_BUF, "a job must end before anybody reads its pipe");
+  int status = 0;
+  const auto ended = jobs->extract(wait(&status));
+  HENGE_CHECK(!ended.empty());
+  const Job job = ended.mapped();
+  Totals totals;
+  const bool got = read(job.pipe, &totals, sizeof totals) == static_cast<ssize_t>(sizeof totals);
+  close(job.pipe);
+  if (got && status == 0) return totals;
+  RunResult crash;
+  crash.seed = job.seed;
+  crash.violations.push_back({"crash", WIFSIGNALED(status) ? absl::StrCat("the run got signal ", WTERMSIG(status))
+                                                           : absl::StrCat("exit status ", WEXITSTATUS(status))});
+  ShowViolations(crash, OptionsOf(args, job.seed), args);
+  return {.seeds = 1, .crashed = 1};
+}
+
+// Runs the seeds in their order, while there is time.
+Totals RunSeeds(const Arguments& args) {
+  const auto started = std::chrono::steady_clock::now();
+  Totals all;
+  std::map<pid_t, Job> jobs;
+  for (uint64_t seed = args.first; seed <= args.last; ++seed) {
+    if (std::cmp_equal(jobs.size(), args.jobs)) all.Add(AwaitJob(args, &jobs));
+    if (args.time_max.count() > 0 && std::chrono::steady_clock::now() - started >= args.time_max) break;
+    if (StartJob(args, seed, &jobs)) continue;
+    std::perror("henge-sim can't start the process for a seed");
+    ++all.crashed;
+    break;
+  }
+  while (!jobs.empty()) all.Add(AwaitJob(args, &jobs));
+  return all;
 }
 
 // Prints the coverage marks. Returns how many of them no seed hit.
@@ -222,39 +274,9 @@ int ShowMarks(const Totals& all) {
   return missed;
 }
 
-// Each job is a process, so that a crash ends only the seeds of its own job.
 int Sweep(const Arguments& args) {
   const auto started = std::chrono::steady_clock::now();
-  struct Job {
-    pid_t pid;
-    int pipe;
-  };
-  std::vector<Job> jobs;
-  for (int j = 0; j < args.jobs; ++j) {
-    int ends[2];
-    if (pipe(ends) != 0) return kExitCrash;
-    const pid_t pid = fork();
-    if (pid == 0) {
-      close(ends[0]);
-      const Totals totals = RunShare(args, j);
-      const bool sent = write(ends[1], &totals, sizeof totals) == static_cast<ssize_t>(sizeof totals);
-      std::fflush(nullptr);
-      _exit(sent ? 0 : kExitCrash);
-    }
-    close(ends[1]);
-    jobs.push_back({pid, ends[0]});
-  }
-  Totals all;
-  bool crashed = false;
-  for (const Job& job : jobs) {
-    Totals totals;
-    const bool got = read(job.pipe, &totals, sizeof totals) == static_cast<ssize_t>(sizeof totals);
-    int status = 0;
-    waitpid(job.pid, &status, 0);
-    close(job.pipe);
-    if (got) all.Add(totals);
-    if (!got || status != 0) crashed = true;
-  }
+  const Totals all = RunSeeds(args);
   const double took = std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count();
   std::printf("%lu of %lu seeds in %.1f s: %.1f seeds/s on %d jobs\n", all.seeds, args.last - args.first + 1, took,
               static_cast<double>(all.seeds) / took, args.jobs);
@@ -280,9 +302,9 @@ int Sweep(const Arguments& args) {
       all.backups, all.backups_judged, all.backups_thin, all.backups_restored, all.records_refused);
   std::printf("updates: %lu applied, %lu in doubt\n", all.updates, all.updates_in_doubt);
   const int missed = ShowMarks(all);
-  std::printf("seeds with violations: %lu, not deterministic: %lu%s\n", all.violations, all.nondeterministic,
-              crashed ? "; A JOB CRASHED" : "");
-  if (crashed) return kExitCrash;
+  std::printf("seeds with violations: %lu, not deterministic: %lu, crashed: %lu\n", all.violations,
+              all.nondeterministic, all.crashed);
+  if (all.crashed > 0) return kExitCrash;
   if (all.violations > 0) return kExitViolation;
   if (all.nondeterministic > 0) return kExitNondeterminism;
   if (missed > 0 && args.require_coverage && all.seeds >= kSeedsForCoverage) {
