@@ -1,5 +1,7 @@
 #include "tests/sim/entropy_check.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 
 namespace henge::sim {
@@ -26,6 +28,9 @@ bool EntropyCheck::Converged() {
   }
   for (PartitionId partition : partitions_) {
     const std::span<const MemberId> owners = ring_->Owners(partition);
+    // An owner is gone if its removal has failed.
+    const auto runs = [this](MemberId owner) { return nodes_[owner.value() - 1]->running(); };
+    if (!std::all_of(owners.begin(), owners.end(), runs)) return false;
     const PartitionTree first = nodes_[owners[0].value() - 1]->ReadTree(partition);
     for (MemberId owner : owners) {
       if (nodes_[owner.value() - 1]->ReadTree(partition) != first) return false;

@@ -140,6 +140,10 @@ void JoinWorkload::TakeOut(MemberId lost) {
     return Join("");
   }
   if (SimNode& node = AnyNode(); node.running()) {
+    // Its removal is refused while all others are to leave.
+    const ClusterState& state = newest->state();
+    const auto stays = [lost](const Member& member) { return member.id != lost && member.MayOwn(); };
+    if (std::none_of(state.members.begin(), state.members.end(), stays)) KeepOne(node, state);
     node.ChangeState(RemoveLost(listed->name), kDecisionTime, [](const absl::StatusOr<StateVersion>&) {});
   }
   After(kPauseMin, kPauseMax, [this, lost] { TakeOut(lost); });
@@ -167,7 +171,7 @@ bool JoinWorkload::OwesData() const {
 
 // ---- The operator who looks after them
 
-// So many members are to leave that no plan is possible.
+// For when too many members are to leave.
 void JoinWorkload::KeepOne(SimNode& at, const ClusterState& state) {
   std::vector<std::string> leavers;
   for (const Member& member : state.members) {

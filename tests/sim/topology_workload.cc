@@ -170,6 +170,14 @@ void TopologyWorkload::SeeOff(SimNode& leaver, Violations* violations) {
   leaver.TakeAway();
 }
 
+// Only a member can tell a node that it was removed. A node that knows none is like one that is cut off.
+bool TopologyWorkload::KnowsAMember(SimNode& leaver) const {
+  const RingPtr newest = Newest();
+  const std::vector<MemberId> known = leaver.node().ring()->state().MemberIds();
+  return std::any_of(known.begin(), known.end(),
+                     [&newest](MemberId id) { return newest->state().FindMember(id) != nullptr; });
+}
+
 // Starts the machine as it was when its member was told to leave.
 void TopologyWorkload::Return(SimNode& leaver, Violations* violations) {
   if (leaver.running()) leaver.PowerLoss();
@@ -178,7 +186,7 @@ void TopologyWorkload::Return(SimNode& leaver, Violations* violations) {
   tracer_.Event(Severity::kInfo, "RemovedMemberBack", {{"member", uint64_t{leaver.member().value()}}});
   if (!leaver.Start().ok()) return;
   place_.scheduler.RunFor(kReturnTime);
-  if (leaver.running() && leaver.node().door().Check().ok()) {
+  if (leaver.running() && leaver.node().door().Check().ok() && KnowsAMember(leaver)) {
     violations->push_back({"P19", absl::StrCat("node ", leaver.member().value(),
                                                " was removed, came back with old data, and serves clients")});
   }

@@ -60,6 +60,7 @@ class TopologyWorkload {
   void ShrinkBothSides();
   bool IsSettled() const;
   void SeeOff(SimNode& leaver, Violations* violations);
+  bool KnowsAMember(SimNode& leaver) const;
   void Return(SimNode& leaver, Violations* violations);
   RingPtr Newest() const { return place_.Newest(); }
   void CopyDiskOf(const std::string& leaver);
