@@ -166,6 +166,7 @@ void Node::StartGossip() {
       std::make_unique<Gossip>(options_.gossip, options_.self, environment_.shards[0], ring(), std::move(tell_shards));
   gossip_->OnState(
       [this](MemberId peer, StateVersion version, uint64_t digest) { keeper_->OnPeerState(peer, version, digest); });
+  gossip_->OnBehind([this](MemberId peer) { keeper_->Introduce(peer); });
   gossip_->OnStranger([this](MemberId from, ClusterId cluster, const absl::Status& refusal) {
     if (!refusal.ok()) return NoteShutOut(from, refusal);
     MeetForeign(cluster);

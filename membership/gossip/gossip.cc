@@ -130,6 +130,10 @@ void Gossip::OnReply(MemberId from, uint64_t id, MonotonicTime sent, absl::Statu
 std::optional<SwimAnswer> Gossip::AnswerOf(MemberId from, MonotonicTime sent, const absl::StatusOr<PeerReply>& reply) {
   if (!reply.ok()) {
     ++figures_.calls_failed;
+    if (SaysNotKnownYet(reply.status())) {
+      if (on_behind_) on_behind_(from);
+      return SwimAnswer();
+    }
     if (!IsPeersWord(reply.status())) return std::nullopt;
     // The peer has another version. All that we learn is that it is alive.
     NoteBadMessage(from, reply.status());
@@ -194,6 +198,8 @@ void Gossip::Serve(MemberId from, std::string body, MonotonicTime, ReplyFn reply
     NoteBadMessage(from, call.status());
     return reply(std::move(call).status());
   }
+  absl::Status known = CheckPeerCluster(ring_->state(), envelope->cluster, from, envelope->version);
+  if (SaysNotKnownYet(known)) return reply(std::move(known));
   if (waiting_.size() >= kRepliesWaitingMax) {
     return reply(absl::ResourceExhaustedError(
         absl::StrCat("this node pings for ", waiting_.size(), " others already: ask another one")));

@@ -46,15 +46,18 @@ class Gossip : public ControlService {
   // `cluster` is none. Before Start.
   using StrangerFn = absl::AnyInvocable<void(MemberId from, ClusterId cluster, const absl::Status& refusal)>;
   void OnStranger(StrangerFn on_stranger) { on_stranger_ = std::move(on_stranger); }
+  // Runs when `peer` doesn't know this member yet (SaysNotKnownYet). Before Start.
+  using BehindFn = absl::AnyInvocable<void(MemberId peer)>;
+  void OnBehind(BehindFn on_behind) { on_behind_ = std::move(on_behind); }
   void Start();
   // Sends no more calls, and answers the peers' calls with UNAVAILABLE. Idempotent.
   void Stop();
   // Takes a new cluster state: its members, and the version to tell the peers.
   void UpdateRing(RingPtr ring);
 
-  // UNAVAILABLE while this node shuts down; RESOURCE_EXHAUSTED if too many calls wait. A message that this node doesn't
-  // understand, or of another cluster, changes nothing and gets INVALID_ARGUMENT, FAILED_PRECONDITION or
-  // PERMISSION_DENIED.
+  // UNAVAILABLE while this node shuts down, and for a member that it doesn't know yet; RESOURCE_EXHAUSTED if too many
+  // calls wait. A message that this node doesn't understand, or of another cluster, changes nothing and gets
+  // INVALID_ARGUMENT, FAILED_PRECONDITION or PERMISSION_DENIED.
   void Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) override;
 
   // Tells the peers of how many partitions this node is an owner that answers no reads (P15).
@@ -94,6 +97,7 @@ class Gossip : public ControlService {
   LivenessFn on_liveness_;
   StateFn on_state_;
   StrangerFn on_stranger_;
+  BehindFn on_behind_;
   RingPtr ring_;
   Swim swim_;
   bool running_ = false;

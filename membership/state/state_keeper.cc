@@ -65,7 +65,7 @@ absl::StatusOr<StateCall> StateKeeper::Open(MemberId from, std::string_view body
   if (!call.ok()) return call;
   if (absl::Status known = CheckPeerCluster(ring()->state(), call->sender.cluster, from, call->sender.version);
       !known.ok()) {
-    if (absl::IsUnavailable(known)) return known;
+    if (SaysNotKnownYet(known)) return call->ask == StateAsk::kLearn ? std::move(call) : known;
     // A member that was given up goes on asking for as long as its process runs.
     const std::string who = absl::StrCat(from.value(), "/", call->sender.cluster.value());
     if (foreign_said_.MaySay(who, home_.clock.Now())) {
@@ -82,6 +82,8 @@ void StateKeeper::RecoveryService::Serve(MemberId from, std::string body, Monoto
   absl::StatusOr<StateCall> call = keeper_.Open(from, body);
   if (!call.ok()) return reply(call.status());
   const StateSender sender = call->sender;
+  const ClusterState& state = keeper_.ring()->state();
+  if (state.FindMember(from) == nullptr) return reply(CheckPeerCluster(state, sender.cluster, from, sender.version));
   keeper_.recovery_voter_.Vote(from, *std::move(call), Encoding<SurvivorAnswer>(std::move(reply)));
   keeper_.OnPeerState(from, sender.version, sender.digest);
 }
@@ -90,9 +92,11 @@ void StateKeeper::Serve(MemberId from, std::string body, MonotonicTime, ReplyFn 
   absl::StatusOr<StateCall> call = Open(from, body);
   if (!call.ok()) return reply(call.status());
   const StateSender sender = call->sender;
-  own_entry_.OnCall(from);
-  // A newcomer waits to be reached.
-  if (const Member* caller = ring()->state().FindMember(from); caller->status == MemberStatus::kJoining) Fetch(from);
+  if (const Member* caller = ring()->state().FindMember(from); caller != nullptr) {
+    own_entry_.OnCall(from);
+    // A newcomer waits to be reached.
+    if (caller->status == MemberStatus::kJoining) Fetch(from);
+  }
   auto encoded = Encoding<StateAnswer>(std::move(reply));
   if (call->ask == StateAsk::kPrepare || call->ask == StateAsk::kAccept) {
     voter_.Vote(from, *std::move(call), std::move(encoded));
@@ -161,10 +165,17 @@ void StateKeeper::Fetch(MemberId from) {
   peers_.Ask(from, {.ask = StateAsk::kFetch}, kFetchTime, [this, from](const absl::StatusOr<StateAnswer>& answer) {
     fetching_.erase(from);
     if (ShutsOut(answer.status()) && hooks_.on_shut_out) hooks_.on_shut_out(from, answer.status());
+    if (SaysNotKnownYet(answer.status())) Introduce(from);
     if (!HasMetAll()) return;
     if (met_all_at_ == MonotonicTime()) met_all_at_ = home_.clock.Now();
     BindIfDue();
   });
+}
+
+void StateKeeper::Introduce(MemberId peer) {
+  if (draining_ || !introducing_.insert(peer).second) return;
+  peers_.Ask(peer, {.ask = StateAsk::kLearn, .value = holder_.encoded()}, kFetchTime,
+             [this, peer](const absl::StatusOr<StateAnswer>&) { introducing_.erase(peer); });
 }
 
 bool StateKeeper::HasMetAll() const {

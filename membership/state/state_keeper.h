@@ -94,6 +94,10 @@ class StateKeeper : public ControlService {
   // alarm.
   void OnPeerState(MemberId peer, StateVersion version, uint64_t digest);
 
+  // Sends the state to `peer`, which doesn't know this member yet (SaysNotKnownYet). The peer can't fetch it if all
+  // members that it knows have left.
+  void Introduce(MemberId peer);
+
   const RingPtr& ring() const { return holder_.ring(); }
   // Whether the members' states contradict, so that nothing may be changed (P30).
   bool contradicted() const { return holder_.contradicted(); }
@@ -114,7 +118,8 @@ class StateKeeper : public ControlService {
     StateKeeper& keeper_;
   };
 
-  // Decodes the call in `body`, and checks that it comes from a member of this cluster.
+  // Decodes the call in `body`, and checks that it comes from a member of this cluster. A member that is not known
+  // yet may only bring a newer state.
   absl::StatusOr<StateCall> Open(MemberId from, std::string_view body);
   void OnAdopted(const RingPtr& before, const RingPtr& now);
   Task<void> KeepUp();
@@ -137,6 +142,7 @@ class StateKeeper : public ControlService {
   RecoveryService recovery_service_{*this};
   RepeatGuard foreign_said_;
   std::set<MemberId> fetching_;
+  std::set<MemberId> introducing_;
   MonotonicTime met_all_at_{};
   bool draining_ = false;
   bool binding_ = false;  // a binding that this node has proposed is not decided yet

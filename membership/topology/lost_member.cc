@@ -23,6 +23,19 @@ absl::StatusOr<const Member*> FindNamed(const ClusterState& state, const std::st
       absl::StrCat("no member is named ", name, "; the members are ", state.NamesOf(state.MemberIds())));
 }
 
+// `rest` is the state without the member `lost`.
+absl::Status NobodyInherits(const ClusterState& rest, const std::string& lost) {
+  const auto leaver = std::find_if(rest.members.begin(), rest.members.end(),
+                                   [](const Member& m) { return m.status == MemberStatus::kLeaving; });
+  const std::string advice = leaver == rest.members.end()
+                                 ? "add another one first. 'henge cluster join' tells how"
+                                 : absl::StrCat(
+                                       "first keep one of those that are to leave, for example with "
+                                       "'henge cluster stay ",
+                                       leaver->name, "'");
+  return absl::FailedPreconditionError(absl::StrCat(lost, " is the only member that may own data: ", advice));
+}
+
 // Takes `lost` out of both lists of a partition. `heirs` become the owners if nobody else has a copy.
 void Strike(PartitionLayout* layout, MemberId lost, const PreferenceList& heirs, StateVersion next) {
   const bool other = layout->move.has_value() && IsListed(layout->move->others, lost);
@@ -106,10 +119,7 @@ StateChange RemoveLost(std::string name) {
     std::erase_if(next.members, [lost](const Member& m) { return m.id == lost; });
     const auto heir =
         std::find_if(next.members.begin(), next.members.end(), [](const Member& m) { return m.MayOwn(); });
-    if (heir == next.members.end()) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          name, " is the only member that may own data: add another one first. 'henge cluster join' tells how"));
-    }
+    if (heir == next.members.end()) return NobodyInherits(next, name);
     if (next.Voters().empty()) {
       return absl::FailedPreconditionError(absl::StrCat(
           name, " is the only member that votes, so the others can't remove it: see 'henge cluster recover'"));

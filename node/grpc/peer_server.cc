@@ -44,6 +44,11 @@ LevelRange LevelsOf(const v1::JoinRequest& request) {
   return {ReleaseLevel(request.oldest_level()), ReleaseLevel(request.newest_level())};
 }
 
+bool IsAboutState(const PeerRequest& request) {
+  const auto* control = std::get_if<ControlRequest>(&request);
+  return control != nullptr && control->kind == ControlKind::kState;
+}
+
 // Answers a member that has left, or that checks its seeds. UNAVAILABLE if this node has yet to learn that it ever
 // came.
 absl::Status TellWhetherListed(const ClusterState& state, const v1::PeerHello& leaver, v1::JoinReply* reply) {
@@ -87,12 +92,17 @@ class PeerServer::Stream : public ReplyStream {
       return Refuse(absl::InvalidArgumentError("the bytes are no frame of henge.v1.Peer: the stream is ended"));
     }
     std::shared_ptr<Stream> self = weak_self_.lock();
-    if (member_ == MemberId()) {
-      if (!frame->has_hello()) {
-        return Refuse(absl::InvalidArgumentError("the first frame of a peer must say who it is"));
-      }
-      HENGE_RETURN_IF_ERROR(server_.Admit(frame->hello(), self));
-      member_ = MemberId(frame->hello().member());
+    const bool first = member_ == MemberId();
+    if (first && !frame->has_hello()) {
+      return Refuse(absl::InvalidArgumentError("the first frame of a peer must say who it is"));
+    }
+    if (first) hello_ = frame->hello();
+    if (first || !admission_.ok()) {
+      admission_ = server_.Admit(hello_, self);
+      if (!SaysNotKnownYet(admission_)) HENGE_RETURN_IF_ERROR(admission_);
+    }
+    if (first) {
+      member_ = MemberId(hello_.member());
       // The caller may forward a touch at once, and needs this node's clock for it.
       std::string hello = server_.hello_;
       AppendVarintField(v1::PeerFrame::kTimeUsFieldNumber, TimeToWire(server_.clock_.Now()), &hello);
@@ -122,10 +132,10 @@ class PeerServer::Stream : public ReplyStream {
     for (v1::PeerCall& call : *frame->mutable_calls()) {
       const auto size = static_cast<int64_t>(call.ByteSizeLong());
       absl::StatusOr<PeerRequest> request = PeerRequestFromProto(&call);
-      if (!request.ok()) {
+      if (!request.ok() || !(admission_.ok() || IsAboutState(*request))) {
         v1::PeerAnswer answer;
         answer.set_id(call.id());
-        PeerReplyToProto(Refuse(request.status()), &answer);
+        PeerReplyToProto(request.ok() ? admission_ : Refuse(request.status()), &answer);
         Gather(v1::PeerFrame::kAnswersFieldNumber, answer, &refusals);
         continue;
       }
@@ -145,6 +155,8 @@ class PeerServer::Stream : public ReplyStream {
   const std::optional<std::set<std::string>> certified_;
   std::weak_ptr<Stream> weak_self_;
   MemberId member_;  // none until the hello
+  v1::PeerHello hello_;
+  absl::Status admission_;  // an error while the cluster state doesn't list the caller yet
 };
 
 class PeerServer::Service
@@ -268,10 +280,9 @@ absl::Status PeerServer::RefuseForeign(const v1::PeerHello& hello, const std::st
 absl::Status PeerServer::CheckCaller(const v1::PeerHello& hello, const std::string& address) {
   const MemberId member(hello.member());
   const RingPtr ring = ring_();
-  if (absl::Status known =
-          CheckPeerCluster(ring->state(), ClusterId(hello.cluster()), member, StateVersion(hello.state_version()));
-      !known.ok()) {
-    if (absl::IsUnavailable(known)) return known;
+  absl::Status known =
+      CheckPeerCluster(ring->state(), ClusterId(hello.cluster()), member, StateVersion(hello.state_version()));
+  if (!known.ok() && !SaysNotKnownYet(known)) {
     if (hello.cluster() != identity_.cluster.value() && on_foreign_) on_foreign_(ClusterId(hello.cluster()));
     return RefuseForeign(hello, address, std::move(known));
   }
@@ -300,7 +311,7 @@ absl::Status PeerServer::CheckCaller(const v1::PeerHello& hello, const std::stri
                      ") and another content: one of the two has a data directory or an initial cluster that is not "
                      "that of the others"));
   }
-  return absl::OkStatus();
+  return known;
 }
 
 absl::Status PeerServer::RefuseSecond(const std::string& name, uint64_t process, uint64_t connected,

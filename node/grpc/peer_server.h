@@ -4,6 +4,9 @@
 // frame identifies a caller. The server refuses another cluster or protocol, a node that is no member, this node
 // itself, and a second live process of a member. It also refuses a cluster state of the same version with another
 // content.
+//
+// A caller may have joined in a version that this node has missed. Until this node's state lists it, it may only call
+// the StateKeeper, to bring that version. Then the server checks its certificate and its process, as for any member.
 #pragma once
 
 #include <functional>
@@ -76,7 +79,8 @@ class PeerServer {
   };
 
   absl::Status Admit(const v1::PeerHello& hello, const std::shared_ptr<Stream>& stream);
-  // OK if the caller at `address` is a member of this cluster, of a compatible version.
+  // OK if the caller at `address` is a member of this cluster, of a compatible version. Else the errors of
+  // CheckPeerCluster, among others.
   absl::Status CheckCaller(const v1::PeerHello& hello, const std::string& address);
   absl::Status RefuseForeign(const v1::PeerHello& hello, const std::string& address, absl::Status why);
   absl::Status RefuseSecond(const std::string& name, uint64_t process, uint64_t connected, const std::string& address);

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
+#include "core/model/agreement/state_message.h"
 #include "core/model/membership/swim_table.h"
 #include "replica/antientropy/shared_partitions.h"
 #include "tests/chaos/refusal_trace.h"
@@ -127,6 +128,26 @@ TEST_F(BadPeerTest, H38StrangersAreRefusedAtTheDoor) {
 }
 
 // H27: a peer asks for Merkle trees with other parameters.
+// It says that it has joined in a version that the node has missed.
+TEST_F(BadPeerTest, ACallerThatIsNotListedYetMayOnlyBringAState) {
+  RogueCaller caller(cluster_, 0, 99);
+  caller.hello.set_state_version(50);
+  const auto control = [&caller](ControlKind kind, const std::string& body) {
+    v1::PeerCall call;
+    call.mutable_control()->set_kind(static_cast<uint32_t>(kind));
+    call.mutable_control()->set_body(body);
+    return caller.Ask(std::move(call));
+  };
+  EXPECT_THAT(control(ControlKind::kGossip, SealedFor(*caller.ring, Ping({}))).message(), HasSubstr("not known here"));
+  StateCall call{.ask = StateAsk::kFetch, .sender = {caller.ring->cluster(), StoreId(4711), StateVersion(50), 1}};
+  EXPECT_THAT(control(ControlKind::kState, call.Encode()).message(), HasSubstr("not known here"));
+  call.ask = StateAsk::kLearn;
+  call.value = "no state";
+  EXPECT_EQ(control(ControlKind::kState, call.Encode()).code(), WireCode(absl::StatusCode::kInvalidArgument));
+  EXPECT_EQ(RingOf(cluster_, 0)->digest(), caller.ring->digest());
+  ExpectUnharmed();
+}
+
 TEST_F(BadPeerTest, H27AMerkleExchangeWithOtherParametersIsRefusedAndCounted) {
   RogueCaller third(cluster_, 0, 3);
   TreeRequest ours;

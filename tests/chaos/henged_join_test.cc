@@ -9,10 +9,12 @@
 #include <string>
 #include <vector>
 
+#include "core/model/ring/cluster_state.h"
 #include "henge/admin.h"
 #include "henge/client.h"
 #include "tests/chaos/henge_command.h"
 #include "tests/chaos/henged_cluster.h"
+#include "tests/free_address.h"
 
 namespace henge::chaos {
 namespace henged_join_test {
@@ -22,6 +24,14 @@ using ::testing::HasSubstr;
 
 constexpr int kKeys = 100;
 constexpr Duration kAdminTime = seconds(10);
+
+// Empty if the node doesn't answer.
+ClusterState StateOf(RawClient& node) {
+  v1::ClusterStateReply reply;
+  grpc::ClientContext context;
+  if (!node.admin().GetClusterState(&context, {}, &reply).ok()) return {};
+  return ClusterState::Decode(reply.state()).value_or(ClusterState());
+}
 
 class HengedJoinTest : public ::testing::Test {
  protected:
@@ -188,6 +198,33 @@ TEST_F(HengedJoinTest, AMemberIsRefusedOnlyIfAllItsSeedsBelongToAnotherCluster) 
                                          "--peer-listen=" + own});
   ASSERT_TRUE(first->AwaitReady());
   EXPECT_TRUE(starts_with(own)) << "the seed has lost its disk, and founded a cluster of its own";
+}
+
+TEST_F(HengedJoinTest, AMemberCatchesUpAlthoughAllThatItKnowsHaveLeft) {
+  auto first = Start("a", "");
+  ASSERT_TRUE(first->AwaitReady());
+  const std::vector<std::string> flags = {"--data-dir=" + scratch_ / "b", "--client-listen=" + FreeAddress(),
+                                          "--peer-listen=" + FreeAddress(), "--join=" + first->peer_address()};
+  auto away = std::make_unique<HengedProcess>(scratch_, flags);
+  ASSERT_TRUE(away->AwaitReady());
+  away->Kill();
+  auto third = Start("c", first->peer_address());
+  ASSERT_TRUE(third->AwaitReady());
+  auto fourth = Start("d", first->peer_address());
+  ASSERT_TRUE(fourth->AwaitReady());
+  const auto is_done = [&third](const std::vector<std::string>& command) {
+    return HengedCluster::AwaitTrue([&] { return Henge(third->client_address(), command).code == cli::ExitCode::kOk; });
+  };
+  RawClient asked(third->client_address());
+  ASSERT_TRUE(HengedCluster::AwaitTrue([&asked] { return StateOf(asked).Voters().size() == 3; }));
+  first->Kill();
+  ASSERT_TRUE(is_done({"cluster", "remove", "n1", "--force"}));
+
+  away = std::make_unique<HengedProcess>(scratch_, flags);
+  ASSERT_TRUE(away->AwaitListening());
+  RawClient back(away->client_address());
+  ASSERT_TRUE(HengedCluster::AwaitTrue([&back] { return StateOf(back).FindMemberByName("n4") != nullptr; }));
+  EXPECT_TRUE(HengedCluster::AwaitTrue([&back] { return back.Put("key", "value").ok(); }));
 }
 
 // The others would dial themselves.

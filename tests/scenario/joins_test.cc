@@ -292,6 +292,38 @@ TEST(JoinsTest, ALostMemberIsRemovedByForce) {
   EXPECT_THAT(s.scene().Troubles(), IsEmpty());
 }
 
+// No member that n3 knows is left to tell it the newer states. It would answer from its old records for ever.
+TEST(JoinsTest, AMemberCatchesUpAlthoughAllThatItKnowsHaveLeft) {
+  JoinScene s(3);
+  Scene& scene = s.scene();
+  scene.node(3).CopyDisk();
+  ASSERT_EQ(s.Join(), 4);
+  ASSERT_EQ(s.Join(), 5);
+  for (const char* name : {"n1", "n2"}) ASSERT_TRUE(scene.Change(3, LetLeave(name)).ok());
+  s.Commit(3);
+  ASSERT_TRUE(scene.Until([&] { return s.state(3).members.size() == 3; }, kMoveMax));
+  ASSERT_TRUE(scene.Delete(4, "key0", {.context = scene.Get(4, "key0").context, .quorum = 3}).status.ok());
+  for (int node : {1, 2, 3}) scene.node(node).PowerLoss();
+  scene.node(3).GoBackToCopy();
+  scene.Start(3);
+  ASSERT_EQ(s.state(3).FindMemberByName("n4"), nullptr);
+
+  ASSERT_TRUE(scene.Until([&] { return s.state(3) == s.state(4); }, seconds(3)));
+  scene.Run(seconds(5));
+  const ClientReply read = scene.Get(3, "key0", {.strict = true});
+  EXPECT_TRUE(absl::IsNotFound(read.status)) << read.status;
+  EXPECT_TRUE(s.Decide(3).ok());
+}
+
+TEST(JoinsTest, TheOnlyMemberThatStaysIsRemovedOnceAnotherOneIsKept) {
+  JoinScene s(3);
+  for (const char* name : {"n1", "n2"}) ASSERT_TRUE(s.scene().Change(1, LetLeave(name)).ok());
+  s.scene().node(3).PowerLoss();
+  EXPECT_THAT(s.scene().Change(1, RemoveLost("n3")).ToString(), HasSubstr("'henge cluster stay n1'"));
+  ASSERT_TRUE(s.scene().Change(1, LetStay("n1")).ok());
+  EXPECT_TRUE(s.scene().Change(1, RemoveLost("n3")).ok());
+}
+
 TEST(JoinsTest, ANewMemberTakesOverFromALiveOneAndFromALostOne) {
   for (const bool lost : {false, true}) {
     JoinScene s(4);

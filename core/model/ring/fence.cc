@@ -16,6 +16,8 @@ namespace {
 constexpr char kFormerMember[] = "member ";
 // Begins what a survivor of a recovery hears that has the state from before.
 constexpr char kRecoveredUnder[] = "the cluster was recovered under the id ";
+// Is part of what a member hears from a peer whose state is from before it joined.
+constexpr char kNotKnownYet[] = " is not known here yet";
 
 // The command by which the others end the membership of `lost`, whose store no longer votes.
 std::string CommandToRemove(const ClusterState& state, const Member& lost) {
@@ -62,9 +64,9 @@ absl::Status CheckPeerCluster(const ClusterState& state, ClusterId theirs, Membe
                        "with an empty data directory, as a new one (join)"));
     }
     if (version > state.version) {
-      return absl::UnavailableError(
-          absl::StrCat("member ", from.value(), " is not known here yet: this node has version ", state.version.value(),
-                       " of the cluster state, and learns ", version.value(), " soon"));
+      return absl::UnavailableError(absl::StrCat("member ", from.value(), kNotKnownYet, ": this node has version ",
+                                                 state.version.value(), " of the cluster state, and learns ",
+                                                 version.value(), " soon"));
     }
     return absl::FailedPreconditionError(
         absl::StrCat("member ", from.value(),
@@ -91,6 +93,10 @@ absl::Status CheckPeerCluster(const ClusterState& state, ClusterId theirs, Membe
 
 bool SaysGivenUp(const absl::Status& refusal) {
   return absl::IsPermissionDenied(refusal) && absl::StartsWith(refusal.message(), kFormerMember);
+}
+
+bool SaysNotKnownYet(const absl::Status& refusal) {
+  return absl::IsUnavailable(refusal) && absl::StrContains(refusal.message(), kNotKnownYet);
 }
 
 bool ShutsOut(const absl::Status& refusal) {

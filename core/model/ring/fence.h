@@ -27,5 +27,7 @@ bool SaysGivenUp(const absl::Status& refusal);
 // The same, or that the cluster was recovered with this node, which still has the state from before. A survivor whose
 // disk was replaced keeps it (P32).
 bool ShutsOut(const absl::Status& refusal);
+// Whether a member's `refusal` is that UNAVAILABLE: its state is from before this node joined.
+bool SaysNotKnownYet(const absl::Status& refusal);
 
 }  // namespace henge
