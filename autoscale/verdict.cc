@@ -23,11 +23,14 @@ struct Measure {
   bool spreads;  // over the nodes, so that fewer nodes have more of it
 };
 
+// A small number keeps three digits, so that it doesn't read as 0.
+std::string Rounded(double value) {
+  return value < 100 ? absl::StrFormat("%.3g", value) : absl::StrFormat("%.0f", value);
+}
+
 std::string Number(double value, Unit unit) {
   if (unit == Unit::kShare) return absl::StrFormat("%.0f %%", value * 100);
-  if (unit == Unit::kRate) return absl::StrFormat("%.0f", value);
-  const double ms = value * 1000;
-  return ms < 100 ? absl::StrFormat("%.3g ms", ms) : absl::StrFormat("%.0f ms", ms);
+  return unit == Unit::kRate ? Rounded(value) : Rounded(value * 1000) + " ms";
 }
 
 std::string Compared(const Measure& measure, double value, double limit) {

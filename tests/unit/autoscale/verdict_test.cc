@@ -62,6 +62,12 @@ TEST_F(VerdictTest, EachTargetThatIsPassedCallsForANode) {
   EXPECT_TRUE(Judged().slowed.has_value());
 }
 
+TEST_F(VerdictTest, ASmallRateKeepsItsDigits) {
+  policy_.requests = 0.001;
+  load_.requests = 0.25;
+  EXPECT_EQ(Judged().why, "requests/s of a node 0.25 above 0.001");
+}
+
 TEST_F(VerdictTest, ANodeGoesOnlyIfTheOthersStayWellBelowEachTarget) {
   load_ = {.nodes = 4, .cpu = 0.35, .requests = 500, .disk = 0.3, .p99 = milliseconds(5)};
   EXPECT_EQ(Judged().wish, Wish::kShrink) << "47 % is below 48 %";
