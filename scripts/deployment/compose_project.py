@@ -63,8 +63,9 @@ class Project:
         done = self.docker.run("exec", self.container("n1"), "henge", "-o", "json", *arguments, check=False)
         return json.loads(done.stdout or "{}")
 
-    def has(self, key):
-        return self.docker.run("exec", self.container("n1"), "henge", "get", key, check=False).returncode == 0
+    def count_keys(self, prefix):
+        done = self.docker.run("exec", self.container("n1"), "henge", "scan", "--prefix", prefix, check=False)
+        return len(done.stdout.splitlines())
 
     def all_serve(self, count=len(NODES), may_fail=1):
         """Whether there are `count` members, all serve and see each other, and so many may fail."""
@@ -90,6 +91,8 @@ class Project:
 class Writer:
     """Writes numbered records by a client in a container, until finish(). If one write fails, the client fails."""
 
+    _PREFIX = "during-faults-"
+
     def __init__(self, project, path):
         self.count = 0
         self._project = project
@@ -104,7 +107,7 @@ class Writer:
         with open(self._path, "w", encoding="utf-8") as copy:
             while not self._stop.wait(0.05):
                 with self._feeding:
-                    lines = [record(self._key(self.count + i)) for i in range(5)]
+                    lines = [record(f"{self._PREFIX}{self.count + i}") for i in range(5)]
                     try:
                         self._client.stdin.writelines(lines)
                         self._client.stdin.flush()
@@ -113,15 +116,11 @@ class Writer:
                     copy.writelines(lines)
                     self.count += len(lines)
 
-    @staticmethod
-    def _key(number):
-        return f"during-faults-{number}"
-
     @contextlib.contextmanager
     def resting(self):
         """Meanwhile the client runs on, but has nothing to write."""
         with self._feeding:
-            processes.wait_until(lambda: self._project.has(self._key(self.count - 1)), None, "the last write", 60)
+            processes.wait_until(lambda: self._project.count_keys(self._PREFIX) == self.count, None, "all writes", 60)
             yield
 
     def advance(self, count=FAULT_RECORDS):
