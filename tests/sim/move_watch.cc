@@ -73,9 +73,10 @@ void MoveWatch::CheckKey(const RecordKey& key, const Ring& before, const Ring& n
   const PartitionMove* move = now.MoveOf(key.partition);
   if (move == nullptr || before.Epoch(key.partition) == now.Epoch(key.partition)) return;
   if (move->step == MoveStep::kCopying) {
-    ToCopy& to_copy = to_copy_[key.key] = {{}, monitor_.lost_disks()};
+    ToCopy& to_copy = to_copy_[key.key] = {.lost_disks = monitor_.lost_disks()};
     for (MemberId owner : now.Owners(key.partition)) {
-      to_copy.held.Join(monitor_.DurableAt(static_cast<int>(owner.value()), key.key));
+      to_copy.held_by[owner] = monitor_.DurableAt(static_cast<int>(owner.value()), key.key);
+      to_copy.held.Join(to_copy.held_by[owner]);
     }
   }
   const auto copied = to_copy_.find(key.key);
@@ -85,7 +86,9 @@ void MoveWatch::CheckKey(const RecordKey& key, const Ring& before, const Ring& n
     if (before.IsOwner(key.partition, owner)) continue;
     ++checked_;
     const VersionVector& held = copied->second.held;
-    if (monitor_.Holds(static_cast<int>(owner.value()), key, held) || !StillHeld(key, before, held)) continue;
+    const auto former = copied->second.held_by.find(owner);
+    const VersionVector& wanted = former == copied->second.held_by.end() ? held : former->second;
+    if (monitor_.Holds(static_cast<int>(owner.value()), key, wanted) || !StillHeld(key, before, held)) continue;
     violations_.push_back(
         {"I14", absl::StrCat("reads of ", key.key, " count from node ", owner.value(), " in version ",
                              now.version().value(), ", which lacks a part of what the former owners held")});

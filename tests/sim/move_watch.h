@@ -1,10 +1,10 @@
 // Checks the moves of partitions during a simulated run, at each new version of the cluster state.
 //
-// I13: Each version follows from the one before it. A partition gets other owners only by the steps of a move (P25),
-// and
-//      loses one if an operator removes that member by force. Each preference list names distinct members that have not
-//      been removed.
-// I14: When reads begin to count from a new owner, it holds all that the owners held when the copying began.
+// I13: Each version follows from the one before it. A partition gets other owners only by the steps of a move (P25).
+//      It loses one if an operator removes that member by force. Each preference list names distinct members that have
+//      not been removed.
+// I14: When reads begin to count from a new owner, it holds all that the owners held when the copying began. A former
+//      owner that an abort brings back holds all that it held itself: like any replica, it may have missed writes.
 #pragma once
 
 #include <functional>
@@ -34,6 +34,7 @@ class MoveWatch {
   // What the owners of a key held when the copying began.
   struct ToCopy {
     VersionVector held;
+    std::map<MemberId, VersionVector> held_by;
     uint64_t lost_disks = 0;  // until then. A disk that is lost later may take a part of this with it
   };
 

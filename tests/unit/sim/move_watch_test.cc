@@ -49,6 +49,20 @@ class MoveWatchTest : public ::testing::Test {
       SetLayout(&state_, key_.partition, std::move(layout));
     });
   }
+  void Abort() {
+    Next([this] {
+      PartitionLayout layout = LayoutOf(state_, key_.partition);
+      EXPECT_TRUE(TurnBack(&layout, state_.version));
+      SetLayout(&state_, key_.partition, std::move(layout));
+    });
+  }
+  // Goes on until reads count from the new owner, which has a whole copy.
+  void Switch() {
+    Plan();
+    for (int i = 0; i < 2; ++i) Step();
+    Hold(target_.back());
+    Step();
+  }
 
   const RecordKey key_{PartitionOf("k"), BucketId(1), "k"};
   ClusterState state_;
@@ -78,6 +92,29 @@ TEST_F(MoveWatchTest, I14ANewOwnerThatLacksARecordIsSeen) {
   EXPECT_EQ(watch_.violations()[0].invariant, "I14");
 }
 
+TEST_F(MoveWatchTest, I14AnAbortMayBringBackAnOwnerThatMissedAWrite) {
+  const PreferenceList former = Owners();
+  Hold(former[0]);
+  Hold(former[1]);
+  Switch();
+  Abort();
+  EXPECT_EQ(Owners(), former);
+  EXPECT_TRUE(watch_.violations().empty());
+}
+
+TEST_F(MoveWatchTest, I14AnAbortThatBringsBackAnOwnerWithoutItsCopyIsSeen) {
+  const MemberId former = Owners().back();
+  Hold(Owners()[0]);
+  Hold(former);
+  Switch();
+  ClusterState settled = state_;
+  settled.moves.clear();
+  monitor_.OnErase(static_cast<int>(former.value()), key_, Ring(settled));
+  Abort();
+  ASSERT_EQ(watch_.violations().size(), 1u);
+  EXPECT_EQ(watch_.violations()[0].invariant, "I14");
+}
+
 TEST_F(MoveWatchTest, I13OtherOwnersWithoutAMoveAreSeen) {
   Next([this] { Owners() = target_; });
   ASSERT_EQ(watch_.violations().size(), 1u);
@@ -88,10 +125,7 @@ TEST_F(MoveWatchTest, I13OtherOwnersWithoutAMoveAreSeen) {
 TEST_F(MoveWatchTest, I13TheLossOfANewOwnerMayGiveThePartitionBack) {
   const PreferenceList former = Owners();
   Hold(former[0]);
-  Plan();
-  for (int i = 0; i < 2; ++i) Step();
-  Hold(target_.back());
-  Step();
+  Switch();
   ASSERT_EQ(Owners(), target_);
   Next([this] { state_ = *RemoveLost(state_.NameOf(target_.back()))(state_); });
   EXPECT_EQ(Owners(), former);
