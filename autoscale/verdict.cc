@@ -161,8 +161,8 @@ std::string TooMuchForFewer(const Policy& policy, const Load& load, const std::v
   }
   const double requests = load.requests * load.nodes;
   if (past.slow && load.nodes - 1 <= past.slow->nodes && requests > past.slow->requests * (1 - policy.hysteresis)) {
-    return absl::StrFormat("%u nodes were too slow at %.0f requests/s, and there are %.0f now", past.slow->nodes,
-                           past.slow->requests, requests);
+    return absl::StrFormat("%u nodes were too slow at %s requests/s, and there are %s now", past.slow->nodes,
+                           Number(past.slow->requests, Unit::kRate), Number(requests, Unit::kRate));
   }
   return "";
 }
