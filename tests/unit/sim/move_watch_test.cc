@@ -74,10 +74,8 @@ class MoveWatchTest : public ::testing::Test {
 
 TEST_F(MoveWatchTest, I14ANewOwnerWithAWholeCopyIsFine) {
   Hold(Owners()[0]);
-  Plan();
-  for (int i = 0; i < 2; ++i) Step();  // up to the copying
-  Hold(target_.back());
-  for (int i = 0; i < 3; ++i) Step();
+  Switch();
+  for (int i = 0; i < 2; ++i) Step();
   EXPECT_TRUE(watch_.violations().empty());
   EXPECT_EQ(watch_.checked(), 1u);
   EXPECT_TRUE(state_.moves.empty());
