@@ -53,6 +53,13 @@ FigureView FigureOf(const v1::Figure& figure) {
   return view;
 }
 
+// Also under the name that release 0.1 gave it: programs look figures up by name.
+void AddFigure(FigureView figure, std::vector<FigureView>* figures) {
+  figures->push_back(figure);
+  figure.name = FormerFigureName(figure.name);
+  if (!figure.name.empty()) figures->push_back(std::move(figure));
+}
+
 ReapingWaitView WaitOf(const v1::ReapingWait& wait) {
   return {.why = wait.why(),
           .member = wait.member(),
@@ -155,7 +162,7 @@ absl::StatusOr<NodeStatus> FetchNodeStatus(std::string_view endpoint, const Admi
     status.hints.push_back({one.target(), one.hints(), one.bytes(), one.since_ms(), one.awaited()});
   }
   for (const auto& peer : reply->entropy()) status.entropy.push_back(EntropyOf(peer));
-  for (const auto& figure : reply->figures()) status.figures.push_back(FigureOf(figure));
+  for (const auto& figure : reply->figures()) AddFigure(FigureOf(figure), &status.figures);
   status.upgrade = sdk::UpgradeOf(reply->upgrade());
   return status;
 }

@@ -39,6 +39,11 @@ inline constexpr SteadyDuration kInsistence = std::chrono::seconds(3);
 absl::Status CheckOneCluster(const std::vector<std::string>& endpoints, SteadyTime deadline,
                              const Credentials& credentials);
 
+// FAILED_PRECONDITION if the node belongs to another cluster than `cluster`, or the reason why it can't tell. Nodes
+// don't check that for calls of operators, so the client asks first, on the connection that the call will use.
+absl::Status CheckClusterOf(const std::shared_ptr<grpc::Channel>& channel, uint64_t cluster, SteadyTime deadline,
+                            const Credentials& credentials);
+
 // Asks one endpoint after the other until one answers. The timeout is for all of them together, so a question to a node
 // that keeps silent leaves half of the time to the others.
 template <class Request, class Reply>
@@ -47,8 +52,8 @@ absl::StatusOr<Reply> AskFirst(std::string_view endpoints, AdminMethod<Request, 
   HENGE_ASSIGN_OR_RETURN(auto list, ParseEndpoints(endpoints));
   HENGE_ASSIGN_OR_RETURN(const Credentials credentials, CredentialsOf(options.tls, options.token_file));
   const SteadyTime deadline = SteadyClock::now() + options.timeout;
-  if (repeat == Repeat::kChange) HENGE_RETURN_IF_ERROR(CheckOneCluster(list, deadline, credentials));
   const bool insists = repeat == Repeat::kChange;
+  if (insists && options.cluster == 0) HENGE_RETURN_IF_ERROR(CheckOneCluster(list, deadline, credentials));
   Dials dials(list, deadline, insists ? std::min(deadline, SteadyClock::now() + kInsistence) : SteadyTime::min(),
               credentials);
   std::vector<std::string> errors;
@@ -58,8 +63,16 @@ absl::StatusOr<Reply> AskFirst(std::string_view endpoints, AdminMethod<Request, 
     const bool connected = node.channel->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_READY;
     const SteadyTime now = SteadyClock::now();
     const bool shares = connected && left > 1 && repeat == Repeat::kQuestion;
+    const SteadyTime until = shares ? now + (deadline - now) / 2 : deadline;
+    if (options.cluster != 0) {
+      if (const absl::Status ours = CheckClusterOf(node.channel, options.cluster, until, credentials); !ours.ok()) {
+        code = ours.code();
+        errors.push_back(absl::StrCat(node.endpoint, ": ", ours.message()));
+        continue;
+      }
+    }
     grpc::ClientContext context;
-    context.set_deadline(ToGprTime(shares ? now + (deadline - now) / 2 : deadline));
+    context.set_deadline(ToGprTime(until));
     credentials.Show(&context);
     Reply reply;
     const absl::Status why = FromGrpc(((*v1::Admin::NewStub(node.channel)).*method)(&context, request, &reply));

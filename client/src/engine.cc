@@ -28,7 +28,7 @@ std::shared_ptr<Connection> Engine::MakeConnection(const std::string& address) {
 
 absl::Status Engine::Start() {
   for (const auto& loop : loops_) loop->Start(shared_from_this());
-  return topology_.Bootstrap(options_.connect_timeout);
+  return topology_.Bootstrap(options_.connect_timeout, ClusterId(options_.cluster));
 }
 
 void Engine::Stop() {

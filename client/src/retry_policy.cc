@@ -59,6 +59,7 @@ bool IsTransient(absl::StatusCode code) {
 RetryVerdict DecideRetry(const RetryPolicy& policy, const AttemptFailure& failure, int attempts, SteadyDuration left,
                          uint64_t random) {
   if (!IsTransient(failure.code) || left <= SteadyDuration::zero()) return {};
+  if (policy.attempts_max > 0 && attempts >= policy.attempts_max) return {};
   if (IsDiskFull(failure) && attempts >= kFullDisksMax) return {};
   if (failure.code == absl::StatusCode::kDeadlineExceeded && left < kReturnTimeMax) return {};
   const bool free = IsFreeFailover(failure, attempts);

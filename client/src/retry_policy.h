@@ -48,7 +48,7 @@ bool IsTransient(absl::StatusCode code);
 // `attempts` have been made, and the last one ended with `failure`. `left` remains until the deadline. `random` is
 // uniform.
 //
-// The deadline alone ends the attempts, because most conditions pass in moments: a start, a recovery, a lost
+// By default the deadline alone ends the attempts, because most conditions pass in moments: a start, a recovery, a lost
 // connection. Only a full disk does not: after it the call tries a few other nodes.
 //
 // The first retries are immediate where another node may do better: this one is gone or didn't take the call, or a read

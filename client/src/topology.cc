@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "client/src/other_cluster.h"
 #include "client/src/unary.h"
 #include "core/base/hash.h"
 
@@ -34,7 +35,8 @@ Topology::Topology(IoLoop& loop, const std::vector<std::string>& endpoints, bool
                    NodePool::Factory factory)
     : loop_(loop), endpoints_(endpoints), endpoints_only_(endpoints_only), pool_(endpoints_, std::move(factory)) {}
 
-absl::Status Topology::Bootstrap(SteadyDuration timeout) {
+absl::Status Topology::Bootstrap(SteadyDuration timeout, ClusterId origin) {
+  origin_ = origin;  // no other thread has a state to install yet
   SteadyTime deadline = SteadyClock::now() + timeout;
   pool_.Begin();
   auto endpoints = pool_.All();
@@ -52,7 +54,9 @@ absl::Status Topology::Bootstrap(SteadyDuration timeout) {
         fetches->success = true;
       else
         fetches->errors.push_back(absl::StrCat(address, ": ", status.message()));
-      if (absl::IsUnauthenticated(status) || absl::IsPermissionDenied(status)) fetches->refusal = status.code();
+      if (absl::IsUnauthenticated(status) || absl::IsPermissionDenied(status) || absl::IsFailedPrecondition(status)) {
+        fetches->refusal = status.code();
+      }
       fetches->changed.notify_all();
     };
     FetchFirst(endpoint, deadline, ended);
@@ -84,7 +88,7 @@ absl::Status Topology::Bootstrap(SteadyDuration timeout) {
   // If all attempts failed at once, the connections try again soon.
   changed_.wait_until(lock, std::min(deadline, SteadyClock::now() + 2 * kSettleTime), some_ready);
   lock.unlock();
-  return CheckEndpoints();
+  return origin == ClusterId() ? CheckEndpoints() : absl::OkStatus();
 }
 
 absl::Status Topology::CheckEndpoints() const {
@@ -173,9 +177,7 @@ absl::Status Topology::Install(const std::string& encoded) {
   }
   std::lock_guard install_lock(install_mutex_);
   RingViewPtr current = view();
-  if (origin_ != ClusterId() && origin_ != state->origin()) {
-    return absl::FailedPreconditionError("it belongs to another cluster: all endpoints must be of one");
-  }
+  if (origin_ != ClusterId() && origin_ != state->origin()) return OtherCluster(state->origin(), origin_);
   if (state->version.value() <= current->version()) return absl::OkStatus();
   origin_ = state->origin();
   std::vector<std::string> addresses;

@@ -25,7 +25,8 @@ class Topology {
 
   // Learns the cluster and its ring from the first endpoint that answers. Then it waits a moment for the connections to
   // all members. FAILED_PRECONDITION if an endpoint belongs to another cluster. Blocks; must not run on the loop.
-  absl::Status Bootstrap(SteadyDuration timeout);
+  // With an `origin`, it ignores the endpoints of other clusters, and fails only if no other one answers.
+  absl::Status Bootstrap(SteadyDuration timeout, ClusterId origin);
   void Close();
 
   RingViewPtr view() const;

@@ -17,9 +17,22 @@ constexpr Renamed kNames[] = {
     {"henge_gossip_probes_total", "henge_gossip_rounds_total"},
     {"henge_open_files", "process_open_fds"},
     {"henge_open_files_max", "process_max_fds"},
+    {"henge_entropy_bytes_total", "henge_aae_bytes_total"},
+    {"henge_entropy_difference_age_seconds", "henge_aae_difference_age_seconds"},
+    {"henge_entropy_partitions_copied_total", "henge_aae_partitions_copied_total"},
+    {"henge_entropy_recovering_partitions", "henge_aae_recovering_partitions"},
+    {"henge_entropy_refused_total", "henge_aae_refused_total"},
+    {"henge_entropy_rounds_equal_total", "henge_aae_rounds_equal_total"},
+    {"henge_entropy_rounds_failed_total", "henge_aae_rounds_failed_total"},
+    {"henge_entropy_rounds_refused_total", "henge_aae_rounds_refused_total"},
+    {"henge_entropy_rounds_total", "henge_aae_rounds_total"},
+    {"henge_entropy_segments_differing", "henge_aae_segments_differing"},
+    {"henge_entropy_segments_left_total", "henge_aae_segments_left_total"},
+    {"henge_entropy_segments_scanned_total", "henge_aae_segments_scanned_total"},
+    {"henge_store_commits_total", "henge_storage_commits_total"},
+    {"henge_store_memory_bytes", "henge_storage_memory_bytes"},
+    {"henge_store_records_written_total", "henge_storage_records_written_total"},
 };
-// For all other names that begin with `former`.
-constexpr Renamed kBeginnings[] = {{"henge_entropy_", "henge_aae_"}, {"henge_store_", "henge_storage_"}};
 
 }  // namespace
 
@@ -27,12 +40,14 @@ std::string PresentFigureName(std::string name) {
   for (const Renamed& one : kNames) {
     if (name == one.former) return std::string(one.present);
   }
-  for (const Renamed& one : kBeginnings) {
-    if (!name.starts_with(one.former)) continue;
-    name.replace(0, one.former.size(), one.present);
-    break;
-  }
   return name;
+}
+
+std::string_view FormerFigureName(std::string_view name) {
+  for (const Renamed& one : kNames) {
+    if (name == one.present) return one.former;
+  }
+  return {};
 }
 
 }  // namespace henge

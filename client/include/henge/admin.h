@@ -33,6 +33,9 @@ struct AdminOptions {
   std::chrono::milliseconds timeout;
   TlsOptions tls;
   std::string token_file;  // as ClientOptions::token_file
+  // Only nodes of the cluster with this id are asked, so that a program doesn't follow an address into another cluster.
+  // It is the cluster's first id, which a recovery keeps. FAILED_PRECONDITION if only others answer. 0 = any cluster.
+  uint64_t cluster = 0;
 };
 
 // A node's view of one peer.

@@ -150,6 +150,9 @@ struct RetryPolicy {
   // the failed attempt made the cluster work, and waits if there are too few. Successes and time give them back.
   int quota_tokens = 500;
   int retry_cost = 14;
+  // A call ends after so many attempts, even if it has time left. 0 = only the deadline ends it. The read before a put
+  // and each step of an Update count by themselves.
+  int attempts_max = 0;
 };
 
 struct ClientOptions {
@@ -167,6 +170,8 @@ struct ClientOptions {
   int io_threads = 1;
   // Talk only to the endpoints, which forward requests for other owners' keys. For a look at one node, not for speed.
   bool endpoints_only = false;
+  // As AdminOptions::cluster. 0 = the cluster that answers first; the client then stays with that one.
+  uint64_t cluster = 0;
 };
 
 struct PutItem {
@@ -198,6 +203,7 @@ struct ScanOptions {
   uint32_t page_bytes = 1 << 20;
   uint32_t replicas = 0;  // how many owners of each key must answer; 0 = a majority
   std::optional<Millis> timeout;
+  bool strict = false;  // as for a strict read; a strict bucket is always scanned so
 };
 
 class ScanRange;

@@ -203,6 +203,7 @@ TEST(AdminTest, AMemberOfTheFormerReleaseHasTheFiguresOfThisOne) {
   EXPECT_EQ(status->figure("henge_aae_keys_repaired_total"), 2u);
   EXPECT_EQ(status->figure("process_open_fds"), 3u);
   EXPECT_EQ(status->figure("process_max_fds"), 4u);
+  EXPECT_EQ(status->figure("henge_store_commits_total"), 11u) << "programs of release 0.1 ask by its names";
   EXPECT_EQ(status->figure("henge_storage_commits_total"), 5u + 6u);
 }
 

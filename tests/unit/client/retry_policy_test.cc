@@ -17,6 +17,16 @@ RetryPolicy Policy() {
 
 AttemptFailure Unavailable() { return {.code = absl::StatusCode::kUnavailable}; }
 
+TEST(RetryPolicyTest, ALimitOfAttemptsEndsACallThatHasTimeLeft) {
+  RetryPolicy policy = Policy();
+  policy.attempts_max = 3;
+  const AttemptFailure late{.code = absl::StatusCode::kUnavailable, .cause = AttemptFailure::Cause::kLate};
+  for (const AttemptFailure& failure : {Unavailable(), late}) {
+    EXPECT_TRUE(DecideRetry(policy, failure, 2, kLongLeft, 0).retry);
+    EXPECT_FALSE(DecideRetry(policy, failure, 3, kLongLeft, 0).retry);
+  }
+}
+
 TEST(RetryPolicyTest, TransientCodesAreRetried) {
   for (auto code :
        {absl::StatusCode::kUnavailable, absl::StatusCode::kResourceExhausted, absl::StatusCode::kDeadlineExceeded}) {
