@@ -2,7 +2,7 @@
 file(GLOB CLI_SOURCES CONFIGURE_DEPENDS *.cc)
 list(REMOVE_ITEM CLI_SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/main.cc ${CMAKE_CURRENT_SOURCE_DIR}/run_cli.cc)
 henge_library(henge_cli_commands SOURCES ${CLI_SOURCES}
-  DEPS henge_autoscale henge_client henge_bench_command henge_model henge_tls CLI11::CLI11 nlohmann_json::nlohmann_json absl::str_format
+  DEPS henge_autoscale henge_client henge_bench_command henge_model henge_process henge_tls CLI11::CLI11 nlohmann_json::nlohmann_json absl::str_format
        absl::strings absl::time)
 
 # The tools have folders of their own.

@@ -9,6 +9,7 @@
 #include "cli/commands.h"
 #include "cli/encoding.h"
 #include "cli/json.h"
+#include "cli/output_file.h"
 #include "tls/token.h"
 
 namespace henge::cli {
@@ -32,7 +33,9 @@ ExitCode MakeTokenFor(Context& context, const AccessFlags& flags) {
   const std::string file = flags.file.empty() ? flags.name + ".token" : flags.file;
   const absl::StatusOr<std::string> token = MakeToken();
   if (!token.ok()) return context.Fail(token.status());
-  if (absl::Status written = WriteTokenFile(file, *token); !written.ok()) return context.Fail(written);
+  const absl::Status written =
+      IsWrittenThrough(file) ? WriteWholeFile(file, *token + '\n') : WriteTokenFile(file, *token);
+  if (!written.ok()) return context.Fail(written);
   const std::string hash = HashToken(*token);
   if (context.output() == Output::kJson) {
     context.out() << PrettyJson({{"name", flags.name}, {"file", file}, {"hash", hash}}) << '\n';

@@ -63,7 +63,6 @@ ExitCode ExportAllBuckets(Context& context, const std::string& file, const WalkF
   if (context.flags().bucket != CommonFlags().bucket || flags.limit > 0 || !flags.cursor.empty()) {
     return context.UsageError("--all-buckets writes all records: leave out --bucket, --limit and --cursor");
   }
-  if (const auto start = StartOf(context, flags); !start.ok()) return context.Fail(start.status());
   const auto begun = std::chrono::steady_clock::now();
   const auto buckets = ListBuckets(context.flags().endpoints, context.ForAdmin());
   if (!buckets.ok()) return context.Fail(buckets.status());

@@ -29,7 +29,7 @@ struct ExportFlags {
   bool with_context = false;
   bool all_buckets = false;
 
-  bool to_standard_output() const { return file.empty() || file == "-"; }
+  bool to_standard_output() const { return file.empty() || file == "-" || IsStandardOutput(file); }
 };
 
 // A usage error, or empty.
@@ -123,10 +123,11 @@ ExitCode Export(Context& context, const ExportFlags& flags) {
     if (!flags.resume_file.empty()) return context.UsageError("--resume-file means nothing with --all-buckets");
     return ExportAllBuckets(context, flags.to_standard_output() ? "" : flags.file, flags.walk, flags.with_context);
   }
-  auto position = StartOf(context, flags.walk);
+  auto position = StartOf(flags.walk);
   if (!position.ok()) return context.Fail(position.status());
   std::error_code unused;
-  if (!flags.to_standard_output() && !flags.walk.cursor.empty() && std::filesystem::exists(flags.file, unused)) {
+  const bool replaces = !flags.to_standard_output() && !IsWrittenThrough(flags.file);
+  if (replaces && !flags.walk.cursor.empty() && std::filesystem::exists(flags.file, unused)) {
     return context.UsageError(
         absl::StrCat("from --cursor on there is only a part, which would replace ", flags.file, ": name another file"));
   }

@@ -1,47 +1,81 @@
 #include "cli/output_file.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <filesystem>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/base/text.h"
+#include "process/file_descriptor.h"
 
 namespace henge::cli {
 namespace {
 
 constexpr size_t kBufferBytes = size_t{256} << 10;
-constexpr int kLinksMax = 40;  // as the system follows them
 
 std::string PartialOf(const std::string& path) { return path + ".partial"; }
 
-// Through symbolic links, which stay as they are. The last one may lead to a file that is not there yet.
-std::string RealPath(const std::string& path) {
-  std::error_code error;
-  const std::filesystem::path there = std::filesystem::canonical(path, error);
-  if (!there.empty()) return there.string();
-  std::filesystem::path real = path;
-  // A pipe behind /dev/stdout is there, but has no path.
-  for (int links = 0; links < kLinksMax && !std::filesystem::exists(real, error); ++links) {
-    const std::filesystem::path target = std::filesystem::read_symlink(real, error);
-    if (error) break;
-    real = real.parent_path() / target;
-  }
-  return real.string();
-}
-
 // With the folders that are there. Empty if one of them can't be read.
 std::string FutureRealPath(const std::string& path) {
+  const absl::StatusOr<OutputPlace> place = FindOutputPlace(path);
+  if (!place.ok()) return "";
   std::error_code unused;
-  return std::filesystem::weakly_canonical(std::filesystem::absolute(RealPath(path), unused), unused).string();
+  return std::filesystem::weakly_canonical(std::filesystem::absolute(place->path, unused), unused).string();
+}
+
+bool IsMountPoint(const std::string& path) {
+  struct statx there {};
+  return statx(AT_FDCWD, path.c_str(), 0, 0, &there) == 0 && (there.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+}
+
+// -1 and errno if that fails.
+int OpenToWriteThrough(const OutputPlace& place) {
+  if (place.kind == OutputPlace::Kind::kStream) {
+    struct stat there {};
+    const bool regular = stat(place.path.c_str(), &there) == 0 && S_ISREG(there.st_mode);
+    return open(place.path.c_str(), O_WRONLY | O_CLOEXEC | O_NOCTTY | (regular ? O_APPEND : 0));
+  }
+  // No inherited descriptor has this flag. The number is one that the caller left closed, and a library has taken.
+  if ((fcntl(place.descriptor, F_GETFD) & FD_CLOEXEC) != 0) {
+    errno = EBADF;
+    return -1;
+  }
+  // A copy shares the position and the append mode. A new open() would not.
+  return fcntl(place.descriptor, F_DUPFD_CLOEXEC, 0);
+}
+
+// False and errno if that fails.
+bool WriteAll(int fd, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t written = write(fd, bytes.data(), bytes.size());
+    if (written >= 0) {
+      bytes.remove_prefix(static_cast<size_t>(written));
+    } else if (errno == EAGAIN) {  // the caller's descriptor doesn't block
+      pollfd room{.fd = fd, .events = POLLOUT};
+      poll(&room, 1, /*timeout=*/-1);
+    } else if (errno != EINTR) {
+      return false;
+    }
+  }
+  return true;
+}
+
+// False and errno if that fails.
+bool CopyAll(int from, int to) {
+  std::string bytes(kBufferBytes, '\0');
+  for (off_t at = 0;;) {
+    const ssize_t got = pread(from, bytes.data(), bytes.size(), at);
+    if (got <= 0) return got == 0 && fsync(to) == 0;
+    if (!WriteAll(to, {bytes.data(), static_cast<size_t>(got)})) return false;
+    at += got;
+  }
 }
 
 // So that the names in the folder of `path` survive a power failure.
@@ -57,26 +91,31 @@ absl::Status SyncFolderOf(const std::string& path) {
 
 }  // namespace
 
-absl::Status FileError(std::string_view what, const std::string& path) {
-  return absl::FailedPreconditionError(absl::StrCat("can't ", AbslText(what), " ", path, ": ", std::strerror(errno)));
+absl::StatusOr<OutputFile> OutputFile::Open(const std::string& path, uint64_t keep) {
+  HENGE_ASSIGN_OR_RETURN(const OutputPlace place, FindOutputPlace(path));
+  const bool is_file = place.kind == OutputPlace::Kind::kFile;
+  const std::string directory = std::filesystem::path(place.path).parent_path() / ".";
+  const bool in_place = is_file && keep == 0 && IsMountPoint(place.path) && access(directory.c_str(), W_OK) != 0;
+  if (is_file && !in_place) return OpenPartial(place.path, keep);
+  const int fd = in_place ? open(place.path.c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC) : OpenToWriteThrough(place);
+  if (fd < 0) return FileError("write", path);
+  return OutputFile(path, fd, /*direct=*/true, 0);
 }
 
-absl::StatusOr<OutputFile> OutputFile::Open(const std::string& path, uint64_t keep) {
-  const std::string real = RealPath(path);
+absl::StatusOr<OutputFile> OutputFile::OpenPartial(const std::string& path, uint64_t keep) {
+  const std::string partial = PartialOf(path);
   struct stat there {};
-  if (stat(real.c_str(), &there) == 0 && !S_ISREG(there.st_mode)) {
-    const int fd = open(real.c_str(), O_WRONLY | O_CLOEXEC);
-    if (fd < 0) return FileError("write", path);
-    return OutputFile(real, fd, /*direct=*/true, 0);
+  if (lstat(partial.c_str(), &there) == 0 && !S_ISREG(there.st_mode)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the bytes go to ", partial, " first, which is no regular file: remove it, or name another file"));
   }
-  const std::string partial = PartialOf(real);
-  const int fd = open(partial.c_str(), O_WRONLY | O_CLOEXEC | (keep == 0 ? O_CREAT : 0), S_IRUSR | S_IWUSR);
+  const int fd = open(partial.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC | (keep == 0 ? O_CREAT : 0), S_IRUSR | S_IWUSR);
   if (fd < 0 && keep == 0) return FileError("write", partial);
   if (fd < 0) {
     return absl::FailedPreconditionError(
         absl::StrCat(FileError("go on with", partial).message(), "; remove the resume file to start again"));
   }
-  OutputFile file(real, fd, /*direct=*/false, keep);
+  OutputFile file(path, fd, /*direct=*/false, keep);
   if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
     return absl::FailedPreconditionError(
         absl::StrCat("another process writes ", partial, ": wait for its end, or name another file"));
@@ -119,30 +158,34 @@ void OutputFile::Append(std::string_view bytes) {
 }
 
 void OutputFile::Flush() {
-  std::string_view left = buffer_;
-  while (!left.empty() && status_.ok()) {
-    const ssize_t written = write(fd_, left.data(), left.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) {
-      status_ = FileError("write", path_);
-    } else {
-      left.remove_prefix(static_cast<size_t>(written));
-    }
-  }
+  if (status_.ok() && !WriteAll(fd_, buffer_)) status_ = FileError("write", path_);
   buffer_.clear();
 }
 
 absl::Status OutputFile::Sync() {
   Flush();
-  if (status_.ok() && !direct_ && fsync(fd_) != 0) status_ = FileError("sync", path_);
+  // EINVAL: a pipe or a device has nothing to sync.
+  if (status_.ok() && fsync(fd_) != 0 && !(direct_ && errno == EINVAL)) status_ = FileError("sync", path_);
   return status_;
 }
 
 absl::Status OutputFile::Publish() {
   HENGE_RETURN_IF_ERROR(Sync());
   if (direct_) return absl::OkStatus();
-  if (std::rename(PartialOf(path_).c_str(), path_.c_str()) != 0) return FileError("replace", path_);
-  return SyncFolderOf(path_);
+  if (std::rename(PartialOf(path_).c_str(), path_.c_str()) == 0) return SyncFolderOf(path_);
+  return errno == EBUSY ? CopyIntoPlace() : FileError("replace", path_);
+}
+
+absl::Status OutputFile::CopyIntoPlace() {
+  const FileDescriptor place(open(path_.c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC));
+  if (!place.valid()) return FileError("write", path_);
+  direct_ = true;  // the older file is gone, so PATH.partial must stay if the copy fails
+  if (!CopyAll(fd_, place.get())) {
+    const absl::Status why = FileError("write", path_);
+    return absl::FailedPreconditionError(absl::StrCat(why.message(), "; all bytes are in ", PartialOf(path_)));
+  }
+  unlink(PartialOf(path_).c_str());
+  return absl::OkStatus();
 }
 
 void OutputFile::Discard() {
@@ -155,6 +198,15 @@ absl::Status WriteWholeFile(const std::string& path, std::string_view text) {
   absl::Status published = file.Publish();
   if (!published.ok()) file.Discard();
   return published;
+}
+
+absl::Status RemoveFile(const std::string& path) {
+  HENGE_ASSIGN_OR_RETURN(const OutputPlace place, FindOutputPlace(path));
+  if (place.kind != OutputPlace::Kind::kFile || unlink(place.path.c_str()) == 0 || errno == ENOENT) {
+    return absl::OkStatus();
+  }
+  const bool emptied = (errno == EBUSY || IsMountPoint(place.path)) && truncate(place.path.c_str(), 0) == 0;
+  return emptied ? absl::OkStatus() : FileError("remove", path);
 }
 
 bool WouldDestroy(const std::string& path, const std::string& other) {

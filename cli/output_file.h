@@ -1,7 +1,9 @@
 // A file that a command writes for people. It appears whole or not at all, and only its owner may read it.
 //
 // The bytes go to PATH.partial. Publish syncs that file and gives it its name, so that until then an older file of this
-// name stays as it is. Pipes and other files that are not regular are written directly.
+// name stays as it is. Symbolic links stay too: PATH is the file behind them. Descriptors, devices and pipes are
+// written directly, and keep what they hold. A file that is a mount point can't be replaced, so Publish copies into it.
+// If its directory is read-only, it is written directly as well, from its start.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "cli/output_place.h"
 
 namespace henge::cli {
 
@@ -40,7 +43,9 @@ class OutputFile {
  private:
   OutputFile(std::string path, int fd, bool direct, uint64_t bytes)
       : path_(std::move(path)), fd_(fd), direct_(direct), bytes_(bytes) {}
+  static absl::StatusOr<OutputFile> OpenPartial(const std::string& path, uint64_t keep);
   void Flush();
+  absl::Status CopyIntoPlace();
 
   std::string path_;  // its final one
   int fd_;
@@ -53,10 +58,10 @@ class OutputFile {
 // Replaces the file at `path` as a whole, in the same way.
 absl::Status WriteWholeFile(const std::string& path, std::string_view text);
 
+// Removes the regular file that `path` leads to, if there is one. A mount point is emptied instead.
+absl::Status RemoveFile(const std::string& path);
+
 // Whether a write of `path` would destroy `other`, which is the same file or its PATH.partial.
 bool WouldDestroy(const std::string& path, const std::string& other);
-
-// FAILED_PRECONDITION: can't `what` `path`, with the reason in errno.
-absl::Status FileError(std::string_view what, const std::string& path);
 
 }  // namespace henge::cli

@@ -57,10 +57,7 @@ void AddWalkOptions(CLI::App& command, WalkFlags& flags) {
                 "Read about this much at once");
 }
 
-absl::StatusOr<WalkPosition> StartOf(Context& context, const WalkFlags& flags) {
-  if (context.flags().consistency.strict) {
-    return absl::InvalidArgumentError("',strict' means nothing here: only owners are asked for many keys at once");
-  }
+absl::StatusOr<WalkPosition> StartOf(const WalkFlags& flags) {
   return flags.cursor.empty() ? WalkPosition() : DecodePosition(flags.cursor);
 }
 
@@ -72,6 +69,7 @@ WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags,
   options.prefix = flags.prefix;
   options.page_bytes = flags.page_bytes;
   options.replicas = context.CallOptionsFor(client).quorum.replicas;
+  options.strict = context.flags().consistency.strict;
   options.timeout = context.flags().timeout;
   WalkResult result;
   result.next = EncodePosition(position);

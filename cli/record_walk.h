@@ -32,9 +32,8 @@ struct WalkFlags {
 };
 void AddWalkOptions(CLI::App& command, WalkFlags& flags);
 
-// Where the flags say to begin. INVALID_ARGUMENT for a cursor that is none, and for a consistency that a walk can't
-// have.
-absl::StatusOr<WalkPosition> StartOf(Context& context, const WalkFlags& flags);
+// Where the flags say to begin. INVALID_ARGUMENT for a cursor that is none.
+absl::StatusOr<WalkPosition> StartOf(const WalkFlags& flags);
 
 struct WalkResult {
   uint64_t records = 0;

@@ -1,7 +1,6 @@
 #include "cli/resume_file.h"
 
 #include <cerrno>
-#include <cstdio>
 #include <fstream>
 
 #include "absl/strings/str_cat.h"
@@ -32,6 +31,10 @@ std::string Shown(const Json& scope, const std::string& name) {
 
 absl::StatusOr<std::optional<ResumePosition>> ResumeFile::Read() const {
   if (!enabled()) return std::optional<ResumePosition>();
+  if (IsWrittenThrough(path_)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(path_, " is no regular file, so it can't keep a position: name another resume file"));
+  }
   errno = 0;
   std::ifstream file(path_, std::ios::binary);
   if (!file && errno == ENOENT) return std::optional<ResumePosition>();
@@ -39,6 +42,7 @@ absl::StatusOr<std::optional<ResumePosition>> ResumeFile::Read() const {
   std::string text(kBytesMax, '\0');
   file.read(text.data(), kBytesMax);
   text.resize(static_cast<size_t>(file.gcount()));
+  if (text.empty()) return std::optional<ResumePosition>();  // a file that is mounted is always there
   const Json json = Json::parse(text, nullptr, /*allow_exceptions=*/false);
   const bool good = json.is_object() && json.value("henge_resume", Json()) == kFormat &&
                     json.value("of", Json()).is_object() && json.value("at", Json()).is_string() &&
@@ -65,9 +69,6 @@ absl::Status ResumeFile::Write(const ResumePosition& position) const {
   return WriteWholeFile(path_, OneLineJson(json) + '\n');
 }
 
-absl::Status ResumeFile::Remove() const {
-  if (!enabled() || std::remove(path_.c_str()) == 0 || errno == ENOENT) return absl::OkStatus();
-  return FileError("remove the resume file", path_);
-}
+absl::Status ResumeFile::Remove() const { return enabled() ? RemoveFile(path_) : absl::OkStatus(); }
 
 }  // namespace henge::cli

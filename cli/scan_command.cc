@@ -41,7 +41,7 @@ void AddRow(const ScanItem& item, Table& table) {
 }
 
 ExitCode Scan(Context& context, const WalkFlags& flags) {
-  auto position = StartOf(context, flags);
+  auto position = StartOf(flags);
   if (!position.ok()) return context.Fail(position.status());
   auto client = context.Connect();
   if (!client.ok()) return context.Fail(client.status());

@@ -45,7 +45,7 @@ absl::Status ReadyFile::RemoveStale() {
 absl::Status ReadyFile::Write(const std::string& text) {
   if (path_.empty()) return absl::OkStatus();
   const std::string partial = path_ + ".partial";
-  FileDescriptor file(open(partial.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, kReadyFileMode));
+  FileDescriptor file(open(partial.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, kReadyFileMode));
   const bool written = file.valid() && fchmod(file.get(), kReadyFileMode) == 0 &&
                        flock(file.get(), LOCK_EX | LOCK_NB) == 0 &&
                        write(file.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&

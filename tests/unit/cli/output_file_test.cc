@@ -1,13 +1,17 @@
 #include "cli/output_file.h"
 
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
+
+#include "process/file_descriptor.h"
 
 namespace henge::cli {
 namespace output_file_test {
@@ -97,20 +101,63 @@ TEST_F(OutputFileTest, AFullDiskKeepsNoPartOfAWholeFile) {
   EXPECT_FALSE(std::filesystem::exists(path_ + ".partial"));
 }
 
-TEST_F(OutputFileTest, ALinkStaysALinkAndADeviceIsWrittenDirectly) {
+TEST_F(OutputFileTest, ALinkStaysALink) {
+  const std::string link = dir_ + "/link";
   Write(path_, "old");
-  std::filesystem::create_symlink(path_, dir_ + "/link");
-  ASSERT_TRUE(WriteWholeFile(dir_ + "/link", "new").ok());
-  EXPECT_TRUE(std::filesystem::is_symlink(dir_ + "/link"));
+  std::filesystem::create_symlink(path_, link);
+  ASSERT_TRUE(WriteWholeFile(link, "new").ok());
   EXPECT_EQ(Slurp(path_), "new");
-  EXPECT_TRUE(WriteWholeFile("/dev/null", "x").ok());
-  EXPECT_FALSE(WriteWholeFile("/dev/full", "x").ok());
-  absl::StatusOr<OutputFile> full = OutputFile::Open("/dev/full");
-  ASSERT_TRUE(full.ok()) << full.status();
-  EXPECT_TRUE(full->error().ok());
-  full->Append(std::string(1 << 20, 'x'));
-  EXPECT_FALSE(full->error().ok()) << "a full disk shows before the end";
+  ASSERT_TRUE(RemoveFile(link).ok());
+  EXPECT_FALSE(std::filesystem::exists(path_));
+  EXPECT_TRUE(std::filesystem::is_symlink(link));
   EXPECT_FALSE(WriteWholeFile(dir_, "x").ok());
+}
+
+TEST_F(OutputFileTest, LinksThatLeadToNoFileAreRefusedAndStay) {
+  std::filesystem::create_symlink("loop", dir_ + "/loop");
+  std::filesystem::create_symlink("/proc/self/fd/987", dir_ + "/closed");
+  for (const char* name : {"/loop", "/closed"}) {
+    EXPECT_FALSE(WriteWholeFile(dir_ + name, "x").ok()) << name;
+    EXPECT_TRUE(std::filesystem::is_symlink(dir_ + name)) << name;
+  }
+}
+
+TEST_F(OutputFileTest, ALinkInThePlaceOfThePartialFileIsNotFollowed) {
+  Write(dir_ + "/other", "precious");
+  std::filesystem::create_symlink("other", path_ + ".partial");
+  EXPECT_THAT(std::string(WriteWholeFile(path_, "x").message()), HasSubstr("no regular file"));
+  EXPECT_EQ(Slurp(dir_ + "/other"), "precious");
+}
+
+// As for 'export /dev/fd/3 3>>FILE'. The file may have lost its name meanwhile.
+TEST_F(OutputFileTest, ADescriptorIsWrittenAtItsPosition) {
+  Write(path_, "yesterday ");
+  const FileDescriptor inherited(open(path_.c_str(), O_WRONLY | O_APPEND));  // NOLINT(android-cloexec-open)
+  const std::string link = dir_ + "/link", target = "/proc/self/fd/" + std::to_string(inherited.get());
+  std::filesystem::create_symlink(target, link);
+  ASSERT_TRUE(WriteWholeFile(link, "today ").ok());
+  std::filesystem::remove(path_);
+  ASSERT_TRUE(WriteWholeFile(link, "tomorrow").ok());
+  ASSERT_TRUE(RemoveFile(link).ok());
+  EXPECT_EQ(Slurp(link), "yesterday today tomorrow");
+  EXPECT_EQ(std::filesystem::read_symlink(link), target);
+}
+
+TEST_F(OutputFileTest, APipeIsWrittenDirectlyAndAnErrorShowsBeforeTheEnd) {
+  ASSERT_EQ(mkfifo(path_.c_str(), 0600), 0);
+  FileDescriptor reader(open(path_.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  ASSERT_TRUE(WriteWholeFile(path_, "x").ok());
+  char byte = 0;
+  EXPECT_EQ(read(reader.get(), &byte, 1), 1);
+  EXPECT_EQ(byte, 'x');
+  absl::StatusOr<OutputFile> broken = OutputFile::Open(path_);
+  ASSERT_TRUE(broken.ok()) << broken.status();
+  reader = FileDescriptor();
+  const auto handler = signal(SIGPIPE, SIG_IGN);
+  broken->Append(std::string(1 << 20, 'x'));
+  signal(SIGPIPE, handler);
+  EXPECT_FALSE(broken->error().ok());
+  EXPECT_TRUE(std::filesystem::is_fifo(path_));
 }
 
 // As for a backup on another disk, before the first one is made.

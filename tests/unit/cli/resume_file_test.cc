@@ -49,8 +49,15 @@ TEST_F(ResumeFileTest, OtherWorkIsRefusedWithTheDifference) {
   }
 }
 
+TEST_F(ResumeFileTest, AnEmptyFileHoldsNoPosition) {
+  std::ofstream(path_) << "";
+  const auto position = ResumeFile(path_, kScope).Read();
+  ASSERT_TRUE(position.ok()) << position.status();
+  EXPECT_FALSE(position->has_value());
+}
+
 TEST_F(ResumeFileTest, AnyOtherFileIsRefused) {
-  for (const char* text : {"", "12\n", "{}", R"({"henge_resume":2,"of":{},"at":"x","file_bytes":0})", "[1]"}) {
+  for (const char* text : {"12\n", "{}", R"({"henge_resume":2,"of":{},"at":"x","file_bytes":0})", "[1]"}) {
     std::ofstream(path_) << text;
     EXPECT_THAT(std::string(ResumeFile(path_, kScope).Read().status().message()), testing::HasSubstr("no resume file"));
   }

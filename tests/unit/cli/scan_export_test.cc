@@ -250,9 +250,9 @@ TEST_F(ScanExportTest, TheConsistencyReachesTheNodes) {
     EXPECT_EQ(Run({command, "-c", "one"}).code, ExitCode::kOk);
     EXPECT_EQ(Run({command, "-c", "all"}).code, ExitCode::kOk);
     EXPECT_EQ(Run({command}).code, ExitCode::kOk);
-    EXPECT_EQ(Run({command, "-c", "one,strict"}).code, ExitCode::kUsage);
+    EXPECT_EQ(Run({command, "-c", "one,strict"}).code, ExitCode::kOk);
   }
-  EXPECT_THAT(quorums, testing::ElementsAre(1, 3, 0, 1, 3, 0));
+  EXPECT_THAT(quorums, testing::ElementsAre(1, 3, 0, 1, 1, 3, 0, 1));
 }
 
 TEST_F(ScanExportTest, KeysOfAnyBytesAreToldApartAndNamed) {
