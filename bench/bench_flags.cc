@@ -55,18 +55,15 @@ void DeclareWorkload(CLI::App& command, BenchOptions& options) {
   command.add_option("--key-prefix", workload.key_prefix, "the start of every key")->capture_default_str();
   const std::map<std::string, KeyPattern> patterns{
       {"uniform", KeyPattern::kUniform}, {"zipfian", KeyPattern::kZipfian}, {"latest", KeyPattern::kLatest}};
-  CLI::Option* pattern =
-      command
-          .add_option(
-              "--pattern", options.patterns,
-              "how keys are chosen, one stage for each: uniform, zipfian, or latest (writes append, reads favour the "
-              "newest)")
-          ->delimiter(',')
-          ->transform(CLI::CheckedTransformer(patterns).description(""))
-          ->default_str("uniform");
-  command.add_option("--theta", workload.theta, "skew of zipfian and latest, below 1")
-      ->needs(pattern)
-      ->capture_default_str();
+  command
+      .add_option(
+          "--pattern", options.patterns,
+          "how keys are chosen, one stage for each: uniform, zipfian, or latest (writes append, reads favour the "
+          "newest)")
+      ->delimiter(',')
+      ->transform(CLI::CheckedTransformer(patterns).description(""))
+      ->default_str("uniform");
+  command.add_option("--theta", workload.theta, "skew of zipfian and latest, below 1")->capture_default_str();
   command
       .add_option_function<std::string>(
           "--value-size",
@@ -83,25 +80,21 @@ void DeclareLoad(CLI::App& command, BenchOptions& options) {
                   "shares of reads, 0 to 1, one stage for each; 0,1 measures puts, then gets")
       ->delimiter(',')
       ->capture_default_str();
-  CLI::Option* rate =
-      command.add_option("--rate", options.rate_ops_per_s,
-                         "open loop: start this many requests per second; latency counts from the intended start");
+  command.add_option("--rate", options.rate_ops_per_s,
+                     "open loop: start this many requests per second; latency counts from the intended start");
   command
       .add_option("--clients", options.clients,
                   "closed loop: numbers of logical clients with one request in flight each, one stage for each")
       ->transform(WholeNumber())
-      ->excludes(rate)
       ->delimiter(',')
       ->capture_default_str();
   const std::map<std::string, ArrivalKind> arrivals{{"constant", ArrivalKind::kConstant},
                                                     {"poisson", ArrivalKind::kPoisson}};
   command.add_option("--arrivals", options.arrivals, "spacing of an open loop: constant or poisson")
-      ->needs(rate)
       ->transform(CLI::CheckedTransformer(arrivals).description(""))
       ->default_str("constant");
   command.add_option("--in-flight-max", options.in_flight_max, "requests of an open loop at once")
       ->transform(WholeNumber())
-      ->needs(rate)
       ->capture_default_str();
 }
 
@@ -121,11 +114,9 @@ void DeclareBenchFlags(CLI::App& command, BenchFlags& flags) {
       ->excludes(seconds)
       ->transform(WholeNumber())
       ->check(CLI::NonNegativeNumber);
-  CLI::Option* no_prefill =
-      command.add_flag("!--no-prefill", options.prefill, "don't write every key once before the first stage");
-  command.add_option("--prefill-clients", options.prefill_clients, "requests in flight while that is done")
+  command.add_flag("--prefill,!--no-prefill", options.prefill, "write every key once before the first stage (default)");
+  command.add_option("--prefill-clients", options.prefill_clients, "requests in flight during the prefill")
       ->transform(WholeNumber())
-      ->excludes(no_prefill)
       ->capture_default_str();
   command.add_option("--seed", options.seed, "the same seed chooses the same keys")
       ->transform(WholeNumber())
@@ -136,6 +127,7 @@ void DeclareBenchFlags(CLI::App& command, BenchFlags& flags) {
                   "processes of this machine whose CPU time per request and memory are reported")
       ->transform(WholeNumber())
       ->delimiter(',');
+  command.add_flag("--allow-errors", flags.allow_errors, "end with status 0 although some requests failed");
   command.add_flag("--json", flags.json, "print JSON");
   command.add_flag("--announce", flags.announce, "print a line to stderr as each phase begins");
 }

@@ -50,6 +50,8 @@ void HengeTarget::ReadThenPut(uint64_t index, std::string_view key, std::string_
   client_.GetAsync(
       key, call_options_,
       [this, index, key = std::string(key), value, done = std::move(done)](absl::StatusOr<ReadResult> read) mutable {
+        // The SDK knows whether a put may do without the read.
+        if (absl::IsUnavailable(read.status())) return ReplaceAll(index, key, value, kRepeatsMax, std::move(done));
         if (!read.ok()) return done({read.status(), false});
         Put(index, key, value, read->context, std::move(done));
       });
@@ -58,22 +60,23 @@ void HengeTarget::ReadThenPut(uint64_t index, std::string_view key, std::string_
 void HengeTarget::Put(uint64_t index, std::string_view key, std::string_view value, std::string_view context,
                       Done done) {
   auto on_result = [this, index, key = std::string(key), value, done = std::move(done)](WriteResult written) mutable {
-    if (absl::IsFailedPrecondition(written.status)) return ReplaceAll(index, key, value, kRepeatsMax, std::move(done));
-    EndPut(index, std::move(written), done);
+    if (!absl::IsFailedPrecondition(written.status)) return EndPut(index, std::move(written), done);
+    full_records_.fetch_add(1, std::memory_order_relaxed);
+    ReplaceAll(index, key, value, kRepeatsMax, std::move(done));
   };
   client_.PutAsync(key, value, context, call_options_, std::move(on_result));
 }
 
 void HengeTarget::ReplaceAll(uint64_t index, std::string_view key, std::string_view value, int repeats, Done done) {
-  full_records_.fetch_add(1, std::memory_order_relaxed);
   CallOptions options = call_options_;
   options.blind = false;
   auto on_result = [this, index, key = std::string(key), value, repeats,
                     done = std::move(done)](WriteResult written) mutable {
     // The SDK doesn't repeat a put that may have been applied. To a benchmark a second one does no harm.
     const bool in_doubt = absl::IsFailedPrecondition(written.status) && written.outcome == Outcome::kUnknown;
-    if (in_doubt && repeats > 1) return ReplaceAll(index, key, value, repeats - 1, std::move(done));
-    EndPut(index, std::move(written), done);
+    if (!in_doubt || repeats <= 1) return EndPut(index, std::move(written), done);
+    full_records_.fetch_add(1, std::memory_order_relaxed);
+    ReplaceAll(index, key, value, repeats - 1, std::move(done));
   };
   client_.PutAsync(key, value, {}, std::move(options), std::move(on_result));
 }

@@ -10,7 +10,8 @@
 namespace henge::bench {
 
 // Results go to `out`. If `progress` is set (err is a terminal), progress goes to `err`. INVALID_ARGUMENT for wrong
-// options; another error if the prefill fails, or if a stage has no success, which the results then show.
+// options. Another error if the prefill fails, or if requests failed, which the results then show. With `allow_errors`
+// it is enough that each stage has a success.
 absl::Status RunBenchOn(BenchTarget& target, const BenchFlags& flags, std::ostream& out, std::ostream& err,
                         bool progress);
 

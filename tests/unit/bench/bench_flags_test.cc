@@ -70,11 +70,11 @@ TEST(BenchFlagsTest, AClosedLoopHasOptionsOfItsOwn) {
   EXPECT_FALSE(flags.options.prefill);
 }
 
-TEST(BenchFlagsTest, AnOptionThatWouldBeIgnoredIsAUsageError) {
+TEST(BenchFlagsTest, TheLinesOfTheFirstReleaseAreTaken) {
   for (const char* line : {"--clients 4 --rate 100", "--arrivals poisson", "--in-flight-max 9", "--theta 0.5",
-                           "--no-prefill --prefill-clients 7"}) {
+                           "--no-prefill --prefill-clients 7", "--prefill"}) {
     BenchFlags flags;
-    EXPECT_NE(Parse(line, flags), 0) << line;
+    EXPECT_EQ(Parse(line, flags), 0) << line;
   }
 }
 
@@ -108,6 +108,26 @@ TEST(BenchFlagsTest, SizesAndTimesAreReadAsPeopleWriteThem) {
   EXPECT_EQ(flags.options.workload.value_size.bytes_max, 1'500'000u);
   EXPECT_EQ(flags.options.seconds, 90);
   EXPECT_EQ(flags.options.warm_up_s, 0.5);
+}
+
+class FailsOnce : public InlineTarget {
+  void Serve(uint64_t index, std::string_view key, std::string_view value, Done done) override {
+    outcome.status = keys.size() == 3 ? absl::UnavailableError("away") : absl::OkStatus();
+    InlineTarget::Serve(index, key, value, std::move(done));
+  }
+};
+
+TEST(RunBenchOnTest, OneFailedRequestFailsTheRunUnlessThatIsAllowed) {
+  BenchFlags flags;
+  ASSERT_EQ(Parse("--keys 10 --ops 10 --warm-up 0 --no-prefill --read-share 0 --clients 1", flags), 0);
+  std::ostringstream out, err;
+  FailsOnce target, again;
+  const absl::Status failed = RunBenchOn(target, flags, out, err, false);
+  EXPECT_TRUE(absl::IsUnavailable(failed));
+  EXPECT_THAT(std::string(failed.message()), testing::AllOf(HasSubstr("1 of 10 requests failed"), HasSubstr("away")));
+  EXPECT_THAT(out.str(), HasSubstr("put")) << "the results are printed all the same";
+  flags.allow_errors = true;
+  EXPECT_TRUE(RunBenchOn(again, flags, out, err, false).ok());
 }
 
 TEST(RunBenchOnTest, TheStatusTellsSuccessUsageAndFailure) {
