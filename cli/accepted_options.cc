@@ -3,6 +3,7 @@
 #include <CLI/Option.hpp>
 #include <algorithm>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -23,6 +24,7 @@ struct CommandRow {
   std::string_view name;
   std::string_view options = kForKeys;
   std::string_view formats = "table json";
+  std::string_view refused = {};  // common options without which the command would work on other data than was meant
 };
 // Of each command without a row of its own, such as put.
 constexpr CommandRow kUsualCommand{};
@@ -43,12 +45,13 @@ constexpr CommandRow kCommands[] = {
     {"entropy", kForNodes},
     {"wait-converged", kForNodes},
     {"backup", kForNodes},
+    {"backup restore", kForNodes, "table json", "bucket"},
     {"cluster", kForNodes},
     {"doctor", kForNodes},
     {"debug", kForNodes},
     {"top", "endpoint timeout", ""},
     {"demo", "output"},
-    {"shell", "endpoint", ""},
+    {"shell", "endpoint", "", "bucket consistency direct escaped"},
     {"pki", "output"},
     {"access", "output"},
     {"completion", "", ""},
@@ -84,6 +87,27 @@ constexpr ActionRow kActions[] = {
     {"access", "token", "file"},
 };
 
+// The options that other actions of their command ignore. They refuse all further ones.
+constexpr std::pair<std::string_view, std::string_view> kIgnoredByOthers[] = {
+    {"bucket", "yes conflict"}, {"backup", "yes"}, {"pki", "host client days"}};
+
+// An option that has an effect only with another one, or only without it.
+struct ConditionRow {
+  std::string_view command;
+  std::string_view option;
+  std::string_view other;  // an option, or a format of the output
+  bool with;
+};
+constexpr ConditionRow kConditions[] = {
+    {"bench", "--clients", "--rate", false},
+    {"bench", "--arrivals", "--rate", true},
+    {"bench", "--in-flight-max", "--rate", true},
+    {"bench", "--theta", "--pattern", true},
+    {"bench", "--prefill-clients", "--no-prefill", false},
+    {"status", "--peers", "json", false},
+    {"entropy", "--partitions", "json", false},
+};
+
 bool Lists(std::string_view list, std::string_view word) {
   const std::vector<std::string> words = absl::StrSplit(AbslText(list), ' ');
   return std::find(words.begin(), words.end(), word) != words.end();
@@ -105,7 +129,15 @@ std::string ActionOf(const CLI::App& command) {
   return action == nullptr || action->count() == 0 ? "" : action->results()[0];
 }
 
-std::string MisusedOwnOption(const CLI::App& command, const std::string& action) {
+// The options of one command line that have no effect, each with the reason.
+struct Unused {
+  std::vector<std::string> ignored;
+  std::vector<std::string> refused;
+
+  void Add(bool refuses, std::string why) { (refuses ? refused : ignored).push_back(std::move(why)); }
+};
+
+void FindOwnOptions(const CLI::App& command, const std::string& action, Unused* unused) {
   for (const CLI::Option* option : command.get_options()) {
     if (option->count() == 0 || option->get_positional()) continue;
     const std::string& name = option->get_lnames()[0];
@@ -117,9 +149,48 @@ std::string MisusedOwnOption(const CLI::App& command, const std::string& action)
       taken = taken || (row.action == action && (takes || Lists(row.explained, name)));
       if (takes) takers.push_back(absl::StrCat("'", AbslText(row.command), " ", AbslText(row.action), "'"));
     }
-    if (!taken) return absl::StrCat("--", name, " belongs to ", absl::StrJoin(takers, ", "), ": leave it out");
+    if (taken) continue;
+    const bool ignored = std::any_of(std::begin(kIgnoredByOthers), std::end(kIgnoredByOthers), [&](const auto& row) {
+      return row.first == command.get_name() && Lists(row.second, name);
+    });
+    unused->Add(!ignored, absl::StrCat("--", name, " belongs to ", absl::StrJoin(takers, ", ")));
   }
-  return "";
+}
+
+bool IsGiven(const CLI::App& command, std::string_view name) {
+  const CLI::Option* option = command.get_option(std::string(name));
+  return option->count() > 0 && (!name.starts_with("--no-") || option->results().back() == "false");
+}
+
+void FindUnmetConditions(const CLI::App& command, const std::string& output, Unused* unused) {
+  for (const ConditionRow& row : kConditions) {
+    if (row.command != command.get_name() || !IsGiven(command, row.option)) continue;
+    const bool of_output = !row.other.starts_with("--");
+    if ((of_output ? output == row.other : IsGiven(command, row.other)) == row.with) continue;
+    unused->ignored.push_back(absl::StrCat(AbslText(row.option), " means nothing ", row.with ? "without " : "with ",
+                                           of_output ? "-o " : "", AbslText(row.other)));
+  }
+}
+
+Unused FindUnused(const CLI::App& app, const CLI::App& command, const std::string& output) {
+  const std::string action = ActionOf(command);
+  const std::string name = absl::StrCat(command.get_name(), action.empty() ? "" : " ", action);
+  const CommandRow& row = RowOf(command.get_name(), action);
+  Unused unused;
+  for (const CLI::Option* option : app.get_options()) {
+    const std::string& word = option->get_lnames().empty() ? option->get_name() : option->get_lnames()[0];
+    // Any node may ask its clients for a certificate or a token.
+    const bool for_nodes = (word.starts_with("tls-") || word == "token-file") && Lists(row.options, "endpoint");
+    if (option->count() == 0 || for_nodes || Lists(row.options, word)) continue;
+    unused.Add(Lists(row.refused, word), absl::StrCat("--", word, " means nothing to '", name, "'"));
+  }
+  if (!action.empty()) FindOwnOptions(command, action, &unused);
+  FindUnmetConditions(command, output, &unused);
+  if (output != "auto" && !row.formats.empty() && !Lists(row.formats, output)) {
+    unused.ignored.push_back(absl::StrCat("-o ", output, " means nothing to '", name, "', which prints only ",
+                                          absl::StrReplaceAll(AbslText(row.formats), {{" ", " or "}})));
+  }
+  return unused;
 }
 
 // An option of `app` or of its `command` that was given an empty text, or empty. That is most often a variable that a
@@ -143,26 +214,18 @@ std::string EmptyOption(const CLI::App& app, const CLI::App& command) {
 std::string MisusedOption(const CLI::App& app, const std::string& output) {
   const std::vector<CLI::App*> parsed = app.get_subcommands();
   if (parsed.empty()) return "";
-  const CLI::App& command = *parsed[0];
-  const std::string action = ActionOf(command);
-  const std::string name = absl::StrCat(command.get_name(), action.empty() ? "" : " ", action);
-  const CommandRow& row = RowOf(command.get_name(), action);
-  for (const CLI::Option* option : app.get_options()) {
-    const std::string& word = option->get_lnames().empty() ? option->get_name() : option->get_lnames()[0];
-    // Any node may ask its clients for a certificate or a token.
-    const bool for_nodes = (word.starts_with("tls-") || word == "token-file") && Lists(row.options, "endpoint");
-    if (option->count() == 0 || for_nodes || Lists(row.options, word)) continue;
-    return absl::StrCat("--", word, " means nothing to '", name, "': leave it out");
-  }
-  if (const std::string empty = EmptyOption(app, command); !empty.empty()) {
-    return absl::StrCat(empty, " is empty: give it a value, or leave it out");
-  }
-  if (!action.empty()) {
-    if (std::string misused = MisusedOwnOption(command, action); !misused.empty()) return misused;
-  }
-  if (output == "auto" || Lists(row.formats, output)) return "";
-  return absl::StrCat("'", name, "' prints no ", output, " output, only ",
-                      absl::StrReplaceAll(AbslText(row.formats), {{" ", " or "}}));
+  const Unused unused = FindUnused(app, *parsed[0], output);
+  if (!unused.refused.empty()) return absl::StrCat(unused.refused.front(), ": leave it out");
+  const std::string empty = EmptyOption(app, *parsed[0]);
+  return empty.empty() ? "" : absl::StrCat(empty, " is empty: give it a value, or leave it out");
+}
+
+std::vector<std::string> IgnoredOptions(const CLI::App& app, const std::string& output) {
+  const std::vector<CLI::App*> parsed = app.get_subcommands();
+  if (parsed.empty()) return {};
+  std::vector<std::string> notes = FindUnused(app, *parsed[0], output).ignored;
+  for (std::string& note : notes) note += ": it is ignored";
+  return notes;
 }
 
 void NameCommonOptions(CLI::App& app) {

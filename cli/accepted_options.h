@@ -1,14 +1,21 @@
-// The options that each command uses. It refuses all others, because it would ignore them.
+// The options that each command uses, and what becomes of the others.
+//
+// Scripts pass the same common options to every command, and earlier releases took further options without a use. So
+// a command ignores those, and says so. It refuses an option if going on without it could do harm, as with --dry-run.
 #pragma once
 
 #include <CLI/App.hpp>
 #include <string>
+#include <vector>
 
 namespace henge::cli {
 
-// Why the command that `app` has parsed can't use one of the given options, or can't print `output`. Empty if it can.
-// `output` is "auto" if none was asked for.
+// Why the command that `app` has parsed refuses one of the given options. Empty if it doesn't. `output` is "auto" if
+// none was asked for.
 std::string MisusedOption(const CLI::App& app, const std::string& output);
+
+// A note for each given option that this command ignores.
+std::vector<std::string> IgnoredOptions(const CLI::App& app, const std::string& output);
 
 // Says at the end of each command's help which of the common options it takes.
 void NameCommonOptions(CLI::App& app);

@@ -23,9 +23,15 @@ constexpr std::chrono::seconds kLookInterval{5};  // the nodes stop after 30 s i
 constexpr std::chrono::seconds kSilenceMax{20};
 constexpr std::chrono::milliseconds kLookPause{200};
 
+// A wait for a silent member ends sooner if --timeout says so.
+std::chrono::milliseconds Bounded(std::chrono::milliseconds wait, const CommonFlags& flags) {
+  return flags.timeout_given ? std::min(wait, flags.timeout) : wait;
+}
+
 }  // namespace
 
 BackupNodes::BackupNodes(Context& context, const ClusterState& state) : context_(context) {
+  context_.StayIn(state.origin());
   for (const Member& member : state.members) {
     if (HasPart(member)) nodes_.push_back({member.id, member.name, member.client_address});
   }
@@ -34,8 +40,8 @@ BackupNodes::BackupNodes(Context& context, const ClusterState& state) : context_
 AdminOptions BackupNodes::OptionsFor(BackupStep::Action action) const {
   AdminOptions options = context_.ForAdmin();
   options.timeout = action == BackupStep::Action::kHold
-                        ? std::chrono::milliseconds(kHoldTime)
-                        : std::max<std::chrono::milliseconds>(options.timeout, kStepTimeMin);
+                        ? Bounded(kHoldTime, context_.flags())
+                        : std::max(options.timeout, Bounded(kStepTimeMin, context_.flags()));
   return options;
 }
 
@@ -139,7 +145,7 @@ std::vector<BackupWorkView> BackupNodes::Await(const std::vector<size_t>& nodes,
         if (view.ok() && view->work.has_value() && view->work->name == name) {
           works[i] = *view->work;
           heard[i] = now;
-        } else if (view.ok() || now - heard[i] > kSilenceMax) {
+        } else if (view.ok() || now - heard[i] > Bounded(kSilenceMax, context_.flags())) {
           works[i].running = false;
           works[i].status =
               view.ok() ? absl::AbortedError("the node has started again, or has other work") : view.status();

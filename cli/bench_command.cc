@@ -28,6 +28,7 @@ constexpr std::chrono::milliseconds kSpreadPause{20};
 // The settings of the bucket that the user named, for a new one.
 absl::StatusOr<BucketOptions> LikeBucket(Context& context, const std::string& name) {
   HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
+  context.StayIn(ring.state().origin());
   const Bucket* model = ring.state().FindBucket(context.flags().bucket);
   if (model == nullptr) return NoSuchBucket(ring.state(), context.flags().bucket);
   return BucketOptions{.name = name,
@@ -80,6 +81,7 @@ ExitCode Bench(Context& context, const bench::BenchFlags& flags) {
   });
   const auto bucket = LikeBucket(context, name);
   if (!bucket.ok()) return context.Fail(bucket.status());
+  own.StayIn(context.cluster());
   const auto version = own.Create(*bucket);
   if (!version.ok()) return context.Fail(version.status());
   absl::Status status;

@@ -2,10 +2,23 @@
 
 #include <algorithm>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "cli/json.h"
 
 namespace henge::cli {
+
+Context::Context(Terminal& terminal, CommonFlags flags) : terminal_(terminal), flags_(std::move(flags)) {
+  // A line of the shell that names other endpoints means their cluster.
+  const bool of_shell = flags_.endpoints == terminal_.environment("HENGE_ENDPOINTS");
+  if (!of_shell || !absl::SimpleAtoi(terminal_.environment(kShellClusterVariable), &cluster_)) cluster_ = 0;
+}
+
+AdminOptions Context::ForAdmin() const {
+  AdminOptions options = flags_.ForAdmin();
+  options.cluster = cluster_;
+  return options;
+}
 
 Output Context::output(Output for_people, Output for_programs) const {
   if (flags_.output != Output::kAuto) return flags_.output;
@@ -19,6 +32,7 @@ absl::StatusOr<Client> Context::Connect() {
   options.timeout = flags_.timeout;
   options.connect_timeout = std::min(options.connect_timeout, flags_.timeout);
   options.endpoints_only = flags_.direct;
+  options.cluster = cluster_;
   absl::StatusOr<Client> client = Client::Connect(flags_.endpoints, options);
   if (!client.ok()) return client;
   const size_t owners = client->Owners("").size();

@@ -8,14 +8,19 @@
 #include "cli/exit_code.h"
 #include "cli/flags.h"
 #include "cli/terminal.h"
+#include "core/base/ids.h"
 #include "henge/admin.h"
 #include "henge/client.h"
 
 namespace henge::cli {
 
+// By this variable a shell tells its commands the id of the cluster at HENGE_ENDPOINTS. henged would take a name that
+// begins with HENGE_ for a setting.
+inline constexpr char kShellClusterVariable[] = "_HENGE_SHELL_CLUSTER";
+
 class Context {
  public:
-  Context(Terminal& terminal, CommonFlags flags) : terminal_(terminal), flags_(std::move(flags)) {}
+  Context(Terminal& terminal, CommonFlags flags);
 
   Terminal& terminal() { return terminal_; }
   // For data. After the first call a failure prints no document of its own.
@@ -30,9 +35,14 @@ class Context {
   Output output(Output for_people, Output for_programs) const;
   Output output() const { return output(Output::kTable, Output::kTable); }
 
+  // For a command that lasts: from now on it talks only to the cluster with this origin, wherever its addresses lead.
+  void StayIn(ClusterId origin) { cluster_ = origin.value(); }
+  // 0 if any cluster will do.
+  uint64_t cluster() const { return cluster_; }
+
   absl::StatusOr<Client> Connect();
   // For the calls of henge/admin.h.
-  AdminOptions ForAdmin() const { return flags_.ForAdmin(); }
+  AdminOptions ForAdmin() const;
   // For calls of `client`, with the bucket, consistency and timeout of the flags.
   CallOptions CallOptionsFor(const Client& client) const;
 
@@ -46,6 +56,7 @@ class Context {
  private:
   Terminal& terminal_;
   CommonFlags flags_;
+  uint64_t cluster_ = 0;
   bool has_output_ = false;
 };
 

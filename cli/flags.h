@@ -38,6 +38,7 @@ struct CommonFlags {
   Output output = Output::kAuto;
   ConsistencyFlag consistency;
   std::chrono::milliseconds timeout{5000};
+  bool timeout_given = false;  // a wait for moves has no limit without --timeout
   std::string bucket = "default";
   bool direct = false;  // only the nodes that `endpoints` names
   TlsOptions tls;

@@ -95,7 +95,8 @@ ExitCode IssueForNode(Context& context, const PkiFlags& flags) {
 
 ExitCode Run(Context& context, const PkiFlags& flags) {
   if (flags.action == "init") {
-    return flags.name.empty() ? Init(context, flags) : context.UsageError("'pki init' takes no name");
+    if (!flags.name.empty()) context.Say("a name means nothing to 'pki init': it is ignored");
+    return Init(context, flags);
   }
   if (flags.name.empty()) return context.UsageError("'pki issue' needs the name of a member, or of a client");
   const std::string file = absl::StrCat("/", flags.name);

@@ -39,6 +39,7 @@ struct CommonText {
   std::string output = "auto";
   std::string consistency = "quorum";
   std::string timeout = "5s";
+  bool timeout_given = false;
   std::string bucket = "default";
   bool direct = false;
   bool escaped = false;
@@ -54,7 +55,9 @@ void AddCommonOptions(CLI::App& app, CommonText& text) {
   app.add_option("-c,--consistency", text.consistency,
                  "Replicas that must take part: a level or a number; ',strict' after it counts owners only")
       ->type_name("LEVEL:{one,quorum,all}");
-  app.add_option("-t,--timeout", text.timeout, "Give up after this long, such as 500ms or 5s")->type_name("DURATION");
+  app.add_option("-t,--timeout", text.timeout, "Give up after this long, such as 500ms or 5s")
+      ->type_name("DURATION")
+      ->each([&text](const std::string&) { text.timeout_given = true; });
   app.add_option("-b,--bucket", text.bucket, "The namespace of the key");
   app.add_flag("--direct", text.direct, "Ask only the nodes of --endpoint; they forward requests for others' keys");
   app.add_option("--tls-ca", text.tls.ca, "Encrypt, and trust nodes with certificates of these authorities")
@@ -134,6 +137,7 @@ absl::StatusOr<CommonFlags> ToFlags(const CommonText& text, Terminal& terminal) 
   if (text.output == "raw") flags.output = Output::kRaw;
   HENGE_ASSIGN_OR_RETURN(flags.consistency, ParseConsistency(text.consistency));
   HENGE_ASSIGN_OR_RETURN(flags.timeout, ParseDuration(text.timeout));
+  flags.timeout_given = text.timeout_given;
   flags.bucket = text.bucket;
   flags.direct = text.direct;
   flags.tls = text.tls;
@@ -290,6 +294,7 @@ ExitCode RunCli(const std::vector<std::string>& arguments, Terminal& terminal) {
   if (!words.ok()) return before_flags.Fail(words.status());
   if (const auto ended = Parse(app, *words, for_people, before_flags); ended.has_value()) return *ended;
   if (std::string misused = MisusedOption(app, text.output); !misused.empty()) return before_flags.UsageError(misused);
+  for (const std::string& note : IgnoredOptions(app, text.output)) before_flags.Say(note);
   auto flags = ToFlags(text, terminal);
   if (!flags.ok()) return before_flags.Fail(flags.status());
   Context context(terminal, *std::move(flags));

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/quantity.h"
 
@@ -24,7 +25,9 @@ std::string ShortSize(uint32_t bytes) {
 void AddSizeOption(CLI::App& command, const std::string& name, uint32_t& bytes, SizeBounds bounds,
                    const std::string& description) {
   const auto to_bytes = [bounds](std::string& text) {
-    const std::optional<int64_t> size = ParseByteSize(text);
+    uint32_t number = 0;
+    const bool in_kib = absl::SimpleAtoi(text, &number) && number <= bounds.kib_max;
+    const std::optional<int64_t> size = in_kib ? int64_t{number} << 10 : ParseByteSize(text);
     if (!size.has_value() || *size < bounds.bytes_min || *size > bounds.bytes_max) {
       return absl::StrCat("'", text, "' is no size from ", ShortSize(bounds.bytes_min), " to ",
                           ShortSize(bounds.bytes_max), ": write one such as 64KiB");

@@ -10,6 +10,7 @@ namespace henge::cli {
 struct SizeBounds {
   uint32_t bytes_min = 0;
   uint32_t bytes_max = 0;
+  uint32_t kib_max = 0;  // a number without a unit means KiB up to this one
 };
 
 // The present value of `bytes` is the default, and the help shows it. Another size than the bounds allow is a usage

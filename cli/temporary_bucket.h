@@ -18,6 +18,11 @@ class TemporaryBucket {
   TemporaryBucket(std::string endpoints, AdminOptions options)
       : endpoints_(std::move(endpoints)), options_(std::move(options)) {}
 
+  // As AdminOptions::cluster, for the calls from now on.
+  void StayIn(uint64_t cluster) {
+    std::lock_guard lock(mutex_);
+    options_.cluster = cluster;
+  }
   // As henge::CreateBucket, once. CANCELLED after Drop().
   absl::StatusOr<uint64_t> Create(const BucketOptions& bucket);
   // Waits for a Create() that is under way. Does nothing if there is no bucket.
@@ -25,8 +30,8 @@ class TemporaryBucket {
 
  private:
   const std::string endpoints_;
-  const AdminOptions options_;
   std::mutex mutex_;  // held during the calls to the cluster
+  AdminOptions options_;
   std::string name_;  // empty: there is no bucket
   bool dropped_ = false;
 };

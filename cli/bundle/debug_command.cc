@@ -39,11 +39,15 @@ ExitCode WriteBundle(Context& context, const DebugFlags& flags) {
   for (size_t i = 0; i < answers.size(); ++i) {
     if (!diagnoses[i].ok()) missing.push_back(answers[i].member->name);
   }
-  if (context.output() == Output::kJson) {
+  const std::string summary =
+      absl::StrCat(flags.file, ": ", HumanBytes(bytes.size()), ", without keys, values and secrets");
+  if (IsStandardOutput(flags.file)) {
+    context.Say(summary);
+  } else if (context.output() == Output::kJson) {
     context.out() << PrettyJson({{"ok", true}, {"file", flags.file}, {"bytes", bytes.size()}, {"missing", missing}})
                   << '\n';
   } else {
-    context.out() << flags.file << ": " << HumanBytes(bytes.size()) << ", without keys, values and secrets\n";
+    context.out() << summary << '\n';
   }
   if (!missing.empty()) {
     context.Say(absl::StrCat("incomplete, as the README.txt in it says: ", absl::StrJoin(missing, ", ")));
@@ -63,7 +67,8 @@ void DeclareDebugCommand(CLI::App& app, Action& chosen) {
       ->required()
       ->check(CLI::IsMember({"bundle"}));
   command->add_option("FILE", flags->file, "The archive, such as henge.tar.gz")->type_name("FILE")->required();
-  AddSizeOption(*command, "--log", flags->log_bytes, {.bytes_max = 1 << 20}, "How much of the log of each node");
+  AddSizeOption(*command, "--log", flags->log_bytes, {.bytes_max = 1 << 20, .kib_max = 1024},
+                "How much of the log of each node; a number up to 1024 means KiB");
   command->callback([&chosen, flags] { chosen = [flags](Context& context) { return WriteBundle(context, *flags); }; });
 }
 

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cli/cluster_view.h"
 #include "cli/commands.h"
 #include "cli/demo/child_process.h"
 #include "cli/shell/line_editor.h"
@@ -33,6 +34,8 @@ namespace {
 
 // The prompt waits no longer for the names of the buckets.
 constexpr std::chrono::milliseconds kBucketsTime{500};
+// Nor for the id of the cluster, which it asks for until it has it.
+constexpr std::chrono::milliseconds kClusterTime{2000};
 constexpr int kSignalled = 128;
 constexpr uint64_t kLineBytesMax = uint64_t{8} << 20;  // the system runs no command as long as this
 
@@ -46,16 +49,31 @@ void HandDown(const CommonFlags& flags) {
   for (const auto& [name, value] : variables) {
     if (!value->empty()) setenv(name, value->c_str(), /*overwrite=*/1);
   }
+  unsetenv(kShellClusterVariable);  // of a shell around this one
+}
+
+// The shell stays with the first cluster that answers, since its addresses may lead to another one later.
+void LearnCluster(Context& context) {
+  if (context.cluster() != 0) return;
+  CommonFlags flags = context.flags();
+  flags.timeout = kClusterTime;
+  Context brief(context.terminal(), std::move(flags));
+  if (const auto ring = FetchRing(brief); ring.ok()) context.StayIn(ring->state().origin());
 }
 
 // Runs this program with `words`. Returns its exit status. Without `with_input` it can't read its standard input: an
 // empty one would be an empty value for 'put KEY'.
-absl::StatusOr<int> RunWords(std::vector<std::string> words, bool with_input) {
+absl::StatusOr<int> RunWords(std::vector<std::string> words, bool with_input, uint64_t cluster) {
   words.insert(words.begin(), OwnPath());
   std::vector<char*> arguments;
   arguments.reserve(words.size() + 1);
   for (std::string& word : words) arguments.push_back(word.data());
   arguments.push_back(nullptr);
+  // Not by setenv(): threads of gRPC may read the environment meanwhile.
+  std::string of_cluster = absl::StrCat(kShellClusterVariable, "=", cluster);
+  std::vector<char*> variables = {of_cluster.data()};
+  for (char** variable = environ; *variable != nullptr; ++variable) variables.push_back(*variable);
+  variables.push_back(nullptr);
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
   sigset_t usual;
@@ -69,7 +87,7 @@ absl::StatusOr<int> RunWords(std::vector<std::string> words, bool with_input) {
   // Ctrl-C is for the command.
   const auto before = signal(SIGINT, SIG_IGN);
   pid_t child = 0;
-  const int error = posix_spawn(&child, words[0].c_str(), &files, &attributes, arguments.data(), environ);
+  const int error = posix_spawn(&child, words[0].c_str(), &files, &attributes, arguments.data(), variables.data());
   int status = 0;
   while (error == 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
   }
@@ -83,6 +101,7 @@ absl::StatusOr<int> RunWords(std::vector<std::string> words, bool with_input) {
 // Runs lines until there are no more. Returns the exit status of the last command.
 ExitCode RunLines(Context& context, const std::function<std::optional<std::string>()>& next_line) {
   int last = 0;
+  LearnCluster(context);
   while (const std::optional<std::string> line = next_line()) {
     auto words = SplitWords(*line);
     if (!words.ok()) {
@@ -97,9 +116,10 @@ ExitCode RunLines(Context& context, const std::function<std::optional<std::strin
       words->push_back("--help");
     }
     // Without a terminal, what follows on standard input are further lines, and no value.
-    const auto status = RunWords(*std::move(words), context.terminal().in_is_terminal);
+    const auto status = RunWords(*std::move(words), context.terminal().in_is_terminal, context.cluster());
     if (!status.ok()) return context.Fail(status.status());
     last = *status;
+    LearnCluster(context);
   }
   return static_cast<ExitCode>(last);
 }
@@ -124,9 +144,9 @@ ExitCode Shell(Context& context, const CLI::App& app) {
   }
   // The editor takes Ctrl-C as a key, but only while it reads. In between, the terminal sends a signal.
   signal(SIGINT, SIG_IGN);
-  AdminOptions options = context.ForAdmin();
-  options.timeout = kBucketsTime;
   const auto buckets = [&] {
+    AdminOptions options = context.ForAdmin();
+    options.timeout = kBucketsTime;
     std::vector<std::string> names;
     if (const auto views = ListBuckets(context.flags().endpoints, options); views.ok()) {
       for (const BucketView& bucket : *views) names.push_back(bucket.name);

@@ -28,6 +28,7 @@ constexpr milliseconds kSizeInterval{100};
 absl::StatusOr<TopLook> Look(Context& context) {
   const auto ring = FetchRing(context);
   if (!ring.ok()) return ring.status();
+  context.StayIn(ring->state().origin());
   AdminOptions options = context.ForAdmin();
   options.timeout = std::min(options.timeout, kAnswerTime);
   const auto at = steady_clock::now();

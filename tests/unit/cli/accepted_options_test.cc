@@ -20,7 +20,7 @@ class AcceptedOptionsTest : public testing::Test {
  protected:
   AcceptedOptionsTest() { DeclareCommands(app_, chosen_); }
 
-  // Why `henge COMMAND ACTION x --OPTION=VALUE` is refused, with a value that the option takes. Empty if it isn't.
+  // Why `henge COMMAND ACTION x --OPTION=VALUE` is refused or ignored, with a value that the option takes. Else empty.
   std::string Refusal(const CLI::App& command, const std::string& action, const CLI::Option& option) {
     std::string word = absl::StrCat("--", option.get_lnames()[0]);
     if (option.get_items_expected_max() > 0) {
@@ -28,7 +28,8 @@ class AcceptedOptionsTest : public testing::Test {
       absl::StrAppend(&word, "=", choices.empty() ? "1" : choices[0]);
     }
     app_.parse(std::vector<std::string>{word, "x", action, command.get_name()});  // in reverse order
-    return MisusedOption(app_, "auto");
+    const std::vector<std::string> ignored = IgnoredOptions(app_, "auto");
+    return ignored.empty() ? MisusedOption(app_, "auto") : ignored[0];
   }
 
   Action chosen_;

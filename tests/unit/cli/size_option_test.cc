@@ -33,6 +33,16 @@ TEST_F(SizeOptionTest, AnotherSizeThanTheBoundsAllowIsAUsageError) {
   }
 }
 
+TEST(SizeOptionUnitTest, ASmallNumberMayMeanKiB) {
+  CLI::App app;
+  uint32_t bytes = 0;
+  AddSizeOption(app, "--log", bytes, {.bytes_max = 1 << 20, .kib_max = 1024}, "How much");
+  app.parse("--log 1024");
+  EXPECT_EQ(bytes, 1u << 20);
+  app.parse("--log 1025");
+  EXPECT_EQ(bytes, 1025u);
+}
+
 TEST(DebugCommandTest, TakesTheLengthOfTheLogAsASize) {
   CLI::App app;
   Action chosen;

@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "cli/context.h"
 #include "tests/unit/cli/cli_fixture.h"
 
 namespace henge::cli {
@@ -95,7 +96,6 @@ TEST_F(UsageTest, BadValuesAreUsageErrors) {
       {"backup", "restore", "b", "--into", "=carts"},
       {"cluster", "recover", "--survivor", "", "--survivor", "n2"},
       {"completion", "tcsh"},
-      {"pki", "init", "n1"},
       {"pki", "issue", "clients-ca"},
       {"pki", "issue", "peers-ca", "--client"},
       {"pki", "issue", "n1-peer", "--client"},
@@ -160,33 +160,61 @@ TEST_F(UsageTest, ColourIsForTerminalsThatWantIt) {
   }
 }
 
-TEST_F(UsageTest, NoCommandTakesAnOptionThatMeansNothingToIt) {
+TEST_F(UsageTest, AnOptionWithoutAUseIsIgnoredWithANote) {
+  const std::vector<std::pair<std::vector<std::string>, std::string>> kCases = {
+      {{"-c", "quorum", "status"}, "--consistency means nothing to 'status'"},
+      {{"-b", "default", "ring"}, "--bucket means nothing to 'ring'"},
+      {{"explain", "k", "-c", "2"}, "--consistency means nothing to 'explain'"},
+      {{"bucket", "list", "--direct"}, "--direct means nothing to 'bucket list'"},
+      {{"bucket", "list", "--yes"}, "--yes belongs to 'bucket drop'"},
+      {{"entropy", "--partitions", "-o", "json"}, "--partitions means nothing with -o json"},
+      {{"status", "--peers", "-o", "json"}, "--peers means nothing with -o json"},
+      {{"put", "k", "v", "-o", "raw"}, "-o raw means nothing to 'put', which prints only table or json"},
+      {{"completion", "bash", "-e", "x:1"}, "--endpoint means nothing to 'completion'"},
+  };
+  for (const auto& [arguments, note] : kCases) {
+    const CliResult result = Run(arguments);
+    EXPECT_NE(result.code, ExitCode::kUsage) << note;
+    EXPECT_THAT(result.err, testing::StartsWith("henge: " + note + ": it is ignored\n"));
+  }
+  const CliResult plain = Run({"ring"}), with_options = Run({"-b", "default", "-c", "all", "ring"});
+  EXPECT_EQ(with_options.code, ExitCode::kOk);
+  EXPECT_EQ(with_options.out, plain.out);
+  EXPECT_EQ(plain.err, "");
+}
+
+TEST_F(UsageTest, AnOptionIsRefusedIfIgnoringItCouldDoHarm) {
   const std::vector<std::vector<std::string>> kCases = {
-      {"status", "-c", "one"},
-      {"status", "-b", "x"},
-      {"entropy", "--direct"},
-      {"cluster", "recover", "-b", "x"},
-      {"ring", "-c", "all"},
-      {"explain", "k", "-c", "2"},
-      {"bucket", "list", "-b", "x"},
-      {"bucket", "list", "--direct"},
-      {"bucket", "create", "x", "-o", "raw"},
-      {"bucket", "create", "x", "--yes"},
-      {"backup", "create", "--yes"},
-      {"status", "--peers", "-o", "json"},
-      {"entropy", "--partitions", "-o", "json"},
-      {"import", "-o", "raw"},
-      {"export", "-o", "table"},
-      {"put", "k", "v", "-o", "raw"},
-      {"completion", "bash", "-e", "x:1"},
-      {"wait-converged", "--escaped"},
+      {"cluster", "remove", "n3", "--dry-run"},
+      {"bucket", "drop", "x", "--yes", "--ttl", "1h"},
+      {"backup", "restore", "monday", "-b", "carts"},
+      {"shell", "-b", "carts"},
   };
   for (const auto& arguments : kCases) {
-    CliResult result = Run(arguments);
+    const CliResult result = Run(arguments);
     EXPECT_EQ(result.code, ExitCode::kUsage) << testing::PrintToString(arguments);
-    EXPECT_THAT(result.err, AnyOf(HasSubstr("means nothing "), HasSubstr("belongs to"), HasSubstr("prints no")));
+    EXPECT_THAT(result.err, HasSubstr(": leave it out"));
   }
   EXPECT_EQ(cluster_.request_count(), 0u);
+}
+
+// 'henge shell' sets the variable.
+TEST_F(UsageTest, ACommandOfAShellStaysInItsCluster) {
+  FakeCluster other(1, 1);
+  const std::string foreign = other.endpoints();
+  environment_[kShellClusterVariable] = std::to_string(cluster_.state().origin().value());
+  environment_["HENGE_ENDPOINTS"] = foreign;
+  const std::vector<std::vector<std::string>> kCases = {{"put", "k", "v"}, {"ring"}, {"bucket", "drop", "x", "--yes"}};
+  for (const auto& arguments : kCases) {
+    const CliResult result = Run(arguments);
+    EXPECT_EQ(result.code, ExitCode::kError) << arguments[0];
+    EXPECT_THAT(result.err, HasSubstr(foreign + ": it belongs to another cluster"));
+  }
+  EXPECT_EQ(other.request_count(), 0u);
+  environment_["HENGE_ENDPOINTS"] = foreign + "," + cluster_.endpoints();
+  EXPECT_EQ(Run({"put", "k", "v"}).code, ExitCode::kOk) << "the other addresses still lead to the cluster";
+  EXPECT_EQ(store_.Values("k"), std::vector<std::string>{"v"});
+  EXPECT_EQ(Run({"ring", "-e", foreign}).code, ExitCode::kOk) << "this line means the other cluster";
 }
 
 TEST_F(UsageTest, WithJsonAFailureIsOneDocumentToo) {
