@@ -95,6 +95,7 @@ ExitCode Summarise(Context& context, const ImportEnd& end) {
     json["failed"] = figures.failed;
     json["expired"] = figures.expired;
     json["kept"] = figures.kept;
+    json["unread"] = figures.unread;
     json["skipped_lines"] = end.skipped;
     json["bytes"] = figures.bytes;
     json["seconds"] = end.seconds;
@@ -103,6 +104,11 @@ ExitCode Summarise(Context& context, const ImportEnd& end) {
   if (end.status.ok() && end.trouble.lines > 0) {
     context.Say(absl::StrCat("line ", end.trouble.line, ": ", end.trouble.status.message(),
                              end.trouble.lines == 1 ? "" : absl::StrCat(" (", end.trouble.lines, " lines failed so)")));
+  }
+  if (figures.unread > 0) {
+    context.Say(absl::StrCat(figures.unread, figures.unread == 1 ? " key" : " keys",
+                             " could not be read first by a quorum, so older values may stay as siblings: import ",
+                             "again when their owners are back"));
   }
   const double rate = end.seconds > 0 ? static_cast<double>(figures.written) / end.seconds : 0;
   if (end.status.ok() || figures.written > 0) {
@@ -126,7 +132,8 @@ absl::Status Pump(RecordSource& source, uint64_t skip, const ResumeFile& resume,
   while (auto record = source.Next()) {
     if (record->ok() && (*record)->bucket.has_value()) {
       const BucketOptions& bucket = *(*record)->bucket;
-      HENGE_RETURN_IF_ERROR(run.UseBucket(bucket.name, bucket.conflict == NameOf(ConflictPolicy::kSiblings)));
+      HENGE_RETURN_IF_ERROR(run.UseBucket(bucket.name, bucket.conflict == NameOf(ConflictPolicy::kSiblings),
+                                          bucket.mode == NameOf(BucketMode::kStrict)));
       HENGE_RETURN_IF_ERROR(enter(bucket));
       continue;
     }
@@ -157,8 +164,10 @@ absl::Status Pump(RecordSource& source, uint64_t skip, const ResumeFile& resume,
 // Begins with the bucket of the flags. If it is missing, the first record fails.
 absl::Status EnterBucket(Context& context, ImportRun& run) {
   HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
+  context.StayIn(ring.state().origin());
   const Bucket* bucket = ring.state().FindBucket(context.flags().bucket);
-  return run.UseBucket(context.flags().bucket, bucket == nullptr || bucket->conflict == ConflictPolicy::kSiblings);
+  return run.UseBucket(context.flags().bucket, bucket == nullptr || bucket->conflict == ConflictPolicy::kSiblings,
+                       bucket != nullptr && bucket->mode == BucketMode::kStrict);
 }
 
 ExitCode Import(Context& context, const ImportFlags& flags) {
@@ -188,10 +197,7 @@ ExitCode Import(Context& context, const ImportFlags& flags) {
   };
   ImportRun run(*client, context.CallOptionsFor(*client), again ? ImportMode::kBlindAgain : flags.mode(),
                 flags.concurrency, on_error);
-  if (flags.merge) {
-    const absl::Status entered = EnterBucket(context, run);
-    if (!entered.ok()) return context.Fail(entered);
-  }
+  if (const absl::Status entered = EnterBucket(context, run); !entered.ok()) return context.Fail(entered);
   ImportEnd end;
   const auto enter = [&context, &progress](const BucketOptions& bucket) -> absl::Status {
     progress.Clear();

@@ -13,6 +13,20 @@ namespace {
 // Enough to keep a cluster busy. With more, a record could spend all its time behind the others.
 constexpr uint64_t kBytesInFlightMax = uint64_t{16} << 20;
 
+// A read that may be done without gets this part of the timeout. Once owners are known to be missing, it gets less:
+// each such read lasts until its deadline, and holds a place of the window meanwhile.
+constexpr int kReadParts = 2;
+constexpr int kReadPartsWithoutOwners = 10;
+
+bool IsOutOfReach(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+}
+
+CallOptions WithPartOfTime(CallOptions options, int parts) {
+  if (options.timeout.has_value()) options.timeout = std::max(*options.timeout / parts, Millis(1));
+  return options;
+}
+
 // The options of a put that keeps the expiry of a version.
 CallOptions WithExpiry(const CallOptions& options, const std::optional<int64_t>& expires_at_ms) {
   CallOptions with = options;
@@ -84,9 +98,10 @@ bool ImportRun::Add(uint64_t line, ImportRecord record) {
   return true;
 }
 
-absl::Status ImportRun::UseBucket(const std::string& bucket, bool has_siblings) {
+absl::Status ImportRun::UseBucket(const std::string& bucket, bool has_siblings, bool strict) {
   HENGE_RETURN_IF_ERROR(Wait());
   options_.bucket = bucket;
+  sloppy_ = !strict && !options_.quorum.strict;
   mode_here_ = mode_ == ImportMode::kMerge && !has_siblings ? ImportMode::kIfAbsent : mode_;
   return absl::OkStatus();
 }
@@ -105,16 +120,35 @@ absl::Status ImportRun::Wait() {
 }
 
 void ImportRun::Read(const ItemPtr& item) {
-  client_.GetAsync(item->record.key, options_, [this, item](absl::StatusOr<ReadResult> read) {
-    if (!read.ok()) return End(item, read.status());
-    if (mode_ != ImportMode::kReplace) {
-      LeaveOut(read->values, &item->record);
-      if (item->record.values.empty()) return End(item, absl::OkStatus());
-    }
-    if (mode_ == ImportMode::kMerge) item->context = item->record.context;
-    if (mode_ == ImportMode::kReplace) item->context = std::move(read->context);
-    Write(item);
+  const int parts = owners_missing_ ? kReadPartsWithoutOwners : kReadParts;
+  const CallOptions options = WithPartOfTime(options_, sloppy_ ? parts : 1);
+  client_.GetAsync(item->record.key, options, [this, item](absl::StatusOr<ReadResult> read) {
+    if (read.ok()) return OnRead(item, *std::move(read));
+    if (!sloppy_ || !IsOutOfReach(read.status())) return End(item, read.status());
+    if (absl::IsUnavailable(read.status())) owners_missing_ = true;
+    ReadOneOwner(item);
   });
+}
+
+void ImportRun::ReadOneOwner(const ItemPtr& item) {
+  item->unread = true;
+  CallOptions options = WithPartOfTime(options_, kReadParts);
+  options.quorum.replicas = 1;
+  client_.GetAsync(item->record.key, options, [this, item](absl::StatusOr<ReadResult> read) {
+    if (!read.ok() && !IsOutOfReach(read.status())) return End(item, read.status());
+    OnRead(item, std::move(read).value_or(ReadResult()));
+  });
+}
+
+void ImportRun::OnRead(const ItemPtr& item, ReadResult read) {
+  // What a single owner has may not be on a quorum. A sibling too many is better than a write that can get lost.
+  if (mode_ != ImportMode::kReplace && !item->unread) {
+    LeaveOut(read.values, &item->record);
+    if (item->record.values.empty()) return End(item, absl::OkStatus());
+  }
+  if (mode_ == ImportMode::kMerge) item->context = item->record.context;
+  if (mode_ == ImportMode::kReplace) item->context = std::move(read.context);
+  Write(item);
 }
 
 // A read and a put would not do. In a bucket without siblings, the put would replace what others write in between.
@@ -162,6 +196,7 @@ void ImportRun::End(const ItemPtr& item, const absl::Status& status) {
     ++figures_.kept;
   } else if (status.ok()) {
     ++figures_.written;
+    if (item->unread && item->any_written) ++figures_.unread;
     figures_.bytes += item->bytes;
   } else if (expired) {
     ++figures_.expired;

@@ -1,9 +1,11 @@
 // Writes many records at once; those of one key in the order of their lines.
 //
-// By default a record replaces what its key holds: the key is read for its context, then written. Not thread-safe: one
-// thread calls it; the client's threads come in only through its lock.
+// By default a record replaces what its key holds: the key is read for its context, then written. Like a put, a sloppy
+// import goes on if too few owners are in reach for that read (P14). It then replaces what a single owner has, or
+// nothing. Not thread-safe: one thread calls it; the client's threads come in only through its lock.
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
@@ -24,6 +26,7 @@ struct ImportFigures {
   uint64_t failed = 0;
   uint64_t expired = 0;  // all their values had expired
   uint64_t kept = 0;     // ImportMode::kIfAbsent: their keys held a value
+  uint64_t unread = 0;   // of those written: too few owners answered the read, so older values may stay as siblings
   uint64_t bytes = 0;    // of keys and values that were written
 };
 
@@ -54,7 +57,7 @@ class ImportRun {
   bool Add(uint64_t line, ImportRecord record);
   // Later records go to this bucket. Waits for those before. If it has no siblings, a merge would replace later writes,
   // so it writes only absent keys there.
-  absl::Status UseBucket(const std::string& bucket, bool has_siblings);
+  absl::Status UseBucket(const std::string& bucket, bool has_siblings, bool strict);
   // Reports a line without a valid record.
   void AddBad(uint64_t line, const absl::Status& why);
   // Waits for every record. Returns why there was no use in going on, or OK.
@@ -74,11 +77,14 @@ class ImportRun {
     size_t next_value = 0;
     bool any_written = false;
     bool kept = false;  // the values of its key
+    bool unread = false;
     uint64_t bytes = 0;
   };
   using ItemPtr = std::shared_ptr<Item>;
 
   void Read(const ItemPtr& item);
+  void ReadOneOwner(const ItemPtr& item);
+  void OnRead(const ItemPtr& item, ReadResult read);
   void WriteIfAbsent(const ItemPtr& item);
   void Write(const ItemPtr& item);
   void OnWritten(const ItemPtr& item, const WriteResult& result);
@@ -87,7 +93,9 @@ class ImportRun {
   Client client_;
   CallOptions options_;
   const ImportMode mode_;
-  ImportMode mode_here_;  // in the present bucket
+  ImportMode mode_here_;                     // in the present bucket
+  bool sloppy_ = false;                      // the same
+  std::atomic<bool> owners_missing_{false};  // a read has found too few
   const OnError on_error_;
 
   mutable std::mutex mutex_;

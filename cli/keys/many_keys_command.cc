@@ -94,22 +94,29 @@ bool NothingWorks(const std::vector<Result>& results) {
                                          [](const Result& result) { return IsOfCluster(StatusOf(result)); });
 }
 
-// The results of all keys. `ask` gets one batch after the other. After a batch in which nothing works, the other keys
-// fail with the same status, and nobody is asked for them.
 template <class Result>
-std::vector<Result> AskInBatches(const std::vector<std::string>& keys,
-                                 const std::function<std::vector<Result>(std::span<const std::string>)>& ask) {
+struct Batch {
+  std::vector<Result> results;
+  // Until the last answer. Keys without a quorum don't count: they take the whole timeout, however few they are.
+  std::chrono::steady_clock::duration took{};
+};
+template <class Result>
+using AskBatch = std::function<Batch<Result>(std::span<const std::string>)>;
+
+// The results of all keys. `ask` gets one batch after the other. Once nothing has worked for as many keys as the first
+// batch has, the other keys fail with the same status, and nobody is asked for them.
+template <class Result>
+std::vector<Result> AskInBatches(const std::vector<std::string>& keys, const AskBatch<Result>& ask) {
   std::vector<Result> results;
   results.reserve(keys.size());
-  size_t batch_keys = kFirstBatchKeys;
+  size_t batch_keys = kFirstBatchKeys, in_vain = 0;
   while (results.size() < keys.size()) {
     const size_t begin = results.size();
-    const auto began = std::chrono::steady_clock::now();
-    std::vector<Result> some = ask(std::span(keys).subspan(begin, std::min(batch_keys, keys.size() - begin)));
-    const bool ends = NothingWorks(some);
-    batch_keys = NextBatchKeys(some, std::chrono::steady_clock::now() - began);
-    std::move(some.begin(), some.end(), std::back_inserter(results));
-    if (!ends) continue;
+    Batch<Result> some = ask(std::span(keys).subspan(begin, std::min(batch_keys, keys.size() - begin)));
+    in_vain = NothingWorks(some.results) ? in_vain + some.results.size() : 0;
+    batch_keys = in_vain > 0 ? kFirstBatchKeys : NextBatchKeys(some.results, some.took);
+    std::move(some.results.begin(), some.results.end(), std::back_inserter(results));
+    if (in_vain < kFirstBatchKeys) continue;
     Result rest;
     SetNotAsked(StatusOf(results.back()), &rest);
     results.resize(keys.size(), rest);
@@ -119,8 +126,7 @@ std::vector<Result> AskInBatches(const std::vector<std::string>& keys,
 
 // As AskInBatches. A key that was given several times is asked for once: two deletes of it would only compete.
 template <class Result>
-std::vector<Result> AskOnceEach(const std::vector<std::string>& keys,
-                                const std::function<std::vector<Result>(std::span<const std::string>)>& ask) {
+std::vector<Result> AskOnceEach(const std::vector<std::string>& keys, const AskBatch<Result>& ask) {
   std::vector<std::string> distinct;
   std::vector<size_t> places;  // of each key in `distinct`
   places.reserve(keys.size());
@@ -161,7 +167,8 @@ ExitCode GetMany(Context& context, const std::vector<std::string>& arguments) {
   if (!client.ok()) return context.Fail(client.status());
   const CallOptions options = context.CallOptionsFor(*client);
   const auto reads = AskOnceEach<absl::StatusOr<ReadResult>>(*keys, [&](std::span<const std::string> batch) {
-    return client->BatchGet(std::vector<std::string>(batch.begin(), batch.end()), options);
+    return Batch<absl::StatusOr<ReadResult>>{
+        client->BatchGet(std::vector<std::string>(batch.begin(), batch.end()), options)};
   });
   const Output output = context.output(Output::kTable, Output::kRaw);
   const bool nothing_works = NothingWorks(reads);
@@ -205,21 +212,35 @@ void SayUnknown(Context& context, const std::vector<WriteResult>& results) {
                            " may still take effect: read a key before you write it again"));
 }
 
+Batch<WriteResult> DeleteBatch(Client& client, std::span<const std::string> keys, const CallOptions& options) {
+  using Ended = std::pair<WriteResult, std::chrono::steady_clock::time_point>;
+  const auto began = std::chrono::steady_clock::now();
+  std::vector<std::future<Ended>> pending;
+  pending.reserve(keys.size());
+  for (const std::string& key : keys) {
+    auto promise = std::make_shared<std::promise<Ended>>();
+    pending.push_back(promise->get_future());
+    client.DeleteAsync(key, {}, options, [promise](WriteResult result) {
+      promise->set_value({std::move(result), std::chrono::steady_clock::now()});
+    });
+  }
+  Batch<WriteResult> batch;
+  for (std::future<Ended>& one : pending) {
+    auto [result, at] = one.get();
+    if (!absl::IsUnavailable(result.status)) batch.took = std::max(batch.took, at - began);
+    batch.results.push_back(std::move(result));
+  }
+  return batch;
+}
+
 ExitCode DeleteMany(Context& context, const std::vector<std::string>& arguments) {
   const auto keys = KeysOf(context, arguments);
   if (!keys.ok()) return context.Fail(keys.status());
   auto client = context.Connect();
   if (!client.ok()) return context.Fail(client.status());
   const CallOptions options = context.CallOptionsFor(*client);
-  const auto results = AskOnceEach<WriteResult>(*keys, [&](std::span<const std::string> batch) {
-    std::vector<std::future<WriteResult>> pending;
-    pending.reserve(batch.size());
-    for (const std::string& key : batch) pending.push_back(client->DeleteFuture(key, {}, options));
-    std::vector<WriteResult> ended;
-    ended.reserve(batch.size());
-    for (std::future<WriteResult>& one : pending) ended.push_back(one.get());
-    return ended;
-  });
+  const auto results = AskOnceEach<WriteResult>(
+      *keys, [&](std::span<const std::string> batch) { return DeleteBatch(*client, batch, options); });
   const bool nothing_works = NothingWorks(results);
   Json json = Json::array();
   Failures failures;

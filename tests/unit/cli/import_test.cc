@@ -229,6 +229,18 @@ TEST_F(ImportTest, AClusterThatIsDownFailsOnceAndTheRestIsKeptForLater) {
   EXPECT_EQ(nlohmann::json::parse(std::ifstream(resume))["at"], "0");
 }
 
+TEST_F(ImportTest, KeysThatNoQuorumCanReadAreWrittenUnlessTheImportIsStrict) {
+  cluster_.OnRequest([](const v1::Request& request) -> std::optional<v1::Reply> {
+    return request.op() == v1::OP_GET ? Failure(14, "the quorum is out of reach") : Ok();
+  });
+  const CliResult sloppy = Run({"import", "-t", "2s", "-o", "json"}, JsonLines(0, 3));
+  EXPECT_EQ(sloppy.code, ExitCode::kOk) << sloppy.err;
+  EXPECT_EQ(nlohmann::json::parse(sloppy.out)["written"], 3);
+  EXPECT_EQ(nlohmann::json::parse(sloppy.out)["unread"], 3);
+  EXPECT_THAT(sloppy.err, HasSubstr("3 keys could not be read first"));
+  EXPECT_EQ(Run({"import", "-t", "300ms", "-c", "quorum,strict"}, JsonLines(0, 3)).code, ExitCode::kUnavailable);
+}
+
 TEST_F(ImportTest, AMergeReplacesOnlyWhatTheExportHadSeen) {
   store_.Set("same", {"old"});
   store_.Set("changed", {"old"});

@@ -106,6 +106,19 @@ TEST_F(ManyKeysTest, ManyBatchesGiveOneResultInTheOrderOfTheKeys) {
   EXPECT_THAT(Run({"mget", "-"}, keys).err, HasSubstr("1201 of 1201 keys failed"));
 }
 
+// Each batch with such a key lasts until the timeout. Smaller batches would not help, and one of a single key would
+// seem to show that nothing works.
+TEST_F(ManyKeysTest, KeysWithoutAQuorumDontKeepTheOthersFromBeingDeleted) {
+  cluster_.OnRequest([](const v1::Request& request) -> std::optional<v1::Reply> {
+    return request.key().starts_with("far") ? Failure(14, "the quorum is out of reach") : OkValue("v");
+  });
+  std::string keys;
+  for (int i = 0; i < 80; ++i) keys += (i % 2 == 0 ? "far" : "near") + std::to_string(i) + "\n";
+  const CliResult result = Run({"mdelete", "-", "-t", "1s"}, keys);
+  EXPECT_EQ(result.code, ExitCode::kUnavailable);
+  EXPECT_EQ(result.out, "deleted 40 of 80 keys\n");
+}
+
 // The keys after the first batch would fail in the same way.
 TEST_F(ManyKeysTest, WhatIsWrongWithTheClusterIsSaidOnceAsForOneKey) {
   cluster_.OnRequest([](const v1::Request&) -> std::optional<v1::Reply> {
