@@ -191,7 +191,7 @@ void DeclareBackupCommand(CLI::App& app, Action& chosen) {
       ->type_name("BUCKET[=NEW]")
       ->allow_extra_args(false);  // the next word is the backup
   command->add_flag("--merge", flags->merge,
-                    "restore: into buckets with data; what was written or deleted since the backup stays so");
+                    "restore: into buckets with data; what was written, deleted or dropped since the backup stays so");
   command->add_flag("--incomplete", flags->incomplete, "restore: although acknowledged writes may be missing");
   command->add_flag("--yes", flags->yes, "delete: confirm it");
   command->callback([&chosen, flags] {

@@ -13,6 +13,7 @@
 #include "cli/backup_steps.h"
 #include "cli/cluster_view.h"
 #include "cli/encoding.h"
+#include "core/base/status_macros.h"
 #include "core/model/backup/backup_set.h"
 #include "core/model/backup/restored.h"
 #include "core/model/ring/bucket_changes.h"
@@ -79,6 +80,24 @@ absl::StatusOr<std::vector<WantedBucket>> WantedBuckets(const ClusterState& then
   return wanted;
 }
 
+// What a restore does to the buckets, by their names in the cluster.
+struct BucketNews {
+  std::vector<std::string> created;
+  std::vector<std::string> left_out;  // dropped since the backup
+  bool all_same = true;               // all records go into the buckets that they are from
+};
+
+// A drop is a delete of all keys, and --merge undoes no delete. Only --into brings such a bucket back.
+std::vector<std::string> LeaveOutDropped(const ClusterState& now, std::vector<WantedBucket>* wanted) {
+  const auto is_dropped = [&now](const WantedBucket& bucket) { return now.IsDropped(bucket.from->id); };
+  std::vector<std::string> names;
+  for (const WantedBucket& bucket : *wanted) {
+    if (is_dropped(bucket)) names.push_back(bucket.to);
+  }
+  std::erase_if(*wanted, is_dropped);
+  return names;
+}
+
 // Chooses where the records of one bucket go. An error if that could lose or bring back anything unasked.
 absl::StatusOr<RestoreInto> ChooseInto(const WantedBucket& wanted, const Bucket* there, bool same_cluster,
                                        const KeysOfBucket& keys, bool merge) {
@@ -99,7 +118,26 @@ absl::StatusOr<RestoreInto> ChooseInto(const WantedBucket& wanted, const Bucket*
   }
   if (keys.records == 0) return RestoreInto::kEmpty;
   return absl::AlreadyExistsError(absl::StrCat("bucket ", there->name, " has data, and is not the one that the backup ",
-                                               "was taken of: the two can't be merged. ", elsewhere));
+                                               "was taken of: the two can't be merged. If an interrupted restore has ",
+                                               "filled it, drop it and restore again. ", elsewhere));
+}
+
+absl::StatusOr<std::vector<BackupStep::OfBucket>> ChooseRoutes(Context& context, const ClusterState& state,
+                                                               const std::vector<WantedBucket>& wanted,
+                                                               bool same_cluster, bool merge) {
+  const auto keys = CountKeys(context, state);
+  std::vector<BackupStep::OfBucket> routes;
+  for (const WantedBucket& bucket : wanted) {
+    const Bucket* there = state.FindBucket(bucket.to);
+    KeysOfBucket held;
+    if (DependsOnKeys(bucket, there, same_cluster, merge)) {
+      if (!keys.ok()) return keys.status();
+      if (const auto counted = keys->find(there->id.value()); counted != keys->end()) held = counted->second;
+    }
+    HENGE_ASSIGN_OR_RETURN(const RestoreInto into, ChooseInto(bucket, there, same_cluster, held, merge));
+    routes.push_back({bucket.from->name, bucket.to, static_cast<uint32_t>(into)});
+  }
+  return routes;
 }
 
 // Gives a bucket that is new or empty the settings that it had. An empty one with a new name keeps its own: the
@@ -229,9 +267,17 @@ std::string TextOfDamage(const Damage& damage) {
   return text;
 }
 
+void SayBucketNews(Context& context, const BucketNews& buckets) {
+  for (const std::string& name : buckets.created) context.Say(absl::StrCat("bucket ", name, " was created"));
+  for (const std::string& name : buckets.left_out) {
+    context.Say(absl::StrCat("bucket ", name, " was dropped since the backup, and stays out. --into ", name,
+                             "=NAME restores it"));
+  }
+}
+
 // The owners took all that is counted. With --merge they may have kept something newer.
 ExitCode ReportRestore(Context& context, const BackupFlags& flags, const std::vector<BackupWorkView>& works,
-                       double seconds) {
+                       const BucketNews& buckets, double seconds) {
   const Damage damage = DamageOf(works);
   BackupWorkView sum;
   for (const BackupWorkView& work : works) {
@@ -250,6 +296,8 @@ ExitCode ReportRestore(Context& context, const BackupFlags& flags, const std::ve
     json["damaged_partitions"] = damage.records_in;
     json["partitions_unreadable"] = damage.unreadable;
     json["unreadable_partitions"] = damage.unreadable_in;
+    json["buckets_created"] = buckets.created;
+    json["buckets_left_out"] = buckets.left_out;
     json["bytes"] = sum.bytes;
     json["seconds"] = seconds;
     context.out() << PrettyJson(json) << '\n';
@@ -258,14 +306,16 @@ ExitCode ReportRestore(Context& context, const BackupFlags& flags, const std::ve
                   << ") of backup " << flags.name << " in " << HumanDuration(seconds)
                   << (flags.merge ? "; what was written or deleted since the backup stays so" : "") << '\n';
   }
+  SayBucketNews(context, buckets);
   if (damage.any()) {
     context.Say(
         absl::StrCat(TextOfDamage(damage), ". An earlier backup may have what can't be restored from this one"));
   }
   if (!sum.status.ok()) {
-    const char* again = flags.merge ? "Repeat the command"
-                                    : "Before you repeat the command, drop the buckets that it has filled. 'default' "
-                                      "can't be dropped: restore it with --into default=NAME";
+    const char* again = flags.merge && buckets.all_same
+                            ? "Repeat the command"
+                            : "Before you repeat the command, drop the buckets that it has filled. 'default' "
+                              "can't be dropped: restore it with --into default=NAME";
     return context.Fail(
         absl::Status(sum.status.code(), absl::StrCat("the restore is incomplete, it ended after ", sum.records,
                                                      " records: ", sum.status.message(), ". ", again)));
@@ -324,22 +374,14 @@ ExitCode RestoreBackup(Context& context, const BackupFlags& flags) {
                      ", so that acknowledged writes may be missing (", thin,
                      "). Bring the parts, or restore what there is with --incomplete")));
   }
-  const auto wanted = WantedBuckets(manifests->front().state, flags);
+  auto wanted = WantedBuckets(manifests->front().state, flags);
   if (!wanted.ok()) return context.Fail(wanted.status());
-  const auto keys = CountKeys(context, state);
   const bool same_cluster = IsSameCluster(*manifests, state);
-  BackupStep step{.action = BackupStep::Action::kRestore, .name = flags.name};
-  for (const WantedBucket& bucket : *wanted) {
-    const Bucket* there = state.FindBucket(bucket.to);
-    KeysOfBucket held;
-    if (DependsOnKeys(bucket, there, same_cluster, flags.merge)) {
-      if (!keys.ok()) return context.Fail(keys.status());
-      if (const auto counted = keys->find(there->id.value()); counted != keys->end()) held = counted->second;
-    }
-    const auto into = ChooseInto(bucket, there, same_cluster, held, flags.merge);
-    if (!into.ok()) return context.Fail(into.status());
-    step.buckets.push_back({bucket.from->name, bucket.to, static_cast<uint32_t>(*into)});
-  }
+  BucketNews buckets;
+  if (flags.merge && same_cluster && flags.buckets.empty()) buckets.left_out = LeaveOutDropped(state, &*wanted);
+  auto routes = ChooseRoutes(context, state, *wanted, same_cluster, flags.merge);
+  if (!routes.ok()) return context.Fail(routes.status());
+  BackupStep step{.action = BackupStep::Action::kRestore, .name = flags.name, .buckets = *std::move(routes)};
   const auto with_all = NodesWithAll(nodes, *parts);
   if (!with_all.ok()) return context.Fail(with_all.status());
   const auto begun = std::chrono::steady_clock::now();
@@ -357,10 +399,12 @@ ExitCode RestoreBackup(Context& context, const BackupFlags& flags) {
     const auto into = static_cast<RestoreInto>(step.buckets[i].into);
     const absl::Status made = BringSettings(context, *(*wanted)[i].from, step.buckets[i].to, into, state.replicas);
     if (!made.ok()) return context.Fail(made);
+    if (into == RestoreInto::kNew) buckets.created.push_back(step.buckets[i].to);
+    buckets.all_same = buckets.all_same && into == RestoreInto::kSame;
   }
   const std::vector<BackupWorkView> works = Distribute(nodes, *with_all, std::move(step));
   const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count();
-  return ReportRestore(context, flags, works, seconds);
+  return ReportRestore(context, flags, works, buckets, seconds);
 }
 
 }  // namespace henge::cli
