@@ -13,7 +13,8 @@ install(DIRECTORY ${CMAKE_SOURCE_DIR}/client/include/ DESTINATION ${CMAKE_INSTAL
 install(EXPORT henge_targets NAMESPACE henge:: DESTINATION ${package} COMPONENT henge_sdk)
 configure_package_config_file(${CMAKE_CURRENT_LIST_DIR}/henge-config.cmake.in ${CMAKE_BINARY_DIR}/henge-config.cmake
                               INSTALL_DESTINATION ${package})
-write_basic_package_version_file(${CMAKE_BINARY_DIR}/henge-config-version.cmake COMPATIBILITY SameMinorVersion)
+# A program that asks for an earlier release works with this one (docs/upgrade.md).
+write_basic_package_version_file(${CMAKE_BINARY_DIR}/henge-config-version.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES ${CMAKE_BINARY_DIR}/henge-config.cmake ${CMAKE_BINARY_DIR}/henge-config-version.cmake
         DESTINATION ${package} COMPONENT henge_sdk)
 # For clients in other languages.
@@ -34,8 +35,11 @@ endforeach()
 add_custom_target(henge_completions ALL DEPENDS ${completion_files})
 install(FILES ${completions}/henge.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME henge
         COMPONENT henge_cli)
-install(FILES ${completions}/henge.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions RENAME _henge
+# Debian's zsh looks in vendor-completions below /usr, and in site-functions below /usr/local. No package has the second.
+install(FILES ${completions}/henge.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions RENAME _henge
         COMPONENT henge_cli)
+install(FILES ${completions}/henge.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions RENAME _henge
+        COMPONENT henge_cli_local)
 install(FILES ${completions}/henge.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d
         COMPONENT henge_cli)
 

@@ -45,10 +45,11 @@ function(henge_package name)
   set(CPACK_COMPONENTS_ALL ${CPACK_COMPONENTS_ALL} ${component}_documents PARENT_SCOPE)
 endfunction()
 
+# The unit's ExecReload runs the kill of procps.
 henge_package(henge-server SECTION database COMPONENTS henge_server henge_service
   SUMMARY "node of a distributed key-value store"
   DESCRIPTION "Henge takes writes while nodes are down or cut off. An acknowledged write is on\nthe disks of a quorum."
-  DEPENDS "systemd | systemd-standalone-sysusers, systemd | systemd-standalone-tmpfiles")
+  DEPENDS "procps, systemd | systemd-standalone-sysusers, systemd | systemd-standalone-tmpfiles")
 henge_package(henge-cli SECTION database COMPONENTS henge_cli
   SUMMARY "command for clusters of Henge"
   DESCRIPTION "Reads and writes keys, and shows and changes a cluster of the key-value store\nHenge.")

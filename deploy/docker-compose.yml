@@ -121,13 +121,13 @@ services:
     volumes: ["client-keys:/certificates:ro"]
 
   prometheus:
-    image: ${PROMETHEUS_IMAGE:-prom/prometheus}
+    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.4.0}
     profiles: [monitoring]
     ports: ["127.0.0.1:${PROMETHEUS_PORT-9090}:9090"]
     volumes: ["./prometheus:/etc/prometheus:ro", "prometheus:/prometheus"]
     networks: [henge]
   grafana:
-    image: grafana/grafana
+    image: ${GRAFANA_IMAGE:-grafana/grafana:11.6.0}
     profiles: [monitoring]
     environment: {GF_AUTH_ANONYMOUS_ENABLED: "true"}
     ports: ["127.0.0.1:${GRAFANA_PORT-3000}:3000"]
@@ -138,7 +138,7 @@ services:
 
   # Kills, pauses and cuts off one node after the other. It commands the engine, so it could do anything on this machine.
   chaos:
-    image: ${CHAOS_IMAGE:-docker:cli}
+    image: ${CHAOS_IMAGE:-docker:27.5.1-cli}
     profiles: [chaos]
     command: [sh, /chaos]
     network_mode: none

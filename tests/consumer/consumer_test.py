@@ -96,7 +96,7 @@ class ConsumerTest(unittest.TestCase):
         self.assertEqual(protocol, ["admin.proto", "client.proto"])
         self.assertEqual(os.listdir(os.path.join(self.prefix, "include")), ["henge"])
 
-    def test_another_minor_version_is_refused(self):
+    def test_a_later_version_is_refused(self):
         project = os.path.join(self.scratch, "newer")
         os.makedirs(project)
         with open(os.path.join(project, "CMakeLists.txt"), "w", encoding="utf-8") as file:

@@ -44,6 +44,28 @@ class ListenTest(unittest.TestCase):
         self.assertNotIn("_LISTEN", read("kubernetes/henge.yaml"))
 
 
+class PackageTest(unittest.TestCase):
+    def test_each_image_of_others_has_a_version(self):
+        images = [image for name in ("docker-compose.yml", "autoscale/compose.yml", "kubernetes/henge.yaml")
+                  for image in re.findall(r"image: (?:\$\{\w+:-)?([^}\s]+)", read(name)) if not image.startswith("henge:")]
+        self.assertGreater(len(images), 2)
+        self.assertEqual([image for image in images if not re.search(r":v?\d+\.\d+\.\d+", image)], [])
+
+    def test_the_server_package_brings_the_program_that_reloads_it(self):
+        self.assertEqual(find("systemd/henged.service", r"ExecReload=(\S+)"), "/bin/kill")
+        self.assertRegex(read("../cmake/HengePackages.cmake"), r'henge_package\(henge-server[^)]*DEPENDS "[^"]*procps')
+
+    def test_each_library_that_is_linked_statically_has_its_notice(self):
+        """A build with a sanitizer links none."""
+        build = os.environ.get("BUILD_FOLDER", os.path.join(series.TOP, "build"))
+        links = re.findall(r"(?m)^build bin/henged?:.*\n(?:  .*\n)*", read(os.path.join(build, "build.ninja")))
+        self.assertEqual(len(links), 2)
+        archives = set(re.findall(r"/usr/lib/\S*/lib(\S+)\.a\b", "".join(links)))
+        projects = {re.sub(r"^absl_.*", "abseil", re.sub(r"^(gpr|grpc.*)$", "grpc", name)) for name in archives}
+        self.assertEqual(projects - set(re.findall(r"contained/(\S+)", read("debian/copyright"))), set())
+        self.assertEqual([name for name in projects - {"protobuf"} if name not in read("../NOTICE").lower()], [])
+
+
 class AlertTest(unittest.TestCase):
     def test_each_alert_fires_in_a_case(self):
         """`promtool test rules` runs the cases."""
