@@ -21,7 +21,7 @@ std::optional<UpgradeOrder> UpgradeOrderNamed(const std::string& name) {
 
 std::string UpgradeText(const UpgradeView& upgrade) {
   const std::string works = absl::StrCat("the cluster works by release ", upgrade.release);
-  if (upgrade.next.empty()) return absl::StrCat(works, ", the newest one that its members know");
+  if (upgrade.next.empty()) return absl::StrCat(works, ": its members know no newer formats");
   if (!upgrade.held_by.empty()) {
     return absl::StrCat(works, ". The upgrade to ", upgrade.next, " waits: ", absl::StrJoin(upgrade.held_by, "; "));
   }
@@ -48,7 +48,13 @@ ExitCode RunUpgrade(Context& context, const std::vector<std::string>& arguments)
   if (*order == UpgradeOrder::kLook) {
     if (const absl::Status one = CheckOneCluster(context); !one.ok()) return context.Fail(one);
   }
-  const auto upgrade = OrderUpgrade(context.flags().endpoints, *order, context.ForAdmin());
+  auto upgrade = OrderUpgrade(context.flags().endpoints, *order, context.ForAdmin());
+  // A script ends each upgrade so, also one to a release without new formats.
+  if (*order == UpgradeOrder::kFinish && absl::IsFailedPrecondition(upgrade.status()) &&
+      CheckOneCluster(context).ok()) {
+    auto now = OrderUpgrade(context.flags().endpoints, UpgradeOrder::kLook, context.ForAdmin());
+    if (now.ok() && now->next.empty()) upgrade = std::move(now);
+  }
   if (!upgrade.ok()) return context.Fail(upgrade.status());
   if (context.output() == Output::kJson) {
     context.out() << PrettyJson(UpgradeJson(*upgrade)) << '\n';

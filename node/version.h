@@ -3,6 +3,6 @@
 
 namespace henge {
 
-inline constexpr char kHengeVersion[] = "0.2.0";
+inline constexpr char kHengeVersion[] = "0.3.0";
 
 }  // namespace henge

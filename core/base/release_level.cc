@@ -11,6 +11,8 @@ namespace {
 constexpr uint32_t kMinorsOfMajor = 100;
 constexpr ReleaseLevel kAllLevels[] = {ReleaseLevel(1), ReleaseLevel(2)};
 
+static_assert(kKnownLevels.oldest == kLevelFirst, "a stopped store of any release opens in every later one");
+
 }  // namespace
 
 std::span<const ReleaseLevel> AllLevels() { return kAllLevels; }

@@ -1,8 +1,8 @@
 // Release levels: by the formats and features of which release a store or a whole cluster works.
 //
 // A level is the number of the release that brought it, 100 * major + minor. A release without new formats or features
-// for the whole cluster has no level of its own. Each release knows its own level and the one before, so an upgrade
-// goes through all of them.
+// for the whole cluster has no level of its own. Each release knows all levels up to its own, so it opens the stores
+// of all earlier ones.
 #pragma once
 
 #include <cstdint>

@@ -3,9 +3,9 @@
 //   henge-upgrade --former FOLDER [--nodes N] [--clients N] [--keys N]
 //
 // FOLDER has the former release's programs henged and henge; scripts/upgrade-test builds them. The cluster begins with
-// that release. One node after the other gets the present one, one goes back and gets it again. Then the upgrade is
-// finished, and the former henged has to refuse a store without changing it. Exit status: 0 if all holds, 1 if not, 2
-// if the run could not be made.
+// that release. One node after the other gets the present one, one goes back and gets it again. If the present release
+// has new formats, the upgrade is then finished, and the former henged has to refuse a store without changing it. If it
+// has none, all nodes go back. Exit status: 0 if all holds, 1 if not, 2 if the run could not be made.
 #include <signal.h>
 
 #include <algorithm>
@@ -81,8 +81,9 @@ class UpgradeRun {
     HENGE_RETURN_IF_ERROR(Restart(1, Former()));
     HENGE_RETURN_IF_ERROR(ExpectHold(cluster_.NameOf(1)));
     HENGE_RETURN_IF_ERROR(Restart(1, ""));
-    HENGE_RETURN_IF_ERROR(Finish());
-    HENGE_RETURN_IF_ERROR(ExpectRefusal(2));
+    if (new_formats_) HENGE_RETURN_IF_ERROR(Finish());
+    HENGE_RETURN_IF_ERROR(ServeFormerClient());
+    HENGE_RETURN_IF_ERROR(new_formats_ ? ExpectRefusal(2) : GoBack());
     return End();
   }
 
@@ -125,6 +126,8 @@ class UpgradeRun {
     for (int i = 0; i < options_.nodes; ++i) {
       if (!cluster_.AwaitState(i, 2)) return absl::UnavailableError("the members' stores were not bound");
     }
+    HENGE_ASSIGN_OR_RETURN(const NodeStatus first, FetchNodeStatus(cluster_.client_address(0), kAnswer));
+    new_formats_ = first.upgrade.release != ReleaseOf(kKnownLevels.newest);
     HENGE_RETURN_IF_ERROR(load_.Start());
     std::this_thread::sleep_for(kWarmUp);
     recorder_.Start();
@@ -149,10 +152,15 @@ class UpgradeRun {
     return absl::OkStatus();
   }
 
-  // The cluster works by the former release, and `name` holds it back; empty: nobody does.
+  // The cluster works by the former release, and `name` holds it back; empty: nobody does. Without new formats there is
+  // nothing to wait for.
   absl::Status ExpectHold(const std::string& name) {
     HENGE_ASSIGN_OR_RETURN(const UpgradeView view,
                            OrderUpgrade(cluster_.client_address(0), UpgradeOrder::kLook, kAnswer));
+    if (!new_formats_) {
+      if (view.next.empty() && view.held_by.empty()) return absl::OkStatus();
+      return absl::InternalError("the cluster waits for an upgrade, although it has the newest formats");
+    }
     const std::string holds = absl::StrJoin(view.held_by, "; ");
     const bool as_expected = name.empty() ? view.held_by.empty() : absl::StrContains(holds, name + " runs another");
     if (view.next == ReleaseOf(kKnownLevels.newest) && as_expected) return absl::OkStatus();
@@ -171,11 +179,20 @@ class UpgradeRun {
       if (!raised) return absl::InternalError(absl::StrCat("the node at ", address, " keeps the former release"));
     }
     Say("the cluster works by release " + newest);
-    // Clients are upgraded later than nodes.
+    return absl::OkStatus();
+  }
+
+  // Clients are upgraded later than nodes.
+  absl::Status ServeFormerClient() {
     const std::string former_client =
         absl::StrCat(options_.former, "/henge --endpoint ", Endpoints(), " put former-client x");
     if (std::system(former_client.c_str()) != 0)
       return absl::InternalError("a client of the former release is refused");
+    return absl::OkStatus();
+  }
+
+  absl::Status GoBack() {
+    for (int i = 0; i < options_.nodes; ++i) HENGE_RETURN_IF_ERROR(Restart(i, Former()));
     return absl::OkStatus();
   }
 
@@ -215,6 +232,7 @@ class UpgradeRun {
   LoadHistory history_;
   ChaosLoad load_;
   sim::Violations violations_;
+  bool new_formats_ = false;  // the present release has some
 };
 
 bool Parse(int argc, char** argv, UpgradeRunOptions* options) {

@@ -94,7 +94,7 @@ TEST(GoldenTest, EachReleaseIsReadAndWrittenAlike) {
   for (const auto& entry : fs::directory_iterator(GOLDEN_FOLDER)) {
     if (entry.is_directory()) releases.insert(entry.path().filename());
   }
-  EXPECT_TRUE(releases.contains("0.1"));
+  EXPECT_THAT(releases, testing::IsSupersetOf({"0.1", "0.2"}));
   for (const std::string& release : releases) {
     for (const GoldenFile& file : kFiles) ReadAgain(release, file);
   }

@@ -1,0 +1,1 @@
+"""What scripts/pin-release records of a release, and tests/releases compares with the present one."""
