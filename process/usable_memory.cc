@@ -26,6 +26,9 @@ uint64_t CgroupMemoryLimit(const std::string& membership, const std::string& mou
   uint64_t least = kNoLimit;
   for (const std::string& file : files.version1) least = std::min(least, ReadLimit(file));
   for (const std::string& file : files.version2) least = std::min(least, ReadLimit(file));
+  // Above memory.high the kernel doesn't end a process, but slows it down until it hardly serves.
+  const CgroupLimitFiles high = FindCgroupLimits(membership, mount, "memory", "", "memory.high");
+  for (const std::string& file : high.version2) least = std::min(least, ReadLimit(file));
   return least;
 }
 

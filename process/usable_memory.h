@@ -10,7 +10,7 @@ uint64_t UsableMemoryBytes();
 uint64_t MachineMemoryBytes();
 
 // The least limit of the control groups that `membership` (/proc/self/cgroup) names, and of the groups around them.
-// `mount` is /sys/fs/cgroup. UINT64_MAX if there is none.
+// memory.high counts as a limit. `mount` is /sys/fs/cgroup. UINT64_MAX if there is none.
 uint64_t CgroupMemoryLimit(const std::string& membership, const std::string& mount);
 
 }  // namespace henge

@@ -39,6 +39,18 @@ TEST_F(UsableMemoryTest, TheLeastLimitOfTheGroupsCounts) {
   EXPECT_EQ(Read("0::/\n"), kNone);
 }
 
+TEST_F(UsableMemoryTest, TheLimitAtWhichAGroupIsSlowedDownCountsToo) {
+  Limit("a/b/memory.max", "5000");
+  Limit("a/b/memory.high", "max");
+  EXPECT_EQ(Read("0::/a/b\n"), 5000u);
+  Limit("a/b/memory.high", "4000");
+  EXPECT_EQ(Read("0::/a/b\n"), 4000u);
+  Limit("a/memory.high", "3000");
+  EXPECT_EQ(Read("0::/a/b\n"), 3000u);
+  Limit("a/b/memory.max", "2000");
+  EXPECT_EQ(Read("0::/a/b\n"), 2000u);
+}
+
 TEST_F(UsableMemoryTest, InVersion1TheControllerHasAFolder) {
   Limit("memory/docker/x/memory.limit_in_bytes", "7000");
   Limit("memory/memory.limit_in_bytes", "9223372036854771712");
