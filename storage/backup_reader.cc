@@ -19,6 +19,7 @@
 #include "storage/backup_paths.h"
 #include "storage/hint_format.h"
 #include "storage/key_format.h"
+#include "storage/range_reader.h"
 #include "storage/rocks_options.h"
 #include "storage/rocks_status.h"
 #include "storage/stored_record.h"
@@ -34,7 +35,7 @@ constexpr char kReadingHints[] = "can't read the hints of the backup";
 absl::StatusOr<std::vector<MemberId>> TargetsOf(rocksdb::DB& hints, const ClusterState& state, bool* whole) {
   std::set<MemberId> targets;
   const std::string end = MarksBegin();
-  const std::unique_ptr<rocksdb::Iterator> at(hints.NewIterator(rocksdb::ReadOptions()));
+  const std::unique_ptr<rocksdb::Iterator> at = OpenIterator(hints);
   at->SeekToFirst();
   while (at->Valid() && at->key().compare(end) < 0) {
     const absl::StatusOr<HintKey> key = DecodeHintKey(at->key().ToStringView());
@@ -112,7 +113,7 @@ void BackupReader::Part::Seek(LeafId from) {
   rocksdb::ReadOptions options;
   options.iterate_upper_bound = &end_slice;
   options.fill_cache = false;
-  at.reset(data->NewIterator(options));
+  at = OpenIterator(*data, options);
   at->Seek(SegmentBegin(from));
 }
 
@@ -220,7 +221,7 @@ void BackupReader::Merge(Record* into, Object object, Era era) const {
 }
 
 absl::Status BackupReader::ReadHints(Part& part, PartitionId partition) {
-  const std::unique_ptr<rocksdb::Iterator> at(part.hints->NewIterator(rocksdb::ReadOptions()));
+  const std::unique_ptr<rocksdb::Iterator> at = OpenIterator(*part.hints);
   for (MemberId target : part.targets) {
     const std::string begin = HintRangeBegin(target, partition.value());
     for (at->Seek(begin); at->Valid() && at->key().starts_with(begin); at->Next()) {
@@ -258,7 +259,7 @@ absl::StatusOr<int> BackupReader::NextUsed(int partition) {
   options.fill_cache = false;
   for (const std::unique_ptr<Part>& part : parts_) {
     if (!part->whole) return partition;
-    const std::unique_ptr<rocksdb::Iterator> record(part->data->NewIterator(options));
+    const std::unique_ptr<rocksdb::Iterator> record = OpenIterator(*part->data, options);
     record->Seek(PartitionBegin(from));
     // Behind all partitions lies the metadata, whose keys begin with higher bytes.
     if (record->Valid() && record->key().size() >= kLeafKeyBytes) {
@@ -268,7 +269,7 @@ absl::StatusOr<int> BackupReader::NextUsed(int partition) {
     if (absl::IsDataLoss(read)) return partition;
     HENGE_RETURN_IF_ERROR(read);
     if (part->hints == nullptr) continue;
-    const std::unique_ptr<rocksdb::Iterator> hint(part->hints->NewIterator(options));
+    const std::unique_ptr<rocksdb::Iterator> hint = OpenIterator(*part->hints, options);
     for (MemberId target : part->targets) {
       hint->Seek(HintRangeBegin(target, from.value()));
       read = FromRocksRead(hint->status(), kReadingHints);

@@ -1,4 +1,4 @@
-// Reads the keys of a database up to a given one, past the cache. Internal to storage.
+// The iterators of a database. Internal to storage.
 #pragma once
 
 #include <memory>
@@ -11,6 +11,18 @@
 
 namespace henge {
 
+// Makes every iterator of the project (scripts/checks/bans.py). `family` null is the default one.
+//
+// While RocksDB 7.8 looks for range deletions, it loses the error of a damaged first block of a table. The iterator
+// then leaves out the rest of that level, and ends with OK. No store has range deletions, so none is looked for.
+inline std::unique_ptr<rocksdb::Iterator> OpenIterator(rocksdb::DB& db, rocksdb::ReadOptions options = {},
+                                                       rocksdb::ColumnFamilyHandle* family = nullptr) {
+  options.ignore_range_deletions = true;
+  return std::unique_ptr<rocksdb::Iterator>(
+      db.NewIterator(options, family != nullptr ? family : db.DefaultColumnFamily()));
+}
+
+// Reads the keys of a database up to a given one, past the cache.
 class RangeReader {
  public:
   // Ends before the key `end`.
@@ -24,7 +36,7 @@ class RangeReader {
     rocksdb::ReadOptions options;
     options.iterate_upper_bound = &end_slice_;
     options.fill_cache = false;
-    at_.reset(db_.NewIterator(options));
+    at_ = OpenIterator(db_, options);
   }
 
   rocksdb::Iterator* operator->() const { return at_.get(); }

@@ -77,7 +77,7 @@ absl::Status RocksEngine::LoadCounts() {
   rocksdb::ReadOptions options;
   options.fill_cache = false;
   const std::string begin = MetaKey(kKeyCountsPrefix);
-  std::unique_ptr<rocksdb::Iterator> at(parts_.db->NewIterator(options));
+  std::unique_ptr<rocksdb::Iterator> at = OpenIterator(*parts_.db, options);
   for (at->Seek(begin); at->Valid() && at->key().starts_with(begin); at->Next()) {
     uint32_t bucket = 0;
     HENGE_ASSIGN_OR_RETURN(const StoredRecord note,
@@ -97,7 +97,7 @@ absl::Status RocksEngine::StoreCounts() {
   rocksdb::WriteBatch batch;
   const std::string begin = MetaKey(kKeyCountsPrefix);
   {
-    std::unique_ptr<rocksdb::Iterator> at(parts_.db->NewIterator(rocksdb::ReadOptions()));
+    std::unique_ptr<rocksdb::Iterator> at = OpenIterator(*parts_.db);
     for (at->Seek(begin); at->Valid() && at->key().starts_with(begin); at->Next()) batch.Delete(at->key());
     HENGE_RETURN_IF_ERROR(FromRocksRead(at->status(), "can't read the key counts"));
   }
@@ -117,7 +117,7 @@ std::vector<BucketKeys> RocksEngine::CountKeys(int64_t now_ms) const {
 absl::Status RocksEngine::LoadTrees() {
   rocksdb::ReadOptions options;
   options.fill_cache = false;
-  std::unique_ptr<rocksdb::Iterator> at(parts_.db->NewIterator(options, leaves_family()));
+  std::unique_ptr<rocksdb::Iterator> at = OpenIterator(*parts_.db, options, leaves_family());
   for (at->SeekToFirst(); at->Valid(); at->Next()) {
     ByteReader value(at->value().ToStringView());
     const uint64_t hash = value.Fixed64();
@@ -155,7 +155,7 @@ absl::Status RocksEngine::MakeTrees() {
 // Drops the whole family rather than its keys, because its contents may be unreadable.
 absl::Status RocksEngine::EmptyLeaves() {
   {
-    std::unique_ptr<rocksdb::Iterator> at(parts_.db->NewIterator(rocksdb::ReadOptions(), leaves_family()));
+    std::unique_ptr<rocksdb::Iterator> at = OpenIterator(*parts_.db, {}, leaves_family());
     at->SeekToFirst();
     if (!at->Valid() && at->status().ok()) return absl::OkStatus();
   }
@@ -176,7 +176,7 @@ absl::Status RocksEngine::EmptyLeaves() {
 void RocksEngine::ScanForTrees() {
   rocksdb::ReadOptions options;
   options.fill_cache = false;
-  std::unique_ptr<rocksdb::Iterator> at(parts_.db->NewIterator(options));
+  std::unique_ptr<rocksdb::Iterator> at = OpenIterator(*parts_.db, options);
   const std::string end = PartitionBegin(PartitionId(kPartitionCount));
   uint32_t next = 0;  // the partition that the scan has reached
   at->SeekToFirst();
@@ -239,7 +239,7 @@ void RocksEngine::DeleteReadable(LeafId leaf, rocksdb::WriteBatch* batch) {
   options.iterate_lower_bound = &begin_slice;
   options.iterate_upper_bound = &end_slice;
   options.fill_cache = false;
-  std::unique_ptr<rocksdb::Iterator> at(parts_.db->NewIterator(options));
+  std::unique_ptr<rocksdb::Iterator> at = OpenIterator(*parts_.db, options);
   for (at->SeekToFirst(); at->Valid(); at->Next()) batch->Delete(at->key());
   if (at->status().ok()) return;
   for (at->SeekToLast(); at->Valid(); at->Prev()) batch->Delete(at->key());
