@@ -35,7 +35,7 @@ size_t FilesMoved(double share, size_t files) { return static_cast<size_t>(share
 
 uint64_t BytesMoved(double share, const std::vector<rocksdb::BlobMetaData>& files) {
   uint64_t bytes = 0;
-  for (size_t i = 0; i < FilesMoved(share, files.size()); ++i) bytes += files[i].blob_file_size;
+  for (size_t i = 0; i < FilesMoved(share, files.size()); ++i) bytes += LiveBytesOf(files[i]);
   return bytes;
 }
 
@@ -52,6 +52,10 @@ bool FitsTwice(rocksdb::FileSystem& fs, const std::string& folder) {
 
 }  // namespace
 
+uint64_t LiveBytesOf(const rocksdb::BlobMetaData& file) {
+  return file.blob_file_size - std::min(file.blob_file_size, file.garbage_blob_bytes);
+}
+
 std::shared_ptr<rocksdb::SstFileManager> CompactionRoom::MakeFileManager(rocksdb::Env& env, const std::string& folder,
                                                                          uint64_t bytes_deleted_per_second) {
   std::shared_ptr<rocksdb::SstFileManager> files(
@@ -66,6 +70,7 @@ CompactionRoom::CompactionRoom(rocksdb::DB& db, std::shared_ptr<rocksdb::SstFile
     : db_(db), files_(std::move(files)), delete_rate_(files_->GetDeleteRateBytesPerSecond()), limits_(limits) {}
 
 uint64_t CompactionRoom::Fit(uint64_t free_bytes, uint64_t enough) {
+  const bool lent = lent_.load();
   const uint64_t written = files_->GetTotalSize();
   const uint64_t live =
       SumOf(db_, rocksdb::DB::Properties::kLiveSstFilesSize) + SumOf(db_, rocksdb::DB::Properties::kLiveBlobFileSize);
@@ -89,11 +94,13 @@ uint64_t CompactionRoom::Fit(uint64_t free_bytes, uint64_t enough) {
     // Old files go once all tables that refer to them were compacted. With deep levels that takes many compactions, and
     // clients replace far more than `most` meanwhile.
     if (deeper > next) most = std::max(most, (usable - std::min(usable, next + enough)) / 2);
-    moved = LimitMoves(records.blob_files, most);
+    moved = LimitMoves(records.blob_files, lent ? 0 : most);
     next += moved;
     left = std::min(usable - std::min(usable, next), enough);
   }
   files_->SetCompactionBufferSize(kBeyondAnyDisk + limits_.free_bytes_kept + moved);
+  if (lent) return left_.load();
+  left_.store(left);
   return left;
 }
 
@@ -103,7 +110,7 @@ uint64_t CompactionRoom::LimitMoves(const std::vector<rocksdb::BlobMetaData>& fi
   double wanted = kBlobFilesMovedMax;
   uint64_t bytes = 0;
   for (size_t i = 0; i < FilesMoved(kBlobFilesMovedMax, files.size()); ++i) {
-    bytes += files[i].blob_file_size;
+    bytes += LiveBytesOf(files[i]);
     if (bytes <= most) continue;
     // Half a file more, because RocksDB rounds down.
     wanted = (static_cast<double>(i) + 0.5) / static_cast<double>(files.size());
@@ -111,7 +118,7 @@ uint64_t CompactionRoom::LimitMoves(const std::vector<rocksdb::BlobMetaData>& fi
   }
   const double present = blob_files_moved_.load();
   // Each change costs a few syncs.
-  if (BytesMoved(present, files) > 2 * most || present * 2 <= wanted) {
+  if (BytesMoved(present, files) > 2 * most || (most > 0 && present * 2 <= wanted)) {
     const rocksdb::Status changed = db_.SetOptions({{"blob_garbage_collection_age_cutoff", absl::StrCat(wanted)}});
     if (changed.ok()) blob_files_moved_.store(wanted);
   }

@@ -29,6 +29,9 @@ namespace henge {
 // old.
 inline constexpr double kBlobFilesMovedMax = 0.25;
 
+// What a compaction has to move before `file` can go.
+uint64_t LiveBytesOf(const rocksdb::BlobMetaData& file);
+
 class CompactionRoom {
  public:
   struct Limits {
@@ -52,6 +55,9 @@ class CompactionRoom {
   // The limit is `blob_bytes_moved_max`, or at most twice as much. In a store with deep levels they may take all but
   // `enough`.
   uint64_t Fit(uint64_t free_bytes, uint64_t enough);
+  // While the room is lent, the borrower sizes its own compactions, and others move no large values on a disk that is
+  // more than half full. Fit() repeats its last result: the borrower gives back more space than it takes.
+  void Lend(bool lent) { lent_.store(lent); }
   // Of old files that go slowly.
   uint64_t BytesToDelete() const;
 
@@ -64,6 +70,8 @@ class CompactionRoom {
   const int64_t delete_rate_;
   const Limits limits_;
   std::atomic<double> blob_files_moved_{kBlobFilesMovedMax};  // as RocksDB has it
+  std::atomic<bool> lent_{false};
+  std::atomic<uint64_t> left_{0};  // the last result of Fit()
 };
 
 }  // namespace henge

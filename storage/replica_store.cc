@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/model/ring/slot.h"
 #include "core/model/trees/merkle.h"
+#include "storage/disk_reads.h"
 #include "storage/record_cache.h"
 
 namespace henge {
@@ -29,6 +30,7 @@ struct Entry {
   uint64_t sequence = 0;
   uint64_t hash = 0;  // RecordHash, if the engine keeps trees; 0 if erased
   KeyKind kind;       // of `object`, for the key counts
+  size_t bytes = 0;   // of `object`, encoded
 };
 
 // A node map, because batches point at its entries.
@@ -137,6 +139,9 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   StoreEngine& engine_;
   Executor& loop_;
   RecordCache cache_;
+  DiskReads<Request> from_disk_{engine_, loop_, [this](Request request, StoreEngine::ReadResult result) {
+                                  OnDiskRead(std::move(request), std::move(result));
+                                }};
   std::set<LeafId> dropped_;  // the cache may hold records of them that are gone
   bool used_ = false;         // since the last RestIfIdle()
   Overlay overlay_;
@@ -273,7 +278,6 @@ void ReplicaStore::Impl::NoteBroken(const RecordKey& key, const absl::Status& st
 }
 
 void ReplicaStore::Impl::StartDiskReads(std::vector<Request> misses) {
-  std::vector<RecordKey> keys;
   std::vector<Request> asking;
   for (Request& request : misses) {
     if (request.base) {
@@ -281,19 +285,9 @@ void ReplicaStore::Impl::StartDiskReads(std::vector<Request> misses) {
       pending->second.push_back(std::move(request.base));
       if (!is_first) continue;
     }
-    keys.push_back(request.key);
     asking.push_back(std::move(request));
   }
-  engine_.ReadBlocking(
-      std::move(keys), loop_,
-      [self = weak_from_this(), asking = std::move(asking)](std::vector<StoreEngine::ReadResult> results) mutable {
-        auto alive = self.lock();
-        if (alive == nullptr) return;
-        HENGE_CHECK(results.size() == asking.size());
-        for (size_t i = 0; i < asking.size(); ++i) {
-          alive->OnDiskRead(std::move(asking[i]), std::move(results[i]));
-        }
-      });
+  from_disk_.Start(std::move(asking), weak_from_this());
 }
 
 void ReplicaStore::Impl::OnDiskRead(Request request, StoreEngine::ReadResult result) {
@@ -343,9 +337,15 @@ void ReplicaStore::Impl::Write(Object object, CommitItem item, DurableCallback d
                        : found == overlay_.end() ? delivery_.kind
                                                  : found->second.kind;
   }
-  if (found == overlay_.end()) found = overlay_.try_emplace(key).first;
+  if (found == overlay_.end()) {
+    if (delivered && delivery_.object != nullptr) item.replaced_bytes = key.key.size() + delivery_.object->size();
+    found = overlay_.try_emplace(key).first;
+  } else {
+    item.replaced_bytes = key.key.size() + found->second.bytes;
+  }
   Entry& entry = found->second;
   entry.hash = hash;
+  entry.bytes = item.record.object.size();
   entry.kind = item.keys.after;
   entry.object = std::move(object);
   entry.mark = item.record.mark;
@@ -353,6 +353,7 @@ void ReplicaStore::Impl::Write(Object object, CommitItem item, DurableCallback d
     // This write is based on the open batch's record of the key, so it replaces that record.
     CommitItem& replaced = batch.items[entry.index];
     replaced.record = std::move(item.record);
+    replaced.follows_erase = replaced.follows_erase || replaced.erase;
     replaced.erase = item.erase;
     if (item.sync == Sync::kNow) replaced.sync = Sync::kNow;
     replaced.leaf_delta ^= item.leaf_delta;

@@ -8,15 +8,10 @@
 #include "absl/strings/str_cat.h"
 #include "storage/log_order.h"
 #include "storage/rocks_status.h"
+#include "storage/space_reclaimer.h"
 
 namespace henge {
 namespace {
-
-std::vector<rocksdb::ColumnFamilyHandle*> AllFamilies(const RocksBase& base) {
-  std::vector<rocksdb::ColumnFamilyHandle*> families = {base.db->DefaultColumnFamily()};
-  if (base.leaves != nullptr) families.push_back(base.leaves.get());
-  return families;
-}
 
 absl::Status Write(RocksBase& base, rocksdb::WriteBatch* batch, Sync sync) {
   rocksdb::WriteOptions options;
@@ -33,6 +28,12 @@ RocksBase::RocksBase() = default;
 RocksBase::~RocksBase() = default;
 RocksBase::RocksBase(RocksBase&&) noexcept = default;
 RocksBase& RocksBase::operator=(RocksBase&&) noexcept = default;
+
+std::vector<rocksdb::ColumnFamilyHandle*> AllFamilies(const RocksBase& base) {
+  std::vector<rocksdb::ColumnFamilyHandle*> families = {base.db->DefaultColumnFamily()};
+  if (base.leaves != nullptr) families.push_back(base.leaves.get());
+  return families;
+}
 
 absl::Status WriteSynced(RocksBase& base, rocksdb::WriteBatch* batch) { return Write(base, batch, Sync::kNow); }
 
@@ -80,6 +81,7 @@ absl::Status CloseRocksBase(RocksBase& base) {
     options.allow_write_stall = true;  // nobody writes any more: don't wait until compactions have caught up
     status = base.db->Flush(options, AllFamilies(base));
   }
+  base.space->Stop();  // after the flush, which it would cancel
   base.leaves.reset();
   rocksdb::Status closed = base.db->Close();
   if (status.ok()) status = closed;

@@ -1,14 +1,15 @@
 // The common base of StoreEngine and HintStore: a locked directory, a RocksDB in it, and the rules for failures (P36).
 // Internal to storage.
 //
-// Owned by one store. Only that store's commit worker writes. `sticky`, `cache`, `work`, `disk` and reads of `db`
-// are thread-safe.
+// Owned by one store. Only that store's commit worker writes. `sticky`, `cache`, `work`, `disk`, `room`, `space` and
+// reads of `db` are thread-safe.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -31,6 +32,7 @@ namespace henge {
 
 class BackgroundWork;
 class LogOrder;
+class SpaceReclaimer;
 
 struct RocksBase {
   RocksBase();
@@ -45,7 +47,9 @@ struct RocksBase {
   std::shared_ptr<LogOrder> log_order;
   std::unique_ptr<SyncedMark> synced;
   std::unique_ptr<DiskWatch> disk;
-  std::unique_ptr<rocksdb::DB> db;  // null once closed
+  CompactionRoom* room = nullptr;         // that of `disk`
+  std::shared_ptr<SpaceReclaimer> space;  // started by the store
+  std::unique_ptr<rocksdb::DB> db;        // null once closed
   // The column family of the Merkle leaves, null in a store without trees. All else lies in the default family of `db`.
   std::unique_ptr<rocksdb::ColumnFamilyHandle> leaves;
   std::unique_ptr<BatchWorker> commit_worker;
@@ -63,6 +67,8 @@ enum class RocksFamilies { kDefaultOnly, kWithLeaves };
 // Checks the directory and the log, then opens the database. Errors as OpenStoreEngine's.
 absl::StatusOr<RocksBase> OpenRocksBase(const StoreOptions& options, RocksFamilies families, Tracer& tracer,
                                         std::function<void(absl::Status)> on_fatal);
+
+std::vector<rocksdb::ColumnFamilyHandle*> AllFamilies(const RocksBase& base);
 
 // Writes and syncs; a failure is final.
 absl::Status WriteSynced(RocksBase& base, rocksdb::WriteBatch* batch);

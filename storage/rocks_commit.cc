@@ -14,6 +14,7 @@
 #include "storage/key_format.h"
 #include "storage/rocks_engine.h"
 #include "storage/rocks_status.h"
+#include "storage/space_reclaimer.h"
 #include "storage/stored_record.h"
 
 namespace henge {
@@ -132,6 +133,7 @@ rocksdb::Status PutMeta(std::string_view name, std::string_view value, rocksdb::
 }
 
 rocksdb::Status PutLeaf(LeafId leaf, uint64_t hash, rocksdb::ColumnFamilyHandle* family, rocksdb::WriteBatch* batch) {
+  if (hash == 0) return batch->Delete(family, LeafKey(leaf));  // an empty leaf takes no space
   char value[sizeof(hash)];
   PutFixed64(value, hash);
   return batch->Put(family, LeafKey(leaf), rocksdb::Slice(value, sizeof(value)));
@@ -300,8 +302,10 @@ absl::Status RocksEngine::WriteJobs(std::span<CommitJob* const> jobs, size_t byt
     bytes += leaves.size() * (kBatchRecordOverheadBytes + kLeafKeyBytes + sizeof(uint64_t));
   }
   std::set<BucketId> recounted;
+  uint64_t replaced_bytes = 0;
   for (const CommitJob* job : jobs) {
     for (const CommitItem& item : job->items) {
+      replaced_bytes += item.replaced_bytes;
       if (item.keys.before == item.keys.after) continue;
       counts_.Apply(item.key.bucket, item.keys, item.record.written_at_ms);
       recounted.insert(item.key.bucket);
@@ -318,6 +322,7 @@ absl::Status RocksEngine::WriteJobs(std::span<CommitJob* const> jobs, size_t byt
   ++figures_.commits;
   figures_.records += records.records().size();
   bytes_since_rest_ += bytes;
+  parts_.space->NoteWrite(batch.GetDataSize(), replaced_bytes);
   return absl::OkStatus();
 }
 

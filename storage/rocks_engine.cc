@@ -11,6 +11,7 @@
 #include "core/base/hash.h"
 #include "core/base/status_macros.h"
 #include "storage/rocks_status.h"
+#include "storage/space_reclaimer.h"
 #include "storage/worker_pool.h"
 
 namespace henge {
@@ -37,6 +38,7 @@ absl::Status RocksEngine::Start(rocksdb::Env& env, WorkerFactory& workers) {
       std::make_unique<WorkerPool>(workers, "read", read_workers(), [this](auto work) { RunReads(std::move(work)); });
   // Clients wait for single records, and a node that gives data away scans hundreds of pages at once.
   parts_.scan_worker = workers.MakeWorker("scan", [this](auto work) { RunReads(std::move(work)); });
+  parts_.space->Start(parts_, workers);
   return absl::OkStatus();
 }
 

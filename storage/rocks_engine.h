@@ -14,6 +14,7 @@
 #include "storage/leaf_table.h"
 #include "storage/rocks_base.h"
 #include "storage/store_engine.h"
+#include "storage/undelivered_bytes.h"
 
 namespace henge {
 
@@ -73,7 +74,10 @@ class RocksEngine final : public StoreEngine {
 
   enum class Blocking { kNo, kYes };
   rocksdb::ColumnFamilyHandle* leaves_family() const { return parts_.leaves.get(); }
-  std::vector<ReadResult> ReadRecords(std::span<const RecordKey* const> keys, Blocking blocking);
+  // `storage_key` is a buffer for the key's bytes.
+  ReadResult ReadRecord(const RecordKey& key, Blocking blocking, std::string* storage_key);
+  // FromRocksRead, and counts a block that can't be read.
+  absl::Status ReadStatus(const rocksdb::Status& status, std::string_view doing);
   absl::StatusOr<Page> ReadPage(const ScanJob& job);
   absl::StatusOr<int> FindPartition(const SeekJob& job);
   absl::StatusOr<LeafPage> ReadLeafPage(const LeafJob& job);
@@ -90,6 +94,7 @@ class RocksEngine final : public StoreEngine {
   void DeleteReadable(LeafId leaf, rocksdb::WriteBatch* batch);
   // The hash of a leaf from its readable records.
   absl::StatusOr<uint64_t> HashOfLeaf(LeafId leaf);
+  absl::Status LoadOrMakeTrees(ClusterId cluster);
   absl::Status LoadTrees();
   absl::Status LoadCounts();
   absl::Status StoreCounts();
@@ -109,6 +114,7 @@ class RocksEngine final : public StoreEngine {
   StoreId store_id_;
 
   StoreFigures figures_;
+  UndeliveredBytes undelivered_;  // of ReadBlocking
 
   ClusterId tree_key_;  // set before the loops run
   LeafTable leaves_;

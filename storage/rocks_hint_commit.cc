@@ -9,6 +9,7 @@
 #include "storage/hint_format.h"
 #include "storage/rocks_hint_store.h"
 #include "storage/rocks_status.h"
+#include "storage/space_reclaimer.h"
 
 namespace henge {
 namespace {
@@ -39,7 +40,8 @@ class RocksHintStore::Group {
     bool exists = false;
     bool broken = false;
     bool changed = false;
-    uint64_t digest = 0;  // of the object, if the hint is whole
+    uint64_t digest = 0;      // of the object, if the hint is whole
+    size_t stored_bytes = 0;  // of the hint on the disk
     std::string value;
     std::string aside;  // the bytes of a broken hint, to be set aside
   };
@@ -73,6 +75,7 @@ RocksHintStore::Group::Slot& RocksHintStore::Group::Find(const std::string& key_
     return slot;
   }
   slot.exists = true;
+  slot.stored_bytes = key_bytes.size() + slot.value.size();
   absl::StatusOr<StoredHint> hint = DecodeStoredHint(key_bytes, slot.value);
   slot.broken = !hint.ok();
   if (hint.ok()) slot.digest = ObjectDigest(hint->object);
@@ -169,8 +172,10 @@ HintEffect RocksHintStore::Group::Apply(HintChange& change) {
 absl::Status RocksHintStore::Group::Write(size_t bytes) {
   rocksdb::WriteBatch batch(bytes);
   rocksdb::Status status;
+  uint64_t replaced_bytes = 0;
   for (const auto& [key, slot] : slots_) {
     if (!slot.changed) continue;
+    replaced_bytes += slot.stored_bytes;
     if (status.ok()) status = slot.exists ? batch.Put(key, slot.value) : batch.Delete(key);
     if (status.ok() && !slot.aside.empty()) status = batch.Put(AsideKey(key), slot.aside);
   }
@@ -181,8 +186,10 @@ absl::Status RocksHintStore::Group::Write(size_t bytes) {
   }
   if (status.ok() && batch.Count() == 0) return absl::OkStatus();
   absl::Status written = WriteGroup(store_.base_, status, &batch, bytes);
-  if (written.ok()) store_.commits_.fetch_add(1, std::memory_order_relaxed);
-  return written;
+  if (!written.ok()) return written;
+  store_.commits_.fetch_add(1, std::memory_order_relaxed);
+  store_.base_.space->NoteWrite(batch.GetDataSize(), replaced_bytes);
+  return absl::OkStatus();
 }
 
 void RocksHintStore::Commit(std::vector<HintChange> changes, Executor& loop, CommitDone done) {

@@ -17,6 +17,7 @@
 #include "storage/hint_format.h"
 #include "storage/range_reader.h"
 #include "storage/rocks_status.h"
+#include "storage/space_reclaimer.h"
 
 namespace henge {
 namespace {
@@ -100,6 +101,8 @@ absl::Status RocksHintStore::Start(WorkerFactory& workers) {
   base_.disk->Look();
   base_.commit_worker = workers.MakeWorker("hint-commit", [this](auto work) { RunCommits(std::move(work)); });
   base_.read_worker = workers.MakeWorker("hint-read", [this](auto work) { RunReads(std::move(work)); });
+  base_.space->Start(base_, workers);
+  base_.space->NoteReady(hints_.load() + marks_.size());
   return absl::OkStatus();
 }
 
@@ -207,14 +210,35 @@ void RocksHintStore::RunReads(std::vector<std::unique_ptr<WorkItem>> work) {
   for (std::unique_ptr<WorkItem>& item : work) {
     auto& job = static_cast<ReadWork&>(*item);
     if (job.read) {
-      job.loop->Post([done = std::move(job.read), results = ReadNow(job.keys)]() mutable { done(std::move(results)); });
+      RunRead(std::move(item));
     } else if (job.page) {
       absl::StatusOr<Page> page = PageNow(job.query);
       job.loop->Post([done = std::move(job.page), page = std::move(page)]() mutable { done(std::move(page)); });
     } else {
       base_.disk->Look();
+      base_.space->Consider();
     }
   }
+}
+
+void RocksHintStore::RunRead(std::unique_ptr<WorkItem> item) {
+  auto& job = static_cast<ReadWork&>(*item);
+  Executor& loop = *job.loop;
+  if (undelivered_.full()) {
+    // The job comes back once its loop has taken the answers before it.
+    loop.Post([this, alive = std::weak_ptr<bool>(alive_), item = std::move(item)]() mutable {
+      if (!alive.expired()) base_.read_worker->Submit(std::move(item));
+    });
+    return;
+  }
+  std::vector<ReadResult> results = ReadNow(job.keys);
+  auto bytes = std::make_unique<UndeliveredBytes::Part>(undelivered_);
+  for (const ReadResult& result : results) {
+    if (result.ok() && result->has_value()) bytes->Add((*result)->object.size());
+  }
+  loop.Post([done = std::move(job.read), results = std::move(results), bytes = std::move(bytes)]() mutable {
+    done(std::move(results));
+  });
 }
 
 std::vector<HintStore::ReadResult> RocksHintStore::ReadNow(const std::vector<HintKey>& keys) {

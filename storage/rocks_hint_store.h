@@ -10,6 +10,7 @@
 
 #include "storage/hint_store.h"
 #include "storage/rocks_base.h"
+#include "storage/undelivered_bytes.h"
 
 namespace henge {
 
@@ -45,6 +46,7 @@ class RocksHintStore final : public HintStore {
   std::vector<ReadResult> ReadNow(const std::vector<HintKey>& keys);
   absl::StatusOr<Page> PageNow(const PageQuery& query);
   void RunReads(std::vector<std::unique_ptr<WorkItem>> work);
+  void RunRead(std::unique_ptr<WorkItem> item);
   void RunCommits(std::vector<std::unique_ptr<WorkItem>> work);
   void CommitGroup(std::span<CommitWork* const> jobs);
 
@@ -56,6 +58,8 @@ class RocksHintStore final : public HintStore {
   std::atomic<uint64_t> bytes_{0};
   std::atomic<uint64_t> commits_{0};
   std::atomic<uint64_t> set_aside_{0};
+  UndeliveredBytes undelivered_;  // of Read
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace henge

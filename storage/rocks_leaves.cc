@@ -16,6 +16,7 @@
 #include "storage/rocks_engine.h"
 #include "storage/rocks_options.h"
 #include "storage/rocks_status.h"
+#include "storage/space_reclaimer.h"
 #include "storage/stored_record.h"
 
 namespace henge {
@@ -44,8 +45,16 @@ std::string TreesNote(ClusterId cluster, uint8_t version = kTreesVersion) {
 
 }  // namespace
 
-// Damaged leaves are no loss: they are computed from the records again.
 absl::Status RocksEngine::OpenTrees(ClusterId cluster) {
+  HENGE_RETURN_IF_ERROR(LoadOrMakeTrees(cluster));
+  uint64_t records = 0;
+  for (const BucketKeys& keys : CountKeys(0)) records += keys.records;
+  parts_.space->NoteReady(records);
+  return absl::OkStatus();
+}
+
+// Damaged leaves are no loss: they are computed from the records again.
+absl::Status RocksEngine::LoadOrMakeTrees(ClusterId cluster) {
   HENGE_ASSIGN_OR_RETURN(std::optional<std::string> note, ReadMeta(kTreesName));
   const bool kept = note.has_value() && !note->empty();
   const bool counted = !kept || *note != TreesNote(cluster, kTreesWithoutCounts);
@@ -87,7 +96,7 @@ absl::Status RocksEngine::LoadCounts() {
     }
     HENGE_RETURN_IF_ERROR(counts_.Decode(BucketId(bucket), note.object));
   }
-  HENGE_RETURN_IF_ERROR(FromRocksRead(at->status(), "can't read the key counts"));
+  HENGE_RETURN_IF_ERROR(ReadStatus(at->status(), "can't read the key counts"));
   shown_counts_.store(std::make_shared<const KeyCounts>(counts_));
   return absl::OkStatus();
 }
@@ -99,7 +108,7 @@ absl::Status RocksEngine::StoreCounts() {
   {
     std::unique_ptr<rocksdb::Iterator> at = OpenIterator(*parts_.db);
     for (at->Seek(begin); at->Valid() && at->key().starts_with(begin); at->Next()) batch.Delete(at->key());
-    HENGE_RETURN_IF_ERROR(FromRocksRead(at->status(), "can't read the key counts"));
+    HENGE_RETURN_IF_ERROR(ReadStatus(at->status(), "can't read the key counts"));
   }
   if (batch.Count() > 0) HENGE_RETURN_IF_ERROR(WriteSynced(parts_, &batch));
   for (const BucketKeys& keys : counts_.At(0)) {
@@ -128,7 +137,7 @@ absl::Status RocksEngine::LoadTrees() {
     }
     leaves_.Set(LeafOfKey(key), hash);
   }
-  return FromRocksRead(at->status(), "can't read the leaves of the Merkle trees");
+  return ReadStatus(at->status(), "can't read the leaves of the Merkle trees");
 }
 
 // A crash before the end leaves no valid note, so the next open starts again.
@@ -182,8 +191,10 @@ void RocksEngine::ScanForTrees() {
   at->SeekToFirst();
   while (next < kPartitionCount) {
     if (!at->Valid() && !at->status().ok()) {
+      const absl::Status why = ReadStatus(at->status(), "can't scan a partition");
       tracer_.Event(Severity::kAlarm, "PartitionUnreadable",
-                    {{"partition", uint64_t{next}}, {"why", at->status().ToString()}});
+                    {{"partition", uint64_t{next}}, {"why", std::string(why.message())}});
+      at = OpenIterator(*parts_.db, options);  // as RangeReader::Renew
       at->Seek(PartitionBegin(PartitionId(static_cast<uint16_t>(++next))));
       continue;
     }
@@ -213,7 +224,7 @@ absl::StatusOr<uint64_t> RocksEngine::HashOfLeaf(LeafId leaf) {
     std::optional<LeafRecord> record = HashStored(at->key().ToStringView(), at->value().ToStringView());
     if (record.has_value()) hash ^= record->hash;
   }
-  HENGE_RETURN_IF_ERROR(FromRocksRead(at->status(), "can't scan a leaf"));
+  HENGE_RETURN_IF_ERROR(ReadStatus(at->status(), "can't scan a leaf"));
   return hash;
 }
 

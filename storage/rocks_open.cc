@@ -15,6 +15,7 @@
 #include "storage/rocks_engine.h"
 #include "storage/rocks_options.h"
 #include "storage/rocks_status.h"
+#include "storage/space_reclaimer.h"
 
 namespace henge {
 namespace {
@@ -93,6 +94,8 @@ absl::StatusOr<RocksBase> OpenRocksBase(const StoreOptions& options, RocksFamili
   rocksdb::DB* opened = nullptr;
   base.work = std::make_shared<BackgroundWork>(*env);
   rocksdb::Options rocks = MakeRocksOptions(options, env, base.cache, base.sticky);
+  base.space = std::make_shared<SpaceReclaimer>(*env, options.free_bytes_for_control, tracer);
+  rocks.listeners.insert(rocks.listeners.begin(), base.space);
   rocks.listeners.push_back(base.work);
   base.log_order = std::make_shared<LogOrder>(base.sticky);
   rocks.listeners.push_back(base.log_order);
@@ -120,9 +123,10 @@ absl::StatusOr<RocksBase> OpenRocksBase(const StoreOptions& options, RocksFamili
   HENGE_ASSIGN_OR_RETURN(base.synced, SyncedMark::Open(env->GetFileSystem(), dir.SyncedPath(), synced));
   const CompactionRoom::Limits limits{.free_bytes_kept = options.free_bytes_for_control,
                                       .blob_bytes_moved_max = options.blob_bytes_moved_max};
-  base.disk =
-      std::make_unique<DiskWatch>(*env, dir.path(), options.free_bytes_for_writes, options.free_bytes_for_control,
-                                  std::make_unique<CompactionRoom>(*base.db, rocks.sst_file_manager, limits), tracer);
+  auto room = std::make_unique<CompactionRoom>(*base.db, rocks.sst_file_manager, limits);
+  base.room = room.get();
+  base.disk = std::make_unique<DiskWatch>(*env, dir.path(), options.free_bytes_for_writes,
+                                          options.free_bytes_for_control, std::move(room), tracer);
   return base;
 }
 

@@ -28,6 +28,7 @@ namespace {
 constexpr int kBloomBitsPerKey = 10;
 constexpr size_t kBlockBytes = 8192;
 constexpr int kRecordsPerRestart = 2;
+// One flush and one compaction. With two compactions at once, RocksDB 7.8 may stall writes for good.
 constexpr int kBackgroundJobs = 2;
 constexpr size_t kLevelsAsTheyAre = 2;
 constexpr size_t kDenseLevelsFrom = 4;
@@ -38,6 +39,7 @@ constexpr int kFilesPerCompactionOfShortLives = 4;
 // A new table that overlaps more of the next level is cut. So its own compaction needs little more space than this,
 // which a disk has when it takes no more puts (compaction_room.h).
 constexpr uint64_t kOverlapBytesMax = uint64_t{512} << 20;
+constexpr uint64_t kBlobFileBytesMin = uint64_t{8} << 20;
 constexpr double kDeletesToCompact = 0.5;
 constexpr int kFilesToSlowDown = 2 * kNewTablesBehind;
 constexpr int kFilesToStop = 64;
@@ -62,7 +64,7 @@ class FatalListener : public rocksdb::EventListener {
 
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* status) override {
     const char* doing = DoingWhat(reason);
-    if (doing == nullptr) return;
+    if (doing == nullptr || status->ok()) return;  // OK: SpaceReclaimer has taken the error over
     absl::Status failure = FatalStatus(*status, absl::StrCat("the store can't ", doing));
     if (reason == rocksdb::BackgroundErrorReason::kCompaction && absl::IsResourceExhausted(failure)) {
       *status = rocksdb::Status::OK();
@@ -204,6 +206,10 @@ void SetTables(const StoreOptions& wanted, std::shared_ptr<rocksdb::Cache> cache
   SetCompression(options);
   options->enable_blob_files = true;
   options->min_blob_size = wanted.blob_bytes_min;
+  // The live values of one file are moved in one step. A disk that takes no more puts must have room for them.
+  const uint64_t spare =
+      wanted.free_bytes_for_writes - std::min(wanted.free_bytes_for_writes, wanted.free_bytes_for_control);
+  options->blob_file_size = std::clamp(spare / 2, kBlobFileBytesMin, options->blob_file_size);
   options->blob_compression_type = options->compression;
   options->enable_blob_garbage_collection = true;
   options->blob_garbage_collection_age_cutoff = kBlobFilesMovedMax;

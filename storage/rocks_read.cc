@@ -13,6 +13,7 @@
 #include "storage/range_reader.h"
 #include "storage/rocks_engine.h"
 #include "storage/rocks_status.h"
+#include "storage/space_reclaimer.h"
 #include "storage/stored_record.h"
 
 namespace henge {
@@ -28,6 +29,14 @@ constexpr size_t kSeekBytesMax = size_t{4} << 20;
 // So many pages are answered together, but the first ones must not wait for long.
 constexpr size_t kPagesTogetherMax = 16;
 constexpr size_t kPagesTogetherBytesMax = size_t{256} << 10;
+
+// ReadCached returns all its records together, and the loop does nothing else meanwhile.
+constexpr size_t kCachedBytesMax = size_t{8} << 20;
+constexpr size_t kNeverPutOffBytes = size_t{4} << 10;
+
+size_t RecordBytes(const StoreEngine::ReadResult& result) {
+  return result.ok() && result->has_value() ? (*result)->object.size() : 0;
+}
 
 struct ReadWork : WorkItem {
   explicit ReadWork(ReadKind kind_in) : kind(kind_in) {}
@@ -82,6 +91,8 @@ class PageAnswers {
 // Some keys of one call of ReadBlocking. The job that ends last answers the call.
 struct RocksEngine::ReadJob : ReadWork {
   struct Call {
+    explicit Call(const UndeliveredBytes& all) : bytes(all) {}
+    UndeliveredBytes::Part bytes;  // of `results`
     std::vector<RecordKey> keys;
     std::vector<ReadResult> results;  // each job writes those of its keys
     std::atomic<size_t> jobs_open{0};
@@ -126,63 +137,44 @@ struct RocksEngine::LookJob : ReadWork {
 
 std::vector<StoreEngine::ReadResult> RocksEngine::ReadCached(std::span<const RecordKey* const> keys) {
   uses_.fetch_add(1, std::memory_order_relaxed);
-  return ReadRecords(keys, Blocking::kNo);
-}
-
-std::vector<StoreEngine::ReadResult> RocksEngine::ReadRecords(std::span<const RecordKey* const> keys,
-                                                              Blocking blocking) {
-  // All keys in one buffer: one allocation for the batch.
-  std::string key_bytes;
-  std::vector<size_t> ends;
-  ends.reserve(keys.size());
-  size_t total = 0;
-  for (const RecordKey* key : keys) total += kStorageKeyHeaderBytes + key->key.size();
-  key_bytes.reserve(total);
-  for (const RecordKey* key : keys) {
-    AppendStorageKey(*key, &key_bytes);
-    ends.push_back(key_bytes.size());
-  }
-  std::vector<rocksdb::Slice> slices;
-  slices.reserve(keys.size());
-  for (size_t i = 0; i < keys.size(); ++i) {
-    size_t begin = i == 0 ? 0 : ends[i - 1];
-    slices.emplace_back(key_bytes.data() + begin, ends[i] - begin);
-  }
-
-  std::vector<rocksdb::PinnableSlice> values(keys.size());
-  std::vector<rocksdb::Status> statuses(keys.size());
-  rocksdb::ReadOptions options;
-  rocksdb::ColumnFamilyHandle* records = parts_.db->DefaultColumnFamily();
-  if (blocking == Blocking::kYes) {
-    parts_.db->MultiGet(options, records, keys.size(), slices.data(), values.data(), statuses.data());
-  } else {
-    // One by one: RocksDB 7.8's MultiGet reads data blocks from the disk in spite of the tier.
-    options.read_tier = rocksdb::kBlockCacheTier;
-    for (size_t i = 0; i < keys.size(); ++i) {
-      statuses[i] = parts_.db->Get(options, records, slices[i], &values[i]);
-      // If a table that may hold the key is not open, RocksDB answers "found" with no bytes. No record is empty.
-      if (statuses[i].ok() && values[i].empty()) statuses[i] = rocksdb::Status::Incomplete("the table is not open");
-    }
-  }
-
   std::vector<ReadResult> results;
   results.reserve(keys.size());
-  for (size_t i = 0; i < keys.size(); ++i) {
-    if (statuses[i].IsNotFound()) {
-      results.emplace_back(std::nullopt);
-      continue;
-    }
-    ReadResult result = std::nullopt;
-    if (statuses[i].ok()) {
-      absl::StatusOr<StoredRecord> record = DecodeStoredRecord(slices[i].ToStringView(), values[i].ToStringView());
-      result = record.ok() ? ReadResult(*std::move(record)) : ReadResult(std::move(record).status());
-    } else {
-      result = FromRocksRead(statuses[i], statuses[i].IsIncomplete() ? "needs the disk" : "can't read a record");
-    }
-    if (absl::IsDataLoss(result.status())) CountBroken(*keys[i], result.status());
-    results.push_back(std::move(result));
+  std::string storage_key;
+  size_t bytes = 0;
+  while (results.size() < keys.size() && bytes < kCachedBytesMax) {
+    results.push_back(ReadRecord(*keys[results.size()], Blocking::kNo, &storage_key));
+    bytes += RecordBytes(results.back());
   }
+  if (results.size() < keys.size()) results.resize(keys.size(), absl::UnavailableError("left to the read workers"));
   return results;
+}
+
+// Never with MultiGet. In RocksDB 7.8 it reads from the disk in spite of the tier. And if one key of its batch fails,
+// it answers the others with the place of a large value instead of the value.
+StoreEngine::ReadResult RocksEngine::ReadRecord(const RecordKey& key, Blocking blocking, std::string* storage_key) {
+  storage_key->clear();
+  AppendStorageKey(key, storage_key);
+  rocksdb::ReadOptions options;
+  if (blocking == Blocking::kNo) options.read_tier = rocksdb::kBlockCacheTier;
+  rocksdb::PinnableSlice value;
+  rocksdb::Status status = parts_.db->Get(options, parts_.db->DefaultColumnFamily(), *storage_key, &value);
+  // If a table that may hold the key is not open, RocksDB answers "found" with no bytes. No record is empty.
+  if (blocking == Blocking::kNo && status.ok() && value.empty()) {
+    status = rocksdb::Status::Incomplete("the table is not open");
+  }
+  if (status.IsNotFound()) return std::nullopt;
+  absl::StatusOr<StoredRecord> record =
+      status.ok() ? DecodeStoredRecord(*storage_key, value.ToStringView())
+                  : ReadStatus(status, status.IsIncomplete() ? "needs the disk" : "can't read a record");
+  if (record.ok()) return *std::move(record);
+  if (absl::IsDataLoss(record.status())) CountBroken(key, record.status());
+  return std::move(record).status();
+}
+
+absl::Status RocksEngine::ReadStatus(const rocksdb::Status& status, std::string_view doing) {
+  absl::Status mapped = FromRocksRead(status, doing);
+  if (absl::IsDataLoss(mapped)) ++figures_.unreadable;
+  return mapped;
 }
 
 void RocksEngine::CountBroken(const RecordKey& key, const absl::Status& why) {
@@ -197,7 +189,7 @@ void RocksEngine::ReadBlocking(std::vector<RecordKey> keys, Executor& loop, Read
   uses_.fetch_add(1, std::memory_order_relaxed);
   const size_t count = keys.size();
   const size_t jobs = std::clamp<size_t>((count + kKeysPerJob - 1) / kKeysPerJob, 1, read_workers());
-  auto call = std::make_shared<ReadJob::Call>();
+  auto call = std::make_shared<ReadJob::Call>(undelivered_);
   call->keys = std::move(keys);
   call->results.resize(count);
   call->jobs_open.store(jobs, std::memory_order_relaxed);
@@ -214,13 +206,23 @@ void RocksEngine::ReadBlocking(std::vector<RecordKey> keys, Executor& loop, Read
 
 void RocksEngine::RunReadJob(ReadJob& job) {
   ReadJob::Call& call = *job.call;
-  std::vector<const RecordKey*> keys;
-  keys.reserve(job.end - job.begin);
-  for (size_t i = job.begin; i < job.end; ++i) keys.push_back(&call.keys[i]);
-  std::vector<ReadResult> results = ReadRecords(keys, Blocking::kYes);
-  std::ranges::move(results, call.results.begin() + static_cast<ptrdiff_t>(job.begin));
+  std::string storage_key;
+  size_t next = job.begin;
+  // The first key is always tried, so that a small record needn't wait for room.
+  for (; next < job.end && (next == job.begin || !undelivered_.full()); ++next) {
+    ReadResult result = ReadRecord(call.keys[next], Blocking::kYes, &storage_key);
+    const size_t bytes = RecordBytes(result);
+    if (bytes > kNeverPutOffBytes && undelivered_.full()) break;
+    call.bytes.Add(bytes);
+    call.results[next] = std::move(result);
+  }
+  if (next < job.end) {
+    std::fill_n(&call.results[next], job.end - next, absl::AbortedError("too many bytes wait for the loops"));
+  }
+  // The job gives the call up now, because its bytes count until nobody holds it.
+  std::shared_ptr<ReadJob::Call> held = std::move(job.call);
   if (call.jobs_open.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
-  call.loop->Post([done = std::move(call.done), all = std::move(call.results)]() mutable { done(std::move(all)); });
+  call.loop->Post([done = std::move(call.done), held = std::move(held)]() mutable { done(std::move(held->results)); });
 }
 
 void RocksEngine::Scan(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) {
@@ -289,6 +291,7 @@ void RocksEngine::RunReads(std::vector<std::unique_ptr<WorkItem>> work) {
       }
       case ReadKind::kDiskLook:
         parts_.disk->Look();
+        parts_.space->Consider();
         break;
     }
   }
@@ -320,7 +323,7 @@ absl::StatusOr<StoreEngine::Page> RocksEngine::ReadPage(const ScanJob& job) {
       CountBroken(broken, key.ok() ? record.status() : key.status());
     }
   }
-  if (!at->status().ok()) return FromRocksRead(at->status(), "can't scan a partition");
+  if (!at->status().ok()) return ReadStatus(at->status(), "can't scan a partition");
   page.done = !at->Valid();
   return page;
 }
@@ -335,7 +338,7 @@ absl::StatusOr<int> RocksEngine::FindPartition(const SeekJob& job) {
     bytes += storage_key.size() + at->value().size();
     if (found || bytes >= kSeekBytesMax) return LeafOfKey(storage_key).partition.value();
   }
-  if (!at->status().ok()) return FromRocksRead(at->status(), "can't look for the next record");
+  if (!at->status().ok()) return ReadStatus(at->status(), "can't look for the next record");
   return kPartitionCount;
 }
 
@@ -350,7 +353,7 @@ absl::StatusOr<StoreEngine::LeafPage> RocksEngine::ReadLeafPage(const LeafJob& j
     std::optional<LeafRecord> record = HashStored(at->key().ToStringView(), at->value().ToStringView());
     if (record.has_value()) page.records.push_back(*std::move(record));
   }
-  if (!at->status().ok()) return FromRocksRead(at->status(), "can't scan a leaf");
+  if (!at->status().ok()) return ReadStatus(at->status(), "can't scan a leaf");
   page.done = !at->Valid();
   return page;
 }
@@ -386,7 +389,7 @@ absl::StatusOr<std::optional<std::string>> RocksEngine::ReadMeta(std::string_vie
   if (status.IsNotFound()) return std::nullopt;
   if (!status.ok()) {
     const absl::Status why =
-        FromRocksRead(status, absl::StrCat("can't read the store's metadata \"", AbslText(name), "\""));
+        ReadStatus(status, absl::StrCat("can't read the store's metadata \"", AbslText(name), "\""));
     if (!absl::IsDataLoss(why)) return why;
     return absl::DataLossError(absl::StrCat(why.message(), ": ", kRebuildAdvice));
   }

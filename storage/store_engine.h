@@ -83,6 +83,8 @@ struct StoreFigures : FigureSet {
   SharedCounter commits{this, "henge_storage_commits_total", "Batches written."};
   SharedCounter records{this, "henge_storage_records_written_total", "Records in those batches."};
   SharedCounter quarantined{this, "henge_records_quarantined_total", "Records that did not pass their checksum."};
+  SharedCounter unreadable{this, "henge_storage_unreadable_blocks_total",
+                           "Times that a read met a block with a wrong checksum, or one that the disk can't read."};
   Counter flushed_bytes{this, "henge_storage_flushed_bytes_total", "Size of the tables made of full write buffers."};
   Counter compacted_bytes{this, "henge_storage_compacted_bytes_total", "Size of the tables that compactions wrote."};
   Histogram compactions{this, "henge_storage_compaction_duration_seconds", "How long each compaction took."};
@@ -104,20 +106,24 @@ struct CommitItem {
   bool leaf_from_scan = false;
   KeyChange keys;  // what the write changes in the key counts
   // Deletes the record under `key`; `record` is then empty. ReplicaStore::Erase checks first that the record is still
+  // This write has replaced an erasure of the same batch, so its record need not include the stored one.
+  bool follows_erase = false;
   // the expected one.
   bool erase = false;
-  Sync sync = Sync::kNow;  // of the batch: kNow if one item needs it
+  Sync sync = Sync::kNow;     // of the batch: kNow if one item needs it
+  size_t replaced_bytes = 0;  // of the stored record that this one replaces; the engine frees them later
 };
 
 class StoreEngine : public MetaStore {
  public:
   // Reads without blocking: memtables and caches only. The result at i belongs to keys[i]: a record, "absent", or
-  // UNAVAILABLE if the answer needs the disk. DATA_LOSS: the record exists, but is damaged. It is quarantined and
-  // counted.
+  // UNAVAILABLE if the answer needs the disk, or if the records before it are large. DATA_LOSS: the record exists, but
+  // is damaged. It is quarantined and counted.
   using ReadResult = absl::StatusOr<std::optional<StoredRecord>>;
   virtual std::vector<ReadResult> ReadCached(std::span<const RecordKey* const> keys) = 0;
 
   // Reads on the read worker; `done` is posted to `loop`. The loop must live until then, or until Close() has returned.
+  // ABORTED for a key that was put off, because too many bytes have been read and not taken yet: ask for it again.
   using ReadDone = absl::AnyInvocable<void(std::vector<ReadResult>)>;
   virtual void ReadBlocking(std::vector<RecordKey> keys, Executor& loop, ReadDone done) = 0;
 
@@ -184,7 +190,8 @@ class StoreEngine : public MetaStore {
   // and empties the block cache.
   virtual void RestIfIdle() {}
 
-  // Cheap: a worker looks at the disk, at most twice a second.
+  // Cheap: a worker looks at the disk, at most twice a second. To be called every few seconds, also in an idle store:
+  // the look may begin to free the space of dead records.
   virtual DiskClass disk_class() const = 0;
   virtual StoreFigures figures() const = 0;
   virtual absl::Status health() const = 0;  // the sticky status

@@ -4,6 +4,7 @@
 
 #include "storage/background_work.h"
 #include "storage/rocks_engine.h"
+#include "storage/space_reclaimer.h"
 
 namespace henge {
 namespace {
@@ -19,6 +20,7 @@ StoreFigures RocksEngine::figures() const {
   rocksdb::DB& db = *parts_.db;
   StoreFigures figures = figures_;
   figures.Add(parts_.work->figures());
+  figures.unreadable += parts_.space->unreadable();
   // The memory of the memtables depends on the allocator. Plans of moves depend on this sum.
   const uint64_t in_memory =
       parts_.flush_bytes != 0 ? parts_.unflushed_bytes : Property(db, rocksdb::DB::Properties::kCurSizeAllMemTables);

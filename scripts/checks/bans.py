@@ -46,13 +46,20 @@ BANS = (
                    r"(?<![\w.>:])(std::)?s?rand(om)?\s*\(|\b[dlm]rand48\s*\(|\bgetrandom\s*\(|\bgetentropy\s*\(",
          BELOW_SEAMS, "chance from outside above the seams: use the injected Random of core/runtime/random.h instead"),
     # The free space of a disk, with which compaction_room.cc compares them, depends on background jobs in any case.
-    # write_pace.cc sets the speed of these jobs, and simulated stores do without it.
+    # write_pace.cc sets the speed of these jobs, space_reclaimer.cc begins some, and simulated stores do without both.
     _ban("rocksdb-property", r"(?:->|\.)\s*Get(Int|Map|AggregatedInt)?Property\s*\(|"
                              r"(?:->|\.)\s*(GetApproximateSizes|GetLiveFilesMetaData|GetColumnFamilyMetaData)\s*\(",
          ("storage/stats.cc", "storage/store_stats.cc", "storage/compaction_room.cc", "storage/write_pace.cc",
-          "tests/"),
+          "storage/space_reclaimer.cc", "tests/"),
          "decisions may not read RocksDB's properties, they depend on background timing: count in our own code instead "
          "(what is only shown to people belongs in storage/stats.cc)"),
+    _ban("rocksdb-iterator", r"\bNewIterators?\s*\(", ("storage/range_reader.h", "tests/"),
+         "an iterator of RocksDB 7.8 may end with OK at a damaged block: use OpenIterator of storage/range_reader.h "
+         "instead"),
+    _ban("rocksdb-range-deletion", r"\bDeleteRange\s*\(", NOWHERE,
+         "iterators ignore range deletions (storage/range_reader.h): delete each key instead"),
+    _ban("rocksdb-multiget", r"(?:->|\.)\s*MultiGet\s*\(", ("tests/",),
+         "in RocksDB 7.8 one damaged key spoils the large values of its batch: call Get for each key instead"),
     _ban("ignored-status", r"\bIgnoreError\s*\(\s*\)|\(\s*void\s*\)\s*[A-Za-z_][\w:.\->]*\s*\(|\bstd::ignore\s*=|"
                            r"static_cast<\s*void\s*>\s*\(\s*[A-Za-z_][\w:.\->]*\s*\(",
          NOWHERE, "a discarded result: handle it or return it instead; if nothing can follow from it, say why in "
