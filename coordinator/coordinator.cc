@@ -244,7 +244,10 @@ void Coordinator::UpdateLiveness(LivenessPtr liveness) {
 
 void Coordinator::OnVerdict(VerdictFn tell) { impl_->core().tell_verdict = std::move(tell); }
 
-void Coordinator::HeedReaping(const ReapBooks* books) { impl_->core().reaping = books; }
+void Coordinator::HeedReaping(const ReapBooks* books, std::function<void(PartitionId)> behind) {
+  impl_->core().reaping = books;
+  impl_->core().behind = std::move(behind);
+}
 
 void Coordinator::HearVerdict(MemberId member, bool disqualified) {
   impl_->core().health.OnVerdict(member, disqualified, impl_->core().env.clock.Now());

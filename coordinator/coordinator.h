@@ -8,6 +8,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <iterator>
 #include <memory>
 #include <string>
@@ -129,7 +130,9 @@ class Coordinator {
   void UpdateLiveness(LivenessPtr liveness);
 
   // Makes the coordinator stamp records with the eras of `books`, and count its requests there. `books` outlives it.
-  void HeedReaping(const ReapBooks* books);
+  // `behind` runs if an answer shows a round of the partition that this node doesn't know (P24).
+  void HeedReaping(
+      const ReapBooks* books, std::function<void(PartitionId)> behind = [](PartitionId) {});
 
   // `tell` runs on the loop when this shard's own requests have disqualified `member`, or have qualified it again.
   using VerdictFn = absl::AnyInvocable<void(MemberId member, bool disqualified)>;

@@ -4,6 +4,7 @@
 // `scope` null, and uses nothing outside this struct.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -65,6 +66,10 @@ struct CoordinatorCore : std::enable_shared_from_this<CoordinatorCore> {
 
   // The partition's era, which stamps what a round reads or mints from now on (P21).
   Era EraOf(PartitionId partition) const { return reaping == nullptr ? Era() : reaping->eras.Now(partition); }
+  // The newest round of reaping that this node has heard of. Without reaping, no era is newer.
+  Era KnownIn(PartitionId partition) const {
+    return reaping == nullptr ? Era(UINT32_MAX) : reaping->eras.Of(partition).known;
+  }
   // A caller that may later send a record that it reads or mints now has to hold this token until then (P21).
   RequestAges::Token BeginAge() const { return reaping == nullptr ? nullptr : reaping->requests.Begin(); }
 
@@ -72,9 +77,10 @@ struct CoordinatorCore : std::enable_shared_from_this<CoordinatorCore> {
   ShardEnvironment env;
   const MonotonicTime started_at;
   LocalReplica& local;
-  LocalHints* const hints;             // null: this node uses no fallbacks
-  const ReapBooks* reaping = nullptr;  // null: nothing is reaped
-  RingPtr ring;                        // read again after every wait
+  LocalHints* const hints;                  // null: this node uses no fallbacks
+  const ReapBooks* reaping = nullptr;       // null: nothing is reaped
+  std::function<void(PartitionId)> behind;  // set with `reaping`
+  RingPtr ring;                             // read again after every wait
   LivenessPtr liveness = std::make_shared<const LivenessSnapshot>();
   bool any_dead = false;  // in `liveness`
   Coordinator::VerdictFn tell_verdict;

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "coordinator/fallbacks.h"
 #include "coordinator/probe.h"
+#include "coordinator/replies.h"
 
 namespace henge {
 namespace {
@@ -33,6 +34,7 @@ ReadRound::ReadRound(CorePtr core, RecordKey key, ReadPlan plan, MonotonicTime d
       conflict_(core_->ring->ConflictOf(key_.bucket)),
       plan_(plan),
       tally_(plan.needed, Candidates(*core_, key_, plan)),
+      known_(core_->KnownIn(key_.partition)),
       fallbacks_loaded_(!sloppy_) {}
 
 std::shared_ptr<ReadRound> ReadRound::Start(CorePtr core, RecordKey key, ReadPlan plan, MonotonicTime deadline) {
@@ -45,9 +47,26 @@ void ReadRound::Begin() {
   const MemberId self = core_->options.self;
   book_.Add(self, plan_.as_fallback ? MemberId{} : self);
   for (MemberId other : OtherOwners(Spread::kByNode)) book_.Add(other, other);
+  AskFirst();
+}
 
+// Asks the same replicas again, and forgets what they have answered or still will.
+void ReadRound::StartOver(Era seen) {
+  ++pass_;
+  known_ = seen;
+  era_ = seen;
+  for (const Attempt& attempt : std::exchange(book_, {})) book_.Add(attempt.member, attempt.target);
+  tally_ = ReadTally(plan_.needed, static_cast<int>(book_.size()));
+  versions_.clear();
+  peers_asked_ = false;
+  hurried_ = false;
+  CancelTimer();
+  AskFirst();
+}
+
+void ReadRound::AskFirst() {
   const MonotonicTime now = core_->env.clock.Now();
-  book_.Ask(0, now, now + core_->health.HedgeDelay(self));
+  book_.Ask(0, now, now + core_->health.HedgeDelay(book_[0].member));
   ReadLocally();
   if (!peers_asked_) {
     // A record in memory is answered within this turn. If there is no answer by the end of the turn, the record is on
@@ -63,7 +82,9 @@ void ReadRound::Begin() {
 }
 
 void ReadRound::ReadLocally() {
-  auto done = [round = shared_from_this()](absl::StatusOr<ReadReply> reply) { round->OnLocal(std::move(reply)); };
+  auto done = [round = shared_from_this(), pass = pass_](absl::StatusOr<ReadReply> reply) {
+    if (pass == round->pass_) round->OnLocal(std::move(reply));
+  };
   if (plan_.as_fallback) {
     core_->hints->Read(key_, std::move(done));
   } else {
@@ -132,12 +153,14 @@ void ReadRound::Ask(size_t index, bool first) {
 void ReadRound::Send(size_t index) {
   const bool owner = book_[index].IsOwner();
   ReadRequest request{.key = key_, .epoch = epoch_, .from_hints = !owner, .era = core_->EraOf(key_.partition)};
+  if (pass_ > 0) request.era = std::max(request.era, known_);
   if (owner && book_[0].state == State::kAnswered && !versions_[book_[0].answer].bytes.empty()) {
     request.known_digest = ObjectDigest(versions_[book_[0].answer].bytes);
   }
-  core_->env.transport.Call(
-      book_[index].member, std::move(request), deadline_,
-      [round = shared_from_this(), index](absl::StatusOr<PeerReply> reply) { round->OnPeer(index, std::move(reply)); });
+  core_->env.transport.Call(book_[index].member, std::move(request), deadline_,
+                            [round = shared_from_this(), index, pass = pass_](absl::StatusOr<PeerReply> reply) {
+                              if (pass == round->pass_) round->OnPeer(index, std::move(reply));
+                            });
 }
 
 // Everybody was asked, and too few have answered. A message may be lost, and a replica may be back.
@@ -201,6 +224,15 @@ void ReadRound::OnPeer(size_t index, absl::StatusOr<PeerReply> peer_reply) {
   } else if (ShowsTrouble(reply.status()) && !attempt.WasLate()) {
     core_->OnStrike(key_, attempt.member, attempt.sent_at);
   }
+  if (reply.ok() && reply->era > known_) {
+    if (reply->era > core_->KnownIn(key_.partition)) core_->behind(key_.partition);
+    if (finished_) {
+      repairing_ = false;
+    } else {
+      StartOver(reply->era);
+    }
+    return;
+  }
   if (finished_) {
     OnLateAnswer(index, std::move(reply));
     return;
@@ -211,7 +243,19 @@ void ReadRound::OnPeer(size_t index, absl::StatusOr<PeerReply> peer_reply) {
   Decide();
 }
 
+absl::Status ReadRound::CheckCounts(size_t index, const ReadReply& reply) {
+  if (index == 0 && pass_ > 0 && core_->KnownIn(key_.partition) < known_) {
+    return absl::FailedPreconditionError("its copy is older than the last reaping: it catches up first");
+  }
+  if (!plan_.strict || reply.awaits == MemberId()) return absl::OkStatus();
+  awaited_ = reply.awaits;
+  return UnconfirmedError(core_->ring->state(), awaited_);
+}
+
 void ReadRound::Record(size_t index, absl::StatusOr<ReadReply> reply) {
+  if (absl::Status counts = reply.ok() ? CheckCounts(index, *reply) : absl::OkStatus(); !counts.ok()) {
+    reply = std::move(counts);
+  }
   const MemberId member = book_[index].member;
   const bool counts_as_owner = book_[index].IsOwner() || plan_.absent_hint_counts;
   absl::StatusOr<int> version = reply.ok() ? VersionOf(*reply) : absl::StatusOr<int>(reply.status());
@@ -265,8 +309,17 @@ void ReadRound::Decide() {
     return Finish(Verdict::kMet);
   }
   if (!in_time) return Finish(Verdict::kPending);
-  if (Persists(plan_.needed)) return WakeBy(shared_from_this(), NextWake());
+  if (!IsFutile() && Persists(plan_.needed)) return WakeBy(shared_from_this(), NextWake());
   Finish(Verdict::kImpossible);
+}
+
+// The owner that a strict read waits for is held dead, so it may be away for long. The client asks again by itself. The
+// other replicas first get their time, so that the error doesn't blame them.
+bool ReadRound::IsFutile() const {
+  if (patient_ || awaited_ == MemberId() || !core_->Dead(awaited_)) return false;
+  return std::none_of(book_.begin(), book_.end(), [this](const Attempt& attempt) {
+    return attempt.IsOpen() && core_->StandingOf(attempt.member) < Standing::kSilent;
+  });
 }
 
 // P14: where no owner answers, what stand-ins hold is the result.
@@ -285,6 +338,8 @@ void ReadRound::Finish(Verdict verdict) {
   CancelTimer();
   CeaseToRepeat();
   if (verdict == Verdict::kMet) MergeVersions();
+  // More time would not have helped: an owner has to come back, or be removed (P15).
+  if (verdict == Verdict::kPending && awaited_ != MemberId()) verdict = Verdict::kImpossible;
   done_.Set(verdict);
 }
 

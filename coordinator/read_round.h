@@ -6,6 +6,9 @@
 //
 // In sloppy mode, on a node with hints, the read asks fallbacks for their hints if too few owners are left. A hint
 // counts as an answer. A fallback without a hint doesn't. If no owner answers at all, the hints are the result (P14).
+//
+// An answer may show a round of reaping that this node didn't know when the read began. The answers so far may then be
+// from old copies of disks, so the read starts over (P24).
 #pragma once
 
 #include <memory>
@@ -74,6 +77,8 @@ class ReadRound : public RequestRound, public std::enable_shared_from_this<ReadR
   };
 
   void Begin();
+  void AskFirst();
+  void StartOver(Era seen);
   void ReadLocally();
   void AskPeers();
   bool EnoughAsked() const;
@@ -89,9 +94,12 @@ class ReadRound : public RequestRound, public std::enable_shared_from_this<ReadR
   void OnPeer(size_t index, absl::StatusOr<PeerReply> reply);
   void OnLateAnswer(size_t index, absl::StatusOr<ReadReply> reply);
   void Record(size_t index, absl::StatusOr<ReadReply> reply);
+  // Why an answer counts for nothing (P15, P24); OK if it counts.
+  absl::Status CheckCounts(size_t index, const ReadReply& reply);
   // The index in versions_ of what was answered.
   absl::StatusOr<int> VersionOf(ReadReply& reply);
   void Decide();
+  bool IsFutile() const;
   bool StandInsDecide() const;
   bool MoreToCome() const;
   void Finish(Verdict verdict);
@@ -107,6 +115,9 @@ class ReadRound : public RequestRound, public std::enable_shared_from_this<ReadR
   ReadTally tally_;
   absl::InlinedVector<Version, 1> versions_;  // the distinct records answered
   int merged_ = 0;                            // which of them is the merge of all
+  Era known_;                                 // the newest round that this node knew, or that an answer has shown
+  int pass_ = 0;                              // how often the read has started over
+  MemberId awaited_;                          // by a replica whose answer this strict read didn't count
   bool peers_asked_ = false;
   bool fallbacks_loaded_;
   bool repairing_ = false;

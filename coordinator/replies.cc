@@ -38,6 +38,17 @@ void NoteEarlierAttempt(ClientReply* reply) {
       absl::StrCat(reply->status.message(), "; this attempt wrote nothing, but an earlier one may have been applied"));
 }
 
+absl::Status UnconfirmedError(const ClusterState& state, MemberId awaited) {
+  const std::string name = state.NameOf(awaited);
+  const std::string give_up =
+      state.version == StateVersion(1)
+          ? absl::StrCat("if it has never started, run 'henge cluster bootstrap --without ", name, "'")
+          : absl::StrCat("if it is lost for good, run 'henge cluster remove ", name, " --force'");
+  return absl::FailedPreconditionError(
+      absl::StrCat("its copy is new, and counts for strict reads only after a comparison with ", name,
+                   ", which may hold the only copy of a write: start ", name, " or, ", give_up));
+}
+
 absl::Status QuorumError(bool timed_out, int needed, const std::string& text) {
   const char* advice = needed > 1 ? "; start those that are missing, or ask for fewer replicas" : "";
   if (timed_out) return absl::DeadlineExceededError(absl::StrCat("the time ran out: ", text, advice));

@@ -26,4 +26,7 @@ void NoteEarlierAttempt(ClientReply* reply);
 // the quorum that the client asked for, or 1 if a smaller quorum would not help.
 absl::Status QuorumError(bool timed_out, int needed, const std::string& text);
 
+// Why a strict request doesn't count the answer of a replica that waits for the owner `awaited` (P15).
+absl::Status UnconfirmedError(const ClusterState& state, MemberId awaited);
+
 }  // namespace henge

@@ -44,6 +44,14 @@ int NextWindow(size_t partitions, size_t bytes, size_t room, int window_max) {
   return static_cast<int>(std::clamp<size_t>(fit, 1, static_cast<size_t>(window_max)));
 }
 
+// Raises `era` to the newest one of the pages. Returns whether it rose, and a page has an older one.
+bool RaiseEra(const std::vector<std::pair<MemberId, PeerReply>>& pages, Era* era) {
+  const Era asked = *era;
+  for (const auto& [member, page] : pages) *era = std::max(*era, std::get<ScanReply>(page).era);
+  return *era > asked && std::any_of(pages.begin(), pages.end(),
+                                     [era](const auto& page) { return std::get<ScanReply>(page.second).era < *era; });
+}
+
 bool HasPrefix(std::string_view key, std::string_view prefix) { return key.substr(0, prefix.size()) == prefix; }
 
 }  // namespace
@@ -55,6 +63,7 @@ struct ScanCoordinator::Scan {
   uint32_t bytes_max = 0;
   uint32_t quorum = 0;  // 0 = a majority
   bool patient = false;
+  bool strict = false;
   MonotonicTime deadline;
 };
 
@@ -92,6 +101,7 @@ absl::StatusOr<ScanCoordinator::Scan> ScanCoordinator::Check(ScanQuery query) co
   }
   scan.quorum = query.has_quorum ? query.quorum : 0;
   scan.patient = query.patient;
+  scan.strict = query.strict || bucket->mode == BucketMode::kStrict;
   scan.prefix = std::move(query.prefix);
   scan.bytes_max = std::min(query.bytes_max == 0 ? options_.bytes_default : query.bytes_max, options_.bytes_max);
   const Duration budget = query.budget == Duration::zero() ? options_.budget_default : query.budget;
@@ -168,8 +178,8 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
       Admission::Ticket room = reading_.Enter(AnswerBytesMax(*ring_, partition, scan.quorum, scan.bytes_max));
       if (!room.admitted() && i > 0) break;
       results.emplace_back();
-      tasks_.Spawn(ReadPartition(partition, i == 0 ? at.in_partition : "", scan.bytes_max, scan.quorum, scan.deadline,
-                                 std::move(room), results.back()));
+      tasks_.Spawn(ReadPartition(partition, i == 0 ? at.in_partition : "", scan.bytes_max, scan.quorum, scan.strict,
+                                 scan.deadline, std::move(room), results.back()));
     }
     for (Completion<Reading>& result : results) {
       Reading reading = co_await result;
@@ -213,7 +223,7 @@ bool ScanCoordinator::Works(MemberId member) const {
 }
 
 Task<ScanCoordinator::Answers> ScanCoordinator::AskOwners(RingPtr ring, PartitionId partition, PeerRequest request,
-                                                          size_t needed, MonotonicTime deadline) {
+                                                          size_t needed, MonotonicTime deadline, bool strict) {
   const std::span<const MemberId> listed = ring->Owners(partition);
   std::vector<MemberId> owners(listed.begin(), listed.end());
   std::stable_partition(owners.begin(), owners.end(), [this](MemberId m) { return Works(m); });
@@ -236,6 +246,9 @@ Task<ScanCoordinator::Answers> ScanCoordinator::AskOwners(RingPtr ring, Partitio
     }
     for (auto& [member, answer] : calls) {
       absl::StatusOr<PeerReply> reply = co_await answer;
+      const auto* page = reply.ok() ? std::get_if<ScanReply>(&*reply) : nullptr;
+      if (strict && page != nullptr && page->awaits != MemberId())
+        reply = UnconfirmedError(ring->state(), page->awaits);
       if (reply.ok()) {
         failed_at_.erase(member);
         answers.replies.emplace_back(member, *std::move(reply));
@@ -282,12 +295,18 @@ Task<int> ScanCoordinator::PassOver(Scan scan, int from) {
 }
 
 Task<void> ScanCoordinator::ReadPartition(PartitionId partition, std::string cursor, uint32_t bytes_max,
-                                          uint32_t quorum, MonotonicTime deadline, Admission::Ticket room,
+                                          uint32_t quorum, bool strict, MonotonicTime deadline, Admission::Ticket room,
                                           Completion<Reading> result) {
   const RingPtr ring = ring_;
   const size_t needed = NeededOf(*ring, partition, quorum);
-  PeerRequest request = ScanRequest{partition, ring->Epoch(partition), std::move(cursor), bytes_max};
-  Answers answers = co_await AskOwners(ring, partition, std::move(request), needed, deadline);
+  ScanRequest request{partition, ring->Epoch(partition), std::move(cursor), bytes_max};
+  if (eras_ != nullptr) request.era = (*eras_)[partition.value()].era;
+  Answers answers;
+  // Pages of different eras: one of them may be from an old copy, which refuses a request with the newer era (P24).
+  do {
+    PeerRequest asked = request;
+    answers = co_await AskOwners(ring, partition, std::move(asked), needed, deadline, strict);
+  } while (RaiseEra(answers.replies, &request.era));
   if (answers.replies.size() < needed) {
     result.Set({std::move(room),
                 QuorumError(/*timed_out=*/false, static_cast<int>(needed),

@@ -21,6 +21,7 @@
 #include "coordinator/replica_caller.h"
 #include "coordinator/scan_cursor.h"
 #include "coordinator/scan_merge.h"
+#include "core/model/reaping/eras.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/executor.h"
@@ -50,6 +51,7 @@ struct ScanQuery {
   bool has_quorum = false;  // else a majority of the owners
   bool patient = false;     // the client asks no other node
   Duration budget{0};       // 0 = the default
+  bool strict = false;      // only owners count that a strict read would count (P15)
 };
 
 struct ScanRecord {
@@ -82,6 +84,10 @@ class ScanCoordinator {
   // Later scans use `ring`.
   void UpdateRing(RingPtr ring) { ring_ = std::move(ring); }
 
+  // Scans name this node's eras from now on, so that an owner with an older copy refuses them (P24). `eras` has one
+  // entry for each partition, and outlives this object.
+  void HeedEras(const std::vector<PartitionEras>* eras) { eras_ = eras; }
+
   // Refuses new scans. `idle` runs when the last one has been answered.
   void Drain(Closure idle);
 
@@ -112,13 +118,13 @@ class ScanCoordinator {
   // Whether the last call to `member` was answered, or failed long ago.
   bool Works(MemberId member) const;
   // Asks `needed` owners of `partition`, and another one for each that fails. Returns fewer replies only if no owner is
-  // left.
+  // left. With `strict`, the page of an unconfirmed copy is a failure.
   Task<Answers> AskOwners(RingPtr ring, PartitionId partition, PeerRequest request, size_t needed,
-                          MonotonicTime deadline);
+                          MonotonicTime deadline, bool strict = false);
   // The next partition to read, `from` or a later one. A quorum of the owners of each skipped partition has said that
   // it has no matching record.
   Task<int> PassOver(Scan scan, int from);
-  Task<void> ReadPartition(PartitionId partition, std::string cursor, uint32_t bytes_max, uint32_t quorum,
+  Task<void> ReadPartition(PartitionId partition, std::string cursor, uint32_t bytes_max, uint32_t quorum, bool strict,
                            MonotonicTime deadline, Admission::Ticket room, Completion<Reading> result);
   // Adds the live records of `merged` to `page`. Returns the number of added bytes.
   size_t Take(const Scan& scan, MergedPage& merged, ScanResultPage* page) const;
@@ -131,6 +137,7 @@ class ScanCoordinator {
   Executor& loop_;
   ReplicaCaller& replicas_;
   RingPtr ring_;
+  const std::vector<PartitionEras>* eras_ = nullptr;
   size_t partition_bytes_ = 0;  // what a partition of the last page held on average; 0: unknown
   bool draining_ = false;
   int scans_ = 0;   // those that wait included

@@ -69,12 +69,14 @@ absl::Status Node::Start() {
   keeper_ = std::make_unique<StateKeeper>(self(), home, environment_.engine, std::move(stored), KeeperHooks());
   const RingPtr ring = keeper_->ring();
   ring_.store(ring, std::memory_order_release);
-  HENGE_ASSIGN_OR_RETURN(std::set<PartitionId> recovering, RecoveryNote::Load(environment_.engine));
-  recovering.merge(CopiesUnderWay(ring->state(), self()));
+  HENGE_ASSIGN_OR_RETURN(RecoveryRecord recovery, RecoveryNote::LoadRecord(environment_.engine));
+  recovery.recovering.merge(CopiesUnderWay(ring->state(), self()));
   settled_.assign(environment_.shards.size(), ring->version());
   kept_.resize(environment_.shards.size());
   NoteIfLeft(*ring);
-  recovery_note_ = std::make_unique<RecoveryNote>(environment_.engine, control(), recovering);
+  recovery_note_ = std::make_unique<RecoveryNote>(environment_.engine, control(), std::move(recovery));
+  losses_ = std::make_unique<LossService>(self(), home, *recovery_note_, [this] { return this->ring(); });
+  control_plane_.Register(ControlKind::kLosses, *losses_);
   HENGE_ASSIGN_OR_RETURN(std::vector<PartitionEras> eras, EraNote::Load(environment_.engine));
   era_note_ = std::make_unique<EraNote>(environment_.engine, home.clock, control(), std::move(eras));
   reaping_ = std::make_unique<ReapService>(self(), home, *era_note_, ShardsForReaping(), ring);
@@ -88,7 +90,7 @@ absl::Status Node::Start() {
                      .budget = options_.background};
     hints.budget.bytes_per_second_max =
         std::max<uint64_t>(1, hints.budget.bytes_per_second_max / environment_.shards.size());
-    EntropyStart entropy = EntropyOfShard(stamps.shard, recovering);
+    EntropyStart entropy = EntropyOfShard(stamps.shard);
     shards_.push_back(std::make_unique<Shard>(options_.coordinator, shard, environment_.engine, ring, stamps,
                                               options_.record_cache_bytes / environment_.shards.size(), hints,
                                               std::move(entropy), ReapingOfShard(stamps.shard)));
@@ -97,12 +99,13 @@ absl::Status Node::Start() {
   control_plane_.Register(ControlKind::kRecover, keeper_->recovery_service());
   leaves_ = std::make_unique<LeafService>(self(), home, environment_.engine, ring);
   control_plane_.Register(ControlKind::kLeaves, *leaves_);
-  seeks_ = std::make_unique<SeekService>(home.executor, environment_.engine, recovery_note_->recovering(), ring);
+  seeks_ = std::make_unique<SeekService>(home.executor, environment_.engine, recovery_note_->unsure(), ring);
   control_plane_.Register(ControlKind::kSeek, *seeks_);
   control_plane_.Register(ControlKind::kReap, *reaping_);
   shards_[0]->ServeControl(&control_plane_);
   router_ = std::make_unique<Router>(*this);
   scans_ = std::make_unique<ScanCoordinator>(options_.scan, options_.self, home.clock, home.executor, *router_, ring);
+  scans_->HeedEras(&era_note_->eras());
   explainer_ = std::make_unique<Explainer>(options_.self, home.clock, *router_, ring);
   for (int i = 0; i < shard_count(); ++i) {
     executor(i).Post([this, i] {
@@ -206,22 +209,16 @@ void Node::StartMoves() {
 
 bool Node::IsAlive(MemberId member) const { return gossip_->liveness()->Of(member) == Liveness::kAlive; }
 
-EntropyStart Node::EntropyOfShard(int shard, const std::set<PartitionId>& recovering) {
+EntropyStart Node::EntropyOfShard(int shard) {
   EntropyStart start{.options = options_.anti_entropy,
                      .scrub = options_.scrub,
                      .shards = static_cast<uint32_t>(shard_count()),
                      .shard = static_cast<uint32_t>(shard),
-                     .recovering = recovering};
-  start.whole = [this](std::vector<PartitionId> partitions) {
-    control().Post([this, partitions = std::move(partitions)] {
-      recovery_note_->Whole(partitions);
-      NoteCopied(partitions);
-      TellRecovering();
-    });
-  };
-  start.lost = [this](std::vector<PartitionId> partitions) {
-    control().Post([this, partitions = std::move(partitions)] {
-      recovery_note_->Lost(partitions);
+                     .recovery = recovery_note_->record()};
+  start.settled = [this](RecoveryNews news) { control().Post([this, news = std::move(news)] { NoteRecovery(news); }); };
+  start.lost = [this](std::vector<PartitionId> partitions, RecoveryCause cause) {
+    control().Post([this, cause, partitions = std::move(partitions)] {
+      recovery_note_->Lost(partitions, cause);
       TellRecovering();
     });
   };
@@ -350,10 +347,12 @@ void Node::OnRebound(Closure ready) {
     const PartitionId partition(static_cast<uint16_t>(p));
     if (ring->Holds(partition, self())) owned.push_back(partition);
   }
-  recovery_note_->Lost(owned);
+  const bool had_store = ring->state().FindMember(self())->store != StoreId();
+  const RecoveryCause cause = had_store ? RecoveryCause::kMissingData : RecoveryCause::kFirstStart;
+  recovery_note_->Lost(owned, cause);
   TellRecovering();
   for (int i = 0; i < shard_count(); ++i) {
-    executor(i).Post([this, i, owned] { shards_[i]->MarkRecovering(owned); });
+    executor(i).Post([this, i, owned, cause] { shards_[i]->MarkRecovering(owned, cause); });
   }
   recovery_note_->WhenWritten(std::move(ready));
 }
@@ -423,6 +422,7 @@ void Node::CollectFigures(absl::AnyInvocable<void(NodeFigures)> done) {
         sum.upgrade = upgrades_->progress();
         sum.figures.Add(upgrades_->figures());
         sum.figures.Add(leaves_->figures());
+        sum.figures.Add(recovery_note_->figures());
         sum.figures.Add(gossip_->figures());
         sum.figures.Add(gossip_->swim_figures());
         sum.disk = environment_.engine.disk_class();

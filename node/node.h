@@ -31,6 +31,7 @@
 #include "node/node_figures.h"
 #include "node/service_check.h"
 #include "node/shard.h"
+#include "replica/antientropy/loss_service.h"
 #include "replica/antientropy/recovery_note.h"
 #include "replica/hints/leaf_service.h"
 #include "replica/reaping/reap_service.h"
@@ -134,10 +135,14 @@ class Node {
   // Has no round of reaping end anywhere until `until` (ReapMember::Hold). `held` runs on the control loop once all
   // shards know. Any thread.
   void HoldReaping(MonotonicTime until, Closure held);
-  // Reaches the replicas of all members, this one included. Control loop only, as the next two.
+  // Reaches the replicas of all members, this one included. Control loop only, as the next ones.
   ReplicaCaller& replicas();
   const std::vector<PartitionEras>& eras() const { return era_note_->eras(); }
   const std::set<PartitionId>& recovering() const { return recovery_note_->recovering(); }
+  const std::set<PartitionId>& unsure() const { return recovery_note_->unsure(); }
+  // Whether the first comparison of eras has ended, and recovering() has the old copies that it found (P24).
+  bool eras_compared() const { return shards_compared_ >= shard_count(); }
+  LossService& losses() { return *losses_; }
 
   // Compares this node's records with those of all live peers now. Any thread.
   void CompareReplicas();
@@ -188,9 +193,10 @@ class Node {
   uint32_t CountCopied(const Ring& ring) const;
   void AskForCopied();
   void NoteCopied(const std::vector<PartitionId>& partitions);
+  void NoteRecovery(const RecoveryNews& news);
   void OnRebound(Closure ready);
   StateKeeperHooks KeeperHooks();
-  EntropyStart EntropyOfShard(int shard, const std::set<PartitionId>& recovering);
+  EntropyStart EntropyOfShard(int shard);
   ReapingStart ReapingOfShard(int shard);
   // Connects the control loop's part of reaping with the shards.
   ReapService::Shards ShardsForReaping();
@@ -202,10 +208,12 @@ class Node {
   ControlPlane control_plane_;
   std::unique_ptr<StateKeeper> keeper_;
   std::unique_ptr<RecoveryNote> recovery_note_;
+  std::unique_ptr<LossService> losses_;
   std::unique_ptr<LeafService> leaves_;
   std::unique_ptr<SeekService> seeks_;
   std::unique_ptr<EraNote> era_note_;
   std::unique_ptr<ReapService> reaping_;
+  int shards_compared_ = 0;  // that know the result of the first comparison. Control loop only
   std::vector<std::unique_ptr<Shard>> shards_;
   std::unique_ptr<Router> router_;
   std::unique_ptr<ScanCoordinator> scans_;

@@ -7,7 +7,7 @@ namespace henge {
 
 MoveReport Node::ReportOnMoves() {
   MoveReport report{.settled = *std::min_element(settled_.begin(), settled_.end())};
-  for (PartitionId partition : recovery_note_->recovering()) report.partial.set(partition.value());
+  for (PartitionId partition : recovery_note_->unsure()) report.partial.set(partition.value());
   const RingPtr now = ring();
   for (const auto& [partition, move] : now->state().moves) {
     const bool left = !now->Holds(partition, self()) && environment_.engine.ReadRoot(partition) != 0;

@@ -1,4 +1,5 @@
 // How the shards and the control loop of a node work together in reaping.
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -15,6 +16,7 @@ ReapingStart Node::ReapingOfShard(int shard) {
       });
     });
   };
+  start.in_doubt = true;
   start.behind = [this](PartitionId) { control().Post([this] { reaping_->Compare(); }); };
   return start;
 }
@@ -44,6 +46,14 @@ ReapService::Shards Node::ShardsForReaping() {
     for (int i = 0; i < shard_count(); ++i) {
       executor(i).Post([this, i, mine = std::move(of_shard[static_cast<size_t>(i)])]() mutable {
         shards_[i]->reaping().Learn(std::move(mine));
+      });
+    }
+  };
+  shards.compared = [this] {
+    for (int i = 0; i < shard_count(); ++i) {
+      executor(i).Post([this, i] {
+        shards_[i]->NoteErasCompared();
+        control().Post([this] { shards_compared_ = std::min(shards_compared_ + 1, shard_count()); });
       });
     }
   };

@@ -41,7 +41,7 @@ Shard::Shard(CoordinatorOptions options, ShardEnvironment environment, StoreEngi
       keeper_(MakeKeeper(options.self, environment, engine, stamps.shard, hints, *replica_, ring)),
       anti_entropy_(std::make_unique<AntiEntropy>(
           entropy.options, AntiEntropyPlace{options.self, shards_, shard_}, environment, engine, *replica_, recovery_,
-          EntropyBudgets{background_, moving_budget_}, ring, std::move(entropy.whole))),
+          EntropyBudgets{background_, moving_budget_}, ring, std::move(entropy.settled))),
       scrub_(std::make_unique<Scrub>(
           entropy.scrub, AntiEntropyPlace{options.self, shards_, shard_}, environment, engine,
           [this](LeafId leaf, absl::AnyInvocable<void(bool)> done) { anti_entropy_->Mend(leaf, std::move(done)); })),
@@ -52,9 +52,7 @@ Shard::Shard(CoordinatorOptions options, ShardEnvironment environment, StoreEngi
                                                 *replica_, moving_budget_, ring)),
       coordinator_(std::make_unique<Coordinator>(options, environment, *replica_, ring, keeper_.get())),
       early_(environment.clock, environment.executor, *this) {
-  for (PartitionId partition : entropy.recovering) {
-    if (partition.value() % shards_ == shard_) recovery_.Lost(partition);
-  }
+  ResumeRecovery(entropy.recovery);
   replica_->HeedRecovery(&recovery_);
   MakeReaping(options.self, environment, engine, ring, reaping);
   if (keeper_ == nullptr) return;
@@ -75,6 +73,17 @@ Shard::Shard(CoordinatorOptions options, ShardEnvironment environment, StoreEngi
 
 Shard::~Shard() = default;
 
+void Shard::ResumeRecovery(const RecoveryRecord& record) {
+  for (const auto& [partition, heard] : record.unconfirmed) {
+    if (partition.value() % shards_ == shard_) recovery_.Resume(partition, heard, record.unsourced.contains(partition));
+  }
+  for (PartitionId partition : record.recovering) {
+    if (partition.value() % shards_ != shard_) continue;
+    recovery_.Lost(partition,
+                   record.unsourced.contains(partition) ? RecoveryCause::kMissingData : RecoveryCause::kFirstStart);
+  }
+}
+
 void Shard::MakeReaping(MemberId self, ShardEnvironment environment, StoreEngine& engine, const RingPtr& ring,
                         const ReapingStart& start) {
   const ReapMember::Parts parts{.self = self,
@@ -90,10 +99,15 @@ void Shard::MakeReaping(MemberId self, ShardEnvironment environment, StoreEngine
   reaper_ = std::make_unique<Reaper>(start.options, AntiEntropyPlace{self, shards_, shard_}, environment, engine,
                                      *reap_member_, books_, reaping_figures_, ReapBudgets{background_, reaping_budget_},
                                      ring, start.behind);
-  replica_->HeedReaping(&books_, start.behind,
+  if (start.in_doubt) books_.doubts.DoubtAll();
+  const auto behind = [this, compares = start.in_doubt, tell = start.behind](PartitionId partition) {
+    if (compares) books_.doubts.Doubt(partition);
+    tell(partition);
+  };
+  replica_->HeedReaping(&books_, behind,
                         [this](PartitionId partition, Era era) { reap_member_->Hear(partition, era); });
-  if (keeper_ != nullptr) keeper_->HeedReaping(&books_, start.behind);
-  coordinator_->HeedReaping(&books_);
+  if (keeper_ != nullptr) keeper_->HeedReaping(&books_, behind);
+  coordinator_->HeedReaping(&books_, behind);
 }
 
 void Shard::StartAntiEntropy() {
@@ -103,14 +117,14 @@ void Shard::StartAntiEntropy() {
   dropped_->Start();
 }
 
-void Shard::MarkRecovering(const std::vector<PartitionId>& partitions) {
+void Shard::MarkRecovering(const std::vector<PartitionId>& partitions, RecoveryCause cause) {
   std::vector<PartitionId> mine;
   for (PartitionId partition : partitions) {
     if (partition.value() % shards_ == shard_) mine.push_back(partition);
   }
-  for (PartitionId partition : mine) recovery_.Lost(partition);
+  for (PartitionId partition : mine) recovery_.Lost(partition, cause);
   if (mine.empty()) return;
-  lost_(std::move(mine));
+  lost_(std::move(mine), cause);
   anti_entropy_->Wake();
 }
 

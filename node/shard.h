@@ -14,7 +14,7 @@
 #include "coordinator/coordinator.h"
 #include "core/model/reaping/reap_books.h"
 #include "core/model/ring/ring.h"
-#include "core/model/trees/recovery.h"
+#include "core/model/trees/recovery_record.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/transport.h"
 #include "node/early_requests.h"
@@ -50,10 +50,11 @@ struct EntropyStart {
   ScrubOptions scrub;
   uint32_t shards = 1;
   uint32_t shard = 0;
-  std::set<PartitionId> recovering;  // of the whole node (P15)
-  // Called on the shard's loop when partitions are whole again, or have lost data. The node makes a durable note of it.
-  std::function<void(std::vector<PartitionId>)> whole = [](const auto&) {};
-  std::function<void(std::vector<PartitionId>)> lost = [](const auto&) {};
+  RecoveryRecord recovery;  // of the whole node (P15)
+  // Called on the shard's loop when a recovery has made progress, or partitions have lost data. The node makes a
+  // durable note of it.
+  AntiEntropy::SettledFn settled = [](const auto&) {};
+  std::function<void(std::vector<PartitionId>, RecoveryCause)> lost = [](const auto&, RecoveryCause) {};
 };
 
 class Shard : public PeerHandler {
@@ -78,7 +79,9 @@ class Shard : public PeerHandler {
   void StartReaping() { reaper_->Start(); }
   // This node may have lost data of `partitions`: until they were compared with the other owners, what it reads there
   // counts for nothing (P15). Those of other shards are left out.
-  void MarkRecovering(const std::vector<PartitionId>& partitions);
+  void MarkRecovering(const std::vector<PartitionId>& partitions, RecoveryCause cause = RecoveryCause::kMissingData);
+  // The node has compared its eras with those of its peers, and this shard has been told what that found (P24).
+  void NoteErasCompared() { books_.doubts.Compared(); }
   void Drain(Closure idle);
 
   const Coordinator& coordinator() const { return *coordinator_; }
@@ -101,6 +104,7 @@ class Shard : public PeerHandler {
   const Reaper& reaper() const { return *reaper_; }
 
  private:
+  void ResumeRecovery(const RecoveryRecord& record);
   void MakeReaping(MemberId self, ShardEnvironment environment, StoreEngine& engine, const RingPtr& ring,
                    const ReapingStart& start);
   // Whether `from` is a member: a member that a recovery has removed is refused, whatever its messages say (P32).
@@ -120,7 +124,7 @@ class Shard : public PeerHandler {
   bool background_yields_ = false;  // as of the last sample
   const uint32_t shards_;
   const uint32_t shard_;
-  std::function<void(std::vector<PartitionId>)> lost_;
+  std::function<void(std::vector<PartitionId>, RecoveryCause)> lost_;
   Recovery recovery_;
   ReapBooks books_;
   ReapingFigures reaping_figures_;

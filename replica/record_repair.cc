@@ -21,7 +21,7 @@ RecordRepair::RecordRepair(MemberId self, ShardEnvironment environment, ReplicaS
 
 RecordRepair::~RecordRepair() = default;
 
-void RecordRepair::Begin(const RecordKey& key, const RingPtr& ring) {
+void RecordRepair::Begin(const RecordKey& key, const RingPtr& ring, Era era) {
   if (under_way_.contains(key) || under_way_.size() >= kUnderWayMax) return;
   const MonotonicTime now = env_.clock.Now();
   if (auto failed = not_before_.find(key); failed != not_before_.end()) {
@@ -37,7 +37,7 @@ void RecordRepair::Begin(const RecordKey& key, const RingPtr& ring) {
   mend->missing = static_cast<int>(others.size());
   under_way_.emplace(key, std::move(mend));
   for (MemberId owner : others) {
-    ReadRequest request{.key = key, .epoch = ring->Epoch(key.partition), .known_digest = std::nullopt};
+    ReadRequest request{.key = key, .epoch = ring->Epoch(key.partition), .known_digest = std::nullopt, .era = era};
     env_.transport.Call(owner, std::move(request), now + kAnswerTime,
                         [this, alive = std::weak_ptr<bool>(alive_), key](absl::StatusOr<PeerReply> reply) {
                           if (!alive.expired()) OnAnswer(key, std::move(reply));

@@ -28,8 +28,8 @@ class RecordRepair {
   RecordRepair& operator=(const RecordRepair&) = delete;
 
   // Starts the repair of `key`, which was read as DATA_LOSS. Does nothing if a repair is in flight or failed a moment
-  // ago.
-  void Begin(const RecordKey& key, const RingPtr& ring);
+  // ago. `era` is this node's: an owner with an older copy refuses to answer (P24).
+  void Begin(const RecordKey& key, const RingPtr& ring, Era era);
 
  private:
   struct Mend {

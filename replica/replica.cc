@@ -17,8 +17,29 @@ absl::Status Replica::Impl::CheckWhole(PartitionId partition) {
                                                     " and has not compared it with the other owners yet"));
 }
 
+MemberId Replica::Impl::AwaitedIn(PartitionId partition) const {
+  if (recovery_ == nullptr || !recovery_->IsUnconfirmed(partition)) return {};
+  for (const std::span<const MemberId> holders : {ring_->Owners(partition), ring_->Others(partition)}) {
+    for (MemberId holder : holders) {
+      if (holder != self_ && recovery_->Awaits(partition, holder)) return holder;
+    }
+  }
+  return {};
+}
+
 void Replica::Impl::Read(RecordKey key, ReadFn done) {
-  if (absl::Status whole = CheckWhole(key.partition); !whole.ok()) {
+  const PartitionId partition = key.partition;
+  absl::Status whole = CheckWhole(partition);
+  if (whole.ok() && IsInDoubt(partition)) {
+    const size_t bytes = key.key.size();
+    whole = reaping_->doubts.CheckRoom(bytes);
+    if (whole.ok()) {
+      return reaping_->doubts.Await(partition, bytes, [this, key = std::move(key), done = std::move(done)]() mutable {
+        Read(std::move(key), std::move(done));
+      });
+    }
+  }
+  if (!whole.ok()) {
     // The error goes through a normal read, because `done` must not run inside this call.
     store_.Read(std::move(key),
                 [done = std::move(done), whole = std::move(whole)](const auto&) mutable { done(std::move(whole)); });
@@ -31,13 +52,14 @@ void Replica::Impl::ReadStored(RecordKey key, ReadFn done) {
   ++figures_.reads;
   // The era of the call, because the record is at least as new.
   const Era era = EraOf(key.partition);
+  const MemberId awaits = AwaitedIn(key.partition);
   store_.Read(std::move(key),
-              [era, done = std::move(done)](absl::StatusOr<std::optional<StoredRecord>> record) mutable {
+              [era, awaits, done = std::move(done)](absl::StatusOr<std::optional<StoredRecord>> record) mutable {
                 if (!record.ok()) {
                   done(std::move(record).status());
                   return;
                 }
-                ReadReply reply{.era = era};
+                ReadReply reply{.era = era, .awaits = awaits};
                 if (record->has_value()) {
                   reply.found = true;
                   reply.object = std::move((*record)->object);

@@ -33,7 +33,7 @@ class Replica::Impl {
         leases_(environment.clock.Now()),
         alive_(std::make_shared<bool>(true)) {
     minter_.store = engine.store_id();
-    store_.OnBroken([this](const RecordKey& key) { repair_.Begin(key, ring_); });
+    store_.OnBroken([this](const RecordKey& key) { repair_.Begin(key, ring_, EraOf(key.partition)); });
     DrawLifetime();
   }
 
@@ -69,6 +69,8 @@ class Replica::Impl {
   bool IsGivenUp(const MergeRequest& request, MemberId from) const;
   void CheckAmnesia(RecordKey key, Dot seen, AmnesiaFn done);
   LeaseReply Lease(const LeaseRequest& request);
+  // Serves a peer's scan, with all checks.
+  void ServeScan(ScanRequest request, PeerReplyFn reply);
   void Scan(ScanRequest request, PeerReplyFn reply);
   bool IsKnown(const std::vector<uint64_t>& known, const RecordKey& key, const StoredRecord& record) const;
   // Refuses a request unless this node holds the partition and the sender names its present layout epoch (P33).
@@ -80,9 +82,16 @@ class Replica::Impl {
   int64_t WallMs() const { return env_.clock.WallNow().time_since_epoch().count(); }
   bool IsOwner(PartitionId partition) const { return ring_->IsOwner(partition, self_); }
 
+  // Whether the copy of the partition may be an old one (P24).
+  bool IsInDoubt(PartitionId partition) const { return reaping_ != nullptr && reaping_->doubts.Has(partition); }
+  // ReadReply::awaits.
+  MemberId AwaitedIn(PartitionId partition) const;
+
   absl::Status CheckMint(const MintCommand& command, const absl::StatusOr<BaseRecord>& base) const;
   // Answers with the version that an earlier attempt made (P8). False if there is none.
   bool AnswerFound(const MintCommand& command, const BaseRecord& base, MintedFn& minted, DurableFn& durable);
+  // Starts the mint again once the doubt about the partition's copy has ended.
+  void AwaitComparison(MintCommand command, MintedFn minted, DurableFn durable);
   bool HasStamp(const MintCommand& command, const Object& base);
   void AwaitStamp(MintCommand command, uint64_t base_hlc, MintedFn minted, DurableFn durable);
   void MintOn(MintCommand command, BaseRecord base, MintedFn minted, DurableFn durable);

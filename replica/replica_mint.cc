@@ -92,6 +92,10 @@ void Replica::Impl::Mint(MintCommand command, MintedFn minted, DurableFn durable
   RecordKey key = command.key;
   store_.ReadBase(std::move(key), [this, command = std::move(command), minted = std::move(minted),
                                    durable = std::move(durable)](absl::StatusOr<BaseRecord> base) mutable {
+    // An old copy may hold deleted versions. The new one must neither stand beside them nor be refused for them (P24).
+    if (base.ok() && !base->object.empty() && IsInDoubt(command.key.partition) && !Expired(command.deadline)) {
+      return AwaitComparison(std::move(command), std::move(minted), std::move(durable));
+    }
     if (absl::Status status = CheckMint(command, base); !status.ok()) {
       minted(std::move(status));
       return;
@@ -103,6 +107,17 @@ void Replica::Impl::Mint(MintCommand command, MintedFn minted, DurableFn durable
     }
     MintOn(std::move(command), *std::move(base), std::move(minted), std::move(durable));
   });
+}
+
+void Replica::Impl::AwaitComparison(MintCommand command, MintedFn minted, DurableFn durable) {
+  const PartitionId partition = command.key.partition;
+  const size_t bytes = command.key.key.size() + command.mutation.value_bytes();
+  if (absl::Status room = reaping_->doubts.CheckRoom(bytes); !room.ok()) return minted(std::move(room));
+  reaping_->doubts.Await(
+      partition, bytes,
+      [this, command = std::move(command), minted = std::move(minted), durable = std::move(durable)]() mutable {
+        Mint(std::move(command), std::move(minted), std::move(durable));
+      });
 }
 
 absl::Status Replica::Impl::CheckMint(const MintCommand& command, const absl::StatusOr<BaseRecord>& base) const {

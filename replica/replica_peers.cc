@@ -39,13 +39,28 @@ absl::Status Replica::Impl::Fence(PartitionId partition, LayoutEpoch epoch) {
 
 absl::Status Replica::Impl::CheckKey(const RecordKey& key) const { return CheckRecordKey(*ring_, key); }
 
+void Replica::Impl::ServeScan(ScanRequest request, PeerReplyFn reply) {
+  const PartitionId partition = request.partition;
+  absl::Status status = Fence(partition, request.epoch);
+  if (status.ok() && !request.for_exchange) status = CheckWhole(partition);
+  if (status.ok()) status = CheckNotBehind(partition, request.era);
+  if (!status.ok()) return reply(std::move(status));
+  if (request.for_exchange || !IsInDoubt(partition)) return Scan(std::move(request), std::move(reply));
+  const size_t bytes = request.cursor.size() + request.known.size() * sizeof(uint64_t);
+  if (absl::Status room = reaping_->doubts.CheckRoom(bytes); !room.ok()) return reply(std::move(room));
+  reaping_->doubts.Await(partition, bytes, [this, request = std::move(request), reply = std::move(reply)]() mutable {
+    ServeScan(std::move(request), std::move(reply));
+  });
+}
+
 void Replica::Impl::Scan(ScanRequest request, PeerReplyFn reply) {
   const uint32_t bytes_max = request.bytes_max == 0 ? kScanBytesDefault : request.bytes_max;
   // The era of the call, because the records are at least as new.
   const Era era = EraOf(request.partition);
+  const MemberId awaits = AwaitedIn(request.partition);
   engine_.Scan(request.partition, std::move(request.cursor), std::min<size_t>(bytes_max, kPeerFrameBytesMax / 2),
                env_.executor,
-               [this, alive = std::weak_ptr<bool>(alive_), era, known = std::move(request.known),
+               [this, alive = std::weak_ptr<bool>(alive_), era, awaits, known = std::move(request.known),
                 reply = std::move(reply)](absl::StatusOr<StoreEngine::Page> page) mutable {
                  if (alive.expired()) return;
                  if (!page.ok()) {
@@ -53,6 +68,7 @@ void Replica::Impl::Scan(ScanRequest request, PeerReplyFn reply) {
                    return;
                  }
                  ScanReply scanned{.items = {}, .cursor = std::move(page->cursor), .done = page->done, .era = era};
+                 scanned.awaits = awaits;
                  scanned.items.reserve(page->items.size());
                  for (auto& [key, record] : page->items) {
                    if (IsKnown(known, key, record)) continue;
@@ -81,19 +97,7 @@ void Replica::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadl
     reply(absl::DeadlineExceededError("the request's deadline had passed when it came"));
     return;
   }
-  if (auto* scan = std::get_if<ScanRequest>(&request)) {
-    absl::Status fence = impl_->Fence(scan->partition, scan->epoch);
-    if (fence.ok()) {
-      fence =
-          scan->for_exchange ? impl_->CheckNotBehind(scan->partition, scan->era) : impl_->CheckWhole(scan->partition);
-    }
-    if (fence.ok()) {
-      impl_->Scan(std::move(*scan), std::move(reply));
-    } else {
-      reply(std::move(fence));
-    }
-    return;
-  }
+  if (auto* scan = std::get_if<ScanRequest>(&request)) return impl_->ServeScan(std::move(*scan), std::move(reply));
   const RecordKey* key = nullptr;
   LayoutEpoch epoch;
   Era era;

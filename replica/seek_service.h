@@ -17,7 +17,8 @@ namespace henge {
 
 class SeekService : public ControlService {
  public:
-  // `recovering`: the partitions that may lack data at present (P15). All references must outlive this object.
+  // `recovering`: the partitions that may lack data at present, also the unconfirmed ones (P15). All references must
+  // outlive this object.
   SeekService(Executor& control, StoreEngine& engine, const std::set<PartitionId>& recovering, RingPtr ring)
       : control_(control), engine_(engine), recovering_(recovering), ring_(std::move(ring)) {}
 

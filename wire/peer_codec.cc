@@ -14,7 +14,7 @@ namespace henge {
 namespace {
 
 constexpr size_t kScanCursorBytesMax = kKeyBytesMax + 64;
-constexpr auto kControlKindMax = static_cast<uint32_t>(ControlKind::kLevels);
+constexpr auto kControlKindMax = static_cast<uint32_t>(ControlKind::kLosses);
 
 template <class... Ts>
 struct Overloaded : Ts... {
@@ -217,6 +217,7 @@ void ToProto(ReadReply reply, v1::PeerAnswer* out) {
   answer->set_object(std::move(reply.object));
   answer->set_written_at_ms(reply.written_at_ms);
   answer->set_era(reply.era.value());
+  answer->set_awaits(reply.awaits.value());
   if (!reply.mark.has_value()) return answer->clear_mark();
   v1::WireMark* mark = answer->mutable_mark();
   mark->set_lifetime(reply.mark->lifetime.value());
@@ -240,6 +241,7 @@ void ToProto(ScanReply reply, v1::PeerAnswer* out) {
   answer->set_cursor(std::move(reply.cursor));
   answer->set_done(reply.done);
   answer->set_era(reply.era.value());
+  answer->set_awaits(reply.awaits.value());
 }
 
 void ToProto(ControlReply reply, v1::PeerAnswer* out) { out->mutable_control()->set_body(std::move(reply.body)); }
@@ -251,6 +253,7 @@ ReadReply FromProto(v1::ReadAnswer* in) {
   if (!in->object().empty()) reply.object = std::move(*in->mutable_object());
   reply.written_at_ms = in->written_at_ms();
   reply.era = Era(in->era());
+  reply.awaits = MemberId(in->awaits());
   if (in->has_mark()) {
     reply.mark = Mark{Lifetime(in->mark().lifetime()), in->mark().epoch(), in->mark().counter()};
   }
@@ -268,6 +271,7 @@ ScanReply FromProto(v1::ScanAnswer* in) {
   reply.cursor = std::move(*in->mutable_cursor());
   reply.done = in->done();
   reply.era = Era(in->era());
+  reply.awaits = MemberId(in->awaits());
   return reply;
 }
 

@@ -49,6 +49,7 @@ class Client::Impl::PageRun : public std::enable_shared_from_this<PageRun> {
     request_.set_cursor(std::string(cursor));
     request_.set_bytes_max(options.page_bytes);
     request_.set_prefix(options.prefix);
+    request_.set_strict(options.strict);
     if (options.replicas > 0) request_.set_quorum(options.replicas);
   }
 

@@ -219,7 +219,7 @@ BackupManifest BackupService::HeadOf(const BackupOrder& order) const {
   for (const PartitionEras& eras : parts_.node.eras()) head.eras.push_back(eras.era);
   head.eras.resize(kPartitionCount);
   head.behind.resize(kPartitionCount);
-  for (PartitionId partition : parts_.node.recovering()) head.behind[partition.value()] = true;
+  for (PartitionId partition : parts_.node.unsure()) head.behind[partition.value()] = true;
   return head;
 }
 
@@ -233,7 +233,7 @@ Task<absl::Status> BackupService::Take(BackupOrder order) {
   absl::Status linked = co_await linking;
   if (!linked.ok()) co_return linked;
   // A copy that has turned out to be old meanwhile is half deleted there (P24).
-  for (PartitionId partition : parts_.node.recovering()) head.behind[partition.value()] = true;
+  for (PartitionId partition : parts_.node.unsure()) head.behind[partition.value()] = true;
   state = CheckState(order.state);
   if (!state.ok()) co_return state;
   if (parts_.home.clock.Now() >= held_until_) {

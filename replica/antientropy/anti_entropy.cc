@@ -9,10 +9,10 @@ namespace henge {
 
 AntiEntropy::AntiEntropy(AntiEntropyOptions options, AntiEntropyPlace place, ShardEnvironment environment,
                          StoreEngine& engine, Replica& replica, Recovery& recovery, EntropyBudgets budgets,
-                         RingPtr ring, WholeFn whole)
+                         RingPtr ring, SettledFn settled)
     : core_(options, place, environment, engine, replica, recovery, budgets, std::move(ring)),
       server_(environment, engine, recovery, core_.shared, core_.taken, core_.figures.refused),
-      whole_(std::move(whole)) {}
+      settled_(std::move(settled)) {}
 
 void AntiEntropy::Start() { core_.scope.Spawn(Run()); }
 
@@ -38,6 +38,8 @@ void AntiEntropy::UpdateRing(RingPtr ring) {
   core_.ring = std::move(ring);
   for (const auto& [peer, rounds] : peers_) ForgetUnshared(peer);
   std::erase_if(peers_, [this](const auto& one) { return !IsPeer(one.first) && one.first != under_way_; });
+  // The owner that a partition waits for may have been removed.
+  if (core_.recovery.unconfirmed() > 0) Wake();
 }
 
 void AntiEntropy::ForgetUnshared(MemberId peer) {
@@ -74,7 +76,7 @@ Task<void> AntiEntropy::Sleep(Duration duration) {
 Task<void> AntiEntropy::Run() {
   SettleRecovery();
   hasty_rounds_ = static_cast<int>(core_.ring->state().members.size());
-  co_await Sleep(Jittered(core_.recovery.size() > 0 ? core_.options.interval_recovering : core_.options.interval));
+  co_await Sleep(Jittered(core_.recovery.empty() ? core_.options.interval : core_.options.interval_recovering));
   while (!stopped_) {
     bool look_again = false;
     std::optional<RoundEnd> end;
@@ -93,7 +95,7 @@ Task<void> AntiEntropy::Run() {
 
 Duration AntiEntropy::PauseAfter(const std::optional<RoundEnd>& end, bool look_again) {
   if (!asked_for_.empty()) return Duration(0);
-  if (core_.recovery.size() > 0) {
+  if (core_.recovery.size() > 0 || awaits_live_peer_) {
     // Reads wait for the recovery, so each peer has one round without a pause.
     const bool hasty = end.has_value() && end->status.ok() && hasty_rounds_ > 0;
     if (hasty) --hasty_rounds_;
@@ -195,36 +197,51 @@ std::optional<MemberId> AntiEntropy::NextPeer() {
   return first;
 }
 
-// With whom this node has to compare a partition before its copy is whole: with the other living holders (P15). Before
-// reads count from a new holder, also with the dead ones (P26). With nobody if this node doesn't hold the partition.
-std::vector<MemberId> AntiEntropy::NeededForWhole(PartitionId partition) const {
+// With whom this node has to compare a partition that it holds. Sloppy reads wait for the live holders, and strict ones
+// for the absent ones, too (P15). No read counts from a new holder before it has compared with all (P26).
+Recovery::Others AntiEntropy::OthersOf(PartitionId partition) const {
   const Ring& ring = *core_.ring;
-  std::vector<MemberId> needed;
-  if (!ring.Holds(partition, core_.place.self)) return needed;
   const bool copies = !ring.IsOwner(partition, core_.place.self);
-  for (const std::span<const MemberId> list : {ring.Owners(partition), ring.Others(partition)}) {
-    for (MemberId holder : list) {
-      const bool listed = std::find(needed.begin(), needed.end(), holder) != needed.end();
-      if (holder == core_.place.self || listed) continue;
-      if (copies || core_.liveness->Of(holder) != Liveness::kDead) needed.push_back(holder);
-    }
+  Recovery::Others others;
+  const auto add = [&](MemberId holder) {
+    if (holder == core_.place.self) return;
+    if (copies || core_.liveness->Of(holder) != Liveness::kDead) return others.live.push_back(holder);
+    // An operator has said that a member without a store never started (P31).
+    const Member* member = ring.state().FindMember(holder);
+    const bool never_started = ring.version() > StateVersion(1) && member != nullptr && member->store == StoreId();
+    if (!never_started) others.absent.push_back(holder);
+  };
+  for (MemberId owner : ring.Owners(partition)) add(owner);
+  for (MemberId other : ring.Others(partition)) {
+    if (!ring.IsOwner(partition, other)) add(other);
   }
-  return needed;
+  return others;
 }
 
 void AntiEntropy::SettleRecovery() {
-  if (core_.recovery.size() == 0) return;
-  std::vector<PartitionId> whole;
-  for (PartitionId partition : core_.recovery.Partitions()) {
-    const std::vector<MemberId> needed = NeededForWhole(partition);
-    const bool held = core_.ring->Holds(partition, core_.place.self);
-    const bool has_others = held && core_.ring->Owners(partition).size() + core_.ring->Others(partition).size() > 1;
-    if (core_.recovery.Settle(partition, needed, has_others)) whole.push_back(partition);
+  Recovery& recovery = core_.recovery;
+  const size_t recovering = recovery.size();
+  awaits_live_peer_ = false;
+  for (PartitionId partition : recovery.Partitions()) {
+    if (!core_.ring->Holds(partition, core_.place.self)) {
+      recovery.Drop(partition);
+      continue;
+    }
+    const Recovery::Others others = OthersOf(partition);
+    recovery.Settle(partition, others);
+    for (MemberId live : others.live) awaits_live_peer_ = awaits_live_peer_ || recovery.Awaits(partition, live);
   }
-  if (whole.empty()) return;
-  core_.env.tracer.Event(Severity::kInfo, "PartitionsRecovered",
-                         {{"partitions", uint64_t{whole.size()}}, {"left", uint64_t{core_.recovery.size()}}});
-  whole_(std::move(whole));
+  RecoveryNews news = recovery.TakeNews();
+  if (recovery.size() < recovering) {
+    core_.env.tracer.Event(
+        Severity::kInfo, "PartitionsRecovered",
+        {{"partitions", uint64_t{recovering - recovery.size()}}, {"left", uint64_t{recovery.size()}}});
+  }
+  if (!news.unconfirmed.empty()) {
+    core_.env.tracer.Event(Severity::kWarning, "PartitionsUnconfirmed",
+                           {{"partitions", uint64_t{news.unconfirmed.size()}}});
+  }
+  if (!news.empty()) settled_(std::move(news));
 }
 
 AntiEntropyFigures AntiEntropy::figures() const {

@@ -3,7 +3,7 @@
 //
 // Loop-affine, owned by the shard. Every few seconds a round compares with the next peer that is not dead. Two equal
 // peers exchange one hash. Between rounds nothing runs. Anti-entropy also ends the recovery of a partition (P15). It
-// needs a complete round with every other live owner, begun after the loss.
+// needs a complete round with every other live owner, begun after the loss, and for strict reads with all of them.
 #pragma once
 
 #include <cstdint>
@@ -24,10 +24,10 @@ namespace henge {
 
 class AntiEntropy {
  public:
-  // `whole` gets the partitions that have recovered, and must store that durably.
-  using WholeFn = std::function<void(std::vector<PartitionId>)>;
+  // `settled` gets the progress of the recovery, and must store it durably.
+  using SettledFn = std::function<void(RecoveryNews)>;
   AntiEntropy(AntiEntropyOptions options, AntiEntropyPlace place, ShardEnvironment environment, StoreEngine& engine,
-              Replica& replica, Recovery& recovery, EntropyBudgets budgets, RingPtr ring, WholeFn whole);
+              Replica& replica, Recovery& recovery, EntropyBudgets budgets, RingPtr ring, SettledFn settled);
   AntiEntropy(const AntiEntropy&) = delete;
   AntiEntropy& operator=(const AntiEntropy&) = delete;
 
@@ -69,7 +69,7 @@ class AntiEntropy {
   bool IsPeer(MemberId member);
   // `duration`, varied at random by up to half.
   Duration Jittered(Duration duration);
-  std::vector<MemberId> NeededForWhole(PartitionId partition) const;
+  Recovery::Others OthersOf(PartitionId partition) const;
   void SettleRecovery();
 
   struct PeerRounds {
@@ -86,10 +86,11 @@ class AntiEntropy {
 
   EntropyCore core_;
   TreeServer server_;
-  WholeFn whole_;
+  SettledFn settled_;
   std::map<MemberId, PeerRounds> peers_;
   std::optional<MemberId> under_way_;  // the peer of the running round
   int hasty_rounds_ = 0;               // rounds left to run without a pause, for a recovery
+  bool awaits_live_peer_ = false;      // an unconfirmed partition does
   MemberId last_;
   std::optional<MemberId> next_;  // compared next, out of turn
   std::set<MemberId> asked_for_;  // compared without a pause

@@ -12,6 +12,7 @@ namespace henge {
 namespace {
 
 constexpr char kNoteName[] = "recovering";
+constexpr char kDetailsName[] = "rebuilds";
 constexpr uint8_t kNoteVersion = 1;
 
 // The version, then a bit for each partition.
@@ -47,16 +48,46 @@ absl::Status RecoveryNote::Store(StoreEngine& engine, const std::set<PartitionId
   return engine.WriteMeta(kNoteName, Encode(recovering));
 }
 
-RecoveryNote::RecoveryNote(StoreEngine& engine, Executor& control, std::set<PartitionId> recovering)
-    : engine_(engine), control_(control), recovering_(std::move(recovering)) {}
+absl::StatusOr<RecoveryRecord> RecoveryNote::LoadRecord(StoreEngine& engine) {
+  HENGE_ASSIGN_OR_RETURN(const std::optional<std::string> details, engine.ReadMeta(kDetailsName));
+  RecoveryRecord record;
+  if (details.has_value()) {
+    HENGE_ASSIGN_OR_RETURN(record, RecoveryRecord::DecodeDetails(*details));
+  }
+  HENGE_ASSIGN_OR_RETURN(record.recovering, Load(engine));
+  // An earlier release may have ended a recovery, without knowing of the details.
+  std::erase_if(record.unsourced, [&record](PartitionId partition) {
+    return !record.recovering.contains(partition) && !record.unconfirmed.contains(partition);
+  });
+  return record;
+}
 
-void RecoveryNote::Lost(const std::vector<PartitionId>& partitions) {
-  recovering_.insert(partitions.begin(), partitions.end());
+RecoveryNote::RecoveryNote(StoreEngine& engine, Executor& control, RecoveryRecord record)
+    : engine_(engine), control_(control), record_(std::move(record)), unsure_(record_.recovering) {
+  for (const auto& [partition, heard] : record_.unconfirmed) unsure_.insert(partition);
+}
+
+RecoveryFigures RecoveryNote::figures() const {
+  RecoveryFigures figures;
+  figures.unconfirmed = unsure_.size() - record_.recovering.size();
+  figures.lost = record_.lost.size();
+  return figures;
+}
+
+void RecoveryNote::Lost(const std::vector<PartitionId>& partitions, RecoveryCause cause) {
+  record_.Lose(partitions, cause);
+  unsure_.insert(partitions.begin(), partitions.end());
   Write();
 }
 
-void RecoveryNote::Whole(const std::vector<PartitionId>& partitions) {
-  for (PartitionId partition : partitions) recovering_.erase(partition);
+void RecoveryNote::Apply(const RecoveryNews& news) {
+  record_.Apply(news);
+  for (PartitionId partition : news.whole) unsure_.erase(partition);
+  Write();
+}
+
+void RecoveryNote::AcknowledgeLoss() {
+  record_.lost.clear();
   Write();
 }
 
@@ -65,7 +96,12 @@ void RecoveryNote::Write() {
   if (writing_) return;
   changed_ = false;
   writing_ = true;
-  engine_.CommitMeta(kNoteName, Encode(recovering_), control_,
+  // First, so that no partition passes for whole after a crash between the two. A failure fails the second one, too.
+  if (std::string details = record_.EncodeDetails(); details != details_) {
+    details_ = details;
+    engine_.CommitMeta(kDetailsName, std::move(details), control_, [](const absl::Status&) {});
+  }
+  engine_.CommitMeta(kNoteName, Encode(record_.recovering), control_,
                      [this, alive = std::weak_ptr<bool>(alive_)](const absl::Status& status) {
                        if (alive.expired()) return;
                        writing_ = false;

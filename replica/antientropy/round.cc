@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/model/trees/merkle.h"
+#include "replica/antientropy/loss_service.h"
 #include "replica/antientropy/tree_server.h"
 
 namespace henge {
@@ -78,18 +79,58 @@ Task<RoundEnd> Round::Run() {
   core_->taken.DropOld(core_->env.clock.Now());
   shared_ = core_->shared.With(peer_, core_->ring, core_->place.shards, core_->place.shard);
   RoundEnd end;
-  end.status = co_await CompareGroups();
+  end.status = co_await LookForSources();
+  if (end.status.ok()) end.status = co_await CompareGroups();
   end.equal = end.status.ok() && differ_.empty();
   ChooseCopies();
   if (!to_repair_.empty() || !to_copy_.empty()) co_await RepairAll();
-  for (PartitionId partition : differ_) {
-    if (!end.status.ok() || open_.contains(partition)) continue;
-    core_->recovery.Ended(partition, peer_, ticket_);
-    NoteCopied(partition);
-  }
+  if (end.status.ok()) co_await EndRepaired();
   end.look_again = look_again_;
   end.all_noted = all_noted_;
   co_return end;
+}
+
+Task<absl::StatusOr<LossReport>> Round::AskLosses() {
+  PeerRequest request = ControlRequest{ControlKind::kLosses, EncodeLossCall(LossCall::kTell)};
+  const absl::StatusOr<PeerReply> reply = co_await Call(std::move(request));
+  co_return LossReportOf(reply);
+}
+
+Task<absl::Status> Round::LookForSources() {
+  const Recovery& recovery = core_->recovery;
+  const auto needs = [&recovery](PartitionId partition) { return recovery.NeedsSource(partition); };
+  if (recovery.empty() || std::none_of(shared_->partitions.begin(), shared_->partitions.end(), needs)) {
+    co_return absl::OkStatus();
+  }
+  const absl::StatusOr<LossReport> losses = co_await AskLosses();
+  if (losses.ok()) losses_ = *losses;
+  co_return losses.status();
+}
+
+// A copy takes long, and the peer may have started again on an empty disk meanwhile. So a whole copy has come only if
+// this node now has the records that the peer had at first, or if the peer's copy is still whole.
+Task<void> Round::EndRepaired() {
+  std::vector<PartitionId> unproved;
+  for (PartitionId partition : differ_) {
+    if (open_.contains(partition)) continue;
+    const auto root = roots_.find(partition);
+    const bool same = root == roots_.end() || root->second == core_->engine.ReadRoot(partition);
+    if (same || losses_.Of(partition) == PeerCopy::kPartial) {
+      EndExchange(partition);
+    } else {
+      unproved.push_back(partition);
+    }
+  }
+  if (unproved.empty()) co_return;
+  const absl::StatusOr<LossReport> now = co_await AskLosses();
+  for (PartitionId partition : unproved) {
+    if (now.ok() && now->Of(partition) == losses_.Of(partition)) EndExchange(partition);
+  }
+}
+
+void Round::EndExchange(PartitionId partition) {
+  core_->recovery.Ended(partition, peer_, ticket_, losses_.Of(partition));
+  NoteCopied(partition);
 }
 
 Task<bool> Round::Mend(LeafId leaf) {
@@ -138,6 +179,7 @@ Task<absl::Status> Round::CompareRoots(std::vector<uint32_t> groups) {
       PartitionEqual(partitions[i]);
     } else {
       differing.push_back(partitions[i]);
+      if (core_->recovery.NeedsSource(partitions[i])) roots_[partitions[i]] = roots->hashes[i];
     }
   }
   for (std::vector<PartitionId>& batch : Batches(differing, kPartitionsAtOnce)) {
@@ -211,9 +253,7 @@ bool Round::IsLeft(PartitionId partition, const std::vector<uint32_t>& at_peer) 
 
 void Round::PartitionEqual(PartitionId partition) {
   if (core_->watch.size() > 0) core_->watch.PartitionIsEqual(peer_, partition);
-  if (core_->recovery.size() == 0) return;
-  core_->recovery.Ended(partition, peer_, ticket_);
-  NoteCopied(partition);
+  if (!core_->recovery.empty()) EndExchange(partition);
 }
 
 // Another new owner may lack the same records.
@@ -225,7 +265,7 @@ void Round::LeafDiffers(LeafId leaf) {
   differ_.insert(leaf.partition);
   const bool again = core_->watch.Differs(peer_, leaf.partition, leaf.segment, core_->env.clock.Now(), compared_);
   all_noted_ = all_noted_ && !core_->watch.full();
-  if (again || core_->recovery.IsRecovering(leaf.partition)) {
+  if (again || core_->recovery.IsRecovering(leaf.partition) || core_->recovery.Awaits(leaf.partition, peer_)) {
     to_repair_.push_back(leaf);
   } else {
     open_.insert(leaf.partition);

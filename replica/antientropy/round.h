@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -20,6 +21,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/model/trees/recovery_record.h"
 #include "core/runtime/task.h"
 #include "replica/antientropy/entropy_core.h"
 
@@ -51,6 +53,13 @@ class Round : public std::enable_shared_from_this<Round> {
   // The reply has the hashes of `nodes`; an error unless there are as many as `expected`.
   Task<absl::StatusOr<TreeReply>> Ask(TreeLevel level, std::vector<uint32_t> nodes, size_t expected);
   TreeRequest Request(TreeLevel level) const;
+
+  Task<absl::StatusOr<LossReport>> AskLosses();
+  // Asks which copies of the peer are whole, if a partition here needs to know.
+  Task<absl::Status> LookForSources();
+  // Tells the recovery about the partitions that differed, and of which this node now has all records of the peer.
+  Task<void> EndRepaired();
+  void EndExchange(PartitionId partition);
 
   Task<absl::Status> CompareGroups();
   Task<absl::Status> CompareRoots(std::vector<uint32_t> groups);
@@ -115,9 +124,11 @@ class Round : public std::enable_shared_from_this<Round> {
   const std::optional<MonotonicTime> compared_;
   std::shared_ptr<const SharedPartitions> shared_;
   Recovery::Ticket ticket_ = 0;
-  std::set<PartitionId> open_;    // partitions of which this node may still lack records that the peer has
-  std::set<PartitionId> differ_;  // differ in any leaf
-  std::deque<LeafId> to_repair_;  // ascending, until the repairs begin
+  LossReport losses_;                      // of the peer, before the comparison; empty if it was not asked
+  std::map<PartitionId, uint64_t> roots_;  // the peer's, of the partitions that differ and need a whole copy
+  std::set<PartitionId> open_;             // partitions of which this node may still lack records that the peer has
+  std::set<PartitionId> differ_;           // differ in any leaf
+  std::deque<LeafId> to_repair_;           // ascending, until the repairs begin
   std::deque<PartitionId> to_copy_;
   MonotonicTime repair_until_;
   bool look_again_ = false;

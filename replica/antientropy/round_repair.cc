@@ -178,7 +178,8 @@ Task<bool> Round::HasSame(LeafId leaf) {
   ScanRequest scan{.partition = leaf.partition, .epoch = core_->ring->Epoch(leaf.partition), .cursor = ""};
   scan.bytes_max = 1;
   const absl::StatusOr<PeerReply> whole = co_await Call(std::move(scan));
-  if (!whole.ok()) co_return false;
+  const auto* page = whole.ok() ? std::get_if<ScanReply>(&*whole) : nullptr;
+  if (page == nullptr || page->awaits != MemberId()) co_return false;
   std::vector<uint32_t> branches;
   branches.push_back(leaf.partition.value() * uint32_t{kTreeBranches} + leaf.segment / kLeavesOfBranch);
   const absl::StatusOr<TreeReply> theirs = co_await Ask(TreeLevel::kLeaves, std::move(branches), kLeavesOfBranch);

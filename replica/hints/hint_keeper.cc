@@ -244,8 +244,23 @@ Object HintKeeper::MergeOf(const RecordKey& key, const HintShelf::Targets& targe
 }
 
 void HintKeeper::Read(RecordKey key, ReadFn done) {
+  const PartitionId partition = key.partition;
+  const size_t bytes = key.key.size();
+  if (reaping_ == nullptr || !reaping_->doubts.Has(partition)) return ReadFresh(key, std::move(done));
+  if (absl::Status room = reaping_->doubts.CheckRoom(bytes); !room.ok()) {
+    // `done` must not run inside this call.
+    return env_.executor.Post([done = std::move(done), room = std::move(room)]() mutable { done(std::move(room)); });
+  }
+  reaping_->doubts.Await(partition, bytes, [this, key = std::move(key), done = std::move(done)]() mutable {
+    Read(std::move(key), std::move(done));
+  });
+}
+
+// A hint from below the floor came back with an old copy of the disk, and may hold an erased value (P24).
+void HintKeeper::ReadFresh(const RecordKey& key, ReadFn done) {
   const ConflictPolicy conflict = ring_->ConflictOf(key.bucket);
-  shelf_.ReadDurable(key, [conflict, era = EraOf(key.partition), done = std::move(done)](
+  const Era floor = reaping_ == nullptr ? Era() : reaping_->eras.Of(key.partition).floor;
+  shelf_.ReadDurable(key, [conflict, floor, era = EraOf(key.partition), done = std::move(done)](
                               absl::StatusOr<std::vector<std::pair<MemberId, StoredHint>>> hints) mutable {
     if (!hints.ok()) {
       done(std::move(hints).status());
@@ -254,7 +269,9 @@ void HintKeeper::Read(RecordKey key, ReadFn done) {
     ReadReply reply{.era = era};
     Object merged;
     for (auto& [target, hint] : *hints) {
-      reply.era = std::min(reply.era, Era(static_cast<uint32_t>(hint.era)));
+      const Era stamp(static_cast<uint32_t>(hint.era));
+      if (stamp < floor) continue;
+      reply.era = std::min(reply.era, stamp);
       absl::StatusOr<Object> object = Object::Decode(hint.object);
       if (!object.ok()) {
         done(std::move(object).status());
@@ -288,6 +305,8 @@ void HintKeeper::HandlePeer(MemberId from, PeerRequest request, MonotonicTime de
   }
   absl::Status status = CheckRecordKey(*ring_, read->key);
   if (status.ok()) status = CheckEpoch(*ring_, read->key.partition, read->epoch);
+  // The caller's era only has to show whether this node is behind. It may be older than the floor.
+  if (status.ok()) status = CheckAge(read->key.partition, std::max(read->era, EraOf(read->key.partition)));
   if (status.ok()) {
     Read(std::move(read->key), AnswerRead(read->known_digest, std::move(reply)));
   } else {

@@ -43,7 +43,7 @@ class HintKeeper : public LocalHints {
 
   void UpdateRing(RingPtr ring);
   // From now on the keeper uses the eras of `books`, which outlives it. `behind` is as in Replica::HeedReaping.
-  void HeedReaping(const ReapBooks* books, std::function<void(PartitionId)> behind) {
+  void HeedReaping(ReapBooks* books, std::function<void(PartitionId)> behind) {
     reaping_ = books;
     behind_ = std::move(behind);
   }
@@ -81,6 +81,7 @@ class HintKeeper : public LocalHints {
   absl::Status RefuseStranger(MemberId from, MemberId target);
   absl::Status CheckRoom(int64_t growth);
   void MergeInto(const HintShelf::Targets& targets, MemberId from, HintRequest request, Object incoming, StoreFn done);
+  void ReadFresh(const RecordKey& key, ReadFn done);
   void MintNow(MintCommand command, MemberId target, uint32_t needed, const HintShelf::Targets& targets,
                LocalReplica::MintedFn minted, LocalReplica::DurableFn durable);
   absl::Status CheckMint(const MintCommand& command, MemberId target, const Object& base,
@@ -106,7 +107,7 @@ class HintKeeper : public LocalHints {
   Minter minter_;
   std::vector<Lifetime> lifetimes_;  // all of this process
   LastMints last_mints_;
-  const ReapBooks* reaping_ = nullptr;
+  ReapBooks* reaping_ = nullptr;
   std::function<void(PartitionId)> behind_;
   std::function<void(MemberId)> on_kept_;
   std::function<void()> on_full_;

@@ -284,11 +284,14 @@ Task<void> ReapMember::ForgetLater(PartitionId partition, Era round) {
 void ReapMember::Learn(Learned learned) {
   if (store_ == nullptr) return;
   std::vector<PartitionId> lost;
+  Learned begun;
   for (const auto& [partition, told] : learned) {
     // The answer of the other one may be out of date by now.
     const PartitionEras& ours = parts_.books.eras.Of(partition);
     const CatchUp catch_up = CatchUpWith(ours, told.eras);
+    if (!catch_up.discard && !busy_.contains(partition)) parts_.books.doubts.CaughtUp(partition);
     if (catch_up.eras == ours) continue;
+    if (catch_up.discard) parts_.books.doubts.FoundOld(partition);
     if (!Enter(partition)) {
       CatchUp& newest = learned_.try_emplace(partition, told).first->second;
       if (told.eras.floor > newest.eras.floor) newest = told;
@@ -297,9 +300,10 @@ void ReapMember::Learn(Learned learned) {
     // Comparisons that have begun count the records that are about to go.
     const bool counted = parts_.engine.ReadRoot(partition) != 0 || !parts_.recovery.IsRecovering(partition);
     if (catch_up.discard && counted && ring_->Holds(partition, parts_.self)) lost.push_back(partition);
-    scope_.Spawn(CatchUpIn(partition, catch_up));
+    begun.emplace_back(partition, catch_up);
   }
   if (!lost.empty()) recover_(std::move(lost));
+  for (const auto& [partition, catch_up] : begun) scope_.Spawn(CatchUpIn(partition, catch_up));
 }
 
 void ReapMember::Hear(PartitionId partition, Era era) {
@@ -321,12 +325,16 @@ Task<void> ReapMember::CatchUpIn(PartitionId partition, CatchUp learned) {
     PartitionEras closed = parts_.books.eras.Of(partition);
     closed.floor = learned.eras.floor;
     parts_.books.eras.Set(partition, closed);
+    parts_.recovery.BeginDiscard(partition);
     clean = co_await Discard(partition);
   }
   if (clean) {
     co_await Store(partition, learned.eras);
     Adopt(partition, learned.eras);
+    if (learned.discard) parts_.recovery.EndDiscard(partition);
   }
+  // What could not be discarded stays recovering, so no read gets it.
+  if (learned.discard) parts_.books.doubts.CaughtUp(partition);
   Leave(partition);
 }
 

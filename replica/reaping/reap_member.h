@@ -38,7 +38,7 @@ class ReapMember {
     StoreEngine& engine;
     Replica& replica;
     HintKeeper* hints;
-    const Recovery& recovery;
+    Recovery& recovery;
     ReapBooks& books;
     ReapingFigures& figures;
     const BackgroundBudget& rounds;  // that this shard leads

@@ -51,6 +51,7 @@ struct ReapingStart {
   std::vector<PartitionEras> eras;  // of all partitions; empty: none has been reaped
   // Makes eras durable, then runs the closure on the shard's loop.
   std::function<void(PartitionId, PartitionEras, Closure)> store;
+  bool in_doubt = false;  // the node will compare its eras with its peers', and tell the shard when that has ended
   // A peer uses a round of the partition that this node doesn't know.
   std::function<void(PartitionId)> behind = [](PartitionId) {};
 };

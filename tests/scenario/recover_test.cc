@@ -155,7 +155,11 @@ TEST(RecoverScenarioTest, P32TheSurvivorsHaveEveryAcknowledgedWriteOfTheirsAndGo
   const absl::Status stale = scene.Put(2, run.values().begin()->first, "w", {.context = context}).status;
   EXPECT_EQ(stale.code(), absl::StatusCode::kInvalidArgument) << stale;
   EXPECT_THAT(std::string(stale.message()), HasSubstr("another cluster"));
-  EXPECT_THAT(scene.Troubles(), IsEmpty());
+  for (int survivor : {2, 4}) {
+    const std::string alarm = absl::StrCat("PartitionsLost partitions=", done->plan.partitions_lost, " ");
+    EXPECT_EQ(scene.Count(alarm + "partition=6554", survivor), 1) << "as many as the command has announced";
+  }
+  EXPECT_THAT(scene.Troubles("PartitionsLost"), IsEmpty());
 }
 
 TEST(RecoverScenarioTest, P32AnOldNodeThatComesBackIsFencedAndLosesNothing) {
@@ -198,7 +202,7 @@ TEST(RecoverScenarioTest, P32AnOldNodeThatComesBackIsFencedAndLosesNothing) {
                            [&merged](const absl::StatusOr<PeerReply>& reply) { merged = reply.status(); });
   scene.Run(seconds(1));
   EXPECT_EQ(merged.code(), absl::StatusCode::kPermissionDenied) << merged;
-  EXPECT_THAT(scene.Troubles("GivenUp"), IsEmpty());
+  EXPECT_THAT(scene.Troubles("GivenUp"), ::testing::Each(HasSubstr("PartitionsLost")));
 }
 
 // A survivor crashes at ten instants of the recovery. Repeating the command completes it.
@@ -217,7 +221,7 @@ TEST(RecoverScenarioTest, P32ACrashInTheMiddleAndARepetitionEndWithOneCluster) {
     run.scene().Start(victim);
     EXPECT_TRUE(run.Finish()) << "crash " << i;
     EXPECT_THAT(run.Missing(), IsEmpty()) << "crash " << i;
-    EXPECT_THAT(run.scene().Troubles(), IsEmpty()) << "crash " << i;
+    EXPECT_THAT(run.scene().Troubles("PartitionsLost"), IsEmpty()) << "crash " << i;
   }
   EXPECT_GT(before, 0) << "some crashed before it was decided";
   EXPECT_GT(after, 0) << "and some afterwards";
@@ -278,7 +282,7 @@ TEST_P(ReplacedDiskTest, P32ASurvivorWhoseDiskIsReplacedJoinsAgain) {
     const ClientReply read = s.Get(*joined, absl::StrCat("k", i), {.quorum = 1});
     EXPECT_EQ(read.values, std::vector<std::string>{"v"}) << "k" << i << ": " << read.status;
   }
-  EXPECT_THAT(s.Troubles(), IsEmpty());
+  EXPECT_THAT(s.Troubles("PartitionsLost"), IsEmpty());
 }
 
 INSTANTIATE_TEST_SUITE_P(Survivors, ReplacedDiskTest, ::testing::Values(2, 3));
@@ -314,7 +318,7 @@ TEST(RecoverScenarioTest, P32AStateThatIsNotDurableIsNoticed) {
   RecoverScene run(3, EngineBug::kForgetStates);
   run.LoseTheMajority();
   const bool told = run.Recover(2, true).ok();
-  EXPECT_FALSE(told && run.AwaitRecovered() && run.scene().Troubles().empty());
+  EXPECT_FALSE(told && run.AwaitRecovered() && run.scene().Troubles("PartitionsLost").empty());
 }
 
 }  // namespace recover_test

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/base/status_macros.h"
 
 namespace henge::sim {
 namespace {
@@ -149,6 +150,22 @@ ClientReply Scene::Get(int node, const std::string& key, const Ask& ask) {
 
 ClientReply Scene::Touch(int node, const std::string& key, const Ask& ask) {
   return Call(node, RequestOf(ClientOp::kTouch, key, "", ask), ask.patience);
+}
+
+absl::StatusOr<std::vector<std::string>> Scene::Scan(int number, ScanQuery query) {
+  std::vector<std::string> keys;
+  for (bool done = false; !done;) {
+    Node& at = node(number).node();
+    HENGE_ASSIGN_OR_RETURN(const Pass pass, at.door().Enter({}));
+    std::optional<absl::StatusOr<ScanResultPage>> answer;
+    at.Scan(pass, query, [&answer](absl::StatusOr<ScanResultPage> page) { answer = std::move(page); });
+    HENGE_CHECK(Until([&answer] { return answer.has_value(); }, 2 * ScanSettings().budget_max));
+    HENGE_ASSIGN_OR_RETURN(ScanResultPage page, *std::move(answer));
+    for (ScanRecord& record : page.records) keys.push_back(std::move(record.key));
+    query.cursor = std::move(page.cursor);
+    done = page.done;
+  }
+  return keys;
 }
 
 void Scene::Send(int node, ClientRequest request) {

@@ -89,6 +89,8 @@ class Scene {
   ClientReply Delete(int node, const std::string& key, const Ask& ask = {});
   ClientReply Get(int node, const std::string& key, const Ask& ask = {});
   ClientReply Touch(int node, const std::string& key, const Ask& ask);
+  // The keys of all pages of a scan through `node`, or the error of a page.
+  absl::StatusOr<std::vector<std::string>> Scan(int node, ScanQuery query);
   // Sends a request as it is. The client gives it up after `patience`, which may be less than the request's budget.
   ClientReply Call(int node, const ClientRequest& request, Duration patience);
   // Sends a request without letting time pass. The reply is dropped.

@@ -74,9 +74,9 @@ WorkloadOptions DrawStrict(SimRandom random, bool wipe) {
     uint32_t w, r;
   };
   constexpr Quorums kAny[] = {{0, 0}, {2, 2}, {3, 1}, {1, 3}, {2, 3}};
-  // In runs with a lost disk, writes go to all owners, and reads ask one. Otherwise the only other copy of an
-  // acknowledged or shown value could lie on an owner that is down.
-  constexpr Quorums kWiped[] = {{3, 1}};
+  // In runs with a lost disk, each acknowledged or shown value needs a second copy. That may lie on an owner that is
+  // down (P15).
+  constexpr Quorums kWiped[] = {{3, 1}, {2, 2}};
   WorkloadOptions w = DrawWorkload(random, wipe);
   const Quorums q = wipe ? kWiped[random.Below(std::size(kWiped))] : kAny[random.Below(std::size(kAny))];
   w.strict = true;

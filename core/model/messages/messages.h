@@ -130,6 +130,9 @@ struct ReadReply {
   std::optional<Mark> mark;    // for explain; local-only, never merged
   uint64_t written_at_ms = 0;  // wall time of the last change here, for explain; 0 = unknown
   Era era;                     // of the object, as in MergeRequest
+  // An owner with which the callee has not compared its rebuilt copy. If there is one, no strict read counts this
+  // (P15).
+  MemberId awaits = {};
 };
 
 // Asks a fallback to keep this whole object for `target`, an owner that did not answer. The fallback merges it into the
@@ -194,9 +197,10 @@ struct ScannedRecord {
 };
 struct ScanReply {
   std::vector<ScannedRecord> items;
-  std::string cursor;  // where to go on
-  bool done = false;   // no record follows
-  Era era = {};        // of the objects, as in MergeRequest
+  std::string cursor;    // where to go on
+  bool done = false;     // no record follows
+  Era era = {};          // of the objects, as in MergeRequest
+  MemberId awaits = {};  // as in ReadReply
 };
 
 // ---- Anti-entropy: the trees of the partitions that caller and callee both own, from the top down.
@@ -248,6 +252,7 @@ enum class ControlKind : uint8_t {
   kSeek = 6,     // where the next record of a bucket lies: core/model/messages/seek_message.h
   kMoves = 7,    // how far a member is with the moves of partitions: membership/topology/move_report.h
   kLevels = 8,   // which releases a member knows: core/model/upgrade/level_message.h
+  kLosses = 9,   // which copies of a member are whole, and which are lost: core/model/trees/recovery_record.h
 };
 struct ControlRequest {
   ControlKind kind = ControlKind::kGossip;

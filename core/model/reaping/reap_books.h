@@ -7,6 +7,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "core/base/ids.h"
+#include "core/model/reaping/copy_doubts.h"
 #include "core/model/reaping/era_table.h"
 #include "core/model/reaping/reap_places.h"
 #include "core/model/reaping/request_ages.h"
@@ -16,6 +17,7 @@ namespace henge {
 
 struct ReapBooks {
   EraTable eras;
+  CopyDoubts doubts;
   RequestAges requests;
   ReapPlaces places;
   // How many times clients have deleted a record through this shard, or written one that expires.

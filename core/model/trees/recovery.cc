@@ -4,42 +4,88 @@
 
 namespace henge {
 
-void Recovery::Lost(PartitionId partition) { partitions_[partition] = {++losses_, {}}; }
+void Recovery::Lost(PartitionId partition, RecoveryCause cause) {
+  unconfirmed_.erase(partition);
+  recovering_[partition] = {.noted = ++losses_, .heard = {}};
+  if (cause == RecoveryCause::kMissingData) unsourced_.insert(partition);
+  // An exchange that has just ended says nothing about this loss.
+  std::erase(news_.sourced, partition);
+}
+
+void Recovery::Resume(PartitionId partition, std::set<MemberId> heard, bool needs_source) {
+  unconfirmed_[partition] = {.heard = std::move(heard)};
+  if (needs_source) unsourced_.insert(partition);
+}
+
+void Recovery::EndDiscard(PartitionId partition) {
+  if (discarding_.erase(partition) > 0 && IsRecovering(partition)) Lost(partition);
+}
+
+bool Recovery::Awaits(PartitionId partition, MemberId peer) const {
+  const auto found = unconfirmed_.find(partition);
+  return found != unconfirmed_.end() && !found->second.heard.contains(peer);
+}
 
 std::vector<PartitionId> Recovery::Partitions() const {
   std::vector<PartitionId> all;
-  all.reserve(partitions_.size());
-  for (const auto& [partition, loss] : partitions_) all.push_back(partition);
+  all.reserve(recovering_.size() + unconfirmed_.size());
+  for (const auto& [partition, loss] : recovering_) all.push_back(partition);
+  for (const auto& [partition, loss] : unconfirmed_) all.push_back(partition);
   return all;
 }
 
-void Recovery::Ended(PartitionId partition, MemberId peer, Ticket ticket) {
-  const auto found = partitions_.find(partition);
-  if (found == partitions_.end() || ticket < found->second.noted) return;
-  found->second.heard.insert(peer);
+Recovery::Loss* Recovery::Find(PartitionId partition) {
+  if (const auto found = recovering_.find(partition); found != recovering_.end()) return &found->second;
+  const auto found = unconfirmed_.find(partition);
+  return found == unconfirmed_.end() ? nullptr : &found->second;
+}
+
+void Recovery::Ended(PartitionId partition, MemberId peer, Ticket ticket, PeerCopy copy) {
+  Loss* const loss = Find(partition);
+  if (loss == nullptr || ticket < loss->noted || discarding_.contains(partition)) return;
+  loss->heard.insert(peer);
+  if (copy == PeerCopy::kPartial || unsourced_.erase(partition) == 0) return;
+  news_.sourced.push_back(partition);
+  // The report goes with the copy. It would otherwise end with the disk or the membership of the first that made it.
+  if (copy == PeerCopy::kAfterLoss) news_.lost.push_back(partition);
 }
 
 void Recovery::Copied(PartitionId partition) {
-  const auto found = partitions_.find(partition);
-  if (found != partitions_.end()) found->second.copied = true;
+  const auto found = recovering_.find(partition);
+  if (found != recovering_.end()) found->second.copied = true;
 }
 
 std::vector<PartitionId> Recovery::CopiedPartitions() const {
   std::vector<PartitionId> copied;
-  for (const auto& [partition, loss] : partitions_) {
+  for (const auto& [partition, loss] : recovering_) {
     if (loss.copied) copied.push_back(partition);
   }
   return copied;
 }
 
-bool Recovery::Settle(PartitionId partition, const std::vector<MemberId>& live_others, bool has_others) {
-  const auto found = partitions_.find(partition);
-  if (found == partitions_.end()) return true;
-  const std::set<MemberId>& heard = found->second.heard;
-  if (has_others && heard.empty()) return false;
-  const bool all = std::all_of(live_others.begin(), live_others.end(), [&](MemberId id) { return heard.contains(id); });
-  if (all) partitions_.erase(found);
-  return all;
+void Recovery::Settle(PartitionId partition, const Others& others) {
+  Loss* const loss = Find(partition);
+  if (loss == nullptr || discarding_.contains(partition)) return;
+  const auto heard = [loss](MemberId member) { return loss->heard.contains(member); };
+  if (!std::all_of(others.live.begin(), others.live.end(), heard)) return;
+  if (!std::all_of(others.absent.begin(), others.absent.end(), heard)) {
+    if (loss->heard.empty() || !IsRecovering(partition)) return;
+    news_.unconfirmed[partition] = loss->heard;
+    unconfirmed_.insert(recovering_.extract(partition));
+    return;
+  }
+  if (NeedsSource(partition)) {
+    // An owner that was heard early may have copied from the last whole one since, before that one was lost.
+    const bool alone = others.live.empty() && others.absent.empty();
+    if (!alone && !std::exchange(loss->second_pass, true)) return loss->heard.clear();
+    news_.lost.push_back(partition);
+  }
+  Drop(partition);
+}
+
+void Recovery::Drop(PartitionId partition) {
+  if (recovering_.erase(partition) + unconfirmed_.erase(partition) > 0) news_.whole.push_back(partition);
+  if (unsourced_.erase(partition) > 0) news_.sourced.push_back(partition);
 }
 
 }  // namespace henge

@@ -414,7 +414,7 @@ TEST(AntiEntropy, P34LeftoversOfADroppedBucketGoWhereTheyDiffer) {
   for (auto& n : cluster.nodes) EXPECT_THAT(n->engine.records, IsEmpty());
 }
 
-// A dead owner is not waited for. A comparison before the loss proves nothing (P15).
+// Only strict reads wait for a dead owner. A comparison before the loss proves nothing (P15).
 TEST(AntiEntropy, P15ALossWhileRunningIsNotedAndEnds) {
   Cluster cluster;
   cluster.down.insert(3);
@@ -428,7 +428,9 @@ TEST(AntiEntropy, P15ALossWhileRunningIsNotedAndEnds) {
   EXPECT_THAT(cluster.node(1).lost, ElementsAre(partition));
   EXPECT_EQ(cluster.node(1).shard->anti_entropy().figures().recovering, 1u);
   cluster.loop.Pass(seconds(2));
-  EXPECT_THAT(cluster.node(1).whole, ElementsAre(partition));
+  EXPECT_EQ(cluster.node(1).shard->anti_entropy().figures().recovering, 0u);
+  EXPECT_THAT(cluster.node(1).unconfirmed, ElementsAre(partition));
+  EXPECT_THAT(cluster.node(1).whole, IsEmpty());
 }
 
 // The scrub finds a leaf that disagrees with its records, raises an alarm and computes the leaf anew, once (H28).
@@ -462,9 +464,9 @@ TEST(AntiEntropy, TheNoteOfRecoveringPartitionsOutlivesTheProcess) {
   const std::set<PartitionId> lost = {PartitionId(0), PartitionId(9), PartitionId(16383)};
   ASSERT_TRUE(RecoveryNote::Store(engine, lost).ok());
   EXPECT_EQ(*RecoveryNote::Load(engine), lost);
-  RecoveryNote note(engine, loop, lost);
-  note.Whole({PartitionId(0)});
-  note.Whole({PartitionId(9)});  // while the first is being written
+  RecoveryNote note(engine, loop, {.recovering = lost});
+  note.Apply({.whole = {PartitionId(0)}});
+  note.Apply({.whole = {PartitionId(9)}});  // while the first is being written
   note.Lost({PartitionId(8)});
   loop.Run();
   EXPECT_EQ(*RecoveryNote::Load(engine), (std::set<PartitionId>{PartitionId(8), PartitionId(16383)}));

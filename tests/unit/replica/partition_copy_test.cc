@@ -39,8 +39,8 @@ class CopyCluster : public ShardCluster {
   void StartWith(uint32_t id, PartitionId partition, const PartitionEras& eras) {
     Node& n = node(id);
     EntropyStart entropy;
-    if (id == 1) entropy.recovering = {partition};
-    entropy.whole = [&n](std::vector<PartitionId> whole) { n.whole = std::move(whole); };
+    if (id == 1) entropy.recovery.recovering = {partition};
+    entropy.settled = [&n](RecoveryNews news) { n.Note(std::move(news)); };
     ReapingStart reaping{.eras = std::vector<PartitionEras>(kPartitionCount)};
     reaping.eras[partition.value()] = eras;
     reaping.store = [this](PartitionId, const PartitionEras&, Closure written) { loop.Post(std::move(written)); };

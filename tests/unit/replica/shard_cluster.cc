@@ -46,6 +46,11 @@ ShardCluster::Node::Node(ShardCluster& cluster, uint32_t id)
     : random(id), transport(std::make_unique<Link>(cluster, MemberId(id))), engine(cluster.loop, StoreId(id)) {}
 ShardCluster::Node::~Node() = default;
 
+void ShardCluster::Node::Note(RecoveryNews news) {
+  if (!news.whole.empty()) whole = std::move(news.whole);
+  for (const auto& [partition, heard] : news.unconfirmed) unconfirmed.push_back(partition);
+}
+
 ShardCluster::ShardCluster(ShardClusterOptions options)
     : ring(MakeRing(options.members)), options_(std::move(options)) {
   for (uint32_t id = 1; id <= static_cast<uint32_t>(options_.members); ++id) {
@@ -63,9 +68,9 @@ void ShardCluster::Start(uint32_t id) {
   n.shard.reset();
   EntropyStart entropy{.options = options_.anti_entropy};
   entropy.scrub.pause_between_passes = std::chrono::seconds(10);
-  if (id == 1) entropy.recovering = options_.recovering_at_1;
-  entropy.whole = [&n](std::vector<PartitionId> whole) { n.whole = std::move(whole); };
-  entropy.lost = [&n](std::vector<PartitionId> lost) { n.lost = std::move(lost); };
+  if (id == 1) entropy.recovery.recovering = options_.recovering_at_1;
+  entropy.settled = [&n](RecoveryNews news) { n.Note(std::move(news)); };
+  entropy.lost = [&n](std::vector<PartitionId> lost, RecoveryCause) { n.lost = std::move(lost); };
   n.shard = std::make_unique<Shard>(CoordinatorOptions{.self = MemberId(id)},
                                     ShardEnvironment{clock, loop, n.random, *n.transport, n.tracer}, n.engine, ring,
                                     StampStart{}, 0, ShardHints{.budget = options_.background}, std::move(entropy));

@@ -58,12 +58,14 @@ class ShardCluster {
 struct ShardCluster::Node {
   Node(ShardCluster& cluster, uint32_t id);
   ~Node();
+  void Note(RecoveryNews news);
 
   CountingRandom random;
   RecordingTracer tracer;
   std::unique_ptr<Transport> transport;
   FakeStoreEngine engine;
   std::vector<PartitionId> whole;  // as reported last
+  std::vector<PartitionId> unconfirmed;
   std::vector<PartitionId> lost;
   std::unique_ptr<Shard> shard;  // null: the process is gone
 };
