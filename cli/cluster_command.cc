@@ -9,6 +9,7 @@
 #include "cli/autoscale_command.h"
 #include "cli/commands.h"
 #include "cli/json.h"
+#include "cli/loss_command.h"
 #include "cli/table.h"
 #include "cli/topology_command.h"
 #include "cli/upgrade_command.h"
@@ -104,7 +105,8 @@ ExitCode Recover(Context& context, const ClusterFlags& flags) {
 
 // A usage error, or empty.
 std::string Misuse(const ClusterFlags& flags) {
-  const bool alone = flags.action == "recover" || flags.action == "bootstrap" || flags.action == "autoscale";
+  const bool alone = flags.action == "recover" || flags.action == "bootstrap" || flags.action == "autoscale" ||
+                     flags.action == "acknowledge-loss";
   if (!alone || flags.arguments.empty()) return "";
   return absl::StrCat("'cluster ", flags.action, "' takes no argument '", flags.arguments[0], "'");
 }
@@ -115,8 +117,12 @@ void DeclareClusterCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<ClusterFlags>();
   CLI::App* command = app.add_subcommand("cluster", "Decide about the cluster as a whole");
   std::vector<std::string> actions = TopologyActions();
-  actions.insert(actions.end(), {"autoscale", "bootstrap", "recover", "upgrade"});
-  command->add_option("ACTION", flags->action, "What to do")->required()->check(CLI::IsMember(actions));
+  actions.insert(actions.end(), {"acknowledge-loss", "autoscale", "bootstrap", "recover", "upgrade"});
+  command
+      ->add_option("ACTION", flags->action,
+                   "What to do. acknowledge-loss ends the members' reports of lost partitions, and changes no data")
+      ->required()
+      ->check(CLI::IsMember(actions));
   command->add_option(
       "ARGUMENT", flags->arguments,
       "commit: the number of the plan. weight, zone, leave, stay, remove, replace: the member's name. "
@@ -146,6 +152,7 @@ void DeclareClusterCommand(CLI::App& app, Action& chosen) {
       if (flags->action == "recover") return Recover(context, *flags);
       if (flags->action == "bootstrap") return Bootstrap(context, *flags);
       if (flags->action == "autoscale") return RunAutoscale(context, flags->autoscale);
+      if (flags->action == "acknowledge-loss") return RunAcknowledgeLoss(context);
       if (flags->action == "upgrade") return RunUpgrade(context, flags->arguments);
       return RunTopology(context, {flags->action, flags->arguments, flags->force, flags->wait});
     };

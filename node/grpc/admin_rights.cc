@@ -31,6 +31,7 @@ Need NeedOf(const v1::UpgradeRequest& request) {
   if (request.action() == v1::UPGRADE_ACTION_UNSPECIFIED) return {"OrderUpgrade"};
   return {"OrderUpgrade", Role::kAdmin, kAllBuckets, v1::UpgradeAction_Name(request.action())};
 }
+Need NeedOf(const v1::AcknowledgeLossRequest&) { return {"AcknowledgeLoss", Role::kAdmin, kAllBuckets}; }
 
 // A backup holds all data of all buckets.
 Need NeedOf(const v1::BackupRequest& request) {

@@ -11,6 +11,7 @@
 #include "node/grpc/backup_calls.h"
 #include "node/grpc/explain_proto.h"
 #include "node/grpc/figures_proto.h"
+#include "node/grpc/recovery_calls.h"
 #include "node/grpc/status_convert.h"
 #include "node/grpc/topology_calls.h"
 #include "node/grpc/upgrade_calls.h"
@@ -166,13 +167,14 @@ void RecoveryToProto(const RecoverResult& result, v1::RecoverReply* out) {
 }  // namespace
 
 class AdminServer::Service
-    : public v1::Admin::WithCallbackMethod_GetClusterState<v1::Admin::WithCallbackMethod_GetNodeStatus<
-          v1::Admin::WithCallbackMethod_Explain<v1::Admin::WithCallbackMethod_ChangeBucket<
-              v1::Admin::WithCallbackMethod_CompareReplicas<v1::Admin::WithCallbackMethod_Bootstrap<
-                  v1::Admin::WithCallbackMethod_Recover<v1::Admin::WithCallbackMethod_GetPlan<
-                      v1::Admin::WithCallbackMethod_ChangeTopology<v1::Admin::WithCallbackMethod_OrderBackup<
-                          v1::Admin::WithCallbackMethod_GetBackups<v1::Admin::WithCallbackMethod_Diagnose<
-                              v1::Admin::WithCallbackMethod_OrderUpgrade<v1::Admin::Service>>>>>>>>>>>>> {
+    : public v1::Admin::WithCallbackMethod_GetClusterState<
+          v1::Admin::WithCallbackMethod_GetNodeStatus<v1::Admin::WithCallbackMethod_Explain<
+              v1::Admin::WithCallbackMethod_ChangeBucket<v1::Admin::WithCallbackMethod_CompareReplicas<
+                  v1::Admin::WithCallbackMethod_Bootstrap<v1::Admin::WithCallbackMethod_Recover<
+                      v1::Admin::WithCallbackMethod_GetPlan<v1::Admin::WithCallbackMethod_ChangeTopology<
+                          v1::Admin::WithCallbackMethod_OrderBackup<v1::Admin::WithCallbackMethod_GetBackups<
+                              v1::Admin::WithCallbackMethod_Diagnose<v1::Admin::WithCallbackMethod_OrderUpgrade<
+                                  v1::Admin::WithCallbackMethod_AcknowledgeLoss<v1::Admin::Service>>>>>>>>>>>>>> {
  public:
   explicit Service(AdminServer& server) : server_(server) {}
 
@@ -329,6 +331,15 @@ class AdminServer::Service
     if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     OrderUpgradeOf(server_.node_, *request, reply, [reactor] { reactor->Finish(grpc::Status::OK); });
+    return reactor;
+  }
+
+  grpc::ServerUnaryReactor* AcknowledgeLoss(grpc::CallbackServerContext* context,
+                                            const v1::AcknowledgeLossRequest* request,
+                                            v1::AcknowledgeLossReply* reply) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    AcknowledgeLossOf(server_.node_, BudgetOf(*context), reply, [reactor] { reactor->Finish(grpc::Status::OK); });
     return reactor;
   }
 
