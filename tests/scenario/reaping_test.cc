@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "core/model/versions/object_builder.h"
 #include "membership/topology/lost_member.h"
 #include "tests/sim/scene.h"
 
@@ -68,6 +69,24 @@ TEST(ReapingTest, H2AKeyLivesAgainAfterItsReaping) {
   EXPECT_EQ(values, (Values{"new", "newer"}));
   s.Run(seconds(30));
   EXPECT_TRUE(s.OwnersEqual("k"));
+  EXPECT_EQ(s.Troubles(), Values());
+}
+
+// The store gets one write for both, whose vector lacks that of the erased record. That is no violation of I6.
+TEST(ReapingTest, I6AnErasureAndTheNextWriteMayShareABatch) {
+  Scene s({.nodes = 3});
+  PutAndDelete(s, "k");
+  const RecordKey key = s.At("k");
+  const uint64_t hash = RecordHash(s.node(1).TreeKey(), key.bucket, key.key, s.Record(1, "k").Encode());
+  Object next;
+  ObjectBuilder::Add(next, {.dot = {{StoreId(9), Lifetime(1), 1}, 1}, .value = "new"});
+  s.node(1).OnEachShard([&](Shard& shard) {
+    shard.replica().Erase(key, hash, Sync::kLater, [](const auto& erased) { EXPECT_TRUE(erased.value_or(false)); });
+    shard.replica().Merge({.key = key, .epoch = s.ring().Epoch(key.partition), .object = next.Encode()},
+                          [](const auto& merged) { EXPECT_TRUE(merged.ok()); });
+  });
+  s.Run(std::chrono::milliseconds(100));
+  EXPECT_EQ(s.Record(1, "k"), next);
   EXPECT_EQ(s.Troubles(), Values());
 }
 

@@ -334,10 +334,8 @@ void MonitoredEngine::Plant(CommitItem* item) {
 void MonitoredEngine::Commit(std::vector<CommitItem> items, Executor& loop, CommitDone done) {
   std::vector<std::pair<std::string, VersionVector>> written;
   for (CommitItem& item : items) {
-    if (item.erase) {
-      monitor_.OnErase(node_, item.key, *ring_());
-      continue;
-    }
+    if (item.erase || item.follows_erase) monitor_.OnErase(node_, item.key, *ring_());
+    if (item.erase) continue;
     if (auto other = overwrites_.extract(item.key.key)) item.record.object = std::move(other.mapped());
     absl::StatusOr<Object> object = Object::Decode(item.record.object);
     if (!object.ok()) continue;
