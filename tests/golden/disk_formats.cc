@@ -262,6 +262,19 @@ absl::StatusOr<std::string> RecoveringAgain(const std::string& bytes) {
   return notes.Read("recovering");
 }
 
+std::string SampleRebuilds() {
+  const RecoveryRecord record{.recovering = {},
+                              .unconfirmed = {{PartitionId(5), {MemberId(2), MemberId(3)}}},
+                              .unsourced = {PartitionId(5)},
+                              .lost = {PartitionId(0), PartitionId(16'383)}};
+  return record.EncodeDetails();
+}
+
+absl::StatusOr<std::string> RebuildsAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const RecoveryRecord record, RecoveryRecord::DecodeDetails(bytes));
+  return record.EncodeDetails();
+}
+
 constexpr size_t kErasOfNote = 128;
 
 std::string SampleEras() {
@@ -313,6 +326,7 @@ constexpr GoldenFormat kFormats[] = {
     {"identity", SampleIdentity, IdentityAgain},
     {"first-start", FirstStartNote, FirstStartAgain},
     {"recovering", SampleRecovering, RecoveringAgain},
+    {"rebuilds", SampleRebuilds, RebuildsAgain},
     {"eras", SampleEras, ErasAgain},
     {"backup-manifest", SampleManifest, DecodeAndEncode<BackupManifest>},
 };

@@ -8,6 +8,7 @@
 #include "core/model/membership/swim_message.h"
 #include "core/model/messages/seek_message.h"
 #include "core/model/ring/slot.h"
+#include "core/model/trees/recovery_record.h"
 #include "core/model/upgrade/level_message.h"
 #include "core/model/versions/context.h"
 #include "henge/v1/peer.pb.h"
@@ -216,6 +217,7 @@ absl::StatusOr<std::string> CallAgain(const std::string& bytes) {
 
 absl::StatusOr<PeerReply> MergeAnswer() { return MergeReply{uint64_t{1} << 50}; }
 absl::StatusOr<PeerReply> ReadAnswer() { return ReadReply{true, false, "object", Mark{Lifetime(3), 4, 5}, 99}; }
+absl::StatusOr<PeerReply> UnconfirmedAnswer() { return ReadReply{.era = Era(3), .awaits = MemberId(2)}; }
 absl::StatusOr<PeerReply> ForwardAnswer() { return ForwardReply{SampleClientReply()}; }
 absl::StatusOr<PeerReply> ScanAnswer() {
   return ScanReply{{{SampleRecordKey("a"), "object a"}, {SampleRecordKey("b"), "object b"}}, "next", true};
@@ -302,6 +304,11 @@ absl::StatusOr<std::string> ClientReplyAgain(const std::string& bytes) {
   return EncodeClientReply(reply);
 }
 
+absl::StatusOr<std::string> LossCallAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const LossCall call, DecodeLossCall(bytes));
+  return EncodeLossCall(call);
+}
+
 constexpr GoldenFormat kFormats[] = {
     {"peer-frame", SampleFrame, ProtoAgain<v1::PeerFrame>},
     {"join-request", SampleJoin, ProtoAgain<v1::JoinRequest>},
@@ -315,6 +322,7 @@ constexpr GoldenFormat kFormats[] = {
     {"lease-call", Call<SampleLease>, CallAgain},
     {"merge-answer", Answer<MergeAnswer>, AnswerAgain},
     {"read-answer", Answer<ReadAnswer>, AnswerAgain},
+    {"read-answer-unconfirmed", Answer<UnconfirmedAnswer>, AnswerAgain},
     {"forward-answer", Answer<ForwardAnswer>, AnswerAgain},
     {"scan-answer", Answer<ScanAnswer>, AnswerAgain},
     {"control-answer", Answer<ControlAnswer>, AnswerAgain},
@@ -344,6 +352,8 @@ constexpr GoldenFormat kFormats[] = {
     {"seek-answer", [] { return SeekAnswer{300}.Encode(); }, DecodeAndEncode<SeekAnswer>},
     {"level-question", [] { return SampleLevelCall().Encode(); }, DecodeAndEncode<LevelCall>},
     {"level-answer", [] { return SampleLevels().Encode(); }, DecodeAndEncode<MemberLevels>},
+    {"loss-question", [] { return EncodeLossCall(LossCall::kAcknowledge); }, LossCallAgain},
+    {"loss-answer", [] { return LossReport{.whole = 0b110, .lost = 0b100}.Encode(); }, DecodeAndEncode<LossReport>},
     {"reap-question", SampleReapRequest, ReapRequestAgain},
     {"reap-answer", SampleReapReply, ReapReplyAgain},
     {"client-request", [] { return EncodeClientRequest(SampleClientRequest()); }, ClientRequestAgain},
