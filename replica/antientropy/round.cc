@@ -253,7 +253,12 @@ bool Round::IsLeft(PartitionId partition, const std::vector<uint32_t>& at_peer) 
 
 void Round::PartitionEqual(PartitionId partition) {
   if (core_->watch.size() > 0) core_->watch.PartitionIsEqual(peer_, partition);
-  if (!core_->recovery.empty()) EndExchange(partition);
+  if (core_->recovery.empty()) return;
+  if (roots_.contains(partition)) {
+    differ_.insert(partition);  // it differed a moment ago, so the peer may have lost its records since
+  } else {
+    EndExchange(partition);
+  }
 }
 
 // Another new owner may lack the same records.

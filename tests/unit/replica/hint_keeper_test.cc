@@ -69,6 +69,23 @@ TEST(HintKeeperTest, ADuplicateDuringTheRemovalIsWrittenAnew) {
   EXPECT_EQ(rig.Durable(), kOne) << "an acknowledged copy must exist";
 }
 
+TEST(HintKeeperTest, P24AReadWaitsForTheErasAndSkipsHintsFromBelowTheFloor) {
+  ReapBooks books;
+  HintRig rig;
+  rig.keeper->HeedReaping(&books, [](PartitionId) {});
+  ASSERT_TRUE(rig.StoreNow(rig.HintOf(kOne)).ok());
+  books.doubts.DoubtAll();
+  std::optional<absl::StatusOr<ReadReply>> read;
+  rig.keeper->Read(rig.key, [&read](absl::StatusOr<ReadReply> reply) { read = std::move(reply); });
+  rig.loop.Run();
+  EXPECT_FALSE(read.has_value());
+  books.eras.Set(rig.key.partition, {.known = Era(1), .era = Era(1), .floor = Era(1)});
+  books.doubts.Compared();
+  rig.loop.Run();
+  ASSERT_TRUE(read.has_value() && read->ok());
+  EXPECT_FALSE((*read)->found);
+}
+
 TEST(HintKeeperTest, P19AMemberThatLeavesTakesNoHintsOnceItOwnsNothing) {
   HintRig rig;
   const auto leave = [](ClusterState* state) { state->members[0].status = MemberStatus::kLeaving; };

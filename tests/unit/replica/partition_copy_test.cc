@@ -54,6 +54,42 @@ class CopyCluster : public ShardCluster {
 // Keys of one partition.
 RecordKey Together(int i) { return Key("{p}" + std::to_string(i)); }
 
+// Tells that all copies of its node are whole, or none.
+struct LossTeller : PeerHandler {
+  void Handle(MemberId, PeerRequest, MonotonicTime, ReplyFn reply) override {
+    LossReport report;
+    if (whole) report.whole.set();
+    reply(PeerReply(ControlReply{report.Encode()}));
+  }
+  bool whole = true;
+};
+
+// The only other owner starts on an empty disk after it has shown its roots, or after it has shown its branches.
+TEST(PartitionCopy, P15APeerThatLosesItsDiskDuringTheRoundIsNoSource) {
+  for (const bool during_copy : {false, true}) {
+    ShardCluster cluster({.members = 2, .trees = true});
+    const RecordKey key = Together(0);
+    cluster.node(2).engine.records[key] = {.object = MakeObject({{.store = 2, .counter = 1, .value = "v"}}).Encode()};
+    LossTeller teller;
+    cluster.node(2).shard->ServeControl(&teller);
+    const auto wipe = [&] {
+      cluster.node(2).engine.records.clear();
+      teller.whole = false;
+    };
+    int calls = 0;
+    cluster.tree_parameters = [&](TreeParameters*) {
+      if (++calls != 3) return;
+      // The second step runs after the peer has answered this call.
+      during_copy ? cluster.loop.Post([&] { cluster.loop.Post(wipe); }) : wipe();
+    };
+    cluster.node(1).shard->MarkRecovering({key.partition});
+    cluster.node(1).shard->StartAntiEntropy();
+    cluster.loop.Pass(seconds(5));
+    EXPECT_THAT(cluster.node(1).engine.records, IsEmpty());
+    EXPECT_THAT(cluster.node(1).without_source, ElementsAre(key.partition)) << during_copy;
+  }
+}
+
 // A partition of which much is missing comes in pages. What this node has is neither sent again nor lost (P29).
 TEST(PartitionCopy, P29ACopyBringsOnlyWhatIsMissing) {
   constexpr int kRecords = 300;

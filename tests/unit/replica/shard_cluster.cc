@@ -47,6 +47,7 @@ ShardCluster::Node::Node(ShardCluster& cluster, uint32_t id)
 ShardCluster::Node::~Node() = default;
 
 void ShardCluster::Node::Note(RecoveryNews news) {
+  without_source.insert(without_source.end(), news.lost.begin(), news.lost.end());
   if (!news.whole.empty()) whole = std::move(news.whole);
   for (const auto& [partition, heard] : news.unconfirmed) unconfirmed.push_back(partition);
 }

@@ -66,6 +66,7 @@ struct ShardCluster::Node {
   FakeStoreEngine engine;
   std::vector<PartitionId> whole;  // as reported last
   std::vector<PartitionId> unconfirmed;
+  std::vector<PartitionId> without_source;  // reported as lost for good
   std::vector<PartitionId> lost;
   std::unique_ptr<Shard> shard;  // null: the process is gone
 };
