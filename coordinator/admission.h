@@ -35,9 +35,9 @@ class Admission {
   Admission& operator=(const Admission&) = delete;
 
   // If nothing else is in flight, a request is admitted even if it alone exceeds the limit of bytes. Otherwise it could
-  // never run.
-  Ticket Enter(size_t bytes) {
-    const bool full = count_ >= count_max_ || (count_ > 0 && bytes_ + bytes > bytes_max_);
+  // never run. `waiting` of those in flight don't count, because they have a limit of their own.
+  Ticket Enter(size_t bytes, int waiting = 0) {
+    const bool full = count_ - waiting >= count_max_ || (count_ > 0 && bytes_ + bytes > bytes_max_);
     if (full) return Ticket(nullptr, 0);
     ++count_;
     bytes_ += bytes;

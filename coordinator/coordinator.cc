@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/bounded_read.h"
 #include "coordinator/coordinator_core.h"
 #include "coordinator/forward_round.h"
 #include "coordinator/get_operation.h"
@@ -62,12 +63,13 @@ absl::Status NoOwnerError(const CoordinatorCore& core) {
                    core.ring->version().value(), "; refresh the ring and ask an owner"));
 }
 
-Task<ClientReply> Run(CorePtr core, ClientRequest request, Via via, MonotonicTime now) {
+Task<ClientReply> Run(CorePtr core, ClientRequest request, Via via, MonotonicTime now, ReplyOutlet* outlet) {
   absl::StatusOr<CheckedRequest> checked = CheckRequest(request, *core->ring, core->options, now);
   if (!checked.ok()) return AtOnce(MakeReply(*core, checked.status(), MutationOutcome::kNotApplied));
   if (IsMutation(request.op) && request.op_id.IsNone()) {
     request.op_id = {core->env.random.Next64(), core->env.random.Next64()};
   }
+  if (!IsMutation(request.op)) checked->outlet = outlet;
   const bool owner = core->ring->IsOwner(checked->key.partition, core->options.self);
   // P37: an owner that takes no write is down to a sloppy one; another member coordinates it, if there is any.
   const bool refuses = owner && via == Via::kClient && IsMutation(request.op) && !checked->strict &&
@@ -75,6 +77,9 @@ Task<ClientReply> Run(CorePtr core, ClientRequest request, Via via, MonotonicTim
                        !core->local.AdmitWrite(request.op == ClientOp::kDelete).ok();
   if (refuses) return RunForward(std::move(core), std::move(request), *std::move(checked));
   if (!owner) {
+    if (via == Via::kClient && checked->outlet != nullptr) {
+      return ForwardGetWithinBudget(std::move(core), std::move(request), *std::move(checked), RunForward);
+    }
     if (via == Via::kClient) return RunForward(std::move(core), std::move(request), *std::move(checked));
     if (via == Via::kForwarded) return AtOnce(MakeReply(*core, NoOwnerError(*core), MutationOutcome::kNotApplied));
     if (checked->strict || core->hints == nullptr) {
@@ -120,10 +125,12 @@ class Coordinator::Impl {
   }
   ~Impl() {
     core_->scope = nullptr;
+    core_->reading.Stop();
+    core_->forwarding.Stop();
     core_->reads_of_turn.clear();  // they hold the core
   }
 
-  void Handle(ClientRequest request, Via via, ReplyFn reply, Duration waited) {
+  void Handle(ClientRequest request, Via via, ReplyFn reply, Duration waited, ReplyOutlet* outlet) {
     reply = ForWholeCall(request, via, std::move(reply));
     if (draining_) {
       return reply(NotBegun(absl::UnavailableError("this node is shutting down: ask another one")));
@@ -134,18 +141,23 @@ class Coordinator::Impl {
     }
     const MonotonicTime now = core_->env.clock.Now();
     if (via == Via::kClient && !MayCome(request, waited, now)) return Refuse(std::move(reply));
-    Admission::Ticket ticket = core_->admission.Enter(BytesOf(request));
+    Admission::Ticket ticket = core_->admission.Enter(BytesOf(request), WaitingForMemory());
     if (!ticket.admitted()) return Refuse(std::move(reply));
     core_->figures.requests.Count(request.op);
     core_->hedge_budget.OnRequest();
     core_->retry_budget.OnRequest();
-    if (!scope_.Spawn(Serve(std::move(request), via, std::move(reply), std::move(ticket), begun_.Begin(), now))) {
+    if (!scope_.Spawn(
+            Serve(std::move(request), via, std::move(reply), std::move(ticket), begun_.Begin(), now, outlet))) {
       core_->env.tracer.Event(Severity::kError, "RequestDropped", {});
     }
   }
 
   void Drain(Closure idle) {
     draining_ = true;
+    // They may wait for a client that reads nothing.
+    for (ReadBudget* budget : {&core_->reading, &core_->forwarding}) {
+      budget->Close(absl::UnavailableError("this node is shutting down: ask another one"));
+    }
     scope_.Close(std::move(idle));
   }
 
@@ -153,6 +165,7 @@ class Coordinator::Impl {
     CoordinatorFigures figures = core_->figures;
     figures.in_flight = static_cast<uint64_t>(core_->admission.count());
     figures.in_flight_max = static_cast<uint64_t>(queue_limit_.limit());
+    figures.memory_waits += core_->reading.waits() + core_->forwarding.waits();
     return figures;
   }
 
@@ -179,9 +192,12 @@ class Coordinator::Impl {
     return request.budget > Duration{0};
   }
 
+  // These requests take no place from others: one client that doesn't read its replies could take all.
+  int WaitingForMemory() const { return static_cast<int>(core_->reading.waiting() + core_->forwarding.waiting()); }
+
   // Whether the queue before this shard is short enough for one more request.
   bool MayCome(const ClientRequest& request, Duration waited, MonotonicTime now) {
-    const int in_flight = core_->admission.count();
+    const int in_flight = core_->admission.count() - WaitingForMemory();
     queue_limit_.Observe(waited, in_flight, now);
     return queue_limit_.Admits(IsMutation(request.op) ? QueueLimit::Work::kWrite : QueueLimit::Work::kRead, in_flight);
   }
@@ -202,9 +218,9 @@ class Coordinator::Impl {
 
   // Owns the place in the bounds for as long as the request is in flight. This object outlives it.
   Task<void> Serve(ClientRequest request, Via via, ReplyFn reply, [[maybe_unused]] Admission::Ticket ticket,
-                   RequestAges::Token begun, MonotonicTime began_at) {
+                   RequestAges::Token begun, MonotonicTime began_at, ReplyOutlet* outlet) {
     [[maybe_unused]] const RequestAges::Token age = core_->BeginAge();
-    ClientReply result = co_await Run(core_, std::move(request), via, began_at);
+    ClientReply result = co_await Run(core_, std::move(request), via, began_at, outlet);
     core_->figures.durations.Observe(core_->env.clock.Now() - began_at);
     Count(result, &core_->figures);
     reply(std::move(result));
@@ -253,8 +269,8 @@ void Coordinator::HearVerdict(MemberId member, bool disqualified) {
   impl_->core().health.OnVerdict(member, disqualified, impl_->core().env.clock.Now());
 }
 
-void Coordinator::Handle(ClientRequest request, Via via, ReplyFn reply, Duration waited) {
-  impl_->Handle(std::move(request), via, std::move(reply), waited);
+void Coordinator::Handle(ClientRequest request, Via via, ReplyFn reply, Duration waited, ReplyOutlet* outlet) {
+  impl_->Handle(std::move(request), via, std::move(reply), waited, outlet);
 }
 
 void Coordinator::Drain(Closure idle) { impl_->Drain(std::move(idle)); }

@@ -25,6 +25,7 @@
 #include "core/runtime/environment.h"
 #include "core/runtime/local_hints.h"
 #include "core/runtime/local_replica.h"
+#include "core/runtime/read_budget.h"
 
 namespace henge {
 
@@ -33,7 +34,7 @@ struct CoordinatorOptions {
   Duration budget_default = std::chrono::seconds(5);
   Duration budget_max = std::chrono::seconds(60);
   int in_flight_max = 4096;                                      // requests of clients at once in this shard
-  size_t in_flight_bytes_max = size_t{64} << 20;                 // of keys and values
+  size_t in_flight_bytes_max = size_t{64} << 20;                 // of keys and values; of large records that are read
   double hedge_share = 0.1;                                      // hedged attempts per request, at most
   double retry_share = 0.1;                                      // internal retries per request, at most
   Duration hedge_delay_initial = std::chrono::milliseconds(20);  // until a replica's own p95 is known
@@ -83,6 +84,7 @@ struct CoordinatorFigures : FigureSet {
   Gauge in_flight_max{this, "henge_requests_in_flight_max",
                       "Requests that may be in flight now; fewer while they wait for long before they are begun."};
   Counter refused{this, "henge_requests_refused_total", "Requests refused because too many were in flight."};
+  Counter memory_waits{this, "henge_read_memory_waits_total", "Times that a read of a large record waited for memory."};
   Counter quorum_failures{this, "henge_coordinator_quorum_failures_total", "Requests that ended as UNAVAILABLE."};
   Counter deadline_exceeded{this, "henge_deadline_exceeded_total", "Requests that ended at their deadline."};
   ErrorCounters errors{this};
@@ -142,9 +144,10 @@ class Coordinator {
 
   // Serves one request of a client, or of a peer. `reply` runs exactly once, on the loop, at the latest shortly after
   // the time limit of the request. `waited` is the time between the arrival of a client's request at the node and this
-  // call.
+  // call. A get of a large record waits until `outlet`, which lives until the reply, has room for it.
   using ReplyFn = absl::AnyInvocable<void(ClientReply)>;
-  void Handle(ClientRequest request, Via via, ReplyFn reply, Duration waited = Duration{0});
+  void Handle(ClientRequest request, Via via, ReplyFn reply, Duration waited = Duration{0},
+              ReplyOutlet* outlet = nullptr);
 
   // Refuses new requests (UNAVAILABLE). `idle` runs when the last request has been answered.
   void Drain(Closure idle);

@@ -33,6 +33,8 @@ CoordinatorCore::CoordinatorCore(CoordinatorOptions options_in, ShardEnvironment
       hints(hints_in),
       ring(std::move(ring_in)),
       admission(options.in_flight_max, options.in_flight_bytes_max),
+      reading(env.clock, env.executor, options.in_flight_bytes_max),
+      forwarding(env.clock, env.executor, options.in_flight_bytes_max),
       repairs(kRepairsMax, kRepairBytesMax),
       persisting(options.persisting_max, kPersistingBytesMax),
       lingering(kLingeringMax, kLingeringBytesMax),

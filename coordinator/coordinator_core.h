@@ -87,9 +87,11 @@ struct CoordinatorCore : std::enable_shared_from_this<CoordinatorCore> {
   RepeatGuard verdicts_said;
   std::map<std::string, uint64_t> verdicts_unsaid;  // since the last line, by the same text as in verdicts_said
   Admission admission;
-  Admission repairs;     // of replicas that were behind, in the background
-  Admission persisting;  // rounds that ask again because their quorum is out of reach
-  Admission lingering;   // records of writes that were acked, kept until each owner has its copy or a hint
+  ReadBudget reading;     // large records that rounds have read
+  ReadBudget forwarding;  // large replies that other coordinators are to send
+  Admission repairs;      // of replicas that were behind, in the background
+  Admission persisting;   // rounds that ask again because their quorum is out of reach
+  Admission lingering;    // records of writes that were acked, kept until each owner has its copy or a hint
   ReplicaHealth health;
   ShareBudget hedge_budget;
   ShareBudget retry_budget;
@@ -101,6 +103,7 @@ struct CoordinatorCore : std::enable_shared_from_this<CoordinatorCore> {
 
   // Reads that began in this turn, and whose local record may be only on the disk (ReadRound).
   std::vector<std::shared_ptr<ReadRound>> reads_of_turn;
+  int early_reads = 0;  // rounds that have asked peers for a record of unknown size (BoundedRead::MayAskEarly)
   uint32_t turns_with_reads = 0;  // wraps around
 };
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/bounded_read.h"
 #include "coordinator/read_round.h"
 #include "coordinator/replies.h"
 #include "coordinator/write_round.h"
@@ -68,8 +69,15 @@ Task<ClientReply> RunGet(CorePtr core, CheckedRequest request) {
                       .as_fallback = request.as_fallback,
                       .stand_ins_suffice = true,
                       .patient = request.patient};
-  std::shared_ptr<ReadRound> round = ReadRound::Start(core, std::move(request.key), plan, request.deadline);
-  const Verdict verdict = co_await round->done();
+  BoundedRead read(core, request.outlet);
+  Verdict verdict = Verdict::kPending;
+  if (read.Start(std::move(request.key), plan, request.deadline)) verdict = co_await read.round()->done();
+  if (read.lacks_room()) {
+    absl::StatusOr<Verdict> ended = co_await read.RunWithRoom(plan, request.deadline);
+    if (!ended.ok()) co_return NoRoomReply(*core, std::move(ended).status());
+    verdict = *ended;
+  }
+  ReadRound* const round = read.round();
   if (verdict != Verdict::kMet) {
     ClientReply failed = MakeReply(*core, ReadError(verdict, request.quorum, *round), MutationOutcome::kNotApplied);
     AddFacts(request, *round, &failed);

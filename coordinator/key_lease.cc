@@ -5,8 +5,8 @@
 
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
+#include "coordinator/bounded_read.h"
 #include "coordinator/patience.h"
-#include "coordinator/read_round.h"
 #include "coordinator/replies.h"
 #include "core/model/quorum/key_leases.h"
 #include "core/model/quorum/tally.h"
@@ -100,11 +100,12 @@ Completion<Answers> Ask(const CorePtr& core, LeaseRequest request, MonotonicTime
 // Whether a majority of the owners can be read, with the patience that the client has.
 Task<absl::Status> CheckReach(CorePtr core, CheckedRequest request) {
   const ReadPlan plan{.needed = request.majority, .strict = true, .patient = request.patient};
-  std::shared_ptr<ReadRound> round = ReadRound::Start(core, request.key, plan, request.apply_by);
-  const Verdict verdict = co_await round->done();
-  if (verdict == Verdict::kMet) co_return absl::OkStatus();
-  co_return QuorumError(verdict == Verdict::kPending, /*needed=*/1,
-                        absl::StrCat("the lease on the key needs a majority of its owners: ", round->Describe()));
+  BoundedRead read(core);
+  const absl::StatusOr<Verdict> verdict = co_await read.Run(request.key, plan, request.apply_by);
+  if (!verdict.ok() || *verdict == Verdict::kMet) co_return verdict.status();
+  co_return QuorumError(
+      *verdict == Verdict::kPending, /*needed=*/1,
+      absl::StrCat("the lease on the key needs a majority of its owners: ", read.round()->Describe()));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/bounded_read.h"
 #include "coordinator/key_lease.h"
 #include "coordinator/op_lookup.h"
 #include "coordinator/read_round.h"
@@ -179,7 +180,7 @@ Task<ClientReply> RunOnce(CorePtr core, ClientRequest request, CheckedRequest ch
                       .for_context = covers_what_is_read,
                       .if_unchanged = request.if_unchanged};
     absl::StatusOr<Lookup> lookup = co_await LookUp(core, checked, query);
-    if (!lookup.ok()) co_return MakeReply(*core, lookup.status(), MutationOutcome::kNotApplied);
+    if (!lookup.ok()) co_return NoRoomReply(*core, lookup.status());
     if (lookup->found.has_value()) {
       ++core->figures.op_id_hits;  // P8: it is not minted again
       absl::StatusOr<Object> object = Object::Decode(*lookup->found->object);
@@ -302,14 +303,16 @@ Task<ClientReply> RunConfirmed(CorePtr core, ClientRequest request, CheckedReque
   absl::Status failed = absl::UnavailableError("this node ceased to own the key");
   // P25: else the read would count this node beside the owners of the next step.
   if (core->ring->IsOwner(key.partition, core->options.self)) {
-    std::shared_ptr<ReadRound> round = ReadRound::Start(core, key, plan, deadline);
-    const Verdict verdict = co_await round->done();
-    if (verdict == Verdict::kMet) {
+    BoundedRead read(core);
+    const absl::StatusOr<Verdict> verdict = co_await read.Run(key, plan, deadline);
+    const ReadRound* const round = read.round();
+    if (verdict.ok() && *verdict == Verdict::kMet) {
       core->writers.Note(round->merged(), /*settled=*/static_cast<int>(round->Holders().size()) >= plan.needed);
       reply.siblings = SiblingsAfter(round->merged(), WallMs(*core), op_id, seen);
       co_return reply;
     }
-    failed = QuorumError(verdict == Verdict::kPending, /*needed=*/1, round->Describe());
+    failed = verdict.ok() ? QuorumError(*verdict == Verdict::kPending, /*needed=*/1, round->Describe())
+                          : absl::UnavailableError(verdict.status().message());
   }
   reply.status = absl::Status(
       failed.code(),
@@ -355,8 +358,11 @@ Task<ClientReply> RunTouch(CorePtr core, ClientRequest request, CheckedRequest c
                       .as_fallback = checked.as_fallback,
                       .stand_ins_suffice = true,
                       .patient = checked.patient};
-  std::shared_ptr<ReadRound> round = ReadRound::Start(core, checked.key, plan, checked.deadline);
-  const Verdict verdict = co_await round->done();
+  BoundedRead read(core);
+  const absl::StatusOr<Verdict> ended = co_await read.Run(checked.key, plan, checked.deadline);
+  if (!ended.ok()) co_return NoRoomReply(*core, ended.status());
+  const ReadRound* const round = read.round();
+  const Verdict verdict = *ended;
   absl::StatusOr<FoundOp> touched =
       verdict == Verdict::kMet ? Touched(*core, request, checked, *round)
                                : QuorumError(verdict == Verdict::kPending, /*needed=*/1,

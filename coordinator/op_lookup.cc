@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/bounded_read.h"
 #include "coordinator/read_round.h"
 #include "coordinator/replies.h"
 #include "core/model/versions/read_edge.h"
@@ -14,8 +15,11 @@ Task<absl::StatusOr<Lookup>> LookUp(CorePtr core, CheckedRequest request, Lookup
   plan.absent_hint_counts = request.as_fallback && !query.for_context;
   plan.stand_ins_suffice = request.as_fallback && query.for_context;
   plan.patient = request.patient;
-  std::shared_ptr<ReadRound> round = ReadRound::Start(core, request.key, plan, request.deadline);
-  const Verdict verdict = co_await round->done();
+  BoundedRead read(core);
+  const absl::StatusOr<Verdict> ended = co_await read.Run(request.key, plan, request.deadline);
+  if (!ended.ok()) co_return ended.status();
+  const ReadRound* const round = read.round();
+  const Verdict verdict = *ended;
   if (verdict != Verdict::kMet) {
     co_return QuorumError(verdict == Verdict::kPending, /*needed=*/1,
                           absl::StrCat("the read before the write failed: ", round->Describe()));
@@ -40,6 +44,7 @@ Task<absl::StatusOr<Lookup>> LookUp(CorePtr core, CheckedRequest request, Lookup
   const int64_t now_ms = core->env.clock.WallNow().time_since_epoch().count();
   FoundOp found;
   found.object = std::make_shared<const std::string>(round->merged_bytes());
+  found.room = read.TakeRoom();
   found.era = round->era();
   found.holders = round->Holders();
   found.siblings_live = static_cast<uint32_t>(VisibleAt(merged, now_ms).size());

@@ -31,6 +31,7 @@ struct FoundOp {
   absl::InlinedVector<MemberId, 4> holders;  // have it durably
   uint32_t siblings_live = 0;
   std::optional<Context> next_context;
+  std::shared_ptr<void> room;  // the share of a large `object` in the memory for reads
 };
 
 struct Lookup {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/bounded_read.h"
 #include "coordinator/fallbacks.h"
 #include "coordinator/probe.h"
 #include "coordinator/replies.h"
@@ -93,7 +94,9 @@ void ReadRound::ReadLocally() {
 }
 
 void ReadRound::OnTurnEnd() {
-  if (!peers_asked_ && !core_->stopped()) AskPeers();
+  if (peers_asked_ || core_->stopped()) return;
+  if (plan_.bound == nullptr || plan_.bound->MayAskEarly()) return AskPeers();
+  if (!timer_.has_value()) SetTimer(shared_from_this(), NextWake());
 }
 
 void ReadRound::AskPeers() {
@@ -198,6 +201,25 @@ void ReadRound::OnDue() {
   SetTimer(shared_from_this(), NextWake());
 }
 
+bool ReadRound::EndsForMemory(const absl::StatusOr<ReadReply>& reply) {
+  if (plan_.bound == nullptr || !reply.ok() || plan_.bound->Cover(reply->object.size())) return false;
+  peers_asked_ = true;
+  Finish(Verdict::kPending);
+  return true;
+}
+
+// The calls to a replica that hangs keep the round alive until their deadline.
+void ReadRound::Leave() {
+  plan_.bound = nullptr;
+  size_t bytes = 0;
+  for (const Version& version : versions_) bytes += version.bytes.size();
+  if (!finished_ || bytes <= ReadBudget::kSmallRecordBytes) return;
+  const bool awaits_more = std::any_of(book_.begin(), book_.end(), [](const Attempt& one) { return one.IsOpen(); });
+  if (repairing_ && awaits_more && kept_.emplace(core_->repairs.Enter(bytes)).admitted()) return;
+  repairing_ = false;
+  versions_.clear();
+}
+
 void ReadRound::OnLocal(absl::StatusOr<ReadReply> reply) {
   // A repeated read may be answered twice. "The same" of a peer means the first answer, whose digest it was told.
   if (core_->stopped() || book_[0].state == State::kAnswered) return;
@@ -207,6 +229,7 @@ void ReadRound::OnLocal(absl::StatusOr<ReadReply> reply) {
     OnLateAnswer(0, std::move(reply));
     return;
   }
+  if (EndsForMemory(reply)) return;
   Record(0, std::move(reply));
   // The record of an owner is there, so that the peers can be told its digest.
   if (tally_.verdict() == Verdict::kPending) AskPeers();
@@ -237,6 +260,7 @@ void ReadRound::OnPeer(size_t index, absl::StatusOr<PeerReply> peer_reply) {
     OnLateAnswer(index, std::move(reply));
     return;
   }
+  if (EndsForMemory(reply)) return;
   Record(index, std::move(reply));
   // A failure is replaced by the next owner at once.
   if (book_[index].state == State::kFailed && tally_.verdict() == Verdict::kPending) AskPeers();

@@ -25,6 +25,8 @@
 
 namespace henge {
 
+class BoundedRead;
+
 // The quorum of a read, and the role of its coordinator.
 struct ReadPlan {
   int needed = 1;  // R
@@ -33,6 +35,7 @@ struct ReadPlan {
   bool absent_hint_counts = false;  // to find out whether any node in reach knows an op_id
   bool stand_ins_suffice = false;   // if no owner answers, the hints of fallbacks are the result (P14)
   bool patient = false;             // the client asks no other node
+  BoundedRead* bound = nullptr;     // says whether there is memory for an answer; set by it
 };
 
 class ReadRound : public RequestRound, public std::enable_shared_from_this<ReadRound> {
@@ -66,6 +69,9 @@ class ReadRound : public RequestRound, public std::enable_shared_from_this<ReadR
   // late are among them (H25).
   void Repair();
 
+  // The operation needs the result no longer. A large one stays for late answers only if the limit of repairs has room.
+  void Leave();
+
   // Called at the end of the turn: a read whose local record is only on the disk now asks its peers.
   void OnTurnEnd();
 
@@ -90,6 +96,8 @@ class ReadRound : public RequestRound, public std::enable_shared_from_this<ReadR
   void AskAgain();
   bool NotToWaitFor(MemberId member) const;
   void OnDue();
+  // Ends the round if there is no memory for `reply`.
+  bool EndsForMemory(const absl::StatusOr<ReadReply>& reply);
   void OnLocal(absl::StatusOr<ReadReply> reply);
   void OnPeer(size_t index, absl::StatusOr<PeerReply> reply);
   void OnLateAnswer(size_t index, absl::StatusOr<ReadReply> reply);
@@ -121,6 +129,7 @@ class ReadRound : public RequestRound, public std::enable_shared_from_this<ReadR
   bool peers_asked_ = false;
   bool fallbacks_loaded_;
   bool repairing_ = false;
+  std::optional<Admission::Ticket> kept_;  // of a large result, after Leave()
   Completion<Verdict> done_;
 };
 

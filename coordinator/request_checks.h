@@ -27,6 +27,7 @@ struct CheckedRequest {
   bool as_fallback = false;  // this node is no owner, and coordinates all the same (P12); set by the coordinator
   OpId op_id;                // the request's
   uint64_t ttl_ms = 0;       // of the request or else of the bucket, unless the request has expires_at_ms; 0 = never
+  ReplyOutlet* outlet = nullptr;  // of the reply, if it may have to wait for room; set by the coordinator
 };
 
 // INVALID_ARGUMENT for an empty or too long key, a too long value, or a bad quorum, expiry or context. NOT_FOUND for an

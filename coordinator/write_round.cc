@@ -358,6 +358,7 @@ void WriteRound::Decide() {
 void WriteRound::Finish(WriteEnd end) {
   finished_ = true;
   CeaseToRepeat();
+  if (minted_.has_value()) minted_->room.reset();  // a record that lingers has a limit of its own
   const bool met = end.verdict == Verdict::kMet && end.not_minted.ok() && !end.amnesia;
   if (met && tally_.primaries() < tally_.needed()) {
     core_->env.tracer.Event(Severity::kDebug, "AckLeansOnHint",

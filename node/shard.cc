@@ -128,7 +128,7 @@ void Shard::MarkRecovering(const std::vector<PartitionId>& partitions, RecoveryC
   anti_entropy_->Wake();
 }
 
-void Shard::HandleClient(Pass pass, ClientRequest request, Coordinator::ReplyFn reply) {
+void Shard::HandleClient(Pass pass, ClientRequest request, Coordinator::ReplyFn reply, ReplyOutlet* outlet) {
   const MonotonicTime now = clock_.Now();
   bool sampled = false;
   for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_}) {
@@ -137,7 +137,7 @@ void Shard::HandleClient(Pass pass, ClientRequest request, Coordinator::ReplyFn 
   if (sampled) {
     reply = Sampled(std::move(reply), IsMutation(request.op) ? ForegroundKind::kWrite : ForegroundKind::kRead);
   }
-  coordinator_->Handle(std::move(request), Via::kClient, std::move(reply), now - pass.entered_at());
+  coordinator_->Handle(std::move(request), Via::kClient, std::move(reply), now - pass.entered_at(), outlet);
 }
 
 // Shows the budget of the background work how long clients wait.
@@ -180,7 +180,7 @@ absl::Status Shard::CheckMember(MemberId from) {
       absl::StrCat("member ", from.value(), " is not in this cluster: nothing of it is taken or told"));
 }
 
-void Shard::Handle(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply) {
+void Shard::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply, ReplyOutlet* outlet) {
   if (control_ != nullptr && std::holds_alternative<ControlRequest>(request)) {
     control_->Handle(from, std::move(request), deadline, std::move(reply));
     return;
@@ -219,9 +219,10 @@ void Shard::Handle(MemberId from, PeerRequest request, MonotonicTime deadline, R
   ClientRequest& client = forward->request;
   client.budget = client.budget == Duration{0} ? left : std::min(client.budget, left);
   const Via via = forward->as_fallback ? Via::kAsFallback : Via::kForwarded;
-  coordinator_->Handle(std::move(client), via, [reply = std::move(reply)](ClientReply answer) mutable {
+  auto send_back = [reply = std::move(reply)](ClientReply answer) mutable {
     reply(PeerReply(ForwardReply{.reply = std::move(answer)}));
-  });
+  };
+  coordinator_->Handle(std::move(client), via, std::move(send_back), Duration{0}, outlet);
 }
 
 void Shard::UpdateRing(RingPtr ring, Closure settled) {

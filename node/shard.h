@@ -65,8 +65,12 @@ class Shard : public PeerHandler {
   ~Shard() override;
 
   // Loop only, as all of this class.
-  void HandleClient(Pass pass, ClientRequest request, Coordinator::ReplyFn reply);
-  void Handle(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply) override;
+  // `outlet`: as for Coordinator::Handle.
+  void HandleClient(Pass pass, ClientRequest request, Coordinator::ReplyFn reply, ReplyOutlet* outlet = nullptr);
+  void HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply, ReplyOutlet* outlet);
+  void Handle(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply) override {
+    HandlePeer(from, std::move(request), deadline, std::move(reply), nullptr);
+  }
   // `settled`: as for Coordinator::UpdateRing.
   void UpdateRing(RingPtr ring, Closure settled = {});
   StateVersion state_version() const { return ring_->version(); }

@@ -70,7 +70,7 @@ void Replica::Impl::ReadStored(RecordKey key, ReadFn done) {
               });
 }
 
-void Replica::Impl::Merge(MergeRequest request, MergeFn done, bool given_up) {
+void Replica::Impl::Merge(MergeRequest request, MergeFn done, bool given_up, ReadBudget::Ticket room) {
   absl::StatusOr<Object> incoming = Object::Decode(request.object);
   if (!incoming.ok()) {
     ++figures_.undecodable;
@@ -90,31 +90,37 @@ void Replica::Impl::Merge(MergeRequest request, MergeFn done, bool given_up) {
     return;
   }
   RecordKey key = request.key;
-  store_.ReadBase(std::move(key), [this, disk, request = std::move(request), incoming = *std::move(incoming),
-                                   done = std::move(done)](absl::StatusOr<BaseRecord> base) mutable {
-    // An unreadable base is not an absent one: a merge onto nothing would drop its versions.
-    if (!base.ok()) {
-      done(base.status());
-      return;
-    }
-    absl::Status fence = CheckKey(request.key);
-    if (fence.ok()) fence = Fence(request.key.partition, request.epoch);
-    if (fence.ok()) fence = CheckAge(request.key.partition, request.era);
-    if (!fence.ok()) {
-      done(std::move(fence));
-      return;
-    }
-    if (base->object.empty() && IsCondemned(request)) {
-      done(MergeReply{.minter_counter = request.minter.has_value() ? incoming.vv().Get(*request.minter) : 0});
-      return;
-    }
-    // A copy that brings nothing new needs no space. A former holder deletes its record only after this answer (P28).
-    if (!disk.ok() && !RecordIncludes(ring_->ConflictOf(request.key.bucket), base->object, incoming)) {
-      done(std::move(disk));
-      return;
-    }
-    MergeInto(*std::move(base), std::move(request), std::move(incoming), std::move(done));
-  });
+  store_.ReadBase(
+      std::move(key), [this, disk, given_up, request = std::move(request), incoming = *std::move(incoming),
+                       room = std::move(room), done = std::move(done)](absl::StatusOr<BaseRecord> base) mutable {
+        // An unreadable base is not an absent one: a merge onto nothing would drop its versions.
+        if (!base.ok()) {
+          done(base.status());
+          return;
+        }
+        absl::Status fence = CheckKey(request.key);
+        if (fence.ok()) fence = Fence(request.key.partition, request.epoch);
+        if (fence.ok()) fence = CheckAge(request.key.partition, request.era);
+        if (!fence.ok()) {
+          done(std::move(fence));
+          return;
+        }
+        if (base->object.empty() && IsCondemned(request)) {
+          done(MergeReply{.minter_counter = request.minter.has_value() ? incoming.vv().Get(*request.minter) : 0});
+          return;
+        }
+        // A copy that brings nothing new needs no space. A former holder deletes its record only after this answer
+        // (P28).
+        if (!disk.ok() && !RecordIncludes(ring_->ConflictOf(request.key.bucket), base->object, incoming)) {
+          done(std::move(disk));
+          return;
+        }
+        if (const size_t kept = KeptBytes(base->object, incoming.vv(), *ring_, request.key.bucket); kept > 0) {
+          if (!merging_.Cover(&room, kept)) return AwaitRoom(std::move(request), kept, std::move(done), given_up);
+          done = WithRoomUntilMerged(std::move(room), std::move(done));
+        }
+        MergeInto(*std::move(base), std::move(request), std::move(incoming), std::move(done));
+      });
 }
 
 void Replica::Impl::MergeInto(BaseRecord base, MergeRequest request, Object incoming, MergeFn done) {

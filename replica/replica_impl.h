@@ -16,6 +16,7 @@
 #include "replica/record_repair.h"
 #include "replica/replica.h"
 #include "replica/stamp_source.h"
+#include "replica/write_memory.h"
 
 namespace henge {
 
@@ -43,7 +44,8 @@ class Replica::Impl {
   StampSource& stamps() { return stamps_; }
 
   absl::Status AdmitWrite(bool tombstone) const;
-  void Mint(MintCommand command, MintedFn minted, DurableFn durable);
+  // `room` is what the write has waited for (write_memory.h), here and in Merge.
+  void Mint(MintCommand command, MintedFn minted, DurableFn durable, ReadBudget::Ticket room = {});
   void Read(RecordKey key, ReadFn done);
   void ReadStored(RecordKey key, ReadFn done);
   void HeedRecovery(const Recovery* recovery) { recovery_ = recovery; }
@@ -64,7 +66,7 @@ class Replica::Impl {
   // FAILED_PRECONDITION while the partition is recovering, because its reads don't count then (P15).
   absl::Status CheckWhole(PartitionId partition);
   // `given_up`: the sender is a former holder of the partition (IsGivenUp).
-  void Merge(MergeRequest request, MergeFn done, bool given_up = false);
+  void Merge(MergeRequest request, MergeFn done, bool given_up = false, ReadBudget::Ticket room = {});
   // Whether `from` sends a record because it no longer holds the partition at the end of a move (P28).
   bool IsGivenUp(const MergeRequest& request, MemberId from) const;
   void CheckAmnesia(RecordKey key, Dot seen, AmnesiaFn done);
@@ -94,6 +96,8 @@ class Replica::Impl {
   void AwaitComparison(MintCommand command, MintedFn minted, DurableFn durable);
   bool HasStamp(const MintCommand& command, const Object& base);
   void AwaitStamp(MintCommand command, uint64_t base_hlc, MintedFn minted, DurableFn durable);
+  void AwaitRoom(MintCommand command, size_t bytes, MintedFn minted, DurableFn durable);
+  void AwaitRoom(MergeRequest request, size_t bytes, MergeFn done, bool given_up);
   void MintOn(MintCommand command, BaseRecord base, MintedFn minted, DurableFn durable);
 
   void MergeInto(BaseRecord base, MergeRequest request, Object incoming, MergeFn done);
@@ -126,6 +130,8 @@ class Replica::Impl {
   ReplicaStore store_;
   RecordRepair repair_;
   KeyLeases leases_;
+  ReadBudget minting_{env_.clock, env_.executor, kKeptValuesBytesMax};
+  ReadBudget merging_{env_.clock, env_.executor, kKeptValuesBytesMax};
   std::shared_ptr<bool> alive_;  // late answers of the engine find it expired
 };
 

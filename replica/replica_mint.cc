@@ -88,25 +88,33 @@ absl::Status Replica::Impl::AdmitWrite(bool tombstone) const {
   return CheckDisk(engine_.disk_class(), tombstone ? WriteClass::kControl : WriteClass::kClient);
 }
 
-void Replica::Impl::Mint(MintCommand command, MintedFn minted, DurableFn durable) {
+void Replica::Impl::Mint(MintCommand command, MintedFn minted, DurableFn durable, ReadBudget::Ticket room) {
   RecordKey key = command.key;
-  store_.ReadBase(std::move(key), [this, command = std::move(command), minted = std::move(minted),
-                                   durable = std::move(durable)](absl::StatusOr<BaseRecord> base) mutable {
-    // An old copy may hold deleted versions. The new one must neither stand beside them nor be refused for them (P24).
-    if (base.ok() && !base->object.empty() && IsInDoubt(command.key.partition) && !Expired(command.deadline)) {
-      return AwaitComparison(std::move(command), std::move(minted), std::move(durable));
-    }
-    if (absl::Status status = CheckMint(command, base); !status.ok()) {
-      minted(std::move(status));
-      return;
-    }
-    if (AnswerFound(command, *base, minted, durable)) return;
-    if (!HasStamp(command, base->object)) {
-      AwaitStamp(std::move(command), base->object.MaxHlc(), std::move(minted), std::move(durable));
-      return;
-    }
-    MintOn(std::move(command), *std::move(base), std::move(minted), std::move(durable));
-  });
+  store_.ReadBase(
+      std::move(key), [this, command = std::move(command), minted = std::move(minted), durable = std::move(durable),
+                       room = std::move(room)](absl::StatusOr<BaseRecord> base) mutable {
+        // An old copy may hold deleted versions. The new one must neither stand beside them nor be refused for them
+        // (P24).
+        if (base.ok() && !base->object.empty() && IsInDoubt(command.key.partition) && !Expired(command.deadline)) {
+          return AwaitComparison(std::move(command), std::move(minted), std::move(durable));
+        }
+        if (absl::Status status = CheckMint(command, base); !status.ok()) {
+          minted(std::move(status));
+          return;
+        }
+        if (const size_t kept = KeptBytes(base->object, command.context.vv, *ring_, command.key.bucket); kept > 0) {
+          if (!minting_.Cover(&room, kept)) {
+            return AwaitRoom(std::move(command), kept, std::move(minted), std::move(durable));
+          }
+          minted = WithRoom(std::move(room), std::move(minted));
+        }
+        if (AnswerFound(command, *base, minted, durable)) return;
+        if (!HasStamp(command, base->object)) {
+          AwaitStamp(std::move(command), base->object.MaxHlc(), std::move(minted), std::move(durable));
+          return;
+        }
+        MintOn(std::move(command), *std::move(base), std::move(minted), std::move(durable));
+      });
 }
 
 void Replica::Impl::AwaitComparison(MintCommand command, MintedFn minted, DurableFn durable) {

@@ -25,8 +25,9 @@ ClientEdge::ClientEdge(int shard, Node& node) : shard_(shard), node_(node), gath
 void ClientEdge::Serve(Pass pass, std::shared_ptr<ReplyStream> stream, std::vector<Call> calls) {
   for (Call& call : calls) {
     const uint32_t place = waiting_.Add({stream, call.id, call.bytes});
-    node_.shard(shard_).HandleClient(pass, std::move(call.request),
-                                     [this, place](ClientReply reply) { Answer(place, std::move(reply)); });
+    node_.shard(shard_).HandleClient(
+        pass, std::move(call.request), [this, place](ClientReply reply) { Answer(place, std::move(reply)); },
+        stream.get());
   }
 }
 

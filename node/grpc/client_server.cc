@@ -253,7 +253,7 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
       reactor->Finish(grpc::Status::OK);
       return reactor;
     }
-    server_.node_.Serve(*pass, *std::move(decoded), [context, reactor, reply, id](ClientReply answer) {
+    server_.ServeSingle(*pass, *std::move(decoded), [context, reactor, reply, id](ClientReply answer) {
       ClientReplyToProto(std::move(answer), reply);
       reply->set_id(id);
       SingleCall<v1::Request, v1::Reply>::CountReply(context);
@@ -316,6 +316,13 @@ absl::StatusOr<ClientRequest> ClientServer::Take(const Caller& caller, v1::Reque
   const Need need{traits.name, traits.mutates ? Role::kWrite : Role::kRead, request->bucket};
   if (absl::Status right = node_.door().CheckRight(caller, need); !right.ok()) return right;
   return request;
+}
+
+void ClientServer::ServeSingle(Pass pass, ClientRequest request, Coordinator::ReplyFn reply) {
+  const int shard = node_.ShardOfPartition(PartitionOf(request.key));
+  node_.executor(shard).Post([this, shard, pass, request = std::move(request), reply = std::move(reply)]() mutable {
+    node_.shard(shard).HandleClient(pass, std::move(request), std::move(reply), &unread_);
+  });
 }
 
 void ClientServer::Dispatch(Pass pass, const std::shared_ptr<Session>& session,

@@ -59,6 +59,8 @@ class ClientServer {
   absl::StatusOr<Pass> Enter(const grpc::CallbackServerContext& context, const Caller& caller) const;
   // Decodes a request that the caller has the right to make.
   absl::StatusOr<ClientRequest> Take(const Caller& caller, v1::Request* message) const;
+  // As Node::Serve, but a large reply waits for room among the unread ones.
+  void ServeSingle(Pass pass, ClientRequest request, Coordinator::ReplyFn reply);
   void Dispatch(Pass pass, const std::shared_ptr<Session>& session,
                 std::vector<std::vector<ClientEdge::Call>> by_shard);
   bool Add(const std::shared_ptr<Session>& session);

@@ -4,6 +4,7 @@
 
 #include "core/base/remote_clock.h"
 #include "node/grpc/frame_codec.h"
+#include "node/shard.h"
 #include "wire/peer_codec.h"
 
 namespace henge {
@@ -29,11 +30,18 @@ absl::StatusOr<PeerReply> UnreadRefusal(bool forward) {
 
 }  // namespace
 
+PeerEdge::PeerEdge(int shard, Executor& loop, const Clock& clock, PeerHandler& handler)
+    : gatherer_(loop, shard), clock_(clock), handler_(handler), shard_(dynamic_cast<Shard*>(&handler)) {}
+
 void PeerEdge::Serve(std::shared_ptr<ReplyStream> stream, MemberId from, std::vector<Call> calls) {
   for (Call& call : calls) {
     const uint32_t place = waiting_.Add({stream, call.id, call.bytes});
-    handler_.Handle(from, std::move(call.request), call.deadline,
-                    [this, place](absl::StatusOr<PeerReply> reply) { Answer(place, std::move(reply)); });
+    const auto answer = [this, place](absl::StatusOr<PeerReply> reply) { Answer(place, std::move(reply)); };
+    if (shard_ != nullptr) {
+      shard_->HandlePeer(from, std::move(call.request), call.deadline, answer, stream.get());
+    } else {
+      handler_.Handle(from, std::move(call.request), call.deadline, answer);
+    }
   }
 }
 
@@ -43,7 +51,7 @@ void PeerEdge::Answer(uint32_t place, absl::StatusOr<PeerReply> reply) {
   const bool forward = refusable && std::holds_alternative<ForwardReply>(*reply);
   v1::PeerAnswer* message = &Encode(std::move(reply), call.id);
   size_t size = message->ByteSizeLong();
-  if (refusable && !call.stream->HasRoomFor(size)) {
+  if (refusable && !call.stream->HasRoomFor(size, /*reserved=*/forward)) {
     message = &Encode(UnreadRefusal(forward), call.id);
     size = message->ByteSizeLong();
   }

@@ -16,6 +16,8 @@
 
 namespace henge {
 
+class Shard;
+
 class PeerEdge {
  public:
   struct Call {
@@ -25,8 +27,7 @@ class PeerEdge {
     PeerRequest request;
   };
 
-  PeerEdge(int shard, Executor& loop, const Clock& clock, PeerHandler& handler)
-      : gatherer_(loop, shard), clock_(clock), handler_(handler) {}
+  PeerEdge(int shard, Executor& loop, const Clock& clock, PeerHandler& handler);
 
   void Serve(std::shared_ptr<ReplyStream> stream, MemberId from, std::vector<Call> calls);
 
@@ -44,6 +45,7 @@ class PeerEdge {
   ReplyGatherer gatherer_;
   const Clock& clock_;
   PeerHandler& handler_;
+  Shard* const shard_;  // `handler_`, if it is one: its large replies wait for room in their stream
   Slab<Waiting> waiting_;
   // One per alternative and one for errors: reused, so that their parts are allocated once.
   std::array<v1::PeerAnswer, std::variant_size_v<PeerReply> + 1> scratch_;

@@ -71,7 +71,8 @@ absl::Status TellWhetherListed(const ClusterState& state, const v1::PeerHello& l
 class PeerServer::Stream : public ReplyStream {
  public:
   Stream(PeerServer& server, const grpc::CallbackServerContext& context)
-      : ReplyStream(static_cast<int>(server.shards_.size()), {}),
+      : ReplyStream(static_cast<int>(server.shards_.size()), {},
+                    std::make_unique<UnreadReplies::Call>(server.unread_, nullptr)),
         server_(server),
         address_(context.peer()),
         certified_(CertifiedNames(context)) {}

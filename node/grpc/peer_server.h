@@ -101,6 +101,7 @@ class PeerServer {
   const Clock& clock_;
   Tracer& tracer_;
   const std::string hello_;
+  UnreadReplies unread_{kPeerAnswersBytesMax};
   std::vector<std::unique_ptr<PeerEdge>> edges_;
   std::unique_ptr<Service> service_;
 

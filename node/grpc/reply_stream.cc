@@ -45,7 +45,27 @@ void ReplyStream::Append(std::string_view fragment) {
   if (sender_.Append(fragment) == FrameSender::Result::kFull) {
     Abort(absl::ResourceExhaustedError("the replies of this stream are not being read: it is cut off"));
   }
-  if (unread_ != nullptr) unread_->KeepBound();
+  unread_->KeepBound();
+}
+
+ReplyOutlet::Room ReplyStream::Reserve(size_t bytes, MonotonicTime now) {
+  if (ended()) return Room::kClosed;
+  UnreadReplies& all = unread_->all();
+  const size_t held = unread_->bytes() + reserved_.load(std::memory_order_relaxed);
+  // While the stream is paused, it also takes no small requests.
+  const bool paused = sender_.waiting_bytes() > limits_.waiting_bytes_to_pause;
+  if (held > 0 &&
+      (paused || held + bytes > std::min({all.reservable(), all.share_max(), limits_.records_bytes_max / 2}))) {
+    return Room::kLater;
+  }
+  const Room room = all.Reserve(bytes, now);
+  if (room == Room::kReserved) reserved_.fetch_add(bytes, std::memory_order_relaxed);
+  return room;
+}
+
+void ReplyStream::Release(size_t bytes) {
+  reserved_.fetch_sub(bytes, std::memory_order_relaxed);
+  unread_->all().Release(bytes);
 }
 
 void ReplyStream::Gather(int field, const google::protobuf::MessageLite& reply, std::string* gathered) {
@@ -146,7 +166,7 @@ void ReplyStream::End() {
 }
 
 void ReplyStream::OnDone() {
-  if (unread_ != nullptr) unread_->Over();  // what it could end is gone after this
+  unread_->Over();  // what it could end is gone after this
   std::shared_ptr<ReplyStream> self = std::move(self_);
 }
 

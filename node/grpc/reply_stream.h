@@ -17,6 +17,7 @@
 
 #include "absl/status/status.h"
 #include "core/runtime/executor.h"
+#include "core/runtime/read_budget.h"
 #include "node/grpc/frame_codec.h"
 #include "node/grpc/frame_sender.h"
 #include "node/grpc/unread_replies.h"
@@ -26,6 +27,9 @@ namespace henge {
 // How long a client is told to wait when it has asked for too much at once.
 inline constexpr int64_t kClientRetryAfterMs = 20;
 
+// Of the answers that all peers together have not read. Beyond it, a peer with unread answers gets no further records.
+inline constexpr size_t kPeerAnswersBytesMax = size_t{128} << 20;
+
 struct ReplyStreamLimits {
   size_t waiting_bytes_max = size_t{64} << 20;      // of unread replies; beyond it, the stream is cut off
   size_t records_bytes_max = size_t{32} << 20;      // likewise; beyond it, no reply brings a record (HasRoomFor)
@@ -33,12 +37,13 @@ struct ReplyStreamLimits {
   int64_t calls_to_pause = 65536;                   // in flight; beyond it, no further frame is read
 };
 
-class ReplyStream : public grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>, public FrameSender::Stream {
+class ReplyStream : public grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>,
+                    public FrameSender::Stream,
+                    public ReplyOutlet {
  public:
   using Reactor = grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>;
 
-  // Without `unread`, only the stream's own limits bound its replies.
-  ReplyStream(int shards, ReplyStreamLimits limits, std::unique_ptr<UnreadReplies::Call> unread = nullptr);
+  ReplyStream(int shards, ReplyStreamLimits limits, std::unique_ptr<UnreadReplies::Call> unread);
 
   // Starts reading; `self` is kept until gRPC is done.
   void Start(std::shared_ptr<ReplyStream> self);
@@ -49,14 +54,20 @@ class ReplyStream : public grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteB
   bool ended() const { return ended_.load(std::memory_order_acquire); }
 
   // Whether a reply of `bytes` bytes with records may wait for its reader. If not, the call has to be refused: else a
-  // reader that asks for much at once would be cut off. No stream takes more than half of what the others leave. Any
-  // thread.
-  bool HasRoomFor(size_t bytes) const {
+  // reader that asks for much at once would be cut off. No stream takes more than half of what the others leave. A
+  // reply whose room was `reserved` may go further: other records may have filled the stream since. Any thread.
+  bool HasRoomFor(size_t bytes, bool reserved = false) const {
     const size_t waiting = sender_.waiting_bytes();
     if (waiting == 0) return true;  // without a look at the counter that all streams change
-    const size_t room = unread_ == nullptr ? limits_.records_bytes_max : unread_->room();
-    return waiting + bytes <= std::min(room, limits_.records_bytes_max);
+    const size_t most = limits_.records_bytes_max + (reserved ? limits_.records_bytes_max / 2 : 0);
+    return waiting + bytes <= std::min(unread_->room(), most);
   }
+
+  // Large reads reserve their room first, and wait if there is none. They stay so far below the limits of HasRoomFor
+  // that it doesn't refuse them.
+  Room Reserve(size_t bytes, MonotonicTime now) final;
+  void Release(size_t bytes) final;
+  bool has_one_caller() const final { return true; }
 
   // ---- For ReplyGatherer, on the loop of `shard` ----
   // Gives the shard an empty buffer for its fragments, until Flush(). So idle streams, of which there may be thousands,
@@ -107,12 +118,13 @@ class ReplyStream : public grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteB
 
   const ReplyStreamLimits limits_;
   std::vector<PerShard> shards_;
-  const std::unique_ptr<UnreadReplies::Call> unread_;  // may be null
+  const std::unique_ptr<UnreadReplies::Call> unread_;
   FrameSender sender_;
   grpc::ByteBuffer incoming_;
   FrameParser parser_;
   std::atomic<int64_t> calls_in_flight_ = 0;
   std::atomic<int64_t> bytes_in_flight_ = 0;
+  std::atomic<size_t> reserved_ = 0;
   std::atomic<bool> ended_ = false;
   std::atomic<bool> idle_ = true;  // no read is in flight
 

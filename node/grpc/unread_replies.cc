@@ -1,10 +1,17 @@
 #include "node/grpc/unread_replies.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 #include <vector>
 
 namespace henge {
+namespace {
+
+// A client that reads no frame for so long loses its call, if others wait for its room.
+constexpr Duration kStalledReaderTime = std::chrono::milliseconds(500);
+
+}  // namespace
 
 UnreadReplies::Call::Call(UnreadReplies& all, EndFn end) : all_(all), end_(std::move(end)) {
   std::lock_guard lock(all_.mutex_);
@@ -28,18 +35,44 @@ void UnreadReplies::Call::Change(int64_t bytes) {
   all_.bytes_.fetch_add(bytes, std::memory_order_relaxed);
 }
 
+size_t UnreadReplies::reservable() const {
+  return static_cast<size_t>(std::max<int64_t>(Left() - bytes_max_ / 4 - reserved_.load(std::memory_order_relaxed), 0));
+}
+
+// Shards that reserve at the same instant may each take the last room. The quarter that is kept free covers that.
+ReplyOutlet::Room UnreadReplies::Reserve(size_t bytes, MonotonicTime now) {
+  // Siblings from several nodes may make a record larger than any limit.
+  if (reservable() < std::min(bytes, static_cast<size_t>(bytes_max_ / 2))) {
+    if (now >= looks_at_.load(std::memory_order_relaxed)) EndStalled(now);
+    return Room::kLater;
+  }
+  reserved_.fetch_add(static_cast<int64_t>(bytes), std::memory_order_relaxed);
+  return Room::kReserved;
+}
+
+void UnreadReplies::EndStalled(MonotonicTime now) {
+  std::lock_guard lock(mutex_);
+  if (now < looks_at_.load(std::memory_order_relaxed)) return;
+  looks_at_.store(now + kStalledReaderTime, std::memory_order_relaxed);
+  EndUntilFree(bytes_max_ / 4 * 3, std::exchange(changes_at_look_, changes_.load(std::memory_order_relaxed)));
+}
+
 void UnreadReplies::EndSome() {
   std::lock_guard lock(mutex_);
+  EndUntilFree(bytes_max_ / 4, changes_.load(std::memory_order_relaxed));
+}
+
+void UnreadReplies::EndUntilFree(int64_t free_bytes, uint64_t since) {
   const uint64_t now = changes_.load(std::memory_order_relaxed);
-  int64_t excess = bytes_max_ / 4 - Room();
+  int64_t excess = free_bytes - Left();
   std::vector<std::pair<double, Call*>> held;  // bytes times changes
   for (Call* call : calls_) {
     const int64_t bytes = call->bytes_.load(std::memory_order_relaxed);
-    const uint64_t since = call->since_.load(std::memory_order_relaxed);
+    const uint64_t read_at = call->since_.load(std::memory_order_relaxed);
     if (call->ended_) {
       excess -= bytes;  // soon free
-    } else if (bytes > 0 && since < now) {
-      held.emplace_back(static_cast<double>(bytes) * static_cast<double>(now - since), call);
+    } else if (bytes > 0 && read_at < since && call->end_ != nullptr) {
+      held.emplace_back(static_cast<double>(bytes) * static_cast<double>(now - read_at), call);
     }
   }
   std::sort(held.rbegin(), held.rend());

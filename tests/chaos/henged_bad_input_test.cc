@@ -359,5 +359,48 @@ TEST(BadClient, ThoseThatReadNothingAreCutOffAndOthersAreServed) {
   EXPECT_TRUE(client.Get("k").ok());
 }
 
+// In MiB.
+uint64_t PeakMemoryOf(pid_t pid) {
+  std::ifstream status("/proc/" + std::to_string(pid) + "/status");
+  std::string word;
+  while (status >> word && word != "VmHWM:") {
+  }
+  uint64_t kibibytes = 0;
+  EXPECT_TRUE(status >> kibibytes);
+  return kibibytes >> 10;
+}
+
+TEST(BadClient, OneThatAsksForManyLargeValuesAtOnceGetsThemInTurn) {
+  constexpr int kGets = 300;
+  TempDir scratch;
+  std::vector<std::string> flags = SingleFlags(scratch / "data");
+  flags.emplace_back("--limits-reply-memory=16MiB");
+  HengedProcess henged(scratch, flags);
+  ASSERT_TRUE(henged.AwaitReady()) << henged.Stderr();
+  RawClient client(henged.client_address());
+  ASSERT_TRUE(client.Put("k", std::string(900'000, 'v')).ok());
+  [[maybe_unused]] const uint64_t before = PeakMemoryOf(henged.pid());
+  v1::ClientFrame frame;
+  for (int i = 0; i < kGets; ++i) {
+    v1::Request* get = frame.add_requests();
+    get->set_op(v1::OP_GET);
+    get->set_key("k");
+    get->set_budget_us(60'000'000);
+  }
+  grpc::ClientContext context;
+  const auto stream = client.kv().Session(&context);
+  ASSERT_TRUE(stream->Write(frame) && stream->WritesDone());
+  int values = 0;
+  for (v1::ServerFrame answer; stream->Read(&answer);) {
+    for (const v1::Reply& reply : answer.replies()) values += reply.values_size();
+  }
+  EXPECT_TRUE(stream->Finish().ok());
+  EXPECT_EQ(values, kGets);
+  EXPECT_GT(client.Figure("henge_read_memory_waits_total"), 0u);
+#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)  // these keep freed memory
+  EXPECT_LT(PeakMemoryOf(henged.pid()) - before, 150u);
+#endif
+}
+
 }  // namespace henged_bad_input_test
 }  // namespace henge::chaos

@@ -60,6 +60,24 @@ TEST_F(UnreadRepliesTest, ACallThatWasEndedCountsUntilItsBytesAreFree) {
   EXPECT_EQ(second->room(), 90u);
 }
 
+TEST_F(UnreadRepliesTest, ReadsThatWaitForRoomEndOnlyTheCallsThatHaveStoppedReading) {
+  using Room = ReplyOutlet::Room;
+  const MonotonicTime start{std::chrono::seconds(1)};
+  const auto silent = Begin("silent"), slow = Begin("slow");
+  silent->Add(30);
+  slow->Add(30);
+  EXPECT_EQ(unread_.Reserve(15, start), Room::kReserved);
+  EXPECT_EQ(unread_.Reserve(20, start), Room::kLater) << "a quarter stays free";
+  slow->Remove(1);
+  EXPECT_EQ(unread_.Reserve(20, start + std::chrono::milliseconds(400)), Room::kLater);
+  EXPECT_THAT(ended_, IsEmpty());
+  EXPECT_EQ(unread_.Reserve(20, start + std::chrono::milliseconds(500)), Room::kLater);
+  EXPECT_THAT(ended_, ElementsAre("silent"));
+  silent->Remove(30);
+  unread_.Release(15);
+  EXPECT_EQ(unread_.reservable(), 75u - 29);
+}
+
 TEST_F(UnreadRepliesTest, TheBytesSentAddUpOverAllCalls) {
   const auto first = Begin("first"), second = Begin("second");
   first->Add(40);
