@@ -225,6 +225,7 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     query.has_quorum = request->has_quorum();
     query.budget = BudgetFromWire(BudgetOf(*context, request->budget_us()));
     query.patient = !request->asks_others();
+    query.strict = request->strict();
     server_.node_.Scan(*pass, std::move(query), [context, reactor, reply](absl::StatusOr<ScanResultPage> page) {
       ScanToProto(std::move(page), reply);
       SingleCall<v1::ScanPageRequest, v1::ScanPageReply>::CountReply(context);
