@@ -11,7 +11,7 @@ henge_library(henge_sim_world SOURCES ${SIM_SOURCES} DEPS henge_sim_seams henge_
   PRIVATE_DEPS henge_client_decisions PkgConfig::XXHASH)
 
 add_executable(henge-sim henge_sim_main.cc)
-target_link_libraries(henge-sim PRIVATE henge_sim_world Henge::allocator)
+target_link_libraries(henge-sim PRIVATE henge_sim_world henge_process Henge::allocator)
 add_subdirectory(gossip)
 add_subdirectory(entropy)
 add_subdirectory(growth)

@@ -27,6 +27,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "process/usable_cpu.h"
 #include "tests/sim/hazard_marks.h"
 #include "tests/sim/world.h"
 
@@ -40,7 +41,7 @@ constexpr uint64_t kSeedsForCoverage = 500;
 
 struct Arguments {
   uint64_t first = 1, last = 1;
-  int jobs = static_cast<int>(std::max(1L, sysconf(_SC_NPROCESSORS_ONLN)));
+  int jobs = std::max(1, static_cast<int>(UsableCores()));
   std::chrono::seconds time_max{0};  // 0 = until all seeds have run
   bool verbose = false;
   bool single = false;
