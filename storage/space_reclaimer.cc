@@ -243,7 +243,12 @@ absl::Status SpaceReclaimer::Compact(rocksdb::ColumnFamilyHandle* family, const 
   absl::Status status = CompactionStatus(base_->db->CompactRange(
       options, family, range.first.has_value() ? &first : nullptr, range.last.has_value() ? &last : nullptr));
   compacting_.store(false);
-  if (status.ok() || absl::IsCancelled(status)) return status;
+  if (status.ok() || stopped_.load()) return status;
+  // RocksDB leaves the new files of a cancelled compaction, and looks for such files only every six hours. It also
+  // looks when deletions are allowed again.
+  if (base_->db->DisableFileDeletions().ok()) {
+    status.Update(CompactionStatus(base_->db->EnableFileDeletions(/*force=*/false)));
+  }
   // After a failure RocksDB doesn't begin the compactions that had to wait, until something else changes.
   status.Update(CompactionStatus(base_->db->EnableAutoCompaction({family})));
   return status;

@@ -26,12 +26,12 @@ namespace space_reclaimer_test {
 constexpr uint64_t kMib = uint64_t{1} << 20;
 
 // Without files that only wait for their deletion.
-uint64_t BytesIn(const std::string& folder) {
+uint64_t BytesIn(const std::string& folder, std::string_view ending = "") {
   uint64_t bytes = 0;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
     std::error_code gone;
     const uint64_t size = entry.file_size(gone);
-    if (!gone && entry.path().extension() != ".trash") bytes += size;
+    if (!gone && entry.path().extension() != ".trash" && entry.path().native().ends_with(ending)) bytes += size;
   }
   return bytes;
 }
@@ -51,7 +51,16 @@ class SmallDisk final : public rocksdb::FileSystemWrapper {
     peak.store(std::max(peak.load(), BytesIn(folder)));
     return FileSystemWrapper::DeleteFile(path, options, debug);
   }
+  rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
+                                    std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                    rocksdb::IODebugContext* debug) override {
+    if (path.ends_with(".blob") && blob_files_to_event.fetch_sub(1) == 1) event();
+    return FileSystemWrapper::NewWritableFile(path, options, file, debug);
+  }
 
+  // Runs on a thread of RocksDB when it has begun so many further blob files.
+  std::function<void()> event;
+  std::atomic<int> blob_files_to_event{0};
   std::string folder;
   uint64_t capacity = uint64_t{1} << 40;
   std::atomic<uint64_t> peak{0};
@@ -208,20 +217,45 @@ TEST_F(SpaceReclaimerTest, RecordsThatDiedBeforeTheStart) {
 }
 
 TEST_F(SpaceReclaimerTest, AFullDiskIsClearedInStepsThatFit) {
-  disk->capacity = 27 * kMib;
+  options.write_buffer_bytes = 4 * kMib;  // too few tables for a compaction of RocksDB's own
   Open();
   Put(640, 32 << 10);
   Close();
+  for (const auto& entry : std::filesystem::directory_iterator(options.data_dir + "/data")) {
+    if (entry.path().extension() == ".trash") std::filesystem::remove(entry.path());
+  }
+  disk->capacity = Used() + 6 * kMib;
   Open();
-  Idle(30);
   ASSERT_EQ(engine->disk_class(), DiskClass::kControlOnly);
-  Erase(640, [](int i) { return i % 3 == 0; });
+  Put(640, 8, IsOdd);
   disk->peak = 0;
   Idle(30);
-  EXPECT_LT(Used(), 14 * kMib + kMib / 2);
+  EXPECT_LT(Used(), 11 * kMib);
   EXPECT_LE(disk->peak, disk->capacity - options.free_bytes_for_control);
   EXPECT_LT(engine->disk_class(), DiskClass::kControlOnly);
-  ExpectValues(640, 32 << 10, [](int i) { return i % 3 != 0; });
+  ExpectValues(640, 32 << 10, IsEven);
+}
+
+TEST_F(SpaceReclaimerTest, WritesCancelACompactionWhichLeavesNothingBehind) {
+  options.write_buffer_bytes = 16 * kMib;
+  Open();
+  Put(200, 100 << 10);
+  Close();
+  Open();
+  Put(200, 8, IsOdd);
+  Close();
+  Open();
+  disk->event = [this] {
+    engine->Commit({Item("late", std::string(17 * kMib, 'x'))}, loop, [](const absl::Status&, const auto&) {});
+    workers.Run("commit");
+  };
+  disk->blob_files_to_event = 2;  // the first one is complete
+  Idle(10);
+  ASSERT_LE(disk->blob_files_to_event, 0);
+  EXPECT_GT(BytesIn(disk->folder, ".blob"), 19 * kMib) << "the dead values are still there";
+  Idle(30);
+  EXPECT_LT(Used(), 11 * kMib);
+  ExpectValues(200, 100 << 10, IsEven);
 }
 
 TEST_F(SpaceReclaimerTest, ADamagedValueDoesNotEndTheStore) {
