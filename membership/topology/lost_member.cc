@@ -75,6 +75,28 @@ void HandOver(const ClusterState& state, MemberId old, MemberId heir, ClusterSta
   }
 }
 
+// Whether each partition that `old` has, or was to get, lies in as many zones with `heir` in its place.
+absl::Status CheckZonesOfHeir(const ClusterState& state, const Member& old, const Member& heir, bool lost) {
+  if (heir.zone.empty() || heir.zone == old.zone) return absl::OkStatus();
+  size_t fewer = 0;
+  for (size_t p = 0; p < state.owners.size(); ++p) {
+    const auto move = state.moves.find(PartitionId(static_cast<uint16_t>(p)));
+    if (move != state.moves.end() && move->second.step != MoveStep::kPlanned) continue;
+    PreferenceList owners = move != state.moves.end() ? move->second.others : state.owners[p];
+    const size_t zones = ZonesOf(state, owners);
+    std::replace(owners.begin(), owners.end(), old.id, heir.id);
+    fewer += ZonesOf(state, owners) < zones ? 1 : 0;
+  }
+  if (fewer == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "with ", heir.name, " in the place of ", old.name, ", ", fewer, " partitions would have several copies in zone ",
+      heir.zone, ". Nothing was changed: take a member in ",
+      old.zone.empty() ? "a zone of its own" : absl::StrCat("zone ", old.zone), ". Or let all members share the data: ",
+      "'henge cluster ", lost ? absl::StrCat("remove ", old.name, " --force") : absl::StrCat("leave ", old.name),
+      "', then 'henge cluster plan'. That plan keeps the copies apart while there are enough zones. If it would lose a "
+      "zone, its commit needs --force"));
+}
+
 }  // namespace
 
 MemberLoss LossOf(const ClusterState& state, MemberId member) {
@@ -171,6 +193,7 @@ StateChange ReplaceMember(std::string old, std::string next_name, bool lost) {
           next_name,
           " can't take over: that must be a new member, which owns nothing yet. Start one with henged --join"));
     }
+    HENGE_RETURN_IF_ERROR(CheckZonesOfHeir(state, *before, *heir, lost));
     ClusterState next = state;
     if (lost) {
       HENGE_ASSIGN_OR_RETURN(next, RemoveLost(old)(state));

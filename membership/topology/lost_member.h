@@ -37,7 +37,7 @@ absl::Status CheckRoomToReplace(const ClusterState& state, const Spaces& spaces,
 //
 // A lost member can be replaced while partitions move. Those that have begun to move go on without it, and the next
 // plan makes their missing copies. FAILED_PRECONDITION unless `next` owns nothing and may own, and while partitions
-// move if `old` is not lost.
+// move if `old` is not lost. Also if a partition would lie in fewer zones with `next` than with `old`.
 StateChange ReplaceMember(std::string old, std::string next, bool lost);
 
 }  // namespace henge

@@ -51,21 +51,6 @@ std::vector<MemberId> IdsOf(const std::vector<Member>& members) {
   return ids;
 }
 
-// How many zones the members of `list` lie in. A member without a zone is one of its own.
-size_t ZonesOf(const ClusterState& state, std::span<const MemberId> list) {
-  std::set<std::string_view> named;
-  size_t unnamed = 0;
-  for (MemberId id : list) {
-    const Member* member = state.FindMember(id);
-    if (member == nullptr || member->zone.empty()) {
-      ++unnamed;
-    } else {
-      named.insert(member->zone);
-    }
-  }
-  return named.size() + unnamed;
-}
-
 // Compares the spread over zones before and after.
 void FindBrokenRules(const ClusterState& state, const std::vector<Member>& able, TopologyPlan* plan) {
   const Shares shares = ComputeShares(able, state.replicas);
@@ -154,6 +139,20 @@ uint32_t CountMovesOf(MemberId member, const ClusterState& state, const Assignme
 }
 
 }  // namespace
+
+size_t ZonesOf(const ClusterState& state, std::span<const MemberId> list) {
+  std::set<std::string_view> named;
+  size_t unnamed = 0;
+  for (MemberId id : list) {
+    const Member* member = state.FindMember(id);
+    if (member == nullptr || member->zone.empty()) {
+      ++unnamed;
+    } else {
+      named.insert(member->zone);
+    }
+  }
+  return named.size() + unnamed;
+}
 
 absl::StatusOr<TopologyPlan> PlanTopology(const ClusterState& state, const std::vector<MemberId>& absent) {
   if (absl::Status settled = CheckNothingMoves(state); !settled.ok()) return settled;

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -62,6 +63,9 @@ absl::StatusOr<TopologyPlan> PlanTopology(const ClusterState& state, const std::
 // No `absent` member takes part here either. Partitions whose new copy belongs in a zone where all are absent stay as
 // they are, too.
 absl::StatusOr<TopologyPlan> PlanMissingCopies(const ClusterState& state, const std::vector<MemberId>& absent);
+
+// How many zones the members of `list` lie in. A member without a zone is one of its own.
+size_t ZonesOf(const ClusterState& state, std::span<const MemberId> list);
 
 // The average size of one copy of a partition. An estimate: only the sizes of whole members are known. Those that
 // rebuild their data don't count, unless all that have any do.

@@ -61,6 +61,25 @@ TEST(LostMemberTest, OnlyASilentMemberIsLostAndOnlyWhoKnowsThePriceGivesItUp) {
   EXPECT_TRUE(CheckLost(state, "n9", false, false).ok()) << "the change itself names the members";
 }
 
+TEST(LostMemberTest, AMemberOfAnotherZoneReplacesNobodyIfCopiesWouldShareAZone) {
+  ClusterState state = Joined(Cluster(4, {"a", "b", "c", "d"}));
+  for (const bool lost : {false, true}) {
+    state.members[4].zone = "b";
+    const absl::Status refused = After(state, ReplaceMember("n1", "n5", lost)).status();
+    EXPECT_TRUE(absl::IsFailedPrecondition(refused)) << refused;
+    EXPECT_THAT(std::string(refused.message()),
+                AllOf(HasSubstr("partitions would have several copies in zone b"), HasSubstr("a member in zone a")));
+    for (const char* zone : {"", "a", "e"}) {
+      state.members[4].zone = zone;
+      EXPECT_TRUE(After(state, ReplaceMember("n1", "n5", lost)).ok()) << zone;
+    }
+  }
+  // The way that the refusal names.
+  state.members[4].zone = "b";
+  const ClusterState moved = Moved(*Committed(*After(state, LetLeave("n1"))));
+  for (const PreferenceList& owners : moved.owners) ASSERT_EQ(ZonesOf(moved, owners), 3u);
+}
+
 TEST(LostMemberTest, P37AMemberWithoutRoomReplacesNobody) {
   const ClusterState state = Joined(Cluster(3));
   constexpr uint64_t kGiB = uint64_t{1} << 30;
