@@ -20,6 +20,20 @@ void Node::Admit(JoinOrder order, Duration budget, StateKeeper::AdmitDone done) 
           "this cluster has another token than the one given: name members of the right cluster, or give its token, or "
           "none"));
     }
+    const RingPtr ring = this->ring();
+    if (const Member* member = FindReturning(ring->state(), order); member != nullptr && member->id != self()) {
+      const bool same_address = !member->peer_address.empty() && member->peer_address == order.member.peer_address;
+      const bool dead = gossip_->liveness()->Of(member->id) == Liveness::kDead;
+      const bool answers = options_.connected ? options_.connected(member->id) : !dead;
+      // At its own address the node has taken the place of the former process. Elsewhere it may be a namesake.
+      if (!answers && (same_address || dead)) {
+        return done(Newcomer{.member = member->id, .state = ring->state().Encode(), .token = options_.token});
+      }
+      if (!answers || same_address) {
+        return done(absl::UnavailableError(absl::StrCat(member->name, " may still run at ", member->peer_address,
+                                                        ": this node takes its place once it is known to be down")));
+      }
+    }
     keeper_->Admit(std::move(order), budget,
                    [this, done = std::move(done)](absl::StatusOr<Newcomer> admission) mutable {
                      if (admission.ok()) admission->token = options_.token;

@@ -55,10 +55,11 @@ absl::Status CheckOrder(const ClusterState& state, const JoinOrder& order) {
     return absl::InvalidArgumentError("the name of a member has letters, digits, '-', '_' and '.' only");
   }
   if (const Member* same = state.FindMemberByName(member.name); same != nullptr) {
-    return absl::AlreadyExistsError(
-        absl::StrCat("the cluster has a member ", same->name, " with another store, at ", same->peer_address,
-                     ": give this node another name. If that member is lost for good, run 'henge cluster remove ",
-                     same->name, " --force' first"));
+    return absl::AlreadyExistsError(absl::StrCat(
+        "the cluster has a member ", same->name, " with another store, at ", same->peer_address,
+        ": give this node another name. If it is to be that member on an empty disk, stop the other process "
+        "first. If that member is lost for good, run 'henge cluster remove ",
+        same->name, " --force' first"));
   }
   const Member* by = FindAt(state, member.client_address, member.peer_address);
   return by == nullptr ? absl::OkStatus() : AddressTaken(*by);
@@ -85,6 +86,19 @@ StateChange AdmitMember(JoinOrder order) {
                             .is_new = true});
     return next;
   };
+}
+
+const Member* FindReturning(const ClusterState& state, const JoinOrder& order) {
+  const InitialMember& asks = order.member;
+  const bool new_store =
+      order.store != StoreId() && state.FindMemberByStore(order.store) == nullptr && !state.IsLost(order.store);
+  if (!new_store || state.version <= StateVersion(1) || !order.levels.Has(state.level)) return nullptr;
+  const Member* const there = FindAt(state, asks.client_address, asks.peer_address);
+  const Member* const member = asks.name.empty() ? there : state.FindMemberByName(asks.name);
+  if (member == nullptr || member->status == MemberStatus::kRemoved) return nullptr;
+  if (there != nullptr && there != member) return nullptr;
+  const bool same_place = asks.client_address == member->client_address && asks.peer_address == member->peer_address;
+  return same_place || !asks.name.empty() ? member : nullptr;
 }
 
 StateChange SettleIn(MemberId member, std::set<MemberId> alive) {

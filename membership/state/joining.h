@@ -25,6 +25,13 @@ struct JoinOrder {
 // the name, an address or the store is taken. INVALID_ARGUMENT for what CheckMember refuses.
 StateChange AdmitMember(JoinOrder order);
 
+// The member whose node asks with `order` from an empty disk, if that member is lost: the one of that name, or without
+// a name the one at both addresses. Null if `order` is for AdmitMember, which lists or refuses it.
+//
+// The cluster state needs no change for it. The node starts with the present one, finds another store listed, and has
+// itself bound anew, as a first member does (P31).
+const Member* FindReturning(const ClusterState& state, const JoinOrder& order);
+
 // `member` has settled in, and NewVoters(state, alive) get their votes. ABORTED if nothing is left to do.
 StateChange SettleIn(MemberId member, std::set<MemberId> alive);
 

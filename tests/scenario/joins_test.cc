@@ -233,6 +233,36 @@ TEST(JoinsTest, P31NobodyReliesOnAMemberThatTheVotersDoNotReach) {
   EXPECT_THAT(s.scene().Troubles(), IsEmpty());
 }
 
+TEST(JoinsTest, P31AMemberThatHasJoinedComesBackOnAnEmptyDisk) {
+  JoinScene s(3);
+  ASSERT_EQ(s.Join(), 4);
+  ASSERT_TRUE(s.scene().Change(1, CommitPlan(*PlanTopology(s.state()), /*force=*/false)).ok());
+  ASSERT_TRUE(s.scene().Until([&] { return s.scene().Settled(); }, kMoveMax));
+  const JoinOrder order{.member = {.name = "n4"}, .store = StoreId(78)};
+  EXPECT_TRUE(absl::IsAlreadyExists(s.scene().Admit(1, order).status())) << "n4 runs";
+  const StoreId lost = s.scene().node(4).store_id();
+  s.scene().node(4).Kill();
+  s.scene().node(4).Wipe();
+  const auto is_dead = [&] { return s.scene().node(1).node().gossip().liveness()->Of(MemberId(4)) == Liveness::kDead; };
+  ASSERT_TRUE(s.scene().Until(is_dead, kMoveMax));
+  const absl::StatusOr<Newcomer> back = s.scene().Admit(1, order);
+  ASSERT_TRUE(back.ok()) << back.status();
+  EXPECT_EQ(back->member, MemberId(4));
+  EXPECT_EQ(s.state().FindMember(MemberId(4))->store, lost) << "the node first notes that it has lost its data";
+  s.scene().Start(4);
+  const auto is_bound = [&] { return s.state().FindMember(MemberId(4))->store == s.scene().node(4).store_id(); };
+  ASSERT_TRUE(s.scene().Until([&] { return is_bound() && s.scene().Settled(); }, kMoveMax));
+  int owned = 0;
+  for (int k = 0; k < kKeys; ++k) {
+    const std::string key = absl::StrCat("key", k);
+    if (!s.scene().node(1).node().ring()->IsOwner(s.scene().At(key).partition, MemberId(4))) continue;
+    ++owned;
+    EXPECT_EQ(s.scene().Record(4, key).siblings().size(), 1u) << key;
+  }
+  EXPECT_GT(owned, kKeys / 2);
+  EXPECT_THAT(s.scene().Troubles(), IsEmpty());
+}
+
 TEST(JoinsTest, ARepeatedOrderGetsTheSameMemberAndAWrongOneTheReason) {
   JoinScene s(3);
   const JoinOrder order{.member = {.name = "extra", .peer_address = "extra:7401"}, .store = StoreId(77)};
