@@ -17,6 +17,8 @@ using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
 constexpr milliseconds kMovesPollInterval{1000};
+constexpr milliseconds kMovesAnswerTimeMin{200};
+constexpr milliseconds kMovesAnswerTimeMax{5000};
 // Nodes may be away for so long while the command waits.
 constexpr std::chrono::seconds kMovesPatience{60};
 
@@ -189,8 +191,15 @@ ExitCode WaitForMoves(Context& context, uint64_t version, const std::vector<Plan
   const bool bar = context.terminal().redraws() && context.output() != Output::kJson;
   Progress progress(context.terminal(), bar);
   Lines lines(context);
+  const Clock::time_point limit =
+      context.flags().timeout_given ? began + context.flags().timeout : Clock::time_point::max();
+  std::string last;
   for (;;) {
-    const auto plan = GetPlan(context.flags().endpoints, context.ForAdmin());
+    AdminOptions options = context.ForAdmin();
+    // With a long limit, a silent node would otherwise use much of it up.
+    options.timeout =
+        std::clamp(std::chrono::ceil<milliseconds>(limit - Clock::now()), kMovesAnswerTimeMin, kMovesAnswerTimeMax);
+    const auto plan = GetPlan(context.flags().endpoints, options);
     if (plan.ok() && plan->state_version >= version && !AnythingMoves(*plan)) {
       if (LiesAsPlanned(planned, *plan)) break;
       progress.Clear();
@@ -200,12 +209,19 @@ ExitCode WaitForMoves(Context& context, uint64_t version, const std::vector<Plan
     }
     if (plan.ok()) {
       heard = Clock::now();
+      last = MovesText(*plan);
       progress.Show(PaceLine(*plan));
       if (!bar && context.output() != Output::kJson) lines.Look(*plan);
     } else if (Clock::now() - heard > kMovesPatience) {
       return context.Fail(plan.status());
     }
-    std::this_thread::sleep_for(kMovesPollInterval);
+    if (Clock::now() >= limit) {
+      progress.Clear();
+      if (!plan.ok() && heard == began) return context.Fail(plan.status());
+      return context.Fail(absl::DeadlineExceededError(absl::StrCat(
+          "the moves have not ended within --timeout, and go on: ", last, ". 'henge cluster wait' waits further")));
+    }
+    std::this_thread::sleep_until(std::min(Clock::now() + kMovesPollInterval, limit));
   }
   progress.Clear();
   const auto waited = std::chrono::duration_cast<milliseconds>(Clock::now() - began);

@@ -122,6 +122,14 @@ TEST_F(TopologyCommandTest, MovesAreShownWithWhomTheyWaitFor) {
   EXPECT_THAT(Run({"cluster", "status"}).out, HasSubstr("'henge cluster remove n2 --force'"));
 }
 
+TEST_F(TopologyCommandTest, AWaitEndsWithItsTimeout) {
+  plan_.set_copying(7);
+  Serve();
+  const CliResult waited = Run({"--timeout", "300ms", "cluster", "wait"});
+  EXPECT_EQ(waited.code, ExitCode::kUnavailable);
+  EXPECT_THAT(waited.err, HasSubstr("DEADLINE_EXCEEDED: the moves have not ended within --timeout, and go on: 7 part"));
+}
+
 TEST_F(TopologyCommandTest, AnAbortIsAdvisedOnlyIfMovesCanTurnBack) {
   auto* wait = plan_.add_waits();
   wait->set_name("n2");
