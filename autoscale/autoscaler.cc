@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "autoscale/others_changes.h"
 
 namespace henge::autoscale {
 namespace {
@@ -32,46 +33,11 @@ uint32_t NewestIdIn(const ClusterLook& look) {
   return newest;
 }
 
-std::vector<std::string> AnsweringIn(const ClusterLook& look) {
-  std::vector<std::string> names;
-  for (const NodeLook& node : look.nodes) {
-    if (node.answers()) names.push_back(node.name);
-  }
-  return names;
-}
-
 // Whether the scale command was called to add a node that has joined by now.
 bool HasJoined(const std::optional<Change>& change, const ClusterLook& look) {
   if (!change || !change->grows || change->stage != Stage::kCalled) return false;
   const NodeLook* node = look.Find(change->node);
   return node != nullptr && node->status == Status::kMember && node->answers();
-}
-
-std::string CountUnasked(const std::vector<std::string>& names) {
-  return absl::StrCat(names.size(), names.size() == 1 ? " node has" : " nodes have",
-                      " joined that the autoscaler did not ask for: ", absl::StrJoin(names, ", "));
-}
-
-// Those of `known` that are still members and no longer answer.
-std::vector<std::string> SilentOf(const ClusterLook& look, const std::vector<std::string>& known) {
-  std::vector<std::string> names;
-  for (const std::string& name : known) {
-    const NodeLook* node = look.Find(name);
-    if (node != nullptr && !node->answers()) names.push_back(name);
-  }
-  return names;
-}
-
-// The next plan also takes the data of members that an operator has told to leave. So only an operator commits it. Says
-// how; empty if there is no such member besides `own`.
-std::string StagedLeave(const ClusterLook& look, const std::string& own) {
-  const auto leaver = std::find_if(look.nodes.begin(), look.nodes.end(), [&own](const NodeLook& node) {
-    return node.status == Status::kLeaving && node.owns && node.name != own;
-  });
-  if (leaver == look.nodes.end()) return "";
-  return absl::StrCat("the plan for ", own, " waits, because somebody else has told ", leaver->name,
-                      " to leave: 'henge cluster plan' shows how to commit both, and 'henge cluster stay ",
-                      leaver->name, "' keeps that member");
 }
 
 std::string TopicOf(const Verdict& verdict) {
@@ -91,8 +57,12 @@ std::string Explain(const Verdict& verdict, const Load& load) {
 
 }  // namespace
 
-Autoscaler::Autoscaler(Policy policy, Journal journal, MonotonicTime now)
-    : policy_(std::move(policy)), journal_(std::move(journal)), since_(now), meter_(policy_.window) {}
+Autoscaler::Autoscaler(Policy policy, Journal journal, MonotonicTime now, std::string claim)
+    : policy_(std::move(policy)),
+      claim_(std::move(claim)),
+      journal_(std::move(journal)),
+      since_(now),
+      meter_(policy_.window) {}
 
 const Change* Autoscaler::ending() const {
   const bool ends = journal_.change && !journal_.change->grows && journal_.change->stage == Stage::kCalled;
@@ -112,6 +82,12 @@ Step Autoscaler::Look(const ClusterLook& look, MonotonicTime now) {
   seen_ = look.version;
   load_.reset();
   verdict_.reset();
+  // An operator may write a journal that is stopped.
+  if (journal_.stopped.empty()) {
+    journal_.settled = SettledIn(look, journal_.settled);
+    // Another autoscaler has asked for the nodes that come now.
+    if (!journal_.change && HasRival(look)) journal_.newest.reset();
+  }
   unasked_ = FindUnasked(look, now);
   if (!journal_.stopped.empty()) {
     return HasJoined(journal_.change, look)
@@ -139,17 +115,52 @@ std::vector<std::string> Autoscaler::FindUnasked(const ClusterLook& look, Monoto
 }
 
 Step Autoscaler::Decide(const ClusterLook& look, MonotonicTime now) {
+  Past past{.slow = journal_.slow, .rival = WatchRival(look, now)};
+  past.returned = journal_.returned;
   meter_.Add(look, now);
   load_ = meter_.load();
-  if (!load_) return Tell("measure", absl::StrCat("measures the load for ", TextOf(meter_.missing())));
-  Past past{.slow = journal_.slow};
+  if (!load_) {
+    Tell("measure", absl::StrCat("measures the load for ", TextOf(meter_.missing())));
+    return Release(look);
+  }
   if (journal_.changed) past.since_change = now - *journal_.changed;
   verdict_ = Judge(policy_, *load_, look, past);
   Tell(TopicOf(*verdict_), Explain(*verdict_, *load_));
-  if (verdict_->wish == Wish::kStay || !verdict_->holds.empty()) return {};
+  if (verdict_->wish == Wish::kStay || !verdict_->holds.empty()) return Release(look);
+  // The look after the claim shows who was first, and all that an earlier holder has changed.
+  if (!claim_.empty() && OwnClaimIn(look) == nullptr) {
+    journal_.claim = claim_;
+    return {.action = Action::kClaim, .claim = claim_};
+  }
+  if (!claim_.empty()) journal_.claim = *OwnClaimIn(look);
   since_ = now;
+  journal_.returned = false;
   journal_.newest = NewestIdIn(look);
   return verdict_->wish == Wish::kGrow ? BeginGrowth(look) : BeginLeave(look);
+}
+
+const std::string* Autoscaler::OwnClaimIn(const ClusterLook& look) const {
+  const auto own = std::find_if(look.claims.begin(), look.claims.end(), [this](const std::string& claim) {
+    return claim == claim_ || claim == journal_.claim;
+  });
+  return own == look.claims.end() ? nullptr : &*own;
+}
+
+std::string Autoscaler::WatchRival(const ClusterLook& look, MonotonicTime now) {
+  const bool has_rival = HasRival(look);
+  if (std::exchange(had_rival_, has_rival) && !has_rival) {
+    journal_.changed = now;
+    journal_.returned = false;
+    meter_.Forget();
+  }
+  return has_rival ? look.claims.front() : "";
+}
+
+Step Autoscaler::Release(const ClusterLook& look) {
+  if (claim_.empty()) return {};
+  if (const std::string* own = OwnClaimIn(look); own != nullptr) return {.action = Action::kRelease, .claim = *own};
+  journal_.claim.clear();
+  return {};
 }
 
 Step Autoscaler::BeginGrowth(const ClusterLook& look) {
@@ -158,6 +169,7 @@ Step Autoscaler::BeginGrowth(const ClusterLook& look) {
                                  [](const NodeLook& node) { return node.IsIdle() && node.answers(); });
   if (idle != look.nodes.end()) {
     journal_.change = Change{.grows = true, .stage = Stage::kPlanned, .node = idle->name};
+    if (!StagedBeside(look, journal_.settled, idle->name).empty()) return {};  // the next look tells of it
     return {.action = Action::kCommit, .node = idle->name, .plan = look.version};
   }
   const std::string name = NextName(look, policy_.name_prefix);
@@ -165,16 +177,9 @@ Step Autoscaler::BeginGrowth(const ClusterLook& look) {
   return {.action = Action::kAddNode, .node = name};
 }
 
-Step Autoscaler::BeginLeave(const ClusterLook& look) {
-  const NodeLook* leaver = look.Find(verdict_->leaver);
-  leave_in_doubt_ = false;
-  journal_.change =
-      Change{.stage = Stage::kChosen, .node = leaver->name, .address = leaver->address, .store = leaver->store};
-  return {.action = Action::kLeave, .node = leaver->name};
-}
-
 Step Autoscaler::GoOn(const ClusterLook& look, MonotonicTime now) {
   const Change& change = *journal_.change;
+  if (!change.grows && change.stage < Stage::kCalled) ReturnIfOverloaded(look, now);
   switch (change.stage) {
     case Stage::kChosen:
     case Stage::kPlanned:
@@ -183,6 +188,8 @@ Step Autoscaler::GoOn(const ClusterLook& look, MonotonicTime now) {
       return change.grows ? AwaitData(look, now) : AwaitLeave(look, now);
     case Stage::kCalled:
       return change.grows ? AwaitNode(look, now) : AwaitEnd(look, now);
+    case Stage::kReturning:
+      return Return(look, now);
   }
   return {};
 }
@@ -221,7 +228,7 @@ Step Autoscaler::PlanGrowth(const ClusterLook& look, MonotonicTime now) {
     since_ = now;
     return Tell("other-moves", absl::StrCat(name, " gets its data after the moves that somebody else has begun"));
   }
-  if (std::string staged = StagedLeave(look, name); !staged.empty()) {
+  if (std::string staged = StagedBeside(look, journal_.settled, name); !staged.empty()) {
     since_ = now;
     return Tell("staged-change", std::move(staged));
   }
@@ -246,83 +253,6 @@ Step Autoscaler::AwaitData(const ClusterLook& look, MonotonicTime now) {
   return Stop(absl::StrCat("somebody else has turned back the moves that were to give ", name, " its data"));
 }
 
-Step Autoscaler::PlanLeave(const ClusterLook& look, MonotonicTime now) {
-  const Change& change = *journal_.change;
-  const NodeLook* node = look.Find(change.node);
-  if (node == nullptr) return CallToEnd(look);
-  if (node->status == Status::kMember) {
-    if (change.stage == Stage::kChosen) return {.action = Action::kLeave, .node = change.node};
-    return Stop(absl::StrCat(change.node, " was to leave, but somebody else has told it to stay"));
-  }
-  if (!node->owns || (look.moving > 0 && !node->owns_later)) {
-    Enter(Stage::kMoving, now);
-    return AwaitLeave(look, now);
-  }
-  if (look.moving > 0) {  // by a plan that was made before it was told to leave
-    return Tell("other-moves",
-                absl::StrCat(change.node, " gives its data away after the moves that somebody else has begun"));
-  }
-  if (!look.refusal.empty()) {
-    refusal_ = absl::StrCat(change.node, " stays, because there is no plan without it: ", look.refusal);
-    return {.action = Action::kStay, .node = change.node};
-  }
-  if (!unasked_.empty()) {  // the plan would give them the data
-    refusal_ = absl::StrCat(change.node, " stays, because ", CountUnasked(unasked_));
-    return {.action = Action::kStay, .node = change.node};
-  }
-  if (std::string staged = StagedLeave(look, change.node); !staged.empty()) {
-    return Tell("staged-change", std::move(staged));
-  }
-  if (!look.broken_rules.empty()) {
-    refusal_ = absl::StrCat(
-        change.node, " stays, because the plan without it breaks a rule: ", absl::StrJoin(look.broken_rules, "; "));
-    return {.action = Action::kStay, .node = change.node};
-  }
-  if (look.copies_planned > 0) return {.action = Action::kCommit, .node = change.node, .plan = look.version};
-  return Tell("no-plan", absl::StrCat("waits for a plan that takes the data of ", change.node));
-}
-
-Step Autoscaler::AwaitLeave(const ClusterLook& look, MonotonicTime now) {
-  const std::string& name = journal_.change->node;
-  const NodeLook* node = look.Find(name);
-  if (node == nullptr) {
-    since_ = now;
-    return CallToEnd(look);
-  }
-  if (node->status == Status::kMember) {
-    return Stop(absl::StrCat(name, " was to leave, but somebody else has told it to stay"));
-  }
-  if (look.moving == 0 && node->owns) {
-    return Stop(absl::StrCat("somebody else has turned back the moves that were to take the data of ", name,
-                             ", which still is to leave: 'henge cluster stay ", name, "' keeps it"));
-  }
-  return Wait("leave", absl::StrCat(name, " gives its data to the others: see 'henge cluster status'"));
-}
-
-Step Autoscaler::CallToEnd(const ClusterLook& look) {
-  Change& change = *journal_.change;
-  change.stage = Stage::kCalled;
-  change.others = AnsweringIn(look);
-  return {.action = Action::kEndNode, .node = change.node};
-}
-
-Step Autoscaler::AwaitEnd(const ClusterLook& look, MonotonicTime now) {
-  const Change& change = *journal_.change;
-  if (look.Find(change.node) != nullptr) {
-    return Stop(absl::StrCat(change.node, " has left, and joined again instead of ending: does something restart it?"));
-  }
-  const std::vector<std::string> silent = SilentOf(look, change.others);
-  if (!look.ending_answers && silent.empty()) return Finish(look, now);
-  if (!IsOverdue(now)) return Wait("end", absl::StrCat("waits for the end of ", change.node));
-  std::string why = absl::StrCat(TextOf(policy_.patience), " after the scale command was to end ", change.node, ", ");
-  if (look.ending_answers) absl::StrAppend(&why, "that process still answers at ", change.address);
-  if (look.ending_answers && !silent.empty()) absl::StrAppend(&why, ", and ");
-  if (!silent.empty()) {
-    absl::StrAppend(&why, absl::StrJoin(silent, ", "), " no longer answers: start it again if it was ended instead");
-  }
-  return Stop(why);
-}
-
 void Autoscaler::Enter(Stage stage, MonotonicTime now) {
   journal_.change->stage = stage;
   since_ = now;
@@ -335,8 +265,10 @@ Step Autoscaler::Finish(const ClusterLook& look, MonotonicTime now) {
   journal_.change.reset();
   journal_.newest = NewestIdIn(look);
   meter_.Forget();
-  return Tell("done", absl::StrCat(change.node, change.grows ? " has its data" : " has left and ended",
-                                   ": the cluster has ", look.nodes.size(), " nodes"));
+  const char* const end = change.grows                        ? " has its data"
+                          : change.stage == Stage::kReturning ? " has stayed"
+                                                              : " has left and ended";
+  return Tell("done", absl::StrCat(change.node, end, ": the cluster has ", look.nodes.size(), " nodes"));
 }
 
 Step Autoscaler::Stop(std::string why) {
@@ -388,6 +320,7 @@ void Autoscaler::Done(const Step& step, const absl::StatusOr<uint64_t>& result, 
     return;
   }
   journal_.version = std::max(journal_.version, *result);
+  if (journal_.change && journal_.change->stage == Stage::kReturning) return;
   if (step.action == Action::kLeave) Enter(Stage::kPlanned, now);
   if (step.action == Action::kCommit) Enter(Stage::kMoving, now);
   if (step.action == Action::kStay) Stop(refusal_);

@@ -6,6 +6,9 @@
 //
 // The effect of the command is judged by the cluster alone, never by its exit status. If the effect is not the one that
 // was asked for, the autoscaler stops: it changes nothing more until an operator has cleared the journal.
+//
+// Before a change it puts a claim into the cluster state, and withdraws it afterwards. The cluster orders the claims,
+// and only the oldest one counts. So of several autoscalers only one changes the cluster at a time.
 #pragma once
 
 #include <cstdint>
@@ -32,16 +35,21 @@ struct Step {
     kLeave,    // tell the member `node` to leave
     kStay,     // take that back
     kCommit,   // commit the plan `plan`
+    kAbort,    // turn the moves back
+    kClaim,    // put `claim` into the cluster state
+    kRelease,  // take it out
   };
   Action action = Action::kNone;
   std::string node;
   uint64_t plan = 0;
+  std::string claim;
 };
 
 class Autoscaler {
  public:
-  // `policy` has passed CheckPolicy. `journal` is what an earlier run has left, or empty.
-  Autoscaler(Policy policy, Journal journal, MonotonicTime now);
+  // `policy` has passed CheckPolicy. `journal` is what an earlier run has left, or empty. `claim` is a name that no
+  // other process uses. Without one the autoscaler claims nothing, so its steps may only be shown.
+  Autoscaler(Policy policy, Journal journal, MonotonicTime now, std::string claim = "");
 
   Step Look(const ClusterLook& look, MonotonicTime now);
   // `result`: the version of the cluster state that an order has made; of the scale command any number.
@@ -64,6 +72,14 @@ class Autoscaler {
 
  private:
   Step Decide(const ClusterLook& look, MonotonicTime now);
+  // The claim of another autoscaler that goes first, or empty. When that one has ended, the cool-down begins here too.
+  std::string WatchRival(const ClusterLook& look, MonotonicTime now);
+  // Null if the cluster has no claim of this autoscaler.
+  const std::string* OwnClaimIn(const ClusterLook& look) const;
+  bool HasRival(const ClusterLook& look) const {
+    return !look.claims.empty() && OwnClaimIn(look) != &look.claims.front();
+  }
+  Step Release(const ClusterLook& look);
   Step BeginGrowth(const ClusterLook& look);
   Step BeginLeave(const ClusterLook& look);
   Step GoOn(const ClusterLook& look, MonotonicTime now);
@@ -72,6 +88,8 @@ class Autoscaler {
   Step AwaitData(const ClusterLook& look, MonotonicTime now);
   Step PlanLeave(const ClusterLook& look, MonotonicTime now);
   Step AwaitLeave(const ClusterLook& look, MonotonicTime now);
+  void ReturnIfOverloaded(const ClusterLook& look, MonotonicTime now);
+  Step Return(const ClusterLook& look, MonotonicTime now);
   Step CallToEnd(const ClusterLook& look);
   Step AwaitEnd(const ClusterLook& look, MonotonicTime now);
 
@@ -88,9 +106,11 @@ class Autoscaler {
   Step Tell(const std::string& topic, std::string text);
 
   const Policy policy_;
+  const std::string claim_;
   Journal journal_;
-  MonotonicTime since_;  // when the stage began, or the scale command returned, or this process started
-  uint64_t seen_ = 0;    // the newest version of the cluster state in a look
+  bool had_rival_ = false;  // at the last look that asked
+  MonotonicTime since_;     // when the stage began, or the scale command returned, or this process started
+  uint64_t seen_ = 0;       // the newest version of the cluster state in a look
   LoadMeter meter_;
   std::optional<Load> load_;
   std::optional<Verdict> verdict_;

@@ -25,6 +25,9 @@ struct NodeTotals {
   uint64_t free_bytes = 0;  // on the disk of the data
 };
 
+// The weight of a member until an operator changes it.
+inline constexpr uint32_t kFirstWeight = 100;
+
 struct NodeLook {
   enum class Status : uint8_t {
     kJoining,  // the others have not reached it yet
@@ -35,6 +38,7 @@ struct NodeLook {
   std::string name;
   uint32_t id = 0;  // a later member has a higher one
   std::string zone;
+  uint32_t weight = kFirstWeight;
   Status status = Status::kMember;
   bool owns = false;                 // partitions, or is about to get some
   bool owns_later = false;           // once the present moves have ended
@@ -57,6 +61,11 @@ struct ClusterLook {
   std::vector<std::string> broken_rules;
   std::string refusal;      // why there is no plan; empty if there is one
   std::string unconverged;  // why the replicas may differ; empty: they hold the same
+  // The plan would change the present owners even if nobody came or went: an operator has changed a weight or a zone,
+  // or copies are missing.
+  bool staged = false;
+  // Of the autoscalers that want to change the cluster, the oldest first. Only the first one may.
+  std::vector<std::string> claims;
   // Whether the process still answers that Autoscaler::ending() names.
   bool ending_answers = false;
 

@@ -21,6 +21,7 @@ struct Measure {
   double target;
   Unit unit;
   bool spreads;  // over the nodes, so that fewer nodes have more of it
+  bool rises_by_moves = false;
 };
 
 // A small number keeps three digits, so that it doesn't read as 0.
@@ -42,13 +43,13 @@ double Seconds(Duration duration) { return std::chrono::duration<double>(duratio
 
 std::vector<Measure> MeasuresOf(const Policy& policy, const Load& load) {
   std::vector<Measure> measures;
-  if (policy.cpu && load.cpu) measures.push_back({"CPU", *load.cpu, *policy.cpu, Unit::kShare, true});
+  if (policy.cpu && load.cpu) measures.push_back({"CPU", *load.cpu, *policy.cpu, Unit::kShare, true, true});
   if (policy.requests) {
     measures.push_back({"requests/s of a node", load.requests, *policy.requests, Unit::kRate, true});
   }
   if (policy.disk) measures.push_back({"disk", load.disk, *policy.disk, Unit::kShare, true});
   if (policy.p99 && load.p99) {
-    measures.push_back({"p99", Seconds(*load.p99), Seconds(*policy.p99), Unit::kTime, false});
+    measures.push_back({"p99", Seconds(*load.p99), Seconds(*policy.p99), Unit::kTime, false, true});
   }
   return measures;
 }
@@ -98,8 +99,16 @@ const NodeLook* FindLeaver(const ClusterLook& look) {
 }
 
 // The rules that hold back every change.
-void AddCommonHolds(const Policy& policy, const ClusterLook& look, const Past& past, std::vector<Hold>* holds) {
-  if (past.since_change && *past.since_change < policy.cool_down) {
+void AddCommonHolds(const Policy& policy, const ClusterLook& look, const Past& past, Wish wish,
+                    std::vector<Hold>* holds) {
+  if (!past.rival.empty()) {
+    holds->push_back(
+        {"other-autoscaler",
+         absl::StrCat("another autoscaler is changing the cluster. If that one is gone for good: 'henge bucket drop ",
+                      past.rival, " --yes'")});
+  }
+  const bool urgent = past.returned && wish == Wish::kGrow;
+  if (past.since_change && *past.since_change < policy.cool_down && !urgent) {
     holds->push_back({"cool-down", absl::StrCat("the last change ended ", TextOf(*past.since_change), " ago, and ",
                                                 TextOf(policy.cool_down), " must pass")});
   }
@@ -111,10 +120,8 @@ void AddCommonHolds(const Policy& policy, const ClusterLook& look, const Past& p
     holds->push_back({"other-change", absl::StrCat(changing->name, changing->status == Status::kJoining
                                                                        ? " is joining"
                                                                        : " is leaving by somebody else's order")});
-  } else if (look.copies_planned > 0 && !HasIdle(look)) {
-    holds->push_back({"staged-change",
-                      "an operator has staged a change, which would be done too: see 'henge cluster plan', then "
-                      "commit it or take it back"});
+  } else if (look.staged || (look.copies_planned > 0 && !HasIdle(look))) {
+    holds->push_back({"staged-change", TextOfStaged(look)});
   }
   if (!look.broken_rules.empty() && look.copies_planned == 0) {
     holds->push_back({"broken-rule", absl::StrCat("every plan would break a rule, and only an operator may force one: ",
@@ -128,7 +135,7 @@ void Grow(const Policy& policy, const ClusterLook& look, const Past& past, Verdi
   if (nodes >= policy.nodes_max && !HasSpare(look)) {
     verdict->holds.push_back({"nodes-max", absl::StrCat("there are ", nodes, " nodes, as many as --nodes-max allows")});
   }
-  AddCommonHolds(policy, look, past, &verdict->holds);
+  AddCommonHolds(policy, look, past, Wish::kGrow, &verdict->holds);
 }
 
 void Shrink(const Policy& policy, const ClusterLook& look, const Past& past, Verdict* verdict) {
@@ -140,7 +147,7 @@ void Shrink(const Policy& policy, const ClusterLook& look, const Past& past, Ver
   } else if (nodes <= policy.nodes_min) {
     verdict->holds.push_back({"nodes-min", absl::StrCat("there are ", nodes, " nodes, as few as --nodes-min allows")});
   }
-  AddCommonHolds(policy, look, past, &verdict->holds);
+  AddCommonHolds(policy, look, past, Wish::kShrink, &verdict->holds);
   if (!look.unconverged.empty()) verdict->holds.push_back({"not-converged", look.unconverged});
   if (const NodeLook* leaver = FindLeaver(look); leaver != nullptr) {
     verdict->leaver = leaver->name;
@@ -183,6 +190,23 @@ std::string TextOf(const Load& load) {
                   Number(load.disk, Unit::kShare));
   if (load.p99) absl::StrAppend(&text, "; p99 ", Number(Seconds(*load.p99), Unit::kTime));
   return text;
+}
+
+std::string TextOfStaged(const ClusterLook& look) {
+  return absl::StrCat(
+      "an operator has staged a change, which would be done too: see 'henge cluster plan', then take it ",
+      "back or run 'henge cluster commit ", look.version, "'");
+}
+
+std::string WhyOverloaded(const Policy& policy, const Load& load, std::optional<double> requests_before) {
+  const bool busier = !requests_before || load.requests * load.nodes > *requests_before * (1 + policy.hysteresis);
+  std::vector<std::string> above;
+  for (const Measure& measure : MeasuresOf(policy, load)) {
+    if (measure.value > measure.target && (busier || !measure.rises_by_moves)) {
+      above.push_back(Compared(measure, measure.value, measure.target));
+    }
+  }
+  return absl::StrJoin(above, ", ");
 }
 
 Verdict Judge(const Policy& policy, const Load& load, const ClusterLook& look, const Past& past) {

@@ -19,7 +19,8 @@ enum class Wish : uint8_t { kStay, kGrow, kShrink };
 const char* NameOf(Wish wish);
 
 struct Hold {
-  // nodes-max, nodes-min, replicas, cool-down, other-change, staged-change, broken-rule, zones, not-converged.
+  // nodes-max, nodes-min, replicas, cool-down, other-autoscaler, other-change, staged-change, broken-rule, zones,
+  // not-converged.
   const char* rule;
   std::string text;
 };
@@ -35,6 +36,8 @@ struct SlowLoad {
 struct Past {
   std::optional<Duration> since_change;  // none: there was no change
   std::optional<SlowLoad> slow;          // when p99 alone last called for a node
+  bool returned = false;                 // Journal::returned
+  std::string rival;                     // the claim of another autoscaler that goes first; empty: there is none
 };
 
 struct Verdict {
@@ -48,6 +51,14 @@ struct Verdict {
 // A cluster may grow while a member is down, hints wait or replicas differ: overload causes just that. It may shrink
 // only if all replicas hold the same.
 Verdict Judge(const Policy& policy, const Load& load, const ClusterLook& look, const Past& past);
+
+// Why a cluster that is shrinking needs its node after all; empty if it doesn't. `requests_before`: of the whole
+// cluster, when the shrinking began. The moves cost CPU time and latency themselves, so these count only with more
+// requests.
+std::string WhyOverloaded(const Policy& policy, const Load& load, std::optional<double> requests_before);
+
+// What an operator has to do about ClusterLook::staged.
+std::string TextOfStaged(const ClusterLook& look);
 
 // "CPU 45 %, 812 requests/s on the average node; ...": for people.
 std::string TextOf(const Load& load);

@@ -1,6 +1,8 @@
 #include "cli/autoscale_cluster.h"
 
+#include <algorithm>
 #include <chrono>
+#include <random>
 #include <set>
 #include <utility>
 #include <vector>
@@ -10,6 +12,7 @@
 #include "cli/convergence.h"
 #include "cli/encoding.h"
 #include "core/base/status_macros.h"
+#include "core/model/ring/assignment.h"
 
 namespace henge::cli {
 namespace {
@@ -21,6 +24,7 @@ using autoscale::Step;
 
 // Replicas may differ in what was written so lately: under load something always is on its way.
 constexpr std::chrono::minutes kWritesUnderWay{1};
+constexpr char kClaimPrefix[] = "henge-autoscaler.";
 
 NodeLook::Status StatusOf(MemberStatus status) {
   switch (status) {
@@ -87,7 +91,32 @@ void AppendTo(std::string* list, const std::string& address) {
   absl::StrAppend(list, list->empty() ? "" : ",", address);
 }
 
+std::vector<std::string> ClaimsIn(const ClusterState& state) {
+  std::vector<std::string> claims;
+  for (const Bucket& bucket : state.buckets) {
+    if (bucket.name.starts_with(kClaimPrefix)) claims.push_back(bucket.name);
+  }
+  return claims;
+}
+
 }  // namespace
+
+std::string NewClaim() {
+  std::random_device random;
+  return absl::StrCat(kClaimPrefix, Hex(uint64_t{random()} << 32 | random()));
+}
+
+bool HasStagedChange(const ClusterState& state) {
+  const std::set<MemberId> owning = OwnersIn(state);
+  std::vector<Member> owners;
+  for (const Member& member : state.members) {
+    if (!owning.contains(member.id)) continue;
+    owners.push_back(member);
+    owners.back().status = MemberStatus::kMember;
+  }
+  const Assignment solved = SolveAssignment(owners, state.replicas, state.owners);
+  return !std::equal(solved.begin(), solved.end(), state.owners.begin(), state.owners.end(), SameMembers);
+}
 
 absl::StatusOr<ClusterLook> AutoscaleCluster::Look(const autoscale::Change* ending) {
   HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRingFrom(Endpoints(), options_));
@@ -102,13 +131,15 @@ absl::StatusOr<ClusterLook> AutoscaleCluster::Look(const autoscale::Change* endi
   ClusterLook look{.version = state.version.value(),
                    .replicas = state.replicas,
                    .moving = static_cast<uint32_t>(state.moves.size()),
-                   .unconverged = FindDifference(state, answers, kWritesUnderWay)};
+                   .unconverged = FindDifference(state, answers, kWritesUnderWay),
+                   .claims = ClaimsIn(state)};
   std::string known, seeds;
   for (const MemberAnswer& answer : answers) {
     const Member& member = *answer.member;
     NodeLook node{.name = member.name,
                   .id = member.id.value(),
                   .zone = member.zone,
+                  .weight = member.weight,
                   .status = StatusOf(member.status),
                   .owns = owners.contains(member.id),
                   .owns_later = owners_later.contains(member.id),
@@ -130,6 +161,7 @@ absl::StatusOr<ClusterLook> AutoscaleCluster::Look(const autoscale::Change* endi
   if (look.moving > 0) return look;
   HENGE_ASSIGN_OR_RETURN(PlanView plan, GetPlan(Endpoints(), options_));
   if (plan.state_version != look.version) return absl::AbortedError("the cluster state has changed during the look");
+  look.staged = HasStagedChange(state);
   look.copies_planned = plan.copies;
   look.broken_rules = std::move(plan.broken_rules);
   look.refusal = std::move(plan.refusal);
@@ -137,10 +169,13 @@ absl::StatusOr<ClusterLook> AutoscaleCluster::Look(const autoscale::Change* endi
 }
 
 absl::StatusOr<uint64_t> AutoscaleCluster::Order(const Step& step) {
+  if (step.action == Step::Action::kClaim) return CreateBucket(Endpoints(), {.name = step.claim}, options_);
+  if (step.action == Step::Action::kRelease) return DropBucket(Endpoints(), step.claim, options_);
   using Action = TopologyOrder::Action;
   TopologyOrder order{.name = step.node};
   if (step.action == Step::Action::kLeave) order.action = Action::kLeave;
   if (step.action == Step::Action::kStay) order.action = Action::kStay;
+  if (step.action == Step::Action::kAbort) order = {.action = Action::kAbort};
   if (step.action == Step::Action::kCommit) order = {.action = Action::kCommit, .planned = step.plan};
   return ChangeTopology(Endpoints(), order, options_);
 }

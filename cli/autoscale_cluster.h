@@ -1,6 +1,8 @@
 // A cluster as the autoscaler sees and changes it, through the admin calls of its nodes.
 //
 // Nodes come and go while the autoscaler runs. So it asks those that answered last before the ones that it was given.
+//
+// A claim is an empty bucket with a name from NewClaim(). Every release agrees on buckets, and numbers them in order.
 #pragma once
 
 #include <cstdint>
@@ -8,9 +10,16 @@
 
 #include "absl/status/statusor.h"
 #include "autoscale/autoscaler.h"
+#include "core/model/ring/cluster_state.h"
 #include "henge/admin.h"
 
 namespace henge::cli {
+
+// A random name for the claim of one process.
+std::string NewClaim();
+
+// As ClusterLook::staged, for a state in which nothing moves.
+bool HasStagedChange(const ClusterState& state);
 
 class AutoscaleCluster {
  public:

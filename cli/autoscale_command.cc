@@ -98,8 +98,7 @@ ExitCode ClearStop(Context& context, const AutoscaleFlags& flags) {
   std::error_code unseen;
   if (!std::filesystem::exists(flags.state_file, unseen) && !unseen) {
     return context.Fail(absl::FailedPreconditionError(
-        absl::StrCat("there is no state file ", flags.state_file,
-                     ": give the name that the autoscaler was given. It has none before its first change")));
+        absl::StrCat("there is no state file ", flags.state_file, ": give the name that the autoscaler was given")));
   }
   AutoscaleState state(flags.state_file);
   absl::StatusOr<Journal> journal = state.Read(0);
@@ -126,6 +125,9 @@ std::string TextOf(const Step& step, const AutoscaleFlags& flags) {
   if (step.action == StepAction::kLeave) return absl::StrCat("let ", step.node, " leave, and end it then");
   if (step.action == StepAction::kCommit) return absl::StrCat("commit the plan that moves the data for ", step.node);
   if (step.action == StepAction::kStay) return absl::StrCat("tell ", step.node, " to stay");
+  if (step.action == StepAction::kAbort) return absl::StrCat("turn back the moves that take the data of ", step.node);
+  if (step.action == StepAction::kClaim) return absl::StrCat("claim the next change, by the bucket ", step.claim);
+  if (step.action == StepAction::kRelease) return absl::StrCat("drop the bucket ", step.claim, " of its claim");
   return "do nothing";
 }
 
@@ -188,7 +190,7 @@ class AutoscaleRun {
         if (absl::Status done = Act(*look); !done.ok()) return context_.Fail(done);
       }
       Report();
-      std::this_thread::sleep_for(policy_.interval);
+      if (!std::exchange(goes_on_, false)) std::this_thread::sleep_for(policy_.interval);
     }
   }
 
@@ -205,7 +207,7 @@ class AutoscaleRun {
       HENGE_ASSIGN_OR_RETURN(journal, state_.Read(cluster_.origin()));
     }
     written_ = journal;
-    scaler_.emplace(policy_, std::move(journal), NowSteady());
+    scaler_.emplace(policy_, std::move(journal), NowSteady(), flags_.dry_run ? "" : NewClaim());
     return absl::OkStatus();
   }
 
@@ -232,7 +234,9 @@ class AutoscaleRun {
     Report();
     if (step.action == StepAction::kNone) return absl::OkStatus();
     context_.Say(absl::StrCat("next: ", TextOf(step, flags_)));
-    scaler_->Done(step, Do(step), NowSteady());
+    const absl::StatusOr<uint64_t> result = Do(step);
+    scaler_->Done(step, result, NowSteady());
+    goes_on_ = result.ok() && (step.action == StepAction::kClaim || step.action == StepAction::kStay);
     return Keep();
   }
 
@@ -275,7 +279,8 @@ class AutoscaleRun {
   AutoscaleCluster cluster_;
   std::optional<Autoscaler> scaler_;
   Journal written_;
-  std::string blind_;  // the last reason
+  bool goes_on_ = false;  // the last step has only prepared the next one, which shouldn't wait for the interval
+  std::string blind_;     // the last reason
 };
 
 }  // namespace

@@ -26,7 +26,7 @@ using autoscale::Journal;
 using Stage = autoscale::Change::Stage;
 
 constexpr int kStateFormat = 1;
-constexpr const char* kStages[] = {"chosen", "planned", "moving", "called"};  // as Stage
+constexpr const char* kStages[] = {"chosen", "planned", "moving", "called", "returning"};  // as Stage
 
 MonotonicTime SteadyTime() { return MonotonicTime(std::chrono::steady_clock::now().time_since_epoch()); }
 
@@ -44,12 +44,15 @@ MonotonicTime FromUnix(int64_t unix_ms) {
 }
 
 Json JsonOf(const autoscale::Change& change) {
-  return {{"action", change.grows ? "add" : "remove"},
-          {"stage", kStages[static_cast<size_t>(change.stage)]},
-          {"node", change.node},
-          {"address", change.address},
-          {"store", Hex(change.store)},
-          {"others", change.others}};
+  Json json = {{"action", change.grows ? "add" : "remove"},
+               {"stage", kStages[static_cast<size_t>(change.stage)]},
+               {"node", change.node},
+               {"address", change.address},
+               {"store", Hex(change.store)},
+               {"others", change.others},
+               {"settings", change.settings}};
+  if (change.requests) json["requests"] = *change.requests;
+  return json;
 }
 
 // None for anything that JsonOf doesn't write.
@@ -63,12 +66,15 @@ std::optional<autoscale::Change> ChangeOf(const Json& json) {
   const bool good = stage != std::end(kStages) && !text("node").empty() && others.is_array() &&
                     std::all_of(others.begin(), others.end(), [](const Json& name) { return name.is_string(); });
   if (!good) return std::nullopt;
+  const Json requests = json.value("requests", Json());
   return autoscale::Change{.grows = text("action") == "add",
                            .stage = static_cast<Stage>(stage - std::begin(kStages)),
                            .node = text("node"),
                            .address = text("address"),
                            .store = std::strtoull(text("store").c_str(), nullptr, 16),
-                           .others = others.get<std::vector<std::string>>()};
+                           .others = others.get<std::vector<std::string>>(),
+                           .requests = requests.is_number() ? std::optional(requests.get<double>()) : std::nullopt,
+                           .settings = text("settings")};
 }
 
 // None for a file that Write has not written.
@@ -87,6 +93,16 @@ std::optional<Journal> JournalOf(const Json& json) {
   }
   if (const Json newest = json.value("newest_member", Json()); newest.is_number_unsigned()) {
     journal.newest = newest.get<uint32_t>();
+  }
+  journal.returned = json.value("returned", Json()) == true;
+  if (const Json claim = json.value("claim", Json()); claim.is_string()) journal.claim = claim.get<std::string>();
+  const Json settled = json.value("settled", Json::object());
+  if (!settled.is_object()) return std::nullopt;
+  for (const auto& [name, one] : settled.items()) {
+    if (!one.is_object() || !one.value("weight", Json()).is_number() || !one.value("zone", Json()).is_string()) {
+      return std::nullopt;
+    }
+    journal.settled[name] = {one["weight"].get<uint32_t>(), one["zone"].get<std::string>()};
   }
   if (!json.contains("change")) return journal;
   journal.change = json["change"].is_object() ? ChangeOf(json["change"]) : std::nullopt;
@@ -140,6 +156,9 @@ absl::Status AutoscaleState::Write(const Journal& journal) const {
   if (journal.changed) json["changed_ms"] = ToUnix(*journal.changed);
   if (journal.slow) json["slow"] = {{"nodes", journal.slow->nodes}, {"requests", journal.slow->requests}};
   if (journal.newest) json["newest_member"] = *journal.newest;
+  if (journal.returned) json["returned"] = true;
+  if (!journal.claim.empty()) json["claim"] = journal.claim;
+  for (const auto& [name, one] : journal.settled) json["settled"][name] = {{"weight", one.weight}, {"zone", one.zone}};
   if (journal.change) json["change"] = JsonOf(*journal.change);
   struct stat before {};
   const bool replaces = stat(path_.c_str(), &before) == 0;

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "tests/unit/autoscale/model_cluster.h"
 
 namespace henge::autoscale {
@@ -33,7 +34,9 @@ class AutoscalerTest : public ::testing::Test {
  protected:
   AutoscalerTest() { Restart(); }
 
-  void Restart() { scaler_ = std::make_unique<Autoscaler>(policy_, durable_, cluster_.now()); }
+  void Restart() {
+    scaler_ = std::make_unique<Autoscaler>(policy_, durable_, cluster_.now(), absl::StrCat("claim", ++starts_));
+  }
 
   // As the command does it. `crash_at`: the process dies at this instant, counted over all steps, and starts again.
   void Run(Duration time, int crash_at = -1) {
@@ -95,7 +98,7 @@ class AutoscalerTest : public ::testing::Test {
   ClusterLook LookBeforeItLeaves() {
     cluster_ = ModelCluster(4);
     cluster_.load = [](Duration) { return 0.3; };
-    Run(policy_.window + seconds(1));
+    Run(policy_.window + policy_.interval + seconds(1));
     EXPECT_TRUE(durable_.change.has_value() && durable_.change->stage == Change::Stage::kPlanned);
     return cluster_.Look(nullptr);
   }
@@ -117,6 +120,7 @@ class AutoscalerTest : public ::testing::Test {
   std::unique_ptr<Autoscaler> scaler_;
   std::string news_;
   int instant_ = 0;
+  int starts_ = 0;
   bool keeps_late_ = false;  // a planted bug
 };
 
@@ -146,6 +150,7 @@ TEST_F(AutoscalerTest, ACrashAtAnyInstantRepeatsNoCall) {
     SCOPED_TRACE(crash_at);
     RunHump(crash_at);
     EXPECT_FALSE(RepeatsACall());
+    EXPECT_EQ(cluster_.Look(nullptr).claims.size(), durable_.stopped.empty() ? 0u : 1u);
     // If it died just before a call, nobody knows whether the command ran: an operator has to look.
     if (durable_.stopped.empty()) {
       EXPECT_THAT(cluster_.calls(), ElementsAre("add n4", "add n5", "remove n5", "remove n4")) << news_;
@@ -291,6 +296,7 @@ TEST_F(AutoscalerTest, ALeaveThatComesThroughLateGoesOn) {
       cluster_.Advance(policy_.interval);
       look = cluster_.Look(nullptr);
       step = scaler_->Look(look, cluster_.now());
+      if (step.action == Step::Action::kClaim) scaler_->Done(step, cluster_.Do(step), cluster_.now());
     }
     ASSERT_EQ(step.action, Step::Action::kLeave);
     durable_ = scaler_->journal();

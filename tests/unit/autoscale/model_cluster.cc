@@ -48,7 +48,8 @@ void ModelCluster::Advance(Duration time) {
       random_ = random_ * 6364136223846793005u + 1442695040888963407u;
       const double factor = 1 + noise * (static_cast<double>(random_ >> 33) / static_cast<double>(1u << 30) - 1);
       const double busy = load(now_.time_since_epoch()) / owners * factor;
-      FindProcess(node.name)->cpu_seconds += std::min(1.0, busy);
+      FindProcess(node.name)->cpu_seconds += std::min(1.0, busy + (moving_ ? move_load : 0));
+      FindProcess(node.name)->requests += busy * 1000;
     }
     for (size_t i = 0; i < due_.size(); ++i) {
       if (due_[i].time > now_) continue;
@@ -60,9 +61,12 @@ void ModelCluster::Advance(Duration time) {
 }
 
 ClusterLook ModelCluster::Look(const Change* ending) const {
-  ClusterLook look{.version = version_, .replicas = 3, .nodes = listed_, .moving = moving_ ? 100u : 0u};
+  ClusterLook look{
+      .version = version_, .replicas = 3, .nodes = listed_, .moving = moving_ ? 100u : 0u, .claims = claims_};
   for (NodeLook& node : look.nodes) {
-    node.owns_later = moving_ && others_moves_ ? node.owns : node.status == NodeLook::Status::kMember;
+    node.owns_later = moving_ && (others_moves_ || turning_back_) ? node.owns
+                      : moving_                                   ? takers_.contains(node.name)
+                                                                  : node.status == NodeLook::Status::kMember;
     const auto process =
         std::find_if(processes_.rbegin(), processes_.rend(), [&](const Process& one) { return one.name == node.name; });
     if (!process->runs) {
@@ -71,9 +75,12 @@ ClusterLook ModelCluster::Look(const Change* ending) const {
     }
     node.totals = NodeTotals{.uptime_s = static_cast<uint64_t>(now_.time_since_epoch() / kTick),
                              .cpu_seconds = process->cpu_seconds,
-                             .cores = 1};
+                             .cores = 1,
+                             .requests = static_cast<uint64_t>(process->requests)};
   }
-  if (!moving_ && NeedsMoves()) look.copies_planned = 100;
+  const auto owners = std::count_if(listed_.begin(), listed_.end(), [](const NodeLook& node) { return node.owns; });
+  if (!moving_ && (NeedsMoves() || uneven_)) look.copies_planned = 100;
+  look.staged = !moving_ && ((staged_ && owners > look.replicas) || uneven_);
   look.ending_answers =
       ending != nullptr && std::any_of(processes_.begin(), processes_.end(), [ending](const Process& process) {
         return process.runs && process.store == ending->store;
@@ -114,6 +121,23 @@ absl::StatusOr<uint64_t> ModelCluster::Do(const Step& step) {
       if (step.plan != version_) return absl::AbortedError("the state has moved on");
       StartMoves();
       break;
+    case Action::kAbort:
+      ++version_;
+      ++moves_;
+      turning_back_ = true;
+      After(end_time, [this] {
+        TurnMovesBack();
+        uneven_ = turns_back_partly;
+      });
+      break;
+    case Action::kClaim:
+      ++version_;
+      claims_.push_back(step.claim);
+      break;
+    case Action::kRelease:
+      ++version_;
+      std::erase(claims_, step.claim);
+      break;
     case Action::kNone:
       break;
   }
@@ -123,6 +147,12 @@ absl::StatusOr<uint64_t> ModelCluster::Do(const Step& step) {
 void ModelCluster::Let(const std::string& node, NodeLook::Status status) {
   ++version_;
   FindListed(node)->status = status;
+}
+
+void ModelCluster::Stage(const std::string& node, uint32_t weight) {
+  ++version_;
+  FindListed(node)->weight = weight;
+  staged_ = true;
 }
 
 void ModelCluster::Fail(const std::string& node, bool fails) { FindProcess(node)->runs = !fails; }
@@ -135,7 +165,11 @@ void ModelCluster::StartOthersMoves() {
 void ModelCluster::StartMoves() {
   ++version_;
   moving_ = true;
-  others_moves_ = false;
+  others_moves_ = turning_back_ = uneven_ = staged_ = false;
+  takers_.clear();
+  for (const NodeLook& node : listed_) {
+    if (node.status == NodeLook::Status::kMember) takers_.insert(node.name);
+  }
   After(move_time, [this, number = ++moves_] {
     if (moving_ && number == moves_) EndMoves();
   });
@@ -145,8 +179,8 @@ void ModelCluster::EndMoves() {
   ++version_;
   moving_ = false;
   if (others_moves_) return;
-  for (NodeLook& node : listed_) node.owns = node.status == NodeLook::Status::kMember;
-  std::erase_if(listed_, [](const NodeLook& node) { return node.status == NodeLook::Status::kLeaving; });
+  for (NodeLook& node : listed_) node.owns = takers_.contains(node.name);
+  std::erase_if(listed_, [](const NodeLook& node) { return node.status == NodeLook::Status::kLeaving && !node.owns; });
 }
 
 void ModelCluster::TurnMovesBack() {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,8 @@ class ModelCluster {
 
   // Work for all nodes together, in nodes that it keeps busy all the time.
   std::function<double(Duration since_begin)> load = [](Duration) { return 1.0; };
-  double noise = 0;  // of a node's share of the load, at most, to both sides
+  double noise = 0;      // of a node's share of the load, at most, to both sides
+  double move_load = 0;  // that moves put on each node, without a request
   Duration join_time = std::chrono::seconds(20);
   Duration move_time = std::chrono::seconds(60);
   Duration end_time = std::chrono::seconds(5);
@@ -40,9 +42,14 @@ class ModelCluster {
   // Commits a plan that changes nothing about who owns data, for example because of a weight.
   void StartOthersMoves();
   void Let(const std::string& node, NodeLook::Status status);
+  // Changes a weight, and commits nothing.
+  void Stage(const std::string& node, uint32_t weight);
+  // The moves that are turned back leave the data unevenly spread, because some had ended.
+  bool turns_back_partly = false;
   void Fail(const std::string& node, bool fails);
 
   size_t node_count() const { return listed_.size(); }
+  bool staged() const { return staged_; }
   // "add n4", "remove n4": each call of the scale command.
   const std::vector<std::string>& calls() const { return calls_; }
 
@@ -51,6 +58,7 @@ class ModelCluster {
     std::string name;
     uint64_t store = 0;
     double cpu_seconds = 0;
+    double requests = 0;
     bool runs = true;
   };
   struct Due {
@@ -71,6 +79,11 @@ class ModelCluster {
   uint32_t next_id_ = 1;
   uint64_t random_ = 1;
   bool moving_ = false;
+  bool turning_back_ = false;
+  bool uneven_ = false;
+  bool staged_ = false;
+  std::set<std::string> takers_;  // own data at the end of the present moves
+  std::vector<std::string> claims_;
   bool others_moves_ = false;  // the present ones are an operator's
   uint64_t moves_ = 0;         // of which number the present ones are
   std::vector<NodeLook> listed_;

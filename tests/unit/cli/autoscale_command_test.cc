@@ -10,6 +10,7 @@
 #include <sstream>
 
 #include "absl/strings/str_cat.h"
+#include "cli/autoscale_cluster.h"
 #include "cli/autoscale_state.h"
 #include "cli/scale_command.h"
 #include "tests/unit/cli/admin_fixture.h"
@@ -102,6 +103,23 @@ TEST_F(AutoscaleCommandTest, ADryRunNamesMembersThatNobodyAskedFor) {
   EXPECT_EQ(json::parse(Autoscale(words).out)["unasked"], json::array({"n3"}));
 }
 
+TEST(AutoscaleCluster, AStagedWeightOrZoneIsFoundBesideANodeThatComesOrGoes) {
+  for (const int count : {3, 5}) {
+    SCOPED_TRACE(count);
+    std::vector<InitialMember> members;
+    for (int i = 1; i <= count; ++i) members.push_back({.name = absl::StrCat("n", i)});
+    ClusterState state = *MakeInitialState("token", 3, members);
+    state.members.push_back({.id = state.NextMemberId(), .name = "new", .is_new = true});
+    state.members[2].status = MemberStatus::kLeaving;
+    EXPECT_FALSE(HasStagedChange(state));
+    state.members[0].weight = 300;
+    EXPECT_EQ(HasStagedChange(state), count > 3) << "three members own everything with any weights";
+    state.members[0].weight = 100;
+    state.members[0].zone = state.members[1].zone = "a";
+    EXPECT_EQ(HasStagedChange(state), count > 3) << "three members own everything in any zones";
+  }
+}
+
 TEST_F(AutoscaleCommandTest, BadInputIsRefusedWithTheReason) {
   EXPECT_THAT(Autoscale({"--nodes-max", "5"}).err, HasSubstr("there is no target"));
   EXPECT_THAT(Autoscale({"--cpu", "much", "--nodes-max", "5"}).err, HasSubstr("'much' is no percentage"));
@@ -128,6 +146,11 @@ TEST_F(AutoscaleCommandTest, TheStateFileKeepsTheJournalOfOneCluster) {
                   .slow = autoscale::SlowLoad{3, 12.5},
                   .newest = 6};
   journal.change->others = {"n1", "n2"};
+  journal.change->requests = 80.5;
+  journal.change->settings = "n1@a 100";
+  journal.returned = true;
+  journal.settled = {{"n1", {300, "a"}}, {"n2", {}}};
+  journal.claim = NewClaim();
   ASSERT_TRUE(state.Write(journal).ok());
   absl::StatusOr<Journal> read = AutoscaleState(Path("state")).Read(7);
   ASSERT_TRUE(read.ok()) << read.status();
