@@ -11,6 +11,7 @@ namespace {
 constexpr Duration kShutOutHolds = std::chrono::seconds(60);
 
 absl::Status Denial(const Caller& caller, const Need& need) {
+  if (!caller.lapsed.empty()) return absl::UnavailableError(AbslText(caller.lapsed));
   if (caller.name.empty()) {
     return absl::UnauthenticatedError(
         "this node serves only clients that its access file knows: give a token (HENGE_TOKEN_FILE) or a certificate, "
@@ -41,12 +42,12 @@ absl::StatusOr<Pass> Door::Enter(const Caller& caller) const {
 }
 
 absl::Status Door::CheckRight(const Caller& caller, const Need& need) const {
-  if (access_.rules == nullptr) {
+  if (access_.rules == nullptr && caller.lapsed.empty()) {
     if (need.role == Role::kAdmin && access_.audit != nullptr) access_.audit(caller, need, absl::OkStatus());
     return absl::OkStatus();
   }
-  const bool allowed =
-      caller.principal != nullptr && (need.role == Role::kNone || caller.principal->RoleIn(need.bucket) >= need.role);
+  const bool allowed = caller.lapsed.empty() && caller.principal != nullptr &&
+                       (need.role == Role::kNone || caller.principal->RoleIn(need.bucket) >= need.role);
   if (allowed && need.role != Role::kAdmin) return absl::OkStatus();
   absl::Status verdict = allowed ? absl::OkStatus() : Denial(caller, need);
   if (access_.audit != nullptr) access_.audit(caller, need, verdict);

@@ -25,6 +25,7 @@ struct Caller {
   std::string_view address;
   std::string_view name = {};            // that it has proved by a certificate or a token; empty: none
   const Principal* principal = nullptr;  // null: the access rules don't know it, or there are none
+  std::string_view lapsed = {};          // why its certificate no longer counts; empty: it does, or there is none
 };
 
 // Admits the requests of one call or one frame, not later ones.
@@ -40,12 +41,14 @@ class Pass {
   MonotonicTime entered_at_;
 };
 
-// The access rules of a node. Both functions may run on any thread.
+// The access rules of a node. All functions may run on any thread.
 struct DoorAccess {
   // The newest rules. Without the function every client may do everything.
   std::function<AccessRulesPtr()> rules;
   // Hears of each request that was denied, and of each one that needs Role::kAdmin.
   std::function<void(const Caller&, const Need&, const absl::Status& verdict)> audit;
+  // An error if the PEM certificate `chain`, which the connection from `address` has shown, no longer counts.
+  std::function<absl::Status(const std::string& address, const std::string& chain)> certificate;
 };
 
 class Door {
@@ -60,8 +63,12 @@ class Door {
   absl::StatusOr<Pass> Enter(const Caller& caller) const;
 
   // Whether the caller may make this request. UNAUTHENTICATED: the client has proved no name; PERMISSION_DENIED: it
-  // lacks the role.
+  // lacks the role; UNAVAILABLE: its certificate has lapsed, and it has to connect again.
   absl::Status CheckRight(const Caller& caller, const Need& need) const;
+  // As DoorAccess::certificate. The error belongs into Caller::lapsed.
+  absl::Status CheckCertificate(const std::string& address, const std::string& chain) const {
+    return access_.certificate == nullptr ? absl::OkStatus() : access_.certificate(address, chain);
+  }
   // By which callers are known. Null: there are none, and everybody may do everything.
   AccessRulesPtr rules() const { return access_.rules == nullptr ? nullptr : access_.rules(); }
 

@@ -78,6 +78,26 @@ void AddMemberDifferences(const InitialMember& known, const InitialMember& confi
   compare("weight", absl::StrCat(known.weight), absl::StrCat(configured.weight));
 }
 
+// How an operator gets the zones and weights that `configured` asks for; empty if they are those of the first start.
+std::string AdviceOnPlacement(const FirstStart& known, const FirstStart& configured) {
+  std::vector<std::string> commands;
+  for (const InitialMember& member : known.members) {
+    const InitialMember* const now = FindNamed(configured.members, member.name);
+    if (now == nullptr) return "";
+    if (now->zone != member.zone) {
+      commands.push_back(
+          absl::StrCat("'henge cluster zone ", member.name, " ", now->zone.empty() ? "\"\"" : now->zone, "'"));
+    }
+    if (now->weight != member.weight) {
+      commands.push_back(absl::StrCat("'henge cluster weight ", member.name, " ", now->weight, "'"));
+    }
+  }
+  if (commands.empty()) return "";
+  return absl::StrCat(
+      ". initial_cluster keeps the zones of the first start for good. To change a running cluster, use ",
+      absl::StrJoin(commands, " and "), ", then plan and commit");
+}
+
 }  // namespace
 
 std::string DifferenceFrom(const FirstStart& known, const FirstStart& configured) {
@@ -119,10 +139,10 @@ absl::Status CheckFirstStart(MetaStore& store, Random& random, FirstStart* confi
     if (known.has_value()) configured->members = known->members;
     return absl::OkStatus();
   }
-  return absl::FailedPreconditionError(
-      absl::StrCat("the data directory belongs to the cluster of ", NamesOfMembers(known->members),
-                   ", nothing was changed. The configuration describes another one: ", difference,
-                   ". Give the settings of the first start, or another data directory"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the data directory belongs to the cluster of ", NamesOfMembers(known->members),
+      ", nothing was changed. The configuration describes another one: ", difference,
+      ". Give the settings of the first start, or another data directory", AdviceOnPlacement(*known, *configured)));
 }
 
 absl::Status KeepFirstStart(MetaStore& store, const FirstStart& configured) {

@@ -97,6 +97,13 @@ absl::Status ClaimStore(StoreEngine& engine, const ClusterState& state, MemberId
   return CheckSame(stored, wanted);
 }
 
+absl::Status CheckOwner(MetaStore& engine, const ClusterState& state, MemberId self) {
+  HENGE_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, engine.ReadMeta(kIdentityName));
+  if (!bytes.has_value()) return absl::OkStatus();
+  HENGE_ASSIGN_OR_RETURN(const Identity stored, Decode(*bytes));
+  return CheckSame(stored, {state.origin(), self, state.NameOf(self)});
+}
+
 absl::Status CheckMayJoin(MetaStore& engine) {
   HENGE_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, engine.ReadMeta(kIdentityName));
   HENGE_ASSIGN_OR_RETURN(const std::optional<std::string> joined, engine.ReadMeta(kJoinedNote));

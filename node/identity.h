@@ -18,6 +18,8 @@ namespace henge {
 // members, a new store begins as recovering in all that the member owns (P15).
 // FAILED_PRECONDITION if it holds the data of another cluster or of another member, saying which and what to do.
 absl::Status ClaimStore(StoreEngine& engine, const ClusterState& state, MemberId self);
+// The error with which ClaimStore() would end. Writes nothing.
+absl::Status CheckOwner(MetaStore& engine, const ClusterState& state, MemberId self);
 
 // The note of a store that has joined a cluster, with the cluster's token.
 inline constexpr std::string_view kJoinedNote = "joined";

@@ -1,12 +1,19 @@
 #include "process/tcp_connections.h"
 
+#include <arpa/inet.h>
 #include <fcntl.h>
 #include <linux/tcp.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include <filesystem>
+#include <system_error>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_replace.h"
 #include "process/connection_count.h"
 #include "process/file_descriptor.h"
+#include "process/host_port.h"
 
 namespace henge {
 namespace {
@@ -38,6 +45,35 @@ std::optional<TcpEnds> EndsOf(int descriptor) {
   const std::optional<TcpEnd> local = EndOf(AddressOf(descriptor, getsockname));
   if (!local.has_value()) return std::nullopt;
   return TcpEnds{*local, *remote};
+}
+
+std::optional<TcpEnd> EndOfUri(const std::string& uri) {
+  const std::string address = uri.substr(uri.find(':') + 1);
+  const HostPort parts = SplitHostPort(absl::StrReplaceAll(address, {{"%5B", "["}, {"%5D", "]"}}));
+  const std::string host = parts.host.substr(0, parts.host.find('%'));  // without the interface
+  uint32_t port = 0;
+  if (!absl::SimpleAtoi(parts.port, &port) || port > UINT16_MAX) return std::nullopt;
+  sockaddr_storage parsed{};
+  if (inet_pton(AF_INET, host.c_str(), &reinterpret_cast<sockaddr_in&>(parsed).sin_addr) == 1) {
+    parsed.ss_family = AF_INET;
+  } else if (inet_pton(AF_INET6, host.c_str(), &reinterpret_cast<sockaddr_in6&>(parsed).sin6_addr) == 1) {
+    parsed.ss_family = AF_INET6;
+  }
+  std::optional<TcpEnd> end = EndOf(parsed);
+  if (end.has_value()) end->port = static_cast<uint16_t>(port);
+  return end;
+}
+
+std::optional<std::map<TcpEnds, int>> OpenConnections() {
+  std::map<TcpEnds, int> connections;
+  std::error_code error;
+  for (std::filesystem::directory_iterator file("/proc/self/fd", error), end; file != end; file.increment(error)) {
+    int descriptor = -1;
+    if (!absl::SimpleAtoi(file->path().filename().native(), &descriptor)) continue;
+    if (const std::optional<TcpEnds> ends = EndsOf(descriptor); ends.has_value()) connections[*ends] = descriptor;
+  }
+  if (error) return std::nullopt;
+  return connections;
 }
 
 std::map<TcpEnds, int64_t> BytesReceived(int descriptor_max, int64_t least) {

@@ -28,6 +28,13 @@ struct TcpEnds {
 // Those of a descriptor; none if it is no connected TCP socket.
 std::optional<TcpEnds> EndsOf(int descriptor);
 
+// The end that gRPC calls "ipv4:10.0.0.1:7400" or "ipv6:%5B::1%5D:7400"; none for any other text.
+std::optional<TcpEnd> EndOfUri(const std::string& uri);
+
+// All TCP connections of this process, each with a descriptor that it had a moment ago. None if the system doesn't list
+// the descriptors.
+std::optional<std::map<TcpEnds, int>> OpenConnections();
+
 // The bytes that have come over each connection with a descriptor up to `descriptor_max`, if they are more than
 // `least`.
 std::map<TcpEnds, int64_t> BytesReceived(int descriptor_max, int64_t least);

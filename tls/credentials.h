@@ -1,5 +1,5 @@
 // gRPC's credentials from files. gRPC reads the files again every few seconds, so that new certificates take effect
-// without a restart. Connections that are up stay.
+// without a restart. gRPC leaves connections that are up alone.
 #pragma once
 
 #include <cstdint>

@@ -8,7 +8,9 @@
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
+#include <cstdint>
 #include <cstdio>
+#include <ctime>
 #include <memory>
 #include <string>
 
@@ -35,6 +37,12 @@ inline BioPtr BioOver(const std::string& text) {
 // Null if no PEM certificate follows.
 inline X509Ptr NextCertificate(const BioPtr& bio) {
   return X509Ptr(PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr));
+}
+
+// When `certificate` expires, in seconds since the epoch; 0 if that can't be read.
+inline int64_t NotAfter(const X509* certificate) {
+  std::tm utc{};
+  return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &utc) == 1 ? int64_t{timegm(&utc)} : 0;
 }
 
 // Clears the thread's queue of errors.

@@ -10,7 +10,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "tls/openssl_ptr.h"
 
 namespace henge {
 namespace {
@@ -35,19 +34,11 @@ absl::Status Replace(const std::string& text, int* file) {
 
 std::string PathOf(int file) { return absl::StrCat("/proc/self/fd/", file); }
 
-// Members heed neither the common name nor wildcards. A member's name may look like an address.
-bool Names(const std::string& pem, const std::string& member) {
-  constexpr unsigned kExactly = X509_CHECK_FLAG_NO_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT;
-  const X509Ptr certificate = NextCertificate(BioOver(pem));
-  return X509_check_host(certificate.get(), member.data(), member.size(), kExactly, nullptr) == 1 ||
-         X509_check_ip_asc(certificate.get(), member.c_str(), kExactly) == 1;
-}
-
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<TlsCopy>> TlsCopy::Open(TlsFiles source, std::string member) {
-  std::unique_ptr<TlsCopy> copy(new TlsCopy(std::move(source), std::move(member)));
-  HENGE_RETURN_IF_ERROR(copy->Refresh().status());
+absl::StatusOr<std::unique_ptr<TlsCopy>> TlsCopy::Of(const TlsTexts& texts) {
+  std::unique_ptr<TlsCopy> copy(new TlsCopy());
+  HENGE_RETURN_IF_ERROR(copy->Take(texts));
   if (copy->own_ >= 0) copy->copy_.certificate = copy->copy_.key = PathOf(copy->own_);
   if (copy->authorities_ >= 0) copy->copy_.authorities = PathOf(copy->authorities_);
   return copy;
@@ -59,18 +50,13 @@ TlsCopy::~TlsCopy() {
   }
 }
 
-absl::StatusOr<bool> TlsCopy::Refresh() {
-  HENGE_ASSIGN_OR_RETURN(TlsTexts now, ReadTlsFiles(source_));
-  if (now == texts_) return false;
-  if (!member_.empty() && !now.certificate.empty() && !Names(now.certificate, member_)) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the certificate ", source_.certificate, " does not name ", member_,
-        ", so the other members would refuse it: use one that does, as from `henge pki issue ", member_, "`"));
+absl::Status TlsCopy::Take(const TlsTexts& texts) {
+  if (!texts.certificate.empty()) {
+    HENGE_RETURN_IF_ERROR(Replace(absl::StrCat(texts.certificate, "\n", texts.key), &own_));
   }
-  if (!now.certificate.empty()) HENGE_RETURN_IF_ERROR(Replace(absl::StrCat(now.certificate, "\n", now.key), &own_));
-  if (!now.authorities.empty()) HENGE_RETURN_IF_ERROR(Replace(now.authorities, &authorities_));
-  texts_ = std::move(now);
-  return true;
+  if (!texts.authorities.empty()) HENGE_RETURN_IF_ERROR(Replace(texts.authorities, &authorities_));
+  texts_ = texts;
+  return absl::OkStatus();
 }
 
 }  // namespace henge

@@ -1,14 +1,13 @@
-// A copy in memory of the files of one side, which takes over only files that can be used.
+// A copy in memory of the files of one side.
 //
 // gRPC reads files again by itself and believes them. While a key doesn't belong to its certificate, or a bundle is cut
-// off, a port would refuse everybody. So gRPC gets this copy instead, which keeps the last good state.
+// off, a port would refuse everybody. So gRPC gets this copy instead, which changes only when its owner has checked the
+// new content.
 //
-// Owned by whoever refreshes it; one thread. Other threads may read the files at any time.
+// Owned by whoever changes it; one thread. Other threads may read the files at any time.
 #pragma once
 
 #include <memory>
-#include <string>
-#include <utility>
 
 #include "absl/status/statusor.h"
 #include "tls/tls_files.h"
@@ -17,24 +16,21 @@ namespace henge {
 
 class TlsCopy {
  public:
-  // An error is that of CheckTlsFiles(). With a `member`, each certificate must also have that among its alternative
-  // names, or the other members would refuse it.
-  static absl::StatusOr<std::unique_ptr<TlsCopy>> Open(TlsFiles source, std::string member = "");
+  static absl::StatusOr<std::unique_ptr<TlsCopy>> Of(const TlsTexts& texts);
   ~TlsCopy();
   TlsCopy(const TlsCopy&) = delete;
   TlsCopy& operator=(const TlsCopy&) = delete;
 
   // The paths of the copy, which only this process can use.
   const TlsFiles& files() const { return copy_; }
+  const TlsTexts& texts() const { return texts_; }
 
-  // Takes over what has changed in the source. True if anything has. After an error the copy is as it was.
-  absl::StatusOr<bool> Refresh();
+  // Replaces the content. The paths stay.
+  absl::Status Take(const TlsTexts& texts);
 
  private:
-  TlsCopy(TlsFiles source, std::string member) : source_(std::move(source)), member_(std::move(member)) {}
+  TlsCopy() = default;
 
-  const TlsFiles source_;
-  const std::string member_;
   TlsFiles copy_;
   TlsTexts texts_;
   int own_ = -1;  // file descriptors: the certificate with its key, so that both change in one step

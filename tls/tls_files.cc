@@ -3,13 +3,12 @@
 #include <openssl/pem.h>
 
 #include <algorithm>
-#include <ctime>
-#include <limits>
 #include <optional>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "tls/authorities.h"
 #include "tls/openssl_ptr.h"
 #include "tls/private_file.h"
 
@@ -70,23 +69,40 @@ absl::Status ReadOwn(const TlsFiles& files, TlsTexts* texts) {
   return CheckKey(certificate.get(), *texts, files);
 }
 
-// When the last of the first `certificates_max` in a file expires.
-absl::StatusOr<int64_t> LastExpiry(const std::string& path, int certificates_max) {
-  HENGE_ASSIGN_OR_RETURN(const std::string text, ReadFile(path, kFileBytesMax));
-  const BioPtr bio = BioOver(text);
-  std::optional<int64_t> last;
-  for (int i = 0; i < certificates_max; ++i) {
-    const X509Ptr certificate = NextCertificate(bio);
-    if (certificate == nullptr) break;
-    std::tm utc{};
-    if (ASN1_TIME_to_tm(X509_get0_notAfter(certificate.get()), &utc) != 1) {
-      return absl::FailedPreconditionError(absl::StrCat(path, " has no readable expiry: ", OpensslError()));
-    }
-    last = std::max(last.value_or(0), int64_t{timegm(&utc)});
+// When the last of the certificates in `bundle` expires.
+int64_t LastExpiry(const std::string& bundle) {
+  const BioPtr bio = BioOver(bundle);
+  int64_t last = 0;
+  for (X509Ptr next = NextCertificate(bio); next != nullptr; next = NextCertificate(bio)) {
+    last = std::max(last, NotAfter(next.get()));
   }
-  if (!last.has_value()) return NoCertificate(path);
   ERR_clear_error();  // the end of the file counts as one
-  return *last;
+  return last;
+}
+
+// When the intermediate expires that has signed the first certificate of `chain`; none if `chain` doesn't have it.
+// Those above it don't count: the other side may know another path from there.
+std::optional<int64_t> IssuerExpiry(const std::string& chain) {
+  const BioPtr bio = BioOver(chain);
+  const X509Ptr own = NextCertificate(bio);
+  std::optional<int64_t> last;
+  for (X509Ptr next = NextCertificate(bio); next != nullptr; next = NextCertificate(bio)) {
+    if (X509_check_issued(next.get(), own.get()) == X509_V_OK) last = std::max(last.value_or(0), NotAfter(next.get()));
+  }
+  ERR_clear_error();
+  return last;
+}
+
+// By the clock that handshakes use.
+bool HasPassed(int64_t unix_s) {
+  const std::unique_ptr<ASN1_TIME, OpensslDelete<ASN1_TIME_free>> then(ASN1_TIME_set(nullptr, unix_s));
+  return then != nullptr && X509_cmp_current_time(then.get()) < 0;
+}
+
+absl::Status CheckUsage(X509* certificate, const std::string& path, int purpose, const char* usage) {
+  if (X509_check_purpose(certificate, purpose, 0) == 1) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat("the certificate ", path, " may not be used for ", usage,
+                                                    ": use one for a node, as from `henge pki issue NAME`"));
 }
 
 }  // namespace
@@ -106,11 +122,59 @@ absl::StatusOr<TlsTexts> ReadTlsFiles(const TlsFiles& files) {
 
 absl::Status CheckTlsFiles(const TlsFiles& files) { return ReadTlsFiles(files).status(); }
 
+absl::Status CheckServerTexts(const TlsTexts& texts, const TlsFiles& files) {
+  const X509Ptr certificate = NextCertificate(BioOver(texts.certificate));
+  if (certificate == nullptr) {
+    ERR_clear_error();
+    return absl::InvalidArgumentError("a node that encrypts needs a certificate and a key of its own");
+  }
+  HENGE_RETURN_IF_ERROR(CheckBundle(texts.certificate, files.certificate));
+  HENGE_RETURN_IF_ERROR(CheckUsage(certificate.get(), files.certificate, X509_PURPOSE_SSL_SERVER, "a server"));
+  if (const std::optional<int64_t> issuer = IssuerExpiry(texts.certificate); issuer.has_value() && HasPassed(*issuer)) {
+    return absl::FailedPreconditionError(absl::StrCat("the intermediate authority in ", files.certificate,
+                                                      " has expired: issue a new certificate by a valid one"));
+  }
+  if (texts.authorities.empty() || !HasPassed(LastExpiry(texts.authorities))) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("all authorities in ", files.authorities, " have expired: add a valid one"));
+}
+
+absl::Status CheckMemberTexts(const TlsTexts& texts, const TlsFiles& files) {
+  HENGE_RETURN_IF_ERROR(CheckServerTexts(texts, files));
+  const X509Ptr certificate = NextCertificate(BioOver(texts.certificate));
+  HENGE_RETURN_IF_ERROR(CheckUsage(certificate.get(), files.certificate, X509_PURPOSE_SSL_CLIENT, "a client"));
+  const absl::Status trusted = Authorities(texts.authorities).ValidUntil(texts.certificate).status();
+  if (trusted.ok()) return trusted;
+  return absl::FailedPreconditionError(absl::StrCat(
+      "members that trust ", files.authorities, " would refuse the certificate ", files.certificate, ": ",
+      trusted.message(), ". Issue one by their authority. To replace the authority, first add the new one to ",
+      "tls.peer_ca on all members, and remove the old one last"));
+}
+
+// Members heed neither the common name nor wildcards. A member's name may look like an address.
+absl::Status CheckNamesMember(const TlsTexts& texts, const TlsFiles& files, const std::string& member) {
+  constexpr unsigned kExactly = X509_CHECK_FLAG_NO_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT;
+  const X509Ptr certificate = NextCertificate(BioOver(texts.certificate));
+  if (certificate == nullptr) return NoCertificate(files.certificate);
+  if (X509_check_host(certificate.get(), member.data(), member.size(), kExactly, nullptr) == 1 ||
+      X509_check_ip_asc(certificate.get(), member.c_str(), kExactly) == 1) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the certificate ", files.certificate, " does not name ", member,
+      ", so the other members would refuse it: use one that does, as from `henge pki issue ", member, "`"));
+}
+
 absl::StatusOr<int64_t> ExpiryOf(const TlsFiles& files) {
-  HENGE_ASSIGN_OR_RETURN(const int64_t own, LastExpiry(files.certificate, /*certificates_max=*/1));
-  if (files.authorities.empty()) return own;
-  HENGE_ASSIGN_OR_RETURN(const int64_t authorities, LastExpiry(files.authorities, std::numeric_limits<int>::max()));
-  return std::min(own, authorities);
+  HENGE_ASSIGN_OR_RETURN(const std::string chain, ReadFile(files.certificate, kFileBytesMax));
+  const X509Ptr certificate = NextCertificate(BioOver(chain));
+  if (certificate == nullptr) return NoCertificate(files.certificate);
+  int64_t until = NotAfter(certificate.get());
+  until = std::min(until, IssuerExpiry(chain).value_or(until));
+  if (files.authorities.empty()) return until;
+  HENGE_ASSIGN_OR_RETURN(const std::string bundle, ReadFile(files.authorities, kFileBytesMax));
+  // Other authorities than these may have signed a server's certificate.
+  return std::min(until, Authorities(bundle).ValidUntil(chain).value_or(LastExpiry(bundle)));
 }
 
 }  // namespace henge

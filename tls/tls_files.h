@@ -32,9 +32,16 @@ struct TlsTexts {
 // key's owner and group may read the key. An error names the file and what to do.
 absl::StatusOr<TlsTexts> ReadTlsFiles(const TlsFiles& files);
 absl::Status CheckTlsFiles(const TlsFiles& files);
+// Whether a node can serve a port with `texts`, which ReadTlsFiles() has read from `files`. The certificate must be one
+// for servers. Neither its intermediate nor all of the authorities may have expired.
+absl::Status CheckServerTexts(const TlsTexts& texts, const TlsFiles& files);
+// The same for the peer port. Members also call each other, and have the same authorities.
+absl::Status CheckMemberTexts(const TlsTexts& texts, const TlsFiles& files);
+// FAILED_PRECONDITION unless the certificate has `member` among its alternative names.
+absl::Status CheckNamesMember(const TlsTexts& texts, const TlsFiles& files, const std::string& member);
 
-// When these files stop working, in seconds since the epoch: the certificate expires, or the last of the authorities.
-// An error if a file can't be read.
+// When these files stop working, in seconds since the epoch: the certificate expires, an authority above it, or the
+// last of the authorities. An error if a file can't be read.
 absl::StatusOr<int64_t> ExpiryOf(const TlsFiles& files);
 
 }  // namespace henge

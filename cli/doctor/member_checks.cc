@@ -129,4 +129,23 @@ void CheckCertificates(const MemberAnswer& member, const NodeDiagnosis& diagnosi
   }
 }
 
+void CheckRestart(const MemberAnswer& member, const NodeDiagnosis& diagnosis, const Remedy& remedy,
+                  std::vector<Finding>* findings) {
+  const std::string& name = member.member->name;
+  for (const std::string& problem : diagnosis.restart_problems) {
+    findings->push_back(
+        {Urgency::kCritical, name, absl::StrCat("it could not restart: ", problem),
+         absl::StrCat("on ", name, ": fix that before it stops, then run ", remedy.henge, " doctor again")});
+  }
+  const std::string zone = SettingOf(diagnosis, "zone");
+  if (zone.empty() || zone == member.member->zone) return;
+  findings->push_back(
+      {Urgency::kWarning, name,
+       absl::StrCat("its setting zone is ", zone, ", but the cluster has it in ",
+                    member.member->zone.empty() ? "no zone" : absl::StrCat("zone ", member.member->zone),
+                    ": the setting counts only when a node joins"),
+       absl::StrCat("'henge cluster zone ", name, " ", zone, "', then ", remedy.henge,
+                    " cluster plan; or correct the setting before the next start")});
+}
+
 }  // namespace henge::cli

@@ -33,6 +33,7 @@ absl::StatusOr<NodeDiagnosis> DiagnoseNode(std::string_view endpoint, const Diag
   for (const auto& certificate : reply.certificates()) {
     diagnosis.certificates.push_back({certificate.port(), certificate.expires_at_s()});
   }
+  diagnosis.restart_problems.assign(reply.restart_problems().begin(), reply.restart_problems().end());
   return diagnosis;
 }
 

@@ -23,6 +23,7 @@ constexpr std::pair<const char*, const char*> kMeanings[] = {
     {"Temporary failure in name resolution", "the name of the host can't be looked up now"},
     {"certificate verify failed", kNotTrusted},
     {"wrong version number", kNotEncrypted},
+    {"tlsv1 alert internal error", kTakesNoMore},
     {"Hostname Verification Check failed", kOtherHost},
 };
 

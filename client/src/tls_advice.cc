@@ -15,6 +15,10 @@ std::string AdviceOn(const std::string& errors, const TlsOptions& tls) {
   if (absl::StrContains(errors, kOtherHost)) {
     return ". Use a host name of the certificate, or issue one for this name (henge pki issue --host)";
   }
+  if (absl::StrContains(errors, kTakesNoMore)) {
+    return ". It has too many connections in all, or too many of this host: close some, or use another node. Its log "
+           "has ConnectionsRefused";
+  }
   if (!absl::StrContains(errors, kClosedAtOnce)) return "";
   if (tls.ca.empty()) {
     return ". Perhaps it expects encryption (TLS): name the authorities that sign the nodes' certificates (--tls-ca, "
@@ -22,10 +26,11 @@ std::string AdviceOn(const std::string& errors, const TlsOptions& tls) {
   }
   if (tls.certificate.empty()) {
     return ". Perhaps it asks clients for a certificate: give yours (--tls-cert and --tls-key, "
-           "TlsOptions::certificate)";
+           "TlsOptions::certificate). Or it has too many connections: its log then has ConnectionsRefused";
   }
-  return ". Perhaps it doesn't trust the certificate of this client (--tls-cert, TlsOptions::certificate): "
-         "its log then has CertificateRefused";
+  return ". Perhaps it doesn't trust the certificate of this client (--tls-cert, TlsOptions::certificate), or that has "
+         "expired: "
+         "its log then has CertificateRefused. Or it has too many connections: ConnectionsRefused";
 }
 
 }  // namespace henge::sdk

@@ -11,6 +11,7 @@ namespace henge::sdk {
 inline constexpr char kClosedAtOnce[] = "it closed the new connection at once";
 inline constexpr char kNotTrusted[] = "this client doesn't trust its certificate";
 inline constexpr char kNotEncrypted[] = "this client encrypts, and it doesn't";
+inline constexpr char kTakesNoMore[] = "it takes no further connections now";
 inline constexpr char kOtherHost[] = "its certificate is for other host names";
 
 // Returns advice to append to `errors`. It is empty if they have none of these reasons. `tls` belongs to the client. A

@@ -41,7 +41,9 @@ Need NeedOf(const v1::BackupRequest& request) {
 Need NeedOf(const v1::BackupsRequest&) { return {"GetBackups", Role::kRead, kAllBuckets}; }
 
 bool MaySeeStatus(const Door& door, const grpc::CallbackServerContext& context) {
-  return door.rules() == nullptr || ClientIdentity(context, "unary").By(door).principal != nullptr;
+  ClientIdentity client(context, "unary");
+  const Caller& caller = client.By(door);
+  return caller.lapsed.empty() && (door.rules() == nullptr || caller.principal != nullptr);
 }
 
 void KeepHealth(v1::NodeStatusReply* status) {

@@ -6,6 +6,10 @@
 #include <grpc/grpc_security_constants.h>
 #include <grpcpp/security/auth_context.h>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "core/base/text.h"
+#include "node/grpc/certificate_watch.h"
 #include "node/grpc/status_convert.h"
 #include "tls/token.h"
 
@@ -15,10 +19,13 @@ namespace {
 constexpr char kTokenHeader[] = "authorization";
 constexpr std::string_view kTokenScheme = "Bearer ";
 
-// Another scheme counts as a token that nobody knows.
+// RFC 9110: the scheme may be in any case, and several spaces may follow. Another scheme counts as a token that nobody
+// knows.
 std::string HashOfToken(std::string_view authorization) {
-  if (authorization.starts_with(kTokenScheme)) authorization.remove_prefix(kTokenScheme.size());
-  return HashToken(authorization);
+  if (absl::StartsWithIgnoreCase(AbslText(authorization), AbslText(kTokenScheme))) {
+    authorization.remove_prefix(kTokenScheme.size());
+  }
+  return HashToken(StdText(absl::StripAsciiWhitespace(AbslText(authorization))));
 }
 
 std::string HashOfToken(const grpc::CallbackServerContext& context) {
@@ -37,7 +44,10 @@ std::string NameInCertificate(const grpc::CallbackServerContext& context) {
 }  // namespace
 
 ClientIdentity::ClientIdentity(const grpc::CallbackServerContext& context, std::string_view protocol)
-    : address_(context.peer()), name_(NameInCertificate(context)), token_hash_(HashOfToken(context)) {
+    : address_(context.peer()),
+      name_(NameInCertificate(context)),
+      token_hash_(HashOfToken(context)),
+      chain_(ChainOf(context.auth_context().get())) {
   caller_ = {protocol, address_, name_};
 }
 
@@ -47,6 +57,12 @@ ClientIdentity::ClientIdentity(std::string address, std::string_view protocol, s
 }
 
 const Caller& ClientIdentity::By(const Door& door) {
+  // Once is enough for a stream: from then on its connection is watched.
+  if (chain_.has_value()) {
+    lapsed_ = std::string(door.CheckCertificate(address_, *chain_).message());
+    caller_.lapsed = lapsed_;
+    chain_.reset();
+  }
   AccessRulesPtr rules = door.rules();
   if (rules == rules_) return caller_;
   rules_ = std::move(rules);

@@ -3,6 +3,7 @@
 // Owned by the call or the stream; one thread at a time.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -26,9 +27,11 @@ class ClientIdentity {
 
  private:
   std::string address_;
-  std::string name_;        // the common name of the certificate; empty: none
-  std::string token_hash_;  // empty: no token
-  AccessRulesPtr rules_;    // keeps caller_.principal alive
+  std::string name_;                  // the common name of the certificate; empty: none
+  std::string token_hash_;            // empty: no token
+  std::optional<std::string> chain_;  // its certificate, until the door has seen it; none: it doesn't come by gRPC
+  std::string lapsed_;
+  AccessRulesPtr rules_;  // keeps caller_.principal alive
   Caller caller_;
 };
 

@@ -10,8 +10,12 @@ namespace henge {
 
 Diagnosis::Diagnosis(const NodeConfig& config, const Clock& clock,
                      std::function<std::vector<std::string>(size_t bytes_max)> log_tail,
-                     std::function<CertificateExpiries()> certificates)
-    : config_(config), clock_(clock), log_tail_(std::move(log_tail)), certificates_(std::move(certificates)) {}
+                     std::function<CertificateExpiries()> certificates, RestartCheck& restart)
+    : config_(config),
+      clock_(clock),
+      log_tail_(std::move(log_tail)),
+      certificates_(std::move(certificates)),
+      restart_(restart) {}
 
 bool Diagnosis::Answer(const v1::DiagnoseRequest& request, v1::DiagnoseReply* reply, absl::AnyInvocable<void()> done) {
   return thread_.Run([this, request, reply, done = std::move(done)]() mutable {
@@ -21,6 +25,7 @@ bool Diagnosis::Answer(const v1::DiagnoseRequest& request, v1::DiagnoseReply* re
 }
 
 void Diagnosis::Fill(const v1::DiagnoseRequest& request, v1::DiagnoseReply* reply) const {
+  for (std::string& problem : restart_.Problems()) reply->add_restart_problems(std::move(problem));
   for (ReportedSetting& setting : ReportSettings(config_)) {
     v1::DiagnoseReply::Setting* to = reply->add_settings();
     to->set_name(std::move(setting.name));

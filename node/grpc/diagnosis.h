@@ -12,6 +12,7 @@
 #include "core/runtime/clock.h"
 #include "henge/v1/admin.pb.h"
 #include "node/config/node_config.h"
+#include "node/grpc/restart_check.h"
 #include "node/http/metrics_page.h"
 #include "node/real/side_thread.h"
 
@@ -22,7 +23,7 @@ class Diagnosis {
   // `log_tail` returns the last lines of the log, of at most so many bytes.
   Diagnosis(const NodeConfig& config, const Clock& clock,
             std::function<std::vector<std::string>(size_t bytes_max)> log_tail,
-            std::function<CertificateExpiries()> certificates);
+            std::function<CertificateExpiries()> certificates, RestartCheck& restart);
   Diagnosis(const Diagnosis&) = delete;
   Diagnosis& operator=(const Diagnosis&) = delete;
 
@@ -37,6 +38,7 @@ class Diagnosis {
   const Clock& clock_;
   const std::function<std::vector<std::string>(size_t bytes_max)> log_tail_;
   const std::function<CertificateExpiries()> certificates_;
+  RestartCheck& restart_;
   SideThread thread_{"diagnosis"};  // last: it uses all of the above
 };
 

@@ -50,11 +50,12 @@ int HandshakesPerSecond(double cores) {
 }
 
 ListenerLimits LimitsForClients(int descriptor_bound, int per_host, bool encrypted) {
-  return {descriptor_bound, per_host, encrypted ? HandshakesPerSecond(UsableCores()) : 0, kClientFrameBytesMax};
+  return {descriptor_bound, per_host, encrypted ? HandshakesPerSecond(UsableCores()) : 0, kClientFrameBytesMax,
+          encrypted};
 }
 
-ListenerLimits LimitsForPeers(int descriptor_bound) {
-  return {.descriptor_bound = descriptor_bound, .message_bytes = kPeerFrameBytesMax};
+ListenerLimits LimitsForPeers(int descriptor_bound, bool encrypted) {
+  return {.descriptor_bound = descriptor_bound, .message_bytes = kPeerFrameBytesMax, .encrypted = encrypted};
 }
 
 Listener::Listener(BoundAddress bound, const ListenerLimits& limits, const Clock& clock, Tracer& tracer,
@@ -66,6 +67,7 @@ Listener::Listener(BoundAddress bound, const ListenerLimits& limits, const Clock
       tracer_(tracer),
       on_broken_(std::move(on_broken)),
       sockets_(std::move(bound.sockets)),
+      refused_(limits.encrypted),
       count_(limits.per_host),
       pace_(limits.per_second, kHandshakesAtOnce),
       probation_(kProbationRules) {}

@@ -51,6 +51,7 @@ struct ListenerLimits {
   int per_host = 0;           // connections of one client's host; 0: any number
   int per_second = 0;         // new connections, on average; 0: any number
   int64_t message_bytes = 0;  // the most that the server takes in one message
+  bool encrypted = false;     // whether the port speaks TLS
 };
 
 // How many encrypted connections of clients a node with so many cores takes in a second, on average. At least 1.
@@ -58,7 +59,7 @@ int HandshakesPerSecond(double cores);
 
 // Those of the clients' port. With encryption, new connections are taken at a pace that the machine's cores allow.
 ListenerLimits LimitsForClients(int descriptor_bound, int per_host, bool encrypted);
-ListenerLimits LimitsForPeers(int descriptor_bound);
+ListenerLimits LimitsForPeers(int descriptor_bound, bool encrypted);
 
 class Listener {
  public:

@@ -27,6 +27,7 @@
 #include "node/grpc/exposure.h"
 #include "node/grpc/listener.h"
 #include "node/grpc/member_reports.h"
+#include "node/grpc/node_layout.h"
 #include "node/grpc/own_name.h"
 #include "node/grpc/peer_hub.h"
 #include "node/grpc/peer_server.h"
@@ -47,7 +48,6 @@
 namespace henge {
 namespace {
 
-constexpr int kShardsDefaultMax = 8;
 constexpr auto kServerShutdownTime = std::chrono::seconds(1);
 // Long enough that each client that doesn't watch the health service gets one refusal, and learns that this node is
 // going.
@@ -62,18 +62,6 @@ constexpr char kKvServiceName[] = "henge.v1.Kv";
 // Operators are served whether clients are or not.
 constexpr char kAdminServiceName[] = "henge.v1.Admin";
 
-MemberNames NamesOf(const ClusterState& state) {
-  MemberNames names;
-  for (const Member& member : state.members) names[member.id.value()] = member.name;
-  return names;
-}
-
-int ShardCount(const NodeConfig& config) {
-  if (config.shards > 0) return config.shards;
-  // The other half of the cores is for the connections, the commits and RocksDB; more loops make smaller batches.
-  return std::clamp(static_cast<int>(std::thread::hardware_concurrency()) / 2, 1, kShardsDefaultMax);
-}
-
 }  // namespace
 
 // Members are declared in the order of their creation, so each outlives those below it.
@@ -84,7 +72,7 @@ class NodeProcess::Impl {
       : config_(std::move(config)), clock_(clock), tracer_(tracer), stop_(stop), notice_(notice), security_(security) {}
   ~Impl();
 
-  absl::Status Start();
+  absl::Status Start(SettingsReader read_settings);
   bool Shutdown(Duration patience);
 
   const NodeConfig& config() const { return config_; }
@@ -95,7 +83,6 @@ class NodeProcess::Impl {
   absl::Status BindPorts();
   absl::Status OpenStore();
   absl::Status MakeNode(StartPoint start);
-  std::vector<PeerAddress> PeersOf(const ClusterState& state, MemberId self) const;
   PeerHubOptions HubOptions(const ClusterState& state, MemberId self);
   void MakeServers();
   absl::Status Listen();
@@ -141,6 +128,7 @@ class NodeProcess::Impl {
   std::unique_ptr<BackupService> backups_;
   std::unique_ptr<PeerServer> peers_;
   std::unique_ptr<ClientServer> clients_;
+  std::unique_ptr<RestartCheck> restart_;
   std::unique_ptr<Diagnosis> diagnosis_;
   std::unique_ptr<AdminServer> admin_;
   std::unique_ptr<MemberReports> reports_;
@@ -160,7 +148,7 @@ NodeProcess::Impl::~Impl() {
   CloseStores();
 }
 
-absl::Status NodeProcess::Impl::Start() {
+absl::Status NodeProcess::Impl::Start(SettingsReader read_settings) {
   HENGE_RETURN_IF_ERROR(own_name_.Await({config_.client_listen, config_.peer_listen}));
   HENGE_RETURN_IF_ERROR(CheckOthersCanReach(config_.members, config_.name, config_.client_listen, config_.peer_listen));
   HENGE_RETURN_IF_ERROR(BindPorts());
@@ -179,6 +167,7 @@ absl::Status NodeProcess::Impl::Start() {
   HENGE_ASSIGN_OR_RETURN(StartPoint start, FindStartPoint(config_, *engine_, stop_, tracer_));
   HENGE_RETURN_IF_ERROR(MakeNode(std::move(start)));
   HENGE_RETURN_IF_ERROR(CheckNotStopped());
+  restart_ = std::make_unique<RestartCheck>(config_, std::move(read_settings), *engine_, security_, clock_, tracer_);
   MakeServers();
   for (auto& loop : loops_) loop->Start();
   HENGE_RETURN_IF_ERROR(Listen());
@@ -209,8 +198,8 @@ absl::Status NodeProcess::Impl::BindPorts() {
   const ListenerLimits limits =
       LimitsForClients(files.client_bound, config_.connections_per_host_max, /*encrypted=*/!config_.tls.empty());
   client_port_ = std::make_unique<Listener>(std::move(clients), limits, clock_, tracer_, on_broken);
-  peer_port_ =
-      std::make_unique<Listener>(std::move(peers), LimitsForPeers(files.peer_bound), clock_, tracer_, on_broken);
+  const ListenerLimits for_peers = LimitsForPeers(files.peer_bound, /*encrypted=*/!config_.peer_tls.empty());
+  peer_port_ = std::make_unique<Listener>(std::move(peers), for_peers, clock_, tracer_, on_broken);
   tracer_.Event(Severity::kInfo, "OpenFiles",
                 {{"most", files_max_},
                  {"for_clients", static_cast<uint64_t>(files.client_bound)},
@@ -225,19 +214,6 @@ absl::Status NodeProcess::Impl::OpenStore() {
   return absl::OkStatus();
 }
 
-std::vector<PeerAddress> NodeProcess::Impl::PeersOf(const ClusterState& state, MemberId self) const {
-  std::vector<PeerAddress> peers;
-  for (const Member& member : state.members) {
-    if (member.id == self) continue;
-    PeerAddress peer{.member = member.id, .name = member.name, .address = member.peer_address, .others = {}};
-    const auto dialled = config_.peer_dial.find(member.name);
-    if (dialled != config_.peer_dial.end()) peer.address = dialled->second;
-    if (dialled == config_.peer_dial.end()) peer.others = OtherAddresses(config_, member);
-    peers.push_back(std::move(peer));
-  }
-  return peers;
-}
-
 PeerHubOptions NodeProcess::Impl::HubOptions(const ClusterState& state, MemberId self) {
   identity_.self = self;
   identity_.store = engine_->store_id();
@@ -245,7 +221,10 @@ PeerHubOptions NodeProcess::Impl::HubOptions(const ClusterState& state, MemberId
   identity_.cluster = state.cluster;
   identity_.state_version = state.version;
   identity_.state_digest = state.Digest();
-  return {.identity = identity_, .peers = PeersOf(state, self), .waiting_bytes_max = config_.peer_queue_bytes_max};
+  return {.identity = identity_,
+          .peers = PeersOf(config_, state, self),
+          .check_certificate = security_.peer_check(),
+          .waiting_bytes_max = config_.peer_queue_bytes_max};
 }
 
 absl::Status NodeProcess::Impl::MakeNode(StartPoint start) {
@@ -282,7 +261,9 @@ absl::Status NodeProcess::Impl::MakeNode(StartPoint start) {
   options.state = std::move(state);
   options.on_state = [this, self](const RingPtr& ring) {
     tracer_.SetMembers(NamesOf(ring->state()));
-    hub_->SetPeers(PeersOf(ring->state(), self));
+    std::vector<PeerAddress> peers = PeersOf(config_, ring->state(), self);
+    security_.SetMembers(config_.name, ToProbe(peers));
+    hub_->SetPeers(std::move(peers));
   };
   options.only_process = [this] { return hub_->CheckOnlyProcess(); };
   options.connected = [this](MemberId member) { return hub_->IsConnected(member); };
@@ -304,6 +285,7 @@ void NodeProcess::Impl::MakeServers() {
   peers_ = std::make_unique<PeerServer>(
       identity_, [this] { return node_->ring(); }, std::move(ports), clock_, tracer_);
   peers_->OnForeign([this](ClusterId cluster) { node_->MeetForeign(cluster); });
+  peers_->OnCertificate(security_.peer_check());
   peers_->OnJoin([this](JoinOrder order, Duration budget, StateKeeper::AdmitDone done) {
     node_->Admit(std::move(order), budget, std::move(done));
   });
@@ -311,7 +293,7 @@ void NodeProcess::Impl::MakeServers() {
   clients_ = std::make_unique<ClientServer>(*node_, SessionLimits{}, config_.reply_bytes_max);
   diagnosis_ = std::make_unique<Diagnosis>(
       config_, clock_, [this](size_t bytes_max) { return tracer_.Tail(bytes_max); },
-      [this] { return security_.Expiries(); });
+      [this] { return security_.Expiries(); }, *restart_);
   admin_ = std::make_unique<AdminServer>(*node_, *hub_, *peers_, *diagnosis_, clock_);
   const ShardEnvironment home{clock_, *loops_[0], *randoms_[0], hub_->transport(0), tracer_};
   backups_ = std::make_unique<BackupService>(MakeFolderArchive(config_.backups),
@@ -324,6 +306,7 @@ void NodeProcess::Impl::MakeServers() {
   };
   const auto add_process = [this](FigureList* sum) {
     security_.AddFigures(sum);
+    restart_->AddFigures(sum);
     sum->Add(ProcessFigures(files_max_, insecure_, config_.client_listen));
   };
   admin_->OnFigures(add_ports, add_process);
@@ -450,6 +433,7 @@ void NodeProcess::Impl::CloseByForce() {
 }
 
 void NodeProcess::Impl::CloseStores() {
+  if (restart_ != nullptr) restart_->Stop();
   absl::Status status = hints_ != nullptr ? hints_->Close() : absl::OkStatus();
   if (engine_ != nullptr) status.Update(engine_->Close());
   if (!status.ok()) tracer_.Event(Severity::kError, "StoreCloseFailed", {{"status", status.ToString()}});
@@ -483,9 +467,10 @@ NodeProcess::~NodeProcess() = default;
 
 absl::StatusOr<std::unique_ptr<NodeProcess>> NodeProcess::Start(const NodeConfig& config, Clock& clock,
                                                                 SpdlogTracer& log, StopEvent& stop,
-                                                                ServiceNotice& notice, SecurityFiles& security) {
+                                                                ServiceNotice& notice, SecurityFiles& security,
+                                                                SettingsReader read_settings) {
   auto impl = std::make_unique<Impl>(config, clock, log, stop, notice, security);
-  HENGE_RETURN_IF_ERROR(impl->Start());
+  HENGE_RETURN_IF_ERROR(impl->Start(std::move(read_settings)));
   return std::unique_ptr<NodeProcess>(new NodeProcess(std::move(impl)));
 }
 

@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "core/runtime/clock.h"
 #include "node/config/node_config.h"
+#include "node/grpc/restart_check.h"
 #include "node/grpc/security_files.h"
 #include "node/grpc/service_notice.h"
 #include "node/http/admin_http.h"
@@ -25,7 +26,7 @@ class NodeProcess {
   // the end before the node listened.
   static absl::StatusOr<std::unique_ptr<NodeProcess>> Start(const NodeConfig& config, Clock& clock, SpdlogTracer& log,
                                                             StopEvent& stop, ServiceNotice& notice,
-                                                            SecurityFiles& security);
+                                                            SecurityFiles& security, SettingsReader read_settings);
   ~NodeProcess();
   NodeProcess(const NodeProcess&) = delete;
   NodeProcess& operator=(const NodeProcess&) = delete;

@@ -69,6 +69,7 @@ void PeerHub::Add(PeerAddress peer, std::vector<std::shared_ptr<ShardTransport::
   link.address = std::move(peer.address);
   link.other_addresses = std::move(peer.others);
   link.credentials = options_.credentials;
+  link.check_certificate = options_.check_certificate;
   link.hello = HelloFragment(options_.identity, peer.member);
   link.cluster = options_.identity.cluster;
   link.waiting_bytes_max = options_.waiting_bytes_max;

@@ -53,6 +53,7 @@ struct PeerHubOptions {
   PeerIdentity identity;
   std::vector<PeerAddress> peers;  // without this node
   std::shared_ptr<grpc::ChannelCredentials> credentials = grpc::InsecureChannelCredentials();
+  CertificateCheck check_certificate = nullptr;
   size_t waiting_bytes_max = kPeerQueueBytesDefault;  // per peer
   size_t calls_max = 65536;                           // unanswered, per peer and shard
 };

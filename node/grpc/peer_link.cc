@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/fence.h"
+#include "node/grpc/certificate_watch.h"
 #include "node/grpc/channel_settings.h"
 #include "node/grpc/frame_codec.h"
 #include "node/grpc/frame_sender.h"
@@ -21,7 +22,7 @@ namespace {
 constexpr char kStreamMethod[] = "/henge.v1.Peer/Stream";
 // gRPC asks ever more seldom where a name leads, at last every two minutes. The name of a container or a pod leads
 // nowhere while that is down.
-constexpr Duration kAskAgain = std::chrono::seconds(5);
+constexpr Duration kLookUpAgain = std::chrono::seconds(5);
 // For each address of a peer that may have moved.
 constexpr Duration kTryNext = std::chrono::seconds(1);
 
@@ -85,6 +86,9 @@ class PeerLink::Stream : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::
     incoming_.Clear();  // an idle connection would keep its last frame
     if (frame == nullptr) return absl::InternalError("the peer sent bytes that are no frame of this protocol");
     if (frame->has_hello()) {
+      if (const CertificateCheck& check = link_.options_.check_certificate; check != nullptr) {
+        HENGE_RETURN_IF_ERROR(check(context_.peer(), ChainOf(context_.auth_context().get())));
+      }
       HENGE_RETURN_IF_ERROR(link_.OnHello(frame->hello(), frame->time_us()));
       greeted_ = true;
     }
@@ -141,7 +145,7 @@ void PeerLink::Dial() {
     channel = channel_;
     dialled_ = clock_.Now();
     stream = stream_ = std::make_shared<Stream>(*this, ++streams_);
-    const Duration pause = options_.other_addresses.empty() ? kAskAgain : kTryNext;
+    const Duration pause = options_.other_addresses.empty() ? kLookUpAgain : kTryNext;
     if (!std::exchange(insisting_, true)) After(pause, &PeerLink::Insist);
   }
   stream->Start(stream, channel);
@@ -154,7 +158,7 @@ void PeerLink::Insist() {
     std::lock_guard lock(mutex_);
     insisting_ = !stopping_ && !connected();
     if (!insisting_) return;
-    After(seeks ? kTryNext : kAskAgain, &PeerLink::Insist);
+    After(seeks ? kTryNext : kLookUpAgain, &PeerLink::Insist);
     channel = channel_;
   }
   // In any other state the channel is connecting, and needs its time. Nobody may ever answer at an address of earlier.
@@ -162,7 +166,7 @@ void PeerLink::Insist() {
   if (!failed && !seeks) return;
   std::lock_guard lock(mutex_);
   if (stream_ == nullptr || connected()) return;
-  if (!failed && clock_.Now() - dialled_ < kAskAgain) return;
+  if (!failed && clock_.Now() - dialled_ < kLookUpAgain) return;
   Renew(seeks);
   stream_->Cancel();
 }

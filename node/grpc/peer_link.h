@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -25,13 +26,17 @@
 
 namespace henge {
 
+// Hears of the certificate that the other end of a connection has shown, as CertificateWatch::Check(). Any thread.
+using CertificateCheck = std::function<absl::Status(const std::string& remote, const std::string& chain)>;
+
 struct PeerLinkOptions {
   MemberId member;  // the peer
   std::string name;
   std::string address;
   std::vector<std::string> other_addresses;  // tried in turn while this node is lost (PeerLinkEvents)
   std::shared_ptr<grpc::ChannelCredentials> credentials = grpc::InsecureChannelCredentials();
-  std::string hello;  // the first fragment of every connection
+  CertificateCheck check_certificate;  // may be null
+  std::string hello;                   // the first fragment of every connection
   ClusterId cluster;
   size_t waiting_bytes_max = 0;
   Duration pause_min = std::chrono::milliseconds(50);  // between the end of a connection and the next one

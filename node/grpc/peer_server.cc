@@ -14,6 +14,7 @@
 #include "core/base/status_macros.h"
 #include "core/model/ring/fence.h"
 #include "henge/v1/peer.grpc.pb.h"
+#include "node/grpc/certificate_watch.h"
 #include "node/grpc/channel_settings.h"
 #include "node/grpc/connection_limits.h"
 #include "node/grpc/frame_codec.h"
@@ -75,7 +76,8 @@ class PeerServer::Stream : public ReplyStream {
                     std::make_unique<UnreadReplies::Call>(server.unread_, nullptr)),
         server_(server),
         address_(context.peer()),
-        certified_(CertifiedNames(context)) {}
+        certified_(CertifiedNames(context)),
+        certificate_(server.CheckCertificate(context)) {}
 
   const std::string& address() const { return address_; }
   // Whether the caller may say that it is `member`. With encryption its certificate must name it.
@@ -88,6 +90,7 @@ class PeerServer::Stream : public ReplyStream {
 
  private:
   absl::Status OnFrame(FrameParser& parser, const grpc::ByteBuffer& bytes) override {
+    HENGE_RETURN_IF_ERROR(certificate_);
     auto* frame = parser.Parse<v1::PeerFrame>(bytes);
     if (frame == nullptr) {
       return Refuse(absl::InvalidArgumentError("the bytes are no frame of henge.v1.Peer: the stream is ended"));
@@ -154,6 +157,7 @@ class PeerServer::Stream : public ReplyStream {
   PeerServer& server_;
   const std::string address_;
   const std::optional<std::set<std::string>> certified_;
+  const absl::Status certificate_;  // when the stream began
   std::weak_ptr<Stream> weak_self_;
   MemberId member_;  // none until the hello
   v1::PeerHello hello_;
@@ -204,6 +208,7 @@ class PeerServer::Service
 
  private:
   absl::Status CheckNewcomer(const grpc::CallbackServerContext& context, const v1::JoinRequest& request) {
+    HENGE_RETURN_IF_ERROR(server_.CheckCertificate(context));
     if (request.protocol() != kPeerProtocol || !server_.admit_) {
       return absl::FailedPreconditionError(absl::StrCat("this member speaks peer protocol ", kPeerProtocol,
                                                         ", the new node ", request.protocol(),
@@ -236,6 +241,11 @@ PeerServer::PeerServer(PeerIdentity identity, RingSource ring, std::vector<PeerP
 PeerServer::~PeerServer() = default;
 
 void PeerServer::Register(grpc::ServerBuilder* builder) { builder->RegisterService(service_.get()); }
+
+absl::Status PeerServer::CheckCertificate(const grpc::CallbackServerContext& context) const {
+  if (check_certificate_ == nullptr) return absl::OkStatus();
+  return check_certificate_(context.peer(), ChainOf(context.auth_context().get()));
+}
 
 void PeerServer::Close() {
   std::map<MemberId, LiveProcess> processes;

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include <grpcpp/server_builder.h>
+#include <grpcpp/server_context.h>
 
 #include "core/base/figures.h"
 #include "core/model/ring/ring.h"
@@ -61,6 +62,11 @@ class PeerServer {
   using AdmitFn = std::function<void(JoinOrder, Duration budget, StateKeeper::AdmitDone done)>;
   void OnJoin(AdmitFn admit) { admit_ = std::move(admit); }
 
+  // `check` hears of the certificate of each caller. Set it before the first connection.
+  void OnCertificate(CertificateCheck check) { check_certificate_ = std::move(check); }
+  // UNAVAILABLE if the certificate of this call no longer counts: the caller has to connect again. Any thread.
+  absl::Status CheckCertificate(const grpc::CallbackServerContext& context) const;
+
   // Any thread.
   const PeerServerFigures& figures() const { return figures_; }
   // The members of which a second live process was refused just now. Any thread.
@@ -97,6 +103,7 @@ class PeerServer {
   const RingSource ring_;
   std::function<void(ClusterId)> on_foreign_;
   AdmitFn admit_;
+  CertificateCheck check_certificate_;
   const std::vector<PeerPort> shards_;
   const Clock& clock_;
   Tracer& tracer_;

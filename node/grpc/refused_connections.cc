@@ -20,6 +20,19 @@ enum FrameType : uint8_t { kHeaders = 1, kSettings = 4, kGoAway = 7 };
 constexpr char kEndOfStreamAndHeaders = 0x5;
 constexpr uint32_t kEnhanceYourCalm = 0xb;
 
+// TLS, RFC 8446: a record is type, version (2 bytes), length (2 bytes) and payload.
+constexpr size_t kTlsHeadBytes = 5;
+constexpr char kTlsHandshake = 22;
+constexpr std::string_view kTlsInternalError("\x15\x03\x03\x00\x02\x02\x50", 7);
+
+// Whether the first record of a handshake has come. If bytes arrive after the close, the system resets the connection,
+// and the client may lose the alert.
+bool HasClientHello(std::string_view received) {
+  if (received.size() < kTlsHeadBytes || received[0] != kTlsHandshake) return false;
+  const size_t length = size_t{static_cast<uint8_t>(received[3])} << 8 | static_cast<uint8_t>(received[4]);
+  return received.size() >= kTlsHeadBytes + length;
+}
+
 void AppendBigEndian(uint64_t number, int bytes, std::string* out) {
   for (int shift = 8 * (bytes - 1); shift >= 0; shift -= 8) *out += static_cast<char>(number >> shift);
 }
@@ -80,15 +93,15 @@ void SendTo(const FileDescriptor& fd, const std::string& bytes) {
 }  // namespace
 
 void RefusedConnections::Add(FileDescriptor connection, std::string_view why, MonotonicTime now) {
-  SendTo(connection, FrameOf(kSettings, 0, 0, ""));
+  if (!encrypted_) SendTo(connection, FrameOf(kSettings, 0, 0, ""));
   connections_.push_back({std::move(connection), why, now + kRefusedStaysFor, ""});
 }
 
 void RefusedConnections::Serve(MonotonicTime now) {
-  std::erase_if(connections_, [now](Connection& connection) { return ServeOne(connection, now); });
+  std::erase_if(connections_, [this, now](Connection& connection) { return ServeOne(connection, now); });
 }
 
-bool RefusedConnections::ServeOne(Connection& connection, MonotonicTime now) {
+bool RefusedConnections::ServeOne(Connection& connection, MonotonicTime now) const {
   char part[4096];
   ssize_t got = 0;
   while ((got = recv(connection.fd.get(), part, sizeof(part), MSG_DONTWAIT)) > 0) {
@@ -96,6 +109,11 @@ bool RefusedConnections::ServeOne(Connection& connection, MonotonicTime now) {
     if (connection.received.size() > kReceivedBytesMax) break;
   }
   const bool ended = got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR);
+  if (encrypted_) {
+    const bool greeted = HasClientHello(connection.received);
+    if (greeted && !ended) SendTo(connection.fd, std::string(kTlsInternalError));
+    return greeted || ended || got > 0 || now >= connection.until;
+  }
   const uint32_t call = FirstCall(connection.received);
   if (call == 0 && !ended && got <= 0 && now < connection.until) return false;
   if (!ended) {

@@ -3,6 +3,9 @@
 // The answer is that of a server to the connection's first call, so clients in every language show the reason. A
 // connection without a call is closed after a moment.
 //
+// A port that encrypts answers with TLS's alert "internal error" instead. A handshake, after which it could give the
+// reason, would cost what the limit is there to save.
+//
 // Owned by one thread.
 #pragma once
 
@@ -22,6 +25,8 @@ class RefusedConnections {
   // again.
   static constexpr size_t kCountMax = 16;
 
+  explicit RefusedConnections(bool encrypted) : encrypted_(encrypted) {}
+
   size_t count() const { return connections_.size(); }
   // Takes a connection that doesn't block. `why` is the message of the status that its callers get: less than 127
   // characters of printable ASCII, which outlive this object.
@@ -38,8 +43,9 @@ class RefusedConnections {
   };
 
   // Whether it is done.
-  static bool ServeOne(Connection& connection, MonotonicTime now);
+  bool ServeOne(Connection& connection, MonotonicTime now) const;
 
+  const bool encrypted_;
   std::vector<Connection> connections_;
 };
 

@@ -149,7 +149,7 @@ absl::StatusOr<std::unique_ptr<AdminHttp>> StartHttp(const NodeConfig& config, c
 
 }  // namespace
 
-int RunNode(const NodeConfig& config, ReadyFile& ready) {
+int RunNode(const NodeConfig& config, ReadyFile& ready, const SettingsReader& read_settings) {
   HoldSignals();
   umask(umask(kOthersMayNothing) | kOthersMayNothing);
   if (!config.tls.empty() || !config.peer_tls.empty()) {
@@ -187,7 +187,7 @@ int RunNode(const NodeConfig& config, ReadyFile& ready) {
   now.admin_listen = (*http)->address();
   for (;;) {
     absl::StatusOr<std::unique_ptr<NodeProcess>> process =
-        NodeProcess::Start(now, clock, log, stop, notice, **security);
+        NodeProcess::Start(now, clock, log, stop, notice, **security, read_settings);
     // The disk has filled up since the store was opened. A full disk also cancels a join.
     if (!process.ok() && stop.TakeRestart()) {
       notice.TellPhase(kWaitsForSpace);

@@ -23,6 +23,43 @@ double ExpiryForMetrics(const TlsFiles& files) {
   return static_cast<double>(ExpiryOf(files).value_or(0));
 }
 
+// Without a name in the settings, only the data directory knows the member.
+std::string ConfiguredName(const NodeConfig& config) { return config.named ? config.name : ""; }
+
+absl::StatusOr<TlsTexts> ReadForClients(const TlsFiles& files) {
+  HENGE_ASSIGN_OR_RETURN(TlsTexts texts, ReadTlsFiles(files));
+  HENGE_RETURN_IF_ERROR(CheckServerTexts(texts, files));
+  return texts;
+}
+
+absl::StatusOr<TlsTexts> ReadForMembers(const TlsFiles& files, const std::string& name) {
+  HENGE_ASSIGN_OR_RETURN(TlsTexts texts, ReadTlsFiles(files));
+  HENGE_RETURN_IF_ERROR(CheckMemberTexts(texts, files));
+  if (!name.empty()) HENGE_RETURN_IF_ERROR(CheckNamesMember(texts, files, name));
+  return texts;
+}
+
+absl::Status CheckAccessFile(const std::string& path) {
+  HENGE_ASSIGN_OR_RETURN(const std::string text, ReadFile(path, kAccessFileBytesMax));
+  return ParseAccessFile(text, path).status();
+}
+
+CertificateCheck CheckBy(CertificateWatch* watch) {
+  if (watch == nullptr) return nullptr;
+  return [watch](const std::string& remote, const std::string& chain) { return watch->Check(remote, chain); };
+}
+
+}  // namespace
+
+std::vector<absl::Status> CheckSecurityFiles(const NodeConfig& config) {
+  std::vector<absl::Status> errors;
+  if (!config.tls.empty()) errors.push_back(ReadForClients(config.tls).status());
+  if (!config.peer_tls.empty()) errors.push_back(ReadForMembers(config.peer_tls, ConfiguredName(config)).status());
+  if (!config.access_file.empty()) errors.push_back(CheckAccessFile(config.access_file));
+  std::erase(errors, absl::OkStatus());
+  return errors;
+}
+
 void WarnOfSharedAuthorities(const NodeConfig& config, Tracer& tracer) {
   if (config.tls.authorities.empty() || config.peer_tls.authorities.empty()) return;
   const std::string of_clients = ReadFile(config.tls.authorities, kBundleBytesMax).value_or("");
@@ -30,18 +67,24 @@ void WarnOfSharedAuthorities(const NodeConfig& config, Tracer& tracer) {
   tracer.Event(Severity::kWarning, "AuthoritiesShared", {{"file", config.peer_tls.authorities}});
 }
 
-}  // namespace
-
 absl::StatusOr<std::unique_ptr<SecurityFiles>> SecurityFiles::Open(const NodeConfig& config, const Clock& clock,
                                                                    Tracer& tracer) {
   std::unique_ptr<SecurityFiles> files(new SecurityFiles(clock, tracer));
-  HENGE_RETURN_IF_ERROR(files->OpenTls("certificates for clients", config.tls, /*member=*/"", &files->client_tls_));
-  // Without a name in the settings, only the data directory knows the member.
-  HENGE_RETURN_IF_ERROR(files->OpenTls("certificates between members", config.peer_tls, config.named ? config.name : "",
-                                       &files->peer_tls_));
+  SecurityFiles* const raw = files.get();
+  if (!config.tls.empty()) {
+    HENGE_ASSIGN_OR_RETURN(const TlsTexts texts, ReadForClients(config.tls));
+    HENGE_RETURN_IF_ERROR(files->OpenPort(config.tls, texts, &files->clients_));
+    files->groups_.push_back({"certificates for clients", [raw](bool) { return raw->RefreshClients(); }});
+  }
+  if (!config.peer_tls.empty()) {
+    const std::string name = ConfiguredName(config);
+    HENGE_ASSIGN_OR_RETURN(files->member_texts_, ReadForMembers(config.peer_tls, name));
+    HENGE_RETURN_IF_ERROR(files->OpenPort(config.peer_tls, files->member_texts_, &files->members_));
+    files->groups_.push_back({"certificates between members", [raw, name](bool) { return raw->RefreshMembers(name); }});
+  }
   WarnOfSharedAuthorities(config, tracer);
   HENGE_RETURN_IF_ERROR(files->OpenAccess(config.access_file));
-  if (!files->groups_.empty()) files->thread_ = std::thread([raw = files.get()] { raw->Run(); });
+  if (!files->groups_.empty()) files->thread_ = std::thread([raw] { raw->Run(); });
   return files;
 }
 
@@ -55,13 +98,68 @@ SecurityFiles::~SecurityFiles() {
   thread_.join();
 }
 
-absl::Status SecurityFiles::OpenTls(const char* name, const TlsFiles& files, std::string member,
-                                    std::unique_ptr<TlsCopy>* copy) {
-  if (files.empty()) return absl::OkStatus();
-  HENGE_ASSIGN_OR_RETURN(*copy, TlsCopy::Open(files, std::move(member)));
-  groups_.push_back({name, [tls = copy->get()](bool) { return tls->Refresh(); }});
+absl::Status SecurityFiles::OpenPort(const TlsFiles& source, const TlsTexts& texts, Port* port) {
+  port->source = source;
+  HENGE_ASSIGN_OR_RETURN(port->copy, TlsCopy::Of(texts));
+  if (!texts.authorities.empty()) port->watch = std::make_unique<CertificateWatch>(texts.authorities, clock_, tracer_);
   return absl::OkStatus();
 }
+
+absl::StatusOr<bool> SecurityFiles::Take(const TlsTexts& texts, Port* port) {
+  if (texts == port->copy->texts()) return false;
+  if (port->watch != nullptr) port->watch->Trust(texts.authorities);
+  HENGE_RETURN_IF_ERROR(port->copy->Take(texts));
+  return true;
+}
+
+absl::StatusOr<bool> SecurityFiles::RefreshClients() {
+  HENGE_ASSIGN_OR_RETURN(const TlsTexts texts, ReadForClients(clients_.source));
+  return Take(texts, &clients_);
+}
+
+absl::StatusOr<bool> SecurityFiles::RefreshMembers(const std::string& configured_name) {
+  HENGE_ASSIGN_OR_RETURN(TlsTexts texts, ReadForMembers(members_.source, configured_name));
+  const absl::Status accepted = TryWithPeers(texts, members_.source);
+  if (!accepted.ok()) {
+    // All members may have got a further authority together with its certificates. Each would wait for the others to
+    // trust it, so the authorities come first.
+    const TlsTexts& present = members_.copy->texts();
+    if (texts.certificate == present.certificate) return accepted;
+    texts.certificate = present.certificate;
+    texts.key = present.key;
+    if (!CheckMemberTexts(texts, members_.source).ok() || !TryWithPeers(texts, members_.source).ok()) return accepted;
+  }
+  HENGE_ASSIGN_OR_RETURN(const bool changed, Take(texts, &members_));
+  std::lock_guard lock(mutex_);
+  member_texts_ = std::move(texts);
+  if (!accepted.ok()) return accepted;
+  return changed;
+}
+
+absl::Status SecurityFiles::TryWithPeers(const TlsTexts& texts, const TlsFiles& files) {
+  std::unique_lock lock(mutex_);
+  if (texts == member_texts_ || peers_.empty()) return absl::OkStatus();
+  const std::string name = name_;
+  const std::vector<ProbedPeer> peers = peers_;
+  lock.unlock();
+  HENGE_RETURN_IF_ERROR(CheckNamesMember(texts, files, name));
+  return ProbePeers(peers, peer_tls(), texts);
+}
+
+absl::Status SecurityFiles::TryWithPeers(const NodeConfig& config) {
+  // All members begin or cease to encrypt at one restart.
+  if (config.peer_tls.empty() || members_.copy == nullptr) return absl::OkStatus();
+  const absl::StatusOr<TlsTexts> texts = ReadForMembers(config.peer_tls, ConfiguredName(config));
+  return texts.ok() ? TryWithPeers(*texts, config.peer_tls) : absl::OkStatus();
+}
+
+void SecurityFiles::SetMembers(std::string name, std::vector<ProbedPeer> peers) {
+  std::lock_guard lock(mutex_);
+  name_ = std::move(name);
+  peers_ = std::move(peers);
+}
+
+CertificateCheck SecurityFiles::peer_check() const { return CheckBy(members_.watch.get()); }
 
 absl::Status SecurityFiles::OpenAccess(const std::string& path) {
   if (path.empty()) return absl::OkStatus();
@@ -86,6 +184,7 @@ DoorAccess SecurityFiles::access() {
   access.audit = [this](const Caller& caller, const Need& need, const absl::Status& verdict) {
     audit_.Note(caller, need, verdict);
   };
+  access.certificate = CheckBy(clients_.watch.get());
   return access;
 }
 

@@ -93,8 +93,6 @@ absl::StatusOr<std::optional<StartPoint>> GoOn(const NodeConfig& config, MetaSto
 }
 
 absl::StatusOr<StartPoint> Join(const NodeConfig& config, MetaStore& engine, StopEvent& stop, Tracer& tracer) {
-  HENGE_RETURN_IF_ERROR(CheckMayJoin(engine));
-  HENGE_RETURN_IF_ERROR(CheckReachable(config, config.seeds));
   const OwnAddresses own = AddressesOf(config);
   const JoinOrder order{.token = config.token,
                         .member = {.name = config.named ? config.name : "",
@@ -190,24 +188,53 @@ std::vector<std::string> OtherAddresses(const NodeConfig& config, const Member& 
   return addresses;
 }
 
-absl::StatusOr<StartPoint> FindStartPoint(const NodeConfig& config, MetaStore& engine, StopEvent& stop,
-                                          Tracer& tracer) {
+absl::StatusOr<std::optional<StartPoint>> StoredStartPoint(const NodeConfig& config, MetaStore& engine) {
   // A store that has joined a cluster needs no setting to find it again.
   HENGE_ASSIGN_OR_RETURN(const std::optional<std::string> joined, engine.ReadMeta(kJoinedNote));
   const bool joins = !config.seeds.empty();
   if (joins || (joined.has_value() && config.single())) {
     HENGE_ASSIGN_OR_RETURN(std::optional<StartPoint> known, GoOn(config, engine, joined.value_or(config.token)));
-    if (known.has_value()) {
-      // This node doesn't answer yet, so a question to itself would only delay its start.
-      const bool is_seed = std::count(config.seeds.begin(), config.seeds.end(), AddressesOf(config).peer) > 0;
-      if (!is_seed) HENGE_RETURN_IF_ERROR(CheckSeeds(config.seeds, known->state, known->self, config.peer_tls, stop));
-      return *std::move(known);
-    }
+    if (known.has_value()) return known;
   }
-  if (joins) return Join(config, engine, stop, tracer);
+  if (joins) {
+    HENGE_RETURN_IF_ERROR(CheckMayJoin(engine));
+    HENGE_RETURN_IF_ERROR(CheckReachable(config, config.seeds));
+    return std::nullopt;
+  }
   if (!joined.has_value()) return Found(config, engine);
   return absl::FailedPreconditionError(
-      "this node stopped while it joined a cluster: start it with join again, or give another data directory");
+      config.single()
+          ? "this node stopped while it joined a cluster: start it with join again, or give another data directory"
+          : "this node has joined its cluster: start it with join instead of initial_cluster, or give another data "
+            "directory");
+}
+
+absl::Status CheckSeedsOf(const NodeConfig& config, const StartPoint& start, StopEvent& stop) {
+  // This node doesn't answer yet, so a question to itself would only delay its start.
+  const bool is_seed = std::count(config.seeds.begin(), config.seeds.end(), AddressesOf(config).peer) > 0;
+  return is_seed ? absl::OkStatus() : CheckSeeds(config.seeds, start.state, start.self, config.peer_tls, stop);
+}
+
+void WarnOfIgnoredZone(const NodeConfig& config, const Member& self, Tracer& tracer) {
+  if (config.zone.empty() || config.zone == self.zone) return;
+  tracer.Event(
+      Severity::kWarning, "ZoneSettingIgnored",
+      {{"setting", config.zone},
+       {"zone", self.zone},
+       {"advice", absl::StrCat("the setting counts only when a node joins: run 'henge cluster zone ", self.name, " ",
+                               config.zone, "', then plan and commit, or correct the setting")}});
+}
+
+absl::StatusOr<StartPoint> FindStartPoint(const NodeConfig& config, MetaStore& engine, StopEvent& stop,
+                                          Tracer& tracer) {
+  HENGE_ASSIGN_OR_RETURN(std::optional<StartPoint> start, StoredStartPoint(config, engine));
+  if (start.has_value()) {
+    HENGE_RETURN_IF_ERROR(CheckSeedsOf(config, *start, stop));
+  } else {
+    HENGE_ASSIGN_OR_RETURN(start, Join(config, engine, stop, tracer));
+  }
+  WarnOfIgnoredZone(config, start->member(), tracer);
+  return *std::move(start);
 }
 
 }  // namespace henge

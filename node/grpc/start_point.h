@@ -53,6 +53,13 @@ absl::Status EmptyStores(const std::string& data_dir);
 // Ends what a crash has interrupted in EmptyStores. To be called at each start.
 absl::Status DeleteAside(const std::string& data_dir);
 
+// The part of FindStartPoint() that asks nobody. None: the node has to join.
+absl::StatusOr<std::optional<StartPoint>> StoredStartPoint(const NodeConfig& config, MetaStore& engine);
+// As CheckSeeds(), for a node that starts from its store.
+absl::Status CheckSeedsOf(const NodeConfig& config, const StartPoint& start, StopEvent& stop);
+// Logs if the setting `zone` is not the zone of the member. It counts only when a node joins.
+void WarnOfIgnoredZone(const NodeConfig& config, const Member& self, Tracer& tracer);
+
 // FAILED_PRECONDITION for a store that belongs to another cluster or member; CANCELLED because of `stop`; a refusal of
 // JoinCluster() or CheckSeeds().
 absl::StatusOr<StartPoint> FindStartPoint(const NodeConfig& config, MetaStore& engine, StopEvent& stop, Tracer& tracer);

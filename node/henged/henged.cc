@@ -3,7 +3,12 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <filesystem>
+#include <map>
+#include <memory>
 #include <string>
+#include <system_error>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
@@ -52,7 +57,15 @@ ConfigInput InputOf(int argc, char** argv) {
     const size_t equals = text.find('=');
     if (equals != std::string::npos) input.environment[text.substr(0, equals)] = text.substr(equals + 1);
   }
-  input.read_file = [](const std::string& path) { return ReadTextFile(path, kConfigFileBytesMax); };
+  // A running node reads its settings again, which a pipe doesn't allow.
+  auto piped = std::make_shared<std::map<std::string, std::string>>();
+  input.read_file = [piped](const std::string& path) -> absl::StatusOr<std::string> {
+    if (piped->contains(path)) return piped->at(path);
+    absl::StatusOr<std::string> text = ReadTextFile(path, kConfigFileBytesMax);
+    std::error_code ignored;
+    if (text.ok() && std::filesystem::is_fifo(path, ignored)) piped->emplace(path, *text);
+    return text;
+  };
   return input;
 }
 
@@ -60,7 +73,13 @@ int Print(const std::string& text) {
   return std::fputs(text.c_str(), stdout) < 0 || std::fflush(stdout) != 0 ? kFailure : 0;
 }
 
-int RunWith(const Settings& settings) {
+absl::StatusOr<Settings> SettingsOf(const ConfigInput& input) {
+  absl::StatusOr<Command> command = ParseCommand(input);
+  if (!command.ok()) return command.status();
+  return std::move(command->settings);
+}
+
+int RunWith(const Settings& settings, const ConfigInput& input) {
   const std::string& name = settings.at("name").value;
   const LogFormat format = ErrorFormat(settings.at("log.format").value);
   ReadyFile ready(settings.at("ready_file").value);
@@ -69,7 +88,7 @@ int RunWith(const Settings& settings) {
     return kUsageError;
   }
   const absl::StatusOr<NodeConfig> config = MakeNodeConfig(settings, UsableMemoryBytes());
-  if (config.ok()) return RunNode(*config, ready);
+  if (config.ok()) return RunNode(*config, ready, [&input] { return SettingsOf(input); });
   PrintRefusal(format, name, config.status());
   return kUsageError;
 }
@@ -80,9 +99,9 @@ int CheckConfig(const Settings& settings) {
   if (config.ok() && Print(DescribeSettings(settings, *config)) != 0) return kFailure;
   const absl::Status ready = ReadyFile(settings.at("ready_file").value).CheckKind();
   const absl::Status usable = ready.ok() ? config.status() : ready;
-  const absl::Status refusal = usable.ok() ? CheckStart(*config) : usable;
-  if (refusal.ok()) return 0;
-  PrintRefusal(LogFormat::kText, "", refusal);
+  const std::vector<absl::Status> refusals = usable.ok() ? CheckStart(*config) : std::vector{usable};
+  if (refusals.empty()) return 0;
+  for (const absl::Status& refusal : refusals) PrintRefusal(LogFormat::kText, "", refusal);
   return usable.ok() ? kFailure : kUsageError;
 }
 
@@ -93,7 +112,7 @@ int Main(int argc, char** argv) {
     PrintRefusal(ErrorFormat(FormatOfErrors(input)), "", command.status());
     return kUsageError;
   }
-  if (command->action == CommandAction::kRun) return RunWith(command->settings);
+  if (command->action == CommandAction::kRun) return RunWith(command->settings, input);
   for (int number : {SIGTERM, SIGINT}) signal(number, SIG_DFL);
   if (command->action == CommandAction::kHelp) return Print(HelpText());
   if (command->action == CommandAction::kVersion) return Print(absl::StrCat("henged ", kHengeVersion, "\n"));

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/time.h"
 #include "core/model/ring/cluster_state.h"
 #include "henge/admin.h"
 #include "henge/client.h"
@@ -167,6 +168,29 @@ TEST_F(HengedJoinTest, WhoCanNotJoinIsToldWhyAndWhoHasLeftJoinsAnew) {
   ASSERT_TRUE(plan.ok()) << plan.status();
   ASSERT_EQ(plan->members.size(), 2u);
   EXPECT_EQ(plan->members[1].name, "n3") << "it is a new member";
+}
+
+TEST_F(HengedJoinTest, AMemberThatHasJoinedStartsAgainOnAnEmptyDisk) {
+  auto first = Start("a", "");
+  ASSERT_TRUE(first->AwaitReady());
+  std::vector<std::string> flags = {"--data-dir=" + scratch_ / "b", "--client-listen=" + FreeAddress(),
+                                    "--peer-listen=" + FreeAddress(), "--join=" + first->peer_address(), "--zone=east"};
+  auto second = std::make_unique<HengedProcess>(scratch_, flags);
+  ASSERT_TRUE(second->AwaitReady());
+  auto client = Client::Connect(first->client_address());
+  ASSERT_TRUE(client.ok()) << client.status();
+  for (int i = 0; i < kKeys; ++i) ASSERT_NO_FATAL_FAILURE(Work(*client));
+  ASSERT_NO_FATAL_FAILURE(CommitAndWork(*client, first->client_address()));
+  second->Kill();
+  std::filesystem::remove_all(scratch_ / "b");
+  flags.back() = "--zone=west";
+  second = std::make_unique<HengedProcess>(scratch_, flags);
+  ASSERT_TRUE(second->AwaitListening() && second->AwaitStderr("StoreBoundAnew")) << second->Stderr();
+  EXPECT_THAT(second->Stderr(), HasSubstr("'henge cluster zone n2 west'"));
+  EXPECT_THAT(Henge(first->client_address(), {"doctor"}).out, HasSubstr("'henge cluster zone n2 west'"));
+  RawClient back(second->client_address());
+  EXPECT_TRUE(HengedCluster::AwaitTrue([&back] { return back.Figure("henge_keys") == kKeys; }));
+  EXPECT_EQ(StateOf(back).members.size(), 2u);
 }
 
 TEST_F(HengedJoinTest, AMemberIsRefusedOnlyIfAllItsSeedsBelongToAnotherCluster) {

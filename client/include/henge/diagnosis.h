@@ -40,6 +40,8 @@ struct NodeDiagnosis {
   uint64_t disk_free_bytes = 0;
   std::chrono::microseconds disk_sync{0};  // median time of a small synced write; 0: not measured
   std::vector<Certificate> certificates;   // of ports with encryption
+  // Why the node would refuse to start again now, or could not reach the others then. Empty: it could restart.
+  std::vector<std::string> restart_problems;
 };
 
 // Needs the role of an administrator where the cluster has an access file. Blocks, as all of henge/admin.h.

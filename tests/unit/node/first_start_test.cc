@@ -52,6 +52,8 @@ TEST_F(FirstStartTest, EachDifferenceIsNamedWithBothValues) {
   other = Cluster();
   other.members[0].zone = "";
   EXPECT_THAT(RefusalOf(other), HasSubstr("the zone of n1 is not set, and east in the data"));
+  other.members[0].zone = "west";
+  EXPECT_THAT(RefusalOf(other), HasSubstr("use 'henge cluster zone n1 west', then plan and commit"));
 }
 
 TEST_F(FirstStartTest, MembersMayMove) {

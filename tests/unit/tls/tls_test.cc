@@ -19,6 +19,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "henge/v1/client.grpc.pb.h"
+#include "tests/short_certificate.h"
+#include "tls/authorities.h"
 #include "tls/authority.h"
 #include "tls/credentials.h"
 #include "tls/openssl_ptr.h"
@@ -184,57 +186,67 @@ TEST_F(TlsTest, ACertificateForLaterIsRefusedUntilThen) {
   ASSERT_TRUE(certificate != nullptr && key != nullptr);
   X509_gmtime_adj(X509_getm_notBefore(certificate.get()), 3600);
   ASSERT_NE(X509_sign(certificate.get(), key.get(), EVP_sha256()), 0);
-  auto copy = TlsCopy::Open(Files("node"));
-  ASSERT_TRUE(copy.ok()) << copy.status();
   {
     const FilePtr later(std::fopen(Path("node.crt").c_str(), "we"));
     ASSERT_TRUE(later != nullptr && PEM_write_X509(later.get(), certificate.get()) == 1);
   }
   EXPECT_THAT(std::string(CheckTlsFiles(Files("node")).message()), HasSubstr("is not valid yet"));
-  EXPECT_FALSE((*copy)->Refresh().ok());
-  EXPECT_TRUE(CheckTlsFiles((*copy)->files()).ok()) << "the last good one still counts";
 }
 
-TEST_F(TlsTest, ACopyTakesOverOnlyFilesThatFitTogether) {
-  auto copy = TlsCopy::Open(Files("node"));
+TEST_F(TlsTest, ACopyKeepsItsContentUntilItIsGivenAnother) {
+  auto copy = TlsCopy::Of(*ReadTlsFiles(Files("node")));
   ASSERT_TRUE(copy.ok()) << copy.status();
-  const auto before = ReadTlsFiles((*copy)->files());
-  ASSERT_TRUE(before.ok()) << before.status();
-  EXPECT_EQ(*(*copy)->Refresh(), false);
-  std::filesystem::copy_file(Path("alice.key"), Path("node.key"), std::filesystem::copy_options::overwrite_existing);
-  EXPECT_THAT(std::string((*copy)->Refresh().status().message()), HasSubstr("does not belong"));
-  EXPECT_EQ(*ReadTlsFiles((*copy)->files()), *before);
   ASSERT_TRUE(IssueCertificate(Path("ca"), Path("node"), {"n1", {"localhost", "127.0.0.1"}, 5}).ok());
-  EXPECT_EQ(*(*copy)->Refresh(), true);
+  EXPECT_NEAR(static_cast<double>(*ExpiryOf((*copy)->files()) - std::time(nullptr)), 10 * 86'400, 60);
+  ASSERT_TRUE((*copy)->Take(*ReadTlsFiles(Files("node"))).ok());
   EXPECT_NEAR(static_cast<double>(*ExpiryOf((*copy)->files()) - std::time(nullptr)), 5 * 86'400, 60);
-  EXPECT_NE(*ReadTlsFiles((*copy)->files()), *before);
-  std::filesystem::resize_file(Path("ca.crt"), std::filesystem::file_size(Path("ca.crt")) / 2);
-  EXPECT_FALSE((*copy)->Refresh().ok());
   std::filesystem::remove(Path("ca.crt"));
-  EXPECT_THAT(std::string((*copy)->Refresh().status().message()), HasSubstr("can't read"));
-  EXPECT_TRUE(CheckTlsFiles((*copy)->files()).ok());
   Serve((*copy)->files());
 }
 
-TEST_F(TlsTest, AMembersCopyTakesOverOnlyCertificatesThatNameIt) {
-  const auto issue = [this](const std::string& name) {
+TEST_F(TlsTest, AMembersCertificateMustNameIt) {
+  const auto names = [this](const std::string& name, const std::string& member) {
     EXPECT_TRUE(IssueCertificate(Path("ca"), Path("node"), {"n1.zone.example", {name}, 10}).ok());
+    return CheckNamesMember(*ReadTlsFiles(Files("node")), Files("node"), member);
   };
   for (const char* other : {"n2.zone.example", "*.zone.example", "10.0.0.1"}) {
-    issue(other);
-    EXPECT_THAT(std::string(TlsCopy::Open(Files("node"), "n1.zone.example").status().message()),
+    EXPECT_THAT(std::string(names(other, "n1.zone.example").message()),
                 HasSubstr("node.crt does not name n1.zone.example"))
         << other;
   }
-  EXPECT_TRUE(TlsCopy::Open(Files("node"), "10.0.0.1").ok());
+  EXPECT_TRUE(names("10.0.0.1", "10.0.0.1").ok());
+  EXPECT_TRUE(names("n_1", "n_1").ok());
+  EXPECT_FALSE(names("n_2", "n_1").ok());
+}
 
-  issue("n_1");
-  auto copy = TlsCopy::Open(Files("node"), "n_1");
-  ASSERT_TRUE(copy.ok()) << copy.status();
-  const TlsTexts before = *ReadTlsFiles((*copy)->files());
-  issue("n_2");
-  EXPECT_THAT(std::string((*copy)->Refresh().status().message()), HasSubstr("does not name n_1"));
-  EXPECT_EQ(*ReadTlsFiles((*copy)->files()), before);
+TEST_F(TlsTest, FilesWithWhichAMemberWouldReachNobodyAreRefused) {
+  const auto refusal = [](const TlsFiles& files) {
+    return std::string(CheckMemberTexts(*ReadTlsFiles(files), files).message());
+  };
+  EXPECT_EQ(refusal(Files("node")), "");
+  EXPECT_THAT(refusal(Files("node", "other")), HasSubstr("no trusted authority has signed it"));
+  EXPECT_THAT(refusal(Files("alice")), HasSubstr("may not be used for a server"));
+  EXPECT_THAT(refusal(Files("")), HasSubstr("needs a certificate and a key of its own"));
+  ASSERT_TRUE(MakeAuthority(Path("old"), "old", -1).ok());
+  EXPECT_THAT(refusal(Files("node", "old")), HasSubstr("old.crt have expired"));
+}
+
+TEST_F(TlsTest, ACertificateEndsWithItsIntermediate) {
+  ASSERT_TRUE(MakeAuthority(Path("middle"), "middle", 10).ok());
+  ASSERT_TRUE(IssueCertificate(Path("middle"), Path("leaf"), {"n1", {"n1"}, 10}).ok());
+  const std::string leaf = PemOf(Path("leaf"));
+  const Authorities trusted(PemOf(Path("ca")));
+  const auto chain_for = [&](long seconds) {
+    SignAnew(Path("middle"), Path("ca"), seconds);
+    std::ofstream(Path("leaf.crt")) << leaf << PemOf(Path("middle"));
+    return PemOf(Path("leaf"));
+  };
+  EXPECT_NEAR(static_cast<double>(trusted.ValidUntil(chain_for(3600)).value_or(0) - std::time(nullptr)), 3600, 60);
+  EXPECT_NEAR(static_cast<double>(*ExpiryOf(Files("leaf", "")) - std::time(nullptr)), 3600, 60);
+  EXPECT_TRUE(Authorities(PemOf(Path("middle"))).ValidUntil(leaf).ok()) << "the intermediate may be the only authority";
+  EXPECT_EQ(trusted.ValidUntil(chain_for(-60)).status().message(), "an authority above it has expired");
+  EXPECT_THAT(std::string(CheckServerTexts(*ReadTlsFiles(Files("leaf")), Files("leaf")).message()),
+              HasSubstr("the intermediate authority"));
 }
 
 TEST_F(TlsTest, ABundleThatIsCutOffIsRefused) {
