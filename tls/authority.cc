@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <string_view>
 
 #include "absl/strings/ascii.h"
@@ -70,7 +71,21 @@ absl::StatusOr<Identity> Begin(const std::string& common_name, int days, X509* i
   return made;
 }
 
-absl::Status WriteFile(const std::string& path, mode_t mode, const BioPtr& content) {
+// A symbolic link stays as it is: the file behind it is replaced, or made.
+absl::StatusOr<std::string> BehindLinks(const std::string& name) {
+  constexpr int kLinksMax = 40;  // as the system follows them
+  std::filesystem::path path = name;
+  std::error_code unused;
+  for (int links = 0; links < kLinksMax && std::filesystem::is_symlink(path, unused); ++links) {
+    path = path.parent_path() / std::filesystem::read_symlink(path, unused);
+  }
+  const std::filesystem::file_status there = std::filesystem::symlink_status(path, unused);
+  if (!std::filesystem::exists(there) || std::filesystem::is_regular_file(there)) return path.string();
+  return absl::FailedPreconditionError(absl::StrCat(name, " is no regular file: remove it, or name another directory"));
+}
+
+absl::Status WriteFile(const std::string& name, mode_t mode, const BioPtr& content) {
+  HENGE_ASSIGN_OR_RETURN(const std::string path, BehindLinks(name));
   char* bytes = nullptr;
   const long size = BIO_get_mem_data(content.get(), &bytes);
   const std::string partial = path + ".partial";
