@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "cli/cluster_view.h"
 #include "cli/encoding.h"
 #include "cli/progress.h"
 
@@ -111,6 +112,13 @@ bool LiesAsPlanned(const std::vector<PlanView::OfMember>& planned, const PlanVie
          });
 }
 
+// During a long wait a node of another cluster may take over the address, and would say that nothing moves.
+void StayInItsCluster(Context& context, const AdminOptions& options) {
+  if (context.cluster() != 0) return;
+  const absl::StatusOr<Ring> ring = FetchRingFrom(context.flags().endpoints, options);
+  if (ring.ok()) context.StayIn(ring->state().origin());
+}
+
 // Says what is new since the last look, for a log.
 class Lines {
  public:
@@ -210,6 +218,7 @@ ExitCode WaitForMoves(Context& context, uint64_t version, const std::vector<Plan
     if (plan.ok()) {
       heard = Clock::now();
       last = MovesText(*plan);
+      StayInItsCluster(context, options);
       progress.Show(PaceLine(*plan));
       if (!bar && context.output() != Output::kJson) lines.Look(*plan);
     } else if (Clock::now() - heard > kMovesPatience) {
