@@ -141,18 +141,31 @@ bool IsRefusal(int code) { return code == kDenied || code == kUnauthenticated; }
 
 // The least of our principals that may make each request. One that isn't listed must at least be closed to clients that
 // the node doesn't know, and to those without a role.
-const std::map<std::string, std::string> kLeast = {{"Get", "reader"},         {"Put", "writer"},
-                                                   {"Delete", "writer"},      {"Scan", "reader"},
-                                                   {"Touch", "writer"},       {"Persist", "writer"},
-                                                   {"OP_TOUCH", "writer"},    {"OP_PERSIST", "writer"},
-                                                   {"OP_GET", "reader"},      {"OP_PUT", "writer"},
-                                                   {"OP_DELETE", "writer"},   {"GetClusterState", "guest"},
-                                                   {"GetNodeStatus", ""},     {"CompareReplicas", "auditor"},
-                                                   {"Explain", "reader"},     {"ChangeBucket", "owner"},
-                                                   {"GetPlan", "guest"},      {"ChangeTopology", "operator"},
-                                                   {"Bootstrap", "operator"}, {"Recover", "operator"},
-                                                   {"GetBackups", "auditor"}, {"OrderBackup", "operator"},
-                                                   {"Diagnose", "operator"},  {"OrderUpgrade", "guest"}};
+const std::map<std::string, std::string> kLeast = {{"Get", "reader"},
+                                                   {"Put", "writer"},
+                                                   {"Delete", "writer"},
+                                                   {"Scan", "reader"},
+                                                   {"Touch", "writer"},
+                                                   {"Persist", "writer"},
+                                                   {"OP_TOUCH", "writer"},
+                                                   {"OP_PERSIST", "writer"},
+                                                   {"OP_GET", "reader"},
+                                                   {"OP_PUT", "writer"},
+                                                   {"OP_DELETE", "writer"},
+                                                   {"GetClusterState", "guest"},
+                                                   {"GetNodeStatus", ""},
+                                                   {"CompareReplicas", "auditor"},
+                                                   {"Explain", "reader"},
+                                                   {"ChangeBucket", "owner"},
+                                                   {"GetPlan", "guest"},
+                                                   {"ChangeTopology", "operator"},
+                                                   {"Bootstrap", "operator"},
+                                                   {"Recover", "operator"},
+                                                   {"GetBackups", "auditor"},
+                                                   {"OrderBackup", "operator"},
+                                                   {"Diagnose", "operator"},
+                                                   {"OrderUpgrade", "guest"},
+                                                   {"AcknowledgeLoss", "operator"}};
 // Each may do at least what those before it may, but for the auditor, who reads everything and writes nothing.
 const std::vector<std::string> kPrincipals = {"", "guest", "reader", "writer", "owner", "operator"};
 
