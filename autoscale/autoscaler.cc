@@ -268,7 +268,8 @@ Step Autoscaler::Finish(const ClusterLook& look, MonotonicTime now) {
   const char* const end = change.grows                        ? " has its data"
                           : change.stage == Stage::kReturning ? " has stayed"
                                                               : " has left and ended";
-  return Tell("done", absl::StrCat(change.node, end, ": the cluster has ", look.nodes.size(), " nodes"));
+  Tell("done", absl::StrCat(change.node, end, ": the cluster has ", look.nodes.size(), " nodes"));
+  return Release(look);
 }
 
 Step Autoscaler::Stop(std::string why) {

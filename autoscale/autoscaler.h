@@ -96,8 +96,9 @@ class Autoscaler {
   std::vector<std::string> FindUnasked(const ClusterLook& look, MonotonicTime now) const;
   void Enter(Change::Stage stage, MonotonicTime now);
   bool IsOverdue(MonotonicTime now) const { return now - since_ > policy_.patience; }
-  // Ends the change. Returns kNone, as all of these do.
+  // Ends the change, and releases its claim.
   Step Finish(const ClusterLook& look, MonotonicTime now);
+  // These return kNone.
   Step Stop(std::string why);
   Step StopForUnasked();
   // Tells what the change waits for, and who has joined unasked.
