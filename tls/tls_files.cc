@@ -143,7 +143,7 @@ absl::Status CheckMemberTexts(const TlsTexts& texts, const TlsFiles& files) {
   HENGE_RETURN_IF_ERROR(CheckServerTexts(texts, files));
   const X509Ptr certificate = NextCertificate(BioOver(texts.certificate));
   HENGE_RETURN_IF_ERROR(CheckUsage(certificate.get(), files.certificate, X509_PURPOSE_SSL_CLIENT, "a client"));
-  const absl::Status trusted = Authorities(texts.authorities).ValidUntil(texts.certificate).status();
+  absl::Status trusted = Authorities(texts.authorities).ValidUntil(texts.certificate).status();
   if (trusted.ok()) return trusted;
   return absl::FailedPreconditionError(absl::StrCat(
       "members that trust ", files.authorities, " would refuse the certificate ", files.certificate, ": ",

@@ -104,6 +104,7 @@ std::vector<std::string> RestartCheck::Check(bool full) {
   const absl::StatusOr<Settings> settings = read_settings_();
   if (!settings.ok()) return {std::string(settings.status().message())};
   std::vector<std::string> values;
+  values.reserve(settings->size());
   for (const auto& [name, setting] : *settings) values.push_back(setting.value);
   if (std::exchange(values_, values) != values || full) {
     config_ = MakeNodeConfig(*settings, UsableMemoryBytes());

@@ -119,7 +119,7 @@ absl::StatusOr<bool> SecurityFiles::RefreshClients() {
 
 absl::StatusOr<bool> SecurityFiles::RefreshMembers(const std::string& configured_name) {
   HENGE_ASSIGN_OR_RETURN(TlsTexts texts, ReadForMembers(members_.source, configured_name));
-  const absl::Status accepted = TryWithPeers(texts, members_.source);
+  absl::Status accepted = TryWithPeers(texts, members_.source);
   if (!accepted.ok()) {
     // All members may have got a further authority together with its certificates. Each would wait for the others to
     // trust it, so the authorities come first.
