@@ -41,8 +41,8 @@ void Histogram::Observe(Duration duration) {
 }
 
 void Histogram::Count(uint64_t scaled) {
-  cells_[std::lower_bound(kBounds.begin(), kBounds.end(), scaled) - kBounds.begin()].Add(1);
-  cells_.back().Add(scaled);
+  cells_[std::lower_bound(kBounds.begin(), kBounds.begin() + bounds_, scaled) - kBounds.begin()].Add(1);
+  cells_[bounds_ + 1].Add(scaled);
 }
 
 void FigureList::Add(const FigureInfo& info, std::vector<uint64_t> values) {

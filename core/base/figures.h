@@ -123,6 +123,9 @@ class Gauge {
   Gauge(FigureSet* set, const char* name, const char* help, FigureKind kind = FigureKind::kGauge) {
     set->Declare({kind, name, help, {}}, &cell_);
   }
+  Gauge(FigureSet* set, const char* name, const char* help, FigureLabel label) {
+    set->Declare({FigureKind::kGauge, name, help, std::move(label)}, &cell_);
+  }
   operator uint64_t() const { return cell_.Get(); }  // NOLINT(google-explicit-constructor): reads like a number
   Gauge& operator=(uint64_t value) {
     cell_.Set(value);
@@ -136,20 +139,26 @@ class Gauge {
 // How long something takes.
 class Histogram {
  public:
-  // The upper bounds of all buckets but the last, in microseconds; of a CountHistogram in hundredths.
-  static constexpr std::array<uint64_t, 16> kBounds = {100,       250,       500,       1000,      2500,    5000,
-                                                       10'000,    25'000,    50'000,    100'000,   250'000, 500'000,
-                                                       1'000'000, 2'500'000, 5'000'000, 10'000'000};
+  // The upper bounds of all buckets but the last, in microseconds; of a CountHistogram in hundredths. A request may
+  // take an hour, and a compaction of a large store many.
+  static constexpr std::array<uint64_t, 23> kBounds = {
+      100,        250,        500,         1000,        2500,          5000,           10'000,        25'000,
+      50'000,     100'000,    250'000,     500'000,     1'000'000,     2'500'000,      5'000'000,     10'000'000,
+      30'000'000, 60'000'000, 300'000'000, 900'000'000, 3'600'000'000, 21'600'000'000, 86'400'000'000};
 
   Histogram(FigureSet* set, const char* name, const char* help, FigureLabel label = {})
-      : Histogram(set, FigureInfo{FigureKind::kHistogram, name, help, std::move(label)}) {}
+      : Histogram(set, FigureInfo{FigureKind::kHistogram, name, help, std::move(label)}, kBounds.size()) {}
   void Observe(Duration duration);
 
  protected:
-  Histogram(FigureSet* set, FigureInfo info) { set->Declare(std::move(info), cells_.data(), cells_.size()); }
+  // Uses the first `bounds` of kBounds.
+  Histogram(FigureSet* set, FigureInfo info, size_t bounds) : bounds_(bounds) {
+    set->Declare(std::move(info), cells_.data(), bounds + 2);
+  }
   void Count(uint64_t scaled);
 
  private:
+  size_t bounds_;
   std::array<FigureCell, kBounds.size() + 2> cells_;  // a count for each bucket, then the sum, scaled as the bounds
 };
 
@@ -157,11 +166,12 @@ class Histogram {
 class CountHistogram : private Histogram {
  public:
   CountHistogram(FigureSet* set, const char* name, const char* help)
-      : Histogram(set, FigureInfo{FigureKind::kHistogram, name, help, {}, kScale}) {}
+      : Histogram(set, FigureInfo{FigureKind::kHistogram, name, help, {}, kScale}, kBoundsUsed) {}
   void Observe(uint64_t count) { Count(count * kScale); }
 
  private:
   static constexpr uint64_t kScale = 100;
+  static constexpr size_t kBoundsUsed = 16;  // up to 100,000
 };
 
 // The numbers of many sets at one moment. Figures with the same name and label are one.

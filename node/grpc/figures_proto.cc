@@ -23,7 +23,7 @@ void HistogramToProto(const std::vector<uint64_t>& values, double scale, v1::Fig
   uint64_t count = 0;
   for (size_t i = 0; i + 1 < values.size(); ++i) {
     v1::Figure::Bucket* bucket = out->add_buckets();
-    const bool last = i == Histogram::kBounds.size();
+    const bool last = i + 2 == values.size();
     bucket->set_up_to(last ? std::numeric_limits<double>::infinity()
                            : static_cast<double>(Histogram::kBounds[i]) / scale);
     bucket->set_count(values[i]);

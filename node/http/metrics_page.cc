@@ -47,7 +47,7 @@ ClientMetric::Histogram HistogramOf(const std::vector<uint64_t>& cells, double s
   ClientMetric::Histogram histogram;
   for (size_t i = 0; i + 1 < cells.size(); ++i) {
     histogram.sample_count += cells[i];
-    const bool last = i == Histogram::kBounds.size();
+    const bool last = i + 2 == cells.size();
     histogram.bucket.push_back({histogram.sample_count, last ? std::numeric_limits<double>::infinity()
                                                              : static_cast<double>(Histogram::kBounds[i]) / scale});
   }

@@ -59,12 +59,21 @@ TEST(FiguresTest, ShardsAddUpByNameAndLabel) {
   EXPECT_EQ(typed.oldest, 9u);
 }
 
+TEST(FiguresTest, TheLongestRequestAndALongCompactionHaveFiniteBuckets) {
+  Sample sample;
+  sample.durations.Observe(std::chrono::hours(1) + seconds(1));
+  sample.durations.Observe(std::chrono::hours(20));
+  FigureList list;
+  list.Add(sample);
+  EXPECT_EQ(list.readings().back().values[Histogram::kBounds.size()], 0u);
+}
+
 TEST(FiguresTest, AHistogramCountsByBucket) {
   Sample sample;
   sample.durations.Observe(microseconds(-1));
   sample.durations.Observe(microseconds(100));
   sample.durations.Observe(microseconds(101));
-  sample.durations.Observe(seconds(11));
+  sample.durations.Observe(std::chrono::hours(25));
   FigureList list;
   list.Add(sample);
   const std::vector<uint64_t>& values = list.readings().back().values;
@@ -72,7 +81,7 @@ TEST(FiguresTest, AHistogramCountsByBucket) {
   EXPECT_EQ(values[0], 2u) << "a bound belongs to its bucket";
   EXPECT_EQ(values[1], 1u);
   EXPECT_EQ(values[Histogram::kBounds.size()], 1u);
-  EXPECT_EQ(values.back(), 11'000'201u);
+  EXPECT_EQ(values.back(), 90'000'000'201u);
 }
 
 }  // namespace figures_test
