@@ -4,6 +4,8 @@
 #include <spdlog/sinks/basic_file_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 
+#include <algorithm>
+#include <cstdio>
 #include <future>
 #include <utility>
 
@@ -41,6 +43,19 @@ spdlog::level::level_enum LevelOf(Severity severity) {
   return spdlog::level::critical;
 }
 
+// The name of the member that an event is about; empty if it is about none. The same fields may hold an address.
+std::string MemberIn(std::initializer_list<TraceField> fields, const MemberNames& members) {
+  for (const TraceField& field : fields) {
+    if (field.name != "peer" && field.name != "member") continue;
+    const auto* text = std::get_if<std::string>(&field.value);
+    const auto* id = std::get_if<uint64_t>(&field.value);
+    for (const auto& [member, name] : members) {
+      if ((text != nullptr && *text == name) || (id != nullptr && *id == member)) return name;
+    }
+  }
+  return "";
+}
+
 // A sink that writes the lines as they are.
 spdlog::sink_ptr Plain(spdlog::sink_ptr sink) {
   sink->set_pattern("%v");
@@ -73,7 +88,7 @@ SpdlogTracer::SpdlogTracer(LogOptions options, const Clock& clock, std::shared_p
       node_(std::make_shared<const std::string>(options_.node)),
       logger_(std::move(logger)) {
   // Failed lines are only counted. On a full disk, a complaint about each would be a flood.
-  logger_->set_error_handler([this](const std::string&) { dropped_.fetch_add(1, std::memory_order_relaxed); });
+  logger_->set_error_handler([this](const std::string&) { failed_ = true; });
   writer_ = std::make_unique<BatchWorkerThread>(
       "log", [this](std::vector<std::unique_ptr<WorkItem>> batch) { Write(std::move(batch)); });
 }
@@ -81,6 +96,7 @@ SpdlogTracer::SpdlogTracer(LogOptions options, const Clock& clock, std::shared_p
 SpdlogTracer::~SpdlogTracer() { writer_->Stop(); }
 
 void SpdlogTracer::Event(Severity severity, std::string_view event, std::initializer_list<TraceField> fields) {
+  if (severity >= Severity::kWarning) warnings_.Add(event, MemberIn(fields, *members_.load()), clock_.Now());
   if (!Enabled(severity)) return;
   if (queued_.fetch_add(1, std::memory_order_relaxed) >= options_.queued_lines_max && severity < Severity::kError) {
     queued_.fetch_sub(1, std::memory_order_relaxed);
@@ -99,14 +115,14 @@ void SpdlogTracer::Reopen() { writer_->Submit(std::make_unique<ReopenRequest>())
 
 void SpdlogTracer::OpenAgain() {
   if (options_.file.empty()) return;
-  logger_->flush();
   absl::StatusOr<spdlog::sink_ptr> sink = OpenSink(options_.file);
   if (sink.ok()) {
     logger_->sinks().front() = *std::move(sink);
-    logger_->log(spdlog::level::info, Format(Severity::kInfo, "LogReopened", {}));
+    failed_ = false;
+    WriteLine(Severity::kInfo, Format(Severity::kInfo, "LogReopened", {}));
   } else {
-    logger_->log(spdlog::level::err,
-                 Format(Severity::kError, "LogNotReopened", {{"why", std::string(sink.status().message())}}));
+    WriteLine(Severity::kError,
+              Format(Severity::kError, "LogNotReopened", {{"why", std::string(sink.status().message())}}));
   }
 }
 
@@ -117,11 +133,34 @@ void SpdlogTracer::Flush() {
   done.wait();
 }
 
+// Each line is flushed alone, because a failed flush doesn't tell how many lines it has lost.
+bool SpdlogTracer::WriteLine(Severity severity, const std::string& text) {
+  // A full disk may have taken a part of the line before.
+  const std::string line = std::exchange(failed_, false) ? "\n" + text : text;
+  logger_->log(LevelOf(severity), spdlog::string_view_t(line.data(), line.size()));
+  logger_->flush();
+  // The sink for standard error reports no failure.
+  if (options_.file.empty() && std::ferror(stderr) != 0) {
+    std::clearerr(stderr);
+    failed_ = true;
+  }
+  return !failed_;
+}
+
+void SpdlogTracer::ReportDropped() {
+  const uint64_t dropped = dropped_.load(std::memory_order_relaxed);
+  if (dropped == dropped_reported_) return;
+  const uint64_t since = dropped - dropped_reported_;
+  if (WriteLine(Severity::kWarning, Format(Severity::kWarning, "LogLinesDropped", {{"count", since}}))) {
+    dropped_reported_ = dropped;
+  }
+}
+
 void SpdlogTracer::Write(std::vector<std::unique_ptr<WorkItem>> batch) {
   std::vector<FlushRequest*> flushes;
   for (const std::unique_ptr<WorkItem>& item : batch) {
     if (const auto* line = dynamic_cast<const Line*>(item.get())) {
-      logger_->log(LevelOf(line->severity), spdlog::string_view_t(line->text.data(), line->text.size()));
+      if (!WriteLine(line->severity, line->text)) dropped_.fetch_add(1, std::memory_order_relaxed);
       queued_.fetch_sub(1, std::memory_order_relaxed);
       // Below that level a line may hold keys.
       if (line->severity >= Severity::kInfo) tail_.Add(line->text);
@@ -131,11 +170,7 @@ void SpdlogTracer::Write(std::vector<std::unique_ptr<WorkItem>> batch) {
       OpenAgain();
     }
   }
-  if (const uint64_t dropped = dropped_.load(std::memory_order_relaxed); dropped > dropped_reported_) {
-    const uint64_t since = dropped - std::exchange(dropped_reported_, dropped);
-    logger_->log(spdlog::level::warn, Format(Severity::kWarning, "LogLinesDropped", {{"count", since}}));
-  }
-  logger_->flush();
+  ReportDropped();
   for (FlushRequest* request : flushes) request->done.set_value();
 }
 

@@ -18,6 +18,7 @@
 #include "core/runtime/tracer.h"
 #include "node/real/log_line.h"
 #include "node/real/log_tail.h"
+#include "node/real/recent_warnings.h"
 
 namespace spdlog {
 class logger;
@@ -56,12 +57,17 @@ class SpdlogTracer final : public Tracer {
   // The last lines of level info and above, the oldest first, of at most `bytes_max` bytes. Any thread.
   std::vector<std::string> Tail(size_t bytes_max) const { return tail_.Last(bytes_max); }
 
+  const RecentWarnings& warnings() const { return warnings_; }
+
   // Lines that were never written: the queue was full, or the sink failed.
   uint64_t dropped() const { return dropped_.load(std::memory_order_relaxed); }
 
  private:
   SpdlogTracer(LogOptions options, const Clock& clock, std::shared_ptr<spdlog::logger> logger);
   void Write(std::vector<std::unique_ptr<WorkItem>> batch);
+  // False if the line has not reached the system whole.
+  bool WriteLine(Severity severity, const std::string& text);
+  void ReportDropped();
   void OpenAgain();
   std::string Format(Severity severity, std::string_view event, std::initializer_list<TraceField> fields) const;
 
@@ -72,8 +78,10 @@ class SpdlogTracer final : public Tracer {
   std::atomic<int> queued_ = 0;
   std::atomic<uint64_t> dropped_ = 0;
   LogTail tail_;
+  RecentWarnings warnings_;
   std::shared_ptr<spdlog::logger> logger_;  // the writer's
   uint64_t dropped_reported_ = 0;           // the writer's
+  bool failed_ = false;                     // the writer's: the last line was lost
   std::unique_ptr<BatchWorker> writer_;     // last: its thread uses all of the above
 };
 

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <fstream>
 #include <future>
+#include <sstream>
 #include <thread>
 
 #include "node/real/system_clock.h"
@@ -134,7 +135,42 @@ TEST_F(SpdlogTracerTest, AFailingSinkIsCountedAndCostsNobodyAnything) {
   // More text than the C library buffers, so that it must be written.
   for (int i = 0; i < 1000; ++i) (*opened)->Event(Severity::kInfo, "E", {{"f", std::string(1000, 'x')}});
   (*opened)->Flush();
-  EXPECT_GT((*opened)->dropped(), 0u);
+  EXPECT_EQ((*opened)->dropped(), 1000u);
+}
+
+TEST_F(SpdlogTracerTest, LinesThatAFullDiskLostAreAllReportedOnceThereIsSpace) {
+  LogOptions options;
+  options.file = folder_ + "/link";
+  std::filesystem::create_symlink("/dev/full", options.file);
+  auto log = *SpdlogTracer::Open(options, clock_);
+  for (int i = 0; i < 31; ++i) {
+    log->Event(Severity::kInfo, "Audit", {});
+    if (i % 10 == 0) log->Flush();
+  }
+  log->Flush();
+  EXPECT_EQ(log->dropped(), 31u);
+  std::filesystem::remove(options.file);
+  log->Reopen();
+  log->Flush();
+  std::stringstream text;
+  text << std::ifstream(options.file).rdbuf();
+  EXPECT_THAT(text.str(), ::testing::EndsWith("LogLinesDropped count=31\n"));
+}
+
+TEST_F(SpdlogTracerTest, RecentWarningsAreCountedByEventAndMemberAndNameNoAddress) {
+  auto log = OpenLog({});
+  log->SetMembers({{2, "n2"}});
+  log->Event(Severity::kWarning, "PeerRefused", {{"peer", std::string("n2")}});
+  log->Event(Severity::kWarning, "PeerRefused", {{"peer", std::string("ipv4:192.0.2.1:99")}});
+  log->Event(Severity::kInfo, "Serving", {});
+  log->Event(Severity::kAlarm, "PeerRefused", {{"peer", uint64_t{2}}});
+  const std::vector<RecentWarnings::Kind> kinds = log->warnings().List();
+  ASSERT_EQ(kinds.size(), 2u);
+  EXPECT_EQ(kinds[0].peer, "n2");
+  EXPECT_EQ(kinds[0].count, 2u);
+  EXPECT_EQ(kinds[1].peer, "");
+  for (int i = 0; i < 100; ++i) log->Event(Severity::kWarning, "Event" + std::to_string(i), {});
+  EXPECT_EQ(log->warnings().List().size(), RecentWarnings::kKindsMax);
 }
 
 }  // namespace spdlog_tracer_test
