@@ -1,4 +1,5 @@
 #include "cli/cluster_health.h"
+#include "cli/member_problems.h"
 
 #include <algorithm>
 #include <cmath>
@@ -24,8 +25,12 @@ ClusterHealth HealthOf(const Ring& ring, const std::vector<MemberAnswer>& answer
   std::map<MemberId, ServingMember> serving;
   for (const MemberAnswer& answer : answers) {
     if (!Serves(answer, ring)) continue;
-    serving[answer.member->id] = {.reads = answer.status->recovering_partitions == 0,
-                                  .writes = TakesPuts(answer.status->disk)};
+    const NodeStatus& status = *answer.status;
+    ServingMember& abilities = serving[answer.member->id] =
+        AbilitiesOf(status.recovering_partitions, status.disk, MetricsOf(status));
+    for (const PeerView& peer : status.peers) {
+      if (!peer.connected) abilities.unreached.insert(MemberId(peer.member));
+    }
   }
   const auto answering =
       std::count_if(answers.begin(), answers.end(), [](const MemberAnswer& answer) { return answer.status.ok(); });

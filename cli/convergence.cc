@@ -68,4 +68,13 @@ std::string FindDifference(const ClusterState& state, const std::vector<MemberAn
   return "";
 }
 
+std::string FindObstacle(const ClusterState& state, const std::vector<MemberAnswer>& answers, milliseconds waited) {
+  if (std::string difference = FindDifference(state, answers, waited); !difference.empty()) return difference;
+  for (const MemberAnswer& answer : answers) {
+    if (answer.member->status == MemberStatus::kRemoved || answer.status->not_ready.empty()) continue;
+    return absl::StrCat(answer.member->name, " is not ready: ", answer.status->not_ready);
+  }
+  return "";
+}
+
 }  // namespace henge::cli

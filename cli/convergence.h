@@ -22,4 +22,8 @@ bool EqualNow(const std::vector<MemberAnswer>& answers, const MemberAnswer& answ
 std::string FindDifference(const ClusterState& state, const std::vector<MemberAnswer>& answers,
                            const std::optional<std::chrono::milliseconds>& waited = std::nullopt);
 
+// As FindDifference, and also names a member that is not ready. Operators stop the next member once this is empty.
+std::string FindObstacle(const ClusterState& state, const std::vector<MemberAnswer>& answers,
+                         std::chrono::milliseconds waited);
+
 }  // namespace henge::cli

@@ -219,7 +219,7 @@ ExitCode WaitConverged(Context& context) {
     if (!prompted.ok()) return context.Fail(prompted);
     // Before the question: a comparison that began later than this wait is younger in every answer.
     const milliseconds waited = since_begin();
-    const std::string missing = FindDifference(ring->state(), AskMembers(ring->state(), for_look()), waited);
+    const std::string missing = FindObstacle(ring->state(), AskMembers(ring->state(), for_look()), waited);
     if (missing.empty() || waited >= patience) return EndWait(context, missing, waited);
     std::this_thread::sleep_for(kPollInterval);
   }
@@ -238,7 +238,7 @@ void DeclareEntropyCommands(CLI::App& app, Action& chosen) {
   CLI::App* wait = app.add_subcommand("wait-converged",
                                       "Wait, up to --timeout, until all replicas hold all that was written before");
   wait->footer(
-      "Converged means: every member answers, none is recovering or keeps hints, and each two hold equal records.\n"
+      "Converged means: every member answers and is ready, none keeps hints, and each two hold equal records.\n"
       "They may still differ in writes that began after this command. Exit status: 0 converged, 4 not in time.");
   wait->callback([&chosen] { chosen = WaitConverged; });
 }

@@ -6,7 +6,7 @@
 namespace henge::cli {
 namespace {
 
-void AddGossip(const std::string& name, const NodeStatus& status, std::vector<MemberProblem>* problems) {
+void AddGossip(const std::string& name, const NodeStatus& status, std::vector<Problem>* problems) {
   const uint64_t forged = status.lately("henge_gossip_forged_total");
   const uint64_t unreadable = status.lately("henge_gossip_bad_messages_total");
   if (forged + unreadable == 0) return;
@@ -15,7 +15,7 @@ void AddGossip(const std::string& name, const NodeStatus& status, std::vector<Me
                        absl::StrCat("the log of ", name, " names the senders")});
 }
 
-void AddHints(const std::string& name, const NodeStatus& status, std::vector<MemberProblem>* problems) {
+void AddHints(const std::string& name, const NodeStatus& status, std::vector<Problem>* problems) {
   if (const uint64_t broken = status.figure("henge_hints_set_aside_total"); broken > 0) {
     problems->push_back(
         {absl::StrCat("has set ", broken, " broken hints aside"), "check its disk; the other owners have the records"});
@@ -37,7 +37,7 @@ void AddHints(const std::string& name, const NodeStatus& status, std::vector<Mem
   }
 }
 
-void AddPeers(const std::string& name, const NodeStatus& status, std::vector<MemberProblem>* problems) {
+void AddPeers(const std::string& name, const NodeStatus& status, std::vector<Problem>* problems) {
   for (const std::string& member : status.second_processes) {
     problems->push_back({absl::StrCat("refuses a second live process of ", member),
                          absl::StrCat("stop one of the two; the log of ", name, " says where the second one runs")});
@@ -62,8 +62,19 @@ void AddPeers(const std::string& name, const NodeStatus& status, std::vector<Mem
 
 }  // namespace
 
-std::vector<MemberProblem> ProblemsOf(const std::string& name, const NodeStatus& status) {
-  std::vector<MemberProblem> problems;
+MetricReader MetricsOf(const NodeStatus& status) {
+  return [&status](std::string_view name) { return status.figure(name); };
+}
+
+std::vector<Problem> ProblemsOf(const std::string& name, const NodeStatus& status) {
+  std::vector<Problem> problems = ProblemsOfMetrics(name, MetricsOf(status));
+  if (status.state == "recovering") {
+    problems.push_back(
+        {absl::StrCat("is rebuilding its data, and answers no reads of ", status.recovering_partitions, " partitions"),
+         "stop no other member until it is done; 'henge wait-converged' waits for that"});
+  } else if (status.state == "serving" && !status.not_ready.empty()) {
+    problems.push_back({absl::StrCat("is not ready (", status.not_ready, ")"), "stop no other member until it is"});
+  }
   AddGossip(name, status, &problems);
   AddHints(name, status, &problems);
   AddPeers(name, status, &problems);

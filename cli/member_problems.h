@@ -4,17 +4,15 @@
 #include <string>
 #include <vector>
 
+#include "core/model/health/problems.h"
 #include "henge/admin.h"
 
 namespace henge::cli {
 
-struct MemberProblem {
-  std::string what;  // after the member's name: "refuses calls ..."
-  std::string advice;
-  bool critical = false;  // a value may be wrong or lost
-};
+// `status` outlives the result.
+MetricReader MetricsOf(const NodeStatus& status);
 
 // `name` is the member's.
-std::vector<MemberProblem> ProblemsOf(const std::string& name, const NodeStatus& status);
+std::vector<Problem> ProblemsOf(const std::string& name, const NodeStatus& status);
 
 }  // namespace henge::cli

@@ -37,10 +37,11 @@ uint64_t BytesPerSecond(const PlanView& plan) {
   return static_cast<uint64_t>(copied / SecondsOf(plan));
 }
 
-// At the pace so far; 0 if there is none yet.
+// 0 if there is no pace yet. Nodes of release 0.2 make no estimate: then the average pace counts.
 double SecondsLeft(const PlanView& plan) {
+  if (plan.time_left.count() > 0) return std::chrono::duration<double>(plan.time_left).count();
   const double share = ShareOf(plan);
-  return share > 0 ? SecondsOf(plan) * (1 - share) / share : 0;
+  return share > 0 ? std::max(1.0, SecondsOf(plan) * (1 - share) / share) : 0;
 }
 
 std::string MovesText(const PlanView& plan) {
@@ -64,13 +65,15 @@ std::string ObstacleOf(const PlanView& plan) {
 // "25 % copied, about 5.0 MiB/s, 15 s left"; empty if nothing is to be copied.
 std::string PaceText(const PlanView& plan) {
   if (plan.copies_begun == 0) return "";
-  std::string text = absl::StrFormat("%.0f %% copied", ShareOf(plan) * 100);
+  std::string text = absl::StrFormat("%.0f %% copied", std::min(ShareOf(plan), plan.copies_left > 0 ? 0.99 : 1) * 100);
   if (BytesPerSecond(plan) > 0) absl::StrAppend(&text, ", about ", HumanBytes(BytesPerSecond(plan)), "/s");
   if (plan.paused > 0) {
     absl::StrAppend(&text, ", paused");
   } else if (const std::string obstacle = ObstacleOf(plan); !obstacle.empty()) {
     absl::StrAppend(&text, ", ", obstacle);
-  } else if (plan.copies_left > 0 && SecondsLeft(plan) > 0) {
+  } else if (plan.copies_left == 0) {
+    absl::StrAppend(&text, ", finishing");
+  } else if (SecondsLeft(plan) > 0) {
     absl::StrAppend(&text, ", ", HumanDuration(SecondsLeft(plan)), " left");
   }
   return text;

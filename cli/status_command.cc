@@ -78,6 +78,7 @@ std::string StateText(const MemberAnswer& answer, const std::vector<MemberAnswer
   if (!answer.status.ok()) return "unreachable";
   const std::string& state = answer.status->state;
   if (state == "second") return "second process";
+  if (state == "stalled") return "disk stalled";
   if (state == "given-up") return "given up";
   if (state != "recovering") return state;
   const int percent = RebuiltPercent(answer, answers);
@@ -229,7 +230,9 @@ void SayProblems(Context& context, const Ring& ring, const std::vector<MemberAns
       context.Say(absl::StrCat("at ", answer.member->client_address, " answers ", status.name, ", not ", name,
                                ": check the addresses of both"));
     }
-    if (status.state == "waiting") context.Say(absl::StrCat(name, " serves no clients: ", status.serves_nobody));
+    if (status.state == "waiting" || status.state == "stalled") {
+      context.Say(absl::StrCat(name, " serves no clients: ", status.serves_nobody));
+    }
     SayClock(context, name, status.clock_ahead_ms);
     if (first == nullptr) first = &answer;
     if (status.version != first->status->version) {
@@ -249,10 +252,23 @@ void SayProblems(Context& context, const Ring& ring, const std::vector<MemberAns
                                " knows another live process of this member. Stop one of the two; if the data directory "
                                "was copied, delete the copy"));
     }
-    for (const MemberProblem& problem : ProblemsOf(name, status)) {
-      context.Say(absl::StrCat(name, " ", problem.what, ": ", problem.advice));
-    }
   }
+}
+
+// One line for each problem that members report, and for each of the cluster state.
+std::vector<std::string> ProblemLines(const ClusterState& state, const std::vector<MemberAnswer>& answers) {
+  std::vector<std::string> lines;
+  for (const MemberAnswer& answer : answers) {
+    if (!answer.status.ok()) continue;
+    const std::string& name = answer.member->name;
+    std::vector<Problem> problems = ProblemsOf(name, *answer.status);
+    if (answer.status->figure("henge_restart_problems") > 0) problems.push_back(RestartProblem());
+    for (const Problem& problem : problems)
+      lines.push_back(absl::StrCat(name, " ", problem.what, ": ", problem.advice));
+  }
+  for (const Problem& problem : ProblemsOfState(state))
+    lines.push_back(absl::StrCat(problem.what, ": ", problem.advice));
+  return lines;
 }
 
 void PrintJson(Context& context, const Ring& ring, const std::vector<MemberAnswer>& answers,
@@ -265,6 +281,9 @@ void PrintJson(Context& context, const Ring& ring, const std::vector<MemberAnswe
                {"quorum", health.whole()},
                {"may_fail", health.may_fail},
                {"partitions_short_of_copies", CountShortOfCopies(ring.state())},
+               {"partitions_sharing_zone", CountSharingAZone(ring.state())},
+               {"partitions_paused", CountPausedMoves(ring.state())},
+               {"problems", ProblemLines(ring.state(), answers)},
                {"partitions_unreadable", health.unreadable},
                {"partitions_unwritable", health.unwritable},
                {"buckets_without_quorum", health.without_quorum}};
@@ -297,6 +316,7 @@ ExitCode Show(Context& context, const Ring& ring, const std::vector<MemberAnswer
   else
     PrintForPeople(context, ring, answers, health, all_peers);
   SayProblems(context, ring, answers);
+  for (const std::string& line : ProblemLines(ring.state(), answers)) context.Say(line);
   SayMissingCopies(context, ring.state());
   SayReapingWaits(context, ring.state(), answers);
   SayUpgrade(context, answers);

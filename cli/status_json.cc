@@ -9,6 +9,7 @@ namespace henge::cli {
 Json StatusJson(const NodeStatus& status) {
   Json json = {{"state", status.state},
                {"serves_nobody", status.serves_nobody},
+               {"not_ready", status.not_ready},
                {"program_version", status.version},
                {"upgrade", UpgradeJson(status.upgrade)},
                {"member", status.member},

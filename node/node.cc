@@ -14,8 +14,6 @@ namespace henge {
 namespace {
 
 constexpr Duration kRestInterval = std::chrono::seconds(10);
-// Watchers of this node's health learn of a change within this time.
-constexpr Duration kServiceInterval = std::chrono::milliseconds(200);
 
 }  // namespace
 
@@ -238,43 +236,6 @@ void Node::CompareReplicas() {
   for (int i = 0; i < shard_count(); ++i) {
     executor(i).Post([this, i] { shards_[i]->anti_entropy().CompareNow(); });
   }
-}
-
-void Node::WatchService(ServiceFn changed) {
-  control().Post([this, changed = std::move(changed)]() mutable {
-    on_service_ = std::move(changed);
-    LookAtService();
-    LookAtServiceLater();
-  });
-}
-
-void Node::LookAtServiceLater() {
-  control().RunAt(environment_.shards[0].clock.Now() + kServiceInterval, [this] {
-    LookAtService();
-    LookAtServiceLater();
-  });
-}
-
-// A node that has compared its data takes all live members for whole. Until then only their own word counts.
-void Node::LookAtService() {
-  const RingPtr ring = this->ring();
-  const bool recovering = CountRecovering() > 0;
-  const LivenessPtr liveness = gossip_->liveness();
-  std::set<MemberId> up = {self()};
-  std::set<MemberId> whole;
-  if (!recovering) whole.insert(self());
-  for (const Member& member : ring->state().members) {
-    if (member.id == self() || liveness->Of(member.id) == Liveness::kDead) continue;
-    if (options_.connected && !options_.connected(member.id)) continue;
-    up.insert(member.id);
-    if (!recovering || gossip_->RecoveringAt(member.id) == 0U) whole.insert(member.id);
-  }
-  absl::Status open = door_.Check();
-  open.Update(CheckSettledIn(ring->state()));
-  const absl::Status& now = service_.Note(open, ServiceOf(*ring, up, whole), recovering);
-  if (on_service_ == nullptr || service_told_ == now) return;
-  service_told_ = now;
-  on_service_(now);
 }
 
 // By way of the control loop, so that all shards hear all verdicts in one order, and end up alike.

@@ -62,6 +62,8 @@ struct NodeOptions {
   Door::OnlyProcess only_process;
   // Whether this node has a connection to a peer. Any thread. Without: it has one to each that gossip believes alive.
   std::function<bool(MemberId)> connected;
+  // Why the disk doesn't work now. Any thread; never blocks. Without: it works until the store fails.
+  std::function<absl::Status()> disk_health;
   DoorAccess access;
   // Writes of a last-writer-wins key exceed its last stamp even if that lies far in the future.
   bool exceed_future_stamps = false;
@@ -143,6 +145,9 @@ class Node {
   // Whether the first comparison of eras has ended, and recovering() has the old copies that it found (P24).
   bool eras_compared() const { return shards_compared_ >= shard_count(); }
   LossService& losses() { return *losses_; }
+  // The partitions of which this node is an owner that answers no reads (P15). Partitions that it copies for a move
+  // don't count, because their former owners answer these reads.
+  size_t CountRecovering() const;
 
   // Compares this node's records with those of all live peers now. Any thread.
   void CompareReplicas();
@@ -172,9 +177,6 @@ class Node {
   void StartMoves();
   absl::Status StartUpgrades();
   void RestLater();
-  // The partitions of which this node is an owner that answers no reads (P15). Partitions that it copies for a move
-  // don't count, because their former owners answer these reads.
-  size_t CountRecovering() const;
   void TellRecovering();
   // Looks at the service of this node now, and tells a change. Control loop only.
   void LookAtService();

@@ -47,7 +47,7 @@ void CheckReach(const ExaminedCluster& cluster, const Remedy& remedy, std::vecto
   const bool can_decide = CanDecide(cluster);
   if (!health.whole()) {
     findings->push_back({Urgency::kCritical, "cluster", Summary(health),
-                         health.serving == health.members ? "make room on the disks of the members, as below"
+                         health.answering == health.members ? "solve the problems of the members, as below"
                          : can_decide
                              ? "start the members that are down"
                              : absl::StrCat("start the members that are down. If most members are gone forever: ",
@@ -69,6 +69,10 @@ void CheckReach(const ExaminedCluster& cluster, const Remedy& remedy, std::vecto
 std::string FixOfService(const std::string& state, const std::string& name) {
   if (state == "second") return "stop one of the two processes of this member, and delete the copy of its data";
   if (state == "waiting") return "start the members that don't answer";
+  if (state == "stalled") {
+    return absl::StrCat("on ", name,
+                        ": journalctl -k -n 50; thaw the disk if it is frozen (fsfreeze -u), or replace it");
+  }
   if (state == "draining") return absl::StrCat("it is shutting down; on ", name, ": systemctl start henged");
   if (state == "given-up" || state == "left") {
     return absl::StrCat("it is no member any more; on ", name,
@@ -120,12 +124,15 @@ void CheckConnections(const ExaminedCluster& cluster, std::vector<Finding>* find
   }
 }
 
-// Members report problems with each other and with their hints.
+// The problems that the cluster state shows, and those that members report.
 void CheckReports(const ExaminedCluster& cluster, std::vector<Finding>* findings) {
+  for (Problem& problem : ProblemsOfState(cluster.ring.state())) {
+    findings->push_back({Urgency::kWarning, "cluster", std::move(problem.what), std::move(problem.advice)});
+  }
   for (const MemberAnswer& answer : cluster.answers) {
     if (!answer.status.ok()) continue;
     const std::string& name = answer.member->name;
-    for (MemberProblem& problem : ProblemsOf(name, *answer.status)) {
+    for (Problem& problem : ProblemsOf(name, *answer.status)) {
       findings->push_back({problem.critical ? Urgency::kCritical : Urgency::kWarning, name,
                            absl::StrCat("it ", problem.what), std::move(problem.advice)});
     }
@@ -257,6 +264,8 @@ void CheckDiagnosed(const ExaminedCluster& cluster, const Remedy& remedy, std::v
     if (!member.status.ok()) continue;
     CheckClock(member, findings);
     CheckFiles(member, findings);
+    // An earlier diagnosis may hang with the disk, which CheckService has named.
+    if (!cluster.diagnoses[i].ok() && member.status->state == "stalled") continue;
     if (!cluster.diagnoses[i].ok()) {
       silent.push_back(member.member->name);
       why = std::string(cluster.diagnoses[i].status().message());

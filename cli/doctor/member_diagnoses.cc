@@ -11,7 +11,9 @@ MemberDiagnoses DiagnoseMembers(const std::vector<MemberAnswer>& answers, const 
   for (const MemberAnswer& answer : answers) {
     pending.push_back(std::async(std::launch::async, [&answer, &wanted, &options]() -> absl::StatusOr<NodeDiagnosis> {
       if (!answer.status.ok()) return answer.status.status();
-      return DiagnoseNode(answer.member->client_address, wanted, options);
+      DiagnosisOptions asked = wanted;
+      asked.time_disk = wanted.time_disk && answer.status->state != "stalled";  // the node would hang with its disk
+      return DiagnoseNode(answer.member->client_address, asked, options);
     }));
   }
   MemberDiagnoses diagnoses;

@@ -150,6 +150,7 @@ absl::StatusOr<NodeStatus> FetchNodeStatus(std::string_view endpoint, const Admi
   status.cpu_seconds = reply->cpu_seconds();
   status.refused_as_second = reply->refused_as_second();
   status.serves_nobody = reply->serves_nobody();
+  status.not_ready = reply->not_ready();
   status.second_processes.assign(reply->second_processes().begin(), reply->second_processes().end());
   status.recovering_partitions = reply->recovering_partitions();
   status.clock_ahead_ms = reply->clock_ahead_ms();

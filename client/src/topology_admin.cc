@@ -69,6 +69,7 @@ absl::StatusOr<PlanView> GetPlan(std::string_view endpoints, const AdminOptions&
   view.copies_left = reply.copies_left();
   view.copy_bytes = reply.copy_bytes();
   view.time = std::chrono::milliseconds(reply.time_ms());
+  view.time_left = std::chrono::milliseconds(reply.left_ms());
   view.short_of_copies = reply.short_of_copies();
   return view;
 }

@@ -182,7 +182,10 @@ Task<void> MoveDriver::RunLook(absl::AnyInvocable<void(MoveProgress)> done) {
   const std::shared_ptr<const MoveReports> reports = co_await Gather();
   MoveProgress progress = ProgressOf(ring_->state(), *reports);
   progress.copies = copies_;
-  if (begun_.has_value()) progress.time = home_.clock.Now() - *begun_;
+  if (begun_.has_value()) {
+    progress.time = home_.clock.Now() - *begun_;
+    progress.time_left = pace_.TimeLeft(*begun_, home_.clock.Now(), copies_, progress.copies_left);
+  }
   done(std::move(progress));
 }
 

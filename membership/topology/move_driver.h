@@ -19,6 +19,7 @@
 #include "core/runtime/environment.h"
 #include "core/runtime/task_scope.h"
 #include "membership/state/state_proposer.h"
+#include "membership/topology/move_pace.h"
 #include "membership/topology/move_report.h"
 
 namespace henge {
@@ -91,6 +92,7 @@ class MoveDriver : public ControlService {
   uint32_t copies_ = 0;
   uint32_t listed_copies_ = 0;  // of these, the ones of moves in the present state
   std::optional<MonotonicTime> begun_;
+  MovePace pace_;
   MonotonicTime stepped_at_{};                      // it learned of the last steps, whoever took them
   MonotonicTime acted_at_{};                        // it last asked the others, or began to watch the moves
   std::map<MemberId, MonotonicTime> silent_since_;  // removed members without an answer

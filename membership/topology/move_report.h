@@ -96,6 +96,7 @@ struct MoveProgress {
   // As far as the node knows that was asked: all copies since the cluster last had no moves, and the time since then.
   uint32_t copies = 0;
   Duration time{0};
+  Duration time_left{0};  // MovePace::TimeLeft
 };
 // The copies that the moves in `state` make or have made.
 uint32_t CountCopies(const ClusterState& state);

@@ -22,12 +22,14 @@ constexpr size_t kCallsMax = 32;
 BackupService::BackupService(std::unique_ptr<BackupArchive> archive, Parts parts)
     : archive_(std::move(archive)),
       parts_(parts),
+      note_(parts.engine, parts.home.executor),
       worker_(parts.workers.MakeWorker("backup", [](std::vector<std::unique_ptr<WorkItem>> work) {
         for (std::unique_ptr<WorkItem>& item : work) {
           static_cast<BackupJob&>(*item).run();
           item.reset();
         }
       })) {
+  note_.Load();
   DropLinks();  // of an earlier process
 }
 
@@ -125,6 +127,7 @@ Task<absl::Status> BackupService::Begin(BackupOrder order) {
       Completion<absl::Status> deleted =
           Do<absl::Status>([archive = archive_.get(), order] { return archive->Delete(order.name, order.number); });
       status = co_await deleted;
+      if (status.ok()) note_.Deleted(order.name, order.number);
       busy_ = false;
       break;
     }
@@ -229,6 +232,7 @@ Task<absl::Status> BackupService::Take(BackupOrder order) {
   if (!state.ok()) co_return state;
   // The stamps must not be newer than the records.
   BackupManifest head = HeadOf(order);
+  const int64_t begun_ms = head.begun_ms;
   Completion<absl::Status> linking = Link([this] { return archive_->LinkRecords(parts_.engine); });
   absl::Status linked = co_await linking;
   if (!linked.ok()) co_return linked;
@@ -249,7 +253,7 @@ Task<absl::Status> BackupService::Take(BackupOrder order) {
   Writer writer = co_await beginning;
   if (!writer.ok()) co_return writer.status();
   BeginWork(order);
-  tasks_.Spawn(Copy(*std::move(writer)));
+  tasks_.Spawn(Copy(*std::move(writer), order.number, begun_ms));
   co_return absl::OkStatus();
 }
 
@@ -268,7 +272,7 @@ Task<absl::Status> BackupService::DoSlices(std::shared_ptr<SlicedWork> sliced) {
   co_return status;
 }
 
-Task<void> BackupService::Copy(std::shared_ptr<PartWriter> writer) {
+Task<void> BackupService::Copy(std::shared_ptr<PartWriter> writer, uint64_t number, int64_t begun_ms) {
   absl::Status status = co_await DoSlices(writer);
   // The end of the writer deletes what is unfinished, which may take a while.
   Completion<absl::Status> ending = Do<absl::Status>([writer = std::move(writer), status, now = WallMs()]() mutable {
@@ -277,6 +281,7 @@ Task<void> BackupService::Copy(std::shared_ptr<PartWriter> writer) {
     return ended;
   });
   absl::Status ended = co_await ending;
+  if (ended.ok()) note_.Finished(work_->name, number, begun_ms);
   EndWork(std::move(ended));
 }
 

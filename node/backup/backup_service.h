@@ -22,6 +22,7 @@
 #include "core/runtime/batch_worker.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/task_scope.h"
+#include "node/backup/backup_note.h"
 #include "node/backup/backup_order.h"
 #include "node/node.h"
 #include "storage/backup_archive.h"
@@ -65,6 +66,7 @@ class BackupService {
   void Stop() { worker_->Stop(); }
   // Whether the worker reads the node's stores. After Close() it doesn't begin to.
   bool uses_stores() const { return uses_stores_; }
+  const BackupFigures& figures() const { return note_.figures(); }
 
  private:
   struct Restoring;
@@ -92,7 +94,7 @@ class BackupService {
   Task<absl::Status> BeginRestore(BackupOrder order);
   // Does all of it, paced as other background work, unless its command goes or stops it.
   Task<absl::Status> DoSlices(std::shared_ptr<SlicedWork> sliced);
-  Task<void> Copy(std::shared_ptr<PartWriter> writer);
+  Task<void> Copy(std::shared_ptr<PartWriter> writer, uint64_t number, int64_t begun_ms);
   Task<void> Compare(std::shared_ptr<SlicedWork> comparison);
   Task<void> Restore(std::shared_ptr<Restoring> restoring);
 
@@ -124,6 +126,7 @@ class BackupService {
 
   const std::unique_ptr<BackupArchive> archive_;
   const Parts parts_;
+  BackupNote note_;
   std::unique_ptr<BatchWorker> worker_;
   std::atomic<bool> closed_ = false;
   std::atomic<bool> uses_stores_ = false;

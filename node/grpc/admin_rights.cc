@@ -51,6 +51,7 @@ void KeepHealth(v1::NodeStatusReply* status) {
   health.set_name(status->name());
   health.set_state(status->state());
   health.set_serves_nobody(status->serves_nobody());
+  health.set_not_ready(status->not_ready());
   *status = std::move(health);
 }
 

@@ -7,12 +7,13 @@
 
 #include "henge/v1/admin.grpc.pb.h"
 #include "membership/state/bucket_order.h"
+#include "node/backup/backup_service.h"
 #include "node/grpc/admin_rights.h"
 #include "node/grpc/backup_calls.h"
 #include "node/grpc/explain_proto.h"
-#include "node/grpc/figures_proto.h"
 #include "node/grpc/recovery_calls.h"
 #include "node/grpc/status_convert.h"
+#include "node/grpc/status_proto.h"
 #include "node/grpc/topology_calls.h"
 #include "node/grpc/upgrade_calls.h"
 #include "node/version.h"
@@ -23,83 +24,6 @@ namespace {
 
 // Counts of the last one to two of these intervals show as recent.
 constexpr Duration kNoteInterval = std::chrono::seconds(15);
-
-const char* DiskName(DiskClass disk) {
-  switch (disk) {
-    case DiskClass::kPlenty:
-      return "plenty";
-    case DiskClass::kNoCopies:
-      return "no-copies";
-    case DiskClass::kControlOnly:
-      return "control-only";
-    case DiskClass::kFull:
-      return "full";
-  }
-  return "unknown";
-}
-
-const char* LivenessName(Liveness liveness) {
-  switch (liveness) {
-    case Liveness::kAlive:
-      return "alive";
-    case Liveness::kSuspect:
-      return "suspect";
-    case Liveness::kDead:
-      return "dead";
-  }
-  return "unknown";
-}
-
-void PeerToProto(const PeerHub::PeerState& peer, const NodeFigures& figures, v1::PeerStatus* out) {
-  out->set_member(peer.member.value());
-  out->set_connected(peer.connected);
-  out->set_liveness(LivenessName(figures.liveness->Of(peer.member)));
-  for (const LivenessSnapshot::Entry& entry : figures.liveness->entries()) {
-    if (entry.member == peer.member) out->set_incarnation(entry.incarnation);
-  }
-  for (const PeerHealth& health : figures.health) {
-    if (health.peer != peer.member) continue;
-    out->set_disqualified(health.disqualified);
-    out->set_latency_p95_us(
-        static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(health.latency_p95).count()));
-  }
-  out->set_calls(figures.figures.Of("henge_peer_calls_total", peer.name));
-  out->set_failures(figures.figures.Of("henge_peer_calls_failed_total", peer.name));
-}
-
-void PendingToProto(const PendingHints& pending, v1::PendingHints* out) {
-  out->set_target(pending.target.value());
-  out->set_hints(pending.hints);
-  out->set_bytes(pending.bytes);
-  out->set_since_ms(static_cast<uint64_t>(std::max<int64_t>(pending.oldest_ms, 0)));
-  out->set_awaited(pending.awaited.value());
-}
-
-uint64_t Milliseconds(Duration duration) {
-  return static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
-}
-
-void PeerEntropyToProto(const PeerEntropy& peer, v1::EntropyPeer* to) {
-  constexpr size_t kPartitionsShownMax = 64;
-  to->set_member(peer.peer.value());
-  to->set_segments_differing(peer.leaves_differing);
-  if (peer.oldest_min.has_value()) to->set_oldest_ms(Milliseconds(*peer.oldest_min));
-  if (peer.oldest_max.has_value()) to->set_oldest_max_ms(Milliseconds(*peer.oldest_max));
-  if (peer.finished.has_value()) to->set_finished_ms(Milliseconds(*peer.finished));
-  if (peer.convergence.has_value()) to->set_convergence_ms(Milliseconds(*peer.convergence));
-  if (peer.settled.has_value()) to->set_settled_ms(Milliseconds(*peer.settled));
-  to->set_hash(peer.hash);
-  to->set_unreachable(peer.unreachable);
-  to->set_partitions_differing(peer.partitions.size());
-  std::vector<DifferencesOf::OfPartition> worst = peer.partitions;
-  std::stable_sort(worst.begin(), worst.end(), [](const auto& a, const auto& b) { return a.leaves > b.leaves; });
-  worst.resize(std::min(worst.size(), kPartitionsShownMax));
-  for (const DifferencesOf::OfPartition& one : worst) {
-    v1::EntropyPeer::OfPartition* shown = to->add_partitions();
-    shown->set_partition(one.partition.value());
-    shown->set_segments(one.leaves);
-  }
-}
 
 absl::StatusOr<BucketOrder> OrderFromProto(const v1::ChangeBucketRequest& in) {
   BucketOrder order{.name = in.name(), .conflict = in.conflict(), .mode = in.mode(), .durability = in.durability()};
@@ -206,14 +130,7 @@ class AdminServer::Service
   // would keep the thread from all other connections.
   void Fill(v1::NodeStatusReply* reply, bool whole, Closure done) {
     auto fill = [this, reply, done = std::move(done)](const NodeFigures& figures) mutable {
-      FiguresToProto(figures.figures, server_.counters_before_, reply);
-      for (const PendingHints& pending : figures.hints) PendingToProto(pending, reply->add_hints());
-      for (const PeerEntropy& peer : figures.peers) PeerEntropyToProto(peer, reply->add_entropy());
-      const RingPtr ring = server_.node_.ring();
-      for (const auto& [wait, partitions] : figures.reaping_waits) {
-        WaitToProto(wait, ring->state(), reply->add_reaping_waits());
-        reply->mutable_reaping_waits()->rbegin()->set_partitions(partitions);
-      }
+      NodeFiguresToProto(figures, server_.counters_before_, server_.node_.ring()->state(), reply);
       FillProcess(figures, reply);
       done();
     };
@@ -390,13 +307,13 @@ class AdminServer::Service
     reply->set_version(kHengeVersion);
     reply->set_store(figures.store_id.value());
     reply->set_owned_partitions(figures.owned_partitions);
-    reply->set_disk(DiskName(figures.disk));
     reply->set_refused_as_second(server_.peers_.RefusedAsSecondBy());
     reply->set_state(!figures.store_health.ok()            ? "failed"
                      : server_.draining_                   ? "draining"
                      : !reply->refused_as_second().empty() ? "second"
                      : node.left()                         ? "left"
                      : node.given_up()                     ? "given-up"
+                     : server_.vitals_.disk_stalled()      ? "stalled"
                      : !figures.service.ok()               ? "waiting"
                      : figures.recovering > 0              ? "recovering"
                                                            : "serving");
@@ -405,13 +322,6 @@ class AdminServer::Service
     reply->set_clock_ahead_ms(figures.clock_ahead_ms);
     ProgressToProto(figures.upgrade, reply->mutable_upgrade());
     for (const std::string& name : server_.callers_.SecondProcesses()) reply->add_second_processes(name);
-    for (const BucketKeys& keys : figures.keys) {
-      v1::BucketKeys* shown = reply->add_keys();
-      shown->set_bucket(keys.bucket.value());
-      shown->set_live(keys.live);
-      shown->set_records(keys.records);
-      shown->set_estimated(keys.estimated);
-    }
     const Duration up = server_.clock_.Now() - server_.started_;
     reply->set_uptime_s(static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(up).count()));
     reply->set_shards(static_cast<uint32_t>(node.shard_count()));
@@ -422,6 +332,7 @@ class AdminServer::Service
       if (ring->state().FindMember(peer.member) == nullptr) continue;  // it has left
       PeerToProto(peer, figures, reply->add_peers());
     }
+    server_.vitals_.Describe(reply);
   }
 
   // The members' names by store id, as far as this node has met them.
@@ -438,11 +349,13 @@ class AdminServer::Service
   AdminServer& server_;
 };
 
-AdminServer::AdminServer(Node& node, PeerHub& peers, PeerServer& callers, Diagnosis& diagnosis, const Clock& clock)
+AdminServer::AdminServer(Node& node, PeerHub& peers, PeerServer& callers, Diagnosis& diagnosis, Vitals& vitals,
+                         const Clock& clock)
     : node_(node),
       peers_(peers),
       callers_(callers),
       diagnosis_(diagnosis),
+      vitals_(vitals),
       clock_(clock),
       started_(clock.Now()),
       service_(std::make_unique<Service>(*this)) {}
@@ -470,6 +383,8 @@ void AdminServer::CollectQuickly(absl::AnyInvocable<void(NodeFigures)> done) {
   node_.CollectFigures([this, done = std::move(done)](NodeFigures figures) mutable {
     figures.figures.Add(callers_.figures());
     peers_.AddFigures(&figures.figures);
+    vitals_.AddFigures(&figures.figures);
+    if (backups_ != nullptr) figures.figures.Add(backups_->figures());
     if (add_figures_) add_figures_(&figures.figures);
     done(std::move(figures));
   });

@@ -16,6 +16,7 @@
 #include "node/grpc/diagnosis.h"
 #include "node/grpc/peer_hub.h"
 #include "node/grpc/peer_server.h"
+#include "node/grpc/vitals.h"
 #include "node/node.h"
 #include "node/real/side_thread.h"
 
@@ -25,7 +26,8 @@ class BackupService;
 
 class AdminServer {
  public:
-  AdminServer(Node& node, PeerHub& peers, PeerServer& callers, Diagnosis& diagnosis, const Clock& clock);
+  AdminServer(Node& node, PeerHub& peers, PeerServer& callers, Diagnosis& diagnosis, Vitals& vitals,
+              const Clock& clock);
   ~AdminServer();
   AdminServer(const AdminServer&) = delete;
   AdminServer& operator=(const AdminServer&) = delete;
@@ -66,6 +68,7 @@ class AdminServer {
   PeerHub& peers_;
   PeerServer& callers_;
   Diagnosis& diagnosis_;
+  Vitals& vitals_;
   const Clock& clock_;
   BackupService* backups_ = nullptr;
   const MonotonicTime started_;

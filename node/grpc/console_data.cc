@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/figure_names.h"
+#include "core/model/health/problems.h"
 #include "core/model/ring/cluster_health.h"
 #include "core/model/ring/cluster_state.h"
 #include "henge/v1/console.pb.h"
@@ -22,11 +23,15 @@ namespace henge {
 namespace {
 
 // The figures of a member that the page shows. The others are at /metrics.
-constexpr std::array<std::string_view, 7> kFigures = {
-    "henge_requests_total",          "henge_request_duration_seconds",
-    "henge_requests_refused_total",  "henge_coordinator_quorum_failures_total",
-    "henge_deadline_exceeded_total", "henge_data_bytes",
-    "henge_disk_free_bytes"};
+constexpr std::array<std::string_view, 9> kFigures = {"henge_requests_total",
+                                                      "henge_request_duration_seconds",
+                                                      "henge_requests_refused_total",
+                                                      "henge_coordinator_quorum_failures_total",
+                                                      "henge_deadline_exceeded_total",
+                                                      "henge_data_bytes",
+                                                      "henge_disk_free_bytes",
+                                                      "henge_cpu_millicores",
+                                                      "henge_backup_last_success_timestamp_seconds"};
 // In larger clusters a report names only the peers with which something is wrong.
 constexpr int kPeersShownMax = 16;
 // Of the versions and contexts of one replica. A key may have thousands.
@@ -73,11 +78,58 @@ void MemberToProto(const Member& member, const MemberReport& report, bool large_
   out->set_name(member.name);
   out->set_status(NameOfStatus(member.status));
   out->set_zone(member.zone);
+  out->set_client_address(member.client_address);
+  out->set_peer_address(member.peer_address);
   out->set_silent(report.silent);
   if (report.status == nullptr) return;
   *out->mutable_report() = *report.status;
   Shorten(large_cluster, out->mutable_report());
   out->set_reported_ms(MillisecondsOf(report.came));
+}
+
+// `status` outlives the result.
+MetricReader MetricsOf(const v1::NodeStatusReply& status) {
+  return [&status](std::string_view name) {
+    uint64_t sum = 0;
+    for (const v1::Figure& figure : status.figures()) sum += figure.name() == name ? figure.value() : 0;
+    return sum;
+  };
+}
+
+void AddProblems(const std::string& member, const std::vector<Problem>& problems, v1::ConsoleCluster* out) {
+  for (const Problem& problem : problems) {
+    v1::ConsoleCluster::Problem* to = out->add_problems();
+    to->set_member(member);
+    to->set_what(problem.what);
+    to->set_advice(problem.advice);
+    to->set_critical(problem.critical);
+  }
+}
+
+void ProblemsToProto(const ClusterState& state, const std::map<MemberId, MemberReport>& reports,
+                     v1::ConsoleCluster* out) {
+  AddProblems("", ProblemsOfState(state), out);
+  if (const int partitions = CountShortOfCopies(state); partitions > 0) {
+    AddProblems("", {{absl::StrCat("there are too few copies of ", partitions, " partitions"), "henge cluster plan"}},
+                out);
+  }
+  for (const auto& [member, report] : reports) {
+    if (report.status == nullptr || !report.silent.empty()) continue;
+    const std::string name = state.NameOf(member);
+    const MetricReader metric = MetricsOf(*report.status);
+    AddProblems(name, ProblemsOfMetrics(name, metric), out);
+    if (metric("henge_restart_problems") > 0) AddProblems(name, {RestartProblem()}, out);
+  }
+}
+
+void BucketToProto(const Bucket& bucket, v1::ConsoleCluster::Bucket* out) {
+  out->set_id(bucket.id.value());
+  out->set_name(bucket.name);
+  out->set_conflict(bucket.conflict == ConflictPolicy::kSiblings ? "siblings" : "lww");
+  out->set_mode(bucket.mode == BucketMode::kStrict ? "strict" : "sloppy");
+  out->set_read_quorum(bucket.read_quorum);
+  out->set_write_quorum(bucket.write_quorum);
+  out->set_ttl_ms(bucket.ttl_ms);
 }
 
 // The last report of a member that has fallen silent says nothing about now.
@@ -90,7 +142,11 @@ ClusterHealth HealthBy(const Ring& ring, const std::map<MemberId, MemberReport>&
     const v1::NodeStatusReply& status = *report.status;
     const bool serves = status.state() == "serving" || status.state() == "recovering";
     if (!serves || status.cluster() != ring.cluster().value()) continue;
-    serving[member] = {.reads = status.recovering_partitions() == 0, .writes = TakesPuts(status.disk())};
+    ServingMember& abilities = serving[member] =
+        AbilitiesOf(status.recovering_partitions(), status.disk(), MetricsOf(status));
+    for (const v1::PeerStatus& peer : status.peers()) {
+      if (!peer.connected()) abilities.unreached.insert(MemberId(peer.member()));
+    }
   }
   return HealthOf(ring, serving, answering);
 }
@@ -156,6 +212,8 @@ absl::StatusOr<std::string> ConsoleData::ClusterJson(const ConsoleCaller& caller
   cluster.set_summary(TextOf(health));
   cluster.set_serving(static_cast<uint32_t>(health.serving));
   cluster.set_may_fail(static_cast<uint32_t>(health.may_fail));
+  ProblemsToProto(state, look.members, &cluster);
+  for (const Bucket& bucket : state.buckets) BucketToProto(bucket, cluster.add_buckets());
   if (look.moves != nullptr) *cluster.mutable_moves() = *look.moves;
   KeyAccess keys = KeyAccessOf(security_, caller);
   cluster.set_keys(KeysToProto(keys.kind));

@@ -1,5 +1,6 @@
 #include "node/grpc/member_reports.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -16,6 +17,9 @@ constexpr Duration kAskAgain = std::chrono::seconds(1);
 constexpr auto kReportTime = std::chrono::milliseconds(1500);
 // After which this node itself counts as silent: one of its loops hangs.
 constexpr Duration kOwnAnswerTime = std::chrono::seconds(3);
+// Longer than the page of the console waits between two looks.
+constexpr Duration kPauseMin = std::chrono::seconds(4);
+constexpr Duration kFirstAnswersTime = std::chrono::seconds(2);
 constexpr char kNoAnswer[] = "it does not answer";
 
 // For people, without gRPC's details.
@@ -83,9 +87,16 @@ MemberReports::Look MemberReports::Newest(const Ring& ring) {
     std::erase_if(entries_, [&state](const auto& entry) { return state.FindMember(entry.first) == nullptr; });
     if (state.moves.empty()) moves_ = nullptr;
     if (const MonotonicTime now = clock_.Now(); asked_ == MonotonicTime() || now - asked_ >= kAskAgain) {
+      const bool paused = asked_ == MonotonicTime() || now - asked_ >= kPauseMin;
       asked_ = now;
+      if (paused) moves_current_ = false;
       for (const Member& member : state.members) {
+        const bool first = paused || !entries_.contains(member.id);
         Entry& entry = entries_[member.id];
+        if (first) {
+          entry.current = false;
+          wait_until_ = now + kFirstAnswersTime;
+        }
         if (std::exchange(entry.waits, true)) continue;
         entry.asked = now;
         // A new entry may still have a question under way: another thread had a ring without this member.
@@ -96,11 +107,15 @@ MemberReports::Look MemberReports::Newest(const Ring& ring) {
   }
   for (MemberId member : due) AskMember(member);
   if (moves_due) AskForMoves();
-  std::lock_guard lock(mutex_);
-  Look look{.moves = moves_};
+  std::unique_lock lock(mutex_);
+  answered_.wait_for(lock, wait_until_ - std::min(wait_until_, clock_.Now()), [this] {
+    return (moves_current_ || !moves_wait_) &&
+           std::ranges::all_of(entries_, [](const auto& entry) { return entry.second.current; });
+  });
+  Look look{.moves = moves_current_ ? moves_ : nullptr};
   for (const auto& [member, entry] : entries_) {
     MemberReport& report = look.members[member] = entry.report;
-    if (entry.waits && clock_.Now() - entry.asked > kOwnAnswerTime) report.silent = kNoAnswer;
+    if (!entry.current || (entry.waits && clock_.Now() - entry.asked > kOwnAnswerTime)) report.silent = kNoAnswer;
   }
   return look;
 }
@@ -136,6 +151,8 @@ void MemberReports::AskForMoves() {
     std::lock_guard lock(mutex_);
     moves_ = moves;
     moves_wait_ = false;
+    moves_current_ = true;
+    answered_.notify_all();
   });
 }
 
@@ -154,6 +171,7 @@ void MemberReports::Note(MemberId member, const absl::Status& outcome,
   if (const auto found = entries_.find(member); found != entries_.end()) {
     Entry& entry = found->second;
     entry.waits = false;
+    entry.current = true;
     entry.report.silent = WhySilent(outcome);
     if (outcome.ok()) entry.report.status = std::move(status);
     if (outcome.ok()) entry.report.came = clock_.Now();

@@ -1,8 +1,9 @@
 // The members' reports on themselves, for the console of this node.
 //
-// Nobody waits for a member: Newest() returns what has come, and asks again if the last questions are a while ago. So
-// members are asked only while somebody looks, and no more often if many do. Any thread. Owned by the process's set-up
-// code, which ends the node's loops before this object.
+// Newest() returns what has come, and asks again if the last questions are a while ago. So members are asked only while
+// somebody looks, and no more often if many do. After a pause it waits for the answers, two seconds at most, because
+// old reports say nothing about now. Any thread but that of a loop. Owned by the process's set-up code, which ends the
+// node's loops before this object.
 #pragma once
 
 #include <condition_variable>
@@ -25,7 +26,7 @@ namespace henge {
 struct MemberReport {
   std::shared_ptr<const v1::NodeStatusReply> status;  // the newest; null: none has come yet
   MonotonicTime came;                                 // when it did
-  std::string silent;  // why the last question got no answer; empty: it got one, or waits
+  std::string silent;                                 // why the last question got no answer; empty: it got one
 };
 
 class MemberReports {
@@ -49,8 +50,9 @@ class MemberReports {
   struct Question;
   struct Entry {
     MemberReport report;
-    bool waits = false;   // for an answer
-    MonotonicTime asked;  // when the question went out
+    bool waits = false;    // for an answer
+    MonotonicTime asked;   // when the question went out
+    bool current = false;  // a question since the last pause has ended
   };
 
   void AskMember(MemberId member);
@@ -68,10 +70,12 @@ class MemberReports {
   std::condition_variable answered_;
   // Protected by mutex_:
   MonotonicTime asked_;
+  MonotonicTime wait_until_;  // for the first answers after a pause
   std::map<MemberId, Entry> entries_;
   std::map<MemberId, std::shared_ptr<Question>> questions_;  // to peers; null once answered
   std::shared_ptr<const v1::PlanReply> moves_;
   bool moves_wait_ = false;
+  bool moves_current_ = false;
 };
 
 }  // namespace henge

@@ -33,12 +33,15 @@
 #include "node/grpc/peer_server.h"
 #include "node/grpc/poller_limit.h"
 #include "node/grpc/process_figures.h"
+#include "node/grpc/service_signals.h"
 #include "node/grpc/start_point.h"
+#include "node/grpc/vitals.h"
 #include "node/identity.h"
 #include "node/node.h"
 #include "node/real/batch_worker_thread.h"
 #include "node/real/loop_executor.h"
 #include "node/real/os_random.h"
+#include "process/disk_watchdog.h"
 #include "process/file_limit.h"
 #include "process/finishes_within.h"
 #include "process/listen_address.h"
@@ -58,9 +61,6 @@ constexpr Duration kServersEndTime = std::chrono::seconds(5);
 constexpr Duration kBackupsEndTime = std::chrono::seconds(2);
 // For the end of the loops and the stores where something else holds up the end.
 constexpr Duration kForcedCloseTime = std::chrono::seconds(2);
-constexpr char kKvServiceName[] = "henge.v1.Kv";
-// Operators are served whether clients are or not.
-constexpr char kAdminServiceName[] = "henge.v1.Admin";
 
 }  // namespace
 
@@ -91,10 +91,6 @@ class NodeProcess::Impl {
       ClientCertificate certificate = ClientCertificate::kRequired);
   // CANCELLED if the process was asked to end. A start may take long, and the supervisor's patience is short.
   absl::Status CheckNotStopped() const;
-  // Tells everybody outside whether this node serves clients. Any thread; does nothing after EndService().
-  void OnService(const absl::Status& service);
-  void EndService();
-  void SetHealth(bool serving);
   void StopServers();
   // For a process that must end without destroying this object.
   void CloseByForce();
@@ -110,16 +106,14 @@ class NodeProcess::Impl {
   ServiceNotice& notice_;
   SecurityFiles& security_;
   OwnName own_name_{stop_, tracer_, [this](const std::string& phase) { notice_.TellPhase(phase); }};
-  std::mutex service_mutex_;
-  // Protected by service_mutex_:
-  absl::Status service_ = absl::UnavailableError("this node is starting");
-  bool service_ended_ = false;
+  ServiceSignals signals_{notice_, stop_};
   PollerLimit poller_limit_;
   ThreadWorkerFactory workers_;
   std::unique_ptr<Listener> peer_port_;
   std::unique_ptr<Listener> client_port_;
   std::unique_ptr<StoreEngine> engine_;
   std::unique_ptr<HintStore> hints_;
+  std::unique_ptr<DiskWatchdog> disk_;
   std::vector<std::unique_ptr<OsRandom>> randoms_;
   std::vector<std::unique_ptr<LoopExecutor>> loops_;
   PeerIdentity identity_;
@@ -130,6 +124,7 @@ class NodeProcess::Impl {
   std::unique_ptr<ClientServer> clients_;
   std::unique_ptr<RestartCheck> restart_;
   std::unique_ptr<Diagnosis> diagnosis_;
+  std::unique_ptr<Vitals> vitals_;
   std::unique_ptr<AdminServer> admin_;
   std::unique_ptr<MemberReports> reports_;
   std::unique_ptr<ConsoleData> console_;
@@ -138,7 +133,7 @@ class NodeProcess::Impl {
 };
 
 NodeProcess::Impl::~Impl() {
-  EndService();
+  signals_.End();
   StopServers();
   StopLoops();
   // StopLoops() has destroyed the pending closures, which refer to everything else. The stores close before the loops
@@ -173,7 +168,11 @@ absl::Status NodeProcess::Impl::Start(SettingsReader read_settings) {
   HENGE_RETURN_IF_ERROR(Listen());
   hub_->Connect();
   admin_->Start();
-  node_->WatchService([this](const absl::Status& service) { OnService(service); });
+  node_->WatchService([this](const absl::Status& service) {
+    signals_.Tell(service, TextOfService(config_, *node_->ring(), node_->self(), insecure_));
+    vitals_->Look();
+  });
+  vitals_->Start();
   return absl::OkStatus();
 }
 
@@ -267,6 +266,9 @@ absl::Status NodeProcess::Impl::MakeNode(StartPoint start) {
   };
   options.only_process = [this] { return hub_->CheckOnlyProcess(); };
   options.connected = [this](MemberId member) { return hub_->IsConnected(member); };
+  const std::string& directory = config_.store.data_dir;
+  disk_ = std::make_unique<DiskWatchdog>(DisksOf({directory, directory + "/data", directory + "/hints"}));
+  options.disk_health = [this] { return disk_->Check(); };
   options.on_recovered = [&stop = stop_] {
     stop.Set({.text = "the cluster was recovered under another id", .restart = true});
   };
@@ -294,7 +296,9 @@ void NodeProcess::Impl::MakeServers() {
   diagnosis_ = std::make_unique<Diagnosis>(
       config_, clock_, [this](size_t bytes_max) { return tracer_.Tail(bytes_max); },
       [this] { return security_.Expiries(); }, *restart_);
-  admin_ = std::make_unique<AdminServer>(*node_, *hub_, *peers_, *diagnosis_, clock_);
+  vitals_ =
+      std::make_unique<Vitals>(Vitals::Parts{*node_, *engine_, *hub_, *peers_, signals_, *disk_, clock_, tracer_});
+  admin_ = std::make_unique<AdminServer>(*node_, *hub_, *peers_, *diagnosis_, *vitals_, clock_);
   const ShardEnvironment home{clock_, *loops_[0], *randoms_[0], hub_->transport(0), tracer_};
   backups_ = std::make_unique<BackupService>(MakeFolderArchive(config_.backups),
                                              BackupService::Parts{*node_, *engine_, *hints_, home, workers_});
@@ -340,8 +344,7 @@ absl::Status NodeProcess::Impl::Listen() {
   HENGE_ASSIGN_OR_RETURN(client_listener_,
                          StartServer(&clients, *client_port_, security_.client_tls(),
                                      tokens ? ClientCertificate::kOptional : ClientCertificate::kRequired));
-  SetHealth(false);
-  client_listener_->GetHealthCheckService()->SetServingStatus(kAdminServiceName, true);
+  signals_.Attach(*client_listener_, *peer_listener_);
   return absl::OkStatus();
 }
 
@@ -358,52 +361,18 @@ absl::StatusOr<std::unique_ptr<grpc::Server>> NodeProcess::Impl::StartServer(grp
   return server;
 }
 
-void NodeProcess::Impl::OnService(const absl::Status& service) {
-  std::lock_guard lock(service_mutex_);
-  if (service_ended_) return;
-  service_ = service;
-  SetHealth(service.ok());
-  if (absl::Status told = notice_.Tell(service, TextOfService(config_, *node_->ring(), node_->self(), insecure_));
-      !told.ok()) {
-    stop_.Set({true, std::string(told.message())});
-  }
-}
-
-void NodeProcess::Impl::EndService() {
-  std::lock_guard lock(service_mutex_);
-  service_ended_ = true;
-  service_ = absl::UnavailableError("this node is shutting down");
-  SetHealth(false);
-  if (client_listener_ != nullptr) {
-    client_listener_->GetHealthCheckService()->SetServingStatus(kAdminServiceName, false);
-  }
-  notice_.Withdraw();
-}
-
 NodeView NodeProcess::Impl::View() {
   return {.self = node_->self(),
           .ring = [this] { return node_->ring(); },
-          .serving =
-              [this] {
-                std::lock_guard lock(service_mutex_);
-                return service_;
-              },
+          .serving = [this] { return signals_.service(); },
+          .ready = [this] { return vitals_->ready(); },
           .collect = [this](auto done) { admin_->Collect(std::move(done)); },
           .certificates = [this] { return security_.Expiries(); },
           .console = console_.get()};
 }
 
-void NodeProcess::Impl::SetHealth(bool serving) {
-  for (grpc::Server* server : {client_listener_.get(), peer_listener_.get()}) {
-    if (server != nullptr && server->GetHealthCheckService() != nullptr) {
-      server->GetHealthCheckService()->SetServingStatus("", serving);
-      server->GetHealthCheckService()->SetServingStatus(kKvServiceName, serving);
-    }
-  }
-}
-
 bool NodeProcess::Impl::Shutdown(Duration patience) {
-  EndService();
+  signals_.End();
   admin_->SetDraining();
   backups_->Close();
   auto idle = std::make_shared<std::promise<void>>();

@@ -349,6 +349,12 @@ std::vector<std::string> PeerServer::SecondProcesses() {
   return names;
 }
 
+bool PeerServer::IsConnected(MemberId member) {
+  std::lock_guard lock(mutex_);
+  const auto live = processes_.find(member);
+  return live != processes_.end() && !live->second.stream.expired();
+}
+
 absl::Status PeerServer::Admit(const v1::PeerHello& hello, const std::shared_ptr<Stream>& stream) {
   HENGE_RETURN_IF_ERROR(CheckCaller(hello, stream->address()));
   const MemberId member(hello.member());

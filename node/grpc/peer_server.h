@@ -72,6 +72,9 @@ class PeerServer {
   // The members of which a second live process was refused just now. Any thread.
   std::vector<std::string> SecondProcesses();
 
+  // Whether `member` has a connection to this node. Any thread.
+  bool IsConnected(MemberId member);
+
   // Ends all streams; later ones are refused.
   void Close();
 

@@ -32,9 +32,9 @@ ServiceText TextOfService(const NodeConfig& config, const Ring& ring, MemberId s
 absl::Status ServiceNotice::Tell(const absl::Status& service, const ServiceText& text) {
   manager_.Notify(service.ok() ? "STATUS=serving clients" : absl::StrCat("STATUS=", std::string(service.message())));
   if (!service.ok()) {
-    Withdraw();
     tracer_.Event(served_ ? Severity::kWarning : Severity::kInfo, "NotServing",
                   {{"why", std::string(service.message())}});
+    Withdraw();  // last, because the reason may be a disk that hangs
     return absl::OkStatus();
   }
   HENGE_RETURN_IF_ERROR(file_.Write(text.ready));

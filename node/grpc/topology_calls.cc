@@ -51,6 +51,7 @@ void ProgressToProto(const ClusterState& state, const MoveProgress& progress, v1
   out->set_copy_bytes(progress.copy_bytes);
   out->set_short_of_copies(static_cast<uint32_t>(CountShortOfCopies(state)));
   out->set_time_ms(static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(progress.time).count()));
+  out->set_left_ms(static_cast<uint64_t>(std::chrono::ceil<std::chrono::milliseconds>(progress.time_left).count()));
 }
 
 void PlanToProto(const ClusterState& state, absl::StatusOr<TopologyPlan> plan, const MoveProgress& progress,

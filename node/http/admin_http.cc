@@ -106,6 +106,11 @@ class FewConnections final : public httplib::TaskQueue {
   int open_ = 0;  // protected by mutex_
 };
 
+// One line of a verbose answer.
+std::string CheckLine(const char* subject, const absl::Status& outcome, const char* if_ok) {
+  return absl::StrCat(outcome.ok() ? "[+] " : "[-] ", subject, ": ", outcome.ok() ? if_ok : outcome.message(), "\n");
+}
+
 // Without SO_REUSEPORT, which would let two processes share one port.
 void ReuseOnlyClosedPorts(socket_t socket) {
   const int yes = 1;
@@ -131,6 +136,7 @@ class AdminHttp::Impl {
     MemberId self;
     RingPtr ring;
     absl::Status serving;
+    absl::Status ready;
     std::optional<NodeFigures> figures;  // none: a loop is stuck
     CertificateExpiries certificates;
   };
@@ -292,6 +298,7 @@ AdminHttp::Impl::Look AdminHttp::Impl::LookAt(bool with_figures) {
     look.self = view_->self;
     look.ring = view_->ring();
     look.serving = view_->serving();
+    look.ready = view_->ready();
     if (!with_figures) return look;
     look.certificates = view_->certificates();
     view_->collect(
@@ -327,19 +334,18 @@ void AdminHttp::Impl::ShowLive(const httplib::Request& request, httplib::Respons
 void AdminHttp::Impl::Ready(const httplib::Request& request, httplib::Response& response) {
   const Look look = LookAt(false);
   const bool started = look.phase.empty();
-  const bool ready = started && look.serving.ok();
-  response.status = ready ? kOk : kUnavailable;
-  const std::string why = !started ? absl::StrCat("the node is ", look.phase) : std::string(look.serving.message());
+  const absl::Status verdict = !started ? absl::UnavailableError(absl::StrCat("the node is ", look.phase))
+                               : request.has_param("serving") ? look.serving
+                                                              : look.ready;
+  response.status = verdict.ok() ? kOk : kUnavailable;
   if (!request.has_param("verbose")) {
-    response.set_content(ready ? "ok\n" : absl::StrCat(why, "\n"), kText);
+    response.set_content(verdict.ok() ? "ok\n" : absl::StrCat(verdict.message(), "\n"), kText);
     return;
   }
-  response.set_content(absl::StrCat(started ? "[+] store: open\n" : absl::StrCat("[-] store: ", why, "\n"),
-                                    ready     ? "[+] clients: let in\n"
-                                    : started ? absl::StrCat("[-] clients: ", why, "\n")
-                                              : "[-] clients: not let in\n",
-                                    ready ? "ok\n" : "not ready\n"),
-                       kText);
+  const std::string checks = started ? absl::StrCat("[+] store: open\n", CheckLine("clients", look.serving, "let in"),
+                                                    CheckLine("next node", look.ready, "need not wait for this one"))
+                                     : absl::StrCat(CheckLine("store", verdict, ""), "[-] clients: not let in\n");
+  response.set_content(absl::StrCat(checks, verdict.ok() ? "ok\n" : "not ready\n"), kText);
 }
 
 void AdminHttp::Impl::Metrics(httplib::Response& response) {

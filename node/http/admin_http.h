@@ -11,7 +11,8 @@
 // what programs need: metrics and health (console/caller.h).
 //
 // /livez says whether this process works. It never depends on other members: else a supervisor would restart healthy
-// nodes during a partition. /readyz says whether this node lets clients in.
+// nodes during a partition. /readyz says whether the next node may be stopped
+// (core/model/health/readiness.h), and /readyz?serving whether this one serves clients.
 #pragma once
 
 #include <functional>
@@ -36,6 +37,8 @@ struct NodeView {
   std::function<RingPtr()> ring;
   // Why this node lets no client in; OK if it does.
   std::function<absl::Status()> serving;
+  // Why the next node may not be stopped; OK if it may.
+  std::function<absl::Status()> ready;
   // Answers as soon as each loop of the node has had its turn, or never if one is stuck.
   std::function<void(absl::AnyInvocable<void(NodeFigures)>)> collect;
   std::function<CertificateExpiries()> certificates = [] { return CertificateExpiries(); };

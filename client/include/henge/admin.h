@@ -136,8 +136,8 @@ struct NodeStatus {
   uint64_t state_version = 0;
   std::string version;  // of the program
   // serving; recovering (serves, but doesn't answer reads of some partitions itself); waiting (reaches too few others);
-  // draining, failed, second (refused_as_second), left (no member any more), given-up (left out by a recovery): serves
-  // nobody.
+  // stalled (its disk doesn't work), draining, failed, second (refused_as_second), left (no member any more), given-up
+  // (left out by a recovery): serves nobody.
   std::string state;
   std::string serves_nobody;  // why the node serves no clients; empty: it serves
   std::string disk;           // plenty, control-only, full
@@ -157,6 +157,7 @@ struct NodeStatus {
   std::vector<EntropyPeerView> entropy;  // by peer
   std::vector<FigureView> figures;
   UpgradeView upgrade;
+  std::string not_ready;  // why the next node may not be stopped yet; empty: it may, or the node doesn't say
 
   // The value of the figure with this name, such as "henge_hints_delivered_total"; 0 if the node has none. Several with
   // this name are added up, or only those that have `label` as the value of a label.
@@ -337,6 +338,7 @@ struct PlanView {
   std::chrono::milliseconds time{0};  // since the first of them began
   // Partitions that have fewer copies than the members can hold, even after the present moves.
   uint32_t short_of_copies = 0;
+  std::chrono::milliseconds time_left{0};  // at the recent pace; 0: unknown
 };
 
 absl::StatusOr<PlanView> GetPlan(std::string_view endpoints, const AdminOptions& options);

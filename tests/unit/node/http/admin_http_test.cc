@@ -43,17 +43,30 @@ Answer Get(const AdminHttp& http, const std::string& path, const httplib::Header
   return result ? Answer{result->status, result->body} : Answer{0, httplib::to_string(result.error())};
 }
 
-NodeView ViewOf(absl::Status serving) {
+NodeView ViewOf(absl::Status serving, std::optional<absl::Status> ready = std::nullopt) {
   const ClusterState state = *MakeInitialState("token", 1, {{.name = "n1", .client_address = "n1.example.org:7400"}});
   return {.self = MemberId(1),
           .ring = [ring = std::make_shared<const Ring>(state)] { return ring; },
-          .serving = [serving = std::move(serving)] { return serving; },
+          .serving = [serving] { return serving; },
+          .ready = [ready = ready.value_or(serving)] { return ready; },
           .collect =
               [](absl::AnyInvocable<void(NodeFigures)> done) {
                 NodeFigures figures;
                 figures.liveness = std::make_shared<LivenessSnapshot>();
                 done(std::move(figures));
               }};
+}
+
+TEST(AdminHttpTest, ReadinessAndServiceAreTwoAnswers) {
+  const std::unique_ptr<AdminHttp> http = StartOrDie();
+  http->Attach(ViewOf(absl::OkStatus(), absl::UnavailableError("rebuilding")));
+  EXPECT_EQ(Get(*http, "/readyz").status, 503);
+  EXPECT_EQ(Get(*http, "/readyz?verbose").body,
+            "[+] store: open\n[+] clients: let in\n[-] next node: rebuilding\nnot ready\n");
+  EXPECT_EQ(Get(*http, "/readyz?serving").status, 200);
+  http->Attach(ViewOf(absl::UnavailableError("no quorum"), absl::OkStatus()));
+  EXPECT_EQ(Get(*http, "/readyz").status, 200);
+  EXPECT_EQ(Get(*http, "/readyz?serving").body, "no quorum\n");
 }
 
 TEST(AdminHttpTest, ANodeThatStartsIsAliveAndNotReady) {
