@@ -22,6 +22,7 @@ function sampleOf(member) {
   return {
     ms: Number(member.reported_ms),
     reads,
+    cpu: report.cpu_seconds,
     writes: figure(report, 'henge_requests_total') - reads,
     buckets: (times?.buckets ?? []).map((bucket) => ({ upTo: Number(bucket.up_to), count: Number(bucket.count) })),
   };
@@ -41,12 +42,11 @@ export function quantile(buckets, share) {
   return from;
 }
 
+// Members of different releases have different bounds.
 function sumBuckets(lists) {
-  const filled = lists.filter((list) => list.length > 0);
-  return (filled[0] ?? []).map(({ upTo }, i) => ({
-    upTo,
-    count: filled.reduce((sum, list) => sum + list[i].count, 0),
-  }));
+  const counts = new Map();
+  for (const { upTo, count } of lists.flat()) counts.set(upTo, (counts.get(upTo) ?? 0) + count);
+  return [...counts].map(([upTo, count]) => ({ upTo, count })).sort((a, b) => a.upTo - b.upTo);
 }
 
 const grown = (from, to) =>
@@ -78,7 +78,7 @@ export class Past {
     const last = samples.at(-1);
     if (last?.ms === sample.ms) return;
     // Counters that fall mean that the node was started again.
-    if (last && last.reads + last.writes > sample.reads + sample.writes) samples.length = 0;
+    if (last && (last.reads + last.writes > sample.reads + sample.writes || last.cpu > sample.cpu)) samples.length = 0;
     samples.push(sample);
     while (samples.length > 2 && sample.ms - samples[1].ms >= Past.spanMs) samples.shift();
     this.samples.set(id, samples);
@@ -93,6 +93,7 @@ export class Past {
     return {
       reads: (last.reads - before.reads) / seconds(before, last),
       writes: (last.writes - before.writes) / seconds(before, last),
+      cores: (last.cpu - before.cpu) / seconds(before, last),
       buckets,
       p99: quantile(buckets, 0.99),
     };

@@ -3,7 +3,7 @@
 
 import { duration } from './format.js';
 import { lately } from './figures.js';
-import { sightOf } from './members.js';
+import { downSince, sightOf } from './members.js';
 import { oldestDifference } from './repair.js';
 
 // As the alerts of deploy/prometheus: what repairs itself sooner needs nobody.
@@ -13,13 +13,17 @@ const clockOffMs = 60_000;
 
 const levels = ['bad', 'warn', 'note'];
 
+const capital = (text) => `${text[0].toUpperCase()}${text.slice(1)}`;
+const sentence = (text) => `${capital(text)}.`;
+
 const ofState = {
   waiting: ['bad', 'serves nobody'],
+  stalled: ['bad', 'has a disk that does not work'],
   failed: ['bad', 'has failed', 'Its log says why; the process ends.'],
   second: ['bad', 'is a second process', 'Another live process of this member exists: stop one of the two.'],
   'given-up': ['bad', 'was given up', 'The cluster was recovered without it.'],
   draining: ['note', 'is shutting down'],
-  recovering: ['note', 'compares its data', 'It takes writes; the other owners answer reads in its place.'],
+  recovering: ['warn', 'rebuilds its data', 'The other owners answer reads in its place: stop none of them.'],
 };
 
 const disks = {
@@ -33,10 +37,13 @@ function silentMember(member, members) {
   const views = seenBy.map((one) => sightOf(one.report.peers.find((peer) => peer.member === member.member))[1]);
   const dead = views.filter((view) => view === 'dead').length;
   const others = dead > 0 ? `${dead} of ${seenBy.length} members that answer believe it dead.` : '';
+  const since = downSince(member, members);
   return {
     level: 'bad',
     title: `${member.name} does not answer`,
-    detail: [`${member.silent[0].toUpperCase()}${member.silent.slice(1)}.`, others].join(' '),
+    detail: [sentence(member.silent), since && `It has been ${since}.`, others]
+      .filter(Boolean)
+      .join(' '),
     next: 'Does henged run on its machine, and what does its log say?',
   };
 }
@@ -47,6 +54,7 @@ function ofMember({ name, report }) {
     entry &&
     found.push({ level: entry[0], title: `${name} ${entry[1]}`, detail: entry[2] ?? report.serves_nobody ?? '', next });
   add(ofState[report.state]);
+  if (report.state === 'serving' && report.not_ready) add(['warn', 'is not ready', sentence(report.not_ready)]);
   add(disks[report.disk], 'Free space there, add a node, or lower its weight.');
   const ahead = Number(report.clock_ahead_ms);
   if (Math.abs(ahead) > clockOffMs) {
@@ -98,8 +106,20 @@ function brokenSights(members) {
   );
 }
 
-export function findingsOf({ members, moves }) {
+// The node has put these into words. Their first clause is short enough for a headline.
+function ofProblem({ member, what, advice, critical }) {
+  const [, title, rest] = what.match(/^(.*?)(?:(?::|, and|, so|, which) (.*))?$/);
+  return {
+    level: critical ? 'bad' : 'warn',
+    title: member ? `${member} ${title}` : capital(title),
+    detail: rest ? sentence(member ? `it ${what}` : what) : '',
+    next: advice.startsWith('henge ') ? advice : sentence(advice),
+  };
+}
+
+export function findingsOf({ members, moves, problems }) {
   const found = members.filter((member) => member.silent).map((member) => silentMember(member, members));
+  found.push(...problems.map(ofProblem));
   const speaking = members.filter((member) => member.report && !member.silent);
   found.push(...speaking.flatMap(ofMember), ...brokenSights(members));
   const difference = oldestDifference(members);
@@ -115,7 +135,7 @@ export function findingsOf({ members, moves }) {
   if (versions.length > 1) {
     found.push({ level: 'note', title: 'Members run several versions', detail: versions.sort().join(', '), next: '' });
   }
-  if (moves && moves.planned + moves.copying + moves.ending > 0) {
+  if (moves && moves.planned + moves.copying + moves.ending > moves.paused) {
     found.push({ level: 'note', title: 'Partitions are moving', detail: '', next: 'henge cluster status' });
   }
   return found.sort((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level));

@@ -1,6 +1,7 @@
 // Asks the node every two seconds, and gives each part of the page what it shows.
 
 import { Refusal, read } from './api.js';
+import { bucketsView } from './buckets.js';
 import { Chart } from './chart.js';
 import { byId, el, show } from './dom.js';
 import { Past, figure } from './figures.js';
@@ -18,10 +19,9 @@ import {
   oldestDifference,
 } from './repair.js';
 import { Ring } from './ring.js';
+import { warningsView } from './warnings.js';
 
 const pauseMs = 2000;
-// While members have yet to report for the first time.
-const hurryMs = 300;
 
 const keys = new Keys();
 const ring = new Ring(byId('ring'));
@@ -47,7 +47,6 @@ let timer;
 
 // A removed member is to be stopped. Then it is no part of the cluster.
 const isPart = (member) => !(member.status === 'removed' && member.silent);
-const settled = (members) => members.every((member) => member.report || member.silent);
 
 // Without what the headline has said already.
 function findingItem({ level, title, detail, next }, headline) {
@@ -66,12 +65,13 @@ function headlineOf(whole, urgent) {
   return urgent.length === 1 ? urgent[0].title : `${urgent[0].title}, and ${urgent.length - 1} more`;
 }
 
-// Red is for keys that can't be served. Whatever else is wrong, the cluster still does its work.
+// Red is for keys that can't be served or were lost. Whatever else is wrong, the cluster still does its work.
 function showVerdict(cluster) {
   const findings = findingsOf(cluster);
   const urgent = findings.filter((finding) => finding.level !== 'note');
+  const lost = cluster.problems.some((problem) => problem.critical);
   const headline = headlineOf(cluster.whole, urgent);
-  byId('verdict').dataset.level = !cluster.whole ? 'bad' : urgent.length > 0 ? 'warn' : 'good';
+  byId('verdict').dataset.level = !cluster.whole || lost ? 'bad' : urgent.length > 0 ? 'warn' : 'good';
   show(byId('headline'), headline);
   show(byId('summary'), `${cluster.summary}.`);
   show(
@@ -109,6 +109,8 @@ async function showRing(cluster) {
 function showDetails(cluster) {
   const { members, moves } = cluster;
   show(byId('members'), membersTable(members, past, ring));
+  show(byId('warnings'), warningsView(cluster));
+  show(byId('buckets'), bucketsView(cluster));
   show(byId('sight'), sightTable(members));
   show(byId('entropy'), entropyView(members));
   show(byId('hints'), hintsView(members));
@@ -132,7 +134,6 @@ function showSilence(error) {
 
 async function look() {
   clearTimeout(timer);
-  let pause = pauseMs;
   try {
     const cluster = await read('/api/v1/cluster');
     answered = new Date();
@@ -144,18 +145,14 @@ async function look() {
     await showRing(cluster);
     showDetails(cluster);
     showAge(cluster);
-    if (settled(cluster.members)) {
-      showVerdict(cluster);
-      showGlance(cluster);
-    } else {
-      pause = hurryMs;
-    }
+    showVerdict(cluster);
+    showGlance(cluster);
   } catch (error) {
     showSilence(error);
     if (!(error instanceof Refusal)) throw error; // a mistake of this page, for the browser's log
   } finally {
     clearTimeout(timer);
-    if (!paused && !document.hidden) timer = setTimeout(look, pause);
+    if (!paused && !document.hidden) timer = setTimeout(look, pauseMs);
   }
 }
 

@@ -1,7 +1,7 @@
 // The members: what each says of itself, and whom it sees.
 
 import { el, table } from './dom.js';
-import { bytes, count, duration, latency, percent } from './format.js';
+import { bytes, count, duration, latency, percent, time } from './format.js';
 import { figure } from './figures.js';
 import { hueOf } from './ring.js';
 
@@ -9,6 +9,7 @@ const states = {
   serving: ['good', 'serving'],
   recovering: ['note', 'comparing data'],
   waiting: ['bad', 'waiting for others'],
+  stalled: ['bad', 'disk stalled'],
   draining: ['note', 'shutting down'],
   second: ['bad', 'second process'],
   left: ['note', 'left'],
@@ -20,9 +21,27 @@ const mark = (level, text) => el('span', { class: `mark ${level}` }, text);
 
 export function stateOf({ report, silent }) {
   if (silent) return mark('bad', 'no answer');
-  if (!report) return mark('none', 'asking');
   return mark(...(states[report.state] ?? ['note', report.state]));
 }
+
+// "down since 14:03:27", by the member that has missed it longest; empty if none misses it.
+export function downSince({ member }, members) {
+  const times = members
+    .filter((one) => one.report && !one.silent)
+    .map((one) => Number(peerOf(one.report, member)?.down_ms ?? -1));
+  const ms = Math.max(...times);
+  if (ms < 0) return '';
+  const since = new Date(Date.now() - ms);
+  return `down since ${ms < 86_400_000 ? time(since) : since.toLocaleString('en-GB')}`;
+}
+
+// Of the cores that the process may use.
+function cpuOf(report, load) {
+  const cores = figure(report, 'henge_cpu_millicores') / 1000;
+  return load && cores > 0 ? `${Math.round((load.cores * 100) / cores)} %` : '–';
+}
+
+const below = (text) => text && el('span', { class: 'soft below' }, text);
 
 const keysOf = (report) => report.keys.reduce((sum, bucket) => sum + Number(bucket.live), 0);
 
@@ -37,6 +56,7 @@ export function membersTable(members, past, ring) {
     ['Keys', 'number'],
     ['Data', 'number'],
     ['Disk free', 'number'],
+    ['CPU', 'number'],
     ['Memory', 'number'],
     ['Up', 'number'],
     ['Version', 'number'],
@@ -52,9 +72,14 @@ export function membersTable(members, past, ring) {
         el('span', { class: `swatch ${hueOf(member.member)}`, 'aria-hidden': 'true' }),
         name,
         zone && el('span', { class: 'soft' }, ` ${zone}`),
+        below(`clients ${member.client_address}`),
+        below(`peers ${member.peer_address}`),
       );
       const owns = percent(shares.get(member.member)?.owned ?? 0, ring.total);
-      if (!report || silent) return [title, stateOf(member), owns, ...columns.slice(3).map(() => '–')];
+      if (!report || silent) {
+        const state = el('span', {}, stateOf(member), below(downSince(member, members)));
+        return [title, state, owns, ...columns.slice(3).map(() => '–')];
+      }
       const load = past.of(member.member);
       return [
         title,
@@ -65,6 +90,7 @@ export function membersTable(members, past, ring) {
         count(keysOf(report)),
         bytes(figure(report, 'henge_data_bytes')),
         bytes(figure(report, 'henge_disk_free_bytes')),
+        cpuOf(report, load),
         bytes(Number(report.resident_bytes)),
         duration(Number(report.uptime_s)),
         report.version,

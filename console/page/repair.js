@@ -149,9 +149,9 @@ const waits = {
 export function movesView(moves) {
   const share = movesShare(moves);
   if (share === null) return [el('p', {}, 'No partition moves.')];
-  const seconds = Number(moves.time_ms) / 1000;
-  const left =
-    share > 0 && moves.paused === 0 ? `, ${duration((seconds * (1 - share)) / share)} left at this pace` : '';
+  const seconds = Number(moves.left_ms) / 1000;
+  const estimate = seconds > 0 && moves.paused === 0 ? `, ${duration(seconds)} left at this pace` : '';
+  const left = moves.copies_left === 0 ? ', finishing' : estimate;
   const done = `${Math.round(share * 100)} % of the copies are made`;
   // A move at its end doesn't turn back.
   const turnsBack = moves.planned + moves.copying > 0;

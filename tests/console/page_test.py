@@ -70,6 +70,12 @@ class PageTest(unittest.TestCase):
         self.assertIn("100.0 %", self.page.text("#ring .owners"))
         self.assertEqual(len(self.page.run("return [...document.querySelectorAll('#sight .mark.good')]")), 6)
 
+    def test_1_b_members_and_buckets_have_what_a_diagnosis_needs(self):
+        for address in self.cluster.endpoints.split(","):
+            self.assertIn(f"clients {address}", self.page.text("#members"))
+        self.page.await_text("#members td[data-title=CPU]", " %")
+        self.assertRegex(self.page.text("#buckets tbody"), r"default\s+1\s+siblings\s+sloppy")
+
     def test_2_load_shows_as_lines(self):
         self.cluster.bench(["--seconds", "4", "--warm-up", "0", "--clients", "2", "--keys", "100"], 60)
         self.page.await_text("#latency .legend", " ms")
@@ -114,6 +120,8 @@ class PageTest(unittest.TestCase):
         self.assertIn("2 of 3 members serve. All keys can be read and written; no other may fail.",
                       self.page.text("#summary"))
         self.assertIn("no answer", self.page.text("#members"))
+        self.page.await_text("#members", "down since")
+        self.page.await_text("#warnings", "MemberDead")
 
     def test_7_b_a_removed_member_that_was_stopped_is_no_finding(self):
         self.page.run(REMOVE_VICTIM, VICTIM)
@@ -168,7 +176,7 @@ class AccessTest(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder, clusters.HengeCluster(folder, BUILD, tls=True) as cluster:
             def seen():
                 return json.loads(read(cluster.admin_address(1), "/api/v1/cluster")[1])
-            processes.wait_until(lambda: all("report" in member for member in seen()["members"]), cluster, "all reports", 30)
+            self.assertTrue(all("report" in member for member in seen()["members"]))
             self.assertEqual(seen()["keys"], "KEYS_HIDDEN")
             self.assertEqual(read(cluster.admin_address(1), "/api/v1/key?key=k")[0], 403)
 

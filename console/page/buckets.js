@@ -1,0 +1,41 @@
+// The buckets: their settings, and about how many keys each has.
+
+import { el, table } from './dom.js';
+import { count, duration } from './format.js';
+
+const shownMax = 50;
+const partitions = 16_384;
+
+const quorum = (needed) => (needed === 0 ? 'majority' : String(needed));
+
+// Several members hold each key, so their sum is divided by the copies of the ring that they own.
+function keysOf(bucket, reports) {
+  const copies = reports.reduce((sum, report) => sum + Number(report.owned_partitions), 0) / partitions;
+  const held = reports.flatMap((report) => report.keys).filter((keys) => keys.bucket === bucket.id);
+  return copies > 0 ? count(held.reduce((sum, keys) => sum + Number(keys.live), 0) / copies) : '–';
+}
+
+export function bucketsView({ buckets, members }) {
+  const reports = members
+    .filter(({ report, silent }) => report && !silent && Number(report.recovering_partitions) === 0)
+    .map((member) => member.report);
+  return [
+    table(
+      'Buckets',
+      [['Bucket'], ['Keys, about', 'number'], ['Conflicts'], ['Mode'], ['Read quorum'], ['Write quorum'], ['Expiry']],
+      buckets
+        .slice(0, shownMax)
+        .map((bucket) => [
+          bucket.name,
+          keysOf(bucket, reports),
+          bucket.conflict === 'lww' ? 'last writer wins' : bucket.conflict,
+          bucket.mode,
+          quorum(bucket.read_quorum),
+          quorum(bucket.write_quorum),
+          Number(bucket.ttl_ms) > 0 ? duration(Number(bucket.ttl_ms) / 1000) : 'none',
+        ]),
+    ),
+    buckets.length > shownMax &&
+      el('p', { class: 'soft' }, `And ${count(buckets.length - shownMax)} more: henge bucket list`),
+  ];
+}
