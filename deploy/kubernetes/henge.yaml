@@ -1,7 +1,7 @@
 # Five nodes of Henge, each with a disk of its own. Before `kubectl apply -f`, make the secret `henge-certificates` with
 # the files of `henge pki` (docs/operate.md).
 #
-# Supervision: /livez tells whether a process works and never depends on other nodes; /readyz whether it serves clients.
+# Supervision: /livez tells whether a process works and never depends on other nodes; /readyz whether the next pod may go.
 apiVersion: v1
 kind: Service
 metadata:
@@ -17,7 +17,7 @@ spec:
     - {name: peer, port: 7401}
     - {name: admin, port: 7402}
 ---
-# For clients, which need an address to begin with: any node that serves them.
+# For clients, which need an address to begin with: any node that is ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -45,6 +45,8 @@ metadata:
 spec:
   serviceName: henge
   replicas: 5
+  # A rollout takes the next pod only after this one has been ready so long, and clients have found it again.
+  minReadySeconds: 15
   # All at once: a node waits for nobody.
   podManagementPolicy: Parallel
   selector:
@@ -81,7 +83,7 @@ spec:
             matchLabels: {app.kubernetes.io/name: henge}
       containers:
         - name: henged
-          image: henge:0.2.0
+          image: henge:0.3.0
           # The image listens on all addresses, so a pod starts before DNS knows its name or its new address.
           env:
             - name: HENGE_NAME

@@ -16,6 +16,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} answers no scrape. Requests go on while enough owners of each key are up."
           runbook: docs/runbooks.md#hengenodedown
+      - alert: HengeMemberDead
+        # A target that Prometheus has discovered disappears with its node, and raises no HengeNodeDown.
+        expr: max(henge_members{state="dead"}) > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "The nodes believe a member dead. `henge status` names it."
+          runbook: docs/runbooks.md#hengememberdead
+      - alert: HengeLinkBroken
+        expr: henge_peer_connected == 0 unless on () min_over_time(henge_members{state="dead"}[3m]) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has no connection to {{ $labels.peer }}, which is alive. The next failure may break a quorum."
+          runbook: docs/runbooks.md#hengelinkbroken
+      - alert: HengeDataLost
+        expr: henge_partitions_lost > 0
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has rebuilt partitions of which no owner had a whole copy. Keys may be gone."
+          runbook: docs/runbooks.md#hengedatalost
       - alert: HengeMetricsMissing
         expr: up{job="henge"} == 1 unless on (instance) henge_serving
         for: 2m
@@ -32,15 +53,15 @@ groups:
           runbook: docs/runbooks.md#hengenodenotserving
       - alert: HengeRequestsWithoutQuorum
         # Longer than the window of the rate: a single failure calls nobody.
-        expr: rate(henge_coordinator_quorum_failures_total[2m]) > 0
-        for: 3m
+        expr: rate(henge_coordinator_quorum_failures_total[3m]) > 0
+        for: 4m
         labels: {severity: page}
         annotations:
           summary: "Requests at {{ $labels.instance }} fail, because too few replicas answer."
           runbook: docs/runbooks.md#hengerequestswithoutquorum
       - alert: HengeRequestsFail
         # Without the errors that are the client's own, such as a write that came after another one.
-        expr: sum by (instance) (rate(henge_request_errors_total{code=~"UNAVAILABLE|DEADLINE_EXCEEDED|RESOURCE_EXHAUSTED|DATA_LOSS|INTERNAL"}[2m])) / sum by (instance) (rate(henge_requests_total[2m])) > 0.05
+        expr: sum by (instance) (rate(henge_request_errors_total{code=~"UNAVAILABLE|DEADLINE_EXCEEDED|RESOURCE_EXHAUSTED|DATA_LOSS|INTERNAL"}[3m])) / sum by (instance) (rate(henge_requests_total[3m])) > 0.05
         for: 5m
         labels: {severity: page}
         annotations:
@@ -52,12 +73,55 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses each {{ $labels.request }}: its disk is nearly full."
           runbook: docs/runbooks.md#hengediskfull
+      - alert: HengeDiskStalled
+        expr: henge_disk_stalled == 1
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} doesn't finish writes."
+          runbook: docs/runbooks.md#hengediskstalled
       - alert: HengeRecordsDamaged
-        expr: increase(henge_records_quarantined_total[1h]) > 0
+        # The last part is for damage that a node finds before its first scrape, which shows as no increase.
+        expr: increase(henge_records_quarantined_total[1h]) > 0 or increase(henge_storage_unreadable_blocks_total[1h]) > 0 or increase(henge_scrub_segments_unreadable_total[1h]) > 0 or increase(henge_hints_set_aside_total[1h]) > 0 or henge_hints_unreadable > 0 or (henge_records_quarantined_total + henge_storage_unreadable_blocks_total > 0 and time() - process_start_time_seconds < 3600)
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} read damaged records. The other owners repair them; check the disk."
           runbook: docs/runbooks.md#hengerecordsdamaged
+      - alert: HengeCannotRestart
+        expr: henge_restart_problems > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} could not start again. `henge doctor` gives the reasons."
+          runbook: docs/runbooks.md#hengecannotrestart
+      - alert: HengeNodeNotReady
+        expr: henge_ready == 0 and henge_serving == 1
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} serves clients, but is not ready. Stop no other node."
+          runbook: docs/runbooks.md#hengenodenotready
+      - alert: HengeNoMargin
+        expr: min(henge_members_may_fail) == 0 and max(henge_members{state="alive"} + ignoring (state) henge_members{state="dead"}) >= 3
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "Requests will fail if one more member does."
+          runbook: docs/runbooks.md#hengenomargin
+      - alert: HengeCopiesMissing
+        expr: max(henge_partitions_short_of_copies) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Some partitions have too few copies, and no move makes the missing ones."
+          runbook: docs/runbooks.md#hengecopiesmissing
+      - alert: HengeCopiesShareZone
+        expr: max(henge_partitions_sharing_zone) > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "Some partitions have two copies in one zone."
+          runbook: docs/runbooks.md#hengecopiessharezone
       - alert: HengeHintsWait
         expr: henge_hints_pending > 0
         for: 1h
@@ -79,6 +143,13 @@ groups:
         annotations:
           summary: Data is to move to other members, and no partition has arrived for an hour.
           runbook: docs/runbooks.md#hengemovesstand
+      - alert: HengeMovesPaused
+        expr: max(henge_partitions_paused) > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "Moves have been paused for an hour."
+          runbook: docs/runbooks.md#hengemovespaused
       - alert: HengeManySiblings
         expr: rate(henge_siblings_read_total[10m]) / rate(henge_reads_with_siblings_total[10m]) > 10
         for: 30m
@@ -122,6 +193,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has used four fifths of its file descriptors: raise LimitNOFILE."
           runbook: docs/runbooks.md#hengefewfiledescriptors
+      - alert: HengeLogLinesLost
+        expr: increase(henge_log_lines_lost_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has lost lines of its log, perhaps audit lines."
+          runbook: docs/runbooks.md#hengeloglineslost
+      - alert: HengeBackupOld
+        # Silent until the first backup. Adapt the age to your schedule.
+        expr: time() - min(henge_backup_last_success_timestamp_seconds > 0) > 172800
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "The last backup is older than two days."
+          runbook: docs/runbooks.md#hengebackupold
       - alert: HengeUpgradeWaits
         expr: max(henge_upgrade_waits) > 0
         for: 7d

@@ -48,7 +48,7 @@ tests:
       - {series: 'henge_coordinator_quorum_failures_total{instance="a"}', values: "0x10 1x50"}
       - {series: 'henge_coordinator_quorum_failures_total{instance="b"}', values: "0+1x61"}
     alert_rule_test:
-      - eval_time: 5m
+      - eval_time: 6m
         alertname: HengeRequestsWithoutQuorum
         exp_alerts:
           - exp_labels: {severity: page, instance: b}
@@ -261,3 +261,156 @@ tests:
             exp_annotations:
               summary: The cluster has worked by its former release for a week, although a node has the next one.
               runbook: docs/runbooks.md#hengeupgradewaits
+  - name: a discovered node disappears with its series; later it is alive, but not connected
+    interval: 1m
+    input_series:
+      - {series: 'henge_members{instance="a", state="dead"}', values: "0x5 1x15 0x20"}
+      - {series: 'henge_peer_connected{instance="a", peer="b"}', values: "1x5 0x36"}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: HengeMemberDead, exp_alerts: []}
+      - eval_time: 10m
+        alertname: HengeMemberDead
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "The nodes believe a member dead. `henge status` names it."
+              runbook: docs/runbooks.md#hengememberdead
+      - {eval_time: 18m, alertname: HengeLinkBroken, exp_alerts: []}
+      - {eval_time: 30m, alertname: HengeMemberDead, exp_alerts: []}
+      - eval_time: 30m
+        alertname: HengeLinkBroken
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a, peer: b}
+            exp_annotations:
+              summary: "a has no connection to b, which is alive. The next failure may break a quorum."
+              runbook: docs/runbooks.md#hengelinkbroken
+  - name: a node is well for ten minutes, and then has one problem of each kind
+    interval: 1m
+    input_series:
+      - {series: 'henge_partitions_lost{instance="a"}', values: "0x10 1x80"}
+      - {series: 'henge_disk_stalled{instance="a"}', values: "0x10 1x80"}
+      - {series: 'henge_restart_problems{instance="a"}', values: "0x10 1x80"}
+      - {series: 'henge_partitions_short_of_copies{instance="a"}', values: "0x10 1x80"}
+      - {series: 'henge_partitions_sharing_zone{instance="a"}', values: "0x10 1x80"}
+      - {series: 'henge_partitions_paused{instance="a"}', values: "0x10 1x80"}
+      - {series: 'henge_log_lines_lost_total{instance="a"}', values: "0x10 1x80"}
+      - {series: 'henge_ready{instance="a"}', values: "1x10 0x80"}
+      - {series: 'henge_serving{instance="a"}', values: "1x91"}
+      - {series: 'henge_members_may_fail{instance="a"}', values: "1x10 0x80"}
+      - {series: 'henge_members{instance="a", state="alive"}', values: "3x91"}
+      - {series: 'henge_members{instance="a", state="dead"}', values: "0x91"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: HengeDataLost, exp_alerts: []}
+      - {eval_time: 10m, alertname: HengeDiskStalled, exp_alerts: []}
+      - {eval_time: 10m, alertname: HengeCannotRestart, exp_alerts: []}
+      - {eval_time: 10m, alertname: HengeNodeNotReady, exp_alerts: []}
+      - {eval_time: 10m, alertname: HengeNoMargin, exp_alerts: []}
+      - {eval_time: 10m, alertname: HengeCopiesMissing, exp_alerts: []}
+      - {eval_time: 10m, alertname: HengeCopiesShareZone, exp_alerts: []}
+      - {eval_time: 10m, alertname: HengeMovesPaused, exp_alerts: []}
+      - {eval_time: 10m, alertname: HengeLogLinesLost, exp_alerts: []}
+      - eval_time: 12m
+        alertname: HengeDataLost
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a}
+            exp_annotations:
+              summary: "a has rebuilt partitions of which no owner had a whole copy. Keys may be gone."
+              runbook: docs/runbooks.md#hengedatalost
+      - eval_time: 12m
+        alertname: HengeDiskStalled
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a}
+            exp_annotations:
+              summary: "The disk of a doesn't finish writes."
+              runbook: docs/runbooks.md#hengediskstalled
+      - eval_time: 12m
+        alertname: HengeLogLinesLost
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: "a has lost lines of its log, perhaps audit lines."
+              runbook: docs/runbooks.md#hengeloglineslost
+      - eval_time: 20m
+        alertname: HengeCannotRestart
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: "a could not start again. `henge doctor` gives the reasons."
+              runbook: docs/runbooks.md#hengecannotrestart
+      - eval_time: 45m
+        alertname: HengeNodeNotReady
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: "a serves clients, but is not ready. Stop no other node."
+              runbook: docs/runbooks.md#hengenodenotready
+      - eval_time: 30m
+        alertname: HengeCopiesMissing
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "Some partitions have too few copies, and no move makes the missing ones."
+              runbook: docs/runbooks.md#hengecopiesmissing
+      - eval_time: 75m
+        alertname: HengeNoMargin
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "Requests will fail if one more member does."
+              runbook: docs/runbooks.md#hengenomargin
+      - eval_time: 75m
+        alertname: HengeCopiesShareZone
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "Some partitions have two copies in one zone."
+              runbook: docs/runbooks.md#hengecopiessharezone
+      - eval_time: 75m
+        alertname: HengeMovesPaused
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "Moves have been paused for an hour."
+              runbook: docs/runbooks.md#hengemovespaused
+  - name: a single node has no margin by nature
+    interval: 1m
+    input_series:
+      - {series: 'henge_members_may_fail{instance="a"}', values: "0x90"}
+      - {series: 'henge_members{instance="a", state="alive"}', values: "1x90"}
+      - {series: 'henge_members{instance="a", state="dead"}', values: "0x90"}
+    alert_rule_test:
+      - {eval_time: 75m, alertname: HengeNoMargin, exp_alerts: []}
+  - name: one node has made one backup, and a new one none
+    interval: 1m
+    input_series:
+      - {series: 'henge_backup_last_success_timestamp_seconds{instance="a"}', values: "3600x3100"}
+      - {series: 'henge_backup_last_success_timestamp_seconds{instance="b"}', values: "0x3100"}
+    alert_rule_test:
+      - {eval_time: 2970m, alertname: HengeBackupOld, exp_alerts: []}
+      - eval_time: 3010m
+        alertname: HengeBackupOld
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "The last backup is older than two days."
+              runbook: docs/runbooks.md#hengebackupold
+  - name: a node meets a block that it can't read, and another one did before its first scrape
+    interval: 1m
+    input_series:
+      - {series: 'henge_storage_unreadable_blocks_total{instance="a"}', values: "0x10 1x120"}
+      - {series: 'henge_storage_unreadable_blocks_total{instance="b"}', values: "1x130"}
+      - {series: 'henge_records_quarantined_total{instance="b"}', values: "0x130"}
+      - {series: 'process_start_time_seconds{instance="b"}', values: "0x130"}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: HengeRecordsDamaged
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: "a read damaged records. The other owners repair them; check the disk."
+              runbook: docs/runbooks.md#hengerecordsdamaged
+          - exp_labels: {severity: ticket, instance: b}
+            exp_annotations:
+              summary: "b read damaged records. The other owners repair them; check the disk."
+              runbook: docs/runbooks.md#hengerecordsdamaged
+      - {eval_time: 80m, alertname: HengeRecordsDamaged, exp_alerts: []}

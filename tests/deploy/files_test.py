@@ -73,6 +73,19 @@ class AlertTest(unittest.TestCase):
             cases = re.findall(r"alertname: (\w+)\n +exp_alerts:\n", file.read())
         self.assertEqual(sorted(set(cases)), sorted(query.place.split()[1] for query in series.alert_queries()))
 
+    def test_each_rate_has_two_samples_at_the_default_scrape_interval_of_a_minute(self):
+        queries = [*series.alert_queries(), *series.dashboard_queries()]
+        windows = [(query.place, int(number) * {"s": 1, "m": 60, "h": 3600}[unit]) for query in queries
+                   for number, unit in re.findall(r"(?:rate|increase)\([^\[]*\[(\d+)([smh])\]", query.text)]
+        self.assertGreater(len(windows), 15)
+        self.assertEqual([place for place, seconds in windows if seconds < 180], [])
+
+
+class RolloutTest(unittest.TestCase):
+    def test_kubernetes_waits_for_readiness_that_lasts(self):
+        find("kubernetes/henge.yaml", r"readinessProbe:\n +httpGet: \{path: /readyz,")
+        self.assertGreaterEqual(int(find("kubernetes/henge.yaml", r"minReadySeconds: (\d+)")), 10)
+
 
 class SecrecyTest(unittest.TestCase):
     def test_a_crash_leaves_no_dump_with_data(self):
@@ -93,9 +106,12 @@ class GrafanaTest(unittest.TestCase):
 
     SOURCE = "grafana/provisioning/datasources/prometheus.yml"
 
-    def test_all_panels_read_from_the_data_source(self):
-        source = {"type": find(self.SOURCE, r" type: (\S+)"), "uid": find(self.SOURCE, r" uid: (\S+)")}
-        for panel in json.loads(read("grafana/dashboards/henge.json"))["panels"]:
+    def test_all_panels_read_from_the_data_source_that_the_user_picks(self):
+        dashboard = json.loads(read("grafana/dashboards/henge.json"))
+        variable, = dashboard["templating"]["list"]
+        self.assertEqual((variable["type"], variable["query"]), ("datasource", find(self.SOURCE, r" type: (\S+)")))
+        source = {"type": variable["query"], "uid": "${" + variable["name"] + "}"}
+        for panel in dashboard["panels"]:
             self.assertEqual(panel["datasource"], source, panel["title"])
 
     def test_the_data_source_is_a_service_of_the_compose_project(self):

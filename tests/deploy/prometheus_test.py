@@ -38,6 +38,7 @@ class PrometheusTest(unittest.TestCase):
                 cluster.nodes[VICTIM].kill()
                 prometheus.await_true(lambda: prometheus.firing().get("HengeNodeDown") == {list(nodes)[VICTIM]},
                                       "the alert for the killed node")
+                prometheus.await_true(lambda: "HengeMemberDead" in prometheus.firing(), "the alert that needs no target")
 
 
 if __name__ == "__main__":
