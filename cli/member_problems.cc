@@ -1,5 +1,7 @@
 #include "cli/member_problems.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "cli/encoding.h"
 
@@ -60,6 +62,20 @@ void AddPeers(const std::string& name, const NodeStatus& status, std::vector<Pro
   }
 }
 
+void AddDifferences(const NodeStatus& status, std::vector<Problem>* problems) {
+  // As for the alert HengeReplicasDiffer.
+  constexpr uint64_t kDifferenceAgeMaxMs = 3'600'000;
+  uint64_t oldest_ms = 0;
+  for (const EntropyPeerView& peer : status.entropy) {
+    if (!peer.unreachable) oldest_ms = std::max(oldest_ms, peer.oldest_ms.value_or(0));
+  }
+  if (oldest_ms <= kDifferenceAgeMaxMs) return;
+  problems->push_back(
+      {absl::StrCat("has differed from a live owner for ", HumanDuration(static_cast<double>(oldest_ms) / 1e3),
+                    ", so some writes lack a copy"),
+       "'henge entropy' shows whether that shrinks; if not, raise background.rate"});
+}
+
 }  // namespace
 
 MetricReader MetricsOf(const NodeStatus& status) {
@@ -78,6 +94,7 @@ std::vector<Problem> ProblemsOf(const std::string& name, const NodeStatus& statu
   AddGossip(name, status, &problems);
   AddHints(name, status, &problems);
   AddPeers(name, status, &problems);
+  AddDifferences(status, &problems);
   if (const uint64_t collisions = status.figure("henge_dot_collisions_total"); collisions > 0) {
     problems.push_back({absl::StrCat("has seen ", collisions, " versions under a reused identity"),
                         "a store was copied or restored behind the cluster's back: find out which member runs on a "

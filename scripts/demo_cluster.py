@@ -101,8 +101,9 @@ class Demo:
         for i in range(clusters.NODES):
             self.henge("--direct", "put", "connected", "yes", capture=True, endpoints=self.cluster.endpoint(i))
         members = json.loads(self.henge("-o", "json", "status", capture=True))["members"]
-        return all(member["reachable"] and all(peer["connected"] and not peer["disqualified"]
-                                               for peer in member["status"]["peers"]) for member in members)
+        return all(member["reachable"] and not member["status"]["not_ready"]
+                   and all(peer["connected"] and not peer["disqualified"] for peer in member["status"]["peers"])
+                   for member in members)
 
     def replicas_equal(self):
         behind = 0

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "cli/member_problems.h"
 
 namespace henge::cli {
 namespace cluster_health_test {
@@ -59,6 +60,14 @@ TEST(ClusterHealthTest, P37AMemberWithoutRoomTakesNoWrites) {
   EXPECT_EQ(health.unreadable, 0);
   EXPECT_EQ(health.unwritable, kPartitionCount);
   EXPECT_EQ(Summary(health), "6 of 6 members serve. There is no quorum: no key can be written");
+}
+
+TEST(ClusterHealthTest, AnOldDifferenceIsAProblemOnlyWithAnOwnerThatAnswers) {
+  NodeStatus status;
+  status.entropy = {{.oldest_ms = 7'200'000, .unreachable = true}, {.oldest_ms = 60'000}};
+  EXPECT_TRUE(ProblemsOf("n1", status).empty());
+  status.entropy[0].unreachable = false;
+  EXPECT_EQ(ProblemsOf("n1", status).at(0).what, "has differed from a live owner for 2 h, so some writes lack a copy");
 }
 
 TEST(ClusterHealthTest, ADefaultQuorumAboveTheNumberOfOwnersMeansAllOfThem) {
