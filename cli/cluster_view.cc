@@ -62,7 +62,7 @@ absl::Status CheckOneCluster(Context& context) {
 absl::StatusOr<Ring> FetchRingFrom(const std::string& endpoints, const AdminOptions& options) {
   auto encoded = FetchClusterState(endpoints, options);
   if (absl::IsUnauthenticated(encoded.status()) || absl::IsPermissionDenied(encoded.status()) ||
-      absl::IsInvalidArgument(encoded.status())) {
+      absl::IsInvalidArgument(encoded.status()) || absl::IsFailedPrecondition(encoded.status())) {
     return encoded.status();
   }
   if (!encoded.ok()) {

@@ -103,6 +103,7 @@ Json EntropyJson(const ClusterState& state, const std::vector<MemberAnswer>& ans
   json["hints_pending"] = HintsOf(status);
   json["recovering_partitions"] = status.recovering_partitions;
   json["figures"].update(FiguresJson(status, "henge_scrub_"));
+  json["figures"].update(FiguresJson(status, "henge_entropy_"));  // the names of release 0.1
   json["peers"] = Json::array();
   for (const EntropyPeerView& peer : status.entropy) {
     Json view = {{"name", state.NameOf(MemberId(peer.member))}, {"segments_differing", peer.leaves_differing}};
@@ -156,9 +157,6 @@ void PrintJson(Context& context, const ClusterState& state, const std::vector<Me
 }
 
 ExitCode Entropy(Context& context, bool by_partition) {
-  if (by_partition && context.output() == Output::kJson) {
-    return context.UsageError("--partitions means nothing with -o json, which lists them anyway: leave it out");
-  }
   auto ring = FetchRing(context);
   if (!ring.ok()) return context.Fail(ring.status());
   const std::vector<MemberAnswer> answers = AskMembers(ring->state(), context.ForAdmin());
@@ -205,6 +203,7 @@ ExitCode EndWait(Context& context, const std::string& missing, milliseconds wait
 ExitCode WaitConverged(Context& context) {
   auto ring = FetchRing(context);
   if (!ring.ok()) return context.Fail(ring.status());
+  context.StayIn(ring->state().origin());
   const milliseconds patience = context.flags().timeout;
   const Clock::time_point began = Clock::now();
   const auto since_begin = [began] { return std::chrono::duration_cast<milliseconds>(Clock::now() - began); };

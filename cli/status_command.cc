@@ -336,9 +336,6 @@ const Member* FindAhead(const Ring& ring, const std::vector<MemberAnswer>& answe
 }
 
 ExitCode Status(Context& context, bool all_peers) {
-  if (all_peers && context.output() == Output::kJson) {
-    return context.UsageError("--peers means nothing with -o json, which shows all peers: leave it out");
-  }
   const auto ring = FetchRing(context);
   if (!ring.ok()) return context.Fail(ring.status());
   const std::vector<MemberAnswer> answers = AskMembers(ring->state(), context.ForAdmin());

@@ -13,7 +13,7 @@
 namespace henge {
 namespace {
 
-constexpr Duration kAskAgain = std::chrono::seconds(1);
+constexpr Duration kReportInterval = std::chrono::seconds(1);
 constexpr auto kReportTime = std::chrono::milliseconds(1500);
 // After which this node itself counts as silent: one of its loops hangs.
 constexpr Duration kOwnAnswerTime = std::chrono::seconds(3);
@@ -86,7 +86,7 @@ MemberReports::Look MemberReports::Newest(const Ring& ring) {
     const ClusterState& state = ring.state();
     std::erase_if(entries_, [&state](const auto& entry) { return state.FindMember(entry.first) == nullptr; });
     if (state.moves.empty()) moves_ = nullptr;
-    if (const MonotonicTime now = clock_.Now(); asked_ == MonotonicTime() || now - asked_ >= kAskAgain) {
+    if (const MonotonicTime now = clock_.Now(); asked_ == MonotonicTime() || now - asked_ >= kReportInterval) {
       const bool paused = asked_ == MonotonicTime() || now - asked_ >= kPauseMin;
       asked_ = now;
       if (paused) moves_current_ = false;

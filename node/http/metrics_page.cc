@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/http/former_metrics.h"
 #include "node/version.h"
 
 namespace henge {
@@ -88,6 +89,8 @@ class Page {
     metric.counter.value = value;
     Family(name, help, MetricType::Counter).metric.push_back(std::move(metric));
   }
+
+  void AddFormerNames(double now_seconds) { AddFormerMetrics(now_seconds, &families_); }
 
   std::string Text() const {
     std::ostringstream out;
@@ -194,6 +197,7 @@ std::string MetricsPage(const MetricsInput& input) {
   AddPeers(input, &page);
   page.Add(input.figures.figures, input.state);
   AddProcess(input.process, &page);
+  page.AddFormerNames(input.now_seconds);
   return page.Text();
 }
 

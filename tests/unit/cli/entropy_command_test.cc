@@ -38,7 +38,7 @@ TEST_F(EntropyCommandTest, EntropyHasALineForEachPair) {
   EXPECT_THAT(Run({"entropy", "--partitions"}).out,
               AllOf(HasSubstr("4711"), HasSubstr("and 1 more that differ in fewer segments")));
   const json parsed = json::parse(Run({"entropy", "-o", "json"}).out);
-  EXPECT_EQ(parsed[0]["entropy"]["figures"].size(), 1u) << "only those of anti-entropy and the scrub";
+  EXPECT_EQ(parsed[0]["entropy"]["figures"].size(), 2u) << "only those of anti-entropy and the scrub";
   EXPECT_EQ(parsed[0]["entropy"]["figures"]["henge_aae_keys_repaired_total{kind=\"here\"}"], 77);
   EXPECT_EQ(parsed[0]["entropy"]["peers"][0]["segments_differing"], 5);
   EXPECT_EQ(parsed[0]["entropy"]["peers"][0]["name"], "n2");
