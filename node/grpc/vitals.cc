@@ -64,6 +64,7 @@ void Vitals::Look() {
                        .rebuilding = node.CountRecovering(),
                        .uptime = now - started_,
                        .service = parts_.signals.service(),
+                       .eras_compared = node.eras_compared(),
                        .takes_puts = TakesPuts()};
   std::map<MemberId, MonotonicTime> down;
   for (const Member& member : ring->state().members) {

@@ -110,7 +110,8 @@ std::vector<Problem> ProblemsOfMetrics(const std::string& name, const MetricRead
   if (const uint64_t unconfirmed = metric("henge_partitions_unconfirmed"); unconfirmed > 0) {
     problems.push_back({absl::StrCat("has rebuilt ", Counted(unconfirmed, "partition"),
                                      " without an owner that is down, and answers no strict reads of them"),
-                        "start that owner. If it is lost for good, replace or remove it"});
+                        "start that owner. If it is lost for good, replace or remove it; if it has never started, run "
+                        "'henge cluster bootstrap --without NAME'"});
   }
   if (const uint64_t damaged =
           metric("henge_records_quarantined_total") + metric("henge_storage_unreadable_blocks_total");

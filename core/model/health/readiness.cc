@@ -24,6 +24,8 @@ absl::Status CheckStartIsOver(const ReadinessFacts& facts) {
   if (!dialled.empty()) {
     return absl::UnavailableError(absl::StrCat("this node is still dialling ", absl::StrJoin(dialled, ", ")));
   }
+  if (!facts.eras_compared)
+    return absl::UnavailableError("this node is still asking its peers whether its data is old");
   if (facts.takes_puts) return absl::OkStatus();
   return absl::UnavailableError("this node has started on a disk that is too full for puts: free space there");
 }

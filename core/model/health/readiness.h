@@ -33,7 +33,8 @@ struct ReadinessFacts {
 
   // Until the start is over:
   Duration uptime{0};
-  absl::Status service;  // why it serves no clients
+  absl::Status service;       // why it serves no clients
+  bool eras_compared = true;  // it has asked its peers whether its disk is an old copy (P24)
   bool takes_puts = true;
   std::string peer_address;  // where the others dial it
   std::vector<Peer> peers;

@@ -39,9 +39,11 @@ TEST(ReadinessTest, WhatHoldsUpAStartDoesNotCountLater) {
   alone.service = absl::UnavailableError("no quorum");
   ReadinessFacts full = Well();
   full.takes_puts = false;
+  ReadinessFacts maybe_old = Well();
+  maybe_old.eras_compared = false;
   ReadinessFacts one_way = Well();
   one_way.peers[0].reaches = false;
-  for (const ReadinessFacts& facts : {alone, full, one_way}) {
+  for (const ReadinessFacts& facts : {alone, full, maybe_old, one_way}) {
     Readiness readiness;
     EXPECT_FALSE(readiness.Judge(facts).ok());
     EXPECT_TRUE(readiness.Judge(Well()).ok());
