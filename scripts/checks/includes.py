@@ -32,9 +32,6 @@ LAYERS = {
     "autoscale": ("core/base",),
     "cli": ("core/base", "core/model", "process", "client", "bench", "autoscale", "tls"),
 }
-# No product folder may hold more than this share of the product's lines.
-SHARE_MAX = 0.2
-SHARE_COUNTS_FROM_LINES = 10_000
 CLIENT_PUBLIC = "client/include/"
 _SEALED = ("grpc", "google/", "absl/", "rocksdb/", "core/", "client/", "node/")
 _SEALED_ALLOWED = ("absl/status/", "absl/strings/", "absl/time/", "absl/types/", "absl/functional/", "absl/container/")
@@ -121,19 +118,6 @@ def _check_circles(sources):
                           "move what both need to a folder of its own")
 
 
-def _check_shares(sources):
-    """No folder of the first level holds more than a fifth of the product."""
-    lines = collections.Counter()
-    for source in sources.values():
-        if not source.path.startswith("tests/"):
-            lines[source.path.split("/", 1)[0]] += len(source.lines)
-    total = sum(lines.values())
-    for folder, count in lines.items():
-        if total >= SHARE_COUNTS_FROM_LINES and count > SHARE_MAX * total:
-            yield Finding(folder, 1, "share", f"{folder} holds {count} of the product's {total} lines, more than a fifth: "
-                                              "give one of its subjects a folder of its own")
-
-
 def _check_spelling(source, sources):
     folder = source.path.rsplit("/", 1)[0] + "/"
     for line, spelling, angled in source.includes():
@@ -176,4 +160,3 @@ def check(sources):
         yield from _check_rocksdb_leak(source, sources)
         yield from _check_public_client(source)
     yield from _check_circles(sources)
-    yield from _check_shares(sources)

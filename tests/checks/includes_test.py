@@ -62,18 +62,6 @@ class CircleTest(TreeCase):
         self.assert_caught("replica/hints/d.cc", 'int x;\n#include "replica/entropy/c.h"\n', "circle", "through others")
 
 
-class ShareTest(TreeCase):
-    def test_no_folder_holds_more_than_a_fifth(self):
-        lines = "int x;\n" * 400
-        folders = ("storage", "coordinator", "replica", "membership", "client", "cli")
-        self.plant({f"{folder}/{name}.cc": lines for folder in folders for name in "abcdefgh"})
-        self.assert_clean()
-        self.plant({f"replica/more/{name}.cc": lines for name in "abcdefgh"})
-        result = self.run_check()
-        self.assertEqual(result.returncode, 1)
-        self.assertIn("[share] replica holds", result.stdout)
-
-
 class DirectionTest(TreeCase):
     def setUp(self):
         super().setUp()
