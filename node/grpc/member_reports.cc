@@ -48,21 +48,27 @@ struct MemberReports::Question {
 
 class MemberReports::Service : public v1::Report::WithCallbackMethod_GetStatus<v1::Report::Service> {
  public:
-  explicit Service(AdminServer& own) : own_(own) {}
+  Service(AdminServer& own, const PeerServer& callers) : own_(own), callers_(callers) {}
 
   grpc::ServerUnaryReactor* GetStatus(grpc::CallbackServerContext* context, const v1::NodeStatusRequest*,
                                       v1::NodeStatusReply* reply) override {
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    if (const absl::Status lapsed = callers_.CheckCertificate(*context); !lapsed.ok()) {
+      reactor->Finish(ToGrpc(lapsed));
+      return reactor;
+    }
     own_.GetStatus(reply, [reactor] { reactor->Finish(grpc::Status::OK); });
     return reactor;
   }
 
  private:
   AdminServer& own_;
+  const PeerServer& callers_;
 };
 
-MemberReports::MemberReports(Node& node, AdminServer& own, PeerHub& peers, const Clock& clock)
-    : node_(node), own_(own), peers_(peers), clock_(clock), service_(std::make_unique<Service>(own)) {}
+MemberReports::MemberReports(Node& node, AdminServer& own, PeerHub& peers, const PeerServer& callers,
+                             const Clock& clock)
+    : node_(node), own_(own), peers_(peers), clock_(clock), service_(std::make_unique<Service>(own, callers)) {}
 
 // gRPC may answer a cancelled call at once, on this thread.
 MemberReports::~MemberReports() {

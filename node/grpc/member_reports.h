@@ -31,7 +31,7 @@ struct MemberReport {
 
 class MemberReports {
  public:
-  MemberReports(Node& node, AdminServer& own, PeerHub& peers, const Clock& clock);
+  MemberReports(Node& node, AdminServer& own, PeerHub& peers, const PeerServer& callers, const Clock& clock);
   ~MemberReports();
   MemberReports(const MemberReports&) = delete;
   MemberReports& operator=(const MemberReports&) = delete;

@@ -314,7 +314,7 @@ void NodeProcess::Impl::MakeServers() {
     sum->Add(ProcessFigures(files_max_, insecure_, config_.client_listen));
   };
   admin_->OnFigures(add_ports, add_process);
-  reports_ = std::make_unique<MemberReports>(*node_, *admin_, *hub_, clock_);
+  reports_ = std::make_unique<MemberReports>(*node_, *admin_, *hub_, *peers_, clock_);
   const bool encrypted = !config_.tls.empty();
   console_ =
       std::make_unique<ConsoleData>(*node_, *admin_, *reports_, clock_,
