@@ -306,7 +306,8 @@ constexpr ConfigKey kSchema[] = {
      ConfigKind::kBytes,
      [](NodeConfig& c) { return &c.node.coordinator.in_flight_bytes_max; },
      {1 << 20, kConfigNoMax},
-     "Size of their keys and values, in one shard. auto: a 32nd of the memory that the process may use, from 16MiB to "
+     "Size of their keys and values, in one shard. The large records that they read may take as much again. auto: a "
+     "32nd of the memory that the process may use, from 16MiB to "
      "64MiB.",
      FitQueue},
     {"limits.peer_queue",
