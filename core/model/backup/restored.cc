@@ -36,7 +36,10 @@ Era RestoreStamp(RestoreInto into, Era read, Era now) {
 
 bool IsSameCluster(std::span<const BackupManifest> parts, const ClusterState& now) {
   return std::any_of(parts.begin(), parts.end(), [&now](const BackupManifest& part) {
-    return part.state.origin() == now.origin() && now.FindMemberByStore(part.store) != nullptr;
+    if (part.state.origin() != now.origin()) return false;
+    // Changes have random numbers. They tell a cluster whose disks were all replaced, one after the other.
+    const bool follows = !part.state.changes.empty() && std::ranges::count(now.changes, part.state.changes.back()) > 0;
+    return follows || now.FindMemberByStore(part.store) != nullptr;
   });
 }
 

@@ -101,11 +101,10 @@ std::vector<Problem> ProblemsOfState(const ClusterState& state) {
 std::vector<Problem> ProblemsOfMetrics(const std::string& name, const MetricReader& metric) {
   std::vector<Problem> problems;
   if (const uint64_t lost = metric("henge_partitions_lost"); lost > 0) {
-    problems.push_back({absl::StrCat("reports the loss of ", Counted(lost, "partition"),
-                                     ": no owner still had all of their data, so keys may be gone"),
-                        "restore a backup with 'henge backup restore --merge', then run 'henge cluster "
-                        "acknowledge-loss'",
-                        /*critical=*/true});
+    problems.push_back(
+        {absl::StrCat("reports the loss of ", Counted(lost, "partition"), ", so keys may be gone"),
+         "restore a backup ('henge backup restore NAME --merge'), then run 'henge cluster acknowledge-loss'",
+         /*critical=*/true});
   }
   if (const uint64_t unconfirmed = metric("henge_partitions_unconfirmed"); unconfirmed > 0) {
     problems.push_back({absl::StrCat("has rebuilt ", Counted(unconfirmed, "partition"),

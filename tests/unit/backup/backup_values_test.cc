@@ -118,6 +118,17 @@ TEST(RestoredTest, P42AClusterMadeAnewFromTheSameSettingsIsAnotherOne) {
   EXPECT_FALSE(IsSameCluster(parts, now));
 }
 
+TEST(RestoredTest, AClusterWhoseDisksWereAllReplacedInTurnIsTheSameOne) {
+  std::vector<BackupManifest> parts = {ManifestOf("b1", 1)};
+  parts[0].state.changes = {11, 12};
+  ClusterState now = parts[0].state;
+  for (Member& member : now.members) member.store = StoreId(member.store.value() + 100);
+  now.changes = {12, 13, 14};
+  EXPECT_TRUE(IsSameCluster(parts, now));
+  now.changes = {21, 22, 23};
+  EXPECT_FALSE(IsSameCluster(parts, now));
+}
+
 TEST(RestoredTest, P42OnlyABucketWithoutAPastTakesOldRecordsAsNew) {
   EXPECT_EQ(RestoreStamp(RestoreInto::kSame, Era(3), Era(8)), Era(3));
   EXPECT_EQ(RestoreStamp(RestoreInto::kNew, Era(3), Era(8)), Era(8));
