@@ -203,8 +203,8 @@ TEST(PlantedBugTest, I15HintsWhoseDeliveryDoesNotBeginAgainAreFoundByTheirAge) {
 // P20, H22.
 TEST(PlantedBugTest, I7ReapingWithoutAProofIsFound) { EXPECT_NE(FirstSeed(PlantedBug::kReapUnproved, "I7", 200), 0u); }
 
-// P21, H4: a hint from before the delete outlasts it.
-TEST(PlantedBugTest, I7ReapingOneStepEarlyIsFound) { EXPECT_NE(FirstSeed(PlantedBug::kReapEarly, "I7", 200), 0u); }
+// P21, H4: a hint from before the delete outlasts it. The owners refuse that hint, and no read counts it (P24).
+TEST(PlantedBugTest, I15ReapingOneStepEarlyIsFound) { EXPECT_NE(FirstSeed(PlantedBug::kReapEarly, "I15", 60), 0u); }
 
 // P22, P24, H6. Only in runs in which a disk goes back to an old copy.
 TEST(PlantedBugTest, I7AFloorThatIsForgottenIsFound) {

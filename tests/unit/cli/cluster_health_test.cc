@@ -67,7 +67,8 @@ TEST(ClusterHealthTest, AnOldDifferenceIsAProblemOnlyWithAnOwnerThatAnswers) {
   status.entropy = {{.oldest_ms = 7'200'000, .unreachable = true}, {.oldest_ms = 60'000}};
   EXPECT_TRUE(ProblemsOf("n1", status).empty());
   status.entropy[0].unreachable = false;
-  EXPECT_EQ(ProblemsOf("n1", status).at(0).what, "has differed from a live owner for 2 h, so some writes lack a copy");
+  EXPECT_EQ(ProblemsOf("n1", status).at(0).what,
+            "has differed from a live owner for 2 h 0 min, so some writes lack a copy");
 }
 
 TEST(ClusterHealthTest, ADefaultQuorumAboveTheNumberOfOwnersMeansAllOfThem) {

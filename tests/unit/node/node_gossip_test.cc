@@ -79,8 +79,9 @@ TEST_F(NodeGossipTest, EveryShardIsToldAndTheFiguresShowWhoIsDead) {
   const int posts = second_.posts;
   PassUnanswered(seconds(40));
   // Each of the two other members is first suspected, then dead. Every 10 s the shard is also told that it may rest.
-  constexpr int kVerdicts = 4, kRests = 4;
-  EXPECT_EQ(second_.posts - posts, kVerdicts + kRests);
+  // It hears once that the comparison of eras has ended.
+  constexpr int kVerdicts = 4, kRests = 4, kComparisons = 1;
+  EXPECT_EQ(second_.posts - posts, kVerdicts + kRests + kComparisons);
   EXPECT_EQ(tracer_.events["MemberDead"], 2);
   const NodeFigures figures = Figures();
   ASSERT_NE(figures.liveness, nullptr);

@@ -105,6 +105,7 @@ class ThreeMembersTest : public NodeTest {
 
 TEST_F(ThreeMembersTest, WhatOneShardLearnsOfAPeerHoldsForTheWholeNode) {
   ASSERT_TRUE(node_->Start().ok());
+  while (!node_->eras_compared()) loop_.Pass(std::chrono::milliseconds(100));
   for (int n = 0; n < 20 && tracer_.events["PeerDisqualified"] == 0; ++n) GetWithoutMember2(KeyOfShard(0, n));
   ASSERT_EQ(tracer_.events["PeerDisqualified"], 1);
   for (int n = 0; n < 10; ++n) EXPECT_TRUE(GetWithoutMember2(KeyOfShard(1, n))) << "the other shard, read " << n;

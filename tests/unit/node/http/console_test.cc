@@ -65,6 +65,7 @@ class ConsoleTest : public ::testing::Test {
     http_->Attach({.self = MemberId(1),
                    .ring = [ring] { return ring; },
                    .serving = [] { return absl::OkStatus(); },
+                   .ready = [] { return absl::OkStatus(); },
                    .console = &source_});
   }
   ~ConsoleTest() override { http_->Detach("stopping"); }

@@ -61,6 +61,7 @@ NodeView ViewWith(uint64_t recovering) {
   return {.self = MemberId(1),
           .ring = [ring = std::make_shared<const Ring>(state)] { return ring; },
           .serving = [] { return absl::OkStatus(); },
+          .ready = [] { return absl::OkStatus(); },
           .collect =
               [recovering](absl::AnyInvocable<void(NodeFigures)> done) {
                 NodeFigures figures;
