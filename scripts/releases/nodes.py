@@ -23,7 +23,8 @@ class Nodes:
         self.names = [f"n{i + 1}" for i in range(size)]
         self.token = token
         addresses = [f"{host}:{port}" for port in processes.free_ports(3 * size)]
-        self.client, self.peer, self.admin = (dict(zip(self.names, addresses[i::3])) for i in range(3))
+        self.client, self.peer, self.admin = (dict(zip(self.names, addresses[i::3], strict=True))
+                                              for i in range(3))
         self._processes = processes.Processes()
         self._running: dict[str, subprocess.Popen[bytes]] = {}
         os.makedirs(os.path.join(folder, "backups"), exist_ok=True)

@@ -57,8 +57,8 @@ class OutputTest(unittest.TestCase):
         self.assertRegex(lines, rb"^\S{20,}\n$")
 
     def test_a_resume_file_behind_a_link_is_removed_in_place_of_the_link(self):
-        self.assertEqual(self.shell('ln -s position link; "$@" export out --resume-file link; "$@" import out --resume-file link; ls'),
-                         b"link\nout\n")
+        script = 'ln -s position link; "$@" export out --resume-file link; "$@" import out --resume-file link; ls'
+        self.assertEqual(self.shell(script), b"link\nout\n")
 
     def test_a_certificate_is_written_behind_its_link(self):
         self.shell('''"$1" pki init --dir .; mkdir real; ln -s real/crt ada.crt; "$1" pki issue ada --client --dir .
