@@ -56,7 +56,8 @@ TEST(ProblemsTest, TwoZonesAreTooFewForThreeCopies) {
 
 TEST(ProblemsTest, PausedMovesAreOne) {
   ClusterState state = InZones({"", "", "", ""});
-  state.moves[PartitionId(1)] = state.moves[PartitionId(2)] = {.others = {MemberId(1), MemberId(3), MemberId(2)}};
+  const PartitionMove move{.others = {MemberId(1), MemberId(3), MemberId(2)}};
+  state.moves = {{PartitionId(1), move}, {PartitionId(2), move}};
   EXPECT_TRUE(ProblemsOfState(state).empty());
   state.moves[PartitionId(2)].paused = true;
   EXPECT_EQ(ProblemsOfState(state).at(0).what, "the moves of 1 partition are paused");
