@@ -5,7 +5,11 @@
 
 namespace henge {
 
-void Node::NoteRecovery(const RecoveryNews& news) {
+void Node::NoteRecovery(const RecoveryNews& told) {
+  RecoveryNews news = told;
+  // At version 1 no member calls its copy whole, so the lack of a source proves nothing. A store that replaces another
+  // one looks for a source again once it learns of that (OnRebound).
+  if (ring()->version() == StateVersion(1)) news.lost.clear();
   const size_t lost_before = recovery_note_->record().lost.size();
   recovery_note_->Apply(news);
   if (const size_t lost = recovery_note_->record().lost.size(); lost > lost_before) {

@@ -73,6 +73,12 @@ TEST(SeedsTest, SeedsOfFormerViolationsAreClean) {
   }
 }
 
+// A node found its disk to be an old copy while the cluster state was at version 1, and reported a lost partition (I5).
+TEST(SeedsTest, AnOldCopyBeforeTheStoresAreBoundIsNoLoss) {
+  const RunResult result = RunWorld(WorldOptions::FromSeed(1227));
+  EXPECT_TRUE(result.violations.empty()) << Show(result);
+}
+
 // A restarted node took each record of a table that it had not opened yet for a broken one (I5).
 TEST(SeedsTest, SeedsWithTablesThatAreNotOpenAreClean) {
   for (uint64_t seed : {29, 60}) {
