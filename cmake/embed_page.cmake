@@ -1,6 +1,6 @@
 # Writes the C++ source that holds the console's files, so that the node serves them without any installation.
 #
-# Usage: cmake -DFOLDER=console/page -DOUT=page_files.cc -P embed_page.cmake
+# Usage: cmake -DFOLDER=node/frontend/console/page -DOUT=page_files.cc -P embed_page.cmake
 set(type_.html "text/html; charset=utf-8")
 set(type_.css "text/css; charset=utf-8")
 set(type_.js "text/javascript; charset=utf-8")
@@ -9,7 +9,7 @@ set(type_.svg "image/svg+xml")
 file(GLOB files ${FOLDER}/*)
 list(SORT files)
 list(LENGTH files count)
-set(source "#include \"console/page_files.h\"\n\n#include <array>\n\nnamespace henge {\nnamespace {\n\n")
+set(source "#include \"node/frontend/console/page_files.h\"\n\n#include <array>\n\nnamespace henge {\nnamespace {\n\n")
 string(APPEND source "constexpr std::array<PageFile, ${count}> kFiles = {{\n")
 foreach(file IN LISTS files)
   get_filename_component(name ${file} NAME)

@@ -11,7 +11,7 @@
 #include "coordinator/forward_round.h"
 #include "coordinator/get_operation.h"
 #include "coordinator/mutation_operation.h"
-#include "coordinator/queue_limit.h"
+#include "coordinator/pacing/queue_limit.h"
 #include "coordinator/read_round.h"
 #include "coordinator/replies.h"
 #include "coordinator/request_checks.h"

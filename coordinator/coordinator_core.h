@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
-#include "coordinator/admission.h"
 #include "coordinator/coordinator.h"
-#include "coordinator/key_turns.h"
-#include "coordinator/replica_health.h"
-#include "coordinator/share_budget.h"
+#include "coordinator/pacing/admission.h"
+#include "coordinator/pacing/key_turns.h"
+#include "coordinator/pacing/replica_health.h"
+#include "coordinator/pacing/share_budget.h"
 #include "coordinator/version_writers.h"
 #include "core/model/reaping/reap_books.h"
 #include "core/model/ring/ring.h"

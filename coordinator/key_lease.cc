@@ -6,7 +6,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "coordinator/bounded_read.h"
-#include "coordinator/patience.h"
+#include "coordinator/pacing/patience.h"
 #include "coordinator/replies.h"
 #include "core/model/quorum/key_leases.h"
 #include "core/model/quorum/tally.h"

@@ -5,7 +5,7 @@
 #
 # Without that setting a node needs certificates: the image listens on all interfaces.
 #
-# BASE: any image of Debian 12. PROGRAMS=prebuilt takes the programs of scripts/image-programs instead of building them.
+# BASE: any image of Debian 12. PROGRAMS=prebuilt takes the programs of scripts/deployment/image-programs instead of building them.
 ARG BASE=debian:bookworm-slim
 ARG PROGRAMS=build
 
@@ -14,7 +14,7 @@ WORKDIR /src
 COPY scripts/setup scripts/setup
 RUN scripts/setup build
 COPY . .
-RUN --mount=type=cache,target=/root/.cache/ccache scripts/image-programs
+RUN --mount=type=cache,target=/root/.cache/ccache scripts/deployment/image-programs
 
 FROM ${BASE} AS prebuilt
 COPY build/image /src/build/image

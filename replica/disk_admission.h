@@ -5,7 +5,7 @@
 
 #include "absl/status/status.h"
 #include "core/model/versions/object.h"
-#include "storage/store_engine.h"
+#include "storage/records/store_engine.h"
 
 namespace henge {
 

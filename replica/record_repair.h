@@ -15,7 +15,7 @@
 #include "core/model/messages/messages.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/environment.h"
-#include "storage/replica_store.h"
+#include "storage/records/replica_store.h"
 
 namespace henge {
 

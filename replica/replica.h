@@ -16,7 +16,7 @@
 #include "core/runtime/environment.h"
 #include "core/runtime/local_replica.h"
 #include "replica/stamp_source.h"
-#include "storage/replica_store.h"
+#include "storage/records/replica_store.h"
 
 namespace henge {
 

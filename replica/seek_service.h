@@ -11,7 +11,7 @@
 #include "core/model/ring/ring.h"
 #include "core/runtime/control_plane.h"
 #include "core/runtime/executor.h"
-#include "storage/store_engine.h"
+#include "storage/records/store_engine.h"
 
 namespace henge {
 

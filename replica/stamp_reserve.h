@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "core/runtime/executor.h"
 #include "core/runtime/tracer.h"
-#include "storage/store_engine.h"
+#include "storage/records/store_engine.h"
 
 namespace henge {
 

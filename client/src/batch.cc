@@ -5,8 +5,8 @@
 #include <unordered_map>
 #include <utility>
 
+#include "client/src/calls/latch.h"
 #include "client/src/impl.h"
-#include "client/src/latch.h"
 
 namespace henge {
 inline namespace v0 {

@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "client/src/endpoints.h"
+#include "client/src/calls/latch.h"
 #include "client/src/impl.h"
-#include "client/src/latch.h"
+#include "client/src/transport/endpoints.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/slot.h"
 

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <utility>
 
-#include "client/src/call.h"
-#include "client/src/engine.h"
+#include "client/src/calls/call.h"
+#include "client/src/transport/engine.h"
 #include "henge/client.h"
 
 namespace henge {

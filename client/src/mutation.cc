@@ -4,8 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "client/src/calls/retry_policy.h"
 #include "client/src/impl.h"
-#include "client/src/retry_policy.h"
 #include "core/base/release_level.h"
 
 namespace henge {

@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "client/src/calls/latch.h"
+#include "client/src/calls/retry_policy.h"
+#include "client/src/calls/wire.h"
 #include "client/src/impl.h"
-#include "client/src/latch.h"
-#include "client/src/retry_policy.h"
-#include "client/src/unary.h"
-#include "client/src/wire.h"
+#include "client/src/transport/unary.h"
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
 

@@ -4,8 +4,8 @@
 #include <mutex>
 #include <utility>
 
+#include "client/src/calls/update_plan.h"
 #include "client/src/impl.h"
-#include "client/src/update_plan.h"
 
 namespace henge {
 inline namespace v0 {

@@ -24,11 +24,11 @@
 #include "core/runtime/task_scope.h"
 #include "node/backup/backup_note.h"
 #include "node/backup/backup_order.h"
-#include "node/node.h"
-#include "storage/backup_archive.h"
-#include "storage/backup_reader.h"
-#include "storage/hint_store.h"
-#include "storage/store_engine.h"
+#include "node/shards/node.h"
+#include "storage/backup/backup_archive.h"
+#include "storage/backup/backup_reader.h"
+#include "storage/hints/hint_store.h"
+#include "storage/records/store_engine.h"
 
 namespace henge {
 

@@ -10,7 +10,7 @@
 #include "node/config/config_schema.h"
 #include "node/config/config_sources.h"
 #include "node/config/config_value.h"
-#include "node/version.h"
+#include "node/shards/version.h"
 
 namespace henge {
 namespace {

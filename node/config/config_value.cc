@@ -13,7 +13,7 @@
 #include "core/base/quantity.h"
 #include "core/base/status_macros.h"
 #include "core/base/text.h"
-#include "tls/secret_text.h"
+#include "platform/tls/secret_text.h"
 
 namespace henge {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "process/host_port.h"
+#include "platform/net/host_port.h"
 
 namespace henge {
 namespace {

@@ -7,8 +7,8 @@
 #include "core/base/status_macros.h"
 #include "node/config/config_value.h"
 #include "node/config/initial_cluster.h"
-#include "process/host_port.h"
-#include "storage/data_dir.h"
+#include "platform/net/host_port.h"
+#include "storage/rocksdb/database/data_dir.h"
 
 namespace henge {
 namespace {

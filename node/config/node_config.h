@@ -13,10 +13,10 @@
 #include "core/base/time.h"
 #include "core/model/ring/cluster_state.h"
 #include "node/config/config_sources.h"
-#include "node/node.h"
-#include "storage/backup_files.h"
-#include "storage/store_engine.h"
-#include "tls/tls_files.h"
+#include "node/shards/node.h"
+#include "platform/tls/tls_files.h"
+#include "storage/backup/backup_files.h"
+#include "storage/records/store_engine.h"
 
 namespace henge {
 
@@ -55,7 +55,7 @@ struct NodeConfig {
   std::string client_advertise;
   std::string peer_advertise;
   int shards = 0;                // 0 = by the cores
-  bool batch_scheduling = true;  // process/scheduling.h
+  bool batch_scheduling = true;  // platform/os/scheduling.h
   Duration drain_timeout = kDrainTimeoutDefault;
   std::string ready_file;
   int ready_fd = -1;

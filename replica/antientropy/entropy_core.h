@@ -16,7 +16,7 @@
 #include "replica/antientropy/taken_leaves.h"
 #include "replica/background_budget.h"
 #include "replica/replica.h"
-#include "storage/store_engine.h"
+#include "storage/records/store_engine.h"
 
 namespace henge {
 

@@ -17,7 +17,7 @@
 #include "core/base/ids.h"
 #include "core/model/trees/recovery_record.h"
 #include "core/runtime/executor.h"
-#include "storage/store_engine.h"
+#include "storage/records/store_engine.h"
 
 namespace henge {
 

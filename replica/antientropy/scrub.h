@@ -22,7 +22,7 @@
 #include "core/runtime/task.h"
 #include "core/runtime/task_scope.h"
 #include "replica/antientropy/anti_entropy_options.h"
-#include "storage/store_engine.h"
+#include "storage/records/store_engine.h"
 
 namespace henge {
 

@@ -15,7 +15,7 @@
 #include "core/runtime/transport.h"
 #include "replica/antientropy/shared_partitions.h"
 #include "replica/antientropy/taken_leaves.h"
-#include "storage/store_engine.h"
+#include "storage/records/store_engine.h"
 
 namespace henge {
 

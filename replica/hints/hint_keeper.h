@@ -19,7 +19,7 @@
 #include "replica/hints/hint_shelf.h"
 #include "replica/hints/last_mints.h"
 #include "replica/stamp_source.h"
-#include "storage/hint_store.h"
+#include "storage/hints/hint_store.h"
 
 namespace henge {
 

@@ -22,7 +22,7 @@
 #include "core/runtime/task_scope.h"
 #include "replica/background_budget.h"
 #include "replica/hints/hint_keeper.h"
-#include "storage/store_engine.h"
+#include "storage/records/store_engine.h"
 
 namespace henge {
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "core/model/ring/ring.h"
-#include "storage/hint_store.h"
+#include "storage/hints/hint_store.h"
 
 namespace henge {
 

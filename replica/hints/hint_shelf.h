@@ -23,7 +23,7 @@
 #include "core/model/versions/object.h"
 #include "core/runtime/executor.h"
 #include "replica/hints/hint_figures.h"
-#include "storage/hint_store.h"
+#include "storage/hints/hint_store.h"
 
 namespace henge {
 

@@ -12,7 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/model/trees/merkle.h"
-#include "storage/hint_store.h"
+#include "storage/hints/hint_store.h"
 
 namespace henge {
 

@@ -10,7 +10,7 @@
 #include "core/runtime/control_plane.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/repeat_guard.h"
-#include "storage/store_engine.h"
+#include "storage/records/store_engine.h"
 
 namespace henge {
 

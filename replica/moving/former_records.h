@@ -25,8 +25,8 @@
 #include "replica/antientropy/anti_entropy_options.h"
 #include "replica/background_budget.h"
 #include "replica/replica.h"
-#include "storage/hint_store.h"
-#include "storage/store_engine.h"
+#include "storage/hints/hint_store.h"
+#include "storage/records/store_engine.h"
 
 namespace henge {
 

@@ -19,7 +19,7 @@
 #include "replica/antientropy/anti_entropy_options.h"
 #include "replica/background_budget.h"
 #include "replica/replica.h"
-#include "storage/store_engine.h"
+#include "storage/records/store_engine.h"
 
 namespace henge {
 

@@ -7,7 +7,7 @@
 #include "core/model/reaping/reapable.h"
 #include "core/model/ring/slot.h"
 #include "core/runtime/timer_await.h"
-#include "storage/key_format.h"
+#include "storage/records/key_format.h"
 
 namespace henge {
 namespace {

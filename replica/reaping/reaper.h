@@ -25,7 +25,7 @@
 #include "replica/reaping/reap_member.h"
 #include "replica/reaping/reap_message.h"
 #include "replica/reaping/reaping_options.h"
-#include "storage/store_engine.h"
+#include "storage/records/store_engine.h"
 
 namespace henge {
 

@@ -1,1 +1,1 @@
-"""The project's own checks of the source tree. scripts/check runs them, and tests/checks tests each one."""
+"""The project's own checks of the source tree. scripts/check runs them, and tests/unit/scripts tests each one."""

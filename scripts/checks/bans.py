@@ -3,9 +3,10 @@
 import dataclasses
 import re
 
+from . import tree
 from .tree import Finding, in_any, match_brace
 
-BELOW_SEAMS = ("process/", "console/", "node/real/", "node/grpc/", "node/http/", "client/", "bench/", "cli/", "tests/")
+BELOW_SEAMS = (*tree.BELOW_SEAMS, "tests/")
 NOWHERE = ()
 
 
@@ -26,10 +27,12 @@ def _ban(rule, pattern, allowed, message, on_code=True, excuse=None):
 
 
 BANS = (
-    _ban("grpc", r'^\s*#\s*include\s*[<"](grpc|grpcpp|grpc\+\+)/', ("tls/", "node/grpc/", "client/", "bench/", "tests/"),
-         "gRPC only in node/grpc, client and tls: use the Transport of core/runtime/transport.h instead", on_code=False),
+    _ban("grpc", r'^\s*#\s*include\s*[<"](grpc|grpcpp|grpc\+\+)/',
+         ("platform/tls/", *tree.NODE_GRPC, "client/", "tools/bench/", "tests/"),
+         "gRPC only at the edges of a node and in clients: use the Transport of core/runtime/transport.h instead",
+         on_code=False),
     _ban("rocksdb", r'^\s*#\s*include\s*[<"]rocksdb/', ("storage/", "tests/"),
-         "RocksDB only in storage: use the store interfaces of storage/*.h instead", on_code=False),
+         "RocksDB only in storage: use the store interfaces of storage/records instead", on_code=False),
     _ban("clock", r"\b(system_clock|steady_clock|high_resolution_clock)\b|\babsl::Now\s*\(|\bgettimeofday\s*\(|"
                   r"\bclock_gettime\s*\(|\b(std::)?time\s*\(\s*(nullptr|NULL|0)\s*\)|\bGetCurrentTimeNanos\s*\(",
          BELOW_SEAMS, "a system clock above the seams: use the injected Clock of core/runtime/clock.h instead"),
@@ -49,15 +52,15 @@ BANS = (
     # write_pace.cc sets the speed of these jobs, space_reclaimer.cc begins some, and simulated stores do without both.
     _ban("rocksdb-property", r"(?:->|\.)\s*Get(Int|Map|AggregatedInt)?Property\s*\(|"
                              r"(?:->|\.)\s*(GetApproximateSizes|GetLiveFilesMetaData|GetColumnFamilyMetaData)\s*\(",
-         ("storage/stats.cc", "storage/store_stats.cc", "storage/compaction_room.cc", "storage/write_pace.cc",
-          "storage/space_reclaimer.cc", "tests/"),
+         ("storage/rocksdb/store_stats.cc", "storage/rocksdb/database/compaction_room.cc", "storage/rocksdb/database/write_pace.cc",
+          "storage/rocksdb/database/space_reclaimer.cc", "tests/"),
          "decisions may not read RocksDB's properties, they depend on background timing: count in our own code instead "
-         "(what is only shown to people belongs in storage/stats.cc)"),
-    _ban("rocksdb-iterator", r"\bNewIterators?\s*\(", ("storage/range_reader.h", "tests/"),
-         "an iterator of RocksDB 7.8 may end with OK at a damaged block: use OpenIterator of storage/range_reader.h "
+         "(what is only shown to people belongs in storage/rocksdb/store_stats.cc)"),
+    _ban("rocksdb-iterator", r"\bNewIterators?\s*\(", ("storage/rocksdb/database/range_reader.h", "tests/"),
+         "an iterator of RocksDB 7.8 may end with OK at a damaged block: use OpenIterator of storage/rocksdb/database/range_reader.h "
          "instead"),
     _ban("rocksdb-range-deletion", r"\bDeleteRange\s*\(", NOWHERE,
-         "iterators ignore range deletions (storage/range_reader.h): delete each key instead"),
+         "iterators ignore range deletions (storage/rocksdb/database/range_reader.h): delete each key instead"),
     _ban("rocksdb-multiget", r"(?:->|\.)\s*MultiGet\s*\(", ("tests/",),
          "in RocksDB 7.8 one damaged key spoils the large values of its batch: call Get for each key instead"),
     _ban("ignored-status", r"\bIgnoreError\s*\(\s*\)|\(\s*void\s*\)\s*[A-Za-z_][\w:.\->]*\s*\(|\bstd::ignore\s*=|"

@@ -1,6 +1,6 @@
 """Every header compiles alone, so that a source need not include anything before it.
 
-scripts/check_alone compiles each source alone, which proves a header that its own .cc includes first. The build proves
+scripts/dev/check_alone compiles each source alone, which proves a header that its own .cc includes first. The build proves
 nothing, as it has precompiled headers. The other headers are compiled here. Results are kept by content under
 BUILD/headers-ok: a header is compiled again only if its own text or its includes have changed.
 """

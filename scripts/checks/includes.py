@@ -7,31 +7,53 @@ from .tree import Finding
 # Folder -> the folders that it may include besides itself. A file belongs to the longest prefix that matches. A folder
 # in a row stands for its subfolders too, unless they have rows of their own. Tests may include anything.
 CORE = ("core/base", "core/model", "core/runtime")
+PLATFORM = ("platform/os", "platform/net", "platform/tls", "platform/runtime")
+STORES = ("storage/records", "storage/hints", "storage/backup", "storage/rocksdb")
+# What every front end may use, and what those that speak gRPC may use.
+FRONTEND = (*CORE, *PLATFORM, "node/shards", "node/server/listeners", "node/server/access")
+GRPC = (*FRONTEND, "proto", "proto/codec", "node/grpc_compat", "node/rpc")
+SERVER = (*GRPC, "membership", "node/backup", "node/config", "node/guide", "node/peer", "node/frontend/console",
+          "node/frontend/http")
 LAYERS = {
     "core/base": (),
     "core/model": ("core/base",),
     "core/runtime": ("core/base", "core/model"),
-    "wire": ("core/base", "core/model", "proto"),
-    "process": ("core/base", "core/model"),
-    "tls": ("core/base",),
-    "storage": CORE,
+    "proto/codec": ("core/base", "core/model", "proto"),
+    "platform/os": ("core/base", "core/model"),
+    "platform/net": ("core/base", "core/model", "platform/os"),
+    "platform/tls": ("core/base",),
+    "platform/runtime": (*CORE, "platform/os"),
+    "storage/records": CORE,
+    "storage/hints": (*CORE, "storage/records"),
+    "storage/rocksdb": (*CORE, "storage/records", "storage/hints"),
+    "storage/backup": (*CORE, *STORES),
     "coordinator": CORE,
-    "replica": (*CORE, "storage"),
+    "replica": (*CORE, "storage/records", "storage/hints"),
     "membership": CORE,
-    "console": ("core/base", "process"),
-    "node/real": (*CORE, "process"),
-    "node": (*CORE, "storage", "coordinator", "replica", "membership", "wire"),
-    "node/http": (*CORE, "process", "console", "node"),
-    "node/config": (*CORE, "process", "tls", "storage", "coordinator", "node"),
+    "node/shards": (*CORE, *STORES, "coordinator", "replica", "membership", "proto/codec"),
+    "node/backup": (*CORE, *STORES, "membership", "node/shards"),
+    "node/config": (*CORE, *PLATFORM, *STORES, "coordinator", "node/shards"),
     "node/guide": ("core/base", "core/runtime"),
-    "node/grpc": (*CORE, "process", "tls", "membership", "console", "node", "node/config", "node/guide", "node/http",
-                  "node/real", "wire", "proto"),
-    "node/henged": ("process", "node", "node/config", "node/grpc", "node/guide", "node/real"),
-    "client": ("core/base", "core/model", "tls", "proto"),
-    "bench": ("core/base", "client", "proto"),
-    "autoscale": ("core/base",),
-    "cli": ("core/base", "core/model", "process", "client", "bench", "autoscale", "tls"),
+    "node/server/listeners": (*CORE, *PLATFORM),
+    "node/server/access": FRONTEND,
+    "node/grpc_compat": (*CORE, *PLATFORM, "proto", "proto/codec", "node/server/listeners"),
+    "node/rpc": GRPC,
+    "node/peer": (*GRPC, "membership"),
+    "node/frontend/console": ("core/base", "platform/net"),
+    "node/frontend/http": (*FRONTEND, "node/frontend/console"),
+    "node/server/startup": SERVER,
+    "node/server/health": (*SERVER, "node/server/startup"),
+    "node/frontend/grpc": (*SERVER, "node/server/health"),
+    "node/server/process": (*SERVER, "node/server/startup", "node/server/health", "node/frontend/grpc"),
+    "node/server/henged": (*PLATFORM, "node/shards", "node/config", "node/guide", "node/server/startup",
+                           "node/server/process"),
+    "client": ("core/base", "core/model", "platform/tls", "proto"),
+    "tools/bench": ("core/base", "client", "proto"),
+    "tools/autoscale": ("core/base",),
+    "tools/cli": ("core/base", "core/model", "platform/os", "platform/net", "platform/tls", "client", "tools/bench",
+                  "tools/autoscale"),
 }
+GENERATED = "proto/henge/"
 CLIENT_PUBLIC = "client/include/"
 _SEALED = ("grpc", "google/", "absl/", "rocksdb/", "core/", "client/", "node/")
 _SEALED_ALLOWED = ("absl/status/", "absl/strings/", "absl/time/", "absl/types/", "absl/functional/", "absl/container/")
@@ -57,12 +79,15 @@ def resolve(spelling, sources):
 
 
 def _target_layer(target):
-    return "proto" if target.startswith("proto/") else layer_of(target)
+    return "proto" if target.startswith(GENERATED) else layer_of(target)
 
 
 def _check_direction(source, sources):
     layer = layer_of(source.path)
     if layer is None:
+        if not source.path.startswith("tests/"):
+            yield Finding(source.path, 1, "direction",
+                          "this directory has no row in scripts/checks/includes.py: add one that says what it may include")
         return
     allowed = (layer, *LAYERS[layer])
     for line, spelling, _ in source.includes():
@@ -85,7 +110,7 @@ def _folder_edges(sources):
             continue
         for line, spelling, _ in source.includes():
             target = resolve(spelling, sources)
-            if target is None or target.startswith("proto/"):
+            if target is None or target.startswith(GENERATED):
                 continue
             edge = (folder, target.rsplit("/", 1)[0])
             if edge[0] != edge[1]:

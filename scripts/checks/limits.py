@@ -7,7 +7,7 @@ from .tree import Finding
 PAGE = "docs/limits.md"
 SETTINGS = "docs/configuration.md"
 # Every limit in these files has its row.
-HEADERS = ("core/base/limits.h", "node/grpc/connection_limits.h")
+HEADERS = ("core/base/limits.h", "node/server/listeners/connection_limits.h")
 
 _ROW = re.compile(r"^\|(.*)\|$")
 _CODE = re.compile(r"`([^`]+)`")

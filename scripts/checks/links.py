@@ -4,7 +4,7 @@ import glob
 import os
 import re
 
-from .tree import Finding
+from .tree import SOURCE_FOLDERS, Finding
 
 INDEX = "docs/README.md"
 COMMANDS = "docs/cli.md"  # has a heading for each command of `henge`, and all its options
@@ -16,8 +16,7 @@ _CODE = re.compile(r"`([^`\n]+)`")
 _LINK = re.compile(r"\[[^\]\n]*\]\(([^()\s]+)\)")
 _HEADING = re.compile(r"^#{1,6} +(.+?) *$", re.M)
 _PAGE = re.compile(r"\bdocs/[\w./-]+\.md(?:#[\w-]+)?")
-_FOLDERS = ("bench", "cli", "client", "cmake", "coordinator", "core", "deploy", "docs", "membership", "node", "process", "proto",
-            "replica", "scripts", "storage", "tests", "tls", "wire", ".ci")
+_FOLDERS = (*SOURCE_FOLDERS, "cmake", "deploy", "docs", "scripts", ".ci")
 # A block that a page takes from a source.
 _EXCERPT = re.compile(r"^<!-- from: (\S+) -->\n```\w*\n(.*?)^```", re.M | re.S)
 _PATH = re.compile(r"(?:%s)/[\w./*-]*" % "|".join(map(re.escape, _FOLDERS)))
@@ -149,7 +148,7 @@ def check(sources, documents, root):
     others |= {path: text for path, text in documents.items() if not path.endswith(".md")}
     others |= dict(_other_files(root))
     for path, text in others.items():
-        if not path.startswith(("tests/checks/", "tests/docs/")):
+        if not path.startswith(("tests/unit/scripts/", "tests/integration/docs/")):
             for offset, message in _check_mentions(text, tree):
                 yield Finding(path, text.count("\n", 0, offset) + 1, "link", message)
     yield from _check_index(pages, root)

@@ -9,7 +9,7 @@ _EVENT = re.compile(r"\bEvent\(")
 _FIELD = re.compile(r'\{\s*"(\w+)"\s*,\s*')
 # Fields that the log writes as text whatever their type is in the code.
 _TABLE = re.compile(r"\bk(?:Member|Hex)Fields\[\]\s*=\s*\{([^}]*)\}")
-_TABLE_FILE = "node/real/log_line.h"
+_TABLE_FILE = "platform/runtime/log_line.h"
 _TEXT = re.compile(r'^"|^std::string\(|^absl::(Str|Hex)|^Clipped\(|(ToString|NameOf|Names\w*|message|strerror)\([^()]*(\([^()]*\))?\)\)?$|'
                    r"(\.|->)(name|text|message)$|_address$|^last_error_$")
 _NUMBER = re.compile(r"^u?int64_t\{|^static_cast<u?int64_t>\(|\.value\(\)$|(\.|->)(count|bytes)$|_bytes$|_bytes_max_?$|^Hash64\(")

@@ -2,9 +2,8 @@
 
 import re
 
-from .tree import Finding, in_any
+from .tree import BELOW_SEAMS, Finding, in_any
 
-BELOW_SEAMS = ("process/", "console/", "node/real/", "node/grpc/", "node/http/", "client/", "bench/", "cli/")
 TESTS_THAT_MUST_REPEAT = ("tests/sim/",)
 MARKER = re.compile(r"//\s*order-free:\s*\S")
 

@@ -1,10 +1,11 @@
-"""Limits of file and function sizes. A visible list names the exceptions, which may not grow."""
+"""Limits of directory, file and function sizes. A visible list names the exceptions, which may not grow."""
 
 import os
 import re
 
-from .tree import Finding
+from .tree import SOURCE_FOLDERS, Finding
 
+DIRECTORY_FILES_MAX = 40
 FILE_LINES_MAX = 500
 FUNCTION_LINES_MAX = 70
 ALLOW_LIST = "scripts/checks/size_allowlist.txt"
@@ -105,7 +106,16 @@ def _judge(key, size, limit, allowed, unused):
     return None
 
 
+def _check_directories(root):
+    for top in (*SOURCE_FOLDERS, "cmake", "deploy", "docs", "scripts"):
+        for base, _, names in os.walk(os.path.join(root, top)):
+            if len(names) > DIRECTORY_FILES_MAX and os.path.basename(base) != "__pycache__":
+                yield Finding(os.path.relpath(base, root), 1, "directory-size",
+                              f"{len(names)} files, at most {DIRECTORY_FILES_MAX}: group them in subdirectories by subject")
+
+
 def check(sources, root="."):
+    yield from _check_directories(root)
     allowed = read_allow_list(root)
     unused = set(allowed)
     for source in sources.values():

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Bad clients, made of plain sockets: attacks.py NAME HOST:PORT. Prints a line once the attack has begun, and goes on
-until it is killed. scripts/measure-overload measures what good clients notice of it."""
+until it is killed. scripts/measure/overload measures what good clients notice of it."""
 
 import selectors
 import socket

@@ -1,4 +1,4 @@
-"""Three nodes of Cassandra on loopback, for scripts/compare. Maven brings them into its own cache; nothing is installed."""
+"""Three nodes of Cassandra on loopback, for scripts/measure/compare. Maven brings them into its own cache; nothing is installed."""
 
 import os
 import re

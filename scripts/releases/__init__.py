@@ -1,1 +1,1 @@
-"""What scripts/pin-release records of a release, and tests/releases compares with the present one."""
+"""What scripts/dev/pin-release records of a release, and tests/integration/releases compares with the present one."""

@@ -13,9 +13,9 @@
 #include "tests/chaos/convergence.h"
 #include "tests/chaos/final_reads.h"
 #include "tests/chaos/growth_script.h"
-#include "tests/chaos/henged_cluster.h"
 #include "tests/chaos/lost_disks.h"
 #include "tests/chaos/topology_orders.h"
+#include "tests/integration/harness/henged_cluster.h"
 
 namespace henge::chaos {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/status/statusor.h"
 #include "henge/tls.h"
 #include "tests/chaos/load_history.h"
-#include "tests/sim/checkers.h"
+#include "tests/sim/checkers/checkers.h"
 
 namespace henge::chaos {
 

@@ -11,9 +11,9 @@
 #include <grpcpp/support/client_callback.h>
 
 #include "absl/strings/str_cat.h"
-#include "bench/random.h"
-#include "node/grpc/status_convert.h"
-#include "tests/chaos/raw_client.h"
+#include "node/rpc/status_convert.h"
+#include "tests/integration/harness/raw_client.h"
+#include "tools/bench/random.h"
 
 namespace henge::chaos {
 namespace {

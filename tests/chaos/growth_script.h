@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "tests/chaos/henged_cluster.h"
 #include "tests/chaos/topology_orders.h"
+#include "tests/integration/harness/henged_cluster.h"
 
 namespace henge::chaos {
 

@@ -1,4 +1,4 @@
-// henge-crowd: many idle clients of one node, which lose it in its restart and come back. scripts/measure-overload runs
+// henge-crowd: many idle clients of one node, which lose it in its restart and come back. scripts/measure/overload runs
 // it.
 //
 //   henge-crowd --endpoint ADDRESS:PORT --tls-ca FILE [--tls-cert FILE --tls-key FILE] [--clients N]
@@ -22,8 +22,8 @@
 #include "absl/strings/str_join.h"
 #include "core/base/quantity.h"
 #include "henge/tls.h"
-#include "process/file_limit.h"
-#include "tests/chaos/idle_crowd.h"
+#include "platform/os/file_limit.h"
+#include "tests/integration/harness/idle_crowd.h"
 
 namespace henge::chaos {
 namespace {

@@ -1,4 +1,4 @@
-// henge-flood: a load that no refusal slows down, second by second, as JSON. scripts/measure-overload runs it.
+// henge-flood: a load that no refusal slows down, second by second, as JSON. scripts/measure/overload runs it.
 //
 //   henge-flood --endpoints HOST:PORT,... --phases PHASE,... [--bucket NAME] [--streams N] [--read-percent N] [--keys
 //   N]

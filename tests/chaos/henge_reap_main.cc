@@ -33,8 +33,8 @@
 #include "core/base/limits.h"
 #include "core/model/ring/slot.h"
 #include "henge/admin.h"
-#include "tests/chaos/henged_cluster.h"
 #include "tests/chaos/paced_load.h"
+#include "tests/integration/harness/henged_cluster.h"
 
 namespace henge::chaos {
 namespace {

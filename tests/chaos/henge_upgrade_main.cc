@@ -2,10 +2,10 @@
 //
 //   henge-upgrade --former FOLDER [--nodes N] [--clients N] [--keys N]
 //
-// FOLDER has the former release's programs henged and henge; scripts/upgrade-test builds them. The cluster begins with
-// that release. One node after the other gets the present one, one goes back and gets it again. If the present release
-// has new formats, the upgrade is then finished, and the former henged has to refuse a store without changing it. If it
-// has none, all nodes go back. Exit status: 0 if all holds, 1 if not, 2 if the run could not be made.
+// FOLDER has the former release's programs henged and henge; scripts/ci/upgrade-test builds them. The cluster begins
+// with that release. One node after the other gets the present one, one goes back and gets it again. If the present
+// release has new formats, the upgrade is then finished, and the former henged has to refuse a store without changing
+// it. If it has none, all nodes go back. Exit status: 0 if all holds, 1 if not, 2 if the run could not be made.
 #include <signal.h>
 
 #include <algorithm>
@@ -30,7 +30,7 @@
 #include "tests/chaos/chaos_load.h"
 #include "tests/chaos/convergence.h"
 #include "tests/chaos/final_reads.h"
-#include "tests/chaos/henged_cluster.h"
+#include "tests/integration/harness/henged_cluster.h"
 
 namespace henge::chaos {
 namespace {

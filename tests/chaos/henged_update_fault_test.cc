@@ -17,8 +17,8 @@
 #include "absl/strings/str_split.h"
 #include "henge/admin.h"
 #include "henge/client.h"
-#include "tests/chaos/henged_cluster.h"
-#include "tests/chaos/update_load.h"
+#include "tests/integration/harness/henged_cluster.h"
+#include "tests/integration/harness/update_load.h"
 
 namespace henge::chaos {
 namespace henged_update_fault_test {

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "tests/sim/checkers.h"
-#include "tests/sim/history.h"
+#include "tests/sim/checkers/checkers.h"
+#include "tests/sim/checkers/history.h"
 
 namespace henge::chaos {
 

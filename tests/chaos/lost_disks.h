@@ -12,8 +12,8 @@
 
 #include "absl/status/status.h"
 #include "henge/admin.h"
-#include "tests/chaos/henged_cluster.h"
-#include "tests/sim/checkers.h"
+#include "tests/integration/harness/henged_cluster.h"
+#include "tests/sim/checkers/checkers.h"
 
 namespace henge::chaos {
 

@@ -23,9 +23,9 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
-#include "node/real/batch_worker_thread.h"
-#include "node/real/loop_executor.h"
-#include "node/real/system_clock.h"
+#include "platform/runtime/batch_worker_thread.h"
+#include "platform/runtime/loop_executor.h"
+#include "platform/runtime/system_clock.h"
 #include "tests/chaos/store_kill_value.h"
 #include "tests/chaos/store_kill_writer.h"
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "storage/store_engine.h"
+#include "storage/records/store_engine.h"
 
 namespace henge::chaos {
 

@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "node/real/batch_worker_thread.h"
+#include "platform/runtime/batch_worker_thread.h"
 #include "tests/contract/signal.h"
-#include "tests/sim/sim_worker.h"
+#include "tests/sim/seams/sim_worker.h"
 
 namespace henge::contract {
 namespace batch_worker_contract_test {

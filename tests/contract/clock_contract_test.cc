@@ -1,8 +1,8 @@
 // The contract of core/runtime/clock.h, for the system's clock and the simulated one.
 #include <thread>
 
-#include "node/real/system_clock.h"
-#include "tests/sim/sim_clock.h"
+#include "platform/runtime/system_clock.h"
+#include "tests/sim/seams/sim_clock.h"
 
 namespace henge::contract {
 namespace clock_contract_test {

@@ -5,11 +5,11 @@
 #include <utility>
 #include <vector>
 
-#include "node/real/loop_executor.h"
-#include "node/real/system_clock.h"
+#include "platform/runtime/loop_executor.h"
+#include "platform/runtime/system_clock.h"
 #include "tests/contract/signal.h"
-#include "tests/run_and_wait.h"
-#include "tests/sim/sim_executor.h"
+#include "tests/sim/seams/sim_executor.h"
+#include "tests/support/run_and_wait.h"
 
 namespace henge::contract {
 namespace executor_contract_test {

@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <memory>
 
-#include "tests/sim/sim_file_system.h"
+#include "tests/sim/seams/sim_file_system.h"
 
 namespace henge {
 namespace file_system_contract_test {

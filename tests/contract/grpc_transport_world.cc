@@ -7,15 +7,15 @@
 #include <grpcpp/server_builder.h>
 
 #include "core/base/check.h"
-#include "node/grpc/channel_settings.h"
-#include "node/grpc/peer_hub.h"
-#include "node/grpc/peer_server.h"
-#include "node/real/loop_executor.h"
-#include "node/real/system_clock.h"
+#include "node/peer/peer_hub.h"
+#include "node/peer/peer_server.h"
+#include "node/rpc/channel_settings.h"
+#include "platform/runtime/loop_executor.h"
+#include "platform/runtime/system_clock.h"
 #include "tests/contract/signal.h"
 #include "tests/contract/transport_contract.h"
-#include "tests/free_address.h"
-#include "tests/run_and_wait.h"
+#include "tests/support/free_address.h"
+#include "tests/support/run_and_wait.h"
 
 namespace henge::contract {
 namespace {

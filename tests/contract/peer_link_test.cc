@@ -1,5 +1,5 @@
 // The end of a link while its loop lives on.
-#include "node/grpc/peer_link.h"
+#include "node/peer/peer_link.h"
 
 #include <atomic>
 #include <condition_variable>
@@ -16,8 +16,8 @@
 #include <grpcpp/server_builder.h>
 #include <gtest/gtest.h>
 
-#include "node/real/system_clock.h"
-#include "tests/free_address.h"
+#include "platform/runtime/system_clock.h"
+#include "tests/support/free_address.h"
 
 namespace henge::contract {
 namespace peer_link_test {

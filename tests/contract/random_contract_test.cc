@@ -3,8 +3,8 @@
 #include <cmath>
 #include <cstdint>
 
-#include "node/real/os_random.h"
-#include "tests/sim/sim_random.h"
+#include "platform/runtime/os_random.h"
+#include "tests/sim/seams/sim_random.h"
 
 namespace henge::contract {
 namespace random_contract_test {

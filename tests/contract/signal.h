@@ -5,7 +5,7 @@
 #include <condition_variable>
 #include <mutex>
 
-#include "tests/sim/sim_scheduler.h"
+#include "tests/sim/seams/sim_scheduler.h"
 
 namespace henge::contract {
 

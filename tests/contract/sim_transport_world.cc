@@ -3,7 +3,7 @@
 
 #include "tests/contract/signal.h"
 #include "tests/contract/transport_contract.h"
-#include "tests/sim/sim_process.h"
+#include "tests/sim/seams/sim_process.h"
 
 namespace henge::contract {
 namespace {

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "node/real/spdlog_tracer.h"
-#include "node/real/system_clock.h"
-#include "tests/sim/sim_tracer.h"
+#include "platform/runtime/spdlog_tracer.h"
+#include "platform/runtime/system_clock.h"
+#include "tests/sim/seams/sim_tracer.h"
 
 namespace henge::contract {
 namespace tracer_contract_test {

@@ -1,5 +1,5 @@
 // henge-request-cost: the processor time of the access check and the figures of one put, in nanoseconds as JSON.
-// scripts/measure-overhead compares it with the time of a whole put.
+// scripts/measure/overhead compares it with the time of a whole put.
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
@@ -10,8 +10,8 @@
 #include "core/base/check.h"
 #include "core/base/figures.h"
 #include "core/model/access/access_rules.h"
-#include "node/door.h"
-#include "node/real/system_clock.h"
+#include "node/shards/door.h"
+#include "platform/runtime/system_clock.h"
 
 namespace henge {
 namespace {

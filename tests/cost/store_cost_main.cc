@@ -20,10 +20,10 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/model/ring/slot.h"
-#include "node/real/batch_worker_thread.h"
-#include "node/real/loop_executor.h"
-#include "node/real/system_clock.h"
-#include "storage/store_engine.h"
+#include "platform/runtime/batch_worker_thread.h"
+#include "platform/runtime/loop_executor.h"
+#include "platform/runtime/system_clock.h"
+#include "storage/records/store_engine.h"
 
 namespace henge {
 namespace {

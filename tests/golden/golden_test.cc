@@ -20,7 +20,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
-#include "node/version.h"
+#include "node/shards/version.h"
 #include "tests/golden/golden_format.h"
 
 namespace henge::golden {

@@ -1,6 +1,6 @@
 #include <utility>
 
-#include "coordinator/scan_cursor.h"
+#include "coordinator/scan/scan_cursor.h"
 #include "core/base/status_macros.h"
 #include "core/model/agreement/state_message.h"
 #include "core/model/agreement/survivor_message.h"
@@ -16,7 +16,7 @@
 #include "replica/hints/leaf_message.h"
 #include "replica/reaping/reap_message.h"
 #include "tests/golden/golden_format.h"
-#include "tests/unit/core/model_samples.h"
+#include "tests/unit/core/model/model_samples.h"
 #include "tests/unit/node/wire_bytes.h"
 
 namespace henge::golden {

@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "node/backup/backup_service.h"
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/scene.h"
 
 namespace henge::sim {
 namespace backup_command_test {

@@ -10,13 +10,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "membership/topology/topology_changes.h"
-#include "tests/sim/checkers.h"
-#include "tests/sim/entropy_check.h"
-#include "tests/sim/history.h"
-#include "tests/sim/liveness_checker.h"
-#include "tests/sim/move_watch.h"
-#include "tests/sim/scene.h"
-#include "tests/sim/workload.h"
+#include "tests/sim/checkers/checkers.h"
+#include "tests/sim/checkers/history.h"
+#include "tests/sim/checkers/move_watch.h"
+#include "tests/sim/cluster/entropy_check.h"
+#include "tests/sim/cluster/liveness_checker.h"
+#include "tests/sim/cluster/scene.h"
+#include "tests/sim/workloads/workload.h"
 
 namespace henge::sim {
 namespace combined_faults_test {

@@ -11,7 +11,7 @@
 
 #include "core/model/trees/merkle.h"
 #include "core/model/versions/mint.h"
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/scene.h"
 
 namespace henge::sim {
 namespace context_size_test {

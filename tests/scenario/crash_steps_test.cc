@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "tests/sim/entropy_check.h"
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/entropy_check.h"
+#include "tests/sim/cluster/scene.h"
 
 namespace henge::sim {
 namespace crash_steps_test {

@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/model/ring/bucket_changes.h"
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/scene.h"
 
 namespace henge::sim {
 namespace dropped_bucket_test {

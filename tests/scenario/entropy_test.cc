@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/model/ring/slot.h"
-#include "tests/sim/sim_node.h"
+#include "tests/sim/cluster/sim_node.h"
 #include "tests/sim/world.h"
 
 namespace henge::sim {

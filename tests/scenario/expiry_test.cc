@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/scene.h"
 
 namespace henge::sim {
 namespace expiry_test {

@@ -13,9 +13,9 @@
 #include "core/model/membership/gossip_envelope.h"
 #include "core/model/ring/bucket_changes.h"
 #include "henge/v1/peer.pb.h"
-#include "tests/sim/liveness_checker.h"
+#include "proto/codec/peer_codec.h"
+#include "tests/sim/cluster/liveness_checker.h"
 #include "tests/sim/world.h"
-#include "wire/peer_codec.h"
 
 namespace henge::sim {
 namespace gossip_node_test {

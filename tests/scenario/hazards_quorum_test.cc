@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/scene.h"
 
 namespace henge::sim {
 namespace hazards_quorum_test {

@@ -10,7 +10,7 @@
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/versions/object_builder.h"
 #include "replica/antientropy/shared_partitions.h"
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/scene.h"
 
 namespace henge::sim {
 namespace hazards_repair_test {

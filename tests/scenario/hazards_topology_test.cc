@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "membership/topology/topology_changes.h"
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/scene.h"
 
 namespace henge::sim {
 namespace hazards_topology_test {

@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/model/ring/slot.h"
 #include "core/model/versions/object_builder.h"
-#include "tests/sim/sim_node.h"
+#include "tests/sim/cluster/sim_node.h"
 
 namespace henge::sim {
 

@@ -13,7 +13,7 @@
 #include "membership/topology/lost_member.h"
 #include "membership/topology/move_report.h"
 #include "membership/topology/topology_changes.h"
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/scene.h"
 
 namespace henge::sim {
 namespace joins_test {

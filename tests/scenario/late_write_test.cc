@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/model/ring/bucket_changes.h"
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/scene.h"
 
 namespace henge::sim {
 namespace late_write_test {

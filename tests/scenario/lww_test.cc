@@ -4,7 +4,7 @@
 #include <string>
 
 #include "core/model/ring/bucket_changes.h"
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/scene.h"
 #include "tests/sim/world.h"
 
 namespace henge::sim {

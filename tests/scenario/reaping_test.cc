@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/model/versions/object_builder.h"
 #include "membership/topology/lost_member.h"
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/scene.h"
 
 namespace henge::sim {
 namespace reaping_test {

@@ -11,7 +11,7 @@
 #include "core/model/ring/bucket_changes.h"
 #include "membership/state/bucket_order.h"
 #include "membership/topology/lost_member.h"
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/scene.h"
 
 namespace henge::sim {
 namespace rebuild_test {

@@ -13,7 +13,7 @@
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/fence.h"
 #include "membership/topology/lost_member.h"
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/scene.h"
 
 namespace henge::sim {
 namespace recover_test {

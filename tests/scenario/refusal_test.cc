@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/refusal_checker.h"
+#include "tests/sim/cluster/refusal_checker.h"
 
 namespace henge::sim {
 namespace refusal_test {

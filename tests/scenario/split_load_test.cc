@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/scene.h"
 
 namespace henge::sim {
 namespace split_load_test {

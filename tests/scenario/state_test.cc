@@ -9,8 +9,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/model/ring/bucket_changes.h"
-#include "tests/sim/sim_node.h"
-#include "tests/sim/state_watch.h"
+#include "tests/sim/checkers/state_watch.h"
+#include "tests/sim/cluster/sim_node.h"
 #include "tests/sim/world.h"
 
 namespace henge::sim {

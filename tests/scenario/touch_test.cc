@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/scene.h"
 
 namespace henge::sim {
 namespace touch_test {

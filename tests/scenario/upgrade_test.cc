@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "membership/topology/lost_member.h"
-#include "tests/sim/scene.h"
+#include "tests/sim/cluster/scene.h"
 #include "tests/sim/world.h"
 
 namespace henge::sim {

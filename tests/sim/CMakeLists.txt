@@ -1,10 +1,8 @@
 # The simulated world. henge_sim_seams: the seams of core/runtime and a file system, over one scheduler. henge_sim_world:
 # whole clusters on them, their clients, faults and checkers. A main() lives in a file named *_main.cc.
-file(GLOB SIM_SOURCES CONFIGURE_DEPENDS *.cc)
+file(GLOB SIM_SEAMS CONFIGURE_DEPENDS seams/*.cc)
+file(GLOB SIM_SOURCES CONFIGURE_DEPENDS checkers/*.cc cluster/*.cc workloads/*.cc *.cc)
 list(FILTER SIM_SOURCES EXCLUDE REGEX "_main\\.cc$")
-set(SIM_SEAMS clock disk env executor file_handles file_system network process random scheduler trace tracer transport worker)
-list(TRANSFORM SIM_SEAMS REPLACE "(.+)" "${CMAKE_CURRENT_SOURCE_DIR}/sim_\\1.cc")
-list(REMOVE_ITEM SIM_SOURCES ${SIM_SEAMS})
 henge_library(henge_sim_seams SOURCES ${SIM_SEAMS} DEPS henge_runtime henge_wire ${HENGE_ROCKSDB}
   PRIVATE_DEPS PkgConfig::XXHASH)
 henge_library(henge_sim_world SOURCES ${SIM_SOURCES} DEPS henge_sim_seams henge_storage henge_node henge_node_backup

@@ -27,7 +27,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
-#include "process/usable_cpu.h"
+#include "platform/os/usable_cpu.h"
 #include "tests/sim/hazard_marks.h"
 #include "tests/sim/world.h"
 

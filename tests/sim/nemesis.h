@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/cut_plan.h"
-#include "tests/sim/sim_network.h"
-#include "tests/sim/sim_node.h"
-#include "tests/sim/sim_random.h"
+#include "tests/sim/cluster/cut_plan.h"
+#include "tests/sim/cluster/sim_node.h"
+#include "tests/sim/seams/sim_network.h"
+#include "tests/sim/seams/sim_random.h"
 #include "tests/sim/world.h"
 
 namespace henge::sim {

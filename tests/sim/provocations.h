@@ -23,11 +23,11 @@
 
 #include "core/model/agreement/state_message.h"
 #include "core/model/ring/ring.h"
-#include "tests/sim/checkers.h"
-#include "tests/sim/sim_client.h"
-#include "tests/sim/sim_node.h"
-#include "tests/sim/sim_random.h"
-#include "tests/sim/sim_tracer.h"
+#include "tests/sim/checkers/checkers.h"
+#include "tests/sim/cluster/sim_client.h"
+#include "tests/sim/cluster/sim_node.h"
+#include "tests/sim/seams/sim_random.h"
+#include "tests/sim/seams/sim_tracer.h"
 #include "tests/sim/world.h"
 
 namespace henge::sim {

@@ -11,16 +11,16 @@
 
 #include "core/model/membership/swim.h"
 #include "core/model/ring/cluster_state.h"
-#include "tests/sim/backup_workload.h"
-#include "tests/sim/checkers.h"
-#include "tests/sim/handoff_check.h"
-#include "tests/sim/monitor.h"
-#include "tests/sim/planted_bug.h"
-#include "tests/sim/sim_network.h"
-#include "tests/sim/state_workload.h"
-#include "tests/sim/topology_workload.h"
-#include "tests/sim/update_workload.h"
-#include "tests/sim/workload.h"
+#include "tests/sim/checkers/checkers.h"
+#include "tests/sim/checkers/monitor.h"
+#include "tests/sim/cluster/handoff_check.h"
+#include "tests/sim/cluster/planted_bug.h"
+#include "tests/sim/seams/sim_network.h"
+#include "tests/sim/workloads/backup_workload.h"
+#include "tests/sim/workloads/state_workload.h"
+#include "tests/sim/workloads/topology_workload.h"
+#include "tests/sim/workloads/update_workload.h"
+#include "tests/sim/workloads/workload.h"
 
 namespace henge::sim {
 

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/limits.h"
 #include "core/model/ring/bucket_changes.h"
-#include "tests/sim/sim_random.h"
+#include "tests/sim/seams/sim_random.h"
 #include "tests/sim/world.h"
 
 namespace henge::sim {

@@ -31,7 +31,7 @@ import org.HdrHistogram.Histogram;
 
 /**
  * The load of `henge bench` on a cluster of Cassandra, by its official driver: the same keys, values and closed loops of
- * clients, and the same options and report, as far as scripts/compare uses them.
+ * clients, and the same options and report, as far as scripts/measure/compare uses them.
  */
 public final class Load {
   private static final int POOL_BYTES = 1 << 20;

@@ -14,7 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/model/ring/slot.h"
 #include "core/model/versions/mint.h"
-#include "tests/sim/sim_node.h"
+#include "tests/sim/cluster/sim_node.h"
 
 namespace henge::sim {
 namespace {

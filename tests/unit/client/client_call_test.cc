@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "henge/client.h"
-#include "tests/segments_sent.h"
+#include "tests/support/segments_sent.h"
 #include "tests/unit/client/fake_node.h"
 
 namespace henge {

@@ -1,4 +1,4 @@
-#include "client/src/endpoints.h"
+#include "client/src/transport/endpoints.h"
 
 #include <gmock/gmock.h>
 

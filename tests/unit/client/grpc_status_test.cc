@@ -1,9 +1,9 @@
-#include "client/src/grpc_status.h"
+#include "client/src/transport/grpc_status.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "client/src/tls_advice.h"
+#include "client/src/transport/tls_advice.h"
 
 namespace henge::sdk {
 namespace grpc_status_test {

@@ -1,4 +1,4 @@
-#include "client/src/in_flight_table.h"
+#include "client/src/calls/in_flight_table.h"
 
 #include <gtest/gtest.h>
 

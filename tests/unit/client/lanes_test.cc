@@ -1,4 +1,4 @@
-#include "client/src/lanes.h"
+#include "client/src/calls/lanes.h"
 
 #include <gtest/gtest.h>
 

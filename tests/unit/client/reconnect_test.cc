@@ -11,10 +11,10 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
-#include "client/src/channel.h"
-#include "client/src/connection.h"
-#include "client/src/reconnect_pause.h"
-#include "process/file_descriptor.h"
+#include "client/src/calls/reconnect_pause.h"
+#include "client/src/transport/channel.h"
+#include "client/src/transport/connection.h"
+#include "platform/os/file_descriptor.h"
 
 namespace henge::sdk {
 namespace reconnect_test {

@@ -1,4 +1,4 @@
-#include "client/src/retry_policy.h"
+#include "client/src/calls/retry_policy.h"
 
 #include <gtest/gtest.h>
 

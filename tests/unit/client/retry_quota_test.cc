@@ -1,4 +1,4 @@
-#include "client/src/retry_quota.h"
+#include "client/src/calls/retry_quota.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "client/src/send_window.h"
+#include "client/src/calls/send_window.h"
 
 #include <gtest/gtest.h>
 

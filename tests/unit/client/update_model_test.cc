@@ -11,7 +11,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "client/src/update_plan.h"
+#include "client/src/calls/update_plan.h"
 #include "core/model/versions/mint.h"
 #include "core/model/versions/read_edge.h"
 

@@ -1,5 +1,5 @@
 // The decisions of Client::Update after a failure, step by step.
-#include "client/src/update_plan.h"
+#include "client/src/calls/update_plan.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -4,9 +4,9 @@
 #include <utility>
 #include <vector>
 
-#include "coordinator/admission.h"
-#include "coordinator/key_turns.h"
-#include "coordinator/share_budget.h"
+#include "coordinator/pacing/admission.h"
+#include "coordinator/pacing/key_turns.h"
+#include "coordinator/pacing/share_budget.h"
 
 namespace henge {
 namespace bounds_test {

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "coordinator/key_turns.h"
+#include "coordinator/pacing/key_turns.h"
 #include "coordinator/request_checks.h"
 #include "core/model/quorum/key_leases.h"
 #include "core/model/versions/read_edge.h"

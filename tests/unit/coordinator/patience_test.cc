@@ -1,4 +1,4 @@
-#include "coordinator/patience.h"
+#include "coordinator/pacing/patience.h"
 
 #include <gtest/gtest.h>
 

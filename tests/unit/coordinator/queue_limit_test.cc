@@ -1,4 +1,4 @@
-#include "coordinator/queue_limit.h"
+#include "coordinator/pacing/queue_limit.h"
 
 #include <gtest/gtest.h>
 

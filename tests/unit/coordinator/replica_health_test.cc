@@ -1,4 +1,4 @@
-#include "coordinator/replica_health.h"
+#include "coordinator/pacing/replica_health.h"
 
 #include <gtest/gtest.h>
 

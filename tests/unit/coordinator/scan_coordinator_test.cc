@@ -1,4 +1,4 @@
-#include "coordinator/scan_coordinator.h"
+#include "coordinator/scan/scan_coordinator.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "coordinator/scan_cursor.h"
+#include "coordinator/scan/scan_cursor.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

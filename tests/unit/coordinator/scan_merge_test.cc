@@ -1,4 +1,4 @@
-#include "coordinator/scan_merge.h"
+#include "coordinator/scan/scan_merge.h"
 
 #include <algorithm>
 #include <map>

@@ -1,6 +1,5 @@
 # core/: values, their formats, and the code that needs only the seams.
-file(GLOB CORE_TESTS CONFIGURE_DEPENDS *_test.cc)
-file(GLOB CORE_MODELS CONFIGURE_DEPENDS *_model.cc *_model_test.cc)
-list(REMOVE_ITEM CORE_TESTS ${CORE_MODELS})
+file(GLOB CORE_TESTS CONFIGURE_DEPENDS base/*_test.cc model/*_test.cc runtime/*_test.cc)
+file(GLOB CORE_MODELS CONFIGURE_DEPENDS model_checks/*.cc)
 henge_test(core_test SOURCES ${CORE_TESTS} DEPS henge_runtime)
 henge_test(core_model_test SOURCES ${CORE_MODELS} DEPS henge_runtime LABELS model TIMEOUT 300)

@@ -1,4 +1,4 @@
-#include "wire/client_codec.h"
+#include "proto/codec/client_codec.h"
 
 #include <random>
 

@@ -1,4 +1,4 @@
-#include "node/door.h"
+#include "node/shards/door.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

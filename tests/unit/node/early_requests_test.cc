@@ -1,4 +1,4 @@
-#include "node/early_requests.h"
+#include "node/shards/early_requests.h"
 
 #include <gtest/gtest.h>
 

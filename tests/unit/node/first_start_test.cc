@@ -1,9 +1,9 @@
-#include "node/first_start.h"
+#include "node/shards/first_start.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "node/identity.h"
+#include "node/shards/identity.h"
 #include "tests/unit/replica/fake_store_engine.h"
 
 namespace henge {

@@ -1,4 +1,4 @@
-#include "node/identity.h"
+#include "node/shards/identity.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "node/node_figures.h"
+#include "node/shards/node_figures.h"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // The failure detector in a whole node: shards hear of changes, figures show them, and a drain ends it.
 #include <gtest/gtest.h>
 
-#include "node/node.h"
+#include "node/shards/node.h"
 #include "tests/unit/replica/fake_store_engine.h"
 
 namespace henge {

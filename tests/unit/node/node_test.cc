@@ -1,11 +1,11 @@
-#include "node/node.h"
+#include "node/shards/node.h"
 
 #include <set>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "node/identity.h"
+#include "node/shards/identity.h"
 #include "replica/antientropy/recovery_note.h"
 #include "tests/unit/replica/fake_store_engine.h"
 

@@ -1,4 +1,4 @@
-#include "node/open_stores.h"
+#include "node/shards/open_stores.h"
 
 #include <gtest/gtest.h>
 

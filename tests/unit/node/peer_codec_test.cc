@@ -1,4 +1,4 @@
-#include "wire/peer_codec.h"
+#include "proto/codec/peer_codec.h"
 
 #include <random>
 

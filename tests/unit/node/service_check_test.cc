@@ -1,4 +1,4 @@
-#include "node/service_check.h"
+#include "node/shards/service_check.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

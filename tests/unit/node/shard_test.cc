@@ -1,5 +1,5 @@
 // Three whole shards on one loop, with stores in memory: the coordinator and the replica work together.
-#include "node/shard.h"
+#include "node/shards/shard.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

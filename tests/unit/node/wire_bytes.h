@@ -7,9 +7,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/base/status_macros.h"
-#include "wire/client_codec.h"
-#include "wire/peer_codec.h"
-#include "wire/wire_util.h"
+#include "proto/codec/client_codec.h"
+#include "proto/codec/peer_codec.h"
+#include "proto/codec/wire_util.h"
 
 namespace henge {
 

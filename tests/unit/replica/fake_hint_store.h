@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/hint_store.h"
+#include "storage/hints/hint_store.h"
 
 namespace henge::node_test {
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/store_engine.h"
+#include "storage/records/store_engine.h"
 #include "tests/unit/coordinator/fakes.h"
 
 namespace henge::node_test {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "node/door.h"
+#include "node/shards/door.h"
 
 namespace henge::node_test {
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/shard.h"
+#include "node/shards/shard.h"
 #include "tests/unit/replica/fake_store_engine.h"
 #include "tests/unit/replica/replica_rig.h"
 

@@ -1,6 +1,6 @@
 // Hand-written histories, valid and invalid, for the checkers of sessions (I7, I9), of strict registers (I20) and of
 // values that expire (I26).
-#include "tests/sim/checkers.h"
+#include "tests/sim/checkers/checkers.h"
 
 #include <gtest/gtest.h>
 
@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "core/model/versions/object_builder.h"
-#include "tests/sim/register_checker.h"
-#include "tests/sim/session_checker.h"
+#include "tests/sim/checkers/register_checker.h"
+#include "tests/sim/checkers/session_checker.h"
 
 namespace henge::sim {
 namespace checkers_test {

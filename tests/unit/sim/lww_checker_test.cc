@@ -1,4 +1,4 @@
-#include "tests/sim/lww_checker.h"
+#include "tests/sim/checkers/lww_checker.h"
 
 #include <gtest/gtest.h>
 

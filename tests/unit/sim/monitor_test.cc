@@ -1,4 +1,4 @@
-#include "tests/sim/monitor.h"
+#include "tests/sim/checkers/monitor.h"
 
 #include <gtest/gtest.h>
 

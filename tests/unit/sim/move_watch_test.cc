@@ -1,5 +1,5 @@
 // The check of a run's moves reports each one that takes a partition to owners who may not have it yet.
-#include "tests/sim/move_watch.h"
+#include "tests/sim/checkers/move_watch.h"
 
 #include <gtest/gtest.h>
 

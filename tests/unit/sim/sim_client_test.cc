@@ -1,5 +1,5 @@
-#include "tests/sim/sim_client.h"
-#include "tests/sim/sim_clock.h"
+#include "tests/sim/cluster/sim_client.h"
+#include "tests/sim/seams/sim_clock.h"
 
 namespace henge::sim {
 namespace sim_client_test {

@@ -1,4 +1,4 @@
-#include "tests/sim/sim_clock.h"
+#include "tests/sim/seams/sim_clock.h"
 
 namespace henge::sim {
 namespace sim_clock_test {

@@ -1,5 +1,5 @@
 // The state of a simulated disk after a crash: all synced bytes and some first part of the others, never anything else.
-#include "tests/sim/sim_disk.h"
+#include "tests/sim/seams/sim_disk.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

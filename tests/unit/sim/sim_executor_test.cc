@@ -1,5 +1,5 @@
 // Crashes, pauses and seeds of the simulated loop. tests/contract/executor_contract_test.cc has the rest.
-#include "tests/sim/sim_executor.h"
+#include "tests/sim/seams/sim_executor.h"
 
 namespace henge::sim {
 namespace sim_executor_test {

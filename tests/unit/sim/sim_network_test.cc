@@ -1,8 +1,8 @@
-#include "tests/sim/sim_network.h"
+#include "tests/sim/seams/sim_network.h"
 
 #include <algorithm>
 
-#include "tests/sim/cut_plan.h"
+#include "tests/sim/cluster/cut_plan.h"
 
 namespace henge::sim {
 namespace sim_network_test {

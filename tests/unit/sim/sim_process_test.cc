@@ -1,6 +1,6 @@
 // Two processes that call each other: crashes, determinism, and those outcomes of transport.h that only a simulated
 // network produces on demand.
-#include "tests/sim/sim_process.h"
+#include "tests/sim/seams/sim_process.h"
 
 #include "core/model/ring/slot.h"
 

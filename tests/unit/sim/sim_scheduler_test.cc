@@ -1,4 +1,4 @@
-#include "tests/sim/sim_scheduler.h"
+#include "tests/sim/seams/sim_scheduler.h"
 
 namespace henge::sim {
 namespace sim_scheduler_test {

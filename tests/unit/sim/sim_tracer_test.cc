@@ -1,4 +1,4 @@
-#include "tests/sim/sim_tracer.h"
+#include "tests/sim/seams/sim_tracer.h"
 
 #include "tests/sim/hazard_marks.h"
 

@@ -1,5 +1,5 @@
 // Crashes and pauses of the simulated worker. tests/contract/batch_worker_contract_test.cc has the rest.
-#include "tests/sim/sim_worker.h"
+#include "tests/sim/seams/sim_worker.h"
 
 namespace henge::sim {
 namespace sim_worker_test {

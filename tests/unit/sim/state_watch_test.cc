@@ -1,5 +1,5 @@
 // The check of a run's cluster states reports every state that must never happen.
-#include "tests/sim/state_watch.h"
+#include "tests/sim/checkers/state_watch.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

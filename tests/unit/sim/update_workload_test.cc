@@ -1,6 +1,6 @@
 // The workload on three nodes that share one count. It accepts correct answers, and reports each change that is missing
 // or was made twice.
-#include "tests/sim/update_workload.h"
+#include "tests/sim/workloads/update_workload.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "tests/sim/sim_clock.h"
+#include "tests/sim/seams/sim_clock.h"
 #include "tests/sim/world.h"
 
 namespace henge::sim {

@@ -1,8 +1,8 @@
-#include "tests/sim/wall_log.h"
+#include "tests/sim/checkers/wall_log.h"
 
 #include <gtest/gtest.h>
 
-#include "tests/sim/sim_clock.h"
+#include "tests/sim/seams/sim_clock.h"
 
 namespace henge::sim {
 namespace wall_log_test {

@@ -1,4 +1,4 @@
-#include "storage/background_work.h"
+#include "storage/rocksdb/database/background_work.h"
 
 #include <gtest/gtest.h>
 #include <rocksdb/env.h>

@@ -1,5 +1,5 @@
 // The sums of CompactionRoom, with stores that are too large for a test. full_disk_test.cc has real ones.
-#include "storage/compaction_room.h"
+#include "storage/rocksdb/database/compaction_room.h"
 
 #include <gtest/gtest.h>
 #include <rocksdb/metadata.h>

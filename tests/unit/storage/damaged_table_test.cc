@@ -8,7 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "storage/rocks_options.h"
+#include "storage/rocksdb/database/rocks_options.h"
 #include "tests/unit/storage/hint_test_support.h"
 #include "tests/unit/storage/test_support.h"
 

@@ -11,9 +11,9 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
-#include "node/real/batch_worker_thread.h"
-#include "node/real/loop_executor.h"
-#include "node/real/system_clock.h"
+#include "platform/runtime/batch_worker_thread.h"
+#include "platform/runtime/loop_executor.h"
+#include "platform/runtime/system_clock.h"
 #include "tests/unit/storage/test_support.h"
 
 namespace henge::storage_test {

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/model/trees/merkle.h"
-#include "storage/replica_store.h"
+#include "storage/records/replica_store.h"
 #include "tests/unit/storage/test_support.h"
 
 namespace henge::storage_test {

@@ -1,5 +1,5 @@
 // The hint store over the real RocksDB: puts, removals, dirty marks, scans and broken entries.
-#include "storage/hint_store.h"
+#include "storage/hints/hint_store.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/limits.h"
 #include "core/model/ring/slot.h"
-#include "storage/hint_format.h"
+#include "storage/hints/hint_format.h"
 #include "tests/unit/storage/hint_test_support.h"
 
 namespace henge::storage_test {

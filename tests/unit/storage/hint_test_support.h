@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/hint_store.h"
+#include "storage/hints/hint_store.h"
 #include "tests/unit/storage/test_support.h"
 
 namespace henge::storage_test {

@@ -1,5 +1,5 @@
 // The key counts: exact over overwrites, deletes, erasures, crashes and restarts, and close while values expire.
-#include "storage/key_counts.h"
+#include "storage/records/key_counts.h"
 
 #include <gtest/gtest.h>
 
@@ -11,8 +11,8 @@
 #include "core/model/versions/hlc.h"
 #include "core/model/versions/mint.h"
 #include "core/model/versions/object_builder.h"
-#include "storage/replica_store.h"
-#include "tests/sim/sim_random.h"
+#include "storage/records/replica_store.h"
+#include "tests/sim/seams/sim_random.h"
 #include "tests/unit/storage/test_support.h"
 
 namespace henge::storage_test {

@@ -1,4 +1,4 @@
-#include "storage/key_format.h"
+#include "storage/records/key_format.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/replica_store.h"
+#include "storage/records/replica_store.h"
 #include "tests/unit/storage/hint_test_support.h"
 #include "tests/unit/storage/test_support.h"
 

@@ -6,9 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/limits.h"
 #include "core/model/trees/merkle.h"
-#include "storage/leaf_table.h"
-#include "storage/replica_store.h"
-#include "tests/sim/sim_random.h"
+#include "storage/records/leaf_table.h"
+#include "storage/records/replica_store.h"
+#include "tests/sim/seams/sim_random.h"
 #include "tests/unit/storage/test_support.h"
 
 namespace henge::storage_test {

@@ -1,4 +1,4 @@
-#include "storage/record_cache.h"
+#include "storage/records/record_cache.h"
 
 #include <gtest/gtest.h>
 

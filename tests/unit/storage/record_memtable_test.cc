@@ -1,5 +1,5 @@
 // The memtable of the records is held to RocksDB's own: both get the same writes, and must give the same answers.
-#include "storage/record_memtable.h"
+#include "storage/rocksdb/memtable/record_memtable.h"
 
 #include <gtest/gtest.h>
 #include <rocksdb/db.h>

@@ -1,5 +1,5 @@
 // The overlay (P5), and answers that wait for a sync (P11).
-#include "storage/replica_store.h"
+#include "storage/records/replica_store.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

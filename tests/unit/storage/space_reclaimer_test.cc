@@ -16,7 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/model/versions/mint.h"
 #include "core/runtime/xoshiro.h"
-#include "storage/replica_store.h"
+#include "storage/records/replica_store.h"
 #include "tests/unit/storage/hint_test_support.h"
 #include "tests/unit/storage/test_support.h"
 

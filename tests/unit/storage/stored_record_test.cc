@@ -1,4 +1,4 @@
-#include "storage/stored_record.h"
+#include "storage/records/stored_record.h"
 
 #include <gtest/gtest.h>
 

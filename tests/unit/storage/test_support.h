@@ -13,8 +13,8 @@
 #include "core/model/ring/slot.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/turn_loop.h"
-#include "storage/store_engine.h"
-#include "tests/sim/sim_env.h"
+#include "storage/records/store_engine.h"
+#include "tests/sim/seams/sim_env.h"
 
 namespace henge::storage_test {
 

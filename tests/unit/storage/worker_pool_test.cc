@@ -1,5 +1,5 @@
 // The pool of workers on real threads.
-#include "storage/worker_pool.h"
+#include "storage/records/worker_pool.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <condition_variable>
 #include <mutex>
 
-#include "node/real/batch_worker_thread.h"
+#include "platform/runtime/batch_worker_thread.h"
 
 namespace henge {
 namespace worker_pool_test {

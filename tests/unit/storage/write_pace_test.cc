@@ -1,5 +1,5 @@
 // How fast flushes and compactions may write.
-#include "storage/write_pace.h"
+#include "storage/rocksdb/database/write_pace.h"
 
 #include <gtest/gtest.h>
 #include <rocksdb/db.h>
@@ -16,7 +16,7 @@
 #include <string>
 #include <thread>
 
-#include "storage/rocks_options.h"
+#include "storage/rocksdb/database/rocks_options.h"
 #include "tests/unit/storage/test_support.h"
 
 namespace henge::storage_test {

@@ -1,0 +1,80 @@
+// One call of a user: its request and its progress. The only allocation of the asynchronous path.
+//
+// It has exactly one owner at a time: its connection, a timer that waits to retry it, or the code that moves it.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "client/src/calls/steady_time.h"
+#include "core/base/ids.h"
+#include "core/model/messages/client_op.h"
+#include "henge/client.h"
+
+namespace henge::sdk {
+
+using ReadDone = std::function<void(absl::StatusOr<ReadResult>)>;
+using WriteDone = std::function<void(WriteResult)>;
+
+struct Lane;  // client/src/calls/lanes.h
+
+struct Call {
+  ClientOp op = ClientOp::kGet;
+  std::string key;
+  std::string value;
+  std::string context;
+  std::string bucket;
+  Quorum quorum;
+  int64_t expires_at_ms = 0;      // 0 = not given
+  std::optional<int64_t> ttl_ms;  // 0 = never
+  OpId op_id;                     // of a read: the mutation to look for
+  uint32_t* own = nullptr;        // of a read: where to put which of the values that mutation wrote (v1::Reply::own)
+  // Of the read before a put: end it if no owner is in reach and the stand-ins hold nothing. The put goes on blind
+  // (P14).
+  bool may_give_way = false;
+  bool if_unchanged = false;  // of a mutation: only if the context covers all versions
+  bool asks_others = false;   // another node is connected, and gets the next attempt
+
+  SteadyTime started;
+  SteadyTime deadline;
+  SteadyTime since;            // when the last attempt began to wait at its node: for room, then for the answer
+  SteadyTime valid_until;      // of a mutation: from then on that node refuses to begin it (P8)
+  int attempts = 0;            // counts those that found no connection, too
+  int moves = 0;               // attempts that ended because their node needed too long
+  int tokens = 0;              // of the retry quota, that the last attempt took
+  bool maybe_applied = false;  // an attempt's outcome is unknown: later ones are flagged as retries (P8)
+  absl::Status doubt;          // the error of the last attempt whose outcome is unknown
+  absl::Status last_error;     // of the last attempt
+  Facts facts;                 // from the last node that tried a mutation and failed
+
+  // The connections of this round of attempts, only for comparison: the next attempt prefers others.
+  std::array<const void*, 4> tried{};
+  const void* tried_last = nullptr;
+  Lane* lane = nullptr;  // of its connection: where it waits or is in flight
+
+  ReadDone read_done;    // of a read
+  WriteDone write_done;  // of a mutation
+
+  bool is_mutation() const { return IsMutation(op); }
+  size_t bytes() const { return key.size() + value.size() + context.size(); }
+  // Its weight in a SendWindow: its bytes, and an allowance for the work that every call makes.
+  size_t weight() const { return bytes() + 1024; }
+};
+
+using CallPtr = std::unique_ptr<Call>;
+
+// The result of a write that no node has seen.
+inline WriteResult NotApplied(absl::Status status) {
+  WriteResult result;
+  result.status = std::move(status);
+  result.outcome = Outcome::kNotApplied;
+  return result;
+}
+
+}  // namespace henge::sdk

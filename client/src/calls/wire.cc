@@ -1,0 +1,141 @@
+#include "client/src/calls/wire.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "client/src/calls/retry_policy.h"
+#include "core/base/limits.h"
+#include "core/base/status_macros.h"
+#include "core/base/text.h"
+
+namespace henge::sdk {
+namespace {
+
+constexpr uint32_t kCodeMax = 16;  // the greatest google.rpc.Code
+
+absl::Status TooLong(std::string_view what, size_t bytes, size_t bytes_max, std::string_view advice) {
+  return absl::InvalidArgumentError(absl::StrCat("the ", AbslText(what), " has ", bytes, " bytes, at most ", bytes_max,
+                                                 " are allowed: ", AbslText(advice)));
+}
+
+}  // namespace
+
+absl::Status CheckCall(const Call& call) {
+  HENGE_RETURN_IF_ERROR(CheckKey(call.key));
+  HENGE_RETURN_IF_ERROR(CheckValue(call.value));
+  if (call.context.size() > kContextBytesMax) {
+    return TooLong("context", call.context.size(), kContextBytesMax, "pass on what a read of this key returned");
+  }
+  if (call.bucket.size() > kBucketNameBytesMax) {
+    return TooLong("bucket name", call.bucket.size(), kBucketNameBytesMax, "no bucket has such a name");
+  }
+  if (call.expires_at_ms < 0) {
+    return absl::OutOfRangeError("the value's expiry has passed, in 1970 or before: give a later time, or a TTL");
+  }
+  HENGE_RETURN_IF_ERROR(CheckExpiresAt(call.expires_at_ms));
+  if (call.ttl_ms.value_or(0) < 0) {
+    return absl::OutOfRangeError(call.op == ClientOp::kTouch
+                                     ? "the touch's TTL is negative: say how long the values last from now on"
+                                     : "the value's TTL is negative: give how long it lasts, or 0 for never");
+  }
+  return CheckTtl(static_cast<uint64_t>(call.ttl_ms.value_or(0)));
+}
+
+void FillRequest(const Call& call, SteadyTime now, v1::Request* request) {
+  request->set_op(static_cast<v1::Op>(call.op));
+  if (call.bucket != "default") request->set_bucket(call.bucket);
+  request->set_key(call.key);
+  if (!call.context.empty()) request->set_context(call.context);
+  request->set_op_id_high(call.op_id.high);
+  request->set_op_id_low(call.op_id.low);
+  if (call.is_mutation()) {
+    if (!call.value.empty()) request->set_value(call.value);
+    request->set_retry(call.maybe_applied);
+    request->set_if_unchanged(call.if_unchanged);
+    request->set_expires_at_ms(call.expires_at_ms);
+    if (call.ttl_ms.has_value()) request->set_ttl_ms(static_cast<uint64_t>(*call.ttl_ms));
+  }
+  if (call.quorum.replicas != 0) request->set_quorum(call.quorum.replicas);
+  if (call.quorum.strict) request->set_mode(v1::QUORUM_MODE_STRICT);
+  request->set_asks_others(call.asks_others);
+  auto budget = std::chrono::duration_cast<std::chrono::microseconds>(ServerBudget(call.deadline - now)).count();
+  request->set_budget_us(static_cast<uint64_t>(std::max<int64_t>(budget, 1)));
+}
+
+absl::Status StatusOf(uint32_t code, const std::string& message) {
+  if (code == 0) return absl::OkStatus();
+  return absl::Status(code <= kCodeMax ? static_cast<absl::StatusCode>(code) : absl::StatusCode::kUnknown, message);
+}
+
+bool IsOutOfRoom(const v1::Reply& reply) {
+  return reply.code() == static_cast<uint32_t>(absl::StatusCode::kResourceExhausted) && reply.retry_after_ms() > 0;
+}
+
+Outcome OutcomeOf(const v1::Reply& reply) {
+  switch (reply.outcome()) {
+    case v1::OUTCOME_APPLIED:
+      return Outcome::kApplied;
+    case v1::OUTCOME_NOT_APPLIED:
+      return Outcome::kNotApplied;
+    case v1::OUTCOME_UNKNOWN:
+      return Outcome::kUnknown;
+    default:
+      return reply.code() == 0 ? Outcome::kApplied : Outcome::kUnknown;
+  }
+}
+
+std::vector<Expiry> ExpiriesOf(const google::protobuf::RepeatedField<int64_t>& list, int values) {
+  std::vector<Expiry> expiries;
+  if (list.size() != values) return expiries;
+  for (const int64_t at_ms : list) {
+    const Millis at(std::min(at_ms, kExpiresAtMsMax));
+    expiries.push_back(at_ms == 0 ? Expiry() : std::chrono::system_clock::time_point(at));
+  }
+  return expiries;
+}
+
+Expiry ReadTimeOf(int64_t now_ms) {
+  if (now_ms <= 0 || now_ms > kExpiresAtMsMax) return std::nullopt;
+  return std::chrono::system_clock::time_point(Millis(now_ms));
+}
+
+Facts FactsOf(const v1::Facts& wire, int attempts) {
+  Facts facts;
+  facts.state_version = wire.state_version();
+  facts.needed = wire.needed();
+  facts.answered = wire.answered();
+  facts.stale = wire.stale();
+  facts.primaries = wire.primaries();
+  facts.fallbacks = wire.fallbacks();
+  facts.durable = wire.durable();
+  facts.fallback_available = wire.fallback_available();
+  facts.coordinator = wire.coordinator();
+  facts.without_owner = wire.without_owner();
+  facts.attempts = attempts;
+  return facts;
+}
+
+ReadResult TakeReadResult(v1::Reply& reply, int attempts) {
+  ReadResult result;
+  result.values.reserve(reply.values_size());
+  for (std::string& value : *reply.mutable_values()) result.values.push_back(std::move(value));
+  result.expiries = ExpiriesOf(reply.expires_at_ms(), reply.values_size());
+  result.read_at = ReadTimeOf(reply.now_ms());
+  result.context = std::move(*reply.mutable_context());
+  result.facts = FactsOf(reply.facts(), attempts);
+  return result;
+}
+
+WriteResult TakeWriteResult(v1::Reply& reply, int attempts) {
+  WriteResult result;
+  result.status = StatusOf(reply);
+  result.outcome = OutcomeOf(reply);
+  result.context = std::move(*reply.mutable_context());
+  result.siblings = reply.siblings();
+  result.facts = FactsOf(reply.facts(), attempts);
+  return result;
+}
+
+}  // namespace henge::sdk

@@ -1,0 +1,85 @@
+#include "client/src/transport/channel.h"
+
+#include <arpa/inet.h>
+#include <grpcpp/create_channel.h>
+#include <grpcpp/support/channel_arguments.h>
+#include <netinet/in.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "client/src/calls/reconnect_pause.h"
+#include "core/base/limits.h"
+#include "core/base/status_macros.h"
+#include "platform/tls/credentials.h"
+
+namespace henge::sdk {
+namespace {
+
+constexpr SteadyDuration kFirstPause = std::chrono::milliseconds(100);
+constexpr SteadyDuration kLaterPause = std::chrono::milliseconds(200);
+constexpr int kResolveIntervalMs = 1000;
+// gRPC's own resolver asks DNS for IPv6 addresses even of names that /etc/hosts has. If the server is silent for so
+// long, the resolver uses what it has found. `henge` asks the C library instead (platform/net/name_lookup.h).
+constexpr int kResolveTimeMaxMs = 1500;
+
+int ToMs(SteadyDuration time) {
+  return static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
+}
+
+}  // namespace
+
+void Credentials::Show(grpc::ClientContext* context) const {
+  if (token != nullptr) context->AddMetadata("authorization", absl::StrCat("Bearer ", token->Get()));
+}
+
+absl::Status Credentials::Explain(absl::Status error) const {
+  return token == nullptr ? error : token->Explain(std::move(error));
+}
+
+absl::StatusOr<Credentials> CredentialsOf(const TlsOptions& tls, const std::string& token_file) {
+  Credentials credentials{.channel = nullptr, .token = nullptr, .tls = tls};
+  HENGE_ASSIGN_OR_RETURN(
+      credentials.channel,
+      MakeChannelCredentials({.certificate = tls.certificate, .key = tls.key, .authorities = tls.ca}));
+  if (!token_file.empty()) {
+    HENGE_ASSIGN_OR_RETURN(credentials.token, TokenSource::Open(token_file));
+  }
+  return credentials;
+}
+
+std::string DialTarget(const std::string& address) {
+  const std::string host = address.substr(0, address.rfind(':'));
+  in_addr ipv4{};
+  if (inet_pton(AF_INET, host.c_str(), &ipv4) == 1) return absl::StrCat("ipv4:", address);
+  const bool bracketed = host.size() > 2 && host.front() == '[' && host.back() == ']';
+  in6_addr ipv6{};
+  if (bracketed && inet_pton(AF_INET6, host.substr(1, host.size() - 2).c_str(), &ipv6) == 1) {
+    return absl::StrCat("ipv6:", address);
+  }
+  return address;
+}
+
+std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, SteadyDuration connect_timeout,
+                                           const Credentials& credentials, AfterFailure then) {
+  const bool dials = then == AfterFailure::kDials;
+  grpc::ChannelArguments arguments;
+  arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, ToMs(dials ? kFirstPause : kReconnectPauseMax));
+  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, ToMs(dials ? kLaterPause : kReconnectPauseMax));
+  // The time limit of one attempt to connect is this or the present pause, whichever is longer.
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, std::max(ToMs(connect_timeout), 1));
+  arguments.SetInt(GRPC_ARG_DNS_ARES_QUERY_TIMEOUT_MS, kResolveTimeMaxMs);
+  // A node that has moved is found soon: its name is looked up again.
+  arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, kResolveIntervalMs);
+  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+  // Nodes are reached directly; a proxy in the environment is meant for the web.
+  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  // The SDK's retries choose another node; gRPC's own can't.
+  arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
+  arguments.SetMaxReceiveMessageSize(static_cast<int>(kPeerFrameBytesMax));
+  arguments.SetMaxSendMessageSize(static_cast<int>(kPeerFrameBytesMax));
+  return grpc::CreateCustomChannel(DialTarget(address), credentials.channel, arguments);
+}
+
+}  // namespace henge::sdk

@@ -1,0 +1,48 @@
+// The gRPC channel to one node, with the settings that every stream and call of the SDK runs under.
+#pragma once
+
+#include <grpcpp/channel.h>
+#include <grpcpp/client_context.h>
+#include <grpcpp/security/credentials.h>
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "client/src/calls/steady_time.h"
+#include "client/src/transport/token_source.h"
+#include "henge/tls.h"
+
+namespace henge::sdk {
+
+// By what a client knows the nodes, and they know the client. All channels of a client share it. Thread-safe.
+struct Credentials {
+  std::shared_ptr<grpc::ChannelCredentials> channel;
+  std::shared_ptr<TokenSource> token;  // null: none
+  TlsOptions tls;                      // the files of `channel`
+
+  // Shows the client's token in a call or a stream.
+  void Show(grpc::ClientContext* context) const;
+  // As TokenSource::Explain.
+  absl::Status Explain(absl::Status error) const;
+};
+
+// An error names the file that can't be used.
+absl::StatusOr<Credentials> CredentialsOf(const TlsOptions& tls, const std::string& token_file);
+
+// The behaviour of a channel after it could not connect.
+enum class AfterFailure : uint8_t {
+  kDials,  // again and again, several times a second
+  kWaits,  // for ChannelResetConnectionBackoff(); without that it dials every few seconds
+};
+
+// What gRPC dials for "host:port". After a failure gRPC looks a name up again. Version 1.51 then also sets up TLS anew,
+// with all certificates. An IP address needs no look-up.
+std::string DialTarget(const std::string& address);
+
+// Doesn't connect yet. Two channels never share a connection, so that two clients of one process fail independently.
+std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, SteadyDuration connect_timeout,
+                                           const Credentials& credentials, AfterFailure then);
+
+}  // namespace henge::sdk

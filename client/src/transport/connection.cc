@@ -1,0 +1,390 @@
+#include "client/src/transport/connection.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "client/src/calls/reconnect_pause.h"
+#include "client/src/calls/retry_policy.h"
+#include "client/src/calls/wire.h"
+#include "client/src/transport/channel.h"
+#include "core/base/limits.h"
+#include "core/model/messages/cluster_header.h"
+#include "core/model/messages/frame_size.h"
+
+namespace henge::sdk {
+namespace {
+
+constexpr int kFrameRequests = kBatchItemsMax;
+// The greatest size of a request without its key, value, context and bucket.
+constexpr size_t kRequestOverheadBytes = 160;
+// Larger frames are freed after use, not kept.
+constexpr size_t kSpareFrameBytes = size_t{256} << 10;
+constexpr size_t kSpareFrames = 2;
+
+// How often a connection that waits looks around. While no other node is connected, it dials each time, since calls
+// wait for the first node that is back.
+constexpr SteadyDuration kReconnectLookMax = std::chrono::milliseconds(200);
+constexpr SteadyDuration kAvoidance = std::chrono::milliseconds(100);
+// A struck node gets one trial call per interval, which waits this long for an answer.
+constexpr SteadyDuration kTrialInterval = std::chrono::milliseconds(1000);
+constexpr SteadyDuration kTrialPatience = std::chrono::milliseconds(100);
+// This many failures in a row, without a success, strike a node. A single call may fail because of its own key.
+constexpr int kFailuresToStrike = 3;
+// Calls that wait for room are looked at this often.
+constexpr SteadyDuration kWaitingLook = std::chrono::milliseconds(20);
+// How late the answer to a call that has expired may come before the node counts as gone.
+constexpr SteadyDuration kLateAnswerTime = std::chrono::milliseconds(200);
+
+}  // namespace
+
+Connection::Connection(IoLoop& loop, CallSink& sink, RandomIds& random, std::string address,
+                       const ClientOptions& options, const Credentials& credentials)
+    : loop_(loop),
+      sink_(sink),
+      random_(random),
+      address_(std::move(address)),
+      connect_timeout_(options.connect_timeout),
+      patience_(options.retry.patience > Millis(0) ? SteadyDuration(options.retry.patience) : SteadyDuration::max()),
+      credentials_(credentials),
+      channel_(MakeChannel(address_, options.connect_timeout, credentials_, AfterFailure::kWaits)),
+      kv_(v1::Kv::NewStub(channel_)),
+      admin_(v1::Admin::NewStub(channel_)) {}
+
+void Connection::Start(ClusterId origin) {
+  if (std::exchange(started_, true)) return;
+  cluster_ = ClusterHeaderValue(origin);
+  loop_.Post([self = shared_from_this()] {
+    self->loop_.AddSweepable(self);
+    self->Connect();
+  });
+}
+
+void Connection::Dial() { grpc::experimental::ChannelResetConnectionBackoff(channel_.get()); }
+
+bool Connection::IsDialled() const { return channel_->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_READY; }
+
+// While gRPC dials after a failure, it fails the session at once. Reconnect() sees when it has succeeded.
+void Connection::Connect() {
+  dials_ = !IsDialled();
+  Dial();
+  std::lock_guard lock(mutex_);
+  if (closed_ || session_ != nullptr) return;
+  session_ = Session::Start(loop_, *kv_, shared_from_this(), cluster_, credentials_, connect_timeout_);
+}
+
+void Connection::Close() {
+  std::lock_guard lock(mutex_);
+  closed_ = true;
+  open_ = false;
+  ready_.store(false, std::memory_order_release);
+  if (session_ != nullptr) session_->Cancel();
+}
+
+absl::Status Connection::last_error() const {
+  std::lock_guard lock(mutex_);
+  return last_error_;
+}
+
+std::string Connection::foreign_cluster() const {
+  std::lock_guard lock(mutex_);
+  return foreign_cluster_;
+}
+
+void Connection::Introduce(grpc::ClientContext* context) const {
+  context->AddMetadata(kClusterHeader, cluster_);
+  ShowToken(context);
+}
+
+void Connection::Avoid(SteadyTime now) {
+  avoid_until_.store((now + kAvoidance).time_since_epoch().count(), std::memory_order_relaxed);
+}
+
+bool Connection::Admits(SteadyTime now) {
+  SteadyTime::rep until = avoid_until_.load(std::memory_order_relaxed);
+  if (now.time_since_epoch().count() < until) return false;
+  if (!struck_.load(std::memory_order_relaxed)) return true;
+  // One caller wins the trial call; the others choose another node.
+  return avoid_until_.compare_exchange_strong(until, (now + kTrialInterval).time_since_epoch().count());
+}
+
+bool Connection::Serves(SteadyTime now) const {
+  return ready() && !struck_.load(std::memory_order_relaxed) &&
+         now.time_since_epoch().count() >= avoid_until_.load(std::memory_order_relaxed);
+}
+
+SteadyDuration Connection::Patience(const Call& call) const {
+  if (patience_ == SteadyDuration::max()) return patience_;
+  const SteadyDuration first =
+      struck_.load(std::memory_order_relaxed) ? std::min(patience_, kTrialPatience) : patience_;
+  return first * (int64_t{1} << std::min(call.moves, kPatienceDoublingsMax));
+}
+
+bool Connection::Useless(SteadyTime now, SteadyDuration patience) const {
+  return patience != SteadyDuration::max() && succeeded_at_ <= now - patience;
+}
+
+void Connection::Strike(SteadyTime now) {
+  struck_.store(true, std::memory_order_relaxed);
+  avoid_until_.store((now + kTrialInterval).time_since_epoch().count(), std::memory_order_relaxed);
+}
+
+void Connection::NoteSuccess() {
+  succeeded_at_ = heard_at_;
+  failed_calls_ = 0;
+  if (!struck_.load(std::memory_order_relaxed)) return;
+  struck_.store(false, std::memory_order_relaxed);
+  avoid_until_.store(SteadyTime::min().time_since_epoch().count(), std::memory_order_relaxed);
+}
+
+void Connection::NoteFailure(SteadyTime now) {
+  if (++failed_calls_ >= kFailuresToStrike && Useless(now, patience_)) Strike(now);
+}
+
+void Connection::NoteAnswer(SteadyTime now) {
+  heard_at_ = now;
+  NoteSuccess();
+}
+
+void Connection::NoteSilence(SteadyTime now) {
+  if (Useless(now, patience_)) Strike(now);
+}
+
+bool Connection::Send(CallPtr& call, SteadyTime now, When when) {
+  SteadyTime due;
+  bool sweep_sooner = false;
+  {
+    std::lock_guard lock(mutex_);
+    if (!open_) return false;
+    due = lanes_.Enter(call, now) ? Transmit(std::move(call), now) : now + kWaitingLook;
+    if (due < sweep_at_) {
+      sweep_at_ = due;
+      sweep_sooner = true;
+    }
+  }
+  if (sweep_sooner) loop_.SweepAt(due);
+  if (loop_.InLoop()) {
+    if (!dirty_) loop_.MarkDirty(shared_from_this());
+    dirty_ = true;
+  } else if (when == When::kNow) {
+    Flush();
+  }
+  return true;
+}
+
+SteadyTime Connection::Transmit(CallPtr call, SteadyTime now) {
+  const SteadyDuration patience = Patience(*call);
+  const SteadyTime due = call->deadline - now > patience ? now + patience : call->deadline;
+  v1::Request* request = AddRequest(call->bytes() + call->bucket.size() + kRequestOverheadBytes);
+  FillRequest(*call, now, request);
+  if (call->is_mutation()) {
+    const std::optional<MonotonicTime> until = node_clock_.At(MonotonicTime(due.time_since_epoch()));
+    if (until.has_value()) request->set_valid_until_us(TimeToWire(*until));
+    call->valid_until = due;
+  }
+  call->since = now;
+  request->set_id(in_flight_.Insert(std::move(call), due, now));
+  return due;
+}
+
+// On the loop's thread.
+void Connection::TransmitWaiting(SteadyTime now) {
+  bool some = false;
+  while (CallPtr call = lanes_.Next(now)) {
+    sweep_at_ = std::min(sweep_at_, Transmit(std::move(call), now));
+    some = true;
+  }
+  if (!some || dirty_) return;
+  dirty_ = true;
+  loop_.MarkDirty(shared_from_this());
+}
+
+// Takes the waiting calls that can't be sent here in time, or all if the node serves nobody.
+void Connection::TakeStuck(SteadyTime now, std::vector<CallPtr>* stuck) {
+  const bool useless = Useless(now, patience_);
+  const auto is_stuck = [&](const Call& call) {
+    return call.deadline <= now || (useless && now - call.since > patience_);
+  };
+  lanes_.TakeWaiting(is_stuck, stuck);
+}
+
+v1::Request* Connection::AddRequest(size_t bytes) {
+  bool room = !gathering_.empty() && FitsBeside(gathering_.back()->bytes, bytes) &&
+              gathering_.back()->message.requests_size() < kFrameRequests;
+  if (!room) {
+    if (spare_.empty()) spare_.push_back(std::make_unique<Frame>());
+    gathering_.push_back(std::move(spare_.back()));
+    spare_.pop_back();
+  }
+  gathering_.back()->bytes += bytes;
+  return gathering_.back()->message.add_requests();
+}
+
+void Connection::Flush() {
+  Session* session;
+  std::unique_ptr<Frame> frame;
+  if (loop_.InLoop()) dirty_ = false;
+  {
+    std::lock_guard lock(mutex_);
+    if (!open_ || gathering_.empty()) return;
+    if (writing_) {
+      flush_again_ = true;
+      return;
+    }
+    writing_ = true;
+    frame = std::move(gathering_.front());
+    gathering_.pop_front();
+    flush_again_ = !gathering_.empty();
+    session = session_;
+    session->HoldForWrite();
+  }
+  session->Write(frame->message);
+  Retire(std::move(frame));
+}
+
+// Keeps the frame, as its strings keep their storage for the next calls.
+void Connection::Retire(std::unique_ptr<Frame> frame) {
+  if (frame->bytes > kSpareFrameBytes) return;
+  frame->message.Clear();
+  frame->bytes = 0;
+  std::lock_guard lock(mutex_);
+  if (spare_.size() < kSpareFrames) spare_.push_back(std::move(frame));
+}
+
+void Connection::OnReady(Session& session) {
+  const MonotonicTime now(SteadyClock::now().time_since_epoch());
+  {
+    std::lock_guard lock(mutex_);
+    if (closed_) return;
+    open_ = true;
+    node_clock_ = {};  // it may be another process
+    if (session.node_time_us() != 0) node_clock_.Hear(TimeFromWire(session.node_time_us()), now);
+    last_error_ = absl::OkStatus();
+    foreign_cluster_.clear();
+    ready_.store(true, std::memory_order_release);
+  }
+  tried_.store(true, std::memory_order_release);
+  sink_.OnReadiness();
+}
+
+void Connection::OnWritten(Session& session) {
+  std::lock_guard lock(mutex_);
+  if (&session != session_) return;
+  writing_ = false;
+  // Otherwise somebody still adds calls, and flushes after the last one.
+  if (!flush_again_ || dirty_) return;
+  dirty_ = true;
+  loop_.MarkDirty(shared_from_this());
+}
+
+void Connection::OnFrame(Session&, v1::ServerFrame& frame) {
+  heard_at_ = SteadyClock::now();
+  give_up_at_ = SteadyTime::max();
+  failures_ = 0;
+  {
+    std::lock_guard lock(mutex_);
+    if (frame.time_us() != 0) {
+      node_clock_.Hear(TimeFromWire(frame.time_us()), MonotonicTime(heard_at_.time_since_epoch()));
+    }
+    for (const v1::Reply& reply : frame.replies()) {
+      taken_.push_back(in_flight_.Take(reply.id()));
+      if (taken_.back() != nullptr) lanes_.OnReply(*taken_.back(), reply, heard_at_);
+    }
+    TransmitWaiting(heard_at_);
+  }
+  for (int i = 0; i < frame.replies_size(); ++i) {
+    // Null if the call's deadline came first.
+    if (taken_[i] != nullptr) sink_.OnReply(std::move(taken_[i]), *this, *frame.mutable_replies(i));
+  }
+  taken_.clear();
+  if (frame.state_version() != 0) sink_.OnStateVersion(frame.state_version());
+}
+
+void Connection::OnEnded(Session& session, absl::Status why) {
+  std::vector<CallPtr> lost;
+  std::vector<CallPtr> unsent;
+  absl::Status error = absl::UnavailableError(absl::StrCat(address_, ": ", why.message()));
+  {
+    std::lock_guard lock(mutex_);
+    session_ = nullptr;
+    open_ = false;
+    ready_.store(false, std::memory_order_release);
+    writing_ = false;
+    flush_again_ = false;
+    gathering_.clear();
+    in_flight_.TakeAll(&lost);
+    lanes_.OnAllEnded(&unsent);
+    foreign_cluster_ = session.foreign_cluster();
+    sweep_at_ = SteadyTime::max();
+    last_error_ = error;
+  }
+  tried_.store(true, std::memory_order_release);
+  give_up_at_ = SteadyTime::max();
+  ++failures_;
+  Reconnect(SteadyClock::now() + ReconnectPause(failures_, random_.Next()));
+  sink_.OnReadiness();
+  for (CallPtr& call : lost) sink_.OnLost(std::move(call), *this, error);
+  for (CallPtr& call : unsent) sink_.OnUnsent(std::move(call), *this);
+}
+
+void Connection::Reconnect(SteadyTime due) {
+  {
+    std::lock_guard lock(mutex_);
+    if (closed_) return;
+  }
+  constexpr SteadyDuration kHalf = kReconnectLookMax / 2;
+  const SteadyDuration pause = kHalf + SteadyDuration(random_.Next() % static_cast<uint64_t>(kHalf.count()));
+  loop_.RunAt(std::min(due, SteadyClock::now() + pause), [self = shared_from_this(), due] {
+    const bool is_back = self->dials_ && self->IsDialled();
+    if (SteadyClock::now() < due && !is_back && self->sink_.HasOther(*self)) return self->Reconnect(due);
+    self->Connect();
+  });
+}
+
+SteadyTime Connection::Sweep(SteadyTime now) {
+  std::vector<CallPtr> due;
+  std::vector<CallPtr> stuck;
+  SteadyTime next;
+  bool late = false;
+  const bool has_other = sink_.HasOther(*this);
+  const auto keep = [&](const Call& call) {
+    const SteadyDuration patience = Patience(call);
+    if (call.deadline <= now || patience == SteadyDuration::max()) return call.deadline;
+    // While other calls succeed here, the call is slow, not the node.
+    if (!Useless(now, patience)) return std::min(call.deadline, succeeded_at_ + patience);
+    if (!has_other) return std::min(call.deadline, now + patience);
+    late = true;
+    return now;
+  };
+  {
+    std::lock_guard lock(mutex_);
+    if (sweep_at_ > now) return sweep_at_;
+    SteadyTime oldest_sent;
+    sweep_at_ = in_flight_.TakeDue(now, keep, &due, &oldest_sent);
+    for (const CallPtr& call : due) lanes_.OnEnded(*call);
+    TakeStuck(now, &stuck);
+    TransmitWaiting(now);
+    if (lanes_.AnyWaits()) sweep_at_ = std::min(sweep_at_, now + kWaitingLook);
+    const bool expired = std::any_of(due.begin(), due.end(), [now](const CallPtr& c) { return c->deadline <= now; });
+    // A node that has sent nothing since these calls counts as gone: its other calls are retried elsewhere.
+    if (expired && heard_at_ < oldest_sent) give_up_at_ = std::min(give_up_at_, now + kLateAnswerTime);
+    if (give_up_at_ <= now) {
+      give_up_at_ = SteadyTime::max();
+      if (session_ != nullptr) session_->Cancel();
+    }
+    sweep_at_ = std::min(sweep_at_, give_up_at_);
+    next = sweep_at_;
+  }
+  if (late) Strike(now);
+  for (CallPtr& call : due) {
+    if (call->deadline <= now) {
+      sink_.OnExpired(std::move(call), *this);
+    } else {
+      sink_.OnLate(std::move(call), *this);
+    }
+  }
+  for (CallPtr& call : stuck) sink_.OnUnsent(std::move(call), *this);
+  return next;
+}
+
+}  // namespace henge::sdk

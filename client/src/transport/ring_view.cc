@@ -1,0 +1,80 @@
+#include "client/src/transport/ring_view.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/model/ring/slot.h"
+
+namespace henge::sdk {
+namespace {
+
+bool WasTried(const Call& call, const Connection* connection) {
+  return std::find(call.tried.begin(), call.tried.end(), connection) != call.tried.end();
+}
+
+// A result of true may count as the trial call of a struck node, so the call must then go there.
+bool IsFresh(const Call& call, Connection* connection, SteadyTime now) {
+  return connection->ready() && !WasTried(call, connection) && connection->Admits(now);
+}
+
+}  // namespace
+
+RingView::RingView(RingPtr ring, std::vector<std::shared_ptr<Connection>> all)
+    : ring_(std::move(ring)), all_(std::move(all)) {
+  if (ring_ == nullptr) return;
+  for (const Member& member : ring_->state().members) {
+    auto at = std::find_if(all_.begin(), all_.end(),
+                           [&](const auto& connection) { return connection->address() == member.client_address; });
+    if (at != all_.end()) by_member_[member.id] = at->get();
+  }
+}
+
+Connection* RingView::FindMember(MemberId member) const {
+  auto it = by_member_.find(member);
+  return it == by_member_.end() ? nullptr : it->second;
+}
+
+Connection* RingView::Find(PartitionId partition, absl::FunctionRef<bool(Connection*)> fits) const {
+  if (ring_ != nullptr) {
+    for (MemberId owner : ring_->Owners(partition)) {
+      Connection* connection = FindMember(owner);
+      if (connection != nullptr && fits(connection)) return connection;
+    }
+  }
+  // The partition spreads the keys over the other nodes.
+  for (size_t i = 0; i < all_.size(); ++i) {
+    Connection* connection = all_[(partition.value() + i) % all_.size()].get();
+    if (fits(connection)) return connection;
+  }
+  return nullptr;
+}
+
+Connection* RingView::Choose(Call& call, SteadyTime now) const {
+  const PartitionId partition = PartitionOf(call.key);
+  const auto fresh = [&](Connection* connection) { return IsFresh(call, connection, now); };
+  if (Connection* connection = Find(partition, fresh)) return connection;
+  if (call.tried_last != nullptr) {
+    call.tried.fill(call.tried_last);
+    if (Connection* connection = Find(partition, fresh)) return connection;
+  }
+  const auto other = [&](Connection* connection) { return connection->ready() && connection != call.tried_last; };
+  if (Connection* connection = Find(partition, other)) return connection;
+  return Find(partition, [](Connection* connection) { return connection->ready(); });
+}
+
+bool RingView::HasOther(const Connection& than) const {
+  return std::any_of(all_.begin(), all_.end(),
+                     [&than](const auto& connection) { return connection.get() != &than && connection->ready(); });
+}
+
+std::vector<std::string> RingView::OwnersNotConnected(std::string_view key) const {
+  std::vector<std::string> names;
+  if (ring_ == nullptr) return names;
+  for (MemberId owner : ring_->Owners(PartitionOf(key))) {
+    const Connection* connection = FindMember(owner);
+    if (connection != nullptr && !connection->ready()) names.push_back(ring_->state().NameOf(owner));
+  }
+  return names;
+}
+
+}  // namespace henge::sdk

@@ -1,0 +1,46 @@
+// Routes calls: an immutable snapshot of the ring, with the connection to each member.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
+#include "client/src/transport/connection.h"
+#include "core/model/ring/ring.h"
+
+namespace henge::sdk {
+
+class RingView {
+ public:
+  // `all` are the connections to the ring's members and to other endpoints. Without a ring, any of them serves any key.
+  RingView(RingPtr ring, std::vector<std::shared_ptr<Connection>> all);
+
+  // Chooses the node for a call: the first owner of its key that is connected, takes calls and wasn't tried; else any
+  // such node. If there is none, a new round begins, in which only the last node counts as tried. At last it is any
+  // connected node. Null if no node is connected.
+  Connection* Choose(Call& call, SteadyTime now) const;
+  // Whether any node but `than` is connected.
+  bool HasOther(const Connection& than) const;
+  // The names of the owners of `key` whose connection is down, in preference order.
+  std::vector<std::string> OwnersNotConnected(std::string_view key) const;
+
+  const RingPtr& ring() const { return ring_; }
+  uint64_t version() const { return ring_ == nullptr ? 0 : ring_->version().value(); }
+  const std::vector<std::shared_ptr<Connection>>& all() const { return all_; }
+
+ private:
+  Connection* FindMember(MemberId member) const;
+  // The first node for which `fits` is true: owners first, in preference order. Null if there is none.
+  Connection* Find(PartitionId partition, absl::FunctionRef<bool(Connection*)> fits) const;
+
+  const RingPtr ring_;
+  const std::vector<std::shared_ptr<Connection>> all_;
+  absl::flat_hash_map<MemberId, Connection*> by_member_;
+};
+
+using RingViewPtr = std::shared_ptr<const RingView>;
+
+}  // namespace henge::sdk

@@ -1,0 +1,225 @@
+#include "client/src/transport/topology.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "client/src/transport/other_cluster.h"
+#include "client/src/transport/unary.h"
+#include "core/base/hash.h"
+
+namespace henge::sdk {
+namespace {
+
+constexpr SteadyDuration kFetchTimeout = std::chrono::seconds(2);
+constexpr SteadyDuration kFetchAgain = std::chrono::milliseconds(50);
+// If Bootstrap can't connect to a node, it asks again after this pause: the node may be starting.
+constexpr SteadyDuration kAskAgain = std::chrono::milliseconds(200);
+// How long Bootstrap waits for members beyond the first.
+constexpr SteadyDuration kSettleTime = std::chrono::milliseconds(250);
+
+// The results of Bootstrap's fetches. They outlive Bootstrap if one comes late.
+struct Fetches {
+  std::mutex mutex;
+  std::condition_variable changed;
+  size_t left;
+  bool success = false;
+  absl::StatusCode refusal = absl::StatusCode::kOk;  // of a node that answered, but doesn't serve this client
+  std::vector<std::string> errors;
+};
+
+}  // namespace
+
+Topology::Topology(IoLoop& loop, const std::vector<std::string>& endpoints, bool endpoints_only,
+                   NodePool::Factory factory)
+    : loop_(loop), endpoints_(endpoints), endpoints_only_(endpoints_only), pool_(endpoints_, std::move(factory)) {}
+
+absl::Status Topology::Bootstrap(SteadyDuration timeout, ClusterId origin) {
+  origin_ = origin;  // no other thread has a state to install yet
+  SteadyTime deadline = SteadyClock::now() + timeout;
+  pool_.Begin();
+  auto endpoints = pool_.All();
+  {
+    std::lock_guard lock(mutex_);
+    view_ = std::make_shared<RingView>(nullptr, endpoints);
+  }
+  auto fetches = std::make_shared<Fetches>();
+  fetches->left = endpoints.size();
+  for (const auto& endpoint : endpoints) {
+    auto ended = [fetches, address = endpoint->address()](const absl::Status& status) {
+      std::lock_guard lock(fetches->mutex);
+      --fetches->left;
+      if (status.ok())
+        fetches->success = true;
+      else
+        fetches->errors.push_back(absl::StrCat(address, ": ", status.message()));
+      if (absl::IsUnauthenticated(status) || absl::IsPermissionDenied(status) || absl::IsFailedPrecondition(status)) {
+        fetches->refusal = status.code();
+      }
+      fetches->changed.notify_all();
+    };
+    FetchFirst(endpoint, deadline, ended);
+  }
+  {
+    std::unique_lock lock(fetches->mutex);
+    fetches->changed.wait(lock, [&] { return fetches->success || fetches->left == 0; });
+    if (!fetches->success && fetches->refusal != absl::StatusCode::kOk) {
+      return absl::Status(fetches->refusal, absl::StrJoin(fetches->errors, "; "));
+    }
+    if (!fetches->success) {
+      const std::string errors = absl::StrJoin(fetches->errors, "; ");
+      return absl::UnavailableError(absl::StrCat("no node of the cluster can be reached: ", errors,
+                                                 endpoints.front()->AdviceOn(errors),
+                                                 ". Is henged running there, and is this its client port?"));
+    }
+  }
+  auto settled = [this] {
+    const auto& all = view_->all();
+    return std::all_of(all.begin(), all.end(), [](const auto& connection) { return connection->tried(); });
+  };
+  auto some_ready = [this] {
+    const auto& all = view_->all();
+    return std::any_of(all.begin(), all.end(), [](const auto& connection) { return connection->ready(); });
+  };
+  std::unique_lock lock(mutex_);
+  changed_.wait_until(lock, std::min(deadline, SteadyClock::now() + kSettleTime), settled);
+  changed_.wait_until(lock, deadline, [&] { return some_ready() || settled(); });
+  // If all attempts failed at once, the connections try again soon.
+  changed_.wait_until(lock, std::min(deadline, SteadyClock::now() + 2 * kSettleTime), some_ready);
+  lock.unlock();
+  return origin == ClusterId() ? CheckEndpoints() : absl::OkStatus();
+}
+
+absl::Status Topology::CheckEndpoints() const {
+  for (const std::string& endpoint : endpoints_) {
+    const auto connection = pool_.Find(endpoint);
+    if (connection == nullptr || connection->foreign_cluster().empty()) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("the endpoints belong to two clusters: ", connection->last_error().message(),
+                     ". Name nodes of one cluster only"));
+  }
+  return absl::OkStatus();
+}
+
+void Topology::Close() {
+  pool_.Close();
+  std::lock_guard lock(mutex_);
+  closed_ = true;
+}
+
+bool Topology::Closed() const {
+  std::lock_guard lock(mutex_);
+  return closed_;
+}
+
+RingViewPtr Topology::view() const {
+  std::lock_guard lock(mutex_);
+  return view_;
+}
+
+void Topology::OnReadiness() {
+  std::lock_guard lock(mutex_);
+  changed_.notify_all();
+}
+
+void Topology::OnStateVersion(uint64_t version) {
+  if (version <= version_.load(std::memory_order_relaxed)) return;
+  uint64_t wanted = version_wanted_.load();
+  while (wanted < version && !version_wanted_.compare_exchange_weak(wanted, version)) continue;
+  if (!fetching_.exchange(true)) FetchNewer();
+}
+
+void Topology::FetchFirst(std::shared_ptr<Connection> from, SteadyTime deadline,
+                          std::function<void(absl::Status)> done) {
+  Fetch(from, deadline - SteadyClock::now(), [this, from, deadline, done](absl::Status status) {
+    const SteadyTime again = SteadyClock::now() + kAskAgain;
+    const bool learned = view()->ring() != nullptr;  // from another endpoint
+    if (!absl::IsUnavailable(status) || again >= deadline || learned) return done(std::move(status));
+    from->Dial();  // now, since a call fails at once while gRPC dials after a failure
+    loop_.RunAt(again, [this, from, deadline, done] {
+      if (Closed()) return done(absl::CancelledError("the client was closed"));
+      FetchFirst(from, deadline, done);
+    });
+  });
+}
+
+void Topology::FetchNewer() {
+  Fetch(AnyNode(), kFetchTimeout, [this](absl::Status status) {
+    fetching_.store(false);
+    if (version_.load() >= version_wanted_.load() || Closed()) return;
+    // That node doesn't have the version yet, or failed: ask another one.
+    SteadyDuration pause = status.ok() ? kFetchAgain : 4 * kFetchAgain;
+    loop_.RunAt(SteadyClock::now() + pause, [this] { OnStateVersion(version_wanted_.load()); });
+  });
+}
+
+void Topology::Fetch(const std::shared_ptr<Connection>& from, SteadyDuration timeout,
+                     absl::AnyInvocable<void(absl::Status)> done) {
+  from->Dial();
+  UnaryCall<v1::ClusterStateReply>::Run(
+      loop_, timeout,
+      [&](grpc::ClientContext* context, grpc::CompletionQueue* cq) {
+        from->ShowToken(context);
+        return from->admin().AsyncGetClusterState(context, v1::ClusterStateRequest(), cq);
+      },
+      [this, done = std::move(done)](absl::Status status, v1::ClusterStateReply& reply) mutable {
+        if (status.ok()) status = Install(reply.state());
+        done(std::move(status));
+      });
+}
+
+absl::Status Topology::Install(const std::string& encoded) {
+  auto state = ClusterState::Decode(encoded);
+  if (!state.ok()) {
+    return absl::InternalError(absl::StrCat("it sent a cluster state that this client can't read (",
+                                            state.status().message(), "): use a client of its version"));
+  }
+  std::lock_guard install_lock(install_mutex_);
+  RingViewPtr current = view();
+  if (origin_ != ClusterId() && origin_ != state->origin()) return OtherCluster(state->origin(), origin_);
+  if (state->version.value() <= current->version()) return absl::OkStatus();
+  origin_ = state->origin();
+  std::vector<std::string> addresses;
+  for (const Member& member : state->members) {
+    if (!endpoints_only_) addresses.push_back(member.client_address);
+  }
+  pool_.Reconcile(addresses, origin_);
+  const uint64_t digest = Hash64(encoded);
+  auto next = std::make_shared<RingView>(std::make_shared<const Ring>(*std::move(state), digest), pool_.All());
+  version_.store(next->version());
+  std::lock_guard lock(mutex_);
+  view_ = std::move(next);
+  changed_.notify_all();
+  return absl::OkStatus();
+}
+
+std::shared_ptr<Connection> Topology::AnyNode() {
+  RingViewPtr current = view();
+  const auto& all = current->all();
+  const size_t start = next_node_.fetch_add(1, std::memory_order_relaxed);
+  const auto find = [&](auto fits) -> std::shared_ptr<Connection> {
+    for (size_t i = 0; i < all.size(); ++i) {
+      const auto& connection = all[(start + i) % all.size()];
+      if (fits(*connection)) return connection;
+    }
+    return nullptr;
+  };
+  const SteadyTime now = SteadyClock::now();
+  if (auto node = find([now](const Connection& c) { return c.Serves(now); })) return node;
+  if (auto node = find([](Connection& c) { return c.ready(); })) return node;
+  if (auto node = find([](Connection& c) { return c.foreign_cluster().empty(); })) return node;
+  return all[start % all.size()];
+}
+
+std::string Topology::WhyNone() const {
+  std::vector<std::string> reasons;
+  for (const auto& connection : view()->all()) {
+    absl::Status why = connection->last_error();
+    reasons.push_back(why.ok() ? absl::StrCat(connection->address(), ": connecting") : std::string(why.message()));
+  }
+  const std::string joined = absl::StrJoin(reasons, "; ");
+  return absl::StrCat(joined, view()->all().front()->AdviceOn(joined));
+}
+
+}  // namespace henge::sdk

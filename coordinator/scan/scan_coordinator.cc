@@ -1,0 +1,344 @@
+#include "coordinator/scan/scan_coordinator.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "coordinator/pacing/patience.h"
+#include "coordinator/replies.h"
+#include "core/base/limits.h"
+#include "core/base/status_macros.h"
+#include "core/model/messages/seek_message.h"
+#include "core/model/ring/bucket_changes.h"
+#include "core/model/versions/read_edge.h"
+#include "core/runtime/timer_await.h"
+
+namespace henge {
+namespace {
+
+// One owner that hangs may cost this much of a scan, and this share of the time left.
+constexpr Duration kAttemptTimeMax = std::chrono::seconds(2);
+constexpr int kAttemptShare = 3;
+// For so long an owner that failed is asked last.
+constexpr Duration kFailureHolds = std::chrono::seconds(10);
+
+// After so many partitions without a record for the scan, it asks where the next one is; also after the first
+// partition.
+constexpr size_t kEmptyMin = 16;
+
+// How many owners of `partition` must answer. `quorum` 0: a majority.
+size_t NeededOf(const Ring& ring, PartitionId partition, uint32_t quorum) {
+  return quorum > 0 ? quorum : ring.Owners(partition).size() / 2 + 1;
+}
+
+// The greatest answer of the owners of `partition`. A page holds a record at least, however few bytes the client asks
+// for.
+size_t AnswerBytesMax(const Ring& ring, PartitionId partition, uint32_t quorum, uint32_t bytes_max) {
+  return NeededOf(ring, partition, quorum) * std::max<size_t>(bytes_max, kValueBytesMax);
+}
+
+// How many partitions to read next, after `partitions` have held `bytes`: as many as `room` bytes probably hold. At
+// most twice as many, because the next ones may hold more.
+int NextWindow(size_t partitions, size_t bytes, size_t room, int window_max) {
+  const size_t fit = bytes == 0 ? partitions * 2 : std::min(partitions * 2, room * partitions / bytes);
+  return static_cast<int>(std::clamp<size_t>(fit, 1, static_cast<size_t>(window_max)));
+}
+
+// Raises `era` to the newest one of the pages. Returns whether it rose, and a page has an older one.
+bool RaiseEra(const std::vector<std::pair<MemberId, PeerReply>>& pages, Era* era) {
+  const Era asked = *era;
+  for (const auto& [member, page] : pages) *era = std::max(*era, std::get<ScanReply>(page).era);
+  return *era > asked && std::any_of(pages.begin(), pages.end(),
+                                     [era](const auto& page) { return std::get<ScanReply>(page.second).era < *era; });
+}
+
+bool HasPrefix(std::string_view key, std::string_view prefix) { return key.substr(0, prefix.size()) == prefix; }
+
+}  // namespace
+
+struct ScanCoordinator::Scan {
+  BucketId bucket;
+  ScanCursor cursor;
+  std::string prefix;
+  uint32_t bytes_max = 0;
+  uint32_t quorum = 0;  // 0 = a majority
+  bool patient = false;
+  bool strict = false;
+  MonotonicTime deadline;
+};
+
+ScanCoordinator::ScanCoordinator(ScanSettings options, MemberId self, Clock& clock, Executor& loop,
+                                 ReplicaCaller& replicas, RingPtr ring)
+    : options_(options), self_(self), clock_(clock), loop_(loop), replicas_(replicas), ring_(std::move(ring)) {}
+
+void ScanCoordinator::Run(ScanQuery query, Done done) {
+  absl::StatusOr<Scan> scan = Check(std::move(query));
+  if (!scan.ok()) return done(scan.status());
+  ++scans_;
+  tasks_.Spawn(Serve(*std::move(scan), std::move(done)));
+}
+
+void ScanCoordinator::Drain(Closure idle) {
+  draining_ = true;
+  if (scans_ == 0) return idle();
+  idle_ = std::move(idle);
+}
+
+absl::StatusOr<ScanCoordinator::Scan> ScanCoordinator::Check(ScanQuery query) const {
+  if (draining_) return absl::UnavailableError("this node is shutting down: go on at another one");
+  const Bucket* bucket = ring_->state().FindBucket(query.bucket.empty() ? "default" : query.bucket);
+  if (bucket == nullptr) return NoSuchBucket(ring_->state(), query.bucket);
+  Scan scan;
+  scan.bucket = bucket->id;
+  HENGE_ASSIGN_OR_RETURN(scan.cursor, OpenScanCursor(query.cursor, ring_->cluster()));
+  const auto owners = static_cast<uint32_t>(ring_->Owners(PartitionId(0)).size());
+  if (query.has_quorum && (query.quorum == 0 || query.quorum > owners)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("a scan of ", query.quorum, " replicas: this cluster keeps ", owners, ", ask for 1 to ", owners));
+  }
+  if (scans_ >= options_.scans_max + options_.waiting_max) {
+    return absl::ResourceExhaustedError(absl::StrCat(scans_, " scans are under way at this node: try again later"));
+  }
+  scan.quorum = query.has_quorum ? query.quorum : 0;
+  scan.patient = query.patient;
+  scan.strict = query.strict || bucket->mode == BucketMode::kStrict;
+  scan.prefix = std::move(query.prefix);
+  scan.bytes_max = std::min(query.bytes_max == 0 ? options_.bytes_default : query.bytes_max, options_.bytes_max);
+  const Duration budget = query.budget == Duration::zero() ? options_.budget_default : query.budget;
+  scan.deadline = clock_.Now() + std::min(budget, options_.budget_max);
+  return scan;
+}
+
+Task<void> ScanCoordinator::Serve(Scan scan, Done done) {
+  absl::StatusOr<ScanResultPage> page = co_await ReadPatiently(std::move(scan));
+  done(std::move(page));
+  if (--scans_ == 0 && draining_) std::exchange(idle_, nullptr)();
+}
+
+Task<absl::Status> ScanCoordinator::TakePlace(MonotonicTime deadline) {
+  if (places_ < options_.scans_max) {
+    ++places_;
+    co_return absl::OkStatus();
+  }
+  // Those whose deadline came wait no more.
+  std::erase_if(waiting_, [](const Completion<absl::Status>& one) { return one.is_set(); });
+  Completion<absl::Status> turn;
+  waiting_.push_back(turn);
+  const CompleteAt late(loop_, turn, deadline,
+                        absl::DeadlineExceededError("the scan did not get its turn: this node serves too many"));
+  co_return co_await turn;
+}
+
+// The place goes to the first one that still waits for it.
+void ScanCoordinator::LeavePlace() {
+  while (!waiting_.empty()) {
+    Completion<absl::Status> next = std::move(waiting_.front());
+    waiting_.pop_front();
+    if (next.Set(absl::OkStatus())) return;
+  }
+  --places_;
+}
+
+Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPatiently(Scan scan) {
+  for (int repeats = 0;; ++repeats) {
+    absl::Status place = co_await TakePlace(scan.deadline);
+    if (!place.ok()) co_return place;
+    absl::StatusOr<ScanResultPage> page = co_await ReadPage(scan);
+    LeavePlace();
+    if (!scan.patient || draining_ || !absl::IsUnavailable(page.status())) co_return page;
+    const MonotonicTime again = clock_.Now() + PauseBeforeRepeat(/*refused=*/true, repeats, Duration{0});
+    if (again >= scan.deadline) co_return absl::DeadlineExceededError(page.status().message());
+    co_await SleepUntil(loop_, again);
+  }
+}
+
+// A scan that goes on probably fills this page, too. One that begins may look for a few keys among many others.
+int ScanCoordinator::FirstWindow(const Scan& scan) const {
+  const bool goes_on = scan.cursor.partition > 0 && scan.cursor.in_partition.empty() && scan.prefix.empty();
+  if (!goes_on || partition_bytes_ == 0) return 1;
+  const size_t fit = scan.bytes_max / partition_bytes_;
+  return static_cast<int>(std::clamp<size_t>(fit, 1, static_cast<size_t>(options_.window_max)));
+}
+
+Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
+  ScanResultPage page;
+  ScanCursor at = scan.cursor;
+  size_t bytes = 0;
+  int window = FirstWindow(scan);
+  size_t empty = 0;  // partitions without a record for the scan, since one with any or the last question
+  bool full = false;
+  size_t partitions = 0;        // that were read
+  size_t partitions_bytes = 0;  // that these hold
+  while (!full && at.partition < kPartitionCount) {
+    const size_t bytes_before = bytes;
+    size_t bytes_read = 0;
+    std::vector<Completion<Reading>> results;
+    for (int i = 0; i < std::min(window, kPartitionCount - at.partition); ++i) {
+      const PartitionId partition(static_cast<uint16_t>(at.partition + i));
+      Admission::Ticket room = reading_.Enter(AnswerBytesMax(*ring_, partition, scan.quorum, scan.bytes_max));
+      if (!room.admitted() && i > 0) break;
+      results.emplace_back();
+      tasks_.Spawn(ReadPartition(partition, i == 0 ? at.in_partition : "", scan.bytes_max, scan.quorum, scan.strict,
+                                 scan.deadline, std::move(room), results.back()));
+    }
+    for (Completion<Reading>& result : results) {
+      Reading reading = co_await result;
+      PageResult& merged = reading.page;
+      if (full) continue;  // still awaited: what was started is seen to its end
+      if (!merged.ok()) {
+        if (page.records.empty() && at == scan.cursor) {
+          partition_bytes_ = 0;  // the next attempt needn't ask for more than one
+          co_return merged.status();
+        }
+        full = true;
+        continue;
+      }
+      bytes_read += merged->bytes;
+      ++partitions;
+      bytes += Take(scan, *merged, &page);
+      at = merged->done ? ScanCursor{at.partition + 1, ""} : ScanCursor{at.partition, std::move(merged->cursor)};
+      full = bytes >= scan.bytes_max || !merged->done || clock_.Now() >= scan.deadline;
+    }
+    partitions_bytes += bytes_read;
+    if (!full) window = NextWindow(results.size(), bytes_read, scan.bytes_max - bytes, options_.window_max);
+    empty = bytes > bytes_before ? 0 : empty + results.size();
+    const bool asks = empty >= kEmptyMin || at.partition == scan.cursor.partition + 1;
+    if (full || empty == 0 || !asks || at.partition == kPartitionCount) continue;
+    empty = 0;
+    const int next = co_await PassOver(scan, at.partition);
+    if (next - at.partition > options_.window_max) window = 1;
+    at.partition = next;
+    full = clock_.Now() >= scan.deadline;
+  }
+  if (partitions_bytes > 0) partition_bytes_ = std::max<size_t>(partitions_bytes / partitions, 1);
+  page.done = at.partition == kPartitionCount;
+  page.partitions_done = static_cast<uint32_t>(at.partition);
+  page.cursor = SealScanCursor(at, ring_->cluster());
+  co_return page;
+}
+
+bool ScanCoordinator::Works(MemberId member) const {
+  const auto failed = failed_at_.find(member);
+  return failed == failed_at_.end() || clock_.Now() - failed->second > kFailureHolds;
+}
+
+Task<ScanCoordinator::Answers> ScanCoordinator::AskOwners(RingPtr ring, PartitionId partition, PeerRequest request,
+                                                          size_t needed, MonotonicTime deadline, bool strict) {
+  const std::span<const MemberId> listed = ring->Owners(partition);
+  std::vector<MemberId> owners(listed.begin(), listed.end());
+  std::stable_partition(owners.begin(), owners.end(), [this](MemberId m) { return Works(m); });
+  // The own replica first: it costs no message.
+  std::stable_partition(owners.begin(), owners.end(), [this](MemberId m) { return m == self_; });
+  Answers answers;
+  size_t asked = 0;
+  while (answers.replies.size() < needed && asked < owners.size()) {
+    std::vector<std::pair<MemberId, Completion<absl::StatusOr<PeerReply>>>> calls;
+    const MonotonicTime now = clock_.Now();
+    const Duration left = std::max(deadline - now, Duration{0});
+    // The last owners have all the time: nobody is left to be asked in their place.
+    const bool last = owners.size() - asked <= needed - answers.replies.size();
+    const MonotonicTime attempt_deadline = last ? deadline : now + std::min(kAttemptTimeMax, left / kAttemptShare);
+    for (; asked < owners.size() && answers.replies.size() + calls.size() < needed; ++asked) {
+      Completion<absl::StatusOr<PeerReply>> answer;
+      replicas_.Call(owners[asked], request, attempt_deadline,
+                     [answer](absl::StatusOr<PeerReply> reply) mutable { answer.Set(std::move(reply)); });
+      calls.emplace_back(owners[asked], answer);
+    }
+    for (auto& [member, answer] : calls) {
+      absl::StatusOr<PeerReply> reply = co_await answer;
+      const auto* page = reply.ok() ? std::get_if<ScanReply>(&*reply) : nullptr;
+      if (strict && page != nullptr && page->awaits != MemberId())
+        reply = UnconfirmedError(ring->state(), page->awaits);
+      if (reply.ok()) {
+        failed_at_.erase(member);
+        answers.replies.emplace_back(member, *std::move(reply));
+        continue;
+      }
+      if (absl::IsUnavailable(reply.status()) || absl::IsDeadlineExceeded(reply.status())) {
+        failed_at_[member] = clock_.Now();
+      }
+      const Member* info = ring->state().FindMember(member);
+      absl::StrAppend(&answers.failures, answers.failures.empty() ? "" : "; ", info == nullptr ? "?" : info->name, ": ",
+                      reply.status().ToString());
+    }
+  }
+  co_return answers;
+}
+
+Task<int> ScanCoordinator::PassOver(Scan scan, int from) {
+  const RingPtr ring = ring_;
+  const PartitionId first(static_cast<uint16_t>(from));
+  const SeekAsk ask{.cluster = ring->cluster(),
+                    .state_version = ring->version(),
+                    .from = first,
+                    .bucket = scan.bucket,
+                    .prefix = scan.prefix};
+  PeerRequest request = ControlRequest{ControlKind::kSeek, ask.Encode()};
+  const Answers answers =
+      co_await AskOwners(ring, first, std::move(request), NeededOf(*ring, first, scan.quorum), scan.deadline);
+  std::map<MemberId, int> until;
+  for (const auto& [member, reply] : answers.replies) {
+    const absl::StatusOr<SeekAnswer> answer = SeekAnswer::Decode(std::get<ControlReply>(reply).body);
+    if (answer.ok()) until[member] = answer->until;
+  }
+  int at = from;
+  for (; at < kPartitionCount; ++at) {
+    const PartitionId partition(static_cast<uint16_t>(at));
+    const std::span<const MemberId> owners = ring->Owners(partition);
+    const auto empty = std::count_if(owners.begin(), owners.end(), [&until, at](MemberId m) {
+      const auto said = until.find(m);
+      return said != until.end() && said->second > at;
+    });
+    if (static_cast<size_t>(empty) < NeededOf(*ring, partition, scan.quorum)) break;
+  }
+  co_return at;
+}
+
+Task<void> ScanCoordinator::ReadPartition(PartitionId partition, std::string cursor, uint32_t bytes_max,
+                                          uint32_t quorum, bool strict, MonotonicTime deadline, Admission::Ticket room,
+                                          Completion<Reading> result) {
+  const RingPtr ring = ring_;
+  const size_t needed = NeededOf(*ring, partition, quorum);
+  ScanRequest request{partition, ring->Epoch(partition), std::move(cursor), bytes_max};
+  if (eras_ != nullptr) request.era = (*eras_)[partition.value()].era;
+  Answers answers;
+  // Pages of different eras: one of them may be from an old copy, which refuses a request with the newer era (P24).
+  do {
+    PeerRequest asked = request;
+    answers = co_await AskOwners(ring, partition, std::move(asked), needed, deadline, strict);
+  } while (RaiseEra(answers.replies, &request.era));
+  if (answers.replies.size() < needed) {
+    result.Set({std::move(room),
+                QuorumError(/*timed_out=*/false, static_cast<int>(needed),
+                            absl::StrCat(answers.replies.size(), " of ", needed, " needed owners of partition ",
+                                         partition.value(), " answered the scan (", answers.failures, ")"))});
+    co_return;
+  }
+  std::vector<ScanReply> pages;
+  pages.reserve(answers.replies.size());
+  for (auto& [member, reply] : answers.replies) pages.push_back(std::get<ScanReply>(std::move(reply)));
+  result.Set({std::move(room),
+              MergeScanPages(std::move(pages), [this](BucketId bucket) { return ring_->ConflictOf(bucket); })});
+}
+
+size_t ScanCoordinator::Take(const Scan& scan, MergedPage& merged, ScanResultPage* page) const {
+  const int64_t now_ms = clock_.WallNow().time_since_epoch().count();
+  size_t bytes = 0;
+  for (MergedRecord& record : merged.records) {
+    if (record.key.bucket != scan.bucket || !HasPrefix(record.key.key, scan.prefix)) continue;
+    const VisibleSiblings visible = VisibleAt(record.object, now_ms);
+    if (visible.empty()) continue;
+    ScanRecord shown;
+    for (const Sibling* sibling : visible) shown.values.push_back(sibling->value);
+    shown.expires_at_ms = ExpiriesOf(visible);
+    if (!shown.expires_at_ms.empty()) page->now_ms = now_ms;
+    shown.context = SealContext(ReadContext(record.object), ring_->cluster(), record.key.bucket, record.key.key);
+    shown.key = std::move(record.key.key);
+    bytes += shown.key.size() + shown.context.size();
+    for (const std::string& value : shown.values) bytes += value.size();
+    page->records.push_back(std::move(shown));
+  }
+  return bytes;
+}
+
+}  // namespace henge

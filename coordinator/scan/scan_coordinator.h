@@ -1,0 +1,150 @@
+// Serves scans: they return the live records of a bucket from the whole cluster, in ring order and page by page.
+//
+// Runs on the node's control loop. For each partition, a read quorum of owners sends a page each, and the pages are
+// merged. So a scan shows what quorum reads of its keys would show at that time. It reads as many partitions ahead as
+// will probably fill the page. If a partition has no matching record, the owners name the next partition that has one.
+// So a scan for a prefix without keys needs only a few messages.
+//
+// A page ends before a partition of which too few owners answer. If that is the first partition of the page, a patient
+// scan asks again until its deadline. Any other scan fails at once, because its client can ask another node.
+#pragma once
+
+#include <deque>
+#include <limits>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "coordinator/pacing/admission.h"
+#include "coordinator/replica_caller.h"
+#include "coordinator/scan/scan_cursor.h"
+#include "coordinator/scan/scan_merge.h"
+#include "core/model/reaping/eras.h"
+#include "core/model/ring/ring.h"
+#include "core/runtime/clock.h"
+#include "core/runtime/executor.h"
+#include "core/runtime/task_scope.h"
+
+namespace henge {
+
+struct ScanSettings {
+  int scans_max = 16;     // at the same time; others wait for their turn
+  int waiting_max = 256;  // more are RESOURCE_EXHAUSTED
+  int window_max = 256;   // partitions that are read at once
+  // The size of the answers that all scans together may wait for. A scan always reads one partition, and more if they
+  // fit.
+  size_t read_bytes_max = size_t{512} << 20;
+  uint32_t bytes_default = uint32_t{1} << 20;
+  uint32_t bytes_max = uint32_t{2} << 20;  // of a page, so that it fits a client frame with its last record
+  Duration budget_default = std::chrono::seconds(10);
+  Duration budget_max = std::chrono::seconds(60);
+};
+
+struct ScanQuery {
+  std::string bucket;
+  std::string cursor;  // sealed; empty = from the start of the ring
+  std::string prefix;
+  uint32_t bytes_max = 0;  // 0 = the default
+  uint32_t quorum = 0;
+  bool has_quorum = false;  // else a majority of the owners
+  bool patient = false;     // the client asks no other node
+  Duration budget{0};       // 0 = the default
+  bool strict = false;      // only owners count that a strict read would count (P15)
+};
+
+struct ScanRecord {
+  std::string key;
+  std::vector<std::string> values;
+  std::vector<int64_t> expires_at_ms;  // of each value, 0 = never; empty if none expires
+  std::string context;
+};
+
+struct ScanResultPage {
+  std::vector<ScanRecord> records;
+  std::string cursor;  // sealed
+  bool done = false;
+  uint32_t partitions_done = 0;
+  int64_t now_ms = 0;  // if a value expires: this node's wall time, from which the time left counts
+};
+
+class ScanCoordinator {
+ public:
+  // `loop` is the one that runs this object.
+  ScanCoordinator(ScanSettings options, MemberId self, Clock& clock, Executor& loop, ReplicaCaller& replicas,
+                  RingPtr ring);
+
+  // `done` runs once, on the loop. If the time runs out, the page has the records that were read until then, if there
+  // are any. Errors: INVALID_ARGUMENT, NOT_FOUND (bucket), RESOURCE_EXHAUSTED, DEADLINE_EXCEEDED, and UNAVAILABLE if
+  // too few owners of a partition answered.
+  using Done = absl::AnyInvocable<void(absl::StatusOr<ScanResultPage>)>;
+  void Run(ScanQuery query, Done done);
+
+  // Later scans use `ring`.
+  void UpdateRing(RingPtr ring) { ring_ = std::move(ring); }
+
+  // Scans name this node's eras from now on, so that an owner with an older copy refuses them (P24). `eras` has one
+  // entry for each partition, and outlives this object.
+  void HeedEras(const std::vector<PartitionEras>* eras) { eras_ = eras; }
+
+  // Refuses new scans. `idle` runs when the last one has been answered.
+  void Drain(Closure idle);
+
+ private:
+  using PageResult = absl::StatusOr<MergedPage>;
+  // The merged answers of a partition's owners, with the share of reading_ that they use.
+  struct Reading {
+    Admission::Ticket room;
+    PageResult page;
+  };
+  struct Scan;
+  struct Answers {
+    std::vector<std::pair<MemberId, PeerReply>> replies;
+    std::string failures;  // who failed, and why
+  };
+
+  absl::StatusOr<Scan> Check(ScanQuery query) const;
+  Task<void> Serve(Scan scan, Done done);
+  // Waits for a free place and takes it. An error if the deadline comes first.
+  Task<absl::Status> TakePlace(MonotonicTime deadline);
+  void LeavePlace();
+  // Takes a place and calls ReadPage. Repeats that after a failure if the scan is patient. Other scans use the place
+  // during the pauses.
+  Task<absl::StatusOr<ScanResultPage>> ReadPatiently(Scan scan);
+  Task<absl::StatusOr<ScanResultPage>> ReadPage(Scan scan);
+  // How many partitions a page reads at first.
+  int FirstWindow(const Scan& scan) const;
+  // Whether the last call to `member` was answered, or failed long ago.
+  bool Works(MemberId member) const;
+  // Asks `needed` owners of `partition`, and another one for each that fails. Returns fewer replies only if no owner is
+  // left. With `strict`, the page of an unconfirmed copy is a failure.
+  Task<Answers> AskOwners(RingPtr ring, PartitionId partition, PeerRequest request, size_t needed,
+                          MonotonicTime deadline, bool strict = false);
+  // The next partition to read, `from` or a later one. A quorum of the owners of each skipped partition has said that
+  // it has no matching record.
+  Task<int> PassOver(Scan scan, int from);
+  Task<void> ReadPartition(PartitionId partition, std::string cursor, uint32_t bytes_max, uint32_t quorum, bool strict,
+                           MonotonicTime deadline, Admission::Ticket room, Completion<Reading> result);
+  // Adds the live records of `merged` to `page`. Returns the number of added bytes.
+  size_t Take(const Scan& scan, MergedPage& merged, ScanResultPage* page) const;
+
+  const ScanSettings options_;
+  Admission reading_{std::numeric_limits<int>::max(), options_.read_bytes_max};
+  const MemberId self_;
+  std::map<MemberId, MonotonicTime> failed_at_;  // the last failure of members that have not answered since
+  Clock& clock_;
+  Executor& loop_;
+  ReplicaCaller& replicas_;
+  RingPtr ring_;
+  const std::vector<PartitionEras>* eras_ = nullptr;
+  size_t partition_bytes_ = 0;  // what a partition of the last page held on average; 0: unknown
+  bool draining_ = false;
+  int scans_ = 0;   // those that wait included
+  int places_ = 0;  // taken
+  std::deque<Completion<absl::Status>> waiting_;
+  Closure idle_;
+  TaskScope tasks_;
+};
+
+}  // namespace henge

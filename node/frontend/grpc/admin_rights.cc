@@ -1,0 +1,58 @@
+#include "node/frontend/grpc/admin_rights.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace henge {
+
+Need NeedOf(const v1::ClusterStateRequest&) { return {"GetClusterState"}; }
+Need NeedOf(const v1::PlanRequest&) { return {"GetPlan"}; }
+
+Need NeedOf(const v1::CompareReplicasRequest&) { return {"CompareReplicas", Role::kRead}; }
+Need NeedOf(const v1::ExplainRequest& request) { return {"Explain", Role::kRead, BucketMeant(request.bucket())}; }
+
+Need NeedOf(const v1::ChangeBucketRequest& request) {
+  return {"ChangeBucket", Role::kAdmin, request.name(), v1::BucketAction_Name(request.action())};
+}
+Need NeedOf(const v1::BootstrapRequest& request) {
+  return {"Bootstrap", Role::kAdmin, kAllBuckets, absl::StrCat("without ", absl::StrJoin(request.without(), ","))};
+}
+Need NeedOf(const v1::RecoverRequest& request) {
+  return {"Recover", Role::kAdmin, kAllBuckets, request.force() ? "with force" : "without force"};
+}
+Need NeedOf(const v1::ChangeTopologyRequest& request) {
+  return {"ChangeTopology", Role::kAdmin, kAllBuckets,
+          absl::StrCat(v1::TopologyAction_Name(request.action()), " ", request.name())};
+}
+Need NeedOf(const v1::DiagnoseRequest&) { return {"Diagnose", Role::kAdmin, kAllBuckets}; }
+Need NeedOf(const v1::UpgradeRequest& request) {
+  if (request.action() == v1::UPGRADE_ACTION_UNSPECIFIED) return {"OrderUpgrade"};
+  return {"OrderUpgrade", Role::kAdmin, kAllBuckets, v1::UpgradeAction_Name(request.action())};
+}
+Need NeedOf(const v1::AcknowledgeLossRequest&) { return {"AcknowledgeLoss", Role::kAdmin, kAllBuckets}; }
+
+// A backup holds all data of all buckets.
+Need NeedOf(const v1::BackupRequest& request) {
+  return {"OrderBackup", Role::kAdmin, kAllBuckets,
+          absl::StrCat(v1::BackupAction_Name(request.action()), " ", request.name())};
+}
+Need NeedOf(const v1::BackupsRequest&) { return {"GetBackups", Role::kRead, kAllBuckets}; }
+
+bool MaySeeStatus(const Door& door, const grpc::CallbackServerContext& context) {
+  ClientIdentity client(context, "unary");
+  const Caller& caller = client.By(door);
+  return caller.lapsed.empty() && (door.rules() == nullptr || caller.principal != nullptr);
+}
+
+void KeepHealth(v1::NodeStatusReply* status) {
+  v1::NodeStatusReply health;
+  health.set_name(status->name());
+  health.set_state(status->state());
+  health.set_serves_nobody(status->serves_nobody());
+  health.set_not_ready(status->not_ready());
+  *status = std::move(health);
+}
+
+}  // namespace henge

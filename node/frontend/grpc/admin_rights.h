@@ -1,0 +1,40 @@
+// The right that each request of henge.v1.Admin needs.
+//
+// A client that only looks at the cluster has to be known. A request that shows data or changes something needs a role.
+#pragma once
+
+#include <grpcpp/server_context.h>
+
+#include "core/model/access/access_rules.h"
+#include "henge/v1/admin.pb.h"
+#include "node/frontend/grpc/client_identity.h"
+#include "node/shards/door.h"
+
+namespace henge {
+
+Need NeedOf(const v1::ClusterStateRequest& request);
+Need NeedOf(const v1::CompareReplicasRequest& request);
+Need NeedOf(const v1::ExplainRequest& request);
+Need NeedOf(const v1::ChangeBucketRequest& request);
+Need NeedOf(const v1::BootstrapRequest& request);
+Need NeedOf(const v1::RecoverRequest& request);
+Need NeedOf(const v1::PlanRequest& request);
+Need NeedOf(const v1::ChangeTopologyRequest& request);
+Need NeedOf(const v1::BackupRequest& request);
+Need NeedOf(const v1::BackupsRequest& request);
+Need NeedOf(const v1::DiagnoseRequest& request);
+Need NeedOf(const v1::UpgradeRequest& request);
+Need NeedOf(const v1::AcknowledgeLossRequest& request);
+
+// As RefuseCall(), for each request that has a rule here.
+template <class Request>
+grpc::ServerUnaryReactor* Refuse(const Door& door, grpc::CallbackServerContext* context, const Request& request) {
+  return RefuseCall(door, context, NeedOf(request));
+}
+
+// Whether the client may see the whole status of a node. Supervisors have no credentials: everybody may see the rest,
+// which says whether the node serves.
+bool MaySeeStatus(const Door& door, const grpc::CallbackServerContext& context);
+void KeepHealth(v1::NodeStatusReply* status);
+
+}  // namespace henge

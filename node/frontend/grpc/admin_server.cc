@@ -1,0 +1,412 @@
+#include "node/frontend/grpc/admin_server.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include <vector>
+
+#include "henge/v1/admin.grpc.pb.h"
+#include "membership/state/bucket_order.h"
+#include "node/backup/backup_service.h"
+#include "node/frontend/grpc/admin_rights.h"
+#include "node/frontend/grpc/backup_calls.h"
+#include "node/frontend/grpc/explain_proto.h"
+#include "node/frontend/grpc/recovery_calls.h"
+#include "node/frontend/grpc/status_proto.h"
+#include "node/frontend/grpc/topology_calls.h"
+#include "node/frontend/grpc/upgrade_calls.h"
+#include "node/rpc/status_convert.h"
+#include "node/shards/version.h"
+#include "platform/os/process_usage.h"
+
+namespace henge {
+namespace {
+
+// Counts of the last one to two of these intervals show as recent.
+constexpr Duration kNoteInterval = std::chrono::seconds(15);
+
+absl::StatusOr<BucketOrder> OrderFromProto(const v1::ChangeBucketRequest& in) {
+  BucketOrder order{.name = in.name(), .conflict = in.conflict(), .mode = in.mode(), .durability = in.durability()};
+  switch (in.action()) {
+    case v1::BUCKET_ACTION_CREATE:
+      order.action = BucketOrder::Action::kCreate;
+      break;
+    case v1::BUCKET_ACTION_SET:
+      order.action = BucketOrder::Action::kSet;
+      break;
+    case v1::BUCKET_ACTION_DROP:
+      order.action = BucketOrder::Action::kDrop;
+      break;
+    default:
+      return absl::InvalidArgumentError("the request names no action: create, set or drop");
+  }
+  if (in.has_read_quorum()) order.read_quorum = in.read_quorum();
+  if (in.has_write_quorum()) order.write_quorum = in.write_quorum();
+  if (in.has_ttl_ms()) order.ttl_ms = in.ttl_ms();
+  return order;
+}
+
+// The time that the caller will wait for a change of the cluster state, less the time for the answer.
+Duration BudgetOf(const grpc::CallbackServerContext& context) {
+  constexpr auto kMax = std::chrono::seconds(10);
+  constexpr auto kForTheAnswer = std::chrono::milliseconds(100);
+  const auto left = context.deadline() - std::chrono::system_clock::now();
+  return std::clamp<Duration>(left - kForTheAnswer, Duration(0), kMax);
+}
+
+// A callback that ends a call: its reply names the version of the cluster state that holds the change, or the error.
+template <class Reply>
+auto VersionAnswer(grpc::ServerUnaryReactor* reactor, Reply* reply) {
+  return [reactor, reply](const absl::StatusOr<StateVersion>& version) {
+    if (version.ok()) {
+      reply->set_state_version(version->value());
+    } else {
+      reply->set_code(static_cast<uint32_t>(version.status().code()));
+      reply->set_message(MessageToWire(version.status()));
+    }
+    reactor->Finish(grpc::Status::OK);
+  };
+}
+
+void RecoveryToProto(const RecoverResult& result, v1::RecoverReply* out) {
+  const RecoveryPlan& plan = result.plan;
+  out->set_done(result.done);
+  out->set_begun(plan.begun);
+  if (result.done || plan.begun) out->set_cluster(plan.cluster.value());
+  out->set_state_version(plan.version.value());
+  out->set_partitions_lost(static_cast<uint32_t>(plan.partitions_lost));
+  out->set_partitions_at_risk(static_cast<uint32_t>(plan.partitions_at_risk));
+  for (const std::string& name : result.unconfirmed) out->add_unconfirmed(name);
+  for (const RecoveryPlan::OfMember& member : plan.members) {
+    v1::RecoverReply::OfMember* to = out->add_members();
+    to->set_name(member.name);
+    to->set_stays(member.stays);
+    to->set_disk_replaced(member.disk_replaced);
+    to->set_owned_before(static_cast<uint32_t>(member.owned_before));
+    to->set_owned_after(static_cast<uint32_t>(member.owned_after));
+    to->set_recovering(static_cast<uint32_t>(member.recovering));
+  }
+}
+
+}  // namespace
+
+class AdminServer::Service
+    : public v1::Admin::WithCallbackMethod_GetClusterState<
+          v1::Admin::WithCallbackMethod_GetNodeStatus<v1::Admin::WithCallbackMethod_Explain<
+              v1::Admin::WithCallbackMethod_ChangeBucket<v1::Admin::WithCallbackMethod_CompareReplicas<
+                  v1::Admin::WithCallbackMethod_Bootstrap<v1::Admin::WithCallbackMethod_Recover<
+                      v1::Admin::WithCallbackMethod_GetPlan<v1::Admin::WithCallbackMethod_ChangeTopology<
+                          v1::Admin::WithCallbackMethod_OrderBackup<v1::Admin::WithCallbackMethod_GetBackups<
+                              v1::Admin::WithCallbackMethod_Diagnose<v1::Admin::WithCallbackMethod_OrderUpgrade<
+                                  v1::Admin::WithCallbackMethod_AcknowledgeLoss<v1::Admin::Service>>>>>>>>>>>>>> {
+ public:
+  explicit Service(AdminServer& server) : server_(server) {}
+
+  grpc::ServerUnaryReactor* GetClusterState(grpc::CallbackServerContext* context,
+                                            const v1::ClusterStateRequest* request,
+                                            v1::ClusterStateReply* reply) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    const RingPtr ring = server_.node_.ring();
+    reply->set_state(server_.Encoded(ring));
+    reply->set_version(ring->version().value());
+    reply->set_digest(ring->digest());
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    reactor->Finish(grpc::Status::OK);
+    return reactor;
+  }
+
+  grpc::ServerUnaryReactor* GetNodeStatus(grpc::CallbackServerContext* context, const v1::NodeStatusRequest*,
+                                          v1::NodeStatusReply* reply) override {
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    const bool whole = MaySeeStatus(server_.node_.door(), *context);
+    Fill(reply, whole, [reactor, reply, whole] {
+      if (!whole) KeepHealth(reply);
+      reactor->Finish(grpc::Status::OK);
+    });
+    return reactor;
+  }
+
+  // As AdminServer::GetStatus. Without `whole`, for strangers, it leaves out the figures that take long to read: they
+  // would keep the thread from all other connections.
+  void Fill(v1::NodeStatusReply* reply, bool whole, Closure done) {
+    auto fill = [this, reply, done = std::move(done)](const NodeFigures& figures) mutable {
+      NodeFiguresToProto(figures, server_.counters_before_, server_.node_.ring()->state(), reply);
+      FillProcess(figures, reply);
+      done();
+    };
+    if (whole) {
+      server_.Collect(std::move(fill));
+    } else {
+      server_.CollectQuickly(std::move(fill));
+    }
+  }
+
+  grpc::ServerUnaryReactor* CompareReplicas(grpc::CallbackServerContext* context,
+                                            const v1::CompareReplicasRequest* request,
+                                            v1::CompareReplicasReply*) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    server_.node_.CompareReplicas();
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    reactor->Finish(grpc::Status::OK);
+    return reactor;
+  }
+
+  grpc::ServerUnaryReactor* Explain(grpc::CallbackServerContext* context, const v1::ExplainRequest* request,
+                                    v1::ExplainReply* reply) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    server_.node_.Explain({request->bucket(), request->key()},
+                          [this, reactor, reply](absl::StatusOr<KeyExplanation> explanation) {
+                            if (explanation.ok()) {
+                              Describe(*explanation, reply);
+                            } else {
+                              reply->set_code(static_cast<uint32_t>(explanation.status().code()));
+                              reply->set_message(MessageToWire(explanation.status()));
+                            }
+                            reactor->Finish(grpc::Status::OK);
+                          });
+    return reactor;
+  }
+
+  // As AdminServer::Describe.
+  void Describe(const KeyExplanation& explanation, v1::ExplainReply* reply) {
+    reply->set_answered_by(server_.node_.self().value());
+    ExplanationToProto(explanation, NamesOfStores(), server_.node_.ring()->state(), reply);
+  }
+
+  grpc::ServerUnaryReactor* ChangeBucket(grpc::CallbackServerContext* context, const v1::ChangeBucketRequest* request,
+                                         v1::ChangeBucketReply* reply) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    auto answer = VersionAnswer(reactor, reply);
+    absl::StatusOr<BucketOrder> order = OrderFromProto(*request);
+    absl::StatusOr<StateChange> change = order.ok() ? ChangeOf(*order) : absl::StatusOr<StateChange>(order.status());
+    if (change.ok()) {
+      server_.node_.ChangeState(*std::move(change), BudgetOf(*context), std::move(answer));
+    } else {
+      answer(change.status());
+    }
+    return reactor;
+  }
+
+  grpc::ServerUnaryReactor* GetPlan(grpc::CallbackServerContext* context, const v1::PlanRequest* request,
+                                    v1::PlanReply* reply) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    Plan(reactor,
+         [this, reply, reactor] { GetPlanOf(server_.node_, reply, [reactor] { reactor->Finish(grpc::Status::OK); }); });
+    return reactor;
+  }
+
+  grpc::ServerUnaryReactor* ChangeTopology(grpc::CallbackServerContext* context,
+                                           const v1::ChangeTopologyRequest* request,
+                                           v1::ChangeTopologyReply* reply) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    const auto change = [this, context, request, reply, reactor] {
+      ChangeTopologyOf(server_.node_, server_.peers_, *request, BudgetOf(*context), VersionAnswer(reactor, reply));
+    };
+    if (request->action() == v1::TOPOLOGY_ACTION_COMMIT) {
+      Plan(reactor, change);
+    } else {
+      change();
+    }
+    return reactor;
+  }
+
+  grpc::ServerUnaryReactor* OrderBackup(grpc::CallbackServerContext* context, const v1::BackupRequest* request,
+                                        v1::BackupReply* reply) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    OrderBackupOf(*server_.backups_, *request, reply, [reactor] { reactor->Finish(grpc::Status::OK); });
+    return reactor;
+  }
+
+  grpc::ServerUnaryReactor* GetBackups(grpc::CallbackServerContext* context, const v1::BackupsRequest* request,
+                                       v1::BackupsReply* reply) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    GetBackupsOf(*server_.backups_, *request, reply, [reactor] { reactor->Finish(grpc::Status::OK); });
+    return reactor;
+  }
+
+  grpc::ServerUnaryReactor* Diagnose(grpc::CallbackServerContext* context, const v1::DiagnoseRequest* request,
+                                     v1::DiagnoseReply* reply) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    const bool taken = server_.diagnosis_.Answer(*request, reply, [reactor] { reactor->Finish(grpc::Status::OK); });
+    if (!taken) {
+      reactor->Finish({grpc::StatusCode::RESOURCE_EXHAUSTED,
+                       "too many diagnoses of this node are under way: repeat the command; if that goes on, its disk "
+                       "doesn't answer"});
+    }
+    return reactor;
+  }
+
+  grpc::ServerUnaryReactor* OrderUpgrade(grpc::CallbackServerContext* context, const v1::UpgradeRequest* request,
+                                         v1::UpgradeReply* reply) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    OrderUpgradeOf(server_.node_, *request, reply, [reactor] { reactor->Finish(grpc::Status::OK); });
+    return reactor;
+  }
+
+  grpc::ServerUnaryReactor* AcknowledgeLoss(grpc::CallbackServerContext* context,
+                                            const v1::AcknowledgeLossRequest* request,
+                                            v1::AcknowledgeLossReply* reply) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    AcknowledgeLossOf(server_.node_, BudgetOf(*context), reply, [reactor] { reactor->Finish(grpc::Status::OK); });
+    return reactor;
+  }
+
+  grpc::ServerUnaryReactor* Bootstrap(grpc::CallbackServerContext* context, const v1::BootstrapRequest* request,
+                                      v1::BootstrapReply* reply) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    server_.node_.BindWithout({request->without().begin(), request->without().end()}, BudgetOf(*context),
+                              VersionAnswer(reactor, reply));
+    return reactor;
+  }
+
+  grpc::ServerUnaryReactor* Recover(grpc::CallbackServerContext* context, const v1::RecoverRequest* request,
+                                    v1::RecoverReply* reply) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    RecoverOrder order{.survivors = {request->survivors().begin(), request->survivors().end()},
+                       .force = request->force()};
+    server_.node_.Recover(std::move(order), BudgetOf(*context),
+                          [reactor, reply](const absl::StatusOr<RecoverResult>& result) {
+                            if (result.ok()) {
+                              RecoveryToProto(*result, reply);
+                            } else {
+                              reply->set_code(static_cast<uint32_t>(result.status().code()));
+                              reply->set_message(MessageToWire(result.status()));
+                            }
+                            reactor->Finish(grpc::Status::OK);
+                          });
+    return reactor;
+  }
+
+ private:
+  // Has the planner's thread do `work`, which makes a plan and ends the call.
+  void Plan(grpc::ServerUnaryReactor* reactor, Closure work) {
+    if (server_.planner_.Run(std::move(work))) return;
+    reactor->Finish(
+        {grpc::StatusCode::RESOURCE_EXHAUSTED, "too many plans wait at this node: repeat the command in a while"});
+  }
+
+  void FillProcess(const NodeFigures& figures, v1::NodeStatusReply* reply) {
+    Node& node = server_.node_;
+    const RingPtr ring = node.ring();
+    const Member* member = ring->state().FindMember(node.self());
+    reply->set_member(node.self().value());
+    if (member != nullptr) reply->set_name(member->name);
+    reply->set_cluster(ring->cluster().value());
+    reply->set_state_version(ring->version().value());
+    reply->set_version(kHengeVersion);
+    reply->set_store(figures.store_id.value());
+    reply->set_owned_partitions(figures.owned_partitions);
+    reply->set_refused_as_second(server_.peers_.RefusedAsSecondBy());
+    reply->set_state(!figures.store_health.ok()            ? "failed"
+                     : server_.draining_                   ? "draining"
+                     : !reply->refused_as_second().empty() ? "second"
+                     : node.left()                         ? "left"
+                     : node.given_up()                     ? "given-up"
+                     : server_.vitals_.disk_stalled()      ? "stalled"
+                     : !figures.service.ok()               ? "waiting"
+                     : figures.recovering > 0              ? "recovering"
+                                                           : "serving");
+    reply->set_serves_nobody(MessageToWire(figures.service));
+    reply->set_recovering_partitions(figures.recovering);
+    reply->set_clock_ahead_ms(figures.clock_ahead_ms);
+    ProgressToProto(figures.upgrade, reply->mutable_upgrade());
+    for (const std::string& name : server_.callers_.SecondProcesses()) reply->add_second_processes(name);
+    const Duration up = server_.clock_.Now() - server_.started_;
+    reply->set_uptime_s(static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(up).count()));
+    reply->set_shards(static_cast<uint32_t>(node.shard_count()));
+    const ProcessUsage usage = ReadProcessUsage();
+    reply->set_resident_bytes(usage.resident_bytes);
+    reply->set_cpu_seconds(usage.cpu_seconds);
+    for (const PeerHub::PeerState& peer : server_.peers_.Peers()) {
+      if (ring->state().FindMember(peer.member) == nullptr) continue;  // it has left
+      PeerToProto(peer, figures, reply->add_peers());
+    }
+    server_.vitals_.Describe(reply);
+  }
+
+  // The members' names by store id, as far as this node has met them.
+  StoreNames NamesOfStores() {
+    StoreNames names;
+    for (const PeerHub::PeerState& peer : server_.peers_.Peers()) names[peer.store] = peer.name;
+    const RingPtr ring = server_.node_.ring();
+    const Member* self = ring->state().FindMember(server_.node_.self());
+    if (self != nullptr) names[server_.node_.store_id()] = self->name;
+    names.erase(StoreId());
+    return names;
+  }
+
+  AdminServer& server_;
+};
+
+AdminServer::AdminServer(Node& node, PeerHub& peers, PeerServer& callers, Diagnosis& diagnosis, Vitals& vitals,
+                         const Clock& clock)
+    : node_(node),
+      peers_(peers),
+      callers_(callers),
+      diagnosis_(diagnosis),
+      vitals_(vitals),
+      clock_(clock),
+      started_(clock.Now()),
+      service_(std::make_unique<Service>(*this)) {}
+
+AdminServer::~AdminServer() = default;
+
+void AdminServer::Collect(absl::AnyInvocable<void(NodeFigures)> done) {
+  FigureList slow;
+  if (add_slow_) add_slow_(&slow);
+  CollectQuickly([slow = std::move(slow), done = std::move(done)](NodeFigures figures) mutable {
+    figures.figures.Add(slow);
+    done(std::move(figures));
+  });
+}
+
+void AdminServer::GetStatus(v1::NodeStatusReply* reply, Closure done) {
+  service_->Fill(reply, /*whole=*/true, std::move(done));
+}
+
+void AdminServer::Describe(const KeyExplanation& explanation, v1::ExplainReply* reply) {
+  service_->Describe(explanation, reply);
+}
+
+void AdminServer::CollectQuickly(absl::AnyInvocable<void(NodeFigures)> done) {
+  node_.CollectFigures([this, done = std::move(done)](NodeFigures figures) mutable {
+    figures.figures.Add(callers_.figures());
+    peers_.AddFigures(&figures.figures);
+    vitals_.AddFigures(&figures.figures);
+    if (backups_ != nullptr) figures.figures.Add(backups_->figures());
+    if (add_figures_) add_figures_(&figures.figures);
+    done(std::move(figures));
+  });
+}
+
+// The timer's closure is dropped with its loop, which ends before this object does.
+void AdminServer::NoteCounters() {
+  CollectQuickly([this](NodeFigures figures) {
+    counters_before_ = std::exchange(counters_last_, std::move(figures.figures));
+    node_.executor(0).RunAt(clock_.Now() + kNoteInterval, [this] { NoteCounters(); });
+  });
+}
+
+std::string AdminServer::Encoded(const RingPtr& ring) {
+  std::lock_guard lock(mutex_);
+  if (encoded_of_ != ring) {
+    encoded_ = EncodeForClients(ring->state());
+    encoded_of_ = ring;
+  }
+  return encoded_;
+}
+
+void AdminServer::Register(grpc::ServerBuilder* builder) { builder->RegisterService(service_.get()); }
+
+}  // namespace henge

@@ -1,0 +1,92 @@
+// henge.v1.Admin: the cluster state and its changes, this node's figures, and explain.
+//
+// Thread-safe; owned by the process's set-up code, outlives the grpc::Server that serves it.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include <grpcpp/server_builder.h>
+
+#include "core/runtime/clock.h"
+#include "henge/v1/admin.pb.h"
+#include "node/peer/peer_hub.h"
+#include "node/peer/peer_server.h"
+#include "node/server/health/diagnosis.h"
+#include "node/server/health/vitals.h"
+#include "node/shards/node.h"
+#include "platform/runtime/side_thread.h"
+
+namespace henge {
+
+class BackupService;
+
+class AdminServer {
+ public:
+  AdminServer(Node& node, PeerHub& peers, PeerServer& callers, Diagnosis& diagnosis, Vitals& vitals,
+              const Clock& clock);
+  ~AdminServer();
+  AdminServer(const AdminServer&) = delete;
+  AdminServer& operator=(const AdminServer&) = delete;
+
+  // Set before the first call; it outlives the grpc::Server.
+  void ServeBackups(BackupService* backups) { backups_ = backups; }
+
+  void Register(grpc::ServerBuilder* builder);
+
+  // `add` adds figures of the process to those of the node, on the control loop. `add_slow` adds gauges that take long
+  // to read, on the thread that asks. Set both before the first call.
+  void OnFigures(std::function<void(FigureList*)> add, std::function<void(FigureList*)> add_slow) {
+    add_figures_ = std::move(add);
+    add_slow_ = std::move(add_slow);
+  }
+  // Begins to remember the counters, so that the status can say what happened lately. Any thread, once.
+  void Start() { NoteCounters(); }
+
+  // Runs `done` on the control loop with the figures of the node, its connections and its process. Any thread but that
+  // of a loop.
+  void Collect(absl::AnyInvocable<void(NodeFigures)> done);
+
+  // Fills in the whole status of this node, then runs `done` on the control loop. Any thread but that of a loop.
+  void GetStatus(v1::NodeStatusReply* reply, Closure done);
+  // Fills in what this node tells of a key. Any thread.
+  void Describe(const KeyExplanation& explanation, v1::ExplainReply* reply);
+
+  void SetDraining() { draining_.store(true, std::memory_order_relaxed); }
+
+ private:
+  class Service;
+
+  void CollectQuickly(absl::AnyInvocable<void(NodeFigures)> done);
+  std::string Encoded(const RingPtr& ring);
+  void NoteCounters();
+
+  Node& node_;
+  PeerHub& peers_;
+  PeerServer& callers_;
+  Diagnosis& diagnosis_;
+  Vitals& vitals_;
+  const Clock& clock_;
+  BackupService* backups_ = nullptr;
+  const MonotonicTime started_;
+  std::function<void(FigureList*)> add_figures_;
+  std::function<void(FigureList*)> add_slow_;
+  std::atomic<bool> draining_ = false;
+  std::unique_ptr<Service> service_;
+
+  std::mutex mutex_;
+  // Protected by mutex_: the encoding of one cluster state, made once for all requests.
+  RingPtr encoded_of_;
+  std::string encoded_;
+
+  // Of the control loop: the counters as of the last two notes. The status tells what came since the older one.
+  FigureList counters_before_;
+  FigureList counters_last_;
+
+  SideThread planner_{"planner"};  // last: its work uses all of the above
+};
+
+}  // namespace henge

@@ -1,0 +1,356 @@
+#include "node/frontend/grpc/client_server.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/remote_clock.h"
+#include "core/base/status_macros.h"
+#include "core/model/messages/cluster_header.h"
+#include "core/model/ring/slot.h"
+#include "henge/v1/client.grpc.pb.h"
+#include "node/grpc_compat/cancel_call.h"
+#include "node/rpc/single_call.h"
+#include "node/server/listeners/connection_limits.h"
+#include "proto/codec/client_codec.h"
+#include "proto/codec/wire_util.h"
+
+namespace henge {
+namespace {
+
+// The outcome of a request that is refused before it reaches the node: an earlier attempt may have been applied (P13).
+// A fault of the request itself was there before, too.
+MutationOutcome OutcomeOfRefusal(const v1::Request& request, const absl::Status& status) {
+  const bool sent_before = request.retry() && !absl::IsInvalidArgument(status);
+  return sent_before ? MutationOutcome::kUnknown : MutationOutcome::kNotApplied;
+}
+
+v1::Reply Refusal(const v1::Request& request, const absl::Status& status) {
+  ClientReply reply;
+  reply.status = status;
+  reply.outcome = OutcomeOfRefusal(request, status);
+  if (status.code() == absl::StatusCode::kResourceExhausted) reply.retry_after_ms = kClientRetryAfterMs;
+  v1::Reply message;
+  ClientReplyToProto(std::move(reply), &message);
+  message.set_id(request.id());
+  return message;
+}
+
+// How long the client of a single call still waits, in microseconds: as the request says, or else by the deadline of
+// the call, less the time for the answer. Without that the client would not hear why it got nothing. 0 if neither
+// tells.
+uint64_t BudgetOf(const grpc::CallbackServerContext& context, uint64_t named_us) {
+  constexpr std::chrono::microseconds kForTheAnswerMax(100'000);
+  const std::chrono::system_clock::time_point deadline = context.deadline();
+  if (named_us != 0 || deadline == std::chrono::system_clock::time_point::max()) return named_us;
+  const auto left = std::chrono::duration_cast<std::chrono::microseconds>(deadline - std::chrono::system_clock::now());
+  const std::chrono::microseconds for_the_answer = std::min<std::chrono::microseconds>(left / 10, kForTheAnswerMax);
+  return static_cast<uint64_t>(std::max<int64_t>((left - for_the_answer).count(), 1));
+}
+
+void ScanToProto(absl::StatusOr<ScanResultPage> page, v1::ScanPageReply* out) {
+  if (!page.ok()) {
+    out->set_code(static_cast<uint32_t>(page.status().code()));
+    out->set_message(MessageToWire(page.status()));
+    return;
+  }
+  for (ScanRecord& record : page->records) {
+    v1::ScanEntry* entry = out->add_entries();
+    entry->set_key(std::move(record.key));
+    for (std::string& value : record.values) entry->add_values(std::move(value));
+    for (int64_t expires_at_ms : record.expires_at_ms) entry->add_expires_at_ms(expires_at_ms);
+    entry->set_context(std::move(record.context));
+  }
+  out->set_cursor(std::move(page->cursor));
+  out->set_done(page->done);
+  out->set_partitions_done(page->partitions_done);
+  out->set_now_ms(page->now_ms);
+}
+
+}  // namespace
+
+class ClientServer::Session : public ReplyStream {
+ public:
+  Session(ClientServer& server, grpc::CallbackServerContext* context)
+      : ReplyStream(server.node_.shard_count(), server.limits_.stream,
+                    std::make_unique<UnreadReplies::Call>(
+                        server.unread_, [context](const absl::Status& why) { CancelCall(context, why); })),
+        server_(server),
+        client_(*context, "stream") {}
+
+  // `caller_checked`: whether the caller means this cluster.
+  void Begin(std::shared_ptr<Session> self, const absl::Status& caller_checked) {
+    weak_self_ = self;
+    if (!caller_checked.ok()) {
+      Finish(caller_checked);
+    } else if (!server_.Add(self)) {
+      Finish(absl::UnavailableError("this node is shutting down: use another one"));
+    } else {
+      // At once, because the client waits for it before it sends a request.
+      StartSendInitialMetadata();
+    }
+    Start(std::move(self));
+  }
+
+ private:
+  absl::Status OnFrame(FrameParser& parser, const grpc::ByteBuffer& bytes) override {
+    server_.figures_.received += bytes.Length();
+    auto* frame = parser.Parse<v1::ClientFrame>(bytes);
+    if (frame == nullptr) {
+      return absl::InvalidArgumentError(
+          "the bytes are no henge.v1.ClientFrame: the stream is ended, its other requests "
+          "may have been applied");
+    }
+    if (frame->requests_size() > kRequestsPerFrameMax) {
+      return absl::InvalidArgumentError(
+          absl::StrCat(frame->requests_size(), " requests in one frame, the limit is ", kRequestsPerFrameMax));
+    }
+    const Caller& caller = client_.By(server_.node_.door());
+    const bool was_known = std::exchange(known_, caller.principal != nullptr);
+    if (was_known && !known_) {
+      return absl::UnauthenticatedError(
+          "the access file of this node no longer knows the token or the certificate of this stream: connect again");
+    }
+    std::vector<std::vector<ClientEdge::Call>> by_shard(server_.edges_.size());
+    std::string refusals;
+    int64_t calls = 0;
+    int64_t size_sum = 0;
+    const absl::StatusOr<Pass> pass = server_.node_.door().Enter(caller);
+    for (v1::Request& message : *frame->mutable_requests()) {
+      const auto size = static_cast<int64_t>(message.key().size() + message.value().size() + message.context().size());
+      absl::Status refused = pass.ok() ? Admit(calls, size_sum + size) : pass.status();
+      absl::StatusOr<ClientRequest> request = refused.ok() ? server_.Take(caller, &message) : refused;
+      if (!request.ok()) {
+        ++server_.figures_.refused;
+        Gather(v1::ServerFrame::kRepliesFieldNumber, Refusal(message, request.status()), &refusals);
+        continue;
+      }
+      const PartitionId partition = PartitionOf(request->key);
+      auto& list = by_shard[static_cast<size_t>(server_.node_.ShardOfPartition(partition))];
+      if (list.empty()) list.reserve(frame->requests_size());
+      list.push_back({message.id(), size, *std::move(request)});
+      ++calls;
+      size_sum += size;
+    }
+    AddInFlight(calls, size_sum);
+    if (!refusals.empty()) Append(refusals);
+    if (pass.ok()) server_.Dispatch(*pass, weak_self_.lock(), std::move(by_shard));
+    return absl::OkStatus();
+  }
+
+  void OnEnded() override { server_.Remove(this); }
+
+  absl::Status Admit(int64_t calls, int64_t bytes) const {
+    const SessionLimits& limits = server_.limits_;
+    if (calls_in_flight() + calls < limits.calls_max && bytes_in_flight() + bytes <= limits.bytes_max) {
+      return absl::OkStatus();
+    }
+    return absl::ResourceExhaustedError(absl::StrCat("this stream has too much under way (limits: ", limits.calls_max,
+                                                     " requests, ", limits.bytes_max, " bytes): wait for replies"));
+  }
+
+  ClientServer& server_;
+  ClientIdentity client_;
+  bool known_ = false;  // whether the access rules knew the client at the last frame
+  std::weak_ptr<Session> weak_self_;
+};
+
+// The single calls, and the stream on top of them.
+using SingleWrites = v1::Kv::WithCallbackMethod_Put<v1::Kv::WithCallbackMethod_Delete<
+    v1::Kv::WithCallbackMethod_Touch<v1::Kv::WithCallbackMethod_Persist<v1::Kv::Service>>>>;
+using SingleCalls = v1::Kv::WithCallbackMethod_Get<v1::Kv::WithCallbackMethod_Scan<SingleWrites>>;
+
+class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<SingleCalls> {
+ public:
+  explicit Service(ClientServer& server) : server_(server), calls_(server.unread_), scans_(server.unread_) {
+    SetMessageAllocatorFor_Get(&calls_);
+    SetMessageAllocatorFor_Put(&calls_);
+    SetMessageAllocatorFor_Delete(&calls_);
+    SetMessageAllocatorFor_Touch(&calls_);
+    SetMessageAllocatorFor_Persist(&calls_);
+    SetMessageAllocatorFor_Scan(&scans_);
+  }
+
+  grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>* Session(grpc::CallbackServerContext* context) override {
+    context->AddInitialMetadata(kClusterHeader, ClusterHeaderValue(server_.node_.ring()->state().origin()));
+    context->AddInitialMetadata(kTimeHeader, absl::StrCat(TimeToWire(server_.node_.shard(0).now())));
+    auto session = std::make_shared<ClientServer::Session>(server_, context);
+    session->Begin(session, server_.CheckCaller(*context));
+    return session.get();
+  }
+
+  grpc::ServerUnaryReactor* Get(grpc::CallbackServerContext* context, const v1::Request* request,
+                                v1::Reply* reply) override {
+    return Unary(context, request, reply, v1::OP_GET);
+  }
+  grpc::ServerUnaryReactor* Put(grpc::CallbackServerContext* context, const v1::Request* request,
+                                v1::Reply* reply) override {
+    return Unary(context, request, reply, v1::OP_PUT);
+  }
+  grpc::ServerUnaryReactor* Delete(grpc::CallbackServerContext* context, const v1::Request* request,
+                                   v1::Reply* reply) override {
+    return Unary(context, request, reply, v1::OP_DELETE);
+  }
+  grpc::ServerUnaryReactor* Touch(grpc::CallbackServerContext* context, const v1::Request* request,
+                                  v1::Reply* reply) override {
+    return Unary(context, request, reply, v1::OP_TOUCH);
+  }
+  grpc::ServerUnaryReactor* Persist(grpc::CallbackServerContext* context, const v1::Request* request,
+                                    v1::Reply* reply) override {
+    return Unary(context, request, reply, v1::OP_PERSIST);
+  }
+
+  grpc::ServerUnaryReactor* Scan(grpc::CallbackServerContext* context, const v1::ScanPageRequest* request,
+                                 v1::ScanPageReply* reply) override {
+    server_.figures_.received += request->ByteSizeLong();
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    ClientIdentity client(*context, "unary");
+    const Caller& caller = client.By(server_.node_.door());
+    const absl::StatusOr<Pass> pass = server_.Enter(*context, caller);
+    const Need need{"scan", Role::kRead, BucketMeant(request->bucket())};
+    const absl::Status right = pass.ok() ? server_.node_.door().CheckRight(caller, need) : pass.status();
+    if (!right.ok()) {
+      ++server_.figures_.refused;
+      ScanToProto(right, reply);
+      reactor->Finish(grpc::Status::OK);
+      return reactor;
+    }
+    ScanQuery query;
+    query.bucket = request->bucket();
+    query.cursor = request->cursor();
+    query.prefix = request->prefix();
+    query.bytes_max = request->bytes_max();
+    query.quorum = request->quorum();
+    query.has_quorum = request->has_quorum();
+    query.budget = BudgetFromWire(BudgetOf(*context, request->budget_us()));
+    query.patient = !request->asks_others();
+    query.strict = request->strict();
+    server_.node_.Scan(*pass, std::move(query), [context, reactor, reply](absl::StatusOr<ScanResultPage> page) {
+      ScanToProto(std::move(page), reply);
+      SingleCall<v1::ScanPageRequest, v1::ScanPageReply>::CountReply(context);
+      reactor->Finish(grpc::Status::OK);
+    });
+    return reactor;
+  }
+
+ private:
+  // The answer stands in the reply, failed or not. An error of the RPC would drop it.
+  grpc::ServerUnaryReactor* Unary(grpc::CallbackServerContext* context, const v1::Request* request, v1::Reply* reply,
+                                  v1::Op op) {
+    server_.figures_.received += request->ByteSizeLong();
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    const uint64_t id = request->id();
+    v1::Request message = *request;
+    message.set_op(op);
+    message.set_budget_us(BudgetOf(*context, request->budget_us()));
+    ClientIdentity client(*context, "unary");
+    const Caller& caller = client.By(server_.node_.door());
+    const absl::StatusOr<Pass> pass = server_.Enter(*context, caller);
+    absl::StatusOr<ClientRequest> decoded = pass.ok() ? server_.Take(caller, &message) : pass.status();
+    if (!decoded.ok()) {
+      ++server_.figures_.refused;
+      *reply = Refusal(message, decoded.status());
+      reactor->Finish(grpc::Status::OK);
+      return reactor;
+    }
+    server_.ServeSingle(*pass, *std::move(decoded), [context, reactor, reply, id](ClientReply answer) {
+      ClientReplyToProto(std::move(answer), reply);
+      reply->set_id(id);
+      SingleCall<v1::Request, v1::Reply>::CountReply(context);
+      reactor->Finish(grpc::Status::OK);
+    });
+    return reactor;
+  }
+
+  ClientServer& server_;
+  SingleCallAllocator<v1::Request, v1::Reply> calls_;
+  SingleCallAllocator<v1::ScanPageRequest, v1::ScanPageReply> scans_;
+};
+
+ClientServer::ClientServer(Node& node, SessionLimits limits, size_t unread_bytes_max)
+    : node_(node), limits_(limits), unread_(unread_bytes_max), service_(std::make_unique<Service>(*this)) {
+  for (int i = 0; i < node.shard_count(); ++i) edges_.push_back(std::make_unique<ClientEdge>(i, node));
+}
+
+ClientServer::~ClientServer() = default;
+
+void ClientServer::Register(grpc::ServerBuilder* builder) { builder->RegisterService(service_.get()); }
+
+void ClientServer::AddFigures(FigureList* sum) const {
+  sum->Add(figures_);
+  sum->Add(unread_.figures());
+}
+
+void ClientServer::Close() {
+  std::map<Session*, std::shared_ptr<Session>> sessions;
+  {
+    std::lock_guard lock(mutex_);
+    closed_ = true;
+    sessions.swap(sessions_);
+  }
+  for (const auto& [key, session] : sessions) {
+    session->Finish(absl::UnavailableError("this node is shutting down: use another one"));
+  }
+}
+
+absl::Status ClientServer::CheckCaller(const grpc::CallbackServerContext& context) const {
+  const auto& metadata = context.client_metadata();
+  const auto named = metadata.find(kClusterHeader);
+  if (named == metadata.end()) return absl::OkStatus();
+  const std::string ours = ClusterHeaderValue(node_.ring()->state().origin());
+  const absl::string_view theirs(named->second.data(), named->second.size());
+  if (theirs == ours) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("this node belongs to cluster ", ours, ", the client asks for another: check its endpoints"));
+}
+
+absl::StatusOr<Pass> ClientServer::Enter(const grpc::CallbackServerContext& context, const Caller& caller) const {
+  HENGE_RETURN_IF_ERROR(CheckCaller(context));
+  return node_.door().Enter(caller);
+}
+
+absl::StatusOr<ClientRequest> ClientServer::Take(const Caller& caller, v1::Request* message) const {
+  absl::StatusOr<ClientRequest> request = ClientRequestFromProto(message);
+  if (!request.ok()) return request;
+  const ClientOpTraits& traits = TraitsOf(request->op);
+  const Need need{traits.name, traits.mutates ? Role::kWrite : Role::kRead, request->bucket};
+  if (absl::Status right = node_.door().CheckRight(caller, need); !right.ok()) return right;
+  return request;
+}
+
+void ClientServer::ServeSingle(Pass pass, ClientRequest request, Coordinator::ReplyFn reply) {
+  const int shard = node_.ShardOfPartition(PartitionOf(request.key));
+  node_.executor(shard).Post([this, shard, pass, request = std::move(request), reply = std::move(reply)]() mutable {
+    node_.shard(shard).HandleClient(pass, std::move(request), std::move(reply), &unread_);
+  });
+}
+
+void ClientServer::Dispatch(Pass pass, const std::shared_ptr<Session>& session,
+                            std::vector<std::vector<ClientEdge::Call>> by_shard) {
+  for (size_t i = 0; i < by_shard.size(); ++i) {
+    if (by_shard[i].empty()) continue;
+    const int shard = static_cast<int>(i);
+    std::shared_ptr<ReplyStream> stream = session;
+    const size_t count = by_shard[i].size();
+    node_.executor(shard).PostAndHelp(
+        count, [pass, edge = edges_[i].get(), stream = std::move(stream), calls = std::move(by_shard[i])]() mutable {
+          edge->Serve(pass, std::move(stream), std::move(calls));
+        });
+  }
+}
+
+bool ClientServer::Add(const std::shared_ptr<Session>& session) {
+  std::lock_guard lock(mutex_);
+  if (closed_) return false;
+  sessions_.emplace(session.get(), session);
+  return true;
+}
+
+void ClientServer::Remove(Session* session) {
+  std::map<Session*, std::shared_ptr<Session>>::node_type removed;  // destroyed after the lock is released
+  std::lock_guard lock(mutex_);
+  removed = sessions_.extract(session);
+}
+
+}  // namespace henge

@@ -1,0 +1,70 @@
+#include "node/peer/peer_edge.h"
+
+#include <utility>
+
+#include "core/base/remote_clock.h"
+#include "node/rpc/frame_codec.h"
+#include "node/shards/shard.h"
+#include "proto/codec/peer_codec.h"
+
+namespace henge {
+namespace {
+
+// Whether the answer brings records. Such a call has changed nothing, so it may be refused after the fact.
+bool BringsRecords(const PeerReply& reply) {
+  if (const auto* forward = std::get_if<ForwardReply>(&reply)) return !forward->reply.values.empty();
+  return std::holds_alternative<ReadReply>(reply) || std::holds_alternative<ScanReply>(reply);
+}
+
+absl::StatusOr<PeerReply> UnreadRefusal(bool forward) {
+  absl::Status status =
+      absl::ResourceExhaustedError("the caller has not read this node's last answers: it asks for too much at once");
+  if (!forward) return status;
+  // The client that asked has to slow down, not the node that forwarded its request.
+  ForwardReply refusal;
+  refusal.reply.status = std::move(status);
+  refusal.reply.outcome = MutationOutcome::kNotApplied;
+  refusal.reply.retry_after_ms = kClientRetryAfterMs;
+  return PeerReply(std::move(refusal));
+}
+
+}  // namespace
+
+PeerEdge::PeerEdge(int shard, Executor& loop, const Clock& clock, PeerHandler& handler)
+    : gatherer_(loop, shard), clock_(clock), handler_(handler), shard_(dynamic_cast<Shard*>(&handler)) {}
+
+void PeerEdge::Serve(std::shared_ptr<ReplyStream> stream, MemberId from, std::vector<Call> calls) {
+  for (Call& call : calls) {
+    const uint32_t place = waiting_.Add({stream, call.id, call.bytes});
+    const auto answer = [this, place](absl::StatusOr<PeerReply> reply) { Answer(place, std::move(reply)); };
+    if (shard_ != nullptr) {
+      shard_->HandlePeer(from, std::move(call.request), call.deadline, answer, stream.get());
+    } else {
+      handler_.Handle(from, std::move(call.request), call.deadline, answer);
+    }
+  }
+}
+
+void PeerEdge::Answer(uint32_t place, absl::StatusOr<PeerReply> reply) {
+  const Waiting call = waiting_.Take(place);
+  const bool refusable = reply.ok() && BringsRecords(*reply);
+  const bool forward = refusable && std::holds_alternative<ForwardReply>(*reply);
+  v1::PeerAnswer* message = &Encode(std::move(reply), call.id);
+  size_t size = message->ByteSizeLong();
+  if (refusable && !call.stream->HasRoomFor(size, /*reserved=*/forward)) {
+    message = &Encode(UnreadRefusal(forward), call.id);
+    size = message->ByteSizeLong();
+  }
+  std::string& fragment = gatherer_.Add(call.stream, call.bytes, size);
+  if (fragment.empty()) AppendVarintField(v1::PeerFrame::kTimeUsFieldNumber, TimeToWire(clock_.Now()), &fragment);
+  AppendField(v1::PeerFrame::kAnswersFieldNumber, *message, size, &fragment);
+}
+
+v1::PeerAnswer& PeerEdge::Encode(absl::StatusOr<PeerReply> reply, uint64_t id) {
+  v1::PeerAnswer& message = scratch_[reply.ok() ? reply->index() : scratch_.size() - 1];
+  PeerReplyToProto(std::move(reply), &message);
+  message.set_id(id);
+  return message;
+}
+
+}  // namespace henge

@@ -1,0 +1,52 @@
+// Connections for which a port has no room. Each is told so and closed.
+//
+// The answer is that of a server to the connection's first call, so clients in every language show the reason. A
+// connection without a call is closed after a moment.
+//
+// A port that encrypts answers with TLS's alert "internal error" instead. A handshake, after which it could give the
+// reason, would cost what the limit is there to save.
+//
+// Owned by one thread.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/time.h"
+#include "platform/os/file_descriptor.h"
+
+namespace henge {
+
+class RefusedConnections {
+ public:
+  // How many are kept for a moment. Further ones wait in the system's queue, which slows down clients that dial at once
+  // again.
+  static constexpr size_t kCountMax = 16;
+
+  explicit RefusedConnections(bool encrypted) : encrypted_(encrypted) {}
+
+  size_t count() const { return connections_.size(); }
+  // Takes a connection that doesn't block. `why` is the message of the status that its callers get: less than 127
+  // characters of printable ASCII, which outlive this object.
+  void Add(FileDescriptor connection, std::string_view why, MonotonicTime now);
+  // To be called every few milliseconds: answers what has come, and closes what is done.
+  void Serve(MonotonicTime now);
+
+ private:
+  struct Connection {
+    FileDescriptor fd;
+    std::string_view why;
+    MonotonicTime until;
+    std::string received;
+  };
+
+  // Whether it is done.
+  bool ServeOne(Connection& connection, MonotonicTime now) const;
+
+  const bool encrypted_;
+  std::vector<Connection> connections_;
+};
+
+}  // namespace henge

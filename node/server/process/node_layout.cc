@@ -1,0 +1,48 @@
+#include "node/server/process/node_layout.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/server/startup/start_point.h"
+#include "platform/os/usable_cpu.h"
+
+namespace henge {
+namespace {
+
+constexpr int kShardsDefaultMax = 8;
+
+}  // namespace
+
+int ShardCount(const NodeConfig& config) {
+  if (config.shards > 0) return config.shards;
+  // The other half of the cores is for the connections, the commits and RocksDB; more loops make smaller batches.
+  return std::clamp(static_cast<int>(UsableCores()) / 2, 1, kShardsDefaultMax);
+}
+
+MemberNames NamesOf(const ClusterState& state) {
+  MemberNames names;
+  for (const Member& member : state.members) names[member.id.value()] = member.name;
+  return names;
+}
+
+std::vector<PeerAddress> PeersOf(const NodeConfig& config, const ClusterState& state, MemberId self) {
+  std::vector<PeerAddress> peers;
+  for (const Member& member : state.members) {
+    if (member.id == self) continue;
+    PeerAddress peer{.member = member.id, .name = member.name, .address = member.peer_address, .others = {}};
+    const auto dialled = config.peer_dial.find(member.name);
+    if (dialled != config.peer_dial.end()) peer.address = dialled->second;
+    if (dialled == config.peer_dial.end()) peer.others = OtherAddresses(config, member);
+    peers.push_back(std::move(peer));
+  }
+  return peers;
+}
+
+std::vector<ProbedPeer> ToProbe(const std::vector<PeerAddress>& peers) {
+  std::vector<ProbedPeer> probed;
+  probed.reserve(peers.size());
+  for (const PeerAddress& peer : peers) probed.push_back({peer.name, peer.address});
+  return probed;
+}
+
+}  // namespace henge

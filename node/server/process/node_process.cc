@@ -1,0 +1,454 @@
+#include "node/server/process/node_process.h"
+
+#include <algorithm>
+#include <future>
+#include <mutex>
+#include <optional>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include <grpcpp/ext/proto_server_reflection_plugin.h>
+#include <grpcpp/health_check_service_interface.h>
+#include <grpcpp/security/server_credentials.h>
+#include <grpcpp/server.h>
+#include <grpcpp/server_builder.h>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "membership/state/state_store.h"
+#include "node/backup/backup_service.h"
+#include "node/frontend/grpc/admin_server.h"
+#include "node/frontend/grpc/client_server.h"
+#include "node/frontend/grpc/console_data.h"
+#include "node/frontend/grpc/member_reports.h"
+#include "node/grpc_compat/poller_limit.h"
+#include "node/peer/peer_hub.h"
+#include "node/peer/peer_server.h"
+#include "node/rpc/channel_settings.h"
+#include "node/rpc/listener.h"
+#include "node/server/health/diagnosis.h"
+#include "node/server/health/service_signals.h"
+#include "node/server/health/vitals.h"
+#include "node/server/listeners/connection_limits.h"
+#include "node/server/process/node_layout.h"
+#include "node/server/process/process_figures.h"
+#include "node/server/startup/exposure.h"
+#include "node/server/startup/own_name.h"
+#include "node/server/startup/start_point.h"
+#include "node/shards/identity.h"
+#include "node/shards/node.h"
+#include "platform/net/listen_address.h"
+#include "platform/os/disk_watchdog.h"
+#include "platform/os/file_limit.h"
+#include "platform/os/finishes_within.h"
+#include "platform/runtime/batch_worker_thread.h"
+#include "platform/runtime/loop_executor.h"
+#include "platform/runtime/os_random.h"
+#include "platform/tls/credentials.h"
+#include "platform/tls/tls_files.h"
+
+namespace henge {
+namespace {
+
+constexpr auto kServerShutdownTime = std::chrono::seconds(1);
+// Long enough that each client that doesn't watch the health service gets one refusal, and learns that this node is
+// going.
+constexpr Duration kLingerTime = std::chrono::milliseconds(200);
+// For the calls that still run after a drain. One that waits for a disk that hangs would never end.
+constexpr Duration kServersEndTime = std::chrono::seconds(5);
+// For the folder of the backups, which may lie on a network.
+constexpr Duration kBackupsEndTime = std::chrono::seconds(2);
+// For the end of the loops and the stores where something else holds up the end.
+constexpr Duration kForcedCloseTime = std::chrono::seconds(2);
+
+}  // namespace
+
+// Members are declared in the order of their creation, so each outlives those below it.
+class NodeProcess::Impl {
+ public:
+  Impl(NodeConfig config, Clock& clock, SpdlogTracer& tracer, StopEvent& stop, ServiceNotice& notice,
+       SecurityFiles& security)
+      : config_(std::move(config)), clock_(clock), tracer_(tracer), stop_(stop), notice_(notice), security_(security) {}
+  ~Impl();
+
+  absl::Status Start(SettingsReader read_settings);
+  bool Shutdown(Duration patience);
+
+  const NodeConfig& config() const { return config_; }
+  NodeView View();
+
+ private:
+  // Takes both ports, before the store is opened. Nobody is served yet.
+  absl::Status BindPorts();
+  absl::Status OpenStore();
+  absl::Status MakeNode(StartPoint start);
+  PeerHubOptions HubOptions(const ClusterState& state, MemberId self);
+  void MakeServers();
+  absl::Status Listen();
+  absl::StatusOr<std::unique_ptr<grpc::Server>> StartServer(
+      grpc::ServerBuilder* builder, Listener& port, const TlsFiles& tls,
+      ClientCertificate certificate = ClientCertificate::kRequired);
+  // CANCELLED if the process was asked to end. A start may take long, and the supervisor's patience is short.
+  absl::Status CheckNotStopped() const;
+  void StopServers();
+  // For a process that must end without destroying this object.
+  void CloseByForce();
+  void CloseStores();
+  void StopLoops();
+
+  NodeConfig config_;
+  Clock& clock_;
+  SpdlogTracer& tracer_;
+  StopEvent& stop_;
+  uint64_t files_max_ = 0;
+  bool insecure_ = false;  // listens beyond this machine without encryption
+  ServiceNotice& notice_;
+  SecurityFiles& security_;
+  OwnName own_name_{stop_, tracer_, [this](const std::string& phase) { notice_.TellPhase(phase); }};
+  ServiceSignals signals_{notice_, stop_};
+  PollerLimit poller_limit_;
+  ThreadWorkerFactory workers_;
+  std::unique_ptr<Listener> peer_port_;
+  std::unique_ptr<Listener> client_port_;
+  std::unique_ptr<StoreEngine> engine_;
+  std::unique_ptr<HintStore> hints_;
+  std::unique_ptr<DiskWatchdog> disk_;
+  std::vector<std::unique_ptr<OsRandom>> randoms_;
+  std::vector<std::unique_ptr<LoopExecutor>> loops_;
+  PeerIdentity identity_;
+  std::unique_ptr<PeerHub> hub_;
+  std::unique_ptr<Node> node_;
+  std::unique_ptr<BackupService> backups_;
+  std::unique_ptr<PeerServer> peers_;
+  std::unique_ptr<ClientServer> clients_;
+  std::unique_ptr<RestartCheck> restart_;
+  std::unique_ptr<Diagnosis> diagnosis_;
+  std::unique_ptr<Vitals> vitals_;
+  std::unique_ptr<AdminServer> admin_;
+  std::unique_ptr<MemberReports> reports_;
+  std::unique_ptr<ConsoleData> console_;
+  std::unique_ptr<grpc::Server> peer_listener_;
+  std::unique_ptr<grpc::Server> client_listener_;
+};
+
+NodeProcess::Impl::~Impl() {
+  signals_.End();
+  StopServers();
+  StopLoops();
+  // StopLoops() has destroyed the pending closures, which refer to everything else. The stores close before the loops
+  // are destroyed, because their workers may still post to one.
+  backups_.reset();
+  node_.reset();
+  CloseStores();
+}
+
+absl::Status NodeProcess::Impl::Start(SettingsReader read_settings) {
+  HENGE_RETURN_IF_ERROR(own_name_.Await({config_.client_listen, config_.peer_listen}));
+  HENGE_RETURN_IF_ERROR(CheckOthersCanReach(config_.members, config_.name, config_.client_listen, config_.peer_listen));
+  HENGE_RETURN_IF_ERROR(BindPorts());
+  HENGE_RETURN_IF_ERROR(CheckNotStopped());
+  HENGE_RETURN_IF_ERROR(OpenStore());
+  HENGE_RETURN_IF_ERROR(DeleteAside(config_.store.data_dir));
+  HENGE_RETURN_IF_ERROR(CheckNotStopped());
+  HENGE_ASSIGN_OR_RETURN(const bool anew, MayBeginAnew(config_, *engine_, stop_, tracer_));
+  if (anew) {
+    CloseStores();
+    hints_.reset();
+    engine_.reset();
+    HENGE_RETURN_IF_ERROR(EmptyStores(config_.store.data_dir));
+    HENGE_RETURN_IF_ERROR(OpenStore());
+  }
+  HENGE_ASSIGN_OR_RETURN(StartPoint start, FindStartPoint(config_, *engine_, stop_, tracer_));
+  HENGE_RETURN_IF_ERROR(MakeNode(std::move(start)));
+  HENGE_RETURN_IF_ERROR(CheckNotStopped());
+  restart_ = std::make_unique<RestartCheck>(config_, std::move(read_settings), *engine_, security_, clock_, tracer_);
+  MakeServers();
+  for (auto& loop : loops_) loop->Start();
+  HENGE_RETURN_IF_ERROR(Listen());
+  hub_->Connect();
+  admin_->Start();
+  node_->WatchService([this](const absl::Status& service) {
+    signals_.Tell(service, TextOfService(config_, *node_->ring(), node_->self(), insecure_));
+    vitals_->Look();
+  });
+  vitals_->Start();
+  return absl::OkStatus();
+}
+
+absl::Status NodeProcess::Impl::CheckNotStopped() const {
+  const std::optional<StopEvent::Reason> reason = stop_.reason();
+  if (!reason.has_value() || reason->failed || reason->restart) return absl::OkStatus();
+  return absl::CancelledError(reason->text);
+}
+
+absl::Status NodeProcess::Impl::BindPorts() {
+  HENGE_ASSIGN_OR_RETURN(insecure_, IsExposed(config_, tracer_));
+  files_max_ = RaiseFileLimit();
+  HENGE_ASSIGN_OR_RETURN(const FileShares files, ShareFiles(files_max_, config_.members.size()));
+  config_.store.open_files_max = files.record_tables;
+  config_.store.hint_open_files_max = files.hint_tables;
+  config_.backups.open_files_max = files.backup_tables;
+  const auto on_broken = [&stop = stop_](const absl::Status& why) { stop.Set({true, std::string(why.message())}); };
+  HENGE_ASSIGN_OR_RETURN(BoundAddress clients, own_name_.Listen(config_.client_listen, BindAddress));
+  HENGE_ASSIGN_OR_RETURN(BoundAddress peers, own_name_.Listen(config_.peer_listen, BindAddress));
+  config_.client_listen = clients.address;
+  config_.peer_listen = peers.address;
+  const ListenerLimits limits =
+      LimitsForClients(files.client_bound, config_.connections_per_host_max, /*encrypted=*/!config_.tls.empty());
+  client_port_ = std::make_unique<Listener>(std::move(clients), limits, clock_, tracer_, on_broken);
+  const ListenerLimits for_peers = LimitsForPeers(files.peer_bound, /*encrypted=*/!config_.peer_tls.empty());
+  peer_port_ = std::make_unique<Listener>(std::move(peers), for_peers, clock_, tracer_, on_broken);
+  tracer_.Event(Severity::kInfo, "OpenFiles",
+                {{"most", files_max_},
+                 {"for_clients", static_cast<uint64_t>(files.client_bound)},
+                 {"for_tables", static_cast<uint64_t>(files.record_tables + files.hint_tables)}});
+  return absl::OkStatus();
+}
+
+absl::Status NodeProcess::Impl::OpenStore() {
+  HENGE_ASSIGN_OR_RETURN(NodeStores stores, OpenStoresUnless(stop_, config_.store, workers_, notice_, tracer_));
+  engine_ = std::move(stores.engine);
+  hints_ = std::move(stores.hints);
+  return absl::OkStatus();
+}
+
+PeerHubOptions NodeProcess::Impl::HubOptions(const ClusterState& state, MemberId self) {
+  identity_.self = self;
+  identity_.store = engine_->store_id();
+  identity_.process = OsRandom().Next64();
+  identity_.cluster = state.cluster;
+  identity_.state_version = state.version;
+  identity_.state_digest = state.Digest();
+  return {.identity = identity_,
+          .peers = PeersOf(config_, state, self),
+          .check_certificate = security_.peer_check(),
+          .waiting_bytes_max = config_.peer_queue_bytes_max};
+}
+
+absl::Status NodeProcess::Impl::MakeNode(StartPoint start) {
+  const MemberId self = start.self;
+  config_.name = start.member().name;
+  tracer_.SetNode(config_.name);
+  HENGE_RETURN_IF_ERROR(ClaimStore(*engine_, start.state, self));
+  if (start.founded.has_value()) HENGE_RETURN_IF_ERROR(KeepFirstStart(*engine_, *start.founded));
+  HENGE_ASSIGN_OR_RETURN(StoredState stored, LoadState(*engine_, start.state, self));
+  ClusterState state = std::move(stored.state);
+  tracer_.SetMembers(NamesOf(state));
+  std::vector<Executor*> loops;
+  for (int i = 0; i < ShardCount(config_); ++i) {
+    randoms_.push_back(std::make_unique<OsRandom>());
+    loops_.push_back(std::make_unique<LoopExecutor>(clock_, LoopOptions{.name = absl::StrCat("henge-shard-", i)}));
+    loops.push_back(loops_.back().get());
+  }
+  PeerHubOptions hub = HubOptions(state, self);
+  HENGE_ASSIGN_OR_RETURN(hub.credentials, MakeChannelCredentials(security_.peer_tls()));
+  hub_ = std::make_unique<PeerHub>(std::move(hub), loops, clock_, tracer_);
+  NodeOptions options = config_.node;
+  options.access = security_.access();
+  options.self = self;
+  options.token = start.token;
+  const OwnAddresses own = AddressesOf(config_);
+  options.client_address = own.client;
+  options.peer_address = own.peer;
+  // One that was told to join again after it has left does so once nobody needs its vote any more.
+  if (!config_.seeds.empty() && state.FindMember(self)->status == MemberStatus::kRemoved) {
+    options.on_forgotten = [&stop = stop_] {
+      stop.Set({.text = "this node has left, and joins anew", .restart = true});
+    };
+  }
+  options.state = std::move(state);
+  options.on_state = [this, self](const RingPtr& ring) {
+    tracer_.SetMembers(NamesOf(ring->state()));
+    std::vector<PeerAddress> peers = PeersOf(config_, ring->state(), self);
+    security_.SetMembers(config_.name, ToProbe(peers));
+    hub_->SetPeers(std::move(peers));
+  };
+  options.only_process = [this] { return hub_->CheckOnlyProcess(); };
+  options.connected = [this](MemberId member) { return hub_->IsConnected(member); };
+  const std::string& directory = config_.store.data_dir;
+  disk_ = std::make_unique<DiskWatchdog>(DisksOf({directory, directory + "/data", directory + "/hints"}));
+  options.disk_health = [this] { return disk_->Check(); };
+  options.on_recovered = [&stop = stop_] {
+    stop.Set({.text = "the cluster was recovered under another id", .restart = true});
+  };
+  NodeEnvironment environment{{}, *engine_, hints_.get()};
+  for (size_t i = 0; i < loops_.size(); ++i) {
+    environment.shards.push_back({clock_, *loops_[i], *randoms_[i], hub_->transport(static_cast<int>(i)), tracer_});
+  }
+  node_ = std::make_unique<Node>(std::move(options), std::move(environment));
+  return node_->Start();
+}
+
+void NodeProcess::Impl::MakeServers() {
+  std::vector<PeerPort> ports;
+  ports.reserve(static_cast<size_t>(node_->shard_count()));
+  for (int i = 0; i < node_->shard_count(); ++i) ports.push_back({loops_[i].get(), &node_->shard(i)});
+  peers_ = std::make_unique<PeerServer>(
+      identity_, [this] { return node_->ring(); }, std::move(ports), clock_, tracer_);
+  peers_->OnForeign([this](ClusterId cluster) { node_->MeetForeign(cluster); });
+  peers_->OnCertificate(security_.peer_check());
+  peers_->OnJoin([this](JoinOrder order, Duration budget, StateKeeper::AdmitDone done) {
+    node_->Admit(std::move(order), budget, std::move(done));
+  });
+  hub_->OnShutOut([this](MemberId by, const absl::Status& refusal) { node_->NoteShutOut(by, refusal); });
+  clients_ = std::make_unique<ClientServer>(*node_, SessionLimits{}, config_.reply_bytes_max);
+  diagnosis_ = std::make_unique<Diagnosis>(
+      config_, clock_, [this](size_t bytes_max) { return tracer_.Tail(bytes_max); },
+      [this] { return security_.Expiries(); }, *restart_);
+  vitals_ =
+      std::make_unique<Vitals>(Vitals::Parts{*node_, *engine_, *hub_, *peers_, signals_, *disk_, clock_, tracer_});
+  admin_ = std::make_unique<AdminServer>(*node_, *hub_, *peers_, *diagnosis_, *vitals_, clock_);
+  const ShardEnvironment home{clock_, *loops_[0], *randoms_[0], hub_->transport(0), tracer_};
+  backups_ = std::make_unique<BackupService>(MakeFolderArchive(config_.backups),
+                                             BackupService::Parts{*node_, *engine_, *hints_, home, workers_});
+  admin_->ServeBackups(backups_.get());
+  const auto add_ports = [this](FigureList* sum) {
+    sum->Add(client_port_->figures());
+    sum->Add(peer_port_->figures());
+    clients_->AddFigures(sum);
+  };
+  const auto add_process = [this](FigureList* sum) {
+    security_.AddFigures(sum);
+    restart_->AddFigures(sum);
+    sum->Add(ProcessFigures(files_max_, insecure_, config_.client_listen));
+  };
+  admin_->OnFigures(add_ports, add_process);
+  reports_ = std::make_unique<MemberReports>(*node_, *admin_, *hub_, *peers_, clock_);
+  const bool encrypted = !config_.tls.empty();
+  console_ =
+      std::make_unique<ConsoleData>(*node_, *admin_, *reports_, clock_,
+                                    ClientPortSecurity{encrypted, !encrypted && !IsOnlyLocal(config_.client_listen),
+                                                       node_->door().rules() != nullptr});
+}
+
+absl::Status NodeProcess::Impl::Listen() {
+  grpc::EnableDefaultHealthCheckService(true);
+  grpc::reflection::InitProtoReflectionServerBuilderPlugin();
+
+  grpc::ServerBuilder peers;
+  ConfigureServer(&peers, kPeerFrameBytesMax, kPeerStreamsMax);
+  LimitMemory(&peers, config_.network_memory_bytes_max);
+  peers_->Register(&peers);
+  reports_->Register(&peers);
+  HENGE_ASSIGN_OR_RETURN(peer_listener_, StartServer(&peers, *peer_port_, security_.peer_tls()));
+
+  grpc::ServerBuilder clients;
+  ConfigureServer(&clients, kClientFrameBytesMax, kClientStreamsMax);
+  clients.AddChannelArgument(GRPC_ARG_MAX_CONNECTION_IDLE_MS, kClientIdleMaxMs);
+  LimitMemory(&clients, config_.network_memory_bytes_max);
+  clients_->Register(&clients);
+  admin_->Register(&clients);
+  // With an access file a client may bring a token instead. The door refuses those that have neither.
+  const bool tokens = node_->door().rules() != nullptr;
+  HENGE_ASSIGN_OR_RETURN(client_listener_,
+                         StartServer(&clients, *client_port_, security_.client_tls(),
+                                     tokens ? ClientCertificate::kOptional : ClientCertificate::kRequired));
+  signals_.Attach(*client_listener_, *peer_listener_);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::unique_ptr<grpc::Server>> NodeProcess::Impl::StartServer(grpc::ServerBuilder* builder,
+                                                                             Listener& port, const TlsFiles& tls,
+                                                                             ClientCertificate certificate) {
+  HENGE_ASSIGN_OR_RETURN(const std::shared_ptr<grpc::ServerCredentials> credentials,
+                         MakeServerCredentials(tls, certificate));
+  using External = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
+  auto acceptor = builder->experimental().AddExternalConnectionAcceptor(External::FROM_FD, credentials);
+  std::unique_ptr<grpc::Server> server = builder->BuildAndStart();
+  if (server == nullptr) return absl::InternalError(absl::StrCat("gRPC can't serve ", port.address()));
+  HENGE_RETURN_IF_ERROR(port.Start(std::move(acceptor)));
+  return server;
+}
+
+NodeView NodeProcess::Impl::View() {
+  return {.self = node_->self(),
+          .ring = [this] { return node_->ring(); },
+          .serving = [this] { return signals_.service(); },
+          .ready = [this] { return vitals_->ready(); },
+          .collect = [this](auto done) { admin_->Collect(std::move(done)); },
+          .certificates = [this] { return security_.Expiries(); },
+          .console = console_.get()};
+}
+
+bool NodeProcess::Impl::Shutdown(Duration patience) {
+  signals_.End();
+  admin_->SetDraining();
+  backups_->Close();
+  auto idle = std::make_shared<std::promise<void>>();
+  std::future<void> drained = idle->get_future();
+  node_->Drain([idle] { idle->set_value(); });
+  if (drained.wait_for(patience) == std::future_status::ready) {
+    // New calls now get UNAVAILABLE. Once the listeners are closed, gRPC would answer CANCELLED.
+    std::this_thread::sleep_for(std::min<Duration>(patience, kLingerTime));
+    const bool stopped = FinishesWithin(kServersEndTime, [this] { StopServers(); });
+    if (!stopped) tracer_.Event(Severity::kWarning, "CloseTimedOut", {});
+    if (!stopped || FinishesWithin(kBackupsEndTime, [this] { backups_->Stop(); })) return stopped;
+    tracer_.Event(Severity::kWarning, "BackupFolderHangs", {{"folder", config_.backups.dir}});
+  } else {
+    tracer_.Event(Severity::kWarning, "DrainTimedOut", {});
+  }
+  CloseByForce();
+  return false;
+}
+
+void NodeProcess::Impl::CloseByForce() {
+  // The cause that has held up the end may hold this up as well.
+  const bool closed = FinishesWithin(kForcedCloseTime, [this] {
+    StopLoops();
+    if (!backups_->uses_stores()) CloseStores();
+  });
+  if (!closed) tracer_.Event(Severity::kWarning, "CloseTimedOut", {});
+}
+
+void NodeProcess::Impl::CloseStores() {
+  if (restart_ != nullptr) restart_->Stop();
+  absl::Status status = hints_ != nullptr ? hints_->Close() : absl::OkStatus();
+  if (engine_ != nullptr) status.Update(engine_->Close());
+  if (!status.ok()) tracer_.Event(Severity::kError, "StoreCloseFailed", {{"status", status.ToString()}});
+}
+
+void NodeProcess::Impl::StopServers() {
+  if (client_port_ != nullptr) client_port_->Stop();
+  if (clients_ != nullptr) clients_->Close();
+  if (client_listener_ != nullptr) {
+    client_listener_->Shutdown(std::chrono::system_clock::now() + kServerShutdownTime);
+    client_listener_.reset();
+  }
+  if (hub_ != nullptr) hub_->Stop();
+  if (peer_port_ != nullptr) peer_port_->Stop();
+  if (peers_ != nullptr) peers_->Close();
+  if (peer_listener_ != nullptr) {
+    peer_listener_->Shutdown(std::chrono::system_clock::now() + kServerShutdownTime);
+    peer_listener_.reset();
+  }
+}
+
+void NodeProcess::Impl::StopLoops() {
+  for (auto& loop : loops_) loop->Stop();
+  for (auto& loop : loops_) loop->Join();
+}
+
+// ---- NodeProcess ----
+
+NodeProcess::NodeProcess(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+NodeProcess::~NodeProcess() = default;
+
+absl::StatusOr<std::unique_ptr<NodeProcess>> NodeProcess::Start(const NodeConfig& config, Clock& clock,
+                                                                SpdlogTracer& log, StopEvent& stop,
+                                                                ServiceNotice& notice, SecurityFiles& security,
+                                                                SettingsReader read_settings) {
+  auto impl = std::make_unique<Impl>(config, clock, log, stop, notice, security);
+  HENGE_RETURN_IF_ERROR(impl->Start(std::move(read_settings)));
+  return std::unique_ptr<NodeProcess>(new NodeProcess(std::move(impl)));
+}
+
+const std::string& NodeProcess::client_listen() const { return impl_->config().client_listen; }
+const std::string& NodeProcess::peer_listen() const { return impl_->config().peer_listen; }
+std::string NodeProcess::client_address() const { return ReachableAddress(client_listen()); }
+std::string NodeProcess::peer_address() const { return ReachableAddress(peer_listen()); }
+
+NodeView NodeProcess::View() { return impl_->View(); }
+bool NodeProcess::Shutdown(Duration patience) { return impl_->Shutdown(patience); }
+
+}  // namespace henge

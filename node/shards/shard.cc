@@ -1,0 +1,287 @@
+#include "node/shards/shard.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "node/shards/door.h"
+
+namespace henge {
+namespace {
+
+std::unique_ptr<HintKeeper> MakeKeeper(MemberId self, ShardEnvironment environment, StoreEngine& engine, int shard,
+                                       const ShardHints& hints, Replica& replica, const RingPtr& ring) {
+  if (hints.store == nullptr) return nullptr;
+  const HintKeeperOptions options{
+      .self = self, .store = engine.store_id(), .shard = shard, .shards = hints.shards, .bytes_max = hints.bytes_max};
+  return std::make_unique<HintKeeper>(options, environment, *hints.store, replica.stamps(), ring);
+}
+
+bool IsForHints(const PeerRequest& request) {
+  if (std::holds_alternative<HintRequest>(request)) return true;
+  const auto* read = std::get_if<ReadRequest>(&request);
+  return read != nullptr && read->from_hints;
+}
+
+}  // namespace
+
+Shard::Shard(CoordinatorOptions options, ShardEnvironment environment, StoreEngine& engine, RingPtr ring,
+             StampStart stamps, size_t cache_bytes, ShardHints hints, EntropyStart entropy, ReapingStart reaping)
+    : clock_(environment.clock),
+      executor_(environment.executor),
+      tracer_(environment.tracer),
+      ring_(ring),
+      background_(hints.budget),
+      reaping_budget_(PatientBudget(hints.budget)),
+      moving_budget_(MoveBudget(hints.budget)),
+      shards_(entropy.shards),
+      shard_(entropy.shard),
+      lost_(std::move(entropy.lost)),
+      replica_(std::make_unique<Replica>(options.self, environment, engine, ring, stamps, cache_bytes)),
+      keeper_(MakeKeeper(options.self, environment, engine, stamps.shard, hints, *replica_, ring)),
+      anti_entropy_(std::make_unique<AntiEntropy>(
+          entropy.options, AntiEntropyPlace{options.self, shards_, shard_}, environment, engine, *replica_, recovery_,
+          EntropyBudgets{background_, moving_budget_}, ring, std::move(entropy.settled))),
+      scrub_(std::make_unique<Scrub>(
+          entropy.scrub, AntiEntropyPlace{options.self, shards_, shard_}, environment, engine,
+          [this](LeafId leaf, absl::AnyInvocable<void(bool)> done) { anti_entropy_->Mend(leaf, std::move(done)); })),
+      former_(std::make_unique<FormerRecords>(FormerRecordsOptions(), AntiEntropyPlace{options.self, shards_, shard_},
+                                              environment, engine, *replica_, moving_budget_, ring)),
+      dropped_(std::make_unique<DroppedRecords>(DroppedRecordsOptions(),
+                                                AntiEntropyPlace{options.self, shards_, shard_}, environment, engine,
+                                                *replica_, moving_budget_, ring)),
+      coordinator_(std::make_unique<Coordinator>(options, environment, *replica_, ring, keeper_.get())),
+      early_(environment.clock, environment.executor, *this) {
+  ResumeRecovery(entropy.recovery);
+  replica_->HeedRecovery(&recovery_);
+  MakeReaping(options.self, environment, engine, ring, reaping);
+  if (keeper_ == nullptr) return;
+  HintDeliveryOptions delivery;
+  delivery.self = options.self;
+  delivery_ = std::make_unique<HintDelivery>(delivery, environment, *keeper_, *replica_, background_, ring);
+  HintMarksOptions marks;
+  marks.self = options.self;
+  marks.bytes_max = hints.bytes_max;
+  marks_ = std::make_unique<HintMarks>(marks, environment, keeper_->shelf(), *replica_, engine, background_,
+                                       std::move(ring));
+  keeper_->OnKept([this](MemberId target) {
+    delivery_->Consider(target);
+    marks_->Consider();
+  });
+  keeper_->OnFull([this] { marks_->Relieve(); });
+}
+
+Shard::~Shard() = default;
+
+void Shard::ResumeRecovery(const RecoveryRecord& record) {
+  for (const auto& [partition, heard] : record.unconfirmed) {
+    if (partition.value() % shards_ == shard_) recovery_.Resume(partition, heard, record.unsourced.contains(partition));
+  }
+  for (PartitionId partition : record.recovering) {
+    if (partition.value() % shards_ != shard_) continue;
+    recovery_.Lost(partition,
+                   record.unsourced.contains(partition) ? RecoveryCause::kMissingData : RecoveryCause::kFirstStart);
+  }
+}
+
+void Shard::MakeReaping(MemberId self, ShardEnvironment environment, StoreEngine& engine, const RingPtr& ring,
+                        const ReapingStart& start) {
+  const ReapMember::Parts parts{.self = self,
+                                .engine = engine,
+                                .replica = *replica_,
+                                .hints = keeper_.get(),
+                                .recovery = recovery_,
+                                .books = books_,
+                                .figures = reaping_figures_,
+                                .rounds = reaping_budget_};
+  reap_member_ = std::make_unique<ReapMember>(parts, environment, start, ring,
+                                              [this](const std::vector<PartitionId>& lost) { MarkRecovering(lost); });
+  reaper_ = std::make_unique<Reaper>(start.options, AntiEntropyPlace{self, shards_, shard_}, environment, engine,
+                                     *reap_member_, books_, reaping_figures_, ReapBudgets{background_, reaping_budget_},
+                                     ring, start.behind);
+  if (start.in_doubt) books_.doubts.DoubtAll();
+  const auto behind = [this, compares = start.in_doubt, tell = start.behind](PartitionId partition) {
+    if (compares) books_.doubts.Doubt(partition);
+    tell(partition);
+  };
+  replica_->HeedReaping(&books_, behind,
+                        [this](PartitionId partition, Era era) { reap_member_->Hear(partition, era); });
+  if (keeper_ != nullptr) keeper_->HeedReaping(&books_, behind);
+  coordinator_->HeedReaping(&books_, behind);
+}
+
+void Shard::StartAntiEntropy() {
+  anti_entropy_->Start();
+  scrub_->Start();
+  former_->Start();
+  dropped_->Start();
+}
+
+void Shard::MarkRecovering(const std::vector<PartitionId>& partitions, RecoveryCause cause) {
+  std::vector<PartitionId> mine;
+  for (PartitionId partition : partitions) {
+    if (partition.value() % shards_ == shard_) mine.push_back(partition);
+  }
+  for (PartitionId partition : mine) recovery_.Lost(partition, cause);
+  if (mine.empty()) return;
+  lost_(std::move(mine), cause);
+  anti_entropy_->Wake();
+}
+
+void Shard::HandleClient(Pass pass, ClientRequest request, Coordinator::ReplyFn reply, ReplyOutlet* outlet) {
+  const MonotonicTime now = clock_.Now();
+  bool sampled = false;
+  for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_}) {
+    sampled |= budget->WantsSample(now);
+  }
+  if (sampled) {
+    reply = Sampled(std::move(reply), IsMutation(request.op) ? ForegroundKind::kWrite : ForegroundKind::kRead);
+  }
+  coordinator_->Handle(std::move(request), Via::kClient, std::move(reply), now - pass.entered_at(), outlet);
+}
+
+// Shows the budget of the background work how long clients wait.
+Coordinator::ReplyFn Shard::Sampled(Coordinator::ReplyFn reply, ForegroundKind kind) {
+  return [this, kind, start = clock_.Now(), reply = std::move(reply)](ClientReply answer) mutable {
+    const MonotonicTime now = clock_.Now();
+    for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_}) {
+      budget->ObserveForeground(now - start, now, kind);
+    }
+    const bool yielded = std::exchange(background_yields_, background_.yielding());
+    if (!yielded && background_yields_) {
+      tracer_.Event(Severity::kDebug, "BackgroundYields",
+                    {{"bytes_per_second", static_cast<uint64_t>(background_.rate())}});
+    }
+    reply(std::move(answer));
+  };
+}
+
+// Copies that a peer takes from here are background work of this node, too. An owner needs them soon. A member that
+// becomes one can wait, but not beyond its deadline, or no page would ever arrive.
+PeerHandler::ReplyFn Shard::Paced(BackgroundBudget& budget, MonotonicTime deadline, ReplyFn reply) {
+  return [this, &budget, deadline, reply = std::move(reply)](absl::StatusOr<PeerReply> answer) mutable {
+    const auto* page = answer.ok() ? std::get_if<ScanReply>(&*answer) : nullptr;
+    uint64_t bytes = 0;
+    for (size_t i = 0; page != nullptr && i < page->items.size(); ++i) bytes += page->items[i].object.size();
+    const MonotonicTime now = clock_.Now();
+    const Duration wait = bytes == 0 ? Duration{0} : budget.Take(bytes, now, (deadline - now) / 2);
+    if (wait <= Duration{0}) return reply(std::move(answer));
+    executor_.RunAt(now + wait,
+                    [reply = std::move(reply), answer = std::move(answer)]() mutable { reply(std::move(answer)); });
+  };
+}
+
+absl::Status Shard::CheckMember(MemberId from) {
+  if (ring_->state().FindMember(from) != nullptr) return absl::OkStatus();
+  if (!std::exchange(stranger_said_, true)) {
+    tracer_.Event(Severity::kWarning, "StrangerRefused", {{"member", uint64_t{from.value()}}});
+  }
+  return absl::PermissionDeniedError(
+      absl::StrCat("member ", from.value(), " is not in this cluster: nothing of it is taken or told"));
+}
+
+void Shard::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply, ReplyOutlet* outlet) {
+  if (control_ != nullptr && std::holds_alternative<ControlRequest>(request)) {
+    control_->Handle(from, std::move(request), deadline, std::move(reply));
+    return;
+  }
+  if (absl::Status known = CheckMember(from); !known.ok()) return reply(std::move(known));
+  if (early_.ShouldWait(*ring_, request)) {
+    early_.Add(from, std::move(request), deadline, std::move(reply));
+    return;
+  }
+  if (auto* tree = std::get_if<TreeRequest>(&request)) {
+    anti_entropy_->Serve(from, std::move(*tree), std::move(reply));
+    return;
+  }
+  if (IsForHints(request)) {
+    if (keeper_ == nullptr) {
+      reply(absl::UnimplementedError("this node keeps no hints"));
+    } else {
+      keeper_->HandlePeer(from, std::move(request), deadline, std::move(reply));
+    }
+    return;
+  }
+  const auto* scan = std::get_if<ScanRequest>(&request);
+  if (scan != nullptr && scan->for_exchange) {
+    reply = Paced(ring_->IsOwner(scan->partition, from) ? background_ : moving_budget_, deadline, std::move(reply));
+  }
+  auto* forward = std::get_if<ForwardRequest>(&request);
+  if (forward == nullptr) {
+    replica_->HandlePeer(from, std::move(request), deadline, std::move(reply));
+    return;
+  }
+  const Duration left = deadline - clock_.Now();
+  if (left <= Duration{0}) {
+    reply(absl::DeadlineExceededError("the request's deadline had passed when it came"));
+    return;
+  }
+  ClientRequest& client = forward->request;
+  client.budget = client.budget == Duration{0} ? left : std::min(client.budget, left);
+  const Via via = forward->as_fallback ? Via::kAsFallback : Via::kForwarded;
+  auto send_back = [reply = std::move(reply)](ClientReply answer) mutable {
+    reply(PeerReply(ForwardReply{.reply = std::move(answer)}));
+  };
+  coordinator_->Handle(std::move(client), via, std::move(send_back), Duration{0}, outlet);
+}
+
+void Shard::UpdateRing(RingPtr ring, Closure settled) {
+  ring_ = ring;
+  stranger_said_ = false;
+  replica_->UpdateRing(ring);
+  if (keeper_ != nullptr) {
+    keeper_->UpdateRing(ring);
+    delivery_->UpdateRing(ring);
+    marks_->UpdateRing(ring);
+  }
+  anti_entropy_->UpdateRing(ring);
+  former_->UpdateRing(ring);
+  dropped_->UpdateRing(ring);
+  reap_member_->UpdateRing(ring);
+  reaper_->UpdateRing(ring);
+  coordinator_->UpdateRing(std::move(ring), std::move(settled));
+  early_.Release();
+}
+
+void Shard::UpdateLiveness(LivenessPtr liveness) {
+  if (delivery_ != nullptr) {
+    delivery_->UpdateLiveness(liveness);
+    marks_->UpdateLiveness(liveness);
+  }
+  anti_entropy_->UpdateLiveness(liveness);
+  reaper_->UpdateLiveness(liveness);
+  coordinator_->UpdateLiveness(std::move(liveness));
+}
+
+void Shard::Drain(Closure idle) {
+  anti_entropy_->Stop();
+  scrub_->Stop();
+  former_->Stop();
+  dropped_->Stop();
+  reaper_->Stop();
+  if (delivery_ != nullptr) {
+    delivery_->Stop();
+    marks_->Stop();
+  }
+  coordinator_->Drain(std::move(idle));
+}
+
+NodeFigures Shard::Figures() {
+  NodeFigures figures;
+  HintFigures hints = hint_figures();
+  figures.figures.Add(coordinator_->figures());
+  figures.figures.Add(replica_->figures());
+  figures.figures.Add(hints);
+  figures.figures.Add(anti_entropy_->figures());
+  figures.figures.Add(scrub_->figures());
+  figures.figures.Add(former_->figures());
+  figures.figures.Add(dropped_->figures());
+  figures.figures.Add(reaping_figures_);
+  figures.hints = std::move(hints.pending);
+  figures.peers = anti_entropy_->PeerFigures();
+  figures.health = coordinator_->HealthOfPeers();
+  for (const auto& [partition, wait] : reaper_->waits()) ++figures.reaping_waits[wait];
+  return figures;
+}
+
+}  // namespace henge

@@ -1,0 +1,152 @@
+// A shard: one loop, its partitions' replica, coordinator, hints and anti-entropy.
+//
+// Shard of a partition = partition mod the number of shards. Shards of one node share the engine and the ring snapshot,
+// nothing else.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "coordinator/coordinator.h"
+#include "core/model/reaping/reap_books.h"
+#include "core/model/ring/ring.h"
+#include "core/model/trees/recovery_record.h"
+#include "core/runtime/environment.h"
+#include "core/runtime/transport.h"
+#include "node/shards/early_requests.h"
+#include "node/shards/node_figures.h"
+#include "replica/antientropy/anti_entropy.h"
+#include "replica/antientropy/scrub.h"
+#include "replica/background_budget.h"
+#include "replica/hints/hint_delivery.h"
+#include "replica/hints/hint_keeper.h"
+#include "replica/hints/hint_marks.h"
+#include "replica/moving/former_records.h"
+#include "replica/reaping/dropped_records.h"
+#include "replica/reaping/reap_member.h"
+#include "replica/reaping/reaper.h"
+#include "replica/replica.h"
+#include "storage/records/store_engine.h"
+
+namespace henge {
+
+class Pass;
+
+// Without a store, a shard keeps no hints.
+struct ShardHints {
+  HintStore* store = nullptr;
+  uint64_t bytes_max = 0;  // of this shard
+  int shards = 1;
+  BackgroundBudgetOptions budget;  // of all background work of this shard
+};
+
+// The options and the state with which a shard begins its anti-entropy.
+struct EntropyStart {
+  AntiEntropyOptions options;
+  ScrubOptions scrub;
+  uint32_t shards = 1;
+  uint32_t shard = 0;
+  RecoveryRecord recovery;  // of the whole node (P15)
+  // Called on the shard's loop when a recovery has made progress, or partitions have lost data. The node makes a
+  // durable note of it.
+  AntiEntropy::SettledFn settled = [](const auto&) {};
+  std::function<void(std::vector<PartitionId>, RecoveryCause)> lost = [](const auto&, RecoveryCause) {};
+};
+
+class Shard : public PeerHandler {
+ public:
+  Shard(CoordinatorOptions options, ShardEnvironment environment, StoreEngine& engine, RingPtr ring,
+        StampStart stamps = {}, size_t cache_bytes = 0, ShardHints hints = {}, EntropyStart entropy = {},
+        ReapingStart reaping = {});
+  ~Shard() override;
+
+  // Loop only, as all of this class.
+  // `outlet`: as for Coordinator::Handle.
+  void HandleClient(Pass pass, ClientRequest request, Coordinator::ReplyFn reply, ReplyOutlet* outlet = nullptr);
+  void HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply, ReplyOutlet* outlet);
+  void Handle(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply) override {
+    HandlePeer(from, std::move(request), deadline, std::move(reply), nullptr);
+  }
+  // `settled`: as for Coordinator::UpdateRing.
+  void UpdateRing(RingPtr ring, Closure settled = {});
+  StateVersion state_version() const { return ring_->version(); }
+  MonotonicTime now() const { return clock_.Now(); }
+  void UpdateLiveness(LivenessPtr liveness);
+  // The handler of ControlRequests that reach this shard. It outlives the shard. Without: UNIMPLEMENTED.
+  void ServeControl(PeerHandler* control) { control_ = control; }
+  // Starts to compare replicas, and to give up records that this node no longer holds.
+  void StartAntiEntropy();
+  void StartReaping() { reaper_->Start(); }
+  // This node may have lost data of `partitions`: until they were compared with the other owners, what it reads there
+  // counts for nothing (P15). Those of other shards are left out.
+  void MarkRecovering(const std::vector<PartitionId>& partitions, RecoveryCause cause = RecoveryCause::kMissingData);
+  // The node has compared its eras with those of its peers, and this shard has been told what that found (P24).
+  void NoteErasCompared() { books_.doubts.Compared(); }
+  void Drain(Closure idle);
+
+  const Coordinator& coordinator() const { return *coordinator_; }
+  void OnVerdict(Coordinator::VerdictFn tell) { coordinator_->OnVerdict(std::move(tell)); }
+  void HearVerdict(MemberId member, bool disqualified) { coordinator_->HearVerdict(member, disqualified); }
+  Replica& replica() { return *replica_; }
+  // Null if this shard keeps no hints.
+  LocalHints* hints() { return keeper_.get(); }
+  // Whether it has a hint or a dirty mark, or is about to store a hint. Hints that were given up don't count (P19).
+  bool KeepsHints() const { return keeper_ != nullptr && !keeper_->shelf().empty(); }
+  HintFigures hint_figures() const { return keeper_ == nullptr ? HintFigures() : keeper_->figures(); }
+  // This shard's part of `henge status`. Each component's figures are added here.
+  NodeFigures Figures();
+  // The budget of all background work except moves and rounds of reaping.
+  BackgroundBudget& background() { return background_; }
+  AntiEntropy& anti_entropy() { return *anti_entropy_; }
+  const Recovery& recovery() const { return recovery_; }
+  Scrub& scrub() { return *scrub_; }
+  ReapMember& reaping() { return *reap_member_; }
+  const Reaper& reaper() const { return *reaper_; }
+
+ private:
+  void ResumeRecovery(const RecoveryRecord& record);
+  void MakeReaping(MemberId self, ShardEnvironment environment, StoreEngine& engine, const RingPtr& ring,
+                   const ReapingStart& start);
+  // Whether `from` is a member: a member that a recovery has removed is refused, whatever its messages say (P32).
+  absl::Status CheckMember(MemberId from);
+  Coordinator::ReplyFn Sampled(Coordinator::ReplyFn reply, ForegroundKind kind);
+  ReplyFn Paced(BackgroundBudget& budget, MonotonicTime deadline, ReplyFn reply);
+
+  Clock& clock_;
+  Executor& executor_;
+  Tracer& tracer_;
+  RingPtr ring_;
+  bool stranger_said_ = false;
+  PeerHandler* control_ = nullptr;
+  BackgroundBudget background_;
+  BackgroundBudget reaping_budget_;  // of the rounds alone
+  BackgroundBudget moving_budget_;
+  bool background_yields_ = false;  // as of the last sample
+  const uint32_t shards_;
+  const uint32_t shard_;
+  std::function<void(std::vector<PartitionId>, RecoveryCause)> lost_;
+  Recovery recovery_;
+  ReapBooks books_;
+  ReapingFigures reaping_figures_;
+  std::unique_ptr<Replica> replica_;
+  std::unique_ptr<HintKeeper> keeper_;
+  std::unique_ptr<AntiEntropy> anti_entropy_;
+  std::unique_ptr<Scrub> scrub_;
+  std::unique_ptr<FormerRecords> former_;
+  std::unique_ptr<DroppedRecords> dropped_;
+  std::unique_ptr<Coordinator> coordinator_;
+  std::unique_ptr<HintDelivery> delivery_;
+  std::unique_ptr<HintMarks> marks_;
+  EarlyRequests early_;
+  std::unique_ptr<ReapMember> reap_member_;
+  std::unique_ptr<Reaper> reaper_;
+};
+
+// The shard that serves `partition`, of `shards` shards.
+inline int ShardOf(PartitionId partition, int shards) { return partition.value() % shards; }
+
+}  // namespace henge

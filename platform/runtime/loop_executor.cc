@@ -1,0 +1,172 @@
+#include "platform/runtime/loop_executor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/check.h"
+#include "platform/os/thread_name.h"
+
+namespace henge {
+namespace {
+
+// A timer in the far future must not overflow the system's arithmetic.
+constexpr Duration kSleepMax = std::chrono::hours(1);
+// Limit of PostAndHelp, because the borrowing thread has work of its own.
+constexpr int kLentTurnsMax = 4;
+
+}  // namespace
+
+LoopExecutor::LoopExecutor(const Clock& clock, LoopOptions options)
+    : clock_(clock), options_(std::move(options)), home_(std::this_thread::get_id()) {}
+
+LoopExecutor::~LoopExecutor() {
+  Stop();
+  Join();
+}
+
+void LoopExecutor::Start() {
+  HENGE_CHECK(OnLoop() && !loop_.ended() && !thread_.joinable());
+  home_.store(std::thread::id(), std::memory_order_relaxed);
+  thread_ = std::thread([this] { Run(); });
+}
+
+void LoopExecutor::Stop() {
+  {
+    std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  wake_.notify_one();
+}
+
+void LoopExecutor::Join() {
+  if (thread_.joinable()) {
+    HENGE_CHECK(!OnLoop());
+    thread_.join();
+    home_.store(std::this_thread::get_id(), std::memory_order_relaxed);
+  }
+  DestroyPending();
+}
+
+void LoopExecutor::Post(Closure closure) {
+  if (OnLoop()) {
+    loop_.Post(std::move(closure));
+    return;
+  }
+  bool wake = false;
+  {
+    std::lock_guard lock(mutex_);
+    if (closed_) return;
+    inbox_.push_back(std::move(closure));
+    wake = std::exchange(sleeping_, false);
+  }
+  if (wake) wake_.notify_one();
+}
+
+void LoopExecutor::PostAndHelp(size_t items, Closure closure) {
+  if (OnLoop()) {
+    loop_.Post(std::move(closure));
+    return;
+  }
+  {
+    std::unique_lock lock(mutex_);
+    if (closed_) return;
+    if (items >= kItemsOfHighLoad) posts_without_loan_ = kPostsWithoutLoan;
+    if (posts_without_loan_ > 0) {
+      --posts_without_loan_;
+      lock.unlock();
+      return Post(std::move(closure));
+    }
+    inbox_.push_back(std::move(closure));
+    if (!sleeping_ || stopping_) return;
+    sleeping_ = false;
+    lent_ = true;
+    home_.store(std::this_thread::get_id(), std::memory_order_relaxed);
+    loop_.Refill(&inbox_);  // allowed, because a sleeping loop has no closure left
+  }
+  RunLent();
+}
+
+void LoopExecutor::RunLent() {
+  for (int turn = 1;; ++turn) {
+    loop_.RunTurn(clock_, options_.turn_closures_max);
+    std::lock_guard lock(mutex_);
+    const bool more = !inbox_.empty() || loop_.HasWork();
+    if (more && turn < kLentTurnsMax && !stopping_) {
+      if (loop_.NeedsRefill()) loop_.Refill(&inbox_);
+      continue;
+    }
+    lent_ = false;
+    home_.store(thread_.get_id(), std::memory_order_relaxed);
+    const std::optional<MonotonicTime> next = loop_.NextTimer();
+    if (more || stopping_ || awaits_return_ || (next && *next < sleeps_until_)) {
+      wake_.notify_one();
+    } else {
+      sleeping_ = true;
+    }
+    return;
+  }
+}
+
+TimerId LoopExecutor::RunAt(MonotonicTime when, Closure closure) {
+  HENGE_CHECK(OnLoop());
+  return loop_.RunAt(when, std::move(closure));
+}
+
+void LoopExecutor::Cancel(TimerId timer) {
+  HENGE_CHECK(OnLoop());
+  loop_.Cancel(timer);
+}
+
+void LoopExecutor::AtTurnEnd(TurnPhase phase, Closure closure) {
+  HENGE_CHECK(OnLoop());
+  loop_.AtTurnEnd(phase, std::move(closure));
+}
+
+void LoopExecutor::Run() {
+  home_.store(std::this_thread::get_id(), std::memory_order_relaxed);
+  NameThisThread(options_.name);
+  while (AwaitWork()) loop_.RunTurn(clock_, options_.turn_closures_max);
+  DestroyPending();
+}
+
+bool LoopExecutor::AwaitWork() {
+  // Where threads compete for the cores, another thread may post work now, and this one needn't sleep and be woken. On
+  // idle cores yield() returns at once.
+  if (loop_.NeedsRefill() && !loop_.HasWork()) std::this_thread::yield();
+  std::unique_lock lock(mutex_);
+  while (lent_ || (!stopping_ && inbox_.empty() && !loop_.HasWork())) {
+    if (lent_) {
+      awaits_return_ = true;
+      wake_.wait(lock);
+      awaits_return_ = false;
+      continue;
+    }
+    const std::optional<MonotonicTime> next = loop_.NextTimer();
+    if (next && *next <= clock_.Now()) break;
+    sleeps_until_ = next.value_or(MonotonicTime::max());
+    Sleep(lock);
+  }
+  if (stopping_) return false;
+  if (loop_.NeedsRefill()) loop_.Refill(&inbox_);
+  return true;
+}
+
+void LoopExecutor::Sleep(std::unique_lock<std::mutex>& lock) {
+  sleeping_ = true;
+  if (sleeps_until_ == MonotonicTime::max()) {
+    wake_.wait(lock);
+  } else {
+    wake_.wait_for(lock, std::min<Duration>(sleeps_until_ - clock_.Now(), kSleepMax));
+  }
+  sleeping_ = false;
+}
+
+void LoopExecutor::DestroyPending() {
+  loop_.End();
+  std::vector<Closure> inbox;  // outlives the lock, because destructors may post
+  std::lock_guard lock(mutex_);
+  closed_ = true;
+  inbox.swap(inbox_);
+}
+
+}  // namespace henge

@@ -1,3 +1,0 @@
-# The process that a node runs in: its signals, files, limits and addresses.
-file(GLOB PROCESS_SOURCES CONFIGURE_DEPENDS *.cc)
-henge_library(henge_process SOURCES ${PROCESS_SOURCES} DEPS henge_model absl::status absl::statusor Threads::Threads)

@@ -1,0 +1,164 @@
+#include "proto/codec/client_codec.h"
+
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/remote_clock.h"
+#include "core/base/status_macros.h"
+#include "core/base/text.h"
+#include "proto/codec/wire_util.h"
+
+namespace henge {
+namespace {
+
+absl::Status CheckLength(const char* what, size_t size, size_t max) {
+  if (size <= max) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(what, " of ", size, " bytes is longer than the limit of ", max));
+}
+
+absl::StatusOr<ClientOp> OpFromWire(int op) {
+  if (op >= 1 && op <= static_cast<int>(std::size(kClientOps))) return static_cast<ClientOp>(op);
+  return absl::InvalidArgumentError(absl::StrCat("unknown operation ", op, ": use one of henge.v1.Op"));
+}
+
+absl::Status CheckRequest(ClientOp op, const v1::Request& in) {
+  HENGE_RETURN_IF_ERROR(CheckKey(in.key()));
+  HENGE_RETURN_IF_ERROR(CheckValue(in.value()));
+  HENGE_RETURN_IF_ERROR(CheckLength("a bucket name", in.bucket().size(), kBucketNameBytesMax));
+  HENGE_RETURN_IF_ERROR(CheckLength("a context", in.context().size(), kContextBytesMax));
+  if (!TraitsOf(op).has_value && !in.value().empty()) {
+    return absl::InvalidArgumentError(absl::StrCat("a ", AbslText(TraitsOf(op).name), " has no value"));
+  }
+  if (in.mode() != v1::QUORUM_MODE_SLOPPY && in.mode() != v1::QUORUM_MODE_STRICT) {
+    return absl::InvalidArgumentError(absl::StrCat("unknown quorum mode ", static_cast<int>(in.mode())));
+  }
+  HENGE_RETURN_IF_ERROR(CheckTtl(in.ttl_ms()));
+  return CheckExpiresAt(in.expires_at_ms());
+}
+
+void FactsToProto(const ReplyFacts& facts, v1::Facts* out) {
+  out->set_state_version(facts.state_version.value());
+  out->set_needed(facts.needed);
+  out->set_answered(facts.answered);
+  out->set_stale(facts.stale);
+  out->set_primaries(facts.primaries);
+  out->set_fallbacks(facts.fallbacks);
+  out->set_durable(facts.durable);
+  out->set_fallback_available(facts.fallback_available);
+  out->set_coordinator(facts.coordinator.value());
+  out->set_without_owner(facts.without_owner);
+}
+
+ReplyFacts FactsFromProto(const v1::Facts& in) {
+  ReplyFacts facts;
+  facts.state_version = StateVersion(in.state_version());
+  facts.needed = in.needed();
+  facts.answered = in.answered();
+  facts.stale = in.stale();
+  facts.primaries = in.primaries();
+  facts.fallbacks = in.fallbacks();
+  facts.durable = in.durable();
+  facts.fallback_available = in.fallback_available();
+  facts.coordinator = MemberId(in.coordinator());
+  facts.without_owner = in.without_owner();
+  return facts;
+}
+
+}  // namespace
+
+void ClientRequestToProto(ClientRequest request, v1::Request* out) {
+  out->set_op(static_cast<v1::Op>(request.op));
+  out->set_bucket(std::move(request.bucket));
+  out->set_key(std::move(request.key));
+  out->set_value(std::move(request.value));
+  out->set_context(std::move(request.context));
+  out->set_op_id_high(request.op_id.high);
+  out->set_op_id_low(request.op_id.low);
+  out->set_retry(request.retry);
+  out->set_expires_at_ms(request.expires_at_ms);
+  out->clear_ttl_ms();
+  if (request.ttl_ms.has_value()) out->set_ttl_ms(*request.ttl_ms);
+  out->clear_quorum();
+  if (request.consistency.has_quorum) out->set_quorum(request.consistency.quorum);
+  out->set_mode(request.consistency.mode == QuorumMode::kStrict ? v1::QUORUM_MODE_STRICT : v1::QUORUM_MODE_SLOPPY);
+  out->set_budget_us(BudgetToWire(request.budget));
+  out->set_asks_others(!request.patient);
+  out->set_if_unchanged(request.if_unchanged);
+  out->set_valid_until_us(request.valid_until.has_value() ? TimeToWire(*request.valid_until) : 0);
+}
+
+absl::StatusOr<ClientRequest> ClientRequestFromProto(v1::Request* in) {
+  ClientRequest request;
+  HENGE_ASSIGN_OR_RETURN(request.op, OpFromWire(in->op()));
+  HENGE_RETURN_IF_ERROR(CheckRequest(request.op, *in));
+  if (!in->bucket().empty()) request.bucket = std::move(*in->mutable_bucket());
+  request.key = std::move(*in->mutable_key());
+  if (!in->value().empty()) request.value = std::move(*in->mutable_value());
+  if (!in->context().empty()) request.context = std::move(*in->mutable_context());
+  request.op_id = {in->op_id_high(), in->op_id_low()};
+  request.retry = in->retry();
+  request.expires_at_ms = in->expires_at_ms();
+  if (in->has_ttl_ms()) request.ttl_ms = in->ttl_ms();
+  request.consistency.has_quorum = in->has_quorum();
+  request.consistency.quorum = in->quorum();
+  request.consistency.mode = in->mode() == v1::QUORUM_MODE_STRICT ? QuorumMode::kStrict : QuorumMode::kSloppy;
+  request.budget = BudgetFromWire(in->budget_us());
+  request.patient = !in->asks_others();
+  request.if_unchanged = in->if_unchanged();
+  if (in->valid_until_us() != 0) request.valid_until = TimeFromWire(in->valid_until_us());
+  return request;
+}
+
+void ClientReplyToProto(ClientReply reply, v1::Reply* out) {
+  out->set_code(static_cast<uint32_t>(reply.status.code()));
+  out->clear_message();
+  if (!reply.status.ok()) out->set_message(MessageToWire(reply.status));
+  out->set_outcome(static_cast<v1::Outcome>(reply.outcome));
+  out->clear_values();
+  for (std::string& value : reply.values) out->add_values(std::move(value));
+  out->mutable_expires_at_ms()->Assign(reply.expires_at_ms.begin(), reply.expires_at_ms.end());
+  out->set_own(reply.own);
+  out->set_now_ms(reply.now_ms);
+  out->set_context(std::move(reply.context));
+  out->set_siblings(reply.siblings);
+  out->set_retry_after_ms(reply.retry_after_ms);
+  out->set_busy_key(reply.busy_key);
+  FactsToProto(reply.facts, out->mutable_facts());
+}
+
+absl::StatusOr<ClientReply> ClientReplyFromProto(v1::Reply* in) {
+  ClientReply reply;
+  reply.status = StatusFromWire(in->code(), in->message());
+  switch (in->outcome()) {
+    case v1::OUTCOME_APPLIED:
+      reply.outcome = MutationOutcome::kApplied;
+      break;
+    case v1::OUTCOME_NOT_APPLIED:
+      reply.outcome = MutationOutcome::kNotApplied;
+      break;
+    case v1::OUTCOME_UNKNOWN:
+      reply.outcome = MutationOutcome::kUnknown;
+      break;
+    default:
+      return absl::InternalError(
+          absl::StrCat("a reply with outcome ", static_cast<int>(in->outcome()), ", which this version doesn't know"));
+  }
+  reply.values.reserve(in->values_size());
+  for (std::string& value : *in->mutable_values()) reply.values.push_back(std::move(value));
+  if (in->expires_at_ms_size() != 0 && in->expires_at_ms_size() != in->values_size()) {
+    return absl::InternalError(
+        absl::StrCat("a reply with ", in->values_size(), " values and the expiries of ", in->expires_at_ms_size()));
+  }
+  reply.expires_at_ms.assign(in->expires_at_ms().begin(), in->expires_at_ms().end());
+  reply.own = in->own();
+  reply.now_ms = in->now_ms();
+  if (!in->context().empty()) reply.context = std::move(*in->mutable_context());
+  reply.siblings = in->siblings();
+  reply.retry_after_ms = in->retry_after_ms();
+  reply.busy_key = in->busy_key();
+  reply.facts = FactsFromProto(in->facts());
+  return reply;
+}
+
+}  // namespace henge

@@ -1,0 +1,81 @@
+# Shell functions that every script here shares. Source it; it changes to the top of the repository.
+
+TOP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+cd "$TOP" || exit 1
+
+# Compilers and tests use this many processes at once.
+JOBS=${JOBS:-$(nproc)}
+
+say() { printf '%s\n' "$*" >&2; }
+
+die() {
+  say "$(basename "$0"): $*"
+  exit 1
+}
+
+# build_folder PRESET: prints the folder of a preset's build.
+build_folder() {
+  case $1 in
+    release) echo build ;;
+    *) echo "build-$1" ;;
+  esac
+}
+
+# configure_and_build PRESET [TARGET...]: builds the targets, or all if none is named.
+configure_and_build() {
+  local preset=$1 folder
+  shift
+  folder=$(build_folder "$preset")
+  [ -f "$folder/build.ninja" ] || cmake --preset "$preset" >"$folder.configure.log" 2>&1 || {
+    cat "$folder.configure.log" >&2
+    die "cmake could not configure; scripts/setup installs what the build needs"
+  }
+  rm -f "$folder.configure.log"
+  ninja -C "$folder" -j "$JOBS" ${NINJA_FLAGS-} "$@"
+}
+
+# stage NAME COMMAND...: runs a command, keeps its time and result for stage_summary, and returns even if it failed.
+STAGE_ROWS=()
+STAGE_FAILED=0
+stage() {
+  local name=$1 begun=$SECONDS verdict=ok
+  shift
+  say "=== $name"
+  # A subshell with its own errexit: a command that fails in the middle of a stage fails the stage.
+  set +e
+  (set -e; "$@")
+  local status=$?
+  set -e
+  if [ $status -ne 0 ]; then
+    verdict="FAILED ($status)"
+    STAGE_FAILED=1
+  fi
+  STAGE_ROWS+=("$(printf '%-28s %6d s  %s' "$name" $((SECONDS - begun)) "$verdict")")
+  say "=== $name: $verdict after $((SECONDS - begun)) s"
+}
+
+stage_summary() {
+  say ""
+  say "stages:"
+  printf '  %s\n' "${STAGE_ROWS[@]}" >&2
+  printf '  %-28s %6d s\n' total "$SECONDS" >&2
+}
+
+# failed_tests LOG: repeats the output of each failed test of a ctest log, so that it stands at the end.
+failed_tests() {
+  awk '/^ *[0-9]+\/[0-9]+ Test +#|^ +Start +[0-9]+:|^[0-9]+% tests passed/ { shown = 0 }
+       /\*\*\*/ { shown = 120 }
+       shown-- > 0 { print "    " substr($0, 1, 300) }' "$1"
+}
+
+# failed_seeds LOG: repeats what the simulator found in each seed, and the hazards that a sweep did not reach.
+failed_seeds() {
+  awk -v max=40 '
+    function show(line) { if (++lines <= max) print "    " substr(line, 1, 300) }
+    /^seed [0-9]+: [0-9]+ violation/ { found = 1 }
+    (found && !/^  options: /) || /^seed [0-9]+: not deterministic/ { show($0) }
+    /^  reproduce: / { found = 0 }
+    $1 ~ /^H[0-9]+$/ && $3 == "0" { missed[++marks] = $0 }
+    /^[0-9]+ hazards were not reached/ { for (i = 1; i <= marks; ++i) show(missed[i]) }
+    END { if (lines > max) print "    and " lines - max " more lines, in the output of the stage" }' "$1"
+}

@@ -1,0 +1,98 @@
+// The records of one shard: those in the engine, and an overlay of records that are written but not yet durable (P5).
+//
+// Owned by the shard; used on its loop. The reads of one turn form one batch, and so do its writes.
+//
+// Callbacks of reads run at the turn's end, in TurnPhase::kRead and in the order of the calls. If the record must come
+// from the disk, they run in a later turn. They never run inside Read() or ReadBase(), and may call this store again.
+// After a failure of the engine, all calls return its sticky error, also those in progress. No callback runs after this
+// object's end.
+//
+// Invariants:
+//   1. ReadBase passes the newest local record to its callback;
+//   2. a record leaves the overlay when it is durable and no disk read of its key is outstanding;
+//   3. writes of one key become durable in the order of Write();
+//   4. a record that is read from the cache is the newest durable one of its key, because only this object writes the
+//      shard's records.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "core/model/messages/messages.h"
+#include "core/model/trees/merkle.h"
+#include "core/model/versions/object.h"
+#include "core/runtime/executor.h"
+#include "storage/records/store_engine.h"
+
+namespace henge {
+
+// The newest local record, durable or not. `object` is empty if there is none, or if it was erased.
+struct BaseRecord {
+  Object object;
+  std::optional<Mark> mark;
+  bool durable = true;
+};
+
+class ReplicaStore {
+ public:
+  // Keeps up to `cache_bytes` of durable records in memory (record_cache.h).
+  ReplicaStore(StoreEngine& engine, Executor& loop, size_t cache_bytes = 0);
+  ~ReplicaStore();
+  ReplicaStore(const ReplicaStore&) = delete;
+  ReplicaStore& operator=(const ReplicaStore&) = delete;
+
+  // `broken` runs for each record that a caller asked for and that could not be read, before the caller's own callback.
+  // Set once.
+  using BrokenCallback = absl::AnyInvocable<void(const RecordKey&)>;
+  void OnBroken(BrokenCallback broken);
+
+  // The durable record of `key`; nullopt if there is none. A broken record answers DATA_LOSS, never "absent".
+  using ReadCallback = absl::AnyInvocable<void(absl::StatusOr<std::optional<StoredRecord>>)>;
+  void Read(RecordKey key, ReadCallback done);
+
+  // The newest local record (overlay, then store), as the base of a mint or a merge. If `done` writes the key, it must
+  // do so before it returns, because the base may be stale later. With an engine that maintains trees, Write is allowed
+  // only there.
+  using BaseCallback = absl::AnyInvocable<void(absl::StatusOr<BaseRecord>)>;
+  void ReadBase(RecordKey key, BaseCallback done);
+
+  // Makes `object` with `mark` the newest record of `key`. `encoded` are the object's canonical bytes. `durable` runs
+  // when the record is synced, or with the engine's sticky error.
+  using DurableCallback = absl::AnyInvocable<void(absl::Status)>;
+  void Write(RecordKey key, Object object, std::string encoded, std::optional<Mark> mark, int64_t now_ms,
+             DurableCallback durable);
+
+  // Erases the record of `key` if its RecordHash is still `hash` (P23). The calls for one key take effect in order.
+  // After an earlier write the record stays. A later write finds no record, and begins a new epoch. `done` gets true
+  // once the erasure is written, as `sync` says, or false if the record had changed. Only for an engine that maintains
+  // trees.
+  using EraseCallback = absl::AnyInvocable<void(absl::StatusOr<bool>)>;
+  void Erase(RecordKey key, uint64_t hash, Sync sync, EraseCallback done);
+
+  // Has the engine drop a leaf (StoreEngine::DropLeaf). The engine then deletes records that may be in the cache. So
+  // records of this leaf are never read from the cache again.
+  void DropLeaf(LeafId leaf, uint64_t hash, EraseCallback done);
+
+  // Runs `durable` once the record that is now the newest of `key` is durable; at once, inside this call, if it already
+  // is (P11).
+  void AwaitDurable(const RecordKey& key, DurableCallback durable);
+
+  // To be called every few seconds. Empties the cache if no record was read or written since the last call. The loop
+  // does this in slices, and stops when the next request arrives.
+  void RestIfIdle();
+
+  // Records that are not durable yet, and a few that wait for a disk read.
+  size_t overlay_size() const;
+
+ private:
+  class Impl;
+  std::shared_ptr<Impl> impl_;
+};
+
+}  // namespace henge

@@ -1,0 +1,35 @@
+// Measures flushes and compactions, and how long writes had to wait for them. Internal to storage.
+//
+// Shared by the store and its RocksDB, which reports each job here. Thread-safe, as a store runs one flush and one
+// compaction at a time.
+#pragma once
+
+#include <rocksdb/listener.h>
+
+#include <atomic>
+#include <cstdint>
+
+#include "storage/records/store_engine.h"
+
+namespace henge {
+
+class BackgroundWork final : public rocksdb::EventListener {
+ public:
+  // `env` must outlive this.
+  explicit BackgroundWork(rocksdb::Env& env) : env_(env) {}
+
+  void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& job) override;
+  void OnCompactionCompleted(rocksdb::DB* db, const rocksdb::CompactionJobInfo& job) override;
+  void OnStallConditionsChanged(const rocksdb::WriteStallInfo& info) override;
+
+  // Only the figures of background jobs are set. A stall that has not ended counts until now.
+  StoreFigures figures() const;
+
+ private:
+  rocksdb::Env& env_;
+  StoreFigures figures_;
+  std::atomic<uint32_t> stalling_{0};  // a bit for each column family that slows writes down or stops them
+  std::atomic<uint64_t> stalled_since_micros_{0};
+};
+
+}  // namespace henge

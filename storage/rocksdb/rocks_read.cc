@@ -1,0 +1,404 @@
+// The reads of the engine: by key, by page, and of metadata.
+#include <rocksdb/db.h>
+#include <rocksdb/options.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/hash.h"
+#include "core/base/limits.h"
+#include "core/base/text.h"
+#include "storage/records/key_format.h"
+#include "storage/records/stored_record.h"
+#include "storage/rocksdb/database/range_reader.h"
+#include "storage/rocksdb/database/rocks_status.h"
+#include "storage/rocksdb/database/space_reclaimer.h"
+#include "storage/rocksdb/rocks_engine.h"
+
+namespace henge {
+namespace {
+
+// The kinds of work of the read workers (records, looks at the disk) and of the scan worker (the others).
+enum class ReadKind { kRecords, kPage, kSeek, kLeaf, kDiskLook };
+
+// A worker reads its keys one after another. A read of more keys is divided among the workers.
+constexpr size_t kKeysPerJob = 2;
+// A search reads this much before it answers, so that the other scans don't wait for long.
+constexpr size_t kSeekBytesMax = size_t{4} << 20;
+// So many pages are answered together, but the first ones must not wait for long.
+constexpr size_t kPagesTogetherMax = 16;
+constexpr size_t kPagesTogetherBytesMax = size_t{256} << 10;
+
+// ReadCached returns all its records together, and the loop does nothing else meanwhile.
+constexpr size_t kCachedBytesMax = size_t{8} << 20;
+constexpr size_t kNeverPutOffBytes = size_t{4} << 10;
+
+size_t RecordBytes(const StoreEngine::ReadResult& result) {
+  return result.ok() && result->has_value() ? (*result)->object.size() : 0;
+}
+
+struct ReadWork : WorkItem {
+  explicit ReadWork(ReadKind kind_in) : kind(kind_in) {}
+  const ReadKind kind;
+};
+
+// The pages on their way to the loops. A scan asks for many small ones at once. Each post may wake a loop, which then
+// sends that answer as a message of its own.
+class PageAnswers {
+ public:
+  void Add(Executor* loop, StoreEngine::ScanDone done, absl::StatusOr<StoreEngine::Page> page) {
+    if (page.ok()) {
+      for (const auto& item : page->items) bytes_ += item.second.object.size();
+    }
+    OfLoop* mine = nullptr;
+    for (OfLoop& one : loops_) {
+      if (one.loop == loop) mine = &one;
+    }
+    if (mine == nullptr) mine = &loops_.emplace_back(OfLoop{loop, {}});
+    mine->answers.push_back({std::move(done), std::move(page)});
+    if (++pages_ >= kPagesTogetherMax || bytes_ >= kPagesTogetherBytesMax) Post();
+  }
+
+  void Post() {
+    for (OfLoop& one : loops_) {
+      one.loop->Post([answers = std::move(one.answers)]() mutable {
+        for (Answer& answer : answers) answer.done(std::move(answer.page));
+      });
+    }
+    loops_.clear();
+    pages_ = 0;
+    bytes_ = 0;
+  }
+
+ private:
+  struct Answer {
+    StoreEngine::ScanDone done;
+    absl::StatusOr<StoreEngine::Page> page;
+  };
+  struct OfLoop {
+    Executor* loop;
+    std::vector<Answer> answers;
+  };
+
+  std::vector<OfLoop> loops_;  // in the order in which they asked
+  size_t pages_ = 0;
+  size_t bytes_ = 0;
+};
+
+}  // namespace
+
+// Some keys of one call of ReadBlocking. The job that ends last answers the call.
+struct RocksEngine::ReadJob : ReadWork {
+  struct Call {
+    explicit Call(const UndeliveredBytes& all) : bytes(all) {}
+    UndeliveredBytes::Part bytes;  // of `results`
+    std::vector<RecordKey> keys;
+    std::vector<ReadResult> results;  // each job writes those of its keys
+    std::atomic<size_t> jobs_open{0};
+    Executor* loop = nullptr;
+    ReadDone done;
+  };
+  ReadJob() : ReadWork(ReadKind::kRecords) {}
+  std::shared_ptr<Call> call;
+  size_t begin = 0;
+  size_t end = 0;
+};
+
+struct RocksEngine::ScanJob : ReadWork {
+  ScanJob() : ReadWork(ReadKind::kPage) {}
+  PartitionId partition;
+  std::string cursor;
+  size_t bytes_max = 0;
+  Executor* loop = nullptr;
+  ScanDone done;
+};
+
+struct RocksEngine::SeekJob : ReadWork {
+  SeekJob() : ReadWork(ReadKind::kSeek) {}
+  PartitionId from;
+  std::string wanted;  // of storage keys, after partition and segment
+  Executor* loop = nullptr;
+  SeekDone done;
+};
+
+struct RocksEngine::LeafJob : ReadWork {
+  LeafJob() : ReadWork(ReadKind::kLeaf) {}
+  LeafId leaf;
+  std::optional<RecordKey> after;
+  size_t bytes_max = 0;
+  Executor* loop = nullptr;
+  LeafDone done;
+};
+
+struct RocksEngine::LookJob : ReadWork {
+  LookJob() : ReadWork(ReadKind::kDiskLook) {}
+};
+
+std::vector<StoreEngine::ReadResult> RocksEngine::ReadCached(std::span<const RecordKey* const> keys) {
+  uses_.fetch_add(1, std::memory_order_relaxed);
+  std::vector<ReadResult> results;
+  results.reserve(keys.size());
+  std::string storage_key;
+  size_t bytes = 0;
+  while (results.size() < keys.size() && bytes < kCachedBytesMax) {
+    results.push_back(ReadRecord(*keys[results.size()], Blocking::kNo, &storage_key));
+    bytes += RecordBytes(results.back());
+  }
+  if (results.size() < keys.size()) results.resize(keys.size(), absl::UnavailableError("left to the read workers"));
+  return results;
+}
+
+// Never with MultiGet. In RocksDB 7.8 it reads from the disk in spite of the tier. And if one key of its batch fails,
+// it answers the others with the place of a large value instead of the value.
+StoreEngine::ReadResult RocksEngine::ReadRecord(const RecordKey& key, Blocking blocking, std::string* storage_key) {
+  storage_key->clear();
+  AppendStorageKey(key, storage_key);
+  rocksdb::ReadOptions options;
+  if (blocking == Blocking::kNo) options.read_tier = rocksdb::kBlockCacheTier;
+  rocksdb::PinnableSlice value;
+  rocksdb::Status status = parts_.db->Get(options, parts_.db->DefaultColumnFamily(), *storage_key, &value);
+  // If a table that may hold the key is not open, RocksDB answers "found" with no bytes. No record is empty.
+  if (blocking == Blocking::kNo && status.ok() && value.empty()) {
+    status = rocksdb::Status::Incomplete("the table is not open");
+  }
+  if (status.IsNotFound()) return std::nullopt;
+  absl::StatusOr<StoredRecord> record =
+      status.ok() ? DecodeStoredRecord(*storage_key, value.ToStringView())
+                  : ReadStatus(status, status.IsIncomplete() ? "needs the disk" : "can't read a record");
+  if (record.ok()) return *std::move(record);
+  if (absl::IsDataLoss(record.status())) CountBroken(key, record.status());
+  return std::move(record).status();
+}
+
+absl::Status RocksEngine::ReadStatus(const rocksdb::Status& status, std::string_view doing) {
+  absl::Status mapped = FromRocksRead(status, doing);
+  if (absl::IsDataLoss(mapped)) ++figures_.unreadable;
+  return mapped;
+}
+
+void RocksEngine::CountBroken(const RecordKey& key, const absl::Status& why) {
+  ++figures_.quarantined;
+  tracer_.Event(Severity::kAlarm, "RecordBroken",
+                {{"partition", uint64_t{key.partition.value()}},
+                 {"key_hash", Hash64(key.key)},
+                 {"why", std::string(why.message())}});
+}
+
+void RocksEngine::ReadBlocking(std::vector<RecordKey> keys, Executor& loop, ReadDone done) {
+  uses_.fetch_add(1, std::memory_order_relaxed);
+  const size_t count = keys.size();
+  const size_t jobs = std::clamp<size_t>((count + kKeysPerJob - 1) / kKeysPerJob, 1, read_workers());
+  auto call = std::make_shared<ReadJob::Call>(undelivered_);
+  call->keys = std::move(keys);
+  call->results.resize(count);
+  call->jobs_open.store(jobs, std::memory_order_relaxed);
+  call->loop = &loop;
+  call->done = std::move(done);
+  for (size_t i = 0; i < jobs; ++i) {
+    auto job = std::make_unique<ReadJob>();
+    job->call = call;
+    job->begin = count * i / jobs;
+    job->end = count * (i + 1) / jobs;
+    parts_.read_worker->Submit(std::move(job));
+  }
+}
+
+void RocksEngine::RunReadJob(ReadJob& job) {
+  ReadJob::Call& call = *job.call;
+  std::string storage_key;
+  size_t next = job.begin;
+  // The first key is always tried, so that a small record needn't wait for room.
+  for (; next < job.end && (next == job.begin || !undelivered_.full()); ++next) {
+    ReadResult result = ReadRecord(call.keys[next], Blocking::kYes, &storage_key);
+    const size_t bytes = RecordBytes(result);
+    if (bytes > kNeverPutOffBytes && undelivered_.full()) break;
+    call.bytes.Add(bytes);
+    call.results[next] = std::move(result);
+  }
+  if (next < job.end) {
+    std::fill_n(&call.results[next], job.end - next, absl::AbortedError("too many bytes wait for the loops"));
+  }
+  // The job gives the call up now, because its bytes count until nobody holds it.
+  std::shared_ptr<ReadJob::Call> held = std::move(job.call);
+  if (call.jobs_open.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
+  call.loop->Post([done = std::move(call.done), held = std::move(held)]() mutable { done(std::move(held->results)); });
+}
+
+void RocksEngine::Scan(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) {
+  uses_.fetch_add(1, std::memory_order_relaxed);
+  auto job = std::make_unique<ScanJob>();
+  job->partition = partition;
+  job->cursor = std::move(cursor);
+  job->bytes_max = bytes_max;
+  job->loop = &loop;
+  job->done = std::move(done);
+  parts_.scan_worker->Submit(std::move(job));
+}
+
+void RocksEngine::Seek(PartitionId from, BucketId bucket, std::string prefix, Executor& loop, SeekDone done) {
+  uses_.fetch_add(1, std::memory_order_relaxed);
+  auto job = std::make_unique<SeekJob>();
+  job->from = from;
+  job->wanted = StorageKey({from, bucket, std::move(prefix)}).substr(kLeafKeyBytes);
+  job->loop = &loop;
+  job->done = std::move(done);
+  parts_.scan_worker->Submit(std::move(job));
+}
+
+void RocksEngine::ScanLeaf(LeafId leaf, std::optional<RecordKey> after, size_t bytes_max, Executor& loop,
+                           LeafDone done) {
+  auto job = std::make_unique<LeafJob>();
+  job->leaf = leaf;
+  job->after = std::move(after);
+  job->bytes_max = bytes_max;
+  job->loop = &loop;
+  job->done = std::move(done);
+  parts_.scan_worker->Submit(std::move(job));
+}
+
+DiskClass RocksEngine::disk_class() const {
+  // Without commits no other worker looks at the disk, and writes would still be refused after space is free again.
+  if (parts_.disk->ClaimDue()) parts_.read_worker->Submit(std::make_unique<LookJob>());
+  return parts_.disk->Class();
+}
+
+void RocksEngine::RunReads(std::vector<std::unique_ptr<WorkItem>> work) {
+  PageAnswers pages;
+  for (std::unique_ptr<WorkItem>& item : work) {
+    const ReadKind kind = static_cast<ReadWork&>(*item).kind;
+    if (kind != ReadKind::kPage) pages.Post();
+    switch (kind) {
+      case ReadKind::kRecords:
+        RunReadJob(static_cast<ReadJob&>(*item));
+        break;
+      case ReadKind::kPage: {
+        auto& job = static_cast<ScanJob&>(*item);
+        absl::StatusOr<Page> page = ReadPage(job);
+        pages.Add(job.loop, std::move(job.done), std::move(page));
+        break;
+      }
+      case ReadKind::kSeek: {
+        auto& job = static_cast<SeekJob&>(*item);
+        job.loop->Post([done = std::move(job.done), found = FindPartition(job)]() mutable { done(std::move(found)); });
+        break;
+      }
+      case ReadKind::kLeaf: {
+        auto& job = static_cast<LeafJob&>(*item);
+        absl::StatusOr<LeafPage> page = ReadLeafPage(job);
+        job.loop->Post([done = std::move(job.done), page = std::move(page)]() mutable { done(std::move(page)); });
+        break;
+      }
+      case ReadKind::kDiskLook:
+        parts_.disk->Look();
+        parts_.space->Consider();
+        break;
+    }
+  }
+  pages.Post();
+}
+
+absl::StatusOr<StoreEngine::Page> RocksEngine::ReadPage(const ScanJob& job) {
+  std::string begin = PartitionBegin(job.partition);
+  std::string end = PartitionEnd(job.partition);
+  if (!job.cursor.empty() && (job.cursor < begin || job.cursor >= end)) {
+    return absl::InvalidArgumentError("the cursor is not of this partition: start the scan of it without one");
+  }
+  const RangeReader at(*parts_.db, end);
+  Page page;
+  page.cursor = job.cursor;
+  size_t bytes = 0;
+  at->Seek(job.cursor.empty() ? begin : job.cursor + '\0');
+  // A scan of the cluster can't go on after a page that holds nothing, so that the page goes on behind broken records.
+  for (; at->Valid() && (bytes < job.bytes_max || page.items.empty()); at->Next()) {
+    std::string_view storage_key = at->key().ToStringView();
+    bytes += storage_key.size() + at->value().size();
+    page.cursor = std::string(storage_key);
+    absl::StatusOr<RecordKey> key = ParseStorageKey(storage_key);
+    absl::StatusOr<StoredRecord> record = DecodeStoredRecord(storage_key, at->value().ToStringView());
+    if (key.ok() && record.ok()) {
+      page.items.emplace_back(*std::move(key), *std::move(record));
+    } else {
+      RecordKey broken = key.ok() ? *key : RecordKey{job.partition, BucketId(), std::string(storage_key)};
+      CountBroken(broken, key.ok() ? record.status() : key.status());
+    }
+  }
+  if (!at->status().ok()) return ReadStatus(at->status(), "can't scan a partition");
+  page.done = !at->Valid();
+  return page;
+}
+
+absl::StatusOr<int> RocksEngine::FindPartition(const SeekJob& job) {
+  const RangeReader at(*parts_.db, PartitionEnd(PartitionId(kPartitionCount - 1)));
+  size_t bytes = 0;
+  for (at->Seek(PartitionBegin(job.from)); at->Valid(); at->Next()) {
+    const std::string_view storage_key = at->key().ToStringView();
+    if (storage_key.size() < kStorageKeyHeaderBytes) return job.from.value();  // broken: the scan reports it
+    const bool found = storage_key.substr(kLeafKeyBytes, job.wanted.size()) == job.wanted;
+    bytes += storage_key.size() + at->value().size();
+    if (found || bytes >= kSeekBytesMax) return LeafOfKey(storage_key).partition.value();
+  }
+  if (!at->status().ok()) return ReadStatus(at->status(), "can't look for the next record");
+  return kPartitionCount;
+}
+
+absl::StatusOr<StoreEngine::LeafPage> RocksEngine::ReadLeafPage(const LeafJob& job) {
+  if (tree_key_ == ClusterId{}) return absl::FailedPreconditionError("this store has no Merkle trees yet");
+  const RangeReader at(*parts_.db, SegmentEnd(job.leaf));
+  LeafPage page;
+  size_t bytes = 0;
+  at->Seek(job.after.has_value() ? StorageKey(*job.after) + '\0' : SegmentBegin(job.leaf));
+  for (; at->Valid() && bytes < job.bytes_max; at->Next()) {
+    bytes += at->key().size() + sizeof(uint64_t);
+    std::optional<LeafRecord> record = HashStored(at->key().ToStringView(), at->value().ToStringView());
+    if (record.has_value()) page.records.push_back(*std::move(record));
+  }
+  if (!at->status().ok()) return ReadStatus(at->status(), "can't scan a leaf");
+  page.done = !at->Valid();
+  return page;
+}
+
+std::optional<RocksEngine::KeyedRecord> RocksEngine::ParseStored(std::string_view storage_key, std::string_view value) {
+  absl::StatusOr<RecordKey> key = ParseStorageKey(storage_key);
+  if (!key.ok()) {
+    CountBroken(RecordKey{PartitionId(0), BucketId(0), std::string(storage_key)}, key.status());
+    return std::nullopt;
+  }
+  absl::StatusOr<StoredRecord> record = DecodeStoredRecord(storage_key, value);
+  if (!record.ok()) {
+    CountBroken(*key, record.status());
+    return std::nullopt;
+  }
+  return KeyedRecord{*std::move(key), *std::move(record)};
+}
+
+std::optional<LeafRecord> RocksEngine::HashStored(std::string_view storage_key, std::string_view value) {
+  std::optional<KeyedRecord> stored = ParseStored(storage_key, value);
+  if (!stored.has_value()) return std::nullopt;
+  RecordKey& key = stored->key;
+  const uint64_t hash = RecordHash(tree_key_, key.bucket, key.key, stored->record.object);
+  return LeafRecord{key.bucket, std::move(key.key), hash};
+}
+
+absl::StatusOr<std::optional<std::string>> RocksEngine::ReadMeta(std::string_view name) {
+  std::string key = MetaKey(name);
+  std::string value;
+  rocksdb::ReadOptions options;
+  options.fill_cache = false;
+  rocksdb::Status status = parts_.db->Get(options, key, &value);
+  if (status.IsNotFound()) return std::nullopt;
+  if (!status.ok()) {
+    const absl::Status why =
+        ReadStatus(status, absl::StrCat("can't read the store's metadata \"", AbslText(name), "\""));
+    if (!absl::IsDataLoss(why)) return why;
+    return absl::DataLossError(absl::StrCat(why.message(), ": ", kRebuildAdvice));
+  }
+  absl::StatusOr<StoredRecord> record = DecodeStoredRecord(key, value);
+  if (!record.ok()) {
+    return absl::DataLossError(
+        absl::StrCat("the store's metadata \"", AbslText(name), "\" is damaged: ", kRebuildAdvice));
+  }
+  return std::move(record->object);
+}
+
+}  // namespace henge

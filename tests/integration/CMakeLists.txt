@@ -1,0 +1,4 @@
+# Real processes: the tests start, stop and kill them, and send them bad input.
+foreach(dir harness henged releases consumer deploy docs console tools)
+  add_subdirectory(${dir})
+endforeach()

@@ -1,0 +1,374 @@
+#include "tests/sim/checkers/monitor.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/model/reaping/reap_places.h"
+#include "core/model/reaping/reapable.h"
+#include "core/model/versions/object_builder.h"
+#include "membership/state/state_store.h"
+#include "replica/reaping/era_note.h"
+
+namespace henge::sim {
+namespace {
+
+std::string Show(const Dot& dot) {
+  return absl::StrCat(absl::Hex(dot.actor.store.value()), ".", absl::Hex(dot.actor.lifetime.value()), ".",
+                      dot.actor.epoch, ":", dot.counter);
+}
+
+// Whether `now` is the part of `before` that one store has minted: all that stays of an old copy (P24).
+bool IsOwnPart(const VersionVector& before, const VersionVector& now) {
+  const auto& entries = now.entries();
+  return now.size() < before.size() && std::all_of(entries.begin(), entries.end(), [&](const auto& entry) {
+           return entry.actor.store == entries.begin()->actor.store && before.Covers({entry.actor, entry.counter});
+         });
+}
+
+}  // namespace
+
+void Monitor::NoteVersions(const std::string& key, const Object& object) {
+  for (const Sibling& s : object.siblings()) {
+    auto [it, fresh] = dots_.try_emplace(s.dot, Minting{key, s});
+    if (!fresh && (it->second.key != key || !IsSameVersion(it->second.sibling, s))) {
+      violations_.push_back(
+          {"I5", absl::StrCat("dot ", Show(s.dot), " names two versions, of ", it->second.key, " and ", key)});
+    }
+    if (s.touched != 0 && s.expires_at_ms != 0) {
+      uint64_t& stamp = touches_[s.expires_at_ms].try_emplace(s.dot, s.touched).first->second;
+      stamp = std::min(stamp, s.touched);
+    }
+    if (s.touched != 0) touched_.insert(static_cast<MutationId>(s.op_id.low));
+    if (!fresh) continue;
+    const auto id = static_cast<MutationId>(s.op_id.low);
+    dots_of_[id].push_back(s.dot);
+    if (s.tombstone) tombstones_[key].emplace(s.dot, id);
+  }
+}
+
+void Monitor::OnHint(const std::string& key, const Object& object) { NoteVersions(key, object); }
+
+void Monitor::OnHintDurable(int node, const std::string& key, const VersionVector& vv) {
+  hinted_ever_[{node, key}].Join(vv);
+}
+
+void Monitor::OnHintRemoval(int node, const HintKey& key) {
+  hints_removed_.emplace(node, key.record.key);
+  hints_.OnRemoval(node, key);
+}
+
+void Monitor::OnHintRemovalEnd(int node, const HintKey& key, bool removed, const Ring& ring) {
+  hints_.OnRemovalEnd(node, key, removed, [&](const VersionVector& vv) {
+    const auto has = [&](MemberId member) { return HeldEver(member, key.record, vv); };
+    const std::span<const MemberId> owners = ring.Owners(key.record.partition);
+    // P18: if the target has lost the partition, the owners of now get the hint.
+    return has(key.target) ||
+           (!ring.Holds(key.record.partition, key.target) && std::all_of(owners.begin(), owners.end(), has));
+  });
+}
+
+void Monitor::OnHintMarkEnd(int node, const HintKey& key, bool marked, uint32_t needed) {
+  hints_.OnMarkEnd(node, key, marked, needed, [this, &key](const VersionVector& vv) {
+    uint32_t holders = 0;
+    for (const auto& [place, held] : durable_ever_) {
+      holders += place.second == key.record.key && held.Covers(vv) ? 1 : 0;
+    }
+    return holders;
+  });
+}
+
+void Monitor::OnCommit(int node, const std::string& key, const Object& object) {
+  NoteVersions(key, object);
+  VersionVector& newest = newest_[{node, key}];
+  const bool folded = newest.size() >= object.vv().size() + kFoldEntriesMin;  // P40
+  if (folded || IsOwnPart(newest, object.vv())) reaped_at_.emplace(node, key);
+  if (!object.vv().Covers(newest) && !reaped_at_.contains({node, key})) {
+    violations_.push_back({"I6", absl::StrCat("the version vector of ", key, " on node ", node, " went back")});
+  }
+  newest = object.vv();
+  const NodeKey place{node, key};
+  expiries_.erase(place);
+  if (!IsReapable(object, INT64_MAX)) return;
+  deleted_[place] = object;
+  int64_t& expiry = expiries_[place];
+  for (const Sibling& s : object.siblings()) expiry = std::max(expiry, s.expires_at_ms);
+}
+
+// The proof came before the erasure, and the clock may have gone back since. A lost disk makes its node discard records
+// of any kind (P24).
+void Monitor::CheckExpired(const NodeKey& place) {
+  const auto expiry = expiries_.find(place);
+  const auto clock = clocks_.find(place.first);
+  if (expiry == expiries_.end() || clock == clocks_.end() || lost_disks_ > 0) return;
+  const int64_t early_ms = expiry->second + kExpiryMarginMs - clock->second();
+  if (early_ms <= 0) return;
+  violations_.push_back({"I26", absl::StrCat("node ", place.first, " erased ", place.second, " ", early_ms,
+                                             " ms before its clock allowed that")});
+}
+
+void Monitor::OnErase(int node, const RecordKey& key, const Ring& ring) {
+  if (ring.state().IsDropped(key.bucket)) return;  // P34: anybody may erase it
+  const NodeKey place{node, key.key};
+  if (ring.Holds(key.partition, MemberId(static_cast<uint32_t>(node)))) {
+    CheckExpired(place);
+    reaped_[key.key].Merge(deleted_[place]);
+  } else {
+    for (MemberId owner : ring.Owners(key.partition)) {
+      if (HeldEver(owner, key, newest_[place])) continue;
+      violations_.push_back({"P28", absl::StrCat("node ", node, " gives up ", key.key, ", and owner ", owner.value(),
+                                                 " does not have all of it")});
+    }
+  }
+  newest_[place] = {};
+  durable_.erase(place);
+  reaped_at_.insert(place);
+}
+
+VersionVector Monitor::DurableAt(int node, const std::string& key) const {
+  const auto at = durable_.find({node, key});
+  return at == durable_.end() ? VersionVector() : at->second;
+}
+
+VersionVector Monitor::ImageAt(int node, const RecordKey& key) const {
+  const auto at = images_.find(node);
+  return at == images_.end() ? VersionVector() : at->second(key);
+}
+
+bool Monitor::Holds(int node, const RecordKey& key, const VersionVector& wanted) const {
+  VersionVector held = ReapedOf(key.key).vv();
+  held.Join(DurableAt(node, key.key));
+  if (held.Covers(wanted)) return true;
+  held.Join(ImageAt(node, key));
+  return held.Covers(wanted);
+}
+
+// Whether the member has held all of `vv` durably at some time, also on a disk that was lost since.
+bool Monitor::HeldEver(MemberId member, const RecordKey& key, const VersionVector& vv) const {
+  const int node = static_cast<int>(member.value());
+  const auto at = durable_ever_.find({node, key.key});
+  return (at != durable_ever_.end() && at->second.Covers(vv)) || Holds(node, key, vv);
+}
+
+Object Monitor::ReapedOf(const std::string& key) const {
+  const auto at = reaped_.find(key);
+  return at == reaped_.end() ? Object() : at->second;
+}
+
+void Monitor::OnDurable(int node, const std::string& key, const VersionVector& vv) {
+  durable_[{node, key}].Join(vv);
+  durable_ever_[{node, key}].Join(vv);
+}
+
+void Monitor::OnCrash(int node) {
+  hints_.OnCrash(node);
+  std::erase_if(expiries_, [node](const auto& e) { return e.first.first == node; });
+  for (auto it = newest_.begin(); it != newest_.end();) {
+    it = it->first.first == node ? newest_.erase(it) : std::next(it);
+  }
+  for (const auto& [at, vv] : durable_) {
+    if (at.first == node) newest_[at] = vv;
+  }
+}
+
+void Monitor::OnWipe(int node) {
+  ++lost_disks_;
+  hints_.OnWipe(node);
+  std::erase_if(newest_, [node](const auto& e) { return e.first.first == node; });
+  std::erase_if(durable_, [node](const auto& e) { return e.first.first == node; });
+}
+
+std::set<int> Monitor::HoldersOf(const std::vector<Dot>& dots, const std::string& key,
+                                 const std::map<NodeKey, VersionVector>& durable) const {
+  std::set<int> holders;
+  for (const auto& [at, vv] : durable) {
+    if (at.second != key) continue;
+    if (std::any_of(dots.begin(), dots.end(), [&vv = vv](const Dot& d) { return vv.Covers(d); })) {
+      holders.insert(at.first);
+    }
+  }
+  return holders;
+}
+
+void Monitor::OnAck(const MutationRecord& m) {
+  const std::vector<Dot> dots = DotsOf(m.id);
+  // A later write may have replaced this one before its batch was committed. The durable record then covers it.
+  if (dots.empty() && m.last_writer_wins) return;
+  const std::set<int> owners = HoldersOf(dots, m.key, durable_ever_);
+  const std::set<int> hinted = HoldersOf(dots, m.key, hinted_ever_);
+  std::set<int> all = owners;
+  all.insert(hinted.begin(), hinted.end());
+  // H14: only owners count for a strict write.
+  const bool counts_add_up = m.durable == m.primaries + m.fallbacks && (m.strict ? m.primaries : m.durable) >= m.w;
+  if (counts_add_up && owners.size() >= m.primaries && hinted.size() >= m.fallbacks && all.size() >= m.durable) return;
+  violations_.push_back({"I12", absl::StrCat("v", m.id, " of ", m.key, " was acknowledged as durable on ", m.durable,
+                                             " nodes (w=", m.w, ", owners ", m.primaries, ", fallbacks ", m.fallbacks,
+                                             "), but only these owners hold it: ", absl::StrJoin(owners, ","),
+                                             "; and these a hint: ", absl::StrJoin(hinted, ","))});
+}
+
+std::vector<Dot> Monitor::DotsOf(MutationId id) const {
+  auto it = dots_of_.find(id);
+  return it == dots_of_.end() ? std::vector<Dot>{} : it->second;
+}
+
+void Monitor::NoteFate(MutationRecord* mutation) const {
+  const std::vector<Dot> dots = DotsOf(mutation->id);
+  const VersionVector reaped = ReapedOf(mutation->key).vv();
+  mutation->times_minted = dots.size();
+  mutation->touched = touched_.contains(mutation->id);
+  mutation->reaped = std::any_of(dots.begin(), dots.end(), [&reaped](const Dot& dot) { return reaped.Covers(dot); });
+}
+
+const Sibling* Monitor::VersionOf(const Dot& dot) const {
+  auto it = dots_.find(dot);
+  return it == dots_.end() ? nullptr : &it->second.sibling;
+}
+
+std::map<Dot, uint64_t> Monitor::TouchesOf(int64_t expires_at_ms) const {
+  const auto at = touches_.find(expires_at_ms);
+  return at == touches_.end() ? std::map<Dot, uint64_t>() : at->second;
+}
+
+std::set<MutationId> Monitor::TombstonesCovered(const std::string& key, const VersionVector& vv) const {
+  std::set<MutationId> covered;
+  VersionVector known = ReapedOf(key).vv();
+  known.Join(vv);
+  auto it = tombstones_.find(key);
+  if (it == tombstones_.end()) return covered;
+  for (const auto& [dot, id] : it->second) {
+    if (known.Covers(dot)) covered.insert(id);
+  }
+  return covered;
+}
+
+std::vector<StoreEngine::ReadResult> MonitoredEngine::ReadCached(std::span<const RecordKey* const> keys) {
+  std::vector<ReadResult> results = engine_->ReadCached(keys);
+  for (size_t i = 0; i < keys.size(); ++i) NoteRead(keys[i]->key, results[i]);
+  Spoil(&results);
+  return results;
+}
+
+void MonitoredEngine::CommitMeta(std::string name, std::string value, Executor& loop, MetaDone done) {
+  const bool forget = (bug_ == EngineBug::kForgetVotes && name == kVoteNote) ||
+                      (bug_ == EngineBug::kForgetStates && name == kStateNote) ||
+                      (bug_ == EngineBug::kForgetEras && name.starts_with(kEraNotes));
+  if (forget) name = "forgotten";
+  engine_->CommitMeta(std::move(name), std::move(value), loop, std::move(done));
+}
+
+absl::Status MonitoredEngine::WriteLevel(ReleaseLevel level) {
+  if (bug_ != EngineBug::kForgetLevels) return engine_->WriteLevel(level);
+  told_level_ = std::max(told_level_, level);
+  return absl::OkStatus();
+}
+
+void MonitoredEngine::CommitLevel(ReleaseLevel level, Executor& loop, MetaDone done) {
+  if (bug_ != EngineBug::kForgetLevels) return engine_->CommitLevel(level, loop, std::move(done));
+  loop.Post([status = WriteLevel(level), done = std::move(done)]() mutable { done(std::move(status)); });
+}
+
+void MonitoredEngine::ReadBlocking(std::vector<RecordKey> keys, Executor& loop, ReadDone done) {
+  std::vector<std::string> names;
+  names.reserve(keys.size());
+  for (const RecordKey& key : keys) names.push_back(key.key);
+  auto noted = [this, names = std::move(names), done = std::move(done)](std::vector<ReadResult> results) mutable {
+    for (size_t i = 0; i < names.size(); ++i) NoteRead(names[i], results[i]);
+    Spoil(&results);
+    done(std::move(results));
+  };
+  engine_->ReadBlocking(std::move(keys), loop, std::move(noted));
+}
+
+// The size of a memtable depends on random numbers that RocksDB draws for itself, and members tell each other the size
+// of their data. So it is told in whole MiB.
+StoreFigures MonitoredEngine::figures() const {
+  constexpr uint64_t kStep = uint64_t{1} << 20;
+  StoreFigures figures = engine_->figures();
+  figures.data_bytes = (figures.data_bytes / kStep + 1) * kStep;
+  return figures;
+}
+
+// A record that can be read is durable, even if the process died before it heard of the commit.
+void MonitoredEngine::NoteRead(const std::string& key, const ReadResult& result) {
+  if (!result.ok() || !result->has_value()) return;
+  absl::StatusOr<Object> object = Object::Decode((*result)->object);
+  if (object.ok()) monitor_.OnDurable(node_, key, object->vv());
+}
+
+void MonitoredEngine::Spoil(std::vector<ReadResult>* results) const {
+  if (bug_ != EngineBug::kAbsentOnReadError) return;
+  for (ReadResult& r : *results) {
+    if (absl::IsDataLoss(r.status())) r = std::optional<StoredRecord>{};
+  }
+}
+
+void MonitoredEngine::OverwriteNext(const std::string& key, std::string object) {
+  if (object.empty()) {
+    overwrites_.erase(key);
+  } else {
+    overwrites_[key] = std::move(object);
+  }
+}
+
+// Applies the planted bugs that change stored records.
+void MonitoredEngine::Plant(CommitItem* item) {
+  absl::StatusOr<Object> object = Object::Decode(item->record.object);
+  if (!object.ok()) return;
+  const auto& siblings = object->siblings();
+  if (bug_ == EngineBug::kStaleLeaf && !item->record.mark.has_value()) item->leaf_delta = 0;
+  if (bug_ == EngineBug::kDropSibling && siblings.size() > 1) {
+    auto& kept = ObjectBuilder::Siblings(*object);
+    kept.erase(kept.begin(), std::prev(kept.end()));
+    item->record.object = object->Encode();
+  }
+  if (bug_ == EngineBug::kForgetExpiries) {
+    for (Sibling& sibling : ObjectBuilder::Siblings(*object)) sibling.expires_at_ms = 0;
+    item->record.object = object->Encode();
+  }
+  const bool deleted =
+      !siblings.empty() && std::all_of(siblings.begin(), siblings.end(), [](const Sibling& s) { return s.tombstone; });
+  if (bug_ == EngineBug::kForgetTombstones && deleted) item->record.object = Object().Encode();
+}
+
+void MonitoredEngine::Commit(std::vector<CommitItem> items, Executor& loop, CommitDone done) {
+  std::vector<std::pair<std::string, VersionVector>> written;
+  for (CommitItem& item : items) {
+    if (item.erase || item.follows_erase) monitor_.OnErase(node_, item.key, *ring_());
+    if (item.erase) continue;
+    if (auto other = overwrites_.extract(item.key.key)) item.record.object = std::move(other.mapped());
+    absl::StatusOr<Object> object = Object::Decode(item.record.object);
+    if (!object.ok()) continue;
+    monitor_.OnCommit(node_, item.key.key, *object);
+    written.emplace_back(item.key.key, object->vv());
+    if (bug_ != EngineBug::kNone) Plant(&item);
+  }
+  auto durable = [this, written = std::move(written)] {
+    for (const auto& [key, vv] : written) monitor_.OnDurable(node_, key, vv);
+  };
+  ++commits_;
+  if (bug_ == EngineBug::kForgetWrites && commits_ % 8 == 0) {
+    // An empty commit answers in its turn: the bug loses writes, but keeps the order of commits.
+    engine_->Commit({}, loop,
+                    [items = std::move(items), done = std::move(done)](absl::Status s, const auto& /*none*/) mutable {
+                      done(std::move(s), std::move(items));
+                    });
+    return;
+  }
+  if (bug_ == EngineBug::kAckBeforeCommit) {
+    loop.Post([items, done = std::move(done)]() mutable { done(absl::OkStatus(), std::move(items)); });
+    engine_->Commit(std::move(items), loop,
+                    [durable = std::move(durable)](const absl::Status& s, const auto& /*items*/) {
+                      if (s.ok()) durable();
+                    });
+    return;
+  }
+  engine_->Commit(
+      std::move(items), loop,
+      [durable = std::move(durable), done = std::move(done)](absl::Status s, std::vector<CommitItem> back) mutable {
+        if (s.ok()) durable();
+        done(std::move(s), std::move(back));
+      });
+}
+
+}  // namespace henge::sim

@@ -1,0 +1,85 @@
+#include "tests/sim/cluster/planted_bug.h"
+
+#include <utility>
+
+#include "tests/sim/checkers/monitor.h"
+
+namespace henge::sim {
+namespace {
+
+constexpr std::pair<const char*, PlantedBug> kBugs[] = {
+    {"ack-before-commit", PlantedBug::kAckBeforeCommit},
+    {"drop-sibling", PlantedBug::kDropSibling},
+    {"forget-writes", PlantedBug::kForgetWrites},
+    {"stale-leaf", PlantedBug::kStaleLeaf},
+    {"reuse-lifetime", PlantedBug::kReuseLifetime},
+    {"sync-does-nothing", PlantedBug::kSyncDoesNothing},
+    {"forget-votes", PlantedBug::kForgetVotes},
+    {"forget-states", PlantedBug::kForgetStates},
+    {"forget-dead", PlantedBug::kForgetDead},
+    {"fallback-as-primary", PlantedBug::kFallbackAsPrimary},
+    {"sloppy-strict-writes", PlantedBug::kSloppyStrictWrites},
+    {"sloppy-strict-reads", PlantedBug::kSloppyStrictReads},
+    {"ack-before-peer", PlantedBug::kAckBeforePeer},
+    {"overwriting-repair", PlantedBug::kOverwritingRepair},
+    {"forget-tombstones", PlantedBug::kForgetTombstones},
+    {"overwriting-hints", PlantedBug::kOverwritingHints},
+    {"forget-hints", PlantedBug::kForgetHints},
+    {"hasty-refusals", PlantedBug::kHastyRefusals},
+    {"reap-unproved", PlantedBug::kReapUnproved},
+    {"reviving-touches", PlantedBug::kRevivingTouches},
+    {"reap-early", PlantedBug::kReapEarly},
+    {"forget-floor", PlantedBug::kForgetFloor},
+    {"fresh-restores", PlantedBug::kFreshRestores},
+    {"unmerged-restores", PlantedBug::kUnmergedRestores},
+    {"stale-copies", PlantedBug::kStaleCopies},
+    {"thin-backups", PlantedBug::kThinBackups},
+    {"pass-hints-over", PlantedBug::kPassHintsOver},
+    {"forget-levels", PlantedBug::kForgetLevels},
+    {"forget-expiries", PlantedBug::kForgetExpiries},
+    {"hasty-moves", PlantedBug::kHastyMoves},
+    {"drop-unsent", PlantedBug::kDropUnsent},
+    {"shared-leases", PlantedBug::kSharedLeases},
+};
+
+}  // namespace
+
+EngineBug EngineBugOf(PlantedBug bug) {
+  switch (bug) {
+    case PlantedBug::kAckBeforeCommit:
+      return EngineBug::kAckBeforeCommit;
+    case PlantedBug::kDropSibling:
+      return EngineBug::kDropSibling;
+    case PlantedBug::kForgetWrites:
+      return EngineBug::kForgetWrites;
+    case PlantedBug::kForgetVotes:
+      return EngineBug::kForgetVotes;
+    case PlantedBug::kForgetStates:
+      return EngineBug::kForgetStates;
+    case PlantedBug::kStaleLeaf:
+      return EngineBug::kStaleLeaf;
+    case PlantedBug::kForgetTombstones:
+      return EngineBug::kForgetTombstones;
+    case PlantedBug::kForgetLevels:
+      return EngineBug::kForgetLevels;
+    case PlantedBug::kForgetExpiries:
+      return EngineBug::kForgetExpiries;
+    default:
+      return EngineBug::kNone;
+  }
+}
+
+PlantedBug ParsePlantedBug(const std::string& name) {
+  for (const auto& [known, bug] : kBugs) {
+    if (name == known) return bug;
+  }
+  return PlantedBug::kNone;
+}
+
+std::string PlantedBugNames() {
+  std::string names;
+  for (const auto& [name, bug] : kBugs) names.append(names.empty() ? "" : " ").append(name);
+  return names;
+}
+
+}  // namespace henge::sim

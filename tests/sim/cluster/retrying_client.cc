@@ -1,0 +1,165 @@
+#include "tests/sim/cluster/retrying_client.h"
+
+#include <algorithm>
+#include <set>
+#include <span>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "client/src/calls/retry_policy.h"
+#include "core/model/ring/slot.h"
+
+namespace henge::sim {
+namespace {
+
+// As in client/src/transport/connection.cc.
+constexpr Duration kAvoidedAfterRefusal = std::chrono::milliseconds(100);
+constexpr Duration kAvoidedAfterSilence = std::chrono::milliseconds(1000);
+constexpr int kFailuresToAvoid = 3;
+// How long a node may take to greet a client before it counts as not connected.
+constexpr Duration kGreetingTime = std::chrono::milliseconds(100);
+
+}  // namespace
+
+struct RetryingClient::Call {
+  ClientRequest request;
+  SimTime deadline;
+  Done done;
+  int attempts = 0;
+  int moves = 0;                  // attempts that ended because their node needed too long
+  bool maybe_applied = false;     // an attempt's outcome is unknown
+  std::set<MemberId> tried = {};  // in this round of attempts
+  MemberId tried_last = {};
+  MemberId sent_last = {};
+  std::string via = {};
+};
+
+RetryingClient::RetryingClient(Place place, HostId host, SimRandom random, double elsewhere)
+    : place_(std::move(place)),
+      elsewhere_(elsewhere),
+      random_(std::move(random)),
+      client_(place_.scheduler, place_.network, host) {}
+
+void RetryingClient::Start(ClientRequest request, SimTime deadline, Done done) {
+  Attempt(std::make_shared<Call>(Call{std::move(request), deadline, std::move(done)}));
+}
+
+std::vector<MemberId> RetryingClient::NodesFor(const std::string& key) const {
+  const RingPtr ring = place_.ring();
+  const std::span<const MemberId> owners = ring->Owners(PartitionOf(key));
+  std::vector<MemberId> nodes(owners.begin(), owners.end());
+  for (const Member& member : ring->state().members) {
+    const bool owns = std::find(owners.begin(), owners.end(), member.id) != owners.end();
+    if (!owns && member.status != MemberStatus::kRemoved) nodes.push_back(member.id);
+  }
+  return nodes;
+}
+
+// As RingView::Choose (client/src/transport/ring_view.h).
+MemberId RetryingClient::Choose(Call& call) {
+  const std::vector<MemberId> nodes = NodesFor(call.request.key);
+  if (random_.Chance(elsewhere_)) return nodes[random_.Below(nodes.size())];
+  const auto is_fresh = [&](MemberId node) {
+    return !call.tried.contains(node) && health_[node].avoid_until <= place_.scheduler.now();
+  };
+  for (int round = 0; round < 2; ++round) {
+    const auto fresh = std::find_if(nodes.begin(), nodes.end(), is_fresh);
+    if (fresh != nodes.end()) return *fresh;
+    call.tried = {call.tried_last};
+  }
+  const auto other = std::find_if(nodes.begin(), nodes.end(), [&](MemberId node) { return node != call.tried_last; });
+  return other == nodes.end() ? nodes.front() : *other;
+}
+
+void RetryingClient::Attempt(const CallPtr& call) {
+  ++call->attempts;
+  const MemberId node = Choose(*call);
+  call->tried.insert(node);
+  call->tried_last = node;
+  if (client_.Hears(node)) return Send(call, node);
+  client_.Greet(node, kGreetingTime, [this, call, node](const absl::StatusOr<ClientReply>& greeting) {
+    if (greeting.ok()) return Send(call, node);
+    Avoid(node, kAvoidedAfterRefusal);
+    const sdk::AttemptFailure failure{
+        .code = absl::StatusCode::kUnavailable, .cause = sdk::AttemptFailure::Cause::kNotSent, .did_nothing = true};
+    RetryOrEnd(call, failure, absl::UnavailableError("the node is not connected"));
+  });
+}
+
+void RetryingClient::Send(const CallPtr& call, MemberId node) {
+  const Duration left = call->deadline - place_.scheduler.now();
+  if (left <= Duration(0)) return End(call, absl::DeadlineExceededError("no time is left for the call"));
+  ClientRequest& request = call->request;
+  request.retry = call->maybe_applied;
+  request.budget = sdk::ServerBudget(left);
+  if (request.retry && node != call->sent_last) {
+    place_.tracer.Event(Severity::kInfo, "WriteSentElsewhere", {{"member", uint64_t{node.value()}}});
+  }
+  call->sent_last = node;
+  absl::StrAppend(&call->via, call->via.empty() ? "" : ",", node.value());
+  const Duration patience = RetryPolicy().patience * (int64_t{1} << std::min(call->moves, sdk::kPatienceDoublingsMax));
+  client_.Call(node, request, std::min(left, patience), [this, call, node](absl::StatusOr<ClientReply> reply) {
+    if (reply.ok()) return OnReply(call, node, *std::move(reply));
+    OnSilence(call, node, reply.status());
+  });
+}
+
+// As Dispatcher::OnReply.
+void RetryingClient::OnReply(const CallPtr& call, MemberId node, ClientReply reply) {
+  const bool read = !IsMutation(call->request.op);
+  const bool not_applied = reply.outcome == MutationOutcome::kNotApplied;
+  if (reply.status.ok() || (read && absl::IsNotFound(reply.status) && !not_applied)) {
+    health_.erase(node);
+    return call->done({std::move(reply), /*answered=*/true, call->attempts, call->via});
+  }
+  // The node has asked no replica.
+  const bool refused = reply.facts.needed == 0;
+  sdk::AttemptFailure failure{.code = reply.status.code()};
+  failure.read = read;
+  failure.retry_after = std::chrono::milliseconds(reply.retry_after_ms);
+  failure.did_nothing = read ? refused : not_applied || (refused && call->maybe_applied);
+  if (!read && !failure.did_nothing) call->maybe_applied = true;
+  if (failure.code == absl::StatusCode::kDeadlineExceeded) ++call->moves;
+  // A node that finds the key changed speaks for the earlier attempts, too.
+  if (failure.code == absl::StatusCode::kAborted && not_applied) call->maybe_applied = false;
+  if (failure.did_nothing && reply.busy_key) {
+    call->tried.clear();
+    call->tried_last = {};
+  } else if (sdk::IsTransient(failure.code)) {
+    if (failure.did_nothing) {
+      Avoid(node, kAvoidedAfterRefusal);
+    } else if (++health_[node].failures >= kFailuresToAvoid) {
+      Avoid(node, kAvoidedAfterSilence);
+    }
+  }
+  RetryOrEnd(call, failure, std::move(reply.status));
+}
+
+// The connection broke, or no answer came in time.
+void RetryingClient::OnSilence(const CallPtr& call, MemberId node, absl::Status why) {
+  if (IsMutation(call->request.op)) call->maybe_applied = true;
+  if (place_.scheduler.now() >= call->deadline) return End(call, std::move(why));
+  sdk::AttemptFailure failure{.code = absl::StatusCode::kUnavailable, .cause = sdk::AttemptFailure::Cause::kLost};
+  if (absl::IsDeadlineExceeded(why)) {
+    ++call->moves;
+    Avoid(node, kAvoidedAfterSilence);
+    failure.cause = sdk::AttemptFailure::Cause::kLate;
+  }
+  RetryOrEnd(call, failure, std::move(why));
+}
+
+void RetryingClient::RetryOrEnd(const CallPtr& call, const sdk::AttemptFailure& failure, absl::Status status) {
+  const Duration left = call->deadline - place_.scheduler.now();
+  const sdk::RetryVerdict verdict = sdk::DecideRetry(RetryPolicy(), failure, call->attempts, left, random_.Next64());
+  if (!verdict.retry) return End(call, std::move(status));
+  place_.scheduler.After(verdict.delay, [this, call] { Attempt(call); });
+}
+
+void RetryingClient::End(const CallPtr& call, absl::Status status) {
+  ClientReply reply;
+  reply.status = std::move(status);
+  reply.outcome = call->maybe_applied ? MutationOutcome::kUnknown : MutationOutcome::kNotApplied;
+  call->done({std::move(reply), /*answered=*/false, call->attempts, call->via});
+}
+
+}  // namespace henge::sim

@@ -1,0 +1,35 @@
+# The checks of the source tree, as tests, and the tests of the checks: each check must fail on a planted violation.
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+find_program(HENGE_CLANG_FORMAT clang-format)
+
+function(henge_check name timeout)
+  add_test(NAME check.${name} COMMAND ${ARGN} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set_tests_properties(check.${name} PROPERTIES LABELS check TIMEOUT ${timeout})
+endfunction()
+
+henge_check(tree 60 ${Python3_EXECUTABLE} scripts/check)
+henge_check(headers 1500 ${Python3_EXECUTABLE} scripts/dev/check_headers ${CMAKE_BINARY_DIR})
+# As long as the rest of the default suite, the first time in a build folder: run it before a release.
+set_tests_properties(check.headers PROPERTIES PROCESSORS 2 LABELS release)
+if(HENGE_CLANG_FORMAT)
+  henge_check(format 60 scripts/dev/format --check)
+endif()
+
+# The pages that scripts/dev/reference writes. The first of them also alone, since it changes most often.
+henge_check(reference 60 /usr/bin/python3 scripts/dev/reference --check --build ${CMAKE_BINARY_DIR})
+henge_check(configuration 60 sh -c "$<TARGET_FILE:henged> --print-reference | diff -u docs/configuration.md -")
+
+file(GLOB SELF_TESTS CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.py)
+foreach(script ${SELF_TESTS})
+  string(REPLACE "_test.py" "" name ${script})
+  henge_check(of_${name} 120 ${Python3_EXECUTABLE} tests/unit/scripts/${script})
+  set_tests_properties(check.of_${name} PROPERTIES ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR};CXX=${CMAKE_CXX_COMPILER}")
+endforeach()
+
+# Each whole library must link with only what it declares. A reference to a folder above it then does not resolve.
+foreach(library henge_base henge_model henge_runtime henge_process henge_storage henge_coordinator henge_replica henge_membership
+        henge_wire henge_config henge_real henge_console henge_node henge_client_decisions henge_client henge_autoscale)
+  add_executable(linktest_${library} link_main.cc)
+  target_link_libraries(linktest_${library} PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,${library}>)
+  henge_check(link_${library} 60 $<TARGET_FILE:linktest_${library}>)
+endforeach()

@@ -1,0 +1,17 @@
+#include "tools/bench/bench_command.h"
+
+#include <utility>
+
+#include "tools/bench/henge_target.h"
+#include "tools/bench/run_bench_on.h"
+
+namespace henge::bench {
+
+absl::Status RunBenchCommand(Client client, const BenchCommand& command, std::ostream& out, std::ostream& err,
+                             bool progress) {
+  if (absl::Status status = ValidateBenchOptions(command.flags.options); !status.ok()) return status;
+  HengeTarget target(std::move(client), {command.bucket, command.quorum, command.flags.options.workload.keys});
+  return RunBenchOn(target, command.flags, out, err, progress);
+}
+
+}  // namespace henge::bench

@@ -1,0 +1,241 @@
+#include "tools/cli/accepted_options.h"
+
+#include <CLI/Option.hpp>
+#include <algorithm>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "core/base/text.h"
+
+namespace henge::cli {
+namespace {
+
+constexpr std::string_view kForKeys = "endpoint output consistency timeout bucket direct escaped";
+constexpr std::string_view kForNodes = "endpoint output timeout";
+
+// The common options that a command takes, by their long names, and the formats that it prints. An action that differs
+// from its command has a row of its own.
+struct CommandRow {
+  std::string_view name;
+  std::string_view options = kForKeys;
+  std::string_view formats = "table json";
+  std::string_view refused = {};  // common options without which the command would work on other data than was meant
+};
+// Of each command without a row of its own, such as put.
+constexpr CommandRow kUsualCommand{};
+constexpr CommandRow kCommands[] = {
+    {"get", kForKeys, "table json raw"},
+    {"mget", kForKeys, "table json raw"},
+    {"scan", kForKeys, "table json raw"},
+    {"export", kForKeys, "json"},
+    {"import", "endpoint output consistency timeout bucket direct"},
+    {"verify", "endpoint output consistency timeout bucket direct"},
+    {"bench", "endpoint output consistency timeout bucket direct"},
+    {"explain", "endpoint output timeout bucket escaped"},
+    {"ring", "endpoint output timeout escaped"},
+    {"bucket", "endpoint output timeout direct"},
+    {"bucket list", kForNodes, "table json raw"},
+    {"status", kForNodes},
+    {"health", kForNodes},
+    {"entropy", kForNodes},
+    {"wait-converged", kForNodes},
+    {"backup", kForNodes},
+    {"backup restore", kForNodes, "table json", "bucket"},
+    {"cluster", kForNodes},
+    {"doctor", kForNodes},
+    {"debug", kForNodes},
+    {"top", "endpoint timeout", ""},
+    {"demo", "output"},
+    {"shell", "endpoint", "", "bucket consistency direct escaped"},
+    {"pki", "output"},
+    {"access", "output"},
+    {"completion", "", ""},
+};
+
+// The options of a command that one of its actions takes. An action without a row takes none.
+struct ActionRow {
+  std::string_view command;
+  std::string_view action;
+  std::string_view options;
+  std::string_view explained = {};  // the action refuses these itself, and says why
+};
+constexpr ActionRow kActions[] = {
+    {"bucket", "create", "conflict read-quorum write-quorum mode durability ttl"},
+    {"bucket", "set", "read-quorum write-quorum mode durability ttl", "conflict"},
+    {"bucket", "drop", "yes"},
+    {"backup", "create", "base"},
+    {"backup", "restore", "into merge incomplete"},
+    {"backup", "delete", "yes"},
+    {"cluster", "commit", "force wait"},
+    {"cluster", "abort", "wait"},
+    {"cluster", "resume", "wait"},
+    {"cluster", "remove", "force"},
+    {"cluster", "replace", "force"},
+    {"cluster", "bootstrap", "without"},
+    {"cluster", "recover", "survivor force"},
+    {"cluster", "autoscale",
+     "cpu requests disk p99 nodes-min nodes-max scale-command state-file hysteresis window cool-down interval "
+     "scale-timeout name-prefix dry-run clear"},
+    {"debug", "bundle", "log"},
+    {"pki", "init", "dir"},
+    {"pki", "issue", "dir host client days"},
+    {"access", "token", "file"},
+};
+
+// The options that other actions of their command ignore. They refuse all further ones.
+constexpr std::pair<std::string_view, std::string_view> kIgnoredByOthers[] = {
+    {"bucket", "yes conflict"}, {"backup", "yes"}, {"pki", "host client days"}};
+
+// An option that has an effect only with another one, or only without it.
+struct ConditionRow {
+  std::string_view command;
+  std::string_view option;
+  std::string_view other;  // an option, or a format of the output
+  bool with;
+};
+constexpr ConditionRow kConditions[] = {
+    {"bench", "--clients", "--rate", false},
+    {"bench", "--arrivals", "--rate", true},
+    {"bench", "--in-flight-max", "--rate", true},
+    {"bench", "--theta", "--pattern", true},
+    {"bench", "--prefill-clients", "--no-prefill", false},
+    {"status", "--peers", "json", false},
+    {"entropy", "--partitions", "json", false},
+};
+
+bool Lists(std::string_view list, std::string_view word) {
+  const std::vector<std::string> words = absl::StrSplit(AbslText(list), ' ');
+  return std::find(words.begin(), words.end(), word) != words.end();
+}
+
+// `action` may be empty.
+const CommandRow& RowOf(const std::string& command, const std::string& action) {
+  const CommandRow* found = &kUsualCommand;
+  for (const CommandRow& row : kCommands) {
+    if (row.name == absl::StrCat(command, " ", action)) return row;
+    if (row.name == command) found = &row;
+  }
+  return *found;
+}
+
+// The first argument, if it says what the command is to do. Else empty.
+std::string ActionOf(const CLI::App& command) {
+  const CLI::Option* action = command.get_option_no_throw("ACTION");
+  return action == nullptr || action->count() == 0 ? "" : action->results()[0];
+}
+
+// The options of one command line that have no effect, each with the reason.
+struct Unused {
+  std::vector<std::string> ignored;
+  std::vector<std::string> refused;
+
+  void Add(bool refuses, std::string why) { (refuses ? refused : ignored).push_back(std::move(why)); }
+};
+
+void FindOwnOptions(const CLI::App& command, const std::string& action, Unused* unused) {
+  for (const CLI::Option* option : command.get_options()) {
+    if (option->count() == 0 || option->get_positional()) continue;
+    const std::string& name = option->get_lnames()[0];
+    bool taken = false;
+    std::vector<std::string> takers;
+    for (const ActionRow& row : kActions) {
+      if (row.command != command.get_name()) continue;
+      const bool takes = Lists(row.options, name);
+      taken = taken || (row.action == action && (takes || Lists(row.explained, name)));
+      if (takes) takers.push_back(absl::StrCat("'", AbslText(row.command), " ", AbslText(row.action), "'"));
+    }
+    if (taken) continue;
+    const bool ignored = std::any_of(std::begin(kIgnoredByOthers), std::end(kIgnoredByOthers), [&](const auto& row) {
+      return row.first == command.get_name() && Lists(row.second, name);
+    });
+    unused->Add(!ignored, absl::StrCat("--", name, " belongs to ", absl::StrJoin(takers, ", ")));
+  }
+}
+
+bool IsGiven(const CLI::App& command, std::string_view name) {
+  const CLI::Option* option = command.get_option(std::string(name));
+  return option->count() > 0 && (!name.starts_with("--no-") || option->results().back() == "false");
+}
+
+void FindUnmetConditions(const CLI::App& command, const std::string& output, Unused* unused) {
+  for (const ConditionRow& row : kConditions) {
+    if (row.command != command.get_name() || !IsGiven(command, row.option)) continue;
+    const bool of_output = !row.other.starts_with("--");
+    if ((of_output ? output == row.other : IsGiven(command, row.other)) == row.with) continue;
+    unused->ignored.push_back(absl::StrCat(AbslText(row.option), " means nothing ", row.with ? "without " : "with ",
+                                           of_output ? "-o " : "", AbslText(row.other)));
+  }
+}
+
+Unused FindUnused(const CLI::App& app, const CLI::App& command, const std::string& output) {
+  const std::string action = ActionOf(command);
+  const std::string name = absl::StrCat(command.get_name(), action.empty() ? "" : " ", action);
+  const CommandRow& row = RowOf(command.get_name(), action);
+  Unused unused;
+  for (const CLI::Option* option : app.get_options()) {
+    const std::string& word = option->get_lnames().empty() ? option->get_name() : option->get_lnames()[0];
+    // Any node may ask its clients for a certificate or a token.
+    const bool for_nodes = (word.starts_with("tls-") || word == "token-file") && Lists(row.options, "endpoint");
+    if (option->count() == 0 || for_nodes || Lists(row.options, word)) continue;
+    unused.Add(Lists(row.refused, word), absl::StrCat("--", word, " means nothing to '", name, "'"));
+  }
+  if (!action.empty()) FindOwnOptions(command, action, &unused);
+  FindUnmetConditions(command, output, &unused);
+  if (output != "auto" && !row.formats.empty() && !Lists(row.formats, output)) {
+    unused.ignored.push_back(absl::StrCat("-o ", output, " means nothing to '", name, "', which prints only ",
+                                          absl::StrReplaceAll(AbslText(row.formats), {{" ", " or "}})));
+  }
+  return unused;
+}
+
+// An option of `app` or of its `command` that was given an empty text, or empty. That is most often a variable that a
+// script could not set. Only options for any text may be empty, such as a value or a prefix.
+std::string EmptyOption(const CLI::App& app, const CLI::App& command) {
+  const auto is_empty = [](const CLI::Option* option) {
+    const std::vector<std::string>& given = option->results();
+    return std::any_of(given.begin(), given.end(), [](const std::string& text) { return text.empty(); });
+  };
+  for (const CLI::Option* option : app.get_options()) {
+    if (is_empty(option)) return option->get_name();
+  }
+  for (const CLI::Option* option : command.get_options()) {
+    if (option->get_type_name() != "TEXT" && is_empty(option)) return option->get_name();
+  }
+  return "";
+}
+
+}  // namespace
+
+std::string MisusedOption(const CLI::App& app, const std::string& output) {
+  const std::vector<CLI::App*> parsed = app.get_subcommands();
+  if (parsed.empty()) return "";
+  const Unused unused = FindUnused(app, *parsed[0], output);
+  if (!unused.refused.empty()) return absl::StrCat(unused.refused.front(), ": leave it out");
+  const std::string empty = EmptyOption(app, *parsed[0]);
+  return empty.empty() ? "" : absl::StrCat(empty, " is empty: give it a value, or leave it out");
+}
+
+std::vector<std::string> IgnoredOptions(const CLI::App& app, const std::string& output) {
+  const std::vector<CLI::App*> parsed = app.get_subcommands();
+  if (parsed.empty()) return {};
+  std::vector<std::string> notes = FindUnused(app, *parsed[0], output).ignored;
+  for (std::string& note : notes) note += ": it is ignored";
+  return notes;
+}
+
+void NameCommonOptions(CLI::App& app) {
+  for (CLI::App* command : app.get_subcommands(nullptr)) {
+    const CommandRow& row = RowOf(command->get_name(), "");
+    if (row.options.empty()) continue;
+    const std::string own = command->get_footer();
+    command->footer(absl::StrCat(own, own.empty() ? "" : "\n", "Also (see 'henge --help'): --",
+                                 absl::StrReplaceAll(AbslText(row.options), {{" ", ", --"}})));
+  }
+}
+
+}  // namespace henge::cli

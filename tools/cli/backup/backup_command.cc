@@ -1,0 +1,208 @@
+// backup: makes, checks, lists, restores and deletes backups of the whole cluster.
+#include <CLI/App.hpp>
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/time.h"
+#include "core/model/backup/backup_set.h"
+#include "tools/cli/backup/backup_nodes.h"
+#include "tools/cli/backup/backup_steps.h"
+#include "tools/cli/common/cluster_view.h"
+#include "tools/cli/common/commands.h"
+#include "tools/cli/output/encoding.h"
+#include "tools/cli/output/table.h"
+
+namespace henge::cli {
+namespace {
+
+struct ListedBackup {
+  uint64_t begun_ms = 0;
+  size_t parts = 0;
+  uint64_t bytes = 0;
+  uint64_t bytes_here = 0;
+  std::set<std::string> needs;
+  std::set<std::string> missing;  // members without a part
+  std::string problem;            // of a part that can't be used
+};
+
+std::map<std::string, ListedBackup> SumUp(const std::vector<SeenPart>& parts) {
+  std::map<std::string, ListedBackup> backups;
+  for (const auto& [part, seen_by] : parts) {
+    ListedBackup& backup = backups[part.name];
+    if (!part.status.ok()) {
+      backup.problem = absl::StrCat(part.member, ": ", part.status.message());
+      continue;
+    }
+    ++backup.parts;
+    backup.begun_ms = std::max(backup.begun_ms, part.begun_ms);
+    backup.bytes += part.bytes;
+    backup.bytes_here += part.bytes_here;
+    backup.needs.insert(part.needs.begin(), part.needs.end());
+    backup.missing.insert(part.members.begin(), part.members.end());
+  }
+  std::set<std::pair<std::string, std::string>> usable;  // backup and member
+  for (const auto& [part, seen_by] : parts) {
+    if (!part.status.ok()) continue;
+    backups[part.name].missing.erase(part.member);
+    usable.emplace(part.name, part.member);
+  }
+  for (const auto& [part, seen_by] : parts) {
+    for (const std::string& base : part.needs) {
+      if (usable.contains({base, part.member})) continue;
+      backups[part.name].problem = absl::StrCat(part.member, ": it needs files of ", base, ", which are not there");
+    }
+  }
+  return backups;
+}
+
+ExitCode ListBackups(Context& context) {
+  const absl::StatusOr<Ring> ring = FetchRing(context);
+  if (!ring.ok()) return context.Fail(ring.status());
+  const auto parts = BackupNodes(context, ring->state()).Find("");
+  if (!parts.ok()) return context.Fail(parts.status());
+  const std::map<std::string, ListedBackup> backups = SumUp(*parts);
+  if (context.output() == Output::kJson) {
+    Json json = Json::array();
+    for (const auto& [name, backup] : backups) {
+      json.push_back({{"name", name},
+                      {"taken_at_ms", backup.begun_ms},
+                      {"parts", backup.parts},
+                      {"missing", backup.missing},
+                      {"bytes", backup.bytes},
+                      {"bytes_here", backup.bytes_here},
+                      {"needs", backup.needs},
+                      {"problem", backup.problem}});
+    }
+    context.out() << PrettyJson(json) << '\n';
+    return ExitCode::kOk;
+  }
+  using Align = Table::Align;
+  Table table({{"NAME"},
+               {"TAKEN (UTC)"},
+               {"PARTS", Align::kRight},
+               {"DATA", Align::kRight},
+               {"ON DISK", Align::kRight},
+               {"NEEDS"},
+               {"STATE"}});
+  for (const auto& [name, backup] : backups) {
+    const absl::Time taken = absl::FromUnixMillis(static_cast<int64_t>(backup.begun_ms));
+    const std::string state = !backup.problem.empty()   ? backup.problem
+                              : !backup.missing.empty() ? absl::StrCat("without ", absl::StrJoin(backup.missing, ", "))
+                                                        : "whole";
+    table.AddRow({name, backup.parts == 0 ? "-" : absl::FormatTime("%Y-%m-%d %H:%M:%S", taken, absl::UTCTimeZone()),
+                  absl::StrCat(backup.parts), HumanBytes(backup.bytes), HumanBytes(backup.bytes_here),
+                  backup.needs.empty() ? "-" : absl::StrJoin(backup.needs, ", "), state});
+  }
+  table.Print(context.out());
+  return ExitCode::kOk;
+}
+
+ExitCode VerifyBackup(Context& context, const BackupFlags& flags) {
+  const absl::StatusOr<Ring> ring = FetchRing(context);
+  if (!ring.ok()) return context.Fail(ring.status());
+  const BackupNodes nodes(context, ring->state());
+  const auto parts = nodes.Find(flags.name);
+  if (!parts.ok()) return context.Fail(parts.status());
+  const auto manifests = ManifestsOf(*parts, flags.name);
+  if (!manifests.ok()) return context.Fail(manifests.status());
+  if (absl::Status sound = VerifyBytes(nodes, *parts, flags.name); !sound.ok()) return context.Fail(sound);
+  const std::vector<MemberId> missing = MissingMembers(*manifests);
+  const std::string thin = TextOfRanges(ThinRanges(*manifests));
+  const std::string names = manifests->front().state.NamesOf(missing);
+  if (!thin.empty()) {
+    return context.Fail(
+        absl::DataLossError(absl::StrCat("the bytes are sound, but the parts of ", names,
+                                         " are missing, and acknowledged writes with them (", thin, ")")));
+  }
+  if (absl::Status whole = VerifyRecords(context, nodes, *parts, flags.name); !whole.ok()) return context.Fail(whole);
+  uint64_t bytes = 0;
+  for (const SeenPart& part : *parts) bytes += part.view.bytes;
+  if (context.output() == Output::kJson) {
+    context.out() << PrettyJson({{"ok", true}, {"backup", flags.name}, {"parts", manifests->size()}, {"bytes", bytes}})
+                  << '\n';
+    return ExitCode::kOk;
+  }
+  context.out() << "backup " << flags.name << " is sound: " << manifests->size() << " parts, " << HumanBytes(bytes)
+                << '\n';
+  if (!missing.empty())
+    context.Say(absl::StrCat("it does without ", names, ": ", TextOfRest(manifests->front().state, missing.size())));
+  return ExitCode::kOk;
+}
+
+ExitCode DeleteBackupOf(Context& context, const BackupFlags& flags) {
+  const absl::StatusOr<Ring> ring = FetchRing(context);
+  if (!ring.ok()) return context.Fail(ring.status());
+  const BackupNodes nodes(context, ring->state());
+  const auto parts = nodes.Find("");
+  if (!parts.ok()) return context.Fail(parts.status());
+  std::set<size_t> holders;
+  for (const auto& [part, seen_by] : *parts) {
+    if (part.name == flags.name) holders.insert(seen_by.begin(), seen_by.end());
+    if (std::find(part.needs.begin(), part.needs.end(), flags.name) == part.needs.end()) continue;
+    return context.Fail(absl::FailedPreconditionError(
+        absl::StrCat("backup ", part.name, " needs files of ", flags.name, ": delete that one first, or keep both")));
+  }
+  if (holders.empty()) return context.Fail(absl::NotFoundError(absl::StrCat("there is no backup ", flags.name)));
+  const absl::Status deleted = DeleteParts(nodes, {holders.begin(), holders.end()}, flags.name);
+  if (!deleted.ok()) return context.Fail(deleted);
+  if (context.output() == Output::kJson) {
+    context.out() << PrettyJson({{"ok", true}, {"backup", flags.name}}) << '\n';
+  } else {
+    context.out() << "deleted backup " << flags.name << '\n';
+  }
+  return ExitCode::kOk;
+}
+
+std::string MisuseOfBackup(const BackupFlags& flags) {
+  const std::string& action = flags.action;
+  if (action == "list" && !flags.name.empty()) return "'backup list' takes no name";
+  if (action != "list" && action != "create" && flags.name.empty()) {
+    return absl::StrCat("'backup ", action, "' needs the name of the backup: 'henge backup list' shows them");
+  }
+  if (action == "delete" && !flags.yes)
+    return absl::StrCat("backup ", flags.name, " would be gone: confirm with --yes");
+  for (const std::string& bucket : flags.buckets) {
+    // Without the new name, the records would go over those of the old bucket.
+    if (!bucket.starts_with('=') && !bucket.ends_with('=')) continue;
+    return absl::StrCat("--into ", bucket, " lacks the name of a bucket: write BUCKET=NEW, or BUCKET for the old name");
+  }
+  return "";
+}
+
+}  // namespace
+
+void DeclareBackupCommand(CLI::App& app, Action& chosen) {
+  auto flags = std::make_shared<BackupFlags>();
+  CLI::App* command = app.add_subcommand("backup", "Create, verify, list, restore or delete backups of the cluster");
+  command->add_option("ACTION", flags->action, "What to do")
+      ->required()
+      ->check(CLI::IsMember({"create", "verify", "list", "restore", "delete"}));
+  command->add_option("NAME", flags->name, "The backup; without it, create takes the date and time");
+  command->add_option("--base", flags->base, "create: copy only what this earlier backup doesn't have")
+      ->type_name("NAME");
+  command
+      ->add_option("--into", flags->buckets,
+                   "restore: only this bucket, under its name or a new one; several times for several")
+      ->type_name("BUCKET[=NEW]")
+      ->allow_extra_args(false);  // the next word is the backup
+  command->add_flag("--merge", flags->merge,
+                    "restore: into buckets with data; what was written, deleted or dropped since the backup stays so");
+  command->add_flag("--incomplete", flags->incomplete, "restore: although acknowledged writes may be missing");
+  command->add_flag("--yes", flags->yes, "delete: confirm it");
+  command->callback([&chosen, flags] {
+    chosen = [flags](Context& context) {
+      if (std::string misuse = MisuseOfBackup(*flags); !misuse.empty()) return context.UsageError(misuse);
+      if (flags->action == "create") return CreateBackup(context, *flags);
+      if (flags->action == "verify") return VerifyBackup(context, *flags);
+      if (flags->action == "restore") return RestoreBackup(context, *flags);
+      return flags->action == "delete" ? DeleteBackupOf(context, *flags) : ListBackups(context);
+    };
+  });
+}
+
+}  // namespace henge::cli

@@ -1,0 +1,154 @@
+// backup create: has all members take their parts at the same time.
+#include <chrono>
+#include <random>
+#include <thread>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "core/base/status_macros.h"
+#include "tools/cli/backup/backup_nodes.h"
+#include "tools/cli/backup/backup_steps.h"
+#include "tools/cli/common/cluster_view.h"
+#include "tools/cli/output/encoding.h"
+
+namespace henge::cli {
+namespace {
+
+constexpr int kAttempts = 20;
+constexpr std::chrono::milliseconds kAttemptPause{500};
+
+struct TakenBackup {
+  std::vector<MemberId> without;  // members whose part is missing
+  std::vector<std::string> why;   // one sentence for each of them
+  std::string rest;               // what the others hold
+  uint64_t bytes = 0;
+};
+
+void Lack(const BackupNodes::Node& node, const absl::Status& why, TakenBackup* taken) {
+  taken->without.push_back(node.id);
+  taken->why.push_back(absl::StrCat(node.name, ": ", why.message()));
+}
+
+bool IsSilent(const absl::Status& status) { return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status); }
+
+absl::Status TooFew(const ClusterState& state, const TakenBackup& taken) {
+  const std::string thin = TextOfThin(state, taken.without);
+  if (thin.empty()) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat("there is no backup, because acknowledged writes could be missing in it (",
+                                             thin, "). ", absl::StrJoin(taken.why, "; ")));
+}
+
+// Ends the work of all nodes, and deletes what some have finished.
+void TakeBack(Context& context, const BackupNodes& nodes, const std::vector<size_t>& begun, const BackupStep& step) {
+  nodes.OrderAll(begun, {.action = BackupStep::Action::kStop, .name = step.name});
+  nodes.Await(begun, step.name);
+  const absl::Status deleted = DeleteParts(nodes, begun, step.name, step.number);
+  if (!deleted.ok()) context.Say(absl::StrCat("parts of this attempt are left: ", deleted.message()));
+}
+
+// Two backups of one name would pass for one.
+absl::Status CheckNewName(const BackupNodes& nodes, const std::string& name) {
+  HENGE_ASSIGN_OR_RETURN(const std::vector<SeenPart> parts, nodes.Find(name));
+  for (const SeenPart& part : parts) {
+    if (absl::IsUnavailable(part.view.status)) continue;  // never finished
+    return absl::AlreadyExistsError(
+        absl::StrCat("there is a backup ", name, " already: choose another name, or delete it first"));
+  }
+  return absl::OkStatus();
+}
+
+// One attempt. ABORTED: the cluster changes just now, and the next attempt may succeed.
+absl::StatusOr<TakenBackup> TakeOnce(Context& context, const BackupNodes& nodes, const ClusterState& state,
+                                     const BackupFlags& flags) {
+  std::random_device random;
+  BackupStep step{.action = BackupStep::Action::kHold,
+                  .name = flags.name,
+                  .number = uint64_t{random()} << 32 | random() | 1,
+                  .state_version = state.version.value(),
+                  .base = flags.base};
+  TakenBackup taken;
+  std::vector<size_t> all(nodes.nodes().size());
+  for (size_t i = 0; i < all.size(); ++i) all[i] = i;
+  const std::vector<absl::Status> held = nodes.OrderAll(all, step);
+  std::vector<size_t> ready;
+  for (size_t i : all) {
+    if (held[i].ok()) {
+      ready.push_back(i);
+    } else if (IsSilent(held[i])) {
+      Lack(nodes.nodes()[i], held[i], &taken);
+    } else {
+      return absl::Status(held[i].code(), absl::StrCat(nodes.nodes()[i].name, ": ", held[i].message()));
+    }
+  }
+  HENGE_RETURN_IF_ERROR(TooFew(state, taken));
+  step.action = BackupStep::Action::kTake;
+  const std::vector<absl::Status> begun = nodes.OrderAll(ready, step);
+  std::vector<size_t> working;
+  absl::Status refused;
+  for (size_t i : ready) {
+    if (begun[i].ok()) {
+      working.push_back(i);
+    } else if (IsSilent(begun[i])) {
+      Lack(nodes.nodes()[i], begun[i], &taken);
+    } else {
+      refused.Update(absl::Status(begun[i].code(), absl::StrCat(nodes.nodes()[i].name, ": ", begun[i].message())));
+    }
+  }
+  if (!refused.ok()) {
+    TakeBack(context, nodes, working, step);
+    return refused;
+  }
+  const std::vector<BackupWorkView> works = nodes.Await(working, step.name);
+  for (size_t i = 0; i < works.size(); ++i) {
+    taken.bytes += works[i].total;
+    if (!works[i].status.ok()) Lack(nodes.nodes()[working[i]], works[i].status, &taken);
+  }
+  const absl::Status enough = TooFew(state, taken);
+  if (!enough.ok()) TakeBack(context, nodes, working, step);
+  HENGE_RETURN_IF_ERROR(enough);
+  taken.rest = TextOfRest(state, taken.without.size());
+  return taken;
+}
+
+}  // namespace
+
+ExitCode CreateBackup(Context& context, const BackupFlags& flags) {
+  BackupFlags named = flags;
+  if (named.name.empty()) named.name = absl::FormatTime("%Y%m%d-%H%M%S", absl::Now(), absl::UTCTimeZone());
+  const auto begun = std::chrono::steady_clock::now();
+  absl::StatusOr<TakenBackup> taken = absl::AbortedError("");
+  size_t members = 0;
+  for (int attempt = 0; absl::IsAborted(taken.status()) && attempt < kAttempts; ++attempt) {
+    if (attempt > 0) std::this_thread::sleep_for(kAttemptPause);
+    const absl::StatusOr<Ring> ring = FetchRing(context);
+    if (!ring.ok()) return context.Fail(ring.status());
+    const BackupNodes nodes(context, ring->state());
+    members = nodes.nodes().size();
+    const absl::Status is_new = attempt == 0 ? CheckNewName(nodes, named.name) : absl::OkStatus();
+    if (!is_new.ok()) return context.Fail(is_new);
+    taken = TakeOnce(context, nodes, ring->state(), named);
+  }
+  if (!taken.ok()) return context.Fail(taken.status());
+  const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count();
+  const size_t parts = members - taken->without.size();
+  for (const std::string& why : taken->why) {
+    context.Say(absl::StrCat("a part is missing, but ", taken->rest, ". ", why));
+  }
+  if (context.output() == Output::kJson) {
+    context.out() << PrettyJson({{"ok", true},
+                                 {"backup", named.name},
+                                 {"parts", parts},
+                                 {"members", members},
+                                 {"bytes", taken->bytes},
+                                 {"seconds", seconds}})
+                  << '\n';
+  } else {
+    context.out() << "backup " << named.name << ": " << parts << " of " << members << " members, "
+                  << HumanBytes(taken->bytes) << " in " << HumanDuration(seconds) << '\n';
+  }
+  return ExitCode::kOk;
+}
+
+}  // namespace henge::cli

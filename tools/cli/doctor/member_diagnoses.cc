@@ -1,0 +1,25 @@
+#include "tools/cli/doctor/member_diagnoses.h"
+
+#include <future>
+
+namespace henge::cli {
+
+MemberDiagnoses DiagnoseMembers(const std::vector<MemberAnswer>& answers, const DiagnosisOptions& wanted,
+                                const AdminOptions& options) {
+  std::vector<std::future<absl::StatusOr<NodeDiagnosis>>> pending;
+  pending.reserve(answers.size());
+  for (const MemberAnswer& answer : answers) {
+    pending.push_back(std::async(std::launch::async, [&answer, &wanted, &options]() -> absl::StatusOr<NodeDiagnosis> {
+      if (!answer.status.ok()) return answer.status.status();
+      DiagnosisOptions asked = wanted;
+      asked.time_disk = wanted.time_disk && answer.status->state != "stalled";  // the node would hang with its disk
+      return DiagnoseNode(answer.member->client_address, asked, options);
+    }));
+  }
+  MemberDiagnoses diagnoses;
+  diagnoses.reserve(pending.size());
+  for (auto& one : pending) diagnoses.push_back(one.get());
+  return diagnoses;
+}
+
+}  // namespace henge::cli

@@ -1,0 +1,148 @@
+// pki: certificates for a small cluster, from two authorities in one folder. One signs for clients and for the port
+// that serves them, the other for the connections between nodes. So no client can pass for a node.
+#include <CLI/App.hpp>
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <system_error>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "core/base/quantity.h"
+#include "platform/tls/authority.h"
+#include "tools/cli/common/commands.h"
+#include "tools/cli/output/encoding.h"
+#include "tools/cli/output/json.h"
+
+namespace henge::cli {
+namespace {
+
+constexpr char kClientAuthority[] = "/clients-ca";
+constexpr char kPeerAuthority[] = "/peers-ca";
+constexpr char kForPeers[] = "-peer";  // ends the names of the files that a member shows to its peers
+constexpr int kAuthorityDays = 3650;
+constexpr int kDaysMax = 3650;
+
+struct PkiFlags {
+  std::string action;
+  std::string name;
+  std::string folder = "henge-pki";
+  std::vector<std::string> hosts;
+  bool client = false;
+  int days = 365;
+};
+
+// Files as `henge` and `henged` take them.
+ExitCode Tell(Context& context, const std::vector<std::pair<std::string, std::string>>& files) {
+  Json json = Json::object();
+  for (const auto& [setting, path] : files) json[setting] = path;
+  if (context.output() == Output::kJson) {
+    context.out() << PrettyJson(json) << '\n';
+    return ExitCode::kOk;
+  }
+  for (const auto& [setting, path] : files) context.out() << setting << " " << path << '\n';
+  return ExitCode::kOk;
+}
+
+ExitCode Init(Context& context, const PkiFlags& flags) {
+  std::error_code error;
+  std::filesystem::create_directories(flags.folder, error);
+  if (error)
+    return context.Fail(
+        absl::FailedPreconditionError(absl::StrCat("can't make ", flags.folder, ": ", error.message())));
+  const std::string clients = flags.folder + kClientAuthority;
+  const std::string peers = flags.folder + kPeerAuthority;
+  absl::Status status = MakeAuthority(clients, "Henge clients", kAuthorityDays);
+  if (status.ok()) status = MakeAuthority(peers, "Henge peers", kAuthorityDays);
+  if (!status.ok()) return context.Fail(status);
+  return Tell(context, {{"--tls-ca", clients + ".crt"}, {"--tls-peer-ca", peers + ".crt"}});
+}
+
+ExitCode IssueForClient(Context& context, const PkiFlags& flags) {
+  const std::string prefix = absl::StrCat(flags.folder, "/", flags.name);
+  std::error_code unused;
+  if (std::filesystem::exists(absl::StrCat(prefix, kForPeers, ".crt"), unused)) {
+    return context.Fail(absl::AlreadyExistsError(
+        absl::StrCat(flags.name, " is a member, whose certificate would be lost: give the client another name")));
+  }
+  const absl::Status status =
+      IssueCertificate(flags.folder + kClientAuthority, prefix, {flags.name, flags.hosts, flags.days});
+  if (!status.ok()) return context.Fail(status);
+  return Tell(context, {{"--tls-cert", prefix + ".crt"},
+                        {"--tls-key", prefix + ".key"},
+                        {"--tls-ca", absl::StrCat(flags.folder, kClientAuthority, ".crt")}});
+}
+
+ExitCode IssueForNode(Context& context, const PkiFlags& flags) {
+  const std::string prefix = absl::StrCat(flags.folder, "/", flags.name);
+  const std::string peer = prefix + kForPeers;
+  std::vector<std::string> hosts = flags.hosts;
+  hosts.insert(hosts.end(), {flags.name, "localhost", "127.0.0.1"});  // for commands on the node's own machine
+  absl::Status status = IssueCertificate(flags.folder + kClientAuthority, prefix, {flags.name, hosts, flags.days});
+  // Between nodes the member's name counts, wherever it listens.
+  if (status.ok()) {
+    status = IssueCertificate(flags.folder + kPeerAuthority, peer, {flags.name, {flags.name}, flags.days});
+  }
+  if (!status.ok()) return context.Fail(status);
+  return Tell(context, {{"--tls-cert", prefix + ".crt"},
+                        {"--tls-key", prefix + ".key"},
+                        {"--tls-ca", absl::StrCat(flags.folder, kClientAuthority, ".crt")},
+                        {"--tls-peer-cert", peer + ".crt"},
+                        {"--tls-peer-key", peer + ".key"},
+                        {"--tls-peer-ca", absl::StrCat(flags.folder, kPeerAuthority, ".crt")}});
+}
+
+ExitCode Run(Context& context, const PkiFlags& flags) {
+  if (flags.action == "init") {
+    if (!flags.name.empty()) context.Say("a name means nothing to 'pki init': it is ignored");
+    return Init(context, flags);
+  }
+  if (flags.name.empty()) return context.UsageError("'pki issue' needs the name of a member, or of a client");
+  const std::string file = absl::StrCat("/", flags.name);
+  if (file == kClientAuthority || file == kPeerAuthority) {
+    return context.UsageError("that is the name of an authority, whose files would be lost: give another one");
+  }
+  if (flags.name.find('/') != std::string::npos) return context.UsageError("a name with '/' can't name a file");
+  if (Escape(flags.name) != flags.name) {
+    return context.UsageError(
+        absl::StrCat("'", Escape(flags.name), "' can't name a certificate: use letters, digits, dots and dashes"));
+  }
+  // A member that is called so already needs new certificates now and then.
+  std::error_code unused;
+  const absl::string_view other = absl::StripSuffix(flags.name, kForPeers);
+  const bool taken = std::filesystem::exists(absl::StrCat(flags.folder, "/", other, ".crt"), unused);
+  if (flags.name.ends_with(kForPeers) && (flags.client || taken)) {
+    return context.UsageError(
+        absl::StrCat("a name that ends with ", kForPeers, " is one of a member's files: give another"));
+  }
+  if (flags.client && !flags.hosts.empty()) {
+    return context.UsageError("--host is for members: with it, the client's certificate could pass for a node's");
+  }
+  return flags.client ? IssueForClient(context, flags) : IssueForNode(context, flags);
+}
+
+}  // namespace
+
+void DeclarePkiCommand(CLI::App& app, Action& chosen) {
+  auto flags = std::make_shared<PkiFlags>();
+  CLI::App* command = app.add_subcommand("pki", "Make certificates for the nodes and clients of a small cluster");
+  command
+      ->add_option("ACTION", flags->action,
+                   "init: two new authorities. issue: a certificate for a member, or with --client for a client")
+      ->required()
+      ->check(CLI::IsMember({"init", "issue"}));
+  command->add_option("NAME", flags->name, "issue: the member's name in the cluster, or the client's");
+  command->add_option("--dir", flags->folder, "The folder of the authorities and certificates")->type_name("DIR");
+  command
+      ->add_option("--host", flags->hosts, "issue: a name or address at which clients reach the member; several times")
+      ->type_name("HOST")
+      ->allow_extra_args(false);  // the next word is the member's name
+  command->add_flag("--client", flags->client, "issue: for a client, not for a member");
+  command->add_option("--days", flags->days, "issue: how long the certificate is valid")
+      ->transform(CLI::Validator(ReadWholeNumber, ""))
+      ->check(CLI::Range(1, kDaysMax));
+  command->callback([&chosen, flags] { chosen = [flags](Context& context) { return Run(context, *flags); }; });
+}
+
+}  // namespace henge::cli

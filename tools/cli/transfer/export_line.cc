@@ -1,0 +1,264 @@
+#include "tools/cli/transfer/export_line.h"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/limits.h"
+#include "core/base/nearest_name.h"
+#include "core/base/status_macros.h"
+#include "tools/cli/output/encoding.h"
+#include "tools/cli/output/json.h"
+
+namespace henge::cli {
+namespace {
+
+// How BucketLine begins.
+constexpr char kBucketStart[] = R"({"bucket":)";
+
+absl::Status Wrong(const std::string& why) { return absl::InvalidArgumentError(why); }
+
+// The bytes of `name` or `name`_b64. The object must have exactly one of them.
+absl::StatusOr<std::string> GetBytes(const Json& object, const std::string& name) {
+  bool plain = object.contains(name), encoded = object.contains(name + "_b64");
+  if (plain == encoded) {
+    return Wrong(plain ? absl::StrCat("it has both \"", name, "\" and \"", name, "_b64\": leave one out")
+                       : absl::StrCat("\"", name, "\" is missing"));
+  }
+  std::string field = plain ? name : name + "_b64";
+  const Json& value = object[field];
+  if (!value.is_string()) return Wrong(absl::StrCat("\"", field, "\" must be a string"));
+  if (plain) return value.get<std::string>();
+  auto bytes = FromBase64(value.get<std::string>());
+  if (!bytes.ok()) return Wrong(absl::StrCat("\"", field, "\" is not base64"));
+  return bytes;
+}
+
+absl::Status CheckFields(const Json& object, const std::vector<std::string>& known) {
+  for (const auto& [name, value] : object.items()) {
+    if (std::find(known.begin(), known.end(), name) != known.end()) continue;
+    std::string near = NearestName(name, known);
+    return Wrong(absl::StrCat("unknown field \"", name, "\"",
+                              near.empty() ? "" : absl::StrCat("; did you mean \"", near, "\"?")));
+  }
+  return absl::OkStatus();
+}
+
+// Programs that copy a file may write a whole number as 0.0 or as text. None for anything else.
+std::optional<int64_t> WholeNumber(const Json& json) {
+  int64_t number = 0;
+  if (json.is_string() && absl::SimpleAtoi(json.get_ref<const std::string&>(), &number)) return number;
+  if (json.is_number_unsigned()) return static_cast<int64_t>(std::min<uint64_t>(json.get<uint64_t>(), INT64_MAX));
+  if (json.is_number_integer()) return json.get<int64_t>();
+  if (!json.is_number_float() || std::abs(json.get<double>()) > kExactInDoubles) return std::nullopt;
+  number = static_cast<int64_t>(json.get<double>());
+  return static_cast<double>(number) == json.get<double>() ? std::optional(number) : std::nullopt;
+}
+
+// One version: its value, and when it expires.
+absl::Status AddVersion(const Json& object, ImportRecord* record) {
+  HENGE_ASSIGN_OR_RETURN(auto value, GetBytes(object, "value"));
+  record->values.push_back(std::move(value));
+  const auto expiry = object.find("expires_at_ms");
+  const bool absent = expiry == object.end() || expiry->is_null();
+  if (absent && object.contains("time_left_ms")) {
+    return Wrong("it has \"time_left_ms\" without \"expires_at_ms\", which says when the value expires");
+  }
+  if (absent) {
+    record->expires_at_ms.emplace_back();
+    return absl::OkStatus();
+  }
+  record->expires_at_ms.push_back(WholeNumber(*expiry));
+  if (!record->expires_at_ms.back().has_value()) return Wrong("\"expires_at_ms\" must be a whole number");
+  return CheckExpiresAt(*record->expires_at_ms.back());
+}
+
+absl::Status AddSiblings(const Json& list, ImportRecord* record) {
+  if (!list.is_array() || list.empty()) return Wrong("\"siblings\" must be a list of at least one version");
+  for (const Json& entry : list) {
+    if (!entry.is_object()) return Wrong("a version in \"siblings\" must be an object");
+    HENGE_RETURN_IF_ERROR(CheckFields(entry, {"value", "value_b64", "expires_at_ms", "time_left_ms"}));
+    HENGE_RETURN_IF_ERROR(AddVersion(entry, record));
+  }
+  return absl::OkStatus();
+}
+
+// Parses a line. Of a field that is given twice only one counts, and programs differ in which: `repeated` is then its
+// name.
+Json ParseOnce(const std::string& line, std::string* repeated) {
+  constexpr size_t kNamesMax = 16;             // more than any record has
+  std::vector<std::vector<std::string>> open;  // the names in the objects that have begun
+  const auto watch = [&open, repeated](int, Json::parse_event_t event, Json& parsed) {
+    if (event == Json::parse_event_t::object_start) open.emplace_back();
+    if (event == Json::parse_event_t::object_end) open.pop_back();
+    if (event != Json::parse_event_t::key) return true;
+    std::vector<std::string>& names = open.back();
+    const auto& name = parsed.get_ref<const std::string&>();
+    if (std::find(names.begin(), names.end(), name) != names.end()) *repeated = name;
+    if (names.size() < kNamesMax) names.push_back(name);
+    return true;
+  };
+  return Json::parse(line, watch, /*allow_exceptions=*/false);
+}
+
+// Why a line that should be an object is none.
+absl::Status WhyNoObject(const std::string& line, const Json& json) {
+  if (!IsUtf8(line)) return Wrong("it has bytes that are no UTF-8: save the file as UTF-8");
+  if (absl::StartsWith(absl::StripLeadingAsciiWhitespace(line), "[")) {
+    return Wrong("it is a JSON list, where one object a line is expected: convert the file, such as by jq -c '.[]'");
+  }
+  if (!json.is_discarded()) return Wrong("it is not a JSON object");
+  if (absl::StrContains(line, "\t") && !absl::StrContains(line, "{")) {
+    return Wrong("it is not JSON: if the file is tab-separated, say --format tsv");
+  }
+  if (absl::StrContains(line, ",") && !absl::StrContains(line, "{")) {
+    return Wrong("it is not JSON: if the file has columns, save it with tabs between them, and say --format tsv");
+  }
+  return Wrong("it is not JSON: each line must hold one whole object");
+}
+
+bool IsQuoted(std::string_view cell) { return cell.size() >= 2 && cell.front() == '"' && cell.back() == '"'; }
+
+// Quotes around a whole column are refused on the way back.
+std::string TsvCell(std::string_view bytes) {
+  std::string cell = Escape(bytes);
+  return IsQuoted(cell) ? absl::StrCat("\\x22", cell.substr(1)) : cell;
+}
+
+absl::StatusOr<uint32_t> QuorumIn(const Json& json, const char* name) {
+  const auto field = json.find(name);
+  constexpr auto kMost = static_cast<uint64_t>(kReplicasMax);
+  if (field != json.end() && field->is_number_unsigned() && field->get<uint64_t>() <= kMost) {
+    return field->get<uint32_t>();
+  }
+  return Wrong(absl::StrCat("\"", name, "\" must be a number of replicas, or 0 for a majority"));
+}
+
+absl::StatusOr<ImportRecord> ParseBucket(const Json& json) {
+  const std::vector<std::string> texts = {"bucket", "conflict", "mode", "durability"};
+  for (const std::string& name : texts) {
+    if (!json.contains(name) || !json[name].is_string()) return Wrong(absl::StrCat("\"", name, "\" must be a string"));
+  }
+  HENGE_RETURN_IF_ERROR(
+      CheckFields(json, {"bucket", "conflict", "mode", "durability", "read_quorum", "write_quorum", "ttl_ms"}));
+  BucketOptions bucket{.name = json["bucket"].get<std::string>(),
+                       .conflict = json["conflict"].get<std::string>(),
+                       .mode = json["mode"].get<std::string>(),
+                       .durability = json["durability"].get<std::string>()};
+  HENGE_ASSIGN_OR_RETURN(bucket.read_quorum, QuorumIn(json, "read_quorum"));
+  HENGE_ASSIGN_OR_RETURN(bucket.write_quorum, QuorumIn(json, "write_quorum"));
+  const auto ttl = json.find("ttl_ms");
+  if (ttl == json.end() || !ttl->is_number_unsigned()) return Wrong("\"ttl_ms\" must be a whole number from 0");
+  bucket.ttl = Millis(ttl->get<int64_t>());
+  ImportRecord record;
+  record.bucket = std::move(bucket);
+  return record;
+}
+
+absl::Status NoBucket(const absl::Status& why) {
+  return absl::DataLossError(absl::StrCat("it should name the bucket of the records after it: ", why.message()));
+}
+
+void SetVersion(const ScanItem& item, size_t i, Json& object) {
+  SetBytes(object, "value", item.values[i]);
+  object["expires_at_ms"] = UnixMillis(item.expires_at(i));
+  if (const auto left = item.time_left(i); left.has_value()) object["time_left_ms"] = left->count();
+}
+
+}  // namespace
+
+std::string ExportLine(const ScanItem& item, bool with_context) {
+  Json json;
+  SetBytes(json, "key", item.key);
+  if (item.values.size() == 1) {
+    SetVersion(item, 0, json);
+  } else {
+    json["siblings"] = Json::array();
+    for (size_t i = 0; i < item.values.size(); ++i) SetVersion(item, i, json["siblings"].emplace_back());
+  }
+  if (with_context) json["context"] = Base64(item.context);
+  return OneLineJson(json);
+}
+
+std::string BucketLine(const BucketView& bucket) {
+  return OneLineJson({{"bucket", bucket.name},
+                      {"conflict", bucket.conflict},
+                      {"read_quorum", bucket.read_quorum},
+                      {"write_quorum", bucket.write_quorum},
+                      {"mode", bucket.mode},
+                      {"durability", bucket.durability},
+                      {"ttl_ms", static_cast<uint64_t>(bucket.ttl.count())}});
+}
+
+absl::StatusOr<ImportRecord> ParseJsonLine(const std::string& line) {
+  std::string repeated;
+  Json json = ParseOnce(line, &repeated);
+  if (!json.is_object()) {
+    const absl::Status why = WhyNoObject(line, json);
+    return absl::StartsWith(line, kBucketStart) ? NoBucket(why) : why;
+  }
+  if (!repeated.empty()) return Wrong(absl::StrCat("it has \"", repeated, "\" twice: leave one out"));
+  if (json.contains("ok") && json.contains("message")) {
+    return Wrong("the export that wrote this file failed here: export again, or go on from the cursor on this line");
+  }
+  if (json.contains("bucket") && !json.contains("key") && !json.contains("key_b64")) {
+    absl::StatusOr<ImportRecord> bucket = ParseBucket(json);
+    if (!bucket.ok()) return NoBucket(bucket.status());
+    return bucket;
+  }
+  HENGE_RETURN_IF_ERROR(CheckFields(
+      json, {"key", "key_b64", "value", "value_b64", "expires_at_ms", "time_left_ms", "siblings", "context"}));
+  ImportRecord record;
+  HENGE_ASSIGN_OR_RETURN(record.key, GetBytes(json, "key"));
+  if (json.contains("context")) {
+    const Json& context = json["context"];
+    auto bytes = context.is_string() ? FromBase64(context.get<std::string>()) : Wrong("");
+    if (!bytes.ok()) return Wrong("\"context\" is not base64");
+    record.context = *std::move(bytes);
+  }
+  if (json.contains("siblings")) {
+    if (json.contains("value") || json.contains("value_b64")) return Wrong("it has both a value and \"siblings\"");
+    HENGE_RETURN_IF_ERROR(AddSiblings(json["siblings"], &record));
+  } else {
+    HENGE_RETURN_IF_ERROR(AddVersion(json, &record));
+  }
+  return record;
+}
+
+absl::StatusOr<ImportRecord> ParseTsvLine(const std::string& line) {
+  if (!IsUtf8(line)) {
+    return Wrong("it has bytes that are no UTF-8: save the file as UTF-8, or write such a byte as \\xHH");
+  }
+  const size_t tab = line.find('\t');
+  if (tab == std::string::npos) {
+    return Wrong(absl::StrCat("there is no tab between key and value",
+                              absl::StartsWith(line, "{\"") ? ": if the lines are JSON, say --format jsonl" : ""));
+  }
+  const std::string_view cells[] = {std::string_view(line).substr(0, tab), std::string_view(line).substr(tab + 1)};
+  if (cells[1].find('\t') != std::string_view::npos) {
+    return Wrong("it has more than two columns: write a tab that belongs to the value as \\t");
+  }
+  if (IsQuoted(cells[0]) || IsQuoted(cells[1])) {
+    return Wrong(
+        "it has a column in quotes, as spreadsheets write it: leave them out, or write a quote that belongs to "
+        "the text as \\x22");
+  }
+  HENGE_ASSIGN_OR_RETURN(auto key, Unescape(cells[0]));
+  HENGE_ASSIGN_OR_RETURN(auto value, Unescape(cells[1]));
+  return ImportRecord{
+      .key = std::move(key), .values = {std::move(value)}, .expires_at_ms = {std::nullopt}, .context = {}};
+}
+
+std::string TsvLine(std::string_view key, std::string_view value) {
+  std::string line = absl::StrCat(TsvCell(key), "\t", TsvCell(value));
+  // The first letter by its number: the line is a record.
+  return IsTsvHeading(line) ? absl::StrCat("\\x", absl::Hex(line[0]), line.substr(1)) : line;
+}
+
+bool IsTsvHeading(const std::string& line) { return absl::EqualsIgnoreCase(line, "key\tvalue"); }
+
+}  // namespace henge::cli

@@ -1,0 +1,244 @@
+// import: writes records from a file or standard input to the cluster.
+#include <CLI/App.hpp>
+#include <algorithm>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "core/base/quantity.h"
+#include "core/base/status_macros.h"
+#include "core/model/ring/bucket_changes.h"
+#include "tools/cli/common/cluster_view.h"
+#include "tools/cli/common/commands.h"
+#include "tools/cli/output/encoding.h"
+#include "tools/cli/output/json.h"
+#include "tools/cli/output/output_file.h"
+#include "tools/cli/output/progress.h"
+#include "tools/cli/transfer/all_buckets.h"
+#include "tools/cli/transfer/import_run.h"
+#include "tools/cli/transfer/record_source.h"
+#include "tools/cli/transfer/resume_file.h"
+
+namespace henge::cli {
+namespace {
+
+constexpr uint64_t kErrorsShownMax = 100;
+constexpr uint64_t kLinesBetweenSaves = 1000;
+
+struct ImportFlags {
+  std::string file;
+  std::string format;
+  bool blind = false;
+  bool merge = false;
+  bool if_absent = false;
+  size_t concurrency = 256;
+  uint64_t skip = 0;
+  std::string resume_file;
+
+  ImportMode mode() const {
+    if (blind) return ImportMode::kBlind;
+    if (merge) return ImportMode::kMerge;
+    return if_absent ? ImportMode::kIfAbsent : ImportMode::kReplace;
+  }
+};
+
+// The file that is read, by name, size and time of its last change: after a change its lines are others.
+ResumeScope ScopeOf(Context& context, const Client& client, const ImportFlags& flags) {
+  std::error_code unused;
+  const std::string path = std::filesystem::absolute(flags.file, unused).lexically_normal().string();
+  const bool regular = std::filesystem::is_regular_file(path, unused);
+  const auto changed = regular ? std::filesystem::last_write_time(path, unused).time_since_epoch().count() : 0;
+  constexpr const char* kModes[] = {"replace", "merge", "blind", "if-absent"};
+  return {{"command", "import"},
+          {"cluster", Hex(client.cluster_id())},
+          {"bucket", context.flags().bucket},
+          {"mode", kModes[static_cast<size_t>(flags.mode())]},
+          {"file", regular ? path : "standard input"},
+          {"size of the file", regular ? absl::StrCat(std::filesystem::file_size(path, unused)) : ""},
+          {"last change of the file", regular ? absl::StrCat(changed) : ""}};
+}
+
+struct Start {
+  uint64_t skip = 0;     // this many lines
+  bool goes_on = false;  // an earlier run may have written some of the others already
+};
+
+absl::StatusOr<Start> FindStart(const ImportFlags& flags, const ResumeFile& resume) {
+  HENGE_ASSIGN_OR_RETURN(const auto saved, resume.Read());
+  if (!saved.has_value()) return Start{.skip = flags.skip};
+  uint64_t lines = 0;
+  if (absl::SimpleAtoi(saved->at, &lines)) return Start{.skip = std::max(lines, flags.skip), .goes_on = true};
+  return absl::FailedPreconditionError(
+      absl::StrCat("the resume file ", flags.resume_file, " holds no number of lines: remove it to start again"));
+}
+
+struct ImportEnd {
+  ImportFigures figures;
+  RunHealth::Trouble trouble;
+  uint64_t skipped = 0;
+  double seconds = 0;
+  absl::Status status;  // why it ended early
+};
+
+ExitCode Summarise(Context& context, const ImportEnd& end) {
+  const ImportFigures& figures = end.figures;
+  const bool ok = end.status.ok() && figures.failed == 0;
+  if (context.output() == Output::kJson) {
+    Json json = end.status.ok() ? Json{{"ok", ok}} : FailureJson(end.status);
+    json["written"] = figures.written;
+    json["failed"] = figures.failed;
+    json["expired"] = figures.expired;
+    json["kept"] = figures.kept;
+    json["unread"] = figures.unread;
+    json["skipped_lines"] = end.skipped;
+    json["bytes"] = figures.bytes;
+    json["seconds"] = end.seconds;
+    context.out() << PrettyJson(json) << '\n';
+  }
+  if (end.status.ok() && end.trouble.lines > 0) {
+    context.Say(absl::StrCat("line ", end.trouble.line, ": ", end.trouble.status.message(),
+                             end.trouble.lines == 1 ? "" : absl::StrCat(" (", end.trouble.lines, " lines failed so)")));
+  }
+  if (figures.unread > 0) {
+    context.Say(absl::StrCat(figures.unread, figures.unread == 1 ? " key" : " keys",
+                             " could not be read first by a quorum, so older values may stay as siblings: import ",
+                             "again when their owners are back"));
+  }
+  const double rate = end.seconds > 0 ? static_cast<double>(figures.written) / end.seconds : 0;
+  if (end.status.ok() || figures.written > 0) {
+    context.Say(absl::StrCat(
+        "imported ", figures.written, figures.written == 1 ? " record, " : " records, ", HumanBytes(figures.bytes),
+        ", in ", HumanDuration(end.seconds), absl::StrFormat(" (%.0f/s)", rate), "; ", figures.failed, " failed",
+        figures.expired == 0 ? "" : absl::StrCat(", ", figures.expired, " had expired"),
+        figures.kept == 0 ? "" : absl::StrCat(", ", figures.kept, " left out: the key holds a value")));
+  }
+  if (!end.status.ok()) return context.Fail(end.status);
+  return ok ? ExitCode::kOk : ExitCode::kError;
+}
+
+// Reads all lines, and waits for their writes. `enter` makes the bucket of an export of all buckets. An error says why
+// it ended early.
+absl::Status Pump(RecordSource& source, uint64_t skip, const ResumeFile& resume, ImportRun& run, std::mutex& err_mutex,
+                  Progress& progress, const std::function<absl::Status(const BucketOptions&)>& enter) {
+  uint64_t saved_at = skip;
+  auto save = [&](uint64_t open_line) { return resume.Write({.at = absl::StrCat(open_line - 1)}); };
+  HENGE_RETURN_IF_ERROR(save(skip + 1));  // so that the next run knows of this one, however soon it ends
+  while (auto record = source.Next()) {
+    if (record->ok() && (*record)->bucket.has_value()) {
+      const BucketOptions& bucket = *(*record)->bucket;
+      HENGE_RETURN_IF_ERROR(run.UseBucket(bucket.name, bucket.conflict == NameOf(ConflictPolicy::kSiblings),
+                                          bucket.mode == NameOf(BucketMode::kStrict)));
+      HENGE_RETURN_IF_ERROR(enter(bucket));
+      continue;
+    }
+    if (absl::IsDataLoss(record->status())) {
+      return absl::DataLossError(absl::StrCat("line ", source.lines_read(), ": ", record->status().message()));
+    }
+    if (source.lines_read() <= skip) continue;
+    if (!record->ok()) {
+      run.AddBad(source.lines_read(), record->status());
+    } else if (!run.Add(source.lines_read(), **std::move(record))) {
+      HENGE_RETURN_IF_ERROR(save(std::min(source.lines_read(), run.first_open_line(source.lines_read()))));
+      return run.Wait();
+    }
+    if (source.lines_read() >= saved_at + kLinesBetweenSaves) {
+      saved_at = source.lines_read();
+      HENGE_RETURN_IF_ERROR(save(run.first_open_line(source.lines_read())));
+    }
+    const ImportFigures figures = run.figures();
+    std::lock_guard lock(err_mutex);
+    progress.Update(source.share(), figures.written, figures.bytes);
+  }
+  absl::Status verdict = run.Wait();
+  const uint64_t open = run.first_open_line(source.lines_read());
+  HENGE_RETURN_IF_ERROR(open > source.lines_read() ? resume.Remove() : save(open));
+  return verdict;
+}
+
+// Begins with the bucket of the flags. If it is missing, the first record fails.
+absl::Status EnterBucket(Context& context, ImportRun& run) {
+  HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
+  context.StayIn(ring.state().origin());
+  const Bucket* bucket = ring.state().FindBucket(context.flags().bucket);
+  return run.UseBucket(context.flags().bucket, bucket == nullptr || bucket->conflict == ConflictPolicy::kSiblings,
+                       bucket != nullptr && bucket->mode == BucketMode::kStrict);
+}
+
+ExitCode Import(Context& context, const ImportFlags& flags) {
+  if (int{flags.blind} + int{flags.merge} + int{flags.if_absent} > 1) {
+    return context.UsageError("--blind, --merge and --if-absent exclude each other");
+  }
+  const bool from_file = !flags.file.empty() && flags.file != "-";
+  if (from_file && !flags.resume_file.empty() && WouldDestroy(flags.resume_file, flags.file)) {
+    return context.UsageError("--resume-file would overwrite the file to import: name another file");
+  }
+  auto source = RecordSource::Open(flags.file, flags.format, context.terminal().in);
+  if (!source.ok()) return context.Fail(source.status());
+  auto client = context.Connect();
+  if (!client.ok()) return context.Fail(client.status());
+  const ResumeFile resume(flags.resume_file, ScopeOf(context, *client, flags));
+  const absl::StatusOr<Start> start = FindStart(flags, resume);
+  if (!start.ok()) return context.Fail(start.status());
+  const bool again = flags.blind && start->goes_on;
+  std::mutex err_mutex;  // errors come from the client's threads
+  Progress progress(context.terminal(), true, "records");
+  uint64_t errors = 0;
+  auto on_error = [&](uint64_t line, const absl::Status& why) {
+    std::lock_guard lock(err_mutex);
+    progress.Clear();
+    if (++errors <= kErrorsShownMax) context.Say(absl::StrCat("line ", line, ": ", why.message()));
+    if (errors == kErrorsShownMax) context.Say("further errors are counted, not shown");
+  };
+  ImportRun run(*client, context.CallOptionsFor(*client), again ? ImportMode::kBlindAgain : flags.mode(),
+                flags.concurrency, on_error);
+  if (const absl::Status entered = EnterBucket(context, run); !entered.ok()) return context.Fail(entered);
+  ImportEnd end;
+  const auto enter = [&context, &progress](const BucketOptions& bucket) -> absl::Status {
+    progress.Clear();
+    if (context.flags().bucket == CommonFlags().bucket) return BringBucket(context, bucket);
+    return absl::InvalidArgumentError("the file says into which buckets its records go: leave out --bucket");
+  };
+  end.status = Pump(*source, start->skip, resume, run, err_mutex, progress, enter);
+  const absl::Status verdict = run.Wait();
+  if (end.status.ok()) end.status = verdict;
+  end.figures = run.figures();
+  end.trouble = run.trouble();
+  end.skipped = std::min(start->skip, source->lines_read());
+  end.seconds = progress.seconds();
+  progress.Clear();
+  return Summarise(context, end);
+}
+
+}  // namespace
+
+void DeclareImportCommand(CLI::App& app, Action& chosen) {
+  auto flags = std::make_shared<ImportFlags>();
+  CLI::App* command = app.add_subcommand("import", "Write the records of a file, in place of what their keys hold");
+  command->add_option("FILE", flags->file, "JSON lines, or tab-separated; without it, or for '-', standard input")
+      ->type_name("FILE");
+  command->add_option("--format", flags->format, "Format of the lines; by default tsv for a *.tsv file, else jsonl")
+      ->check(CLI::IsMember({"jsonl", "tsv"}));
+  command->add_flag("--merge", flags->merge,
+                    "Replace only what the export had seen: later writes stay, as siblings. Needs the contexts");
+  command->add_flag("--if-absent", flags->if_absent, "Write only keys that hold no value, and leave the others alone");
+  command->add_flag("--blind", flags->blind, "Don't read first: faster into an empty bucket, siblings elsewhere");
+  command->add_option("--concurrency", flags->concurrency, "Records in flight at once")
+      ->type_name("N")
+      ->transform(CLI::Validator(ReadWholeNumber, ""))
+      ->check(CLI::Range(size_t{1}, size_t{16384}));
+  command->add_option("--skip", flags->skip, "Skip this many lines")
+      ->type_name("LINES")
+      ->transform(CLI::Validator(ReadWholeNumber, ""))
+      ->check(CLI::NonNegativeNumber);
+  command->add_option("--resume-file", flags->resume_file, "Keep the position in this file, and continue from it")
+      ->type_name("FILE");
+  command->callback([&chosen, flags] { chosen = [flags](Context& context) { return Import(context, *flags); }; });
+}
+
+}  // namespace henge::cli

@@ -1,0 +1,140 @@
+#include "tools/cli/transfer/record_walk.h"
+
+#include <algorithm>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/base/quantity.h"
+#include "tools/cli/common/size_option.h"
+#include "tools/cli/output/encoding.h"
+#include "tools/cli/output/json.h"
+
+namespace henge::cli {
+namespace {
+
+uint64_t BytesOf(const ScanItem& item) {
+  uint64_t bytes = item.key.size();
+  for (const std::string& value : item.values) bytes += value.size();
+  return bytes;
+}
+
+// The first item that hasn't been handled.
+size_t FirstNew(const ScanPage& page, const std::string& last_key) {
+  if (last_key.empty()) return 0;
+  auto at =
+      std::find_if(page.items.begin(), page.items.end(), [&](const ScanItem& item) { return item.key == last_key; });
+  return at == page.items.end() ? 0 : static_cast<size_t>(at - page.items.begin()) + 1;
+}
+
+}  // namespace
+
+std::string EncodePosition(const WalkPosition& position) {
+  std::string token = absl::WebSafeBase64Escape(position.cursor);
+  if (!position.last_key.empty()) absl::StrAppend(&token, ".", absl::WebSafeBase64Escape(position.last_key));
+  // The start of the ring encodes to nothing, but a token must not be empty.
+  return token.empty() ? "." : token;
+}
+
+absl::StatusOr<WalkPosition> DecodePosition(const std::string& token) {
+  WalkPosition position;
+  std::vector<std::string> parts = absl::StrSplit(token, absl::MaxSplits('.', 1));
+  bool good = absl::WebSafeBase64Unescape(parts[0], &position.cursor) &&
+              (parts.size() == 1 || absl::WebSafeBase64Unescape(parts[1], &position.last_key));
+  if (good && !token.empty()) return position;
+  return absl::InvalidArgumentError(
+      absl::StrCat("'", token, "' is no cursor: pass on what an earlier run printed, or start without one"));
+}
+
+void AddWalkOptions(CLI::App& command, WalkFlags& flags) {
+  command.add_option("--prefix", flags.prefix, "Only keys with this prefix");
+  command.add_option("--limit", flags.limit, "At most this many records")
+      ->type_name("N")
+      ->transform(CLI::Validator(ReadWholeNumber, ""))
+      ->check(CheckPositive, "POSITIVE");
+  command.add_option("--cursor", flags.cursor, "Continue where an earlier run stopped")->type_name("CURSOR");
+  AddSizeOption(command, "--page-bytes", flags.page_bytes, {.bytes_min = 1 << 10, .bytes_max = 4 << 20},
+                "Read about this much at once");
+}
+
+absl::StatusOr<WalkPosition> StartOf(const WalkFlags& flags) {
+  return flags.cursor.empty() ? WalkPosition() : DecodePosition(flags.cursor);
+}
+
+WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags, WalkPosition position,
+                       Progress& progress, const std::function<void(const ScanItem&)>& handle,
+                       const std::function<absl::Status(const WalkResult&)>& on_page) {
+  ScanOptions options;
+  options.bucket = context.flags().bucket;
+  options.prefix = flags.prefix;
+  options.page_bytes = flags.page_bytes;
+  options.replicas = context.CallOptionsFor(client).quorum.replicas;
+  options.strict = context.flags().consistency.strict;
+  options.timeout = context.flags().timeout;
+  WalkResult result;
+  result.next = EncodePosition(position);
+  while (result.status.ok() && !result.done && (flags.limit == 0 || result.records < flags.limit)) {
+    auto page = client.Scan(position.cursor, options);
+    if (!page.ok()) {
+      result.status = page.status();
+      break;
+    }
+    size_t next = FirstNew(*page, position.last_key);
+    for (; next < page->items.size() && (flags.limit == 0 || result.records < flags.limit); ++next) {
+      const ScanItem& item = page->items[next];
+      handle(item);
+      ++result.records;
+      result.bytes += BytesOf(item);
+      position.last_key = item.key;
+    }
+    if (next == page->items.size()) {
+      position = {page->cursor, ""};
+      result.done = page->done;
+    }
+    result.next = EncodePosition(position);
+    result.status = on_page(result);
+    progress.Update(page->progress, result.records, result.bytes);
+  }
+  return result;
+}
+
+absl::Status FlushStandardOutput(Context& context) {
+  context.out().flush();
+  if (context.out()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "can't write to standard output: is the disk full, or has the reader of the pipe ended?");
+}
+
+void SayExported(Context& context, const WalkResult& result, double seconds) {
+  context.Say(absl::StrCat("exported ", result.records, result.records == 1 ? " key, " : " keys, ",
+                           HumanBytes(result.bytes), ", in ", HumanDuration(seconds)));
+}
+
+void ReportExport(Context& context, const std::string& file, const WalkResult& result, double seconds) {
+  if (context.output() == Output::kJson) {
+    Json json = {{"ok", true}};
+    SetBytes(json, "file", file);
+    json["records"] = result.records;
+    json["bytes"] = result.bytes;
+    json["seconds"] = seconds;
+    json["done"] = result.done;
+    context.out() << PrettyJson(json) << '\n';
+  }
+  SayExported(context, result, seconds);
+}
+
+ExitCode EndWalk(Context& context, const WalkResult& result, bool json_lines) {
+  if (result.status.ok()) {
+    if (!result.done) context.Say(absl::StrCat("there is more; go on with --cursor ", result.next));
+    return ExitCode::kOk;
+  }
+  if (json_lines) {
+    Json json = FailureJson(result.status);
+    json["cursor"] = result.next;
+    context.out() << OneLineJson(json) << '\n';
+  }
+  const std::string how = result.records == 0 ? "" : absl::StrCat("; go on with --cursor ", result.next);
+  return context.Fail(absl::Status(result.status.code(), absl::StrCat(result.status.message(), how)));
+}
+
+}  // namespace henge::cli

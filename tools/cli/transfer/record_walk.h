@@ -1,0 +1,60 @@
+// Walks over the records of a bucket in ring order, page by page; for scan and export.
+//
+// A token of text holds a position between two records, also for another process. It has the page's cursor and the last
+// key that was handled on that page. If that key is gone later, the walk starts at the beginning of the page: records
+// may come twice, but none is left out.
+#pragma once
+
+#include <CLI/App.hpp>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "tools/cli/common/context.h"
+#include "tools/cli/output/progress.h"
+
+namespace henge::cli {
+
+struct WalkPosition {
+  std::string cursor;    // of the page
+  std::string last_key;  // handled on the page; empty = none
+};
+std::string EncodePosition(const WalkPosition& position);
+absl::StatusOr<WalkPosition> DecodePosition(const std::string& token);
+
+// The options that scan and export share.
+struct WalkFlags {
+  std::string prefix;
+  uint64_t limit = 0;  // 0 = none
+  std::string cursor;  // token
+  uint32_t page_bytes = 1 << 20;
+};
+void AddWalkOptions(CLI::App& command, WalkFlags& flags);
+
+// Where the flags say to begin. INVALID_ARGUMENT for a cursor that is none.
+absl::StatusOr<WalkPosition> StartOf(const WalkFlags& flags);
+
+struct WalkResult {
+  uint64_t records = 0;
+  uint64_t bytes = 0;   // of keys and values
+  bool done = false;    // nothing follows
+  std::string next;     // token of the position to continue from
+  absl::Status status;  // why the walk ended early
+};
+
+// Calls `handle` for each record, and after each page `on_page` with the result so far. An error of `on_page` ends the
+// walk.
+WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags, WalkPosition position,
+                       Progress& progress, const std::function<void(const ScanItem&)>& handle,
+                       const std::function<absl::Status(const WalkResult&)>& on_page);
+
+absl::Status FlushStandardOutput(Context& context);
+void SayExported(Context& context, const WalkResult& result, double seconds);
+// The same of an export to `file`; with -o json also as a document.
+void ReportExport(Context& context, const std::string& file, const WalkResult& result, double seconds);
+// Says how a walk to standard output has ended, and where to go on. If that holds `json_lines`, a failure is the last
+// of them, so that a reader can tell a cut list from a whole one.
+ExitCode EndWalk(Context& context, const WalkResult& result, bool json_lines);
+
+}  // namespace henge::cli

@@ -1,0 +1,110 @@
+// verify: compares the cluster with a file, key by key and byte for byte.
+#include <CLI/App.hpp>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/quantity.h"
+#include "tools/cli/common/commands.h"
+#include "tools/cli/output/encoding.h"
+#include "tools/cli/output/json.h"
+#include "tools/cli/output/progress.h"
+#include "tools/cli/transfer/record_source.h"
+#include "tools/cli/transfer/verify_run.h"
+
+namespace henge::cli {
+namespace {
+
+constexpr uint64_t kComplaintsShownMax = 20;
+
+struct VerifyFlags {
+  std::string file;
+  std::string format;
+  size_t concurrency = 256;
+};
+
+void PrintJson(Context& context, const VerifyFigures& figures, const absl::Status& status, double seconds) {
+  Json json = status.ok() ? Json{{"ok", figures.equal == figures.total()}} : FailureJson(status);
+  json["equal"] = figures.equal;
+  json["different"] = figures.different;
+  json["missing"] = figures.missing;
+  json["failed"] = figures.failed;
+  json["replicas_answered_min"] = figures.answered_min;
+  json["replicas_behind"] = figures.behind;
+  json["bytes"] = figures.bytes;
+  json["seconds"] = seconds;
+  context.out() << PrettyJson(json) << '\n';
+}
+
+ExitCode Summarise(Context& context, const VerifyRun& run, const absl::Status& status, double seconds) {
+  const VerifyFigures figures = run.figures();
+  if (context.output() == Output::kJson) PrintJson(context, figures, status, seconds);
+  if (!status.ok()) return context.Fail(status);
+  if (const RunHealth::Trouble trouble = run.trouble(); trouble.lines > 0) {
+    context.Say(absl::StrCat("line ", trouble.line, ": ", trouble.status.message(),
+                             trouble.lines == 1 ? "" : absl::StrCat(" (", trouble.lines, " lines were not read so)")));
+  }
+  context.Say(absl::StrCat("verified ", figures.total(), " records in ", HumanDuration(seconds), ": ", figures.equal,
+                           " equal (", HumanBytes(figures.bytes), "), ", figures.different, " different, ",
+                           figures.missing, " missing, ", figures.failed, " not read; at least ", figures.answered_min,
+                           figures.answered_min == 1 ? " replica" : " replicas", " answered each read, ",
+                           figures.behind, " answers were behind"));
+  return figures.equal == figures.total() ? ExitCode::kOk : ExitCode::kError;
+}
+
+ExitCode Verify(Context& context, const VerifyFlags& flags) {
+  auto source = RecordSource::Open(flags.file, flags.format, context.terminal().in);
+  if (!source.ok()) return context.Fail(source.status());
+  auto client = context.Connect();
+  if (!client.ok()) return context.Fail(client.status());
+  std::mutex err_mutex;  // complaints come from the client's threads
+  Progress progress(context.terminal(), true, "records");
+  uint64_t complaints = 0;
+  auto on_complaint = [&](uint64_t line, const std::string& what) {
+    std::lock_guard lock(err_mutex);
+    progress.Clear();
+    if (++complaints <= kComplaintsShownMax) context.Say(absl::StrCat("line ", line, ": ", what));
+    if (complaints == kComplaintsShownMax) context.Say("further differences are counted, not shown");
+  };
+  VerifyRun run(*client, context.CallOptionsFor(*client), flags.concurrency, on_complaint);
+  while (auto record = source->Next()) {
+    if (!record->ok()) {
+      run.AddBad(source->lines_read(), record->status());
+      if (absl::IsDataLoss(record->status())) break;  // nobody knows the bucket of the lines after it
+    } else if ((*record)->bucket.has_value()) {
+      if (!run.UseBucket((*record)->bucket->name).ok()) break;
+      if (context.flags().bucket != CommonFlags().bucket) {
+        progress.Clear();
+        return context.UsageError("the file says in which buckets its records lie: leave out --bucket");
+      }
+    } else if (!run.Add(source->lines_read(), **std::move(record))) {
+      break;
+    }
+    VerifyFigures figures = run.figures();
+    std::lock_guard lock(err_mutex);
+    progress.Update(source->share(), figures.total(), figures.bytes);
+  }
+  const absl::Status verdict = run.Wait();
+  const double seconds = progress.seconds();
+  progress.Clear();
+  return Summarise(context, run, verdict, seconds);
+}
+
+}  // namespace
+
+void DeclareVerifyCommand(CLI::App& app, Action& chosen) {
+  auto flags = std::make_shared<VerifyFlags>();
+  CLI::App* command = app.add_subcommand("verify", "Read the keys of a file, and compare their values with the file's");
+  command->add_option("FILE", flags->file, "As for import; without it, or for '-', standard input")->type_name("FILE");
+  command->add_option("--format", flags->format, "Format of the lines; by default tsv for a *.tsv file, else jsonl")
+      ->check(CLI::IsMember({"jsonl", "tsv"}));
+  command->add_option("--concurrency", flags->concurrency, "Reads in flight at once")
+      ->type_name("N")
+      ->transform(CLI::Validator(ReadWholeNumber, ""))
+      ->check(CLI::Range(size_t{1}, size_t{16384}));
+  command->callback([&chosen, flags] { chosen = [flags](Context& context) { return Verify(context, *flags); }; });
+}
+
+}  // namespace henge::cli

@@ -1,0 +1,71 @@
+// Reads many keys at once, and compares their values with the expected ones.
+//
+// Not thread-safe: one thread calls it; the client's threads come in only through its lock.
+#pragma once
+
+#include <condition_variable>
+#include <cstdint>
+#include <functional>
+#include <mutex>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "henge/client.h"
+#include "tools/cli/transfer/export_line.h"
+#include "tools/cli/transfer/run_health.h"
+
+namespace henge::cli {
+
+struct VerifyFigures {
+  uint64_t equal = 0;
+  uint64_t different = 0;
+  uint64_t missing = 0;
+  uint64_t failed = 0;        // not read, or no record
+  uint64_t bytes = 0;         // of keys and values that are equal
+  uint32_t answered_min = 0;  // the fewest replicas that took part in a read
+  uint64_t behind = 0;        // answers from replicas that lacked a version, over all reads
+
+  uint64_t total() const { return equal + different + missing + failed; }
+};
+
+class VerifyRun {
+ public:
+  // `on_complaint(line, what)` runs under the lock: it must be short, and must not call this object.
+  using OnComplaint = std::function<void(uint64_t line, const std::string& what)>;
+
+  VerifyRun(Client client, CallOptions options, size_t in_flight_max, OnComplaint on_complaint);
+  ~VerifyRun();
+  VerifyRun(const VerifyRun&) = delete;
+  VerifyRun& operator=(const VerifyRun&) = delete;
+
+  // Blocks while too many reads are in flight. The key must hold exactly the record's values, in any order. False, and
+  // nothing done, once there is no use in going on (RunHealth).
+  bool Add(uint64_t line, ImportRecord record);
+  // Later records are those of this bucket. Waits for the reads before.
+  absl::Status UseBucket(const std::string& bucket);
+  // Reports a line without a valid record.
+  void AddBad(uint64_t line, const absl::Status& why);
+  // Waits for every read. Returns why there was no use in going on, or OK.
+  absl::Status Wait();
+
+  VerifyFigures figures() const;
+  // The failures that were the cluster's; `on_complaint` didn't hear of them.
+  RunHealth::Trouble trouble() const;
+
+ private:
+  void Judge(uint64_t line, ImportRecord& wanted, absl::StatusOr<ReadResult>& read);
+
+  Client client_;
+  CallOptions options_;
+  const OnComplaint on_complaint_;
+
+  mutable std::mutex mutex_;
+  std::condition_variable ended_;
+  RunHealth health_;
+  size_t in_flight_ = 0;
+  bool any_read_ = false;
+  VerifyFigures figures_;
+};
+
+}  // namespace henge::cli
