@@ -80,7 +80,8 @@ struct CoordinatorFigures : FigureSet {
                           {"operation", "read"}};
   Histogram replica_writes{this, "henge_replica_request_duration_seconds", "", {"operation", "write"}};
   Counter forwarded{this, "henge_requests_forwarded_total", "Requests that an owner coordinated instead."};
-  Counter as_fallback{this, "henge_requests_as_fallback_total", "Requests coordinated here, by no owner (P12)."};
+  Counter as_fallback{this, "henge_requests_as_fallback_total",
+                      "Requests that this node coordinated as a fallback, not as an owner (P12)."};
   Gauge in_flight_max{this, "henge_requests_in_flight_max",
                       "Requests that may be in flight now; fewer while they wait for long before they are begun."};
   Counter refused{this, "henge_requests_refused_total", "Requests refused because too many were in flight."};
@@ -88,17 +89,19 @@ struct CoordinatorFigures : FigureSet {
   Counter quorum_failures{this, "henge_coordinator_quorum_failures_total", "Requests that ended as UNAVAILABLE."};
   Counter deadline_exceeded{this, "henge_deadline_exceeded_total", "Requests that ended at their deadline."};
   ErrorCounters errors{this};
-  Counter repeats{this, "henge_repeats_total", "Times that a replica was asked again for a quorum out of reach."};
-  Counter hedges{this, "henge_hedges_total", "Second requests to another owner because the first was late."};
+  Counter repeats{this, "henge_repeats_total", "Retries of requests to replicas because the quorum was out of reach."};
+  Counter hedges{this, "henge_hedges_total", "Hedged requests: sent to another owner because the first was slow."};
   Counter reads_with_siblings{this, "henge_reads_with_siblings_total", "Reads that returned several values of a key."};
   Counter siblings_read{this, "henge_siblings_read_total", "Values that those reads returned."};
   CountHistogram siblings_per_read{this, "henge_siblings_per_read", "Values that each read returned, if any."};
-  Counter read_repairs{this, "henge_read_repairs_total", "Replicas that a read found behind.", {"kind", "async"}};
+  Counter read_repairs{
+      this, "henge_read_repairs_total", "Read repairs: replicas that a read found stale.", {"kind", "async"}};
   Counter read_repairs_awaited{this, "henge_read_repairs_total", "", {"kind", "sync"}};  // before the answer (P14)
   Counter blind_writes{this, "henge_blind_writes_total", "Mutations without a context."};
   Counter op_id_hits{this, "henge_repeated_mutations_total", "Mutations that an earlier attempt had applied (P8)."};
-  Counter amnesia_events{this, "henge_amnesia_total", "Losses of acknowledged versions, found by the belt (P7)."};
-  Counter hints_sent{this, "henge_hints_sent_total", "Records given to a fallback for an owner."};
+  Counter amnesia_events{this, "henge_amnesia_total",
+                         "Losses of acknowledged versions, found by the amnesia check (P7)."};
+  Counter hints_sent{this, "henge_hints_sent_total", "Hints sent to a fallback node on behalf of an owner."};
 };
 
 // How a peer has answered this node of late.

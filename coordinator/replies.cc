@@ -45,7 +45,7 @@ absl::Status UnconfirmedError(const ClusterState& state, MemberId awaited) {
           ? absl::StrCat("if it has never started, run 'henge cluster bootstrap --without ", name, "'")
           : absl::StrCat("if it is lost for good, run 'henge cluster remove ", name, " --force'");
   return absl::FailedPreconditionError(
-      absl::StrCat("its copy is new, and counts for strict reads only after a comparison with ", name,
+      absl::StrCat("its copy is new, and counts for strict reads only after anti-entropy with ", name,
                    ", which may hold the only copy of a write: start ", name, " or, ", give_up));
 }
 

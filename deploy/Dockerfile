@@ -25,7 +25,7 @@ FROM ${BASE}
 ARG VERSION=0.3.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="Henge" \
-      org.opencontainers.image.description="A key-value store that takes writes while nodes are down or cut off" \
+      org.opencontainers.image.description="A key-value store that takes writes during node failures and network partitions" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}"

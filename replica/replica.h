@@ -32,7 +32,7 @@ struct ReplicaFigures : FigureSet {
   Counter undecodable{this, "henge_records_undecodable_total", "Records of peers that were refused as broken (P35)."};
   Counter lifetimes_closed{this, "henge_lifetimes_closed_total", "Lifetimes that ended early, after an amnesia (P7)."};
   Counter stamps_ahead{this, "henge_stamps_ahead_total", "Stamps too far ahead to move this node's clock (P9)."};
-  Counter mended{this, "henge_records_mended_total", "Broken records written anew from the peers' copies (P35)."};
+  Counter mended{this, "henge_records_mended_total", "Corrupt records repaired from the peers' copies (P35)."};
   Counter fenced{this, "henge_replica_requests_fenced_total", "Requests of peers refused by the fence (P33)."};
   Counter refused_stale{this, "henge_merges_refused_stale_total", "Merges of records from before a reaping (P22)."};
   Counter refused_recovering{this, "henge_reads_refused_recovering_total", "Reads of recovering partitions (P15)."};

@@ -109,7 +109,7 @@ std::optional<int64_t> ParseMilliseconds(std::string_view text) { return ParseSu
 
 std::string ReadWholeNumber(std::string& text) {
   if (text.empty() || !std::all_of(text.begin(), text.end(), absl::ascii_isdigit)) {
-    return absl::StrCat("'", text, "' is no whole number: write digits only, such as 10");
+    return absl::StrCat("'", text, "' is not a whole number: write digits only, such as 10");
   }
   text.erase(0, std::min(text.find_first_not_of('0'), text.size() - 1));
   uint64_t unused = 0;

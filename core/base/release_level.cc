@@ -30,12 +30,12 @@ std::string ReleaseOf(ReleaseLevel level) {
 absl::Status CheckLevel(std::string_view what, ReleaseLevel level, LevelRange known) {
   if (known.Has(level)) return absl::OkStatus();
   if (level > known.newest) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(AbslText(what), " works by release ", ReleaseOf(level), ", this program knows releases up to ",
-                     ReleaseOf(known.newest), ": nothing was changed. Install henged ", ReleaseOf(level), " again"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        AbslText(what), " is at cluster version ", ReleaseOf(level), ", this program knows releases up to ",
+        ReleaseOf(known.newest), ": nothing was changed. Install henged ", ReleaseOf(level), " again"));
   }
   return absl::FailedPreconditionError(absl::StrCat(
-      AbslText(what), " works by release ", ReleaseOf(level), ", this program knows releases from ",
+      AbslText(what), " is at cluster version ", ReleaseOf(level), ", this program knows releases from ",
       ReleaseOf(known.oldest), " on: nothing was changed. An upgrade can't skip a release: install henged ",
       ReleaseOf(LevelAfter(level)),
       " on all nodes first, and wait until 'henge cluster upgrade' says that it is done"));

@@ -127,7 +127,7 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has kept records for {{ $labels.peer }} for an hour: is that member up?"
+          summary: "{{ $labels.instance }} has had hints pending for {{ $labels.peer }} for an hour: is that member up?"
           runbook: docs/runbooks.md#hengehintswait
       - alert: HengeReplicasDiffer
         expr: henge_aae_difference_age_seconds > 3600
@@ -212,5 +212,5 @@ groups:
         for: 7d
         labels: {severity: ticket}
         annotations:
-          summary: The cluster has worked by its former release for a week, although a node has the next one.
+          summary: The cluster version has stayed at the previous release for a week, although a node runs the next one.
           runbook: docs/runbooks.md#hengeupgradewaits

@@ -33,7 +33,7 @@ absl::Status CheckOrder(const ClusterState& state, const JoinOrder& order) {
   // It could not read the state that lists it, and would hold up the others for good.
   if (!order.levels.Has(state.level)) {
     const std::string release = ReleaseOf(state.level);
-    return absl::FailedPreconditionError(absl::StrCat("the cluster works by release ", release,
+    return absl::FailedPreconditionError(absl::StrCat("the cluster version is ", release,
                                                       ", which this node's program doesn't know: install henged ",
                                                       release, " on it, and start it again"));
   }

@@ -128,7 +128,7 @@ StateChange CommitPlan(TopologyPlan plan, bool force) {
     }
     if (!plan->broken_rules.empty() && !force) {
       return absl::FailedPreconditionError(
-          absl::StrCat(absl::StrJoin(plan->broken_rules, "; "), ". Nothing was changed: mend that, or add --force"));
+          absl::StrCat(absl::StrJoin(plan->broken_rules, "; "), ". Nothing was changed: fix that, or add --force"));
     }
     ClusterState next = state;
     for (Member& member : next.members) member.is_new = member.is_new && !counts_in(member);

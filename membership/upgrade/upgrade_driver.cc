@@ -293,7 +293,7 @@ Task<void> UpgradeDriver::RunOrder(Order order, Done done) {
     co_return;
   }
   if (view_.next == ReleaseLevel()) {
-    done(absl::FailedPreconditionError(absl::StrCat("there is nothing to finish: the cluster works by release ",
+    done(absl::FailedPreconditionError(absl::StrCat("there is nothing to finish: the cluster version is ",
                                                     ReleaseOf(view_.level), ", and this node knows no later one")));
     co_return;
   }

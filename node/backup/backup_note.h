@@ -16,7 +16,7 @@ namespace henge {
 
 struct BackupFigures : FigureSet {
   Gauge last{this, "henge_backup_last_success_timestamp_seconds",
-             "Begin of the newest backup whose part this node has finished, since the epoch; 0: none."};
+             "Start of the newest backup whose part this node has finished, since the epoch; 0: none."};
 };
 
 class BackupNote {

@@ -326,7 +326,7 @@ Task<absl::Status> BackupService::Send(std::vector<Sending> records) {
     if (now >= give_up_at) {
       co_return absl::UnavailableError(absl::StrCat("most owners of partition ", left->key.partition.value(),
                                                     " don't take the records: ", left->last.message(),
-                                                    ". Mend that, and restore again"));
+                                                    ". Fix that, and restore again"));
     }
     co_await SleepUntil(parts_.home.executor, now + kRetryPause);
     // The patience is longer than one pause of reaping.

@@ -66,8 +66,8 @@ std::optional<uint64_t> BackupService::Enter(Seen answer) {
     return std::nullopt;
   }
   if (waiting_.size() >= kCallsMax) {
-    answer(absl::UnavailableError(
-        "the folder of the backups does not answer: look at the disk or the mount of backup_dir"));
+    answer(
+        absl::UnavailableError("the backup directory does not respond: look at the disk or the mount of backup_dir"));
     return std::nullopt;
   }
   waiting_.emplace(++last_call_, std::move(answer));

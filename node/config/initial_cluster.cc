@@ -51,9 +51,8 @@ absl::StatusOr<InitialMember> ParseMember(const std::string& entry) {
     }
     if (IsWildcardHost(SplitHostPort(address).host)) {
       return Mistake(entry, absl::StrCat(address,
-                                         " is no address that others can use: give the one where they reach "
-                                         "this member, and listen on all interfaces with client_listen and "
-                                         "peer_listen"));
+                                         " is not an address that others can use: give the one where they reach this "
+                                         "member, and listen on all interfaces with client_listen and peer_listen"));
     }
   }
   return member;
@@ -67,7 +66,7 @@ absl::Status CheckAddress(const std::string& address, int port_min) {
       !address.empty() && address[0] == '[' && colon != std::string::npos && address[colon - 1] == ']';
   if (colon == std::string::npos || colon == 0 || (!bracketed && address.find(':') != colon)) {
     return absl::InvalidArgumentError(
-        absl::StrCat("\"", address, "\" is no HOST:PORT, such as 127.0.0.1:7400 or [::1]:7400"));
+        absl::StrCat("\"", address, "\" is not HOST:PORT, such as 127.0.0.1:7400 or [::1]:7400"));
   }
   int port = -1;
   const char* end = address.data() + address.size();
@@ -110,8 +109,8 @@ absl::StatusOr<std::vector<std::string>> ParseHosts(const std::string& text) {
     std::string host = Trimmed(part);
     if (host.empty()) continue;
     if (host.find_first_of(":/ ") != std::string::npos) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "admin_hosts: \"", host, "\" is no name of a host: give it without a port, as in n1.example.org"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("admin_hosts: \"", host, "\" is not a host name: give it without a port, as in n1.example.org"));
     }
     hosts.push_back(std::move(host));
   }

@@ -52,8 +52,8 @@ absl::Status FillMember(NodeConfig* config) {
         may_have_grown || std::any_of(config->members.begin(), config->members.end(),
                                       [&name = name](const InitialMember& m) { return m.name == name; });
     if (!listed || name == config->name) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("peer_dial has an address for \"", name, "\", which is no other member of the initial cluster"));
+      return absl::InvalidArgumentError(absl::StrCat("peer_dial has an address for \"", name,
+                                                     "\", which is not another member of the initial cluster"));
     }
   }
   // The same checks that the first start makes.
@@ -116,7 +116,7 @@ absl::Status CheckBackupDir(const NodeConfig& config) {
     return absl::OkStatus();
   }
   return absl::InvalidArgumentError(
-      "backup_dir is the same folder as data_dir: name another one, best on another disk");
+      "backup_dir is the same directory as data_dir: name another one, best on another disk");
 }
 
 // Sizes and times that must fit together.

@@ -84,7 +84,7 @@ class PeerLink::Stream : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::
   absl::Status Take() {
     auto* frame = parser_.Parse<v1::PeerFrame>(incoming_);
     incoming_.Clear();  // an idle connection would keep its last frame
-    if (frame == nullptr) return absl::InternalError("the peer sent bytes that are no frame of this protocol");
+    if (frame == nullptr) return absl::InternalError("cannot parse the peer's message as a frame of this protocol");
     if (frame->has_hello()) {
       if (const CertificateCheck& check = link_.options_.check_certificate; check != nullptr) {
         HENGE_RETURN_IF_ERROR(check(context_.peer(), ChainOf(context_.auth_context().get())));

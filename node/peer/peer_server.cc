@@ -93,7 +93,8 @@ class PeerServer::Stream : public ReplyStream {
     HENGE_RETURN_IF_ERROR(certificate_);
     auto* frame = parser.Parse<v1::PeerFrame>(bytes);
     if (frame == nullptr) {
-      return Refuse(absl::InvalidArgumentError("the bytes are no frame of henge.v1.Peer: the stream is ended"));
+      return Refuse(
+          absl::InvalidArgumentError("cannot parse the message as a frame of henge.v1.Peer: the stream is closed"));
     }
     std::shared_ptr<Stream> self = weak_self_.lock();
     const bool first = member_ == MemberId();

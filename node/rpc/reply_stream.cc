@@ -43,7 +43,7 @@ void ReplyStream::SetStatus(const absl::Status& status) {
 
 void ReplyStream::Append(std::string_view fragment) {
   if (sender_.Append(fragment) == FrameSender::Result::kFull) {
-    Abort(absl::ResourceExhaustedError("the replies of this stream are not being read: it is cut off"));
+    Abort(absl::ResourceExhaustedError("the replies of this stream are not being read: it is closed"));
   }
   unread_->KeepBound();
 }

@@ -22,8 +22,8 @@ constexpr size_t kWrites = 5;
 constexpr size_t kWriteBytes = 4096;
 
 absl::Status FolderFailure(const std::string& folder) {
-  return absl::FailedPreconditionError(
-      absl::StrCat("can't write to the folder ", folder, ": ", std::strerror(errno), "; create it, or name another"));
+  return absl::FailedPreconditionError(absl::StrCat("can't write to the directory ", folder, ": ", std::strerror(errno),
+                                                    "; create it, or name another"));
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ absl::StatusOr<std::string> ReadTextFile(const std::string& path, size_t bytes_m
   // Before it is opened: opening a device may have effects.
   struct stat found {};
   if (stat(path.c_str(), &found) != 0) return Unreadable(path, std::strerror(errno));
-  if (S_ISDIR(found.st_mode)) return Unreadable(path, "it is a folder");
+  if (S_ISDIR(found.st_mode)) return Unreadable(path, "it is a directory");
   if (!S_ISREG(found.st_mode) && !S_ISFIFO(found.st_mode)) return Unreadable(path, "it is neither a file nor a pipe");
   const FileDescriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file.valid()) return Unreadable(path, std::strerror(errno));

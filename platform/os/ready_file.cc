@@ -27,7 +27,7 @@ absl::Status ReadyFileError(const std::string& path, const std::string& what) {
 absl::Status ReadyFile::CheckKind() const {
   struct stat found {};
   if (path_.empty() || lstat(path_.c_str(), &found) != 0 || S_ISREG(found.st_mode)) return absl::OkStatus();
-  return ReadyFileError(path_, "is no regular file: name one that henged may replace");
+  return ReadyFileError(path_, "is not a regular file: name one that henged may replace");
 }
 
 absl::Status ReadyFile::RemoveStale() {

@@ -81,7 +81,8 @@ absl::StatusOr<std::string> BehindLinks(const std::string& name) {
   }
   const std::filesystem::file_status there = std::filesystem::symlink_status(path, unused);
   if (!std::filesystem::exists(there) || std::filesystem::is_regular_file(there)) return path.string();
-  return absl::FailedPreconditionError(absl::StrCat(name, " is no regular file: remove it, or name another directory"));
+  return absl::FailedPreconditionError(
+      absl::StrCat(name, " is not a regular file: remove it, or name another directory"));
 }
 
 absl::Status WriteFile(const std::string& name, mode_t mode, const BioPtr& content) {
@@ -130,7 +131,7 @@ absl::Status CheckHost(const std::string& host) {
     return absl::ascii_isalnum(static_cast<unsigned char>(c)) || std::string_view(".-_:*").find(c) != std::string::npos;
   });
   if (plain) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("\"", host, "\" is no host name and no address"));
+  return absl::InvalidArgumentError(absl::StrCat("\"", host, "\" is neither a host name nor an address"));
 }
 
 std::string AlternativeNames(const std::vector<std::string>& hosts) {

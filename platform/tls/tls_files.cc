@@ -29,7 +29,7 @@ absl::Status CheckBundle(const std::string& text, const std::string& path) {
   const bool ended = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
   const std::string why = OpensslError();
   if (ended) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(path, " is cut off or damaged: ", why));
+  return absl::FailedPreconditionError(absl::StrCat(path, " is truncated or damaged: ", why));
 }
 
 // In either form of PEM. OpenSSL would ask for the passphrase on the terminal, at each look at the file.

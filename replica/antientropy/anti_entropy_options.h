@@ -50,17 +50,17 @@ struct AntiEntropyPlace {
 };
 
 struct AntiEntropyFigures : FigureSet {
-  Counter rounds{this, "henge_aae_rounds_total", "Comparisons with a peer that have ended."};
-  Counter rounds_equal{this, "henge_aae_rounds_equal_total", "Comparisons without a difference."};
-  Counter rounds_failed{this, "henge_aae_rounds_failed_total", "Comparisons that failed."};
+  Counter rounds{this, "henge_aae_rounds_total", "Anti-entropy rounds with a peer that have ended."};
+  Counter rounds_equal{this, "henge_aae_rounds_equal_total", "Anti-entropy rounds that found no difference."};
+  Counter rounds_failed{this, "henge_aae_rounds_failed_total", "Anti-entropy rounds that failed."};
   Counter rounds_refused{this, "henge_aae_rounds_refused_total",
-                         "Failed comparisons with peers whose trees have other parameters (H27)."};
+                         "Failed anti-entropy rounds with peers whose Merkle trees have other parameters (H27)."};
   Counter leaves_scanned{this, "henge_aae_segments_scanned_total", "Segments whose records were compared."};
   Counter copied{this, "henge_aae_partitions_copied_total", "Partitions copied page by page."};
   Counter leaves_left{this, "henge_aae_segments_left_total", "Segments that the peer was repairing already."};
   Counter repaired_here{this, "henge_aae_keys_repaired_total", "Records merged durably.", {"where", "here"}};
   Counter repaired_there{this, "henge_aae_keys_repaired_total", "", {"where", "peer"}};
-  Counter bytes_moved{this, "henge_aae_bytes_total", "Bytes of records that comparisons moved."};
+  Counter bytes_moved{this, "henge_aae_bytes_total", "Bytes of records that anti-entropy transferred."};
   Counter refused{this, "henge_aae_refused_total", "Requests of peers about trees that can't be compared (H27)."};
   Gauge recovering{this, "henge_aae_recovering_partitions", "Partitions whose reads don't count (P15)."};
 };

@@ -22,7 +22,7 @@ struct PendingHints {
 struct HintFigures : FigureSet {
   Counter stored{this, "henge_hints_stored_total", "Hints kept for an owner.", {"kind", "merged"}};
   Counter minted{this, "henge_hints_stored_total", "", {"kind", "minted"}};
-  Counter unchanged{this, "henge_hints_unchanged_total", "Hints that the stored one covered."};
+  Counter unchanged{this, "henge_hints_unchanged_total", "Hints already covered by the stored hint."};
   Counter refused_full{this, "henge_hints_refused_total", "Hints refused.", {"reason", "full"}};
   Counter refused_member{this, "henge_hints_refused_total", "", {"reason", "no member"}};
   Counter fenced{this, "henge_hints_refused_total", "", {"reason", "fence"}};

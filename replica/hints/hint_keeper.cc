@@ -66,7 +66,7 @@ absl::Status HintKeeper::RefuseStranger(MemberId from, MemberId target) {
   ++shelf_.figures().refused_member;
   absl::Status why = absl::FailedPreconditionError(
       absl::StrCat("member ", target.value(), " is not in the cluster (state version ", ring_->version().value(),
-                   "): it was removed, or never was; no hint is kept for it, the record goes to the owners of today"));
+                   "): it was removed, or never was; no hint is kept for it, the record goes to the current owners"));
   if (stranger_said_.MaySay(absl::StrCat(from.value(), "/", target.value()), env_.clock.Now())) {
     env_.tracer.Event(Severity::kWarning, "HintForNoMemberRefused",
                       {{"target", uint64_t{target.value()}},

@@ -38,7 +38,7 @@ absl::Status SyncFolder(const fs::path& folder) {
   std::unique_ptr<rocksdb::Directory> directory;
   rocksdb::Status status = rocksdb::Env::Default()->NewDirectory(folder.string(), &directory);
   if (status.ok()) status = directory->Fsync();
-  return FromRocks(status, absl::StrCat("can't sync the folder ", folder.string()));
+  return FromRocks(status, absl::StrCat("can't sync the directory ", folder.string()));
 }
 
 absl::Status WriteFile(const fs::path& path, std::string_view bytes) {
@@ -59,13 +59,13 @@ absl::StatusOr<BackupManifest> ReadManifest(const fs::path& part) {
 
 absl::Status CheckBackupPlace(const BackupPlace& place) {
   if (place.dir.empty()) {
-    return absl::FailedPreconditionError("this node has no folder for backups: set backup_dir, and start it again");
+    return absl::FailedPreconditionError("this node has no directory for backups: set backup_dir, and start it again");
   }
   // It is not made here: the operator's disk may not be mounted.
   std::error_code error;
   if (fs::is_directory(place.dir, error)) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      absl::StrCat("there is no folder ", place.dir, ", the backup_dir of this node: make it, or mount its disk"));
+      absl::StrCat("there is no directory ", place.dir, ", the backup_dir of this node: make it, or mount its disk"));
 }
 
 void DropScratch(const BackupPlace& place) {
@@ -122,7 +122,7 @@ absl::StatusOr<std::vector<std::string>> FoldersIn(const fs::path& folder) {
     std::error_code gone;  // another node may just have deleted it
     if (at->is_directory(gone)) names.push_back(at->path().filename().string());
   }
-  HENGE_RETURN_IF_ERROR(FileStatus(error, "read the folder", folder));
+  HENGE_RETURN_IF_ERROR(FileStatus(error, "read the directory", folder));
   std::sort(names.begin(), names.end());
   return names;
 }
@@ -153,9 +153,9 @@ absl::StatusOr<std::vector<BackupPart>> FindBackupParts(const BackupPlace& place
       if (!manifest.ok()) {
         part.status = manifest.status();
       } else if (manifest->name != backup || manifest->MemberName() != member) {
-        part.status = absl::FailedPreconditionError(absl::StrCat("the folder ", backup, "/", member, " holds the part ",
-                                                                 manifest->name, "/", manifest->MemberName(),
-                                                                 ": give it that name again"));
+        part.status = absl::FailedPreconditionError(absl::StrCat("the directory ", backup, "/", member,
+                                                                 " holds the part ", manifest->name, "/",
+                                                                 manifest->MemberName(), ": give it that name again"));
       } else {
         part.manifest = *std::move(manifest);
       }

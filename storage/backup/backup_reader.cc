@@ -106,7 +106,7 @@ absl::StatusOr<std::unique_ptr<rocksdb::DB>> BackupReader::Part::Open(const Data
   const absl::Status failure = FromRocksRead(status, absl::StrCat("can't open the part of ", manifest.MemberName()));
   if (!absl::IsDataLoss(failure)) return failure;
   return absl::DataLossError(
-      absl::StrCat(failure.message(), ". Move its folder out of the backup: the other parts may hold all of it"));
+      absl::StrCat(failure.message(), ". Move its directory out of the backup: the other parts may hold all of it"));
 }
 
 void BackupReader::Part::Seek(LeafId from) {

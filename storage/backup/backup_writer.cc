@@ -86,7 +86,7 @@ absl::StatusOr<std::unique_ptr<BackupWriter>> BackupWriter::Begin(BackupPlace pl
   for (const char* store : {"data", "hints"}) {
     if (!error) fs::create_directories(fs::path(path + kPartialSuffix) / store, error);
   }
-  HENGE_RETURN_IF_ERROR(FileStatus(error, "make the folder", path + kPartialSuffix));
+  HENGE_RETURN_IF_ERROR(FileStatus(error, "make the directory", path + kPartialSuffix));
   HENGE_RETURN_IF_ERROR(
       WriteFile(fs::path(path + kPartialSuffix) / kOwnerName, absl::StrCat(writer->manifest_.store.value())));
   return writer;
@@ -98,7 +98,7 @@ absl::Status BackupWriter::Plan(const BackupManifest* base) {
     const fs::path folder = fs::path(place_.scratch) / store;
     std::vector<std::string> names;
     const rocksdb::Status listed = rocksdb::Env::Default()->GetChildren(folder.string(), &names);
-    if (!listed.ok()) return FromRocks(listed, absl::StrCat("can't read the folder ", folder.string()));
+    if (!listed.ok()) return FromRocks(listed, absl::StrCat("can't read the directory ", folder.string()));
     std::sort(names.begin(), names.end());
     for (const std::string& name : names) {
       if (name == "." || name == "..") continue;
@@ -123,18 +123,18 @@ absl::Status BackupWriter::Plan(const BackupManifest* base) {
 absl::Status BackupWriter::CheckRoom(uint64_t bytes) const {
   uint64_t free_bytes = 0;
   const rocksdb::Status status = rocksdb::Env::Default()->GetFreeSpace(place_.dir, &free_bytes);
-  if (!status.ok()) return FromRocks(status, absl::StrCat("can't use the folder ", place_.dir));
+  if (!status.ok()) return FromRocks(status, absl::StrCat("can't use the directory ", place_.dir));
   if (free_bytes >= place_.free_bytes_kept && free_bytes - place_.free_bytes_kept >= bytes) return CheckDataDisk();
   return absl::ResourceExhaustedError(absl::StrCat(
       "the disk of ", place_.dir, " has no room for this backup: ", bytes >> 20, " MiB are left to write, ",
       free_bytes >> 20, " MiB are free, and ", place_.free_bytes_kept >> 20,
-      " MiB of them stay free for the node. Delete old backups, or set backup_dir to a folder on another disk"));
+      " MiB of them stay free for the node. Delete old backups, or set backup_dir to a directory on another disk"));
 }
 
 absl::Status BackupWriter::CheckDataDisk() const {
   uint64_t free_bytes = 0;
   const rocksdb::Status status = rocksdb::Env::Default()->GetFreeSpace(place_.scratch, &free_bytes);
-  if (!status.ok()) return FromRocks(status, absl::StrCat("can't use the folder ", place_.scratch));
+  if (!status.ok()) return FromRocks(status, absl::StrCat("can't use the directory ", place_.scratch));
   if (free_bytes >= place_.data_free_bytes_kept) return absl::OkStatus();
   return absl::ResourceExhaustedError(absl::StrCat(
       "the disk of the data has too little room for a backup: ", free_bytes >> 20, " MiB are free, and ",

@@ -93,7 +93,7 @@ absl::StatusOr<StoredHint> DecodeStoredHint(std::string_view hint_key, std::stri
   hint.stored_at_ms = static_cast<int64_t>(in.Fixed64());
   hint.needed = static_cast<uint32_t>(in.VarintUpTo(kReplicasMax));
   hint.era = in.Varint();
-  if (!in.ok()) return absl::DataLossError("the hint is cut short");
+  if (!in.ok()) return absl::DataLossError("the hint is truncated");
   hint.object = std::string(in.Raw(in.remaining()));
   return hint;
 }

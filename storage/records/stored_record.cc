@@ -47,7 +47,7 @@ absl::StatusOr<StoredRecord> DecodeStoredRecord(std::string_view storage_key, st
     mark.counter = in.Varint();
     record.mark = mark;
   }
-  if (!in.ok()) return absl::DataLossError("the stored record is cut short");
+  if (!in.ok()) return absl::DataLossError("the stored record is truncated");
   std::string_view object = in.Raw(in.remaining());
   std::string_view header_rest = bytes.substr(kChecksumEnd, bytes.size() - object.size() - kChecksumEnd);
   if (checksum != Checksum(storage_key, header_rest, object)) {

@@ -183,9 +183,9 @@ absl::Status SetHintsAside(const StoreOptions& options, const absl::Status& why,
   rocksdb::FileSystem& fs = *EnvOf(options).GetFileSystem();
   const std::string aside = DamagedPath(options);
   if (IsThere(fs, aside)) {
-    return absl::DataLossError(absl::StrCat(DamageOf(why), "; ", aside,
-                                            " is there from an earlier damage: replace the disk, or delete that folder "
-                                            "if you know the reason"));
+    return absl::DataLossError(absl::StrCat(
+        DamageOf(why), "; ", aside,
+        " is there from an earlier damage: replace the disk, or delete that directory if you know the reason"));
   }
   rocksdb::IOStatus status = fs.RenameFile(options.data_dir, aside, rocksdb::IOOptions(), nullptr);
   if (status.ok()) status = SyncNamesIn(fs, aside.substr(0, aside.rfind('/')));

@@ -1,8 +1,8 @@
 // henge-upgrade: a rolling upgrade from another release under load, and what clients notice of it.
 //
-//   henge-upgrade --former FOLDER [--nodes N] [--clients N] [--keys N]
+//   henge-upgrade --former DIR [--nodes N] [--clients N] [--keys N]
 //
-// FOLDER has the former release's programs henged and henge; scripts/ci/upgrade-test builds them. The cluster begins
+// DIR has the former release's programs henged and henge; scripts/ci/upgrade-test builds them. The cluster begins
 // with that release. One node after the other gets the present one, one goes back and gets it again. If the present
 // release has new formats, the upgrade is then finished, and the former henged has to refuse a store without changing
 // it. If it has none, all nodes go back. Exit status: 0 if all holds, 1 if not, 2 if the run could not be made.
@@ -178,7 +178,7 @@ class UpgradeRun {
       });
       if (!raised) return absl::InternalError(absl::StrCat("the node at ", address, " keeps the former release"));
     }
-    Say("the cluster works by release " + newest);
+    Say("cluster version " + newest);
     return absl::OkStatus();
   }
 
@@ -257,7 +257,7 @@ bool Parse(int argc, char** argv, UpgradeRunOptions* options) {
 int main(int argc, char** argv) {
   henge::chaos::UpgradeRunOptions options;
   if (!henge::chaos::Parse(argc, argv, &options)) {
-    std::fprintf(stderr, "usage: henge-upgrade --former FOLDER [--nodes 3..] [--clients N] [--keys N]\n");
+    std::fprintf(stderr, "usage: henge-upgrade --former DIR [--nodes 3..] [--clients N] [--keys N]\n");
     return 2;
   }
   henge::chaos::UpgradeRun run(std::move(options));

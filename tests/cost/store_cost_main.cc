@@ -1,4 +1,4 @@
-// henge-store-cost FOLDER [KEYS [BLOCK_CACHE_MIB]]: the processor time that a store alone takes for each record, in
+// henge-store-cost DIR [KEYS [BLOCK_CACHE_MIB]]: the processor time that a store alone takes for each record, in
 // microseconds as JSON. The time of its flushes and compactions counts too.
 //
 // It writes all keys once, then again in random order. It reads keys that the block cache holds, then any keys.
@@ -163,7 +163,7 @@ class StoreCost {
 
 int Main(int argc, char** argv) {
   if (argc < 2) {
-    std::fprintf(stderr, "usage: henge-store-cost FOLDER [KEYS [BLOCK_CACHE_MIB]]\n");
+    std::fprintf(stderr, "usage: henge-store-cost DIR [KEYS [BLOCK_CACHE_MIB]]\n");
     return 2;
   }
   StoreOptions options;

@@ -49,9 +49,9 @@ std::string TopicOf(const Verdict& verdict) {
 std::string Explain(const Verdict& verdict, const Load& load) {
   std::string text = verdict.wish == Wish::kStay   ? "the number of nodes is right: "
                      : verdict.wish == Wish::kGrow ? "another node is needed: "
-                                                   : "a node less would do: ";
+                                                   : "one node can be removed: ";
   absl::StrAppend(&text, verdict.why, " (", TextOf(load), ")");
-  for (const Hold& hold : verdict.holds) absl::StrAppend(&text, "; held back by ", hold.rule, ": ", hold.text);
+  for (const Hold& hold : verdict.holds) absl::StrAppend(&text, "; blocked by ", hold.rule, ": ", hold.text);
   return text;
 }
 
@@ -238,7 +238,7 @@ Step Autoscaler::PlanGrowth(const ClusterLook& look, MonotonicTime now) {
   }
   if (!look.broken_rules.empty()) {
     return Stop(absl::StrCat("the plan that gives ", name, " its data breaks a rule: ",
-                             absl::StrJoin(look.broken_rules, "; "), ". Mend that, or commit the plan with --force"));
+                             absl::StrJoin(look.broken_rules, "; "), ". Fix that, or commit the plan with --force"));
   }
   if (look.copies_planned > 0) return {.action = Action::kCommit, .node = name, .plan = look.version};
   if (IsOverdue(now)) return Stop(absl::StrCat("no plan gives ", name, " any data: see 'henge cluster plan'"));

@@ -164,7 +164,7 @@ std::string TooMuchForFewer(const Policy& policy, const Load& load, const std::v
   for (const Measure& measure : measures) {
     const double then = measure.spreads ? measure.value * more : measure.value;
     const double limit = measure.target * (1 - policy.hysteresis);
-    if (then > limit) return absl::StrCat("with a node less: ", Compared(measure, then, limit));
+    if (then > limit) return absl::StrCat("with one node fewer: ", Compared(measure, then, limit));
   }
   const double requests = load.requests * load.nodes;
   if (past.slow && load.nodes - 1 <= past.slow->nodes && requests > past.slow->requests * (1 - policy.hysteresis)) {
@@ -243,7 +243,7 @@ Verdict Judge(const Policy& policy, const Load& load, const ClusterLook& look, c
   }
   verdict.why = TooMuchForFewer(policy, load, measures, past);
   if (!verdict.why.empty()) return verdict;
-  verdict.why = "with a node less, the load would still be well within each target";
+  verdict.why = "with one node fewer, the load would still be well within each target";
   Shrink(policy, look, past, &verdict);
   return verdict;
 }

@@ -19,7 +19,7 @@ std::string ParseValueSize(const std::string& text, ValueSize& size) {
   const std::vector<std::string> ends = absl::StrSplit(text, '-');
   const std::optional<int64_t> min = ParseByteSize(ends.front()), max = ParseByteSize(ends.back());
   if (ends.size() > 2 || std::max(min.value_or(UINT32_MAX), max.value_or(UINT32_MAX)) >= UINT32_MAX) {
-    return absl::StrCat("'", text, "' is no size: use one such as 4KiB, or a range such as 64-1024");
+    return absl::StrCat("'", text, "' is not a size: use one such as 4KiB, or a range such as 64-1024");
   }
   size.bytes_min = static_cast<uint32_t>(*min);
   size.bytes_max = static_cast<uint32_t>(*max);

@@ -264,7 +264,7 @@ void DeclareCommands(CLI::App& app, Action& chosen) {
 }
 
 ExitCode RunCli(const std::vector<std::string>& arguments, Terminal& terminal) {
-  CLI::App app("Reads, writes and looks after a Henge cluster.", "henge");
+  CLI::App app("Reads, writes and administers a Henge cluster.", "henge");
   CommonText text;
   Action chosen;
   app.option_defaults()->always_capture_default();

@@ -100,7 +100,7 @@ std::string BackupManifest::Encode() const {
 }
 
 absl::StatusOr<BackupManifest> BackupManifest::Decode(std::string_view bytes) {
-  if (bytes.size() <= kManifestChecksumBytes) return Damaged("it is cut off");
+  if (bytes.size() <= kManifestChecksumBytes) return Damaged("it is truncated");
   const std::string_view body = bytes.substr(0, bytes.size() - kManifestChecksumBytes);
   if (ByteReader(bytes.substr(body.size())).Fixed64() != Hash64(body, kManifestSeed)) {
     return Damaged("its checksum is wrong");

@@ -25,7 +25,7 @@ absl::Status CheckOneBackup(std::span<const BackupManifest> parts) {
     if (part.number == first.number && part.name == first.name && part.state.origin() == first.state.origin()) continue;
     return absl::FailedPreconditionError(
         absl::StrCat("the parts of ", first.MemberName(), " and ", part.MemberName(), " under the name ", first.name,
-                     " are of different backups: remove the foreign one from the folder"));
+                     " are of different backups: remove the foreign one from the directory"));
   }
   return absl::OkStatus();
 }

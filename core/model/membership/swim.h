@@ -70,8 +70,8 @@ struct SwimFigures : FigureSet {
   Counter probes{this, "henge_gossip_rounds_total", "Rounds of gossip: each probes one member."};
   Counter probes_failed{this, "henge_gossip_probes_failed_total", "Probes without an answer."};
   Counter refutations{this, "henge_gossip_refutations_total", "False suspicions that this node refuted."};
-  Counter forged{this, "henge_gossip_forged_total", "Incarnations heard of that no member can have."};
-  Gauge health{this, "henge_gossip_health", "Lifeguard's local health: 0 is well.", FigureKind::kGaugeMax};
+  Counter forged{this, "henge_gossip_forged_total", "Impossible incarnation numbers received by gossip."};
+  Gauge health{this, "henge_gossip_health", "Lifeguard's local health score: 0 is healthy.", FigureKind::kGaugeMax};
 };
 
 class Swim {

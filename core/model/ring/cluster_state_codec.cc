@@ -228,7 +228,7 @@ size_t EncodedSizeOf(const ClusterState& state) {
 
 absl::Status NotAState(const char* why) {
   return absl::DataLossError(
-      absl::StrCat("the bytes are no cluster state: ", why, "; take the state from another member"));
+      absl::StrCat("cannot parse the message as a cluster state: ", why, "; take the state from another member"));
 }
 
 }  // namespace

@@ -97,7 +97,7 @@ Sibling ReadSibling(ByteReader* in, const VersionVector& vv) {
 
 absl::Status NotAnObject(const char* why) {
   return absl::DataLossError(
-      absl::StrCat("the bytes are no object: ", why, "; the record must be taken from another replica"));
+      absl::StrCat("cannot parse the message as an object: ", why, "; the record must be taken from another replica"));
 }
 
 }  // namespace

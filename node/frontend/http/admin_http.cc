@@ -170,7 +170,7 @@ absl::Status AdminHttp::Impl::Start(const std::string& address) {
   const HostPort at = SplitHostPort(address);
   int port = 0;
   if (!absl::SimpleAtoi(at.port, &port)) {
-    return absl::InvalidArgumentError(absl::StrCat("admin_listen is no HOST:PORT: ", address));
+    return absl::InvalidArgumentError(absl::StrCat("admin_listen is not HOST:PORT: ", address));
   }
   server_.new_task_queue = [] { return new FewConnections; };
   server_.set_socket_options(ReuseOnlyClosedPorts);
@@ -180,9 +180,9 @@ absl::Status AdminHttp::Impl::Start(const std::string& address) {
   });
   server_.set_error_handler([](const httplib::Request&, httplib::Response& out) {
     if (out.body.empty()) {
-      out.set_content(out.status == kNotFound ? "there is nothing here to get: / has the console\n"
-                                              : "this is no request that the node can read\n",
-                      kText);
+      out.set_content(
+          out.status == kNotFound ? "there is nothing here to get: / has the console\n" : "cannot parse the request\n",
+          kText);
     }
   });
   server_.Get(kLivePath, [this](const httplib::Request& in, httplib::Response& out) { ShowLive(in, out); });

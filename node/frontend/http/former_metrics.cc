@@ -14,7 +14,7 @@ namespace {
 
 // Release 0.1 has the age of the last comparison in place of its time.
 prometheus::MetricFamily ComparisonAges(prometheus::MetricFamily times, double now_seconds) {
-  times.help = absl::StrCat("Of release 0.1: the time since ", times.name, "; +Inf: never.");
+  times.help = absl::StrCat("Name from release 0.1: the time since ", times.name, "; +Inf: never.");
   times.name = "henge_entropy_comparison_age_seconds";
   for (prometheus::ClientMetric& metric : times.metric) {
     double& value = metric.gauge.value;
@@ -32,8 +32,8 @@ void AddFormerMetrics(double now_seconds, std::vector<prometheus::MetricFamily>*
       former.push_back(ComparisonAges(family, now_seconds));
     const std::string_view name = FormerFigureName(family.name);
     if (name.empty()) continue;
-    former.push_back({std::string(name), absl::StrCat("Of release 0.1: the same as ", family.name, "."), family.type,
-                      family.metric});
+    former.push_back({std::string(name), absl::StrCat("Name from release 0.1: the same as ", family.name, "."),
+                      family.type, family.metric});
   }
   families->insert(families->end(), std::make_move_iterator(former.begin()), std::make_move_iterator(former.end()));
 }

@@ -116,7 +116,7 @@ void AddMembers(const MetricsInput& input, Page* page) {
   for (const Member& member : input.state.members) {
     if (IsShown(&member)) ++counts[input.figures.liveness->Of(member.id)];
   }
-  constexpr char kHelp[] = "Members by this node's opinion of them.";
+  constexpr char kHelp[] = "Members by state, as this node sees them.";
   page->Gauge("henge_members", kHelp, counts[Liveness::kAlive], {{"state", "alive"}});
   page->Gauge("henge_members", kHelp, counts[Liveness::kSuspect], {{"state", "suspect"}});
   page->Gauge("henge_members", kHelp, counts[Liveness::kDead], {{"state", "dead"}});
@@ -137,19 +137,19 @@ T Of(const std::vector<T>& entries, MemberId T::*id, MemberId member) {
 
 void AddHints(const NodeFigures& figures, MemberId member, const Labels& labels, Page* page) {
   const PendingHints hints = Of(figures.hints, &PendingHints::target, member);
-  page->Gauge("henge_hints_pending", "Records kept for a member until it has them.", static_cast<double>(hints.hints),
-              labels);
-  page->Gauge("henge_hints_bytes", "Size of the records kept for a member.", static_cast<double>(hints.bytes), labels);
+  page->Gauge("henge_hints_pending", "Hints pending delivery to a member.", static_cast<double>(hints.hints), labels);
+  page->Gauge("henge_hints_bytes", "Size of the hints pending for a member.", static_cast<double>(hints.bytes), labels);
 }
 
 void AddEntropy(const MetricsInput& input, MemberId member, const Labels& labels, Page* page) {
   const PeerEntropy entropy = Of(input.figures.peers, &PeerEntropy::peer, member);
-  page->Gauge("henge_aae_segments_differing", "Segments that differed from a member's at the last comparison.",
+  page->Gauge("henge_aae_segments_differing", "Segments that differed from a member's in the last anti-entropy round.",
               static_cast<double>(entropy.leaves_differing), labels);
-  page->Gauge("henge_aae_difference_age_seconds", "Least age of the oldest write that a member lacks; 0: none.",
+  page->Gauge("henge_aae_difference_age_seconds",
+              "Lower bound on the age of the oldest write that a member lacks; 0: none.",
               Seconds(entropy.oldest_min.value_or(Duration(0))), labels);
   page->Gauge("henge_aae_last_success_timestamp_seconds",
-              "End of the last complete comparison with a member, since the epoch; 0: never.",
+              "End of the last complete anti-entropy round with a member, since the epoch; 0: never.",
               entropy.finished.has_value() ? input.now_seconds - Seconds(*entropy.finished) : 0, labels);
 }
 

@@ -19,7 +19,7 @@ constexpr Duration kLookInterval = std::chrono::milliseconds(500);
 constexpr Duration kLoopStuckTime = std::chrono::seconds(5);
 
 struct VitalFigures : FigureSet {
-  Gauge ready{this, "henge_ready", "1: /readyz says yes, so this node does not keep the next one from a restart."};
+  Gauge ready{this, "henge_ready", "1: /readyz succeeds, so this node does not block the restart of the next one."};
   Gauge stalled{this, "henge_disk_stalled", "1: the disk of the data doesn't finish writes, or refuses them."};
   Gauge may_fail{this, "henge_members_may_fail",
                  "Further members that may fail, judged by this node's links and disk. The least of all nodes counts."};

@@ -27,9 +27,9 @@ struct ProcessFigures : FigureSet {
   }
 
   Gauge open{this, "process_open_fds", "Files and connections that the process has open."};
-  Gauge open_max{this, "process_max_fds", "How many it may have open."};
+  Gauge open_max{this, "process_max_fds", "Maximum number of open file descriptors."};
   Gauge memory{this, "henge_memory_used_bytes", "Resident memory."};
-  Gauge memory_max{this, "henge_memory_limit_bytes", "Memory that the machine or the control group lets it use."};
+  Gauge memory_max{this, "henge_memory_limit_bytes", "Memory limit of the process, from the machine or the cgroup."};
   Gauge client_connections{this, "henge_client_connections", "Connections that clients have open."};
   Gauge insecure{this, "henge_insecure", "1: whoever reaches this node can read and write all data."};
   Gauge cores{this, "henge_cpu_millicores", "CPU time that the process may use, in thousandths of a core."};

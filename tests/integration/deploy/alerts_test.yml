@@ -188,7 +188,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a, peer: c}
             exp_annotations:
-              summary: "a has kept records for c for an hour: is that member up?"
+              summary: "a has had hints pending for c for an hour: is that member up?"
               runbook: docs/runbooks.md#hengehintswait
   - name: one member lacks writes of half an hour ago, and another one those of two hours ago
     interval: 10s
@@ -259,7 +259,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
-              summary: The cluster has worked by its former release for a week, although a node has the next one.
+              summary: The cluster version has stayed at the previous release for a week, although a node runs the next one.
               runbook: docs/runbooks.md#hengeupgradewaits
   - name: a discovered node disappears with its series; later it is alive, but not connected
     interval: 1m

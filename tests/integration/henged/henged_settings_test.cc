@@ -32,7 +32,7 @@ TEST(HengedSettings, AConfigurationThatCannotBeReadIsNoLoneNode) {
   const auto refusal = [&](const std::string& path) {
     return ErrorOf(scratch, {"--data-dir=" + (scratch / "data"), "--config=" + path}, 2);
   };
-  EXPECT_THAT(refusal(scratch.path()), HasSubstr("it is a folder"));
+  EXPECT_THAT(refusal(scratch.path()), HasSubstr("it is a directory"));
   EXPECT_THAT(refusal("/dev/null"), HasSubstr("neither a file nor a pipe"));
   EXPECT_THAT(refusal(scratch / "absent.toml"), HasSubstr("No such file"));
   EXPECT_THAT(refusal(""), HasSubstr("--config names no file"));
@@ -77,7 +77,7 @@ TEST(HengedSettings, ACheckFindsPathsAndNamesThatCannotBeUsed) {
   const std::tuple<std::string, const char*, int> refused[] = {
       {"--data-dir=" + file, "is a file", 1},
       {"--log-file=" + scratch.path(), "Is a directory", 1},
-      {"--ready-file=" + scratch.path(), "is no regular file", 2},
+      {"--ready-file=" + scratch.path(), "is not a regular file", 2},
       {"--name=" + std::string(65, 'n'), "65 bytes long, the limit is 64", 2}};
   for (const auto& [flag, why, code] : refused) {
     for (const char* more : {"--log-level=info", "--check-config"}) {

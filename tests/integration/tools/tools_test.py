@@ -188,7 +188,7 @@ class ToolsTest(unittest.TestCase):
         for path in "/nowhere/henged", self.scratch.name:
             done = self.henge("demo", "--henged", path)
             self.check(done, status=2)
-            self.assertIn(f"{path} is no program", done.stderr)
+            self.assertIn(f"{path} is not an executable program", done.stderr)
 
     def test_the_shell_takes_a_script_as_windows_saves_it(self):
         self.check(self.henge("shell", stdin="\ufeffput windows:key value\r\n"))

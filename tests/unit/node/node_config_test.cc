@@ -82,10 +82,10 @@ TEST(NodeConfig, AMemberMayReachOthersElsewhere) {
     args.push_back("--peer-dial=" + text);
     return ErrorOf(args);
   };
-  EXPECT_THAT(error("n4=h:1"), HasSubstr("\"n4\", which is no other member"));
-  EXPECT_THAT(error("n2=h:1"), HasSubstr("\"n2\", which is no other member"));
+  EXPECT_THAT(error("n4=h:1"), HasSubstr("\"n4\", which is not another member"));
+  EXPECT_THAT(error("n2=h:1"), HasSubstr("\"n2\", which is not another member"));
   EXPECT_THAT(error("h:1"), HasSubstr("no NAME="));
-  EXPECT_THAT(error("n1=h"), HasSubstr("is no HOST:PORT"));
+  EXPECT_THAT(error("n1=h"), HasSubstr("is not HOST:PORT"));
   EXPECT_THAT(error("n1=h:1,n1=h:2"), HasSubstr("has two"));
   EXPECT_TRUE(ConfigOf({"--peer-dial=n2=h:1"}).ok()) << "a single node may have grown since";
 }
@@ -101,7 +101,7 @@ TEST(NodeConfig, AFirstMemberMayReachThoseElsewhereThatHaveJoinedLater) {
     return args;
   };
   EXPECT_TRUE(ConfigOf(dialling("n1=h:1,n4=h:2")).ok());
-  EXPECT_THAT(ErrorOf(dialling("n2=h:1")), HasSubstr("\"n2\", which is no other member"));
+  EXPECT_THAT(ErrorOf(dialling("n2=h:1")), HasSubstr("\"n2\", which is not another member"));
   std::filesystem::remove_all(data_dir);
 }
 
@@ -191,11 +191,11 @@ TEST(NodeConfig, WhatDoesNotFitTogetherIsRefused) {
   EXPECT_THAT(ErrorOf({"--initial-cluster=n1=h:1/h:2,n1=h:3/h:4", "--name=n1"}), HasSubstr("two members are named n1"));
   EXPECT_THAT(ErrorOf({"--initial-cluster=n1=h:1/h:2,n2=h:1/h:4", "--name=n1"}), HasSubstr("h:1"));
   EXPECT_THAT(ErrorOf({"--data-dir="}), HasSubstr("data_dir is empty"));
-  EXPECT_THAT(ErrorOf({"--client-listen=nowhere"}), HasSubstr("no HOST:PORT"));
+  EXPECT_THAT(ErrorOf({"--client-listen=nowhere"}), HasSubstr("not HOST:PORT"));
   EXPECT_THAT(ErrorOf({"--store-free-for-control=1GiB"}), HasSubstr("more than store.free_for_writes"));
   EXPECT_THAT(ErrorOf({"--store-free-for-writes=100MiB"}), HasSubstr("give at least 128MiB"));
   EXPECT_THAT(ErrorOf({"--request-timeout=2m"}), HasSubstr("more than request.timeout_max"));
-  EXPECT_THAT(ErrorOf({"--data-dir=/d", "--backup-dir=/d/./"}), HasSubstr("the same folder as data_dir"));
+  EXPECT_THAT(ErrorOf({"--data-dir=/d", "--backup-dir=/d/./"}), HasSubstr("the same directory as data_dir"));
 }
 
 // The node empties its work folder at each start.
@@ -211,14 +211,14 @@ TEST(InitialCluster, AMistakeNamesItsEntry) {
   auto error = [](const char* text) { return std::string(ParseInitialCluster(text).status().message()); };
   EXPECT_THAT(error("n1"), HasSubstr("member \"n1\": no '='"));
   EXPECT_THAT(error("n1=h:1"), HasSubstr("no '/'"));
-  EXPECT_THAT(error("n1=h/h:2"), HasSubstr("\"h\" is no HOST:PORT"));
+  EXPECT_THAT(error("n1=h/h:2"), HasSubstr("\"h\" is not HOST:PORT"));
   EXPECT_THAT(error("n1=h:0/h:2"), HasSubstr("no port from 1 to 65535"));
   EXPECT_THAT(error("n1=h:1/h:70000"), HasSubstr("no port"));
   EXPECT_THAT(error("n1=h:1x/h:2"), HasSubstr("no port"));
   EXPECT_THAT(error("n 1=h:1/h:2"), HasSubstr("letters"));
   EXPECT_THAT(error("=h:1/h:2"), HasSubstr("letters"));
   EXPECT_THAT(error(" , "), HasSubstr("lists no member"));
-  EXPECT_THAT(error("n1=::1:1/h:2"), HasSubstr("no HOST:PORT"));
+  EXPECT_THAT(error("n1=::1:1/h:2"), HasSubstr("not HOST:PORT"));
 }
 
 }  // namespace node_config_test

@@ -71,8 +71,9 @@ TEST(StoreOpenTest, AStoreOfALaterReleaseIsRefusedAndLeftAsItWas) {
   EXPECT_EQ(store.engine->level(), kKnownLevels.newest) << "the mark never falls";
   store.Crash(1);
   store.options.levels = {kLevelFirst, kLevelFirst};
-  EXPECT_THAT(ExpectRefusal(&store, absl::StatusCode::kFailedPrecondition),
-              AllOf(HasSubstr("works by release 0.2"), HasSubstr("nothing was changed. Install henged 0.2 again")));
+  EXPECT_THAT(
+      ExpectRefusal(&store, absl::StatusCode::kFailedPrecondition),
+      AllOf(HasSubstr("is at cluster version 0.2"), HasSubstr("nothing was changed. Install henged 0.2 again")));
   store.options.levels = kKnownLevels;
   ASSERT_TRUE(store.Open().ok());
   EXPECT_EQ(store.engine->level(), kKnownLevels.newest);
@@ -84,7 +85,7 @@ TEST(StoreOpenTest, AReleaseThatWasSkippedIsNamed) {
   store.Close();
   store.options.levels = {ReleaseLevel(2), ReleaseLevel(3)};
   EXPECT_THAT(ExpectRefusal(&store, absl::StatusCode::kFailedPrecondition),
-              AllOf(HasSubstr("works by release 0.1"), HasSubstr("install henged 0.2 on all nodes first")));
+              AllOf(HasSubstr("is at cluster version 0.1"), HasSubstr("install henged 0.2 on all nodes first")));
 }
 
 TEST(StoreOpenTest, AnUnreadableOrMissingFormatIsRefused) {

@@ -39,7 +39,7 @@ MonotonicTime NowSteady() { return MonotonicTime(std::chrono::steady_clock::now(
 absl::StatusOr<double> ParsePercent(const char* option, const std::string& text) {
   double percent = 0;
   if (absl::SimpleAtod(absl::StripSuffix(text, "%"), &percent)) return percent / 100;
-  return absl::InvalidArgumentError(absl::StrCat("--", option, " '", text, "' is no percentage: write 60% or 60"));
+  return absl::InvalidArgumentError(absl::StrCat("--", option, " '", text, "' is not a percentage: write 60% or 60"));
 }
 
 absl::Status SetShare(const char* option, const std::string& text, std::optional<double>* share) {
@@ -61,7 +61,7 @@ absl::StatusOr<Policy> PolicyOf(const AutoscaleFlags& flags) {
   if (!flags.requests.empty()) {
     double requests = 0;
     if (!absl::SimpleAtod(flags.requests, &requests)) {
-      return absl::InvalidArgumentError(absl::StrCat("--requests '", flags.requests, "' is no number"));
+      return absl::InvalidArgumentError(absl::StrCat("--requests '", flags.requests, "' is not a number"));
     }
     policy.requests = requests;
   }
@@ -162,7 +162,7 @@ void ShowDryRun(Context& context, const AutoscaleFlags& flags, Autoscaler& scale
   if (const auto& verdict = scaler.verdict()) {
     context.out() << "wish: " << autoscale::NameOf(verdict->wish) << ", because " << verdict->why << '\n';
     for (const autoscale::Hold& hold : verdict->holds) {
-      context.out() << "held back by " << hold.rule << ": " << hold.text << '\n';
+      context.out() << "blocked by " << hold.rule << ": " << hold.text << '\n';
     }
   } else if (const std::string news = scaler.TakeNews(); !news.empty()) {
     context.out() << news << '\n';
@@ -260,7 +260,7 @@ class AutoscaleRun {
     const std::string news = scaler_->TakeNews();
     if (news.empty()) return;
     const bool stopped = !scaler_->journal().stopped.empty();
-    context_.Say(stopped ? absl::StrCat(news, ". When that is mended: ", HowToClear(flags_)) : news);
+    context_.Say(stopped ? absl::StrCat(news, ". When that is fixed: ", HowToClear(flags_)) : news);
   }
 
   // Says once why the cluster can't be seen.
@@ -292,24 +292,24 @@ void AddAutoscaleOptions(CLI::App& cluster, AutoscaleFlags* flags) {
   add("--cpu", &flags->cpu, "Add a node if the average one uses more of the CPU time that it may use", "PERCENT");
   add("--requests", &flags->requests, "Add a node if the average one gets more requests each second", "NUMBER");
   add("--disk", &flags->disk, "Add a node if the fullest one uses more of its room for data", "PERCENT");
-  add("--p99", &flags->p99, "Add a node if one of a hundred requests takes longer", "DURATION");
-  add("--nodes-min", &flags->nodes_min, "Keep at least so many nodes; by default as many as a key has replicas",
+  add("--p99", &flags->p99, "Add a node if the p99 latency is higher", "DURATION");
+  add("--nodes-min", &flags->nodes_min, "Keep at least this many nodes; by default as many as a key has replicas",
       "NUMBER")
       ->transform(CLI::Validator(ReadWholeNumber, ""));
-  add("--nodes-max", &flags->nodes_max, "Have at most so many nodes; if there are more now, nodes leave", "NUMBER")
+  add("--nodes-max", &flags->nodes_max, "Have at most this many nodes; if there are more now, nodes leave", "NUMBER")
       ->transform(CLI::Validator(ReadWholeNumber, ""));
   add("--scale-command", &flags->scale_command,
       "Called as 'COMMAND add NAME SEEDS' to start a node that joins, and as 'COMMAND remove NAME' to end one",
       "COMMAND");
-  add("--state-file", &flags->state_file, "Keeps what is under way, so that a restart repeats nothing", "FILE");
+  add("--state-file", &flags->state_file, "Records the change in progress, so that a restart repeats nothing", "FILE");
   add("--hysteresis", &flags->hysteresis,
-      "Remove a node only if the others stay so far below each target; 20% by default", "PERCENT");
+      "Remove a node only if the others stay this far below each target; 20% by default", "PERCENT");
   add("--window", &flags->window, "Measure the load over this time; 1m by default", "DURATION");
-  add("--cool-down", &flags->cool_down, "Wait so long after a change; 5m by default", "DURATION");
-  add("--interval", &flags->interval, "Look at the cluster so often; 10s by default", "DURATION");
+  add("--cool-down", &flags->cool_down, "Wait this long after a change; 5m by default", "DURATION");
+  add("--interval", &flags->interval, "Poll the cluster at this interval; 10s by default", "DURATION");
   add("--scale-timeout", &flags->scale_timeout,
-      "Time for the scale command, and again for the node to come or to end; 5m by default", "DURATION");
-  add("--name-prefix", &flags->name_prefix, "New nodes are named so, with a number; n by default", "TEXT");
+      "Timeout of the scale command, and again for the node to join or to exit; 5m by default", "DURATION");
+  add("--name-prefix", &flags->name_prefix, "Name prefix of new nodes, followed by a number; n by default", "TEXT");
   cluster
       .add_flag("--dry-run", flags->dry_run, "Measure the load, show what would be done and why, and change nothing")
       ->group(kAutoscaleGroup);

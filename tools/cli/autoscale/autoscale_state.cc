@@ -136,8 +136,8 @@ absl::StatusOr<Journal> AutoscaleState::Read(uint64_t cluster) {
   const Json json = Json::parse(text.str(), nullptr, /*allow_exceptions=*/false);
   const std::optional<Journal> journal = JournalOf(json);
   if (!journal) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(path_, " is no state file of this version: name another, or remove it if no change is under way"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        path_, " is not a state file of this version: name another, or remove it if no change is under way"));
   }
   const uint64_t theirs = std::strtoull(json["cluster"].get<std::string>().c_str(), nullptr, 16);
   if (cluster != 0 && theirs != cluster) {

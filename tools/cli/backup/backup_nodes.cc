@@ -169,9 +169,10 @@ absl::StatusOr<std::vector<BackupManifest>> ManifestsOf(const std::vector<SeenPa
   for (const SeenPart& part : parts) {
     if (absl::IsUnavailable(part.view.status)) continue;  // never finished
     if (!part.view.status.ok()) {
-      const char* advice = absl::IsDataLoss(part.view.status)
-                               ? ". The other parts may hold all of it: move the folder of this one out of the backup"
-                               : "";
+      const char* advice =
+          absl::IsDataLoss(part.view.status)
+              ? ". The other parts may hold all of it: move the directory of this one out of the backup"
+              : "";
       return absl::Status(part.view.status.code(),
                           absl::StrCat("the part of ", part.view.member, " in backup ", name,
                                        " can't be used: ", part.view.status.message(), advice));

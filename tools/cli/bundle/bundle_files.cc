@@ -111,7 +111,7 @@ std::vector<BundleFile> MakeBundle(const Ring& ring, const std::vector<MemberAns
       absl::StrCat("Made by henge debug bundle at ", absl::FormatTime(absl::FromChrono(now), absl::UTCTimeZone()),
                    ".\n", Summary(HealthOf(ring, answers)), ".\n\n",
                    "cluster.json has the cluster state, doctor.json what henge doctor finds. Of each member there are\n"
-                   "its status with all figures, its settings, its machine and the end of its log. Keys, values and\n"
+                   "its status with all metrics, its settings, its machine and the end of its log. Keys, values and\n"
                    "secrets are left out. Names of buckets and clients, addresses and paths are not.\n",
                    missing.empty() ? "" : "\nIncomplete:\n", missing));
   return files;

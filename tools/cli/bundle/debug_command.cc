@@ -59,7 +59,7 @@ ExitCode WriteBundle(Context& context, const DebugFlags& flags) {
 
 void DeclareDebugCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<DebugFlags>();
-  CLI::App* command = app.add_subcommand("debug", "Gather what others need to understand a problem of this cluster");
+  CLI::App* command = app.add_subcommand("debug", "Collect a diagnostic bundle from the cluster");
   command
       ->add_option("ACTION", flags->action,
                    "bundle: write status, settings, findings and the ends of the logs of all nodes to FILE. Keys, "

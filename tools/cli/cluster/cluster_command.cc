@@ -115,7 +115,8 @@ std::string Misuse(const ClusterFlags& flags) {
 
 void DeclareClusterCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<ClusterFlags>();
-  CLI::App* command = app.add_subcommand("cluster", "Decide about the cluster as a whole");
+  CLI::App* command =
+      app.add_subcommand("cluster", "Manage membership, rebalancing, recovery, upgrades and autoscaling");
   std::vector<std::string> actions = TopologyActions();
   actions.insert(actions.end(), {"acknowledge-loss", "autoscale", "bootstrap", "recover", "upgrade"});
   command

@@ -228,7 +228,7 @@ ExitCode WaitConverged(Context& context) {
 
 void DeclareEntropyCommands(CLI::App& app, Action& chosen) {
   CLI::App* entropy =
-      app.add_subcommand("entropy", "Show how far the replicas are from being equal, as each node knows it");
+      app.add_subcommand("entropy", "Show each node's anti-entropy status: how much the replicas differ");
   auto by_partition = std::make_shared<bool>(false);
   entropy->add_flag("--partitions", *by_partition, "List the partitions that differ, too");
   entropy->callback([&chosen, by_partition] {

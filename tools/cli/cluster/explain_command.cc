@@ -209,7 +209,7 @@ ExitCode Explain(Context& context, const std::string& key) {
 
 void DeclareExplainCommand(CLI::App& app, Action& chosen) {
   auto key = std::make_shared<std::string>();
-  CLI::App* command = app.add_subcommand("explain", "Show where a key lies, and each replica's record of it");
+  CLI::App* command = app.add_subcommand("explain", "Show a key's placement, and each replica's record of it");
   command->add_option("KEY", *key, "The key")->required();
   command->callback([&chosen, key] { chosen = [key](Context& context) { return Explain(context, *key); }; });
 }

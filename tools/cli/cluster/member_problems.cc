@@ -56,8 +56,8 @@ void AddPeers(const std::string& name, const NodeStatus& status, std::vector<Pro
   const uint64_t trees = status.lately("henge_aae_refused_total");
   const uint64_t by_peers = status.lately("henge_aae_rounds_refused_total");
   if (trees + by_peers > 0) {
-    problems->push_back({absl::StrCat("has refused ", trees, " comparisons of replicas just now, and its peers ",
-                                      by_peers, " of its own, as their trees have other parameters"),
+    problems->push_back({absl::StrCat("has refused ", trees, " anti-entropy rounds just now, and its peers ", by_peers,
+                                      " of its own, as their trees have other parameters"),
                          absl::StrCat("the log of ", name, " names them; differences are not repaired meanwhile")});
   }
 }

@@ -122,7 +122,7 @@ ExitCode ShowKey(Context& context, const Ring& ring, const std::string& key) {
 void DeclareRingCommand(CLI::App& app, Action& chosen) {
   auto key = std::make_shared<std::string>();
   CLI::App* command = app.add_subcommand("ring", "Show how much of the ring each member owns; with a key, its owners");
-  CLI::Option* option = command->add_option("KEY", *key, "Show where this key lies");
+  CLI::Option* option = command->add_option("KEY", *key, "Show the placement of this key");
   command->callback([&chosen, key, option] {
     bool has_key = option->count() > 0;
     chosen = [key, has_key](Context& context) {

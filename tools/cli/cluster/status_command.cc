@@ -358,7 +358,7 @@ void DeclareStatusCommand(CLI::App& app, Action& chosen) {
       "KEYS counts keys with a value, each once. KEYS HELD counts those that one node holds. RECORDS KEPT also counts\n"
       "deleted and expired keys. '~' stands before an estimate.");
   auto all_peers = std::make_shared<bool>(false);
-  command->add_flag("--peers", *all_peers, "Also show how each node sees each other one that is well");
+  command->add_flag("--peers", *all_peers, "Also show how each node sees each healthy peer");
   command->callback(
       [&chosen, all_peers] { chosen = [all_peers](Context& context) { return Status(context, *all_peers); }; });
 }

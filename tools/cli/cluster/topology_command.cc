@@ -197,7 +197,7 @@ absl::StatusOr<TopologyOrder> OrderOf(const TopologyCommand& command) {
   if (command.action == "commit") {
     order.action = Action::kCommit;
     if (absl::SimpleAtoi(words[0], &order.planned)) return order;
-    return absl::InvalidArgumentError(absl::StrCat("'", words[0], "' is no number of a plan"));
+    return absl::InvalidArgumentError(absl::StrCat("'", words[0], "' is not a plan number"));
   }
   order.name = words[0];
   if (command.action == "remove" || command.action == "replace") {
@@ -210,7 +210,7 @@ absl::StatusOr<TopologyOrder> OrderOf(const TopologyCommand& command) {
   if (command.action == "weight") {
     uint32_t weight = 0;
     if (!absl::SimpleAtoi(words[1], &weight)) {
-      return absl::InvalidArgumentError(absl::StrCat("'", words[1], "' is no weight: give a whole number from 1"));
+      return absl::InvalidArgumentError(absl::StrCat("'", words[1], "' is not a weight: give a whole number from 1"));
     }
     order.weight = weight;
   }

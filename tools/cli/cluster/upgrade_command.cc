@@ -20,15 +20,16 @@ std::optional<UpgradeOrder> UpgradeOrderNamed(const std::string& name) {
 }  // namespace
 
 std::string UpgradeText(const UpgradeView& upgrade) {
-  const std::string works = absl::StrCat("the cluster works by release ", upgrade.release);
+  const std::string works = absl::StrCat("cluster version ", upgrade.release);
   if (upgrade.next.empty()) return absl::StrCat(works, ": its members know no newer formats");
   if (!upgrade.held_by.empty()) {
     return absl::StrCat(works, ". The upgrade to ", upgrade.next, " waits: ", absl::StrJoin(upgrade.held_by, "; "));
   }
   if (!upgrade.left.has_value()) {
-    return absl::StrCat(works, ". The upgrade to ", upgrade.next, " waits until all members have told their release");
+    return absl::StrCat(works, ". The upgrade to ", upgrade.next,
+                        " waits until all members have reported their release");
   }
-  return absl::StrCat(works, ". All members have ", upgrade.next, ", and the cluster works by it in ",
+  return absl::StrCat(works, ". All members have ", upgrade.next, ", which becomes the cluster version in ",
                       HumanDuration(static_cast<double>(upgrade.left->count()) / 1e3),
                       ". After that none of them can go back. 'henge cluster upgrade hold' gives more time, and "
                       "'henge cluster upgrade finish' ends the wait");

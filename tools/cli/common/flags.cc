@@ -26,7 +26,7 @@ absl::StatusOr<std::chrono::milliseconds> ParsePositiveTime(const std::string& t
   const std::optional<int64_t> milliseconds = ParseMilliseconds(bare ? text + "s" : text);
   if (milliseconds.value_or(0) > 0) return std::chrono::milliseconds(*milliseconds);
   return absl::InvalidArgumentError(
-      absl::StrCat("'", text, "' is no duration: write numbers with ms, s, m, h or d, such as 500ms or 2h30m"));
+      absl::StrCat("'", text, "' is not a duration: write numbers with ms, s, m, h or d, such as 500ms or 2h30m"));
 }
 
 }  // namespace
@@ -51,7 +51,7 @@ absl::StatusOr<ConsistencyFlag> ParseConsistency(const std::string& text) {
   }
   if (absl::SimpleAtoi(level, &flag.count) && flag.count >= 1 && flag.count <= kReplicasMax) return flag;
   return absl::InvalidArgumentError(
-      absl::StrCat("'", text, "' is no consistency: write one, quorum, all or a number of replicas from 1 to ",
+      absl::StrCat("'", text, "' is not a consistency level: write one, quorum, all or a number of replicas from 1 to ",
                    kReplicasMax, ", and ',strict' after it for owners only"));
 }
 

@@ -29,7 +29,7 @@ void AddSizeOption(CLI::App& command, const std::string& name, uint32_t& bytes, 
     const bool in_kib = absl::SimpleAtoi(text, &number) && number <= bounds.kib_max;
     const std::optional<int64_t> size = in_kib ? int64_t{number} << 10 : ParseByteSize(text);
     if (!size.has_value() || *size < bounds.bytes_min || *size > bounds.bytes_max) {
-      return absl::StrCat("'", text, "' is no size from ", ShortSize(bounds.bytes_min), " to ",
+      return absl::StrCat("'", text, "' is not a size from ", ShortSize(bounds.bytes_min), " to ",
                           ShortSize(bounds.bytes_max), ": write one such as 64KiB");
     }
     text = absl::StrCat(*size);

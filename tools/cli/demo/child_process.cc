@@ -101,7 +101,7 @@ absl::StatusOr<std::string> FindProgram(const std::string& name) {
 
 absl::Status CheckProgram(const std::string& path) {
   if (IsProgram(path)) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(path, " is no program that you may start: name henged by --henged"));
+  return absl::InvalidArgumentError(absl::StrCat(path, " is not an executable program: name henged by --henged"));
 }
 
 }  // namespace henge::cli

@@ -67,7 +67,7 @@ absl::StatusOr<std::unique_ptr<LocalCluster>> LocalCluster::Create(std::string p
   if (!error && mkdtemp(folder.data()) == nullptr) error.assign(errno, std::generic_category());
   if (error) {
     return absl::FailedPreconditionError(
-        absl::StrCat("can't make a temporary folder: ", error.message(), "; set TMPDIR to one that you may write"));
+        absl::StrCat("can't make a temporary directory: ", error.message(), "; set TMPDIR to one that you may write"));
   }
   std::unique_ptr<LocalCluster> cluster(new LocalCluster(std::move(program), std::move(folder)));
   HENGE_RETURN_IF_ERROR(cluster->ChoosePorts(nodes));

@@ -95,8 +95,9 @@ void DeclareDoctorCommand(CLI::App& app, Action& chosen) {
   auto folder = std::make_shared<std::string>();
   CLI::App* command = app.add_subcommand("doctor", "Find out what is wrong, and what to do about it");
   command
-      ->add_option("--folder", *folder,
-                   "Also check this machine, with the disk of this folder; without a cluster that happens anyway")
+      ->add_option(
+          "--folder", *folder,
+          "Also check this machine and the disk of this directory; without a cluster the machine is always checked")
       ->type_name("DIR");
   command->footer("Exit status: 0 if nothing is wrong, 1 for warnings, 2 if something is critical or nobody answers.");
   command->callback([&chosen, folder] { chosen = [folder](Context& context) { return Doctor(context, *folder); }; });

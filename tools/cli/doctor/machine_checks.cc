@@ -26,12 +26,11 @@ constexpr size_t kMembersUsual = 3;
 void CheckFolder(const MachineFacts& facts, std::vector<Finding>* findings) {
   if (!facts.disk.ok()) {
     findings->push_back({Urgency::kCritical, kThisMachine, std::string(facts.disk.status().message()),
-                         absl::StrCat("mkdir -p ", facts.folder, ", or name another folder with --folder")});
+                         absl::StrCat("mkdir -p ", facts.folder, ", or name another directory with --folder")});
     return;
   }
-  const std::string more_room = absl::StrCat("df -h ", facts.folder,
-                                             " names the disk: free some of it, or name a "
-                                             "folder on another one with --folder");
+  const std::string more_room = absl::StrCat(
+      "df -h ", facts.folder, " names the disk: free some of it, or name a directory on another one with --folder");
   if (facts.disk->free_bytes < kRoomCriticalBytes) {
     findings->push_back({Urgency::kCritical, kThisMachine,
                          absl::StrCat("only ", HumanBytes(facts.disk->free_bytes), " are free in ", facts.folder,
@@ -42,7 +41,7 @@ void CheckFolder(const MachineFacts& facts, std::vector<Finding>* findings) {
   }
   if (DiskVerdict slow = JudgeSync(facts.disk->sync_time); !slow.problem.empty()) {
     findings->push_back({slow.urgency, kThisMachine, std::move(slow.problem),
-                         "see who else writes (vmstat -d 5), or name a folder on another disk with --folder"});
+                         "see who else writes (vmstat -d 5), or name a directory on another disk with --folder"});
   }
 }
 

@@ -124,7 +124,7 @@ void CheckCertificates(const MemberAnswer& member, const NodeDiagnosis& diagnosi
                                                            : absl::StrCat("expires in ", HumanDuration(left_s));
     findings->push_back({left < kCertificateCritical ? Urgency::kCritical : Urgency::kWarning, name,
                          absl::StrCat("its certificate for the ", certificate.port, " port ", when),
-                         absl::StrCat("henge pki issue ", name, " --dir PKI_FOLDER --host HOST, and copy the files to ",
+                         absl::StrCat("henge pki issue ", name, " --dir PKI_DIR --host HOST, and copy the files to ",
                                       name, ", which takes them within seconds")});
   }
 }

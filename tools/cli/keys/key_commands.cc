@@ -62,7 +62,7 @@ ExitCode ReportWrite(Context& context, const std::string& key, const WriteResult
         "the key could not be read first, so the value replaced nothing: put it again when its owners are back");
   }
   if (result.facts.without_owner) {
-    context.Say("no owner of the key answers: newer values than those that other nodes keep for them are not touched");
+    context.Say("no owner of the key answers: newer values than those in other nodes' hints are not touched");
   }
   if (result.siblings > 1) {
     context.Say(absl::StrCat("the key now has ", result.siblings,
@@ -174,7 +174,7 @@ ExitCode Get(Context& context, const std::string& key) {
   Output output = context.output(Output::kTable, Output::kRaw);
   if (output == Output::kJson) context.out() << PrettyJson(ReadJson(context.flags().bucket, key, *read)) << '\n';
   if (read->facts.without_owner) {
-    context.Say("no owner of the key answers: this is what other nodes keep for them, and older values may be missing");
+    context.Say("no owner of the key answers: this comes from other nodes' hints, and older values may be missing");
   }
   if (!read->found()) {
     context.Say(absl::StrCat("'", Escape(key), "' is not in bucket '", context.flags().bucket, "'"));
@@ -228,7 +228,7 @@ void DeclareKeyCommands(CLI::App& app, Action& chosen) {
   auto touch_flags = std::make_shared<TouchFlags>();
   CLI::App* touch = app.add_subcommand("touch", "Give what the key holds a new time to live");
   touch->add_option("KEY", touch_flags->key, "The key")->required();
-  touch->add_option("--ttl", touch_flags->ttl, "Expire so long after now; without it, as the bucket sets")
+  touch->add_option("--ttl", touch_flags->ttl, "Expire this long from now; without it, as the bucket sets")
       ->type_name("DURATION");
   touch->callback(
       [&chosen, touch_flags] { chosen = [touch_flags](Context& context) { return Touch(context, *touch_flags); }; });

@@ -84,7 +84,7 @@ absl::Status SyncFolderOf(const std::string& path) {
   const std::string folder = parent.empty() ? "." : parent;
   const int fd = open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   const bool synced = fd >= 0 && fsync(fd) == 0;
-  absl::Status status = synced ? absl::OkStatus() : FileError("sync the folder", folder);
+  absl::Status status = synced ? absl::OkStatus() : FileError("sync the directory", folder);
   if (fd >= 0) close(fd);
   return status;
 }
@@ -106,8 +106,8 @@ absl::StatusOr<OutputFile> OutputFile::OpenPartial(const std::string& path, uint
   const std::string partial = PartialOf(path);
   struct stat there {};
   if (lstat(partial.c_str(), &there) == 0 && !S_ISREG(there.st_mode)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the bytes go to ", partial, " first, which is no regular file: remove it, or name another file"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the bytes go to ", partial, " first, which is not a regular file: remove it, or name another file"));
   }
   const int fd = open(partial.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC | (keep == 0 ? O_CREAT : 0), S_IRUSR | S_IWUSR);
   if (fd < 0 && keep == 0) return FileError("write", partial);

@@ -133,7 +133,8 @@ void DeclarePkiCommand(CLI::App& app, Action& chosen) {
       ->required()
       ->check(CLI::IsMember({"init", "issue"}));
   command->add_option("NAME", flags->name, "issue: the member's name in the cluster, or the client's");
-  command->add_option("--dir", flags->folder, "The folder of the authorities and certificates")->type_name("DIR");
+  command->add_option("--dir", flags->folder, "The directory of the certificate authorities and certificates")
+      ->type_name("DIR");
   command
       ->add_option("--host", flags->hosts, "issue: a name or address at which clients reach the member; several times")
       ->type_name("HOST")

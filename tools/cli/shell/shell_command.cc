@@ -167,7 +167,7 @@ void DeclareShellCommand(CLI::App& app, Action& chosen) {
   command->footer(
       "Words are quoted as in a shell; there are no variables and no pipes. The history is in ~/.henge_history; a "
       "line\n"
-      "that begins with a space leaves none.");
+      "that begins with a space is not saved.");
   command->callback([&app, &chosen] { chosen = [&app](Context& context) { return Shell(context, app); }; });
 }
 

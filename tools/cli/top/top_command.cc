@@ -84,10 +84,10 @@ ExitCode Live(Context& context, milliseconds interval) {
 void DeclareTopCommand(CLI::App& app, Action& chosen) {
   auto interval = std::make_shared<std::string>("1s");
   CLI::App* command = app.add_subcommand("top", "Show the load of the cluster, live; as text if not on a terminal");
-  command->add_option("--interval", *interval, "The time between two looks")->type_name("DURATION");
+  command->add_option("--interval", *interval, "The refresh interval")->type_name("DURATION");
   command->footer(
       "p99: 99 % of the requests of the last interval took no longer. BUILD: partitions whose data a member is still\n"
-      "getting or comparing. In a pipe, or with TERM=dumb, one picture is printed after one interval.");
+      "getting or comparing. In a pipe, or with TERM=dumb, one snapshot is printed after one interval.");
   command->callback([&chosen, interval] {
     chosen = [interval](Context& context) {
       const auto time = ParseDuration(*interval);

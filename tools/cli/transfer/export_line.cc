@@ -107,7 +107,7 @@ Json ParseOnce(const std::string& line, std::string* repeated) {
 
 // Why a line that should be an object is none.
 absl::Status WhyNoObject(const std::string& line, const Json& json) {
-  if (!IsUtf8(line)) return Wrong("it has bytes that are no UTF-8: save the file as UTF-8");
+  if (!IsUtf8(line)) return Wrong("it is not valid UTF-8: save the file as UTF-8");
   if (absl::StartsWith(absl::StripLeadingAsciiWhitespace(line), "[")) {
     return Wrong("it is a JSON list, where one object a line is expected: convert the file, such as by jq -c '.[]'");
   }
@@ -231,7 +231,7 @@ absl::StatusOr<ImportRecord> ParseJsonLine(const std::string& line) {
 
 absl::StatusOr<ImportRecord> ParseTsvLine(const std::string& line) {
   if (!IsUtf8(line)) {
-    return Wrong("it has bytes that are no UTF-8: save the file as UTF-8, or write such a byte as \\xHH");
+    return Wrong("it is not valid UTF-8: save the file as UTF-8, or write such a byte as \\xHH");
   }
   const size_t tab = line.find('\t');
   if (tab == std::string::npos) {

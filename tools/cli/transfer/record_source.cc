@@ -53,7 +53,8 @@ std::optional<absl::StatusOr<ImportRecord>> RecordSource::Next() {
   ended_ = !lines_.status().ok();
   if (ended_) return lines_.status();
   if (too_long) return absl::InvalidArgumentError("it is longer than any record can be");
-  if (lines_.replaced()) return absl::InvalidArgumentError("it has a part of a character: the file is cut or damaged");
+  if (lines_.replaced())
+    return absl::InvalidArgumentError("it has an incomplete character: the file is truncated or damaged");
   if (!tsv_) return ParseJsonLine(line_);
   if (lines_read_ == 1 && IsTsvHeading(line_)) {
     return absl::InvalidArgumentError("it holds the names of the columns and no record: leave it out");

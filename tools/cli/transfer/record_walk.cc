@@ -43,7 +43,7 @@ absl::StatusOr<WalkPosition> DecodePosition(const std::string& token) {
               (parts.size() == 1 || absl::WebSafeBase64Unescape(parts[1], &position.last_key));
   if (good && !token.empty()) return position;
   return absl::InvalidArgumentError(
-      absl::StrCat("'", token, "' is no cursor: pass on what an earlier run printed, or start without one"));
+      absl::StrCat("'", token, "' is not a cursor: pass on what an earlier run printed, or start without one"));
 }
 
 void AddWalkOptions(CLI::App& command, WalkFlags& flags) {

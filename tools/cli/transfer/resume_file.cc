@@ -33,7 +33,7 @@ absl::StatusOr<std::optional<ResumePosition>> ResumeFile::Read() const {
   if (!enabled()) return std::optional<ResumePosition>();
   if (IsWrittenThrough(path_)) {
     return absl::FailedPreconditionError(
-        absl::StrCat(path_, " is no regular file, so it can't keep a position: name another resume file"));
+        absl::StrCat(path_, " is not a regular file, so it can't keep a position: name another resume file"));
   }
   errno = 0;
   std::ifstream file(path_, std::ios::binary);
@@ -49,7 +49,7 @@ absl::StatusOr<std::optional<ResumePosition>> ResumeFile::Read() const {
                     json.value("file_bytes", Json()).is_number_unsigned();
   if (!good) {
     return absl::FailedPreconditionError(
-        absl::StrCat(path_, " is no resume file of this version: remove it to start again, or name another"));
+        absl::StrCat(path_, " is not a resume file of this version: remove it to start again, or name another"));
   }
   const Json ours = JsonOf(scope_);
   const Json& theirs = json["of"];

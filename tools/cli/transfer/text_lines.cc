@@ -80,7 +80,7 @@ void TextLines::DetectForm() {
   size_t mark_bytes = 0;
   form_ = Form::kUtf8;
   if (std::any_of(std::begin(kPacked), std::end(kPacked), begins)) {
-    status_ = absl::FailedPreconditionError("this is no text but a packed file: unpack it, or save it as text");
+    status_ = absl::FailedPreconditionError("this is a compressed file, not text: decompress it, or save it as text");
   } else if (begins(std::string_view("\xff\xfe\0\0", 4)) || begins(std::string_view("\0\0\xfe\xff", 4))) {
     status_ = absl::FailedPreconditionError("the text is in UTF-32: save it as UTF-8");
   } else if (begins("\xef\xbb\xbf")) {

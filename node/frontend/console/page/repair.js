@@ -68,7 +68,7 @@ export function entropyView(members) {
   const pairs = pairsOf(members);
   const odd = pairs.filter((pair) => !['equal', 'being written'].includes(pair.state));
   if (pairs.every((pair) => pair.state === 'equal')) return [el('p', {}, 'All replicas hold equal records.')];
-  if (odd.length === 0) return [el('p', {}, 'The last comparisons found no difference.')];
+  if (odd.length === 0) return [el('p', {}, 'The last anti-entropy rounds found no difference.')];
   const summary = odd.length < pairs.length ? 'The other members have no known difference.' : '';
   const columns = [
     ['Between'],
@@ -106,14 +106,14 @@ export const hintsPending = (members) => pendingHints(members).reduce((sum, hint
 
 export function hintsView(members) {
   const pending = pendingHints(members);
-  if (pending.length === 0) return [el('p', {}, 'No member keeps records for another.')];
+  if (pending.length === 0) return [el('p', {}, 'No hints are pending.')];
   const age = (hint) =>
     Number(hint.since_ms) > 0 ? duration(Math.max(0, Date.now() - Number(hint.since_ms)) / 1000) : '–';
   return [
-    el('p', {}, 'Records that wait for their owner. They go to it once it answers.'),
+    el('p', {}, 'Pending hints. They are delivered once their target answers.'),
     table(
       'Pending hints',
-      [['Kept by'], ['For'], ['Records', 'number'], ['Size', 'number'], ['Oldest', 'number']],
+      [['Kept by'], ['For'], ['Hints', 'number'], ['Size', 'number'], ['Oldest', 'number']],
       pending
         .slice(0, 30)
         .map((hint) => [

@@ -45,8 +45,8 @@ TEST(ReleaseLevelTest, WhatAProgramCannotFollowNamesTheReleaseToInstall) {
   EXPECT_TRUE(CheckLevel("x", kNext, kKnownLevels).ok());
   const absl::Status newer = CheckLevel("the store", ReleaseLevel(5), kKnownLevels);
   EXPECT_TRUE(absl::IsFailedPrecondition(newer));
-  EXPECT_THAT(std::string(newer.message()), AllOf(HasSubstr("the store works by release 0.5"), HasSubstr("up to 0.2"),
-                                                  HasSubstr("Install henged 0.5")));
+  EXPECT_THAT(std::string(newer.message()), AllOf(HasSubstr("the store is at cluster version 0.5"),
+                                                  HasSubstr("up to 0.2"), HasSubstr("Install henged 0.5")));
   const absl::Status skipped = CheckLevel("the store", kLevelFirst, {ReleaseLevel(3), ReleaseLevel(4)});
   EXPECT_TRUE(absl::IsFailedPrecondition(skipped));
   EXPECT_THAT(std::string(skipped.message()), AllOf(HasSubstr("can't skip a release"), HasSubstr("henged 0.2 on all")));

@@ -259,7 +259,7 @@ TEST_F(TlsTest, ABundleThatIsCutOffIsRefused) {
   files.authorities = Path("bundle.crt");
   EXPECT_TRUE(CheckTlsFiles(files).ok());
   std::filesystem::resize_file(files.authorities, std::filesystem::file_size(files.authorities) - 100);
-  EXPECT_THAT(std::string(CheckTlsFiles(files).message()), HasSubstr("cut off"));
+  EXPECT_THAT(std::string(CheckTlsFiles(files).message()), HasSubstr("truncated"));
 }
 
 TEST_F(TlsTest, ATokenFileIsForItsOwnerOnly) {

@@ -372,7 +372,7 @@ TEST_F(AutoscalerTest, ItGrowsWhileAMemberIsDownAndShrinksOnlyWhenAllAreBack) {
   cluster_.load = [](Duration) { return 0.3; };
   Run(hours(1));
   EXPECT_THAT(cluster_.calls(), ElementsAre("add n4"));
-  EXPECT_THAT(news_, HasSubstr("held back by not-converged: n2 is unreachable"));
+  EXPECT_THAT(news_, HasSubstr("blocked by not-converged: n2 is unreachable"));
   cluster_.Fail("n2", false);
   Run(hours(1));
   EXPECT_THAT(cluster_.calls(), ElementsAre("add n4", "remove n4"));

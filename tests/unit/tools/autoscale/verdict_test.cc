@@ -45,7 +45,7 @@ class VerdictTest : public ::testing::Test {
 
 TEST_F(VerdictTest, EachTargetThatIsPassedCallsForANode) {
   EXPECT_EQ(Judged().wish, Wish::kStay);
-  EXPECT_THAT(Judged().why, HasSubstr("with a node less: CPU 67 % above 48 %"));
+  EXPECT_THAT(Judged().why, HasSubstr("with one node fewer: CPU 67 % above 48 %"));
   load_.cpu = 0.61;
   EXPECT_EQ(Judged().wish, Wish::kGrow);
   EXPECT_EQ(Judged().why, "CPU 61 % above 60 %");

@@ -236,7 +236,7 @@ TEST_F(AdminCommandsTest, StatusPointsAtWhatIsOdd) {
   EXPECT_THAT(err, HasSubstr("short of room: it refuses all writes"));
   EXPECT_THAT(err, HasSubstr("reused identity"));
   EXPECT_THAT(err, HasSubstr("n3 refuses calls, 6 just now, of peers"));
-  EXPECT_THAT(err, HasSubstr("n3 has refused 7 comparisons of replicas just now, and its peers 8 of its own"));
+  EXPECT_THAT(err, HasSubstr("n3 has refused 7 anti-entropy rounds just now, and its peers 8 of its own"));
   EXPECT_THAT(err, HasSubstr("n3 refuses hints, 9 just now"));
   EXPECT_THAT(err, HasSubstr("n3 was sent 10 hints just now for members that are not in the cluster"));
   EXPECT_THAT(err, HasSubstr("n3 can't read 11 hints, as its disk is damaged"));

@@ -65,7 +65,7 @@ TEST_F(AutoscaleCommandTest, ADryRunSaysWhatItWouldDoAndWhatHoldsItBack) {
   EXPECT_THAT(shown.out, HasSubstr("wish: grow, because disk 75 % above 70 %\nwould call: the scale command add n4\n"));
   EXPECT_EQ(Autoscale({"--disk", "70%", "--nodes-max", "08", "--dry-run"}).code, ExitCode::kOk) << "no octal number";
   shown = Autoscale({"--disk", "70%", "--nodes-max", "3", "--dry-run"});
-  EXPECT_THAT(shown.out, HasSubstr("held back by nodes-max: there are 3 nodes"));
+  EXPECT_THAT(shown.out, HasSubstr("blocked by nodes-max: there are 3 nodes"));
   EXPECT_THAT(shown.out, HasSubstr("would do nothing"));
   const json idle = json::parse(Autoscale({"--cpu", "60", "--nodes-max", "5", "--dry-run", "-o", "json"}).out);
   EXPECT_EQ(idle["wish"], "shrink");
@@ -122,8 +122,8 @@ TEST(AutoscaleCluster, AStagedWeightOrZoneIsFoundBesideANodeThatComesOrGoes) {
 
 TEST_F(AutoscaleCommandTest, BadInputIsRefusedWithTheReason) {
   EXPECT_THAT(Autoscale({"--nodes-max", "5"}).err, HasSubstr("there is no target"));
-  EXPECT_THAT(Autoscale({"--cpu", "much", "--nodes-max", "5"}).err, HasSubstr("'much' is no percentage"));
-  EXPECT_THAT(Autoscale({"--requests", "x", "--nodes-max", "5"}).err, HasSubstr("'x' is no number"));
+  EXPECT_THAT(Autoscale({"--cpu", "much", "--nodes-max", "5"}).err, HasSubstr("'much' is not a percentage"));
+  EXPECT_THAT(Autoscale({"--requests", "x", "--nodes-max", "5"}).err, HasSubstr("'x' is not a number"));
   EXPECT_THAT(Autoscale({"--cpu", "60%", "--nodes-min", "4", "--nodes-max", "3"}).err, HasSubstr("no number of nodes"));
   EXPECT_THAT(Autoscale({"--cpu", "60%", "--nodes-max", "5", "--name-prefix", "my node", "--dry-run"}).err,
               HasSubstr("no member can be named 'my node1'"));
@@ -162,10 +162,10 @@ TEST_F(AutoscaleCommandTest, TheStateFileKeepsTheJournalOfOneCluster) {
                            R"({"henge_autoscale":1,"cluster":"7","stopped":"","state_version":1,)"
                            R"("change":{"node":"n5","stage":"flying","others":[]}})"}) {
     std::ofstream(Path("odd")) << text;
-    EXPECT_THAT(std::string(AutoscaleState(Path("odd")).Read(7).status().message()), HasSubstr("is no state file"));
+    EXPECT_THAT(std::string(AutoscaleState(Path("odd")).Read(7).status().message()), HasSubstr("is not a state file"));
   }
   std::filesystem::create_directory(Path("folder"));
-  EXPECT_THAT(std::string(AutoscaleState(Path("folder")).Read(7).status().message()), HasSubstr("is no state file"));
+  EXPECT_THAT(std::string(AutoscaleState(Path("folder")).Read(7).status().message()), HasSubstr("is not a state file"));
 }
 
 TEST_F(AutoscaleCommandTest, OneAutoscalerHasTheStateFile) {
@@ -176,7 +176,7 @@ TEST_F(AutoscaleCommandTest, OneAutoscalerHasTheStateFile) {
 
 TEST_F(AutoscaleCommandTest, AnOperatorClearsAStop) {
   const std::vector<std::string> clear = {"cluster", "autoscale", "--clear", "--state-file", Path("state")};
-  EXPECT_THAT(Run(clear).err, HasSubstr("there is no state file"));
+  EXPECT_THAT(Run(clear).err, HasSubstr("there is not a state file"));
   AutoscaleState state(Path("state"));
   ASSERT_TRUE(state.Read(7).ok());
   Journal journal{.change = Change{.grows = true, .stage = Change::Stage::kCalled, .node = "n4"}};

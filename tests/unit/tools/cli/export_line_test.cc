@@ -65,7 +65,7 @@ TEST(ExportLineTest, ABadLineSaysWhatIsWrongWithIt) {
       {"k,v", "save it with tabs"},
       {"1", "not a JSON object"},
       {R"([{"key":"k","value":"v"}])", "a JSON list"},
-      {"{\"key\":\"\xff\"}", "no UTF-8"},
+      {"{\"key\":\"\xff\"}", "not valid UTF-8"},
       {R"({"ok":false,"code":"UNAVAILABLE","message":"m","cursor":"c"})",
        "the export that wrote this file failed here"},
       {R"({"key":"k","value":"v","expires_at_ms":"soon"})", "must be a whole number"},
@@ -148,7 +148,7 @@ TEST(ExportLineTest, TabSeparatedLinesHaveEscapes) {
                                        "e\tv")
                               .status()
                               .message()),
-              HasSubstr("no UTF-8"));
+              HasSubstr("not valid UTF-8"));
   EXPECT_FALSE(ParseTsvLine("k\t\\x").ok());
   EXPECT_FALSE(ParseTsvLine("k\tends with \\").ok());
 }

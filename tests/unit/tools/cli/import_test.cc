@@ -156,7 +156,7 @@ TEST_F(ImportTest, AResumeFileOfSomethingElseIsRefused) {
   std::string resume = WriteFile("resume", "what is this\n");
   CliResult result = Run({"import", "--resume-file", resume}, JsonLines(0, 1));
   EXPECT_EQ(result.code, ExitCode::kError);
-  EXPECT_THAT(result.err, HasSubstr("is no resume file"));
+  EXPECT_THAT(result.err, HasSubstr("is not a resume file"));
   EXPECT_EQ(store_.size(), 0u);
 }
 
@@ -191,7 +191,7 @@ TEST_F(ImportTest, ACutCharacterIsNotReplacedByAnother) {
   const std::string cut("\xff\xfek\0\t\0v\0\n\0l\0\t\0w\0x", 17);
   const CliResult result = Run({"import", WriteFile("data.tsv", cut)});
   EXPECT_EQ(result.code, ExitCode::kError);
-  EXPECT_THAT(result.err, HasSubstr("line 2: it has a part of a character: the file is cut or damaged"));
+  EXPECT_THAT(result.err, HasSubstr("line 2: it has an incomplete character: the file is truncated or damaged"));
   EXPECT_EQ(store_.size(), 1u);
 }
 

@@ -125,7 +125,7 @@ TEST_F(OutputFileTest, LinksThatLeadToNoFileAreRefusedAndStay) {
 TEST_F(OutputFileTest, ALinkInThePlaceOfThePartialFileIsNotFollowed) {
   Write(dir_ + "/other", "precious");
   std::filesystem::create_symlink("other", path_ + ".partial");
-  EXPECT_THAT(std::string(WriteWholeFile(path_, "x").message()), HasSubstr("no regular file"));
+  EXPECT_THAT(std::string(WriteWholeFile(path_, "x").message()), HasSubstr("not a regular file"));
   EXPECT_EQ(Slurp(dir_ + "/other"), "precious");
 }
 

@@ -59,7 +59,8 @@ TEST_F(ResumeFileTest, AnEmptyFileHoldsNoPosition) {
 TEST_F(ResumeFileTest, AnyOtherFileIsRefused) {
   for (const char* text : {"12\n", "{}", R"({"henge_resume":2,"of":{},"at":"x","file_bytes":0})", "[1]"}) {
     std::ofstream(path_) << text;
-    EXPECT_THAT(std::string(ResumeFile(path_, kScope).Read().status().message()), testing::HasSubstr("no resume file"));
+    EXPECT_THAT(std::string(ResumeFile(path_, kScope).Read().status().message()),
+                testing::HasSubstr("not a resume file"));
   }
 }
 

@@ -112,7 +112,7 @@ TEST_F(ScanExportTest, AnExpiryIsShownWithTheTimeLeft) {
 TEST_F(ScanExportTest, ACursorThatIsNoneIsRefused) {
   CliResult result = Run({"scan", "--cursor", "!!"});
   EXPECT_EQ(result.code, ExitCode::kUsage);
-  EXPECT_THAT(result.err, HasSubstr("no cursor"));
+  EXPECT_THAT(result.err, HasSubstr("not a cursor"));
 }
 
 TEST_F(ScanExportTest, AnExportIsImportedAsItWasWithSiblingsAndBytes) {

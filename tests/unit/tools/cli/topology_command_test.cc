@@ -263,8 +263,8 @@ TEST(JoinGuideTest, OtherMachinesNeedCertificatesOrPermission) {
 
 TEST_F(TopologyCommandTest, BadArgumentsAndRefusalsAreExplained) {
   EXPECT_THAT(Run({"cluster", "weight", "n2"}).err, HasSubstr("henge cluster weight NAME WEIGHT"));
-  EXPECT_THAT(Run({"cluster", "weight", "n2", "much"}).err, HasSubstr("'much' is no weight"));
-  EXPECT_THAT(Run({"cluster", "commit", "it"}).err, HasSubstr("no number of a plan"));
+  EXPECT_THAT(Run({"cluster", "weight", "n2", "much"}).err, HasSubstr("'much' is not a weight"));
+  EXPECT_THAT(Run({"cluster", "commit", "it"}).err, HasSubstr("not a plan number"));
   EXPECT_THAT(Run({"cluster", "leave", "n2", "--force"}).err, HasSubstr("--force belongs to"));
   answer_.set_code(static_cast<uint32_t>(absl::StatusCode::kAborted));
   answer_.set_message("the plan was made from version 12");

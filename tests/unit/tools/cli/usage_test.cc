@@ -253,7 +253,7 @@ TEST_F(UsageTest, OutputThatCantBeWrittenIsAnError) {
 TEST_F(UsageTest, ADemoWithoutItsProgramNamesIt) {
   const CliResult result = Run({"demo", "--nodes", "1", "--henged", "/none/henged"});
   EXPECT_EQ(result.code, ExitCode::kUsage);
-  EXPECT_THAT(result.err, HasSubstr("/none/henged is no program"));
+  EXPECT_THAT(result.err, HasSubstr("/none/henged is not an executable program"));
 }
 
 }  // namespace usage_test
