@@ -10,10 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/fence.h"
-#include "node/rpc/certificate_watch.h"
 #include "node/rpc/channel_settings.h"
 #include "node/rpc/frame_codec.h"
 #include "node/rpc/frame_sender.h"
+#include "node/rpc/shown_chain.h"
 #include "node/rpc/status_convert.h"
 
 namespace henge {

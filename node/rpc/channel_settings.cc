@@ -3,9 +3,6 @@
 #include <grpc/grpc.h>
 #include <grpcpp/create_channel.h>
 #include <grpcpp/resource_quota.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
 
 #include "core/base/limits.h"
 #include "node/server/listeners/connection_limits.h"
@@ -15,7 +12,6 @@ namespace {
 
 // A connection that broke without notice is detected after the time and the timeout together.
 constexpr int kKeepaliveTimeMs = 10'000;
-constexpr int kKeepaliveTimeoutMs = 5'000;
 constexpr int kDialPauseMinMs = 50;
 constexpr int kDialPauseMaxMs = 1'000;
 constexpr int kDialTimeMinMs = 2'000;
@@ -25,7 +21,7 @@ constexpr int kResolveAgainMs = 2'000;
 template <class Arguments>
 void ShareArguments(Arguments&& set) {
   set(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveTimeMs);
-  set(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
+  set(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kUnansweredMaxMs);
   set(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   set(GRPC_ARG_HTTP2_BDP_PROBE, 0);  // the window is fixed
   set(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kStreamWindowBytes);
@@ -74,13 +70,6 @@ void LimitMemory(grpc::ServerBuilder* builder, size_t bytes_max) {
   quota.Resize(bytes_max);
   quota.SetMaxThreads(kServerThreadsMax);
   builder->SetResourceQuota(quota);
-}
-
-void ConfigureConnection(int socket) {
-  const int on = 1;
-  setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-  const int timeout_ms = kKeepaliveTimeoutMs;
-  setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof(timeout_ms));
 }
 
 }  // namespace henge

@@ -26,7 +26,4 @@ void ConfigureServer(grpc::ServerBuilder* builder, size_t frame_bytes_max, int s
 // bound of its own: clients can't break the connections between members.
 void LimitMemory(grpc::ServerBuilder* builder, size_t bytes_max);
 
-// Applies to an accepted socket what gRPC sets on those of its own listeners.
-void ConfigureConnection(int socket);
-
 }  // namespace henge

@@ -13,7 +13,7 @@
 
 #include <grpcpp/support/byte_buffer.h>
 
-#include "node/rpc/unread_replies.h"
+#include "node/server/listeners/unread_replies.h"
 
 namespace henge {
 

@@ -20,7 +20,7 @@
 #include "core/runtime/read_budget.h"
 #include "node/rpc/frame_codec.h"
 #include "node/rpc/frame_sender.h"
-#include "node/rpc/unread_replies.h"
+#include "node/server/listeners/unread_replies.h"
 
 namespace henge {
 

@@ -9,7 +9,7 @@
 #include <grpcpp/support/message_allocator.h>
 
 #include "node/grpc_compat/cancel_call.h"
-#include "node/rpc/unread_replies.h"
+#include "node/server/listeners/unread_replies.h"
 
 namespace henge {
 

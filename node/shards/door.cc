@@ -1,6 +1,7 @@
 #include "node/shards/door.h"
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/scan/scan_coordinator.h"
 #include "core/base/text.h"
 #include "core/model/ring/fence.h"
 
@@ -29,9 +30,21 @@ absl::Status Denial(const Caller& caller, const Need& need) {
 
 }  // namespace
 
-absl::StatusOr<Pass> Door::Enter(const Caller& caller) const {
+absl::StatusOr<Pass<ClientRequest>> Visit::Admit(ClientRequest&& request) const {
+  const ClientOpTraits& traits = TraitsOf(request.op);
+  const Need need{traits.name, traits.mutates ? Role::kWrite : Role::kRead, BucketMeant(request.bucket)};
+  HENGE_RETURN_IF_ERROR(door_->CheckRight(caller_, need));
+  return Pass<ClientRequest>(std::move(request), entered_at_);
+}
+
+absl::StatusOr<Pass<ScanQuery>> Visit::Admit(ScanQuery&& query) const {
+  HENGE_RETURN_IF_ERROR(door_->CheckRight(caller_, {"scan", Role::kRead, BucketMeant(query.bucket)}));
+  return Pass<ScanQuery>(std::move(query), entered_at_);
+}
+
+absl::StatusOr<Visit> Door::Enter(const Caller& caller) const {
   absl::Status refused = Check();
-  if (refused.ok()) return Pass(clock_.Now());
+  if (refused.ok()) return Visit(*this, caller, clock_.Now());
   if (tracer_.Enabled(Severity::kDebug)) {
     tracer_.Event(Severity::kDebug, "ClientRefused",
                   {{"protocol", std::string(caller.protocol)},

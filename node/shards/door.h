@@ -1,7 +1,8 @@
 // The door of a node: the one way in for clients' requests, whatever protocol brings them.
 //
 // It decides whether this node serves clients, whom, and what each may do. Owned by the node; any thread. Node and
-// Shard take a client's request only with a Pass, and only the door makes one.
+// Shard take a client's request only inside a Pass. Only the door makes one, after it has checked the caller's role for
+// that very request. So a front end that forgets the check doesn't compile.
 #pragma once
 
 #include <atomic>
@@ -13,7 +14,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
+#include "core/base/status_macros.h"
 #include "core/model/access/access_rules.h"
+#include "core/model/messages/messages.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/tracer.h"
 
@@ -28,16 +31,42 @@ struct Caller {
   std::string_view lapsed = {};          // why its certificate no longer counts; empty: it does, or there is none
 };
 
-// Admits the requests of one call or one frame, not later ones.
+class Door;
+struct ScanQuery;
+
+// A request that its caller may make. It can be read, but neither changed nor copied.
+template <class Request>
 class Pass {
  public:
-  // When they came to the door.
-  MonotonicTime entered_at() const { return entered_at_; }
+  Pass(Pass&&) noexcept = default;
+  Pass& operator=(Pass&&) noexcept = default;
+
+  const Request& request() const { return request_; }
+
+ private:
+  friend class Visit;
+  friend class Node;
+  friend class Shard;
+  Pass(Request&& request, MonotonicTime entered_at) : request_(std::move(request)), entered_at_(entered_at) {}
+
+  Request request_;
+  MonotonicTime entered_at_;
+};
+
+// A caller whom this node serves at the moment, for the requests of one call or one batch. It admits nothing by itself.
+// It must not outlive the door, nor what the Caller refers to.
+class Visit {
+ public:
+  // Errors as Door::CheckRight().
+  absl::StatusOr<Pass<ClientRequest>> Admit(ClientRequest&& request) const;
+  absl::StatusOr<Pass<ScanQuery>> Admit(ScanQuery&& query) const;
 
  private:
   friend class Door;
-  explicit Pass(MonotonicTime entered_at) : entered_at_(entered_at) {}
+  Visit(const Door& door, const Caller& caller, MonotonicTime now) : door_(&door), caller_(caller), entered_at_(now) {}
 
+  const Door* door_;
+  Caller caller_;
   MonotonicTime entered_at_;
 };
 
@@ -60,10 +89,17 @@ class Door {
       : clock_(clock), tracer_(tracer), only_process_(std::move(only_process)), access_(std::move(access)) {}
 
   // UNAVAILABLE, saying why, if this node doesn't serve the caller now.
-  absl::StatusOr<Pass> Enter(const Caller& caller) const;
+  absl::StatusOr<Visit> Enter(const Caller& caller) const;
+  // Enter() and Visit::Admit() for a single request.
+  template <class Request>
+  absl::StatusOr<Pass<Request>> Admit(const Caller& caller, Request request) const {
+    HENGE_ASSIGN_OR_RETURN(const Visit visit, Enter(caller));
+    return visit.Admit(std::move(request));
+  }
 
-  // Whether the caller may make this request. UNAUTHENTICATED: the client has proved no name; PERMISSION_DENIED: it
-  // lacks the role; UNAVAILABLE: its certificate has lapsed, and it has to connect again.
+  // Whether the caller has a right; for the requests of operators, which need no Pass. UNAUTHENTICATED: the client has
+  // proved no name; PERMISSION_DENIED: it lacks the role; UNAVAILABLE: its certificate has lapsed, and it has to
+  // connect again.
   absl::Status CheckRight(const Caller& caller, const Need& need) const;
   // As DoorAccess::certificate. The error belongs into Caller::lapsed.
   absl::Status CheckCertificate(const std::string& address, const std::string& chain) const {

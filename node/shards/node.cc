@@ -252,10 +252,10 @@ void Node::ShareVerdicts() {
   }
 }
 
-void Node::Serve(Pass pass, ClientRequest request, Coordinator::ReplyFn reply) {
-  const int index = ShardOfPartition(PartitionOf(request.key));
-  executor(index).Post([this, index, pass, request = std::move(request), reply = std::move(reply)]() mutable {
-    shards_[index]->HandleClient(pass, std::move(request), std::move(reply));
+void Node::Serve(Pass<ClientRequest> pass, Coordinator::ReplyFn reply, ReplyOutlet* outlet) {
+  const int index = ShardOfPartition(PartitionOf(pass.request().key));
+  executor(index).Post([this, index, outlet, pass = std::move(pass), reply = std::move(reply)]() mutable {
+    shards_[index]->HandleClient(std::move(pass), std::move(reply), outlet);
   });
 }
 
@@ -266,8 +266,8 @@ void Node::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadline
   });
 }
 
-void Node::Scan(Pass, ScanQuery query, ScanCoordinator::Done done) {
-  control().Post([this, query = std::move(query), done = std::move(done)]() mutable {
+void Node::Scan(Pass<ScanQuery> pass, ScanCoordinator::Done done) {
+  control().Post([this, query = std::move(pass.request_), done = std::move(done)]() mutable {
     scans_->Run(std::move(query), std::move(done));
   });
 }

@@ -110,13 +110,14 @@ class Node {
   Gossip& gossip() { return *gossip_; }
 
   Door& door() { return door_; }
-  // Serves one request of a client; `reply` runs on the loop of the key's shard. Any thread.
-  void Serve(Pass pass, ClientRequest request, Coordinator::ReplyFn reply);
+  // Serves one request of a client; `reply` runs on the loop of the key's shard. `outlet`: as for
+  // Coordinator::Handle. Any thread.
+  void Serve(Pass<ClientRequest> pass, Coordinator::ReplyFn reply, ReplyOutlet* outlet = nullptr);
   // Serves one call of a peer; `reply` runs on the loop of the request's shard. Any thread.
   void HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadline, PeerHandler::ReplyFn reply);
 
   // These answer on the control loop. Any thread.
-  void Scan(Pass pass, ScanQuery query, ScanCoordinator::Done done);
+  void Scan(Pass<ScanQuery> pass, ScanCoordinator::Done done);
   void Explain(ExplainQuery query, Explainer::Done done);
   // Decides the cluster state's next version by `change`, within `budget`; `done` gets that version, or why there is
   // none (StateProposer::Propose). Any thread.

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "node/shards/door.h"
 
 namespace henge {
 namespace {
@@ -128,16 +127,16 @@ void Shard::MarkRecovering(const std::vector<PartitionId>& partitions, RecoveryC
   anti_entropy_->Wake();
 }
 
-void Shard::HandleClient(Pass pass, ClientRequest request, Coordinator::ReplyFn reply, ReplyOutlet* outlet) {
+void Shard::HandleClient(Pass<ClientRequest>&& pass, Coordinator::ReplyFn reply, ReplyOutlet* outlet) {
   const MonotonicTime now = clock_.Now();
   bool sampled = false;
   for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_}) {
     sampled |= budget->WantsSample(now);
   }
   if (sampled) {
-    reply = Sampled(std::move(reply), IsMutation(request.op) ? ForegroundKind::kWrite : ForegroundKind::kRead);
+    reply = Sampled(std::move(reply), IsMutation(pass.request().op) ? ForegroundKind::kWrite : ForegroundKind::kRead);
   }
-  coordinator_->Handle(std::move(request), Via::kClient, std::move(reply), now - pass.entered_at(), outlet);
+  coordinator_->Handle(std::move(pass.request_), Via::kClient, std::move(reply), now - pass.entered_at_, outlet);
 }
 
 // Shows the budget of the background work how long clients wait.

@@ -17,6 +17,7 @@
 #include "core/model/trees/recovery_record.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/transport.h"
+#include "node/shards/door.h"
 #include "node/shards/early_requests.h"
 #include "node/shards/node_figures.h"
 #include "replica/antientropy/anti_entropy.h"
@@ -33,8 +34,6 @@
 #include "storage/records/store_engine.h"
 
 namespace henge {
-
-class Pass;
 
 // Without a store, a shard keeps no hints.
 struct ShardHints {
@@ -66,7 +65,7 @@ class Shard : public PeerHandler {
 
   // Loop only, as all of this class.
   // `outlet`: as for Coordinator::Handle.
-  void HandleClient(Pass pass, ClientRequest request, Coordinator::ReplyFn reply, ReplyOutlet* outlet = nullptr);
+  void HandleClient(Pass<ClientRequest>&& pass, Coordinator::ReplyFn reply, ReplyOutlet* outlet = nullptr);
   void HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply, ReplyOutlet* outlet);
   void Handle(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply) override {
     HandlePeer(from, std::move(request), deadline, std::move(reply), nullptr);

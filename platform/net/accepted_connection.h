@@ -1,4 +1,4 @@
-// A connection that a port has accepted, and that gRPC doesn't have yet. A plain value.
+// A connection that a port has accepted, and that its protocol doesn't have yet. A plain value.
 #pragma once
 
 #include <poll.h>

@@ -10,7 +10,7 @@ CORE = ("core/base", "core/model", "core/runtime")
 PLATFORM = ("platform/os", "platform/net", "platform/tls", "platform/runtime")
 STORES = ("storage/records", "storage/hints", "storage/backup", "storage/rocksdb")
 # What every front end may use, and what those that speak gRPC may use.
-FRONTEND = (*CORE, *PLATFORM, "node/shards", "node/server/listeners", "node/server/access")
+FRONTEND = (*CORE, *PLATFORM, "node/shards", "node/server/listeners", "node/server/access", "node/frontend/common")
 GRPC = (*FRONTEND, "proto", "proto/codec", "node/grpc_compat", "node/rpc")
 SERVER = (*GRPC, "membership", "node/backup", "node/config", "node/guide", "node/peer", "node/frontend/console",
           "node/frontend/http")
@@ -35,7 +35,8 @@ LAYERS = {
     "node/config": (*CORE, *PLATFORM, *STORES, "coordinator", "node/shards"),
     "node/guide": ("core/base", "core/runtime"),
     "node/server/listeners": (*CORE, *PLATFORM),
-    "node/server/access": FRONTEND,
+    "node/server/access": (*CORE, *PLATFORM, "node/shards"),
+    "node/frontend/common": FRONTEND,
     "node/grpc_compat": (*CORE, *PLATFORM, "proto", "proto/codec", "node/server/listeners"),
     "node/rpc": GRPC,
     "node/peer": (*GRPC, "membership"),

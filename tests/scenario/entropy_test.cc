@@ -171,7 +171,7 @@ class Owners {
   ClientReply Do(uint32_t at, ClientRequest request) {
     auto answer = std::make_shared<std::optional<ClientReply>>();
     Node& node = this->node(at).node();
-    node.Serve(*node.door().Enter({}), std::move(request), [answer](ClientReply reply) { *answer = std::move(reply); });
+    node.Serve(*node.door().Admit({}, std::move(request)), [answer](ClientReply reply) { *answer = std::move(reply); });
     EXPECT_TRUE(Await([&] { return answer->has_value(); }, seconds(10)));
     return answer->value_or(ClientReply());
   }

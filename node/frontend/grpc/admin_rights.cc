@@ -41,7 +41,7 @@ Need NeedOf(const v1::BackupRequest& request) {
 Need NeedOf(const v1::BackupsRequest&) { return {"GetBackups", Role::kRead, kAllBuckets}; }
 
 bool MaySeeStatus(const Door& door, const grpc::CallbackServerContext& context) {
-  ClientIdentity client(context, "unary");
+  ClientIdentity client(ProofOf(context), "unary");
   const Caller& caller = client.By(door);
   return caller.lapsed.empty() && (door.rules() == nullptr || caller.principal != nullptr);
 }

@@ -7,7 +7,7 @@
 
 #include "core/model/access/access_rules.h"
 #include "henge/v1/admin.pb.h"
-#include "node/frontend/grpc/client_identity.h"
+#include "node/frontend/grpc/call_identity.h"
 #include "node/shards/door.h"
 
 namespace henge {

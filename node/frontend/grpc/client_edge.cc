@@ -22,12 +22,11 @@ ClientReply TooMuchUnread() {
 
 ClientEdge::ClientEdge(int shard, Node& node) : shard_(shard), node_(node), gatherer_(node.executor(shard), shard) {}
 
-void ClientEdge::Serve(Pass pass, std::shared_ptr<ReplyStream> stream, std::vector<Call> calls) {
+void ClientEdge::Serve(std::shared_ptr<ReplyStream> stream, std::vector<Call> calls) {
   for (Call& call : calls) {
     const uint32_t place = waiting_.Add({stream, call.id, call.bytes});
     node_.shard(shard_).HandleClient(
-        pass, std::move(call.request), [this, place](ClientReply reply) { Answer(place, std::move(reply)); },
-        stream.get());
+        std::move(call.pass), [this, place](ClientReply reply) { Answer(place, std::move(reply)); }, stream.get());
   }
 }
 

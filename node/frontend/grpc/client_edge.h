@@ -18,12 +18,12 @@ class ClientEdge {
   struct Call {
     uint64_t id;
     int64_t bytes;
-    ClientRequest request;
+    Pass<ClientRequest> pass;
   };
 
   ClientEdge(int shard, Node& node);
 
-  void Serve(Pass pass, std::shared_ptr<ReplyStream> stream, std::vector<Call> calls);
+  void Serve(std::shared_ptr<ReplyStream> stream, std::vector<Call> calls);
 
  private:
   struct Waiting {

@@ -8,8 +8,8 @@
 #include "core/base/remote_clock.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/cluster_header.h"
-#include "core/model/ring/slot.h"
 #include "henge/v1/client.grpc.pb.h"
+#include "node/frontend/common/shard_batch.h"
 #include "node/grpc_compat/cancel_call.h"
 #include "node/rpc/single_call.h"
 #include "node/server/listeners/connection_limits.h"
@@ -49,6 +49,12 @@ uint64_t BudgetOf(const grpc::CallbackServerContext& context, uint64_t named_us)
   return static_cast<uint64_t>(std::max<int64_t>((left - for_the_answer).count(), 1));
 }
 
+absl::StatusOr<Pass<ClientRequest>> DecodeAndAdmit(const Visit& visit, v1::Request* message) {
+  absl::StatusOr<ClientRequest> request = ClientRequestFromProto(message);
+  if (!request.ok()) return request.status();
+  return visit.Admit(*std::move(request));
+}
+
 void ScanToProto(absl::StatusOr<ScanResultPage> page, v1::ScanPageReply* out) {
   if (!page.ok()) {
     out->set_code(static_cast<uint32_t>(page.status().code()));
@@ -77,15 +83,14 @@ class ClientServer::Session : public ReplyStream {
                     std::make_unique<UnreadReplies::Call>(
                         server.unread_, [context](const absl::Status& why) { CancelCall(context, why); })),
         server_(server),
-        client_(*context, "stream") {}
+        client_(ProofOf(*context), "stream") {}
 
   // `caller_checked`: whether the caller means this cluster.
   void Begin(std::shared_ptr<Session> self, const absl::Status& caller_checked) {
     weak_self_ = self;
-    if (!caller_checked.ok()) {
-      Finish(caller_checked);
-    } else if (!server_.Add(self)) {
-      Finish(absl::UnavailableError("this node is shutting down: use another one"));
+    const absl::Status added = caller_checked.ok() ? server_.sessions_.Add(self) : caller_checked;
+    if (!added.ok()) {
+      Finish(added);
     } else {
       // At once, because the client waits for it before it sends a request.
       StartSendInitialMetadata();
@@ -99,7 +104,7 @@ class ClientServer::Session : public ReplyStream {
     auto* frame = parser.Parse<v1::ClientFrame>(bytes);
     if (frame == nullptr) {
       return absl::InvalidArgumentError(
-          "the bytes are no henge.v1.ClientFrame: the stream is ended, its other requests "
+          "cannot parse the message as henge.v1.ClientFrame: the stream is closed, its other requests "
           "may have been applied");
     }
     if (frame->requests_size() > kRequestsPerFrameMax) {
@@ -112,36 +117,35 @@ class ClientServer::Session : public ReplyStream {
       return absl::UnauthenticatedError(
           "the access file of this node no longer knows the token or the certificate of this stream: connect again");
     }
-    std::vector<std::vector<ClientEdge::Call>> by_shard(server_.edges_.size());
+    ShardBatch<ClientEdge::Call> batch(server_.node_, static_cast<size_t>(frame->requests_size()));
     std::string refusals;
     int64_t calls = 0;
     int64_t size_sum = 0;
-    const absl::StatusOr<Pass> pass = server_.node_.door().Enter(caller);
+    const absl::StatusOr<Visit> visit = server_.node_.door().Enter(caller);
     for (v1::Request& message : *frame->mutable_requests()) {
       const auto size = static_cast<int64_t>(message.key().size() + message.value().size() + message.context().size());
-      absl::Status refused = pass.ok() ? Admit(calls, size_sum + size) : pass.status();
-      absl::StatusOr<ClientRequest> request = refused.ok() ? server_.Take(caller, &message) : refused;
-      if (!request.ok()) {
+      absl::Status refused = visit.ok() ? CheckRoom(calls, size_sum + size) : visit.status();
+      absl::StatusOr<Pass<ClientRequest>> pass = refused.ok() ? DecodeAndAdmit(*visit, &message) : refused;
+      if (!pass.ok()) {
         ++server_.figures_.refused;
-        Gather(v1::ServerFrame::kRepliesFieldNumber, Refusal(message, request.status()), &refusals);
+        Gather(v1::ServerFrame::kRepliesFieldNumber, Refusal(message, pass.status()), &refusals);
         continue;
       }
-      const PartitionId partition = PartitionOf(request->key);
-      auto& list = by_shard[static_cast<size_t>(server_.node_.ShardOfPartition(partition))];
-      if (list.empty()) list.reserve(frame->requests_size());
-      list.push_back({message.id(), size, *std::move(request)});
+      batch.Add({message.id(), size, *std::move(pass)});
       ++calls;
       size_sum += size;
     }
     AddInFlight(calls, size_sum);
     if (!refusals.empty()) Append(refusals);
-    if (pass.ok()) server_.Dispatch(*pass, weak_self_.lock(), std::move(by_shard));
+    batch.HandOver([&server = server_, self = weak_self_.lock()](int shard, std::vector<ClientEdge::Call> of_shard) {
+      server.edges_[static_cast<size_t>(shard)]->Serve(self, std::move(of_shard));
+    });
     return absl::OkStatus();
   }
 
-  void OnEnded() override { server_.Remove(this); }
+  void OnEnded() override { server_.sessions_.Remove(this); }
 
-  absl::Status Admit(int64_t calls, int64_t bytes) const {
+  absl::Status CheckRoom(int64_t calls, int64_t bytes) const {
     const SessionLimits& limits = server_.limits_;
     if (calls_in_flight() + calls < limits.calls_max && bytes_in_flight() + bytes <= limits.bytes_max) {
       return absl::OkStatus();
@@ -205,17 +209,8 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
                                  v1::ScanPageReply* reply) override {
     server_.figures_.received += request->ByteSizeLong();
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    ClientIdentity client(*context, "unary");
+    ClientIdentity client(ProofOf(*context), "unary");
     const Caller& caller = client.By(server_.node_.door());
-    const absl::StatusOr<Pass> pass = server_.Enter(*context, caller);
-    const Need need{"scan", Role::kRead, BucketMeant(request->bucket())};
-    const absl::Status right = pass.ok() ? server_.node_.door().CheckRight(caller, need) : pass.status();
-    if (!right.ok()) {
-      ++server_.figures_.refused;
-      ScanToProto(right, reply);
-      reactor->Finish(grpc::Status::OK);
-      return reactor;
-    }
     ScanQuery query;
     query.bucket = request->bucket();
     query.cursor = request->cursor();
@@ -226,7 +221,15 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     query.budget = BudgetFromWire(BudgetOf(*context, request->budget_us()));
     query.patient = !request->asks_others();
     query.strict = request->strict();
-    server_.node_.Scan(*pass, std::move(query), [context, reactor, reply](absl::StatusOr<ScanResultPage> page) {
+    const absl::StatusOr<Visit> visit = server_.Enter(*context, caller);
+    absl::StatusOr<Pass<ScanQuery>> pass = visit.ok() ? visit->Admit(std::move(query)) : visit.status();
+    if (!pass.ok()) {
+      ++server_.figures_.refused;
+      ScanToProto(pass.status(), reply);
+      reactor->Finish(grpc::Status::OK);
+      return reactor;
+    }
+    server_.node_.Scan(*std::move(pass), [context, reactor, reply](absl::StatusOr<ScanResultPage> page) {
       ScanToProto(std::move(page), reply);
       SingleCall<v1::ScanPageRequest, v1::ScanPageReply>::CountReply(context);
       reactor->Finish(grpc::Status::OK);
@@ -244,22 +247,23 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     v1::Request message = *request;
     message.set_op(op);
     message.set_budget_us(BudgetOf(*context, request->budget_us()));
-    ClientIdentity client(*context, "unary");
+    ClientIdentity client(ProofOf(*context), "unary");
     const Caller& caller = client.By(server_.node_.door());
-    const absl::StatusOr<Pass> pass = server_.Enter(*context, caller);
-    absl::StatusOr<ClientRequest> decoded = pass.ok() ? server_.Take(caller, &message) : pass.status();
-    if (!decoded.ok()) {
+    const absl::StatusOr<Visit> visit = server_.Enter(*context, caller);
+    absl::StatusOr<Pass<ClientRequest>> pass = visit.ok() ? DecodeAndAdmit(*visit, &message) : visit.status();
+    if (!pass.ok()) {
       ++server_.figures_.refused;
-      *reply = Refusal(message, decoded.status());
+      *reply = Refusal(message, pass.status());
       reactor->Finish(grpc::Status::OK);
       return reactor;
     }
-    server_.ServeSingle(*pass, *std::move(decoded), [context, reactor, reply, id](ClientReply answer) {
+    auto finish = [context, reactor, reply, id](ClientReply answer) {
       ClientReplyToProto(std::move(answer), reply);
       reply->set_id(id);
       SingleCall<v1::Request, v1::Reply>::CountReply(context);
       reactor->Finish(grpc::Status::OK);
-    });
+    };
+    server_.node_.Serve(*std::move(pass), finish, &server_.unread_);
     return reactor;
   }
 
@@ -268,8 +272,8 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
   SingleCallAllocator<v1::ScanPageRequest, v1::ScanPageReply> scans_;
 };
 
-ClientServer::ClientServer(Node& node, SessionLimits limits, size_t unread_bytes_max)
-    : node_(node), limits_(limits), unread_(unread_bytes_max), service_(std::make_unique<Service>(*this)) {
+ClientServer::ClientServer(Node& node, SessionLimits limits, UnreadReplies& unread)
+    : node_(node), limits_(limits), unread_(unread), service_(std::make_unique<Service>(*this)) {
   for (int i = 0; i < node.shard_count(); ++i) edges_.push_back(std::make_unique<ClientEdge>(i, node));
 }
 
@@ -277,22 +281,9 @@ ClientServer::~ClientServer() = default;
 
 void ClientServer::Register(grpc::ServerBuilder* builder) { builder->RegisterService(service_.get()); }
 
-void ClientServer::AddFigures(FigureList* sum) const {
-  sum->Add(figures_);
-  sum->Add(unread_.figures());
-}
+void ClientServer::AddFigures(FigureList* sum) const { sum->Add(figures_); }
 
-void ClientServer::Close() {
-  std::map<Session*, std::shared_ptr<Session>> sessions;
-  {
-    std::lock_guard lock(mutex_);
-    closed_ = true;
-    sessions.swap(sessions_);
-  }
-  for (const auto& [key, session] : sessions) {
-    session->Finish(absl::UnavailableError("this node is shutting down: use another one"));
-  }
-}
+void ClientServer::Close() { sessions_.Close(); }
 
 absl::Status ClientServer::CheckCaller(const grpc::CallbackServerContext& context) const {
   const auto& metadata = context.client_metadata();
@@ -305,52 +296,9 @@ absl::Status ClientServer::CheckCaller(const grpc::CallbackServerContext& contex
       absl::StrCat("this node belongs to cluster ", ours, ", the client asks for another: check its endpoints"));
 }
 
-absl::StatusOr<Pass> ClientServer::Enter(const grpc::CallbackServerContext& context, const Caller& caller) const {
+absl::StatusOr<Visit> ClientServer::Enter(const grpc::CallbackServerContext& context, const Caller& caller) const {
   HENGE_RETURN_IF_ERROR(CheckCaller(context));
   return node_.door().Enter(caller);
-}
-
-absl::StatusOr<ClientRequest> ClientServer::Take(const Caller& caller, v1::Request* message) const {
-  absl::StatusOr<ClientRequest> request = ClientRequestFromProto(message);
-  if (!request.ok()) return request;
-  const ClientOpTraits& traits = TraitsOf(request->op);
-  const Need need{traits.name, traits.mutates ? Role::kWrite : Role::kRead, request->bucket};
-  if (absl::Status right = node_.door().CheckRight(caller, need); !right.ok()) return right;
-  return request;
-}
-
-void ClientServer::ServeSingle(Pass pass, ClientRequest request, Coordinator::ReplyFn reply) {
-  const int shard = node_.ShardOfPartition(PartitionOf(request.key));
-  node_.executor(shard).Post([this, shard, pass, request = std::move(request), reply = std::move(reply)]() mutable {
-    node_.shard(shard).HandleClient(pass, std::move(request), std::move(reply), &unread_);
-  });
-}
-
-void ClientServer::Dispatch(Pass pass, const std::shared_ptr<Session>& session,
-                            std::vector<std::vector<ClientEdge::Call>> by_shard) {
-  for (size_t i = 0; i < by_shard.size(); ++i) {
-    if (by_shard[i].empty()) continue;
-    const int shard = static_cast<int>(i);
-    std::shared_ptr<ReplyStream> stream = session;
-    const size_t count = by_shard[i].size();
-    node_.executor(shard).PostAndHelp(
-        count, [pass, edge = edges_[i].get(), stream = std::move(stream), calls = std::move(by_shard[i])]() mutable {
-          edge->Serve(pass, std::move(stream), std::move(calls));
-        });
-  }
-}
-
-bool ClientServer::Add(const std::shared_ptr<Session>& session) {
-  std::lock_guard lock(mutex_);
-  if (closed_) return false;
-  sessions_.emplace(session.get(), session);
-  return true;
-}
-
-void ClientServer::Remove(Session* session) {
-  std::map<Session*, std::shared_ptr<Session>>::node_type removed;  // destroyed after the lock is released
-  std::lock_guard lock(mutex_);
-  removed = sessions_.extract(session);
 }
 
 }  // namespace henge

@@ -3,9 +3,7 @@
 // Thread-safe; owned by the process's set-up code, outlives the grpc::Server that serves it.
 #pragma once
 
-#include <map>
 #include <memory>
-#include <mutex>
 #include <vector>
 
 #include <grpcpp/server_builder.h>
@@ -13,9 +11,10 @@
 
 #include "absl/status/statusor.h"
 #include "core/base/figures.h"
+#include "node/frontend/common/open_sessions.h"
+#include "node/frontend/grpc/call_identity.h"
 #include "node/frontend/grpc/client_edge.h"
-#include "node/frontend/grpc/client_identity.h"
-#include "node/rpc/unread_replies.h"
+#include "node/server/listeners/unread_replies.h"
 #include "node/shards/node.h"
 
 namespace henge {
@@ -36,8 +35,8 @@ struct ClientFigures : FigureSet {
 
 class ClientServer {
  public:
-  // `unread_bytes_max` limits the replies that all clients together have not read.
-  ClientServer(Node& node, SessionLimits limits, size_t unread_bytes_max);
+  // `unread` is that of the node: all front ends share its bound.
+  ClientServer(Node& node, SessionLimits limits, UnreadReplies& unread);
   ~ClientServer();
   ClientServer(const ClientServer&) = delete;
   ClientServer& operator=(const ClientServer&) = delete;
@@ -56,27 +55,15 @@ class ClientServer {
   // FAILED_PRECONDITION if the caller names another cluster than this node's (cluster_header.h).
   absl::Status CheckCaller(const grpc::CallbackServerContext& context) const;
   // For a single call: checks the caller, then asks the door.
-  absl::StatusOr<Pass> Enter(const grpc::CallbackServerContext& context, const Caller& caller) const;
-  // Decodes a request that the caller has the right to make.
-  absl::StatusOr<ClientRequest> Take(const Caller& caller, v1::Request* message) const;
-  // As Node::Serve, but a large reply waits for room among the unread ones.
-  void ServeSingle(Pass pass, ClientRequest request, Coordinator::ReplyFn reply);
-  void Dispatch(Pass pass, const std::shared_ptr<Session>& session,
-                std::vector<std::vector<ClientEdge::Call>> by_shard);
-  bool Add(const std::shared_ptr<Session>& session);
-  void Remove(Session* session);
+  absl::StatusOr<Visit> Enter(const grpc::CallbackServerContext& context, const Caller& caller) const;
 
   Node& node_;
   const SessionLimits limits_;
   ClientFigures figures_;
-  UnreadReplies unread_;
+  UnreadReplies& unread_;
   std::vector<std::unique_ptr<ClientEdge>> edges_;
   std::unique_ptr<Service> service_;
-
-  std::mutex mutex_;
-  // Protected by mutex_:
-  std::map<Session*, std::shared_ptr<Session>> sessions_;
-  bool closed_ = false;
+  OpenSessions<Session> sessions_;
 };
 
 }  // namespace henge

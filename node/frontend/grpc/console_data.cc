@@ -17,7 +17,7 @@
 #include "core/model/ring/cluster_state.h"
 #include "henge/v1/console.pb.h"
 #include "node/frontend/grpc/admin_rights.h"
-#include "node/frontend/grpc/client_identity.h"
+#include "node/server/access/client_identity.h"
 
 namespace henge {
 namespace {
@@ -248,7 +248,9 @@ absl::Status ConsoleData::CheckReader(const KeyQuestion& question) const {
   const KeyAccess access = KeyAccessOf(security_, question.caller);
   if (access.kind == KeyAccess::Kind::kHidden) return absl::PermissionDeniedError(access.why);
   if (access.kind == KeyAccess::Kind::kShown) return absl::OkStatus();
-  ClientIdentity client(question.caller.address, "http", question.authorization);
+  ClientProof proof{question.caller.address};
+  if (!question.authorization.empty()) proof.authorization = question.authorization;
+  ClientIdentity client(std::move(proof), "http");
   v1::ExplainRequest request;
   request.set_bucket(question.bucket);
   return node_.door().CheckRight(client.By(node_.door()), NeedOf(request));

@@ -38,6 +38,8 @@ inline constexpr size_t kHandshakesWaitingMax = 4096;
 inline constexpr int kHandshakeTimeoutMs = 10'000;
 // A client's connection without a call is closed after this time. gRPC's clients connect again with their next call.
 inline constexpr int kClientIdleMaxMs = 300'000;
+// A connection ends if its other side acknowledges no data, or answers no ping, for so long.
+inline constexpr int kUnansweredMaxMs = 5'000;
 // Of the headers of one call.
 inline constexpr int kMetadataBytesMax = 16 << 10;
 // Requests in one frame of a client, and calls in one of a peer.

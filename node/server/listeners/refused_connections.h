@@ -1,7 +1,7 @@
 // Connections for which a port has no room. Each is told so and closed.
 //
-// The answer is that of a server to the connection's first call, so clients in every language show the reason. A
-// connection without a call is closed after a moment.
+// The port's protocol gives the answer, so clients in every language show the reason. A connection that sends no
+// request is closed after a moment.
 //
 // A port that encrypts answers with TLS's alert "internal error" instead. A handshake, after which it could give the
 // reason, would cost what the limit is there to save.
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "node/server/listeners/port_protocol.h"
 #include "platform/os/file_descriptor.h"
 
 namespace henge {
@@ -28,11 +29,10 @@ class RefusedConnections {
   explicit RefusedConnections(bool encrypted) : encrypted_(encrypted) {}
 
   size_t count() const { return connections_.size(); }
-  // Takes a connection that doesn't block. `why` is the message of the status that its callers get: less than 127
-  // characters of printable ASCII, which outlive this object.
-  void Add(FileDescriptor connection, std::string_view why, MonotonicTime now);
+  // Takes a connection that doesn't block. `why`, as for PortProtocol::Refusal(), outlives this object.
+  void Add(const PortProtocol& protocol, FileDescriptor connection, std::string_view why, MonotonicTime now);
   // To be called every few milliseconds: answers what has come, and closes what is done.
-  void Serve(MonotonicTime now);
+  void Serve(const PortProtocol& protocol, MonotonicTime now);
 
  private:
   struct Connection {
@@ -43,7 +43,7 @@ class RefusedConnections {
   };
 
   // Whether it is done.
-  bool ServeOne(Connection& connection, MonotonicTime now) const;
+  bool ServeOne(const PortProtocol& protocol, Connection& connection, MonotonicTime now) const;
 
   const bool encrypted_;
   std::vector<Connection> connections_;

@@ -26,11 +26,12 @@
 #include "node/peer/peer_hub.h"
 #include "node/peer/peer_server.h"
 #include "node/rpc/channel_settings.h"
-#include "node/rpc/listener.h"
+#include "node/rpc/grpc_port.h"
 #include "node/server/health/diagnosis.h"
 #include "node/server/health/service_signals.h"
 #include "node/server/health/vitals.h"
 #include "node/server/listeners/connection_limits.h"
+#include "node/server/listeners/listener.h"
 #include "node/server/process/node_layout.h"
 #include "node/server/process/process_figures.h"
 #include "node/server/startup/exposure.h"
@@ -87,7 +88,7 @@ class NodeProcess::Impl {
   void MakeServers();
   absl::Status Listen();
   absl::StatusOr<std::unique_ptr<grpc::Server>> StartServer(
-      grpc::ServerBuilder* builder, Listener& port, const TlsFiles& tls,
+      grpc::ServerBuilder* builder, Listener& port, int64_t message_bytes, const TlsFiles& tls,
       ClientCertificate certificate = ClientCertificate::kRequired);
   // CANCELLED if the process was asked to end. A start may take long, and the supervisor's patience is short.
   absl::Status CheckNotStopped() const;
@@ -109,6 +110,7 @@ class NodeProcess::Impl {
   ServiceSignals signals_{notice_, stop_};
   PollerLimit poller_limit_;
   ThreadWorkerFactory workers_;
+  UnreadReplies unread_{config_.reply_bytes_max};
   std::unique_ptr<Listener> peer_port_;
   std::unique_ptr<Listener> client_port_;
   std::unique_ptr<StoreEngine> engine_;
@@ -292,7 +294,7 @@ void NodeProcess::Impl::MakeServers() {
     node_->Admit(std::move(order), budget, std::move(done));
   });
   hub_->OnShutOut([this](MemberId by, const absl::Status& refusal) { node_->NoteShutOut(by, refusal); });
-  clients_ = std::make_unique<ClientServer>(*node_, SessionLimits{}, config_.reply_bytes_max);
+  clients_ = std::make_unique<ClientServer>(*node_, SessionLimits{}, unread_);
   diagnosis_ = std::make_unique<Diagnosis>(
       config_, clock_, [this](size_t bytes_max) { return tracer_.Tail(bytes_max); },
       [this] { return security_.Expiries(); }, *restart_);
@@ -307,6 +309,7 @@ void NodeProcess::Impl::MakeServers() {
     sum->Add(client_port_->figures());
     sum->Add(peer_port_->figures());
     clients_->AddFigures(sum);
+    sum->Add(unread_.figures());
   };
   const auto add_process = [this](FigureList* sum) {
     security_.AddFigures(sum);
@@ -331,7 +334,7 @@ absl::Status NodeProcess::Impl::Listen() {
   LimitMemory(&peers, config_.network_memory_bytes_max);
   peers_->Register(&peers);
   reports_->Register(&peers);
-  HENGE_ASSIGN_OR_RETURN(peer_listener_, StartServer(&peers, *peer_port_, security_.peer_tls()));
+  HENGE_ASSIGN_OR_RETURN(peer_listener_, StartServer(&peers, *peer_port_, kPeerFrameBytesMax, security_.peer_tls()));
 
   grpc::ServerBuilder clients;
   ConfigureServer(&clients, kClientFrameBytesMax, kClientStreamsMax);
@@ -342,14 +345,15 @@ absl::Status NodeProcess::Impl::Listen() {
   // With an access file a client may bring a token instead. The door refuses those that have neither.
   const bool tokens = node_->door().rules() != nullptr;
   HENGE_ASSIGN_OR_RETURN(client_listener_,
-                         StartServer(&clients, *client_port_, security_.client_tls(),
+                         StartServer(&clients, *client_port_, kClientFrameBytesMax, security_.client_tls(),
                                      tokens ? ClientCertificate::kOptional : ClientCertificate::kRequired));
   signals_.Attach(*client_listener_, *peer_listener_);
   return absl::OkStatus();
 }
 
 absl::StatusOr<std::unique_ptr<grpc::Server>> NodeProcess::Impl::StartServer(grpc::ServerBuilder* builder,
-                                                                             Listener& port, const TlsFiles& tls,
+                                                                             Listener& port, int64_t message_bytes,
+                                                                             const TlsFiles& tls,
                                                                              ClientCertificate certificate) {
   HENGE_ASSIGN_OR_RETURN(const std::shared_ptr<grpc::ServerCredentials> credentials,
                          MakeServerCredentials(tls, certificate));
@@ -357,7 +361,7 @@ absl::StatusOr<std::unique_ptr<grpc::Server>> NodeProcess::Impl::StartServer(grp
   auto acceptor = builder->experimental().AddExternalConnectionAcceptor(External::FROM_FD, credentials);
   std::unique_ptr<grpc::Server> server = builder->BuildAndStart();
   if (server == nullptr) return absl::InternalError(absl::StrCat("gRPC can't serve ", port.address()));
-  HENGE_RETURN_IF_ERROR(port.Start(std::move(acceptor)));
+  HENGE_RETURN_IF_ERROR(port.Start(MakeGrpcPort(std::move(acceptor), message_bytes, clock_)));
   return server;
 }
 

@@ -73,6 +73,9 @@ absl::StatusOr<std::unique_ptr<SecurityFiles>> SecurityFiles::Open(const NodeCon
   SecurityFiles* const raw = files.get();
   if (!config.tls.empty()) {
     HENGE_ASSIGN_OR_RETURN(const TlsTexts texts, ReadForClients(config.tls));
+    // With an access file a client may bring a token instead. The door refuses those that have neither.
+    files->clients_.server = std::make_unique<TlsServer>(config.access_file.empty() ? ClientCertificate::kRequired
+                                                                                    : ClientCertificate::kOptional);
     HENGE_RETURN_IF_ERROR(files->OpenPort(config.tls, texts, &files->clients_));
     files->groups_.push_back({"certificates for clients", [raw](bool) { return raw->RefreshClients(); }});
   }
@@ -100,6 +103,7 @@ SecurityFiles::~SecurityFiles() {
 
 absl::Status SecurityFiles::OpenPort(const TlsFiles& source, const TlsTexts& texts, Port* port) {
   port->source = source;
+  if (port->server != nullptr) HENGE_RETURN_IF_ERROR(port->server->Use(texts));
   HENGE_ASSIGN_OR_RETURN(port->copy, TlsCopy::Of(texts));
   if (!texts.authorities.empty()) port->watch = std::make_unique<CertificateWatch>(texts.authorities, clock_, tracer_);
   return absl::OkStatus();
@@ -107,6 +111,7 @@ absl::Status SecurityFiles::OpenPort(const TlsFiles& source, const TlsTexts& tex
 
 absl::StatusOr<bool> SecurityFiles::Take(const TlsTexts& texts, Port* port) {
   if (texts == port->copy->texts()) return false;
+  if (port->server != nullptr) HENGE_RETURN_IF_ERROR(port->server->Use(texts));
   if (port->watch != nullptr) port->watch->Trust(texts.authorities);
   HENGE_RETURN_IF_ERROR(port->copy->Take(texts));
   return true;

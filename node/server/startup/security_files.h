@@ -25,10 +25,11 @@
 #include "node/frontend/http/metrics_page.h"
 #include "node/peer/peer_link.h"
 #include "node/peer/peer_probe.h"
-#include "node/rpc/certificate_watch.h"
 #include "node/server/access/audit_log.h"
+#include "node/server/listeners/certificate_watch.h"
 #include "node/shards/door.h"
 #include "platform/tls/tls_copy.h"
+#include "platform/tls/tls_server.h"
 
 namespace henge {
 
@@ -48,6 +49,8 @@ class SecurityFiles {
   // The copies that gRPC reads in the place of the files that the settings name. Empty: no encryption.
   TlsFiles client_tls() const { return FilesOf(clients_); }
   TlsFiles peer_tls() const { return FilesOf(members_); }
+  // For front ends that own their sockets; it follows the same files as client_tls(). Null: no encryption.
+  const TlsServer* client_tls_server() const { return clients_.server.get(); }
   CertificateExpiries Expiries() const;
   // Works as long as this object. Without an access file, everybody may do everything.
   DoorAccess access();
@@ -82,6 +85,7 @@ class SecurityFiles {
     TlsFiles source;
     std::unique_ptr<TlsCopy> copy;            // null: no encryption
     std::unique_ptr<CertificateWatch> watch;  // null: the other side shows no certificate
+    std::unique_ptr<TlsServer> server;        // of the clients' port only
   };
 
   SecurityFiles(const Clock& clock, Tracer& tracer) : clock_(clock), tracer_(tracer), audit_(clock, tracer) {}

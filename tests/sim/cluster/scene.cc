@@ -156,9 +156,9 @@ absl::StatusOr<std::vector<std::string>> Scene::Scan(int number, ScanQuery query
   std::vector<std::string> keys;
   for (bool done = false; !done;) {
     Node& at = node(number).node();
-    HENGE_ASSIGN_OR_RETURN(const Pass pass, at.door().Enter({}));
+    HENGE_ASSIGN_OR_RETURN(Pass<ScanQuery> pass, at.door().Admit({}, query));
     std::optional<absl::StatusOr<ScanResultPage>> answer;
-    at.Scan(pass, query, [&answer](absl::StatusOr<ScanResultPage> page) { answer = std::move(page); });
+    at.Scan(std::move(pass), [&answer](absl::StatusOr<ScanResultPage> page) { answer = std::move(page); });
     HENGE_CHECK(Until([&answer] { return answer.has_value(); }, 2 * ScanSettings().budget_max));
     HENGE_ASSIGN_OR_RETURN(ScanResultPage page, *std::move(answer));
     for (ScanRecord& record : page.records) keys.push_back(std::move(record.key));

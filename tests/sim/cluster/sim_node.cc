@@ -242,9 +242,9 @@ void SimNode::OnClientRequest(ClientRequest request, SimClientServer::ReplyFn re
       reply(std::move(answer));
     };
   }
-  const absl::StatusOr<Pass> pass = node_->door().Enter({"simulated", ""});
+  absl::StatusOr<Pass<ClientRequest>> pass = node_->door().Admit({"simulated", ""}, std::move(request));
   if (!pass.ok()) return reply({.status = pass.status(), .outcome = MutationOutcome::kNotApplied});
-  node_->Serve(*pass, std::move(request), std::move(reply));
+  node_->Serve(*std::move(pass), std::move(reply));
 }
 
 void SimNode::PumpBackground() {

@@ -18,7 +18,7 @@ using ::testing::HasSubstr;
 class DoorTest : public ::testing::Test {
  protected:
   std::string Refusal() const {
-    const absl::StatusOr<Pass> pass = door_.Enter({"stream", "127.0.0.1:1"});
+    const absl::StatusOr<Visit> pass = door_.Enter({"stream", "127.0.0.1:1"});
     if (pass.ok()) return "";
     EXPECT_EQ(pass.status().code(), absl::StatusCode::kUnavailable) << "the client asks another node";
     return std::string(pass.status().message());

@@ -36,7 +36,7 @@ class NodeTest : public ::testing::Test {
 
   ClientReply Submit(ClientRequest request) {
     std::optional<ClientReply> result;
-    node_->Serve(*node_->door().Enter({}), std::move(request),
+    node_->Serve(*node_->door().Admit({}, std::move(request)),
                  [&result](ClientReply reply) { result = std::move(reply); });
     loop_.Run();
     EXPECT_TRUE(result.has_value());
@@ -86,7 +86,7 @@ class ThreeMembersTest : public NodeTest {
   // Gets `key`. Member 3 answers, member 2 never does. Returns whether the reply came without a delay.
   bool GetWithoutMember2(const std::string& key) {
     std::optional<ClientReply> result;
-    node_->Serve(*node_->door().Enter({}), ClientRequest{.key = key},
+    node_->Serve(*node_->door().Admit({}, ClientRequest{.key = key}),
                  [&result](ClientReply reply) { result = std::move(reply); });
     loop_.Run();
     const auto answer = [this] {
@@ -215,8 +215,8 @@ TEST_F(NodeTest, DrainAnswersWhatIsUnderWayAndRefusesTheRest) {
   put.op = ClientOp::kPut;
   put.key = "k";
   put.value = "v";
-  const Pass pass = *node_->door().Enter({});
-  node_->Serve(pass, put, [&under_way](ClientReply reply) { under_way = std::move(reply); });
+  Pass<ClientRequest> pass = *node_->door().Admit({}, put);
+  node_->Serve(*node_->door().Admit({}, put), [&under_way](ClientReply reply) { under_way = std::move(reply); });
   loop_.Run();
   bool idle = false;
   node_->Drain([&idle] { idle = true; });
@@ -224,7 +224,7 @@ TEST_F(NodeTest, DrainAnswersWhatIsUnderWayAndRefusesTheRest) {
   EXPECT_FALSE(idle);
   EXPECT_EQ(node_->door().Enter({}).status().code(), absl::StatusCode::kUnavailable);
   std::optional<ClientReply> just_in;
-  node_->Serve(pass, put, [&just_in](ClientReply reply) { just_in = std::move(reply); });
+  node_->Serve(std::move(pass), [&just_in](ClientReply reply) { just_in = std::move(reply); });
   loop_.Run();
   ASSERT_TRUE(just_in.has_value());
   EXPECT_EQ(just_in->status.code(), absl::StatusCode::kUnavailable) << "it passed the door before that closed";

@@ -79,8 +79,8 @@ void ShardCluster::Start(uint32_t id) {
 
 std::shared_ptr<std::optional<ClientReply>> ShardCluster::Begin(uint32_t id, ClientRequest request) {
   auto reply = std::make_shared<std::optional<ClientReply>>();
-  const Pass pass = *Door(clock, node(id).tracer).Enter({});
-  node(id).shard->HandleClient(pass, std::move(request), [reply](ClientReply r) { *reply = std::move(r); });
+  Pass<ClientRequest> pass = *Door(clock, node(id).tracer).Admit({}, std::move(request));
+  node(id).shard->HandleClient(std::move(pass), [reply](ClientReply r) { *reply = std::move(r); });
   loop.Run();
   return reply;
 }

@@ -1,4 +1,4 @@
-#include "node/rpc/listener.h"
+#include "node/server/listeners/listener.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // Bounds the replies that the clients of a node have not read yet, of all calls together.
 //
-// gRPC keeps a reply in memory until its client reads it. Beyond the bound, calls are ended until a quarter of it is
+// A reply stays in memory until its client reads it. Beyond the bound, calls are ended until a quarter of it is
 // free. Those that have held the most bytes for the longest time go first: a client that reads holds each reply for a
 // moment only.
 //

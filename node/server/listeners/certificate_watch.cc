@@ -1,13 +1,10 @@
-#include "node/rpc/certificate_watch.h"
+#include "node/server/listeners/certificate_watch.h"
 
 #include <algorithm>
 #include <chrono>
 #include <optional>
 #include <set>
 #include <utility>
-
-#include <grpc/grpc_security_constants.h>
-#include <grpcpp/security/auth_context.h>
 
 #include "absl/strings/str_cat.h"
 #include "platform/os/thread_name.h"
@@ -20,15 +17,6 @@ constexpr auto kJudgeInterval = std::chrono::milliseconds(500);
 constexpr Duration kSweepInterval = std::chrono::seconds(30);
 
 }  // namespace
-
-std::string ChainOf(const grpc::AuthContext* about) {
-  std::string chain;
-  if (about == nullptr) return chain;
-  for (const char* property : {GRPC_X509_PEM_CERT_PROPERTY_NAME, GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME}) {
-    for (const grpc::string_ref& pem : about->FindPropertyValues(property)) chain.append(pem.data(), pem.size());
-  }
-  return chain;
-}
 
 CertificateWatch::CertificateWatch(const std::string& bundle, const Clock& clock, Tracer& tracer)
     : clock_(clock),

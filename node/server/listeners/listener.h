@@ -1,14 +1,12 @@
-// Accepts the connections of one port and hands them to gRPC.
+// Accepts the connections of one port within its limits, and hands them to the port's protocol (port_protocol.h).
 //
-// gRPC's own listener ends for good when it can't accept a connection, as in a process without free file descriptors.
-// This one refuses connections before it comes to that (platform/os/file_limit.h), says so, and goes on.
+// It refuses connections before the process runs out of file descriptors (platform/os/file_limit.h), says so, and goes
+// on. gRPC's own listener would end for good.
 //
-// gRPC 1.51 has no bound for handshakes, and makes each on a thread that serves open connections as well. So this
-// listener hands the connections over at a pace. Those that come faster wait here, and the newest goes first.
+// A TLS handshake runs on a thread that serves open connections as well. So this listener hands the connections over at
+// a pace. Those that come faster wait here, and the newest goes first.
 //
-// gRPC 1.51 has no bound for cancelled calls either, and finds a message too long only at its end. So this listener
-// cuts such connections (node/grpc_compat/reset_watch.h, node/grpc_compat/oversize_watch.h), and slows their hosts down
-// (platform/net/probation.h).
+// It closes the connections in which the protocol finds misuse, and slows their hosts down (platform/net/probation.h).
 //
 // Owned by the process's set-up code, whose thread calls all methods. A thread of its own accepts, from Start() to
 // Stop().
@@ -17,18 +15,15 @@
 #include <deque>
 #include <functional>
 #include <memory>
-#include <set>
 #include <string>
 #include <thread>
 #include <vector>
-
-#include <grpcpp/server_builder.h>
 
 #include "core/base/figures.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/repeat_guard.h"
 #include "core/runtime/tracer.h"
-#include "node/grpc_compat/call_counts.h"
+#include "node/server/listeners/port_protocol.h"
 #include "node/server/listeners/refused_connections.h"
 #include "platform/net/accept_pace.h"
 #include "platform/net/accepted_connection.h"
@@ -43,15 +38,14 @@ struct ListenerFigures : FigureSet {
   SharedCounter refused{this, "henge_connections_refused_total",
                         "Connections refused because the node, or one host, had too many open."};
   SharedCounter cut{this, "henge_connections_cut_total",
-                    "Connections cut for too many cancelled calls, or for a message that is far too long."};
+                    "Connections closed for too many cancelled calls, or for a message that is far too long."};
 };
 
 struct ListenerLimits {
-  int descriptor_bound = 0;   // connections with a descriptor that is not below it are refused
-  int per_host = 0;           // connections of one client's host; 0: any number
-  int per_second = 0;         // new connections, on average; 0: any number
-  int64_t message_bytes = 0;  // the most that the server takes in one message
-  bool encrypted = false;     // whether the port speaks TLS
+  int descriptor_bound = 0;  // connections with a descriptor that is not below it are refused
+  int per_host = 0;          // connections of one client's host; 0: any number
+  int per_second = 0;        // new connections, on average; 0: any number
+  bool encrypted = false;    // whether the port speaks TLS
 };
 
 // How many encrypted connections of clients a node with so many cores takes in a second, on average. At least 1.
@@ -74,9 +68,8 @@ class Listener {
   // Any thread.
   const ListenerFigures& figures() const { return figures_; }
 
-  // Starts to accept, for the running server that `acceptor` belongs to. The process has built no other server since.
-  // Errors as BindAddress().
-  absl::Status Start(std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor);
+  // Starts to accept. Errors as BindAddress().
+  absl::Status Start(std::unique_ptr<PortProtocol> protocol);
   // Accepts no more. Connections that were handed over stay. A second call does nothing.
   void Stop();
 
@@ -86,28 +79,26 @@ class Listener {
   bool Accept(int socket);
   bool AcceptFailed(int error);
   void Queue(AcceptedConnection accepted);
-  // Gives gRPC as many of the waiting connections as the pace allows.
+  // Gives the protocol as many of the waiting connections as the pace allows.
   void HandOver();
   void NoteRefusal(const std::string& why, MonotonicTime now);
-  void Cut(const std::set<TcpEnds>& connections, const char* misuse, Probation::Begins begins);
+  void Cut(const Misuse& misuse);
 
   const std::string address_;
   const int descriptor_bound_;
-  const int64_t message_bytes_;
   const Clock& clock_;
   Tracer& tracer_;
   const std::function<void(absl::Status)> on_broken_;
   std::vector<FileDescriptor> sockets_;
   FileDescriptor end_;  // readable once the thread has to end
-  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
-  std::unique_ptr<CallCounts> calls_;
+  std::unique_ptr<PortProtocol> protocol_;
   ListenerFigures figures_;
   // The thread's:
   RefusedConnections refused_;
   ConnectionCount count_;
   AcceptPace pace_;
   Probation probation_;
-  int descriptor_max_ = -1;                 // the highest that gRPC was given
+  int descriptor_max_ = -1;                 // the highest that the protocol was given
   std::deque<AcceptedConnection> waiting_;  // accepted, but not handed over; the oldest is first
   MonotonicTime accepts_from_{};            // not earlier, after a failure
   RepeatGuard said_;

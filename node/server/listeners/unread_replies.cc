@@ -1,4 +1,4 @@
-#include "node/rpc/unread_replies.h"
+#include "node/server/listeners/unread_replies.h"
 
 #include <algorithm>
 #include <chrono>

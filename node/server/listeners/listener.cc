@@ -1,5 +1,7 @@
-#include "node/rpc/listener.h"
+#include "node/server/listeners/listener.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
@@ -10,11 +12,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/limits.h"
-#include "node/grpc_compat/channelz_counts.h"
-#include "node/grpc_compat/oversize_watch.h"
-#include "node/grpc_compat/reset_watch.h"
-#include "node/rpc/channel_settings.h"
 #include "node/server/listeners/connection_limits.h"
 #include "platform/net/tcp_connections.h"
 #include "platform/os/thread_name.h"
@@ -30,16 +27,22 @@ constexpr char kNodeIsFull[] =
     "this node has as many connections as its limit of open files allows: use another node, or close some";
 constexpr char kHostIsFull[] =
     "this node has as many connections of your host as limits.connections_per_host allows: close some";
-constexpr char kCancelsTooMuch[] = "has cancelled too many calls in a second";
-constexpr char kSendsTooMuch[] = "sends a message that is far too long";
 constexpr ProbationRules kProbationRules{.length = std::chrono::milliseconds(kProbationMs),
                                          .pause = std::chrono::milliseconds(kProbationPauseMs),
                                          .long_pause = std::chrono::milliseconds(kProbationLongPauseMs),
                                          .waiting_max = kProbationWaitingMax};
 
 // As poll() takes it.
-int MillisecondsUntil(MonotonicTime then, MonotonicTime now) {
-  return static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(std::max(then, now) - now).count());
+int MillisecondsUntil(std::optional<MonotonicTime> then, MonotonicTime now) {
+  if (!then.has_value()) return -1;
+  return static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(std::max(*then, now) - now).count());
+}
+
+void ConfigureConnection(int socket) {
+  const int on = 1;
+  setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  const int timeout_ms = kUnansweredMaxMs;
+  setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof(timeout_ms));
 }
 
 }  // namespace
@@ -50,19 +53,17 @@ int HandshakesPerSecond(double cores) {
 }
 
 ListenerLimits LimitsForClients(int descriptor_bound, int per_host, bool encrypted) {
-  return {descriptor_bound, per_host, encrypted ? HandshakesPerSecond(UsableCores()) : 0, kClientFrameBytesMax,
-          encrypted};
+  return {descriptor_bound, per_host, encrypted ? HandshakesPerSecond(UsableCores()) : 0, encrypted};
 }
 
 ListenerLimits LimitsForPeers(int descriptor_bound, bool encrypted) {
-  return {.descriptor_bound = descriptor_bound, .message_bytes = kPeerFrameBytesMax, .encrypted = encrypted};
+  return {.descriptor_bound = descriptor_bound, .encrypted = encrypted};
 }
 
 Listener::Listener(BoundAddress bound, const ListenerLimits& limits, const Clock& clock, Tracer& tracer,
                    std::function<void(absl::Status)> on_broken)
     : address_(std::move(bound.address)),
       descriptor_bound_(limits.descriptor_bound),
-      message_bytes_(limits.message_bytes),
       clock_(clock),
       tracer_(tracer),
       on_broken_(std::move(on_broken)),
@@ -72,9 +73,8 @@ Listener::Listener(BoundAddress bound, const ListenerLimits& limits, const Clock
       pace_(limits.per_second, kHandshakesAtOnce),
       probation_(kProbationRules) {}
 
-absl::Status Listener::Start(std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor) {
-  acceptor_ = std::move(acceptor);
-  calls_ = CountsOfNewestServer();
+absl::Status Listener::Start(std::unique_ptr<PortProtocol> protocol) {
+  protocol_ = std::move(protocol);
   end_ = FileDescriptor(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   if (!end_.valid()) return ListenFailure(address_, errno);
   for (const FileDescriptor& socket : sockets_) {
@@ -98,20 +98,15 @@ void Listener::Run() {
   NameThisThread("henge-accept");
   std::vector<pollfd> waited = {{end_.get(), POLLIN, 0}};
   for (const FileDescriptor& socket : sockets_) waited.push_back({socket.get(), POLLIN, 0});
-  ResetWatch resets(*calls_, clock_, kUnfinishedCallsPerSecond);
-  const auto bytes = [this](int64_t least) { return BytesReceived(descriptor_max_, least); };
-  OversizeWatch oversize(*calls_, bytes, clock_, {kBytesWithoutMessageMax, message_bytes_});
   while (true) {
-    // Good clients can cancel many calls for a moment: their deadlines pass together when the node stalls.
-    Cut(resets.Look(), kCancelsTooMuch, Probation::Begins::kIfRepeated);
-    Cut(oversize.Look(), kSendsTooMuch, Probation::Begins::kAtOnce);
+    for (const Misuse& misuse : protocol_->FindMisuse()) Cut(misuse);
     const MonotonicTime now = clock_.Now();
     const bool accepts = refused_.count() < RefusedConnections::kCountMax && now >= accepts_from_;
     const bool rests = accepts && refused_.count() == 0 && waiting_.empty() && probation_.empty();
-    const int wait_ms = rests ? MillisecondsUntil(resets.next_look(), now) : kTickMs;
+    const int wait_ms = rests ? MillisecondsUntil(protocol_->next_look(), now) : kTickMs;
     const int ready = poll(waited.data(), accepts ? waited.size() : 1, wait_ms);
     if (ready > 0 && waited[0].revents != 0) return;
-    if (refused_.count() > 0) refused_.Serve(clock_.Now());
+    if (refused_.count() > 0) refused_.Serve(*protocol_, clock_.Now());
     for (size_t i = 1; accepts && ready > 0 && i < waited.size(); ++i) {
       if (waited[i].revents != 0 && !Accept(waited[i].fd)) return;
     }
@@ -127,7 +122,7 @@ bool Listener::Accept(int socket) {
   if (!connection.valid()) return AcceptFailed(errno);
   const MonotonicTime now = clock_.Now();
   if (connection.get() >= descriptor_bound_) {
-    refused_.Add(std::move(connection), kNodeIsFull, now);
+    refused_.Add(*protocol_, std::move(connection), kNodeIsFull, now);
     NoteRefusal(
         "clients have too many connections open: close some, or raise the hard limit of open files (ulimit -Hn, "
         "LimitNOFILE) and start the node again",
@@ -137,7 +132,8 @@ bool Listener::Accept(int socket) {
   const std::string host = ClientHost(client);
   if (!count_.Add(connection.get(), host, now)) {
     // While all places are taken the port rests. One host must not bring that about for the others.
-    if (refused_.count() < RefusedConnections::kCountMax / 2) refused_.Add(std::move(connection), kHostIsFull, now);
+    if (refused_.count() < RefusedConnections::kCountMax / 2)
+      refused_.Add(*protocol_, std::move(connection), kHostIsFull, now);
     NoteRefusal(absl::StrCat(host, " has too many connections open: close some, or raise limits.connections_per_host"),
                 now);
     return true;
@@ -165,11 +161,8 @@ void Listener::HandOver() {
     if (next.HasLeft()) continue;
     pace_.Take(clock_.Now());
     ConfigureConnection(next.connection.get());
-    grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters accepted;
-    accepted.listener_fd = next.socket;
-    accepted.fd = next.connection.Release();
-    descriptor_max_ = std::max(descriptor_max_, accepted.fd);
-    acceptor_->HandleNewConnection(&accepted);
+    descriptor_max_ = std::max(descriptor_max_, next.connection.get());
+    protocol_->Take(std::move(next));
   }
 }
 
@@ -183,12 +176,12 @@ void Listener::NoteRefusal(const std::string& why, MonotonicTime now) {
                  {"why", why}});
 }
 
-void Listener::Cut(const std::set<TcpEnds>& connections, const char* misuse, Probation::Begins begins) {
-  for (const std::string& host : CutConnections(connections, descriptor_max_)) {
+void Listener::Cut(const Misuse& misuse) {
+  for (const std::string& host : CutConnections(misuse.connections, descriptor_max_)) {
     const MonotonicTime now = clock_.Now();
-    probation_.NoteMisuse(host, begins, now);
+    probation_.NoteMisuse(host, misuse.begins, now);
     ++figures_.cut;
-    const std::string why = absl::StrCat("a client at ", host, " ", misuse);
+    const std::string why = absl::StrCat("a client at ", host, " ", misuse.what);
     if (said_.MaySay(why, now))
       tracer_.Event(Severity::kWarning, "ConnectionCut", {{"address", address_}, {"why", why}});
   }

@@ -24,10 +24,6 @@
 #include "platform/net/tcp_connections.h"
 #include "platform/tls/authorities.h"
 
-namespace grpc {
-class AuthContext;
-}
-
 namespace henge {
 
 class CertificateWatch {
@@ -41,7 +37,8 @@ class CertificateWatch {
   // Replaces the authorities.
   void Trust(const std::string& bundle);
 
-  // Watches the connection to `remote`, as gRPC names it, from now on. `chain` is what ChainOf() returns for it.
+  // Watches the connection to `remote`, as EndOfUri() reads it, from now on. `chain` is its PEM certificate with
+  // the intermediates.
   // UNAVAILABLE if the certificate doesn't count any more: the connection is cut within a second, and the next one may
   // have another.
   absl::Status Check(const std::string& remote, const std::string& chain);
@@ -83,9 +80,5 @@ class CertificateWatch {
 
   std::thread thread_;  // last: it uses all of the above
 };
-
-// The PEM certificate that the other side has shown, then its intermediates. Empty if it has shown none; `about` may be
-// null.
-std::string ChainOf(const grpc::AuthContext* about);
 
 }  // namespace henge

@@ -1,0 +1,50 @@
+// Hands the requests that one read from a connection has brought to their shards, with one wake-up for each shard.
+//
+// A value of the thread that reads the connection. `Call` has a member `pass`, and what its front end needs to answer.
+#pragma once
+
+#include <cstddef>
+#include <utility>
+#include <vector>
+
+#include "core/model/ring/slot.h"
+#include "node/shards/node.h"
+
+namespace henge {
+
+template <class Call>
+class ShardBatch {
+ public:
+  // `expected` is about the number of calls that will be added.
+  ShardBatch(Node& node, size_t expected)
+      : node_(node), expected_(expected), by_shard_(static_cast<size_t>(node.shard_count())) {}
+
+  // Returns the shard that will serve it.
+  int Add(Call&& call) {
+    const int shard = node_.ShardOfPartition(PartitionOf(call.pass.request().key));
+    std::vector<Call>& calls = by_shard_[static_cast<size_t>(shard)];
+    if (calls.empty()) calls.reserve(expected_);
+    calls.push_back(std::move(call));
+    return shard;
+  }
+
+  // Runs a copy of `serve(shard, calls)` on the loop of each shard that has calls, in the order in which they were
+  // added. The batch is empty afterwards. A loop may run inside this call, so the caller must hold no lock.
+  template <class Serve>
+  void HandOver(const Serve& serve) {
+    for (int shard = 0; shard < node_.shard_count(); ++shard) {
+      std::vector<Call> calls = std::exchange(by_shard_[static_cast<size_t>(shard)], {});
+      const size_t count = calls.size();
+      if (count == 0) continue;
+      node_.executor(shard).PostAndHelp(
+          count, [serve, shard, calls = std::move(calls)]() mutable { serve(shard, std::move(calls)); });
+    }
+  }
+
+ private:
+  Node& node_;
+  const size_t expected_;
+  std::vector<std::vector<Call>> by_shard_;
+};
+
+}  // namespace henge

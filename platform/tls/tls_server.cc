@@ -1,0 +1,152 @@
+#include "platform/tls/tls_server.h"
+
+#include <openssl/ssl.h>
+
+#include <array>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "platform/tls/openssl_ptr.h"
+
+namespace henge {
+namespace {
+
+constexpr size_t kTlsRecordBytes = size_t{16} << 10;
+
+std::string TakeAllOf(BIO* bio) {
+  std::string bytes(BIO_ctrl_pending(bio), '\0');
+  size_t got = 0;
+  if (bytes.empty() || BIO_read_ex(bio, bytes.data(), bytes.size(), &got) != 1) return "";
+  bytes.resize(got);
+  return bytes;
+}
+
+absl::Status Unusable(const char* what) {
+  return absl::InvalidArgumentError(absl::StrCat("OpenSSL can't use the ", what, ": ", OpensslError()));
+}
+
+absl::Status UseIdentity(SSL_CTX* context, const TlsTexts& texts) {
+  const BioPtr chain = BioOver(texts.certificate);
+  const X509Ptr own = NextCertificate(chain);
+  if (own == nullptr || SSL_CTX_use_certificate(context, own.get()) != 1) return Unusable("certificate");
+  while (const X509Ptr intermediate = NextCertificate(chain)) {
+    if (SSL_CTX_add1_chain_cert(context, intermediate.get()) != 1) return Unusable("certificate's chain");
+  }
+  ERR_clear_error();  // the end of the chain
+  // Without a callback OpenSSL would ask the terminal for the password of an encrypted key.
+  const auto no_password = [](char*, int, int, void*) { return -1; };
+  const KeyPtr key(PEM_read_bio_PrivateKey(BioOver(texts.key).get(), nullptr, no_password, nullptr));
+  if (key == nullptr || SSL_CTX_use_PrivateKey(context, key.get()) != 1 || SSL_CTX_check_private_key(context) != 1) {
+    return Unusable("key");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TrustClientsOf(SSL_CTX* context, const std::string& authorities, ClientCertificate certificate) {
+  const BioPtr bundle = BioOver(authorities);
+  int count = 0;
+  for (; const X509Ptr authority = NextCertificate(bundle); ++count) {
+    if (X509_STORE_add_cert(SSL_CTX_get_cert_store(context), authority.get()) != 1) return Unusable("authorities");
+  }
+  if (count == 0) return Unusable("authorities");
+  ERR_clear_error();  // the end of the bundle
+  const int required = certificate == ClientCertificate::kRequired ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER | required, nullptr);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status TlsSession::Receive(std::string_view bytes, std::string* plain) {
+  ERR_clear_error();
+  size_t count = 0;
+  if (!bytes.empty() && BIO_write_ex(SSL_get_rbio(ssl_.get()), bytes.data(), bytes.size(), &count) != 1) {
+    return absl::ResourceExhaustedError(absl::StrCat("OpenSSL can't take further bytes: ", OpensslError()));
+  }
+  std::array<char, kTlsRecordBytes> record;
+  while (SSL_read_ex(ssl_.get(), record.data(), record.size(), &count) == 1) plain->append(record.data(), count);
+  switch (SSL_get_error(ssl_.get(), 0)) {
+    case SSL_ERROR_WANT_READ:
+      return absl::OkStatus();
+    case SSL_ERROR_ZERO_RETURN:
+      return absl::CancelledError("the client has closed its TLS session");
+    default:
+      return absl::UnauthenticatedError(absl::StrCat("TLS has failed: ", OpensslError(),
+                                                     ". Check that the client speaks TLS 1.3, and its certificate"));
+  }
+}
+
+absl::Status TlsSession::Send(std::string_view plain) {
+  if (!established()) return absl::FailedPreconditionError("the TLS handshake is not over");
+  ERR_clear_error();
+  size_t count = 0;
+  if (plain.empty() || SSL_write_ex(ssl_.get(), plain.data(), plain.size(), &count) == 1) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat("TLS has failed: ", OpensslError()));
+}
+
+void TlsSession::Close() {
+  if (established()) SSL_shutdown(ssl_.get());
+  ERR_clear_error();
+}
+
+std::string TlsSession::TakeOutput() { return TakeAllOf(SSL_get_wbio(ssl_.get())); }
+
+bool TlsSession::established() const { return SSL_is_init_finished(ssl_.get()) == 1; }
+
+std::string TlsSession::ClientName() const {
+  const X509* shown = established() ? SSL_get0_peer_certificate(ssl_.get()) : nullptr;
+  if (shown == nullptr) return "";
+  const X509_NAME* subject = X509_get_subject_name(shown);
+  const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+  if (at < 0) return "";
+  unsigned char* text = nullptr;
+  const int size = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+  if (size < 0) return "";
+  // With its length: "admin\0x" is not "admin".
+  std::string name(reinterpret_cast<const char*>(text), static_cast<size_t>(size));
+  OPENSSL_free(text);
+  return name;
+}
+
+std::string TlsSession::ClientChain() const {
+  const X509* shown = established() ? SSL_get0_peer_certificate(ssl_.get()) : nullptr;
+  if (shown == nullptr) return "";
+  const BioPtr pem(BIO_new(BIO_s_mem()));
+  PEM_write_bio_X509(pem.get(), shown);
+  const STACK_OF(X509)* intermediates = SSL_get_peer_cert_chain(ssl_.get());
+  for (int i = 0; i < sk_X509_num(intermediates); ++i) PEM_write_bio_X509(pem.get(), sk_X509_value(intermediates, i));
+  return TakeAllOf(pem.get());
+}
+
+absl::Status TlsServer::Use(const TlsTexts& texts) {
+  ERR_clear_error();
+  std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
+  if (context == nullptr || SSL_CTX_set_min_proto_version(context.get(), TLS1_3_VERSION) != 1) {
+    return absl::InternalError(absl::StrCat("OpenSSL can't serve TLS 1.3: ", OpensslError()));
+  }
+  SSL_CTX_set_num_tickets(context.get(), 0);
+  // Thousands of connections may be idle.
+  SSL_CTX_set_mode(context.get(), SSL_MODE_RELEASE_BUFFERS);
+  HENGE_RETURN_IF_ERROR(UseIdentity(context.get(), texts));
+  if (!texts.authorities.empty()) HENGE_RETURN_IF_ERROR(TrustClientsOf(context.get(), texts.authorities, certificate_));
+  const std::lock_guard lock(mutex_);
+  context_.swap(context);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<TlsSession> TlsServer::Accept() const {
+  const std::lock_guard lock(mutex_);
+  if (context_ == nullptr) return absl::FailedPreconditionError("this port has no certificate yet");
+  TlsSession::SslPtr ssl(SSL_new(context_.get()), SSL_free);
+  BioPtr input(BIO_new(BIO_s_mem()));
+  BioPtr output(BIO_new(BIO_s_mem()));
+  if (ssl == nullptr || input == nullptr || output == nullptr) {
+    return absl::ResourceExhaustedError(absl::StrCat("OpenSSL can't begin a session: ", OpensslError()));
+  }
+  SSL_set_bio(ssl.get(), input.release(), output.release());
+  SSL_set_accept_state(ssl.get());
+  return TlsSession(std::move(ssl));
+}
+
+}  // namespace henge
