@@ -4,8 +4,12 @@ project(henge VERSION 0.3.0 LANGUAGES CXX)
 # One target per folder; binaries land in build/bin. scripts/setup installs what is looked up here.
 include(cmake/HengeOptions.cmake)
 include(cmake/HengeDependencies.cmake)
+include(cmake/HengeInternals.cmake)
 include(cmake/HengePrecompiled.cmake)
 include(cmake/HengeTargets.cmake)
+
+configure_file(cmake/build_choices.h.in generated/build_choices.h)
+include_directories(${CMAKE_BINARY_DIR}/generated)
 
 enable_testing()
 

@@ -2,6 +2,7 @@
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
@@ -38,8 +39,11 @@ if(HENGE_MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
 
-add_compile_options(-Wall -Wextra -Wpedantic -Werror -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough
+add_compile_options(-Wall -Wextra -Wpedantic -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough
                     -fno-omit-frame-pointer -fstack-protector-strong)
+# A newer compiler has new warnings, which must not keep a user from building. So only our own checks turn this on.
+option(HENGE_WERROR "treat warnings as errors" OFF)
+set(CMAKE_COMPILE_WARNING_AS_ERROR ${HENGE_WERROR})
 # Otherwise position-independent code inlines no function that another library could replace at run time.
 add_compile_options(-fno-semantic-interposition)
 # GCC 12 reports these inside the standard library and inlined Abseil for correct code.

@@ -9,8 +9,12 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
+#include "build_choices.h"
 
 namespace henge {
+
+#if HENGE_CHANNELZ_WATCH
+
 namespace {
 
 // Takes over a text of channelz. No text, as for a connection that has ended, gives an empty object.
@@ -79,5 +83,11 @@ std::unique_ptr<CallCounts> CountsOfNewestServer() {
     if (page["server"].empty() || page.contains("end")) return std::make_unique<ChannelzCounts>(id);
   }
 }
+
+#else
+
+std::unique_ptr<CallCounts> CountsOfNewestServer() { return nullptr; }
+
+#endif
 
 }  // namespace henge

@@ -10,7 +10,8 @@
 
 namespace henge {
 
-// The counts of the server that this process has built last. They are 0 once it is destroyed. Any thread.
+// The counts of the server that this process has built last. They are 0 once it is destroyed. Null with a
+// version of gRPC that cmake/HengeInternals.cmake doesn't list. Any thread.
 std::unique_ptr<CallCounts> CountsOfNewestServer();
 
 }  // namespace henge

@@ -9,7 +9,12 @@
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/security/credentials.h>
 
+#include "build_choices.h"
+
 namespace henge {
+
+#if HENGE_PARKED_POLLER
+
 namespace {
 
 // gRPC takes half of the cores, but never less than two threads.
@@ -65,5 +70,14 @@ PollerLimit::PollerLimit() {
 PollerLimit::~PollerLimit() {
   if (parking_ != nullptr) parking_->Release();
 }
+
+#else
+
+class PollerLimit::Parking {};
+
+PollerLimit::PollerLimit() = default;
+PollerLimit::~PollerLimit() = default;
+
+#endif
 
 }  // namespace henge

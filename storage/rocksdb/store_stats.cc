@@ -1,6 +1,10 @@
 // Figures for operators. No code may depend on them, because they depend on when the background jobs ran.
 #include <rocksdb/cache.h>
 #include <rocksdb/db.h>
+#include <rocksdb/version.h>
+#if ROCKSDB_MAJOR >= 8
+#include <rocksdb/advanced_cache.h>
+#endif
 
 #include "storage/rocksdb/database/background_work.h"
 #include "storage/rocksdb/database/space_reclaimer.h"

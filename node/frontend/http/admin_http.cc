@@ -84,13 +84,16 @@ class Question {
 // beyond the limit waits in the system's queue.
 class FewConnections final : public httplib::TaskQueue {
  public:
-  void enqueue(std::function<void()> serve) override {
+  // void, or in later versions of the library whether the connection was taken.
+  using Taken = decltype(std::declval<httplib::TaskQueue>().enqueue({}));
+
+  Taken enqueue(std::function<void()> serve) override {
     {
       std::unique_lock lock(mutex_);
       closed_.wait(lock, [this] { return open_ < kConnectionsMax; });
       ++open_;
     }
-    threads_.enqueue([this, serve = std::move(serve)] {
+    return threads_.enqueue([this, serve = std::move(serve)] {
       serve();
       std::lock_guard lock(mutex_);
       --open_;
@@ -211,7 +214,10 @@ absl::Status AdminHttp::Impl::Start(const std::string& address) {
 void AdminHttp::Impl::Listen(int port) {
   while (!ending_) {
     server_.listen_after_bind();
-    while (!ending_ && !server_.bind_to_port(host_, port)) std::this_thread::sleep_for(kBindAgain);
+    // After a failure, later versions of the library bind no port until stop().
+    for (server_.stop(); !ending_ && !server_.bind_to_port(host_, port); server_.stop()) {
+      std::this_thread::sleep_for(kBindAgain);
+    }
   }
   ended_ = true;
 }

@@ -20,6 +20,13 @@ using SteadyClock = std::chrono::steady_clock;
 
 constexpr auto kRequestTime = std::chrono::seconds(3);
 constexpr auto kAnswerTime = std::chrono::seconds(10);
+
+}  // namespace
+
+#if HENGE_GUARDED_HTTP
+
+namespace {
+
 // A browser may send many cookies of other servers on this machine.
 constexpr size_t kRequestBytesMax = size_t{64} << 10;
 
@@ -103,7 +110,18 @@ class GuardedServer::Connection final : public httplib::Stream {
 bool GuardedServer::process_and_close_socket(socket_t fd) {
   Connection connection(*this, fd);
   bool closed = false;
+#if HENGE_HTTPLIB_TAKES_ADDRESSES
+  std::string remote_ip;
+  std::string local_ip;
+  int remote_port = 0;
+  int local_port = 0;
+  connection.get_remote_ip_and_port(remote_ip, remote_port);
+  connection.get_local_ip_and_port(local_ip, local_port);
+  const bool answered = process_request(connection, remote_ip, remote_port, local_ip, local_port,
+                                        /*close_connection=*/true, closed, Defuse);
+#else
   const bool answered = process_request(connection, /*close_connection=*/true, closed, Defuse);
+#endif
   shutdown(fd, SHUT_RDWR);
   close(fd);
   return answered;
@@ -134,5 +152,16 @@ void GuardedServer::EndWaits() {
   ended_ = true;
   for (int fd : waiting_) shutdown(fd, SHUT_RDWR);
 }
+
+#else
+
+GuardedServer::GuardedServer(size_t /*waiting_max*/) {
+  set_read_timeout(kRequestTime);
+  set_write_timeout(kAnswerTime);
+  set_keep_alive_timeout(kRequestTime.count());
+  set_keep_alive_max_count(1);
+}
+
+#endif
 
 }  // namespace henge

@@ -13,7 +13,11 @@
 #include <deque>
 #include <mutex>
 
+#include "build_choices.h"
+
 namespace henge {
+
+#if HENGE_GUARDED_HTTP
 
 class GuardedServer final : public httplib::Server {
  public:
@@ -36,5 +40,16 @@ class GuardedServer final : public httplib::Server {
   std::deque<int> waiting_;  // connections that keep a thread waiting, the longest wait first
   bool ended_ = false;
 };
+
+#else
+
+// For a version of the library that cmake/HengeInternals.cmake doesn't list: only its own timeouts.
+class GuardedServer final : public httplib::Server {
+ public:
+  explicit GuardedServer(size_t waiting_max);
+  void EndWaits() {}
+};
+
+#endif
 
 }  // namespace henge

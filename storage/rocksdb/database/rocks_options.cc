@@ -241,6 +241,8 @@ rocksdb::Options CommonOptions(rocksdb::Env* env) {
   options.stats_persist_period_sec = 0;
   options.max_file_opening_threads = 1;
   options.max_subcompactions = 1;
+  // On by default from RocksDB 8.4. CompactionRoom and SetCompression() count on levels that fill from the top.
+  options.level_compaction_dynamic_level_bytes = false;
   options.wal_recovery_mode = rocksdb::WALRecoveryMode::kTolerateCorruptedTailRecords;
   return options;
 }

@@ -6,6 +6,7 @@
 #include <rocksdb/metadata.h>
 #include <rocksdb/options.h>
 
+#include <rocksdb/version.h>
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -247,7 +248,11 @@ absl::Status SpaceReclaimer::Compact(rocksdb::ColumnFamilyHandle* family, const 
   // RocksDB leaves the new files of a cancelled compaction, and looks for such files only every six hours. It also
   // looks when deletions are allowed again.
   if (base_->db->DisableFileDeletions().ok()) {
+#if ROCKSDB_MAJOR >= 9
+    status.Update(CompactionStatus(base_->db->EnableFileDeletions()));
+#else
     status.Update(CompactionStatus(base_->db->EnableFileDeletions(/*force=*/false)));
+#endif
   }
   // After a failure RocksDB doesn't begin the compactions that had to wait, until something else changes.
   status.Update(CompactionStatus(base_->db->EnableAutoCompaction({family})));

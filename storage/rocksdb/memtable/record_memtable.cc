@@ -9,11 +9,15 @@
 #include <new>
 #include <string>
 
+#include "build_choices.h"
 #include "core/base/byte_codec.h"
 #include "core/base/limits.h"
 #include "storage/rocksdb/memtable/bucketed_skip_list.h"
 
 namespace henge {
+
+#if HENGE_OWN_MEMTABLE
+
 namespace {
 
 using rocksdb::MemTableRep;
@@ -168,5 +172,13 @@ std::shared_ptr<rocksdb::MemTableRepFactory> MakeRecordMemtables(size_t write_bu
   const size_t buckets = std::max<size_t>(1, write_buffer_bytes / kShareOfBuckets / BucketedSkipList::kBucketBytes);
   return std::make_shared<RecordMemtables>(std::countr_zero(std::bit_floor(buckets)));
 }
+
+#else
+
+std::shared_ptr<rocksdb::MemTableRepFactory> MakeRecordMemtables(size_t) {
+  return std::make_shared<rocksdb::SkipListFactory>();
+}
+
+#endif
 
 }  // namespace henge

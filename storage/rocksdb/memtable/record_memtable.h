@@ -14,7 +14,8 @@ class MemTableRepFactory;
 namespace henge {
 
 // For a column family of storage keys (key_format.h), in the order of their bytes, with one writer at a time. Each
-// memtable spends at most a sixteenth of `write_buffer_bytes` on its buckets.
+// memtable spends at most a sixteenth of `write_buffer_bytes` on its buckets. With a version of RocksDB that
+// cmake/HengeInternals.cmake doesn't list, the memtables are RocksDB's own.
 std::shared_ptr<rocksdb::MemTableRepFactory> MakeRecordMemtables(size_t write_buffer_bytes);
 
 }  // namespace henge

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
+#include "build_choices.h"
 #include "node/server/listeners/connection_limits.h"
 #include "tests/integration/harness/henged_cluster.h"
 #include "tests/support/free_address.h"
@@ -51,6 +52,7 @@ class HengedCut : public testing::Test {
 };
 
 TEST_F(HengedCut, AClientThatCancelsIsCutAndOtherClientsOfItsHostAreServed) {
+  if (!HENGE_CHANNELZ_WATCH) GTEST_SKIP() << "this build leaves that to the library (cmake/HengeInternals.cmake)";
   RawClient early(henged_.client_address());
   ASSERT_TRUE(early.Put("k", "v").ok());
   ASSERT_TRUE(IsCutWhileItCancels(henged_.client_address(), "/henge.v1.Kv/Session"));
@@ -69,6 +71,7 @@ TEST_F(HengedCut, ThePortOfTheMembersCutsToo) {
 }
 
 TEST_F(HengedCut, AMessageThatIsFarTooLongIsCutButManyShorterOnesAreNot) {
+  if (!HENGE_CHANNELZ_WATCH) GTEST_SKIP() << "this build leaves that to the library (cmake/HengeInternals.cmake)";
   RawClient client(henged_.client_address());
   const std::string large(1'000'000, 'x');
   for (int i = 0; i < 100; ++i) ASSERT_TRUE(client.Put(absl::StrCat("k", i), large).ok()) << i;

@@ -13,6 +13,7 @@
 #include <thread>
 #include <vector>
 
+#include "build_choices.h"
 #include "core/model/ring/ring.h"
 #include "platform/net/host_port.h"
 #include "platform/os/file_descriptor.h"
@@ -168,6 +169,7 @@ FileDescriptor ConnectTo(const AdminHttp& http) {
 }
 
 TEST(AdminHttpTest, SlowClientsKeepNobodyOut) {
+  if (!HENGE_GUARDED_HTTP) GTEST_SKIP() << "this build leaves that to the library (cmake/HengeInternals.cmake)";
   constexpr int kSlow = 16;
   const std::unique_ptr<AdminHttp> http = StartOrDie();
   std::vector<FileDescriptor> slow;
