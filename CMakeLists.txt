@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(henge VERSION 0.3.0 LANGUAGES CXX)
 
-# One target per folder; binaries land in build/bin. scripts/setup installs what is looked up here.
+# Binaries land in build/bin. scripts/setup installs what is looked up here.
 include(cmake/HengeOptions.cmake)
 include(cmake/HengeDependencies.cmake)
 include(cmake/HengeInternals.cmake)
@@ -25,5 +25,8 @@ add_subdirectory(node)
 add_subdirectory(client)
 add_subdirectory(tools)
 add_subdirectory(tests)
+
+# What users run, and what scripts/build builds by default.
+add_custom_target(programs DEPENDS henged henge)
 
 include(cmake/HengeInstall.cmake OPTIONAL)

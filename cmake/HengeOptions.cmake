@@ -5,7 +5,8 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
-set(CMAKE_POSITION_INDEPENDENT_CODE ON)
+# For libraries and programs alike, so that they can share precompiled headers.
+add_compile_options(-fPIC)
 
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "" FORCE)
@@ -15,11 +16,16 @@ set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
 # Several sources form one translation unit: the compiler spends most of its time on headers and on templates that each
 # unit instantiates anew. Large units halve the CPU time of a clean build; smaller ones shorten the edit-compile cycle.
 set(CMAKE_UNITY_BUILD ON CACHE BOOL "compile several sources as one")
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 20 CACHE STRING "sources of one translation unit, at most")
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 40 CACHE STRING "sources of one translation unit, at most")
 if(CMAKE_UNITY_BUILD)
   # GCC assumes that an anonymous namespace is shared if it isn't in the main file of the unit.
   add_compile_options(-Wno-subobject-linkage)
 endif()
+
+# For code off the path of requests: settings, start-up, operators' commands. A third less for the compiler to do.
+set(HENGE_COLD_OPTIONS $<$<CONFIG:Release>:-O1>)
+# By default GCC collects its garbage from 128 MiB on, which takes a twentieth of its time and frees little.
+add_compile_options("$<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=786432>")
 
 set(HENGE_SANITIZER "" CACHE STRING "empty, address (with undefined) or thread")
 
@@ -52,6 +58,7 @@ add_compile_options(-Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-ove
 add_compile_definitions(_GLIBCXX_ASSERTIONS)
 if(HENGE_SANITIZER)
   add_compile_options(-Og)  # a third less for the compiler to do than with -O1
+  set(HENGE_COLD_OPTIONS "")
 endif()
 if(HENGE_SANITIZER STREQUAL "address")
   # AddressSanitizer also finds accesses through null. These four checks would take a quarter of the compiler's time.

@@ -1,27 +1,42 @@
 include(GoogleTest)
 
-# henge_library(NAME SOURCES ... DEPS ... [PRIVATE_DEPS ...] [PCH target]): one static library per folder.
+# Gives a target a precompiled header (henge_pch if none is named) and, if it is COLD, less optimisation.
+function(henge_compile_as name pch cold)
+  if(NOT pch)
+    set(pch henge_pch)
+  endif()
+  target_precompile_headers(${name} REUSE_FROM ${pch})
+  if(pch STREQUAL "henge_test_pch")
+    target_compile_options(${name} PRIVATE ${HENGE_TEST_OPTIONS})
+  elseif(cold)
+    target_compile_options(${name} PRIVATE ${HENGE_COLD_OPTIONS})
+  endif()
+endfunction()
+
+# henge_library(NAME [COLD] [PCH target] SOURCES ... DEPS ... [PRIVATE_DEPS ...]): a static library. COLD: no request
+# runs through it.
 function(henge_library name)
-  cmake_parse_arguments(ARG "" "PCH" "SOURCES;DEPS;PRIVATE_DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "COLD" "PCH" "SOURCES;DEPS;PRIVATE_DEPS" ${ARGN})
   if(NOT ARG_SOURCES)
     message(FATAL_ERROR "${name} has no sources")
   endif()
   add_library(${name} STATIC ${ARG_SOURCES})
   target_link_libraries(${name} PUBLIC ${ARG_DEPS} PRIVATE ${ARG_PRIVATE_DEPS})
-  if(NOT ARG_PCH)
-    set(ARG_PCH henge_pch)
-  endif()
-  target_precompile_headers(${name} REUSE_FROM ${ARG_PCH})
+  henge_compile_as(${name} "${ARG_PCH}" ${ARG_COLD})
+endfunction()
+
+# henge_program(NAME [COLD] [PCH target] SOURCES ... DEPS ...): a program with a main() of its own.
+function(henge_program name)
+  cmake_parse_arguments(ARG "COLD" "PCH" "SOURCES;DEPS" ${ARGN})
+  add_executable(${name} ${ARG_SOURCES})
+  target_link_libraries(${name} PRIVATE ${ARG_DEPS})
+  henge_compile_as(${name} "${ARG_PCH}" ${ARG_COLD})
 endfunction()
 
 # henge_test_library(NAME SOURCES ... DEPS ...): a library for several test binaries.
 function(henge_test_library name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
-  add_library(${name} STATIC ${ARG_SOURCES})
-  target_link_libraries(${name} PUBLIC ${ARG_DEPS} GTest::gmock)
-  set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
-  target_compile_options(${name} PRIVATE ${HENGE_TEST_OPTIONS})
-  target_precompile_headers(${name} REUSE_FROM henge_test_pch)
+  henge_library(${name} PCH henge_test_pch ${ARGN})
+  target_link_libraries(${name} PUBLIC GTest::gmock)
 endfunction()
 
 # The targets of the sanitizer builds. henge_tests: the unit and contract tests, without the programs that users run.
@@ -29,14 +44,16 @@ endfunction()
 add_custom_target(henge_tests)
 add_custom_target(henge_thread_tests)
 
-# henge_test(NAME SOURCES ... DEPS ... [LABELS ...] [TIMEOUT seconds]): one gtest binary, whose tests ctest knows. Each
-# test source has a namespace with the name of its file, so that several sources can be compiled as one.
+# henge_test(NAME [OPTIMIZED] SOURCES ... DEPS ... [LABELS ...] [TIMEOUT seconds]): one gtest binary, whose tests ctest
+# knows. OPTIMIZED: the tests themselves compute much. Each test source has a namespace with the name of its file, so
+# that several sources can be compiled as one.
 function(henge_test name)
-  cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;DEPS;LABELS" ${ARGN})
-  add_executable(${name} ${ARG_SOURCES})
-  target_link_libraries(${name} PRIVATE ${ARG_DEPS} GTest::gmock GTest::gtest_main)
-  target_compile_options(${name} PRIVATE ${HENGE_TEST_OPTIONS})
-  target_precompile_headers(${name} REUSE_FROM henge_test_pch)
+  cmake_parse_arguments(ARG "OPTIMIZED" "TIMEOUT" "SOURCES;DEPS;LABELS" ${ARGN})
+  set(pch henge_test_pch)
+  if(ARG_OPTIMIZED)
+    set(pch henge_pch)
+  endif()
+  henge_program(${name} COLD PCH ${pch} SOURCES ${ARG_SOURCES} DEPS ${ARG_DEPS} GTest::gmock GTest::gtest_main)
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 60)
   endif()

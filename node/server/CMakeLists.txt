@@ -1,7 +1,21 @@
-# Below the seams: gRPC threads, streams and locks, and the process around a node.
-file(GLOB NODE_GRPC_SOURCES CONFIGURE_DEPENDS ../grpc_compat/*.cc ../rpc/*.cc ../peer/*.cc ../frontend/grpc/*.cc
-     listeners/*.cc access/*.cc startup/*.cc health/*.cc process/*.cc)
-henge_library(henge_node_grpc PCH henge_grpc_pch SOURCES ${NODE_GRPC_SOURCES}
-  DEPS henge_node henge_node_backup henge_config henge_guide henge_http henge_tls henge_real henge_wire henge_proto_grpc henge_runtime gRPC::grpc++ Threads::Threads
-  PRIVATE_DEPS gRPC::grpc++_reflection nlohmann_json::nlohmann_json)
+# Below the seams: threads, sockets and locks around a node.
+
+# What every front end needs. It links no gRPC but that of henge_tls, which a front end without gRPC never calls.
+file(GLOB FRONTEND_SOURCES CONFIGURE_DEPENDS listeners/*.cc access/*.cc ../frontend/common/*.cc)
+henge_library(henge_frontend SOURCES ${FRONTEND_SOURCES} DEPS henge_node henge_process henge_tls Threads::Threads)
+
+# The gRPC streams of clients and peers: the path of every request.
+file(GLOB STREAM_SOURCES CONFIGURE_DEPENDS ../rpc/*.cc ../peer/*.cc ../frontend/grpc/client_*.cc
+     ../frontend/grpc/call_identity.cc)
+file(GLOB COMPAT_SOURCES CONFIGURE_DEPENDS ../grpc_compat/*.cc)
+henge_library(henge_node_streams PCH henge_grpc_pch SOURCES ${COMPAT_SOURCES} ${STREAM_SOURCES}
+  DEPS henge_frontend henge_wire henge_proto_grpc gRPC::grpc++ PRIVATE_DEPS nlohmann_json::nlohmann_json)
+
+# The calls of operators, and the process that puts all together.
+file(GLOB PROCESS_SOURCES CONFIGURE_DEPENDS ../frontend/grpc/*.cc startup/*.cc health/*.cc process/*.cc)
+list(REMOVE_ITEM PROCESS_SOURCES ${STREAM_SOURCES})
+henge_library(henge_node_grpc COLD PCH henge_grpc_pch SOURCES ${PROCESS_SOURCES}
+  DEPS henge_node_streams henge_node_backup henge_config henge_guide henge_http henge_real
+  PRIVATE_DEPS gRPC::grpc++_reflection)
+
 add_subdirectory(henged)

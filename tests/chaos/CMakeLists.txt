@@ -1,26 +1,26 @@
 # Faults under load: a cluster behind proxies, its clients, and the checks of what they saw.
-henge_test_library(henge_fault_run SOURCES chaos_load.cc convergence.cc fault_report.cc fault_run.cc final_reads.cc growth_script.cc load_history.cc
+henge_library(henge_fault_run COLD PCH henge_grpc_pch
+  SOURCES chaos_load.cc convergence.cc fault_report.cc fault_run.cc final_reads.cc growth_script.cc load_history.cc
           lost_disks.cc paced_load.cc second_recorder.cc topology_orders.cc
   DEPS henge_chaos henge_client henge_sim_world absl::str_format)
 henge_test(henged_fault_test SOURCES henged_fault_test.cc henged_update_fault_test.cc load_history_test.cc
   DEPS henge_fault_run LABELS chaos TIMEOUT 180)
-add_executable(henge-chaos henge_chaos_main.cc)
-target_link_libraries(henge-chaos PRIVATE henge_fault_run)
-add_executable(henge-upgrade henge_upgrade_main.cc)
-target_link_libraries(henge-upgrade PRIVATE henge_fault_run)
-add_executable(henge-reap henge_reap_main.cc)
-target_link_libraries(henge-reap PRIVATE henge_fault_run)
+henge_program(henge-chaos PCH henge_test_pch SOURCES henge_chaos_main.cc
+  DEPS henge_fault_run)
+henge_program(henge-upgrade PCH henge_test_pch SOURCES henge_upgrade_main.cc
+  DEPS henge_fault_run)
+henge_program(henge-reap PCH henge_test_pch SOURCES henge_reap_main.cc
+  DEPS henge_fault_run)
 
 # The loads of scripts/measure/overload.
-add_executable(henge-flood henge_flood_main.cc flood.cc)
-target_link_libraries(henge-flood PRIVATE henge_chaos henge_bench absl::str_format)
-add_executable(henge-crowd henge_crowd_main.cc)
-target_link_libraries(henge-crowd PRIVATE henge_chaos henge_client henge_process henge_model CLI11::CLI11 OpenSSL::SSL
-                      absl::str_format)
+henge_program(henge-flood COLD PCH henge_grpc_pch SOURCES henge_flood_main.cc flood.cc
+  DEPS henge_chaos henge_bench absl::str_format)
+henge_program(henge-crowd COLD PCH henge_cli_pch SOURCES henge_crowd_main.cc
+  DEPS henge_chaos henge_client henge_process henge_model CLI11::CLI11 OpenSSL::SSL absl::str_format)
 
 # Kill -9 of a writer on a real data directory, in a loop.
-add_executable(store_kill store_kill_main.cc store_kill_writer.cc)
-target_link_libraries(store_kill PRIVATE henge_storage henge_real)
+henge_program(store_kill COLD SOURCES store_kill_main.cc store_kill_writer.cc
+  DEPS henge_storage henge_real)
 add_test(NAME store_kill COMMAND store_kill --kills 500)
 add_test(NAME store_kill_catches_an_early_ack COMMAND store_kill --kills 60 --plant-early-ack)
 set_tests_properties(store_kill store_kill_catches_an_early_ack PROPERTIES LABELS chaos TIMEOUT 300)

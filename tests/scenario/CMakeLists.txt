@@ -1,4 +1,3 @@
 # Whole clusters in the simulator: clean seeds, and planted bugs that the checkers must find.
-file(GLOB SCENARIO_SOURCES CONFIGURE_DEPENDS *_test.cc)
-henge_test(scenario_test SOURCES ${SCENARIO_SOURCES} DEPS henge_sim_world Henge::allocator LABELS sim TIMEOUT 240)
-add_subdirectory(gossip)
+file(GLOB SCENARIO_SOURCES CONFIGURE_DEPENDS *_test.cc gossip/*_test.cc)
+henge_test(scenario_test SOURCES ${SCENARIO_SOURCES} DEPS henge_sim_world henge_gossip_sim Henge::allocator LABELS sim TIMEOUT 240)

@@ -3,13 +3,13 @@
 file(GLOB SIM_SEAMS CONFIGURE_DEPENDS seams/*.cc)
 file(GLOB SIM_SOURCES CONFIGURE_DEPENDS checkers/*.cc cluster/*.cc workloads/*.cc *.cc)
 list(FILTER SIM_SOURCES EXCLUDE REGEX "_main\\.cc$")
-henge_library(henge_sim_seams SOURCES ${SIM_SEAMS} DEPS henge_runtime henge_wire ${HENGE_ROCKSDB}
+henge_library(henge_sim_seams COLD SOURCES ${SIM_SEAMS} DEPS henge_runtime henge_wire ${HENGE_ROCKSDB}
   PRIVATE_DEPS PkgConfig::XXHASH)
-henge_library(henge_sim_world SOURCES ${SIM_SOURCES} DEPS henge_sim_seams henge_storage henge_node henge_node_backup
+henge_library(henge_sim_world COLD SOURCES ${SIM_SOURCES} DEPS henge_sim_seams henge_storage henge_node henge_node_backup
   PRIVATE_DEPS henge_client_decisions PkgConfig::XXHASH)
 
-add_executable(henge-sim henge_sim_main.cc)
-target_link_libraries(henge-sim PRIVATE henge_sim_world henge_process Henge::allocator)
+henge_program(henge-sim PCH henge_test_pch SOURCES henge_sim_main.cc
+  DEPS henge_sim_world henge_process Henge::allocator)
 add_subdirectory(gossip)
 add_subdirectory(entropy)
 add_subdirectory(growth)

@@ -1,6 +1,6 @@
 # henge_bench: load generators and reports, for any target. henge_bench_command: `henge bench`, which needs the SDK.
 # henge-etcd-bench: the same load on etcd.
-henge_library(henge_bench
+henge_library(henge_bench PCH henge_cli_pch
   SOURCES bench_flags.cc bench_report.cc bench_run.cc bench_time.cc closed_loop.cc histogram.cc key_distribution.cc
           open_loop.cc process_usage.cc recorder.cc run_bench_on.cc workload.cc
   DEPS henge_base absl::status absl::statusor absl::strings absl::str_format absl::int128 CLI11::CLI11
@@ -22,7 +22,8 @@ add_library(henge_etcd_proto STATIC ${gen}/tools/bench/etcd_kv.pb.cc ${gen}/tool
 target_include_directories(henge_etcd_proto SYSTEM PUBLIC ${gen})
 target_link_libraries(henge_etcd_proto PUBLIC gRPC::grpc++ protobuf::libprotobuf)
 target_compile_options(henge_etcd_proto PRIVATE -w)
+target_precompile_headers(henge_etcd_proto REUSE_FROM henge_grpc_pch)
 set_target_properties(henge_etcd_proto PROPERTIES UNITY_BUILD OFF)
 
-add_executable(henge-etcd-bench etcd_bench_main.cc etcd_target.cc)
-target_link_libraries(henge-etcd-bench PRIVATE henge_bench henge_etcd_proto absl::synchronization Henge::allocator)
+henge_program(henge-etcd-bench PCH henge_grpc_pch SOURCES etcd_bench_main.cc etcd_target.cc
+  DEPS henge_bench henge_etcd_proto absl::synchronization Henge::allocator)

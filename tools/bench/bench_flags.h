@@ -1,9 +1,8 @@
 // The command line of a benchmark, the same for every target.
 #pragma once
 
-#include <CLI/CLI.hpp>
-
 #include "tools/bench/bench_run.h"
+#include "tools/bench/command_line.h"
 
 namespace henge::bench {
 

@@ -1,5 +1,6 @@
 // henge-etcd-bench: the load of `henge bench` against an etcd cluster. scripts/measure/compare runs both.
 #include <unistd.h>
+#include <CLI/CLI.hpp>
 
 #include <iostream>
 

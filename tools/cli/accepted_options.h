@@ -4,9 +4,10 @@
 // a command ignores those, and says so. It refuses an option if going on without it could do harm, as with --dry-run.
 #pragma once
 
-#include <CLI/App.hpp>
 #include <string>
 #include <vector>
+
+#include "tools/bench/command_line.h"
 
 namespace henge::cli {
 

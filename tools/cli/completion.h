@@ -1,10 +1,10 @@
 // Shell completion, generated from the command line's own description, so that the two always agree.
 #pragma once
 
-#include <CLI/App.hpp>
-
 #include <string>
 #include <vector>
+
+#include "tools/bench/command_line.h"
 
 namespace henge::cli {
 

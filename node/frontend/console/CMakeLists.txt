@@ -8,5 +8,5 @@ add_custom_command(OUTPUT ${embedded}
   DEPENDS ${PAGE_FILES} ${CMAKE_SOURCE_DIR}/cmake/embed_page.cmake VERBATIM)
 # Compiled alone, so that a change of the page compiles nothing else.
 set_source_files_properties(${embedded} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-henge_library(henge_console SOURCES ${CONSOLE_SOURCES} ${embedded} DEPS henge_process absl::any_invocable absl::statusor
+henge_library(henge_console COLD SOURCES ${CONSOLE_SOURCES} ${embedded} DEPS henge_process absl::any_invocable absl::statusor
   PRIVATE_DEPS PkgConfig::HTTPLIB)

@@ -1,3 +1,3 @@
 # Measures the cost of anti-entropy by the number of differing records.
-add_executable(henge-entropy-sim entropy_cost_main.cc)
-target_link_libraries(henge-entropy-sim PRIVATE henge_sim_world)
+henge_program(henge-entropy-sim PCH henge_test_pch SOURCES entropy_cost_main.cc
+  DEPS henge_sim_world)

@@ -28,7 +28,7 @@ endforeach()
 
 # Each whole library must link with only what it declares. A reference to a folder above it then does not resolve.
 foreach(library henge_base henge_model henge_runtime henge_process henge_storage henge_coordinator henge_replica henge_membership
-        henge_wire henge_config henge_real henge_console henge_node henge_client_decisions henge_client henge_autoscale)
+        henge_wire henge_config henge_real henge_console henge_node henge_frontend henge_client_decisions henge_client henge_autoscale)
   add_executable(linktest_${library} link_main.cc)
   target_link_libraries(linktest_${library} PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,${library}>)
   henge_check(link_${library} 60 $<TARGET_FILE:linktest_${library}>)

@@ -1,5 +1,6 @@
 #include "tools/cli/autoscale/autoscale_command.h"
 
+#include <CLI/CLI.hpp>
 #include <chrono>
 #include <filesystem>
 #include <limits>

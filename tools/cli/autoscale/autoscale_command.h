@@ -1,9 +1,9 @@
 // henge cluster autoscale: adds and removes nodes by a policy.
 #pragma once
 
-#include <CLI/App.hpp>
 #include <string>
 
+#include "tools/bench/command_line.h"
 #include "tools/cli/common/context.h"
 
 namespace henge::cli {

@@ -2,8 +2,7 @@
 // action of the one that was named.
 #pragma once
 
-#include <CLI/App.hpp>
-
+#include "tools/bench/command_line.h"
 #include "tools/cli/common/context.h"
 
 namespace henge::cli {

@@ -1,9 +1,10 @@
 // Options whose value is a size as people write it (core/base/quantity.h): 64KiB, 1.5MB, or a number of bytes.
 #pragma once
 
-#include <CLI/App.hpp>
 #include <cstdint>
 #include <string>
+
+#include "tools/bench/command_line.h"
 
 namespace henge::cli {
 

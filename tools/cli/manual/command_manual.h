@@ -1,9 +1,9 @@
 // The manual page henge(1), from the same description of the command line as --help and completion.
 #pragma once
 
-#include <CLI/App.hpp>
-
 #include <string>
+
+#include "tools/bench/command_line.h"
 
 namespace henge::cli {
 

@@ -1,14 +1,13 @@
 // Splits a command line into words, as a shell does, and finds what may come next. Pure.
 #pragma once
 
-#include <CLI/App.hpp>
-
 #include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "tools/bench/command_line.h"
 
 namespace henge::cli {
 

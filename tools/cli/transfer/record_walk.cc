@@ -1,5 +1,6 @@
 #include "tools/cli/transfer/record_walk.h"
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 
 #include "absl/strings/escaping.h"

@@ -5,12 +5,12 @@
 // may come twice, but none is left out.
 #pragma once
 
-#include <CLI/App.hpp>
 #include <cstdint>
 #include <functional>
 #include <string>
 
 #include "absl/status/status.h"
+#include "tools/bench/command_line.h"
 #include "tools/cli/common/context.h"
 #include "tools/cli/output/progress.h"
 

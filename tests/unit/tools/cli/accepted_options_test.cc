@@ -1,6 +1,7 @@
 #include "tools/cli/accepted_options.h"
 
 #include <gtest/gtest.h>
+#include <CLI/CLI.hpp>
 
 #include <algorithm>
 #include <regex>

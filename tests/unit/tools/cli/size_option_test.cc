@@ -1,6 +1,7 @@
 #include "tools/cli/common/size_option.h"
 
 #include <gmock/gmock.h>
+#include <CLI/CLI.hpp>
 
 #include "tools/cli/common/commands.h"
 
