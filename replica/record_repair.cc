@@ -10,7 +10,7 @@ namespace henge {
 namespace {
 
 constexpr Duration kAnswerTime = std::chrono::seconds(5);
-constexpr Duration kPause = std::chrono::seconds(1);
+constexpr Duration kRepairPause = std::chrono::seconds(1);
 constexpr size_t kUnderWayMax = 64;
 constexpr size_t kFailedMax = 4096;
 
@@ -98,7 +98,7 @@ void RecordRepair::End(const RecordKey& key, const char* event, const absl::Stat
   under_way_.erase(key);
   if (!status.ok()) {
     if (not_before_.size() >= kFailedMax) not_before_.erase(not_before_.begin());
-    not_before_[key] = env_.clock.Now() + kPause;
+    not_before_[key] = env_.clock.Now() + kRepairPause;
   }
   env_.tracer.Event(Severity::kWarning, event,
                     {{"partition", uint64_t{key.partition.value()}},

@@ -12,7 +12,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr Duration kDecisionTime = seconds(3);
+constexpr Duration kChangeTimeout = seconds(3);
 constexpr Duration kReadingTimeMax = milliseconds(200);  // of an operator who looks at a plan
 constexpr Duration kSettleMax = seconds(300);
 constexpr Duration kReturnTime = seconds(10);
@@ -78,7 +78,7 @@ StateChange TopologyWorkload::ChangeOf(Order order, const std::string& name) {
 void TopologyWorkload::Tell(size_t at, Order order, const std::string& name) {
   SimNode& node = *place_.nodes[at];
   if (!node.running()) return;
-  node.ChangeState(ChangeOf(order, name), kDecisionTime,
+  node.ChangeState(ChangeOf(order, name), kChangeTimeout,
                    [this, at, order, name](const absl::StatusOr<StateVersion>& version) {
                      if (order == Order::kTurnBack) {
                        turned_back_ += version.ok() ? 1 : 0;
@@ -107,7 +107,7 @@ void TopologyWorkload::Commit(TopologyPlan plan) {
   const size_t at = AnyNode();
   SimNode& node = *place_.nodes[at];
   if (healed_ || !node.running()) return;
-  node.ChangeState(CommitPlan(std::move(plan), /*force=*/random_.OneIn(2)), kDecisionTime,
+  node.ChangeState(CommitPlan(std::move(plan), /*force=*/random_.OneIn(2)), kChangeTimeout,
                    [this, at](const absl::StatusOr<StateVersion>& version) {
                      committed_ += version.ok() ? 1 : 0;
                      if (!absl::IsAborted(version.status())) return;

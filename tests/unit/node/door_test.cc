@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "coordinator/scan/scan_coordinator.h"
 #include "core/model/ring/cluster_state.h"
 #include "core/model/ring/fence.h"
 #include "tests/unit/coordinator/fakes.h"
@@ -101,6 +102,25 @@ TEST_F(AccessTest, ARequestNeedsARole) {
   EXPECT_EQ(Ask("alice", {"look"}), absl::StatusCode::kOk) << "to be known is enough";
   EXPECT_EQ(Ask("mallory", {"look"}), absl::StatusCode::kPermissionDenied);
   EXPECT_EQ(Ask("", {"look"}), absl::StatusCode::kUnauthenticated);
+}
+
+// A front end can't make a pass, use one twice, or change its request.
+static_assert(!std::is_constructible_v<Pass<ClientRequest>, ClientRequest, MonotonicTime>);
+static_assert(!std::is_default_constructible_v<Pass<ClientRequest>>);
+static_assert(!std::is_copy_constructible_v<Pass<ClientRequest>>);
+static_assert(std::is_same_v<decltype(std::declval<Pass<ClientRequest>&>().request()), const ClientRequest&>);
+
+TEST_F(AccessTest, APassNeedsTheRoleOfItsOwnRequest) {
+  const AccessRulesPtr rules = *AccessRules::Make({{.name = "bob", .buckets = {{"carts", Role::kRead}}}});
+  const Visit bob = *door_.Enter({"stream", "127.0.0.1:1", "bob", rules->Named("bob")});
+  EXPECT_EQ(bob.Admit(ClientRequest{.bucket = "carts", .key = "k"})->request().key, "k");
+  EXPECT_TRUE(bob.Admit(ScanQuery{.bucket = "carts"}).ok());
+  for (ClientOp op : {ClientOp::kPut, ClientOp::kDelete, ClientOp::kTouch, ClientOp::kPersist}) {
+    EXPECT_TRUE(absl::IsPermissionDenied(bob.Admit(ClientRequest{.op = op, .bucket = "carts"}).status()));
+  }
+  EXPECT_TRUE(absl::IsPermissionDenied(bob.Admit(ClientRequest{.bucket = "orders"}).status()));
+  EXPECT_TRUE(absl::IsPermissionDenied(bob.Admit(ScanQuery{}).status()));
+  EXPECT_TRUE(absl::IsUnauthenticated(door_.Admit({}, ClientRequest{.bucket = "carts"}).status()));
 }
 
 TEST_F(AccessTest, ChangesAreAuditedWithoutRules) {
