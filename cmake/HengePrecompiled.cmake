@@ -38,7 +38,7 @@ henge_precompiled(henge_cli_pch DEPS ${HENGE_ABSL} CLI11::CLI11 nlohmann_json::n
 # no debug information either.
 if(HENGE_SANITIZER)
   # The product's code is looked at for undefined behaviour; the tests around it would take half of the compiler's time.
-  set(HENGE_TEST_OPTIONS -fno-sanitize=undefined)
+  set(HENGE_TEST_OPTIONS -O0 -fno-sanitize=undefined)
 else()
   set(HENGE_TEST_OPTIONS $<$<CONFIG:Release>:-O0> $<$<CONFIG:Release>:-g0>)
 endif()

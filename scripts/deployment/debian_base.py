@@ -1,4 +1,4 @@
-"""A minimal Debian 12 as a tar file: the base of images where no registry can be reached, and a clean place to install
+"""A minimal Debian as a tar file: the base of images where no registry can be reached, and a clean place to install
 packages. It is made once and kept in the user's cache."""
 
 import os
@@ -19,9 +19,9 @@ def _cache():
     return os.path.join(home, "henge")
 
 
-def tar_path():
+def tar_path(suite: str = SUITE) -> str:
     """The path of the tar file. Making it takes about half a minute."""
-    path = os.path.join(_cache(), f"{SUITE}.tar")
+    path = os.path.join(_cache(), f"{suite}.tar")
     if os.path.exists(path):
         return path
     install("debian")
@@ -32,7 +32,7 @@ def tar_path():
                # Merges /usr at first, not by the package usrmerge, which brings Perl.
                "--hook-dir=/usr/share/mmdebstrap/hooks/merged-usr",
                *(f"--dpkgopt=path-exclude={left_out}" for left_out in LEFT_OUT),
-               "--dpkgopt=path-include=/usr/share/doc/*/copyright", SUITE, partial]
+               "--dpkgopt=path-include=/usr/share/doc/*/copyright", suite, partial]
     try:
         made = subprocess.run(command, check=False, capture_output=True, text=True)
         if made.returncode != 0:

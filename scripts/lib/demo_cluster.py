@@ -146,7 +146,7 @@ Logs and data: {demo.cluster.folder}""")
 
 
 def run(once):
-    build = os.path.join(TOP, "build")
+    build = os.path.join(TOP, os.environ.get("BUILD_FOLDER", "build"))
     folder = tempfile.mkdtemp(prefix="henge-demo-")
     try:
         step("Starting three nodes")

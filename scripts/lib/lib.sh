@@ -21,15 +21,17 @@ build_folder() {
   esac
 }
 
-# configure_and_build PRESET [TARGET...]: builds the targets, or all if none is named.
+# configure_and_build PRESET [TARGET...]: builds the targets, or all if none is named. CMAKE_FLAGS are passed to cmake.
 configure_and_build() {
   local preset=$1 folder
   shift
   folder=$(build_folder "$preset")
-  [ -f "$folder/build.ninja" ] || cmake --preset "$preset" >"$folder.configure.log" 2>&1 || {
+  [[ -f $folder/build.ninja && -z ${CMAKE_FLAGS-} ]] ||
+    cmake --preset "$preset" ${CMAKE_FLAGS-} >"$folder.configure.log" 2>&1 || {
     cat "$folder.configure.log" >&2
     die "cmake could not configure; scripts/setup installs what the build needs"
   }
+  grep -s '^Henge: ' "$folder.configure.log" >&2 || true
   rm -f "$folder.configure.log"
   ninja -C "$folder" -j "$JOBS" ${NINJA_FLAGS-} "$@"
 }
@@ -64,8 +66,26 @@ stage_summary() {
 # failed_tests LOG: repeats the output of each failed test of a ctest log, so that it stands at the end.
 failed_tests() {
   awk '/^ *[0-9]+\/[0-9]+ Test +#|^ +Start +[0-9]+:|^[0-9]+% tests passed/ { shown = 0 }
-       /\*\*\*/ { shown = 120 }
+       /\*\*\*/ && !/\*\*\*Skipped/ { shown = 120 }
        shown-- > 0 { print "    " substr($0, 1, 300) }' "$1"
+}
+
+# test_progress: reads ctest's output, and prints a line for each quarter of the tests and for each failure.
+test_progress() {
+  local line quarters=1
+  while IFS= read -r line; do
+    [[ $line =~ ^\ *([0-9]+)/([0-9]+)\ Test\ +#[0-9]+:\ ([^ ]+) ]] || continue
+    [[ $line != *'***'* || $line = *'***Skipped'* ]] || echo "  failed: ${BASH_REMATCH[3]}"
+    if ((BASH_REMATCH[1] * 4 >= BASH_REMATCH[2] * quarters)); then
+      echo "  ${BASH_REMATCH[1]} of ${BASH_REMATCH[2]} tests"
+      quarters=$((quarters + 1))
+    fi
+  done
+}
+
+# test_summary LOG: the counts and the time of a ctest log, and the tests that failed or did not run.
+test_summary() {
+  grep -E '^[0-9]+% tests passed|^Total Test time|^No tests|^The following tests|^\s+[0-9]+ - ' "$1" || tail -n 5 "$1"
 }
 
 # failed_seeds LOG: repeats what the simulator found in each seed, and the hazards that a sweep did not reach.

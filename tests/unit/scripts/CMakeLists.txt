@@ -1,6 +1,5 @@
 # The checks of the source tree, as tests, and the tests of the checks: each check must fail on a planted violation.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-find_program(HENGE_CLANG_FORMAT clang-format)
 
 function(henge_check name timeout)
   add_test(NAME check.${name} COMMAND ${ARGN} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
@@ -9,11 +8,8 @@ endfunction()
 
 henge_check(tree 60 ${Python3_EXECUTABLE} scripts/check)
 henge_check(headers 1500 ${Python3_EXECUTABLE} scripts/dev/check_headers ${CMAKE_BINARY_DIR})
-# As long as the rest of the default suite, the first time in a build folder: run it before a release.
+# As long as the rest of the default suite, the first time in a build folder: .ci/run --full runs it.
 set_tests_properties(check.headers PROPERTIES PROCESSORS 2 LABELS release)
-if(HENGE_CLANG_FORMAT)
-  henge_check(format 60 scripts/dev/format --check)
-endif()
 
 # The pages that scripts/dev/reference writes. The first of them also alone, since it changes most often.
 henge_check(reference 60 /usr/bin/python3 scripts/dev/reference --check --build ${CMAKE_BINARY_DIR})
@@ -25,6 +21,8 @@ foreach(script ${SELF_TESTS})
   henge_check(of_${name} 120 ${Python3_EXECUTABLE} tests/unit/scripts/${script})
   set_tests_properties(check.of_${name} PROPERTIES ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR};CXX=${CMAKE_CXX_COMPILER}")
 endforeach()
+# They need the linters, which the default suite doesn't install.
+set_tests_properties(check.of_tools check.of_lint PROPERTIES LABELS lint)
 
 # Each whole library must link with only what it declares. A reference to a folder above it then does not resolve.
 foreach(library henge_base henge_model henge_runtime henge_process henge_storage henge_coordinator henge_replica henge_membership

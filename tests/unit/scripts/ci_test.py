@@ -60,5 +60,26 @@ class FailedTestsTest(unittest.TestCase):
         self.assertEqual(repeated("failed_tests", log).split("\n")[1:3], ["    ring_test.cc:7: Failure", "    "])
 
 
+class SummaryTest(unittest.TestCase):
+    LOG = ("".join(f"{n}/8 Test #{n}: Suite.Case{n} ...{'***Failed' if n == 3 else '   Passed'}  0.10 sec\n"
+                   for n in range(1, 8)) +
+           "8/8 Test #8: Suite.Case8 ...***Skipped  0.10 sec\n\n88% tests passed, 1 tests failed out of 8\n\n"
+           "Label Time Summary:\nunit = 0.80 sec*proc (8 tests)\n\nTotal Test time (real) = 0.90 sec\n\n"
+           "The following tests did not run:\n\t  8 - Suite.Case8 (Skipped)\n\n"
+           "The following tests FAILED:\n\t  3 - Suite.Case3 (Failed)\n")
+
+    def test_progress_has_a_line_for_each_quarter_and_each_failure(self):
+        said = subprocess.run(["bash", "-c", '. "$0"; test_progress', os.path.join(SCRIPTS, "lib/lib.sh")],
+                              input=self.LOG, capture_output=True, text=True, check=True).stdout
+        self.assertEqual([line.strip() for line in said.splitlines()],
+                         ["2 of 8 tests", "failed: Suite.Case3", "4 of 8 tests", "6 of 8 tests", "8 of 8 tests"])
+
+    def test_the_summary_names_what_failed_and_what_did_not_run_but_nothing_that_passed(self):
+        said = repeated("test_summary", self.LOG)
+        self.assertEqual(len(said.splitlines()), 6)
+        for part in ("1 tests failed out of 8", "Suite.Case8 (Skipped)", "Suite.Case3 (Failed)"):
+            self.assertIn(part, said)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -24,7 +24,6 @@ def run(*command):
     return subprocess.run(command, cwd=TOP, capture_output=True, text=True, check=False)
 
 
-@unittest.skipUnless(shutil.which("clang-format"), "clang-format is not installed")
 class FormatTest(unittest.TestCase):
     def test_a_file_that_is_not_formatted_is_named(self):
         with tempfile.TemporaryDirectory() as folder:
@@ -43,7 +42,7 @@ class FormatTest(unittest.TestCase):
 class TidyTest(unittest.TestCase):
     def test_commands_lose_what_only_gcc_knows(self):
         command = ("/usr/bin/cmake -E env X=1 /usr/bin/ccache /usr/bin/c++ -DA -I/x -fpch-preprocess -Winvalid-pch -Werror "
-                   "-include /b/cmake_pch.hxx -include /b/kept.h -std=c++20 -o a.o -c a.cc")
+                   "--param=ggc-min-heapsize=1 -include /b/cmake_pch.hxx -include /b/kept.h -std=c++20 -o a.o -c a.cc")
         self.assertEqual(load_tidy().clang_command(command),
                          "/usr/bin/c++ -DA -I/x -include /b/kept.h -std=c++20 -o a.o -c a.cc")
 
@@ -58,7 +57,6 @@ class TidyTest(unittest.TestCase):
             self.assertEqual(kept, units[:2])
             self.assertEqual(tidy.sources_in(kept, build), "/(node|proto)/")
 
-    @unittest.skipUnless(shutil.which("clang-tidy-16"), "clang-tidy-16 is not installed")
     def test_findings_are_errors(self):
         tidy = load_tidy()
         planted = {
