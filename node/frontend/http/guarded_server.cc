@@ -147,6 +147,8 @@ bool GuardedServer::Await(int fd, short events, SteadyClock::time_point until) {
   return ready > 0;
 }
 
+GuardedServer::GuardedServer(size_t waiting_max) : waiting_max_(waiting_max) {}
+
 void GuardedServer::EndWaits() {
   std::lock_guard lock(mutex_);
   ended_ = true;
@@ -161,6 +163,8 @@ GuardedServer::GuardedServer(size_t /*waiting_max*/) {
   set_keep_alive_timeout(kRequestTime.count());
   set_keep_alive_max_count(1);
 }
+
+void GuardedServer::EndWaits() {}
 
 #endif
 

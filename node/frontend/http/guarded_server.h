@@ -17,17 +17,16 @@
 
 namespace henge {
 
-#if HENGE_GUARDED_HTTP
-
 class GuardedServer final : public httplib::Server {
  public:
   // So many threads wait for clients at once. The task queue has more.
-  explicit GuardedServer(size_t waiting_max) : waiting_max_(waiting_max) {}
+  explicit GuardedServer(size_t waiting_max);
 
   // From now on no thread waits for a client. Any thread.
   void EndWaits();
 
  private:
+#if HENGE_GUARDED_HTTP  // otherwise only the library's own timeouts; see cmake/HengeInternals.cmake
   class Connection;
 
   bool process_and_close_socket(socket_t fd) override;
@@ -39,17 +38,7 @@ class GuardedServer final : public httplib::Server {
   // Protected by mutex_:
   std::deque<int> waiting_;  // connections that keep a thread waiting, the longest wait first
   bool ended_ = false;
-};
-
-#else
-
-// For a version of the library that cmake/HengeInternals.cmake doesn't list: only its own timeouts.
-class GuardedServer final : public httplib::Server {
- public:
-  explicit GuardedServer(size_t waiting_max);
-  void EndWaits() {}
-};
-
 #endif
+};
 
 }  // namespace henge

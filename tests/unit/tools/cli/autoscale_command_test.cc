@@ -176,7 +176,7 @@ TEST_F(AutoscaleCommandTest, OneAutoscalerHasTheStateFile) {
 
 TEST_F(AutoscaleCommandTest, AnOperatorClearsAStop) {
   const std::vector<std::string> clear = {"cluster", "autoscale", "--clear", "--state-file", Path("state")};
-  EXPECT_THAT(Run(clear).err, HasSubstr("there is not a state file"));
+  EXPECT_THAT(Run(clear).err, HasSubstr("there is no state file"));
   AutoscaleState state(Path("state"));
   ASSERT_TRUE(state.Read(7).ok());
   Journal journal{.change = Change{.grows = true, .stage = Change::Stage::kCalled, .node = "n4"}};

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/model/ring/slot.h"
 #include "node/shards/node.h"
 #include "tests/unit/replica/fake_store_engine.h"
@@ -20,6 +21,7 @@ struct LoneNode {
     NodeEnvironment environment{{}, engine};
     for (int i = 0; i < 2; ++i) environment.shards.push_back({clock, loop, random, transport, tracer});
     node = std::make_unique<Node>(std::move(options), std::move(environment));
+    HENGE_CHECK(node->Start().ok());
   }
 
   // The key number `n` among those of `shard`.
