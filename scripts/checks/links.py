@@ -72,7 +72,7 @@ def _check_links(page, text, tree):
             continue
         path = os.path.normpath(os.path.join(os.path.dirname(page), target)) if target else page
         if missing := tree.lacks(path, anchor):
-            yield link.start(), f"{missing}: mend the link"
+            yield link.start(), f"{missing}: fix the link"
 
 
 def _check_files(page, text, tree):

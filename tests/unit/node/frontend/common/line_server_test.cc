@@ -133,7 +133,7 @@ TEST_F(LineServerTest, AConnectionBeyondTheLimitIsToldInItsOwnProtocol) {
   EXPECT_EQ(first.Ask("AUTH reads\n"), "OK\n");
   LineClient second = Connect();
   EXPECT_THAT(second.Receive(2), ::testing::MatchesRegex("REFUSED .*connections_per_host.*\n.closed."));
-  EXPECT_EQ(first.Ask("GET k\n"), "OK\n");
+  EXPECT_EQ(first.Ask("GET k\n"), "NOT_FOUND\n");
 }
 
 TEST_F(LineServerTest, ADrainAnswersWhatWasAdmittedAndThenCloses) {
@@ -209,7 +209,7 @@ TEST_F(EncryptedLineServerTest, ACertificateNamesItsClientAndAllElseIsRefused) {
 
 TEST_F(EncryptedLineServerTest, WhereTokensCountAClientNeedsNoCertificate) {
   ListenEncrypted(ClientCertificate::kOptional);
-  EXPECT_EQ(ConnectAs("").Ask("GET k\nAUTH reads\nGET k\n"), "UNAUTHENTICATED\nOK\nOK\n");
+  EXPECT_EQ(ConnectAs("").Ask("GET k\nAUTH reads\nGET k\n"), "UNAUTHENTICATED\nOK\nNOT_FOUND\n");
   EXPECT_EQ(ConnectAs("bob").Ask("GET k\n"), kClosed) << "one that it shows is checked";
 }
 

@@ -19,6 +19,7 @@ class PipelineTest : public ::testing::Test {
   }
   void Add(Pipeline& pipeline, ClientRequest request) {
     pipeline.Add(*rig_.node->door().Admit({}, std::move(request)), [](const ClientReply& reply) {
+      if (absl::IsNotFound(reply.status)) return std::string("none;");
       if (!reply.status.ok()) return reply.status.ToString() + ";";
       return (reply.values.empty() ? std::string("ok") : std::string(reply.values.front())) + ";";
     });
@@ -69,7 +70,7 @@ TEST_F(PipelineTest, ABatchWakesTheConnectionOnceForEachShard) {
   for (int i = 0; i < 100; ++i) Get(*pipeline, rig_.KeyOf(i % 2, i));
   Run(*pipeline);
   EXPECT_EQ(wakes_, 2);
-  EXPECT_EQ(pipeline->TakeReplies().size(), 100 * std::string("ok;").size());
+  EXPECT_EQ(pipeline->TakeReplies().size(), 100 * std::string("none;").size());
 }
 
 TEST_F(PipelineTest, EachLimitPausesTheConnectionUntilItIsFree) {
@@ -128,7 +129,7 @@ TEST_F(PipelineTest, TheNodeEndsTheClientThatReadsNothingAndNoOther) {
   EXPECT_EQ(deaf->ended().code(), absl::StatusCode::kResourceExhausted);
   EXPECT_EQ(deaf->TakeReplies(), "");
   EXPECT_TRUE(other->ended().ok());
-  EXPECT_EQ(other->TakeReplies(), "ok;");
+  EXPECT_EQ(other->TakeReplies(), "none;");
 }
 
 TEST_F(PipelineTest, FinishWaitsUntilAllRepliesAreSent) {
