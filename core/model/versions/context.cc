@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/byte_codec.h"
 #include "core/base/hash.h"
+#include "core/base/limits.h"
 #include "core/model/versions/vv_codec.h"
 
 namespace henge {
