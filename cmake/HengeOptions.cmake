@@ -24,11 +24,11 @@ endif()
 
 # For code off the path of requests: settings, start-up, operators' commands. A third less for the compiler to do.
 set(HENGE_COLD_OPTIONS $<$<CONFIG:Release>:-O1>)
-# GCC 13 and later set this with -O2, and refuse a precompiled header that was made with another setting.
+# GCC 13 and later set these with -O2, and refuse a precompiled header that was made with other settings.
 include(CheckCXXCompilerFlag)
 check_cxx_compiler_flag(-munroll-only-small-loops HENGE_HAS_SMALL_UNROLL)
 if(HENGE_HAS_SMALL_UNROLL)
-  add_compile_options(-munroll-only-small-loops)
+  add_compile_options(-munroll-only-small-loops -mvzeroupper)
 endif()
 # By default GCC collects its garbage from 128 MiB on, which takes a twentieth of its time and frees little.
 add_compile_options("$<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=786432>")

@@ -46,9 +46,9 @@ add_custom_target(henge_thread_tests)
 
 # henge_test(NAME [OPTIMIZED] SOURCES ... DEPS ... [LABELS ...] [TIMEOUT seconds]): one gtest binary, whose tests ctest
 # knows. OPTIMIZED: the tests themselves compute much. Each test source has a namespace with the name of its file, so
-# that several sources can be compiled as one.
+# that several sources can be compiled as one. SWEEPS PATTERN...: these tests get the label sweep instead.
 function(henge_test name)
-  cmake_parse_arguments(ARG "OPTIMIZED" "TIMEOUT" "SOURCES;DEPS;LABELS" ${ARGN})
+  cmake_parse_arguments(ARG "OPTIMIZED" "TIMEOUT" "SOURCES;DEPS;LABELS;SWEEPS" ${ARGN})
   set(pch henge_test_pch)
   if(ARG_OPTIMIZED)
     set(pch henge_pch)
@@ -69,5 +69,11 @@ function(henge_test name)
   if(ARG_LABELS STREQUAL "threads")
     add_dependencies(henge_thread_tests ${name})
   endif()
-  gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}")
+  set(others)
+  if(ARG_SWEEPS)
+    list(JOIN ARG_SWEEPS ":" sweeps)
+    set(others TEST_FILTER -${sweeps})
+    gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST TEST_FILTER ${sweeps} PROPERTIES TIMEOUT 600 LABELS sweep)
+  endif()
+  gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST ${others} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}")
 endfunction()
