@@ -10,6 +10,7 @@
 #include "core/base/status_macros.h"
 #include "core/model/messages/seek_message.h"
 #include "core/model/ring/bucket_changes.h"
+#include "core/model/ring/scan_position.h"
 #include "core/model/versions/read_edge.h"
 #include "core/runtime/timer_await.h"
 
@@ -25,6 +26,13 @@ constexpr Duration kFailureHolds = std::chrono::seconds(10);
 // After so many partitions without a record for the scan, it asks where the next one is; also after the first
 // partition.
 constexpr size_t kEmptyMin = 16;
+
+// By default, gRPC's clients refuse a larger message.
+constexpr size_t kGrpcMessageBytes = size_t{4} << 20;
+// The rest is for the cursor and the other fields.
+constexpr size_t kPageWireBytesMax = kGrpcMessageBytes - 2 * kKeyBytesMax;
+// At most, for the tags and lengths of a record or of a value, with its expiry.
+constexpr size_t kFieldWireBytes = 16;
 
 // How many owners of `partition` must answer. `quorum` 0: a majority.
 size_t NeededOf(const Ring& ring, PartitionId partition, uint32_t quorum) {
@@ -195,7 +203,7 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
       }
       bytes_read += merged->bytes;
       ++partitions;
-      bytes += Take(scan, *merged, &page);
+      Take(scan, *merged, &page, &bytes);
       at = merged->done ? ScanCursor{at.partition + 1, ""} : ScanCursor{at.partition, std::move(merged->cursor)};
       full = bytes >= scan.bytes_max || !merged->done || clock_.Now() >= scan.deadline;
     }
@@ -321,9 +329,9 @@ Task<void> ScanCoordinator::ReadPartition(PartitionId partition, std::string cur
               MergeScanPages(std::move(pages), [this](BucketId bucket) { return ring_->ConflictOf(bucket); })});
 }
 
-size_t ScanCoordinator::Take(const Scan& scan, MergedPage& merged, ScanResultPage* page) const {
+void ScanCoordinator::Take(const Scan& scan, MergedPage& merged, ScanResultPage* page, size_t* bytes) const {
   const int64_t now_ms = clock_.WallNow().time_since_epoch().count();
-  size_t bytes = 0;
+  const size_t records_before = page->records.size();
   for (MergedRecord& record : merged.records) {
     if (record.key.bucket != scan.bucket || !HasPrefix(record.key.key, scan.prefix)) continue;
     const VisibleSiblings visible = VisibleAt(record.object, now_ms);
@@ -334,11 +342,18 @@ size_t ScanCoordinator::Take(const Scan& scan, MergedPage& merged, ScanResultPag
     if (!shown.expires_at_ms.empty()) page->now_ms = now_ms;
     shown.context = SealContext(ReadContext(record.object), ring_->cluster(), record.key.bucket, record.key.key);
     shown.key = std::move(record.key.key);
-    bytes += shown.key.size() + shown.context.size();
-    for (const std::string& value : shown.values) bytes += value.size();
+    size_t more = shown.key.size() + shown.context.size() + kFieldWireBytes;
+    for (const std::string& value : shown.values) more += value.size() + kFieldWireBytes;
+    if (!page->records.empty() && *bytes + more > kPageWireBytesMax) {
+      // Only the first partition of a page is read from a cursor, and that one has given a record.
+      const bool took_any = page->records.size() > records_before;
+      merged.cursor = took_any ? ScanPositionOf(scan.bucket, page->records.back().key) : "";
+      merged.done = false;
+      return;
+    }
+    *bytes += more;
     page->records.push_back(std::move(shown));
   }
-  return bytes;
 }
 
 }  // namespace henge

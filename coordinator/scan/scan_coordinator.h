@@ -37,7 +37,7 @@ struct ScanSettings {
   // fit.
   size_t read_bytes_max = size_t{512} << 20;
   uint32_t bytes_default = uint32_t{1} << 20;
-  uint32_t bytes_max = uint32_t{2} << 20;  // of a page, so that it fits a client frame with its last record
+  uint32_t bytes_max = uint32_t{2} << 20;  // a page ends once it has as much
   Duration budget_default = std::chrono::seconds(10);
   Duration budget_max = std::chrono::seconds(60);
 };
@@ -126,8 +126,9 @@ class ScanCoordinator {
   Task<int> PassOver(Scan scan, int from);
   Task<void> ReadPartition(PartitionId partition, std::string cursor, uint32_t bytes_max, uint32_t quorum, bool strict,
                            MonotonicTime deadline, Admission::Ticket room, Completion<Reading> result);
-  // Adds the live records of `merged` to `page`. Returns the number of added bytes.
-  size_t Take(const Scan& scan, MergedPage& merged, ScanResultPage* page) const;
+  // Adds the live records of `merged` to `page`, and their size to `bytes`. If the page has no room for one, `merged`
+  // is made to end before it.
+  void Take(const Scan& scan, MergedPage& merged, ScanResultPage* page, size_t* bytes) const;
 
   const ScanSettings options_;
   Admission reading_{std::numeric_limits<int>::max(), options_.read_bytes_max};

@@ -12,6 +12,7 @@
 #include "core/base/limits.h"
 #include "core/model/messages/seek_message.h"
 #include "core/model/reaping/reap_wait.h"
+#include "core/model/ring/scan_position.h"
 #include "core/model/ring/slot.h"
 #include "tests/unit/coordinator/fakes.h"
 
@@ -94,10 +95,7 @@ class FakeReplicaCaller final : public ReplicaCaller {
     return {.found = true, .object = it->second, .mark = Mark{Lifetime(1), 1, 1}, .written_at_ms = 5};
   }
 
-  static std::string CursorOf(const StorageKey& key) {
-    return std::string(1, static_cast<char>(key.first)) + static_cast<char>(key.second.first.value()) +
-           key.second.second;
-  }
+  static std::string CursorOf(const StorageKey& key) { return ScanPositionOf(key.second.first, key.second.second); }
 
   Executor& loop_;
   int open_ = 0;

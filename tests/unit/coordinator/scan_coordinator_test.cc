@@ -279,5 +279,31 @@ TEST_F(ScanTest, DrainWaitsForTheScansUnderWay) {
   EXPECT_EQ(Page({}).status().code(), absl::StatusCode::kUnavailable);
 }
 
+// The values of one partition, and then of several, so that a page is cut within a partition and between two.
+TEST_F(ScanTest, APageFitsTheDefaultMessageOfGrpcWheneverOneRecordDoes) {
+  const std::string value(kValueBytesMax, 'v');
+  for (int i = 0; i < 12; ++i) {
+    const std::string key = (i < 6 ? "{one}" : "") + std::to_string(i);
+    PutAll(key, i % 2 == 0 ? MakeObject({{1, 1, value}})
+                           : MakeObject({{1, 1, value}, {2, 1, value + "2"}, {3, 1, value + "3"}}));
+  }
+  std::multiset<std::string> keys;
+  ScanQuery query{.bytes_max = 4 << 20};
+  for (bool done = false; !done;) {
+    const auto page = Page(query);
+    ASSERT_TRUE(page.ok()) << page.status();
+    size_t bytes = page->cursor.size();
+    for (const ScanRecord& record : page->records) {
+      keys.insert(record.key);
+      for (const std::string& one : record.values) bytes += one.size();
+    }
+    EXPECT_LT(bytes, size_t{4} << 20);
+    query.cursor = page->cursor;
+    done = page->done;
+  }
+  EXPECT_EQ(keys.size(), 12u);
+  EXPECT_EQ(std::set(keys.begin(), keys.end()).size(), 12u);
+}
+
 }  // namespace scan_coordinator_test
 }  // namespace henge

@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
+#include "core/model/ring/scan_position.h"
 #include "core/model/ring/slot.h"
 
 namespace henge {
@@ -64,6 +65,15 @@ TEST(KeyFormatTest, APartitionIsOneRangeAndMetadataLiesBehindAll) {
   EXPECT_LT(StorageKey(key), PartitionEnd(key.partition));
   EXPECT_EQ(PartitionEnd(PartitionId(7)), PartitionBegin(PartitionId(8)));
   EXPECT_LT(PartitionEnd(PartitionId(16383)), MetaKey(""));
+}
+
+// A node that cuts a page makes the cursor itself, and the replicas must understand it.
+TEST(KeyFormatTest, AScanPositionIsTheStorageKey) {
+  for (const uint32_t bucket : {1u, 0x80c0e0f0u}) {
+    for (const std::string key : {"a", "{tag}b", "\xff\xfe"}) {
+      EXPECT_EQ(ScanPositionOf(BucketId(bucket), key), StorageKey({PartitionOf(key), BucketId(bucket), key}));
+    }
+  }
 }
 
 }  // namespace key_format_test
