@@ -104,19 +104,26 @@ Task<absl::Status> BackupService::Begin(BackupOrder order) {
   if (order.action == BackupOrder::Action::kStop) {
     // By now it may be the work of another command.
     stopping_ = stopping_ || (work_.has_value() && work_->running && work_->name == order.name);
+    if (!busy_ && held_ != 0 && held_ == order.number) {
+      held_ = 0;
+      DropLinks();
+    }
     co_return absl::OkStatus();
   }
   const bool reads_records =
       order.action == BackupOrder::Action::kRestore || order.action == BackupOrder::Action::kRead;
-  // A restore needs the folder of the links. A new backup may take the place of one that was given up.
-  if (busy_ || (held_ != 0 && reads_records)) {
+  // A backup that was held in an older state can't be taken any more, so a new one may take its place.
+  const bool competes = order.action == BackupOrder::Action::kHold && order.number != held_ && order.state == held_in_;
+  // A restore needs the folder of the links.
+  if (busy_ || (held_ != 0 && (reads_records || competes))) {
     co_return absl::FailedPreconditionError(
-        absl::StrCat("this node is busy with ", work_.has_value() && busy_ ? work_->name : "another backup",
+        absl::StrCat("this node is busy with backup ", busy_ ? busy_with_ : held_name_,
                      ": wait until that has ended. Work whose command is gone ends within 30 seconds"));
   }
   absl::Status status = CheckBackupName(order.name);
   if (!status.ok()) co_return status;
   busy_ = true;
+  busy_with_ = order.name;
   asked_at_ = parts_.home.clock.Now();
   switch (order.action) {
     case BackupOrder::Action::kHold:
@@ -174,6 +181,8 @@ Task<absl::Status> BackupService::Hold(BackupOrder order) {
   absl::Status state = CheckState(order.state);
   if (!state.ok()) co_return state;
   held_ = order.number;
+  held_name_ = order.name;
+  held_in_ = order.state;
   held_until_ = parts_.home.clock.Now() + kReapingPause;
   Completion<bool> held;
   parts_.node.HoldReaping(held_until_, [held]() mutable { held.Set(true); });
@@ -185,6 +194,7 @@ Task<absl::Status> BackupService::Hold(BackupOrder order) {
     Completion<absl::Status> linked = Link([this] { return archive_->LinkHints(parts_.hints); });
     status = co_await linked;
   }
+  if (!status.ok()) held_in_ = StateVersion();  // it keeps no other backup waiting
   tasks_.Spawn(DropHeld(order.number));
   co_return status;
 }

@@ -132,11 +132,14 @@ class BackupService {
   std::atomic<bool> uses_stores_ = false;
   std::map<uint64_t, Seen> waiting_;  // the callers without an answer
   uint64_t last_call_ = 0;
-  bool busy_ = false;  // a step or work is under way
+  bool busy_ = false;      // a step or work is under way
+  std::string busy_with_;  // the name of its backup
   std::optional<BackupWork> work_;
   MonotonicTime asked_at_;
   bool stopping_ = false;  // the present work is to end
   uint64_t held_ = 0;      // number of the backup whose hints lie in the scratch folder; 0 = none
+  std::string held_name_;
+  StateVersion held_in_;
   MonotonicTime held_until_;
   TaskScope tasks_;
 };

@@ -141,8 +141,14 @@ absl::StatusOr<std::vector<BackupPart>> FindBackupParts(const BackupPlace& place
   }
   std::vector<BackupPart> parts;
   for (const std::string& backup : names) {
-    HENGE_ASSIGN_OR_RETURN(const std::vector<std::string> members, FoldersIn(fs::path(place.dir) / backup));
-    for (const std::string& member : members) {
+    const absl::StatusOr<std::vector<std::string>> members = FoldersIn(fs::path(place.dir) / backup);
+    // It may be somebody else's directory, which must not hide the backups beside it.
+    if (name.empty() && absl::IsPermissionDenied(members.status())) {
+      parts.push_back({.name = backup, .member = "", .status = members.status()});
+      continue;
+    }
+    HENGE_RETURN_IF_ERROR(members.status());
+    for (const std::string& member : *members) {
       BackupPart& part = parts.emplace_back(BackupPart{.name = backup, .member = member});
       if (absl::EndsWith(member, kPartialSuffix)) {
         part.member.resize(member.size() - std::string_view(kPartialSuffix).size());
@@ -290,6 +296,7 @@ absl::Status DeleteBackup(const BackupPlace& place, const std::string& name, uin
   if (!fs::exists(folder, error)) return absl::OkStatus();
   std::vector<fs::path> parts;
   for (const BackupPart& part : all) {
+    if (part.name == name && part.member.empty()) return part.status;
     if (part.name != name || (number != 0 && part.manifest.number != number)) continue;
     const fs::path& path = parts.emplace_back(PartPath(place, name, part.member));
     if (!absl::IsUnavailable(part.status)) HENGE_RETURN_IF_ERROR(CheckIsPart(path));

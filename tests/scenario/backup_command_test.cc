@@ -77,5 +77,18 @@ TEST_F(BackupCommandTest, AListOfBackupsKeepsNoWorkGoing) {
   EXPECT_TRUE(absl::IsCancelled(EndOfWork("")));
 }
 
+TEST_F(BackupCommandTest, AHeldBackupKeepsAnotherOutUntilItIsStoppedOrForgotten) {
+  const StateVersion state = scene_.node(1).node().ring()->version();
+  const BackupOrder first{.action = BackupOrder::Action::kHold, .name = "first", .number = 1, .state = state};
+  const BackupOrder second{.action = BackupOrder::Action::kHold, .name = "second", .number = 2, .state = state};
+  ASSERT_TRUE(Order(first).ok());
+  ASSERT_TRUE(Order({.action = BackupOrder::Action::kStop, .number = 2}).ok());
+  EXPECT_THAT(Order(second).ToString(), testing::HasSubstr("busy with backup first"));
+  ASSERT_TRUE(Order({.action = BackupOrder::Action::kStop, .number = 1}).ok());
+  EXPECT_TRUE(Order(second).ok());
+  scene_.Run(seconds(31));
+  EXPECT_TRUE(Order(first).ok());
+}
+
 }  // namespace backup_command_test
 }  // namespace henge::sim

@@ -59,6 +59,28 @@ absl::Status CheckNewName(const BackupNodes& nodes, const std::string& name) {
   return absl::OkStatus();
 }
 
+// The first node that answers is asked alone. So of two commands at once, one gets all nodes and the other none.
+absl::Status HoldAll(const BackupNodes& nodes, const ClusterState& state, const BackupStep& step,
+                     std::vector<size_t>* ready, TakenBackup* taken) {
+  absl::Status refused;
+  for (size_t next = 0; next < nodes.nodes().size() && refused.ok();) {
+    std::vector<size_t> asked = {next++};
+    while (!ready->empty() && next < nodes.nodes().size()) asked.push_back(next++);
+    const std::vector<absl::Status> held = nodes.OrderAll(asked, step);
+    for (size_t i : asked) {
+      if (held[i].ok()) {
+        ready->push_back(i);
+      } else if (IsSilent(held[i])) {
+        Lack(nodes.nodes()[i], held[i], taken);
+      } else {
+        refused.Update(absl::Status(held[i].code(), absl::StrCat(nodes.nodes()[i].name, ": ", held[i].message())));
+      }
+    }
+    refused.Update(TooFew(state, *taken));
+  }
+  return refused;
+}
+
 // One attempt. ABORTED: the cluster changes just now, and the next attempt may succeed.
 absl::StatusOr<TakenBackup> TakeOnce(Context& context, const BackupNodes& nodes, const ClusterState& state,
                                      const BackupFlags& flags) {
@@ -69,20 +91,11 @@ absl::StatusOr<TakenBackup> TakeOnce(Context& context, const BackupNodes& nodes,
                   .state_version = state.version.value(),
                   .base = flags.base};
   TakenBackup taken;
-  std::vector<size_t> all(nodes.nodes().size());
-  for (size_t i = 0; i < all.size(); ++i) all[i] = i;
-  const std::vector<absl::Status> held = nodes.OrderAll(all, step);
   std::vector<size_t> ready;
-  for (size_t i : all) {
-    if (held[i].ok()) {
-      ready.push_back(i);
-    } else if (IsSilent(held[i])) {
-      Lack(nodes.nodes()[i], held[i], &taken);
-    } else {
-      return absl::Status(held[i].code(), absl::StrCat(nodes.nodes()[i].name, ": ", held[i].message()));
-    }
+  if (absl::Status held = HoldAll(nodes, state, step, &ready, &taken); !held.ok()) {
+    nodes.OrderAll(ready, {.action = BackupStep::Action::kStop, .number = step.number});  // lets the next backup in
+    return held;
   }
-  HENGE_RETURN_IF_ERROR(TooFew(state, taken));
   step.action = BackupStep::Action::kTake;
   const std::vector<absl::Status> begun = nodes.OrderAll(ready, step);
   std::vector<size_t> working;
