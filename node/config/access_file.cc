@@ -8,14 +8,16 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/base/toml_library.h"
+#include "core/base/toml_text.h"
 #include "core/model/ring/bucket.h"
-#include "node/config/toml_library.h"
 
 namespace henge {
 namespace {
 
 constexpr std::string_view kHashPrefix = "sha256:";
 constexpr size_t kHashDigits = 64;
+constexpr size_t kNamePartsMax = 64;
 
 // Never quotes a value: somebody may have written a token where its hash belongs.
 absl::Status WrongAt(const toml::node& node, const std::string& path, const std::string& what) {
@@ -67,6 +69,9 @@ absl::Status TakeBuckets(const toml::node& node, const std::string& path, Princi
 }  // namespace
 
 absl::StatusOr<AccessRulesPtr> ParseAccessFile(const std::string& text, const std::string& path) {
+  if (const uint64_t line = LineOfDeepTomlKey(text, kNamePartsMax); line != 0) {
+    return absl::InvalidArgumentError(absl::StrCat(path, ", line ", line, ": put a name with dots in quotes"));
+  }
   const toml::parse_result result = toml::parse(text, path);
   if (!result) {
     return absl::InvalidArgumentError(absl::StrCat(path, ", line ", result.error().source().begin.line, ": ",

@@ -15,7 +15,8 @@ struct FileValue {
   int line = 0;
 };
 
-// INVALID_ARGUMENT with the line, for what is no TOML, and for values that are neither text nor whole number.
+// Each value comes out as its flag would have it: a list with commas. INVALID_ARGUMENT with the line, for what is no
+// TOML, and for a value of a kind that its setting can't have.
 absl::StatusOr<std::vector<FileValue>> ParseConfigFile(const std::string& text, const std::string& path);
 
 }  // namespace henge

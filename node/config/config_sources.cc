@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/nearest_name.h"
 #include "core/base/status_macros.h"
@@ -30,7 +31,19 @@ absl::Status Unknown(const char* what, const std::string& name, const std::vecto
                                                  " (henged --help lists all)"));
 }
 
+// In lower case, and with no and yes for the other words that say so.
+std::string UsualChoice(const ConfigKey& key, std::string value) {
+  const std::string lower = absl::AsciiStrToLower(value);
+  if (key.range.choices == "no|yes") {
+    if (lower == "true" || lower == "on" || lower == "1") return "yes";
+    if (lower == "false" || lower == "off" || lower == "0") return "no";
+  }
+  return CheckConfigValue(key, lower).ok() ? lower : value;
+}
+
 absl::Status Set(Settings* settings, const ConfigKey& key, std::string value, std::string origin) {
+  if (key.kind == ConfigKind::kChoice) value = UsualChoice(key, std::move(value));
+  if (key.kind == ConfigKind::kDuration && value == "0") value = "0s";
   if (absl::Status status = CheckConfigValue(key, value); !status.ok()) {
     return absl::InvalidArgumentError(absl::StrCat(status.message(), " (", origin, ")"));
   }
@@ -97,8 +110,8 @@ absl::Status ApplyFile(const std::string& path, const ConfigInput& input, Settin
     const ConfigKey* key = FindConfigKey(value.name);
     const std::string where = absl::StrCat("file ", path, ", line ", value.line);
     if (key == nullptr) return Unknown("setting", value.name, known, absl::StrCat(" (", where, ")"));
-    const bool wants_number = key->kind == ConfigKind::kInteger;
-    if (value.is_number && !wants_number && key->kind != ConfigKind::kBytes) {
+    const bool is_label = key->name == "name" || key->name == "zone" || key->name == "cluster_token";
+    if (value.is_number && key->kind == ConfigKind::kString && !is_label) {
       return absl::InvalidArgumentError(absl::StrCat(value.name, " must be a text in quotes (", where, ")"));
     }
     HENGE_RETURN_IF_ERROR(Set(settings, *key, std::move(value.value), where));

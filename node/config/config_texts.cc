@@ -103,6 +103,9 @@ std::string ReferencePage() {
       "Each setting is a flag, a variable of the environment and a key of the TOML file that `--config` names. The "
       "first of\nthese that is given counts. `store.block_cache`, for example, is `--store-block-cache`, "
       "`HENGE_STORE_BLOCK_CACHE`, and\n`block_cache` in the section `[store]`.\n\n"
+      "In the file, `no` and `yes` may be `false` and `true`, and a list with commas may be an array.\n\n"
+      "A path with `~`, `$NAME` or other notation of a shell is refused, unless it exists under that very name. These\n"
+      "differ between a service and a login, and a node that looks elsewhere finds no data.\n\n"
       "Reload: whether a running node takes a new value. The others need a restart.\n";
   std::string section = "none yet";
   for (const ConfigKey& key : ConfigSchema()) {

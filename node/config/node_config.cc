@@ -7,6 +7,7 @@
 #include "core/base/status_macros.h"
 #include "node/config/config_value.h"
 #include "node/config/initial_cluster.h"
+#include "node/config/path_settings.h"
 #include "platform/net/host_port.h"
 #include "storage/rocksdb/database/data_dir.h"
 
@@ -152,6 +153,7 @@ absl::StatusOr<NodeConfig> MakeNodeConfig(const Settings& settings, uint64_t mem
     }
   }
   if (config.store.data_dir.empty()) return absl::InvalidArgumentError("data_dir is empty: say where the data lies");
+  HENGE_RETURN_IF_ERROR(CheckPathSettings(config));
   HENGE_ASSIGN_OR_RETURN(config.peer_dial, ParsePeerDial(config.peer_dial_text));
   HENGE_ASSIGN_OR_RETURN(config.admin_hosts, ParseHosts(config.admin_hosts_text));
   HENGE_ASSIGN_OR_RETURN(config.seeds, ParseSeeds(config.join));

@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "platform/os/path_advice.h"
 
 namespace henge {
 namespace {
@@ -39,15 +40,16 @@ absl::Status ReadyFile::RemoveStale() {
     return ReadyFileError(path_, "belongs to another henged that is running: stop that one, or name another file");
   }
   if (unlink(path_.c_str()) == 0 || errno == ENOENT) return absl::OkStatus();
-  return ReadyFileError(path_, absl::StrCat("is of an earlier start and can't be removed: ", std::strerror(errno)));
+  const std::string why = std::strerror(errno);
+  return ReadyFileError(path_, absl::StrCat("is of an earlier start and can't be removed: ", why, OwnerAdvice(path_)));
 }
 
 absl::Status ReadyFile::Write(const std::string& text) {
   if (path_.empty()) return absl::OkStatus();
   const std::string partial = path_ + ".partial";
   FileDescriptor file(open(partial.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, kReadyFileMode));
-  const bool written = file.valid() && fchmod(file.get(), kReadyFileMode) == 0 &&
-                       flock(file.get(), LOCK_EX | LOCK_NB) == 0 &&
+  if (file.valid()) fchmod(file.get(), kReadyFileMode);  // despite the umask; some shares refuse it
+  const bool written = file.valid() && flock(file.get(), LOCK_EX | LOCK_NB) == 0 &&
                        write(file.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
                        std::rename(partial.c_str(), path_.c_str()) == 0;
   if (!written)

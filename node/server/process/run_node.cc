@@ -11,17 +11,20 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "node/config/path_settings.h"
 #include "node/frontend/console/caller.h"
 #include "node/frontend/http/admin_http.h"
 #include "node/frontend/http/supervision.h"
 #include "node/grpc_compat/library_log.h"
 #include "node/server/process/node_process.h"
 #include "node/server/startup/own_name.h"
+#include "node/server/startup/path_checks.h"
 #include "node/server/startup/security_files.h"
 #include "node/server/startup/service_notice.h"
 #include "node/shards/open_stores.h"
 #include "node/shards/version.h"
 #include "platform/os/finishes_within.h"
+#include "platform/os/path_advice.h"
 #include "platform/os/scheduling.h"
 #include "platform/os/stop_signals.h"
 #include "platform/os/usable_memory.h"
@@ -86,6 +89,17 @@ void CloseFoldersToOthers(const std::string& data_dir, Tracer& log) {
     if (error)
       log.Event(Severity::kWarning, "DataStaysReadable", {{"folder", folder.string()}, {"why", error.message()}});
   }
+}
+
+absl::Status PreparePaths(const NodeConfig& config, Tracer& log) {
+  const std::string& data_dir = config.store.data_dir;
+  WarnOfLiteralPaths(config, log);
+  // A store would open in spite of a table that it can't read, and fail later.
+  if (absl::Status rights = CheckDataDirRights(data_dir); !rights.ok()) return rights;
+  const std::string owner = geteuid() == 0 ? ForeignOwnerOf(data_dir) : "";
+  if (!owner.empty()) log.Event(Severity::kWarning, "RootWritesOthersData", {{"path", data_dir}, {"owner", owner}});
+  CloseFoldersToOthers(data_dir, log);
+  return absl::OkStatus();
 }
 
 int Stopped(int status, SpdlogTracer& log) {
@@ -158,7 +172,10 @@ int RunNode(const NodeConfig& config, ReadyFile& ready, const SettingsReader& re
   StopEvent stop;
   SystemClock clock;
   absl::StatusOr<std::unique_ptr<SpdlogTracer>> tracer = SpdlogTracer::Open(MakeLogOptions(config), clock);
-  if (!tracer.ok()) return Fail(config, tracer.status(), nullptr);
+  if (!tracer.ok()) {
+    const absl::Status rights = CheckLogFile(config.log_file);  // which knows more of the cause
+    return Fail(config, rights.ok() ? tracer.status() : rights, nullptr);
+  }
   SpdlogTracer& log = **tracer;
   const absl::StatusOr<std::unique_ptr<SecurityFiles>> security = SecurityFiles::Open(config, clock, log);
   if (!security.ok()) return Fail(config, security.status(), &log);
@@ -175,7 +192,7 @@ int RunNode(const NodeConfig& config, ReadyFile& ready, const SettingsReader& re
     }
   }
   LogMemory(config, log);
-  CloseFoldersToOthers(config.store.data_dir, log);
+  if (absl::Status paths = PreparePaths(config, log); !paths.ok()) return Fail(config, paths, &log);
 
   const ServiceManager manager = ServiceManager::FromEnvironment();
   const absl::StatusOr<std::unique_ptr<AdminHttp>> http = StartHttp(config, manager, stop, log);

@@ -3,15 +3,19 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <cstring>
 #include <filesystem>
 #include <system_error>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
 #include "platform/os/file_descriptor.h"
+#include "platform/os/path_advice.h"
 #include "platform/os/ready_file.h"
 
 namespace henge {
@@ -21,6 +25,7 @@ using FilePath = std::filesystem::path;
 
 // For the small files that each opening of a store writes.
 constexpr uint64_t kOpeningBytes = uint64_t{1} << 20;
+constexpr size_t kFilesShownMax = 8;
 
 // 0, or why this process lacks the right.
 int AccessError(const FilePath& path, int mode) {
@@ -35,6 +40,27 @@ int FolderError(FilePath folder) {
   return AccessError(folder / ".", R_OK | W_OK | X_OK);
 }
 
+// Those that a start as another user has left.
+std::string TextOfForeignFiles(const FilePath& data_dir) {
+  std::vector<std::string> files;
+  std::string owner;
+  for (const FilePath& directory : {data_dir, data_dir / "data", data_dir / "hints", data_dir / "hints" / "data"}) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator file(directory, error), end; file != end; file.increment(error)) {
+      const std::string of_file = ForeignOwnerOf(file->path());
+      if (of_file.empty() || file->path().filename() == "lost+found" || (!owner.empty() && of_file != owner)) continue;
+      owner = of_file;
+      files.push_back(file->path().lexically_relative(data_dir));
+    }
+  }
+  if (files.empty()) return "";
+  std::ranges::sort(files);
+  const size_t shown = std::min(files.size(), kFilesShownMax);
+  return absl::StrCat("; files in it belong to ", owner, ", perhaps from a start as that user (",
+                      absl::StrJoin(files.begin(), files.begin() + static_cast<std::ptrdiff_t>(shown), ", "),
+                      shown < files.size() ? absl::StrCat(" and ", files.size() - shown, " more") : "", ")");
+}
+
 absl::Status DataDirError(const std::string& data_dir, const FilePath& path, int error) {
   if (error == 0 || error == ENOENT) return absl::OkStatus();
   if (error == ENOTDIR) {
@@ -47,8 +73,9 @@ absl::Status DataDirError(const std::string& data_dir, const FilePath& path, int
         "or name it in the unit of henged (ReadWritePaths=)"));
   }
   return absl::PermissionDeniedError(
-      absl::StrCat("can't write the data directory ", data_dir, " (", path.string(), ": ", std::strerror(error),
-                   "): give it to the user that henged runs as ", "(chown -R ", geteuid(), "), or choose another one"));
+      absl::StrCat("can't write the data directory ", data_dir, " (", path.string(), ": ", std::strerror(error), ")",
+                   TextOfForeignFiles(data_dir), ": give it to the user that henged runs as (",
+                   ChownCommand(data_dir, /*recursive=*/true), "), or choose another one"));
 }
 
 // Adds the size of the store's log to `log_bytes`.
@@ -62,6 +89,9 @@ absl::Status CheckStoreFolder(const std::string& data_dir, const FilePath& store
   HENGE_RETURN_IF_ERROR(DataDirError(data_dir, store / "FORMAT", AccessError(store / "FORMAT", R_OK)));
   std::error_code error;
   for (std::filesystem::directory_iterator file(store / "data", error), end; file != end; file.increment(error)) {
+    // A store writes these anew.
+    const std::string name = file->path().filename();
+    if (name.starts_with("LOG") || name.starts_with("OPTIONS")) continue;
     HENGE_RETURN_IF_ERROR(DataDirError(data_dir, file->path(), AccessError(file->path(), R_OK)));
     if (file->path().extension() != ".log") continue;
     std::error_code gone;
@@ -81,7 +111,7 @@ absl::Status CheckLogFile(const std::string& path) {
   if (error == 0) return absl::OkStatus();
   return absl::PermissionDeniedError(
       absl::StrCat("can't open the log file '", path, "' for appending: ", std::strerror(error),
-                   "; give a path that this user may write, or leave it empty to log to stderr"));
+                   "; give a path that this user may write, or leave it empty to log to stderr", OwnerAdvice(path)));
 }
 
 absl::Status CheckReadyFile(const std::string& path) {
@@ -91,6 +121,12 @@ absl::Status CheckReadyFile(const std::string& path) {
   if (error == 0) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat("can't write ready_file ", path, ": ", std::strerror(error),
                                                     ". Give a path in a directory that this user may write"));
+}
+
+absl::Status CheckDataDirRights(const std::string& path) {
+  uint64_t unused = 0;
+  HENGE_RETURN_IF_ERROR(CheckStoreFolder(path, path, &unused));
+  return CheckStoreFolder(path, FilePath(path) / "hints", &unused);
 }
 
 absl::Status CheckDataDir(const std::string& path) {

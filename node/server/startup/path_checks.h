@@ -17,7 +17,9 @@ absl::Status CheckReadyFile(const std::string& path);
 // The directory of the database in a store's directory (docs/FORMAT.md).
 inline std::string DatabasePathOf(const std::string& store) { return store + "/data"; }
 
-// Whether the node may write the directory and its stores, and has the space to open them.
+// Whether the node may write the directory and its stores.
+absl::Status CheckDataDirRights(const std::string& path);
+// Also whether it has the space to open them.
 absl::Status CheckDataDir(const std::string& path);
 // Whether another process holds the lock of the data directory. Never for the directory of a node of this process,
 // which would lose its lock.

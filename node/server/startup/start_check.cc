@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "membership/state/state_store.h"
+#include "node/config/path_settings.h"
 #include "node/server/startup/exposure.h"
 #include "node/server/startup/own_name.h"
 #include "node/server/startup/path_checks.h"
@@ -92,6 +93,7 @@ std::vector<absl::Status> CheckStart(const NodeConfig& config) {
   const auto log = SpdlogTracer::Open({.level = Severity::kWarning, .node = config.name}, clock);
   if (!log.ok()) return {log.status()};
   WarnOfSharedAuthorities(config, **log);
+  WarnOfLiteralPaths(config, **log);
   const bool runs = IsDataDirInUse(config.store.data_dir);
   std::vector<absl::Status> errors = CheckSurroundings(
       config, [runs](const std::string&) { return runs; }, **log);

@@ -337,5 +337,35 @@ TEST(ConfigTexts, AReportHoldsNoSecretAndSaysWhatFollowsFromTheMachine) {
   EXPECT_FALSE(settings["replicas"].own);
 }
 
+TEST(ConfigFile, TakesValuesAsTomlUsersWriteThem) {
+  const ConfigInput input =
+      Input({"--config", kFile}, {{"HENGE_OPEN_CONSOLE", "On"}},
+            "\xef\xbb\xbfjoin = [\r\n  'a:1', # near\r\n  \"b:2\",\r\n]\r\nauto-commit-joins = false\r\n"
+            "zone = 2\nshards = 2.0\nupgrade_delay = 0\nlog.level = 'WARN'\n"
+            "store = { block_cache = 1e8 }\n[peer_dial]\nn2 = 'c:3'\n");
+  const std::map<std::string, std::string> wanted = {{"join", "a:1,b:2"},
+                                                     {"auto_commit_joins", "no"},
+                                                     {"open_console", "yes"},
+                                                     {"zone", "2"},
+                                                     {"shards", "2"},
+                                                     {"upgrade_delay", "0s"},
+                                                     {"log.level", "warn"},
+                                                     {"peer_dial", "n2=c:3"},
+                                                     {"store.block_cache", "100000000"}};
+  for (const auto& [name, value] : wanted) EXPECT_EQ(SettingOf(input, name).value, value);
+}
+
+TEST(ConfigFile, RefusesWhatCouldMeanTwoThings) {
+  const std::pair<std::string, const char*> files[] = {{"drain_timeout = 30", "a time such as 500ms or 5s"},
+                                                       {"zone = 1.10", "must be a text in quotes"},
+                                                       {"data_dir = ['a', 'b']", "must be one text"},
+                                                       {"join = [1]", "must list texts"},
+                                                       {"data_dir = 'a'\ndata-dir = 'b'", "also set in line"},
+                                                       {"[store]\nblock_cache = 64MiB", "go in quotes"},
+                                                       {"\xff\xfe", "UTF-16"},
+                                                       {"a.a.a.a.a.a.a.a.a.a = 1", "so many dots"}};
+  for (const auto& [text, cause] : files) EXPECT_THAT(ErrorOf(Input({"--config", kFile}, {}, text)), HasSubstr(cause));
+}
+
 }  // namespace config_sources_test
 }  // namespace henge
