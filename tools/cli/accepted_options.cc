@@ -1,6 +1,6 @@
 #include "tools/cli/accepted_options.h"
 
-#include <CLI/Option.hpp>
+#include <CLI/App.hpp>
 #include <algorithm>
 #include <string_view>
 #include <utility>
@@ -11,6 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "core/base/text.h"
+#include "tools/cli/common/command_tree.h"
 
 namespace henge::cli {
 namespace {
@@ -18,8 +19,8 @@ namespace {
 constexpr std::string_view kForKeys = "endpoint output consistency timeout bucket direct escaped";
 constexpr std::string_view kForNodes = "endpoint output timeout";
 
-// The common options that a command takes, by their long names, and the formats that it prints. An action that differs
-// from its command has a row of its own.
+// The common options that a command takes, by their long names, and the formats that it prints. A subcommand that
+// differs from its group has a row of its own.
 struct CommandRow {
   std::string_view name;
   std::string_view options = kForKeys;
@@ -57,37 +58,7 @@ constexpr CommandRow kCommands[] = {
     {"completion", "", ""},
 };
 
-// The options of a command that one of its actions takes. An action without a row takes none.
-struct ActionRow {
-  std::string_view command;
-  std::string_view action;
-  std::string_view options;
-  std::string_view explained = {};  // the action refuses these itself, and says why
-};
-constexpr ActionRow kActions[] = {
-    {"bucket", "create", "conflict read-quorum write-quorum mode durability ttl"},
-    {"bucket", "set", "read-quorum write-quorum mode durability ttl", "conflict"},
-    {"bucket", "drop", "yes"},
-    {"backup", "create", "base"},
-    {"backup", "restore", "into merge incomplete"},
-    {"backup", "delete", "yes"},
-    {"cluster", "commit", "force wait"},
-    {"cluster", "abort", "wait"},
-    {"cluster", "resume", "wait"},
-    {"cluster", "remove", "force"},
-    {"cluster", "replace", "force"},
-    {"cluster", "bootstrap", "without"},
-    {"cluster", "recover", "survivor force"},
-    {"cluster", "autoscale",
-     "cpu requests disk p99 nodes-min nodes-max scale-command state-file hysteresis window cool-down interval "
-     "scale-timeout name-prefix dry-run clear"},
-    {"debug", "bundle", "log"},
-    {"pki", "init", "dir"},
-    {"pki", "issue", "dir host client days"},
-    {"access", "token", "file"},
-};
-
-// The options that other actions of their command ignore. They refuse all further ones.
+// The options that other subcommands of their group ignore. They refuse all further ones.
 constexpr std::pair<std::string_view, std::string_view> kIgnoredByOthers[] = {
     {"bucket", "yes conflict"}, {"backup", "yes"}, {"pki", "host client days"}};
 
@@ -113,20 +84,11 @@ bool Lists(std::string_view list, std::string_view word) {
   return std::find(words.begin(), words.end(), word) != words.end();
 }
 
-// `action` may be empty.
-const CommandRow& RowOf(const std::string& command, const std::string& action) {
-  const CommandRow* found = &kUsualCommand;
-  for (const CommandRow& row : kCommands) {
-    if (row.name == absl::StrCat(command, " ", action)) return row;
-    if (row.name == command) found = &row;
-  }
-  return *found;
-}
-
-// The first argument, if it says what the command is to do. Else empty.
-std::string ActionOf(const CLI::App& command) {
-  const CLI::Option* action = command.get_option_no_throw("ACTION");
-  return action == nullptr || action->count() == 0 ? "" : action->results()[0];
+const CommandRow& RowOf(const CLI::App& command) {
+  const std::string path = PathOfCommand(command);
+  const auto* const row = std::ranges::find(kCommands, path, &CommandRow::name);
+  if (row != std::end(kCommands)) return *row;
+  return path == command.get_name() ? kUsualCommand : RowOf(*command.get_parent());
 }
 
 // The options of one command line that have no effect, each with the reason.
@@ -137,21 +99,25 @@ struct Unused {
   void Add(bool refuses, std::string why) { (refuses ? refused : ignored).push_back(std::move(why)); }
 };
 
-void FindOwnOptions(const CLI::App& command, const std::string& action, Unused* unused) {
-  for (const CLI::Option* option : command.get_options()) {
-    if (option->count() == 0 || option->get_positional()) continue;
+// Those that `command` has passed on to its group.
+void FindOptionsOfOthers(const CLI::App& command, Unused* unused) {
+  const CLI::App& group = *command.get_parent();
+  for (const CLI::Option* option : group.get_options()) {
+    if (option->count() == 0) continue;
     const std::string& name = option->get_lnames()[0];
-    bool taken = false;
-    std::vector<std::string> takers;
-    for (const ActionRow& row : kActions) {
-      if (row.command != command.get_name()) continue;
-      const bool takes = Lists(row.options, name);
-      taken = taken || (row.action == action && (takes || Lists(row.explained, name)));
-      if (takes) takers.push_back(absl::StrCat("'", AbslText(row.command), " ", AbslText(row.action), "'"));
+    if (name == "conflict" && command.get_name() == "set") {
+      unused->Add(
+          true,
+          "a bucket's conflict policy is chosen when it is created, and never changes, so --conflict can't be set");
+      continue;
     }
-    if (taken) continue;
+    std::vector<std::string> takers;
+    for (const CLI::App* other : SubcommandsOf(group)) {
+      if (other->get_option_no_throw("--" + name) != nullptr)
+        takers.push_back(absl::StrCat("'", PathOfCommand(*other), "'"));
+    }
     const bool ignored = std::any_of(std::begin(kIgnoredByOthers), std::end(kIgnoredByOthers), [&](const auto& row) {
-      return row.first == command.get_name() && Lists(row.second, name);
+      return row.first == group.get_name() && Lists(row.second, name);
     });
     unused->Add(!ignored, absl::StrCat("--", name, " belongs to ", absl::StrJoin(takers, ", ")));
   }
@@ -164,7 +130,7 @@ bool IsGiven(const CLI::App& command, std::string_view name) {
 
 void FindUnmetConditions(const CLI::App& command, const std::string& output, Unused* unused) {
   for (const ConditionRow& row : kConditions) {
-    if (row.command != command.get_name() || !IsGiven(command, row.option)) continue;
+    if (row.command != PathOfCommand(command) || !IsGiven(command, row.option)) continue;
     const bool of_output = !row.other.starts_with("--");
     if ((of_output ? output == row.other : IsGiven(command, row.other)) == row.with) continue;
     unused->ignored.push_back(absl::StrCat(AbslText(row.option), " means nothing ", row.with ? "without " : "with ",
@@ -173,9 +139,8 @@ void FindUnmetConditions(const CLI::App& command, const std::string& output, Unu
 }
 
 Unused FindUnused(const CLI::App& app, const CLI::App& command, const std::string& output) {
-  const std::string action = ActionOf(command);
-  const std::string name = absl::StrCat(command.get_name(), action.empty() ? "" : " ", action);
-  const CommandRow& row = RowOf(command.get_name(), action);
+  const std::string name = PathOfCommand(command);
+  const CommandRow& row = RowOf(command);
   Unused unused;
   for (const CLI::Option* option : app.get_options()) {
     const std::string& word = option->get_lnames().empty() ? option->get_name() : option->get_lnames()[0];
@@ -184,7 +149,7 @@ Unused FindUnused(const CLI::App& app, const CLI::App& command, const std::strin
     if (option->count() == 0 || for_nodes || Lists(row.options, word)) continue;
     unused.Add(Lists(row.refused, word), absl::StrCat("--", word, " means nothing to '", name, "'"));
   }
-  if (!action.empty()) FindOwnOptions(command, action, &unused);
+  if (command.get_parent() != &app) FindOptionsOfOthers(command, &unused);
   FindUnmetConditions(command, output, &unused);
   if (output != "auto" && !row.formats.empty() && !Lists(row.formats, output)) {
     unused.ignored.push_back(absl::StrCat("-o ", output, " means nothing to '", name, "', which prints only ",
@@ -212,25 +177,36 @@ std::string EmptyOption(const CLI::App& app, const CLI::App& command) {
 }  // namespace
 
 std::string MisusedOption(const CLI::App& app, const std::string& output) {
-  const std::vector<CLI::App*> parsed = app.get_subcommands();
-  if (parsed.empty()) return "";
-  const Unused unused = FindUnused(app, *parsed[0], output);
+  if (app.get_subcommands().empty()) return "";
+  const Unused unused = FindUnused(app, ParsedCommand(app), output);
   if (!unused.refused.empty()) return absl::StrCat(unused.refused.front(), ": leave it out");
-  const std::string empty = EmptyOption(app, *parsed[0]);
+  const std::string empty = EmptyOption(app, ParsedCommand(app));
   return empty.empty() ? "" : absl::StrCat(empty, " is empty: give it a value, or leave it out");
 }
 
 std::vector<std::string> IgnoredOptions(const CLI::App& app, const std::string& output) {
-  const std::vector<CLI::App*> parsed = app.get_subcommands();
-  if (parsed.empty()) return {};
-  std::vector<std::string> notes = FindUnused(app, *parsed[0], output).ignored;
+  if (app.get_subcommands().empty()) return {};
+  std::vector<std::string> notes = FindUnused(app, ParsedCommand(app), output).ignored;
   for (std::string& note : notes) note += ": it is ignored";
   return notes;
 }
 
+void AddOptionsOfSubcommands(CLI::App& app) {
+  for (CLI::App* group : app.get_subcommands(nullptr)) {
+    for (const CLI::App* command : SubcommandsOf(*group)) {
+      for (const CLI::Option* option : command->get_options()) {
+        if (option->get_positional() || group->get_option_no_throw(option->get_name()) != nullptr) continue;
+        const std::string name = option->get_name();
+        (option->get_items_expected_max() > 0 ? group->add_option(name) : group->add_flag(name))->take_all()->group("");
+      }
+    }
+  }
+}
+
 void NameCommonOptions(CLI::App& app) {
   for (CLI::App* command : app.get_subcommands(nullptr)) {
-    const CommandRow& row = RowOf(command->get_name(), "");
+    NameCommonOptions(*command);
+    const CommandRow& row = RowOf(*command);
     if (row.options.empty()) continue;
     const std::string own = command->get_footer();
     command->footer(absl::StrCat(own, own.empty() ? "" : "\n", "Also (see 'henge --help'): --",

@@ -18,6 +18,10 @@ std::string MisusedOption(const CLI::App& app, const std::string& output);
 // A note for each given option that this command ignores.
 std::vector<std::string> IgnoredOptions(const CLI::App& app, const std::string& output);
 
+// Lets each group of commands take the options of all its subcommands, hidden. So one that is given to another
+// subcommand is ignored or refused as above, and no mere error of the parser.
+void AddOptionsOfSubcommands(CLI::App& app);
+
 // Says at the end of each command's help which of the common options it takes.
 void NameCommonOptions(CLI::App& app);
 

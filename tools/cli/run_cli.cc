@@ -8,10 +8,13 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "core/base/nearest_name.h"
 #include "core/base/status_macros.h"
+#include "platform/os/path_advice.h"
 #include "tools/cli/accepted_options.h"
+#include "tools/cli/common/command_tree.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/context.h"
 #include "tools/cli/manual/command_manual.h"
@@ -102,6 +105,23 @@ bool TakesValue(const CLI::App& app, const std::string& name) {
                      [&name](const CLI::App* command) { return TakesValue(*command, name); });
 }
 
+// Scripts may give the options of a subcommand before its name, as in 'cluster --force commit 7'.
+void PutSubcommandFirst(const CLI::App& app, std::vector<std::string>* words) {
+  const auto next_name = [&](auto word, const CLI::App& within) {
+    for (; word != words->end() && word->starts_with('-'); ++word) {
+      const CLI::Option* option = within.get_option_no_throw(*word);
+      if (option == nullptr) option = app.get_option_no_throw(*word);
+      if (option != nullptr && option->get_items_expected_max() > 0 && word + 1 != words->end()) ++word;
+    }
+    return word;
+  };
+  const auto first = next_name(words->begin(), app);
+  const CLI::App* group = first == words->end() ? nullptr : FindSubcommand(app, *first);
+  if (group == nullptr) return;
+  const auto second = next_name(first + 1, *group);
+  if (second != words->end() && FindSubcommand(*group, *second) != nullptr) std::rotate(first + 1, second, second + 1);
+}
+
 // The arguments as the parser must get them. By itself it drops '++', and takes the word after '--name=' for the value.
 absl::StatusOr<std::vector<std::string>> ReadWords(const CLI::App& app, const std::vector<std::string>& arguments) {
   HENGE_ASSIGN_OR_RETURN(const std::vector<std::string> read, ReadEscapes(arguments));
@@ -122,10 +142,31 @@ absl::StatusOr<std::vector<std::string>> ReadWords(const CLI::App& app, const st
     }
   }
   words.insert(words.end(), end, read.end());
+  PutSubcommandFirst(app, &words);
   return words;
 }
 
-absl::StatusOr<CommonFlags> ToFlags(const CommonText& text, Terminal& terminal) {
+// A shell leaves ~ alone after '--flag=', and neither quotes nor 'henge shell' replace anything.
+std::string ReadPath(const std::string& path, Context& context) {
+  const std::optional<ShellNotation> notation = FindShellNotation(path);
+  if (!notation.has_value()) return path;
+  const std::string home = context.terminal().environment("HOME");
+  if (notation->part == "~" && !notation->exists && !home.empty()) return home + path.substr(1);
+  context.Say(absl::StrCat("no shell has replaced ", Escape(notation->part), ", so the path ", Escape(path),
+                           " is taken literally"));
+  return path;
+}
+
+void ReadAllPaths(CLI::App& app, Context& context) {
+  for (CLI::Option* option : app.get_options()) {
+    if (option->get_type_name() != "FILE" && option->get_type_name() != "DIR") continue;
+    option->transform([&context](const std::string& path) { return ReadPath(path, context); });
+  }
+  for (CLI::App* command : app.get_subcommands(nullptr)) ReadAllPaths(*command, context);
+}
+
+absl::StatusOr<CommonFlags> ToFlags(const CommonText& text, Context& context) {
+  const Terminal& terminal = context.terminal();
   CommonFlags flags;
   flags.endpoints = text.endpoints;
   for (const char* name : {"HENGE_ENDPOINTS", "HENGE_ENDPOINT"}) {
@@ -147,7 +188,7 @@ absl::StatusOr<CommonFlags> ToFlags(const CommonText& text, Terminal& terminal) 
                                                         {"HENGE_TLS_KEY", &flags.tls.key},
                                                         {"HENGE_TOKEN_FILE", &flags.token_file}};
   for (const auto& [name, file] : files) {
-    if (file->empty()) *file = terminal.environment(name);
+    if (file->empty()) *file = ReadPath(terminal.environment(name), context);
   }
   return flags;
 }
@@ -163,7 +204,7 @@ void HideEmptyDefaults(CLI::App& app) {
 
 std::vector<std::string> OptionNames(const CLI::App& app) {
   std::vector<std::string> names;
-  for (const CLI::Option* option : app.get_options()) {
+  for (const CLI::Option* option : ShownOptions(app)) {
     for (const std::string& name : option->get_lnames()) names.push_back("--" + name);
   }
   return names;
@@ -171,23 +212,23 @@ std::vector<std::string> OptionNames(const CLI::App& app) {
 
 // For a command or an option that doesn't exist: the one that was probably meant.
 std::string Suggestion(const CLI::App& app) {
+  const CLI::App& command = ParsedCommand(app);
   std::vector<std::string> commands;
-  for (const CLI::App* sub : app.get_subcommands(nullptr)) commands.push_back(sub->get_name());
-  auto parsed = app.get_subcommands();
+  for (const CLI::App* sub : SubcommandsOf(command)) commands.push_back(sub->get_name());
   std::vector<std::string> options = OptionNames(app);
-  for (const CLI::App* sub : parsed) {
-    for (const std::string& name : OptionNames(*sub)) options.push_back(name);
-  }
+  for (const std::string& name : OptionNames(command)) options.push_back(name);
+  const std::string group = &command == &app ? "" : PathOfCommand(command) + " ";
   for (const std::string& word : app.remaining(/*recurse=*/true)) {
     bool is_option = word.size() > 1 && word[0] == '-';
-    if (!is_option && !parsed.empty()) continue;
+    if (!is_option && commands.empty()) continue;
     std::string near = NearestName(word.substr(0, word.find('=')), is_option ? options : commands);
     std::string known = near.empty() ? "" : absl::StrCat("; did you mean ", near, "?");
-    if (!is_option) return absl::StrCat("there is no command '", word, "'", known);
+    if (!is_option) return absl::StrCat("there is no command '", group, word, "'", known);
     return absl::StrCat("there is no option '", word, "'", known,
                         " (a key or value that starts with '-' goes after '--')");
   }
-  return "";
+  if (group.empty() || commands.empty()) return "";
+  return absl::StrCat("'", PathOfCommand(command), "' needs one of these commands: ", absl::StrJoin(commands, ", "));
 }
 
 // The exit status, once all data are written.
@@ -195,6 +236,7 @@ ExitCode EndOutput(Context& context, ExitCode code) {
   std::ostream& out = context.terminal().out;
   out.flush();
   if (out) return code;
+  if (context.terminal().out_is_unwanted()) return ExitCode::kNoReader;
   context.Say("standard output can't be written: is the disk full, or has the reader of the pipe ended?");
   return ExitCode::kError;
 }
@@ -209,9 +251,12 @@ std::string TextOfParseError(const CLI::ParseError& error) {
 ExitCode ReportParseError(const CLI::App& app, const CLI::ParseError& error, Context& context) {
   std::string suggestion = Suggestion(app);
   const ExitCode code = context.UsageError(suggestion.empty() ? TextOfParseError(error) : suggestion);
-  auto parsed = app.get_subcommands();
-  std::string help = parsed.empty() ? "henge --help" : absl::StrCat("henge ", parsed[0]->get_name(), " --help");
-  context.Say(absl::StrCat("try '", help, "'"));
+  const CLI::App& command = ParsedCommand(app);
+  const std::string path = PathOfCommand(command);
+  if (suggestion.empty() && path != command.get_name() && !path.empty()) {
+    context.Say(absl::StrCat(UsageOfCommand(command), ": ", command.get_description()));
+  }
+  context.Say(absl::StrCat("try 'henge ", path, path.empty() ? "" : " ", "--help'"));
   return code;
 }
 
@@ -275,6 +320,7 @@ ExitCode RunCli(const std::vector<std::string>& arguments, Terminal& terminal) {
   app.require_subcommand(1);
   DeclareCommands(app, chosen);
   HideEmptyDefaults(app);
+  AddOptionsOfSubcommands(app);
   NameCommonOptions(app);
   app.footer(kFooter);  // only now: a command begins with a copy of it
 
@@ -290,12 +336,13 @@ ExitCode RunCli(const std::vector<std::string>& arguments, Terminal& terminal) {
     terminal.err << app.help();
     return ExitCode::kUsage;
   }
+  ReadAllPaths(app, before_flags);
   const auto words = ReadWords(app, arguments);
   if (!words.ok()) return before_flags.Fail(words.status());
   if (const auto ended = Parse(app, *words, for_people, before_flags); ended.has_value()) return *ended;
   if (std::string misused = MisusedOption(app, text.output); !misused.empty()) return before_flags.UsageError(misused);
   for (const std::string& note : IgnoredOptions(app, text.output)) before_flags.Say(note);
-  auto flags = ToFlags(text, terminal);
+  auto flags = ToFlags(text, before_flags);
   if (!flags.ok()) return before_flags.Fail(flags.status());
   Context context(terminal, *std::move(flags));
   return EndOutput(context, chosen(context));

@@ -7,6 +7,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "core/base/limits.h"
+#include "core/model/ring/scan_position.h"
 
 namespace henge {
 
@@ -107,9 +108,14 @@ v1::Reply FakeStore::Handle(const v1::Request& request) {
 v1::ScanPageReply FakeStore::Scan(const v1::ScanPageRequest& request) {
   std::lock_guard lock(mutex_);
   v1::ScanPageReply reply;
-  auto it = request.cursor().empty() ? records_.begin() : records_.upper_bound(request.cursor());
-  for (; it != records_.end() && static_cast<size_t>(reply.entries_size()) < page_items_; ++it) {
-    reply.set_cursor(it->first);
+  std::map<std::string, decltype(records_)::const_iterator> later;  // by their cursors
+  for (auto it = records_.begin(); it != records_.end(); ++it) {
+    std::string cursor = ring_order_ ? ScanPositionOf(BucketId(1), it->first) : it->first;
+    if (cursor > request.cursor()) later.emplace(std::move(cursor), it);
+  }
+  for (; !later.empty() && static_cast<size_t>(reply.entries_size()) < page_items_; later.erase(later.begin())) {
+    const auto& [cursor, it] = *later.begin();
+    reply.set_cursor(cursor);
     if (it->second.values.empty() || !absl::StartsWith(it->first, request.prefix())) continue;
     auto* entry = reply.add_entries();
     entry->set_key(it->first);
@@ -118,7 +124,7 @@ v1::ScanPageReply FakeStore::Scan(const v1::ScanPageRequest& request) {
     entry->set_context(ContextOf(it->second));
   }
   reply.set_now_ms(absl::ToUnixMillis(absl::Now()));
-  reply.set_done(it == records_.end());
+  reply.set_done(later.empty());
   reply.set_partitions_done(kPartitionCount / 2);
   return reply;
 }

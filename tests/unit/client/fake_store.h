@@ -28,6 +28,8 @@ class FakeStore {
   void Refuse(const std::string& key, v1::Reply error);
   // Sets the number of records in a page of a scan.
   void SetPageItems(size_t items) { page_items_ = items; }
+  // Scans list the keys as a cluster does in its default bucket, not by the alphabet.
+  void ScanInRingOrder() { ring_order_ = true; }
   uint64_t gets() const { return gets_; }
 
  private:
@@ -46,6 +48,7 @@ class FakeStore {
   std::map<std::string, Record> records_;
   std::map<std::string, v1::Reply> refused_;
   size_t page_items_ = 100;
+  bool ring_order_ = false;
   std::atomic<uint64_t> gets_{0};
 };
 

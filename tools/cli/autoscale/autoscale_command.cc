@@ -33,8 +33,6 @@ using autoscale::Policy;
 using autoscale::Step;
 using StepAction = Step::Action;
 
-constexpr char kAutoscaleGroup[] = "autoscale";  // in the help of `henge cluster`
-
 MonotonicTime NowSteady() { return MonotonicTime(std::chrono::steady_clock::now().time_since_epoch()); }
 
 absl::StatusOr<double> ParsePercent(const char* option, const std::string& text) {
@@ -286,9 +284,9 @@ class AutoscaleRun {
 
 }  // namespace
 
-void AddAutoscaleOptions(CLI::App& cluster, AutoscaleFlags* flags) {
-  const auto add = [&cluster](const char* name, auto* value, const char* help, const char* type) {
-    return cluster.add_option(name, *value, help)->type_name(type)->group(kAutoscaleGroup);
+void AddAutoscaleOptions(CLI::App& command, AutoscaleFlags* flags) {
+  const auto add = [&command](const char* name, auto* value, const char* help, const char* type) {
+    return command.add_option(name, *value, help)->type_name(type);
   };
   add("--cpu", &flags->cpu, "Add a node if the average one uses more of the CPU time that it may use", "PERCENT");
   add("--requests", &flags->requests, "Add a node if the average one gets more requests each second", "NUMBER");
@@ -311,10 +309,9 @@ void AddAutoscaleOptions(CLI::App& cluster, AutoscaleFlags* flags) {
   add("--scale-timeout", &flags->scale_timeout,
       "Timeout of the scale command, and again for the node to join or to exit; 5m by default", "DURATION");
   add("--name-prefix", &flags->name_prefix, "Name prefix of new nodes, followed by a number; n by default", "TEXT");
-  cluster
-      .add_flag("--dry-run", flags->dry_run, "Measure the load, show what would be done and why, and change nothing")
-      ->group(kAutoscaleGroup);
-  cluster.add_flag("--clear", flags->clear, "Let the autoscaler go on after it has stopped")->group(kAutoscaleGroup);
+  command.add_flag("--dry-run", flags->dry_run,
+                   "Measure the load, show what would be done and why, and change nothing");
+  command.add_flag("--clear", flags->clear, "Let the autoscaler go on after it has stopped");
 }
 
 ExitCode RunAutoscale(Context& context, const AutoscaleFlags& flags) {

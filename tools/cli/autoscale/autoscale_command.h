@@ -23,8 +23,8 @@ struct AutoscaleFlags {
   bool operator==(const AutoscaleFlags&) const = default;
 };
 
-// `flags` outlives `cluster`.
-void AddAutoscaleOptions(CLI::App& cluster, AutoscaleFlags* flags);
+// `flags` outlives `command`.
+void AddAutoscaleOptions(CLI::App& command, AutoscaleFlags* flags);
 // Ends only with --dry-run, --clear or an error.
 ExitCode RunAutoscale(Context& context, const AutoscaleFlags& flags);
 

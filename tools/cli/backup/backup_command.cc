@@ -13,6 +13,7 @@
 #include "tools/cli/backup/backup_nodes.h"
 #include "tools/cli/backup/backup_steps.h"
 #include "tools/cli/common/cluster_view.h"
+#include "tools/cli/common/command_tree.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/table.h"
@@ -60,11 +61,15 @@ std::map<std::string, ListedBackup> SumUp(const std::vector<SeenPart>& parts) {
   return backups;
 }
 
-ExitCode ListBackups(Context& context) {
+ExitCode ShowBackups(Context& context) {
   const absl::StatusOr<Ring> ring = FetchRing(context);
   if (!ring.ok()) return context.Fail(ring.status());
-  const auto parts = BackupNodes(context, ring->state()).Find("");
+  auto parts = BackupNodes(context, ring->state()).Find("");
   if (!parts.ok()) return context.Fail(parts.status());
+  std::erase_if(*parts, [&context](const SeenPart& part) {
+    if (part.view.member.empty()) context.Say(absl::StrCat("left out: ", part.view.status.message()));
+    return part.view.member.empty();
+  });
   const std::map<std::string, ListedBackup> backups = SumUp(*parts);
   if (context.output() == Output::kJson) {
     Json json = Json::array();
@@ -135,6 +140,7 @@ ExitCode VerifyBackup(Context& context, const BackupFlags& flags) {
 }
 
 ExitCode DeleteBackupOf(Context& context, const BackupFlags& flags) {
+  if (!flags.yes) return context.UsageError(absl::StrCat("backup ", flags.name, " would be gone: confirm with --yes"));
   const absl::StatusOr<Ring> ring = FetchRing(context);
   if (!ring.ok()) return context.Fail(ring.status());
   const BackupNodes nodes(context, ring->state());
@@ -158,51 +164,46 @@ ExitCode DeleteBackupOf(Context& context, const BackupFlags& flags) {
   return ExitCode::kOk;
 }
 
-std::string MisuseOfBackup(const BackupFlags& flags) {
-  const std::string& action = flags.action;
-  if (action == "list" && !flags.name.empty()) return "'backup list' takes no name";
-  if (action != "list" && action != "create" && flags.name.empty()) {
-    return absl::StrCat("'backup ", action, "' needs the name of the backup: 'henge backup list' shows them");
-  }
-  if (action == "delete" && !flags.yes)
-    return absl::StrCat("backup ", flags.name, " would be gone: confirm with --yes");
-  for (const std::string& bucket : flags.buckets) {
-    // Without the new name, the records would go over those of the old bucket.
-    if (!bucket.starts_with('=') && !bucket.ends_with('=')) continue;
-    return absl::StrCat("--into ", bucket, " lacks the name of a bucket: write BUCKET=NEW, or BUCKET for the old name");
-  }
-  return "";
+// An empty name would stand for all backups.
+Action OfOneBackup(const std::shared_ptr<BackupFlags>& flags, ExitCode (*run)(Context&, const BackupFlags&)) {
+  return [flags, run](Context& context) {
+    if (flags->name.empty())
+      return context.UsageError("the name of the backup is empty: 'henge backup list' shows them");
+    for (const std::string& bucket : flags->buckets) {
+      // Without the new name, the records would go over those of the old bucket.
+      if (!bucket.starts_with('=') && !bucket.ends_with('=')) continue;
+      return context.UsageError(
+          absl::StrCat("--into ", bucket, " lacks the name of a bucket: write BUCKET=NEW, or BUCKET for the old name"));
+    }
+    return run(context, *flags);
+  };
 }
 
 }  // namespace
 
 void DeclareBackupCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<BackupFlags>();
-  CLI::App* command = app.add_subcommand("backup", "Create, verify, list, restore or delete backups of the cluster");
-  command->add_option("ACTION", flags->action, "What to do")
-      ->required()
-      ->check(CLI::IsMember({"create", "verify", "list", "restore", "delete"}));
-  command->add_option("NAME", flags->name, "The backup; without it, create takes the date and time");
-  command->add_option("--base", flags->base, "create: copy only what this earlier backup doesn't have")
-      ->type_name("NAME");
-  command
-      ->add_option("--into", flags->buckets,
-                   "restore: only this bucket, under its name or a new one; several times for several")
+  CLI::App& group = AddCommandGroup(app, "backup", "Create, verify, list, restore or delete backups of the cluster");
+  const auto add = [&](const char* name, const char* description, ExitCode (*run)(Context&, const BackupFlags&)) {
+    CLI::App* command = &AddSubcommand(group, name, description, chosen, OfOneBackup(flags, run));
+    command->add_option("NAME", flags->name, "The backup")->required();
+    return command;
+  };
+  CLI::App& create = AddSubcommand(group, "create", "Have each member copy its data into its backup directory", chosen,
+                                   [flags](Context& context) { return CreateBackup(context, *flags); });
+  create.add_option("NAME", flags->name, "The backup; by default the date and time");
+  create.add_option("--base", flags->base, "Copy only what this earlier backup doesn't have")->type_name("NAME");
+  add("verify", "Check the bytes and the records of a backup", VerifyBackup);
+  AddSubcommand(group, "list", "Show the backups, and whether each is whole", chosen, ShowBackups);
+  CLI::App* restore = add("restore", "Write the records of a backup into this cluster", RestoreBackup);
+  restore
+      ->add_option("--into", flags->buckets, "Only this bucket, under its name or a new one; several times for several")
       ->type_name("BUCKET[=NEW]")
       ->allow_extra_args(false);  // the next word is the backup
-  command->add_flag("--merge", flags->merge,
-                    "restore: into buckets with data; what was written, deleted or dropped since the backup stays so");
-  command->add_flag("--incomplete", flags->incomplete, "restore: although acknowledged writes may be missing");
-  command->add_flag("--yes", flags->yes, "delete: confirm it");
-  command->callback([&chosen, flags] {
-    chosen = [flags](Context& context) {
-      if (std::string misuse = MisuseOfBackup(*flags); !misuse.empty()) return context.UsageError(misuse);
-      if (flags->action == "create") return CreateBackup(context, *flags);
-      if (flags->action == "verify") return VerifyBackup(context, *flags);
-      if (flags->action == "restore") return RestoreBackup(context, *flags);
-      return flags->action == "delete" ? DeleteBackupOf(context, *flags) : ListBackups(context);
-    };
-  });
+  restore->add_flag("--merge", flags->merge,
+                    "Into buckets with data; what was written, deleted or dropped since the backup stays so");
+  restore->add_flag("--incomplete", flags->incomplete, "Although acknowledged writes may be missing");
+  add("delete", "Delete a backup that no other one needs", DeleteBackupOf)->add_flag("--yes", flags->yes, "Confirm it");
 }
 
 }  // namespace henge::cli

@@ -11,7 +11,6 @@
 namespace henge::cli {
 
 struct BackupFlags {
-  std::string action;
   std::string name;
   std::string base;                  // create
   std::vector<std::string> buckets;  // restore: FROM or FROM=TO

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "tools/cli/bundle/bundle_files.h"
 #include "tools/cli/bundle/tar_gz.h"
+#include "tools/cli/common/command_tree.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/size_option.h"
 #include "tools/cli/output/encoding.h"
@@ -19,7 +20,6 @@ namespace {
 constexpr char kFolder[] = "henge-bundle/";
 
 struct DebugFlags {
-  std::string action;
   std::string file;
   uint32_t log_bytes = 256 << 10;
 };
@@ -59,17 +59,13 @@ ExitCode WriteBundle(Context& context, const DebugFlags& flags) {
 
 void DeclareDebugCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<DebugFlags>();
-  CLI::App* command = app.add_subcommand("debug", "Collect a diagnostic bundle from the cluster");
-  command
-      ->add_option("ACTION", flags->action,
-                   "bundle: write status, settings, findings and the ends of the logs of all nodes to FILE. Keys, "
-                   "values and secrets are left out")
-      ->required()
-      ->check(CLI::IsMember({"bundle"}));
+  CLI::App* command = &AddSubcommand(
+      AddCommandGroup(app, "debug", "Collect a diagnostic bundle from the cluster"), "bundle",
+      "Write status, settings, findings and the ends of all logs to FILE, without keys, values and secrets", chosen,
+      [flags](Context& context) { return WriteBundle(context, *flags); });
   command->add_option("FILE", flags->file, "The archive, such as henge.tar.gz")->type_name("FILE")->required();
   AddSizeOption(*command, "--log", flags->log_bytes, {.bytes_max = 1 << 20, .kib_max = 1024},
                 "How much of the log of each node; a number up to 1024 means KiB");
-  command->callback([&chosen, flags] { chosen = [flags](Context& context) { return WriteBundle(context, *flags); }; });
 }
 
 }  // namespace henge::cli

@@ -15,6 +15,7 @@
 #include "core/model/ring/bucket_changes.h"
 #include "henge/admin.h"
 #include "tools/cli/common/cluster_view.h"
+#include "tools/cli/common/command_tree.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/flags.h"
 #include "tools/cli/output/json.h"
@@ -110,11 +111,7 @@ absl::StatusOr<BucketOptions> OptionsOf(const BucketFlags& flags) {
 std::string Misuse(const BucketFlags& flags) {
   const bool settings = flags.read_quorum.has_value() || flags.write_quorum.has_value() || !flags.mode.empty() ||
                         !flags.durability.empty() || !flags.ttl.empty();
-  if (flags.action == "list") return flags.name.empty() ? "" : "'bucket list' takes no name";
   if (flags.name.empty()) return absl::StrCat("'bucket ", flags.action, "' needs the name of the bucket");
-  if (!flags.conflict.empty() && flags.action != "create") {
-    return "a bucket's conflict policy is chosen when it is created, and never changes: create another bucket";
-  }
   if (flags.action == "set" && !settings) {
     return "'bucket set' needs something to change: --read-quorum, --write-quorum, --mode, --durability or --ttl";
   }
@@ -138,6 +135,7 @@ std::vector<std::string> Behind(Context& context, uint64_t version) {
 }
 
 ExitCode Change(Context& context, const BucketFlags& flags) {
+  if (std::string misuse = Misuse(flags); !misuse.empty()) return context.UsageError(misuse);
   auto options = OptionsOf(flags);
   if (!options.ok()) return context.UsageError(std::string(options.status().message()));
   const std::string& endpoints = context.flags().endpoints;
@@ -166,43 +164,43 @@ ExitCode Change(Context& context, const BucketFlags& flags) {
   return ExitCode::kOk;
 }
 
+void AddBucketSettings(CLI::App& command, BucketFlags& flags) {
+  command.add_option("--read-quorum", flags.read_quorum, "R of a read that names none; 0 is a majority")
+      ->transform(CLI::Validator(ReadWholeNumber, ""));
+  command.add_option("--write-quorum", flags.write_quorum, "W of a write that names none; 0 is a majority")
+      ->transform(CLI::Validator(ReadWholeNumber, ""));
+  command.add_option("--mode", flags.mode, "sloppy, so that others may stand in for owners (default), or strict")
+      ->check(CLI::IsMember({"sloppy", "strict"}));
+  command
+      .add_option("--durability", flags.durability, "fsync, so that writes are acknowledged when they are on the disks")
+      ->type_name("LEVEL:{fsync}");
+  command.add_option("--ttl", flags.ttl, "A put that names no expiry expires after this long; none for never")
+      ->type_name("DURATION");
+}
+
 }  // namespace
 
 void DeclareBucketCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<BucketFlags>();
-  CLI::App* command = app.add_subcommand("bucket", "Create, list, set or drop buckets: namespaces of keys");
-  command->add_option("ACTION", flags->action, "What to do")
-      ->required()
-      ->check(CLI::IsMember({"create", "list", "set", "drop"}));
-  command->add_option("NAME", flags->name, "The bucket");
-  command
-      ->add_option("--conflict", flags->conflict,
-                   "create: keep concurrent versions as siblings (default), or the last writer's only, which is lossy")
+  CLI::App& group = AddCommandGroup(app, "bucket", "Create, list, set or drop buckets: namespaces of keys");
+  const auto add = [&](const char* action, const char* description) -> CLI::App& {
+    CLI::App& command = AddSubcommand(group, action, description, chosen, [flags, action](Context& context) {
+      flags->action = action;
+      return Change(context, *flags);
+    });
+    command.add_option("NAME", flags->name, "The bucket")->required();
+    return command;
+  };
+  CLI::App& create = add("create", "Create a bucket");
+  create
+      .add_option("--conflict", flags->conflict,
+                  "Keep concurrent versions as siblings (default), or the last writer's only, which is lossy")
       ->check(CLI::IsMember({"siblings", "lww"}));
-  command->add_option("--read-quorum", flags->read_quorum, "create, set: R of a read that names none; 0 is a majority")
-      ->transform(CLI::Validator(ReadWholeNumber, ""));
-  command
-      ->add_option("--write-quorum", flags->write_quorum, "create, set: W of a write that names none; 0 is a majority")
-      ->transform(CLI::Validator(ReadWholeNumber, ""));
-  command
-      ->add_option("--mode", flags->mode,
-                   "create, set: sloppy, so that others may stand in for owners (default), or strict")
-      ->check(CLI::IsMember({"sloppy", "strict"}));
-  command
-      ->add_option("--durability", flags->durability,
-                   "create, set: fsync, so that writes are acknowledged when they are on the disks")
-      ->type_name("LEVEL:{fsync}");
-  command
-      ->add_option("--ttl", flags->ttl,
-                   "create, set: a put that names no expiry expires after this long; none for never")
-      ->type_name("DURATION");
-  command->add_flag("--yes", flags->yes, "drop: confirm that all keys of the bucket are lost");
-  command->callback([&chosen, flags] {
-    chosen = [flags](Context& context) {
-      if (std::string misuse = Misuse(*flags); !misuse.empty()) return context.UsageError(misuse);
-      return flags->action == "list" ? List(context) : Change(context, *flags);
-    };
-  });
+  AddBucketSettings(create, *flags);
+  AddSubcommand(group, "list", "Show the buckets and their settings", chosen, List);
+  AddBucketSettings(add("set", "Change the settings of a bucket"), *flags);
+  add("drop", "Remove a bucket with all its keys")
+      .add_flag("--yes", flags->yes, "Confirm that all keys of the bucket are lost");
 }
 
 }  // namespace henge::cli

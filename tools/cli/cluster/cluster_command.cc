@@ -12,6 +12,7 @@
 #include "tools/cli/cluster/loss_command.h"
 #include "tools/cli/cluster/topology_command.h"
 #include "tools/cli/cluster/upgrade_command.h"
+#include "tools/cli/common/command_tree.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/output/json.h"
 #include "tools/cli/output/table.h"
@@ -20,12 +21,10 @@ namespace henge::cli {
 namespace {
 
 struct ClusterFlags {
-  std::string action;
-  std::vector<std::string> arguments;
+  std::string step;
   std::vector<std::string> without;
   std::vector<std::string> survivors;
   bool force = false;
-  bool wait = false;
   AutoscaleFlags autoscale;
 };
 
@@ -103,61 +102,36 @@ ExitCode Recover(Context& context, const ClusterFlags& flags) {
   return ExitCode::kOk;
 }
 
-// A usage error, or empty.
-std::string Misuse(const ClusterFlags& flags) {
-  const bool alone = flags.action == "recover" || flags.action == "bootstrap" || flags.action == "autoscale" ||
-                     flags.action == "acknowledge-loss";
-  if (!alone || flags.arguments.empty()) return "";
-  return absl::StrCat("'cluster ", flags.action, "' takes no argument '", flags.arguments[0], "'");
-}
-
 }  // namespace
 
 void DeclareClusterCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<ClusterFlags>();
-  CLI::App* command =
-      app.add_subcommand("cluster", "Manage membership, rebalancing, recovery, upgrades and autoscaling");
-  std::vector<std::string> actions = TopologyActions();
-  actions.insert(actions.end(), {"acknowledge-loss", "autoscale", "bootstrap", "recover", "upgrade"});
-  command
-      ->add_option("ACTION", flags->action,
-                   "What to do. acknowledge-loss ends the members' reports of lost partitions, and changes no data")
-      ->required()
-      ->check(CLI::IsMember(actions));
-  command->add_option(
-      "ARGUMENT", flags->arguments,
-      "commit: the number of the plan. weight, zone, leave, stay, remove, replace: the member's name. "
-      "weight, zone: also the new one. replace: also the new member that takes over. upgrade: hold, resume or finish; "
-      "without one of these it shows how far the upgrade is");
-  command
-      ->add_option("--without", flags->without,
-                   "bootstrap: a first member that never starts, so that the others needn't wait for it; it must not "
-                   "have started before")
+  CLI::App& group =
+      AddCommandGroup(app, "cluster", "Manage membership, rebalancing, recovery, upgrades and autoscaling");
+  DeclareTopologyCommands(group, chosen);
+  AddSubcommand(group, "acknowledge-loss", "End the members' reports of lost partitions; it changes no data", chosen,
+                RunAcknowledgeLoss);
+  AddAutoscaleOptions(AddSubcommand(group, "autoscale", "Add and remove nodes as the load asks for", chosen,
+                                    [flags](Context& context) { return RunAutoscale(context, flags->autoscale); }),
+                      &flags->autoscale);
+  AddSubcommand(group, "bootstrap", "Let a new cluster begin without some of its first members", chosen,
+                [flags](Context& context) { return Bootstrap(context, *flags); })
+      .add_option("--without", flags->without, "A first member that has never started, and never will; several times")
       ->type_name("NAME")
       ->allow_extra_args(false);
-  command
-      ->add_option("--survivor", flags->survivors,
-                   "recover: a surviving member of a cluster whose majority is gone forever; by default all that "
-                   "answer")
+  CLI::App& recover =
+      AddSubcommand(group, "recover", "Go on with the survivors of a cluster whose majority is gone forever", chosen,
+                    [flags](Context& context) { return Recover(context, *flags); });
+  recover.add_option("--survivor", flags->survivors, "A surviving member; several times. By default all that answer")
       ->type_name("NAME")
       ->allow_extra_args(false);
-  command->add_flag("--force", flags->force,
-                    "recover: make the survivors a new cluster, to which the others can never return. Without it, only "
-                    "show the effect. commit: although the plan breaks rules. remove, replace: the member is lost for "
-                    "good, and what only it holds is given up");
-  command->add_flag("--wait", flags->wait, "commit, abort, resume: wait until nothing moves any more");
-  AddAutoscaleOptions(*command, &flags->autoscale);
-  command->callback([&chosen, flags] {
-    chosen = [flags](Context& context) {
-      if (std::string misuse = Misuse(*flags); !misuse.empty()) return context.UsageError(misuse);
-      if (flags->action == "recover") return Recover(context, *flags);
-      if (flags->action == "bootstrap") return Bootstrap(context, *flags);
-      if (flags->action == "autoscale") return RunAutoscale(context, flags->autoscale);
-      if (flags->action == "acknowledge-loss") return RunAcknowledgeLoss(context);
-      if (flags->action == "upgrade") return RunUpgrade(context, flags->arguments);
-      return RunTopology(context, {flags->action, flags->arguments, flags->force, flags->wait});
-    };
-  });
+  recover.add_flag(
+      "--force", flags->force,
+      "Make the survivors a new cluster, to which the others can never return. Without it, only show the effect");
+  AddSubcommand(group, "upgrade", "Show how far an upgrade is, or decide when it ends", chosen,
+                [flags](Context& context) { return RunUpgrade(context, flags->step); })
+      .add_option("STEP", flags->step, "Keep the cluster version, let it rise after the delay, or raise it now")
+      ->type_name("TEXT:{hold,resume,finish}");
 }
 
 }  // namespace henge::cli

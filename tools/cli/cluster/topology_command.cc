@@ -1,7 +1,9 @@
 #include "tools/cli/cluster/topology_command.h"
 
+#include <CLI/App.hpp>
 #include <algorithm>
 #include <iterator>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -10,6 +12,7 @@
 #include "tools/cli/cluster/join_guide.h"
 #include "tools/cli/cluster/move_progress.h"
 #include "tools/cli/common/cluster_view.h"
+#include "tools/cli/common/command_tree.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
 #include "tools/cli/output/table.h"
@@ -17,34 +20,52 @@
 namespace henge::cli {
 namespace {
 
-struct Usage {
+struct TopologyCommand {
+  std::string action;
+  std::vector<std::string> arguments;  // what follows the action
+  bool force = false;
+  bool wait = false;  // until nothing moves
+};
+
+struct TopologyArgument {
+  const char* name = nullptr;
+  const char* help = nullptr;
+};
+
+struct TopologyRow {
   const char* action;
-  size_t arguments;  // after the action
-  const char* text;
+  const char* help;
+  TopologyArgument arguments[2] = {};
+  bool waits = false;
+  const char* force = nullptr;  // the help of that flag
 };
 
-constexpr Usage kUsages[] = {
-    {"plan", 0, "henge cluster plan"},
-    {"commit", 1, "henge cluster commit PLAN, with the number that 'henge cluster plan' shows"},
-    {"status", 0, "henge cluster status"},
-    {"wait", 0, "henge cluster wait"},
-    {"pause", 0, "henge cluster pause"},
-    {"resume", 0, "henge cluster resume"},
-    {"abort", 0, "henge cluster abort"},
-    {"join", 0, "henge cluster join, which tells how to start a node that becomes a member"},
-    {"weight", 2, "henge cluster weight NAME WEIGHT"},
-    {"zone", 2, "henge cluster zone NAME ZONE"},
-    {"leave", 1, "henge cluster leave NAME"},
-    {"stay", 1, "henge cluster stay NAME"},
-    {"remove", 1, "henge cluster remove NAME [--force]"},
-    {"replace", 2, "henge cluster replace OLD NEW [--force]"},
+constexpr TopologyArgument kMemberArgument = {"NAME", "The member"};
+constexpr char kForceLoss[] = "The member is lost for good, and what only it holds is given up";
+constexpr TopologyRow kTopologyRows[] = {
+    {"plan", "Show what would move after the staged changes, and the number of that plan"},
+    {"commit",
+     "Begin the moves of a plan",
+     {{"PLAN", "The number that 'henge cluster plan' shows"}},
+     true,
+     "Although the plan breaks rules"},
+    {"status", "Show how far the moves are"},
+    {"wait", "Wait until nothing moves any more"},
+    {"pause", "Make no further copies for now"},
+    {"resume", "Go on with paused moves", {}, true},
+    {"abort", "Turn the moves back", {}, true},
+    {"join", "Tell how to start a node that becomes a member"},
+    {"weight", "Stage another share of the data for a member", {kMemberArgument, {"WEIGHT", "A whole number from 1"}}},
+    {"zone", "Stage another zone for a member", {kMemberArgument, {"ZONE", "The zone; empty for none"}}},
+    {"leave", "Stage that a member gives its data away, and leaves", {kMemberArgument}},
+    {"stay", "Take back that a member is to leave", {kMemberArgument}},
+    {"remove", "Remove a member that is gone", {kMemberArgument}, false, kForceLoss},
+    {"replace",
+     "Let a new member take over from another",
+     {{"OLD", "The member that goes"}, {"NEW", "The member that takes over"}},
+     false,
+     kForceLoss},
 };
-
-const Usage* UsageOf(const std::string& action) {
-  const auto* const found =
-      std::find_if(std::begin(kUsages), std::end(kUsages), [&action](const Usage& u) { return action == u.action; });
-  return found == std::end(kUsages) ? nullptr : found;
-}
 
 Json JsonOfPlan(const PlanView& plan) {
   Json members = Json::array();
@@ -253,19 +274,7 @@ std::string DoneText(const TopologyCommand& command) {
   return absl::StrCat(what, "; nothing moves until you commit: see 'henge cluster plan'");
 }
 
-}  // namespace
-
-std::vector<std::string> TopologyActions() {
-  std::vector<std::string> actions;
-  for (const Usage& usage : kUsages) actions.push_back(usage.action);
-  return actions;
-}
-
 ExitCode RunTopology(Context& context, const TopologyCommand& command) {
-  const Usage* usage = UsageOf(command.action);
-  if (usage == nullptr || command.arguments.size() != usage->arguments) {
-    return context.UsageError(absl::StrCat("usage: ", usage == nullptr ? "henge cluster ACTION" : usage->text));
-  }
   if (command.action == "plan" || command.action == "status" || command.action == "wait") {
     if (const absl::Status one = CheckOneCluster(context); !one.ok()) return context.Fail(one);
   }
@@ -286,6 +295,22 @@ ExitCode RunTopology(Context& context, const TopologyCommand& command) {
     context.out() << DoneText(command) << '\n';
   }
   return ExitCode::kOk;
+}
+
+}  // namespace
+
+void DeclareTopologyCommands(CLI::App& cluster, Action& chosen) {
+  for (const TopologyRow& row : kTopologyRows) {
+    auto flags = std::make_shared<TopologyCommand>(TopologyCommand{.action = row.action});
+    CLI::App& command = AddSubcommand(cluster, row.action, row.help, chosen,
+                                      [flags](Context& context) { return RunTopology(context, *flags); });
+    flags->arguments.resize(row.arguments[0].name == nullptr ? 0 : row.arguments[1].name == nullptr ? 1 : 2);
+    for (size_t i = 0; i < flags->arguments.size(); ++i) {
+      command.add_option(row.arguments[i].name, flags->arguments[i], row.arguments[i].help)->required();
+    }
+    if (row.waits) command.add_flag("--wait", flags->wait, "Wait until nothing moves any more");
+    if (row.force != nullptr) command.add_flag("--force", flags->force, row.force);
+  }
 }
 
 }  // namespace henge::cli

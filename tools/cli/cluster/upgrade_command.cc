@@ -41,9 +41,9 @@ Json UpgradeJson(const UpgradeView& upgrade) {
   return json;
 }
 
-ExitCode RunUpgrade(Context& context, const std::vector<std::string>& arguments) {
-  const std::optional<UpgradeOrder> order = arguments.empty() ? UpgradeOrder::kLook : UpgradeOrderNamed(arguments[0]);
-  if (!order.has_value() || arguments.size() > 1) {
+ExitCode RunUpgrade(Context& context, const std::string& step) {
+  const std::optional<UpgradeOrder> order = step.empty() ? UpgradeOrder::kLook : UpgradeOrderNamed(step);
+  if (!order.has_value()) {
     return context.UsageError("usage: henge cluster upgrade [hold|resume|finish]");
   }
   if (*order == UpgradeOrder::kLook) {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "henge/admin.h"
 #include "tools/cli/common/context.h"
@@ -10,8 +9,8 @@
 
 namespace henge::cli {
 
-// `arguments`: none to look, or hold, resume or finish.
-ExitCode RunUpgrade(Context& context, const std::vector<std::string>& arguments);
+// `step`: empty to look, or hold, resume or finish.
+ExitCode RunUpgrade(Context& context, const std::string& step);
 
 // Some sentences.
 std::string UpgradeText(const UpgradeView& upgrade);

@@ -54,6 +54,8 @@ CallOptions Context::CallOptionsFor(const Client& client) const {
 }
 
 void Context::Say(const std::string& message) {
+  if (has_output_) terminal_.out.flush();
+  if (terminal_.out_is_unwanted()) return;
   err() << (terminal_.styled() ? "\033[1mhenge:\033[0m " : "henge: ") << message << '\n';
 }
 

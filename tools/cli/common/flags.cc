@@ -77,6 +77,12 @@ absl::StatusOr<std::chrono::milliseconds> ParseTtl(const std::string& text) {
     return absl::InvalidArgumentError(absl::StrCat("a TTL of ", text, " leaves a value no time: write how long it ",
                                                    "lasts, such as 2h30m, or none for a value that lasts forever"));
   }
+  // Beside hours or seconds it can only be minutes.
+  if (text.find('M') != std::string::npos && text.find_first_of("hHsSiI") == std::string::npos) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the TTL ", text,
+        " is ambiguous, since M could be minutes or months: ", "write m for minutes, or days, such as 30d"));
+  }
   // More digits than a hundred years have, in milliseconds or in any other unit.
   const size_t digits_max = absl::EndsWithIgnoreCase(text, "ms") ? 13 : 10;
   if (std::min(text.find_first_not_of("0123456789"), text.size()) > digits_max) return CheckTtl(UINT64_MAX);

@@ -14,22 +14,23 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/formats/export_line.h"
+#include "tools/cli/formats/text_lines.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
 #include "tools/cli/output/table.h"
-#include "tools/cli/transfer/export_line.h"
 #include "tools/cli/transfer/run_health.h"
-#include "tools/cli/transfer/text_lines.h"
 
 namespace henge::cli {
 namespace {
 
 constexpr size_t kKeyColumnWidthMax = 60;
 constexpr size_t kValueShownMax = 60;
-// The keys of a command are held in memory, and so are their values.
+// So many keys are held in memory at once, with their values.
 constexpr size_t kKeysMax = 100'000;
 // Keys that share one timeout. The first batch shows how large the values are, and each later one brings about as many
 // bytes as a batch may. More would take the nodes longer than the timeout.
@@ -41,24 +42,52 @@ constexpr std::chrono::milliseconds kQuickBatch(100);  // of deletes: the next o
 constexpr uint64_t kKeyLineBytesMax = uint64_t{4} * kKeyBytesMax;
 
 // The arguments, or for '-' the lines of standard input as `scan` prints keys.
-absl::StatusOr<std::vector<std::string>> KeysOf(Context& context, std::vector<std::string> arguments) {
-  if (arguments != std::vector<std::string>{"-"}) return arguments;
-  std::vector<std::string> keys;
-  TextLines lines(context.terminal().in, kKeyLineBytesMax);
-  std::string line;
-  for (bool too_long = false; lines.Next(&line, &too_long);) {
-    if (too_long) return absl::InvalidArgumentError(absl::StrCat("key ", keys.size() + 1, " is too long"));
-    if (line.empty()) continue;
-    HENGE_ASSIGN_OR_RETURN(std::string key, Unescape(line));
-    keys.push_back(std::move(key));
-    if (keys.size() > kKeysMax) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("these are more than ", kKeysMax, " keys: split the list, such as by 'split -l 10000'"));
+class KeyList {
+ public:
+  KeyList(Context& context, std::vector<std::string> arguments)
+      : from_input_(arguments == std::vector<std::string>{"-"}),
+        arguments_(std::move(arguments)),
+        input_(context.terminal().in),
+        lines_(input_, kKeyLineBytesMax) {}
+
+  // The next kKeysMax keys, or the rest.
+  absl::StatusOr<std::vector<std::string>> Next() {
+    if (!from_input_) return std::exchange(arguments_, {});
+    std::vector<std::string> keys;
+    std::string line;
+    for (bool too_long = false; keys.size() < kKeysMax && lines_.Next(&line, &too_long);) {
+      if (too_long) return absl::InvalidArgumentError(absl::StrCat("key ", count_ + 1, " is too long"));
+      if (line.empty()) continue;
+      HENGE_ASSIGN_OR_RETURN(keys.emplace_back(), Unescape(line));
+      ++count_;
     }
+    HENGE_RETURN_IF_ERROR(lines_.status());
+    return keys;
   }
-  HENGE_RETURN_IF_ERROR(lines.status());
-  return keys;
-}
+
+ private:
+  const bool from_input_;
+  std::vector<std::string> arguments_;
+  TextInput input_;
+  TextLines lines_;
+  uint64_t count_ = 0;
+};
+
+// Prints one list, an entry at a time.
+class JsonList {
+ public:
+  explicit JsonList(Context& context) : context_(context) {}
+
+  void Add(Json entry) {
+    context_.out() << (std::exchange(begun_, true) ? ",\n  " : "[\n  ")
+                   << absl::StrReplaceAll(PrettyJson(std::move(entry)), {{"\n", "\n  "}});
+  }
+  void End() { context_.out() << (begun_ ? "\n]\n" : "[]\n"); }
+
+ private:
+  Context& context_;
+  bool begun_ = false;
+};
 
 // How many keys the next batch has, after one that brought `results`.
 size_t NextBatchKeys(const std::vector<absl::StatusOr<ReadResult>>& results, std::chrono::steady_clock::duration) {
@@ -160,53 +189,57 @@ ExitCode EndMany(Context& context, const Failures& failures, size_t keys) {
   return ExitCodeOf(failures.first);
 }
 
+// Prints one result, except in JSON.
+void ShowRead(Context& context, Output output, const std::string& key, const ReadResult& read, Table& table,
+              Failures& failures) {
+  if (!read.found()) failures.Add(absl::NotFoundError(absl::StrCat("'", Escape(key), "' isn't there")));
+  if (output == Output::kRaw && read.has_conflict()) {
+    return failures.Add(absl::AbortedError(
+        absl::StrCat("'", Escape(key), "' has ", read.values.size(), " concurrent versions: see them with -o json")));
+  }
+  for (const std::string& value : read.values) {
+    if (output == Output::kTable) table.AddRow({Escape(key), OneLine(value, kValueShownMax)});
+    if (output == Output::kRaw) context.out() << TsvLine(key, value) << '\n';
+  }
+}
+
 ExitCode GetMany(Context& context, const std::vector<std::string>& arguments) {
-  const auto keys = KeysOf(context, arguments);
+  KeyList list(context, arguments);
+  auto keys = list.Next();
   if (!keys.ok()) return context.Fail(keys.status());
   auto client = context.Connect();
   if (!client.ok()) return context.Fail(client.status());
   const CallOptions options = context.CallOptionsFor(*client);
-  const auto reads = AskOnceEach<absl::StatusOr<ReadResult>>(*keys, [&](std::span<const std::string> batch) {
-    return Batch<absl::StatusOr<ReadResult>>{
-        client->BatchGet(std::vector<std::string>(batch.begin(), batch.end()), options)};
-  });
   const Output output = context.output(Output::kTable, Output::kRaw);
-  const bool nothing_works = NothingWorks(reads);
-  if (nothing_works && output != Output::kJson) return context.Fail(StatusOf(reads.front()));
-  Json json = Json::array();
+  JsonList json(context);
   Table table({{.title = "KEY", .width_max = kKeyColumnWidthMax}, {"VALUE"}});
   Failures failures;
-  for (size_t i = 0; i < keys->size(); ++i) {
-    const std::string key = Escape((*keys)[i]);
-    if (!reads[i].ok()) {
-      failures.Add(reads[i].status());
-      Json failure = FailureJson(reads[i].status());
-      SetBytes(failure, "key", (*keys)[i]);
-      json.push_back(std::move(failure));
-      continue;
+  size_t count = 0;
+  for (; keys.ok() && !keys->empty() && context.terminal().out; keys = list.Next()) {
+    const auto reads = AskOnceEach<absl::StatusOr<ReadResult>>(*keys, [&](std::span<const std::string> batch) {
+      return Batch<absl::StatusOr<ReadResult>>{
+          client->BatchGet(std::vector<std::string>(batch.begin(), batch.end()), options)};
+    });
+    for (size_t i = 0; i < keys->size(); ++i, ++count) {
+      const std::string& key = (*keys)[i];
+      if (reads[i].ok()) ShowRead(context, output, key, *reads[i], table, failures);
+      if (!reads[i].ok()) failures.Add(reads[i].status());
+      if (output != Output::kJson) continue;
+      Json entry = reads[i].ok() ? ReadJson(context.flags().bucket, key, *reads[i]) : FailureJson(reads[i].status());
+      if (!reads[i].ok()) SetBytes(entry, "key", key);
+      json.Add(std::move(entry));
     }
-    const ReadResult& read = *reads[i];
-    if (output == Output::kJson) json.push_back(ReadJson(context.flags().bucket, (*keys)[i], read));
-    if (!read.found()) failures.Add(absl::NotFoundError(absl::StrCat("'", key, "' isn't there")));
-    if (output == Output::kRaw && read.has_conflict()) {
-      failures.Add(absl::AbortedError(
-          absl::StrCat("'", key, "' has ", read.values.size(), " concurrent versions: see them with -o json")));
-      continue;
-    }
-    for (const std::string& value : read.values) {
-      if (output == Output::kTable) table.AddRow({key, OneLine(value, kValueShownMax)});
-      if (output == Output::kRaw) context.out() << TsvLine((*keys)[i], value) << '\n';
-    }
+    if (!NothingWorks(reads)) continue;
+    keys = StatusOf(reads.front());
+    break;
   }
-  if (output == Output::kTable) table.Print(context.out());
-  if (output == Output::kJson) context.out() << PrettyJson(json) << '\n';
-  return nothing_works ? context.Fail(failures.first) : EndMany(context, failures, keys->size());
+  if (output == Output::kTable && (keys.ok() || failures.count < count)) table.Print(context.out());
+  if (output == Output::kJson) json.End();
+  return keys.ok() ? EndMany(context, failures, count) : context.Fail(keys.status());
 }
 
 // As after a single delete.
-void SayUnknown(Context& context, const std::vector<WriteResult>& results) {
-  const auto unknown = std::count_if(results.begin(), results.end(),
-                                     [](const WriteResult& result) { return result.outcome == Outcome::kUnknown; });
+void SayUnknown(Context& context, size_t unknown) {
   if (unknown == 0) return;
   context.Say(absl::StrCat(unknown, unknown == 1 ? " delete" : " deletes",
                            " may still take effect: read a key before you write it again"));
@@ -234,27 +267,34 @@ Batch<WriteResult> DeleteBatch(Client& client, std::span<const std::string> keys
 }
 
 ExitCode DeleteMany(Context& context, const std::vector<std::string>& arguments) {
-  const auto keys = KeysOf(context, arguments);
+  KeyList list(context, arguments);
+  auto keys = list.Next();
   if (!keys.ok()) return context.Fail(keys.status());
   auto client = context.Connect();
   if (!client.ok()) return context.Fail(client.status());
   const CallOptions options = context.CallOptionsFor(*client);
-  const auto results = AskOnceEach<WriteResult>(
-      *keys, [&](std::span<const std::string> batch) { return DeleteBatch(*client, batch, options); });
-  const bool nothing_works = NothingWorks(results);
-  Json json = Json::array();
+  JsonList json(context);
   Failures failures;
-  for (size_t i = 0; i < keys->size(); ++i) {
-    if (!results[i].ok()) failures.Add(results[i].status);
-    if (context.output() == Output::kJson) json.push_back(WriteJson(context.flags().bucket, (*keys)[i], results[i]));
+  size_t count = 0, unknown = 0;
+  for (; keys.ok() && !keys->empty(); keys = list.Next()) {
+    const auto results = AskOnceEach<WriteResult>(
+        *keys, [&](std::span<const std::string> batch) { return DeleteBatch(*client, batch, options); });
+    for (size_t i = 0; i < keys->size(); ++i, ++count) {
+      if (!results[i].ok()) failures.Add(results[i].status);
+      if (results[i].outcome == Outcome::kUnknown) ++unknown;
+      if (context.output() == Output::kJson) json.Add(WriteJson(context.flags().bucket, (*keys)[i], results[i]));
+    }
+    if (!NothingWorks(results)) continue;
+    keys = StatusOf(results.front());
+    break;
   }
   if (context.output() == Output::kJson) {
-    context.out() << PrettyJson(json) << '\n';
-  } else if (!nothing_works) {
-    context.out() << "deleted " << keys->size() - failures.count << " of " << keys->size() << " keys\n";
+    json.End();
+  } else if (keys.ok() || failures.count < count) {
+    context.out() << "deleted " << count - failures.count << " of " << count << " keys\n";
   }
-  const ExitCode code = nothing_works ? context.Fail(failures.first) : EndMany(context, failures, keys->size());
-  SayUnknown(context, results);
+  const ExitCode code = keys.ok() ? EndMany(context, failures, count) : context.Fail(keys.status());
+  SayUnknown(context, unknown);
   return code;
 }
 

@@ -7,9 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/formats/export_line.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/table.h"
-#include "tools/cli/transfer/export_line.h"
 #include "tools/cli/transfer/record_walk.h"
 
 namespace henge::cli {

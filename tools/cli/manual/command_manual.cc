@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/manual_page.h"
+#include "tools/cli/common/command_tree.h"
 
 namespace henge::cli {
 namespace {
@@ -27,19 +28,13 @@ void AddOption(const CLI::Option& option, ManualPage* page) {
 }
 
 void AddCommand(const CLI::App& command, ManualPage* page) {
-  std::string usage = absl::StrCat("henge ", command.get_name());
-  for (const CLI::Option* option : command.get_options()) {
-    if (!option->get_positional()) continue;
-    const char* more = option->get_expected_max() > 1 ? "..." : "";
-    absl::StrAppend(&usage, option->get_required() ? " " : " [", option->get_name(), more,
-                    option->get_required() ? "" : "]");
-  }
-  page->Subsection(usage);
+  page->Subsection(UsageOfCommand(command));
   page->Text(command.get_description() + ".");
-  for (const CLI::Option* option : command.get_options()) {
+  for (const CLI::Option* option : ShownOptions(command)) {
     if (option->get_name() != "--help") AddOption(*option, page);
   }
   if (!command.get_footer().empty()) page->Lines(command.get_footer());
+  for (const CLI::App* sub : SubcommandsOf(command)) AddCommand(*sub, page);
 }
 
 }  // namespace
@@ -54,9 +49,7 @@ std::string CommandManual(const CLI::App& app, const std::string& version) {
   for (const CLI::Option* option : app.get_options()) AddOption(*option, &page);
   page.Lines(app.get_footer());
   page.Section("COMMANDS");
-  for (const CLI::App* command : app.get_subcommands([](const CLI::App* sub) { return !sub->get_name().empty(); })) {
-    AddCommand(*command, &page);
-  }
+  for (const CLI::App* command : SubcommandsOf(app)) AddCommand(*command, &page);
   page.Section("SEE ALSO");
   page.Text("henged(1)");
   return page.text();

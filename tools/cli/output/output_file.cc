@@ -83,7 +83,7 @@ absl::Status SyncFolderOf(const std::string& path) {
   const std::string parent = std::filesystem::path(path).parent_path().string();
   const std::string folder = parent.empty() ? "." : parent;
   const int fd = open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  const bool synced = fd >= 0 && fsync(fd) == 0;
+  const bool synced = fd >= 0 && (fsync(fd) == 0 || errno == EINVAL);  // which some shares say
   absl::Status status = synced ? absl::OkStatus() : FileError("sync the directory", folder);
   if (fd >= 0) close(fd);
   return status;
@@ -105,7 +105,8 @@ absl::StatusOr<OutputFile> OutputFile::Open(const std::string& path, uint64_t ke
 absl::StatusOr<OutputFile> OutputFile::OpenPartial(const std::string& path, uint64_t keep) {
   const std::string partial = PartialOf(path);
   struct stat there {};
-  if (lstat(partial.c_str(), &there) == 0 && !S_ISREG(there.st_mode)) {
+  const bool existed = lstat(partial.c_str(), &there) == 0;
+  if (existed && !S_ISREG(there.st_mode)) {
     return absl::FailedPreconditionError(absl::StrCat(
         "the bytes go to ", partial, " first, which is not a regular file: remove it, or name another file"));
   }
@@ -116,7 +117,7 @@ absl::StatusOr<OutputFile> OutputFile::OpenPartial(const std::string& path, uint
         absl::StrCat(FileError("go on with", partial).message(), "; remove the resume file to start again"));
   }
   OutputFile file(path, fd, /*direct=*/false, keep);
-  if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+  if (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {  // some shares have no locks
     return absl::FailedPreconditionError(
         absl::StrCat("another process writes ", partial, ": wait for its end, or name another file"));
   }
@@ -132,10 +133,14 @@ absl::StatusOr<OutputFile> OutputFile::OpenPartial(const std::string& path, uint
                                                       " were written; remove the resume file to start again"));
   }
   const auto end = static_cast<off_t>(keep);
-  // An earlier program may have left the file readable for others.
-  if (fchmod(fd, S_IRUSR | S_IWUSR) != 0 || ftruncate(fd, end) != 0 || lseek(fd, end, SEEK_SET) != end) {
-    return FileError("write", partial);
+  // An earlier program may have left the file readable for others. Shares refuse to change that, and so does a file
+  // that another user has put there.
+  file.private_ = (there.st_mode & (S_IRWXG | S_IRWXO)) == 0 || fchmod(fd, S_IRUSR | S_IWUSR) == 0;
+  if (!file.private_ && existed && keep == 0 && there.st_uid != geteuid()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(partial, " belongs to another user: remove it, or name another file"));
   }
+  if (ftruncate(fd, end) != 0 || lseek(fd, end, SEEK_SET) != end) return FileError("write", partial);
   return file;
 }
 
@@ -143,6 +148,7 @@ OutputFile::OutputFile(OutputFile&& other) noexcept
     : path_(std::move(other.path_)),
       fd_(std::exchange(other.fd_, -1)),
       direct_(other.direct_),
+      private_(other.private_),
       bytes_(other.bytes_),
       buffer_(std::move(other.buffer_)),
       status_(std::move(other.status_)) {}

@@ -37,6 +37,8 @@ class OutputFile {
   void Discard();
 
   uint64_t bytes() const { return bytes_; }
+  // False if the file system lets others read it, whatever its owner wants.
+  bool is_private() const { return private_; }
   // Whether there may be an older file that stays until Publish.
   bool replaces() const { return !direct_; }
 
@@ -50,6 +52,7 @@ class OutputFile {
   std::string path_;  // its final one
   int fd_;
   bool direct_;
+  bool private_ = true;
   uint64_t bytes_;
   std::string buffer_;
   absl::Status status_;

@@ -19,7 +19,11 @@ struct Terminal {
   bool err_is_terminal = false;
   // The value of an environment variable; empty if it isn't set.
   std::function<std::string(const std::string& name)> environment;
+  // Whether `out` is a pipe whose reader has ended. May be empty.
+  std::function<bool()> out_has_no_reader = nullptr;
 
+  // A reader such as head has had enough. That is no error to talk about.
+  bool out_is_unwanted() const { return !out && out_has_no_reader != nullptr && out_has_no_reader(); }
   // Whether `err` is a terminal on which a line may be written again.
   bool redraws() const {
     const std::string kind = err_is_terminal ? environment("TERM") : "";

@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "platform/tls/token.h"
+#include "tools/cli/common/command_tree.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
@@ -16,7 +17,6 @@ namespace henge::cli {
 namespace {
 
 struct AccessFlags {
-  std::string action;
   std::string name;
   std::string file;  // empty: NAME.token
 };
@@ -30,6 +30,9 @@ std::string SectionOf(const std::string& name) {
 }
 
 ExitCode MakeTokenFor(Context& context, const AccessFlags& flags) {
+  if (flags.name.empty() || flags.name.find_first_of("/\"") != std::string::npos || Escape(flags.name) != flags.name) {
+    return context.UsageError(absl::StrCat("'", Escape(flags.name), "' can't stand in an access file: use letters"));
+  }
   const std::string file = flags.file.empty() ? flags.name + ".token" : flags.file;
   const absl::StatusOr<std::string> token = MakeToken();
   if (!token.ok()) return context.Fail(token.status());
@@ -52,21 +55,12 @@ ExitCode MakeTokenFor(Context& context, const AccessFlags& flags) {
 
 void DeclareAccessCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<AccessFlags>();
-  CLI::App* command = app.add_subcommand("access", "Make a token for a client that has no certificate");
-  command
-      ->add_option("ACTION", flags->action, "token: writes a new token into a file, and prints its hash for the nodes")
-      ->required()
-      ->check(CLI::IsMember({"token"}));
+  CLI::App* command =
+      &AddSubcommand(AddCommandGroup(app, "access", "Make a token for a client that has no certificate"), "token",
+                     "Write a new token into a file, and print its hash for the nodes", chosen,
+                     [flags](Context& context) { return MakeTokenFor(context, *flags); });
   command->add_option("NAME", flags->name, "The client's name in the access file")->required();
   command->add_option("--file", flags->file, "Where to write the token; by default NAME.token")->type_name("FILE");
-  command->callback([&chosen, flags] {
-    chosen = [flags](Context& context) {
-      const std::string& name = flags->name;
-      const bool plain = !name.empty() && name.find_first_of("/\"") == std::string::npos && Escape(name) == name;
-      if (plain) return MakeTokenFor(context, *flags);
-      return context.UsageError(absl::StrCat("'", Escape(name), "' can't stand in an access file: use letters"));
-    };
-  });
 }
 
 }  // namespace henge::cli

@@ -11,6 +11,7 @@
 #include "absl/strings/strip.h"
 #include "core/base/quantity.h"
 #include "platform/tls/authority.h"
+#include "tools/cli/common/command_tree.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
@@ -25,7 +26,6 @@ constexpr int kAuthorityDays = 3650;
 constexpr int kDaysMax = 3650;
 
 struct PkiFlags {
-  std::string action;
   std::string name;
   std::string folder = "henge-pki";
   std::vector<std::string> hosts;
@@ -93,11 +93,7 @@ ExitCode IssueForNode(Context& context, const PkiFlags& flags) {
                         {"--tls-peer-ca", absl::StrCat(flags.folder, kPeerAuthority, ".crt")}});
 }
 
-ExitCode Run(Context& context, const PkiFlags& flags) {
-  if (flags.action == "init") {
-    if (!flags.name.empty()) context.Say("a name means nothing to 'pki init': it is ignored");
-    return Init(context, flags);
-  }
+ExitCode Issue(Context& context, const PkiFlags& flags) {
   if (flags.name.empty()) return context.UsageError("'pki issue' needs the name of a member, or of a client");
   const std::string file = absl::StrCat("/", flags.name);
   if (file == kClientAuthority || file == kPeerAuthority) {
@@ -126,24 +122,27 @@ ExitCode Run(Context& context, const PkiFlags& flags) {
 
 void DeclarePkiCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<PkiFlags>();
-  CLI::App* command = app.add_subcommand("pki", "Make certificates for the nodes and clients of a small cluster");
-  command
-      ->add_option("ACTION", flags->action,
-                   "init: two new authorities. issue: a certificate for a member, or with --client for a client")
-      ->required()
-      ->check(CLI::IsMember({"init", "issue"}));
-  command->add_option("NAME", flags->name, "issue: the member's name in the cluster, or the client's");
-  command->add_option("--dir", flags->folder, "The directory of the certificate authorities and certificates")
-      ->type_name("DIR");
-  command
-      ->add_option("--host", flags->hosts, "issue: a name or address at which clients reach the member; several times")
+  CLI::App& group = AddCommandGroup(app, "pki", "Make certificates for the nodes and clients of a small cluster");
+  CLI::App& init =
+      AddSubcommand(group, "init", "Make two new certificate authorities", chosen, [flags](Context& context) {
+        if (!flags->name.empty()) context.Say("a name means nothing to 'pki init': it is ignored");
+        return Init(context, *flags);
+      });
+  init.add_option("NAME", flags->name)->group("");
+  CLI::App& issue = AddSubcommand(group, "issue", "Make a certificate for a member, or with --client for a client",
+                                  chosen, [flags](Context& context) { return Issue(context, *flags); });
+  issue.add_option("NAME", flags->name, "The member's name in the cluster, or the client's")->required();
+  for (CLI::App* command : {&init, &issue}) {
+    command->add_option("--dir", flags->folder, "The directory of the certificate authorities and certificates")
+        ->type_name("DIR");
+  }
+  issue.add_option("--host", flags->hosts, "A name or address at which clients reach the member; several times")
       ->type_name("HOST")
       ->allow_extra_args(false);  // the next word is the member's name
-  command->add_flag("--client", flags->client, "issue: for a client, not for a member");
-  command->add_option("--days", flags->days, "issue: how long the certificate is valid")
+  issue.add_flag("--client", flags->client, "For a client, not for a member");
+  issue.add_option("--days", flags->days, "How long the certificate is valid")
       ->transform(CLI::Validator(ReadWholeNumber, ""))
       ->check(CLI::Range(1, kDaysMax));
-  command->callback([&chosen, flags] { chosen = [flags](Context& context) { return Run(context, *flags); }; });
 }
 
 }  // namespace henge::cli

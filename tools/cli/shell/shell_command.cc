@@ -23,9 +23,9 @@
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/demo/child_process.h"
+#include "tools/cli/formats/text_lines.h"
 #include "tools/cli/shell/line_editor.h"
 #include "tools/cli/shell/words.h"
-#include "tools/cli/transfer/text_lines.h"
 
 extern char** environ;
 
@@ -133,7 +133,8 @@ ExitCode Shell(Context& context, const CLI::App& app) {
   HandDown(context.flags());
   const Terminal& terminal = context.terminal();
   if (!terminal.in_is_terminal) {
-    TextLines lines(terminal.in, kLineBytesMax);
+    TextInput input(terminal.in);
+    TextLines lines(input, kLineBytesMax);
     const ExitCode last = RunLines(context, [&lines]() -> std::optional<std::string> {
       std::string line;
       bool too_long = false;

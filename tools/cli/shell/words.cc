@@ -5,7 +5,8 @@
 #include <iterator>
 #include <utility>
 
-#include "tools/cli/completion.h"
+#include "tools/cli/common/command_tree.h"
+#include "tools/cli/completion/completion.h"
 
 namespace henge::cli {
 namespace {
@@ -51,7 +52,7 @@ Split SplitLine(std::string_view line) {
 
 std::vector<std::string> OptionsOf(const CLI::App& app) {
   std::vector<std::string> names;
-  for (const CLI::Option* option : app.get_options()) {
+  for (const CLI::Option* option : ShownOptions(app)) {
     for (const std::string& name : option->get_lnames()) names.push_back("--" + name);
   }
   return names;
@@ -67,21 +68,11 @@ std::vector<const CLI::Option*> PositionalsOf(const CLI::App& command) {
   return command.get_options([](const CLI::Option* option) { return option->get_positional(); });
 }
 
-std::vector<const CLI::App*> CommandsIn(const CLI::App& app) {
-  return app.get_subcommands([](const CLI::App* sub) { return !sub->get_name().empty(); });
-}
-
 std::vector<std::string> CommandNames(const CLI::App& app) {
-  std::vector<std::string> names(std::begin(kOwnCommands), std::end(kOwnCommands));
-  for (const CLI::App* command : CommandsIn(app)) names.push_back(command->get_name());
+  std::vector<std::string> names;
+  if (app.get_parent() == nullptr) names.assign(std::begin(kOwnCommands), std::end(kOwnCommands));
+  for (const CLI::App* command : SubcommandsOf(app)) names.push_back(command->get_name());
   return names;
-}
-
-const CLI::App* FindCommand(const CLI::App& app, const std::string& name) {
-  for (const CLI::App* command : CommandsIn(app)) {
-    if (command->get_name() == name) return command;
-  }
-  return nullptr;
 }
 
 // All words that may stand after `before`, whatever they begin with.
@@ -96,9 +87,9 @@ std::vector<std::string> Following(const CLI::App& app, const std::vector<std::s
       const CLI::Option* option = FindOption(command, word);
       if (option == nullptr) option = FindOption(&app, word);
       if (TakesValue(option)) awaits = option;
-    } else if (command == nullptr) {
-      if (word == kOwnCommands[0]) return CommandNames(app);
-      command = FindCommand(app, word);
+    } else if (command == nullptr || !SubcommandsOf(*command).empty()) {
+      if (command == nullptr && word == kOwnCommands[0]) continue;
+      command = FindSubcommand(command == nullptr ? app : *command, word);
       if (command == nullptr) return {};
     } else {
       ++positionals;
@@ -111,7 +102,9 @@ std::vector<std::string> Following(const CLI::App& app, const std::vector<std::s
     return options;
   }
   if (command == nullptr) return CommandNames(app);
-  if (command->get_name() == "bucket" && positionals == 1) return buckets();
+  if (!SubcommandsOf(*command).empty()) return CommandNames(*command);
+  const std::string path = PathOfCommand(*command);
+  if ((path == "bucket set" || path == "bucket drop") && positionals == 0) return buckets();
   const std::vector<const CLI::Option*> wanted = PositionalsOf(*command);
   return positionals < wanted.size() ? ChoicesOf(*wanted[positionals]) : std::vector<std::string>();
 }

@@ -12,9 +12,7 @@
 #include "core/base/status_macros.h"
 #include "core/model/ring/cluster_state.h"
 #include "tools/cli/common/cluster_view.h"
-#include "tools/cli/output/json.h"
 #include "tools/cli/output/output_file.h"
-#include "tools/cli/transfer/export_line.h"
 
 namespace henge::cli {
 namespace {
@@ -34,19 +32,17 @@ bool AllKnow(Context& context, uint64_t version) {
 }
 
 // A walk over one bucket after the other. Adds up the results.
-WalkResult WalkBuckets(Context& context, Client& client, const WalkFlags& flags, bool with_context,
-                       const std::vector<BucketView>& buckets, const std::function<void(const std::string&)>& write,
-                       const std::function<absl::Status()>& on_page) {
+WalkResult WalkBuckets(Context& context, Client& client, const WalkFlags& flags, const std::vector<BucketView>& buckets,
+                       ExportWriter& writer, const std::function<absl::Status()>& on_page) {
   Progress progress(context.terminal(), !context.terminal().out_is_terminal, "keys");
   WalkResult sum;
   for (const BucketView& bucket : buckets) {
-    write(BucketLine(bucket));
+    writer.Add(bucket);
     CommonFlags of_bucket = context.flags();
     of_bucket.bucket = bucket.name;
     Context inner(context.terminal(), std::move(of_bucket));
     const WalkResult result = WalkRecords(
-        inner, client, flags, WalkPosition(), progress,
-        [&](const ScanItem& item) { write(ExportLine(item, with_context)); },
+        inner, client, flags, WalkPosition(), progress, [&](const ScanItem& item) { writer.Add(item); },
         [&](const WalkResult&) { return on_page(); });
     sum.records += result.records;
     sum.bytes += result.bytes;
@@ -59,7 +55,7 @@ WalkResult WalkBuckets(Context& context, Client& client, const WalkFlags& flags,
 
 }  // namespace
 
-ExitCode ExportAllBuckets(Context& context, const std::string& file, const WalkFlags& flags, bool with_context) {
+ExitCode ExportAllBuckets(Context& context, const std::string& file, const WalkFlags& flags, ExportForm form) {
   if (context.flags().bucket != CommonFlags().bucket || flags.limit > 0 || !flags.cursor.empty()) {
     return context.UsageError("--all-buckets writes all records: leave out --bucket, --limit and --cursor");
   }
@@ -72,26 +68,28 @@ ExitCode ExportAllBuckets(Context& context, const std::string& file, const WalkF
   if (!file.empty()) {
     auto opened = OutputFile::Open(file);
     if (!opened.ok()) return context.Fail(opened.status());
+    if (!opened->is_private()) context.Say(absl::StrCat("others may read ", file, ": its file system refuses chmod"));
     output.emplace(*std::move(opened));
   }
-  const auto write = [&](const std::string& line) {
+  ExportWriter writer(form, [&](std::string_view bytes) {
     if (output.has_value()) {
-      output->Append(line + '\n');
+      output->Append(bytes);
     } else {
-      context.out() << line << '\n';
+      context.out() << bytes;
     }
-  };
+  });
   const auto on_page = [&]() -> absl::Status {
     if (output.has_value()) return output->error();
     return FlushStandardOutput(context);
   };
-  WalkResult result = WalkBuckets(context, *client, flags, with_context, *buckets, write, on_page);
+  WalkResult result = WalkBuckets(context, *client, flags, *buckets, writer, on_page);
+  writer.Seal();
   if (output.has_value() && result.status.ok()) result.status = output->Publish();
   if (!result.status.ok()) {
     if (output.has_value()) {
       output->Discard();
     } else {
-      write(OneLineJson(FailureJson(result.status)));
+      writer.EndWithFailure(result.status, "");
     }
     return context.Fail(result.status);
   }

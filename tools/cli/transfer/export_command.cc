@@ -1,4 +1,4 @@
-// export: writes the records of a bucket as JSON lines, which import reads.
+// export: writes the records of a bucket as JSON lines or CSV, which import reads.
 #include <CLI/App.hpp>
 #include <chrono>
 #include <filesystem>
@@ -6,13 +6,15 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/output_file.h"
 #include "tools/cli/transfer/all_buckets.h"
-#include "tools/cli/transfer/export_line.h"
+#include "tools/cli/transfer/export_writer.h"
 #include "tools/cli/transfer/record_walk.h"
 #include "tools/cli/transfer/resume_file.h"
 
@@ -26,14 +28,23 @@ struct ExportFlags {
   WalkFlags walk;
   std::string file;
   std::string resume_file;
+  std::string format;
+  bool gzip = false;
   bool with_context = false;
   bool all_buckets = false;
 
   bool to_standard_output() const { return file.empty() || file == "-" || IsStandardOutput(file); }
+  ExportForm form() const {
+    return {
+        .csv = format == "csv", .gzip = gzip || absl::EndsWithIgnoreCase(file, ".gz"), .with_context = with_context};
+  }
 };
 
 // A usage error, or empty.
 std::string Misuse(const ExportFlags& flags) {
+  if (flags.form().csv && (flags.all_buckets || flags.with_context)) {
+    return "CSV has no place for buckets and contexts: leave out --format csv, or --all-buckets and --with-context";
+  }
   if (flags.resume_file.empty()) return "";
   if (flags.to_standard_output()) {
     return "--resume-file needs a FILE to export to: what went to standard output can't be continued";
@@ -51,19 +62,26 @@ ResumeScope ScopeOf(Context& context, const Client& client, const ExportFlags& f
           {"cluster", Hex(client.cluster_id())},
           {"bucket", context.flags().bucket},
           {"prefix", flags.walk.prefix},
+          {"format", absl::StrCat(flags.form().csv ? "csv" : "", flags.form().gzip ? ".gz" : "")},
           {"contexts", flags.with_context ? "yes" : "no"},
           {"file", std::filesystem::absolute(flags.file, unused).lexically_normal().string()}};
 }
 
 ExitCode ToStandardOutput(Context& context, Client& client, const ExportFlags& flags, WalkPosition position) {
-  auto handle = [&](const ScanItem& item) { context.out() << ExportLine(item, flags.with_context) << '\n'; };
+  ExportWriter writer(flags.form(), [&context](std::string_view bytes) { context.out() << bytes; });
+  auto handle = [&writer](const ScanItem& item) { writer.Add(item); };
   auto on_page = [&](const WalkResult&) { return FlushStandardOutput(context); };
   Progress progress(context.terminal(), !context.terminal().out_is_terminal, "keys");
   const WalkResult result = WalkRecords(context, client, flags.walk, std::move(position), progress, handle, on_page);
   const double seconds = progress.seconds();
   progress.Clear();
-  if (result.status.ok()) SayExported(context, result, seconds);
-  return EndWalk(context, result, /*json_lines=*/true);
+  if (result.status.ok()) {
+    writer.Seal();
+    SayExported(context, result, seconds);
+  } else {
+    writer.EndWithFailure(result.status, result.next);
+  }
+  return EndWalk(context, result, /*json_lines=*/false);
 }
 
 ExitCode Summarise(Context& context, const ExportFlags& flags, const WalkResult& result, bool published,
@@ -88,7 +106,11 @@ ExitCode ToFile(Context& context, Client& client, const ExportFlags& flags, Walk
   }
   auto file = OutputFile::Open(flags.file, earlier->has_value() ? (*earlier)->file_bytes : 0);
   if (!file.ok()) return context.Fail(file.status());
+  if (!file->is_private()) context.Say(absl::StrCat("others may read ", flags.file, ": its file system refuses chmod"));
+  ExportWriter writer(
+      flags.form(), [&file](std::string_view bytes) { file->Append(bytes); }, /*continues=*/file->bytes() > 0);
   auto save = [&](const WalkResult& so_far) {
+    writer.Seal();
     HENGE_RETURN_IF_ERROR(file->Sync());
     return resume.Write({so_far.next, file->bytes()});
   };
@@ -98,11 +120,12 @@ ExitCode ToFile(Context& context, Client& client, const ExportFlags& flags, Walk
     saved_at = std::chrono::steady_clock::now();
     return save(so_far);
   };
-  auto handle = [&](const ScanItem& item) { file->Append(ExportLine(item, flags.with_context) + '\n'); };
+  auto handle = [&writer](const ScanItem& item) { writer.Add(item); };
   Progress progress(context.terminal(), true, "keys");
   WalkResult result = WalkRecords(context, client, flags.walk, std::move(position), progress, handle, on_page);
   const double seconds = progress.seconds();
   progress.Clear();
+  writer.Seal();
   const bool goes_on = resume.enabled() && !result.done;
   absl::Status kept = goes_on ? save(result) : absl::OkStatus();
   if (result.status.ok()) result.status = std::move(kept);
@@ -119,9 +142,16 @@ ExitCode ToFile(Context& context, Client& client, const ExportFlags& flags, Walk
 
 ExitCode Export(Context& context, const ExportFlags& flags) {
   if (std::string misuse = Misuse(flags); !misuse.empty()) return context.UsageError(misuse);
+  if (flags.form().gzip && flags.to_standard_output() && context.terminal().out_is_terminal) {
+    return context.UsageError("a terminal can't show gzip: name a file, or redirect the output");
+  }
+  const std::string name = absl::AsciiStrToLower(flags.file);
+  if (flags.format.empty() && (absl::StrContains(name + ".", ".csv.") || absl::StrContains(name + ".", ".tsv."))) {
+    context.Say("the file gets JSON lines, whatever its name. For spreadsheets, say --format csv");
+  }
   if (flags.all_buckets) {
     if (!flags.resume_file.empty()) return context.UsageError("--resume-file means nothing with --all-buckets");
-    return ExportAllBuckets(context, flags.to_standard_output() ? "" : flags.file, flags.walk, flags.with_context);
+    return ExportAllBuckets(context, flags.to_standard_output() ? "" : flags.file, flags.walk, flags.form());
   }
   auto position = StartOf(flags.walk);
   if (!position.ok()) return context.Fail(position.status());
@@ -141,8 +171,11 @@ ExitCode Export(Context& context, const ExportFlags& flags) {
 
 void DeclareExportCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<ExportFlags>();
-  CLI::App* command = app.add_subcommand("export", "Write all records as JSON lines, which import reads");
+  CLI::App* command = app.add_subcommand("export", "Write all records as JSON lines or CSV, which import reads");
   command->add_option("FILE", flags->file, "Where to; without it, or for '-', standard output")->type_name("FILE");
+  command->add_option("--format", flags->format, "JSON lines, the default, or CSV for spreadsheets")
+      ->check(CLI::IsMember({"jsonl", "csv"}));
+  command->add_flag("--gzip", flags->gzip, "Compress it; the default for a FILE that ends with .gz");
   AddWalkOptions(*command, flags->walk);
   command
       ->add_option("--resume-file", flags->resume_file,

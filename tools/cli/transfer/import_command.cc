@@ -21,6 +21,7 @@
 #include "tools/cli/output/output_file.h"
 #include "tools/cli/output/progress.h"
 #include "tools/cli/transfer/all_buckets.h"
+#include "tools/cli/transfer/dry_run.h"
 #include "tools/cli/transfer/import_run.h"
 #include "tools/cli/transfer/record_source.h"
 #include "tools/cli/transfer/resume_file.h"
@@ -32,8 +33,8 @@ constexpr uint64_t kErrorsShownMax = 100;
 constexpr uint64_t kLinesBetweenSaves = 1000;
 
 struct ImportFlags {
-  std::string file;
-  std::string format;
+  SourceFlags source;
+  bool dry_run = false;
   bool blind = false;
   bool merge = false;
   bool if_absent = false;
@@ -51,11 +52,12 @@ struct ImportFlags {
 // The file that is read, by name, size and time of its last change: after a change its lines are others.
 ResumeScope ScopeOf(Context& context, const Client& client, const ImportFlags& flags) {
   std::error_code unused;
-  const std::string path = std::filesystem::absolute(flags.file, unused).lexically_normal().string();
+  const std::string path = std::filesystem::absolute(flags.source.file, unused).lexically_normal().string();
   const bool regular = std::filesystem::is_regular_file(path, unused);
   const auto changed = regular ? std::filesystem::last_write_time(path, unused).time_since_epoch().count() : 0;
   constexpr const char* kModes[] = {"replace", "merge", "blind", "if-absent"};
   return {{"command", "import"},
+          {"way to read the file", flags.source.TextOfOptions()},
           {"cluster", Hex(client.cluster_id())},
           {"bucket", context.flags().bucket},
           {"mode", kModes[static_cast<size_t>(flags.mode())]},
@@ -82,6 +84,8 @@ struct ImportEnd {
   ImportFigures figures;
   RunHealth::Trouble trouble;
   uint64_t skipped = 0;
+  std::vector<std::string> notes;
+  std::string trouble_place;
   double seconds = 0;
   absl::Status status;  // why it ended early
 };
@@ -97,14 +101,16 @@ ExitCode Summarise(Context& context, const ImportEnd& end) {
     json["kept"] = figures.kept;
     json["unread"] = figures.unread;
     json["skipped_lines"] = end.skipped;
+    json["notes"] = end.notes;
     json["bytes"] = figures.bytes;
     json["seconds"] = end.seconds;
     context.out() << PrettyJson(json) << '\n';
   }
   if (end.status.ok() && end.trouble.lines > 0) {
-    context.Say(absl::StrCat("line ", end.trouble.line, ": ", end.trouble.status.message(),
+    context.Say(absl::StrCat(end.trouble_place, ": ", end.trouble.status.message(),
                              end.trouble.lines == 1 ? "" : absl::StrCat(" (", end.trouble.lines, " lines failed so)")));
   }
+  for (const std::string& note : end.notes) context.Say(note);
   if (figures.unread > 0) {
     context.Say(absl::StrCat(figures.unread, figures.unread == 1 ? " key" : " keys",
                              " could not be read first by a quorum, so older values may stay as siblings: import ",
@@ -129,35 +135,41 @@ absl::Status Pump(RecordSource& source, uint64_t skip, const ResumeFile& resume,
   uint64_t saved_at = skip;
   auto save = [&](uint64_t open_line) { return resume.Write({.at = absl::StrCat(open_line - 1)}); };
   HENGE_RETURN_IF_ERROR(save(skip + 1));  // so that the next run knows of this one, however soon it ends
-  while (auto record = source.Next()) {
-    if (record->ok() && (*record)->bucket.has_value()) {
-      const BucketOptions& bucket = *(*record)->bucket;
+  bool given_up = false;
+  const absl::Status read = source.Read([&](uint64_t line, absl::StatusOr<ImportRecord> record) -> absl::Status {
+    if (record.ok() && record->bucket.has_value()) {
+      const BucketOptions& bucket = *record->bucket;
       HENGE_RETURN_IF_ERROR(run.UseBucket(bucket.name, bucket.conflict == NameOf(ConflictPolicy::kSiblings),
                                           bucket.mode == NameOf(BucketMode::kStrict)));
-      HENGE_RETURN_IF_ERROR(enter(bucket));
-      continue;
+      return enter(bucket);
     }
-    if (absl::IsDataLoss(record->status())) {
-      return absl::DataLossError(absl::StrCat("line ", source.lines_read(), ": ", record->status().message()));
+    if (line <= skip) return absl::OkStatus();
+    if (!record.ok()) {
+      run.AddBad(line, record.status());
+    } else if (!run.Add(line, *std::move(record))) {
+      given_up = true;
+      return absl::CancelledError();
     }
-    if (source.lines_read() <= skip) continue;
-    if (!record->ok()) {
-      run.AddBad(source.lines_read(), record->status());
-    } else if (!run.Add(source.lines_read(), **std::move(record))) {
-      HENGE_RETURN_IF_ERROR(save(std::min(source.lines_read(), run.first_open_line(source.lines_read()))));
-      return run.Wait();
-    }
-    if (source.lines_read() >= saved_at + kLinesBetweenSaves) {
-      saved_at = source.lines_read();
-      HENGE_RETURN_IF_ERROR(save(run.first_open_line(source.lines_read())));
+    if (line >= saved_at + kLinesBetweenSaves) {
+      saved_at = line;
+      HENGE_RETURN_IF_ERROR(save(run.first_open_line(line)));
     }
     const ImportFigures figures = run.figures();
     std::lock_guard lock(err_mutex);
     progress.Update(source.share(), figures.written, figures.bytes);
+    return absl::OkStatus();
+  });
+  const uint64_t last = source.position();
+  if (given_up) {
+    HENGE_RETURN_IF_ERROR(save(std::min(last, run.first_open_line(last))));
+    return run.Wait();
   }
+  // The file will be corrected, or read in another way. Then a position of 0 would only be in the way.
+  if (!read.ok() && last == 0 && skip == 0) HENGE_RETURN_IF_ERROR(resume.Remove());
+  HENGE_RETURN_IF_ERROR(read);
   absl::Status verdict = run.Wait();
-  const uint64_t open = run.first_open_line(source.lines_read());
-  HENGE_RETURN_IF_ERROR(open > source.lines_read() ? resume.Remove() : save(open));
+  const uint64_t open = run.first_open_line(last);
+  HENGE_RETURN_IF_ERROR(open > last ? resume.Remove() : save(open));
   return verdict;
 }
 
@@ -174,12 +186,12 @@ ExitCode Import(Context& context, const ImportFlags& flags) {
   if (int{flags.blind} + int{flags.merge} + int{flags.if_absent} > 1) {
     return context.UsageError("--blind, --merge and --if-absent exclude each other");
   }
-  const bool from_file = !flags.file.empty() && flags.file != "-";
-  if (from_file && !flags.resume_file.empty() && WouldDestroy(flags.resume_file, flags.file)) {
+  if (flags.source.from_file() && !flags.resume_file.empty() && WouldDestroy(flags.resume_file, flags.source.file)) {
     return context.UsageError("--resume-file would overwrite the file to import: name another file");
   }
-  auto source = RecordSource::Open(flags.file, flags.format, context.terminal().in);
+  auto source = RecordSource::Open(flags.source, context.terminal().in, /*skips_first_line=*/flags.skip > 0);
   if (!source.ok()) return context.Fail(source.status());
+  if (flags.dry_run) return PreviewImport(context, *source, flags.skip);
   auto client = context.Connect();
   if (!client.ok()) return context.Fail(client.status());
   const ResumeFile resume(flags.resume_file, ScopeOf(context, *client, flags));
@@ -192,7 +204,7 @@ ExitCode Import(Context& context, const ImportFlags& flags) {
   auto on_error = [&](uint64_t line, const absl::Status& why) {
     std::lock_guard lock(err_mutex);
     progress.Clear();
-    if (++errors <= kErrorsShownMax) context.Say(absl::StrCat("line ", line, ": ", why.message()));
+    if (++errors <= kErrorsShownMax) context.Say(absl::StrCat(source->Place(line), ": ", why.message()));
     if (errors == kErrorsShownMax) context.Say("further errors are counted, not shown");
   };
   ImportRun run(*client, context.CallOptionsFor(*client), again ? ImportMode::kBlindAgain : flags.mode(),
@@ -209,7 +221,9 @@ ExitCode Import(Context& context, const ImportFlags& flags) {
   if (end.status.ok()) end.status = verdict;
   end.figures = run.figures();
   end.trouble = run.trouble();
-  end.skipped = std::min(start->skip, source->lines_read());
+  end.skipped = std::min(start->skip, source->position());
+  end.notes = source->notes();
+  end.trouble_place = source->Place(end.trouble.line);
   end.seconds = progress.seconds();
   progress.Clear();
   return Summarise(context, end);
@@ -220,10 +234,8 @@ ExitCode Import(Context& context, const ImportFlags& flags) {
 void DeclareImportCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<ImportFlags>();
   CLI::App* command = app.add_subcommand("import", "Write the records of a file, in place of what their keys hold");
-  command->add_option("FILE", flags->file, "JSON lines, or tab-separated; without it, or for '-', standard input")
-      ->type_name("FILE");
-  command->add_option("--format", flags->format, "Format of the lines; by default tsv for a *.tsv file, else jsonl")
-      ->check(CLI::IsMember({"jsonl", "tsv"}));
+  AddSourceOptions(*command, flags->source);
+  command->add_flag("--dry-run", flags->dry_run, "Check the file, show its first records, and write nothing");
   command->add_flag("--merge", flags->merge,
                     "Replace only what the export had seen: later writes stay, as siblings. Needs the contexts");
   command->add_flag("--if-absent", flags->if_absent, "Write only keys that hold no value, and leave the others alone");
@@ -232,7 +244,7 @@ void DeclareImportCommand(CLI::App& app, Action& chosen) {
       ->type_name("N")
       ->transform(CLI::Validator(ReadWholeNumber, ""))
       ->check(CLI::Range(size_t{1}, size_t{16384}));
-  command->add_option("--skip", flags->skip, "Skip this many lines")
+  command->add_option("--skip", flags->skip, "Skip this many lines, or entries of a document")
       ->type_name("LINES")
       ->transform(CLI::Validator(ReadWholeNumber, ""))
       ->check(CLI::NonNegativeNumber);

@@ -1,65 +1,168 @@
 #include "tools/cli/transfer/record_source.h"
 
+#include <CLI/App.hpp>
 #include <cerrno>
 #include <filesystem>
 #include <utility>
 
-#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/base/hash.h"
+#include "core/base/status_macros.h"
+#include "tools/cli/formats/find_format.h"
 #include "tools/cli/output/output_file.h"
 
 namespace henge::cli {
 namespace {
 
-// Room for the largest record with many siblings, in base64.
-constexpr uint64_t kLineBytesMax = uint64_t{64} << 20;
+// A key that comes twice is noticed unless another one has taken its slot meanwhile. So the memory stays the same.
+constexpr size_t kRecentKeySlots = size_t{1} << 18;
 
-bool IsTsv(const std::string& path, const std::string& format) {
-  if (!format.empty()) return format == "tsv";
-  return absl::EndsWithIgnoreCase(path, ".tsv");
+bool IsOfLines(FileFormat format) { return format <= FileFormat::kPlainTsv; }
+
+// Nobody sees it in a spreadsheet, least of all a no-break space.
+bool HasOuterSpace(std::string_view text) {
+  return text.starts_with(' ') || text.ends_with(' ') || text.starts_with("\u00a0") || text.ends_with("\u00a0");
+}
+
+absl::StatusOr<ReadOptions> ReadOptionsOf(const SourceFlags& flags) {
+  ReadOptions options{.key_column = flags.key_column, .value_column = flags.value_column};
+  const std::string delimiter = flags.delimiter == "tab" || flags.delimiter == "\\t" ? "\t" : flags.delimiter;
+  if (delimiter.size() > 1 || delimiter.find_first_of("\"\r\n") != std::string::npos) {
+    return absl::InvalidArgumentError("--delimiter takes one character other than a quote, or the word tab");
+  }
+  if (!delimiter.empty()) options.delimiter = delimiter[0];
+  if (flags.header || flags.no_header) options.header = flags.header;
+  if (!flags.nested.empty()) {
+    options.nesting = flags.nested == "json"   ? Nesting::kJson
+                      : flags.nested == "dots" ? Nesting::kDots
+                                               : Nesting::kSlashes;
+  }
+  if (!flags.encoding.empty()) HENGE_RETURN_IF_ERROR(CheckEncoding(flags.encoding));
+  return options;
+}
+
+// An option that is ignored would leave other records than were meant.
+absl::Status CheckOptionsFit(FileFormat format, const ReadOptions& options) {
+  const bool csv = format == FileFormat::kCsv;
+  const bool has_lists = format == FileFormat::kJson || format == FileFormat::kYaml;
+  const bool nests =
+      has_lists || format == FileFormat::kToml || (format == FileFormat::kIni && options.nesting != Nesting::kJson);
+  const char* misfit = nullptr;
+  if (options.nesting.has_value() && !nests) misfit = "--nested doesn't";
+  if ((options.delimiter.has_value() || options.header.has_value()) && !csv) misfit = "--delimiter and --header don't";
+  if (options.names_columns() && !csv && !has_lists && format != FileFormat::kJsonRecords) {
+    misfit = "--key-column and --value-column don't";
+  }
+  if (misfit == nullptr) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(misfit, " fit the format ", FormatName(format),
+                                                 ": leave that out, or name another format with --format"));
 }
 
 }  // namespace
 
-RecordSource::RecordSource(std::unique_ptr<std::ifstream> file, std::istream& in, bool tsv)
-    : file_(std::move(file)), lines_(in, kLineBytesMax), tsv_(tsv) {}
+std::string SourceFlags::TextOfOptions() const {
+  const std::pair<const char*, const std::string&> named[] = {{"--encoding", encoding},
+                                                              {"--key-column", key_column},
+                                                              {"--delimiter", delimiter},
+                                                              {"--value-column", value_column},
+                                                              {"--nested", nested}};
+  std::vector<std::string> words;
+  for (const auto& [flag, value] : named) {
+    if (!value.empty()) words.push_back(absl::StrCat(flag, " ", value));
+  }
+  if (header || no_header) words.emplace_back(header ? "--header" : "--no-header");
+  // Resume files of earlier releases name no format.
+  if (!format.empty() && format != "jsonl" && format != "tsv") words.push_back("--format " + format);
+  return absl::StrJoin(words, " ");
+}
 
-absl::StatusOr<RecordSource> RecordSource::Open(const std::string& path, const std::string& format,
-                                                std::istream& standard_input) {
-  const bool tsv = IsTsv(path, format);
-  if (path.empty() || path == "-") return RecordSource(nullptr, standard_input, tsv);
-  std::error_code unused;
-  if (std::filesystem::is_directory(path, unused)) {
+void AddSourceOptions(CLI::App& command, SourceFlags& flags) {
+  command.add_option("FILE", flags.file, "The records, perhaps in gzip; without it, or for '-', standard input")
+      ->type_name("FILE");
+  command.add_option("--format", flags.format, "The format; by default found by the file's content and name")
+      ->check(CLI::IsMember(FormatNames()));
+  command.add_option("--encoding", flags.encoding, "The encoding, such as windows-1252, unless it is UTF-8 or UTF-16")
+      ->type_name("NAME");
+  command
+      .add_option("--key-column", flags.key_column, "The column or field with the keys: its name, or its number from 1")
+      ->type_name("COLUMN");
+  command.add_option("--value-column", flags.value_column, "The same for the values")->type_name("COLUMN");
+  command.add_option("--delimiter", flags.delimiter, "The character between the columns of CSV, or 'tab'")
+      ->type_name("CHARACTER");
+  CLI::Option* header = command.add_flag("--header", flags.header, "The first row of CSV names the columns");
+  command.add_flag("--no-header", flags.no_header, "The first row of CSV is a record")->excludes(header);
+  command
+      .add_option("--nested", flags.nested,
+                  "Store an object within an object as keys a.b or a/b, or as one value in JSON")
+      ->check(CLI::IsMember({"dots", "slashes", "json"}));
+}
+
+absl::StatusOr<RecordSource> RecordSource::Open(const SourceFlags& flags, std::istream& standard_input,
+                                                bool skips_first_line) {
+  RecordSource source;
+  source.skips_first_line_ = skips_first_line;
+  HENGE_ASSIGN_OR_RETURN(source.options_, ReadOptionsOf(flags));
+  if (flags.from_file()) {
+    std::error_code unused;
     errno = EISDIR;
-    return FileError("read", path);
+    if (std::filesystem::is_directory(flags.file, unused)) return FileError("read", flags.file);
+    source.file_ = std::make_unique<std::ifstream>(flags.file, std::ios::binary);
+    if (!*source.file_) return FileError("read", flags.file);
+    // A pipe has no size.
+    if (std::filesystem::is_regular_file(flags.file, unused)) {
+      source.bytes_total_ = static_cast<double>(std::filesystem::file_size(flags.file, unused));
+    }
   }
-  auto file = std::make_unique<std::ifstream>(path, std::ios::binary);
-  if (!*file) return FileError("read", path);
-  std::istream& in = *file;
-  RecordSource source(std::move(file), in, tsv);
-  // A pipe has no size.
-  if (std::filesystem::is_regular_file(path, unused)) {
-    source.bytes_total_ = static_cast<double>(std::filesystem::file_size(path, unused));
+  source.input_ = std::make_unique<TextInput>(flags.from_file() ? *source.file_ : standard_input, flags.encoding);
+  if (const std::optional<FileFormat> named = FormatNamed(flags.format); named.has_value()) {
+    const bool other_fields = named == FileFormat::kJsonLines && source.options_.names_columns();
+    source.format_ = other_fields ? FileFormat::kJsonRecords : *named;
+  } else {
+    HENGE_ASSIGN_OR_RETURN(source.format_, FindFormat(*source.input_, flags.file, source.options_));
+    if (source.format_ > FileFormat::kTsv)
+      source.notes_.Add(absl::StrCat("read as --format ", FormatName(source.format_)));
   }
+  HENGE_RETURN_IF_ERROR(CheckOptionsFit(source.format_, source.options_));
+  if (!IsOfLines(source.format_)) HENGE_RETURN_IF_ERROR(source.Check(flags.encoding));
   return source;
 }
 
-std::optional<absl::StatusOr<ImportRecord>> RecordSource::Next() {
-  bool too_long = false;
-  do {
-    if (ended_) return std::nullopt;
-    if (!lines_.Next(&line_, &too_long) && lines_.status().ok()) return std::nullopt;
-    ++lines_read_;
-  } while (line_.find_first_not_of(" \t") == std::string::npos && lines_.status().ok());
-  ended_ = !lines_.status().ok();
-  if (ended_) return lines_.status();
-  if (too_long) return absl::InvalidArgumentError("it is longer than any record can be");
-  if (lines_.replaced())
-    return absl::InvalidArgumentError("it has an incomplete character: the file is truncated or damaged");
-  if (!tsv_) return ParseJsonLine(line_);
-  if (lines_read_ == 1 && IsTsvHeading(line_)) {
-    return absl::InvalidArgumentError("it holds the names of the columns and no record: leave it out");
+absl::Status RecordSource::Check(const std::string& encoding) {
+  ReadNotes unused;
+  const RecordSink drop = [](uint64_t, const absl::StatusOr<ImportRecord>&) { return absl::OkStatus(); };
+  if (bytes_total_ < 0) {
+    TextInput copy(input_->Peek(kHeadBytes));
+    if (!input_->ended()) return absl::OkStatus();
+    HENGE_RETURN_IF_ERROR(input_->status());
+    return ReadRecords({format_, copy, options_, drop, unused});
   }
-  return ParseTsvLine(line_);
+  HENGE_RETURN_IF_ERROR(ReadRecords({format_, *input_, options_, drop, unused}));
+  if (!file_->seekg(0)) return absl::FailedPreconditionError("can't go back to the start of the file");
+  input_ = std::make_unique<TextInput>(*file_, encoding);
+  return absl::OkStatus();
 }
+
+absl::Status RecordSource::Read(const RecordSink& sink) {
+  // Lines may well be a log of writes, and their keys are of several buckets.
+  std::vector<uint64_t> recent(IsOfLines(format_) ? 0 : kRecentKeySlots);
+  const RecordSink watch = [&](uint64_t number, absl::StatusOr<ImportRecord> record) {
+    position_ = number;
+    if (!recent.empty() && record.ok() && !record->bucket.has_value()) {
+      const uint64_t hash = Hash64(record->key, /*seed=*/0);
+      if (std::exchange(recent[hash % recent.size()], hash) == hash) {
+        notes_.Count("record repeats", "records repeat", "the key of an earlier one");
+      }
+      if (HasOuterSpace(record->key) || HasOuterSpace(record->values[0])) {
+        notes_.Count("record has", "records have",
+                     "a space at the start or the end of the key or the value, which is kept");
+      }
+    }
+    return sink(number, std::move(record));
+  };
+  return ReadRecords({format_, *input_, options_, watch, notes_, skips_first_line_});
+}
+
+std::string RecordSource::Place(uint64_t number) const { return absl::StrCat(UnitOf(format_), " ", number); }
 
 }  // namespace henge::cli

@@ -1,4 +1,4 @@
-// Records from a file or standard input, a line at a time; for import and verify.
+// Records from a file or standard input, in any format of formats/reading.h; for import and verify.
 #pragma once
 
 #include <cstdint>
@@ -7,37 +7,66 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
-#include "tools/cli/transfer/export_line.h"
-#include "tools/cli/transfer/text_lines.h"
+#include "tools/bench/command_line.h"
+#include "tools/cli/formats/reading.h"
 
 namespace henge::cli {
 
+// As they were given; empty texts weren't.
+struct SourceFlags {
+  std::string file;
+  std::string format;
+  std::string encoding;
+  std::string key_column;
+  std::string value_column;
+  std::string delimiter;
+  std::string nested;
+  bool header = false;
+  bool no_header = false;
+
+  bool from_file() const { return !file.empty() && file != "-"; }
+  // Those that change what a file's records are.
+  std::string TextOfOptions() const;
+};
+// `flags` outlives `command`.
+void AddSourceOptions(CLI::App& command, SourceFlags& flags);
+
 class RecordSource {
  public:
-  // An empty `path` or "-" means `standard_input`, which must outlive this object. `format` is jsonl or tsv; if it is
-  // empty, the file's name decides. FAILED_PRECONDITION if the file can't be read.
-  static absl::StatusOr<RecordSource> Open(const std::string& path, const std::string& format,
-                                           std::istream& standard_input);
+  // Finds the format. A file that isn't made of lines is read once here, so that a mistake near its end stops the work
+  // before it begins; of a pipe, only one that fits into the head. `standard_input` must outlive this object.
+  // FAILED_PRECONDITION if the file can't be read, INVALID_ARGUMENT for flags that don't fit it.
+  static absl::StatusOr<RecordSource> Open(const SourceFlags& flags, std::istream& standard_input,
+                                           bool skips_first_line = false);
 
-  // The record of the next line that isn't blank, or why that line holds none. Absent at the end.
-  std::optional<absl::StatusOr<ImportRecord>> Next();
+  // Once.
+  absl::Status Read(const RecordSink& sink);
 
-  uint64_t lines_read() const { return lines_read_; }
+  FileFormat format() const { return format_; }
+  // "line 3" or "entry 3".
+  std::string Place(uint64_t number) const;
+  // The number of the last record.
+  uint64_t position() const { return position_; }
   // 0..1 of the whole; negative if unknown.
-  double share() const { return bytes_total_ > 0 ? static_cast<double>(lines_.bytes_read()) / bytes_total_ : -1; }
+  double share() const { return bytes_total_ > 0 ? static_cast<double>(input_->bytes_read()) / bytes_total_ : -1; }
+  // What the user should know of how the file was read.
+  std::vector<std::string> notes() const { return notes_.Texts(); }
 
  private:
-  RecordSource(std::unique_ptr<std::ifstream> file, std::istream& in, bool tsv);
+  RecordSource() = default;
+  absl::Status Check(const std::string& encoding);
 
   std::unique_ptr<std::ifstream> file_;  // null = standard input
-  TextLines lines_;
-  bool tsv_;
-  bool ended_ = false;
-  std::string line_;
-  double bytes_total_ = -1;
-  uint64_t lines_read_ = 0;
+  std::unique_ptr<TextInput> input_;
+  FileFormat format_ = FileFormat::kJsonLines;
+  ReadOptions options_;
+  ReadNotes notes_;
+  bool skips_first_line_ = false;
+  double bytes_total_ = -1;  // negative unless it is a regular file
+  uint64_t position_ = 0;
 };
 
 }  // namespace henge::cli

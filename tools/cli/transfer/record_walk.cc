@@ -7,6 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/quantity.h"
+#include "core/base/status_macros.h"
+#include "core/model/ring/bucket_changes.h"
+#include "core/model/ring/scan_position.h"
+#include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/size_option.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
@@ -20,12 +24,21 @@ uint64_t BytesOf(const ScanItem& item) {
   return bytes;
 }
 
-// The first item that hasn't been handled.
-size_t FirstNew(const ScanPage& page, const std::string& last_key) {
+// The order of keys depends on it.
+absl::StatusOr<BucketId> IdOfBucket(Context& context) {
+  HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
+  const Bucket* bucket = ring.state().FindBucket(context.flags().bucket);
+  if (bucket == nullptr) return NoSuchBucket(ring.state(), context.flags().bucket);
+  return bucket->id;
+}
+
+// The first item behind `last_key`.
+size_t FirstNew(const ScanPage& page, BucketId bucket, const std::string& last_key) {
   if (last_key.empty()) return 0;
-  auto at =
-      std::find_if(page.items.begin(), page.items.end(), [&](const ScanItem& item) { return item.key == last_key; });
-  return at == page.items.end() ? 0 : static_cast<size_t>(at - page.items.begin()) + 1;
+  const std::string last = ScanPositionOf(bucket, last_key);
+  const auto at = std::partition_point(page.items.begin(), page.items.end(),
+                                       [&](const ScanItem& item) { return ScanPositionOf(bucket, item.key) <= last; });
+  return static_cast<size_t>(at - page.items.begin());
 }
 
 }  // namespace
@@ -74,13 +87,17 @@ WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags,
   options.timeout = context.flags().timeout;
   WalkResult result;
   result.next = EncodePosition(position);
+  const absl::StatusOr<BucketId> bucket = position.last_key.empty() ? BucketId() : IdOfBucket(context);
+  result.status = bucket.status();
   while (result.status.ok() && !result.done && (flags.limit == 0 || result.records < flags.limit)) {
     auto page = client.Scan(position.cursor, options);
     if (!page.ok()) {
       result.status = page.status();
       break;
     }
-    size_t next = FirstNew(*page, position.last_key);
+    size_t next = FirstNew(*page, *bucket, position.last_key);
+    // Pages may be shorter than they were, so the key may lie on a later one.
+    const bool passed = next < page->items.size();
     for (; next < page->items.size() && (flags.limit == 0 || result.records < flags.limit); ++next) {
       const ScanItem& item = page->items[next];
       handle(item);
@@ -89,7 +106,7 @@ WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags,
       position.last_key = item.key;
     }
     if (next == page->items.size()) {
-      position = {page->cursor, ""};
+      position = {page->cursor, passed ? "" : position.last_key};
       result.done = page->done;
     }
     result.next = EncodePosition(position);

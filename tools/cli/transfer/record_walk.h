@@ -1,8 +1,7 @@
 // Walks over the records of a bucket in ring order, page by page; for scan and export.
 //
 // A token of text holds a position between two records, also for another process. It has the page's cursor and the last
-// key that was handled on that page. If that key is gone later, the walk starts at the beginning of the page: records
-// may come twice, but none is left out.
+// key that was handled since. The walk goes on behind that key, also if it is gone by then.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +17,7 @@ namespace henge::cli {
 
 struct WalkPosition {
   std::string cursor;    // of the page
-  std::string last_key;  // handled on the page; empty = none
+  std::string last_key;  // handled since; empty = none
 };
 std::string EncodePosition(const WalkPosition& position);
 absl::StatusOr<WalkPosition> DecodePosition(const std::string& token);

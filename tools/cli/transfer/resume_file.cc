@@ -54,7 +54,7 @@ absl::StatusOr<std::optional<ResumePosition>> ResumeFile::Read() const {
   const Json ours = JsonOf(scope_);
   const Json& theirs = json["of"];
   for (const auto& [name, value] : ours.items()) {
-    if (theirs.value(name, Json()) == value) continue;
+    if (theirs.value(name, Json("")) == value) continue;  // an earlier release may not know a name
     return absl::FailedPreconditionError(absl::StrCat("the resume file ", path_, " belongs to other work: its ", name,
                                                       " is ", Shown(theirs, name), ", here it is ", Shown(ours, name),
                                                       "; name another, or remove it to start again"));

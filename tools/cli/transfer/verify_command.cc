@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/quantity.h"
+#include "core/base/status_macros.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
@@ -20,8 +21,7 @@ namespace {
 constexpr uint64_t kComplaintsShownMax = 20;
 
 struct VerifyFlags {
-  std::string file;
-  std::string format;
+  SourceFlags source;
   size_t concurrency = 256;
 };
 
@@ -38,14 +38,16 @@ void PrintJson(Context& context, const VerifyFigures& figures, const absl::Statu
   context.out() << PrettyJson(json) << '\n';
 }
 
-ExitCode Summarise(Context& context, const VerifyRun& run, const absl::Status& status, double seconds) {
+ExitCode Summarise(Context& context, const RecordSource& source, const VerifyRun& run, const absl::Status& status,
+                   double seconds) {
   const VerifyFigures figures = run.figures();
   if (context.output() == Output::kJson) PrintJson(context, figures, status, seconds);
   if (!status.ok()) return context.Fail(status);
   if (const RunHealth::Trouble trouble = run.trouble(); trouble.lines > 0) {
-    context.Say(absl::StrCat("line ", trouble.line, ": ", trouble.status.message(),
+    context.Say(absl::StrCat(source.Place(trouble.line), ": ", trouble.status.message(),
                              trouble.lines == 1 ? "" : absl::StrCat(" (", trouble.lines, " lines were not read so)")));
   }
+  for (const std::string& note : source.notes()) context.Say(note);
   context.Say(absl::StrCat("verified ", figures.total(), " records in ", HumanDuration(seconds), ": ", figures.equal,
                            " equal (", HumanBytes(figures.bytes), "), ", figures.different, " different, ",
                            figures.missing, " missing, ", figures.failed, " not read; at least ", figures.answered_min,
@@ -55,7 +57,7 @@ ExitCode Summarise(Context& context, const VerifyRun& run, const absl::Status& s
 }
 
 ExitCode Verify(Context& context, const VerifyFlags& flags) {
-  auto source = RecordSource::Open(flags.file, flags.format, context.terminal().in);
+  auto source = RecordSource::Open(flags.source, context.terminal().in);
   if (!source.ok()) return context.Fail(source.status());
   auto client = context.Connect();
   if (!client.ok()) return context.Fail(client.status());
@@ -65,31 +67,31 @@ ExitCode Verify(Context& context, const VerifyFlags& flags) {
   auto on_complaint = [&](uint64_t line, const std::string& what) {
     std::lock_guard lock(err_mutex);
     progress.Clear();
-    if (++complaints <= kComplaintsShownMax) context.Say(absl::StrCat("line ", line, ": ", what));
+    if (++complaints <= kComplaintsShownMax) context.Say(absl::StrCat(source->Place(line), ": ", what));
     if (complaints == kComplaintsShownMax) context.Say("further differences are counted, not shown");
   };
   VerifyRun run(*client, context.CallOptionsFor(*client), flags.concurrency, on_complaint);
-  while (auto record = source->Next()) {
-    if (!record->ok()) {
-      run.AddBad(source->lines_read(), record->status());
-      if (absl::IsDataLoss(record->status())) break;  // nobody knows the bucket of the lines after it
-    } else if ((*record)->bucket.has_value()) {
-      if (!run.UseBucket((*record)->bucket->name).ok()) break;
+  const absl::Status read = source->Read([&](uint64_t line, absl::StatusOr<ImportRecord> record) -> absl::Status {
+    if (!record.ok()) {
+      run.AddBad(line, record.status());
+    } else if (record->bucket.has_value()) {
       if (context.flags().bucket != CommonFlags().bucket) {
-        progress.Clear();
-        return context.UsageError("the file says in which buckets its records lie: leave out --bucket");
+        return absl::InvalidArgumentError("the file says in which buckets its records lie: leave out --bucket");
       }
-    } else if (!run.Add(source->lines_read(), **std::move(record))) {
-      break;
+      HENGE_RETURN_IF_ERROR(run.UseBucket(record->bucket->name));
+    } else if (!run.Add(line, *std::move(record))) {
+      return run.Wait();
     }
     VerifyFigures figures = run.figures();
     std::lock_guard lock(err_mutex);
     progress.Update(source->share(), figures.total(), figures.bytes);
-  }
-  const absl::Status verdict = run.Wait();
+    return absl::OkStatus();
+  });
+  absl::Status verdict = run.Wait();
+  verdict.Update(read);
   const double seconds = progress.seconds();
   progress.Clear();
-  return Summarise(context, run, verdict, seconds);
+  return Summarise(context, *source, run, verdict, seconds);
 }
 
 }  // namespace
@@ -97,9 +99,7 @@ ExitCode Verify(Context& context, const VerifyFlags& flags) {
 void DeclareVerifyCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<VerifyFlags>();
   CLI::App* command = app.add_subcommand("verify", "Read the keys of a file, and compare their values with the file's");
-  command->add_option("FILE", flags->file, "As for import; without it, or for '-', standard input")->type_name("FILE");
-  command->add_option("--format", flags->format, "Format of the lines; by default tsv for a *.tsv file, else jsonl")
-      ->check(CLI::IsMember({"jsonl", "tsv"}));
+  AddSourceOptions(*command, flags->source);
   command->add_option("--concurrency", flags->concurrency, "Reads in flight at once")
       ->type_name("N")
       ->transform(CLI::Validator(ReadWholeNumber, ""))

@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "henge/client.h"
-#include "tools/cli/transfer/export_line.h"
+#include "tools/cli/formats/export_line.h"
 #include "tools/cli/transfer/run_health.h"
 
 namespace henge::cli {

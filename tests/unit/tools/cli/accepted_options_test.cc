@@ -1,34 +1,37 @@
 #include "tools/cli/accepted_options.h"
 
-#include <gtest/gtest.h>
 #include <CLI/CLI.hpp>
-
-#include <algorithm>
-#include <regex>
 #include <string>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "tests/unit/tools/cli/cli_fixture.h"
+#include "tools/cli/common/command_tree.h"
 #include "tools/cli/common/commands.h"
-#include "tools/cli/completion.h"
 
 namespace henge::cli {
 namespace accepted_options_test {
 
-// All commands as `henge` declares them.
-class AcceptedOptionsTest : public testing::Test {
- protected:
-  AcceptedOptionsTest() { DeclareCommands(app_, chosen_); }
+using testing::HasSubstr;
+using testing::Not;
 
-  // Why `henge COMMAND ACTION x --OPTION=VALUE` is refused or ignored, with a value that the option takes. Else empty.
-  std::string Refusal(const CLI::App& command, const std::string& action, const CLI::Option& option) {
-    std::string word = absl::StrCat("--", option.get_lnames()[0]);
-    if (option.get_items_expected_max() > 0) {
-      const std::vector<std::string> choices = ChoicesOf(option);
-      absl::StrAppend(&word, "=", choices.empty() ? "1" : choices[0]);
+// All commands as `henge` declares them.
+class AcceptedOptionsTest : public CliTest {
+ protected:
+  AcceptedOptionsTest() {
+    app_.fallthrough()->require_subcommand(1);
+    DeclareCommands(app_, chosen_);
+    AddOptionsOfSubcommands(app_);
+  }
+
+  // Why `command` refuses or ignores an option that it doesn't have.
+  std::string Refusal(const CLI::App& command, const CLI::Option& option) {
+    std::vector<std::string> words = {option.get_name() + (option.get_items_expected_max() > 0 ? "=1" : "")};
+    for (const CLI::Option* argument : command.get_options()) {
+      if (argument->get_required()) words.emplace_back("x");
     }
-    app_.parse(std::vector<std::string>{word, "x", action, command.get_name()});  // in reverse order
+    words.insert(words.end(), {command.get_name(), command.get_parent()->get_name()});  // in reverse order
+    app_.parse(words);
     const std::vector<std::string> ignored = IgnoredOptions(app_, "auto");
     return ignored.empty() ? MisusedOption(app_, "auto") : ignored[0];
   }
@@ -37,38 +40,39 @@ class AcceptedOptionsTest : public testing::Test {
   CLI::App app_;
 };
 
-// Whether the help of an option says that `action` takes it: "create, set: ...".
-bool Names(const CLI::Option& option, const std::string& action) {
-  const std::regex list(absl::StrCat("(^|\\. )([a-z]+, )*", action, "(, [a-z]+)*: "));
-  return option.get_group() == action || std::regex_search(option.get_description(), list);
-}
-
-TEST_F(AcceptedOptionsTest, AnActionTakesTheOptionsWhoseHelpNamesIt) {
+TEST_F(AcceptedOptionsTest, AnOptionOfAnotherSubcommandNamesThatOne) {
   int refused = 0;
-  for (const CLI::App* command : app_.get_subcommands(nullptr)) {
-    const CLI::Option* action = command->get_option_no_throw("ACTION");
-    if (action == nullptr) continue;
-    const std::vector<std::string> actions = ChoicesOf(*action);
-    ASSERT_FALSE(actions.empty()) << command->get_name();
-    for (const CLI::Option* option : command->get_options()) {
-      if (option->get_positional() || option->check_lname("help")) continue;
-      const auto named = [option](const std::string& name) { return Names(*option, name); };
-      const bool for_all = std::none_of(actions.begin(), actions.end(), named);
-      for (const std::string& name : actions) {
-        if (name == "set" && option->check_lname("conflict")) continue;  // the command itself refuses it, and says why
-        const std::string refusal = Refusal(*command, name, *option);
-        EXPECT_EQ(refusal.empty(), for_all || named(name))
-            << command->get_name() << " " << name << " --" << option->get_lnames()[0] << ": " << refusal;
-        if (refusal.empty()) continue;
-        ++refused;
-        for (const std::string& other : actions) {
-          const std::string taker = absl::StrCat("'", command->get_name(), " ", other, "'");
-          EXPECT_EQ(absl::StrContains(refusal, taker), named(other)) << refusal;
+  for (const CLI::App* group : SubcommandsOf(app_)) {
+    for (const CLI::App* command : SubcommandsOf(*group)) {
+      for (const CLI::App* other : SubcommandsOf(*group)) {
+        for (const CLI::Option* option : other->get_options()) {
+          if (option->get_positional() || command->get_option_no_throw(option->get_name()) != nullptr) continue;
+          const bool explained = PathOfCommand(*command) == "bucket set" && option->check_lname("conflict");
+          EXPECT_THAT(Refusal(*command, *option), HasSubstr(explained ? "never changes" : PathOfCommand(*other)));
+          ++refused;
         }
       }
     }
   }
   EXPECT_GT(refused, 100);
+}
+
+TEST_F(AcceptedOptionsTest, EachSubcommandHasItsOwnHelp) {
+  const std::string help = Run({"cluster", "commit", "--help"}).out;
+  EXPECT_THAT(help, HasSubstr("Usage: henge cluster commit [OPTIONS] PLAN"));
+  EXPECT_THAT(help, Not(HasSubstr("--survivor")));
+  EXPECT_THAT(Run({"cluster", "--help"}).out, AllOf(HasSubstr("  commit "), Not(HasSubstr("--force"))));
+  EXPECT_THAT(Run({"cluster", "comit"}).err, HasSubstr("no command 'cluster comit'; did you mean commit?"));
+  EXPECT_THAT(Run({"bucket"}).err, HasSubstr("one of these commands: create, list, set, drop"));
+}
+
+TEST_F(AcceptedOptionsTest, OptionsMayComeBeforeTheSubcommandAndNamesMayBeThoseOfCommands) {
+  for (const std::vector<std::string>& words :
+       {std::vector<std::string>{"bucket", "--yes", "drop", "list"},
+        {"-t", "5s", "bucket", "--mode", "strict", "-o", "json", "create", "status"},
+        {"bucket", "--", "create", "-x"}}) {
+    EXPECT_THAT(Run(words).err, HasSubstr("no buckets here")) << "the node was asked";
+  }
 }
 
 }  // namespace accepted_options_test

@@ -133,7 +133,7 @@ TEST_F(AutoscaleCommandTest, BadInputIsRefusedWithTheReason) {
   EXPECT_THAT(Autoscale({"--cpu", "60%", "--nodes-max", "5", "--scale-command", "true"}).err,
               HasSubstr("--state-file is missing"));
   EXPECT_THAT(Run({"cluster", "plan", "--cpu", "60%"}).err, HasSubstr("--cpu belongs to 'cluster autoscale'"));
-  EXPECT_THAT(Autoscale({"n4"}).err, HasSubstr("takes no argument 'n4'"));
+  EXPECT_THAT(Autoscale({"n4"}).err, HasSubstr("not expected: n4"));
 }
 
 TEST_F(AutoscaleCommandTest, TheStateFileKeepsTheJournalOfOneCluster) {

@@ -58,6 +58,7 @@ TEST_F(CompletionTest, TheBashScriptIsWellFormed) {
 TEST_F(CompletionTest, BashOffersCommands) {
   EXPECT_THAT(Complete("henge ex", 1), UnorderedElementsAre("export", "explain"));
   EXPECT_THAT(Complete("henge -o json st", 3), ElementsAre("status"));
+  EXPECT_THAT(Complete("henge -e host : 7400 cluster comm", 6), ElementsAre("commit"));
   EXPECT_THAT(Complete("henge \"\"", 1), Contains("put"));
 }
 
@@ -69,7 +70,7 @@ TEST_F(CompletionTest, BashOffersTheOptionsOfTheCommandAndTheCommonOnes) {
 TEST_F(CompletionTest, BashOffersTheValuesOfOptions) {
   EXPECT_THAT(Complete("henge get k -o \"\"", 4), ElementsAre("table", "json", "raw"));
   EXPECT_THAT(Complete("henge --consistency \"\"", 2), ElementsAre("one", "quorum", "all"));
-  EXPECT_THAT(Complete("henge import --format \"\"", 3), ElementsAre("jsonl", "tsv"));
+  EXPECT_THAT(Complete("henge export --format \"\"", 3), ElementsAre("jsonl", "csv"));
   EXPECT_THAT(Complete("henge completion \"\"", 2), UnorderedElementsAre("bash", "zsh", "fish"));
   EXPECT_THAT(Complete("henge scan --limit \"\"", 3), ElementsAre());
 }
@@ -84,11 +85,11 @@ TEST_F(CompletionTest, EveryShellKnowsEveryCommandAndItsOptions) {
               bash = Run({"completion", "bash"}).out;
   for (const char* command :
        {"put", "get", "delete", "scan", "import", "export", "status", "ring", "explain", "bench", "completion"}) {
-    EXPECT_THAT(bash, HasSubstr(absl::StrCat("'", command, "'")));
+    EXPECT_THAT(bash, HasSubstr(absl::StrCat("'", command, "/options'")));
     EXPECT_THAT(zsh, HasSubstr(absl::StrCat("'", command, ":")));
     EXPECT_THAT(fish, HasSubstr(absl::StrCat("-a ", command, " ")));
   }
-  EXPECT_THAT(zsh, HasSubstr("--resume-file["));
+  EXPECT_THAT(zsh, HasSubstr("--resume-file=["));
   EXPECT_THAT(fish, HasSubstr("-l resume-file"));
   EXPECT_THAT(fish, HasSubstr("-l output -s o"));
 }

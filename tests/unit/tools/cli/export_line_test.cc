@@ -1,4 +1,4 @@
-#include "tools/cli/transfer/export_line.h"
+#include "tools/cli/formats/export_line.h"
 
 #include <gmock/gmock.h>
 
@@ -62,7 +62,7 @@ TEST(ExportLineTest, ReadsAnExpiryAsOtherProgramsWriteIt) {
 TEST(ExportLineTest, ABadLineSaysWhatIsWrongWithIt) {
   const std::pair<const char*, const char*> kCases[] = {
       {"nonsense", "not JSON"},
-      {"k,v", "save it with tabs"},
+      {"k,v", "--format csv"},
       {"1", "not a JSON object"},
       {R"([{"key":"k","value":"v"}])", "a JSON list"},
       {"{\"key\":\"\xff\"}", "not valid UTF-8"},

@@ -59,5 +59,12 @@ TEST(FlagsTest, WhatIsNoDurationIsRefused) {
   }
 }
 
+TEST(FlagsTest, ACapitalMInATtlCouldBeMonths) {
+  for (const char* text : {"1M", "6 M", "1M15d"}) {
+    EXPECT_THAT(ParseTtl(text).status().ToString(), testing::HasSubstr("ambiguous")) << text;
+  }
+  for (const char* text : {"1m", "1MIN", "1H30M", "500MS"}) EXPECT_TRUE(ParseTtl(text).ok()) << text;
+}
+
 }  // namespace flags_test
 }  // namespace henge::cli

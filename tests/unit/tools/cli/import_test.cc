@@ -191,14 +191,13 @@ TEST_F(ImportTest, ACutCharacterIsNotReplacedByAnother) {
   const std::string cut("\xff\xfek\0\t\0v\0\n\0l\0\t\0w\0x", 17);
   const CliResult result = Run({"import", WriteFile("data.tsv", cut)});
   EXPECT_EQ(result.code, ExitCode::kError);
-  EXPECT_THAT(result.err, HasSubstr("line 2: it has an incomplete character: the file is truncated or damaged"));
+  EXPECT_THAT(result.err, HasSubstr("line 2: it is not valid UTF-8, or damaged"));
   EXPECT_EQ(store_.size(), 1u);
 }
 
 TEST_F(ImportTest, ColumnNamesAndBlankRowsAreNoRecords) {
   CliResult result = Run({"import", WriteFile("DATA.TSV", "Key\tValue\nk0\tone\n\t\n  \nk1\ttwo\n")});
-  EXPECT_EQ(result.code, ExitCode::kError);
-  EXPECT_THAT(result.err, HasSubstr("line 1: it holds the names of the columns"));
+  EXPECT_EQ(result.code, ExitCode::kOk);
   EXPECT_THAT(result.err, HasSubstr("imported 2 records"));
   EXPECT_EQ(store_.size(), 2u);
 }
@@ -316,6 +315,21 @@ TEST_F(ImportTest, NoWriteFailsWhenANodeDiesOnTheWay) {
   killer.join();
   EXPECT_EQ(result.code, ExitCode::kOk) << result.err.substr(0, 2000);
   EXPECT_EQ(store_.size(), 5000u);
+}
+
+TEST_F(ImportTest, ADryRunShowsTheFirstRecordsAndAsksNoNode) {
+  environment_["HENGE_ENDPOINTS"] = "nowhere";
+  const CliResult result = Run({"import", "--dry-run"}, "a\tC:\\temp\n\tno key\n");
+  EXPECT_EQ(result.out, "KEY  VALUE\na    C:<tab>emp\n");
+  EXPECT_THAT(result.err, AllOf(HasSubstr("line 2: "), HasSubstr("1 line had escapes"), HasSubstr("1 would fail")));
+  EXPECT_EQ(result.code, ExitCode::kError);
+}
+
+TEST_F(ImportTest, ADocumentIsVerifiedAndSkippedByItsEntries) {
+  const std::string file = WriteFile("settings.json", R"({"a":"1","b":"2","c":"3"})");
+  EXPECT_EQ(Run({"import", file, "--skip", "1"}).code, ExitCode::kOk);
+  EXPECT_EQ(store_.size(), 2u);
+  EXPECT_THAT(Run({"verify", file}).err, AllOf(HasSubstr("entry 1: the key isn't there"), HasSubstr("2 equal")));
 }
 
 }  // namespace import_test

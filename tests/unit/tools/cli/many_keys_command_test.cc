@@ -83,6 +83,15 @@ TEST_F(ManyKeysTest, AKeyThatIsGivenTwiceIsAskedForOnce) {
 }
 
 // The parser of options has a meaning for brackets: a list of other words.
+TEST_F(ManyKeysTest, AListMayHaveAnyLength) {
+  std::string keys;
+  for (int i = 0; i < 200'000; ++i) keys += "again\n";
+  store_.Set("last", {"v"});
+  EXPECT_EQ(Run({"mget", "-"}, keys + "last\n").out, "last\tv\n");
+  EXPECT_EQ(Run({"mdelete", "-"}, keys + "last\n").out, "deleted 200001 of 200001 keys\n");
+  EXPECT_THAT(store_.Values("last"), testing::IsEmpty());
+}
+
 TEST_F(ManyKeysTest, AKeyInBracketsIsNoOtherKey) {
   store_.Set("[a,both]", {"3"});
   EXPECT_EQ(Run({"mget", "[a,both]", "a", "-t", "5s"}).out, "[a,both]\t3\na\t1\n");

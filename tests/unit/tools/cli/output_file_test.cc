@@ -6,10 +6,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
+#include <thread>
 
 #include "platform/os/file_descriptor.h"
 
@@ -168,6 +173,29 @@ TEST_F(OutputFileTest, ALinkLeadsToAFileThatIsNotThereYet) {
   ASSERT_TRUE(WriteWholeFile(dir_ + "/link", "new").ok());
   EXPECT_TRUE(std::filesystem::is_symlink(dir_ + "/link"));
   EXPECT_EQ(Slurp(dir_ + "/disk/today"), "new");
+}
+
+// The filter binds only the thread that sets it.
+TEST(OutputFileOnAShareTest, IsWrittenAlthoughChmodIsRefused) {
+  const std::string path = testing::TempDir() + "henge_share_" + std::to_string(getpid());
+  std::ofstream(path + ".partial") << "left over";
+  std::filesystem::permissions(path + ".partial", std::filesystem::perms::all);
+  std::thread([&path] {
+    sock_filter rules[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
+                           BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_fchmod, 0, 1),
+                           BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
+                           BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)};
+    const sock_fprog filter{.len = std::size(rules), .filter = rules};
+    ASSERT_EQ(prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), 0);
+    ASSERT_EQ(prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter), 0);
+    absl::StatusOr<OutputFile> file = OutputFile::Open(path);
+    ASSERT_TRUE(file.ok()) << file.status();
+    EXPECT_FALSE(file->is_private());
+    file->Append("new");
+    EXPECT_TRUE(file->Publish().ok());
+  }).join();
+  EXPECT_EQ(std::filesystem::file_size(path), 3u);
+  std::filesystem::remove(path);
 }
 
 }  // namespace output_file_test

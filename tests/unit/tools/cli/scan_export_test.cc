@@ -60,6 +60,7 @@ TEST_F(ScanExportTest, AScanListsEveryKeyOnceOverAllPages) {
 }
 
 TEST_F(ScanExportTest, ALimitStopsInsideAPageAndTheCursorGoesOnThere) {
+  store_.ScanInRingOrder();
   CliResult first = Run({"scan", "--limit", "13"});
   EXPECT_EQ(Lines(first.out).size(), 13u);
   std::string cursor = CursorIn(first.err);
@@ -69,16 +70,19 @@ TEST_F(ScanExportTest, ALimitStopsInsideAPageAndTheCursorGoesOnThere) {
 }
 
 TEST_F(ScanExportTest, ALimitAtTheVeryStartGoesOnFromThereToo) {
+  store_.ScanInRingOrder();
   CliResult first = Run({"scan", "--limit", "1"});
   CliResult second = Run({"scan", "--cursor", CursorIn(first.err)});
   EXPECT_EQ(first.out + second.out, Run({"scan"}).out);
 }
 
-TEST_F(ScanExportTest, WhenTheLastKeyIsGoneNothingIsLeftOut) {
-  CliResult first = Run({"scan", "--limit", "13"});
-  store_.Set("key112", {});
-  auto rest = Lines(Run({"scan", "--cursor", CursorIn(first.err)}).out);
-  for (int i = 113; i < 125; ++i) EXPECT_THAT(rest, testing::Contains(absl::StrCat("key", i)));
+TEST_F(ScanExportTest, ACursorGoesOnBehindAKeyThatIsGoneAlsoWithShorterPages) {
+  store_.ScanInRingOrder();
+  const auto all = Lines(Run({"scan"}).out);
+  CliResult first = Run({"scan", "--limit", "17"});
+  store_.Set(all[16], {});
+  store_.SetPageItems(3);
+  EXPECT_EQ(Lines(Run({"scan", "--cursor", CursorIn(first.err)}).out), std::vector(all.begin() + 17, all.end()));
 }
 
 TEST_F(ScanExportTest, OnlyKeysWithThePrefixCome) {
@@ -131,6 +135,7 @@ TEST_F(ScanExportTest, AnExportIsImportedAsItWasWithSiblingsAndBytes) {
 }
 
 TEST_F(ScanExportTest, AnExportToAFileResumesWhereItStopped) {
+  store_.ScanInRingOrder();
   const std::string file = dir_ + "/out.jsonl", resume = dir_ + "/resume";
   CliResult first = Run({"export", file, "--resume-file", resume, "--limit", "12"});
   EXPECT_EQ(first.code, ExitCode::kOk) << first.err;
@@ -204,6 +209,7 @@ TEST_F(ScanExportTest, ANameThatNoFileCanHaveIsAClearError) {
 }
 
 TEST_F(ScanExportTest, APartDoesNotReplaceAWholeFile) {
+  store_.ScanInRingOrder();
   const std::string file = dir_ + "/out.jsonl";
   CliResult first = Run({"export", file, "--limit", "12"});
   const std::string part = Slurp(file);
@@ -218,7 +224,7 @@ TEST_F(ScanExportTest, ExpiriesAndSiblingsSurviveARoundTrip) {
   store_.Set("two", {"a", "b"});
   store_.SetExpiries("two", {0, late_ms});
   store_.Set("gone", {"c"});
-  store_.SetExpiries("gone", {1'000});
+  store_.SetExpiries("gone", {1'000'000'000'000});
   const std::string exported = Run({"export"}).out;
   FakeCluster other(1, 1);
   FakeStore copy;

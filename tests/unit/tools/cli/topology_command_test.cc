@@ -241,7 +241,7 @@ TEST_F(TopologyCommandTest, JoinTellsHowToStartANode) {
                                   "--client-listen=127.0.0.1:0 --peer-listen=127.0.0.1:0\n"));
   EXPECT_THAT(told.out, Not(HasSubstr("henge pki")));
   EXPECT_EQ(json::parse(Run({"cluster", "join", "-o", "json"}).out)["name"], "n4");
-  EXPECT_THAT(Run({"cluster", "join", "n4"}).err, HasSubstr("tells how to start a node"));
+  EXPECT_THAT(Run({"cluster", "join", "n4"}).err, HasSubstr("Tell how to start a node"));
 }
 
 TEST(JoinGuideTest, OtherMachinesNeedCertificatesOrPermission) {

@@ -1,7 +1,7 @@
 #include <nlohmann/json.hpp>
 
 #include "tests/unit/tools/cli/cli_fixture.h"
-#include "tools/cli/transfer/export_line.h"
+#include "tools/cli/formats/export_line.h"
 
 namespace henge::cli {
 namespace verify_test {

@@ -35,8 +35,7 @@ class CompletionsTest : public testing::Test {
     scan->add_option("--prefix", text_);
     app_.add_subcommand("status");
     CLI::App* bucket = app_.add_subcommand("bucket");
-    bucket->add_option("ACTION", text_)->check(CLI::IsMember({"create", "drop"}));
-    bucket->add_option("NAME", text_);
+    for (const char* name : {"create", "drop"}) bucket->add_subcommand(name)->add_option("NAME", text_);
   }
 
   std::vector<std::string> Complete(std::string_view line) {

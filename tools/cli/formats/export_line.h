@@ -37,6 +37,9 @@ struct ImportRecord {
   std::optional<BucketOptions> bucket = std::nullopt;
 };
 
+// INVALID_ARGUMENT for a time that no node can keep, or that is in 1970.
+absl::Status CheckImportedExpiry(int64_t expires_at_ms);
+
 // INVALID_ARGUMENT, saying what is wrong with the line. DATA_LOSS if it should begin a bucket: the records after it
 // would go into another one.
 absl::StatusOr<ImportRecord> ParseJsonLine(const std::string& line);

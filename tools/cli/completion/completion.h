@@ -10,6 +10,8 @@ namespace henge::cli {
 
 // The values that an option or a positional argument takes, if they are few.
 std::vector<std::string> ChoicesOf(const CLI::Option& option);
+// With their dashes; none for a positional argument.
+std::vector<std::string> DashedNames(const CLI::Option& option);
 
 std::string BashCompletion(const CLI::App& app);
 std::string ZshCompletion(const CLI::App& app);

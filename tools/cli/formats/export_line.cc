@@ -1,4 +1,4 @@
-#include "tools/cli/transfer/export_line.h"
+#include "tools/cli/formats/export_line.h"
 
 #include <algorithm>
 #include <cmath>
@@ -11,6 +11,7 @@
 #include "core/base/limits.h"
 #include "core/base/nearest_name.h"
 #include "core/base/status_macros.h"
+#include "tools/cli/formats/reading.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
 
@@ -19,6 +20,10 @@ namespace {
 
 // How BucketLine begins.
 constexpr char kBucketStart[] = R"({"bucket":)";
+
+constexpr size_t kNameShownBytesMax = 64;
+// No export is so old, and any time of our days in seconds is less.
+constexpr int64_t kEndOf1970Ms = int64_t{365} * 86'400'000;
 
 absl::Status Wrong(const std::string& why) { return absl::InvalidArgumentError(why); }
 
@@ -42,8 +47,9 @@ absl::Status CheckFields(const Json& object, const std::vector<std::string>& kno
   for (const auto& [name, value] : object.items()) {
     if (std::find(known.begin(), known.end(), name) != known.end()) continue;
     std::string near = NearestName(name, known);
-    return Wrong(absl::StrCat("unknown field \"", name, "\"",
-                              near.empty() ? "" : absl::StrCat("; did you mean \"", near, "\"?")));
+    return Wrong(absl::StrCat("unknown field \"", OneLine(name, kNameShownBytesMax), "\"",
+                              near.empty() ? ": choose the fields with --key-column and --value-column"
+                                           : absl::StrCat("; did you mean \"", near, "\"?")));
   }
   return absl::OkStatus();
 }
@@ -74,7 +80,7 @@ absl::Status AddVersion(const Json& object, ImportRecord* record) {
   }
   record->expires_at_ms.push_back(WholeNumber(*expiry));
   if (!record->expires_at_ms.back().has_value()) return Wrong("\"expires_at_ms\" must be a whole number");
-  return CheckExpiresAt(*record->expires_at_ms.back());
+  return CheckImportedExpiry(*record->expires_at_ms.back());
 }
 
 absl::Status AddSiblings(const Json& list, ImportRecord* record) {
@@ -85,6 +91,28 @@ absl::Status AddSiblings(const Json& list, ImportRecord* record) {
     HENGE_RETURN_IF_ERROR(AddVersion(entry, record));
   }
   return absl::OkStatus();
+}
+
+// The parser needs many times the memory of its input. So it gets no line that can't be a record.
+bool FitsRecord(std::string_view line) {
+  constexpr size_t kPartsMax = 16 * kSiblingsMax * kReplicasMax;
+  size_t parts = 0, bytes = 0, token_bytes = 0, depth = 0;
+  bool in_string = false;
+  for (size_t i = 0; i < line.size(); ++i) {
+    const char c = line[i];
+    if (++token_bytes > kEntryBytesMax || ++bytes > 2 * kClientFrameBytesMax) return false;
+    if (c == '"') in_string = !in_string;
+    if (in_string) {
+      if (c != '\\') continue;
+      i += line.substr(i).starts_with("\\u00") ? 5 : 1;  // an escape counts as the byte that it stands for
+    } else if (c == ',' || c == '[' || c == '{') {
+      token_bytes = 0;
+      if (++parts > kPartsMax || (c != ',' && ++depth > kDocumentDepthMax)) return false;
+    } else if ((c == ']' || c == '}') && depth > 0) {
+      --depth;
+    }
+  }
+  return true;
 }
 
 // Parses a line. Of a field that is given twice only one counts, and programs differ in which: `repeated` is then its
@@ -107,21 +135,28 @@ Json ParseOnce(const std::string& line, std::string* repeated) {
 
 // Why a line that should be an object is none.
 absl::Status WhyNoObject(const std::string& line, const Json& json) {
-  if (!IsUtf8(line)) return Wrong("it is not valid UTF-8: save the file as UTF-8");
+  if (!IsUtf8(line)) return Wrong(kNotUtf8);
   if (absl::StartsWith(absl::StripLeadingAsciiWhitespace(line), "[")) {
-    return Wrong("it is a JSON list, where one object a line is expected: convert the file, such as by jq -c '.[]'");
+    return Wrong("it is a JSON list, where one object a line is expected: if it is the whole file, say --format json");
   }
   if (!json.is_discarded()) return Wrong("it is not a JSON object");
   if (absl::StrContains(line, "\t") && !absl::StrContains(line, "{")) {
     return Wrong("it is not JSON: if the file is tab-separated, say --format tsv");
   }
   if (absl::StrContains(line, ",") && !absl::StrContains(line, "{")) {
-    return Wrong("it is not JSON: if the file has columns, save it with tabs between them, and say --format tsv");
+    return Wrong("it is not JSON: if the file has columns, say --format csv");
   }
-  return Wrong("it is not JSON: each line must hold one whole object");
+  return Wrong(
+      "it is not JSON: each line must hold one whole object. For a document of several lines, say --format json");
 }
 
 bool IsQuoted(std::string_view cell) { return cell.size() >= 2 && cell.front() == '"' && cell.back() == '"'; }
+
+absl::StatusOr<std::string> UnescapeCell(std::string_view cell) {
+  absl::StatusOr<std::string> bytes = Unescape(cell);
+  if (bytes.ok()) return bytes;
+  return Wrong(absl::StrCat(bytes.status().message(), "; for a file without escapes, say --format tsv-plain"));
+}
 
 // Quotes around a whole column are refused on the way back.
 std::string TsvCell(std::string_view bytes) {
@@ -171,6 +206,13 @@ void SetVersion(const ScanItem& item, size_t i, Json& object) {
 
 }  // namespace
 
+absl::Status CheckImportedExpiry(int64_t expires_at_ms) {
+  if (expires_at_ms <= 0 || expires_at_ms >= kEndOf1970Ms) return CheckExpiresAt(expires_at_ms);
+  return Wrong(absl::StrCat("the expiry ", expires_at_ms,
+                            " is in 1970, so this looks like seconds: write milliseconds ",
+                            "since 1970, such as 1900000000000"));
+}
+
 std::string ExportLine(const ScanItem& item, bool with_context) {
   Json json;
   SetBytes(json, "key", item.key);
@@ -195,6 +237,7 @@ std::string BucketLine(const BucketView& bucket) {
 }
 
 absl::StatusOr<ImportRecord> ParseJsonLine(const std::string& line) {
+  if (!FitsRecord(line)) return Wrong("it is larger or nested more deeply than any record can be");
   std::string repeated;
   Json json = ParseOnce(line, &repeated);
   if (!json.is_object()) {
@@ -231,24 +274,26 @@ absl::StatusOr<ImportRecord> ParseJsonLine(const std::string& line) {
 
 absl::StatusOr<ImportRecord> ParseTsvLine(const std::string& line) {
   if (!IsUtf8(line)) {
-    return Wrong("it is not valid UTF-8: save the file as UTF-8, or write such a byte as \\xHH");
+    return Wrong(absl::StrCat(kNotUtf8, ", or write such a byte as \\xHH"));
   }
   const size_t tab = line.find('\t');
   if (tab == std::string::npos) {
     return Wrong(absl::StrCat("there is no tab between key and value",
-                              absl::StartsWith(line, "{\"") ? ": if the lines are JSON, say --format jsonl" : ""));
+                              absl::StartsWith(line, "{\"")
+                                  ? ": if the lines are JSON, say --format jsonl"
+                                  : ": if a spreadsheet has saved the file, say --format csv"));
   }
   const std::string_view cells[] = {std::string_view(line).substr(0, tab), std::string_view(line).substr(tab + 1)};
   if (cells[1].find('\t') != std::string_view::npos) {
-    return Wrong("it has more than two columns: write a tab that belongs to the value as \\t");
+    return Wrong("it has more than two columns: write a tab that belongs to the value as \\t, or say --format csv");
   }
   if (IsQuoted(cells[0]) || IsQuoted(cells[1])) {
     return Wrong(
-        "it has a column in quotes, as spreadsheets write it: leave them out, or write a quote that belongs to "
-        "the text as \\x22");
+        "it has a column in quotes: say --format csv if a spreadsheet has added them, or --format tsv-plain if they "
+        "belong to the text, or write such a quote as \\x22");
   }
-  HENGE_ASSIGN_OR_RETURN(auto key, Unescape(cells[0]));
-  HENGE_ASSIGN_OR_RETURN(auto value, Unescape(cells[1]));
+  HENGE_ASSIGN_OR_RETURN(auto key, UnescapeCell(cells[0]));
+  HENGE_ASSIGN_OR_RETURN(auto value, UnescapeCell(cells[1]));
   return ImportRecord{
       .key = std::move(key), .values = {std::move(value)}, .expires_at_ms = {std::nullopt}, .context = {}};
 }

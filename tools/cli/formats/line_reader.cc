@@ -1,0 +1,74 @@
+// The formats with one record on each line: JSON lines, and TSV with or without escapes.
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "tools/cli/formats/csv_layout.h"
+#include "tools/cli/formats/json_shape.h"
+#include "tools/cli/formats/reading.h"
+#include "tools/cli/formats/text_lines.h"
+#include "tools/cli/output/encoding.h"
+
+namespace henge::cli {
+namespace {
+
+// Room for the largest record with many siblings, in base64.
+constexpr uint64_t kRecordLineBytesMax = uint64_t{64} << 20;
+
+absl::StatusOr<ImportRecord> ParsePlainTsvLine(const std::string& line) {
+  if (!IsUtf8(line)) return absl::InvalidArgumentError(kNotUtf8);
+  const size_t tab = line.find('\t');
+  if (tab == std::string::npos) return absl::InvalidArgumentError("there is no tab between key and value");
+  if (line.find('\t', tab + 1) != std::string::npos) {
+    return absl::InvalidArgumentError("it has more than two columns: choose two with --format csv and --key-column");
+  }
+  return PlainRecord(line.substr(0, tab), line.substr(tab + 1));
+}
+
+absl::StatusOr<ImportRecord> ParseLine(const Reading& reading, const std::string& line) {
+  if (reading.format == FileFormat::kJsonLines) return ParseJsonLine(line);
+  if (reading.format == FileFormat::kPlainTsv) return ParsePlainTsvLine(line);
+  absl::StatusOr<ImportRecord> record = ParseTsvLine(line);
+  if (record.ok() && absl::StrContains(line, '\\')) {
+    reading.notes.Count(
+        "line had escapes", "lines had escapes",
+        "such as \\t or \\\\, each of which stands for one byte. If the backslashes belong to the text, "
+        "use --format tsv-plain");
+  }
+  return record;
+}
+
+}  // namespace
+
+absl::Status ReadLineRecords(const Reading& reading) {
+  const bool json = reading.format == FileFormat::kJsonLines;
+  TextLines lines(reading.input, kRecordLineBytesMax);
+  std::string line;
+  bool first = true;
+  bool too_long = false;
+  for (uint64_t number = 1; lines.Next(&line, &too_long) || !lines.status().ok(); ++number) {
+    if (!lines.status().ok()) {
+      return absl::Status(lines.status().code(), absl::StrCat("line ", number, ": ", lines.status().message()));
+    }
+    if (line.find_first_not_of(" \t") == std::string::npos) continue;
+    const bool is_first = std::exchange(first, false);
+    if (is_first && !json && IsTsvHeading(line)) continue;
+    if (is_first && !json && !reading.skips_first_line && SignsOfCsv(line, /*whole=*/true) == CsvSigns::kHeader) {
+      reading.notes.Add(absl::StrCat("line ", number, " was read as a record. If it names the columns, use --header"));
+    }
+    absl::StatusOr<ImportRecord> record =
+        too_long ? absl::InvalidArgumentError("it is longer than any record can be") : ParseLine(reading, line);
+    if (absl::IsDataLoss(record.status())) {
+      return absl::DataLossError(absl::StrCat("line ", number, ": ", record.status().message()));
+    }
+    // A bad value costs one record. A first line of another shape shows that the whole file is something else.
+    if (is_first && !record.ok() && !reading.skips_first_line && !(json && ShapeOfJson(line).is_export_line())) {
+      return StopAtLine(number, std::string(record.status().message()));
+    }
+    HENGE_RETURN_IF_ERROR(reading.sink(number, std::move(record)));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace henge::cli
