@@ -69,13 +69,22 @@ def of_help(words: str, text: str) -> Iterator[str]:
         yield from (f"{words} {name} {choice}" for choice in choices.split(","))
 
 
+def subcommands(text: str) -> list[str]:
+    return re.findall(r"(?m)^  ([a-z][-a-z]*) ", text.partition("Subcommands:")[2])
+
+
 def of_programs(programs: str) -> Iterator[str]:
     henge, henged = os.path.join(programs, "henge"), os.path.join(programs, "henged")
     overview = output_of(henge, "--help")
     yield from of_help("henge", overview)
-    for command in re.findall(r"(?m)^  ([a-z][-a-z]*) ", overview.split("Subcommands:")[1]):
+    for command in subcommands(overview):
         yield f"henge {command}"
-        yield from of_help(f"henge {command}", output_of(henge, command, "--help"))
+        text = output_of(henge, command, "--help")
+        yield from of_help(f"henge {command}", text)
+        # A group takes the options of all its subcommands.
+        for action in subcommands(text):
+            yield f"henge {command} ACTION {action}"
+            yield from of_help(f"henge {command}", output_of(henge, command, action, "--help"))
     yield from of_help("henged", output_of(henged, "--help"))
     for kind, flag in (("setting", "--print-reference"), ("event", "--print-events")):
         yield from (f"{kind} {name}" for name in re.findall(r"(?m)^\| `([\w.]+)` \|", output_of(henged, flag)))

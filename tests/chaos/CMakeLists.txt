@@ -15,7 +15,7 @@ henge_program(henge-reap PCH henge_test_pch SOURCES henge_reap_main.cc
 # The loads of scripts/measure/overload.
 henge_program(henge-flood COLD PCH henge_grpc_pch SOURCES henge_flood_main.cc flood.cc
   DEPS henge_chaos henge_bench absl::str_format)
-henge_program(henge-crowd COLD PCH henge_cli_pch SOURCES henge_crowd_main.cc
+henge_program(henge-crowd COLD PCH henge_grpc_pch SOURCES henge_crowd_main.cc
   DEPS henge_chaos henge_client henge_process henge_model CLI11::CLI11 OpenSSL::SSL absl::str_format)
 
 # Kill -9 of a writer on a real data directory, in a loop.

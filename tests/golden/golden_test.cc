@@ -77,7 +77,9 @@ void ReadAgain(const std::string& release, const GoldenFile& file) {
     const std::span<const GoldenFormat> formats = file.formats();
     const auto format = std::find_if(formats.begin(), formats.end(), [&](const auto& f) { return f.name == name; });
     ASSERT_NE(format, formats.end()) << what << " is a format that this release no longer tests";
-    const std::string bytes(absl::HexStringToBytes(digits));
+    std::string bytes;
+    for (size_t i = 0; i < digits.size(); i += 2)
+      bytes += static_cast<char>(std::stoi(digits.substr(i, 2), nullptr, 16));
     const absl::StatusOr<std::string> again = format->again(bytes);
     ASSERT_TRUE(again.ok()) << what << " can't be read: " << again.status();
     if (kWrittenAnew.contains(what)) {

@@ -92,7 +92,7 @@ TEST(ConfigSources, AFlagForNoOrYesMayStandAlone) {
   EXPECT_EQ(SettingOf(between, setting).value, "yes");
   EXPECT_EQ(SettingOf(between, "name").value, "a");
   EXPECT_EQ(SettingOf(Input({"--insecure-any-address", "no", "--name", "a"}), setting).value, "no");
-  EXPECT_THAT(ErrorOf(Input({"--insecure-any-address", "true"})), HasSubstr("one of no|yes"));
+  EXPECT_THAT(ErrorOf(Input({"--insecure-any-address", "maybe"})), HasSubstr("one of no|yes"));
 }
 
 TEST(ConfigSources, AnUnknownNameIsRefusedWithTheNearest) {
@@ -229,10 +229,10 @@ TEST(ConfigFile, MistakesNameTheLine) {
   auto at = [](const char* text) { return std::string(ParseConfigFile(text, "f").status().message()); };
   EXPECT_THAT(at("name = \"a\"\nname = \"b\"\n"), HasSubstr("line 2"));
   EXPECT_THAT(at("name = \n"), HasSubstr("line 1"));
-  EXPECT_THAT(at("\nname = [1, 2]\n"), HasSubstr("line 2: name must be a text in quotes or a whole number"));
+  EXPECT_THAT(at("\nname = [1, 2]\n"), HasSubstr("line 2: name must be one text in quotes"));
   EXPECT_THAT(at("[log.deep]\nx = 1\n"), HasSubstr("no section log.deep"));
-  EXPECT_THAT(at("ready_fd = 1.5\n"), HasSubstr("ready_fd"));
-  EXPECT_THAT(ErrorOf(Input({"--config", kFile}, {}, "name = 5")), HasSubstr("name must be a text in quotes"));
+  EXPECT_THAT(ErrorOf(Input({"--config", kFile}, {}, "ready_fd = 1.5")), HasSubstr("ready_fd"));
+  EXPECT_THAT(ErrorOf(Input({"--config", kFile}, {}, "data_dir = 5")), HasSubstr("data_dir must be a text in quotes"));
 }
 
 TEST(ConfigSources, AKeyInThePlaceOfItsFileIsNotRepeated) {

@@ -134,7 +134,7 @@ absl::StatusOr<std::string> Unescape(std::string_view text) {
     } else if (const std::string_view digits = text.substr(std::min(at + 1, text.size()), 2);
                kind == 'x' && digits.size() == 2 && absl::ascii_isxdigit(static_cast<unsigned char>(digits[0])) &&
                absl::ascii_isxdigit(static_cast<unsigned char>(digits[1]))) {
-      bytes += absl::HexStringToBytes(AbslText(digits));
+      bytes += static_cast<char>(std::stoi(std::string(digits), nullptr, 16));
       at += 2;
     } else {
       return absl::InvalidArgumentError(
