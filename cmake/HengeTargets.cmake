@@ -7,9 +7,9 @@ function(henge_compile_as name pch cold)
   endif()
   target_precompile_headers(${name} REUSE_FROM ${pch})
   if(pch STREQUAL "henge_test_pch")
-    # GCC uses the header only with the macros that it was made with, and gRPC of Debian 13 brings this one.
+    # GCC uses the header only with the macros that it was made with. On Debian 13, gRPC and GoogleTest bring some.
     target_compile_options(${name} PRIVATE ${HENGE_TEST_OPTIONS}
-                           $<FILTER:$<TARGET_PROPERTY:${pch},COMPILE_OPTIONS>,INCLUDE,NOMINMAX>)
+                           $<FILTER:$<TARGET_PROPERTY:${pch},COMPILE_OPTIONS>,INCLUDE,^-D>)
   elseif(cold)
     target_compile_options(${name} PRIVATE ${HENGE_COLD_OPTIONS})
   endif()

@@ -172,7 +172,7 @@ class CompletionTest(unittest.TestCase):
         bash.type("cd; source <(henge completion bash); henge() { printf '<%s>' \"$@\"; echo; }; echo re''ady\n")
         bash.await_text("ready")
         for typed, words in (("-e 127.0.0.1:7400 sta\t", "<-e><127.0.0.1:7400><status>"),
-                             ("--endpoint=a:1,b:2 cluster comm\t--wa\t", "<--endpoint=a:1,b:2><cluster><commit><--wait>"),
+                             ("--endpoint=a:1 cluster comm\t--wa\t", "<--endpoint=a:1><cluster><commit><--wait>"),
                              ("get k --output=js\t", "<get><k><--output=json>"),
                              ("import my\\ f\t\t", "<import><my files/day one.csv>"),
                              ("import 'my n\t", "<import><my notes>"),

@@ -16,8 +16,7 @@ TEST(CsvTest, EveryWayToSaveOneTableGivesItsRecords) {
            "\"key\"\t\"value\"\n\"user:1\"\t\"Smith, Ada\"\n\"user:2\"\t\"Bob\"\n",
            "Value \tKey\nSmith, Ada\tuser:1\nBob\tuser:2\n",
            "key|value\nuser:1|Smith, Ada\nuser:2|Bob\n",
-           "Users: all of them,,\nSaved on Monday, by Ada,\n,,\n\nkey,value,\nuser:1,\"Smith, "
-           "Ada\",\n,,\n\nuser:2,Bob,\n,,\n",
+           "Users: all,,\nBy, Ada,\n,,\n\nkey,value,\nuser:1,\"Smith, Ada\",\n,,\n\nuser:2,Bob,\n,,\n",
            "Users\n\nkey\tvalue\nuser:1\tSmith, Ada\nuser:2\tBob\n",
            ",,\n,value,key\n,\"Smith, Ada\",user:1\n,Bob,user:2\n",
            "key, value\nuser:1, \"Smith, Ada\"\nuser:2, Bob\n",

@@ -16,8 +16,7 @@ TEST(DocumentsTest, ConsulAndEtcdAreDecodedHoweverTheyArePrinted) {
   const Pairs wanted = {{"a/b", "1\n2"}, {"a/", ""}};
   for (
       const char* text : {
-          "[\n\t{\n\t\t\"key\": \"a/b\",\n\t\t\"flags\": 0,\n\t\t\"value\": "
-          "\"MQoy\"\n\t},\n{\"key\":\"a/\",\"flags\":0,\"value\":\"\"}]",
+          "[\n\t{\n\t\t\"key\": \"a/b\",\"flags\": 0,\"value\": \"MQoy\"\n\t},\n{\"key\":\"a/\",\"value\":\"\"}]",
           "{\"key\":\"a/b\",\"flags\":0,\"value\":\"MQoy\"}\n{\"key\":\"a/\",\"flags\":0,\"value\":\"\"}\n",
           R"([{"LockIndex":0,"Key":"a/b","Flags":0,"Value":"MQoy","ModifyIndex":9},{"Key":"a/","Value":null}])",
           R"({"header":{"cluster_id":18446744073709551615},"kvs":[{"key":"YS9i","value":"MQoy"},{"key":"YS8="}],"count":2})",

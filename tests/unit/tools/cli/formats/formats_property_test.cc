@@ -174,7 +174,7 @@ TEST(FormatsPropertyTest, DotsCountOnlyInTomlKeys) {
     const std::string text = Quoted(RandomText(random) + "....");
     const std::string harmless = absl::StrFormat("a.%s = [1.5, 2.5, \"\"%s\"\"] # ....\n", text, text);
     EXPECT_EQ(LineOfDeepTomlKey(harmless, 2), 0u) << harmless;
-    EXPECT_EQ(LineOfDeepTomlKey(harmless + "b." + text + ".c = 1", 2), 2u) << harmless;
+    EXPECT_EQ(LineOfDeepTomlKey(absl::StrCat(harmless, "b.", text, ".c = 1"), 2), 2u) << harmless;
   }
 }
 
