@@ -27,7 +27,8 @@ absl::StatusOr<uint64_t> HashTail(const std::string& path, uint64_t bytes) {
   const size_t size = std::min<uint64_t>(bytes, kBackupTailBytes);
   std::string buffer(size, '\0');
   rocksdb::Slice got;
-  if (status.ok()) status = file->Read(bytes - size, size, &got, buffer.data());
+  // RocksDB 9 takes a read of no bytes for an error, and a log may be empty.
+  if (status.ok() && size > 0) status = file->Read(bytes - size, size, &got, buffer.data());
   if (!status.ok()) return FromRocks(status, absl::StrCat("can't read ", path));
   return Hash64(got.ToStringView());
 }

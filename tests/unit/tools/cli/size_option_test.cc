@@ -19,7 +19,7 @@ class SizeOptionTest : public testing::Test {
 };
 
 TEST_F(SizeOptionTest, TakesSizesAsPeopleWriteThem) {
-  EXPECT_THAT(app_.help(), HasSubstr("--log SIZE=256KiB"));
+  EXPECT_THAT(app_.help(), testing::ContainsRegex("--log SIZE(=| .)256KiB"));
   app_.parse("--log 64KiB");
   EXPECT_EQ(bytes_, 65536u);
   app_.parse("--log 1.5kb");

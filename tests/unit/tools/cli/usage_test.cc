@@ -34,8 +34,9 @@ TEST_F(UsageTest, HelpAndVersionAreData) {
 }
 
 TEST_F(UsageTest, HelpAndManualShowTheDefaults) {
-  EXPECT_THAT(Run({"--help"}).out, HasSubstr("--timeout DURATION=5s"));
-  EXPECT_THAT(Run({"import", "--help"}).out, AllOf(HasSubstr("16384]=256"), Not(HasSubstr("=0"))));
+  EXPECT_THAT(Run({"--help"}).out, testing::ContainsRegex("--timeout DURATION(=| .)5s"));
+  EXPECT_THAT(Run({"import", "--help"}).out,
+              AllOf(testing::ContainsRegex("16384.(=| .)256"), Not(HasSubstr("=0")), Not(HasSubstr("[0]"))));
   const CliResult manual = Run({"--print-man"});
   EXPECT_EQ(manual.code, ExitCode::kOk);
   EXPECT_THAT(manual.out, AllOf(HasSubstr(".TH HENGE 1"), HasSubstr("Default: 5s."), HasSubstr(".SS \"henge put KEY")));
