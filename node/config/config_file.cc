@@ -73,8 +73,8 @@ absl::Status Flatten(const toml::table& table, const std::string& prefix, const 
                      absl::StrCat(name, is_list ? " must list texts in quotes"
                                                 : " must be one text in quotes, a number, true or false"));
     }
-    // The number 1.10 would be the name 1.1.
-    if (node.is_floating_point() && known != nullptr && known->kind == ConfigKind::kString) {
+    // The number 1.10 would be the name 1.1, and false a file of that name.
+    if ((node.is_floating_point() || node.is_boolean()) && known != nullptr && known->kind == ConfigKind::kString) {
       return Mistake(path, line, absl::StrCat(name, " must be a text in quotes"));
     }
     const auto earlier = known == nullptr ? out->end() : std::ranges::find(*out, name, &FileValue::name);

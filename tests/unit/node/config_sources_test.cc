@@ -358,6 +358,7 @@ TEST(ConfigFile, TakesValuesAsTomlUsersWriteThem) {
 TEST(ConfigFile, RefusesWhatCouldMeanTwoThings) {
   const std::pair<std::string, const char*> files[] = {{"drain_timeout = 30", "a time such as 500ms or 5s"},
                                                        {"zone = 1.10", "must be a text in quotes"},
+                                                       {"log.file = false", "must be a text in quotes"},
                                                        {"data_dir = ['a', 'b']", "must be one text"},
                                                        {"join = [1]", "must list texts"},
                                                        {"data_dir = 'a'\ndata-dir = 'b'", "also set in line"},
