@@ -72,7 +72,11 @@ absl::StatusOr<AccessRulesPtr> ParseAccessFile(const std::string& text, const st
   if (const uint64_t line = LineOfDeepTomlKey(text, kNamePartsMax); line != 0) {
     return absl::InvalidArgumentError(absl::StrCat(path, ", line ", line, ": put a name with dots in quotes"));
   }
-  const toml::parse_result result = toml::parse(text, path);
+  const AsciiToml ascii = ToAsciiToml(text);
+  if (ascii.wrong_line != 0) {
+    return absl::InvalidArgumentError(absl::StrCat(path, ", line ", ascii.wrong_line, ": ", kNoAsciiToml));
+  }
+  const toml::parse_result result = toml::parse(ascii.text, path);
   if (!result) {
     return absl::InvalidArgumentError(absl::StrCat(path, ", line ", result.error().source().begin.line, ": ",
                                                    std::string(result.error().description())));

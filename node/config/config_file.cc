@@ -93,7 +93,9 @@ absl::StatusOr<std::vector<FileValue>> ParseConfigFile(const std::string& text, 
   if (const uint64_t line = LineOfDeepTomlKey(text, kKeyPartsMax); line != 0) {
     return Mistake(path, line, "no name has so many dots: put a value in quotes");
   }
-  const toml::parse_result result = toml::parse(text, path);
+  const AsciiToml ascii = ToAsciiToml(text);
+  if (ascii.wrong_line != 0) return Mistake(path, ascii.wrong_line, kNoAsciiToml);
+  const toml::parse_result result = toml::parse(ascii.text, path);
   if (!result) {
     return Mistake(path, result.error().source().begin.line,
                    absl::StrCat(std::string(result.error().description()),

@@ -66,7 +66,12 @@ absl::Status ReadTomlRecords(const Reading& reading) {
     return StopAtLine(
         line, absl::StrCat("a key is nested more than ", kDocumentDepthMax, " levels deep, which is the limit"));
   }
-  const toml::parse_result result = toml::parse(text);
+  const AsciiToml ascii = ToAsciiToml(text);
+  if (ascii.wrong_line != 0) {
+    return StopAtLine(ascii.wrong_line, absl::StrCat("it is not valid TOML (", kNoAsciiToml,
+                                                     "): correct it, or name another format, such as --format ini"));
+  }
+  const toml::parse_result result = toml::parse(ascii.text);
   if (!result) {
     return StopAtLine(result.error().source().begin.line,
                       absl::StrCat("it is not valid TOML (", OneLine(result.error().description(), 200),

@@ -178,6 +178,23 @@ TEST(FormatsPropertyTest, DotsCountOnlyInTomlKeys) {
   }
 }
 
+TEST(FormatsPropertyTest, TomlKeepsItsMeaningInAscii) {
+  const std::pair<std::string, std::string> cases[] = {
+      {"'é' = 'c:\\\"ü\"' # ö\n", R"("\U000000e9" = "c:\\\"\U000000fc\"" # ö)"
+                                  "\n"},
+      {"a = '''€''''", R"(a = """\U000020ac'""")"},
+      {"\xef\xbb\xbf"
+       R"(a = "\\😀")",
+       R"(a = "\\\U0001f600")"}};
+  for (const auto& [text, wanted] : cases) {
+    EXPECT_EQ(ToAsciiToml(text).text, wanted);
+    EXPECT_EQ(ToAsciiToml(text).wrong_line, 0u) << text;
+  }
+  for (const char* wrong : {"\né = 1", "\na = \"\\é\"", "\na = '\xe9'", "\na = '\xc0\x80'", "a = '''\n\xe2\x82"}) {
+    EXPECT_EQ(ToAsciiToml(wrong).wrong_line, 2u) << wrong;
+  }
+}
+
 TEST(FormatsPropertyTest, AnyTextGivesRecordsOrAMessageOfOneLine) {
   std::vector<std::string> formats = FormatNames();
   formats.resize(2 * formats.size());  // found by content
