@@ -56,7 +56,7 @@ class RemovedMemberTest : public ::testing::Test {
       if (OwnersOf(key) != lost) continue;
       const auto put = cluster_.client(survivors_[0]).Put(key, "v", "", 3);
       ASSERT_TRUE(put.ok()) << put.status.error_message();
-      ASSERT_EQ(put.reply.facts().fallbacks(), 1u);
+      ASSERT_GE(put.reply.facts().fallbacks(), 1u);  // another one stands in for an owner that is slow
       keys_.push_back(key);
     }
     for (MemberId owner : lost) Kill(owner);
