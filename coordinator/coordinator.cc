@@ -15,6 +15,8 @@
 #include "coordinator/read_round.h"
 #include "coordinator/replies.h"
 #include "coordinator/request_checks.h"
+#include "coordinator/sequenced_operation.h"
+#include "core/base/check.h"
 #include "core/runtime/task.h"
 #include "core/runtime/task_scope.h"
 
@@ -22,7 +24,7 @@ namespace henge {
 namespace {
 
 size_t BytesOf(const ClientRequest& request) {
-  return request.key.size() + request.value.size() + request.context.size();
+  return request.key.size() + request.value.size() + request.context.size() + request.expected.size();
 }
 
 Task<ClientReply> AtOnce(ClientReply reply) { co_return reply; }
@@ -68,6 +70,10 @@ Task<ClientReply> Run(CorePtr core, ClientRequest request, Via via, MonotonicTim
   if (!checked.ok()) return AtOnce(MakeReply(*core, checked.status(), MutationOutcome::kNotApplied));
   if (IsMutation(request.op) && request.op_id.IsNone()) {
     request.op_id = {core->env.random.Next64(), core->env.random.Next64()};
+  }
+  if (checked->linearizable) {
+    HENGE_CHECK(core->sequencer != nullptr);
+    return RunSequenced(std::move(core), std::move(request), *std::move(checked), via);
   }
   if (!IsMutation(request.op)) checked->outlet = outlet;
   const bool owner = core->ring->IsOwner(checked->key.partition, core->options.self);
@@ -146,10 +152,10 @@ class Coordinator::Impl {
     core_->figures.requests.Count(request.op);
     core_->hedge_budget.OnRequest();
     core_->retry_budget.OnRequest();
-    if (!scope_.Spawn(
-            Serve(std::move(request), via, std::move(reply), std::move(ticket), begun_.Begin(), now, outlet))) {
-      core_->env.tracer.Event(Severity::kError, "RequestDropped", {});
-    }
+    Task<void> serving = request.op == ClientOp::kLock ? ServeLock(std::move(request), via, std::move(reply), now)
+                                                       : Serve(std::move(request), via, std::move(reply),
+                                                               std::move(ticket), begun_.Begin(), now, outlet);
+    if (!scope_.Spawn(std::move(serving))) core_->env.tracer.Event(Severity::kError, "RequestDropped", {});
   }
 
   void Drain(Closure idle) {
@@ -228,6 +234,14 @@ class Coordinator::Impl {
     TellSettled();
   }
 
+  // It may wait for seconds. So it holds up no move and no reaping, and is neither slow nor an error. The sequencer
+  // bounds such requests.
+  Task<void> ServeLock(ClientRequest request, Via via, ReplyFn reply, MonotonicTime began_at) {
+    ClientReply result = co_await Run(core_, std::move(request), via, began_at, nullptr);
+    if (!absl::IsAborted(result.status)) Count(result, &core_->figures);
+    reply(std::move(result));
+  }
+
   void TellSettled() {
     while (!settling_.empty() && begun_.HaveEnded(settling_.front().age)) {
       Closure settled = std::move(settling_.front().settled);
@@ -257,6 +271,8 @@ void Coordinator::UpdateLiveness(LivenessPtr liveness) {
   impl_->core().any_dead = std::any_of(liveness->entries().begin(), liveness->entries().end(), dead);
   impl_->core().liveness = std::move(liveness);
 }
+
+void Coordinator::UseSequencer(LocalSequencer* sequencer) { impl_->core().sequencer = sequencer; }
 
 void Coordinator::OnVerdict(VerdictFn tell) { impl_->core().tell_verdict = std::move(tell); }
 

@@ -25,6 +25,7 @@
 #include "core/runtime/environment.h"
 #include "core/runtime/local_hints.h"
 #include "core/runtime/local_replica.h"
+#include "core/runtime/local_sequencer.h"
 #include "core/runtime/read_budget.h"
 
 namespace henge {
@@ -138,6 +139,9 @@ class Coordinator {
   // `behind` runs if an answer shows a round of the partition that this node doesn't know (P24).
   void HeedReaping(
       const ReapBooks* books, std::function<void(PartitionId)> behind = [](PartitionId) {});
+
+  // `sequencer` gets the requests for linearizable buckets, and outlives the coordinator.
+  void UseSequencer(LocalSequencer* sequencer);
 
   // `tell` runs on the loop when this shard's own requests have disqualified `member`, or have qualified it again.
   using VerdictFn = absl::AnyInvocable<void(MemberId member, bool disqualified)>;

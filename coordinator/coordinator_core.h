@@ -78,6 +78,7 @@ struct CoordinatorCore : std::enable_shared_from_this<CoordinatorCore> {
   const MonotonicTime started_at;
   LocalReplica& local;
   LocalHints* const hints;                  // null: this node uses no fallbacks
+  LocalSequencer* sequencer = nullptr;      // null: no linearizable bucket is served
   const ReapBooks* reaping = nullptr;       // null: nothing is reaped
   std::function<void(PartitionId)> behind;  // set with `reaping`
   RingPtr ring;                             // read again after every wait

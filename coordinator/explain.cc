@@ -6,6 +6,9 @@
 #include "core/model/reaping/reapable.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/slot.h"
+#include "core/model/terms/ballots.h"
+#include "core/model/versions/hlc.h"
+#include "core/model/versions/object_builder.h"
 #include "core/model/versions/read_edge.h"
 
 namespace henge {
@@ -46,6 +49,17 @@ std::vector<const Object*> DeadRecords(const std::vector<ExplainedReplica>& repl
     dead.push_back(&replica.object);
   }
   return dead;
+}
+
+void ShowKeyState(ExplainedReplica* replica) {
+  absl::StatusOr<KeyState> state = KeyState::FromRecord(replica->object);
+  replica->status.Update(state.status());
+  if (!state.ok() || state->ballot == 0) return;
+  replica->state = *std::move(state);
+  Sibling& shown = ObjectBuilder::Siblings(replica->object).front();
+  shown.value = std::move(replica->state.value);
+  shown.expires_at_ms = replica->state.expires_at_ms;
+  shown.hlc = replica->written_at_ms << HybridClock::kLogicalBits;
 }
 
 }  // namespace
@@ -110,6 +124,17 @@ Task<void> Explainer::Serve(RecordKey key, Done done) {
     out.reaping = co_await AskLeader(key.partition, owners[0]);
   } else if (!dead.empty()) {
     out.reaping = ReapOutlook{.wait = {.why = ReapHold::kClocks}};
+  }
+  out.linearizable = ring->ConflictOf(key.bucket) == ConflictPolicy::kNone;
+  if (out.linearizable) {
+    for (ExplainedReplica& replica : out.replicas) ShowKeyState(&replica);
+    asked = out.owners;
+    RecordKey promise_key = PromiseKey(key.partition);
+    const std::vector<ExplainedReplica> promises =
+        co_await AskAll(ring, std::move(asked), std::move(promise_key), /*from_hints=*/false);
+    for (const ExplainedReplica& promise : promises) out.promise = std::max(out.promise, promise.object.MaxHlc());
+    done(std::move(out));
+    co_return;
   }
   std::vector<MemberId> keepers = out.fallbacks;
   keepers.resize(std::min(keepers.size(), kFallbacksAskedMax));

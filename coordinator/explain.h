@@ -12,6 +12,7 @@
 #include "coordinator/replica_caller.h"
 #include "core/model/reaping/reap_wait.h"
 #include "core/model/ring/ring.h"
+#include "core/model/terms/key_state.h"
 #include "core/model/versions/object.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/task_scope.h"
@@ -34,6 +35,8 @@ struct ExplainedReplica {
   uint64_t written_at_ms = 0;
   uint64_t digest = 0;
   uint64_t object_bytes = 0;
+  // In a linearizable bucket. `object` then shows the value and the expiry that clients see.
+  KeyState state;
 };
 
 struct KeyExplanation {
@@ -48,6 +51,8 @@ struct KeyExplanation {
   std::vector<ExplainedReplica> hints;     // of the fallbacks that keep one for an owner, merged over the owners
   // If the key is deleted or expired: what the erasure of the record waits for.
   std::optional<ReapOutlook> reaping;
+  bool linearizable = false;
+  uint64_t promise = 0;  // the newest among the owners, as a ballot (core/model/terms/ballots.h)
 };
 
 class Explainer {

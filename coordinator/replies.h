@@ -19,7 +19,7 @@ std::string SealForClient(const CoordinatorCore& core, const RecordKey& key, Con
 
 // Changes the reply to a refused mutation if an earlier attempt may have been applied. The outcome is then unknown, and
 // the text says so (P13). Errors of the request itself stay, because the earlier attempts had them too. ABORTED also
-// stays, because it comes after a search for the earlier attempts.
+// stays, because it comes after a search for the earlier attempts, as does each verdict of a sequencer.
 void NoteEarlierAttempt(ClientReply* reply);
 
 // After a quorum was not met: UNAVAILABLE if it is out of reach, DEADLINE_EXCEEDED if time ran out first. `needed` is

@@ -38,6 +38,18 @@ absl::Status CheckTouch(const ClientRequest& request, const Bucket& bucket) {
       absl::StrCat("the touch names no TTL, and bucket '", bucket.name, "' has none: say how long the values last"));
 }
 
+absl::Status CheckKind(const ClientRequest& request, const Bucket& bucket) {
+  const ClientOpTraits& traits = TraitsOf(request.op);
+  if (bucket.linearizable() || (!traits.linearizable && request.condition == KeyCondition::kNone))
+    return absl::OkStatus();
+  const char* what = IsLockOp(request.op)                 ? "a lock"
+                     : request.op == ClientOp::kIncrement ? "an increment"
+                                                          : "a conditional write";
+  return absl::InvalidArgumentError(
+      absl::StrCat(what, " needs a linearizable bucket, and '", bucket.name,
+                   "' is versioned: use one from 'henge bucket create NAME --kind linearizable'"));
+}
+
 // A default of the bucket that is more than the owners of today counts as all of them.
 absl::StatusOr<int> CheckQuorum(const ClientRequest& request, const Bucket& bucket, int owners) {
   if (!request.consistency.has_quorum) {
@@ -69,6 +81,8 @@ absl::StatusOr<CheckedRequest> CheckRequest(const ClientRequest& request, const 
   const Bucket* bucket = ring.state().FindBucket(request.bucket);
   if (bucket == nullptr) return NoSuchBucket(ring.state(), request.bucket);
   HENGE_RETURN_IF_ERROR(CheckTouch(request, *bucket));
+  HENGE_RETURN_IF_ERROR(CheckKind(request, *bucket));
+  checked.linearizable = bucket->linearizable();
   checked.key.bucket = bucket->id;
   checked.ttl_ms = request.ttl_ms.value_or(bucket->ttl_ms);
   checked.key.partition = PartitionOf(request.key);

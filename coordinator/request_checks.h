@@ -23,10 +23,11 @@ struct CheckedRequest {
   int majority = 0;         // the quorum of the reads that a mutation makes first
   bool by_default = false;  // neither the request nor the bucket names a quorum
   bool strict = false;
-  bool patient = false;      // the client asks no other node
-  bool as_fallback = false;  // this node is no owner, and coordinates all the same (P12); set by the coordinator
-  OpId op_id;                // the request's
-  uint64_t ttl_ms = 0;       // of the request or else of the bucket, unless the request has expires_at_ms; 0 = never
+  bool linearizable = false;  // the bucket is
+  bool patient = false;       // the client asks no other node
+  bool as_fallback = false;   // this node is no owner, and coordinates all the same (P12); set by the coordinator
+  OpId op_id;                 // the request's
+  uint64_t ttl_ms = 0;        // of the request or else of the bucket, unless the request has expires_at_ms; 0 = never
   ReplyOutlet* outlet = nullptr;  // of the reply, if it may have to wait for room; set by the coordinator
 };
 

@@ -81,9 +81,10 @@ void Replica::Impl::Merge(MergeRequest request, MergeFn done, bool given_up, Rea
   const bool may_be_known = request.cause == MergeCause::kExchange;
   // A record that only a former owner has is a write that this replica missed. Without it the move would not end, and
   // no plan could begin that makes room here.
-  const WriteClass write = IsControlWrite(*incoming) || given_up ? WriteClass::kControl
-                           : may_be_known                        ? WriteClass::kCopy
-                                                                 : WriteClass::kClient;
+  const WriteClass write = IsControlWrite(*incoming) || given_up || request.cause == MergeCause::kTerm
+                               ? WriteClass::kControl
+                           : may_be_known ? WriteClass::kCopy
+                                          : WriteClass::kClient;
   absl::Status disk = CheckDisk(engine_.disk_class(), write);
   if (!disk.ok() && !may_be_known) {
     done(std::move(disk));
@@ -129,9 +130,11 @@ void Replica::Impl::MergeInto(BaseRecord base, MergeRequest request, Object inco
   const ConflictPolicy conflict = ring_->ConflictOf(request.key.bucket);
   MarkMerge(env_.tracer, {request.cause, conflict, WallMs()}, base.object, incoming);
   bool collided = base.object.HasDotCollision();
-  if (conflict == ConflictPolicy::kLastWriterWins) {
-    // A stamp that is too far ahead is merged, but moves no clock (P9).
-    if (!stamps_.Observe(incoming.MaxHlc(), WallMs())) CountStampAhead(incoming.MaxHlc());
+  // A stamp that is too far ahead is merged, but moves no clock (P9).
+  if (conflict == ConflictPolicy::kLastWriterWins && !stamps_.Observe(incoming.MaxHlc(), WallMs())) {
+    CountStampAhead(incoming.MaxHlc());
+  }
+  if (conflict != ConflictPolicy::kSiblings) {
     if (DotsCollide(base.object, incoming)) CountCollision();
     collided = true;
   }
@@ -143,7 +146,8 @@ void Replica::Impl::MergeInto(BaseRecord base, MergeRequest request, Object inco
   } else {
     changed = MergeRecord(conflict, &base.object, std::move(incoming));
     const bool decides = conflict == ConflictPolicy::kLastWriterWins;
-    if (changed) ++(decides ? figures_.conflicts_decided : figures_.conflicts_kept);
+    if (changed && conflict != ConflictPolicy::kNone)
+      ++(decides ? figures_.conflicts_decided : figures_.conflicts_kept);
   }
   MergeReply reply;
   if (!changed) {
@@ -192,6 +196,8 @@ void Replica::Mint(MintCommand command, MintedFn minted, DurableFn durable) {
 }
 
 void Replica::HeedRecovery(const Recovery* recovery) { impl_->HeedRecovery(recovery); }
+
+void Replica::OnChanged(ReplicaStore::ChangedCallback changed) { impl_->OnChanged(std::move(changed)); }
 
 Era Replica::EraOf(PartitionId partition) const { return impl_->EraOf(partition); }
 

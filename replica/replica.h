@@ -55,6 +55,9 @@ class Replica : public LocalReplica {
   using HeardFn = std::function<void(PartitionId, Era)>;
   void HeedReaping(ReapBooks* books, std::function<void(PartitionId)> behind, HeardFn heard = {});
 
+  // As ReplicaStore::OnChanged.
+  void OnChanged(ReplicaStore::ChangedCallback changed);
+
   // The partition's present era here.
   Era EraOf(PartitionId partition) const;
 

@@ -41,6 +41,7 @@ class Replica::Impl {
   void UpdateRing(RingPtr ring) { ring_ = std::move(ring); }
   const ReplicaFigures& figures() const { return figures_; }
   void RestIfIdle() { store_.RestIfIdle(); }
+  void OnChanged(ReplicaStore::ChangedCallback changed) { store_.OnChanged(std::move(changed)); }
   StampSource& stamps() { return stamps_; }
 
   absl::Status AdmitWrite(bool tombstone) const;

@@ -27,7 +27,7 @@ inline constexpr size_t kKeptValuesBytesMax = size_t{16} << 20;
 inline size_t KeptBytes(const Object& base, const VersionVector& seen, const Ring& ring, BucketId bucket) {
   size_t bytes = 0;
   for (const Sibling& sibling : base.siblings()) bytes += sibling.value.size();
-  if (bytes <= ReadBudget::kSmallRecordBytes || ring.ConflictOf(bucket) == ConflictPolicy::kLastWriterWins) return 0;
+  if (bytes <= ReadBudget::kSmallRecordBytes || ring.ConflictOf(bucket) != ConflictPolicy::kSiblings) return 0;
   for (const Sibling& sibling : base.siblings()) {
     if (seen.Covers(sibling.dot)) bytes -= sibling.value.size();
   }

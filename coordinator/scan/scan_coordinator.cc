@@ -11,6 +11,7 @@
 #include "core/model/messages/seek_message.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/scan_position.h"
+#include "core/model/terms/key_state.h"
 #include "core/model/versions/read_edge.h"
 #include "core/runtime/timer_await.h"
 
@@ -26,6 +27,9 @@ constexpr Duration kFailureHolds = std::chrono::seconds(10);
 // After so many partitions without a record for the scan, it asks where the next one is; also after the first
 // partition.
 constexpr size_t kEmptyMin = 16;
+
+// An answer that passes over so many partitions shows a small bucket. The scan then asks again after each one it reads.
+constexpr int kSparseGapMin = 4;
 
 // By default, gRPC's clients refuse a larger message.
 constexpr size_t kGrpcMessageBytes = size_t{4} << 20;
@@ -72,6 +76,8 @@ struct ScanCoordinator::Scan {
   uint32_t quorum = 0;  // 0 = a majority
   bool patient = false;
   bool strict = false;
+  bool linearizable = false;
+  bool with_expired = false;
   MonotonicTime deadline;
 };
 
@@ -110,6 +116,8 @@ absl::StatusOr<ScanCoordinator::Scan> ScanCoordinator::Check(ScanQuery query) co
   scan.quorum = query.has_quorum ? query.quorum : 0;
   scan.patient = query.patient;
   scan.strict = query.strict || bucket->mode == BucketMode::kStrict;
+  scan.linearizable = bucket->linearizable();
+  scan.with_expired = query.with_expired;
   scan.prefix = std::move(query.prefix);
   scan.bytes_max = std::min(query.bytes_max == 0 ? options_.bytes_default : query.bytes_max, options_.bytes_max);
   const Duration budget = query.budget == Duration::zero() ? options_.budget_default : query.budget;
@@ -175,6 +183,7 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
   int window = FirstWindow(scan);
   size_t empty = 0;  // partitions without a record for the scan, since one with any or the last question
   bool full = false;
+  bool sparse = false;
   size_t partitions = 0;        // that were read
   size_t partitions_bytes = 0;  // that these hold
   while (!full && at.partition < kPartitionCount) {
@@ -210,11 +219,12 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
     partitions_bytes += bytes_read;
     if (!full) window = NextWindow(results.size(), bytes_read, scan.bytes_max - bytes, options_.window_max);
     empty = bytes > bytes_before ? 0 : empty + results.size();
-    const bool asks = empty >= kEmptyMin || at.partition == scan.cursor.partition + 1;
-    if (full || empty == 0 || !asks || at.partition == kPartitionCount) continue;
+    const bool asks = sparse || empty >= kEmptyMin || (empty > 0 && at.partition == scan.cursor.partition + 1);
+    if (full || !asks || at.partition == kPartitionCount) continue;
     empty = 0;
     const int next = co_await PassOver(scan, at.partition);
-    if (next - at.partition > options_.window_max) window = 1;
+    sparse = next - at.partition >= kSparseGapMin;
+    if (sparse) window = 1;
     at.partition = next;
     full = clock_.Now() >= scan.deadline;
   }
@@ -329,20 +339,37 @@ Task<void> ScanCoordinator::ReadPartition(PartitionId partition, std::string cur
               MergeScanPages(std::move(pages), [this](BucketId bucket) { return ring_->ConflictOf(bucket); })});
 }
 
+std::optional<ScanRecord> ScanCoordinator::Show(const Scan& scan, const MergedRecord& record, int64_t now_ms) const {
+  ScanRecord shown;
+  if (scan.linearizable) {
+    absl::StatusOr<KeyState> state = KeyState::FromRecord(record.object);
+    if (!state.ok() || !state->has_value()) return std::nullopt;
+    if (state->expires_at_ms != 0 && state->expires_at_ms <= now_ms && !scan.with_expired) return std::nullopt;
+    shown.values.push_back(std::move(state->value));
+    if (state->expires_at_ms != 0) shown.expires_at_ms = {state->expires_at_ms};
+    shown.version = state->version;
+  } else {
+    const VisibleSiblings visible = VisibleAt(record.object, now_ms);
+    if (visible.empty()) return std::nullopt;
+    for (const Sibling* sibling : visible) shown.values.push_back(sibling->value);
+    shown.expires_at_ms = ExpiriesOf(visible);
+  }
+  const Context context = scan.linearizable ? Context{.hlc_max = shown.version} : ReadContext(record.object);
+  shown.context = SealContext(context, ring_->cluster(), record.key.bucket, record.key.key);
+  return shown;
+}
+
 void ScanCoordinator::Take(const Scan& scan, MergedPage& merged, ScanResultPage* page, size_t* bytes) const {
   const int64_t now_ms = clock_.WallNow().time_since_epoch().count();
   const size_t records_before = page->records.size();
   for (MergedRecord& record : merged.records) {
     if (record.key.bucket != scan.bucket || !HasPrefix(record.key.key, scan.prefix)) continue;
-    const VisibleSiblings visible = VisibleAt(record.object, now_ms);
-    if (visible.empty()) continue;
-    ScanRecord shown;
-    for (const Sibling* sibling : visible) shown.values.push_back(sibling->value);
-    shown.expires_at_ms = ExpiriesOf(visible);
+    std::optional<ScanRecord> seen = Show(scan, record, now_ms);
+    if (!seen.has_value()) continue;
+    ScanRecord& shown = *seen;
     if (!shown.expires_at_ms.empty()) page->now_ms = now_ms;
-    shown.context = SealContext(ReadContext(record.object), ring_->cluster(), record.key.bucket, record.key.key);
     shown.key = std::move(record.key.key);
-    size_t more = shown.key.size() + shown.context.size() + kFieldWireBytes;
+    size_t more = shown.key.size() + shown.context.size() + kFieldWireBytes * (shown.version == 0 ? 1 : 2);
     for (const std::string& value : shown.values) more += value.size() + kFieldWireBytes;
     if (!page->records.empty() && *bytes + more > kPageWireBytesMax) {
       // Only the first partition of a page is read from a cursor, and that one has given a record.

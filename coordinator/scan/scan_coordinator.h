@@ -12,6 +12,7 @@
 #include <deque>
 #include <limits>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -52,6 +53,8 @@ struct ScanQuery {
   bool patient = false;     // the client asks no other node
   Duration budget{0};       // 0 = the default
   bool strict = false;      // only owners count that a strict read would count (P15)
+  // Also show linearizable keys that have expired by this node's clock. Only their sequencer knows for sure.
+  bool with_expired = false;
 };
 
 struct ScanRecord {
@@ -59,6 +62,7 @@ struct ScanRecord {
   std::vector<std::string> values;
   std::vector<int64_t> expires_at_ms;  // of each value, 0 = never; empty if none expires
   std::string context;
+  uint64_t version = 0;  // in a linearizable bucket
 };
 
 struct ScanResultPage {
@@ -126,6 +130,8 @@ class ScanCoordinator {
   Task<int> PassOver(Scan scan, int from);
   Task<void> ReadPartition(PartitionId partition, std::string cursor, uint32_t bytes_max, uint32_t quorum, bool strict,
                            MonotonicTime deadline, Admission::Ticket room, Completion<Reading> result);
+  // None if a client would see no value.
+  std::optional<ScanRecord> Show(const Scan& scan, const MergedRecord& record, int64_t now_ms) const;
   // Adds the live records of `merged` to `page`, and their size to `bytes`. If the page has no room for one, `merged`
   // is made to end before it.
   void Take(const Scan& scan, MergedPage& merged, ScanResultPage* page, size_t* bytes) const;

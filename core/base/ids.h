@@ -48,6 +48,9 @@ using LayoutEpoch = StrongId<struct LayoutEpochTag, uint64_t>;
 // The number of a round of reaping in one partition; stamps what was read or minted since that round (P21).
 using Era = StrongId<struct EraTag, uint32_t>;
 
+// The time in which one owner is the sequencer of a partition, from 1 (docs/design/0060-linearizable-keys.md).
+using Term = StrongId<struct TermTag, uint32_t>;
+
 // The identity that a client gives a mutation, kept with the sibling that the mutation made (P8). All zero = none.
 struct OpId {
   uint64_t high = 0;

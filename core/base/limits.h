@@ -50,6 +50,13 @@ inline constexpr int64_t kExpiresAtMsMax = INT64_MAX / 1'000'000;
 absl::Status CheckTtl(uint64_t ttl_ms);
 absl::Status CheckExpiresAt(int64_t expires_at_ms);
 
+// The clients that may wait for one lock.
+inline constexpr size_t kLockWaitersMax = 1024;
+// Each renewal writes it again, and each waiter keeps its own in memory.
+inline constexpr size_t kLockValueBytesMax = 4096;
+// With less, a lock would end before its holder hears that it has it.
+inline constexpr uint64_t kLockTtlMsMin = 100;
+
 // A stamp that is further ahead of this node's wall clock does not advance its hybrid clock (P9).
 inline constexpr int64_t kHlcAheadMaxMs = 60'000;
 

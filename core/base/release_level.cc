@@ -9,7 +9,7 @@ namespace henge {
 namespace {
 
 constexpr uint32_t kMinorsOfMajor = 100;
-constexpr ReleaseLevel kAllLevels[] = {ReleaseLevel(1), ReleaseLevel(2)};
+constexpr ReleaseLevel kAllLevels[] = {ReleaseLevel(1), ReleaseLevel(2), ReleaseLevel(3)};
 
 static_assert(kKnownLevels.oldest == kLevelFirst, "a stopped store of any release opens in every later one");
 
@@ -39,6 +39,13 @@ absl::Status CheckLevel(std::string_view what, ReleaseLevel level, LevelRange kn
       ReleaseOf(known.oldest), " on: nothing was changed. An upgrade can't skip a release: install henged ",
       ReleaseOf(LevelAfter(level)),
       " on all nodes first, and wait until 'henge cluster upgrade' says that it is done"));
+}
+
+absl::Status CheckFeature(std::string_view feature, ReleaseLevel needed, ReleaseLevel level) {
+  if (level >= needed) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      AbslText(feature), " needs cluster version ", ReleaseOf(needed), ", and this cluster is at ", ReleaseOf(level),
+      ": install the same henged on all nodes. 'henge cluster upgrade' says what the cluster waits for"));
 }
 
 }  // namespace henge

@@ -29,10 +29,12 @@ struct LevelRange {
 };
 
 // Those of this release. docs/upgrade.md says what it brings.
-inline constexpr LevelRange kKnownLevels{ReleaseLevel(1), ReleaseLevel(2)};
+inline constexpr LevelRange kKnownLevels{ReleaseLevel(1), ReleaseLevel(3)};
 
 // From this level on, nodes take a lease on a key before they make a conditional version in a strict bucket (P43).
 inline constexpr ReleaseLevel kLevelOfLeases{2};
+// From this level on, there may be linearizable buckets and watches, and stores note where small buckets lie.
+inline constexpr ReleaseLevel kLevelOfTerms{3};
 
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();
@@ -45,5 +47,8 @@ std::string ReleaseOf(ReleaseLevel level);
 // FAILED_PRECONDITION if a program that knows `known` can't work by `level`. The message names the release to install.
 // `what` has that level: "the data directory /var/lib/henge".
 absl::Status CheckLevel(std::string_view what, ReleaseLevel level, LevelRange known);
+
+// FAILED_PRECONDITION, with the way out, if a cluster at `level` is too old for a `feature` such as "a watch".
+absl::Status CheckFeature(std::string_view feature, ReleaseLevel needed, ReleaseLevel level);
 
 }  // namespace henge

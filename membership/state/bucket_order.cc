@@ -1,19 +1,18 @@
 #include "membership/state/bucket_order.h"
 
+#include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
 
 namespace henge {
 
 absl::StatusOr<StateChange> ChangeOf(const BucketOrder& order) {
-  ConflictPolicy conflict = ConflictPolicy::kSiblings;
-  if (!order.conflict.empty()) {
-    if (order.action != BucketOrder::Action::kCreate) {
-      return absl::InvalidArgumentError(
-          "a bucket's conflict policy is chosen when it is created, and never changes: create another bucket");
-    }
-    HENGE_ASSIGN_OR_RETURN(conflict, ParseConflict(order.conflict));
+  if (order.action != BucketOrder::Action::kCreate && !(order.conflict.empty() && order.kind.empty())) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("a bucket's ", order.kind.empty() ? "conflict policy" : "kind",
+                     " is chosen when it is created, and never changes: create another bucket"));
   }
+  HENGE_ASSIGN_OR_RETURN(const ConflictPolicy conflict, ParseKindAndConflict(order.kind, order.conflict));
   BucketSettings settings{.read_quorum = order.read_quorum, .write_quorum = order.write_quorum, .ttl_ms = order.ttl_ms};
   if (!order.mode.empty()) {
     HENGE_ASSIGN_OR_RETURN(settings.mode, ParseBucketMode(order.mode));

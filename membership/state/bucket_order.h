@@ -23,9 +23,10 @@ struct BucketOrder {
   std::string mode;        // empty = unchanged
   std::string durability;  // empty = unchanged
   std::optional<uint64_t> ttl_ms;
+  std::string kind;  // kCreate; empty = as `conflict` implies
 };
 
-// INVALID_ARGUMENT for an unknown word, or for a new conflict policy of an existing bucket.
+// INVALID_ARGUMENT for an unknown word, or for a new kind or conflict policy of an existing bucket.
 absl::StatusOr<StateChange> ChangeOf(const BucketOrder& order);
 
 }  // namespace henge

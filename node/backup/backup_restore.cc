@@ -178,7 +178,8 @@ Task<absl::Status> BackupService::BeginRestore(BackupOrder order) {
 
 std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& restoring,
                                                           std::vector<BackupReader::Record> records) {
-  const ClusterId cluster = parts_.node.ring()->state().origin();
+  const RingPtr ring = parts_.node.ring();
+  const ClusterId cluster = ring->state().origin();
   std::vector<Sending> sending;
   sending.reserve(records.size());
   for (BackupReader::Record& record : records) {
@@ -190,6 +191,7 @@ std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& resto
       // Where nothing is, nothing needs to be deleted.
       if (!live) continue;
       record.object = WithOtherStores(record.object, cluster, to);
+      if (ring->ConflictOf(to) == ConflictPolicy::kNone) record.object = BeforeAllTerms(std::move(record.object));
     }
     record.key.bucket = to;
     const Era now = parts_.node.eras()[record.key.partition.value()].era;

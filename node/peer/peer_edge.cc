@@ -13,6 +13,7 @@ namespace {
 // Whether the answer brings records. Such a call has changed nothing, so it may be refused after the fact.
 bool BringsRecords(const PeerReply& reply) {
   if (const auto* forward = std::get_if<ForwardReply>(&reply)) return !forward->reply.values.empty();
+  if (const auto* vote = std::get_if<VoteReply>(&reply)) return !vote->object.empty();
   return std::holds_alternative<ReadReply>(reply) || std::holds_alternative<ScanReply>(reply);
 }
 

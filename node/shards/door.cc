@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "coordinator/scan/scan_coordinator.h"
+#include "coordinator/watch/watch_hub.h"
 #include "core/base/text.h"
 #include "core/model/ring/fence.h"
 
@@ -40,6 +41,11 @@ absl::StatusOr<Pass<ClientRequest>> Visit::Admit(ClientRequest&& request) const 
 absl::StatusOr<Pass<ScanQuery>> Visit::Admit(ScanQuery&& query) const {
   HENGE_RETURN_IF_ERROR(door_->CheckRight(caller_, {"scan", Role::kRead, BucketMeant(query.bucket)}));
   return Pass<ScanQuery>(std::move(query), entered_at_);
+}
+
+absl::StatusOr<Pass<WatchQuery>> Visit::Admit(WatchQuery&& query) const {
+  HENGE_RETURN_IF_ERROR(door_->CheckRight(caller_, {"watch", Role::kRead, BucketMeant(query.bucket)}));
+  return Pass<WatchQuery>(std::move(query), entered_at_);
 }
 
 absl::StatusOr<Visit> Door::Enter(const Caller& caller) const {

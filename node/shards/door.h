@@ -33,6 +33,7 @@ struct Caller {
 
 class Door;
 struct ScanQuery;
+struct WatchQuery;
 
 // A request that its caller may make. It can be read, but neither changed nor copied.
 template <class Request>
@@ -60,6 +61,8 @@ class Visit {
   // Errors as Door::CheckRight().
   absl::StatusOr<Pass<ClientRequest>> Admit(ClientRequest&& request) const;
   absl::StatusOr<Pass<ScanQuery>> Admit(ScanQuery&& query) const;
+  // A watch lasts: its front end has to ask for a pass again before it sends anything.
+  absl::StatusOr<Pass<WatchQuery>> Admit(WatchQuery&& query) const;
 
  private:
   friend class Door;

@@ -12,6 +12,7 @@ bool IsEarly(const Ring& ring, const PeerRequest& request) {
   if (const auto* read = std::get_if<ReadRequest>(&request)) return newer(read->key.partition, read->epoch);
   if (const auto* hint = std::get_if<HintRequest>(&request)) return newer(hint->key.partition, hint->epoch);
   if (const auto* lease = std::get_if<LeaseRequest>(&request)) return newer(lease->key.partition, lease->epoch);
+  if (const auto* vote = std::get_if<VoteRequest>(&request)) return newer(vote->key.partition, vote->epoch);
   return false;
 }
 

@@ -105,6 +105,7 @@ absl::Status Node::Start() {
   scans_ = std::make_unique<ScanCoordinator>(options_.scan, options_.self, home.clock, home.executor, *router_, ring);
   scans_->HeedEras(&era_note_->eras());
   explainer_ = std::make_unique<Explainer>(options_.self, home.clock, *router_, ring);
+  StartWatches();
   for (int i = 0; i < shard_count(); ++i) {
     executor(i).Post([this, i] {
       shards_[i]->StartAntiEntropy();
@@ -337,6 +338,7 @@ void Node::Adopt(const RingPtr& before, const RingPtr& ring) {
   }
   scans_->UpdateRing(ring);
   explainer_->UpdateRing(ring);
+  watches_->UpdateRing(ring);
   gossip_->UpdateRing(ring);
   TellRecovering();
   leaves_->UpdateRing(ring);
@@ -370,6 +372,7 @@ void Node::CollectFigures(absl::AnyInvocable<void(NodeFigures)> done) {
         NodeFigures& sum = gathering->sum;
         const int64_t wall_ms = environment_.shards[0].clock.WallNow().time_since_epoch().count();
         sum.keys = environment_.engine.CountKeys(wall_ms);
+        std::erase_if(sum.keys, [](const BucketKeys& keys) { return keys.bucket == kPromiseBucket; });
         StoreFigures store = environment_.engine.figures();
         for (const BucketKeys& keys : sum.keys) {
           store.keys = store.keys + keys.live;
@@ -382,6 +385,7 @@ void Node::CollectFigures(absl::AnyInvocable<void(NodeFigures)> done) {
         sum.clock_ahead_ms = gossip_->clock_ahead_ms();
         sum.upgrade = upgrades_->progress();
         sum.figures.Add(upgrades_->figures());
+        sum.figures.Add(watches_->metrics());
         sum.figures.Add(leaves_->figures());
         sum.figures.Add(recovery_note_->figures());
         sum.figures.Add(gossip_->figures());
@@ -421,6 +425,8 @@ void Node::Drain(Closure idle) {
   }
   control().Post([this, one_done] {
     gossip_->Stop();
+    watches_->Stop();
+    signals_->Stop();
     reaping_->Stop();
     upgrades_->Stop();
     scans_->Drain(one_done);

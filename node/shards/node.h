@@ -18,6 +18,8 @@
 #include "coordinator/explain.h"
 #include "coordinator/replica_caller.h"
 #include "coordinator/scan/scan_coordinator.h"
+#include "coordinator/watch/signal_service.h"
+#include "coordinator/watch/watch_hub.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/control_plane.h"
 #include "core/runtime/environment.h"
@@ -45,6 +47,7 @@ struct NodeOptions {
   ClusterState state;              // where the node starts if its store knows no newer one
   CoordinatorOptions coordinator;  // `self` is filled in
   ScanSettings scan;
+  WatchLimits watches;
   SwimSettings gossip;
   size_t record_cache_bytes = size_t{56} << 20;  // of all shards together
   uint64_t hint_bytes_max = uint64_t{1} << 30;   // as well
@@ -116,6 +119,13 @@ class Node {
   // Serves one call of a peer; `reply` runs on the loop of the request's shard. Any thread.
   void HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadline, PeerHandler::ReplyFn reply);
 
+  // As the methods of WatchHub. Control loop only.
+  absl::StatusOr<WatcherId> OpenWatch(const Pass<WatchQuery>& pass, std::function<void()> wake);
+  absl::StatusOr<WatchNews> NextOfWatch(WatcherId watcher, size_t bytes_max) {
+    return watches_->Next(watcher, bytes_max);
+  }
+  void CloseWatch(WatcherId watcher) { watches_->Close(watcher); }
+
   // These answer on the control loop. Any thread.
   void Scan(Pass<ScanQuery> pass, ScanCoordinator::Done done);
   void Explain(ExplainQuery query, Explainer::Done done);
@@ -176,6 +186,7 @@ class Node {
   void ShareVerdicts();
   void StartGossip();
   void StartMoves();
+  void StartWatches();
   absl::Status StartUpgrades();
   void RestLater();
   void TellRecovering();
@@ -217,10 +228,13 @@ class Node {
   std::unique_ptr<EraNote> era_note_;
   std::unique_ptr<ReapService> reaping_;
   int shards_compared_ = 0;  // that know the result of the first comparison. Control loop only
+  WatchedBuckets watched_;
   std::vector<std::unique_ptr<Shard>> shards_;
   std::unique_ptr<Router> router_;
   std::unique_ptr<ScanCoordinator> scans_;
   std::unique_ptr<Explainer> explainer_;
+  std::unique_ptr<SignalService> signals_;
+  std::unique_ptr<WatchHub> watches_;
   std::unique_ptr<Gossip> gossip_;
   std::vector<StateVersion> settled_;  // of each shard: HolderReport::settled. Control loop only
   // Whether each shard keeps hints or dirty marks, as it said last; none since the last state. Control loop only.

@@ -54,6 +54,7 @@ Shard::Shard(CoordinatorOptions options, ShardEnvironment environment, StoreEngi
   ResumeRecovery(entropy.recovery);
   replica_->HeedRecovery(&recovery_);
   MakeReaping(options.self, environment, engine, ring, reaping);
+  MakeSequencer(options.self, environment, engine.store_id());
   if (keeper_ == nullptr) return;
   HintDeliveryOptions delivery;
   delivery.self = options.self;
@@ -109,6 +110,33 @@ void Shard::MakeReaping(MemberId self, ShardEnvironment environment, StoreEngine
   coordinator_->HeedReaping(&books_, behind);
 }
 
+void Shard::MakeSequencer(MemberId self, ShardEnvironment environment, StoreId store) {
+  const auto ask_replica = [this, self](PeerRequest request, MonotonicTime deadline, ReplyFn reply) {
+    replica_->HandlePeer(self, std::move(request), deadline, std::move(reply));
+  };
+  sequencer_ = std::make_unique<Sequencer>(VoterPlace{self, store, *replica_, ask_replica, recovery_, books_},
+                                           environment, ring_);
+  coordinator_->UseSequencer(sequencer_.get());
+  replica_->OnChanged([this](const RecordKey& key, bool erased) { OnChanged(key, erased); });
+}
+
+void Shard::SignalChanges(const WatchedBuckets* watched, std::function<void(std::vector<RecordKey>)> changed) {
+  watched_ = watched;
+  signal_ = std::move(changed);
+}
+
+// An erasure changes nothing that a reader sees.
+void Shard::OnChanged(const RecordKey& key, bool erased) {
+  sequencer_->OnChanged(key, erased);
+  if (erased || watched_ == nullptr || !watched_->Has(key.bucket)) return;
+  if (changed_.empty()) executor_.AtTurnEnd(TurnPhase::kSend, [this] { signal_(std::exchange(changed_, {})); });
+  changed_.push_back(key);
+}
+
+void Shard::ReadForWatch(ClientRequest get, Coordinator::ReplyFn reply) {
+  coordinator_->Handle(std::move(get), Via::kClient, std::move(reply));
+}
+
 void Shard::StartAntiEntropy() {
   anti_entropy_->Start();
   scrub_->Start();
@@ -133,7 +161,8 @@ void Shard::HandleClient(Pass<ClientRequest>&& pass, Coordinator::ReplyFn reply,
   for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_}) {
     sampled |= budget->WantsSample(now);
   }
-  if (sampled) {
+  // The wait for a lock says nothing about the load.
+  if (sampled && pass.request().op != ClientOp::kLock) {
     reply = Sampled(std::move(reply), IsMutation(pass.request().op) ? ForegroundKind::kWrite : ForegroundKind::kRead);
   }
   coordinator_->Handle(std::move(pass.request_), Via::kClient, std::move(reply), now - pass.entered_at_, outlet);
@@ -193,6 +222,9 @@ void Shard::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadlin
     anti_entropy_->Serve(from, std::move(*tree), std::move(reply));
     return;
   }
+  if (auto* vote = std::get_if<VoteRequest>(&request)) {
+    return sequencer_->Vote(from, std::move(*vote), deadline, std::move(reply));
+  }
   if (IsForHints(request)) {
     if (keeper_ == nullptr) {
       reply(absl::UnimplementedError("this node keeps no hints"));
@@ -238,6 +270,9 @@ void Shard::UpdateRing(RingPtr ring, Closure settled) {
   dropped_->UpdateRing(ring);
   reap_member_->UpdateRing(ring);
   reaper_->UpdateRing(ring);
+  sequencer_->UpdateRing(ring);
+  if (settled)
+    settled = [this, settled = std::move(settled)]() mutable { sequencer_->AfterRounds(std::move(settled)); };
   coordinator_->UpdateRing(std::move(ring), std::move(settled));
   early_.Release();
 }
@@ -249,6 +284,7 @@ void Shard::UpdateLiveness(LivenessPtr liveness) {
   }
   anti_entropy_->UpdateLiveness(liveness);
   reaper_->UpdateLiveness(liveness);
+  sequencer_->UpdateLiveness(liveness);
   coordinator_->UpdateLiveness(std::move(liveness));
 }
 
@@ -262,6 +298,7 @@ void Shard::Drain(Closure idle) {
     delivery_->Stop();
     marks_->Stop();
   }
+  sequencer_->Drain();
   coordinator_->Drain(std::move(idle));
 }
 
@@ -269,6 +306,7 @@ NodeFigures Shard::Figures() {
   NodeFigures figures;
   HintFigures hints = hint_figures();
   figures.figures.Add(coordinator_->figures());
+  figures.figures.Add(sequencer_->metrics());
   figures.figures.Add(replica_->figures());
   figures.figures.Add(hints);
   figures.figures.Add(anti_entropy_->figures());

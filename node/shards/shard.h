@@ -1,4 +1,4 @@
-// A shard: one loop, its partitions' replica, coordinator, hints and anti-entropy.
+// A shard: one loop, its partitions' replica, coordinator, sequencer, hints and anti-entropy.
 //
 // Shard of a partition = partition mod the number of shards. Shards of one node share the engine and the ring snapshot,
 // nothing else.
@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "coordinator/coordinator.h"
+#include "coordinator/watch/watched_buckets.h"
 #include "core/model/reaping/reap_books.h"
 #include "core/model/ring/ring.h"
 #include "core/model/trees/recovery_record.h"
@@ -31,6 +32,7 @@
 #include "replica/reaping/reap_member.h"
 #include "replica/reaping/reaper.h"
 #include "replica/replica.h"
+#include "sequencer/sequencer.h"
 #include "storage/records/store_engine.h"
 
 namespace henge {
@@ -77,6 +79,9 @@ class Shard : public PeerHandler {
   void UpdateLiveness(LivenessPtr liveness);
   // The handler of ControlRequests that reach this shard. It outlives the shard. Without: UNIMPLEMENTED.
   void ServeControl(PeerHandler* control) { control_ = control; }
+  // `changed` gets the records of `watched` buckets that have changed durably in one turn. `watched` outlives the
+  // shard.
+  void SignalChanges(const WatchedBuckets* watched, std::function<void(std::vector<RecordKey>)> changed);
   // Starts to compare replicas, and to give up records that this node no longer holds.
   void StartAntiEntropy();
   void StartReaping() { reaper_->Start(); }
@@ -107,6 +112,12 @@ class Shard : public PeerHandler {
   const Reaper& reaper() const { return *reaper_; }
 
  private:
+  // Only a node reads without a client's pass: for its watchers, who have passed the door.
+  friend class Node;
+  void ReadForWatch(ClientRequest get, Coordinator::ReplyFn reply);
+
+  void MakeSequencer(MemberId self, ShardEnvironment environment, StoreId store);
+  void OnChanged(const RecordKey& key, bool erased);
   void ResumeRecovery(const RecoveryRecord& record);
   void MakeReaping(MemberId self, ShardEnvironment environment, StoreEngine& engine, const RingPtr& ring,
                    const ReapingStart& start);
@@ -131,12 +142,16 @@ class Shard : public PeerHandler {
   Recovery recovery_;
   ReapBooks books_;
   ReapingFigures reaping_figures_;
+  const WatchedBuckets* watched_ = nullptr;
+  std::function<void(std::vector<RecordKey>)> signal_;
+  std::vector<RecordKey> changed_;  // in this turn
   std::unique_ptr<Replica> replica_;
   std::unique_ptr<HintKeeper> keeper_;
   std::unique_ptr<AntiEntropy> anti_entropy_;
   std::unique_ptr<Scrub> scrub_;
   std::unique_ptr<FormerRecords> former_;
   std::unique_ptr<DroppedRecords> dropped_;
+  std::unique_ptr<Sequencer> sequencer_;
   std::unique_ptr<Coordinator> coordinator_;
   std::unique_ptr<HintDelivery> delivery_;
   std::unique_ptr<HintMarks> marks_;

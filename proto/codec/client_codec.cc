@@ -1,5 +1,6 @@
 #include "proto/codec/client_codec.h"
 
+#include <chrono>
 #include <iterator>
 #include <utility>
 
@@ -27,6 +28,10 @@ absl::Status CheckRequest(ClientOp op, const v1::Request& in) {
   HENGE_RETURN_IF_ERROR(CheckValue(in.value()));
   HENGE_RETURN_IF_ERROR(CheckLength("a bucket name", in.bucket().size(), kBucketNameBytesMax));
   HENGE_RETURN_IF_ERROR(CheckLength("a context", in.context().size(), kContextBytesMax));
+  HENGE_RETURN_IF_ERROR(CheckValue(in.expected()));
+  if (!v1::Condition_IsValid(in.condition())) {
+    return absl::InvalidArgumentError(absl::StrCat("unknown condition ", static_cast<int>(in.condition())));
+  }
   if (!TraitsOf(op).has_value && !in.value().empty()) {
     return absl::InvalidArgumentError(absl::StrCat("a ", AbslText(TraitsOf(op).name), " has no value"));
   }
@@ -48,6 +53,7 @@ void FactsToProto(const ReplyFacts& facts, v1::Facts* out) {
   out->set_fallback_available(facts.fallback_available);
   out->set_coordinator(facts.coordinator.value());
   out->set_without_owner(facts.without_owner);
+  out->set_linearizable(facts.linearizable);
 }
 
 ReplyFacts FactsFromProto(const v1::Facts& in) {
@@ -62,6 +68,7 @@ ReplyFacts FactsFromProto(const v1::Facts& in) {
   facts.fallback_available = in.fallback_available();
   facts.coordinator = MemberId(in.coordinator());
   facts.without_owner = in.without_owner();
+  facts.linearizable = in.linearizable();
   return facts;
 }
 
@@ -86,6 +93,14 @@ void ClientRequestToProto(ClientRequest request, v1::Request* out) {
   out->set_asks_others(!request.patient);
   out->set_if_unchanged(request.if_unchanged);
   out->set_valid_until_us(request.valid_until.has_value() ? TimeToWire(*request.valid_until) : 0);
+  out->set_condition(static_cast<v1::Condition>(request.condition));
+  out->set_version(request.version);
+  out->clear_expected();
+  if (!request.expected.empty()) out->set_expected(std::move(request.expected));
+  out->set_delta(request.delta);
+  out->set_holder(request.holder);
+  out->set_wait(request.wait);
+  out->set_retry_age_us(static_cast<uint64_t>(std::chrono::ceil<std::chrono::microseconds>(request.retry_age).count()));
 }
 
 absl::StatusOr<ClientRequest> ClientRequestFromProto(v1::Request* in) {
@@ -107,6 +122,13 @@ absl::StatusOr<ClientRequest> ClientRequestFromProto(v1::Request* in) {
   request.patient = !in->asks_others();
   request.if_unchanged = in->if_unchanged();
   if (in->valid_until_us() != 0) request.valid_until = TimeFromWire(in->valid_until_us());
+  request.condition = static_cast<KeyCondition>(in->condition());
+  request.version = in->version();
+  if (!in->expected().empty()) request.expected = std::move(*in->mutable_expected());
+  request.delta = in->delta();
+  request.holder = in->holder();
+  request.wait = in->wait();
+  request.retry_age = TimeFromWire(in->retry_age_us()).time_since_epoch();
   return request;
 }
 
@@ -124,6 +146,8 @@ void ClientReplyToProto(ClientReply reply, v1::Reply* out) {
   out->set_siblings(reply.siblings);
   out->set_retry_after_ms(reply.retry_after_ms);
   out->set_busy_key(reply.busy_key);
+  out->set_version(reply.version);
+  out->set_number(reply.number);
   FactsToProto(reply.facts, out->mutable_facts());
 }
 
@@ -157,6 +181,8 @@ absl::StatusOr<ClientReply> ClientReplyFromProto(v1::Reply* in) {
   reply.siblings = in->siblings();
   reply.retry_after_ms = in->retry_after_ms();
   reply.busy_key = in->busy_key();
+  reply.version = in->version();
+  reply.number = in->number();
   reply.facts = FactsFromProto(in->facts());
   return reply;
 }

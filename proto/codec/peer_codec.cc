@@ -1,11 +1,14 @@
 #include "proto/codec/peer_codec.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/remote_clock.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/slot.h"
+#include "core/model/terms/ballots.h"
 #include "proto/codec/client_codec.h"
 #include "proto/codec/tree_codec.h"
 #include "proto/codec/wire_util.h"
@@ -14,7 +17,7 @@ namespace henge {
 namespace {
 
 constexpr size_t kScanCursorBytesMax = kKeyBytesMax + 64;
-constexpr auto kControlKindMax = static_cast<uint32_t>(ControlKind::kLosses);
+constexpr auto kControlKindMax = static_cast<uint32_t>(ControlKind::kSignals);
 
 template <class... Ts>
 struct Overloaded : Ts... {
@@ -88,6 +91,19 @@ void ToProto(LeaseRequest request, v1::PeerCall* out) {
   call->set_wish(static_cast<uint32_t>(request.wish));
   call->set_holder(request.holder);
   call->set_stamp(request.stamp);
+}
+
+void ToProto(VoteRequest request, v1::PeerCall* out) {
+  v1::VoteCall* call = out->mutable_vote();
+  KeyToProto(std::move(request.key), request.epoch, request.era, call->mutable_key());
+  call->set_kind(static_cast<uint32_t>(request.kind));
+  call->set_term(request.term.value());
+  call->set_object(std::move(request.object));
+  call->clear_recall();
+  for (const OpId& id : request.recall) {
+    call->add_recall(id.high);
+    call->add_recall(id.low);
+  }
 }
 
 void ToProto(ForwardRequest request, v1::PeerCall* out) {
@@ -164,6 +180,25 @@ absl::StatusOr<PeerRequest> FromProto(v1::LeaseCall* in) {
   return request;
 }
 
+absl::StatusOr<PeerRequest> FromProto(v1::VoteCall* in) {
+  if (in->kind() < static_cast<uint32_t>(VoteKind::kAsk) || in->kind() > static_cast<uint32_t>(VoteKind::kRewrite)) {
+    return Invalid(absl::StrCat("a vote of kind ", in->kind()));
+  }
+  VoteRequest request{.kind = static_cast<VoteKind>(in->kind()), .term = Term(in->term())};
+  if (request.term > kTermMax || (request.term == Term()) != (request.kind == VoteKind::kAsk)) {
+    return Invalid(absl::StrCat("a vote of kind ", in->kind(), " on term ", in->term()));
+  }
+  if (in->recall_size() % 2 != 0 || static_cast<size_t>(in->recall_size()) > 2 * kTurnCommandsMax) {
+    return Invalid(absl::StrCat("a vote that recalls ", in->recall_size(), " halves of ids"));
+  }
+  request.epoch = LayoutEpoch(in->key().epoch());
+  request.era = Era(in->key().era());
+  HENGE_ASSIGN_OR_RETURN(request.key, KeyFromProto(in->mutable_key()));
+  if (!in->object().empty()) request.object = std::move(*in->mutable_object());
+  for (int i = 0; i < in->recall_size(); i += 2) request.recall.push_back({in->recall(i), in->recall(i + 1)});
+  return request;
+}
+
 absl::StatusOr<PeerRequest> FromProto(v1::ForwardCall* in) {
   ForwardRequest request;
   HENGE_ASSIGN_OR_RETURN(request.request, ClientRequestFromProto(in->mutable_request()));
@@ -208,6 +243,25 @@ void ToProto(const HintReply& reply, v1::PeerAnswer* out) {
 void ToProto(const LeaseReply& reply, v1::PeerAnswer* out) {
   out->mutable_lease()->set_granted(reply.granted);
   out->mutable_lease()->set_stamp_before(reply.stamp_before);
+}
+
+void ToProto(VoteReply reply, v1::PeerAnswer* out) {
+  v1::VoteAnswer* answer = out->mutable_vote();
+  answer->set_granted(reply.granted);
+  answer->set_whole(reply.whole);
+  answer->set_promised(reply.promised.value());
+  answer->set_object(std::move(reply.object));
+  answer->set_age_ms(reply.age_ms);
+  answer->set_remembers_us(
+      static_cast<uint64_t>(std::chrono::floor<std::chrono::microseconds>(reply.remembers).count()));
+  answer->clear_recalled();
+  for (const RecentWrite& write : reply.recalled) {
+    v1::VoteAnswer::Write* to = answer->add_recalled();
+    to->set_id_high(write.id.high);
+    to->set_id_low(write.id.low);
+    to->set_version(write.version);
+    to->set_number(write.number);
+  }
 }
 
 void ToProto(ReadReply reply, v1::PeerAnswer* out) {
@@ -260,6 +314,17 @@ ReadReply FromProto(v1::ReadAnswer* in) {
   return reply;
 }
 
+VoteReply FromProto(v1::VoteAnswer* in) {
+  VoteReply reply{.granted = in->granted(), .whole = in->whole(), .promised = Term(in->promised())};
+  if (!in->object().empty()) reply.object = std::move(*in->mutable_object());
+  reply.age_ms = in->age_ms();
+  reply.remembers = TimeFromWire(in->remembers_us()).time_since_epoch();
+  for (const v1::VoteAnswer::Write& write : in->recalled()) {
+    reply.recalled.push_back({{write.id_high(), write.id_low()}, write.version(), write.number(), /*chosen=*/true});
+  }
+  return reply;
+}
+
 ScanReply FromProto(v1::ScanAnswer* in) {
   ScanReply reply;
   reply.items.reserve(in->items_size());
@@ -284,6 +349,7 @@ PartitionId PartitionOfRequest(const PeerRequest& request) {
           [](const ForwardRequest& r) { return PartitionOf(r.request.key); },
           [](const ScanRequest& r) { return r.partition; }, [](const ControlRequest&) { return kControlPartition; },
           [](const HintRequest& r) { return r.key.partition; }, [](const LeaseRequest& r) { return r.key.partition; },
+          [](const VoteRequest& r) { return r.key.partition; },
           [](const TreeRequest& r) { return PartitionId(static_cast<uint16_t>(r.first)); }},
       request);
 }
@@ -311,6 +377,8 @@ absl::StatusOr<PeerRequest> PeerRequestFromProto(v1::PeerCall* in) {
       return FromProto(in->mutable_hint());
     case v1::PeerCall::kLease:
       return FromProto(in->mutable_lease());
+    case v1::PeerCall::kVote:
+      return FromProto(in->mutable_vote());
     case v1::PeerCall::kTree: {
       HENGE_ASSIGN_OR_RETURN(TreeRequest request, TreeRequestFromProto(in->mutable_tree()));
       return request;
@@ -352,6 +420,8 @@ absl::StatusOr<PeerReply> PeerReplyFromProto(v1::PeerAnswer* in) {
       return HintReply{in->hint().minter_counter()};
     case v1::PeerAnswer::kLease:
       return LeaseReply{in->lease().granted(), in->lease().stamp_before()};
+    case v1::PeerAnswer::kVote:
+      return FromProto(in->mutable_vote());
     case v1::PeerAnswer::kTree: {
       HENGE_ASSIGN_OR_RETURN(TreeReply reply, TreeReplyFromProto(in->mutable_tree()));
       return reply;

@@ -253,7 +253,7 @@ Task<Round::LeafRepair> Round::RepairLeaf(LeafId leaf) {
 }
 
 Round::Bucket Round::BucketOf(BucketId id) const {
-  if (core_->ring->state().FindBucket(id) != nullptr) return Bucket::kKnown;
+  if (core_->ring->state().HasRecordsOf(id)) return Bucket::kKnown;
   return core_->ring->state().IsDropped(id) ? Bucket::kDropped : Bucket::kUnknown;
 }
 

@@ -1,11 +1,11 @@
-"""The direction of dependencies: each folder may include only the folders that its row here names."""
+"""The direction of dependencies: each directory may include only the directorys that its row here names."""
 
 import collections
 
 from .tree import Finding
 
-# Folder -> the folders that it may include besides itself. A file belongs to the longest prefix that matches. A folder
-# in a row stands for its subfolders too, unless they have rows of their own. Tests may include anything.
+# Folder -> the directorys that it may include besides itself. A file belongs to the longest prefix that matches. A directory
+# in a row stands for its subdirectorys too, unless they have rows of their own. Tests may include anything.
 CORE = ("core/base", "core/model", "core/runtime")
 PLATFORM = ("platform/os", "platform/net", "platform/tls", "platform/runtime")
 STORES = ("storage/records", "storage/hints", "storage/backup", "storage/rocksdb")
@@ -28,9 +28,10 @@ LAYERS = {
     "storage/rocksdb": (*CORE, "storage/records", "storage/hints"),
     "storage/backup": (*CORE, *STORES),
     "coordinator": CORE,
+    "sequencer": CORE,
     "replica": (*CORE, "storage/records", "storage/hints"),
     "membership": CORE,
-    "node/shards": (*CORE, *STORES, "coordinator", "replica", "membership", "proto/codec"),
+    "node/shards": (*CORE, *STORES, "coordinator", "sequencer", "replica", "membership", "proto/codec"),
     "node/backup": (*CORE, *STORES, "membership", "node/shards"),
     "node/config": (*CORE, *PLATFORM, *STORES, "coordinator", "node/shards"),
     "node/guide": ("core/base", "core/runtime"),
@@ -61,11 +62,11 @@ _SEALED_ALLOWED = ("absl/status/", "absl/strings/", "absl/time/", "absl/types/",
 
 
 def layer_of(path):
-    folder = path
-    while "/" in folder:
-        folder = folder.rsplit("/", 1)[0]
-        if folder in LAYERS:
-            return folder
+    directory = path
+    while "/" in directory:
+        directory = directory.rsplit("/", 1)[0]
+        if directory in LAYERS:
+            return directory
     return None
 
 
@@ -99,21 +100,21 @@ def _check_direction(source, sources):
         if target_layer not in allowed:
             yield Finding(source.path, line, "direction",
                           f"{layer} may not include {spelling} ({target_layer or 'tests'}); it may use only "
-                          f"{', '.join(allowed)}. Move what both need to a lower folder, or pass an interface in")
+                          f"{', '.join(allowed)}. Move what both need to a lower directory, or pass an interface in")
 
 
-def _folder_edges(sources):
-    """{(folder, included folder): the first include that makes the edge}, without the tests."""
+def _directory_edges(sources):
+    """{(directory, included directory): the first include that makes the edge}, without the tests."""
     edges = {}
     for source in sources.values():
-        folder = source.path.rsplit("/", 1)[0]
-        if folder.startswith("tests"):
+        directory = source.path.rsplit("/", 1)[0]
+        if directory.startswith("tests"):
             continue
         for line, spelling, _ in source.includes():
             target = resolve(spelling, sources)
             if target is None or target.startswith(GENERATED):
                 continue
-            edge = (folder, target.rsplit("/", 1)[0])
+            edge = (directory, target.rsplit("/", 1)[0])
             if edge[0] != edge[1]:
                 edges.setdefault(edge, (source.path, line, spelling))
     return edges
@@ -122,38 +123,38 @@ def _folder_edges(sources):
 def _reaches(graph, start, goal):
     seen, waiting = set(), [start]
     while waiting:
-        folder = waiting.pop()
-        if folder == goal:
+        directory = waiting.pop()
+        if directory == goal:
             return True
-        if folder not in seen:
-            seen.add(folder)
-            waiting += graph[folder]
+        if directory not in seen:
+            seen.add(directory)
+            waiting += graph[directory]
     return False
 
 
 def _check_circles(sources):
-    """No two folders include each other, directly or through others; this holds for the folders within a layer too."""
-    edges = _folder_edges(sources)
+    """No two directorys include each other, directly or through others; this holds for the directorys within a layer too."""
+    edges = _directory_edges(sources)
     graph = collections.defaultdict(list)
-    for folder, target in edges:
-        graph[folder].append(target)
-    for (folder, target), (path, line, spelling) in edges.items():
-        if _reaches(graph, target, folder):
+    for directory, target in edges:
+        graph[directory].append(target)
+    for (directory, target), (path, line, spelling) in edges.items():
+        if _reaches(graph, target, directory):
             yield Finding(path, line, "circle",
-                          f"{folder} includes {spelling}, and {target} includes {folder}, directly or through others: "
-                          "move what both need to a folder of its own")
+                          f"{directory} includes {spelling}, and {target} includes {directory}, directly or through others: "
+                          "move what both need to a directory of its own")
 
 
 def _check_spelling(source, sources):
-    folder = source.path.rsplit("/", 1)[0] + "/"
+    directory = source.path.rsplit("/", 1)[0] + "/"
     for line, spelling, angled in source.includes():
-        if not angled and ("../" in spelling or (spelling not in sources and folder + spelling in sources)):
+        if not angled and ("../" in spelling or (spelling not in sources and directory + spelling in sources)):
             yield Finding(source.path, line, "include-path",
                           f'"{spelling}": include by the path from the top of the repository instead')
 
 
 def _check_rocksdb_leak(source, sources):
-    """RocksDB must not reach a folder above through a storage header."""
+    """RocksDB must not reach a directory above through a storage header."""
     if not source.path.startswith("storage/") or not source.is_header:
         return
     for line, spelling, _ in source.includes():

@@ -1,4 +1,4 @@
-"""Each protocol rule (P7), hazard (H17) and invariant (I1) that a file names has its row in a table of docs/design."""
+"""Each protocol rule (P7, T4), hazard (H17) and invariant (I1) that a file names has its row in a table of docs/design."""
 
 import re
 
@@ -6,13 +6,15 @@ from .tree import Finding
 
 RULES = "docs/design/0002-protocol-rules.md"
 HAZARDS = "docs/design/0004-hazards-and-invariants.md"
+TERMS = "docs/design/0060-linearizable-keys.md"
 # Letter of the number -> what it numbers, and the page with its table.
-TABLES = {"P": ("protocol rule", RULES), "H": ("hazard", HAZARDS), "I": ("invariant", HAZARDS)}
+TABLES = {"P": ("protocol rule", RULES), "H": ("hazard", HAZARDS), "I": ("invariant", HAZARDS),
+          "T": ("rule", TERMS)}
 
 # One number, or several in a row at the head of a test's name: P8, H39_ACut, I15P16AHint. H264, P2p and 0xP7 are none.
-_REFERENCE = re.compile(r"(?<![A-Za-z0-9_])(?:[PHI][1-9]\d?_?)+(?![a-z0-9])")
-_NUMBER = re.compile(r"[PHI]\d+")
-_ROW = re.compile(r"^\|\s*\**([PHI]\d+)\b", re.M)
+_REFERENCE = re.compile(r"(?<![A-Za-z0-9_])(?:[PHIT][1-9]\d?_?)+(?![a-z0-9])")
+_NUMBER = re.compile(r"[PHIT]\d+")
+_ROW = re.compile(r"^\|\s*\**([PHIT]\d+)\b", re.M)
 _TEST_NAME = re.compile(r"\b\w*TEST\w*\(\s*\w+\s*,\s*(\w+)")
 
 

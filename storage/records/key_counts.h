@@ -68,6 +68,10 @@ class KeyCounts {
   // Notes a write at `now_ms`.
   void Apply(BucketId bucket, const KeyChange& change, int64_t now_ms);
 
+  bool HasRecords(BucketId bucket) const {
+    const auto found = buckets_.find(bucket);
+    return found != buckets_.end() && found->second.records > 0;
+  }
   // Ascending by bucket.
   std::vector<BucketKeys> At(int64_t now_ms) const;
 

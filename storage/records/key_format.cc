@@ -80,4 +80,6 @@ std::string MetaKey(std::string_view name) { return std::string(kMetaPrefix).app
 
 std::string KeyCountsName(BucketId bucket) { return absl::StrCat(kKeyCountsPrefix, bucket.value()); }
 
+std::string PlacesName(BucketId bucket) { return "places-" + std::to_string(bucket.value()); }
+
 }  // namespace henge

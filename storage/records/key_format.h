@@ -45,5 +45,7 @@ std::string MetaKey(std::string_view name);
 // The metadata with the key counts of a bucket.
 inline constexpr char kKeyCountsPrefix[] = "keys-";
 std::string KeyCountsName(BucketId bucket);
+// The metadata with the partitions in which a bucket lies.
+std::string PlacesName(BucketId bucket);
 
 }  // namespace henge

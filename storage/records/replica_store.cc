@@ -106,6 +106,7 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   void DropLeaf(LeafId leaf, uint64_t hash, EraseCallback done);
   void AwaitDurable(const RecordKey& key, DurableCallback durable);
   void OnBroken(BrokenCallback broken) { broken_ = std::move(broken); }
+  void OnChanged(ChangedCallback changed) { changed_ = std::move(changed); }
   void RestIfIdle();
   size_t overlay_size() const { return overlay_.size(); }
 
@@ -163,6 +164,7 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   };
   Delivery delivery_;
   BrokenCallback broken_;
+  ChangedCallback changed_ = [](const RecordKey&, bool) {};
 };
 
 void ReplicaStore::Impl::Enqueue(Request request) {
@@ -416,6 +418,7 @@ void ReplicaStore::Impl::OnCommitted(Batch& batch, const absl::Status& status, s
       }
       if (!IsOnDisk(key)) overlay_.erase(overlay_.find(key.key, key.hash));
     }
+    for (const CommitItem& item : items) changed_(item.key, item.erase);
   }
   for (DurableCallback& durable : batch.waiting) durable(status);
 }
@@ -486,6 +489,8 @@ void ReplicaStore::AwaitDurable(const RecordKey& key, DurableCallback durable) {
 void ReplicaStore::RestIfIdle() { impl_->RestIfIdle(); }
 
 void ReplicaStore::OnBroken(BrokenCallback broken) { impl_->OnBroken(std::move(broken)); }
+
+void ReplicaStore::OnChanged(ChangedCallback changed) { impl_->OnChanged(std::move(changed)); }
 
 size_t ReplicaStore::overlay_size() const { return impl_->overlay_size(); }
 

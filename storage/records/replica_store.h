@@ -52,6 +52,11 @@ class ReplicaStore {
   using BrokenCallback = absl::AnyInvocable<void(const RecordKey&)>;
   void OnBroken(BrokenCallback broken);
 
+  // `changed` runs for each record whose write or erasure has become durable, before the writer's own callback. Set
+  // once.
+  using ChangedCallback = absl::AnyInvocable<void(const RecordKey&, bool erased)>;
+  void OnChanged(ChangedCallback changed);
+
   // The durable record of `key`; nullopt if there is none. A broken record answers DATA_LOSS, never "absent".
   using ReadCallback = absl::AnyInvocable<void(absl::StatusOr<std::optional<StoredRecord>>)>;
   void Read(RecordKey key, ReadCallback done);

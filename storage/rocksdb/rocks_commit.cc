@@ -321,6 +321,9 @@ absl::Status RocksEngine::WriteJobs(std::span<CommitJob* const> jobs, size_t byt
   for (const BucketId bucket : recounted) {
     if (filled.ok()) filled = PutMeta(KeyCountsName(bucket), counts_.Encode(bucket), &batch);
   }
+  for (const auto& [name, note] : NotePlaces(jobs)) {
+    if (filled.ok()) filled = PutMeta(name, note, &batch);
+  }
   HENGE_RETURN_IF_ERROR(WriteGroup(parts_, filled, &batch, bytes, SyncOf(jobs)));
   for (const LeafChange& change : leaves) leaves_.Set(change.leaf, change.hash);
   if (!recounted.empty()) shown_counts_.store(std::make_shared<const KeyCounts>(counts_));

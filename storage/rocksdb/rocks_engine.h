@@ -6,15 +6,19 @@
 
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "storage/records/bucket_places.h"
 #include "storage/records/leaf_table.h"
 #include "storage/records/store_engine.h"
 #include "storage/records/undelivered_bytes.h"
 #include "storage/rocksdb/database/rocks_base.h"
+#include "storage/rocksdb/shared_places.h"
 
 namespace henge {
 
@@ -80,6 +84,12 @@ class RocksEngine final : public StoreEngine {
   absl::Status ReadStatus(const rocksdb::Status& status, std::string_view doing);
   absl::StatusOr<Page> ReadPage(const ScanJob& job);
   absl::StatusOr<int> FindPartition(const SeekJob& job);
+  // The places of a bucket, from its note at first. With their mutex held.
+  BucketPlaces& PlacesOf(BucketId bucket);
+  // Notes where the records of `jobs` lie. Returns the notes to store with them, by their names.
+  std::vector<std::pair<std::string, std::string>> NotePlaces(std::span<CommitJob* const> jobs);
+  // Reads about `bytes_max` of the partitions that are not known yet, and returns all that is known then.
+  BucketPlaces LearnPlaces(BucketId bucket, size_t bytes_max);
   absl::StatusOr<LeafPage> ReadLeafPage(const LeafJob& job);
   // A stored record, or its hash; nullopt for a broken one, which is counted.
   std::optional<KeyedRecord> ParseStored(std::string_view storage_key, std::string_view value);
@@ -120,6 +130,8 @@ class RocksEngine final : public StoreEngine {
   LeafTable leaves_;
   KeyCounts counts_;                                            // the commit worker's
   std::atomic<std::shared_ptr<const KeyCounts>> shown_counts_;  // as of the last batch; null: none yet
+
+  SharedPlaces places_;
 
   std::atomic<uint64_t> uses_{0};          // calls of the loops
   std::atomic<uint64_t> uses_at_rest_{0};  // as of the last RestIfIdle

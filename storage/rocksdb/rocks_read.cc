@@ -117,6 +117,7 @@ struct RocksEngine::ScanJob : ReadWork {
 struct RocksEngine::SeekJob : ReadWork {
   SeekJob() : ReadWork(ReadKind::kSeek) {}
   PartitionId from;
+  BucketId bucket;
   std::string wanted;  // of storage keys, after partition and segment
   Executor* loop = nullptr;
   SeekDone done;
@@ -240,6 +241,7 @@ void RocksEngine::Seek(PartitionId from, BucketId bucket, std::string prefix, Ex
   uses_.fetch_add(1, std::memory_order_relaxed);
   auto job = std::make_unique<SeekJob>();
   job->from = from;
+  job->bucket = bucket;
   job->wanted = StorageKey({from, bucket, std::move(prefix)}).substr(kLeafKeyBytes);
   job->loop = &loop;
   job->done = std::move(done);
@@ -329,14 +331,22 @@ absl::StatusOr<StoreEngine::Page> RocksEngine::ReadPage(const ScanJob& job) {
 }
 
 absl::StatusOr<int> RocksEngine::FindPartition(const SeekJob& job) {
+  const BucketPlaces places = LearnPlaces(job.bucket, kSeekBytesMax);
   const RangeReader at(*parts_.db, PartitionEnd(PartitionId(kPartitionCount - 1)));
   size_t bytes = 0;
-  for (at->Seek(PartitionBegin(job.from)); at->Valid(); at->Next()) {
+  for (at->Seek(PartitionBegin(job.from)); at->Valid();) {
     const std::string_view storage_key = at->key().ToStringView();
     if (storage_key.size() < kStorageKeyHeaderBytes) return job.from.value();  // broken: the scan reports it
+    const int partition = LeafOfKey(storage_key).partition.value();
+    if (const int next = places.Next(partition); next > partition) {
+      if (next == kPartitionCount) return next;
+      at->Seek(PartitionBegin(PartitionId(static_cast<uint16_t>(next))));
+      continue;
+    }
     const bool found = storage_key.substr(kLeafKeyBytes, job.wanted.size()) == job.wanted;
     bytes += storage_key.size() + at->value().size();
-    if (found || bytes >= kSeekBytesMax) return LeafOfKey(storage_key).partition.value();
+    if (found || bytes >= kSeekBytesMax) return partition;
+    at->Next();
   }
   if (!at->status().ok()) return ReadStatus(at->status(), "can't look for the next record");
   return kPartitionCount;

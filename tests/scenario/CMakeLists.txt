@@ -4,4 +4,5 @@ henge_test(scenario_test SOURCES ${SCENARIO_SOURCES} DEPS henge_sim_world henge_
   SWEEPS PlantedBugTest.I20* PlantedBugTest.I9Strict* PlantedBugTest.I12Syncs* PlantedBugTest.P28Records*
          SeedsTest.CorrectClusters* RefusalTest.I23NoRequest* StateScenarioTest.P31ChangesUnderFaults*
          HintMarksTest.P17AFullStore* EntropyScenarioTest.ConvergesAfterFaults* MovesTest.RandomRuns*
-         CrashStepsTest.I7APowerLoss* HintsTest.H17H20* UpdateScenarioTest.EachAcknowledged*)
+         CrashStepsTest.I7APowerLoss* HintsTest.H17H20* UpdateScenarioTest.EachAcknowledged*
+         LinearizableSeedsTest.* Rules/LinearizablePlantedTest.*)

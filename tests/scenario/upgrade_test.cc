@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "core/model/ring/bucket_changes.h"
 #include "membership/topology/lost_member.h"
 #include "tests/sim/cluster/scene.h"
 #include "tests/sim/world.h"
@@ -105,6 +106,19 @@ TEST_F(UpgradeScenario, I24TheNewReleaseWaitsForAllAndThenNobodyGoesBack) {
   EXPECT_TRUE(scene_.node(3).Start().ok());
   Write(3);
   EXPECT_THAT(scene_.Troubles(), IsEmpty());
+}
+
+TEST_F(UpgradeScenario, I24LinearizableBucketsWaitForTheLastNodeOfTheFormerRelease) {
+  const auto create = [](const ClusterState& s) { return CreateBucket(s, "locks", ConflictPolicy::kNone, {}); };
+  for (int n = 1; n <= 3; ++n) ASSERT_TRUE(Restart(n, kKnownLevels).ok());
+  ASSERT_TRUE(Restart(4, {kLevelFirst, ReleaseLevel(2)}).ok());
+  scene_.Run(3 * kDelay);
+  const absl::Status refused = scene_.Change(1, create);
+  EXPECT_TRUE(absl::IsFailedPrecondition(refused)) << refused;
+  EXPECT_THAT(std::string(refused.message()), HasSubstr("henge cluster upgrade"));
+  ASSERT_TRUE(Restart(4, kKnownLevels).ok());
+  ASSERT_TRUE(scene_.Until([this] { return AllWorkBy(kLevelOfTerms); }, 2 * kDelay));
+  EXPECT_EQ(scene_.Change(1, create), absl::OkStatus());
 }
 
 TEST_F(UpgradeScenario, ADeadMemberHoldsItUntilItIsRemoved) {

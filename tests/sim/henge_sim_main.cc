@@ -5,6 +5,7 @@
 //   henge-sim --seeds A..B --seconds S       starts no further seed after S seconds, and prints how many ran
 //   henge-sim ... --profile churn|hot-keys   operators change the topology in every run
 //   henge-sim ... --profile updates          clients only count up keys, under many faults
+//   henge-sim ... --profile linearizable     clients use linearizable keys, locks and watches
 //   henge-sim ... --plant BUG                plants a bug: the sweep must then report violations
 //   henge-sim ... --require-coverage         fails if no seed of 500 or more hit one of the coverage marks
 //
@@ -60,6 +61,7 @@ struct Totals {
   uint64_t plans = 0, turned_back = 0, members_left = 0, members_joined = 0, copies_checked = 0;
   uint64_t backups = 0, backups_judged = 0, backups_thin = 0, backups_restored = 0, records_refused = 0;
   uint64_t updates = 0, updates_in_doubt = 0;
+  SequencedCounts sequenced;
   uint64_t crashed = 0;                       // seeds whose process ended before its run did
   uint64_t marked[kHazardMarks.size()] = {};  // seeds that hit each mark
 
@@ -78,6 +80,9 @@ struct Totals {
     backups += o.backups, backups_judged += o.backups_judged, backups_thin += o.backups_thin;
     backups_restored += o.backups_restored, records_refused += o.records_refused;
     updates += o.updates, updates_in_doubt += o.updates_in_doubt, crashed += o.crashed;
+    sequenced.answered += o.sequenced.answered, sequenced.refused += o.sequenced.refused;
+    sequenced.unknown += o.sequenced.unknown, sequenced.grants += o.sequenced.grants;
+    sequenced.watched_changes += o.sequenced.watched_changes;
     for (size_t i = 0; i < kHazardMarks.size(); ++i) marked[i] += o.marked[i];
   }
 };
@@ -87,6 +92,7 @@ std::optional<Profile> ParseProfile(std::string_view name) {
   if (name == "churn") return Profile::kChurn;
   if (name == "hot-keys") return Profile::kHotKeys;
   if (name == "updates") return Profile::kUpdates;
+  if (name == "linearizable") return Profile::kLinearizable;
   return std::nullopt;
 }
 
@@ -188,7 +194,8 @@ Totals RunSeed(const Arguments& args, uint64_t seed) {
            r.backups.restored,
            r.backups.refused,
            r.updates.applied,
-           r.updates.in_doubt};
+           r.updates.in_doubt,
+           r.sequenced};
   for (size_t i = 0; i < kHazardMarks.size(); ++i) t.marked[i] = marks.Hit(i) ? 1 : 0;
   if (!r.violations.empty()) ShowViolations(r, options, args);
   if (args.single) std::printf("seed %lu: %s\nfingerprint %016lx\n", seed, options.Describe().c_str(), r.fingerprint);
@@ -302,6 +309,9 @@ int Sweep(const Arguments& args) {
       "backups: %lu taken, %lu sets of parts judged (%lu with thin ranges), %lu restores, %lu records refused\n",
       all.backups, all.backups_judged, all.backups_thin, all.backups_restored, all.records_refused);
   std::printf("updates: %lu applied, %lu in doubt\n", all.updates, all.updates_in_doubt);
+  std::printf("linearizable keys: %lu answered, %lu refused, %lu unknown; %lu locks granted; %lu changes watched\n",
+              all.sequenced.answered, all.sequenced.refused, all.sequenced.unknown, all.sequenced.grants,
+              all.sequenced.watched_changes);
   const int missed = ShowMarks(all);
   std::printf("seeds with violations: %lu, not deterministic: %lu, crashed: %lu\n", all.violations,
               all.nondeterministic, all.crashed);
@@ -320,7 +330,7 @@ int Main(int argc, char** argv) {
   if (!Parse(argc, argv, &args)) {
     std::fprintf(stderr,
                  "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] "
-                 "[--profile churn|hot-keys|updates] [--plant BUG] [--require-coverage]\n"
+                 "[--profile churn|hot-keys|updates|linearizable] [--plant BUG] [--require-coverage]\n"
                  "  BUG: %s\n",
                  PlantedBugNames().c_str());
     return kExitUsage;

@@ -20,6 +20,7 @@
 #include "tests/sim/nemesis.h"
 #include "tests/sim/provocations.h"
 #include "tests/sim/workloads/backup_workload.h"
+#include "tests/sim/workloads/sequenced_workload.h"
 
 namespace henge::sim {
 namespace {
@@ -86,6 +87,7 @@ class World {
   std::unique_ptr<Workload> lww_;     // null in runs without one
   std::unique_ptr<Workload> strict_;  // null in runs without one
   std::unique_ptr<UpdateWorkload> updates_;
+  std::unique_ptr<SequencedWorkload> sequenced_;  // null in runs without one
   std::unique_ptr<StateWorkload> state_;
   std::unique_ptr<TopologyWorkload> topology_;
   std::unique_ptr<BackupWorkload> backups_;
@@ -119,11 +121,19 @@ World::World(const WorldOptions& options, const std::function<void(const std::st
   provocations_ = std::make_unique<Provocations>(options_, std::move(place), workload_->Keys()[0]);
   state_ =
       std::make_unique<StateWorkload>(options_.state, options_.seed, options_.duration, scheduler_, nodes_, watch_);
-  topology_ =
-      std::make_unique<TopologyWorkload>(options_.topology, options_.seed, options_.duration,
-                                         TopologyPlace{scheduler_, network_, nodes_, watch_, serious_, show_,
-                                                       [this](SimNodeOptions node) { AddNode(std::move(node)); },
-                                                       [this](size_t i) { nemesis_->RestartLater(i); }});
+  const TopologyPlace topology{scheduler_,
+                               network_,
+                               nodes_,
+                               watch_,
+                               serious_,
+                               show_,
+                               [this](SimNodeOptions node) { AddNode(std::move(node)); },
+                               [this](size_t i) { nemesis_->RestartLater(i); }};
+  topology_ = std::make_unique<TopologyWorkload>(options_.topology, options_.seed, options_.duration, topology);
+  if (options_.sequenced.clients > 0) {
+    sequenced_ = std::make_unique<SequencedWorkload>(options_.sequenced, options_.seed, topology,
+                                                     [this] { return workload_->Keys(); });
+  }
   backups_ = std::make_unique<BackupWorkload>(
       BackupPlan{options_.backups, options_.faults.crashes ? options_.backups : 0, options_.bug}, options_.seed,
       options_.duration,
@@ -371,6 +381,7 @@ void World::JudgeAtRest(SimTime healed_at) {
     scheduler_.RunFor(kSettle);
     CheckFinals();
     updates_->Finish(&result_.violations);
+    if (sequenced_ != nullptr) sequenced_->Finish(&result_.violations);
     provocations_->Finish(&result_.violations);
     EntropyCheck(scheduler_, nodes_, ring_, UsedPartitions()).CheckTrees(&result_.violations);
     for (auto& node : nodes_) {
@@ -399,6 +410,7 @@ RunResult World::Run() {
   }
   if (!result_.violations.empty()) return result_;
   scheduler_.RunFor(milliseconds(20));
+  if (sequenced_ != nullptr) sequenced_->Start(options_.duration, &result_.violations);
   for (Workload* workload : Workloads()) workload->Start();
   updates_->Start();
   state_->Start();
@@ -414,6 +426,7 @@ RunResult World::Run() {
   provocations_->Heal();
   backups_->Heal();
   if (options_.Moves()) ring_ = topology_->Settle(&result_.violations);
+  if (sequenced_ != nullptr) sequenced_->AwaitClients(&result_.violations);
   const SimTime healed_at = scheduler_.now();
   if (options_.faults.releases) AwaitNewestRelease(scheduler_, watch_, &result_.violations);
   handoff_.AwaitDelivery(healed_at, &result_.violations);
@@ -436,6 +449,7 @@ void World::FillResult() {
   if (lww_ != nullptr) result_.lww_acked = lww_->acked();
   if (strict_ != nullptr) result_.strict_acked = strict_->acked();
   result_.updates = updates_->figures();
+  if (sequenced_ != nullptr) result_.sequenced = sequenced_->counts();
   result_.hints = monitor_.hints().figures();
   result_.handoff = handoff_.figures();
   result_.state_versions = watch_.newest().value();

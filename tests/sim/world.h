@@ -17,6 +17,7 @@
 #include "tests/sim/cluster/planted_bug.h"
 #include "tests/sim/seams/sim_network.h"
 #include "tests/sim/workloads/backup_workload.h"
+#include "tests/sim/workloads/sequenced_place.h"
 #include "tests/sim/workloads/state_workload.h"
 #include "tests/sim/workloads/topology_workload.h"
 #include "tests/sim/workloads/update_workload.h"
@@ -52,15 +53,17 @@ inline constexpr char kAskedBucket[] = "asked";
 
 // The subject of a run.
 enum class Profile : uint8_t {
-  kDrawn,    // the seed decides
-  kChurn,    // operators change the topology
-  kHotKeys,  // the same, while forty clients strictly read and write ten keys
-  kUpdates,  // clients only count up keys, under many faults (I10)
+  kDrawn,         // the seed decides
+  kChurn,         // operators change the topology
+  kHotKeys,       // the same, while forty clients strictly read and write ten keys
+  kUpdates,       // clients only count up keys, under many faults (I10)
+  kLinearizable,  // clients use linearizable keys, locks and watches, with 1, 2, 3 or 5 replicas (I27 to I29)
 };
 
 struct WorldOptions {
   uint64_t seed = 0;
   uint32_t nodes = 3;
+  uint32_t replicas = kReplicasDefault;
   int shards = 1;
   Duration duration = std::chrono::seconds(3);  // within which the nemesis acts
   SimLinkOptions link;
@@ -69,6 +72,7 @@ struct WorldOptions {
   WorkloadOptions lww{.bucket = kLwwBucket, .first_client = 50, .clients = 0};  // beside it, in a bucket of its own
   WorkloadOptions strict{.bucket = kStrictBucket, .first_client = 70, .clients = 0};
   UpdateWorkloadOptions updates;
+  SequencedOptions sequenced;
   Duration clocks_apart{0};  // the wall clocks of two nodes differ by as much, at most
   StateWorkloadOptions state;
   TopologyWorkloadOptions topology;
@@ -100,6 +104,7 @@ struct RunResult {
   uint64_t expiring_acked = 0;                  // puts of the main workload whose values expire
   uint64_t strict_acked = 0, strict_reads = 0;  // that were answered
   UpdateFigures updates;
+  SequencedCounts sequenced;
   uint64_t full_disks = 0;
   HintLedgerFigures hints;                         // I15
   HandoffFigures handoff;                          // I15

@@ -188,6 +188,37 @@ void CountOnly(SimRandom random, WorldOptions* o) {
   o->clocks_apart = DrawClocksApart(random.Split("clocks"));
 }
 
+// Linearizable keys, locks and watches under all faults that they are to survive. A third of the runs moves data.
+void Sequence(SimRandom random, WorldOptions* o) {
+  constexpr uint32_t kReplicas[] = {1, 2, 3, 3, 3, 5, 5};
+  o->duration = milliseconds(2000 + random.Below(4000));
+  if (random.OneIn(5)) AddChurn(random.Split("churn"), o);
+  o->replicas = kReplicas[random.Below(std::size(kReplicas))];
+  if (o->replicas == 5) o->nodes = o->Moves() ? 6 : 5;
+  o->converge_alone = false;  // watchers read
+  o->link.duplicate = 0;
+  o->faults.old_disk = o->faults.releases = false;
+  o->faults.events = static_cast<int>(2 + random.Below(20));
+  // A lost machine takes a disk along, too. Each key must keep a copy.
+  o->faults.wipe = random.OneIn(3) && o->replicas > 1;
+  if (o->replicas == 1 || o->faults.wipe) o->topology.joins = 0;
+  o->workload = {.clients = 2, .keys = 3, .ops_per_client = 15};
+  o->workload.think_time_mean = o->duration / o->workload.ops_per_client;
+  o->lww.clients = o->strict.clients = o->updates.clients = o->backups = 0;
+  o->clocks_apart = DrawClocksApart(random.Split("clocks"));
+  o->sequenced = {.clients = static_cast<int>(2 + random.Below(4)),
+                  .keys = static_cast<int>(1 + random.Below(4)),
+                  .lockers = static_cast<int>(random.Below(5)),
+                  .locks = static_cast<int>(1 + random.Below(2)),
+                  .watchers = static_cast<int>(random.Below(4)),
+                  .elsewhere = random.Chance(0.7) ? 0.6 * random.Unit() : 0,
+                  .expiring = random.Chance(0.5) ? 0.3 : 0,
+                  .timeout = milliseconds(700 + random.Below(3000)),
+                  .think_time_mean = o->duration / (20 + random.Below(80)),
+                  .splits = random.OneIn(2),
+                  .timely = !o->faults.clock_jumps};
+}
+
 }  // namespace
 
 WorldOptions WorldOptions::FromSeed(uint64_t seed, Profile profile) {
@@ -248,6 +279,7 @@ WorldOptions WorldOptions::FromSeed(uint64_t seed, Profile profile) {
   if (state.Chance(0.5)) o.state.changes = static_cast<int>(1 + state.Below(12));
   SimRandom updates = SimRandom(seed).Split("update-options");
   profile == Profile::kUpdates ? CountOnly(updates, &o) : AddUpdates(updates, &o);
+  if (profile == Profile::kLinearizable) Sequence(SimRandom(seed).Split("sequence-options"), &o);
   return o;
 }
 
@@ -257,7 +289,7 @@ ClusterState WorldOptions::FirstState() const {
     const std::string host = absl::StrCat("n", i);
     members.push_back({host, absl::StrCat(host, ":7400"), absl::StrCat(host, ":7401"), "", 100});
   }
-  const ClusterState state = *MakeInitialState(absl::StrCat("sim-", nodes), kReplicasDefault, std::move(members));
+  const ClusterState state = *MakeInitialState(absl::StrCat("sim-", nodes), replicas, std::move(members));
   const ClusterState with_lww = *CreateBucket(state, kLwwBucket, ConflictPolicy::kLastWriterWins, {});
   const ClusterState with_asked = *CreateBucket(with_lww, kAskedBucket, ConflictPolicy::kSiblings, {});
   return *CreateBucket(with_asked, kStrictBucket, ConflictPolicy::kSiblings, {.mode = BucketMode::kStrict});
@@ -266,7 +298,7 @@ ClusterState WorldOptions::FirstState() const {
 std::string WorldOptions::Describe() const {
   const auto us = [](Duration d) { return std::chrono::duration_cast<microseconds>(d).count(); };
   return absl::StrCat(
-      "nodes=", nodes, " shards=", shards, " duration_ms=", us(duration) / 1000,
+      "nodes=", nodes, " replicas=", replicas, " shards=", shards, " duration_ms=", us(duration) / 1000,
       " | link: delay_us=", us(link.delay_min), "+", us(link.delay_mean), " loss=", link.loss,
       " duplicate=", link.duplicate, " reorder=", link.reorder, " | faults: events=", faults.events,
       faults.crashes ? " crashes" : "", faults.kills ? " kills" : "", faults.clean_restarts ? " clean-restarts" : "",
@@ -292,6 +324,10 @@ std::string WorldOptions::Describe() const {
                                           " changes=", updates.changes_of_each, " elsewhere=", updates.elsewhere,
                                           " timeout_ms=", us(updates.timeout) / 1000,
                                           " clocks_apart_ms=", us(clocks_apart) / 1000, " |"),
+      sequenced.clients == 0 ? ""
+                             : absl::StrCat(" | linearizable: clients=", sequenced.clients, " keys=", sequenced.keys,
+                                            " lockers=", sequenced.lockers, " watchers=", sequenced.watchers,
+                                            " elsewhere=", sequenced.elsewhere, " expiring=", sequenced.expiring, " |"),
       blackout_at_rest ? " blackout-at-rest" : "", converge_alone ? " converge-alone" : "",
       " large=", workload.padding_large, " state_changes=", state.changes, " topology_orders=", topology.orders,
       " joins=", topology.joins, " backups=", backups, " hint_bytes=", hint_bytes_max, " open_files=", open_files_max,

@@ -56,4 +56,9 @@ Object WithOtherStores(const Object& object, ClusterId cluster, BucketId bucket)
   return renamed;
 }
 
+Object BeforeAllTerms(Object record) {
+  for (Sibling& version : ObjectBuilder::Siblings(record)) version.hlc = 1;
+  return record;
+}
+
 }  // namespace henge

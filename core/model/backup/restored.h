@@ -37,4 +37,8 @@ bool IsSameCluster(std::span<const BackupManifest> parts, const ClusterState& no
 // the same other stores, so that their merges stay what they were.
 Object WithOtherStores(const Object& object, ClusterId cluster, BucketId bucket);
 
+// The record of a linearizable key for another bucket, under a ballot below all terms. Its ballot came from promises
+// that the cluster may not know, and would hide later writes (T20).
+Object BeforeAllTerms(Object record);
+
 }  // namespace henge

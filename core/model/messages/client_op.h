@@ -10,14 +10,30 @@
 namespace henge {
 
 // The numbers are those of henge.v1.Op.
-enum class ClientOp : uint8_t { kGet = 1, kPut = 2, kDelete = 3, kTouch = 4, kPersist = 5 };
+enum class ClientOp : uint8_t {
+  kGet = 1,
+  kPut = 2,
+  kDelete = 3,
+  kTouch = 4,
+  kPersist = 5,
+  kSet = 6,
+  kDeleteIf = 7,
+  kIncrement = 8,
+  kLock = 9,
+  kRenew = 10,
+  kUnlock = 11,
+};
+
+// What must hold for a kSet or a kDeleteIf. The numbers are those of henge.v1.Condition.
+enum class KeyCondition : uint8_t { kNone = 0, kAbsent = 1, kVersion = 2, kValue = 3 };
 
 struct ClientOpTraits {
   ClientOp op;
   std::string_view name;  // for people and logs
   bool mutates;
   bool has_value = false;
-  bool has_expiry = false;  // may name one
+  bool has_expiry = false;    // may name one
+  bool linearizable = false;  // only such buckets serve it
 };
 
 // In the order of their numbers, from 1.
@@ -27,17 +43,33 @@ inline constexpr ClientOpTraits kClientOps[] = {
     {.op = ClientOp::kDelete, .name = "delete", .mutates = true},
     {.op = ClientOp::kTouch, .name = "touch", .mutates = true, .has_expiry = true},
     {.op = ClientOp::kPersist, .name = "persist", .mutates = true},
+    {.op = ClientOp::kSet, .name = "set", .mutates = true, .has_value = true, .has_expiry = true, .linearizable = true},
+    {.op = ClientOp::kDeleteIf, .name = "delete_if", .mutates = true, .linearizable = true},
+    {.op = ClientOp::kIncrement, .name = "increment", .mutates = true, .has_expiry = true, .linearizable = true},
+    {.op = ClientOp::kLock,
+     .name = "lock",
+     .mutates = true,
+     .has_value = true,
+     .has_expiry = true,
+     .linearizable = true},
+    {.op = ClientOp::kRenew, .name = "renew", .mutates = true, .has_expiry = true, .linearizable = true},
+    {.op = ClientOp::kUnlock, .name = "unlock", .mutates = true, .linearizable = true},
 };
 
 constexpr const ClientOpTraits& TraitsOf(ClientOp op) { return kClientOps[static_cast<size_t>(op) - 1]; }
 constexpr bool IsMutation(ClientOp op) { return TraitsOf(op).mutates; }
+constexpr bool IsLockOp(ClientOp op) {
+  return op == ClientOp::kLock || op == ClientOp::kRenew || op == ClientOp::kUnlock;
+}
 
 // Whether a node that begins the operation late undoes what was written meanwhile (P8). A touch changes when that
-// expires, a delete without a context covers it, and in a last-writer-wins bucket the later stamp wins. Any other
-// mutation leaves a version beside it.
+// expires, a delete without a context covers it, and in a last-writer-wins bucket the later stamp wins. In a
+// linearizable bucket it would take effect twice, unless it names its lock's holder. Any other mutation leaves a
+// version beside it.
 constexpr bool UndoesLaterWrites(ClientOp op, bool has_context, ConflictPolicy conflict) {
   if (op == ClientOp::kTouch || op == ClientOp::kPersist) return true;
-  return IsMutation(op) && (conflict == ConflictPolicy::kLastWriterWins || (op == ClientOp::kDelete && !has_context));
+  if (!IsMutation(op) || IsLockOp(op)) return false;
+  return conflict != ConflictPolicy::kSiblings || (op == ClientOp::kDelete && !has_context);
 }
 
 }  // namespace henge

@@ -1,4 +1,4 @@
-// The messages between clients and nodes and between peers, as plain values. wire encodes them for the wire, in
+// The messages between clients and nodes and between peers, as plain values. proto/codec encodes them, in
 // production and in the simulator alike.
 #pragma once
 
@@ -13,6 +13,7 @@
 #include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/model/messages/client_op.h"
+#include "core/model/messages/vote_message.h"
 #include "core/model/ring/record_key.h"
 #include "core/model/trees/leaf_diff.h"
 #include "core/model/trees/merkle.h"
@@ -56,6 +57,15 @@ struct ClientRequest {
   // Mutations: refuse it from then on, by the clock of the node that gets it. The sender may ask another node then
   // (P8).
   std::optional<MonotonicTime> valid_until = {};
+
+  // For linearizable buckets, as in henge.v1.Request.
+  KeyCondition condition = KeyCondition::kNone;
+  bool wait = false;
+  uint64_t version = 0;
+  std::string expected = {};
+  int64_t delta = 0;
+  uint64_t holder = 0;
+  Duration retry_age{0};  // 0 = unknown
 };
 
 // The certainty about a mutation after its reply (P13).
@@ -78,6 +88,7 @@ struct ReplyFacts {
   // Of a sloppy read or touch: no owner answered (P14). It saw what stand-ins hold; with UNAVAILABLE that is nothing.
   bool without_owner = false;
   MemberId coordinator;
+  bool linearizable = false;  // the bucket is
 };
 
 struct ClientReply {
@@ -94,12 +105,20 @@ struct ClientReply {
   int64_t retry_after_ms = 0;  // with RESOURCE_EXHAUSTED
   bool busy_key = false;       // with RESOURCE_EXHAUSTED: there is room for all but conditional mutations of this key
   ReplyFacts facts;
+  uint64_t version = 0;  // linearizable buckets, as in henge.v1.Reply
+  int64_t number = 0;
 };
 
 // ---- Peer requests
 
-// Why a record comes to a replica. Only the log uses it: all merges are alike (P1).
-enum class MergeCause : uint8_t { kWrite = 0, kHint = 1, kReadRepair = 2, kExchange = 3 };
+// Why a record comes to a replica. The log and a disk that fills up care; otherwise all merges are alike (P1).
+enum class MergeCause : uint8_t {
+  kWrite = 0,
+  kHint = 1,
+  kReadRepair = 2,
+  kExchange = 3,
+  kTerm = 4,  // of the node's own voter: a promise, or a record with no new value. It is admitted as a delete is
+};
 
 // Asks the replica to merge this whole object into the record (P1). Acked when the result is durable (P11).
 struct MergeRequest {
@@ -171,7 +190,8 @@ struct LeaseReply {
 // A client's request that reached a node which is no owner.
 struct ForwardRequest {
   ClientRequest request;
-  bool as_fallback = false;  // no owner was reached: the callee coordinates although it is none
+  // No owner was reached: the callee coordinates although it is none. In a linearizable bucket: it forwards no further.
+  bool as_fallback = false;
 };
 struct ForwardReply {
   ClientReply reply;
@@ -244,15 +264,16 @@ struct TreeReply {
 // The kinds of messages that belong to no partition; the control loop of the peer serves them. Each kind has a codec of
 // its own for `body`, with a version.
 enum class ControlKind : uint8_t {
-  kGossip = 1,   // which members are alive: core/model/membership/swim_message.h
-  kState = 2,    // agreement on the cluster state
-  kLeaves = 3,   // the hashes of some Merkle leaves of a partition: replica/hints/leaf_message.h
-  kRecover = 4,  // the recovery of a lost majority: core/model/agreement/survivor_message.h
-  kReap = 5,     // rounds of reaping: replica/reaping/reap_message.h
-  kSeek = 6,     // where the next record of a bucket lies: core/model/messages/seek_message.h
-  kMoves = 7,    // how far a member is with the moves of partitions: membership/topology/move_report.h
-  kLevels = 8,   // which releases a member knows: core/model/upgrade/level_message.h
-  kLosses = 9,   // which copies of a member are whole, and which are lost: core/model/trees/recovery_record.h
+  kGossip = 1,    // which members are alive: core/model/membership/swim_message.h
+  kState = 2,     // agreement on the cluster state
+  kLeaves = 3,    // the hashes of some Merkle leaves of a partition: replica/hints/leaf_message.h
+  kRecover = 4,   // the recovery of a lost majority: core/model/agreement/survivor_message.h
+  kReap = 5,      // rounds of reaping: replica/reaping/reap_message.h
+  kSeek = 6,      // where the next record of a bucket lies: core/model/messages/seek_message.h
+  kMoves = 7,     // how far a member is with the moves of partitions: membership/topology/move_report.h
+  kLevels = 8,    // which releases a member knows: core/model/upgrade/level_message.h
+  kLosses = 9,    // which copies of a member are whole, and which are lost: core/model/trees/recovery_record.h
+  kSignals = 10,  // which watched keys have changed: core/model/watch/signal_message.h
 };
 struct ControlRequest {
   ControlKind kind = ControlKind::kGossip;
@@ -263,9 +284,9 @@ struct ControlReply {
 };
 
 using PeerRequest = std::variant<MergeRequest, ReadRequest, ForwardRequest, ScanRequest, ControlRequest, HintRequest,
-                                 TreeRequest, LeaseRequest>;
-using PeerReply =
-    std::variant<MergeReply, ReadReply, ForwardReply, ScanReply, ControlReply, HintReply, TreeReply, LeaseReply>;
+                                 TreeRequest, LeaseRequest, VoteRequest>;
+using PeerReply = std::variant<MergeReply, ReadReply, ForwardReply, ScanReply, ControlReply, HintReply, TreeReply,
+                               LeaseReply, VoteReply>;
 
 // 64-bit digest of canonical object bytes.
 uint64_t ObjectDigest(std::string_view canonical_bytes);

@@ -58,7 +58,7 @@ std::vector<Bucket> DecodeBuckets(ByteReader* in, uint32_t replicas, BucketId ne
     const std::string_view name = in->String();
     if (name.size() > kBucketNameBytesMax) in->Fail();
     if (in->ok()) bucket.name = std::string(name);
-    bucket.conflict = ReadEnum(in, ConflictPolicy::kLastWriterWins);
+    bucket.conflict = ReadEnum(in, ConflictPolicy::kNone);
     bucket.read_quorum = static_cast<uint32_t>(in->VarintUpTo(replicas));
     bucket.write_quorum = static_cast<uint32_t>(in->VarintUpTo(replicas));
     bucket.mode = ReadEnum(in, BucketMode::kStrict);

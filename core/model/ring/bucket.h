@@ -31,7 +31,11 @@ struct Bucket {
   uint64_t ttl_ms = 0;  // for puts that name no expiry, made absolute at the mint; 0 = none
 
   bool operator==(const Bucket&) const = default;
+  bool linearizable() const { return conflict == ConflictPolicy::kNone; }
 };
+
+// The records of this id are the promises of the partitions (core/model/terms/ballots.h). No cluster state lists it.
+inline constexpr BucketId kPromiseBucket{UINT32_MAX};
 
 // INVALID_ARGUMENT unless `name` is 1 to kBucketNameBytesMax letters, digits, '-', '_' and '.', the first one a letter
 // or a digit.

@@ -24,12 +24,21 @@ absl::Status CheckQuorumDefault(const char* which, uint32_t quorum, uint32_t rep
                                                  " from 1 to ", replicas, ", or 0 for a majority"));
 }
 
+absl::Status CheckLinearizable(const Bucket& bucket) {
+  if (bucket.read_quorum == 0 && bucket.write_quorum == 0 && bucket.mode == BucketMode::kStrict) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(
+      "a linearizable bucket always uses a majority of the owners: leave out the quorums and the mode");
+}
+
 absl::Status Apply(const BucketSettings& settings, uint32_t replicas, Bucket* bucket) {
   if (settings.read_quorum.has_value()) bucket->read_quorum = *settings.read_quorum;
   if (settings.write_quorum.has_value()) bucket->write_quorum = *settings.write_quorum;
   if (settings.mode.has_value()) bucket->mode = *settings.mode;
   if (settings.durability.has_value()) bucket->durability = *settings.durability;
   if (settings.ttl_ms.has_value()) bucket->ttl_ms = *settings.ttl_ms;
+  if (bucket->linearizable()) HENGE_RETURN_IF_ERROR(CheckLinearizable(*bucket));
   HENGE_RETURN_IF_ERROR(CheckQuorumDefault("r", bucket->read_quorum, replicas));
   HENGE_RETURN_IF_ERROR(CheckQuorumDefault("w", bucket->write_quorum, replicas));
   return CheckTtl(bucket->ttl_ms);
@@ -70,6 +79,10 @@ absl::StatusOr<ClusterState> CreateBucket(const ClusterState& state, std::string
                                                      "prefix of the key"));
   }
   Bucket bucket{.id = state.next_bucket_id, .name = std::string(name), .conflict = conflict};
+  if (bucket.linearizable()) {
+    HENGE_RETURN_IF_ERROR(CheckFeature("a linearizable bucket", kLevelOfTerms, state.level));
+    bucket.mode = BucketMode::kStrict;
+  }
   HENGE_RETURN_IF_ERROR(Apply(settings, state.replicas, &bucket));
   ClusterState next = state;
   next.next_bucket_id = BucketId(state.next_bucket_id.value() + 1);
@@ -101,14 +114,31 @@ absl::StatusOr<ClusterState> DropBucket(const ClusterState& state, std::string_v
   return next;
 }
 
-const char* NameOf(ConflictPolicy conflict) { return conflict == ConflictPolicy::kSiblings ? "siblings" : "lww"; }
+const char* NameOf(ConflictPolicy conflict) {
+  if (conflict == ConflictPolicy::kNone) return "none";
+  return conflict == ConflictPolicy::kSiblings ? "siblings" : "lww";
+}
+const char* KindOf(const Bucket& bucket) { return bucket.linearizable() ? "linearizable" : "versioned"; }
 const char* NameOf(BucketMode mode) { return mode == BucketMode::kSloppy ? "sloppy" : "strict"; }
 const char* NameOf([[maybe_unused]] Durability durability) { return "fsync"; }
 
 absl::StatusOr<ConflictPolicy> ParseConflict(std::string_view word) {
   if (word == "siblings") return ConflictPolicy::kSiblings;
   if (word == "lww") return ConflictPolicy::kLastWriterWins;
+  if (word == "none") return ConflictPolicy::kNone;
   return UnknownWord("conflict policy", word, "siblings or lww");
+}
+
+absl::StatusOr<ConflictPolicy> ParseKindAndConflict(std::string_view kind, std::string_view conflict) {
+  const bool linearizable = kind == "linearizable";
+  if (!linearizable && !kind.empty() && kind != "versioned") {
+    return UnknownWord("kind of bucket", kind, "versioned or linearizable");
+  }
+  if (conflict.empty()) return linearizable ? ConflictPolicy::kNone : ConflictPolicy::kSiblings;
+  HENGE_ASSIGN_OR_RETURN(const ConflictPolicy policy, ParseConflict(conflict));
+  if (kind.empty() || linearizable == (policy == ConflictPolicy::kNone)) return policy;
+  return absl::InvalidArgumentError(
+      "a linearizable bucket has no conflicts, and a versioned one has: leave out the kind or the conflict policy");
 }
 
 absl::StatusOr<BucketMode> ParseBucketMode(std::string_view word) {

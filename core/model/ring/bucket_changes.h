@@ -24,7 +24,8 @@ struct BucketSettings {
 };
 
 // Adds a bucket under an id that was never used (P34). ALREADY_EXISTS: a bucket has this name. INVALID_ARGUMENT: a bad
-// name, a quorum above N, or a TTL that is too long. RESOURCE_EXHAUSTED: too many buckets.
+// name, a quorum above N, or a TTL that is too long. RESOURCE_EXHAUSTED: too many buckets. FAILED_PRECONDITION:
+// the cluster version has no such kind of bucket.
 absl::StatusOr<ClusterState> CreateBucket(const ClusterState& state, std::string_view name, ConflictPolicy conflict,
                                           const BucketSettings& settings);
 
@@ -48,5 +49,10 @@ const char* NameOf(Durability durability);
 absl::StatusOr<ConflictPolicy> ParseConflict(std::string_view word);
 absl::StatusOr<BucketMode> ParseBucketMode(std::string_view word);
 absl::StatusOr<Durability> ParseDurability(std::string_view word);
+
+// "versioned" or "linearizable". The conflict policy of the second is "none".
+const char* KindOf(const Bucket& bucket);
+// Either word may be empty.
+absl::StatusOr<ConflictPolicy> ParseKindAndConflict(std::string_view kind, std::string_view conflict);
 
 }  // namespace henge

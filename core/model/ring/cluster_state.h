@@ -103,6 +103,10 @@ struct ClusterState {
   std::string NamesOf(std::span<const MemberId> ids) const;
   const Bucket* FindBucket(std::string_view name) const;
   const Bucket* FindBucket(BucketId id) const;
+  // Whether there may be records with this id.
+  bool HasRecordsOf(BucketId id) const {
+    return FindBucket(id) != nullptr || (id == kPromiseBucket && level >= kLevelOfTerms);
+  }
   // Whether the bucket with this id was dropped. An unknown id that wasn't may belong to a later version of the state.
   bool IsDropped(BucketId id) const { return id < next_bucket_id && FindBucket(id) == nullptr; }
   // The id of version 1, which no recovery changes. The stores of the members belong to it.

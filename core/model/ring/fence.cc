@@ -42,7 +42,7 @@ absl::Status CheckEpoch(const Ring& ring, PartitionId partition, LayoutEpoch epo
 
 absl::Status CheckRecordKey(const Ring& ring, const RecordKey& key) {
   HENGE_RETURN_IF_ERROR(CheckKey(key.key));
-  if (ring.state().FindBucket(key.bucket) != nullptr) return absl::OkStatus();
+  if (ring.state().HasRecordsOf(key.bucket)) return absl::OkStatus();
   const uint64_t version = ring.version().value();
   // P34: an unknown id below the next one was dropped forever; a higher one belongs to a state yet to come here.
   if (ring.state().IsDropped(key.bucket)) {

@@ -102,7 +102,8 @@ LayoutEpoch Ring::Epoch(PartitionId partition) const {
 
 ConflictPolicy Ring::ConflictOf(BucketId bucket) const {
   const Bucket* found = state_.FindBucket(bucket);
-  return found == nullptr ? ConflictPolicy::kSiblings : found->conflict;
+  if (found != nullptr) return found->conflict;
+  return bucket == kPromiseBucket ? ConflictPolicy::kNone : ConflictPolicy::kSiblings;
 }
 
 std::vector<MemberId> Ring::Fallbacks(PartitionId partition) const {

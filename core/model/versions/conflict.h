@@ -14,9 +14,10 @@ namespace henge {
 enum class ConflictPolicy : uint8_t {
   kSiblings = 0,        // versions that no writer has seen together all stay
   kLastWriterWins = 1,  // only the version with the greatest (stamp, dot) stays: lossy
+  kNone = 2,            // a linearizable bucket: merged in the same way, but the stamps are ballots, and move no clock
 };
 
-// Joins `from` into `into`; returns whether `into` changed. Under either policy this is commutative, associative,
+// Joins `from` into `into`; returns whether `into` changed. Under each policy this is commutative, associative,
 // idempotent and canonical, and a record with a version never becomes one without (P1, P9).
 bool MergeRecord(ConflictPolicy policy, Object* into, Object from);
 

@@ -24,7 +24,8 @@
 
 namespace henge {
 
-// One version. A tombstone is a version whose value is "deleted"; its `value` is empty.
+// One version. A tombstone is a version whose value is "deleted"; its `value` is empty, except in a
+// linearizable bucket (core/model/terms/key_state.h).
 struct Sibling {
   Dot dot;
   bool tombstone = false;

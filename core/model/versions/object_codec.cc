@@ -18,7 +18,7 @@ constexpr uint8_t kTombstone = 1;
 constexpr uint8_t kExpires = 2;
 constexpr uint8_t kOperation = 4;
 constexpr uint8_t kTouched = 8;
-constexpr uint8_t kKnownFlags = kTombstone | kExpires | kOperation | kTouched;
+constexpr uint8_t kTombstoneWithBytes = 16;
 
 // Actor index, counter, flags, hlc, value length.
 constexpr size_t kSiblingBytesMin = 1 + 1 + 1 + 8 + 1;
@@ -30,6 +30,7 @@ uint8_t FlagsOf(const Sibling& sibling) {
   if (sibling.expires_at_ms != 0) flags |= kExpires;
   if (!sibling.op_id.IsNone() || sibling.request_hash != 0) flags |= kOperation;
   if (sibling.touched != 0) flags |= kTouched;
+  if (sibling.tombstone && !sibling.value.empty()) flags |= kTombstoneWithBytes;
   return flags;
 }
 
@@ -84,14 +85,8 @@ Sibling ReadSibling(ByteReader* in, const VersionVector& vv) {
     sibling.request_hash = in->Fixed64();
   }
   if (flags & kTouched) sibling.touched = in->Fixed64();
-  const std::string_view value = in->String();
-  const bool canonical = sibling.dot.counter > 0 && (flags & ~kKnownFlags) == 0 && flags == FlagsOf(sibling) &&
-                         (!sibling.tombstone || value.empty());
-  if (!canonical) {
-    in->Fail();
-    return sibling;
-  }
-  sibling.value = value;
+  sibling.value = in->String();
+  if (sibling.dot.counter == 0 || flags != FlagsOf(sibling)) in->Fail();
   return sibling;
 }
 

@@ -27,6 +27,7 @@ constexpr Duration kNoteInterval = std::chrono::seconds(15);
 
 absl::StatusOr<BucketOrder> OrderFromProto(const v1::ChangeBucketRequest& in) {
   BucketOrder order{.name = in.name(), .conflict = in.conflict(), .mode = in.mode(), .durability = in.durability()};
+  order.kind = in.kind();
   switch (in.action()) {
     case v1::BUCKET_ACTION_CREATE:
       order.action = BucketOrder::Action::kCreate;
@@ -107,7 +108,7 @@ class AdminServer::Service
                                             v1::ClusterStateReply* reply) override {
     if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
     const RingPtr ring = server_.node_.ring();
-    reply->set_state(server_.Encoded(ring));
+    reply->set_state(server_.Encoded(ring, request->knows_linearizable()));
     reply->set_version(ring->version().value());
     reply->set_digest(ring->digest());
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
@@ -398,13 +399,12 @@ void AdminServer::NoteCounters() {
   });
 }
 
-std::string AdminServer::Encoded(const RingPtr& ring) {
+std::string AdminServer::Encoded(const RingPtr& ring, bool with_linearizable) {
   std::lock_guard lock(mutex_);
-  if (encoded_of_ != ring) {
-    encoded_ = EncodeForClients(ring->state());
-    encoded_of_ = ring;
-  }
-  return encoded_;
+  if (std::exchange(encoded_of_, ring) != ring) encoded_ = {};
+  std::string& encoded = encoded_[with_linearizable ? 1 : 0];
+  if (encoded.empty()) encoded = EncodeForClients(ring->state(), with_linearizable);
+  return encoded;
 }
 
 void AdminServer::Register(grpc::ServerBuilder* builder) { builder->RegisterService(service_.get()); }

@@ -3,6 +3,7 @@
 // Thread-safe; owned by the process's set-up code, outlives the grpc::Server that serves it.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <functional>
 #include <memory>
@@ -61,7 +62,7 @@ class AdminServer {
   class Service;
 
   void CollectQuickly(absl::AnyInvocable<void(NodeFigures)> done);
-  std::string Encoded(const RingPtr& ring);
+  std::string Encoded(const RingPtr& ring, bool with_linearizable);
   void NoteCounters();
 
   Node& node_;
@@ -80,7 +81,7 @@ class AdminServer {
   std::mutex mutex_;
   // Protected by mutex_: the encoding of one cluster state, made once for all requests.
   RingPtr encoded_of_;
-  std::string encoded_;
+  std::array<std::string, 2> encoded_;  // for older clients, and for those that know linearizable buckets
 
   // Of the control loop: the counters as of the last two notes. The status tells what came since the older one.
   FigureList counters_before_;

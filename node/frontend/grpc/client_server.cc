@@ -10,6 +10,7 @@
 #include "core/model/messages/cluster_header.h"
 #include "henge/v1/client.grpc.pb.h"
 #include "node/frontend/common/shard_batch.h"
+#include "node/frontend/grpc/client_watch.h"
 #include "node/grpc_compat/cancel_call.h"
 #include "node/rpc/single_call.h"
 #include "node/server/listeners/connection_limits.h"
@@ -67,6 +68,7 @@ void ScanToProto(absl::StatusOr<ScanResultPage> page, v1::ScanPageReply* out) {
     for (std::string& value : record.values) entry->add_values(std::move(value));
     for (int64_t expires_at_ms : record.expires_at_ms) entry->add_expires_at_ms(expires_at_ms);
     entry->set_context(std::move(record.context));
+    entry->set_version(record.version);
   }
   out->set_cursor(std::move(page->cursor));
   out->set_done(page->done);
@@ -123,7 +125,8 @@ class ClientServer::Session : public ReplyStream {
     int64_t size_sum = 0;
     const absl::StatusOr<Visit> visit = server_.node_.door().Enter(caller);
     for (v1::Request& message : *frame->mutable_requests()) {
-      const auto size = static_cast<int64_t>(message.key().size() + message.value().size() + message.context().size());
+      const auto size = static_cast<int64_t>(message.key().size() + message.value().size() + message.context().size() +
+                                             message.expected().size());
       absl::Status refused = visit.ok() ? CheckRoom(calls, size_sum + size) : visit.status();
       absl::StatusOr<Pass<ClientRequest>> pass = refused.ok() ? DecodeAndAdmit(*visit, &message) : refused;
       if (!pass.ok()) {
@@ -163,7 +166,11 @@ class ClientServer::Session : public ReplyStream {
 // The single calls, and the stream on top of them.
 using SingleWrites = v1::Kv::WithCallbackMethod_Put<v1::Kv::WithCallbackMethod_Delete<
     v1::Kv::WithCallbackMethod_Touch<v1::Kv::WithCallbackMethod_Persist<v1::Kv::Service>>>>;
-using SingleCalls = v1::Kv::WithCallbackMethod_Get<v1::Kv::WithCallbackMethod_Scan<SingleWrites>>;
+using SingleCommands = v1::Kv::WithCallbackMethod_Set<
+    v1::Kv::WithCallbackMethod_DeleteIf<v1::Kv::WithCallbackMethod_Increment<v1::Kv::WithCallbackMethod_Lock<
+        v1::Kv::WithCallbackMethod_Renew<v1::Kv::WithCallbackMethod_Unlock<SingleWrites>>>>>>;
+using SingleCalls =
+    v1::Kv::WithCallbackMethod_Get<v1::Kv::WithCallbackMethod_Scan<v1::Kv::WithCallbackMethod_Watch<SingleCommands>>>;
 
 class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<SingleCalls> {
  public:
@@ -173,6 +180,12 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     SetMessageAllocatorFor_Delete(&calls_);
     SetMessageAllocatorFor_Touch(&calls_);
     SetMessageAllocatorFor_Persist(&calls_);
+    SetMessageAllocatorFor_Set(&calls_);
+    SetMessageAllocatorFor_DeleteIf(&calls_);
+    SetMessageAllocatorFor_Increment(&calls_);
+    SetMessageAllocatorFor_Lock(&calls_);
+    SetMessageAllocatorFor_Renew(&calls_);
+    SetMessageAllocatorFor_Unlock(&calls_);
     SetMessageAllocatorFor_Scan(&scans_);
   }
 
@@ -203,6 +216,36 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
   grpc::ServerUnaryReactor* Persist(grpc::CallbackServerContext* context, const v1::Request* request,
                                     v1::Reply* reply) override {
     return Unary(context, request, reply, v1::OP_PERSIST);
+  }
+  grpc::ServerUnaryReactor* Set(grpc::CallbackServerContext* context, const v1::Request* request,
+                                v1::Reply* reply) override {
+    return Unary(context, request, reply, v1::OP_SET);
+  }
+  grpc::ServerUnaryReactor* DeleteIf(grpc::CallbackServerContext* context, const v1::Request* request,
+                                     v1::Reply* reply) override {
+    return Unary(context, request, reply, v1::OP_DELETE_IF);
+  }
+  grpc::ServerUnaryReactor* Increment(grpc::CallbackServerContext* context, const v1::Request* request,
+                                      v1::Reply* reply) override {
+    return Unary(context, request, reply, v1::OP_INCREMENT);
+  }
+  grpc::ServerUnaryReactor* Lock(grpc::CallbackServerContext* context, const v1::Request* request,
+                                 v1::Reply* reply) override {
+    return Unary(context, request, reply, v1::OP_LOCK);
+  }
+  grpc::ServerUnaryReactor* Renew(grpc::CallbackServerContext* context, const v1::Request* request,
+                                  v1::Reply* reply) override {
+    return Unary(context, request, reply, v1::OP_RENEW);
+  }
+  grpc::ServerUnaryReactor* Unlock(grpc::CallbackServerContext* context, const v1::Request* request,
+                                   v1::Reply* reply) override {
+    return Unary(context, request, reply, v1::OP_UNLOCK);
+  }
+
+  grpc::ServerWriteReactor<v1::WatchReply>* Watch(grpc::CallbackServerContext* context,
+                                                  const v1::WatchRequest* request) override {
+    server_.figures_.received += request->ByteSizeLong();
+    return WatchCall::Start(server_.node_, server_.unread_, context, *request, server_.CheckCaller(*context));
   }
 
   grpc::ServerUnaryReactor* Scan(grpc::CallbackServerContext* context, const v1::ScanPageRequest* request,

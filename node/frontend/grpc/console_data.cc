@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/figure_names.h"
 #include "core/model/health/problems.h"
+#include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/cluster_health.h"
 #include "core/model/ring/cluster_state.h"
 #include "henge/v1/console.pb.h"
@@ -125,7 +126,7 @@ void ProblemsToProto(const ClusterState& state, const std::map<MemberId, MemberR
 void BucketToProto(const Bucket& bucket, v1::ConsoleCluster::Bucket* out) {
   out->set_id(bucket.id.value());
   out->set_name(bucket.name);
-  out->set_conflict(bucket.conflict == ConflictPolicy::kSiblings ? "siblings" : "lww");
+  out->set_conflict(NameOf(bucket.conflict));
   out->set_mode(bucket.mode == BucketMode::kStrict ? "strict" : "sloppy");
   out->set_read_quorum(bucket.read_quorum);
   out->set_write_quorum(bucket.write_quorum);

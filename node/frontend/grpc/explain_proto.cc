@@ -1,6 +1,7 @@
 #include "node/frontend/grpc/explain_proto.h"
 
 #include "core/base/hash.h"
+#include "core/model/terms/ballots.h"
 #include "node/rpc/status_convert.h"
 
 namespace henge {
@@ -28,6 +29,9 @@ void ReplicaToProto(const ExplainedReplica& replica, const StoreNames& names, v1
     to->set_hlc(sibling.hlc);
     to->set_op_id_high(sibling.op_id.high);
     to->set_op_id_low(sibling.op_id.low);
+    to->set_version(replica.state.version);
+    to->set_lock(replica.state.holder != 0);
+    to->set_waiters(static_cast<uint32_t>(replica.state.waiters.size()));
     auto name = names.find(sibling.dot.actor.store);
     if (name != names.end()) to->set_coordinator(name->second);
   }
@@ -60,6 +64,9 @@ void ExplanationToProto(const KeyExplanation& explanation, const StoreNames& nam
   for (const ExplainedReplica& replica : explanation.replicas) ReplicaToProto(replica, names, out->add_replicas());
   out->set_replicas_equal(explanation.replicas_equal);
   for (const ExplainedReplica& hint : explanation.hints) ReplicaToProto(hint, names, out->add_hints());
+  out->set_linearizable(explanation.linearizable);
+  out->set_term(TermOf(explanation.promise).value());
+  out->set_sequencer(static_cast<uint32_t>(explanation.promise));
   if (!explanation.reaping.has_value()) return;
   WaitToProto(explanation.reaping->wait, state, out->mutable_reaping());
   out->mutable_reaping()->set_next_round_ms(explanation.reaping->next_round_ms);

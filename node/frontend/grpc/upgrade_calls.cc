@@ -47,8 +47,11 @@ void ProgressToProto(const UpgradeProgress& progress, v1::UpgradeProgress* out) 
   }
 }
 
-std::string EncodeForClients(ClusterState state) {
+std::string EncodeForClients(ClusterState state, bool with_linearizable) {
   state.level = kLevelFirst;
+  for (Bucket& bucket : state.buckets) {
+    if (bucket.linearizable() && !with_linearizable) bucket.conflict = ConflictPolicy::kLastWriterWins;
+  }
   return state.Encode();
 }
 

@@ -52,6 +52,8 @@
 namespace henge {
 namespace {
 
+// Watches may take as much memory as the record cache, which follows the machine's, and at least this.
+constexpr size_t kWatchBytesMin = size_t{16} << 20;
 constexpr auto kServerShutdownTime = std::chrono::seconds(1);
 // Long enough that each client that doesn't watch the health service gets one refusal, and learns that this node is
 // going.
@@ -247,6 +249,7 @@ absl::Status NodeProcess::Impl::MakeNode(StartPoint start) {
   HENGE_ASSIGN_OR_RETURN(hub.credentials, MakeChannelCredentials(security_.peer_tls()));
   hub_ = std::make_unique<PeerHub>(std::move(hub), loops, clock_, tracer_);
   NodeOptions options = config_.node;
+  options.watches.bytes_max = std::max(options.record_cache_bytes, kWatchBytesMin);
   options.access = security_.access();
   options.self = self;
   options.token = start.token;

@@ -40,6 +40,18 @@ constexpr std::pair<const char*, PlantedBug> kBugs[] = {
     {"hasty-moves", PlantedBug::kHastyMoves},
     {"drop-unsent", PlantedBug::kDropUnsent},
     {"shared-leases", PlantedBug::kSharedLeases},
+    {"ignored-promises", PlantedBug::kIgnoredPromises},
+    {"unasked-promises", PlantedBug::kUnaskedPromises},
+    {"unconfirmed-reads", PlantedBug::kUnconfirmedReads},
+    {"no-first-read", PlantedBug::kNoFirstRead},
+    {"no-rewrite", PlantedBug::kNoRewrite},
+    {"amnesiac-votes", PlantedBug::kAmnesiacVotes},
+    {"one-list-votes", PlantedBug::kOneListVotes},
+    {"lost-signals", PlantedBug::kLostSignals},
+    {"unnoticed-gaps", PlantedBug::kUnnoticedGaps},
+    {"repeated-writes", PlantedBug::kRepeatedWrites},
+    {"shared-locks", PlantedBug::kSharedLocks},
+    {"early-expiry", PlantedBug::kEarlyExpiry},
 };
 
 }  // namespace

@@ -40,6 +40,18 @@ enum class PlantedBug : uint8_t {
   kPassHintsOver,       // for a minute the delivery finds no hints, as if it had not restarted (H20)
   kForgetExpiries,      // values are stored as if they lasted forever (H23)
   kSharedLeases,        // owners give a lease to all who ask for it (P43 absent)
+  kIgnoredPromises,     // a write counts although the owner has promised a later term (T1 absent)
+  kUnaskedPromises,     // a candidate takes a term by itself, so two may have the same (T1, T23 absent)
+  kUnconfirmedReads,    // a sequencer answers reads from its own record alone (T4 absent)
+  kNoFirstRead,         // a new sequencer trusts its own record (T3, T22 absent)
+  kNoRewrite,           // what the first use of a key has read is not written to a quorum (T22 absent)
+  kAmnesiacVotes,       // an owner that has lost its disk votes (T9 absent)
+  kOneListVotes,        // in a move, the second list is not asked (T10 absent)
+  kLostSignals,         // other nodes' signals name no keys (T28 absent)
+  kUnnoticedGaps,       // a broken subscription is not renewed (T29 absent)
+  kRepeatedWrites,      // a retry is taken for a new write (T8 absent)
+  kSharedLocks,         // a lock does not tell its holders apart
+  kEarlyExpiry,         // values and locks end after half of their TTL (T24 absent)
 };
 
 enum class EngineBug : uint8_t;  // monitor.h

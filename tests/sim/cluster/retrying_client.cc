@@ -32,6 +32,8 @@ struct RetryingClient::Call {
   MemberId tried_last = {};
   MemberId sent_last = {};
   std::string via = {};
+  SimTime begun = {};
+  SimTime valid_until = {};  // of the last attempt
 };
 
 RetryingClient::RetryingClient(Place place, HostId host, SimRandom random, double elsewhere)
@@ -41,7 +43,8 @@ RetryingClient::RetryingClient(Place place, HostId host, SimRandom random, doubl
       client_(place_.scheduler, place_.network, host) {}
 
 void RetryingClient::Start(ClientRequest request, SimTime deadline, Done done) {
-  Attempt(std::make_shared<Call>(Call{std::move(request), deadline, std::move(done)}));
+  Attempt(std::make_shared<Call>(Call{
+      .request = std::move(request), .deadline = deadline, .done = std::move(done), .begun = place_.scheduler.now()}));
 }
 
 std::vector<MemberId> RetryingClient::NodesFor(const std::string& key) const {
@@ -98,6 +101,8 @@ void RetryingClient::Send(const CallPtr& call, MemberId node) {
   call->sent_last = node;
   absl::StrAppend(&call->via, call->via.empty() ? "" : ",", node.value());
   const Duration patience = RetryPolicy().patience * (int64_t{1} << std::min(call->moves, sdk::kPatienceDoublingsMax));
+  request.retry_age = request.retry ? place_.scheduler.now() + std::min(left, patience) - call->begun : Duration{0};
+  call->valid_until = place_.scheduler.now() + std::min(left, patience);
   client_.Call(node, request, std::min(left, patience), [this, call, node](absl::StatusOr<ClientReply> reply) {
     if (reply.ok()) return OnReply(call, node, *std::move(reply));
     OnSilence(call, node, reply.status());
@@ -111,6 +116,10 @@ void RetryingClient::OnReply(const CallPtr& call, MemberId node, ClientReply rep
   if (reply.status.ok() || (read && absl::IsNotFound(reply.status) && !not_applied)) {
     health_.erase(node);
     return call->done({std::move(reply), /*answered=*/true, call->attempts, call->via});
+  }
+  // A sequencer's verdict speaks for all attempts.
+  if (reply.facts.linearizable && reply.facts.needed > 0) {
+    return call->done({std::move(reply), /*answered=*/false, call->attempts, call->via});
   }
   // The node has asked no replica.
   const bool refused = reply.facts.needed == 0;
@@ -144,6 +153,10 @@ void RetryingClient::OnSilence(const CallPtr& call, MemberId node, absl::Status 
     ++call->moves;
     Avoid(node, kAvoidedAfterSilence);
     failure.cause = sdk::AttemptFailure::Cause::kLate;
+  } else if (const Bucket* bucket = place_.ring()->state().FindBucket(call->request.bucket);
+             bucket != nullptr && bucket->linearizable() &&
+             UndoesLaterWrites(call->request.op, false, bucket->conflict)) {
+    failure.valid_for = std::max(call->valid_until - place_.scheduler.now(), Duration{0});
   }
   RetryOrEnd(call, failure, std::move(why));
 }

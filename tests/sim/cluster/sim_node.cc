@@ -11,6 +11,7 @@
 #include "membership/topology/move_steps.h"
 #include "node/shards/node_figures.h"
 #include "tests/sim/checkers/monitored_hints.h"
+#include "tests/sim/cluster/planted_terms.h"
 
 namespace henge::sim {
 namespace {
@@ -232,6 +233,7 @@ NodeOptions SimNode::OptionsOfNode() {
 }
 
 void SimNode::OnClientRequest(ClientRequest request, SimClientServer::ReplyFn reply) {
+  PlantInRequest(options_.planted, static_cast<uint64_t>(scheduler_.now().time_since_epoch().count()), &request);
   const bool is_read = request.op == ClientOp::kGet;
   if (options_.planted == (is_read ? PlantedBug::kSloppyStrictReads : PlantedBug::kSloppyStrictWrites)) {
     request.consistency.mode = QuorumMode::kSloppy;

@@ -4,6 +4,7 @@
 
 #include "tests/sim/cluster/forgetful_transport.h"
 #include "tests/sim/cluster/planted_seams.h"
+#include "tests/sim/cluster/planted_terms.h"
 #include "tests/sim/cluster/sim_node.h"
 
 namespace henge::sim {
@@ -22,7 +23,8 @@ void SimNode::PlantTransports(NodeEnvironment* environment) {
   const bool eager = options_.planted == PlantedBug::kAckBeforePeer;
   const bool drops = options_.planted == PlantedBug::kDropUnsent;
   const bool hasty = options_.planted == PlantedBug::kReapEarly;
-  if (!eager && !drops && !hasty && !options_.forget_dead) return;
+  const bool terms = PlantedTermsTransport::Plants(options_.planted);
+  if (!eager && !drops && !hasty && !terms && !options_.forget_dead) return;
   const std::vector<ShardEnvironment> plain = std::exchange(environment->shards, {});
   for (const ShardEnvironment& shard : plain) {
     if (eager) {
@@ -30,6 +32,9 @@ void SimNode::PlantTransports(NodeEnvironment* environment) {
     } else if (drops) {
       transports_.push_back(std::make_unique<DroppingTransport>(
           shard.transport, shard.executor, [this](PartitionId p) { return node_->ring()->Holds(p, options_.member); }));
+    } else if (terms) {
+      transports_.push_back(std::make_unique<PlantedTermsTransport>(options_.planted, shard.transport, shard.executor,
+                                                                    [this] { return node_->ring(); }));
     } else if (hasty) {
       transports_.push_back(std::make_unique<HastyReaperTransport>(
           shard.transport, shard.executor,

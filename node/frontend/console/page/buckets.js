@@ -28,7 +28,7 @@ export function bucketsView({ buckets, members }) {
         .map((bucket) => [
           bucket.name,
           keysOf(bucket, reports),
-          bucket.conflict === 'lww' ? 'last writer wins' : bucket.conflict,
+          { lww: 'last writer wins', none: 'none: linearizable' }[bucket.conflict] ?? bucket.conflict,
           bucket.mode,
           quorum(bucket.read_quorum),
           quorum(bucket.write_quorum),

@@ -46,7 +46,7 @@ TEST(ReleaseLevelTest, WhatAProgramCannotFollowNamesTheReleaseToInstall) {
   const absl::Status newer = CheckLevel("the store", ReleaseLevel(5), kKnownLevels);
   EXPECT_TRUE(absl::IsFailedPrecondition(newer));
   EXPECT_THAT(std::string(newer.message()), AllOf(HasSubstr("the store is at cluster version 0.5"),
-                                                  HasSubstr("up to 0.2"), HasSubstr("Install henged 0.5")));
+                                                  HasSubstr("up to 0.3"), HasSubstr("Install henged 0.5")));
   const absl::Status skipped = CheckLevel("the store", kLevelFirst, {ReleaseLevel(3), ReleaseLevel(4)});
   EXPECT_TRUE(absl::IsFailedPrecondition(skipped));
   EXPECT_THAT(std::string(skipped.message()), AllOf(HasSubstr("can't skip a release"), HasSubstr("henged 0.2 on all")));
@@ -86,8 +86,8 @@ TEST(ReleaseGateTest, ARemovedMemberHoldsItUntilTheOthersForgetIt) {
 TEST(ReleaseGateTest, WithoutALaterLevelThereIsNothingToOpen) {
   ClusterState state = Sample();
   EXPECT_EQ(LookAtGate(state, {}, {kLevelFirst, kLevelFirst}).next, ReleaseLevel());
-  state.level = kNext;
-  EXPECT_EQ(LookAtGate(state, {}, kKnownLevels), (GateView{.level = kNext}));
+  state.level = kKnownLevels.newest;
+  EXPECT_EQ(LookAtGate(state, {}, kKnownLevels), (GateView{.level = kKnownLevels.newest}));
 }
 
 class GateClockTest : public ::testing::Test {

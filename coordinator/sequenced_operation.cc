@@ -1,0 +1,54 @@
+#include "coordinator/sequenced_operation.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "coordinator/replies.h"
+#include "core/model/terms/key_commands.h"
+
+namespace henge {
+
+absl::Status MakeCommand(const CheckedRequest& checked, ClientRequest* request) {
+  if (request->consistency.has_quorum && checked.quorum != checked.majority) {
+    return absl::InvalidArgumentError(absl::StrCat(IsMutation(request->op) ? "w" : "r", " = ", checked.quorum,
+                                                   " doesn't fit the linearizable bucket '", request->bucket,
+                                                   "', which always uses a majority: leave the quorum out"));
+  }
+  request->consistency = {};
+  if (request->op == ClientOp::kPut && request->context.empty()) {
+    return absl::InvalidArgumentError(absl::StrCat("a blind put would leave a sibling, and the linearizable bucket '",
+                                                   request->bucket,
+                                                   "' keeps none: put without 'blind', or use the operation Set"));
+  }
+  const bool by_context = request->op == ClientOp::kPut || request->op == ClientOp::kDelete;
+  if (by_context && request->condition != KeyCondition::kNone) {
+    return absl::InvalidArgumentError("a put or a delete takes no condition: use the operation Set or DeleteIf");
+  }
+  if (by_context) {
+    request->op = request->op == ClientOp::kPut ? ClientOp::kSet : ClientOp::kDeleteIf;
+    request->version = checked.context.hlc_max;
+    const bool compares = !request->context.empty() || request->if_unchanged;
+    if (compares) request->condition = request->version == 0 ? KeyCondition::kAbsent : KeyCondition::kVersion;
+  }
+  request->context.clear();
+  return CheckCommand(*request);
+}
+
+Task<ClientReply> RunSequenced(CorePtr core, ClientRequest request, CheckedRequest checked, Via via) {
+  if (absl::Status made = MakeCommand(checked, &request); !made.ok()) {
+    co_return MakeReply(*core, std::move(made), MutationOutcome::kNotApplied);
+  }
+  const ClientOp op = request.op;
+  const int hops = via == Via::kClient ? 0 : via == Via::kForwarded ? 1 : 2;
+  SequencedRequest command{std::move(request), checked.key, checked.deadline, hops};
+  ClientReply reply = co_await core->sequencer->Serve(std::move(command));
+  reply.facts.state_version = core->ring->version();
+  reply.facts.linearizable = true;
+  if (via != Via::kClient || reply.facts.needed == 0 || IsLockOp(op)) co_return reply;
+  const uint64_t version = op == ClientOp::kDeleteIf && reply.status.ok() ? 0 : reply.version;
+  reply.siblings = version == 0 ? 0 : 1;
+  reply.context = SealContext({.hlc_max = version}, core->ring->cluster(), checked.key.bucket, checked.key.key);
+  co_return reply;
+}
+
+}  // namespace henge

@@ -1,0 +1,59 @@
+#include "coordinator/watch/signal_feed.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace henge {
+namespace {
+
+// Beyond the time for which a member may hold a poll.
+constexpr Duration kPollAnswerTime = std::chrono::seconds(1);
+constexpr Duration kPollPauseFirst = std::chrono::milliseconds(50);
+constexpr int kPollPauseDoublingsMax = 4;
+
+}  // namespace
+
+SignalFeed::SignalFeed(ShardEnvironment environment, ReplicaCaller& members, MemberId member, WatchScope scope,
+                       Listener listener)
+    : env_(environment),
+      members_(members),
+      member_(member),
+      listener_(std::move(listener)),
+      poll_{.subscription = env_.random.Next64(), .scope = std::move(scope)} {}
+
+void SignalFeed::Poll() {
+  const Duration timeout = kPollAnswerTime + (poll_.session == 0 ? Duration{0} : kPollHold);
+  members_.Call(member_, ControlRequest{ControlKind::kSignals, poll_.Encode()}, env_.clock.Now() + timeout,
+                [weak = weak_from_this()](absl::StatusOr<PeerReply> reply) {
+                  if (const std::shared_ptr<SignalFeed> self = weak.lock()) self->OnAnswer(std::move(reply));
+                });
+}
+
+void SignalFeed::End() {
+  poll_.ends = true;
+  members_.Call(member_, ControlRequest{ControlKind::kSignals, poll_.Encode()}, env_.clock.Now() + kPollAnswerTime,
+                [](const absl::StatusOr<PeerReply>&) {});
+}
+
+void SignalFeed::OnAnswer(absl::StatusOr<PeerReply> reply) {
+  tried_ = true;
+  const absl::StatusOr<SignalAnswer> answer =
+      reply.ok() ? SignalAnswer::Decode(std::get<ControlReply>(*reply).body) : reply.status();
+  if (!answer.ok()) {
+    const Duration pause = kPollPauseFirst * (1 << std::min(failures_, kPollPauseDoublingsMax));
+    env_.executor.RunAt(env_.clock.Now() + pause, [weak = weak_from_this()] {
+      if (const std::shared_ptr<SignalFeed> self = weak.lock()) self->Poll();
+    });
+    // The read that follows also shows whether this node is the one that is cut off.
+    if (failures_++ == 0) listener_.on_gap();
+    return;
+  }
+  failures_ = 0;
+  const bool is_new = std::exchange(poll_.session, answer->session) != answer->session;
+  poll_.sequence = answer->sequence;
+  Poll();
+  is_new ? listener_.on_gap() : listener_.on_signals(answer->keys);
+}
+
+}  // namespace henge

@@ -1,0 +1,68 @@
+// Tells the nodes that have watchers which of their keys have changed on this node's disk (T28).
+//
+// Owned by the node; runs on the control loop. A signal names a key and nothing else, whatever has changed the record.
+// Subscriptions lie in memory. If one is lost, or its signals take too much room, its next answer has a new session.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "coordinator/watch/watched_buckets.h"
+#include "core/model/ring/record_key.h"
+#include "core/model/watch/signal_message.h"
+#include "core/runtime/control_plane.h"
+#include "core/runtime/environment.h"
+
+namespace henge {
+
+class SignalService : public ControlService {
+ public:
+  static constexpr size_t kSubscriptionsMax = 65'536;
+  // Of the keys that wait to be signalled: for one subscription, and for all.
+  static constexpr size_t kSubscriptionBytesMax = size_t{1} << 20;
+  static constexpr size_t kBytesMax = size_t{16} << 20;
+
+  // `watched` outlives this object.
+  SignalService(ShardEnvironment environment, WatchedBuckets& watched) : env_(environment), watched_(watched) {}
+
+  void Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) override;
+  // These records have changed durably.
+  void OnChanged(const std::vector<RecordKey>& keys);
+  // Refuses all polls, also those that it holds.
+  void Stop();
+
+ private:
+  using Id = std::pair<MemberId, uint64_t>;
+  struct Subscription {
+    WatchScope scope;
+    SignalAnswer last;  // kept until a poll shows that it has arrived
+    std::set<std::string> changed;
+    size_t bytes = 0;  // of the keys in both
+    ReplyFn held;
+    MonotonicTime polled_at;
+  };
+  using Subscriptions = std::map<Id, Subscription>;
+
+  void Remove(Subscriptions::iterator at);
+  void BeginSession(Subscription& subscription);
+  void Signal(const WatchScope& scope, const std::string& key, std::set<Id>* signalled);
+  void Answer(Subscription& subscription);
+  void SweepLater();
+
+  ShardEnvironment env_;
+  WatchedBuckets& watched_;
+  Subscriptions subscriptions_;
+  std::set<std::pair<WatchScope, Id>> by_scope_;
+  std::map<size_t, size_t> prefixes_;  // how many there are of each length
+  size_t bytes_ = 0;
+  bool sweeps_ = false;
+  bool stopped_ = false;
+};
+
+}  // namespace henge

@@ -1,0 +1,88 @@
+// The watchers of one node, whatever protocol has brought them.
+//
+// Owned by the node; runs on the control loop. Watchers of one scope share a topic. A watcher takes its news when it
+// has room for them, so nothing queues up for one that doesn't read.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "coordinator/watch/watch_topic.h"
+#include "core/base/figures.h"
+
+namespace henge {
+
+struct WatchQuery {
+  std::string bucket;
+  std::string key;
+  bool prefix = false;
+};
+
+struct WatchLimits {
+  size_t watchers_max = 16'384;
+  size_t topics_max = 2048;
+  size_t bytes_max = size_t{64} << 20;  // of all watched keys and values
+};
+
+struct WatchMetrics : FigureSet {
+  Gauge watchers{this, "henge_watchers", "Clients that watch a key or a prefix through this node."};
+  Gauge topics{this, "henge_watched_scopes", "Distinct keys and prefixes that they watch."};
+  Gauge bytes{this, "henge_watch_memory_bytes", "Memory of the watched keys and values."};
+  Counter changes{this, "henge_watch_changes_total", "Changes that watchers were told, with those of snapshots."};
+  Counter snapshots{this, "henge_watch_snapshots_total", "Snapshots begun, for new watchers and for slow ones."};
+};
+
+using WatcherId = StrongId<struct WatcherIdTag, uint64_t>;
+
+class WatchHub {
+ public:
+  WatchHub(WatchLimits limits, WatchSources sources, RingPtr ring);
+
+  // `wake` runs once after each Next() that had no news, when there may be some. It may call this object.
+  // INVALID_ARGUMENT: the key. NOT_FOUND: the bucket. FAILED_PRECONDITION: the cluster version. RESOURCE_EXHAUSTED.
+  absl::StatusOr<WatcherId> Open(const WatchQuery& query, std::function<void()> wake);
+  // An error says why the watch has ended. The watcher still has to be closed.
+  absl::StatusOr<WatchNews> Next(WatcherId watcher, size_t bytes_max);
+  void Close(WatcherId watcher);
+
+  void UpdateRing(RingPtr ring);
+  // Ends all watches with UNAVAILABLE, and refuses further ones.
+  void Stop();
+
+  WatchMetrics metrics() const;
+
+ private:
+  struct Group {
+    WatchScope scope;
+    std::shared_ptr<WatchTopic> topic;
+    size_t watchers = 0;
+    std::set<WatcherId> asleep;
+    uint64_t told = 0;  // WatchedKeys::changes() when they were last woken
+    size_t bytes = 0;   // of bytes_
+  };
+  struct Watcher {
+    std::shared_ptr<Group> group;
+    WatchedKeys::Cursor cursor;
+    std::function<void()> wake;
+  };
+
+  void OnNews(const std::shared_ptr<Group>& group);
+  void End(std::shared_ptr<Group> group, absl::Status why);
+
+  const WatchLimits limits_;
+  const WatchSources sources_;
+  RingPtr ring_;
+  std::map<WatchScope, std::shared_ptr<Group>> groups_;  // whose topics have not ended
+  std::map<WatcherId, Watcher> watchers_;
+  uint64_t opened_ = 0;
+  size_t bytes_ = 0;
+  bool stopped_ = false;
+  WatchMetrics metrics_;
+};
+
+}  // namespace henge

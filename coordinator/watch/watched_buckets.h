@@ -1,0 +1,25 @@
+// The buckets in which a node signals changes, for its shards to look up after each write.
+//
+// Owned by the node. The control loop changes it, and any thread reads it. It may say yes for a bucket that nobody
+// watches.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+
+#include "core/base/ids.h"
+
+namespace henge {
+
+class WatchedBuckets {
+ public:
+  void Add(BucketId bucket) { ++counts_[bucket.value() % counts_.size()]; }
+  void Remove(BucketId bucket) { --counts_[bucket.value() % counts_.size()]; }
+  bool Has(BucketId bucket) const { return counts_[bucket.value() % counts_.size()] != 0; }
+
+ private:
+  std::array<std::atomic<uint32_t>, 256> counts_{};
+};
+
+}  // namespace henge

@@ -1,0 +1,64 @@
+// The messages between the sequencer of a partition and its holders, as plain values
+// (docs/design/0060-linearizable-keys.md).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/base/time.h"
+#include "core/model/ring/record_key.h"
+
+namespace henge {
+
+// A write to a linearizable key, with what a retry of it has to be told (T8).
+struct RecentWrite {
+  OpId id;
+  uint64_t version = 0;
+  int64_t number = 0;   // of an increment
+  bool chosen = false;  // a quorum has held a record with it, so it stays in the key's history
+
+  bool operator==(const RecentWrite&) const = default;
+};
+
+// The numbers are those on the wire.
+enum class VoteKind : uint8_t {
+  kAsk = 1,      // would you promise a new term? Changes nothing
+  kPromise = 2,  // promise this term, which nobody else has asked for (T1)
+  kRead = 3,     // promise this term, then send your record (T3)
+  kConfirm = 4,  // have you promised no later term? (T4)
+  kWrite = 5,    // store this record, then confirm
+  kRewrite = 6,  // the same for a record with no new value, which a disk takes even if it is nearly full
+};
+
+// The most commands that run on one key at once.
+inline constexpr size_t kTurnCommandsMax = 256;
+
+struct VoteRequest {
+  RecordKey key;
+  LayoutEpoch epoch;
+  Era era;
+  VoteKind kind = VoteKind::kAsk;
+  Term term;
+  std::string object = {};        // kWrite, kRewrite: canonical bytes
+  std::vector<OpId> recall = {};  // kRead: the writes that are being retried
+
+  bool operator==(const VoteRequest&) const = default;
+};
+
+struct VoteReply {
+  bool granted = false;
+  bool whole = false;  // the callee has lost no data of the partition (T9)
+  Term promised;       // the newest that it knows
+  // The rest answers a kRead.
+  std::string object = {};  // empty: there is no record
+  uint64_t age_ms = 0;      // of the record, by the callee's wall clock
+  std::vector<RecentWrite> recalled = {};
+  Duration remembers{0};  // it has forgotten no write to the key for so long
+
+  bool operator==(const VoteReply&) const = default;
+};
+
+}  // namespace henge

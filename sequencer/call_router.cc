@@ -1,0 +1,202 @@
+#include "sequencer/call_router.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/model/ring/bucket_changes.h"
+#include "core/model/terms/ballots.h"
+#include "core/model/versions/read_edge.h"
+#include "core/runtime/timer_await.h"
+
+namespace henge {
+namespace {
+
+using std::chrono::milliseconds;
+
+// An owner has this share of the time after which it counts as silent to begin a write, and the rest to answer.
+constexpr int kBeginQuarters = 3;
+constexpr int kTimeoutDoublingsMax = 4;
+// Between two passes over the owners.
+constexpr Duration kFirstPause = milliseconds(5);
+// A request whose sender can ask another node begins no further pass after this long.
+constexpr Duration kPassesForImpatient = milliseconds(100);
+// The most that a waiter leaves of its time, for the turn that grants it the lock and for the reply.
+constexpr Duration kTimeToGrantMax = milliseconds(200);
+// Of one shard.
+constexpr uint64_t kLockCallsMax = 16'384;
+constexpr int64_t kLockCallsRetryAfterMs = 100;
+
+bool MustWaitOut(const ClientRequest& request) {
+  return UndoesLaterWrites(request.op, /*has_context=*/false, ConflictPolicy::kNone);
+}
+
+// A turn has decided, or the sender has to slow down.
+bool IsFinal(const ClientReply& reply) { return reply.facts.needed > 0 || reply.retry_after_ms > 0; }
+
+std::optional<MonotonicTime> FirstSent(const ClientRequest& request, MonotonicTime now) {
+  if (!request.retry) return std::nullopt;
+  if (request.retry_age == Duration{0}) return MonotonicTime::min();
+  return request.valid_until.value_or(now) - request.retry_age;
+}
+
+MonotonicTime WaitUntil(const SequencedCall& call, MonotonicTime now) {
+  if (call.request.op != ClientOp::kLock || !call.request.wait) return now;
+  return std::min(now + LockWaitMax(call.request.ttl_ms.value_or(0)),
+                  call.deadline - std::min((call.deadline - now) / 5, kTimeToGrantMax));
+}
+
+// The request for another owner, which must not begin a write from `valid_until` on.
+ForwardRequest ForwardOf(const SequencedCall& call, MonotonicTime valid_until) {
+  ForwardRequest forward{.request = call.request, .as_fallback = call.hops > 0};
+  ClientRequest& request = forward.request;
+  request.budget = Duration{0};
+  if (!MustWaitOut(request)) return forward;
+  request.valid_until = valid_until;
+  request.retry = call.first_sent.has_value();
+  const bool age_is_known = request.retry && *call.first_sent != MonotonicTime::min();
+  request.retry_age = age_is_known ? valid_until - *call.first_sent : Duration{0};
+  return forward;
+}
+
+}  // namespace
+
+Task<ClientReply> CallRouter::Serve(SequencedRequest request) {
+  const bool locks = request.request.op == ClientOp::kLock;
+  if (request.hops > 0 && MustWaitOut(request.request) && !request.request.valid_until.has_value()) {
+    co_return NotRun(absl::UnavailableError("the sender has not heard this node's clock yet"));
+  }
+  if (locks && lock_calls_ >= kLockCallsMax) {
+    ClientReply refusal = NotRun(absl::ResourceExhaustedError("too many clients wait for locks at this node"));
+    refusal.retry_after_ms = kLockCallsRetryAfterMs;
+    co_return refusal;
+  }
+  const auto call = std::make_shared<SequencedCall>();
+  static_cast<SequencedRequest&>(*call) = std::move(request);
+  if (IsLockOp(call->request.op)) call->request.valid_until.reset();
+  if (MustRunOnce(call->request.op)) call->write_id = WriteIdOf(call->request);
+  call->first_sent = FirstSent(call->request, core_.env.clock.Now());
+  if (locks) core_.metrics.lock_waiters = ++lock_calls_;
+  ClientReply reply = co_await TryOwners(call);
+  if (locks) core_.metrics.lock_waiters = --lock_calls_;
+  if (reply.facts.needed == 0 && call->in_doubt) reply.outcome = MutationOutcome::kUnknown;
+  co_return reply;
+}
+
+Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
+  const MonotonicTime begun = core_.env.clock.Now();
+  const MonotonicTime wait_until = WaitUntil(*call, begun);
+  const bool patient = call->request.patient && call->hops == 0;
+  absl::Status why;  // of the attempt that tells most
+  for (int pass = 0;; ++pass) {
+    const PreferenceList owners = OwnersToTry(*call);
+    for (const MemberId owner : owners) {
+      absl::Status goes_on = CheckGoesOn(*call);
+      if (absl::IsDeadlineExceeded(goes_on) && !why.ok()) break;
+      if (!goes_on.ok()) co_return NotRun(std::move(goes_on));
+      Task<ClientReply> attempt =
+          owner == core_.self ? RunHere(call, wait_until) : Forward(call, owner, pass, wait_until);
+      ClientReply reply = co_await attempt;
+      if (IsFinal(reply)) co_return reply;
+      const bool tells_more = owner == core_.self || absl::IsResourceExhausted(reply.status);
+      if (why.ok() || (tells_more && !absl::IsDeadlineExceeded(reply.status))) why = std::move(reply.status);
+    }
+    const MonotonicTime now = core_.env.clock.Now();
+    const Duration pause = kFirstPause * (1 << std::min(pass, kTimeoutDoublingsMax));
+    const MonotonicTime again = now + pause + Duration(core_.env.random.Below(static_cast<uint64_t>(pause.count())));
+    const bool gives_way = !patient && again > begun + kPassesForImpatient;
+    if (gives_way || absl::IsResourceExhausted(why) || again >= call->deadline || !CheckGoesOn(*call).ok()) break;
+    co_await SleepUntil(core_.env.executor, again);
+  }
+  if (call->hops > 0 || absl::IsResourceExhausted(why)) co_return NotRun(std::move(why));
+  ++core_.metrics.refused;
+  co_return NotRun(absl::UnavailableError(
+      absl::StrCat("a linearizable key needs a majority of its owners, and this node reaches none: ", why.message(),
+                   ". Start the missing owners, or ask a node that reaches them")));
+}
+
+absl::Status CallRouter::CheckGoesOn(const SequencedCall& call) const {
+  if (core_.draining) return absl::UnavailableError("this node is shutting down: ask another one");
+  if (core_.ring->state().FindBucket(call.key.bucket) == nullptr) {
+    return NoSuchBucket(core_.ring->state(), call.request.bucket);
+  }
+  const MonotonicTime now = core_.env.clock.Now();
+  if (now >= call.deadline) return absl::DeadlineExceededError("the time ran out before a sequencer was found");
+  return now < call.request.valid_until.value_or(call.deadline) ? absl::OkStatus() : TooLateError();
+}
+
+PreferenceList CallRouter::OwnersToTry(const SequencedCall& call) {
+  if (call.hops > 1) return {core_.self};
+  const PartitionId partition = call.key.partition;
+  const std::span<const MemberId> listed = core_.ring->Owners(partition);
+  const bool fit = core_.voter.IsWhole(partition) && core_.local.AdmitWrite(/*tombstone=*/false).ok();
+  // The sender of a forwarded request has tried the owners before this one.
+  const bool first = fit && (call.hops > 0 || terms_.Of(partition) != nullptr);
+  const MonotonicTime now = core_.env.clock.Now();
+  const auto rank = [&](MemberId owner) {
+    if (owner == core_.self) return first ? 0 : fit ? 1 : 2;
+    return core_.reach.IsSilent(owner, PeerReach::kSilence, now) ? 3 : 1;
+  };
+  PreferenceList owners;
+  for (int wanted = 0; owners.size() < listed.size(); ++wanted) {
+    for (const MemberId owner : listed) {
+      if (rank(owner) == wanted) owners.push_back(owner);
+    }
+  }
+  return owners;
+}
+
+Task<ClientReply> CallRouter::RunHere(SequencedCallPtr call, MonotonicTime wait_until) {
+  if (terms_.Of(call->key.partition) == nullptr) {
+    const Completion<absl::Status> election = terms_.Stand(call->key.partition);
+    const CompleteAt<absl::Status> late(core_.env.executor, election, call->deadline,
+                                        absl::DeadlineExceededError("the other owners did not answer in time"));
+    absl::Status won = co_await election;
+    if (!won.ok()) co_return NotRun(std::move(won));
+  }
+  ClientReply reply = co_await queues_.Run(call, wait_until);
+  reply.facts.coordinator = core_.self;
+  co_return reply;
+}
+
+Task<ClientReply> CallRouter::Forward(SequencedCallPtr call, MemberId owner, int pass, MonotonicTime wait_until) {
+  const std::string name = core_.ring->state().NameOf(owner);
+  if (!core_.env.transport.IsConnected(owner)) co_return NotRun(absl::UnavailableError("no connection to " + name));
+  ++core_.metrics.forwarded;
+  const MonotonicTime sent = core_.env.clock.Now();
+  const MonotonicTime latest = std::min(call->request.valid_until.value_or(call->deadline), call->deadline);
+  // A client that asks other nodes gives each more time than the last.
+  const bool by_client = !call->request.patient && call->request.valid_until.has_value();
+  const Duration timeout = std::max(PeerReach::kSilence * (1 << std::min(pass, kTimeoutDoublingsMax)),
+                                    by_client ? (latest - sent) / 2 : Duration{0});
+  const MonotonicTime valid_until = std::min(sent + timeout * kBeginQuarters / 4, latest);
+  const Duration wait = std::max(wait_until - sent, Duration{0});
+  ForwardRequest forward = ForwardOf(*call, valid_until);
+  if (call->request.wait) forward.request.budget = wait + kTimeToGrantMax;
+  Answer answered;
+  const uint64_t number = ++forwards_;
+  if (call->request.wait) forwarded_waits_.emplace(number, answered);
+  core_.env.transport.Call(owner, std::move(forward), std::min(sent + wait + timeout, call->deadline),
+                           [answered](absl::StatusOr<PeerReply> reply) mutable { answered.Set(std::move(reply)); });
+  absl::StatusOr<PeerReply> answer = co_await answered;
+  forwarded_waits_.erase(number);
+  const absl::Status failure = absl::UnavailableError(absl::StrCat(name, ": ", answer.status().message()));
+  ClientReply reply = answer.ok() ? std::move(std::get<ForwardReply>(*answer).reply) : NotRun(failure);
+  answer.ok() ? core_.reach.NoteAnswer(owner) : core_.reach.NoteLate(owner, sent, core_.env.clock.Now());
+  if (IsMutation(call->request.op) && (!answer.ok() || reply.outcome == MutationOutcome::kUnknown)) {
+    call->in_doubt = true;
+    call->first_sent = call->first_sent.value_or(sent);
+  }
+  if (MustWaitOut(call->request) && !answer.ok()) co_await SleepUntil(core_.env.executor, valid_until);
+  co_return reply;
+}
+
+void CallRouter::EndWaits() {
+  for (auto& [number, answered] : std::exchange(forwarded_waits_, {})) {
+    answered.Set(absl::CancelledError("this node is shutting down"));
+  }
+}
+
+}  // namespace henge

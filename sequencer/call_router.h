@@ -1,0 +1,42 @@
+// Finds the sequencer for a request: this node, if it holds the term or can win it, or another owner (T6).
+//
+// Owned by the Sequencer, on its loop. All nodes try the owners in the same order, so they agree on one sequencer while
+// they reach the same owners. A write whose attempt may have been applied goes on as a retry, once that attempt can no
+// longer begin (T8).
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "core/model/ring/preference_list.h"
+#include "sequencer/key_queues.h"
+
+namespace henge {
+
+class CallRouter {
+ public:
+  CallRouter(SequencerCore& core, TermBook& terms, KeyQueues& queues) : core_(core), terms_(terms), queues_(queues) {}
+
+  Task<ClientReply> Serve(SequencedRequest request);
+  // Stops waiting for the locks that other owners are to grant.
+  void EndWaits();
+
+ private:
+  using Answer = Completion<absl::StatusOr<PeerReply>>;
+
+  Task<ClientReply> TryOwners(SequencedCallPtr call);
+  PreferenceList OwnersToTry(const SequencedCall& call);
+  // Why no further attempt may begin; OK if one may.
+  absl::Status CheckGoesOn(const SequencedCall& call) const;
+  Task<ClientReply> RunHere(SequencedCallPtr call, MonotonicTime wait_until);
+  Task<ClientReply> Forward(SequencedCallPtr call, MemberId owner, int pass, MonotonicTime wait_until);
+
+  SequencerCore& core_;
+  TermBook& terms_;
+  KeyQueues& queues_;
+  uint64_t lock_calls_ = 0;
+  std::map<uint64_t, Answer> forwarded_waits_;  // by the number of the attempt
+  uint64_t forwards_ = 0;
+};
+
+}  // namespace henge

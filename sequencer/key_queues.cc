@@ -1,0 +1,119 @@
+#include "sequencer/key_queues.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "core/runtime/timer_await.h"
+
+namespace henge {
+namespace {
+
+constexpr int64_t kLargeValuesRetryAfterMs = 20;
+
+}  // namespace
+
+Task<ClientReply> KeyQueues::Run(SequencedCallPtr call, MonotonicTime wait_until) {
+  for (;;) {
+    call->done = Completion<CommandResult>();
+    const Completion<CommandResult> done = call->done;
+    const TimerId late = core_.env.executor.RunAt(call->deadline, [&call = *call] {
+      Completion<CommandResult>(call.done).Set(
+          {NotRun(absl::DeadlineExceededError("the owners did not answer in time"))});
+    });
+    const auto [waiting, is_idle] = waiting_.try_emplace(call->key);
+    waiting->second.push_back(call);
+    if (is_idle) workers_.Spawn(Work(call->key));
+    CommandResult result = co_await done;
+    core_.env.executor.Cancel(late);
+    if (!result.queued || core_.draining || core_.env.clock.Now() >= wait_until) co_return std::move(result.reply);
+    const bool woken = co_await Sleep(call, wait_until);
+    if (!woken || core_.draining) co_return std::move(result.reply);
+  }
+}
+
+Task<void> KeyQueues::Work(RecordKey key) {
+  std::vector<SequencedCallPtr>& waiting = waiting_.at(key);
+  while (!waiting.empty()) {
+    std::vector<SequencedCallPtr> calls = std::exchange(waiting, {});
+    if (calls.size() > kTurnCommandsMax) {
+      waiting.assign(calls.begin() + kTurnCommandsMax, calls.end());
+      calls.resize(kTurnCommandsMax);
+    }
+    KeyTurn turn(core_, terms_, key, std::move(calls), &held_bytes_);
+    const absl::Status status = co_await turn.Run();
+    Answer(turn, status, &waiting);
+    if (locks_.empty()) continue;
+    status.ok() ? WakeNext(key, turn.state()) : Wake(key, SIZE_MAX);
+  }
+  waiting_.erase(key);
+}
+
+void KeyQueues::Answer(KeyTurn& turn, const absl::Status& status, std::vector<SequencedCallPtr>* waiting) {
+  const std::vector<SequencedCallPtr>& calls = turn.calls();
+  const size_t answered = status.ok() ? turn.results().size() : calls.size();
+  waiting->insert(waiting->begin(), calls.begin() + static_cast<ptrdiff_t>(answered), calls.end());
+  for (size_t i = 0; i < answered; ++i) {
+    CommandResult result = status.ok() ? std::move(turn.results()[i]) : CommandResult{NotRun(status)};
+    if (absl::IsResourceExhausted(status)) result.reply.retry_after_ms = kLargeValuesRetryAfterMs;
+    // A copy, because the caller goes on inside Set, and may replace its own.
+    Completion<CommandResult>(calls[i]->done).Set(std::move(result));
+  }
+}
+
+Task<bool> KeyQueues::Sleep(SequencedCallPtr call, MonotonicTime until) {
+  const Completion<bool> woken;
+  const auto lock = locks_.try_emplace(call->key).first;
+  std::list<Sleeper>& sleepers = lock->second.sleepers;
+  const auto place = sleepers.insert(sleepers.end(), {call->request.holder, woken});
+  const CompleteAt<bool> over(core_.env.executor, woken, until, false);
+  const bool was_woken = co_await woken;
+  sleepers.erase(place);
+  if (sleepers.empty()) {
+    if (lock->second.timer.has_value()) core_.env.executor.Cancel(*lock->second.timer);
+    locks_.erase(lock);
+  }
+  co_return was_woken;
+}
+
+void KeyQueues::WakeNext(const RecordKey& key, const KeyState& state) {
+  const auto found = locks_.find(key);
+  if (found == locks_.end()) return;
+  Lock& lock = found->second;
+  if (lock.timer.has_value()) core_.env.executor.Cancel(*std::exchange(lock.timer, std::nullopt));
+  // A value that is no lock, or a queue that is gone: each waiter has to learn of it.
+  if (state.has_value() ? state.holder == 0 : state.waiters.empty()) return Wake(key, SIZE_MAX);
+  const int64_t due_ms = state.has_value() ? state.ends_ms : state.waiters.front().ends_ms;
+  lock.timer = core_.env.executor.RunAt(MonotonicTime(std::chrono::milliseconds(due_ms)), [this, key] {
+    locks_.at(key).timer.reset();
+    Wake(key, 1);
+  });
+  if (state.has_value()) return;
+  const auto next = std::ranges::find(lock.sleepers, state.waiters.front().holder, &Sleeper::holder);
+  if (next != lock.sleepers.end()) Completion<bool>(next->woken).Set(true);
+}
+
+void KeyQueues::Wake(const RecordKey& key, size_t sleepers_max) {
+  const auto found = locks_.find(key);
+  if (found == locks_.end()) return;
+  std::vector<Completion<bool>> woken;
+  for (const Sleeper& sleeper : found->second.sleepers) {
+    if (woken.size() < sleepers_max) woken.push_back(sleeper.woken);
+  }
+  for (Completion<bool>& one : woken) one.Set(true);
+}
+
+// Later, because the replica is in the middle of a batch.
+void KeyQueues::OnChanged(const RecordKey& key) {
+  if (locks_.empty() || !locks_.contains(key) || waiting_.contains(key)) return;
+  core_.env.executor.Post([this, key] { Wake(key, SIZE_MAX); });
+}
+
+void KeyQueues::WakeAll() {
+  std::vector<RecordKey> keys;
+  keys.reserve(locks_.size());
+  for (const auto& [key, lock] : locks_) keys.push_back(key);
+  for (const RecordKey& key : keys) Wake(key, SIZE_MAX);
+}
+
+}  // namespace henge

@@ -1,0 +1,59 @@
+// Which peers one shard's sequencer had better not wait for (T6). Safety doesn't depend on it.
+//
+// A value of the shard's loop. Requests tell when a peer is late, so nodes exchange no heartbeats for it.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "absl/container/flat_hash_map.h"
+#include "core/base/ids.h"
+#include "core/base/time.h"
+#include "core/model/membership/liveness.h"
+#include "core/runtime/transport.h"
+
+namespace henge {
+
+class PeerReach {
+ public:
+  // After so long without an answer, another owner takes the place of a sequencer.
+  static constexpr Duration kSilence = std::chrono::milliseconds(400);
+
+  explicit PeerReach(const Transport& transport) : transport_(transport) {}
+
+  void UpdateLiveness(LivenessPtr liveness) { liveness_ = std::move(liveness); }
+
+  // A call that was sent at `sent` has no answer yet.
+  void NoteLate(MemberId peer, MonotonicTime sent, MonotonicTime now) {
+    Lateness& late = late_[peer];
+    if (now - late.noted >= kLateFor) late.since = sent;
+    late.noted = now;
+  }
+  void NoteAnswer(MemberId peer) {
+    if (!late_.empty()) late_.erase(peer);
+  }
+
+  // Whether `peer` is out of reach, or has been late for `span` or longer.
+  bool IsSilent(MemberId peer, Duration span, MonotonicTime now) const {
+    if (!transport_.IsConnected(peer) || liveness_->Of(peer) == Liveness::kDead) return true;
+    const auto late = late_.find(peer);
+    return late != late_.end() && now - late->second.noted < kLateFor &&
+           late->second.noted - late->second.since >= span;
+  }
+
+ private:
+  // A peer that nobody has asked for so long gets another chance. Gossip finds a dead one sooner.
+  static constexpr Duration kLateFor = std::chrono::seconds(10);
+
+  struct Lateness {
+    MonotonicTime since;
+    MonotonicTime noted{-kLateFor};
+  };
+
+  const Transport& transport_;
+  LivenessPtr liveness_ = std::make_shared<const LivenessSnapshot>();
+  absl::flat_hash_map<MemberId, Lateness> late_;
+};
+
+}  // namespace henge

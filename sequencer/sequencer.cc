@@ -1,0 +1,61 @@
+#include "sequencer/sequencer.h"
+
+#include <utility>
+
+#include "sequencer/call_router.h"
+
+namespace henge {
+
+struct Sequencer::Parts {
+  Parts(const VoterPlace& place, ShardEnvironment environment, RingPtr ring)
+      : core(place, environment, std::move(ring)) {}
+
+  SequencerCore core;
+  TermBook terms{core};
+  KeyQueues queues{core, terms};
+  CallRouter router{core, terms, queues};
+};
+
+Sequencer::Sequencer(const VoterPlace& place, ShardEnvironment environment, RingPtr ring)
+    : parts_(std::make_unique<Parts>(place, environment, std::move(ring))) {}
+
+Sequencer::~Sequencer() = default;
+
+Task<ClientReply> Sequencer::Serve(SequencedRequest request) { return parts_->router.Serve(std::move(request)); }
+
+void Sequencer::Vote(MemberId from, VoteRequest request, MonotonicTime deadline, PeerHandler::ReplyFn reply) {
+  parts_->core.reach.NoteAnswer(from);
+  parts_->core.voter.Handle(from, std::move(request), deadline,
+                            [reply = std::move(reply)](absl::StatusOr<VoteReply> vote) mutable {
+                              vote.ok() ? reply(PeerReply(*std::move(vote))) : reply(std::move(vote).status());
+                            });
+}
+
+void Sequencer::UpdateRing(RingPtr ring) {
+  parts_->core.voter.UpdateRing(ring);
+  parts_->core.ring = std::move(ring);
+  parts_->queues.WakeAll();
+}
+
+void Sequencer::AfterRounds(Closure settled) {
+  parts_->core.settling.emplace_back(parts_->core.rounds.EndAge(), std::move(settled));
+  parts_->core.TellSettled();
+}
+
+void Sequencer::UpdateLiveness(LivenessPtr liveness) { parts_->core.reach.UpdateLiveness(std::move(liveness)); }
+
+void Sequencer::OnChanged(const RecordKey& key, bool erased) {
+  if (key.bucket == kPromiseBucket) return parts_->core.voter.OnPromiseChanged(key.partition);
+  if (!erased) return parts_->queues.OnChanged(key);
+  if (parts_->core.ring->ConflictOf(key.bucket) == ConflictPolicy::kNone) parts_->core.voter.OnErased(key);
+}
+
+void Sequencer::Drain() {
+  parts_->core.draining = true;
+  parts_->queues.WakeAll();
+  parts_->router.EndWaits();
+}
+
+const SequencerMetrics& Sequencer::metrics() const { return parts_->core.metrics; }
+
+}  // namespace henge

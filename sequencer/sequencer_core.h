@@ -1,0 +1,65 @@
+// The state that the parts of one sequencer share. Internal to sequencer/; owned by the Sequencer, on its loop.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "core/model/terms/key_commands.h"
+#include "core/runtime/local_sequencer.h"
+#include "sequencer/peer_reach.h"
+#include "sequencer/sequencer_metrics.h"
+#include "sequencer/voter.h"
+
+namespace henge {
+
+struct SequencerCore {
+  SequencerCore(const VoterPlace& place, ShardEnvironment environment, RingPtr first_ring)
+      : self(place.self),
+        env(environment),
+        local(place.local),
+        reaping(place.reaping),
+        ring(std::move(first_ring)),
+        voter(place, environment, ring),
+        reach(environment.transport) {}
+
+  // Runs the closures of `settling` whose rounds have ended.
+  void TellSettled() {
+    while (!settling.empty() && rounds.HaveEnded(settling.front().first)) {
+      Closure settled = std::move(settling.front().second);
+      settling.pop_front();
+      settled();
+    }
+  }
+
+  const MemberId self;
+  ShardEnvironment env;
+  LocalReplica& local;
+  const ReapBooks& reaping;
+  RingPtr ring;  // read again after every wait
+  Voter voter;
+  PeerReach reach;
+  SequencerMetrics metrics;
+  RequestAges rounds;                                 // a new age for each ring (P25)
+  std::deque<std::pair<uint64_t, Closure>> settling;  // each waits for the rounds up to an age
+  bool draining = false;
+};
+
+// One request from its arrival to its reply, over all its attempts.
+struct SequencedCall : SequencedRequest {
+  OpId write_id;
+  // Set if an attempt may have been applied, here or before the request came: none was sent earlier (T8).
+  std::optional<MonotonicTime> first_sent;
+  bool in_doubt = false;           // an attempt of this node may have been applied
+  Completion<CommandResult> done;  // of the attempt that waits for its key's turn
+};
+using SequencedCallPtr = std::shared_ptr<SequencedCall>;
+
+// The reply of an attempt that did nothing, and asked no quorum about the key.
+inline ClientReply NotRun(absl::Status why) {
+  return {.status = std::move(why), .outcome = MutationOutcome::kNotApplied};
+}
+
+}  // namespace henge

@@ -1,0 +1,83 @@
+#include "sequencer/term_book.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/model/terms/ballots.h"
+#include "sequencer/vote_round.h"
+
+namespace henge {
+namespace {
+
+// The term ends here, which leaves room for the turns that are under way.
+constexpr uint32_t kBallotNumberMax = UINT32_MAX - (1U << 24);
+
+}  // namespace
+
+TermBook::Held* TermBook::Of(PartitionId partition) {
+  const auto known = partitions_.find(partition);
+  if (known == partitions_.end() || known->second.held.term == Term()) return nullptr;
+  Held& held = known->second.held;
+  if (held.epoch == core_.ring->Epoch(partition) && core_.voter.Promised(partition) <= held.term &&
+      held.last_ballot < BallotOf(held.term, kBallotNumberMax) && CheckMayStand(partition).ok()) {
+    return &held;
+  }
+  held = {};
+  return nullptr;
+}
+
+void TermBook::End(PartitionId partition, Term term, Term seen) {
+  Partition& known = partitions_[partition];
+  known.seen = std::max(known.seen, seen);
+  if (known.held.term == term) known.held = {};
+}
+
+absl::Status TermBook::CheckMayStand(PartitionId partition) const {
+  const bool owns = core_.ring->IsOwner(partition, core_.self);
+  if (owns && core_.voter.IsWhole(partition)) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat(
+      core_.ring->state().NameOf(core_.self),
+      owns ? " has yet to compare its copy with all other owners of partition " : " is no owner of partition ",
+      partition.value()));
+}
+
+Completion<absl::Status> TermBook::Stand(PartitionId partition) {
+  Completion<absl::Status> ended;
+  std::vector<Completion<absl::Status>>& waiting = partitions_[partition].waiting;
+  waiting.push_back(ended);
+  if (waiting.size() == 1) elections_.Spawn(Elect(partition));
+  return ended;
+}
+
+Task<void> TermBook::Elect(PartitionId partition) {
+  const absl::Status won = co_await AskForTerm(partition);
+  ++(won.ok() ? core_.metrics.terms_won : core_.metrics.terms_failed);
+  for (Completion<absl::Status>& ended : std::exchange(partitions_[partition].waiting, {})) ended.Set(won);
+}
+
+// The first round changes nothing. So an owner that can't win, such as one that hears nobody, ends no term.
+Task<absl::Status> TermBook::AskForTerm(PartitionId partition) {
+  VoteRequest request{.key = PromiseKey(partition), .kind = VoteKind::kAsk};
+  if (absl::Status may = CheckMayStand(partition); !may.ok()) co_return may;
+  const Completion<Votes> asking = VoteRound::Start(core_, request);
+  const Votes asked = co_await asking;
+  if (!asked.status.ok()) co_return asked.status;
+  if (absl::Status may = CheckMayStand(partition); !may.ok()) co_return may;
+  Partition& known = partitions_[partition];
+  const Term newest = std::max({asked.promised, known.seen, core_.voter.Promised(partition)});
+  if (newest >= kTermMax) co_return absl::UnavailableError("the partition has used up its terms");
+  request.kind = VoteKind::kPromise;
+  request.term = known.seen = Term(newest.value() + 1);
+  const Completion<Votes> promising = VoteRound::Start(core_, request);
+  const Votes promised = co_await promising;
+  if (!promised.status.ok()) co_return promised.status;
+  HENGE_CHECK(known.held.term == Term());
+  known.held = {request.term, promised.ring->Epoch(partition), BallotOf(request.term, 0)};
+  core_.env.tracer.Event(Severity::kDebug, "TermBegun",
+                         {{"partition", uint64_t{partition.value()}}, {"term", uint64_t{request.term.value()}}});
+  co_return absl::OkStatus();
+}
+
+}  // namespace henge

@@ -1,0 +1,189 @@
+#include "sequencer/vote_round.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/model/terms/ballots.h"
+
+namespace henge {
+namespace {
+
+constexpr Duration kRoundTimeout = std::chrono::seconds(2);
+// A confirmation goes to as few holders as suffice. After this long it goes to the others, too.
+constexpr Duration kConfirmHedgeDelay = std::chrono::milliseconds(10);
+// A holder that has not answered is asked again after this long, and then after twice as long.
+constexpr Duration kAskAgainDelay = std::chrono::milliseconds(100);
+// A read for a retry waits so long for the holders beyond its quorum, because they may remember further back.
+constexpr Duration kRecallLinger = std::chrono::milliseconds(100);
+// A holder that loses its disk is rebuilt from the others, so a write that it has acknowledged must be on this node's
+// disk by then. No disk is replaced and rebuilt in this time. Acknowledgements that have waited longer don't count
+// (T9).
+constexpr Duration kEarlyAckLife = std::chrono::milliseconds(250);
+
+}  // namespace
+
+Completion<Votes> VoteRound::Start(SequencerCore& core, VoteRequest request) {
+  const auto round = std::make_shared<VoteRound>(core, std::move(request));
+  round->Begin();
+  return round->done_;
+}
+
+VoteRound::VoteRound(SequencerCore& core, VoteRequest request)
+    : core_(core), request_(std::move(request)), begun_(core.env.clock.Now()), age_(core.rounds.Begin()) {
+  const Ring& ring = *(votes_.ring = core.ring);
+  const PartitionId partition = request_.key.partition;
+  HENGE_CHECK(ring.IsOwner(partition, core.self));
+  request_.epoch = ring.Epoch(partition);
+  holders_.push_back({core.self});
+  for (const std::span<const MemberId> list : {ring.Owners(partition), ring.Others(partition)}) {
+    for (const MemberId member : list) {
+      if (std::ranges::find(holders_, member, &Holder::member) == holders_.end()) holders_.push_back({member});
+    }
+  }
+}
+
+void VoteRound::Begin() {
+  Ask(0);
+  if (finished_) return;
+  // The candidate's own promise is durable first, so that a holder that loses its disk gets the promise back (T9).
+  const bool own_first = request_.kind == VoteKind::kPromise;
+  const bool few = request_.kind == VoteKind::kConfirm && votes_.ring->Others(request_.key.partition).empty();
+  if (few) {
+    size_t missing = QuorumOf(*votes_.ring, votes_.ring->Owners(request_.key.partition)) - 1;
+    for (size_t i = 1; i < holders_.size() && missing > 0 && !finished_; ++i) {
+      if (core_.reach.IsSilent(holders_[i].member, Duration{0}, begun_)) continue;
+      Ask(i);
+      --missing;
+    }
+    if (missing > 0) AskTheRest();
+  } else if (!own_first) {
+    AskTheRest();
+  }
+  if (!finished_ && !timer_.has_value()) WakeAfter(few ? kConfirmHedgeDelay : kAskAgainDelay);
+}
+
+void VoteRound::AskTheRest() {
+  for (size_t i = 1; i < holders_.size() && !finished_; ++i) {
+    if (holders_[i].state == State::kNotAsked) Ask(i);
+  }
+}
+
+void VoteRound::Ask(size_t index) {
+  holders_[index].state = State::kAsked;
+  const MemberId member = holders_[index].member;
+  const MonotonicTime deadline = begun_ + kRoundTimeout;
+  if (index == 0) {
+    return core_.voter.Handle(member, request_, deadline, [self = shared_from_this()](absl::StatusOr<VoteReply> reply) {
+      self->OnAnswer(0, std::move(reply));
+    });
+  }
+  core_.env.transport.Call(member, request_, deadline,
+                           [self = shared_from_this(), index](absl::StatusOr<PeerReply> reply) {
+                             if (!reply.ok()) return self->OnAnswer(index, std::move(reply).status());
+                             self->core_.reach.NoteAnswer(self->holders_[index].member);
+                             self->OnAnswer(index, std::get<VoteReply>(*std::move(reply)));
+                           });
+}
+
+void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply> reply) {
+  Holder& holder = holders_[index];
+  if (finished_ || holder.state == State::kAgreed) return;
+  if (reply.ok()) votes_.promised = std::max(votes_.promised, reply->promised);
+  if (reply.ok() && reply->granted) {
+    holder.state = State::kAgreed;
+    holder.whole = reply->whole;
+    if (request_.kind == VoteKind::kRead) votes_.answers.push_back({holder.member, *std::move(reply)});
+    if (index == 0) OnOwnAgreement();
+  } else {
+    holder.state = State::kFailed;
+    holder.why = reply.ok() ? absl::AbortedError("it follows another sequencer") : reply.status();
+  }
+  if (index != 0 && !holder.whole) AskTheRest();
+  Decide();
+}
+
+void VoteRound::OnOwnAgreement() {
+  const bool writes = request_.kind == VoteKind::kWrite || request_.kind == VoteKind::kRewrite;
+  const bool acks_are_old = writes && core_.env.clock.Now() - begun_ > kEarlyAckLife;
+  for (size_t i = 1; acks_are_old && i < holders_.size(); ++i) {
+    if (holders_[i].state == State::kAgreed) holders_[i].state = State::kNotAsked;
+  }
+  if (acks_are_old || request_.kind == VoteKind::kPromise) AskTheRest();
+}
+
+bool VoteRound::HasQuorum(bool hopeful) const {
+  absl::InlinedVector<MemberId, 2 * kReplicasMax> whole;
+  absl::InlinedVector<MemberId, 2 * kReplicasMax> all;
+  for (const Holder& holder : holders_) {
+    const bool open = hopeful && (holder.state == State::kNotAsked || holder.state == State::kAsked);
+    if (open || holder.state == State::kAgreed) all.push_back(holder.member);
+    if (open || (holder.state == State::kAgreed && holder.whole)) whole.push_back(holder.member);
+  }
+  return !whole.empty() && whole.front() == core_.self && IsQuorum(*votes_.ring, request_.key.partition, whole, all);
+}
+
+void VoteRound::Decide() {
+  if (finished_) return;
+  if (!HasQuorum(/*hopeful=*/false)) {
+    if (!HasQuorum(/*hopeful=*/true)) Finish(false);
+    return;
+  }
+  const bool awaits_more = std::ranges::count(holders_, State::kAsked, &Holder::state) > 0;
+  if (request_.recall.empty() || !awaits_more) return Finish(true);
+  if (!std::exchange(lingers_, true)) WakeAfter(kRecallLinger);
+}
+
+void VoteRound::WakeAfter(Duration pause) {
+  if (timer_.has_value()) core_.env.executor.Cancel(*timer_);
+  pause_ = pause;
+  const MonotonicTime when = std::min(core_.env.clock.Now() + pause, begun_ + kRoundTimeout);
+  timer_ = core_.env.executor.RunAt(when, [self = shared_from_this()] {
+    self->timer_.reset();
+    self->OnDue();
+  });
+}
+
+void VoteRound::OnDue() {
+  const MonotonicTime now = core_.env.clock.Now();
+  for (size_t i = 1; i < holders_.size(); ++i) {
+    if (holders_[i].state == State::kAsked) core_.reach.NoteLate(holders_[i].member, begun_, now);
+  }
+  if (lingers_ || now >= begun_ + kRoundTimeout) return Finish(lingers_);
+  const bool waits_for_own = request_.kind == VoteKind::kPromise && holders_[0].state != State::kAgreed;
+  for (size_t i = 1; i < holders_.size() && !waits_for_own; ++i) {
+    const State state = holders_[i].state;
+    if (state == State::kNotAsked || (state != State::kAgreed && pause_ >= kAskAgainDelay)) Ask(i);
+  }
+  WakeAfter(std::max(2 * pause_, kAskAgainDelay));
+}
+
+void VoteRound::Finish(bool met) {
+  finished_ = true;
+  if (timer_.has_value()) core_.env.executor.Cancel(*std::exchange(timer_, std::nullopt));
+  votes_.agreed = static_cast<uint32_t>(std::ranges::count(holders_, State::kAgreed, &Holder::state));
+  if (!met) votes_.status = absl::UnavailableError(Describe());
+  // Calls to silent holders keep this object for a while.
+  request_.object = std::string();
+  age_.reset();
+  done_.Set(std::move(votes_));
+  core_.TellSettled();
+}
+
+std::string VoteRound::Describe() const {
+  const Ring& ring = *votes_.ring;
+  std::string text = absl::StrCat(QuorumOf(ring, ring.Owners(request_.key.partition)), " owners of partition ",
+                                  request_.key.partition.value(), " must agree (");
+  for (const Holder& holder : holders_) {
+    const absl::string_view agreed = holder.whole ? "agrees" : "it is still rebuilding its copy";
+    const absl::string_view said = holder.state == State::kAgreed   ? agreed
+                                   : holder.state == State::kFailed ? holder.why.message()
+                                                                    : "no answer";
+    absl::StrAppend(&text, ring.state().NameOf(holder.member), ": ", said, &holder == &holders_.back() ? ")" : "; ");
+  }
+  return text;
+}
+
+}  // namespace henge

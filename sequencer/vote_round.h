@@ -1,0 +1,74 @@
+// One question to the holders of a partition, until a quorum has agreed or can't any more.
+//
+// Loop-affine; kept alive by its callbacks. This node is always one of the quorum. So its own record of a key, if that
+// is of the present term, is the newest one that a quorum holds.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/container/inlined_vector.h"
+#include "core/runtime/task.h"
+#include "sequencer/sequencer_core.h"
+
+namespace henge {
+
+struct Votes {
+  struct Answer {
+    MemberId member;
+    VoteReply reply;
+  };
+
+  absl::Status status;  // UNAVAILABLE, with each holder's answer, if there is no quorum
+  RingPtr ring;         // by which they were counted
+  uint32_t agreed = 0;
+  Term promised;                // the newest that any holder has named
+  std::vector<Answer> answers;  // to a kRead, of those that agreed
+};
+
+class VoteRound : public std::enable_shared_from_this<VoteRound> {
+ public:
+  // Asks under the core's present ring, and fills in the request's epoch.
+  static Completion<Votes> Start(SequencerCore& core, VoteRequest request);
+
+  VoteRound(SequencerCore& core, VoteRequest request);
+
+ private:
+  struct Holder {
+    MemberId member;
+    enum class State : uint8_t { kNotAsked, kAsked, kAgreed, kFailed } state = State::kNotAsked;
+    bool whole = false;
+    absl::Status why = absl::OkStatus();  // it has failed
+  };
+  using State = Holder::State;
+
+  void Begin();
+  void Ask(size_t index);
+  void AskTheRest();
+  void OnAnswer(size_t index, absl::StatusOr<VoteReply> reply);
+  void OnOwnAgreement();
+  // `hopeful`: also count those that have not answered.
+  bool HasQuorum(bool hopeful) const;
+  void Decide();
+  void WakeAfter(Duration pause);
+  void OnDue();
+  void Finish(bool met);
+  std::string Describe() const;
+
+  SequencerCore& core_;
+  VoteRequest request_;
+  const MonotonicTime begun_;
+  RequestAges::Token age_;
+  absl::InlinedVector<Holder, 4> holders_;  // this node first
+  Votes votes_;
+  Completion<Votes> done_;
+  std::optional<TimerId> timer_;
+  Duration pause_{0};
+  bool lingers_ = false;
+  bool finished_ = false;
+};
+
+}  // namespace henge

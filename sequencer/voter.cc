@@ -1,0 +1,193 @@
+#include "sequencer/voter.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "core/model/ring/fence.h"
+#include "core/model/terms/ballots.h"
+#include "core/model/terms/key_state.h"
+
+namespace henge {
+namespace {
+
+// For so long after its last request, a sequencer is not replaced by an owner that comes after it in the list (T6).
+constexpr Duration kSequencerHeardFor = std::chrono::milliseconds(250);
+
+}  // namespace
+
+Voter::Voter(VoterPlace place, ShardEnvironment environment, RingPtr ring)
+    : place_(std::move(place)), env_(environment), ring_(std::move(ring)), writes_(env_.clock.Now()) {}
+
+// Writes from before this node held a partition are not in its log. A state in between may have lacked it, too.
+void Voter::UpdateRing(RingPtr ring) {
+  const RingPtr before = std::exchange(ring_, std::move(ring));
+  if (std::ranges::none_of(ring_->state().buckets, &Bucket::linearizable)) return;
+  const bool skipped = ring_->version().value() > before->version().value() + 1;
+  for (uint16_t p = 0; p < kPartitionCount; ++p) {
+    const PartitionId partition(p);
+    if (ring_->Epoch(partition) == before->Epoch(partition) || !ring_->Holds(partition, place_.self)) continue;
+    if (skipped || !before->Holds(partition, place_.self)) partitions_[partition].held_since = env_.clock.Now();
+  }
+}
+
+void Voter::OnPromiseChanged(PartitionId partition) {
+  if (const auto known = partitions_.find(partition); known != partitions_.end()) {
+    known->second.load = Partition::Load::kNeeded;
+  }
+}
+
+bool Voter::IsWhole(PartitionId partition) const {
+  const Member* const member = ring_->state().FindMember(place_.self);
+  return member != nullptr && member->store == place_.store && ring_->Holds(partition, place_.self) &&
+         !place_.recovery.IsRecovering(partition) && !place_.recovery.IsUnconfirmed(partition) &&
+         !place_.reaping.doubts.Has(partition);
+}
+
+Term Voter::Promised(PartitionId partition) const {
+  const auto known = partitions_.find(partition);
+  return known == partitions_.end() ? Term() : TermOf(known->second.promised);
+}
+
+absl::Status Voter::CheckPlace(const VoteRequest& request) const {
+  HENGE_RETURN_IF_ERROR(CheckEpoch(*ring_, request.key.partition, request.epoch));
+  HENGE_RETURN_IF_ERROR(CheckRecordKey(*ring_, request.key));
+  const bool about_term = request.key.bucket == kPromiseBucket;
+  const bool names_term =
+      request.kind == VoteKind::kAsk || request.kind == VoteKind::kPromise || request.kind == VoteKind::kConfirm;
+  if (ring_->ConflictOf(request.key.bucket) != ConflictPolicy::kNone || about_term != names_term) {
+    return absl::InvalidArgumentError("a vote on a record that is not of a linearizable bucket");
+  }
+  const PartitionMove* const move = ring_->MoveOf(request.key.partition);
+  const bool held = move != nullptr && move->Serves(request.epoch) &&
+                    std::ranges::find(move->others, place_.self) != move->others.end();
+  if (held || ring_->Holds(request.key.partition, place_.self)) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("this node is no owner of partition ", request.key.partition.value()));
+}
+
+void Voter::Handle(MemberId from, VoteRequest request, MonotonicTime deadline, Done done) {
+  if (absl::Status fits = CheckPlace(request); !fits.ok()) return done(std::move(fits));
+  const bool whole = IsWhole(request.key.partition);
+  LoadPromise({from, std::move(request), deadline, std::move(done), whole}, &Voter::Decide);
+}
+
+void Voter::LoadPromise(Vote vote, Step next) {
+  const PartitionId partition = vote.request.key.partition;
+  Partition& known = partitions_[partition];
+  if (known.load == Partition::Load::kDone) return (this->*next)(std::move(vote));
+  known.load = Partition::Load::kUnderWay;
+  auto loaded = [this, &known, next, vote = std::move(vote),
+                 load = ++known.loads](absl::StatusOr<ReadReply> read) mutable {
+    const absl::StatusOr<Object> record = !read.ok()    ? read.status()
+                                          : read->found ? Object::Decode(read->object)
+                                                        : absl::StatusOr<Object>(Object());
+    if (!record.ok()) return vote.done(record.status());
+    known.promised = std::max(known.promised, record->MaxHlc());
+    // The record may have changed since the read began. All that changed before the vote came is in it.
+    if (known.load == Partition::Load::kUnderWay && known.loads == load) {
+      known.load = Partition::Load::kDone;
+      known.stored = TermOf(record->MaxHlc());
+    }
+    (this->*next)(std::move(vote));
+  };
+  place_.local.ReadStored(PromiseKey(partition), std::move(loaded));
+}
+
+void Voter::StorePromise(Vote vote, Step next) {
+  const PartitionId partition = vote.request.key.partition;
+  const Partition& known = partitions_[partition];
+  if (known.load == Partition::Load::kDone && known.stored >= vote.request.term) return (this->*next)(std::move(vote));
+  const RecordKey key = PromiseKey(partition);
+  MergeRequest merge{.key = key,
+                     .epoch = vote.request.epoch,
+                     .object = RecordUnder(BallotOf(vote.request.term, vote.from.value()), key, {}).Encode(),
+                     .cause = MergeCause::kTerm,
+                     .era = place_.reaping.eras.Now(partition)};
+  const MonotonicTime deadline = vote.deadline;
+  place_.ask_replica(std::move(merge), deadline,
+                     [this, next, vote = std::move(vote)](const absl::StatusOr<PeerReply>& stored) mutable {
+                       stored.ok() ? (this->*next)(std::move(vote)) : vote.done(stored.status());
+                     });
+}
+
+VoteReply Voter::ReplyTo(const Vote& vote, bool granted) const {
+  const PartitionId partition = vote.request.key.partition;
+  return {.granted = granted, .whole = vote.whole && IsWhole(partition), .promised = Promised(partition)};
+}
+
+bool Voter::HearsAnother(MemberId candidate, PartitionId partition) {
+  const Partition& known = partitions_[partition];
+  if (known.sequencer == MemberId() || env_.clock.Now() - known.served_at >= kSequencerHeardFor) return false;
+  if (known.sequencer != place_.self && !env_.transport.IsConnected(known.sequencer)) return false;
+  const std::span<const MemberId> owners = ring_->Owners(partition);
+  return std::ranges::find(owners, known.sequencer) < std::ranges::find(owners, candidate);
+}
+
+void Voter::Decide(Vote vote) {
+  const VoteRequest& request = vote.request;
+  if (request.kind == VoteKind::kAsk) return vote.done(ReplyTo(vote, !HearsAnother(vote.from, request.key.partition)));
+  Partition& known = partitions_[request.key.partition];
+  const uint64_t ballot = BallotOf(request.term, vote.from.value());
+  const Term promised = TermOf(known.promised);
+  // Two candidates may ask for one term. Only the one that has won it sends anything else.
+  const bool taken = request.kind == VoteKind::kPromise && request.term == promised && ballot != known.promised;
+  if (request.term < promised || taken) return vote.done(ReplyTo(vote, false));
+  if (request.term > promised) known.promised = ballot;
+  if (request.kind == VoteKind::kPromise) return StorePromise(std::move(vote), &Voter::Confirm);
+  known.sequencer = vote.from;
+  known.served_at = env_.clock.Now();
+  if (request.kind == VoteKind::kRead) return StorePromise(std::move(vote), &Voter::Read);
+  request.kind == VoteKind::kConfirm ? Confirm(std::move(vote)) : Write(std::move(vote));
+}
+
+void Voter::Confirm(Vote vote) { vote.done(ReplyTo(vote, Promised(vote.request.key.partition) <= vote.request.term)); }
+
+void Voter::Read(Vote vote) {
+  ReadRequest read{.key = vote.request.key, .epoch = vote.request.epoch, .for_exchange = true, .era = vote.request.era};
+  const MonotonicTime deadline = vote.deadline;
+  place_.ask_replica(
+      std::move(read), deadline, [this, vote = std::move(vote)](absl::StatusOr<PeerReply> answer) mutable {
+        if (!answer.ok()) return vote.done(answer.status());
+        const RecordKey& key = vote.request.key;
+        ReadReply& record = std::get<ReadReply>(*answer);
+        VoteReply reply = ReplyTo(vote, Promised(key.partition) <= vote.request.term);
+        reply.object = std::move(record.object);
+        const int64_t age_ms =
+            env_.clock.WallNow().time_since_epoch().count() - static_cast<int64_t>(record.written_at_ms);
+        reply.age_ms = record.written_at_ms == 0 ? 0 : static_cast<uint64_t>(std::max<int64_t>(age_ms, 0));
+        for (const OpId& id : vote.request.recall) {
+          if (const std::optional<RecentWrite> write = writes_.Find(id); write.has_value())
+            reply.recalled.push_back(*write);
+        }
+        reply.remembers =
+            env_.clock.Now() - std::max(writes_.CompleteSince(key), partitions_[key.partition].held_since);
+        vote.done(std::move(reply));
+      });
+}
+
+// A record that is refused in the end stays, as one that a repair has brought.
+void Voter::Write(Vote vote) {
+  VoteRequest& request = vote.request;
+  const absl::StatusOr<KeyState> state = KeyState::FromBytes(request.object);
+  if (!state.ok()) return vote.done(state.status());
+  if (TermOf(state->ballot) != request.term) return vote.done(absl::InvalidArgumentError("a record of another term"));
+  for (const RecentWrite& write : state->writes) {
+    if (write.chosen) writes_.Note(write, env_.clock.Now());
+  }
+  MergeRequest merge{.key = request.key,
+                     .epoch = request.epoch,
+                     .object = std::move(request.object),
+                     .cause = request.kind == VoteKind::kRewrite ? MergeCause::kTerm : MergeCause::kWrite,
+                     .era = request.era};
+  const MonotonicTime deadline = vote.deadline;
+  place_.ask_replica(std::move(merge), deadline,
+                     [this, vote = std::move(vote)](const absl::StatusOr<PeerReply>& stored) mutable {
+                       stored.ok() ? Confirm(std::move(vote)) : vote.done(stored.status());
+                     });
+}
+
+}  // namespace henge

@@ -1,0 +1,91 @@
+// A holder's side of terms: it promises them, and takes reads and writes from the newest one only (T1, T3, T4).
+//
+// Owned by the Sequencer of a shard; runs on its loop. It serves the sequencer of its own shard and those of peers.
+// Records and promises go through the replica, as any other merge. A write is checked against the promise once it is
+// durable, and a read begins once its promise is. So of a write and a later term's read, one sees the other.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include "absl/container/node_hash_map.h"
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "core/model/reaping/reap_books.h"
+#include "core/model/ring/ring.h"
+#include "core/model/terms/write_log.h"
+#include "core/model/trees/recovery.h"
+#include "core/runtime/environment.h"
+#include "core/runtime/local_replica.h"
+
+namespace henge {
+
+// The other parts of its shard that a voter needs. All outlive it.
+struct VoterPlace {
+  MemberId self;
+  StoreId store;
+  LocalReplica& local;
+  // Serves a MergeRequest or a ReadRequest with all checks that the request of a peer gets.
+  std::function<void(PeerRequest, MonotonicTime deadline, PeerHandler::ReplyFn)> ask_replica;
+  const Recovery& recovery;
+  const ReapBooks& reaping;
+};
+
+class Voter {
+ public:
+  Voter(VoterPlace place, ShardEnvironment environment, RingPtr ring);
+
+  // `done` runs once, perhaps inside this call.
+  using Done = absl::AnyInvocable<void(absl::StatusOr<VoteReply>)>;
+  void Handle(MemberId from, VoteRequest request, MonotonicTime deadline, Done done);
+
+  void UpdateRing(RingPtr ring);
+  // The replica has written or erased the partition's promise, or erased a linearizable key.
+  void OnPromiseChanged(PartitionId partition);
+  void OnErased(const RecordKey& key) { writes_.NoteErasure(key, env_.clock.Now()); }
+
+  // Whether this node holds the partition, and has lost nothing of it (T9).
+  bool IsWhole(PartitionId partition) const;
+  // The newest term that this shard has heard of.
+  Term Promised(PartitionId partition) const;
+  const WriteLog& writes() const { return writes_; }
+
+ private:
+  struct Partition {
+    enum class Load : uint8_t { kNeeded, kUnderWay, kDone } load = Load::kNeeded;  // of the promise's record
+    uint32_t loads = 0;                                                            // that have begun
+    uint64_t promised = 0;  // the term and its candidate, as a ballot; perhaps not durable
+    Term stored;            // durable
+    MemberId sequencer;     // that was last served
+    MonotonicTime served_at;
+    MonotonicTime held_since;
+  };
+  struct Vote {
+    MemberId from;
+    VoteRequest request;
+    MonotonicTime deadline;
+    Done done;
+    bool whole = false;  // when it came
+  };
+  using Step = void (Voter::*)(Vote);
+
+  absl::Status CheckPlace(const VoteRequest& request) const;
+  // Both go on with `next`, or answer with an error.
+  void LoadPromise(Vote vote, Step next);
+  void StorePromise(Vote vote, Step next);
+
+  void Decide(Vote vote);
+  bool HearsAnother(MemberId candidate, PartitionId partition);
+  void Read(Vote vote);
+  void Write(Vote vote);
+  void Confirm(Vote vote);
+  VoteReply ReplyTo(const Vote& vote, bool granted) const;
+
+  const VoterPlace place_;
+  ShardEnvironment env_;
+  RingPtr ring_;
+  WriteLog writes_;
+  absl::node_hash_map<PartitionId, Partition> partitions_;
+};
+
+}  // namespace henge

@@ -1,0 +1,18 @@
+// The places of all buckets in one store. Owned by the engine; its commit worker adds to them, and so does the scan
+// worker for a bucket that is older than its note. No loop takes the lock, and nobody waits for other work under it.
+#pragma once
+
+#include <map>
+#include <mutex>
+
+#include "core/base/ids.h"
+#include "storage/records/bucket_places.h"
+
+namespace henge {
+
+struct SharedPlaces {
+  std::mutex mutex;
+  std::map<BucketId, BucketPlaces> of_bucket;  // protected by mutex
+};
+
+}  // namespace henge

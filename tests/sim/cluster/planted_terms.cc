@@ -1,0 +1,77 @@
+#include "tests/sim/cluster/planted_terms.h"
+
+#include <utility>
+
+#include "core/model/watch/signal_message.h"
+
+namespace henge::sim {
+
+bool PlantedTermsTransport::Plants(PlantedBug bug) {
+  return bug >= PlantedBug::kIgnoredPromises && bug <= PlantedBug::kUnnoticedGaps;
+}
+
+PlantedTermsTransport::PlantedTermsTransport(PlantedBug bug, Transport& inner, Executor& loop,
+                                             std::function<RingPtr()> ring)
+    : bug_(bug), inner_(inner), loop_(loop), ring_(std::move(ring)) {}
+
+bool PlantedTermsTransport::Skips(MemberId to, const VoteRequest& vote) const {
+  switch (bug_) {
+    case PlantedBug::kUnaskedPromises:
+      return vote.kind == VoteKind::kPromise || vote.kind == VoteKind::kAsk;
+    case PlantedBug::kUnconfirmedReads:
+      return vote.kind == VoteKind::kConfirm;
+    case PlantedBug::kNoFirstRead:
+      return vote.kind == VoteKind::kRead;
+    case PlantedBug::kNoRewrite:
+      return vote.kind == VoteKind::kRewrite;
+    case PlantedBug::kOneListVotes:
+      return !ring_()->IsOwner(vote.key.partition, to);
+    default:
+      return false;
+  }
+}
+
+void PlantedTermsTransport::Spoil(VoteKind kind, VoteReply* reply) const {
+  if (bug_ == PlantedBug::kIgnoredPromises && kind >= VoteKind::kWrite) reply->granted = true;
+  if (bug_ == PlantedBug::kAmnesiacVotes) reply->whole = true;
+}
+
+void PlantedTermsTransport::Call(MemberId to, PeerRequest request, MonotonicTime deadline, Callback done) {
+  if (const auto* vote = std::get_if<VoteRequest>(&request); vote != nullptr) {
+    if (Skips(to, *vote)) {
+      return loop_.Post(
+          [done = std::move(done)]() mutable { done(PeerReply(VoteReply{.granted = true, .whole = true})); });
+    }
+    done = [this, kind = vote->kind, done = std::move(done)](absl::StatusOr<PeerReply> reply) mutable {
+      if (reply.ok()) Spoil(kind, &std::get<VoteReply>(*reply));
+      done(std::move(reply));
+    };
+  }
+  const auto* control = std::get_if<ControlRequest>(&request);
+  if (control != nullptr && control->kind == ControlKind::kSignals && bug_ == PlantedBug::kLostSignals) {
+    done = [done = std::move(done)](absl::StatusOr<PeerReply> reply) mutable {
+      std::string* const body = reply.ok() ? &std::get<ControlReply>(*reply).body : nullptr;
+      if (body != nullptr) {
+        SignalAnswer answer = *SignalAnswer::Decode(*body);
+        answer.keys.clear();
+        *body = answer.Encode();
+      }
+      done(std::move(reply));
+    };
+  }
+  // The feed never learns that its member was away, and so never subscribes again.
+  if (control != nullptr && control->kind == ControlKind::kSignals && bug_ == PlantedBug::kUnnoticedGaps) {
+    done = [done = std::move(done)](absl::StatusOr<PeerReply> reply) mutable {
+      if (reply.ok()) done(std::move(reply));
+    };
+  }
+  inner_.Call(to, std::move(request), deadline, std::move(done));
+}
+
+void PlantInRequest(PlantedBug bug, uint64_t random, ClientRequest* request) {
+  if (bug == PlantedBug::kRepeatedWrites && request->retry) request->op_id.high = random;
+  if (bug == PlantedBug::kSharedLocks && request->holder != 0) request->holder = 1;
+  if (bug == PlantedBug::kEarlyExpiry && request->ttl_ms.has_value()) *request->ttl_ms /= 2;
+}
+
+}  // namespace henge::sim

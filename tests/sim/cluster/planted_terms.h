@@ -1,0 +1,40 @@
+// Planted bugs in the rules of linearizable keys and watches, between a node and its peers or its clients.
+//
+// Owned by the simulated node.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include "core/model/ring/ring.h"
+#include "core/runtime/executor.h"
+#include "core/runtime/transport.h"
+#include "tests/sim/cluster/planted_bug.h"
+
+namespace henge::sim {
+
+class PlantedTermsTransport final : public Transport {
+ public:
+  // Whether `bug` is one of those that this class plants.
+  static bool Plants(PlantedBug bug);
+
+  PlantedTermsTransport(PlantedBug bug, Transport& inner, Executor& loop, std::function<RingPtr()> ring);
+
+  void Call(MemberId to, PeerRequest request, MonotonicTime deadline, Callback done) override;
+  bool IsConnected(MemberId to) const override { return inner_.IsConnected(to); }
+
+ private:
+  // Whether the peer's agreement is made up, and the request never sent.
+  bool Skips(MemberId to, const VoteRequest& vote) const;
+  void Spoil(VoteKind kind, VoteReply* reply) const;
+
+  const PlantedBug bug_;
+  Transport& inner_;
+  Executor& loop_;
+  const std::function<RingPtr()> ring_;
+};
+
+// Changes a client's request as `bug` says, if it is one of the client port.
+void PlantInRequest(PlantedBug bug, uint64_t random, ClientRequest* request);
+
+}  // namespace henge::sim

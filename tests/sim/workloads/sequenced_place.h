@@ -1,0 +1,53 @@
+// The part of the simulated world in which clients use linearizable keys, locks and watches.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tests/sim/checkers/state_watch.h"
+#include "tests/sim/cluster/retrying_client.h"
+#include "tests/sim/cluster/sim_node.h"
+
+namespace henge::sim {
+
+inline constexpr char kLinearizableBucket[] = "linearizable";
+
+struct SequencedOptions {
+  int clients = 0;  // of keys; 0 = none of these workloads
+  int keys = 1;
+  int lockers = 0;
+  int locks = 1;
+  int watchers = 0;
+  double elsewhere = 0;  // share of the attempts that go to any member
+  double expiring = 0;   // share of the values
+  Duration timeout = std::chrono::seconds(5);
+  Duration think_time_mean = std::chrono::milliseconds(10);
+  bool splits = false;  // partitions leave the sequencer of the first key alone with one client
+  bool timely = true;   // no clock jumps
+};
+
+// Of all clients.
+struct SequencedCounts {
+  uint64_t answered = 0, refused = 0, unknown = 0;
+  uint64_t grants = 0;
+  uint64_t watched_changes = 0;
+};
+
+struct SequencedPlace {
+  SimScheduler& scheduler;
+  SimNetwork& network;
+  std::vector<std::unique_ptr<SimNode>>& nodes;
+  const StateWatch& watch;
+  Tracer& tracer;
+  SequencedCounts& counts;
+
+  RetryingClient::Place ForClients() const {
+    return {scheduler, network, [&watch = watch] { return watch.At(watch.newest()); }, tracer};
+  }
+};
+
+}  // namespace henge::sim
