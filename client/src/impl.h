@@ -41,6 +41,8 @@ class Client::Impl : public std::enable_shared_from_this<Client::Impl> {
   sdk::CallPtr MutationCall(ClientOp op, std::string_view key, std::string value, std::string_view context,
                             CallOptions options, sdk::WriteDone done);
 
+  // As far as the client knows the bucket.
+  bool IsLinearizable(const CallOptions& options) const;
   // Whether only owners count for the calls with these options.
   bool IsStrict(const CallOptions& options) const;
   // Whether the nodes also take a lease on the key before they make a conditional version (P43).
@@ -64,4 +66,10 @@ class Client::Impl : public std::enable_shared_from_this<Client::Impl> {
 };
 
 }  // namespace v0
+
+// For the classes of the SDK that build on a client.
+struct sdk::ClientParts {
+  static auto& Of(const Client& client) { return *client.impl_; }
+};
+
 }  // namespace henge

@@ -17,6 +17,12 @@ using sdk::SteadyClock;
 using sdk::SteadyDuration;
 using sdk::SteadyTime;
 
+bool Client::Impl::IsLinearizable(const CallOptions& options) const {
+  const RingPtr ring = engine_->topology().view()->ring();
+  const Bucket* bucket = ring == nullptr ? nullptr : ring->state().FindBucket(options.bucket);
+  return bucket != nullptr && bucket->linearizable();
+}
+
 bool Client::Impl::IsStrict(const CallOptions& options) const {
   if (options.quorum.strict) return true;
   const RingPtr ring = engine_->topology().view()->ring();
@@ -43,8 +49,9 @@ struct Client::Impl::Mutation {
 CallPtr Client::Impl::MutationCall(ClientOp op, std::string_view key, std::string value, std::string_view context,
                                    CallOptions options, sdk::WriteDone done) {
   const bool put = op == ClientOp::kPut;
-  if (!context.empty() || (put && options.blind)) {
-    CallPtr call = NewCall(op, key, options);
+  const bool as_given = !context.empty() || (put && options.blind);
+  if (as_given || IsLinearizable(options)) {
+    CallPtr call = NewCall(!as_given && put ? ClientOp::kSet : op, key, options);
     call->value = std::move(value);
     call->context = context;
     call->write_done = std::move(done);
@@ -96,9 +103,12 @@ CallPtr Client::Impl::ReadBefore(std::shared_ptr<Mutation> mutation, std::string
           impl->ReadBefore(mutation, first->key, std::move(first->value), /*replicas=*/1, SteadyDuration::zero()));
     }
     mutation->options.timeout = left;
-    CallPtr write = impl->NewCall(mutation->op, first->key, mutation->options);
+    // The client didn't know the bucket yet. With a context the write would be a compare-and-set.
+    const bool linearizable = seen.ok() && seen->facts.linearizable;
+    const ClientOp op = linearizable && mutation->op == ClientOp::kPut ? ClientOp::kSet : mutation->op;
+    CallPtr write = impl->NewCall(op, first->key, mutation->options);
     write->value = std::move(first->value);
-    if (seen.ok()) write->context = std::move(seen->context);
+    if (seen.ok() && !linearizable) write->context = std::move(seen->context);
     write->last_error = mutation->refusal;
     write->write_done = [weak, second = write.get(), mutation, blind = !seen.ok()](WriteResult result) {
       // The context is fresh, so the node refuses for versions that came after the read.

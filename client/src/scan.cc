@@ -30,6 +30,7 @@ ScanPage TakePage(v1::ScanPageReply& reply) {
     item.context = std::move(*entry.mutable_context());
     for (std::string& value : *entry.mutable_values()) item.values.push_back(std::move(value));
     item.expiries = sdk::ExpiriesOf(entry.expires_at_ms(), entry.values_size());
+    item.version = entry.version();
     item.read_at = sdk::ReadTimeOf(reply.now_ms());
   }
   page.cursor = std::move(*reply.mutable_cursor());

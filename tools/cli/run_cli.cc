@@ -32,7 +32,7 @@ constexpr char kPrintMan[] = "--print-man";
 constexpr char kFooter[] =
     "These options belong to several commands, and 'henge COMMAND --help' names those that it takes. Data goes to\n"
     "standard output, messages to standard error. With -o json a command prints one document, also if it fails.\n"
-    "Exit status: 0 ok, 1 error, 2 usage, 3 not found, 4 no quorum or no node, 5 conflict.\n"
+    "Exit status: 0 ok, 1 error, 2 usage, 3 not found, 4 no quorum or no node, 5 conflict, 6 lock lost.\n"
     "Environment: HENGE_ENDPOINTS (or HENGE_ENDPOINT) for --endpoint, HENGE_TLS_CA, HENGE_TLS_CERT, HENGE_TLS_KEY,\n"
     "HENGE_TOKEN_FILE, NO_COLOR.";
 
@@ -285,7 +285,10 @@ std::optional<ExitCode> Parse(CLI::App& app, std::vector<std::string> arguments,
 void DeclareCommands(CLI::App& app, Action& chosen) {
   DeclareKeyCommands(app, chosen);
   DeclareManyKeysCommands(app, chosen);
+  DeclareIncrCommand(app, chosen);
   DeclareScanCommand(app, chosen);
+  DeclareWatchCommand(app, chosen);
+  DeclareLockCommands(app, chosen);
   DeclareImportCommand(app, chosen);
   DeclareExportCommand(app, chosen);
   DeclareVerifyCommand(app, chosen);

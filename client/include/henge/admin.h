@@ -194,6 +194,10 @@ struct VersionView {
   int64_t expires_at_ms = 0;  // Unix time; 0 = never
   uint64_t hlc = 0;           // (wall milliseconds << 16) | logical
   uint64_t op_id_high = 0, op_id_low = 0;
+  // In a linearizable bucket, where `dot_counter` is the ballot of the record.
+  uint64_t version = 0;
+  bool lock = false;
+  uint32_t waiters = 0;
 };
 struct ContextEntry {
   uint64_t store = 0;
@@ -224,6 +228,9 @@ struct Explanation {
   std::vector<ReplicaView> hints;  // one for each fallback that keeps hints of the key
   uint32_t answered_by = 0;
   std::optional<ReapingWaitView> reaping;  // only if the key is deleted or expired, and a record of it is left
+  bool linearizable = false;
+  uint32_t term = 0;       // the newest that an owner has promised in the partition; 0 = none
+  uint32_t sequencer = 0;  // the member that has asked for it
 };
 
 // Tells where `key` lies, and what each of its owners holds.
@@ -234,12 +241,13 @@ absl::StatusOr<Explanation> ExplainKey(std::string_view endpoints, std::string_v
 struct BucketView {
   uint32_t id = 0;  // never used again
   std::string name;
-  std::string conflict;              // siblings, lww (the last writer wins: concurrent writes are lost)
+  std::string conflict;              // siblings, lww (the last writer wins: concurrent writes are lost), none
   uint32_t read_quorum = 0;          // of a call that names none; 0 = a majority
   uint32_t write_quorum = 0;         // 0 = a majority
   std::string mode;                  // sloppy, strict
   std::string durability;            // fsync
   std::chrono::milliseconds ttl{0};  // of a put that names no expiry; 0 = none
+  std::string kind = {};             // versioned, or linearizable with the conflict policy none
 };
 
 absl::StatusOr<std::vector<BucketView>> ListBuckets(std::string_view endpoints, const AdminOptions& options);
@@ -253,6 +261,7 @@ struct BucketOptions {
   std::string mode;
   std::string durability;
   std::optional<std::chrono::milliseconds> ttl;
+  std::string kind = {};  // for CreateBucket only: versioned or linearizable
 };
 
 // Each returns the version of the cluster state that holds the change. A node with an older version goes by the old

@@ -11,6 +11,8 @@
 // A Client is a cheap handle to a shared set of connections, safe for use from many threads. It learns the ring from
 // any node and follows its changes. Each request goes straight to an owner of its key, over one pipelined stream per
 // node. The client retries what is safe to retry, within the call's deadline. It throws no exceptions.
+//
+// henge/lock.h has locks and elections, and henge/watch.h has watches.
 #pragma once
 
 #include <chrono>
@@ -29,8 +31,12 @@
 #include "absl/status/statusor.h"
 #include "henge/tls.h"
 
-// The inline namespace is the version of the ABI: callers write henge::Client, the linker sees henge::v0::Client.
 namespace henge {
+namespace sdk {
+struct ClientParts;
+}
+
+// The inline namespace is the version of the ABI: callers write henge::Client, the linker sees henge::v0::Client.
 inline namespace v0 {
 
 using Millis = std::chrono::milliseconds;
@@ -81,6 +87,7 @@ struct Facts {
   uint32_t coordinator = 0;         // member id
   bool without_owner = false;       // reads, touches: no owner answered; they saw what fallbacks hold, others may exist
   int attempts = 1;                 // by this client
+  bool linearizable = false;        // the bucket is
 };
 
 // The result of a read. `values` has one entry per live sibling, the newest first: none if the key is absent or
@@ -92,6 +99,7 @@ struct ReadResult {
   Facts facts;
   std::vector<Expiry> expiries;  // of each value; empty if none of them expires
   Expiry read_at;                // by the cluster's clock; absent if no value expires
+  uint64_t version = 0;          // of the value, in a linearizable bucket: each write to the key makes a greater one
 
   Expiry expires_at(size_t value = 0) const { return value < expiries.size() ? expiries[value] : std::nullopt; }
   // How long the value lasts from the read on, whatever this machine's clock shows; absent = forever.
@@ -113,8 +121,23 @@ struct WriteResult {
   // The key could not be read before this put, because too few of its owners were in reach. So the value replaced
   // nothing, and may have siblings.
   bool blind = false;
+  // In a linearizable bucket: the version of this write. After ABORTED that of `present`, and 0 if there is none.
+  uint64_t version = 0;
+  std::optional<std::string> present = {};  // after ABORTED in a linearizable bucket: the value that the key has
+  int64_t number = 0;                       // of an increment: the new value
 
   bool ok() const { return status.ok(); }
+};
+
+// What a key of a linearizable bucket must hold, so that a write takes place.
+struct WriteCondition {
+  static WriteCondition Absent() { return {}; }
+  // From a read or a write of the key. That of a key without a value is 0.
+  static WriteCondition Version(uint64_t version) { return {version, std::nullopt}; }
+  static WriteCondition Value(std::string value) { return {0, std::move(value)}; }
+
+  uint64_t version = 0;
+  std::optional<std::string> value;
 };
 
 // The decision of an Update function. The new value expires when the old one would have, unless the change or
@@ -186,6 +209,7 @@ struct ScanItem {
   std::string context;
   std::vector<Expiry> expiries;  // of each value; empty if none of them expires
   Expiry read_at;                // by the cluster's clock; absent if no value of the page expires
+  uint64_t version = 0;          // in a linearizable bucket
 
   // As in ReadResult.
   Expiry expires_at(size_t value = 0) const { return value < expiries.size() ? expiries[value] : std::nullopt; }
@@ -233,6 +257,8 @@ class Client {
   // replaces what it saw. If too few owners are in reach for that, a sloppy put is made all the same
   // (WriteResult::blind). If other writers fill the record with versions after that read, the client reads again, until
   // the deadline. FAILED_PRECONDITION ends a put with a context instead, and one whose outcome is unknown by then.
+  // In a linearizable bucket a put without a context needs no read, and one with a context is a compare-and-set. The
+  // same holds for a delete.
   WriteResult Put(std::string_view key, std::string_view value, std::string_view context = {},
                   CallOptions options = {});
   // Without a context the client reads first, with the default quorum, and deletes what it saw. All attempts carry that
@@ -245,6 +271,14 @@ class Client {
   WriteResult Touch(std::string_view key, CallOptions options = {});
   // As Touch: the values never expire.
   WriteResult Persist(std::string_view key, CallOptions options = {});
+
+  // For linearizable buckets. ABORTED if the condition doesn't hold; WriteResult::present then shows the key. Each call
+  // takes effect at most once, however often the client retries it.
+  WriteResult PutIf(std::string_view key, std::string_view value, WriteCondition condition, CallOptions options = {});
+  WriteResult DeleteIf(std::string_view key, WriteCondition condition, CallOptions options = {});
+  // Adds to a value that is a decimal integer; see WriteResult::number. A key without a value counts as 0, and only
+  // such a key gets the expiry of `options`. FAILED_PRECONDITION: the value is no such number. OUT_OF_RANGE: overflow.
+  WriteResult Increment(std::string_view key, int64_t delta = 1, CallOptions options = {});
 
   std::future<absl::StatusOr<ReadResult>> GetFuture(std::string_view key, CallOptions options = {});
   std::future<WriteResult> PutFuture(std::string_view key, std::string_view value, std::string_view context = {},
@@ -261,6 +295,11 @@ class Client {
                    std::function<void(WriteResult)> done);
   void TouchAsync(std::string_view key, CallOptions options, std::function<void(WriteResult)> done);
   void PersistAsync(std::string_view key, CallOptions options, std::function<void(WriteResult)> done);
+  void PutIfAsync(std::string_view key, std::string_view value, WriteCondition condition, CallOptions options,
+                  std::function<void(WriteResult)> done);
+  void DeleteIfAsync(std::string_view key, WriteCondition condition, CallOptions options,
+                     std::function<void(WriteResult)> done);
+  void IncrementAsync(std::string_view key, int64_t delta, CallOptions options, std::function<void(WriteResult)> done);
 
   // Each item has its own result, in the order of the arguments. All are under way at once. Of several puts of one key
   // without a context only the last is sent, and all of them get its result. With contexts, or if they are blind, they
@@ -280,6 +319,7 @@ class Client {
   // them all.
   //
   // How often a change that was acknowledged counts:
+  // - In a linearizable bucket exactly once.
   // - In a strict bucket exactly once, whatever fails. All writers of the key must use Update, with the
   //   default quorums or larger ones. The same holds for strict quorums, if all writers use them.
   // - In a sloppy bucket exactly once while the owners of the key are in reach. Clients that are served by different
@@ -311,6 +351,7 @@ class Client {
   std::vector<NodeAddress> Owners(std::string_view key) const;
 
  private:
+  friend struct sdk::ClientParts;
   class Impl;
   explicit Client(std::shared_ptr<Impl> impl);
   std::shared_ptr<Impl> impl_;

@@ -5,6 +5,7 @@
 
 #include "client/src/admin/admin_call.h"
 #include "client/src/admin/upgrade_admin.h"
+#include "client/src/calls/state_request.h"
 #include "client/src/calls/wire.h"
 #include "core/base/figure_names.h"
 #include "core/base/status_macros.h"
@@ -81,7 +82,10 @@ VersionView VersionOf(const v1::ExplainSibling& sibling) {
           .expires_at_ms = sibling.expires_at_ms(),
           .hlc = sibling.hlc(),
           .op_id_high = sibling.op_id_high(),
-          .op_id_low = sibling.op_id_low()};
+          .op_id_low = sibling.op_id_low(),
+          .version = sibling.version(),
+          .lock = sibling.lock(),
+          .waiters = sibling.waiters()};
 }
 
 ReplicaView ReplicaOf(const v1::ExplainReplica& replica) {
@@ -173,7 +177,7 @@ absl::StatusOr<EncodedClusterState> FetchClusterState(std::string_view endpoints
       auto reply,
       sdk::AskFirst(endpoints,
                     sdk::AdminMethod<v1::ClusterStateRequest, v1::ClusterStateReply>(&v1::Admin::Stub::GetClusterState),
-                    v1::ClusterStateRequest(), options));
+                    sdk::StateRequest(), options));
   return EncodedClusterState{std::move(*reply.mutable_state()), reply.version(), reply.digest()};
 }
 
@@ -198,6 +202,9 @@ absl::StatusOr<Explanation> ExplainKey(std::string_view endpoints, std::string_v
   for (const auto& hint : reply.hints()) explanation.hints.push_back(ReplicaOf(hint));
   explanation.replicas_equal = reply.replicas_equal();
   explanation.answered_by = reply.answered_by();
+  explanation.linearizable = reply.linearizable();
+  explanation.term = reply.term();
+  explanation.sequencer = reply.sequencer();
   if (reply.has_reaping()) explanation.reaping = WaitOf(reply.reaping());
   return explanation;
 }

@@ -18,7 +18,9 @@ absl::StatusOr<uint64_t> Propose(std::string_view endpoints, v1::BucketAction ac
   v1::ChangeBucketRequest request;
   request.set_action(action);
   request.set_name(bucket.name);
-  request.set_conflict(bucket.conflict);
+  request.set_kind(bucket.kind);
+  // A node that knows no kinds would ignore the field, and create a versioned bucket.
+  request.set_conflict(bucket.kind == "linearizable" && bucket.conflict.empty() ? "none" : bucket.conflict);
   request.set_mode(bucket.mode);
   request.set_durability(bucket.durability);
   if (bucket.read_quorum.has_value()) request.set_read_quorum(*bucket.read_quorum);
@@ -33,6 +35,11 @@ absl::StatusOr<uint64_t> Propose(std::string_view endpoints, v1::BucketAction ac
       sdk::AskFirst(endpoints,
                     sdk::AdminMethod<v1::ChangeBucketRequest, v1::ChangeBucketReply>(&v1::Admin::Stub::ChangeBucket),
                     request, options, sdk::Repeat::kChange));
+  if (bucket.kind == "linearizable" && reply.message().starts_with("there is no conflict policy \"none\"")) {
+    return absl::FailedPreconditionError(
+        "a linearizable bucket needs cluster version 0.3, and the node that was asked runs an earlier henged: install "
+        "the same one on all nodes");
+  }
   if (reply.code() != 0) return sdk::StatusOf(reply.code(), reply.message());
   return reply.state_version();
 }
@@ -52,7 +59,8 @@ absl::StatusOr<std::vector<BucketView>> ListBuckets(std::string_view endpoints, 
                      .write_quorum = bucket.write_quorum,
                      .mode = NameOf(bucket.mode),
                      .durability = NameOf(bucket.durability),
-                     .ttl = milliseconds(static_cast<int64_t>(bucket.ttl_ms))});
+                     .ttl = milliseconds(static_cast<int64_t>(bucket.ttl_ms)),
+                     .kind = KindOf(bucket)});
   }
   return views;
 }

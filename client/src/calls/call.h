@@ -41,6 +41,13 @@ struct Call {
   bool if_unchanged = false;  // of a mutation: only if the context covers all versions
   bool asks_others = false;   // another node is connected, and gets the next attempt
 
+  // For linearizable buckets, as in v1::Request.
+  KeyCondition condition = KeyCondition::kNone;
+  uint64_t version = 0;
+  std::string expected;
+  int64_t delta = 0;
+  uint64_t holder = 0;
+
   SteadyTime started;
   SteadyTime deadline;
   SteadyTime since;            // when the last attempt began to wait at its node: for room, then for the answer
@@ -62,7 +69,7 @@ struct Call {
   WriteDone write_done;  // of a mutation
 
   bool is_mutation() const { return IsMutation(op); }
-  size_t bytes() const { return key.size() + value.size() + context.size(); }
+  size_t bytes() const { return key.size() + value.size() + context.size() + expected.size(); }
   // Its weight in a SendWindow: its bytes, and an allowance for the work that every call makes.
   size_t weight() const { return bytes() + 1024; }
 };

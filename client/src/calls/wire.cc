@@ -25,6 +25,7 @@ absl::Status TooLong(std::string_view what, size_t bytes, size_t bytes_max, std:
 absl::Status CheckCall(const Call& call) {
   HENGE_RETURN_IF_ERROR(CheckKey(call.key));
   HENGE_RETURN_IF_ERROR(CheckValue(call.value));
+  HENGE_RETURN_IF_ERROR(CheckValue(call.expected));
   if (call.context.size() > kContextBytesMax) {
     return TooLong("context", call.context.size(), kContextBytesMax, "pass on what a read of this key returned");
   }
@@ -56,6 +57,13 @@ void FillRequest(const Call& call, SteadyTime now, v1::Request* request) {
     request->set_if_unchanged(call.if_unchanged);
     request->set_expires_at_ms(call.expires_at_ms);
     if (call.ttl_ms.has_value()) request->set_ttl_ms(static_cast<uint64_t>(*call.ttl_ms));
+  }
+  if (TraitsOf(call.op).linearizable) {
+    request->set_condition(static_cast<v1::Condition>(call.condition));
+    request->set_version(call.version);
+    if (!call.expected.empty()) request->set_expected(call.expected);
+    request->set_delta(call.delta);
+    request->set_holder(call.holder);
   }
   if (call.quorum.replicas != 0) request->set_quorum(call.quorum.replicas);
   if (call.quorum.strict) request->set_mode(v1::QUORUM_MODE_STRICT);
@@ -114,6 +122,7 @@ Facts FactsOf(const v1::Facts& wire, int attempts) {
   facts.coordinator = wire.coordinator();
   facts.without_owner = wire.without_owner();
   facts.attempts = attempts;
+  facts.linearizable = wire.linearizable();
   return facts;
 }
 
@@ -123,6 +132,7 @@ ReadResult TakeReadResult(v1::Reply& reply, int attempts) {
   for (std::string& value : *reply.mutable_values()) result.values.push_back(std::move(value));
   result.expiries = ExpiriesOf(reply.expires_at_ms(), reply.values_size());
   result.read_at = ReadTimeOf(reply.now_ms());
+  result.version = reply.version();
   result.context = std::move(*reply.mutable_context());
   result.facts = FactsOf(reply.facts(), attempts);
   return result;
@@ -134,6 +144,9 @@ WriteResult TakeWriteResult(v1::Reply& reply, int attempts) {
   result.outcome = OutcomeOf(reply);
   result.context = std::move(*reply.mutable_context());
   result.siblings = reply.siblings();
+  result.version = reply.version();
+  result.number = reply.number();
+  if (reply.values_size() > 0) result.present = std::move(*reply.mutable_values(0));
   result.facts = FactsOf(reply.facts(), attempts);
   return result;
 }

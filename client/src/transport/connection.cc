@@ -181,6 +181,10 @@ SteadyTime Connection::Transmit(CallPtr call, SteadyTime now) {
     const std::optional<MonotonicTime> until = node_clock_.At(MonotonicTime(due.time_since_epoch()));
     if (until.has_value()) request->set_valid_until_us(TimeToWire(*until));
     call->valid_until = due;
+    if (call->maybe_applied) {
+      request->set_retry_age_us(
+          static_cast<uint64_t>(std::chrono::ceil<std::chrono::microseconds>(due - call->started).count()));
+    }
   }
   call->since = now;
   request->set_id(in_flight_.Insert(std::move(call), due, now));

@@ -223,6 +223,12 @@ void Dispatcher::OnReply(CallPtr call, Connection& from, v1::Reply& reply) {
     }
     return;
   }
+  // A sequencer's verdict speaks for all attempts.
+  if (call->is_mutation() && reply.facts().linearizable() && reply.facts().needed() > 0) {
+    from.NoteSuccess();
+    Release(*call);
+    return call->write_done(TakeWriteResult(reply, call->attempts));
+  }
   AttemptFailure failure;
   failure.code = StatusOf(reply).code();
   failure.retry_after = std::chrono::milliseconds(std::max<int64_t>(reply.retry_after_ms(), 0));

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "client/src/calls/state_request.h"
 #include "client/src/transport/other_cluster.h"
 #include "client/src/transport/unary.h"
 #include "core/base/hash.h"
@@ -161,7 +162,7 @@ void Topology::Fetch(const std::shared_ptr<Connection>& from, SteadyDuration tim
       loop_, timeout,
       [&](grpc::ClientContext* context, grpc::CompletionQueue* cq) {
         from->ShowToken(context);
-        return from->admin().AsyncGetClusterState(context, v1::ClusterStateRequest(), cq);
+        return from->admin().AsyncGetClusterState(context, StateRequest(), cq);
       },
       [this, done = std::move(done)](absl::Status status, v1::ClusterStateReply& reply) mutable {
         if (status.ok()) status = Install(reply.state());

@@ -11,6 +11,7 @@ endfunction()
 henge_docs_test(of_follow check 60 follow_test.py)
 henge_docs_test(quickstart cluster 120 follow.py ../../../docs/quickstart.md)
 henge_docs_test(cluster cluster 120 follow.py ../../../docs/cluster.md)
+henge_docs_test(coordination cluster 120 follow.py ../../../docs/coordination.md)
 # The tutorial builds a program.
 henge_docs_test(tutorial long 600 follow.py ../../../docs/tutorial.md)
 henge_docs_test(howtos long 300 follow.py ../../../docs/consistency.md ../../../docs/logs.md ../../../docs/upgrade.md

@@ -17,6 +17,7 @@
 
 #include "henge/admin.h"
 #include "henge/client.h"
+#include "henge/watch.h"
 #include "platform/tls/token.h"
 #include "tests/integration/harness/henge_command.h"
 #include "tests/integration/harness/henged_cluster.h"
@@ -152,6 +153,18 @@ const std::map<std::string, std::string> kLeast = {{"Get", "reader"},
                                                    {"OP_GET", "reader"},
                                                    {"OP_PUT", "writer"},
                                                    {"OP_DELETE", "writer"},
+                                                   {"Set", "writer"},
+                                                   {"OP_SET", "writer"},
+                                                   {"DeleteIf", "writer"},
+                                                   {"OP_DELETE_IF", "writer"},
+                                                   {"Increment", "writer"},
+                                                   {"OP_INCREMENT", "writer"},
+                                                   {"Lock", "writer"},
+                                                   {"OP_LOCK", "writer"},
+                                                   {"Renew", "writer"},
+                                                   {"OP_RENEW", "writer"},
+                                                   {"Unlock", "writer"},
+                                                   {"OP_UNLOCK", "writer"},
                                                    {"GetClusterState", "guest"},
                                                    {"GetNodeStatus", ""},
                                                    {"CompareReplicas", "auditor"},
@@ -206,7 +219,7 @@ TEST_F(HengedAccess, EachKindOfRequestNeedsItsRole) {
   for (const auto& [name, token] : tokens) {
     for (const ServiceDescriptor* service : services) {
       for (int i = 0; i < service->method_count(); ++i) {
-        if (service->method(i)->client_streaming()) continue;
+        if (service->method(i)->client_streaming() || service->method(i)->server_streaming()) continue;
         codes[service->method(i)->name()][name] = CallMethod(address, *service->method(i), token);
       }
     }
@@ -253,6 +266,22 @@ TEST_F(HengedAccess, ATokenIsReplacedUnderLoadAndThenWithdrawn) {
   EXPECT_TRUE(reload(Quoted(old_hash)));
   EXPECT_EQ(client->Put("k", "v").status.code(), absl::StatusCode::kUnauthenticated);
   EXPECT_EQ(Client::Connect(node_->client_address(), As("app")).status().code(), absl::StatusCode::kUnauthenticated);
+}
+
+TEST_F(HengedAccess, AWatchNeedsTheRoleToReadForAsLongAsItLasts) {
+  const std::string hash = Quoted(NewToken("app"));
+  const std::string guest = Section("guest", Quoted(NewToken("guest")), "");
+  WriteRules(guest + Section("app", hash, "default = \"read\""));
+  Start();
+  const auto open = [this](const std::string& name) {
+    return LiveMap::Open(*Client::Connect(node_->client_address(), As(name)), {.prefix = true});
+  };
+  EXPECT_EQ(open("guest").status().code(), absl::StatusCode::kPermissionDenied);
+  const absl::StatusOr<LiveMap> watched = open("app");
+  ASSERT_TRUE(watched.ok()) << watched.status();
+  WriteRules(guest + Section("app", hash, ""));
+  node_->Signal(SIGHUP);
+  EXPECT_TRUE(HengedCluster::AwaitTrue([&] { return absl::IsPermissionDenied(watched->status()); }));
 }
 
 TEST_F(HengedAccess, AFileThatVanishesOrBreaksLeavesTheLastRulesInForce) {

@@ -29,6 +29,7 @@ using std::chrono::milliseconds;
 struct BucketFlags {
   std::string action;
   std::string name;
+  std::string kind;
   std::string conflict;
   std::string mode;
   std::string durability;
@@ -52,6 +53,7 @@ std::string TtlText(milliseconds ttl) {
 Json JsonOf(const BucketView& bucket) {
   return {{"name", bucket.name},
           {"id", bucket.id},
+          {"kind", bucket.kind},
           {"conflict", bucket.conflict},
           {"read_quorum", bucket.read_quorum},
           {"write_quorum", bucket.write_quorum},
@@ -82,10 +84,11 @@ ExitCode List(Context& context) {
                {"W", Align::kRight},
                {"MODE"},
                {"DURABILITY"},
-               {"TTL", Align::kRight}});
+               {"TTL", Align::kRight},
+               {"KIND"}});
   for (const BucketView& bucket : *buckets) {
     table.AddRow({bucket.name, absl::StrCat(bucket.id), bucket.conflict, QuorumText(bucket.read_quorum),
-                  QuorumText(bucket.write_quorum), bucket.mode, bucket.durability, TtlText(bucket.ttl)});
+                  QuorumText(bucket.write_quorum), bucket.mode, bucket.durability, TtlText(bucket.ttl), bucket.kind});
   }
   table.Print(context.out());
   return ExitCode::kOk;
@@ -97,7 +100,8 @@ absl::StatusOr<BucketOptions> OptionsOf(const BucketFlags& flags) {
                         .read_quorum = flags.read_quorum,
                         .write_quorum = flags.write_quorum,
                         .mode = flags.mode,
-                        .durability = flags.durability};
+                        .durability = flags.durability,
+                        .kind = flags.kind};
   if (!flags.durability.empty()) {
     if (auto durability = ParseDurability(flags.durability); !durability.ok()) return durability.status();
   }
@@ -192,6 +196,11 @@ void DeclareBucketCommand(CLI::App& app, Action& chosen) {
     return command;
   };
   CLI::App& create = add("create", "Create a bucket");
+  create
+      .add_option(
+          "--kind", flags->kind,
+          "versioned, which always takes writes (default), or linearizable, for compare-and-set, counters and locks")
+      ->check(CLI::IsMember({"versioned", "linearizable"}));
   create
       .add_option("--conflict", flags->conflict,
                   "Keep concurrent versions as siblings (default), or the last writer's only, which is lossy")

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "core/model/terms/ballots.h"
 #include "henge/admin.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/commands.h"
@@ -36,9 +37,15 @@ std::string Names(const ClusterState& state, const std::vector<uint32_t>& ids) {
   return absl::StrJoin(ids, ", ", [&](std::string* out, uint32_t id) { out->append(state.NameOf(MemberId(id))); });
 }
 
-void PrintVersion(std::ostream& out, const VersionView& version, int64_t now_ms) {
-  out << "    dot " << ActorText(version.dot_store, version.dot_lifetime, version.dot_epoch) << ":"
-      << version.dot_counter;
+void PrintVersion(std::ostream& out, const VersionView& version, int64_t now_ms, bool linearizable = false) {
+  if (linearizable) {
+    out << "    term " << TermOf(version.dot_counter).value();
+    if (version.version != 0) out << (version.lock ? ", lock with token " : ", version ") << version.version;
+    if (version.waiters != 0) out << ", " << version.waiters << " waiting";
+  } else {
+    out << "    dot " << ActorText(version.dot_store, version.dot_lifetime, version.dot_epoch) << ":"
+        << version.dot_counter;
+  }
   if (!version.coordinator.empty()) out << " by " << version.coordinator;
   if (version.tombstone)
     out << ", deleted";
@@ -51,7 +58,7 @@ void PrintVersion(std::ostream& out, const VersionView& version, int64_t now_ms)
   out << '\n';
 }
 
-void PrintReplica(std::ostream& out, const ReplicaView& replica, int64_t now_ms) {
+void PrintReplica(std::ostream& out, const ReplicaView& replica, int64_t now_ms, bool linearizable) {
   out << "replica " << replica.name << ": ";
   if (!replica.status.ok()) {
     out << "no answer: " << replica.status.message() << "\n";
@@ -64,7 +71,8 @@ void PrintReplica(std::ostream& out, const ReplicaView& replica, int64_t now_ms)
   out << replica.siblings.size() << (replica.siblings.size() == 1 ? " version" : " versions") << ", digest "
       << Hex(replica.digest) << ", " << replica.object_bytes << " bytes, changed "
       << Ago(static_cast<int64_t>(replica.written_at_ms), now_ms) << '\n';
-  for (const VersionView& version : replica.siblings) PrintVersion(out, version, now_ms);
+  for (const VersionView& version : replica.siblings) PrintVersion(out, version, now_ms, linearizable);
+  if (linearizable) return;
   out << "    context {";
   out << absl::StrJoin(replica.context, ", ", [](std::string* text, const ContextEntry& entry) {
     absl::StrAppend(text, ActorText(entry.store, entry.lifetime, entry.epoch), ":", entry.counter);
@@ -91,6 +99,7 @@ std::string VerdictOf(const Explanation& found) {
   const std::vector<const ReplicaView*> answered = Answered(found);
   const size_t silent = found.replicas.size() - answered.size();
   if (answered.empty()) return "no replica answered";
+  if (Differ(answered) && found.linearizable) return "the replicas differ: anti-entropy repairs those that are behind";
   if (Differ(answered)) return "the replicas differ: a read repairs those that are behind";
   if (silent == 0) return "the replicas are equal";
   return absl::StrCat(answered.size() == 1 ? "one replica answered" : "the replicas that answered are equal", "; ",
@@ -112,10 +121,13 @@ void PrintForPeople(Context& context, const std::string& key, const Explanation&
       << "partition        " << found.partition << ", segment " << found.segment << ", layout epoch "
       << found.layout_epoch << '\n'
       << "preference list  " << Names(state, found.owners) << '\n';
-  if (!found.fallbacks.empty()) out << "fallbacks        " << Names(state, found.fallbacks) << '\n';
+  if (found.term != 0)
+    out << "sequencer        " << state.NameOf(MemberId(found.sequencer)) << ", term " << found.term << '\n';
+  if (!found.fallbacks.empty() && !found.linearizable)
+    out << "fallbacks        " << Names(state, found.fallbacks) << '\n';
   out << "answered by      " << state.NameOf(MemberId(found.answered_by)) << ", state version " << found.state_version
       << "\n\n";
-  for (const ReplicaView& replica : found.replicas) PrintReplica(out, replica, now_ms);
+  for (const ReplicaView& replica : found.replicas) PrintReplica(out, replica, now_ms, found.linearizable);
   for (const ReplicaView& hint : found.hints) {
     out << "hint at " << hint.name << ": " << hint.siblings.size()
         << (hint.siblings.size() == 1 ? " version" : " versions") << ", " << hint.object_bytes << " bytes, kept since "
@@ -126,7 +138,7 @@ void PrintForPeople(Context& context, const std::string& key, const Explanation&
   if (found.reaping.has_value()) out << ReapingText(*found.reaping) << '\n';
 }
 
-Json ReplicaJson(const ReplicaView& replica) {
+Json ReplicaJson(const ReplicaView& replica, bool linearizable = false) {
   Json json = {{"member", replica.member}, {"name", replica.name}, {"reachable", replica.status.ok()}};
   if (!replica.status.ok()) {
     json["error"] = std::string(replica.status.message());
@@ -148,6 +160,9 @@ Json ReplicaJson(const ReplicaView& replica) {
                                 {"written_at_ms", version.hlc >> kHlcLogicalBits},
                                 {"hlc", version.hlc},
                                 {"op_id", Hex(version.op_id_high) + Hex(version.op_id_low)}});
+    if (linearizable)
+      json["siblings"].back().update(
+          {{"version", version.version}, {"lock", version.lock}, {"waiters", version.waiters}});
   }
   json["context"] = Json::array();
   for (const ContextEntry& entry : replica.context) {
@@ -174,6 +189,8 @@ void PrintJson(Context& context, const std::string& key, const Explanation& foun
   for (uint32_t id : found.owners) json["owners"].push_back(state.NameOf(MemberId(id)));
   json["fallbacks"] = Json::array();
   for (uint32_t id : found.fallbacks) json["fallbacks"].push_back(state.NameOf(MemberId(id)));
+  if (found.term != 0) json["sequencer"] = state.NameOf(MemberId(found.sequencer));
+  if (found.linearizable) json["term"] = found.term;
   json["answered_by"] = state.NameOf(MemberId(found.answered_by));
   // null: those that answered are equal, the others are unknown
   const std::vector<const ReplicaView*> answered = Answered(found);
@@ -181,7 +198,8 @@ void PrintJson(Context& context, const std::string& key, const Explanation& foun
   json["replicas_equal"] = Differ(answered) ? Json(false) : all_answered ? Json(true) : Json(nullptr);
   json["replicas_answered"] = answered.size();
   json["replicas"] = Json::array();
-  for (const ReplicaView& replica : found.replicas) json["replicas"].push_back(ReplicaJson(replica));
+  for (const ReplicaView& replica : found.replicas)
+    json["replicas"].push_back(ReplicaJson(replica, found.linearizable));
   json["hints"] = Json::array();
   for (const ReplicaView& hint : found.hints) json["hints"].push_back(ReplicaJson(hint));
   json["reaping"] = Json(nullptr);  // the key has a value, or no record is left

@@ -13,6 +13,7 @@ enum class ExitCode : int {
   kNotFound = 3,     // no such key or bucket
   kUnavailable = 4,  // no quorum, no node, no time
   kConflict = 5,     // several concurrent versions, where one was asked for; or it is there already
+  kLockLost = 6,     // a lock ended while its command ran
   kNoReader = 141,   // the reader of standard output has ended: what a shell shows after SIGPIPE
 };
 

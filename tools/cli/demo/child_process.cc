@@ -22,14 +22,6 @@ namespace {
 
 constexpr int kExecFailed = 127;
 
-std::vector<char*> PointersTo(const std::vector<std::string>& texts) {
-  std::vector<char*> pointers;
-  pointers.reserve(texts.size() + 1);
-  for (const std::string& text : texts) pointers.push_back(const_cast<char*>(text.c_str()));
-  pointers.push_back(nullptr);
-  return pointers;
-}
-
 bool IsProgram(const std::filesystem::path& path) {
   std::error_code unused;
   return std::filesystem::is_regular_file(path, unused) && access(path.c_str(), X_OK) == 0;
@@ -52,6 +44,14 @@ bool IsProgram(const std::filesystem::path& path) {
 }
 
 }  // namespace
+
+std::vector<char*> PointersTo(const std::vector<std::string>& texts) {
+  std::vector<char*> pointers;
+  pointers.reserve(texts.size() + 1);
+  for (const std::string& text : texts) pointers.push_back(const_cast<char*>(text.c_str()));
+  pointers.push_back(nullptr);
+  return pointers;
+}
 
 absl::StatusOr<pid_t> StartChild(const ChildOrder& order) {
   const FileDescriptor input(open("/dev/null", O_RDONLY | O_CLOEXEC));

@@ -21,6 +21,9 @@ struct ChildOrder {
 // it when the calling thread ends. The caller must wait for it (waitpid).
 absl::StatusOr<pid_t> StartChild(const ChildOrder& order);
 
+// For exec: pointers into `texts`, and a null after them.
+std::vector<char*> PointersTo(const std::vector<std::string>& texts);
+
 // The environment of this process without the variables that begin with `prefix`.
 std::vector<std::string> EnvironmentWithout(const std::string& prefix);
 

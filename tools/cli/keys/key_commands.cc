@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/limits.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/keys/condition_flags.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
 
@@ -22,11 +23,13 @@ struct PutFlags {
   bool blind = false;
   std::string context;  // base64
   std::string ttl;
+  ConditionFlags condition;
 };
 
 struct DeleteFlags {
   std::string key;
   std::string context;  // base64
+  ConditionFlags condition;
 };
 
 struct TouchFlags {
@@ -57,7 +60,10 @@ ExitCode ReportWrite(Context& context, const std::string& key, const WriteResult
     }
     return code;
   }
-  if (context.output() == Output::kTable) context.out() << "ok: " << Copies(result.facts) << '\n';
+  if (context.output() == Output::kTable) {
+    context.out() << "ok: " << Copies(result.facts);
+    context.out() << (result.facts.linearizable ? absl::StrCat(", version ", result.version) : "") << '\n';
+  }
   if (result.blind) {
     context.Say(
         "the key could not be read first, so the value replaced nothing: put it again when its owners are back");
@@ -109,7 +115,10 @@ ExitCode Put(Context& context, const PutFlags& flags) {
   CallOptions options = context.CallOptionsFor(*client);
   options.ttl = ttl;
   options.blind = flags.blind;
-  return ReportWrite(context, flags.key, client->Put(flags.key, *value, *causal, options));
+  const std::optional<WriteCondition> condition = flags.condition.Condition();
+  return ReportWrite(context, flags.key,
+                     condition.has_value() ? client->PutIf(flags.key, *value, *condition, options)
+                                           : client->Put(flags.key, *value, *causal, options));
 }
 
 ExitCode Delete(Context& context, const DeleteFlags& flags) {
@@ -117,7 +126,11 @@ ExitCode Delete(Context& context, const DeleteFlags& flags) {
   if (!causal.ok()) return context.UsageError(std::string(causal.status().message()));
   auto client = context.Connect();
   if (!client.ok()) return context.Fail(client.status());
-  return ReportWrite(context, flags.key, client->Delete(flags.key, *causal, context.CallOptionsFor(*client)));
+  const CallOptions options = context.CallOptionsFor(*client);
+  const std::optional<WriteCondition> condition = flags.condition.Condition();
+  return ReportWrite(context, flags.key,
+                     condition.has_value() ? client->DeleteIf(flags.key, *condition, options)
+                                           : client->Delete(flags.key, *causal, options));
 }
 
 ExitCode Touch(Context& context, const TouchFlags& flags) {
@@ -205,6 +218,7 @@ void DeclareKeyCommands(CLI::App& app, Action& chosen) {
       ->type_name("BASE64");
   put->add_option("--ttl", put_flags->ttl, "Expire after this long; none for never, whatever the bucket sets")
       ->type_name("DURATION");
+  AddConditionFlags(*put, put_flags->condition, /*with_absent=*/true);
   put->callback([&chosen, put_flags, value, literal] {
     using Source = PutFlags::Source;
     if (value->count() > 0 && put_flags->value != "-") put_flags->source = Source::kArgument;
@@ -222,6 +236,7 @@ void DeclareKeyCommands(CLI::App& app, Action& chosen) {
   erase->add_option("KEY", delete_flags->key, "The key")->required();
   erase->add_option("--context", delete_flags->context, "Delete only what this context of an earlier read covers")
       ->type_name("BASE64");
+  AddConditionFlags(*erase, delete_flags->condition, /*with_absent=*/false);
   erase->callback([&chosen, delete_flags] {
     chosen = [delete_flags](Context& context) { return Delete(context, *delete_flags); };
   });

@@ -79,6 +79,7 @@ Json ReadJson(const std::string& bucket, const std::string& key, const ReadResul
     if (const auto left = read.time_left(i); left.has_value()) entry["time_left_ms"] = left->count();
     json["values"].push_back(std::move(entry));
   }
+  if (read.facts.linearizable) json["version"] = read.version;
   json["context"] = Base64(read.context);
   json["facts"] = ReadFactsJson(read.facts);
   return json;
@@ -94,6 +95,8 @@ Json WriteJson(const std::string& bucket, const std::string& key, const WriteRes
     json["code"] = absl::StatusCodeToString(result.status.code());
     json["message"] = std::string(result.status.message());
   }
+  if (result.facts.linearizable) json["version"] = result.version;
+  if (result.present.has_value()) SetBytes(json, "present", *result.present);
   json["siblings"] = result.siblings;
   json["blind"] = result.blind;
   json["context"] = Base64(result.context);

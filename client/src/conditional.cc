@@ -1,0 +1,58 @@
+// The writes that only linearizable buckets serve: compare-and-set and increments.
+#include <utility>
+
+#include "client/src/impl.h"
+
+namespace henge {
+inline namespace v0 {
+namespace {
+
+sdk::CallPtr WithCondition(sdk::CallPtr call, WriteCondition condition, sdk::WriteDone done) {
+  call->condition = condition.value.has_value() ? KeyCondition::kValue
+                    : condition.version != 0    ? KeyCondition::kVersion
+                                                : KeyCondition::kAbsent;
+  call->version = condition.version;
+  call->expected = std::move(condition.value).value_or("");
+  call->write_done = std::move(done);
+  return call;
+}
+
+}  // namespace
+
+void Client::PutIfAsync(std::string_view key, std::string_view value, WriteCondition condition, CallOptions options,
+                        std::function<void(WriteResult)> done) {
+  sdk::CallPtr call = impl_->NewCall(ClientOp::kSet, key, options);
+  call->value = value;
+  impl_->dispatcher().Start(WithCondition(std::move(call), std::move(condition), std::move(done)));
+}
+
+void Client::DeleteIfAsync(std::string_view key, WriteCondition condition, CallOptions options,
+                           std::function<void(WriteResult)> done) {
+  impl_->dispatcher().Start(
+      WithCondition(impl_->NewCall(ClientOp::kDeleteIf, key, options), std::move(condition), std::move(done)));
+}
+
+void Client::IncrementAsync(std::string_view key, int64_t delta, CallOptions options,
+                            std::function<void(WriteResult)> done) {
+  sdk::CallPtr call = impl_->NewCall(ClientOp::kIncrement, key, options);
+  call->delta = delta;
+  call->write_done = std::move(done);
+  impl_->dispatcher().Start(std::move(call));
+}
+
+WriteResult Client::PutIf(std::string_view key, std::string_view value, WriteCondition condition, CallOptions options) {
+  return impl_->Await(
+      [&](auto done) { PutIfAsync(key, value, std::move(condition), std::move(options), std::move(done)); });
+}
+
+WriteResult Client::DeleteIf(std::string_view key, WriteCondition condition, CallOptions options) {
+  return impl_->Await(
+      [&](auto done) { DeleteIfAsync(key, std::move(condition), std::move(options), std::move(done)); });
+}
+
+WriteResult Client::Increment(std::string_view key, int64_t delta, CallOptions options) {
+  return impl_->Await([&](auto done) { IncrementAsync(key, delta, std::move(options), std::move(done)); });
+}
+
+}  // namespace v0
+}  // namespace henge

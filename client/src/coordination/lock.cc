@@ -1,0 +1,243 @@
+// A lock from its grant to its end, and the election on top of it.
+#include "henge/lock.h"
+
+#include <algorithm>
+#include <chrono>
+#include <condition_variable>
+#include <mutex>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "client/src/coordination/lock_wait.h"
+#include "client/src/impl.h"
+#include "core/base/status_macros.h"
+
+namespace henge {
+inline namespace v0 {
+namespace {
+
+// A timer can't be cancelled. So none is set for longer, and those of released locks don't pile up.
+constexpr sdk::SteadyDuration kLockTickMax = std::chrono::seconds(2);
+// A client that gives up its wait doesn't wait long for that, too. Its place ends by itself.
+constexpr Millis kLeaveQueueTimeout{1000};
+
+struct LockName {
+  CallOptions options;  // with the TTL
+  std::string key;
+  uint64_t holder = 0;
+  uint64_t token = 0;  // 0: whichever it has, or its place in the queue
+};
+
+sdk::CallPtr LockCall(const Client& client, ClientOp op, const LockName& lock, sdk::WriteDone done) {
+  sdk::CallPtr call = sdk::ClientParts::Of(client).NewCall(op, lock.key, lock.options);
+  call->holder = lock.holder;
+  call->version = lock.token;
+  call->write_done = std::move(done);
+  return call;
+}
+
+absl::Status Unlock(const Client& client, const LockName& lock) {
+  auto& parts = sdk::ClientParts::Of(client);
+  const auto start = [&](sdk::WriteDone done) {
+    parts.dispatcher().Start(LockCall(client, ClientOp::kUnlock, lock, std::move(done)));
+  };
+  if (parts.CheckMayBlock().ok()) return parts.Await(start).status;
+  start([client](const WriteResult&) {});
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+// Shared by the Lock and, while they run, by its timer and its renewal. The Lock keeps `client_` alive until End().
+class Lock::Tenure : public std::enable_shared_from_this<Tenure> {
+ public:
+  Tenure(Client client, LockName name, const LockOptions& options, sdk::SteadyTime asked)
+      : name_(std::move(name)),
+        ttl_(options.ttl),
+        on_lost_(options.on_lost),
+        client_(std::move(client)),
+        confirmed_(asked) {}
+
+  const LockName& name() const { return name_; }
+
+  absl::Status status() const {
+    const std::lock_guard lock(mutex_);
+    return StatusNow();
+  }
+
+  absl::Status AwaitEnd(sdk::SteadyTime deadline) const {
+    std::unique_lock lock(mutex_);
+    changed_.wait_until(lock, deadline, [this] { return !ended_.ok(); });
+    return StatusNow();
+  }
+
+  // Returns the status before. `on_lost` has ended or never runs.
+  absl::Status End() {
+    const std::lock_guard telling(telling_);
+    const std::lock_guard lock(mutex_);
+    absl::Status before = StatusNow();
+    ended_ = before.ok() ? absl::FailedPreconditionError("the lock was released") : before;
+    client_.reset();
+    changed_.notify_all();
+    return before;
+  }
+
+  // Renews the lock if that is due, and comes again.
+  void Tick() {
+    std::unique_lock lock(mutex_);
+    if (!ended_.ok()) return;
+    const sdk::SteadyTime now = sdk::SteadyClock::now();
+    if (now >= TrustedUntil()) {
+      const absl::Status why = StatusNow();
+      lock.unlock();
+      return Lose(why);
+    }
+    auto& parts = sdk::ClientParts::Of(*client_);
+    const sdk::SteadyTime due = confirmed_ + ttl_ / 3;
+    if (now >= due && !std::exchange(renewing_, true)) {
+      LockName renewal = name_;
+      renewal.options.timeout = std::chrono::ceil<Millis>(TrustedUntil() - now);
+      parts.dispatcher().Continue(
+          LockCall(*client_, ClientOp::kRenew, renewal, [weak = weak_from_this(), now](const WriteResult& result) {
+            if (const std::shared_ptr<Tenure> self = weak.lock()) self->OnRenewed(result.status, now);
+          }));
+    }
+    const sdk::SteadyTime next = std::min({now >= due ? now + ttl_ / 10 : due, now + kLockTickMax, TrustedUntil()});
+    parts.engine().loop().RunAt(next, [weak = weak_from_this()] {
+      if (const std::shared_ptr<Tenure> self = weak.lock()) self->Tick();
+    });
+  }
+
+ private:
+  // The rest of the TTL is for clocks that run apart, and for the holder to stop.
+  sdk::SteadyTime TrustedUntil() const { return confirmed_ + ttl_ * 9 / 10; }
+
+  absl::Status StatusNow() const {
+    if (!ended_.ok() || sdk::SteadyClock::now() < TrustedUntil()) return ended_;
+    return absl::FailedPreconditionError(absl::StrCat("the lock is lost: it was not renewed within its TTL",
+                                                      last_error_.ok() ? "" : ": ", last_error_.message()));
+  }
+
+  void OnRenewed(const absl::Status& status, sdk::SteadyTime asked) {
+    // Another error leaves the lock as it is, until its TTL has passed.
+    if (absl::IsFailedPrecondition(status) || absl::IsNotFound(status)) {
+      return Lose(absl::FailedPreconditionError(absl::StrCat("the lock is lost: ", status.message())));
+    }
+    const std::lock_guard lock(mutex_);
+    renewing_ = false;
+    last_error_ = status;
+    // A lock that has once counted as lost stays so.
+    if (status.ok() && StatusNow().ok()) confirmed_ = asked;
+  }
+
+  void Lose(const absl::Status& why) {
+    const std::lock_guard telling(telling_);
+    {
+      const std::lock_guard lock(mutex_);
+      if (!ended_.ok()) return;
+      ended_ = why;
+      changed_.notify_all();
+    }
+    if (on_lost_ != nullptr) on_lost_(why);
+  }
+
+  const LockName name_;
+  const sdk::SteadyDuration ttl_;
+  const std::function<void(const absl::Status&)> on_lost_;
+  std::recursive_mutex telling_;  // held while on_lost_ runs, which may release the lock; taken before mutex_
+
+  mutable std::mutex mutex_;
+  mutable std::condition_variable changed_;
+  // Protected by mutex_:
+  std::optional<Client> client_;
+  sdk::SteadyTime confirmed_;
+  bool renewing_ = false;
+  absl::Status last_error_;
+  absl::Status ended_;
+};
+
+absl::StatusOr<Lock> Lock::Acquire(Client client, std::string_view name, LockOptions options) {
+  auto& parts = sdk::ClientParts::Of(client);
+  HENGE_RETURN_IF_ERROR(parts.CheckMayBlock());
+  LockName lock{.options = {.bucket = options.bucket, .ttl = options.ttl},
+                .key = std::string(name),
+                .holder = parts.engine().random().Next() | 1};
+  sdk::LockWait wait(parts.engine(), name, options, lock.holder);
+  const absl::StatusOr<sdk::LockGrant> grant = wait.Run();
+  if (!grant.ok()) {
+    lock.options.timeout = kLeaveQueueTimeout;
+    if (wait.may_be_listed()) Unlock(client, lock).IgnoreError();  // discarded: the place ends with its TTL
+    return grant.status();
+  }
+  lock.token = grant->token;
+  auto tenure = std::make_shared<Tenure>(client, std::move(lock), options, grant->asked);
+  tenure->Tick();
+  return Lock(std::move(client), std::move(tenure));
+}
+
+Lock::Lock(Client client, std::shared_ptr<Tenure> tenure) : client_(std::move(client)), tenure_(std::move(tenure)) {}
+Lock::Lock(Lock&&) noexcept = default;
+
+Lock& Lock::operator=(Lock&& other) noexcept {
+  Lock taken(std::move(other));
+  std::swap(client_, taken.client_);
+  std::swap(tenure_, taken.tenure_);
+  return *this;
+}
+
+Lock::~Lock() {
+  if (tenure_ != nullptr) Release().IgnoreError();  // discarded: the lock ends with its TTL
+}
+
+uint64_t Lock::token() const { return tenure_->name().token; }
+
+absl::Status Lock::status() const { return tenure_->status(); }
+
+absl::Status Lock::AwaitEnd(Millis timeout) const {
+  return tenure_->AwaitEnd(sdk::ClientParts::Of(*client_).DeadlineOf(timeout));
+}
+
+absl::Status Lock::Release() {
+  HENGE_RETURN_IF_ERROR(tenure_->End());
+  return Unlock(*client_, tenure_->name());
+}
+
+Election::Election(Client client, std::string name, LockOptions options)
+    : client_(std::move(client)), name_(std::move(name)), options_(std::move(options)) {}
+
+absl::StatusOr<Lock> Election::Campaign(std::string value) const {
+  LockOptions options = options_;
+  options.value = std::move(value);
+  return Lock::Acquire(client_, name_, std::move(options));
+}
+
+absl::StatusOr<std::optional<Leader>> Election::CurrentLeader() {
+  HENGE_ASSIGN_OR_RETURN(ReadResult read, client_.Get(name_, {.bucket = options_.bucket}));
+  if (!read.facts.linearizable) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("an election needs a linearizable bucket, and '", options_.bucket, "' is versioned"));
+  }
+  if (!read.found()) return std::nullopt;
+  return Leader{std::move(read.values.front()), read.version};
+}
+
+Watch Election::Observe(LeaderFunction on_leader, Watch::BreakFunction on_break) const {
+  struct Seen {
+    std::optional<Leader> leader;
+    std::optional<std::optional<Leader>> told;
+  };
+  const auto take = [seen = std::make_shared<Seen>(), on_leader = std::move(on_leader)](const WatchUpdate& update) {
+    if (update.begins_snapshot) seen->leader.reset();
+    for (const WatchedChange& change : update.changes) {
+      seen->leader =
+          change.values.empty() ? std::nullopt : std::optional(Leader{change.values.front(), change.version});
+    }
+    if (seen->told.has_value() && *seen->told == seen->leader) return;
+    seen->told.emplace(seen->leader);
+    on_leader(seen->leader);
+  };
+  return {client_, {.bucket = options_.bucket, .key = name_}, take, std::move(on_break)};
+}
+
+}  // namespace v0
+}  // namespace henge

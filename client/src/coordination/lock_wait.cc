@@ -1,0 +1,126 @@
+#include "client/src/coordination/lock_wait.h"
+
+#include <grpcpp/client_context.h>
+#include <grpcpp/completion_queue.h>
+
+#include <algorithm>
+#include <chrono>
+#include <thread>
+
+#include "absl/strings/str_cat.h"
+#include "client/src/calls/wire.h"
+#include "client/src/transport/grpc_status.h"
+#include "core/base/status_macros.h"
+#include "core/model/terms/key_commands.h"
+
+namespace henge::sdk {
+namespace {
+
+constexpr SteadyDuration kCancelLookInterval = std::chrono::milliseconds(100);
+// Beyond the wait itself: for an election and a write.
+constexpr SteadyDuration kLockAnswerTime = std::chrono::seconds(1);
+constexpr SteadyDuration kTimeToGrant = std::chrono::milliseconds(200);
+constexpr SteadyDuration kLockPauseFirst = std::chrono::milliseconds(10);
+constexpr int kLockPauseDoublingsMax = 4;
+constexpr Millis kLockWaitMax = std::chrono::hours(24 * 365 * 100);
+
+}  // namespace
+
+LockWait::LockWait(Engine& engine, std::string_view name, const LockOptions& options, uint64_t holder)
+    : engine_(engine), options_(options) {
+  call_.op = ClientOp::kLock;
+  call_.key = name;
+  call_.bucket = options.bucket;
+  call_.value = options.value;
+  call_.ttl_ms = options.ttl.count();
+  call_.holder = holder;
+}
+
+absl::StatusOr<LockGrant> LockWait::Run() {
+  HENGE_RETURN_IF_ERROR(CheckCall(call_));
+  const SteadyTime begun = SteadyClock::now();
+  const SteadyTime wait_until = begun + std::min(options_.wait.value_or(kLockWaitMax), kLockWaitMax);
+  // A client that doesn't want to wait for the holder still waits for a node.
+  const SteadyTime deadline = std::max(wait_until, begun + std::min(engine_.options().timeout, kLockWaitMax));
+  for (int failures = 0;;) {
+    absl::StatusOr<LockGrant> grant = Ask(wait_until);
+    const SteadyTime now = SteadyClock::now();
+    // After a pause of this process, the next call renews the lock or queues again.
+    if (grant.ok() && now - grant->asked < options_.ttl * 2 / 3) return grant;
+    if (grant.ok()) grant = absl::DeadlineExceededError("the lock was granted too late for its TTL: give a longer one");
+    if (Cancelled()) return absl::CancelledError("the wait for the lock was cancelled");
+    const bool is_held = absl::IsAborted(grant.status());
+    if (is_held ? now >= wait_until : !IsTransient(grant.status().code()) || now >= deadline) return grant;
+    if (options_.on_wait != nullptr) options_.on_wait(grant.status());
+    failures = is_held ? 0 : failures + 1;
+    if (failures > 1)
+      std::this_thread::sleep_for(kLockPauseFirst * (1 << std::min(failures - 2, kLockPauseDoublingsMax)));
+  }
+}
+
+absl::StatusOr<LockGrant> LockWait::Ask(SteadyTime wait_until) {
+  const SteadyTime now = SteadyClock::now();
+  const RingViewPtr view = engine_.topology().view();
+  Connection* const node = view->Choose(call_, now);
+  if (node == nullptr)
+    return absl::UnavailableError(absl::StrCat("no node is connected: ", engine_.topology().WhyNone()));
+  const SteadyDuration wait = std::clamp<SteadyDuration>(wait_until - now, SteadyDuration::zero(),
+                                                         LockWaitMax(static_cast<uint64_t>(options_.ttl.count())));
+  call_.asks_others = view->HasOther(*node);
+  call_.deadline = now + wait + kLockAnswerTime;
+  v1::Request request;
+  FillRequest(call_, now, &request);
+  request.set_wait(wait > SteadyDuration::zero());
+  // The node waits for nearly all of the budget, if that ends first.
+  if (request.wait() && now + wait >= wait_until) {
+    request.set_budget_us(
+        static_cast<uint64_t>(std::chrono::ceil<std::chrono::microseconds>(wait + kTimeToGrant).count()));
+  }
+  const absl::StatusOr<v1::Reply> reply = Send(*node, request, wait + kLockAnswerTime);
+  absl::Status status = reply.ok() ? StatusOf(*reply) : reply.status();
+  if (reply.ok() && reply->facts().state_version() > 0) {
+    engine_.loop().Post(
+        [&engine = engine_, version = reply->facts().state_version()] { engine.topology().OnStateVersion(version); });
+    // A node with an older cluster state may not know the bucket yet.
+    if (absl::IsNotFound(status) && reply->facts().state_version() < view->version()) {
+      status = absl::UnavailableError(status.message());
+    }
+  }
+  const bool decided = reply.ok() && reply->facts().needed() > 0;
+  may_be_listed_ =
+      may_be_listed_ || !reply.ok() || OutcomeOf(*reply) != Outcome::kNotApplied || (decided && request.wait());
+  if (!decided) {
+    call_.tried[static_cast<size_t>(call_.attempts++) % call_.tried.size()] = call_.tried_last = node;
+  }
+  if (!status.ok()) return node->Explain(std::move(status));
+  return LockGrant{reply->version(), now};
+}
+
+absl::StatusOr<v1::Reply> LockWait::Send(Connection& node, const v1::Request& request, SteadyDuration timeout) const {
+  grpc::CompletionQueue queue;
+  grpc::ClientContext context;
+  context.set_deadline(ToGprTime(SteadyClock::now() + timeout));
+  node.Introduce(&context);
+  v1::Reply reply;
+  grpc::Status end;
+  const auto call = node.kv().AsyncLock(&context, request, &queue);
+  call->Finish(&reply, &end, &reply);
+  void* tag = nullptr;
+  bool ok = false;
+  while (queue.AsyncNext(&tag, &ok, ToGprTime(SteadyClock::now() + kCancelLookInterval)) ==
+         grpc::CompletionQueue::TIMEOUT) {
+    if (Cancelled()) context.TryCancel();
+  }
+  const absl::Status status = FromGrpc(end);
+  if (status.ok()) return reply;
+  if (absl::IsUnimplemented(status)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the node at ", node.address(), " has no locks: install the same henged on all nodes"));
+  }
+  // gRPC has several words for a call that the end of a node has cut off.
+  const bool cut_off = absl::IsCancelled(status) || absl::IsUnknown(status) || IsTransient(status.code());
+  return cut_off ? absl::UnavailableError(absl::StrCat("no answer from ", node.address(), ": ", status.message()))
+                 : status;
+}
+
+}  // namespace henge::sdk
