@@ -156,6 +156,10 @@ class EtcdCluster(Cluster):
     def _bench_command(self):
         return [self._bench, "--endpoints", self.endpoints, *self._client_flags]
 
+    def compare_and_set_flags(self) -> list[str]:
+        """With them, each put of a benchmark is a compare-and-set."""
+        return ["--compare-and-set"]
+
 
 class HengeCluster(Cluster):
     """henged with its defaults: three replicas, fsync before ack, two of three for reads and writes."""
@@ -291,6 +295,11 @@ class HengeCluster(Cluster):
 
     def _bench_command(self):
         return [self._henge, "bench", "--endpoints", self.endpoints, *self._client_flags]
+
+    def compare_and_set_flags(self) -> list[str]:
+        """With them, each put of a benchmark is a compare-and-set, and each get is linearizable."""
+        self.run(["bucket", "create", "linearizable", "--kind", "linearizable"], self.start_s)
+        return ["--bucket", "linearizable"]
 
     def memory_bound_bytes(self, i):
         """The most that the node's settings allow in caches, buffers and queues; the program itself comes on top."""

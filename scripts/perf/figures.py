@@ -9,6 +9,8 @@ FLOORS = {
     "get_ratio": {64: (4.0, True), 256: (10.0, True)},
     "put_p50_ratio": {1: (1.0, False)},
 }
+# The same for compare-and-set and linearizable gets.
+LINEARIZABLE_FLOORS = {"put_ratio": {64: (2.5, True)}, "get_ratio": {64: (4.0, True)}}
 
 # The latencies in a report, each with the percentage of requests that take no longer.
 _PERCENTILES = (("min", 0), ("p50", 50), ("p90", 90), ("p95", 95), ("p99", 99), ("p99.9", 99.9), ("max", 100))
@@ -85,10 +87,10 @@ def ratios(middle, ours="henge", theirs="etcd"):
             "put_p50_ratio": each("put", "p50")}
 
 
-def verdicts(ratio):
+def verdicts(ratio, floors=FLOORS):
     """[(metric, clients, value, bound as text, met)] for each floor that was measured."""
     found = []
-    for metric, bounds in FLOORS.items():
+    for metric, bounds in floors.items():
         for clients, (bound, is_minimum) in bounds.items():
             if clients in ratio[metric]:
                 value = ratio[metric][clients]

@@ -3,7 +3,8 @@ henge_library(henge_fault_run COLD PCH henge_grpc_pch
   SOURCES chaos_load.cc convergence.cc fault_report.cc fault_run.cc final_reads.cc growth_script.cc load_history.cc
           lost_disks.cc paced_load.cc second_recorder.cc topology_orders.cc
   DEPS henge_chaos henge_client henge_sim_world absl::str_format)
-henge_test(henged_fault_test SOURCES henged_fault_test.cc henged_update_fault_test.cc load_history_test.cc
+henge_test(henged_fault_test SOURCES henged_fault_test.cc henged_lock_fault_test.cc henged_update_fault_test.cc
+  load_history_test.cc
   DEPS henge_fault_run LABELS chaos TIMEOUT 180)
 henge_program(henge-chaos PCH henge_test_pch SOURCES henge_chaos_main.cc
   DEPS henge_fault_run)
@@ -11,6 +12,8 @@ henge_program(henge-upgrade PCH henge_test_pch SOURCES henge_upgrade_main.cc
   DEPS henge_fault_run)
 henge_program(henge-reap PCH henge_test_pch SOURCES henge_reap_main.cc
   DEPS henge_fault_run)
+henge_program(henge-coordination COLD PCH henge_grpc_pch SOURCES henge_coordination_main.cc
+  DEPS henge_chaos henge_bench absl::str_format)
 
 # The loads of scripts/measure/overload.
 henge_program(henge-flood COLD PCH henge_grpc_pch SOURCES henge_flood_main.cc flood.cc

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "tools/bench/henge_target.h"
+#include "tools/bench/linearizable_target.h"
 #include "tools/bench/run_bench_on.h"
 
 namespace henge::bench {
@@ -10,7 +11,12 @@ namespace henge::bench {
 absl::Status RunBenchCommand(Client client, const BenchCommand& command, std::ostream& out, std::ostream& err,
                              bool progress) {
   if (absl::Status status = ValidateBenchOptions(command.flags.options); !status.ok()) return status;
-  HengeTarget target(std::move(client), {command.bucket, command.quorum, command.flags.options.workload.keys});
+  const HengeTargetOptions options{command.bucket, command.quorum, command.flags.options.workload.keys};
+  if (command.linearizable) {
+    LinearizableTarget target(std::move(client), options);
+    return RunBenchOn(target, command.flags, out, err, progress);
+  }
+  HengeTarget target(std::move(client), options);
   return RunBenchOn(target, command.flags, out, err, progress);
 }
 

@@ -13,6 +13,7 @@ namespace henge::bench {
 
 struct BenchCommand {
   std::string bucket = "default";
+  bool linearizable = false;  // the bucket is
   Quorum quorum;
   BenchFlags flags;
 };

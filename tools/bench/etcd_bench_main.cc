@@ -27,12 +27,14 @@ int main(int argc, char** argv) {
       ->transform(CLI::Validator(henge::ReadWholeNumber, ""))
       ->capture_default_str();
   app.add_flag("--serializable", target_options.serializable, "allow stale reads: each member answers by itself");
+  app.add_flag("--compare-and-set", target_options.compare_and_set, "each put compares the key's last revision");
   app.add_option("--tls-ca", target_options.tls_ca, "encrypt, and trust members with certificates of this authority");
   app.add_option("--tls-cert", target_options.tls_certificate, "certificate of this client");
   app.add_option("--tls-key", target_options.tls_key, "its key");
   henge::bench::DeclareBenchFlags(app, flags);
   CLI11_PARSE(app, argc, argv);
 
+  if (target_options.compare_and_set) target_options.keys = flags.options.workload.keys;
   auto target = henge::bench::EtcdTarget::Connect(target_options);
   if (!target.ok()) {
     std::cerr << "henge-etcd-bench: " << target.status().message() << "\n";

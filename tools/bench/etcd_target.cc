@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "tools/bench/etcd_kv.grpc.pb.h"
+#include "tools/bench/version_table.h"
 
 namespace henge::bench {
 namespace {
@@ -42,10 +43,13 @@ class Call {
 
   void End() {
     const std::unique_ptr<Call> self(this);
+    if (status_.ok()) TakeReply();
     done_({ToAbsl(status_), found()});
   }
 
  protected:
+  virtual void TakeReply() {}
+
   grpc::ClientContext context_;
   grpc::Status status_;
 
@@ -91,11 +95,48 @@ class PutCall : public Call {
   std::unique_ptr<grpc::ClientAsyncResponseReader<etcdserverpb::PutResponse>> reader_;
 };
 
+class TxnCall : public Call {
+ public:
+  TxnCall(BenchTarget::Done done, VersionTable& versions, uint64_t index)
+      : Call(std::move(done)), versions_(versions), index_(index) {}
+  void Start(etcdserverpb::KV::Stub& stub, grpc::CompletionQueue* queue, std::string_view key, std::string_view value,
+             std::chrono::system_clock::time_point deadline) {
+    constexpr int kModRevision = 2;
+    etcdserverpb::TxnRequest request;
+    etcdserverpb::Compare* const compare = request.add_compare();
+    compare->set_target(kModRevision);
+    compare->set_key(key.data(), key.size());
+    compare->set_mod_revision(static_cast<int64_t>(versions_.Of(index_)));
+    etcdserverpb::PutRequest* const put = request.add_success()->mutable_request_put();
+    put->set_key(key.data(), key.size());
+    put->set_value(value.data(), value.size());
+    request.add_failure()->mutable_request_range()->set_key(key.data(), key.size());
+    context_.set_deadline(deadline);
+    reader_ = stub.AsyncTxn(&context_, request, queue);
+    reader_->Finish(&reply_, &status_, static_cast<Call*>(this));
+  }
+  bool found() const override { return true; }
+
+ private:
+  void TakeReply() override {
+    int64_t revision = reply_.succeeded() ? reply_.header().revision() : 0;
+    for (const etcdserverpb::ResponseOp& response : reply_.responses()) {
+      for (const etcdserverpb::KeyValue& present : response.response_range().kvs()) revision = present.mod_revision();
+    }
+    versions_.Note(index_, reply_.succeeded(), static_cast<uint64_t>(revision));
+  }
+
+  VersionTable& versions_;
+  const uint64_t index_;
+  etcdserverpb::TxnResponse reply_;
+  std::unique_ptr<grpc::ClientAsyncResponseReader<etcdserverpb::TxnResponse>> reader_;
+};
+
 }  // namespace
 
 class EtcdTarget::Impl {
  public:
-  explicit Impl(const EtcdTargetOptions& options) : options_(options) {
+  explicit Impl(const EtcdTargetOptions& options) : options_(options), versions_(options.keys) {
     for (int i = 0; i < options.channels_per_endpoint; ++i) {
       for (const std::string& endpoint : options.endpoints) AddChannel(endpoint);
     }
@@ -123,11 +164,16 @@ class EtcdTarget::Impl {
     const uint64_t number = next_.fetch_add(1, std::memory_order_relaxed);
     (new GetCall(std::move(done)))->Start(StubOf(number), QueueOf(number), key, options_.serializable, Deadline());
   }
-  void Put(std::string_view key, std::string_view value, Done done) {
+  void Put(uint64_t index, std::string_view key, std::string_view value, Done done) {
     const uint64_t number = next_.fetch_add(1, std::memory_order_relaxed);
+    if (options_.compare_and_set) {
+      return (new TxnCall(std::move(done), versions_, index))
+          ->Start(StubOf(number), QueueOf(number), key, value, Deadline());
+    }
     (new PutCall(std::move(done)))->Start(StubOf(number), QueueOf(number), key, value, Deadline());
   }
   const EtcdTargetOptions& options() const { return options_; }
+  VersionTable& versions() { return versions_; }
 
  private:
   void AddChannel(const std::string& endpoint) {
@@ -153,6 +199,7 @@ class EtcdTarget::Impl {
   grpc::CompletionQueue* QueueOf(uint64_t number) { return queues_[number / stubs_.size() % queues_.size()].get(); }
 
   const EtcdTargetOptions options_;
+  VersionTable versions_;
   std::vector<std::shared_ptr<grpc::Channel>> channels_;
   std::vector<std::unique_ptr<etcdserverpb::KV::Stub>> stubs_;
   std::vector<std::unique_ptr<grpc::CompletionQueue>> queues_;
@@ -176,8 +223,13 @@ std::string EtcdTarget::name() const { return impl_->options().serializable ? "e
 
 void EtcdTarget::AsyncGet(uint64_t, std::string_view key, Done done) { impl_->Get(key, std::move(done)); }
 
-void EtcdTarget::AsyncPut(uint64_t, std::string_view key, std::string_view value, Done done) {
-  impl_->Put(key, value, std::move(done));
+void EtcdTarget::AsyncPut(uint64_t index, std::string_view key, std::string_view value, Done done) {
+  impl_->Put(index, key, value, std::move(done));
+}
+
+std::vector<std::pair<std::string, uint64_t>> EtcdTarget::TakeNotes() {
+  if (!impl_->options().compare_and_set) return {};
+  return {impl_->versions().TakeNote()};
 }
 
 }  // namespace henge::bench

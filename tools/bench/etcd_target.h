@@ -20,7 +20,9 @@ struct EtcdTargetOptions {
   // time from the members.
   int channels_per_endpoint = 2;
   int threads = 1;
-  bool serializable = false;  // a read comes from one member's own state, possibly stale
+  bool serializable = false;     // a read comes from one member's own state, possibly stale
+  bool compare_and_set = false;  // a put is a transaction that compares the key's last revision
+  uint64_t keys = 0;             // revisions are kept for the indices below it
   int64_t timeout_ms = 5000;
   // PEM files. Without an authority: no encryption.
   std::string tls_ca;
@@ -37,6 +39,7 @@ class EtcdTarget : public BenchTarget {
   std::string name() const override;
   void AsyncGet(uint64_t index, std::string_view key, Done done) override;
   void AsyncPut(uint64_t index, std::string_view key, std::string_view value, Done done) override;
+  std::vector<std::pair<std::string, uint64_t>> TakeNotes() override;
 
  private:
   class Impl;

@@ -37,7 +37,8 @@ absl::StatusOr<BucketOptions> LikeBucket(Context& context, const std::string& na
                        .write_quorum = model->write_quorum,
                        .mode = NameOf(model->mode),
                        .durability = NameOf(model->durability),
-                       .ttl = std::chrono::milliseconds(static_cast<int64_t>(model->ttl_ms))};
+                       .ttl = std::chrono::milliseconds(static_cast<int64_t>(model->ttl_ms)),
+                       .kind = KindOf(*model)};
 }
 
 // Waits until all members know the bucket, or the time is up: those that don't refuse it.
@@ -56,6 +57,11 @@ absl::Status RunOn(Context& context, const bench::BenchFlags& flags, const std::
                    std::ostream& out) {
   bench::BenchCommand command;
   command.bucket = bucket;
+  // If the state can't be had, the requests fail too, and the report tells why.
+  if (const absl::StatusOr<Ring> ring = FetchRing(context); ring.ok()) {
+    const Bucket* const model = ring->state().FindBucket(context.flags().bucket);
+    command.linearizable = model != nullptr && model->linearizable();
+  }
   command.quorum = context.CallOptionsFor(client).quorum;
   command.flags = flags;
   command.flags.json = flags.json || context.output() == Output::kJson;
