@@ -49,6 +49,8 @@ def declarations(code: str, scope: str, with_values: bool) -> Iterator[str]:
         elif opened[1] == "enum class":
             yield from (f"{scope} {opened[2]}: {' '.join(value.split())}" for value in body.split(",") if value.strip())
         else:
+            if opened[1] == "message":  # it may have been empty in an earlier release
+                yield f"{scope}: {head}"
             yield from declarations(body, scope if opened[1] == "namespace" else f"{scope} {opened[2]}", with_values)
 
 

@@ -9,12 +9,15 @@
 #include "core/model/backup/backup_manifest.h"
 #include "core/model/ring/cluster_state.h"
 #include "core/model/ring/slot.h"
+#include "core/model/terms/ballots.h"
+#include "core/model/terms/key_state.h"
 #include "membership/state/state_store.h"
 #include "node/shards/first_start.h"
 #include "node/shards/identity.h"
 #include "replica/antientropy/recovery_note.h"
 #include "replica/reaping/reap_message.h"
 #include "storage/hints/hint_format.h"
+#include "storage/records/bucket_places.h"
 #include "storage/records/key_counts.h"
 #include "storage/records/key_format.h"
 #include "storage/records/stored_record.h"
@@ -304,6 +307,52 @@ std::string SampleManifest() {
   return manifest.Encode();
 }
 
+std::string RecordOfLock(const KeyState& state) {
+  return state.ToRecord({PartitionOf("lock"), BucketId(2), "lock"}, 1'700'000'000'000).Encode();
+}
+
+KeyState HeldLock() {
+  return {.ballot = BallotOf(Term(3), 8),
+          .written_ms = 1000,
+          .version = BallotOf(Term(2), 5),
+          .value = "holder",
+          .holder = 77,
+          .ends_ms = 10'000,
+          .expires_at_ms = 1'700'000'009'000,
+          .waiters = {{.holder = 78, .ends_ms = 5000}},
+          .writes = {{.id = {1, 2}, .version = 3, .number = -4, .chosen = true}}};
+}
+
+std::string SampleFreeLock() {
+  KeyState state = HeldLock();
+  state.DropValue();
+  return RecordOfLock(state);
+}
+
+absl::StatusOr<std::string> LockAgain(const std::string& bytes) {
+  const absl::StatusOr<KeyState> state = KeyState::FromBytes(bytes);
+  if (!state.ok()) return state.status();
+  return RecordOfLock(*state);
+}
+
+std::string SamplePromise() {
+  const RecordKey key = PromiseKey(PartitionId(300));
+  return StorageKey(key) + RecordUnder(BallotOf(Term(3), 2), key, {}).Encode();
+}
+
+std::string SamplePlaces() {
+  BucketPlaces places;
+  for (const PartitionId partition : {PartitionId(0), PartitionId(300)}) places.Add(partition);
+  places.KnowUntil(400);
+  return places.Encode();
+}
+
+absl::StatusOr<std::string> PlacesAgain(const std::string& bytes) {
+  const std::optional<BucketPlaces> places = BucketPlaces::Decode(bytes);
+  if (!places.has_value()) return absl::DataLossError("no places");
+  return places->Encode();
+}
+
 constexpr GoldenFormat kFormats[] = {
     {"object", [] { return SampleObject().Encode(); }, DecodeAndEncode<Object>},
     {"stored-record", SampleRecord, RecordAgain},
@@ -329,6 +378,10 @@ constexpr GoldenFormat kFormats[] = {
     {"rebuilds", SampleRebuilds, RebuildsAgain},
     {"eras", SampleEras, ErasAgain},
     {"backup-manifest", SampleManifest, DecodeAndEncode<BackupManifest>},
+    {"held-lock", [] { return RecordOfLock(HeldLock()); }, LockAgain},
+    {"free-lock", SampleFreeLock, LockAgain},
+    {"promise", SamplePromise, [](const std::string&) { return absl::StatusOr<std::string>(SamplePromise()); }},
+    {"places", SamplePlaces, PlacesAgain},
 };
 
 }  // namespace disk_formats

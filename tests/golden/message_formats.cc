@@ -11,6 +11,7 @@
 #include "core/model/trees/recovery_record.h"
 #include "core/model/upgrade/level_message.h"
 #include "core/model/versions/context.h"
+#include "core/model/watch/signal_message.h"
 #include "henge/v1/peer.pb.h"
 #include "membership/topology/move_report.h"
 #include "replica/hints/leaf_message.h"
@@ -309,6 +310,27 @@ absl::StatusOr<std::string> LossCallAgain(const std::string& bytes) {
   return EncodeLossCall(call);
 }
 
+PeerRequest VoteCall() {
+  return VoteRequest{.key = {PartitionOf("lock"), BucketId(2), "lock"},
+                     .epoch = LayoutEpoch(3),
+                     .era = Era(4),
+                     .kind = VoteKind::kRead,
+                     .term = Term(5),
+                     .recall = {{6, 7}}};
+}
+
+absl::StatusOr<PeerReply> VoteAnswer() {
+  return VoteReply{.granted = true,
+                   .whole = true,
+                   .promised = Term(5),
+                   .age_ms = 8,
+                   .recalled = {{.id = {6, 7}, .version = 9, .number = -1, .chosen = true}},
+                   .remembers = std::chrono::seconds(2)};
+}
+
+std::string SamplePoll() { return SignalPoll{1, {BucketId(2), true, "flag/"}, 3, 4, true}.Encode(); }
+std::string SampleSignals() { return SignalAnswer{3, 5, {"flag/a"}}.Encode(); }
+
 constexpr GoldenFormat kFormats[] = {
     {"peer-frame", SampleFrame, ProtoAgain<v1::PeerFrame>},
     {"join-request", SampleJoin, ProtoAgain<v1::JoinRequest>},
@@ -361,6 +383,10 @@ constexpr GoldenFormat kFormats[] = {
     {"context", SampleContext, ContextAgain},
     {"context-of-era", SampleContextOfEra, ContextAgain},
     {"scan-cursor", SampleCursor, CursorAgain},
+    {"vote-call", Call<VoteCall>, CallAgain},
+    {"vote-answer", Answer<VoteAnswer>, AnswerAgain},
+    {"signal-poll", SamplePoll, DecodeAndEncode<SignalPoll>},
+    {"signal-answer", SampleSignals, DecodeAndEncode<SignalAnswer>},
 };
 
 }  // namespace message_formats

@@ -97,11 +97,11 @@ TEST_F(UpgradeScenario, I24TheNewReleaseWaitsForAllAndThenNobodyGoesBack) {
   EXPECT_GT(scene_.Count("UpgradeReady"), 0) << "the announcement";
   EXPECT_EQ(scene_.Count("ReleaseRaised"), 0);
   ASSERT_TRUE(scene_.Until([this] { return AllWorkBy(kKnownLevels.newest); }, 2 * kDelay));
-  EXPECT_EQ(scene_.Count("ReleaseRaised"), 4);
+  EXPECT_EQ(scene_.Count("ReleaseRaised"), 4 * 2) << "each node, at each level";
 
   const absl::Status refused = Restart(3, kFirstRelease);
   EXPECT_TRUE(absl::IsFailedPrecondition(refused)) << refused;
-  EXPECT_THAT(std::string(refused.message()), HasSubstr("Install henged 0.2 again"));
+  EXPECT_THAT(std::string(refused.message()), HasSubstr("Install henged 0.3 again"));
   scene_.node(3).Install(kKnownLevels);
   EXPECT_TRUE(scene_.node(3).Start().ok());
   Write(3);
@@ -201,8 +201,8 @@ TEST_F(UpgradeScenario, AnOperatorDecidesWhen) {
   const absl::StatusOr<UpgradeProgress> finished = Order(4, UpgradeDriver::Order::kFinish);
   ASSERT_TRUE(finished.ok()) << finished.status();
   EXPECT_TRUE(scene_.Until([&other] { return other.ok(); }, seconds(30))) << other.status();
-  EXPECT_EQ(finished->level, kKnownLevels.newest);
-  EXPECT_EQ(finished->next, ReleaseLevel());
+  EXPECT_EQ(finished->level, ReleaseLevel(2));
+  EXPECT_EQ(finished->next, ReleaseLevel(3));
 }
 
 TEST(UpgradeFoundingTest, ANewClusterBeginsAtTheNewestRelease) {

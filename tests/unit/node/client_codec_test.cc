@@ -133,7 +133,7 @@ INSTANTIATE_TEST_SUITE_P(
         BadCase{"LongContext", [](v1::Request* r) { r->set_context(std::string(kContextBytesMax + 1, 'c')); },
                 "a context of 1048577"},
         BadCase{"NoOp", [](v1::Request* r) { r->clear_op(); }, "unknown operation 0"},
-        BadCase{"UnknownOp", [](v1::Request* r) { r->set_op(static_cast<v1::Op>(9)); }, "unknown operation 9"},
+        BadCase{"UnknownOp", [](v1::Request* r) { r->set_op(static_cast<v1::Op>(99)); }, "unknown operation 99"},
         BadCase{"GetWithValue", [](v1::Request* r) { r->set_op(v1::OP_GET); }, "a get has no value"},
         BadCase{"UnknownMode", [](v1::Request* r) { r->set_mode(static_cast<v1::QuorumMode>(5)); }, "quorum mode 5"},
         BadCase{"NegativeExpiry", [](v1::Request* r) { r->set_expires_at_ms(-1); }, "expires_at_ms is -1"}),

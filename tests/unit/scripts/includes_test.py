@@ -41,7 +41,7 @@ class CircleTest(TreeCase):
     def test_folders_of_one_layer_may_not_include_each_other(self):
         self.plant({"replica/hints/a.h": HEADER, "replica/b.h": '#pragma once\n#include "replica/hints/a.h"\n'})
         self.assert_clean()
-        self.assert_caught("replica/hints/c.cc", 'int x;\n#include "replica/b.h"\n', "circle", "a folder of its own")
+        self.assert_caught("replica/hints/c.cc", 'int x;\n#include "replica/b.h"\n', "circle", "a directory of its own")
 
     def test_nor_through_a_third_one(self):
         self.plant({"replica/hints/a.h": HEADER,
