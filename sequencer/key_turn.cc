@@ -141,7 +141,7 @@ std::optional<VoteRequest> KeyTurn::RunCommands(bool was_read) {
   TermBook::Held& held = *terms_.Of(key_.partition);
   CommandContext context{.now = Now(), .bucket_ttl_ms = core_.ring->state().FindBucket(key_.bucket)->ttl_ms};
   const size_t settled = first_use_ ? 0 : state_.writes.size();
-  // What was read must hold against a record that only a minority has, and so must the verdict on a retry (T22).
+  // A minority may hold another record. A new ballot protects this read, and the verdict on a retry (T22).
   bool writes = first_use_ && (state_.ballot != 0 || !Retried().empty());
   writes = state_.Expire(context.now.running_ms) || writes;
   bool stores = false;

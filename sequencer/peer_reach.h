@@ -1,4 +1,4 @@
-// Which peers one shard's sequencer had better not wait for (T6). Safety doesn't depend on it.
+// Tells one shard's sequencer which peers are silent (T6). Safety doesn't depend on it.
 //
 // A value of the shard's loop. Requests tell when a peer is late, so nodes exchange no heartbeats for it.
 #pragma once

@@ -129,10 +129,10 @@ struct WriteResult {
   bool ok() const { return status.ok(); }
 };
 
-// What a key of a linearizable bucket must hold, so that a write takes place.
+// The condition of a write to a linearizable bucket.
 struct WriteCondition {
   static WriteCondition Absent() { return {}; }
-  // From a read or a write of the key. That of a key without a value is 0.
+  // From a read or a write of the key. A key without a value has version 0.
   static WriteCondition Version(uint64_t version) { return {version, std::nullopt}; }
   static WriteCondition Value(std::string value) { return {0, std::move(value)}; }
 

@@ -24,7 +24,7 @@ enum class ClientOp : uint8_t {
   kUnlock = 11,
 };
 
-// What must hold for a kSet or a kDeleteIf. The numbers are those of henge.v1.Condition.
+// The condition of a kSet or a kDeleteIf. The numbers are those of henge.v1.Condition.
 enum class KeyCondition : uint8_t { kNone = 0, kAbsent = 1, kVersion = 2, kValue = 3 };
 
 struct ClientOpTraits {

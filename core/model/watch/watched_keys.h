@@ -28,7 +28,7 @@ struct WatchedKey {
   WatchedValue value;
 };
 
-// What a watcher is told at once.
+// One message to a watcher.
 struct WatchNews {
   bool begins_snapshot = false;  // before `changes`
   std::vector<std::shared_ptr<const WatchedKey>> changes;

@@ -1,7 +1,7 @@
 // Runs a user's command for as long as a lock lasts.
 //
-// While this object lives, the signals that end a process are blocked in this thread and in those that it starts, so
-// that the lock is released in order. Make it before any other thread. Only Stop() may be called from another one.
+// This object blocks the signals that end a process, so that the lock is released first. Later threads inherit that,
+// so make it before any other thread. Only Stop() may be called from another one.
 #pragma once
 
 #include <csignal>
