@@ -180,7 +180,7 @@ class FakeNode::AdminService final : public v1::Admin::Service {
 
 FakeNode::FakeNode() : kv_(new KvService(*this)), admin_(new AdminService(*this)) {
   handler_ = [](const v1::Request&) { return Ok(); };
-  Serve("127.0.0.1:0");
+  Serve(port_.address());
 }
 
 FakeNode::~FakeNode() { Stop(); }

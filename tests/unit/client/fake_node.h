@@ -17,6 +17,7 @@
 #include "core/model/ring/cluster_state.h"
 #include "henge/v1/admin.grpc.pb.h"
 #include "henge/v1/client.grpc.pb.h"
+#include "tests/support/reserved_port.h"
 
 namespace henge {
 
@@ -81,6 +82,7 @@ class FakeNode {
 
   std::unique_ptr<KvService> kv_;
   std::unique_ptr<AdminService> admin_;
+  ReservedPort port_;
   std::unique_ptr<grpc::Server> server_;
   std::string address_;
   std::atomic<uint64_t> announced_version_{0};
