@@ -35,8 +35,9 @@ Supervision::~Supervision() {
 
 void Supervision::Started() {
   // First, so that no message about the running node overtakes it.
-  manager_.Notify("READY=1");
+  const bool heard = manager_.Notify("READY=1");
   std::lock_guard lock(mutex_);
+  ready_heard_ = heard;
   started_ = true;
 }
 
@@ -46,15 +47,17 @@ void Supervision::Run() {
   std::unique_lock lock(mutex_);
   while (!ended_) {
     const bool started = started_;
+    // A busy manager's queue refuses messages. Without this one it would end the node when the start times out.
+    if (started && !ready_heard_) ready_heard_ = manager_.Notify("READY=1");
+    const bool ready_heard = ready_heard_;
     lock.unlock();
     if (!started) {
       AskForTime(manager_);
-    } else {
+    } else if (ready_heard) {
       const NodeCondition now = http_.Condition();
       // The node tells each change of its service itself, at once (ServiceNotice).
-      if (now.text != said) manager_.Notify(absl::StrCat("STATUS=", now.text));
+      if (now.text != said && manager_.Notify(absl::StrCat("STATUS=", now.text))) said = now.text;
       if (now.live.ok()) manager_.Notify("WATCHDOG=1");
-      said = now.text;
     }
     lock.lock();
     changed_.wait_for(lock, pause, [this] { return ended_; });

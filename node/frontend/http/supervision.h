@@ -34,7 +34,8 @@ class Supervision {
   AdminHttp& http_;
   std::mutex mutex_;
   std::condition_variable changed_;
-  bool started_ = false;  // these two are protected by mutex_
+  bool started_ = false;  // these three are protected by mutex_
+  bool ready_heard_ = false;
   bool ended_ = false;
   std::thread thread_;
 };

@@ -88,6 +88,19 @@ TEST(SupervisionTest, TheManagerHearsOfTheStartAndOfTheRecovery) {
   EXPECT_EQ(manager.Await("STATUS="), "STATUS=serving clients");
 }
 
+TEST(SupervisionTest, AManagerWhoseQueueWasFullStillHearsOfTheStart) {
+  Manager manager;
+  const ServiceManager service(manager.name(), std::chrono::milliseconds(30));
+  const absl::StatusOr<std::unique_ptr<AdminHttp>> http = AdminHttp::Start("127.0.0.1:0");
+  ASSERT_TRUE(http.ok()) << http.status();
+  Supervision supervision(service, **http);
+  (*http)->Attach(ViewWith(0));
+  for (int sent = 0; service.Notify("STATUS=filling the queue");) ASSERT_LT(++sent, 1'000'000);
+  supervision.Started();
+  EXPECT_NE(manager.Await("READY=1"), "");
+  EXPECT_NE(manager.Await("STATUS=serving clients"), "");
+}
+
 TEST(SupervisionTest, AManagerThatHangsHoldsNobodyUp) {
   const Manager manager;
   const ServiceManager service(manager.name(), std::nullopt);
