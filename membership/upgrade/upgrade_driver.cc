@@ -304,6 +304,11 @@ Task<void> UpgradeDriver::RunOrder(Order order, Done done) {
   }
   absl::Status raised = co_await Raise();
   if (raised.ok()) {
+    // A cluster that has skipped a release has a further level to go.
+    if (GoesOn()) {
+      const std::shared_ptr<const LevelReports> later = co_await Ask(LevelAsk::kTell);
+      Look(*later);
+    }
     done(progress());
   } else {
     done(std::move(raised));

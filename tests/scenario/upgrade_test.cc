@@ -202,7 +202,7 @@ TEST_F(UpgradeScenario, AnOperatorDecidesWhen) {
   ASSERT_TRUE(finished.ok()) << finished.status();
   EXPECT_TRUE(scene_.Until([&other] { return other.ok(); }, seconds(30))) << other.status();
   EXPECT_EQ(finished->level, ReleaseLevel(2));
-  EXPECT_EQ(finished->next, ReleaseLevel());
+  EXPECT_EQ(finished->next, ReleaseLevel(3));
 }
 
 TEST(UpgradeFoundingTest, ANewClusterBeginsAtTheNewestRelease) {
