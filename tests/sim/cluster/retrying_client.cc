@@ -131,6 +131,10 @@ void RetryingClient::OnReply(const CallPtr& call, MemberId node, ClientReply rep
   if (failure.code == absl::StatusCode::kDeadlineExceeded) ++call->moves;
   // A node that finds the key changed speaks for the earlier attempts, too.
   if (failure.code == absl::StatusCode::kAborted && not_applied) call->maybe_applied = false;
+  // A node with an older cluster state, such as one with a new disk, may not know the bucket.
+  const bool behind =
+      reply.facts.state_version != StateVersion() && reply.facts.state_version < place_.ring()->version();
+  if (failure.did_nothing && behind && absl::IsNotFound(reply.status)) failure.code = absl::StatusCode::kUnavailable;
   if (failure.did_nothing && reply.busy_key) {
     call->tried.clear();
     call->tried_last = {};

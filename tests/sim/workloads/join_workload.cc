@@ -33,6 +33,12 @@ void JoinWorkload::Start() {
   if (joins_ > 0) Tend();
 }
 
+void JoinWorkload::Heal() {
+  healed_ = true;
+  // A member that has left may have come back, and need an operator too.
+  if (joins_ == 0) Tend();
+}
+
 // ---- Coming in
 
 void JoinWorkload::Join(std::string name) {
@@ -183,7 +189,8 @@ void JoinWorkload::KeepOne(SimNode& at, const ClusterState& state) {
 }
 
 void JoinWorkload::Tend() {
-  if (healed_ && IsDone()) return;
+  // Moves that turn back may yet leave a new member with nothing.
+  if (healed_ && place_.Newest()->state().moves.empty() && IsDone()) return;
   SimNode& node = AnyNode();
   if (node.running() && (LacksCopies() || (healed_ && OwesData()))) {
     const ClusterState& state = node.node().ring()->state();

@@ -35,7 +35,7 @@ class JoinWorkload {
   // The machine of this node is gone for good, with its disk. Another one joins in its place.
   void Lose(size_t node);
   // No further machine comes. Those that are joining go on.
-  void Heal() { healed_ = true; }
+  void Heal();
   // Whether every machine has got in, and nobody has to plan for one that came or was lost.
   bool IsDone() const;
   // Reports a member that has left with hints for others (P19).
