@@ -15,6 +15,10 @@ WatchHub::WatchHub(WatchLimits limits, WatchSources sources, RingPtr ring)
 absl::StatusOr<WatcherId> WatchHub::Open(const WatchQuery& query, std::function<void()> wake) {
   if (stopped_) return absl::UnavailableError("this node is shutting down: watch at another one");
   if (!query.prefix || !query.key.empty()) HENGE_RETURN_IF_ERROR(CheckKey(query.key));
+  // A node with a new disk knows neither the cluster's version nor its buckets yet. Its refusal must end no watch.
+  if (ring_->version() == StateVersion(1)) {
+    return absl::UnavailableError("this node has not met the other members yet: try again, or watch at another one");
+  }
   HENGE_RETURN_IF_ERROR(CheckFeature("a watch", kLevelOfTerms, ring_->state().level));
   const Bucket* const bucket = ring_->state().FindBucket(query.bucket.empty() ? "default" : query.bucket);
   if (bucket == nullptr) return NoSuchBucket(ring_->state(), query.bucket);

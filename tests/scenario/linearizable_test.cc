@@ -83,6 +83,17 @@ TEST_F(LinearizableScenario, T6AKeyIsServedWithinASecondOfItsSequencersSilence) 
   EXPECT_LT(scene_.scheduler().now() - cut, seconds(1));
 }
 
+class NoTakeoverScenario : public LinearizableScenario {
+ protected:
+  NoTakeoverScenario() : LinearizableScenario(PlantedBug::kNoTakeover) {}
+};
+
+TEST_F(NoTakeoverScenario, T6WithoutTheRuleAMajorityIsRefused) {
+  ASSERT_TRUE(Run(other_, ClientOp::kIncrement).status.ok());
+  scene_.Isolate(owners_[0]);
+  EXPECT_EQ(Run(other_, ClientOp::kIncrement).status.code(), StatusCode::kUnavailable);
+}
+
 TEST_F(LinearizableScenario, T4TheMinorityRefusesWhileVersionedBucketsGoOnThere) {
   ASSERT_TRUE(Run(owners_[0], ClientOp::kSet, "old").status.ok());
   scene_.Isolate(owners_[0]);
@@ -105,6 +116,20 @@ TEST_F(LinearizableScenario, T9AnOwnerWithANewDiskVotesOnlyAfterItHasAskedAllOth
   scene_.Run(seconds(20));
   scene_.Isolate(owners_[0]);
   EXPECT_THAT(Run(owners_[2], ClientOp::kGet).values, ElementsAre("new"));
+}
+
+TEST_F(LinearizableScenario, ANodeWithANewDiskSendsWatchersElsewhere) {
+  scene_.node(other_).Kill();
+  scene_.node(other_).Wipe();
+  scene_.Isolate(other_);
+  scene_.Start(other_);
+  Node& node = scene_.node(other_).node();
+  const auto pass = node.door().Admit({"simulated", ""}, WatchQuery{kBucket, kKey});
+  ASSERT_TRUE(pass.ok()) << pass.status();
+  absl::Status opened;
+  node.executor(0).Post([&] { opened = node.OpenWatch(*pass, [] {}).status(); });
+  scene_.Run(milliseconds(100));
+  EXPECT_EQ(opened.code(), StatusCode::kUnavailable) << opened;
 }
 
 class AmnesiacScenario : public LinearizableScenario {

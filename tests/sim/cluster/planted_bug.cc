@@ -42,6 +42,7 @@ constexpr std::pair<const char*, PlantedBug> kBugs[] = {
     {"shared-leases", PlantedBug::kSharedLeases},
     {"ignored-promises", PlantedBug::kIgnoredPromises},
     {"unasked-promises", PlantedBug::kUnaskedPromises},
+    {"no-takeover", PlantedBug::kNoTakeover},
     {"unconfirmed-reads", PlantedBug::kUnconfirmedReads},
     {"no-first-read", PlantedBug::kNoFirstRead},
     {"no-rewrite", PlantedBug::kNoRewrite},

@@ -42,6 +42,7 @@ enum class PlantedBug : uint8_t {
   kSharedLeases,        // owners give a lease to all who ask for it (P43 absent)
   kIgnoredPromises,     // a write counts although the owner has promised a later term (T1 absent)
   kUnaskedPromises,     // a candidate takes a term by itself, so two may have the same (T1, T23 absent)
+  kNoTakeover,          // owners follow only the first one of the list, also when it is silent (T6 absent)
   kUnconfirmedReads,    // a sequencer answers reads from its own record alone (T4 absent)
   kNoFirstRead,         // a new sequencer trusts its own record (T3, T22 absent)
   kNoRewrite,           // what the first use of a key has read is not written to a quorum (T22 absent)

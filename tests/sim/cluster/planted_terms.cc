@@ -10,9 +10,9 @@ bool PlantedTermsTransport::Plants(PlantedBug bug) {
   return bug >= PlantedBug::kIgnoredPromises && bug <= PlantedBug::kUnnoticedGaps;
 }
 
-PlantedTermsTransport::PlantedTermsTransport(PlantedBug bug, Transport& inner, Executor& loop,
+PlantedTermsTransport::PlantedTermsTransport(PlantedBug bug, MemberId self, Transport& inner, Executor& loop,
                                              std::function<RingPtr()> ring)
-    : bug_(bug), inner_(inner), loop_(loop), ring_(std::move(ring)) {}
+    : bug_(bug), self_(self), inner_(inner), loop_(loop), ring_(std::move(ring)) {}
 
 bool PlantedTermsTransport::Skips(MemberId to, const VoteRequest& vote) const {
   switch (bug_) {
@@ -41,6 +41,9 @@ void PlantedTermsTransport::Call(MemberId to, PeerRequest request, MonotonicTime
     if (Skips(to, *vote)) {
       return loop_.Post(
           [done = std::move(done)]() mutable { done(PeerReply(VoteReply{.granted = true, .whole = true})); });
+    }
+    if (bug_ == PlantedBug::kNoTakeover && ring_()->Owners(vote->key.partition).front() != self_) {
+      return loop_.Post([done = std::move(done)]() mutable { done(PeerReply(VoteReply{.whole = true})); });
     }
     done = [this, kind = vote->kind, done = std::move(done)](absl::StatusOr<PeerReply> reply) mutable {
       if (reply.ok()) Spoil(kind, &std::get<VoteReply>(*reply));

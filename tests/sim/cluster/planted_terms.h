@@ -18,7 +18,7 @@ class PlantedTermsTransport final : public Transport {
   // Whether `bug` is one of those that this class plants.
   static bool Plants(PlantedBug bug);
 
-  PlantedTermsTransport(PlantedBug bug, Transport& inner, Executor& loop, std::function<RingPtr()> ring);
+  PlantedTermsTransport(PlantedBug bug, MemberId self, Transport& inner, Executor& loop, std::function<RingPtr()> ring);
 
   void Call(MemberId to, PeerRequest request, MonotonicTime deadline, Callback done) override;
   bool IsConnected(MemberId to) const override { return inner_.IsConnected(to); }
@@ -29,6 +29,7 @@ class PlantedTermsTransport final : public Transport {
   void Spoil(VoteKind kind, VoteReply* reply) const;
 
   const PlantedBug bug_;
+  const MemberId self_;
   Transport& inner_;
   Executor& loop_;
   const std::function<RingPtr()> ring_;

@@ -33,8 +33,8 @@ void SimNode::PlantTransports(NodeEnvironment* environment) {
       transports_.push_back(std::make_unique<DroppingTransport>(
           shard.transport, shard.executor, [this](PartitionId p) { return node_->ring()->Holds(p, options_.member); }));
     } else if (terms) {
-      transports_.push_back(std::make_unique<PlantedTermsTransport>(options_.planted, shard.transport, shard.executor,
-                                                                    [this] { return node_->ring(); }));
+      transports_.push_back(std::make_unique<PlantedTermsTransport>(options_.planted, member(), shard.transport,
+                                                                    shard.executor, [this] { return node_->ring(); }));
     } else if (hasty) {
       transports_.push_back(std::make_unique<HastyReaperTransport>(
           shard.transport, shard.executor,
