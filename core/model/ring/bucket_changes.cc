@@ -70,8 +70,10 @@ absl::StatusOr<ClusterState> CreateBucket(const ClusterState& state, std::string
                                           const BucketSettings& settings) {
   HENGE_RETURN_IF_ERROR(CheckBucketName(name));
   if (const Bucket* there = state.FindBucket(name); there != nullptr) {
-    return absl::AlreadyExistsError(absl::StrCat("there is a bucket \"", there->name, "\" already, with conflict = ",
-                                                 NameOf(there->conflict), ": choose another name, or `set` this one"));
+    const std::string kind =
+        there->linearizable() ? "kind = linearizable" : absl::StrCat("conflict = ", NameOf(there->conflict));
+    return absl::AlreadyExistsError(absl::StrCat("there is a bucket \"", there->name, "\" already, with ", kind,
+                                                 ": choose another name, or `set` this one"));
   }
   if (state.buckets.size() >= kBucketsMax || state.next_bucket_id.value() == std::numeric_limits<uint32_t>::max()) {
     return absl::ResourceExhaustedError(absl::StrCat("the cluster has ", state.buckets.size(),

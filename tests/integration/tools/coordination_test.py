@@ -55,11 +55,12 @@ class CommandsTest(unittest.TestCase):
     def test_what_does_not_fit_is_refused_with_the_reason(self):
         for arguments, reason in ((["-b", "b", "put", "k", "v", "--blind"], "blind"),
                                   (["-b", "b", "get", "k", "--consistency", "5"], "5"),
-                                  (["-b", "b", "lock", "k", "--ttl", "0", "--", "true"], "(?i)ttl"),
+                                  (["-b", "b", "lock", "k", "--ttl", "0", "--", "true"], "--ttl: .* above 0"),
                                   (["-b", "b", "incr", "k", "--by", "1.5"], "whole number"),
                                   (["lock", "k", "--", "true"], "--kind linearizable"),
                                   (["put", "k", "v", "--if-absent"], "--kind linearizable"),
-                                  (["bucket", "create", "c", "--kind", "linearizable", "--conflict", "lww"], "conflict"),
+                                  (["bucket", "create", "c", "--kind", "linearizable", "--conflict", "lww"],
+                                   "conflict"),
                                   (["bucket", "set", "b", "--mode", "sloppy"], "linearizable"),
                                   (["watch"], "--prefix")):
             with self.subTest(arguments):

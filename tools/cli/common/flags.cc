@@ -25,6 +25,10 @@ absl::StatusOr<std::chrono::milliseconds> ParsePositiveTime(const std::string& t
   const bool bare = text.find_first_not_of("0123456789.") == std::string::npos;
   const std::optional<int64_t> milliseconds = ParseMilliseconds(bare ? text + "s" : text);
   if (milliseconds.value_or(0) > 0) return std::chrono::milliseconds(*milliseconds);
+  if (milliseconds == 0) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", text, "' leaves no time: write a duration above 0, such as 10s"));
+  }
   return absl::InvalidArgumentError(
       absl::StrCat("'", text, "' is not a duration: write numbers with ms, s, m, h or d, such as 500ms or 2h30m"));
 }

@@ -132,7 +132,7 @@ CLI::App* AddLockCommand(CLI::App& app, Action& chosen, const std::shared_ptr<Lo
   CLI::Option* wait =
       command->add_option("--wait", flags->wait, "Give up after this long, with status 5; by default never")
           ->type_name("DURATION");
-  command->add_flag("--no-wait", flags->no_wait, "Give up at once if another one has it")->excludes(wait);
+  command->add_flag("--no-wait", flags->no_wait, "Give up at once if another client holds it")->excludes(wait);
   command->add_option("--value", flags->value, "What 'get' and 'watch' show of the key; by default HOST:PID");
   command->add_option("--grace", flags->grace, "After a loss the command gets SIGTERM, and this much later SIGKILL")
       ->type_name("DURATION");
