@@ -23,8 +23,6 @@ constexpr int kTimeoutDoublingsMax = 4;
 constexpr Duration kFirstPause = milliseconds(5);
 // A request whose sender can ask another node begins no further pass after this long.
 constexpr Duration kPassesForImpatient = milliseconds(100);
-// The most that a waiter leaves of its time, for the turn that grants it the lock and for the reply.
-constexpr Duration kTimeToGrantMax = milliseconds(200);
 // Of one shard.
 constexpr uint64_t kLockCallsMax = 16'384;
 constexpr int64_t kLockCallsRetryAfterMs = 100;

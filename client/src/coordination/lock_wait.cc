@@ -19,7 +19,6 @@ namespace {
 constexpr SteadyDuration kCancelLookInterval = std::chrono::milliseconds(100);
 // Beyond the wait itself: for an election and a write.
 constexpr SteadyDuration kLockAnswerTime = std::chrono::seconds(1);
-constexpr SteadyDuration kTimeToGrant = std::chrono::milliseconds(200);
 constexpr SteadyDuration kLockPauseFirst = std::chrono::milliseconds(10);
 constexpr int kLockPauseDoublingsMax = 4;
 constexpr Millis kLockWaitMax = std::chrono::hours(24 * 365 * 100);
@@ -74,7 +73,7 @@ absl::StatusOr<LockGrant> LockWait::Ask(SteadyTime wait_until) {
   // The node waits for nearly all of the budget, if that ends first.
   if (request.wait() && now + wait >= wait_until) {
     request.set_budget_us(
-        static_cast<uint64_t>(std::chrono::ceil<std::chrono::microseconds>(wait + kTimeToGrant).count()));
+        static_cast<uint64_t>(std::chrono::ceil<std::chrono::microseconds>(wait + kTimeToGrantMax).count()));
   }
   const absl::StatusOr<v1::Reply> reply = Send(*node, request, wait + kLockAnswerTime);
   absl::Status status = reply.ok() ? StatusOf(*reply) : reply.status();

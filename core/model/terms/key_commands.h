@@ -3,6 +3,7 @@
 // Pure. The sequencer sends the reply once a quorum holds the state (docs/design/0060-linearizable-keys.md).
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 
 #include "absl/status/status.h"
@@ -39,6 +40,9 @@ bool MustRunOnce(ClientOp op);
 bool ShowsNotRun(const ClientRequest& request, const KeyState& state);
 // The identity under which the write of `request` is remembered.
 OpId WriteIdOf(const ClientRequest& request);
+
+// The most that a waiting kLock leaves of its budget, for the turn that grants it the lock and for the reply.
+inline constexpr Duration kTimeToGrantMax = std::chrono::milliseconds(200);
 
 // How long a kLock waits at most. Its client then asks again, and so keeps its place.
 Duration LockWaitMax(uint64_t ttl_ms);
