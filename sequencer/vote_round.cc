@@ -43,6 +43,9 @@ VoteRound::VoteRound(SequencerCore& core, VoteRequest request)
       if (std::ranges::find(holders_, member, &Holder::member) == holders_.end()) holders_.push_back({member});
     }
   }
+  if (request_.kind != VoteKind::kConfirm) return;
+  // Each node asks the members after it first, whatever the partition, so that its confirmations share frames.
+  std::ranges::sort(holders_, {}, [&core](const Holder& one) { return std::pair(one.member < core.self, one.member); });
 }
 
 void VoteRound::Begin() {
