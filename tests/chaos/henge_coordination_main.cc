@@ -154,6 +154,7 @@ class CoordinationRun {
       HENGE_ASSIGN_OR_RETURN(const double kib_before, ResidentKib());
       Arrivals arrivals;
       std::vector<Watch> watches;
+      watches.reserve(static_cast<size_t>(options_.watchers));
       const auto count = [&arrivals](const WatchUpdate& update) {
         if (!update.changes.empty()) arrivals.Add();
       };
