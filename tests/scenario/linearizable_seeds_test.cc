@@ -58,14 +58,14 @@ TEST_P(LinearizablePlantedTest, IsFound) {
 
 constexpr Planted kPlanted[] = {
     {"IgnoredPromises", PlantedBug::kIgnoredPromises, "I27", 21},
-    {"UnaskedPromises", PlantedBug::kUnaskedPromises, "I5", 17},
+    {"UnaskedPromises", PlantedBug::kUnaskedPromises, "I5", 83},
     {"UnconfirmedReads", PlantedBug::kUnconfirmedReads, "I27", 45},
     {"NoFirstRead", PlantedBug::kNoFirstRead, "I27", 16},
     {"NoRewrite", PlantedBug::kNoRewrite, "I27", 16},
     {"OneListVotes", PlantedBug::kOneListVotes, "I5", 147},
     {"LostSignals", PlantedBug::kLostSignals, "I29", 11},
     {"UnnoticedGaps", PlantedBug::kUnnoticedGaps, "I29", 1},
-    {"RepeatedWrites", PlantedBug::kRepeatedWrites, "I27", 2},
+    {"RepeatedWrites", PlantedBug::kRepeatedWrites, "I27", 33},
     {"SharedLocks", PlantedBug::kSharedLocks, "I28", 1},
     {"EarlyExpiry", PlantedBug::kEarlyExpiry, "I27", 7},
 };

@@ -196,6 +196,7 @@ void Sequence(SimRandom random, WorldOptions* o) {
   o->replicas = kReplicas[random.Below(std::size(kReplicas))];
   if (o->replicas == 5) o->nodes = o->Moves() ? 6 : 5;
   o->converge_alone = false;  // watchers read
+  // gRPC repeats no request. A copy of one whose comparison has failed would be a second request, and may succeed.
   o->link.duplicate = 0;
   o->faults.old_disk = o->faults.releases = false;
   o->faults.events = static_cast<int>(2 + random.Below(20));
@@ -204,7 +205,8 @@ void Sequence(SimRandom random, WorldOptions* o) {
   if (o->replicas == 1 || o->faults.wipe) o->topology.joins = 0;
   o->workload = {.clients = 2, .keys = 3, .ops_per_client = 15};
   o->workload.think_time_mean = o->duration / o->workload.ops_per_client;
-  o->lww.clients = o->strict.clients = o->updates.clients = o->backups = 0;
+  o->lww.clients = o->strict.clients = o->updates.clients = 0;
+  if (o->Moves()) o->backups = 0;
   o->clocks_apart = DrawClocksApart(random.Split("clocks"));
   o->sequenced = {.clients = static_cast<int>(2 + random.Below(4)),
                   .keys = static_cast<int>(1 + random.Below(4)),
