@@ -171,6 +171,20 @@ GateClock::Verdict UpgradeDriver::Look(const LevelReports& reports) {
   return verdict;
 }
 
+// A member marks its store only under the newest cluster state, which it may be storing just now.
+Task<void> UpgradeDriver::LookOnceAllKnow() {
+  const MonotonicTime deadline = home_.clock.Now() + options_.answer_time;
+  const auto knows = [this](const auto& report) { return report.second.version == ring_->version(); };
+  for (;;) {
+    const std::shared_ptr<const LevelReports> reports = co_await Ask(LevelAsk::kTell);
+    if (stopped_ || home_.clock.Now() >= deadline || std::ranges::all_of(*reports, knows)) {
+      Look(*reports);
+      co_return;
+    }
+    co_await SleepUntil(home_.executor, home_.clock.Now() + kPauseOfMember);
+  }
+}
+
 Task<absl::Status> UpgradeDriver::Raise() {
   const StateVersion seen = ring_->version();
   const ReleaseLevel next = view_.next;
@@ -303,12 +317,13 @@ Task<void> UpgradeDriver::RunOrder(Order order, Done done) {
     co_return;
   }
   absl::Status raised = co_await Raise();
+  // A cluster that has skipped a release has further levels to go.
+  while (raised.ok() && GoesOn()) {
+    co_await LookOnceAllKnow();
+    if (stopped_ || view_.next == ReleaseLevel() || !view_.holds.empty()) break;
+    raised = co_await Raise();
+  }
   if (raised.ok()) {
-    // A cluster that has skipped a release has a further level to go.
-    if (GoesOn()) {
-      const std::shared_ptr<const LevelReports> later = co_await Ask(LevelAsk::kTell);
-      Look(*later);
-    }
     done(progress());
   } else {
     done(std::move(raised));

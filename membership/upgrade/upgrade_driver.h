@@ -104,6 +104,7 @@ class UpgradeDriver : public ControlService {
   GateClock::Verdict Look(const LevelReports& reports);
   // Has all members mark their stores, then has the next level decided.
   Task<absl::Status> Raise();
+  Task<void> LookOnceAllKnow();
   MemberLevels Own() const;
 
   const UpgradeOptions options_;

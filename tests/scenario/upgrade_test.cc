@@ -201,8 +201,8 @@ TEST_F(UpgradeScenario, AnOperatorDecidesWhen) {
   const absl::StatusOr<UpgradeProgress> finished = Order(4, UpgradeDriver::Order::kFinish);
   ASSERT_TRUE(finished.ok()) << finished.status();
   EXPECT_TRUE(scene_.Until([&other] { return other.ok(); }, seconds(30))) << other.status();
-  EXPECT_EQ(finished->level, ReleaseLevel(2));
-  EXPECT_EQ(finished->next, ReleaseLevel(3));
+  EXPECT_EQ(finished->level, kKnownLevels.newest);
+  EXPECT_EQ(finished->next, ReleaseLevel());
 }
 
 TEST(UpgradeFoundingTest, ANewClusterBeginsAtTheNewestRelease) {
