@@ -202,7 +202,8 @@ class UpgradeRun {
     cluster_.Install(i, Former());
     if (cluster_.Start(i)) return absl::InternalError("the former release opens a store of the present one");
     const std::string log = cluster_.process(i).Stderr();
-    const size_t at = log.find("store format");
+    // Release 0.1 has other words for it.
+    const size_t at = std::min(log.find("this program knows releases up to"), log.find("store format"));
     if (at == std::string::npos) return absl::InternalError("the former release ended for another reason: " + log);
     if (BytesBelow(cluster_.DataDir(i)) != before) return absl::InternalError("the refused store has changed");
     Say(absl::StrCat("the former release refuses the store of ", cluster_.NameOf(i), ", which has ", before.size(),
