@@ -22,6 +22,9 @@ enum class ClientOp : uint8_t {
   kLock = 9,
   kRenew = 10,
   kUnlock = 11,
+  // Between nodes only. The value is a CommandJob, and the key is that of any record in the job's partition.
+  kCommand = 12,
+  kQuery = 13,  // a job that only reads
 };
 
 // The condition of a kSet or a kDeleteIf. The numbers are those of henge.v1.Condition.
@@ -54,10 +57,13 @@ inline constexpr ClientOpTraits kClientOps[] = {
      .linearizable = true},
     {.op = ClientOp::kRenew, .name = "renew", .mutates = true, .has_expiry = true, .linearizable = true},
     {.op = ClientOp::kUnlock, .name = "unlock", .mutates = true, .linearizable = true},
+    {.op = ClientOp::kCommand, .name = "command", .mutates = true, .has_value = true},
+    {.op = ClientOp::kQuery, .name = "query", .mutates = false, .has_value = true},
 };
 
 constexpr const ClientOpTraits& TraitsOf(ClientOp op) { return kClientOps[static_cast<size_t>(op) - 1]; }
 constexpr bool IsMutation(ClientOp op) { return TraitsOf(op).mutates; }
+constexpr bool IsJobOp(ClientOp op) { return op == ClientOp::kCommand || op == ClientOp::kQuery; }
 constexpr bool IsLockOp(ClientOp op) {
   return op == ClientOp::kLock || op == ClientOp::kRenew || op == ClientOp::kUnlock;
 }

@@ -31,6 +31,11 @@ enum class VoteKind : uint8_t {
   kConfirm = 4,  // have you promised no later term? (T4)
   kWrite = 5,    // store this record, then confirm
   kRewrite = 6,  // the same for a record with no new value, which a disk takes even if it is nearly full
+  // For typed buckets. Each `object` is a message of core/model/types/batch_message.h.
+  kLoad = 7,    // promise this term, then send these records (T3)
+  kBatch = 8,   // store these records at once, unless you have promised a later term (T1, T21)
+  kRecall = 9,  // promise this term, then say what earlier terms have left in doubt (T8)
+  kAlone = 10,  // store these records of an owner that has no term (T7)
 };
 
 // The most commands that run on one key at once.

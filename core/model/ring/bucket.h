@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,6 +30,11 @@ struct Bucket {
   BucketMode mode = BucketMode::kSloppy;  // kStrict: every request to the bucket is strict
   Durability durability = Durability::kFsync;
   uint64_t ttl_ms = 0;  // for puts that name no expiry, made absolute at the mint; 0 = none
+  // Its keys have the types of Redis, and only a sequencer joins their siblings. Never changes, nor does `home`.
+  bool typed = false;
+  std::optional<PartitionId> home = {};  // of a typed bucket whose keys lie together
+  std::optional<int> redis_db = {};      // its number on the Redis port
+  uint32_t key_events = 0;               // that its sequencers publish
 
   bool operator==(const Bucket&) const = default;
   bool linearizable() const { return conflict == ConflictPolicy::kNone; }

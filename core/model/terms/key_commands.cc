@@ -245,6 +245,8 @@ CommandResult RunCommand(const ClientRequest& request, const CommandContext& con
     case ClientOp::kGet:
     case ClientOp::kPut:
     case ClientOp::kDelete:
+    case ClientOp::kCommand:
+    case ClientOp::kQuery:
       break;
   }
   HENGE_CHECK(request.op == ClientOp::kGet);

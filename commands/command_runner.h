@@ -1,0 +1,35 @@
+// Runs Redis commands on a keyspace.
+//
+// Owned by the sequencer of a shard, on its loop. It keeps nothing between commands but its compiled scripts.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "commands/keyspace.h"
+
+namespace henge {
+
+class ScriptEngine;
+
+class CommandRunner {
+ public:
+  CommandRunner();
+  ~CommandRunner();
+  CommandRunner(const CommandRunner&) = delete;
+  CommandRunner& operator=(const CommandRunner&) = delete;
+
+  // Checks the words and the role, runs the command, and appends its reply.
+  void Run(const CommandWords& words, Keyspace& keys, RespVersion protocol, std::string* reply);
+  // The same for the commands of a transaction, unless a watched key has changed. The reply is that of EXEC.
+  void RunTransaction(const CommandJob& job, Keyspace& keys, std::string* reply);
+
+ private:
+  std::unique_ptr<ScriptEngine> scripts_;  // made for the first script
+};
+
+// Publishes the events of a key of the selected database that has expired, if the database wants them.
+void NotifyExpired(std::string_view key, Keyspace& keys);
+
+}  // namespace henge

@@ -1,0 +1,112 @@
+#include "core/model/messages/command_message.h"
+
+#include "core/base/byte_codec.h"
+
+namespace henge {
+namespace {
+
+constexpr uint8_t kJobFormat = 1;
+
+void WriteStrings(const std::vector<std::string>& strings, ByteWriter* out) {
+  out->Varint(strings.size());
+  for (const std::string& one : strings) out->String(one);
+}
+
+std::vector<std::string> ReadStrings(ByteReader* in) {
+  std::vector<std::string> strings(in->Count(1));
+  for (std::string& one : strings) one = in->String();
+  return strings;
+}
+
+size_t EncodedSizeOf(const std::vector<std::string>& strings) {
+  size_t bytes = VarintSize(strings.size());
+  for (const std::string& one : strings) bytes += VarintSize(one.size()) + one.size();
+  return bytes;
+}
+
+void WriteDatabaseNumber(int number, ByteWriter* out) { out->Byte(static_cast<uint8_t>(number + 1)); }
+int ReadDatabaseNumber(ByteReader* in) { return static_cast<int>(in->VarintUpTo(kRedisDatabases)) - 1; }
+
+}  // namespace
+
+std::string CommandJob::Encode() const {
+  size_t size = 2 * kVarintBytesMax;
+  for (const CommandWords& words : commands) size += EncodedSizeOf(words);
+  std::string bytes;
+  bytes.reserve(size);
+  ByteWriter out(&bytes);
+  out.Byte(kJobFormat);
+  out.Byte(protocol == RespVersion::kThree ? 1 : 0);
+  out.Byte(transaction ? 1 : 0);
+  out.Varint(databases.size());
+  for (const JobDatabase& database : databases) {
+    WriteDatabaseNumber(database.number, &out);
+    out.Varint(database.bucket.value());
+    out.Byte(static_cast<uint8_t>(database.role));
+    out.Varint(database.key_events);
+    out.Byte(database.listing.has_value() ? 1 : 0);
+    if (database.listing.has_value()) WriteStrings(*database.listing, &out);
+  }
+  out.Varint(watched.size());
+  for (const KeyVersion& key : watched) {
+    WriteDatabaseNumber(key.database, &out);
+    out.String(key.key);
+    out.Fixed64(static_cast<uint64_t>(key.version));
+  }
+  out.Varint(commands.size());
+  for (const CommandWords& words : commands) WriteStrings(words, &out);
+  return bytes;
+}
+
+absl::StatusOr<CommandJob> CommandJob::Decode(std::string_view bytes) {
+  ByteReader in(bytes);
+  if (in.Byte() != kJobFormat) in.Fail();
+  CommandJob job;
+  job.protocol = in.VarintUpTo(1) == 1 ? RespVersion::kThree : RespVersion::kTwo;
+  job.transaction = in.VarintUpTo(1) == 1;
+  job.databases.resize(in.VarintUpTo(kRedisDatabases + 1));
+  for (JobDatabase& database : job.databases) {
+    database.number = ReadDatabaseNumber(&in);
+    database.bucket = BucketId(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)));
+    database.role = static_cast<Role>(in.VarintUpTo(static_cast<uint64_t>(Role::kAdmin)));
+    database.key_events = static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX));
+    if (in.VarintUpTo(1) == 1) database.listing = ReadStrings(&in);
+  }
+  job.watched.resize(in.Count(sizeof(uint64_t)));
+  for (KeyVersion& key : job.watched) {
+    key.database = ReadDatabaseNumber(&in);
+    key.key = in.String();
+    key.version = static_cast<int64_t>(in.Fixed64());
+  }
+  job.commands.resize(in.Count(2));
+  for (CommandWords& words : job.commands) {
+    words = ReadStrings(&in);
+    if (words.empty()) in.Fail();
+  }
+  if (!in.AtEnd() || job.databases.empty()) return absl::InvalidArgumentError("cannot parse the message as commands");
+  return job;
+}
+
+std::string JobResult::Encode() const {
+  std::string bytes;
+  bytes.reserve(3 + EncodedSizeOf(replies));
+  ByteWriter out(&bytes);
+  out.Byte(exclusive ? 1 : 0);
+  out.Byte(static_cast<uint8_t>(need));
+  WriteDatabaseNumber(database, &out);
+  WriteStrings(replies, &out);
+  return bytes;
+}
+
+absl::StatusOr<JobResult> JobResult::Decode(std::string_view bytes) {
+  ByteReader in(bytes);
+  JobResult result;
+  result.exclusive = in.VarintUpTo(1) == 1;
+  result.need = static_cast<Need>(in.VarintUpTo(static_cast<uint64_t>(Need::kListing)));
+  result.database = ReadDatabaseNumber(&in);
+  result.replies = ReadStrings(&in);
+  if (!in.AtEnd()) return absl::DataLossError("cannot parse the message as replies to commands");
+  return result;
+}
+
+}  // namespace henge
