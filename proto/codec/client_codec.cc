@@ -54,6 +54,7 @@ void FactsToProto(const ReplyFacts& facts, v1::Facts* out) {
   out->set_coordinator(facts.coordinator.value());
   out->set_without_owner(facts.without_owner);
   out->set_linearizable(facts.linearizable);
+  out->set_typed(facts.typed);
 }
 
 ReplyFacts FactsFromProto(const v1::Facts& in) {
@@ -69,6 +70,7 @@ ReplyFacts FactsFromProto(const v1::Facts& in) {
   facts.coordinator = MemberId(in.coordinator());
   facts.without_owner = in.without_owner();
   facts.linearizable = in.linearizable();
+  facts.typed = in.typed();
   return facts;
 }
 

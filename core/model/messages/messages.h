@@ -89,6 +89,7 @@ struct ReplyFacts {
   bool without_owner = false;
   MemberId coordinator;
   bool linearizable = false;  // the bucket is
+  bool typed = false;         // likewise
 };
 
 struct ClientReply {
