@@ -13,6 +13,7 @@
 #include "core/model/reaping/reap_wait.h"
 #include "core/model/ring/ring.h"
 #include "core/model/terms/key_state.h"
+#include "core/model/types/typed_value.h"
 #include "core/model/versions/object.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/task_scope.h"
@@ -37,6 +38,9 @@ struct ExplainedReplica {
   uint64_t object_bytes = 0;
   // In a linearizable bucket. `object` then shows the value and the expiry that clients see.
   KeyState state;
+  // In a typed bucket: the join of this copy's siblings. Each sibling of `object` then shows its text, if it is a
+  // string.
+  TypedValue value = {};
 };
 
 struct KeyExplanation {
@@ -53,6 +57,8 @@ struct KeyExplanation {
   std::optional<ReapOutlook> reaping;
   bool linearizable = false;
   uint64_t promise = 0;  // the newest among the owners, as a ballot (core/model/terms/ballots.h)
+  bool typed = false;
+  TypedValue value = {};  // of a typed key: the join of all copies and hints
 };
 
 class Explainer {

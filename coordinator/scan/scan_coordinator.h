@@ -24,6 +24,7 @@
 #include "coordinator/scan/scan_merge.h"
 #include "core/model/reaping/eras.h"
 #include "core/model/ring/ring.h"
+#include "core/model/types/typed_value.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/executor.h"
 #include "core/runtime/task_scope.h"
@@ -63,6 +64,9 @@ struct ScanRecord {
   std::vector<int64_t> expires_at_ms;  // of each value, 0 = never; empty if none expires
   std::string context;
   uint64_t version = 0;  // in a linearizable bucket
+  // In a typed bucket. A string has one value. A hash has none, but may have one expiry.
+  KeyType type = KeyType::kNone;
+  std::vector<std::pair<std::string, std::string>> fields = {};
 };
 
 struct ScanResultPage {

@@ -41,6 +41,8 @@ inline constexpr size_t kMemberNameBytesMax = 64;
 inline constexpr size_t kZoneBytesMax = 64;
 inline constexpr size_t kAddressBytesMax = 261;  // a host name of 255 bytes, ':' and a port
 inline constexpr uint32_t kWeightMax = 1'000'000;
+// The databases of the Redis port have the numbers from 0 to this one less 1.
+inline constexpr int kRedisDatabases = 16;
 
 // How far ahead a value may expire: a TTL of a hundred years, or the last time that 64 bits can hold in nanoseconds.
 inline constexpr uint64_t kTtlMsMax = uint64_t{100} * 365 * 86'400'000;

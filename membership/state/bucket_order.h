@@ -23,10 +23,12 @@ struct BucketOrder {
   std::string mode;        // empty = unchanged
   std::string durability;  // empty = unchanged
   std::optional<uint64_t> ttl_ms;
-  std::string kind;  // kCreate; empty = as `conflict` implies
+  std::string kind;                  // kCreate; empty = as `conflict` implies
+  std::string placement = {};        // kCreate of a typed bucket; empty = together
+  std::optional<int> redis_db = {};  // -1 takes the number away
 };
 
-// INVALID_ARGUMENT for an unknown word, or for a new kind or conflict policy of an existing bucket.
+// INVALID_ARGUMENT for an unknown word, or for a new kind, placement or conflict policy of an existing bucket.
 absl::StatusOr<StateChange> ChangeOf(const BucketOrder& order);
 
 }  // namespace henge

@@ -29,9 +29,42 @@ absl::Status Denial(const Caller& caller, const Need& need) {
                                                   " needs: give it in the access file of each node"));
 }
 
+// Keeps a copy of the caller, because its connection may end before its commands do.
+class RightsOfCaller : public CommandRights {
+ public:
+  RightsOfCaller(const Door& door, const Caller& caller)
+      : door_(door),
+        rules_(door.rules()),
+        protocol_(caller.protocol),
+        address_(caller.address),
+        name_(caller.name),
+        principal_(rules_ == nullptr || caller.principal == nullptr ? nullptr : rules_->Named(caller.principal->name)) {
+  }
+
+  Role RoleIn(std::string_view bucket) const override {
+    if (rules_ == nullptr) return Role::kAdmin;
+    return principal_ == nullptr ? Role::kNone : principal_->RoleIn(bucket);
+  }
+  absl::Status Check(const Need& need) const override {
+    return door_.CheckRight({protocol_, address_, name_, principal_}, need);
+  }
+
+ private:
+  const Door& door_;
+  const AccessRulesPtr rules_;
+  const std::string protocol_;
+  const std::string address_;
+  const std::string name_;
+  const Principal* const principal_;  // in rules_
+};
+
 }  // namespace
 
 absl::StatusOr<Pass<ClientRequest>> Visit::Admit(ClientRequest&& request) const {
+  // A job names its own buckets and roles.
+  if (IsJobOp(request.op)) {
+    return absl::InvalidArgumentError("this operation is for nodes only: send commands through the call for commands");
+  }
   const ClientOpTraits& traits = TraitsOf(request.op);
   const Need need{traits.name, traits.mutates ? Role::kWrite : Role::kRead, BucketMeant(request.bucket)};
   HENGE_RETURN_IF_ERROR(door_->CheckRight(caller_, need));
@@ -46,6 +79,13 @@ absl::StatusOr<Pass<ScanQuery>> Visit::Admit(ScanQuery&& query) const {
 absl::StatusOr<Pass<WatchQuery>> Visit::Admit(WatchQuery&& query) const {
   HENGE_RETURN_IF_ERROR(door_->CheckRight(caller_, {"watch", Role::kRead, BucketMeant(query.bucket)}));
   return Pass<WatchQuery>(std::move(query), entered_at_);
+}
+
+absl::StatusOr<Pass<CommandRequest>> Visit::Admit(CommandRequest&& request) const {
+  HENGE_RETURN_IF_ERROR(door_->CheckRight(caller_, {"command", Role::kNone}));
+  Pass<CommandRequest> pass(std::move(request), entered_at_);
+  pass.rights_ = std::make_unique<RightsOfCaller>(*door_, caller_);
+  return pass;
 }
 
 absl::StatusOr<Visit> Door::Enter(const Caller& caller) const {

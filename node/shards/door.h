@@ -7,15 +7,18 @@
 
 #include <atomic>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "coordinator/commands/command_rights.h"
 #include "core/base/ids.h"
 #include "core/base/status_macros.h"
 #include "core/model/access/access_rules.h"
+#include "core/model/messages/command_message.h"
 #include "core/model/messages/messages.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/tracer.h"
@@ -52,6 +55,7 @@ class Pass {
 
   Request request_;
   MonotonicTime entered_at_;
+  std::unique_ptr<const CommandRights> rights_;  // of a CommandRequest
 };
 
 // A caller whom this node serves at the moment, for the requests of one call or one batch. It admits nothing by itself.
@@ -63,6 +67,8 @@ class Visit {
   absl::StatusOr<Pass<ScanQuery>> Admit(ScanQuery&& query) const;
   // A watch lasts: its front end has to ask for a pass again before it sends anything.
   absl::StatusOr<Pass<WatchQuery>> Admit(WatchQuery&& query) const;
+  // Fails only for a caller whom the rules don't know. A command for which it lacks the role gets the reply NOPERM.
+  absl::StatusOr<Pass<CommandRequest>> Admit(CommandRequest&& request) const;
 
  private:
   friend class Door;

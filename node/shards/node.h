@@ -116,6 +116,13 @@ class Node {
   // Serves one request of a client; `reply` runs on the loop of the key's shard. `outlet`: as for
   // Coordinator::Handle. Any thread.
   void Serve(Pass<ClientRequest> pass, Coordinator::ReplyFn reply, ReplyOutlet* outlet = nullptr);
+  // The shard that serves these commands at the least cost. Any thread.
+  int ShardFor(const CommandRequest& request) const;
+  // `reply` runs on the loop of that shard. Any thread.
+  void Serve(Pass<CommandRequest> pass, absl::AnyInvocable<void(CommandReply)> reply);
+  // The key events of all databases, also of later ones. `done` runs on the control loop. Any thread.
+  uint32_t key_events() const { return ring()->state().key_events; }
+  void SetKeyEvents(uint32_t mask, absl::AnyInvocable<void(absl::Status)> done);
   // Serves one call of a peer; `reply` runs on the loop of the request's shard. Any thread.
   void HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadline, PeerHandler::ReplyFn reply);
 

@@ -68,6 +68,8 @@ class Shard : public PeerHandler {
   // Loop only, as all of this class.
   // `outlet`: as for Coordinator::Handle.
   void HandleClient(Pass<ClientRequest>&& pass, Coordinator::ReplyFn reply, ReplyOutlet* outlet = nullptr);
+  // Any shard serves any commands. `reply` runs once, on this loop, perhaps within the call.
+  void HandleCommands(Pass<CommandRequest>&& pass, absl::AnyInvocable<void(CommandReply)> reply);
   void HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply, ReplyOutlet* outlet);
   void Handle(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply) override {
     HandlePeer(from, std::move(request), deadline, std::move(reply), nullptr);

@@ -14,6 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
+#include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/model/access/access_rules.h"
 
@@ -24,8 +25,6 @@ using CommandWords = std::vector<std::string>;
 
 enum class RespVersion : uint8_t { kTwo = 2, kThree = 3 };
 
-// The databases of the Redis port have the numbers from 0 to this one less 1.
-inline constexpr int kRedisDatabases = 16;
 // The words of one job, and the records that it changes.
 inline constexpr size_t kJobBytesMax = size_t{16} << 20;
 

@@ -1,6 +1,7 @@
 #include "core/model/ring/bucket.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -69,6 +70,30 @@ std::vector<Bucket> DecodeBuckets(ByteReader* in, uint32_t replicas, BucketId ne
     buckets.push_back(std::move(bucket));
   }
   return buckets;
+}
+
+bool HasTypeFields(const Bucket& bucket) { return bucket.typed || bucket.redis_db.has_value(); }
+
+void EncodeTypeFields(const std::vector<Bucket>& buckets, ByteWriter* out) {
+  for (const Bucket& bucket : buckets) {
+    out->Byte(bucket.typed ? 1 : 0);
+    out->Varint(bucket.home.has_value() ? bucket.home->value() + 1U : 0U);
+    out->Varint(bucket.redis_db.has_value() ? static_cast<uint64_t>(*bucket.redis_db) + 1 : 0);
+    out->Varint(bucket.key_events);
+  }
+}
+
+void DecodeTypeFields(ByteReader* in, std::vector<Bucket>* buckets) {
+  std::set<uint64_t> numbers;
+  for (Bucket& bucket : *buckets) {
+    bucket.typed = in->VarintUpTo(bucket.conflict == ConflictPolicy::kSiblings ? 1 : 0) == 1;
+    const uint64_t home = in->VarintUpTo(bucket.typed ? kPartitionCount : 0);
+    if (home != 0) bucket.home = PartitionId(static_cast<uint16_t>(home - 1));
+    const uint64_t number = in->VarintUpTo(bucket.typed || bucket.linearizable() ? kRedisDatabases : 0);
+    if (number != 0) bucket.redis_db = static_cast<int>(number - 1);
+    if (number != 0 && !numbers.insert(number).second) in->Fail();
+    bucket.key_events = static_cast<uint32_t>(in->VarintUpTo(HasTypeFields(bucket) ? UINT32_MAX : 0));
+  }
 }
 
 }  // namespace henge

@@ -51,4 +51,9 @@ absl::Status CheckBucketName(std::string_view name);
 void EncodeBuckets(const std::vector<Bucket>& buckets, ByteWriter* out);
 std::vector<Bucket> DecodeBuckets(ByteReader* in, uint32_t replicas, BucketId next_id);
 
+// The same for the fields from `typed` on, which follow at the end of a state if any bucket uses them.
+bool HasTypeFields(const Bucket& bucket);
+void EncodeTypeFields(const std::vector<Bucket>& buckets, ByteWriter* out);
+void DecodeTypeFields(ByteReader* in, std::vector<Bucket>* buckets);
+
 }  // namespace henge

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/nearest_name.h"
 #include "core/base/status_macros.h"
+#include "core/model/ring/databases.h"
 
 namespace henge {
 namespace {
@@ -32,16 +33,66 @@ absl::Status CheckLinearizable(const Bucket& bucket) {
       "a linearizable bucket always uses a majority of the owners: leave out the quorums and the mode");
 }
 
-absl::Status Apply(const BucketSettings& settings, uint32_t replicas, Bucket* bucket) {
+absl::Status ApplyRedisDb(int number, const ClusterState& state, Bucket* bucket) {
+  bucket->redis_db.reset();
+  bucket->key_events = 0;
+  if (number == kNoRedisDb) return absl::OkStatus();
+  if (number < 0 || number >= kRedisDatabases) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("there is no Redis database ", number, ": give a number from 0 to ", kRedisDatabases - 1));
+  }
+  if (!bucket->typed && !bucket->linearizable()) {
+    return absl::InvalidArgumentError(
+        "a versioned bucket can't be a Redis database: create one with --kind typed or --kind linearizable");
+  }
+  if (const Bucket* other = FindDatabase(state, number); other != nullptr && other->id != bucket->id) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "Redis database ", number, " is the bucket \"", other->name,
+        "\": choose another number, or free this one with 'henge bucket set ", other->name, " --redis-db none'"));
+  }
+  bucket->redis_db = number;
+  bucket->key_events = state.key_events;
+  return absl::OkStatus();
+}
+
+absl::Status Apply(const BucketSettings& settings, const ClusterState& state, Bucket* bucket) {
+  if (settings.redis_db.has_value()) HENGE_RETURN_IF_ERROR(ApplyRedisDb(*settings.redis_db, state, bucket));
   if (settings.read_quorum.has_value()) bucket->read_quorum = *settings.read_quorum;
   if (settings.write_quorum.has_value()) bucket->write_quorum = *settings.write_quorum;
   if (settings.mode.has_value()) bucket->mode = *settings.mode;
   if (settings.durability.has_value()) bucket->durability = *settings.durability;
   if (settings.ttl_ms.has_value()) bucket->ttl_ms = *settings.ttl_ms;
   if (bucket->linearizable()) HENGE_RETURN_IF_ERROR(CheckLinearizable(*bucket));
-  HENGE_RETURN_IF_ERROR(CheckQuorumDefault("r", bucket->read_quorum, replicas));
-  HENGE_RETURN_IF_ERROR(CheckQuorumDefault("w", bucket->write_quorum, replicas));
+  HENGE_RETURN_IF_ERROR(CheckQuorumDefault("r", bucket->read_quorum, state.replicas));
+  HENGE_RETURN_IF_ERROR(CheckQuorumDefault("w", bucket->write_quorum, state.replicas));
   return CheckTtl(bucket->ttl_ms);
+}
+
+absl::StatusOr<ClusterState> WithNewBucket(const ClusterState& state, Bucket bucket, const BucketSettings& settings) {
+  HENGE_RETURN_IF_ERROR(CheckBucketName(bucket.name));
+  if (const Bucket* there = state.FindBucket(bucket.name); there != nullptr) {
+    const std::string kind = there->linearizable() || there->typed
+                                 ? absl::StrCat("kind = ", KindOf(*there))
+                                 : absl::StrCat("conflict = ", NameOf(there->conflict));
+    return absl::AlreadyExistsError(absl::StrCat("there is a bucket \"", there->name, "\" already, with ", kind,
+                                                 ": choose another name, or `set` this one"));
+  }
+  if (state.buckets.size() >= kBucketsMax || state.next_bucket_id.value() == std::numeric_limits<uint32_t>::max()) {
+    return absl::ResourceExhaustedError(absl::StrCat("the cluster has ", state.buckets.size(),
+                                                     " buckets and can't take another: drop one, or share one by a "
+                                                     "prefix of the key"));
+  }
+  bucket.id = state.next_bucket_id;
+  if (bucket.typed) HENGE_RETURN_IF_ERROR(CheckFeature("a typed bucket", kLevelOfTerms, state.level));
+  if (bucket.linearizable()) {
+    HENGE_RETURN_IF_ERROR(CheckFeature("a linearizable bucket", kLevelOfTerms, state.level));
+    bucket.mode = BucketMode::kStrict;
+  }
+  HENGE_RETURN_IF_ERROR(Apply(settings, state, &bucket));
+  ClusterState next = state;
+  next.next_bucket_id = BucketId(state.next_bucket_id.value() + 1);
+  next.buckets.push_back(std::move(bucket));
+  return next;
 }
 
 std::vector<Bucket>::iterator Find(ClusterState& state, std::string_view name) {
@@ -68,28 +119,14 @@ absl::Status NoSuchBucket(const ClusterState& state, std::string_view name) {
 
 absl::StatusOr<ClusterState> CreateBucket(const ClusterState& state, std::string_view name, ConflictPolicy conflict,
                                           const BucketSettings& settings) {
-  HENGE_RETURN_IF_ERROR(CheckBucketName(name));
-  if (const Bucket* there = state.FindBucket(name); there != nullptr) {
-    const std::string kind =
-        there->linearizable() ? "kind = linearizable" : absl::StrCat("conflict = ", NameOf(there->conflict));
-    return absl::AlreadyExistsError(absl::StrCat("there is a bucket \"", there->name, "\" already, with ", kind,
-                                                 ": choose another name, or `set` this one"));
-  }
-  if (state.buckets.size() >= kBucketsMax || state.next_bucket_id.value() == std::numeric_limits<uint32_t>::max()) {
-    return absl::ResourceExhaustedError(absl::StrCat("the cluster has ", state.buckets.size(),
-                                                     " buckets and can't take another: drop one, or share one by a "
-                                                     "prefix of the key"));
-  }
-  Bucket bucket{.id = state.next_bucket_id, .name = std::string(name), .conflict = conflict};
-  if (bucket.linearizable()) {
-    HENGE_RETURN_IF_ERROR(CheckFeature("a linearizable bucket", kLevelOfTerms, state.level));
-    bucket.mode = BucketMode::kStrict;
-  }
-  HENGE_RETURN_IF_ERROR(Apply(settings, state.replicas, &bucket));
-  ClusterState next = state;
-  next.next_bucket_id = BucketId(state.next_bucket_id.value() + 1);
-  next.buckets.push_back(std::move(bucket));
-  return next;
+  return WithNewBucket(state, {.name = std::string(name), .conflict = conflict}, settings);
+}
+
+absl::StatusOr<ClusterState> CreateTypedBucket(const ClusterState& state, std::string_view name,
+                                               BucketPlacement placement, const BucketSettings& settings) {
+  Bucket bucket{.name = std::string(name), .typed = true};
+  if (placement == BucketPlacement::kTogether) bucket.home = HomeOfBucket(name);
+  return WithNewBucket(state, std::move(bucket), settings);
 }
 
 absl::StatusOr<ClusterState> SetBucket(const ClusterState& state, std::string_view name,
@@ -97,10 +134,11 @@ absl::StatusOr<ClusterState> SetBucket(const ClusterState& state, std::string_vi
   ClusterState next = state;
   auto bucket = Find(next, name);
   if (bucket == next.buckets.end()) return NoSuchBucket(state, name);
-  if (!settings.read_quorum && !settings.write_quorum && !settings.mode && !settings.durability && !settings.ttl_ms) {
-    return absl::InvalidArgumentError("nothing to change was given: name r, w, mode, durability or ttl");
+  if (!settings.read_quorum && !settings.write_quorum && !settings.mode && !settings.durability && !settings.ttl_ms &&
+      !settings.redis_db) {
+    return absl::InvalidArgumentError("nothing to change was given: name r, w, mode, durability, ttl or redis-db");
   }
-  HENGE_RETURN_IF_ERROR(Apply(settings, state.replicas, &*bucket));
+  HENGE_RETURN_IF_ERROR(Apply(settings, state, &*bucket));
   return next;
 }
 
@@ -120,7 +158,11 @@ const char* NameOf(ConflictPolicy conflict) {
   if (conflict == ConflictPolicy::kNone) return "none";
   return conflict == ConflictPolicy::kSiblings ? "siblings" : "lww";
 }
-const char* KindOf(const Bucket& bucket) { return bucket.linearizable() ? "linearizable" : "versioned"; }
+const char* KindOf(const Bucket& bucket) {
+  if (bucket.typed) return "typed";
+  return bucket.linearizable() ? "linearizable" : "versioned";
+}
+const char* PlacementOf(const Bucket& bucket) { return bucket.home.has_value() ? "together" : "spread"; }
 const char* NameOf(BucketMode mode) { return mode == BucketMode::kSloppy ? "sloppy" : "strict"; }
 const char* NameOf([[maybe_unused]] Durability durability) { return "fsync"; }
 
@@ -132,15 +174,26 @@ absl::StatusOr<ConflictPolicy> ParseConflict(std::string_view word) {
 }
 
 absl::StatusOr<ConflictPolicy> ParseKindAndConflict(std::string_view kind, std::string_view conflict) {
+  if (kind == "typed") {
+    if (conflict.empty() || conflict == "siblings") return ConflictPolicy::kSiblings;
+    return absl::InvalidArgumentError(
+        "a typed bucket merges concurrent writes by their type: leave out the conflict policy");
+  }
   const bool linearizable = kind == "linearizable";
   if (!linearizable && !kind.empty() && kind != "versioned") {
-    return UnknownWord("kind of bucket", kind, "versioned or linearizable");
+    return UnknownWord("kind of bucket", kind, "versioned, linearizable or typed");
   }
   if (conflict.empty()) return linearizable ? ConflictPolicy::kNone : ConflictPolicy::kSiblings;
   HENGE_ASSIGN_OR_RETURN(const ConflictPolicy policy, ParseConflict(conflict));
   if (kind.empty() || linearizable == (policy == ConflictPolicy::kNone)) return policy;
   return absl::InvalidArgumentError(
       "a linearizable bucket has no conflicts, and a versioned one has: leave out the kind or the conflict policy");
+}
+
+absl::StatusOr<BucketPlacement> ParsePlacement(std::string_view word) {
+  if (word.empty() || word == "together") return BucketPlacement::kTogether;
+  if (word == "spread") return BucketPlacement::kSpread;
+  return UnknownWord("placement", word, "together or spread");
 }
 
 absl::StatusOr<BucketMode> ParseBucketMode(std::string_view word) {

@@ -14,20 +14,29 @@
 
 namespace henge {
 
+// Where the keys of a typed bucket lie: in one partition, or all over the ring.
+enum class BucketPlacement : uint8_t { kTogether, kSpread };
+
+// As a bucket's number on the Redis port: it has none.
+inline constexpr int kNoRedisDb = -1;
+
 // An absent setting stays as it is; a new bucket gets the default.
 struct BucketSettings {
   std::optional<uint32_t> read_quorum;   // 0 = a majority
   std::optional<uint32_t> write_quorum;  // 0 = a majority
   std::optional<BucketMode> mode;
   std::optional<Durability> durability;
-  std::optional<uint64_t> ttl_ms;  // 0 = none
+  std::optional<uint64_t> ttl_ms;    // 0 = none
+  std::optional<int> redis_db = {};  // or kNoRedisDb
 };
 
 // Adds a bucket under an id that was never used (P34). ALREADY_EXISTS: a bucket has this name. INVALID_ARGUMENT: a bad
-// name, a quorum above N, or a TTL that is too long. RESOURCE_EXHAUSTED: too many buckets. FAILED_PRECONDITION:
-// the cluster version has no such kind of bucket.
+// name, a quorum above N, a TTL that is too long, or a bad number. RESOURCE_EXHAUSTED: too many buckets.
+// FAILED_PRECONDITION: the cluster version has no such kind of bucket, or another bucket has the number.
 absl::StatusOr<ClusterState> CreateBucket(const ClusterState& state, std::string_view name, ConflictPolicy conflict,
                                           const BucketSettings& settings);
+absl::StatusOr<ClusterState> CreateTypedBucket(const ClusterState& state, std::string_view name,
+                                               BucketPlacement placement, const BucketSettings& settings);
 
 // Changes the present `settings`; the conflict policy never changes (P34). NOT_FOUND: no such bucket. INVALID_ARGUMENT:
 // as above, or `settings` is empty.
@@ -50,8 +59,12 @@ absl::StatusOr<ConflictPolicy> ParseConflict(std::string_view word);
 absl::StatusOr<BucketMode> ParseBucketMode(std::string_view word);
 absl::StatusOr<Durability> ParseDurability(std::string_view word);
 
-// "versioned" or "linearizable". The conflict policy of the second is "none".
+// "versioned", "linearizable" or "typed". The conflict policy of the second is "none".
 const char* KindOf(const Bucket& bucket);
+// "together" or "spread". Only a typed bucket can be the first.
+const char* PlacementOf(const Bucket& bucket);
+// Together if `word` is empty.
+absl::StatusOr<BucketPlacement> ParsePlacement(std::string_view word);
 // Either word may be empty.
 absl::StatusOr<ConflictPolicy> ParseKindAndConflict(std::string_view kind, std::string_view conflict);
 

@@ -82,6 +82,8 @@ struct ClusterState {
   // The release by whose formats and features the cluster works. It only rises, and not before all members know the
   // next one (core/model/upgrade/release_gate.h). Clients needn't know it.
   ReleaseLevel level = kLevelFirst;
+  // Redis's notify-keyspace-events. A bucket takes them over when it becomes a database.
+  uint32_t key_events = 0;
 
   bool operator==(const ClusterState&) const = default;
 

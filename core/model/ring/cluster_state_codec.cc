@@ -27,6 +27,12 @@ constexpr uint8_t kJoinsFormat = 5;
 constexpr uint8_t kUpgradedFormat = 6;
 // kUpgradedFormat with whether copies were lost. Only states that say so use it.
 constexpr uint8_t kFormat = 7;
+// Added to any format: typed buckets and databases follow at the end. Clients get them without the release level.
+constexpr uint8_t kTypesBit = 0x80;
+
+bool TellsOfTypes(const ClusterState& state) {
+  return state.key_events != 0 || std::any_of(state.buckets.begin(), state.buckets.end(), HasTypeFields);
+}
 
 bool TellsOfTopology(const ClusterState& state) {
   return !state.moves.empty() || state.removed_max != MemberId() ||
@@ -238,7 +244,8 @@ std::string ClusterState::Encode() const {
   bytes.reserve(EncodedSizeOf(*this));
   ByteWriter out(&bytes);
   const uint8_t format = FormatOf(*this);
-  out.Byte(format);
+  const bool with_types = TellsOfTypes(*this);
+  out.Byte(format | (with_types ? kTypesBit : 0));
   out.Fixed64(cluster.value());
   if (format >= kRecoveredFormat) {
     out.Varint(former.size());
@@ -279,15 +286,21 @@ std::string ClusterState::Encode() const {
   }
   if (format >= kUpgradedFormat) out.Varint(level.value());
   if (format >= kFormat) out.Byte(copies_lost ? 1 : 0);
+  if (with_types) {
+    out.Varint(key_events);
+    EncodeTypeFields(buckets, &out);
+  }
   return bytes;
 }
 
 absl::StatusOr<ClusterState> ClusterState::Decode(std::string_view bytes) {
   ByteReader in(bytes);
-  const uint8_t format = in.Byte();
+  const uint8_t first = in.Byte();
+  const auto format = static_cast<uint8_t>(first & ~kTypesBit);
+  const bool with_types = first != format;
   if (!in.ok()) return NotAState("they are empty");
   if (format < kFirstFormat || format > kFormat) {
-    return absl::InvalidArgumentError(absl::StrCat("the cluster state has format version ", static_cast<int>(format),
+    return absl::InvalidArgumentError(absl::StrCat("the cluster state has format version ", static_cast<int>(first),
                                                    ", this build knows ", static_cast<int>(kFormat),
                                                    ": upgrade this node"));
   }
@@ -318,7 +331,13 @@ absl::StatusOr<ClusterState> ClusterState::Decode(std::string_view bytes) {
   if (format >= kUpgradedFormat) state.level = ReleaseLevel(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)));
   if (!in.ok()) return NotAState("the release level is truncated or out of range");
   if (format >= kFormat) state.copies_lost = in.Byte() == 1;
-  if (FormatOf(state) != format) return NotAState("its content has another format");
+  if (with_types) {
+    state.key_events = static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX));
+    DecodeTypeFields(&in, &state.buckets);
+    if (!in.ok()) return NotAState("the kinds and databases of the buckets are truncated or out of range");
+  }
+  if (FormatOf(state) != format || TellsOfTypes(state) != with_types)
+    return NotAState("its content has another format");
   if (!in.AtEnd()) return NotAState("bytes follow its end");
   return state;
 }
