@@ -1,0 +1,97 @@
+#include "commands/arguments.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <cmath>
+#include <cstdio>
+#include <cstdlib>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/text.h"
+
+namespace henge {
+namespace {
+
+// Room for all digits of the greatest long double.
+constexpr size_t kFloatTextBytes = 5 * 1024;
+
+}  // namespace
+
+bool IsWord(std::string_view word, std::string_view lower) {
+  return std::equal(word.begin(), word.end(), lower.begin(), lower.end(),
+                    [](char a, char b) { return absl::ascii_tolower(a) == b; });
+}
+
+std::optional<int64_t> ParseRedisInteger(std::string_view text) {
+  if (text.size() > 20 || (text.size() > 1 && text[text[0] == '-' ? 1 : 0] == '0')) return std::nullopt;
+  int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return number;
+}
+
+std::optional<long double> ParseRedisFloat(std::string_view text) {
+  if (text.empty() || text.size() >= kFloatTextBytes || absl::ascii_isspace(text[0])) return std::nullopt;
+  const std::string terminated(text);
+  char* end = nullptr;
+  errno = 0;
+  const long double number = std::strtold(terminated.c_str(), &end);
+  const bool out_of_range = errno == ERANGE && (number == 0 || std::isinf(number));
+  if (end != terminated.c_str() + text.size() || out_of_range || std::isnan(number)) return std::nullopt;
+  return number;
+}
+
+std::string FormatRedisFloat(long double number) {
+  char digits[kFloatTextBytes];
+  std::string_view text(digits, std::snprintf(digits, sizeof digits, "%.17Lf", number));
+  text = text.substr(0, text.find_last_not_of('0') + 1);
+  if (text.ends_with('.')) text.remove_suffix(1);
+  return std::string(text == "-0" ? "0" : text);
+}
+
+std::string WrongArity(std::string_view name) {
+  return absl::StrCat("ERR wrong number of arguments for '", AbslText(name), "' command");
+}
+
+std::string UnknownSubcommand(const CommandWords& words) {
+  return absl::StrCat("ERR unknown subcommand '", words[1].substr(0, std::min<size_t>(128, words[1].find('\0'))),
+                      "'. Try ", absl::AsciiStrToUpper(words[0]), " HELP.");
+}
+
+std::optional<uint64_t> ParseScanCursor(const std::string& word) {
+  char* end = nullptr;
+  errno = 0;
+  const uint64_t cursor = std::strtoull(word.c_str(), &end, 10);
+  if (absl::ascii_isspace(*word.c_str()) || *end != '\0' || errno == ERANGE) return std::nullopt;
+  return cursor;
+}
+
+absl::StatusOr<ScanArguments> ParseScanArguments(const CommandWords& words, size_t cursor_at) {
+  const auto refuse = [](std::string_view text) { return absl::InvalidArgumentError(AbslText(text)); };
+  const std::optional<uint64_t> cursor = ParseScanCursor(words[cursor_at]);
+  if (!cursor) return refuse("ERR invalid cursor");
+  ScanArguments scan{.cursor = *cursor};
+  for (size_t at = cursor_at + 1; at < words.size(); at += 2) {
+    if (at + 1 == words.size()) return refuse(kSyntaxError);
+    if (IsWord(words[at], "count")) {
+      const std::optional<int64_t> count = ParseRedisInteger(words[at + 1]);
+      if (!count || *count < 1) return refuse(count ? kSyntaxError : kNotAnInteger);
+      scan.count = *count;
+    } else if (IsWord(words[at], "match")) {
+      scan.pattern = words[at + 1];
+    } else if (IsWord(words[at], "type") && cursor_at == 1) {
+      scan.type = words[at + 1];
+    } else {
+      return refuse(kSyntaxError);
+    }
+  }
+  return scan;
+}
+
+bool AreFlushArguments(const CommandWords& words) {
+  return words.size() == 1 || (words.size() == 2 && (IsWord(words[1], "sync") || IsWord(words[1], "async")));
+}
+
+}  // namespace henge

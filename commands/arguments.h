@@ -1,0 +1,50 @@
+// Reads the arguments of commands as Redis does. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "core/model/messages/command_message.h"
+
+namespace henge {
+
+inline constexpr std::string_view kSyntaxError = "ERR syntax error";
+inline constexpr std::string_view kNotAnInteger = "ERR value is not an integer or out of range";
+inline constexpr std::string_view kNotAFloat = "ERR value is not a valid float";
+inline constexpr std::string_view kNoSuchDatabase = "ERR DB index is out of range";
+
+// Whether `word` is `lower` in any case of letters.
+bool IsWord(std::string_view word, std::string_view lower);
+
+// Only the shortest decimal form: no '+', space, leading zero or "-0".
+std::optional<int64_t> ParseRedisInteger(std::string_view text);
+// Infinite perhaps, but a number.
+std::optional<long double> ParseRedisFloat(std::string_view text);
+// Of a finite number: without an exponent, and with at most 17 decimals.
+std::string FormatRedisFloat(long double number);
+
+// `name` is in lower case, such as "get" or "config|get".
+std::string WrongArity(std::string_view name);
+// For words[1].
+std::string UnknownSubcommand(const CommandWords& words);
+
+// The views point into the words.
+struct ScanArguments {
+  uint64_t cursor = 0;
+  std::string_view pattern = "*";
+  int64_t count = 10;                         // at least 1
+  std::optional<std::string_view> type = {};  // in any case of letters
+};
+
+// The cursor is word 1 of SCAN, and word 2 of HSCAN, which has no TYPE. The message of an error is the reply's text.
+absl::StatusOr<ScanArguments> ParseScanArguments(const CommandWords& words, size_t cursor_at = 1);
+std::optional<uint64_t> ParseScanCursor(const std::string& word);
+
+// Whether FLUSHDB or FLUSHALL has no argument but SYNC or ASYNC.
+bool AreFlushArguments(const CommandWords& words);
+
+}  // namespace henge

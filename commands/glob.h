@@ -1,0 +1,32 @@
+// The patterns of KEYS, SCAN and PSUBSCRIBE: *, ?, [a-z], [^a], and \ before a literal byte. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace henge {
+
+// The comparisons that one Glob may make, beyond a few for each byte of its texts.
+inline constexpr int64_t kGlobStepsMax = 10'000'000;
+inline constexpr std::string_view kGlobTooCostly = "ERR the pattern needs too many comparisons: use a simpler one";
+
+// Use one for all texts of a command, so that the command's work is bounded. It keeps a view of the pattern.
+class Glob {
+ public:
+  explicit Glob(std::string_view pattern) : pattern_(pattern) {}
+
+  bool Matches(std::string_view text);
+  // It has given up, and matches nothing any more.
+  bool too_costly() const { return steps_ > steps_max_; }
+  int64_t steps() const { return steps_; }
+
+ private:
+  std::string_view pattern_;
+  int64_t steps_ = 0;
+  int64_t steps_max_ = kGlobStepsMax;
+};
+
+inline bool GlobMatches(std::string_view pattern, std::string_view text) { return Glob(pattern).Matches(text); }
+
+}  // namespace henge
