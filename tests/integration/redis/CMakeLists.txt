@@ -1,0 +1,9 @@
+# The Redis port, judged by other people's programs. These tests need `scripts/setup redis`, and fetch packages.
+# Each NAME_test.py is the test redis.NAME.
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+file(GLOB REDIS_TESTS CONFIGURE_DEPENDS *_test.py)
+foreach(file IN LISTS REDIS_TESTS)
+  string(REGEX REPLACE ".*/(.*)_test\\.py$" "redis.\\1" name ${file})
+  add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${file})
+  set_tests_properties(${name} PROPERTIES LABELS redis TIMEOUT 600 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
+endforeach()
