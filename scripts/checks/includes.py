@@ -46,7 +46,7 @@ LAYERS = {
     "node/frontend/http": (*FRONTEND, "node/frontend/console"),
     "node/server/startup": SERVER,
     "node/server/health": (*SERVER, "node/server/startup"),
-    "node/frontend/grpc": (*SERVER, "node/server/health"),
+    "node/frontend/grpc": (*SERVER, "commands", "node/server/health"),
     "node/server/process": (*SERVER, "node/server/startup", "node/server/health", "node/frontend/grpc"),
     "node/server/henged": (*PLATFORM, "node/shards", "node/config", "node/guide", "node/server/startup",
                            "node/server/process"),

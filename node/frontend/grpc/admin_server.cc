@@ -28,6 +28,10 @@ constexpr Duration kNoteInterval = std::chrono::seconds(15);
 absl::StatusOr<BucketOrder> OrderFromProto(const v1::ChangeBucketRequest& in) {
   BucketOrder order{.name = in.name(), .conflict = in.conflict(), .mode = in.mode(), .durability = in.durability()};
   order.kind = in.kind();
+  order.placement = in.placement();
+  if (in.has_redis_db()) order.redis_db = in.redis_db();
+  // It is there for nodes that know no kinds.
+  if (order.kind == "typed" && order.conflict == "none") order.conflict.clear();
   switch (in.action()) {
     case v1::BUCKET_ACTION_CREATE:
       order.action = BucketOrder::Action::kCreate;
@@ -108,7 +112,7 @@ class AdminServer::Service
                                             v1::ClusterStateReply* reply) override {
     if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
     const RingPtr ring = server_.node_.ring();
-    reply->set_state(server_.Encoded(ring, request->knows_linearizable()));
+    reply->set_state(server_.Encoded(ring, *request));
     reply->set_version(ring->version().value());
     reply->set_digest(ring->digest());
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
@@ -399,11 +403,11 @@ void AdminServer::NoteCounters() {
   });
 }
 
-std::string AdminServer::Encoded(const RingPtr& ring, bool with_linearizable) {
+std::string AdminServer::Encoded(const RingPtr& ring, const v1::ClusterStateRequest& request) {
   std::lock_guard lock(mutex_);
   if (std::exchange(encoded_of_, ring) != ring) encoded_ = {};
-  std::string& encoded = encoded_[with_linearizable ? 1 : 0];
-  if (encoded.empty()) encoded = EncodeForClients(ring->state(), with_linearizable);
+  std::string& encoded = encoded_[request.knows_typed() ? 2 : request.knows_linearizable() ? 1 : 0];
+  if (encoded.empty()) encoded = EncodeForClients(ring->state(), request);
   return encoded;
 }
 

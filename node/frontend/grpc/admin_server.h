@@ -62,7 +62,7 @@ class AdminServer {
   class Service;
 
   void CollectQuickly(absl::AnyInvocable<void(NodeFigures)> done);
-  std::string Encoded(const RingPtr& ring, bool with_linearizable);
+  std::string Encoded(const RingPtr& ring, const v1::ClusterStateRequest& request);
   void NoteCounters();
 
   Node& node_;
@@ -81,7 +81,7 @@ class AdminServer {
   std::mutex mutex_;
   // Protected by mutex_: the encoding of one cluster state, made once for all requests.
   RingPtr encoded_of_;
-  std::array<std::string, 2> encoded_;  // for older clients, and for those that know linearizable buckets
+  std::array<std::string, 3> encoded_;  // by the kinds of buckets that the client knows
 
   // Of the control loop: the counters as of the last two notes. The status tells what came since the older one.
   FigureList counters_before_;

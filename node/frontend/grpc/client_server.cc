@@ -10,6 +10,7 @@
 #include "core/model/messages/cluster_header.h"
 #include "henge/v1/client.grpc.pb.h"
 #include "node/frontend/common/shard_batch.h"
+#include "node/frontend/grpc/client_commands.h"
 #include "node/frontend/grpc/client_watch.h"
 #include "node/grpc_compat/cancel_call.h"
 #include "node/rpc/single_call.h"
@@ -56,7 +57,12 @@ absl::StatusOr<Pass<ClientRequest>> DecodeAndAdmit(const Visit& visit, v1::Reque
   return visit.Admit(*std::move(request));
 }
 
-void ScanToProto(absl::StatusOr<ScanResultPage> page, v1::ScanPageReply* out) {
+void ScanToProto(absl::StatusOr<ScanResultPage> page, bool knows_types, v1::ScanPageReply* out) {
+  // Such a client would take a hash for a key without a value, and its export would lack it.
+  if (page.ok() && !knows_types && std::ranges::count(page->records, KeyType::kHash, &ScanRecord::type) > 0) {
+    page = absl::FailedPreconditionError(
+        "the bucket has hashes, which this client doesn't know: use one of release 0.3 or later, or set knows_types");
+  }
   if (!page.ok()) {
     out->set_code(static_cast<uint32_t>(page.status().code()));
     out->set_message(MessageToWire(page.status()));
@@ -69,6 +75,12 @@ void ScanToProto(absl::StatusOr<ScanResultPage> page, v1::ScanPageReply* out) {
     for (int64_t expires_at_ms : record.expires_at_ms) entry->add_expires_at_ms(expires_at_ms);
     entry->set_context(std::move(record.context));
     entry->set_version(record.version);
+    if (record.type != KeyType::kNone) entry->set_type(std::string(NameOf(record.type)));
+    for (auto& [name, value] : record.fields) {
+      v1::HashField* field = entry->add_fields();
+      field->set_name(std::move(name));
+      field->set_value(std::move(value));
+    }
   }
   out->set_cursor(std::move(page->cursor));
   out->set_done(page->done);
@@ -169,12 +181,13 @@ using SingleWrites = v1::Kv::WithCallbackMethod_Put<v1::Kv::WithCallbackMethod_D
 using SingleCommands = v1::Kv::WithCallbackMethod_Set<
     v1::Kv::WithCallbackMethod_DeleteIf<v1::Kv::WithCallbackMethod_Increment<v1::Kv::WithCallbackMethod_Lock<
         v1::Kv::WithCallbackMethod_Renew<v1::Kv::WithCallbackMethod_Unlock<SingleWrites>>>>>>;
-using SingleCalls =
-    v1::Kv::WithCallbackMethod_Get<v1::Kv::WithCallbackMethod_Scan<v1::Kv::WithCallbackMethod_Watch<SingleCommands>>>;
+using SingleCalls = v1::Kv::WithCallbackMethod_Get<v1::Kv::WithCallbackMethod_Scan<
+    v1::Kv::WithCallbackMethod_Watch<v1::Kv::WithCallbackMethod_Execute<SingleCommands>>>>;
 
 class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<SingleCalls> {
  public:
-  explicit Service(ClientServer& server) : server_(server), calls_(server.unread_), scans_(server.unread_) {
+  explicit Service(ClientServer& server)
+      : server_(server), calls_(server.unread_), scans_(server.unread_), commands_(server.unread_) {
     SetMessageAllocatorFor_Get(&calls_);
     SetMessageAllocatorFor_Put(&calls_);
     SetMessageAllocatorFor_Delete(&calls_);
@@ -187,6 +200,7 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     SetMessageAllocatorFor_Renew(&calls_);
     SetMessageAllocatorFor_Unlock(&calls_);
     SetMessageAllocatorFor_Scan(&scans_);
+    SetMessageAllocatorFor_Execute(&commands_);
   }
 
   grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>* Session(grpc::CallbackServerContext* context) override {
@@ -268,19 +282,49 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     absl::StatusOr<Pass<ScanQuery>> pass = visit.ok() ? visit->Admit(std::move(query)) : visit.status();
     if (!pass.ok()) {
       ++server_.figures_.refused;
-      ScanToProto(pass.status(), reply);
+      ScanToProto(pass.status(), request->knows_types(), reply);
       reactor->Finish(grpc::Status::OK);
       return reactor;
     }
-    server_.node_.Scan(*std::move(pass), [context, reactor, reply](absl::StatusOr<ScanResultPage> page) {
-      ScanToProto(std::move(page), reply);
+    server_.node_.Scan(*std::move(pass), [context, reactor, request, reply](absl::StatusOr<ScanResultPage> page) {
+      ScanToProto(std::move(page), request->knows_types(), reply);
       SingleCall<v1::ScanPageRequest, v1::ScanPageReply>::CountReply(context);
       reactor->Finish(grpc::Status::OK);
     });
     return reactor;
   }
 
+  grpc::ServerUnaryReactor* Execute(grpc::CallbackServerContext* context, const v1::ExecuteRequest* request,
+                                    v1::ExecuteReply* reply) override {
+    server_.figures_.received += request->ByteSizeLong();
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    absl::StatusOr<Pass<CommandRequest>> pass = AdmitCommands(*context, *request);
+    if (!pass.ok()) {
+      ++server_.figures_.refused;
+      CommandReplyToProto(*request, {.status = pass.status()}, reply);
+      reactor->Finish(grpc::Status::OK);
+      return reactor;
+    }
+    reply->set_state_version(server_.node_.ring()->version().value());
+    server_.node_.Serve(*std::move(pass), [context, reactor, request, reply](const CommandReply& answer) {
+      CommandReplyToProto(*request, answer, reply);
+      SingleCall<v1::ExecuteRequest, v1::ExecuteReply>::CountReply(context);
+      reactor->Finish(grpc::Status::OK);
+    });
+    return reactor;
+  }
+
  private:
+  absl::StatusOr<Pass<CommandRequest>> AdmitCommands(const grpc::CallbackServerContext& context,
+                                                     const v1::ExecuteRequest& message) const {
+    ClientIdentity client(ProofOf(context), "unary");
+    const absl::StatusOr<Visit> visit = server_.Enter(context, client.By(server_.node_.door()));
+    if (!visit.ok()) return visit.status();
+    HENGE_ASSIGN_OR_RETURN(CommandRequest request, CommandRequestFromProto(message));
+    request.budget = BudgetFromWire(BudgetOf(context, message.budget_us()));
+    return visit->Admit(std::move(request));
+  }
+
   // The answer stands in the reply, failed or not. An error of the RPC would drop it.
   grpc::ServerUnaryReactor* Unary(grpc::CallbackServerContext* context, const v1::Request* request, v1::Reply* reply,
                                   v1::Op op) {
@@ -313,6 +357,7 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
   ClientServer& server_;
   SingleCallAllocator<v1::Request, v1::Reply> calls_;
   SingleCallAllocator<v1::ScanPageRequest, v1::ScanPageReply> scans_;
+  SingleCallAllocator<v1::ExecuteRequest, v1::ExecuteReply> commands_;
 };
 
 ClientServer::ClientServer(Node& node, SessionLimits limits, UnreadReplies& unread)

@@ -38,6 +38,7 @@ constexpr int kPeersShownMax = 16;
 // Of the versions and contexts of one replica. A key may have thousands.
 constexpr int kVersionsShownMax = 100;
 constexpr size_t kValueBytesShownMax = 256;
+constexpr size_t kHashFieldsShownMax = 20;
 
 absl::StatusOr<std::string> ToJson(const google::protobuf::Message& message) {
   google::protobuf::util::JsonPrintOptions options;
@@ -131,6 +132,9 @@ void BucketToProto(const Bucket& bucket, v1::ConsoleCluster::Bucket* out) {
   out->set_read_quorum(bucket.read_quorum);
   out->set_write_quorum(bucket.write_quorum);
   out->set_ttl_ms(bucket.ttl_ms);
+  out->set_kind(KindOf(bucket));
+  if (bucket.typed) out->set_placement(PlacementOf(bucket));
+  if (bucket.redis_db.has_value()) out->set_redis_db(static_cast<uint32_t>(*bucket.redis_db));
 }
 
 // The last report of a member that has fallen silent says nothing about now.
@@ -175,6 +179,23 @@ void AddValues(const std::vector<ExplainedReplica>& from,
       v1::ConsoleKey::Value* value = out->add_values();
       value->set_hash(hash);
       value->set_start(siblings[static_cast<size_t>(j)].value.substr(0, kValueBytesShownMax));
+    }
+  }
+}
+
+void AddTypedValues(const std::vector<ExplainedReplica>& from, std::set<uint64_t>* seen, v1::ConsoleKey* out) {
+  for (const ExplainedReplica& replica : from) {
+    if (!replica.found || !seen->insert(replica.digest).second) continue;
+    v1::ConsoleKey::Typed* typed = out->add_typed();
+    typed->set_digest(replica.digest);
+    const auto add = [typed](const std::string& bytes) {
+      typed->add_starts(bytes.substr(0, kValueBytesShownMax));
+      typed->add_sizes(bytes.size());
+    };
+    if (replica.value.type == KeyType::kString) add(replica.value.text);
+    for (size_t i = 0; i < std::min(replica.value.fields.size(), kHashFieldsShownMax); ++i) {
+      add(replica.value.fields[i].first);
+      add(replica.value.fields[i].second);
     }
   }
 }
@@ -265,8 +286,13 @@ void ConsoleData::TellKey(KeyQuestion question, absl::AnyInvocable<void(absl::St
                   v1::ConsoleKey key;
                   admin_.Describe(*found, key.mutable_found());
                   std::set<uint64_t> seen;
-                  AddValues(found->replicas, key.found().replicas(), &seen, &key);
-                  AddValues(found->hints, key.found().hints(), &seen, &key);
+                  if (found->typed) {
+                    AddTypedValues(found->replicas, &seen, &key);
+                    AddTypedValues(found->hints, &seen, &key);
+                  } else {
+                    AddValues(found->replicas, key.found().replicas(), &seen, &key);
+                    AddValues(found->hints, key.found().hints(), &seen, &key);
+                  }
                   Shorten(key.mutable_found()->mutable_replicas(), &key);
                   Shorten(key.mutable_found()->mutable_hints(), &key);
                   done(ToJson(key));

@@ -7,7 +7,7 @@
 namespace henge {
 namespace {
 
-void ReplicaToProto(const ExplainedReplica& replica, const StoreNames& names, v1::ExplainReplica* out) {
+void ReplicaToProto(const ExplainedReplica& replica, const StoreNames& names, bool typed, v1::ExplainReplica* out) {
   out->set_member(replica.member.value());
   out->set_name(replica.name);
   out->set_code(static_cast<uint32_t>(replica.status.code()));
@@ -16,6 +16,12 @@ void ReplicaToProto(const ExplainedReplica& replica, const StoreNames& names, v1
   out->set_written_at_ms(replica.written_at_ms);
   out->set_digest(replica.digest);
   out->set_object_bytes(replica.object_bytes);
+  if (typed && replica.found) {
+    const TypedValue& value = replica.value;
+    out->set_type(std::string(NameOf(value.type)));
+    out->set_length(value.type == KeyType::kHash ? value.fields.size() : value.text.size());
+    out->set_expires_at_ms(value.expires_at_ms);
+  }
   for (const Sibling& sibling : replica.object.siblings()) {
     v1::ExplainSibling* to = out->add_siblings();
     to->set_dot_store(sibling.dot.actor.store.value());
@@ -61,10 +67,13 @@ void ExplanationToProto(const KeyExplanation& explanation, const StoreNames& nam
   out->set_state_version(explanation.state_version.value());
   for (MemberId owner : explanation.owners) out->add_owners(owner.value());
   for (MemberId fallback : explanation.fallbacks) out->add_fallbacks(fallback.value());
-  for (const ExplainedReplica& replica : explanation.replicas) ReplicaToProto(replica, names, out->add_replicas());
+  for (const ExplainedReplica& replica : explanation.replicas)
+    ReplicaToProto(replica, names, explanation.typed, out->add_replicas());
   out->set_replicas_equal(explanation.replicas_equal);
-  for (const ExplainedReplica& hint : explanation.hints) ReplicaToProto(hint, names, out->add_hints());
+  for (const ExplainedReplica& hint : explanation.hints)
+    ReplicaToProto(hint, names, explanation.typed, out->add_hints());
   out->set_linearizable(explanation.linearizable);
+  out->set_typed(explanation.typed);
   out->set_term(TermOf(explanation.promise).value());
   out->set_sequencer(static_cast<uint32_t>(explanation.promise));
   if (!explanation.reaping.has_value()) return;

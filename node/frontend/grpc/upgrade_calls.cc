@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "core/model/ring/databases.h"
 #include "node/rpc/status_convert.h"
 #include "node/shards/node.h"
 
@@ -47,10 +48,12 @@ void ProgressToProto(const UpgradeProgress& progress, v1::UpgradeProgress* out) 
   }
 }
 
-std::string EncodeForClients(ClusterState state, bool with_linearizable) {
+std::string EncodeForClients(ClusterState state, const v1::ClusterStateRequest& request) {
   state.level = kLevelFirst;
+  if (request.knows_typed()) return state.Encode();
+  state = WithoutTypes(std::move(state));
   for (Bucket& bucket : state.buckets) {
-    if (bucket.linearizable() && !with_linearizable) bucket.conflict = ConflictPolicy::kLastWriterWins;
+    if (bucket.linearizable() && !request.knows_linearizable()) bucket.conflict = ConflictPolicy::kLastWriterWins;
   }
   return state.Encode();
 }

@@ -18,7 +18,7 @@ void OrderUpgradeOf(Node& node, const v1::UpgradeRequest& request, v1::UpgradeRe
 void ProgressToProto(const UpgradeProgress& progress, v1::UpgradeProgress* out);
 
 // The state without its release level, in the form that clients of all releases read.
-// For clients that don't know linearizable buckets, these are last-writer-wins ones.
-std::string EncodeForClients(ClusterState state, bool with_linearizable);
+// For clients that don't know linearizable or typed buckets, these are last-writer-wins ones.
+std::string EncodeForClients(ClusterState state, const v1::ClusterStateRequest& request);
 
 }  // namespace henge

@@ -8,6 +8,11 @@ const partitions = 16_384;
 
 const quorum = (needed) => (needed === 0 ? 'majority' : String(needed));
 
+function conflictsOf({ kind, placement, conflict }) {
+  if (kind === 'typed') return `merged: typed, ${placement}`;
+  return { lww: 'last writer wins', none: 'none: linearizable' }[conflict] ?? conflict;
+}
+
 // Several members hold each key, so their sum is divided by the copies of the ring that they own.
 function keysOf(bucket, reports) {
   const copies = reports.reduce((sum, report) => sum + Number(report.owned_partitions), 0) / partitions;
@@ -26,9 +31,9 @@ export function bucketsView({ buckets, members }) {
       buckets
         .slice(0, shownMax)
         .map((bucket) => [
-          bucket.name,
+          bucket.redis_db === undefined ? bucket.name : `${bucket.name} (Redis database ${bucket.redis_db})`,
           keysOf(bucket, reports),
-          { lww: 'last writer wins', none: 'none: linearizable' }[bucket.conflict] ?? bucket.conflict,
+          conflictsOf(bucket),
           bucket.mode,
           quorum(bucket.read_quorum),
           quorum(bucket.write_quorum),

@@ -25,50 +25,74 @@ function versionsOf(holders) {
     .sort((a, b) => writtenAt(b.version) - writtenAt(a.version));
 }
 
+function startView(base64, size) {
+  const start = fromBase64(base64);
+  const cut = start.length < size;
+  return el('code', { class: 'value' }, escaped(start, cut), cut && '…');
+}
+
 function valueCell(version, values) {
   if (version.tombstone) return el('span', { class: 'soft' }, 'deleted');
-  const start = fromBase64(values.get(version.value_hash) ?? '');
   const size = Number(version.value_bytes);
-  const cut = start.length < size;
-  return el(
-    'span',
-    {},
-    el('code', { class: 'value' }, escaped(start, cut), cut && '…'),
-    ' ',
-    el('span', { class: 'soft' }, bytes(size)),
-  );
+  const start = startView(values.get(version.value_hash) ?? '', size);
+  return el('span', {}, start, ' ', el('span', { class: 'soft' }, bytes(size)));
 }
 
-function holderCell(holder, dot) {
+function typedCell({ type, length }, { starts, sizes }) {
+  if (type === 'none') return el('span', { class: 'soft' }, 'deleted');
+  const parts = starts.map((start, i) => startView(start, Number(sizes[i])));
+  const size = Number(length);
+  if (type === 'string') return el('span', {}, parts[0], ' ', el('span', { class: 'soft' }, bytes(size)));
+  const fields = parts.flatMap((name, i) => (i % 2 === 0 ? [el('div', {}, name, ' ', parts[i + 1])] : []));
+  const shown = fields.length < size ? `the first ${fields.length} of ` : '';
+  return el('div', {}, ...fields, el('span', { class: 'soft' }, shown, counted(size, 'field')));
+}
+
+function holderCell(holder, has) {
   if (holder.code !== 0) return el('span', { class: 'mark none' }, 'no answer');
-  return holder.siblings.some((version) => dotOf(version) === dot)
-    ? el('span', { class: 'mark good' }, 'has it')
-    : el('span', { class: 'mark warn' }, 'lacks it');
+  return has(holder) ? el('span', { class: 'mark good' }, 'has it') : el('span', { class: 'mark warn' }, 'lacks it');
 }
 
-function verdictOf(replicas) {
+// The versions of a typed key mean nothing one by one. So each row is what some replicas make of all theirs.
+function typedTable(typed, holders, now) {
+  const rows = typed.map((value) => {
+    const has = (holder) => holder.found && holder.digest === value.digest;
+    const first = holders.find(has);
+    return [
+      typedCell(first, value),
+      first.type,
+      Number(first.expires_at_ms) > 0 ? ago(Number(first.expires_at_ms), now) : 'never',
+      ...holders.map((holder) => holderCell(holder, has)),
+    ];
+  });
+  const columns = [['Value'], ['Type'], ['Expires'], ...holders.map(({ name }) => [name])];
+  return table('Values and who holds them', columns, rows);
+}
+
+function verdictOf({ replicas, linearizable, typed }) {
   const answered = replicas.filter((replica) => replica.code === 0);
   const silent = replicas.length - answered.length;
   if (answered.length === 0) return ['bad', 'No replica answered.'];
   const equal = answered.every((one) => one.found === answered[0].found && one.digest === answered[0].digest);
-  if (!equal) return ['warn', 'The replicas differ: a read repairs those that are behind.'];
+  const repair = linearizable || typed ? 'anti-entropy' : 'a read';
+  if (!equal) return ['warn', `The replicas differ: ${repair} repairs those that are behind.`];
   if (silent > 0) return ['warn', `The replicas that answered are equal; ${silent} did not answer.`];
   return ['good', answered[0].found ? 'All replicas hold the same record.' : 'No replica has a record of this key.'];
 }
 
-function resultView(key, { found, values, cut }, names) {
+function resultView(key, { found, values, typed, cut }, names) {
   const now = Date.now();
   const starts = new Map(values.map((value) => [value.hash, value.start]));
   const holders = [...found.replicas, ...found.hints.map((hint) => ({ ...hint, name: `hint at ${hint.name}` }))];
-  const versions = versionsOf(holders);
+  const versions = found.typed ? [] : versionsOf(holders);
   const live = versions.filter(({ version }) => !version.tombstone).length;
-  const [level, verdict] = verdictOf(found.replicas);
+  const [level, verdict] = verdictOf(found);
   const columns = [['Version'], ['Written'], ['Expires'], ...holders.map(({ name }) => [name])];
   const rows = versions.map(({ dot, version }) => [
     valueCell(version, starts),
     `${ago(writtenAt(version), now)}${version.coordinator ? ` by ${version.coordinator}` : ''}`,
     Number(version.expires_at_ms) > 0 ? ago(Number(version.expires_at_ms), now) : 'never',
-    ...holders.map((holder) => holderCell(holder, dot)),
+    ...holders.map((holder) => holderCell(holder, ({ siblings }) => siblings.some((one) => dotOf(one) === dot))),
   ]);
   return [
     el('h3', {}, el('code', {}, escaped(key))),
@@ -85,6 +109,7 @@ function resultView(key, { found, values, cut }, names) {
         `${found.fallbacks.length > 0 ? `; ${found.fallbacks.slice(0, 3).map(names).join(', ')} would stand in` : ''}.`,
     ),
     versions.length > 0 && table('Versions and who holds them', columns, rows),
+    typed.length > 0 && typedTable(typed, holders, now),
     cut && el('p', { class: 'soft' }, 'Some replicas have more than the hundred versions shown.'),
     found.reaping && el('p', { class: 'soft' }, `The record of a deleted key stays for now: ${found.reaping.text}`),
   ];
