@@ -1,4 +1,4 @@
-// The writes that only linearizable buckets serve: compare-and-set and increments.
+// The writes that only linearizable and typed buckets serve: compare-and-set and increments.
 #include <utility>
 
 #include "client/src/impl.h"

@@ -41,8 +41,8 @@ class Client::Impl : public std::enable_shared_from_this<Client::Impl> {
   sdk::CallPtr MutationCall(ClientOp op, std::string_view key, std::string value, std::string_view context,
                             CallOptions options, sdk::WriteDone done);
 
-  // As far as the client knows the bucket.
-  bool IsLinearizable(const CallOptions& options) const;
+  // Whether a sequencer serves the bucket, as far as the client knows it.
+  bool IsSequenced(const CallOptions& options) const;
   // Whether only owners count for the calls with these options.
   bool IsStrict(const CallOptions& options) const;
   // Whether the nodes also take a lease on the key before they make a conditional version (P43).

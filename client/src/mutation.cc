@@ -17,10 +17,10 @@ using sdk::SteadyClock;
 using sdk::SteadyDuration;
 using sdk::SteadyTime;
 
-bool Client::Impl::IsLinearizable(const CallOptions& options) const {
+bool Client::Impl::IsSequenced(const CallOptions& options) const {
   const RingPtr ring = engine_->topology().view()->ring();
   const Bucket* bucket = ring == nullptr ? nullptr : ring->state().FindBucket(options.bucket);
-  return bucket != nullptr && bucket->linearizable();
+  return bucket != nullptr && (bucket->linearizable() || bucket->typed);
 }
 
 bool Client::Impl::IsStrict(const CallOptions& options) const {
@@ -50,7 +50,7 @@ CallPtr Client::Impl::MutationCall(ClientOp op, std::string_view key, std::strin
                                    CallOptions options, sdk::WriteDone done) {
   const bool put = op == ClientOp::kPut;
   const bool as_given = !context.empty() || (put && options.blind);
-  if (as_given || IsLinearizable(options)) {
+  if (as_given || IsSequenced(options)) {
     CallPtr call = NewCall(!as_given && put ? ClientOp::kSet : op, key, options);
     call->value = std::move(value);
     call->context = context;
@@ -104,11 +104,11 @@ CallPtr Client::Impl::ReadBefore(std::shared_ptr<Mutation> mutation, std::string
     }
     mutation->options.timeout = left;
     // The client didn't know the bucket yet. With a context the write would be a compare-and-set.
-    const bool linearizable = seen.ok() && seen->facts.linearizable;
-    const ClientOp op = linearizable && mutation->op == ClientOp::kPut ? ClientOp::kSet : mutation->op;
+    const bool sequenced = seen.ok() && (seen->facts.linearizable || seen->facts.typed);
+    const ClientOp op = sequenced && mutation->op == ClientOp::kPut ? ClientOp::kSet : mutation->op;
     CallPtr write = impl->NewCall(op, first->key, mutation->options);
     write->value = std::move(first->value);
-    if (seen.ok() && !linearizable) write->context = std::move(seen->context);
+    if (seen.ok() && !sequenced) write->context = std::move(seen->context);
     write->last_error = mutation->refusal;
     write->write_done = [weak, second = write.get(), mutation, blind = !seen.ok()](WriteResult result) {
       // The context is fresh, so the node refuses for versions that came after the read.

@@ -29,7 +29,12 @@ ScanPage TakePage(v1::ScanPageReply& reply) {
     item.key = std::move(*entry.mutable_key());
     item.context = std::move(*entry.mutable_context());
     for (std::string& value : *entry.mutable_values()) item.values.push_back(std::move(value));
-    item.expiries = sdk::ExpiriesOf(entry.expires_at_ms(), entry.values_size());
+    item.expiries = sdk::ExpiriesOf(entry.expires_at_ms(), std::max(entry.values_size(), 1));
+    item.type = entry.type();
+    item.fields.reserve(entry.fields_size());
+    for (v1::HashField& field : *entry.mutable_fields()) {
+      item.fields.emplace_back(std::move(*field.mutable_name()), std::move(*field.mutable_value()));
+    }
     item.version = entry.version();
     item.read_at = sdk::ReadTimeOf(reply.now_ms());
   }
@@ -51,6 +56,7 @@ class Client::Impl::PageRun : public std::enable_shared_from_this<PageRun> {
     request_.set_bytes_max(options.page_bytes);
     request_.set_prefix(options.prefix);
     request_.set_strict(options.strict);
+    request_.set_knows_types(true);
     if (options.replicas > 0) request_.set_quorum(options.replicas);
   }
 

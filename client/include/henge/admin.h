@@ -215,6 +215,10 @@ struct ReplicaView {
   uint64_t written_at_ms = 0;  // Unix time of the last change there; 0 = unknown
   uint64_t digest = 0;         // equal on replicas with equal records
   uint64_t object_bytes = 0;
+  // In a typed bucket, with its versions joined.
+  std::string type = {};      // string, hash, none
+  uint64_t length = 0;        // bytes of the string, or fields of the hash
+  int64_t expires_at_ms = 0;  // Unix time; 0 = never
 };
 struct Explanation {
   uint32_t partition = 0;
@@ -231,6 +235,7 @@ struct Explanation {
   bool linearizable = false;
   uint32_t term = 0;       // the newest that an owner has promised in the partition; 0 = none
   uint32_t sequencer = 0;  // the member that has asked for it
+  bool typed = false;
 };
 
 // Tells where `key` lies, and what each of its owners holds.
@@ -247,7 +252,9 @@ struct BucketView {
   std::string mode;                  // sloppy, strict
   std::string durability;            // fsync
   std::chrono::milliseconds ttl{0};  // of a put that names no expiry; 0 = none
-  std::string kind = {};             // versioned, or linearizable with the conflict policy none
+  std::string kind = {};             // versioned, typed, or linearizable with the conflict policy none
+  std::string placement = {};        // of a typed bucket: together, spread
+  std::optional<int> redis_db = {};  // its number on the Redis port
 };
 
 absl::StatusOr<std::vector<BucketView>> ListBuckets(std::string_view endpoints, const AdminOptions& options);
@@ -261,7 +268,9 @@ struct BucketOptions {
   std::string mode;
   std::string durability;
   std::optional<std::chrono::milliseconds> ttl;
-  std::string kind = {};  // for CreateBucket only: versioned or linearizable
+  std::string kind = {};             // for CreateBucket only: versioned, linearizable or typed
+  std::string placement = {};        // for CreateBucket only, of a typed bucket: together or spread
+  std::optional<int> redis_db = {};  // its number on the Redis port; -1 = none
 };
 
 // Each returns the version of the cluster state that holds the change. A node with an older version goes by the old

@@ -12,7 +12,7 @@
 // any node and follows its changes. Each request goes straight to an owner of its key, over one pipelined stream per
 // node. The client retries what is safe to retry, within the call's deadline. It throws no exceptions.
 //
-// henge/lock.h has locks and elections, and henge/watch.h has watches.
+// henge/lock.h has locks and elections, henge/watch.h has watches, and henge/redis.h has the commands of Redis.
 #pragma once
 
 #include <chrono>
@@ -25,6 +25,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -88,6 +89,7 @@ struct Facts {
   bool without_owner = false;       // reads, touches: no owner answered; they saw what fallbacks hold, others may exist
   int attempts = 1;                 // by this client
   bool linearizable = false;        // the bucket is
+  bool typed = false;               // likewise
 };
 
 // The result of a read. `values` has one entry per live sibling, the newest first: none if the key is absent or
@@ -210,6 +212,9 @@ struct ScanItem {
   std::vector<Expiry> expiries;  // of each value; empty if none of them expires
   Expiry read_at;                // by the cluster's clock; absent if no value of the page expires
   uint64_t version = 0;          // in a linearizable bucket
+  // In a typed bucket: "string", or "hash". A hash has `fields` and no values, and expires at expires_at().
+  std::string type = {};
+  std::vector<std::pair<std::string, std::string>> fields = {};
 
   // As in ReadResult.
   Expiry expires_at(size_t value = 0) const { return value < expiries.size() ? expiries[value] : std::nullopt; }
@@ -257,8 +262,8 @@ class Client {
   // replaces what it saw. If too few owners are in reach for that, a sloppy put is made all the same
   // (WriteResult::blind). If other writers fill the record with versions after that read, the client reads again, until
   // the deadline. FAILED_PRECONDITION ends a put with a context instead, and one whose outcome is unknown by then.
-  // In a linearizable bucket a put without a context needs no read, and one with a context is a compare-and-set. The
-  // same holds for a delete.
+  // In a linearizable or typed bucket a put without a context needs no read, and one with a context is a
+  // compare-and-set. The same holds for a delete.
   WriteResult Put(std::string_view key, std::string_view value, std::string_view context = {},
                   CallOptions options = {});
   // Without a context the client reads first, with the default quorum, and deletes what it saw. All attempts carry that
@@ -278,6 +283,7 @@ class Client {
   WriteResult DeleteIf(std::string_view key, WriteCondition condition, CallOptions options = {});
   // Adds to a value that is a decimal integer; see WriteResult::number. A key without a value counts as 0, and only
   // such a key gets the expiry of `options`. FAILED_PRECONDITION: the value is no such number. OUT_OF_RANGE: overflow.
+  // Typed buckets serve it, too.
   WriteResult Increment(std::string_view key, int64_t delta = 1, CallOptions options = {});
 
   std::future<absl::StatusOr<ReadResult>> GetFuture(std::string_view key, CallOptions options = {});
@@ -319,7 +325,7 @@ class Client {
   // them all.
   //
   // How often a change that was acknowledged counts:
-  // - In a linearizable bucket exactly once.
+  // - In a linearizable bucket exactly once. In a typed one too, unless both sides of a split write the key.
   // - In a strict bucket exactly once, whatever fails. All writers of the key must use Update, with the
   //   default quorums or larger ones. The same holds for strict quorums, if all writers use them.
   // - In a sloppy bucket exactly once while the owners of the key are in reach. Clients that are served by different

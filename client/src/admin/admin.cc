@@ -101,6 +101,9 @@ ReplicaView ReplicaOf(const v1::ExplainReplica& replica) {
   view.written_at_ms = replica.written_at_ms();
   view.digest = replica.digest();
   view.object_bytes = replica.object_bytes();
+  view.type = replica.type();
+  view.length = replica.length();
+  view.expires_at_ms = replica.expires_at_ms();
   return view;
 }
 
@@ -203,6 +206,7 @@ absl::StatusOr<Explanation> ExplainKey(std::string_view endpoints, std::string_v
   explanation.replicas_equal = reply.replicas_equal();
   explanation.answered_by = reply.answered_by();
   explanation.linearizable = reply.linearizable();
+  explanation.typed = reply.typed();
   explanation.term = reply.term();
   explanation.sequencer = reply.sequencer();
   if (reply.has_reaping()) explanation.reaping = WaitOf(reply.reaping());

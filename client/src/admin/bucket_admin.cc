@@ -1,5 +1,6 @@
 // The bucket functions of henge/admin.h.
 
+#include "absl/strings/str_cat.h"
 #include "client/src/admin/admin_call.h"
 #include "client/src/calls/wire.h"
 #include "core/base/status_macros.h"
@@ -20,7 +21,11 @@ absl::StatusOr<uint64_t> Propose(std::string_view endpoints, v1::BucketAction ac
   request.set_name(bucket.name);
   request.set_kind(bucket.kind);
   // A node that knows no kinds would ignore the field, and create a versioned bucket.
-  request.set_conflict(bucket.kind == "linearizable" && bucket.conflict.empty() ? "none" : bucket.conflict);
+  const bool new_kind = bucket.kind == "linearizable" || bucket.kind == "typed";
+  const bool implied = bucket.conflict.empty() || (bucket.kind == "typed" && bucket.conflict == "siblings");
+  request.set_conflict(new_kind && implied ? "none" : bucket.conflict);
+  request.set_placement(bucket.placement);
+  if (bucket.redis_db.has_value()) request.set_redis_db(*bucket.redis_db);
   request.set_mode(bucket.mode);
   request.set_durability(bucket.durability);
   if (bucket.read_quorum.has_value()) request.set_read_quorum(*bucket.read_quorum);
@@ -35,10 +40,10 @@ absl::StatusOr<uint64_t> Propose(std::string_view endpoints, v1::BucketAction ac
       sdk::AskFirst(endpoints,
                     sdk::AdminMethod<v1::ChangeBucketRequest, v1::ChangeBucketReply>(&v1::Admin::Stub::ChangeBucket),
                     request, options, sdk::Repeat::kChange));
-  if (bucket.kind == "linearizable" && reply.message().starts_with("there is no conflict policy \"none\"")) {
-    return absl::FailedPreconditionError(
-        "a linearizable bucket needs cluster version 0.3, and the node that was asked runs an earlier henged: install "
-        "the same one on all nodes");
+  if (new_kind && reply.message().starts_with("there is no conflict policy \"none\"")) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "a ", bucket.kind, " bucket needs cluster version 0.3, and the node that was asked runs an earlier ",
+        "henged: install the same one on all nodes"));
   }
   if (reply.code() != 0) return sdk::StatusOf(reply.code(), reply.message());
   return reply.state_version();
@@ -60,7 +65,9 @@ absl::StatusOr<std::vector<BucketView>> ListBuckets(std::string_view endpoints, 
                      .mode = NameOf(bucket.mode),
                      .durability = NameOf(bucket.durability),
                      .ttl = milliseconds(static_cast<int64_t>(bucket.ttl_ms)),
-                     .kind = KindOf(bucket)});
+                     .kind = KindOf(bucket),
+                     .placement = bucket.typed ? PlacementOf(bucket) : "",
+                     .redis_db = bucket.redis_db});
   }
   return views;
 }

@@ -8,6 +8,7 @@ namespace henge::sdk {
 inline v1::ClusterStateRequest StateRequest() {
   v1::ClusterStateRequest request;
   request.set_knows_linearizable(true);
+  request.set_knows_typed(true);
   return request;
 }
 

@@ -123,6 +123,7 @@ Facts FactsOf(const v1::Facts& wire, int attempts) {
   facts.without_owner = wire.without_owner();
   facts.attempts = attempts;
   facts.linearizable = wire.linearizable();
+  facts.typed = wire.typed();
   return facts;
 }
 

@@ -214,8 +214,8 @@ absl::StatusOr<Lock> Election::Campaign(std::string value) const {
 absl::StatusOr<std::optional<Leader>> Election::CurrentLeader() {
   HENGE_ASSIGN_OR_RETURN(ReadResult read, client_.Get(name_, {.bucket = options_.bucket}));
   if (!read.facts.linearizable) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("an election needs a linearizable bucket, and '", options_.bucket, "' is versioned"));
+    return absl::InvalidArgumentError(absl::StrCat("an election needs a linearizable bucket, and '", options_.bucket,
+                                                   "' is ", read.facts.typed ? "typed" : "versioned"));
   }
   if (!read.found()) return std::nullopt;
   return Leader{std::move(read.values.front()), read.version};

@@ -60,10 +60,11 @@ void ForgetDoubt(Call& call) {
   call.doubt = absl::OkStatus();
 }
 
-// A bucket that the client doesn't know yet may be a last-writer-wins one.
+// A bucket that the client doesn't know yet may be a last-writer-wins one. In a typed one the later write wins, too.
 bool MayUndoLaterWrites(const Call& call, const RingPtr& ring) {
   const Bucket* bucket = ring == nullptr ? nullptr : ring->state().FindBucket(call.bucket);
-  const ConflictPolicy conflict = bucket == nullptr ? ConflictPolicy::kLastWriterWins : bucket->conflict;
+  const ConflictPolicy conflict =
+      bucket == nullptr || bucket->typed ? ConflictPolicy::kLastWriterWins : bucket->conflict;
   return UndoesLaterWrites(call.op, !call.context.empty(), conflict);
 }
 
@@ -224,7 +225,7 @@ void Dispatcher::OnReply(CallPtr call, Connection& from, v1::Reply& reply) {
     return;
   }
   // A sequencer's verdict speaks for all attempts.
-  if (call->is_mutation() && reply.facts().linearizable() && reply.facts().needed() > 0) {
+  if (call->is_mutation() && (reply.facts().linearizable() || reply.facts().typed()) && reply.facts().needed() > 0) {
     from.NoteSuccess();
     Release(*call);
     return call->write_done(TakeWriteResult(reply, call->attempts));
@@ -279,7 +280,7 @@ void Dispatcher::OnLate(CallPtr call, Connection& from) {
 void Dispatcher::OnExpired(CallPtr call, Connection& from) {
   std::string what = absl::StrCat("no answer from ", AbslText(from.address()), " before the deadline");
   // A node waits for missing owners until shortly before the deadline. On a busy machine its report comes too late.
-  const std::vector<std::string> missing = topology_->view()->OwnersNotConnected(call->key);
+  const std::vector<std::string> missing = topology_->view()->OwnersNotConnected(*call);
   if (!missing.empty()) {
     absl::StrAppend(&what, ". It may have waited for ", absl::StrJoin(missing, " and "),
                     ", to which this client has no connection");

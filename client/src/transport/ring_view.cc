@@ -27,6 +27,14 @@ RingView::RingView(RingPtr ring, std::vector<std::shared_ptr<Connection>> all)
                            [&](const auto& connection) { return connection->address() == member.client_address; });
     if (at != all_.end()) by_member_[member.id] = at->get();
   }
+  for (const Bucket& bucket : ring_->state().buckets) {
+    if (bucket.home.has_value()) homes_.emplace(bucket.name, *bucket.home);
+  }
+}
+
+PartitionId RingView::PartitionOfCall(const Call& call) const {
+  const auto home = homes_.empty() ? homes_.end() : homes_.find(call.bucket);
+  return home == homes_.end() ? PartitionOf(call.key) : home->second;
 }
 
 Connection* RingView::FindMember(MemberId member) const {
@@ -50,7 +58,7 @@ Connection* RingView::Find(PartitionId partition, absl::FunctionRef<bool(Connect
 }
 
 Connection* RingView::Choose(Call& call, SteadyTime now) const {
-  const PartitionId partition = PartitionOf(call.key);
+  const PartitionId partition = PartitionOfCall(call);
   const auto fresh = [&](Connection* connection) { return IsFresh(call, connection, now); };
   if (Connection* connection = Find(partition, fresh)) return connection;
   if (call.tried_last != nullptr) {
@@ -67,10 +75,10 @@ bool RingView::HasOther(const Connection& than) const {
                      [&than](const auto& connection) { return connection.get() != &than && connection->ready(); });
 }
 
-std::vector<std::string> RingView::OwnersNotConnected(std::string_view key) const {
+std::vector<std::string> RingView::OwnersNotConnected(const Call& call) const {
   std::vector<std::string> names;
   if (ring_ == nullptr) return names;
-  for (MemberId owner : ring_->Owners(PartitionOf(key))) {
+  for (MemberId owner : ring_->Owners(PartitionOfCall(call))) {
     const Connection* connection = FindMember(owner);
     if (connection != nullptr && !connection->ready()) names.push_back(ring_->state().NameOf(owner));
   }

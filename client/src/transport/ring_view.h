@@ -3,7 +3,6 @@
 
 #include <memory>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -22,10 +21,12 @@ class RingView {
   // such node. If there is none, a new round begins, in which only the last node counts as tried. At last it is any
   // connected node. Null if no node is connected.
   Connection* Choose(Call& call, SteadyTime now) const;
+  // The first node for which `fits` is true: owners first, in preference order. Null if there is none.
+  Connection* Find(PartitionId partition, absl::FunctionRef<bool(Connection*)> fits) const;
   // Whether any node but `than` is connected.
   bool HasOther(const Connection& than) const;
-  // The names of the owners of `key` whose connection is down, in preference order.
-  std::vector<std::string> OwnersNotConnected(std::string_view key) const;
+  // The names of the owners of the call's key whose connection is down, in preference order.
+  std::vector<std::string> OwnersNotConnected(const Call& call) const;
 
   const RingPtr& ring() const { return ring_; }
   uint64_t version() const { return ring_ == nullptr ? 0 : ring_->version().value(); }
@@ -33,12 +34,12 @@ class RingView {
 
  private:
   Connection* FindMember(MemberId member) const;
-  // The first node for which `fits` is true: owners first, in preference order. Null if there is none.
-  Connection* Find(PartitionId partition, absl::FunctionRef<bool(Connection*)> fits) const;
+  PartitionId PartitionOfCall(const Call& call) const;
 
   const RingPtr ring_;
   const std::vector<std::shared_ptr<Connection>> all_;
   absl::flat_hash_map<MemberId, Connection*> by_member_;
+  absl::flat_hash_map<std::string, PartitionId> homes_;  // of the buckets whose keys lie together, by name
 };
 
 using RingViewPtr = std::shared_ptr<const RingView>;

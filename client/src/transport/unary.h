@@ -1,4 +1,4 @@
-// One request and one answer over gRPC, completed on a loop. For rare calls: the cluster state, scans.
+// One request and one answer over gRPC, completed on a loop. For the cluster state, scans and Redis commands.
 #pragma once
 
 #include <grpcpp/client_context.h>

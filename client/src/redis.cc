@@ -1,0 +1,258 @@
+// Redis commands, each batch as one call of Kv.Execute.
+//
+// The client has no table of commands, so it can't tell reads from writes. While an earlier attempt is unanswered, it
+// marks the next one as a retry, and the node runs that only if it reads.
+#include "henge/redis.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "client/src/calls/latch.h"
+#include "client/src/calls/redis_wire.h"
+#include "client/src/calls/retry_policy.h"
+#include "client/src/calls/wire.h"
+#include "client/src/impl.h"
+#include "client/src/transport/unary.h"
+#include "core/model/ring/databases.h"
+#include "core/model/ring/slot.h"
+
+namespace henge {
+inline namespace v0 {
+namespace {
+
+using sdk::AttemptFailure;
+using sdk::SteadyClock;
+using sdk::SteadyDuration;
+using sdk::SteadyTime;
+using NodePtr = std::shared_ptr<sdk::Connection>;
+using ExecuteCall = sdk::UnaryCall<v1::ExecuteReply>;
+
+constexpr SteadyDuration kExecuteBusyPause = std::chrono::milliseconds(20);
+constexpr SteadyDuration kExecuteProbeTime = std::chrono::seconds(1);
+
+RedisResult RedisRefusal(absl::Status why, size_t commands) {
+  return {std::move(why), Outcome::kNotApplied, std::vector<RedisValue>(std::max<size_t>(commands, 1))};
+}
+
+// Most commands name their key first. A wrong guess costs one hop between the nodes.
+PartitionId LikelyPartition(const ClusterState& state, const v1::ExecuteRequest& request) {
+  const Bucket* bucket = request.bucket().empty() ? FindDatabase(state, static_cast<int>(request.redis_db()))
+                                                  : state.FindBucket(request.bucket());
+  if (bucket != nullptr && bucket->home.has_value()) return *bucket->home;
+  const auto& words = request.commands(0).words();
+  return PartitionOf(words.size() > 1 ? std::string_view(words[1]) : "");
+}
+
+void StartExecute(sdk::IoLoop& loop, sdk::Connection& node, const v1::ExecuteRequest& request, SteadyDuration time,
+                  ExecuteCall::Done done) {
+  const auto start = [&](grpc::ClientContext* context, grpc::CompletionQueue* cq) {
+    node.Introduce(context);
+    return node.kv().AsyncExecute(context, request, cq);
+  };
+  ExecuteCall::Run(loop, time, start, std::move(done));
+}
+
+// Finds out by an empty request whether a silent node is back. A write would be left in doubt if it isn't.
+void ProbeNode(const NodePtr& node) {
+  StartExecute(node->loop(), *node, {}, kExecuteProbeTime, [node](const absl::Status& status, v1::ExecuteReply&) {
+    if (status.ok()) node->NoteAnswer(SteadyClock::now());
+  });
+}
+
+// One batch under way, on the engine's first loop. Its calls keep it alive.
+class RedisRun : public std::enable_shared_from_this<RedisRun> {
+ public:
+  // `engine` expires with the last copy of the client.
+  RedisRun(std::weak_ptr<sdk::Engine> engine, v1::ExecuteRequest request, SteadyTime deadline,
+           std::function<void(RedisResult)> done)
+      : engine_(std::move(engine)),
+        request_(std::move(request)),
+        commands_(static_cast<size_t>(request_.commands_size())),
+        deadline_(deadline),
+        done_(std::move(done)) {}
+
+  void Ask() {
+    const std::shared_ptr<sdk::Engine> engine = engine_.lock();
+    if (engine == nullptr) return Fail(absl::CancelledError("the client has ended"));
+    const SteadyTime now = SteadyClock::now();
+    if (now >= deadline_) return Fail(absl::DeadlineExceededError("no answer in time: give the call a longer timeout"));
+    ++round_.attempts;
+    const NodePtr node = Choose(*engine->topology().view(), now);
+    if (node == nullptr) {
+      return RetryOrFail(*engine, AttemptFailure::Cause::kNotSent,
+                         absl::UnavailableError(absl::StrCat("no node is connected: ", engine->topology().WhyNone())));
+    }
+    request_.set_retry(round_.may_have_run());
+    const auto budget = std::chrono::ceil<std::chrono::microseconds>(sdk::ServerBudget(deadline_ - now));
+    request_.set_budget_us(static_cast<uint64_t>(budget.count()));
+    ++round_.open;
+    StartExecute(
+        engine->loop(), *node, request_, deadline_ - now,
+        [self = shared_from_this(), node, round = round_.number](absl::Status status, v1::ExecuteReply& reply) {
+          if (round == self->round_.number) self->OnEnded(node, std::move(status), reply);
+        });
+    AskAnotherIfSilent(*engine, node, now);
+  }
+
+ private:
+  // The attempts for the commands that have no reply yet.
+  struct Round {
+    int number = 0;
+    int attempts = 0;
+    int open = 0;            // attempts under way
+    int silences = 0;        // attempts that took too long
+    absl::Status lost = {};  // why an attempt has ended without an answer
+    bool writes = false;     // a node has refused a retry
+    std::vector<const sdk::Connection*> tried = {};
+
+    bool may_have_run() const { return open > 0 || !lost.ok(); }
+  };
+
+  NodePtr Choose(const sdk::RingView& view, SteadyTime now) {
+    const PartitionId partition = LikelyPartition(view.ring()->state(), request_);
+    const auto fresh = [&](sdk::Connection* node) {
+      if (node->ready() && !node->Serves(now) && node->Admits(now)) ProbeNode(node->shared_from_this());
+      return node->Serves(now) && std::ranges::count(round_.tried, node) == 0;
+    };
+    sdk::Connection* chosen = view.Find(partition, fresh);
+    if (chosen == nullptr) {
+      round_.tried.clear();
+      chosen = view.Find(partition, fresh);
+    }
+    if (chosen == nullptr) chosen = view.Find(partition, [](sdk::Connection* node) { return node->ready(); });
+    if (chosen == nullptr) return nullptr;
+    round_.tried.push_back(chosen);
+    return chosen->shared_from_this();
+  }
+
+  // The first attempt stays open: if the batch writes, only its answer counts.
+  void AskAnotherIfSilent(sdk::Engine& engine, const NodePtr& node, SteadyTime now) {
+    const Millis patience = engine.options().retry.patience;
+    if (patience <= Millis::zero()) return;
+    const SteadyTime due = now + patience * (int64_t{1} << std::min(round_.silences, sdk::kPatienceDoublingsMax));
+    engine.loop().RunAt(due, [weak = weak_from_this(), node, round = round_.number, attempt = round_.attempts] {
+      const std::shared_ptr<RedisRun> self = weak.lock();
+      if (self != nullptr && self->round_.number == round && self->round_.attempts == attempt) self->OnSilence(node);
+    });
+  }
+
+  void OnSilence(const NodePtr& node) {
+    const std::shared_ptr<sdk::Engine> engine = engine_.lock();
+    if (engine == nullptr || round_.open == 0 || round_.writes) return;
+    ++round_.silences;
+    node->loop().Post([node] { node->NoteSilence(SteadyClock::now()); });
+    const bool may_go_on = round_.attempts != engine->options().retry.attempts_max;
+    if (may_go_on && engine->topology().view()->HasOther(*node)) Ask();
+  }
+
+  void OnEnded(const NodePtr& node, absl::Status transport, v1::ExecuteReply& reply) {
+    const std::shared_ptr<sdk::Engine> engine = engine_.lock();
+    if (engine == nullptr) return Fail(absl::CancelledError("the client has ended"));
+    --round_.open;
+    if (transport.ok()) return OnReply(*engine, node, reply);
+    const std::string why = absl::StrCat(node->address(), ": ", transport.message());
+    if (absl::IsUnimplemented(transport)) return Fail(absl::UnimplementedError(why));
+    round_.lost = absl::IsDeadlineExceeded(transport) ? absl::DeadlineExceededError(why) : absl::UnavailableError(why);
+    RetryOrFail(*engine, AttemptFailure::Cause::kLost, round_.lost);
+  }
+
+  void OnReply(sdk::Engine& engine, const NodePtr& node, v1::ExecuteReply& reply) {
+    node->loop().Post([node] { node->NoteAnswer(SteadyClock::now()); });
+    engine.topology().OnStateVersion(reply.state_version());
+    absl::Status status = node->Explain(sdk::StatusOf(reply.code(), reply.message()));
+    if (!status.ok() && reply.outcome() == v1::OUTCOME_NOT_APPLIED) {
+      round_.writes |= absl::IsAborted(status);
+      // A node with an older cluster state may not know the bucket yet.
+      const bool behind = absl::IsNotFound(status) && reply.state_version() < engine.topology().known_version();
+      if (behind || absl::IsAborted(status)) status = absl::UnavailableError(status.message());
+      return RetryOrFail(engine, AttemptFailure::Cause::kAnswered, std::move(status));
+    }
+    const int wanted = request_.transaction() ? 1 : request_.commands_size();
+    if (reply.results().empty() || reply.results_size() > wanted) {
+      status.Update(absl::InternalError(absl::StrCat("a reply with ", reply.results_size(), " results of ", wanted)));
+    }
+    for (v1::CommandValue& value : *reply.mutable_results()) result_.values.push_back(sdk::TakeRedisValue(value));
+    result_.exclusive &= reply.exclusive();
+    if (status.ok() && reply.results_size() < wanted) {
+      request_.mutable_commands()->DeleteSubrange(0, reply.results_size());
+      round_ = {.number = round_.number + 1};
+      return Ask();
+    }
+    result_.status = std::move(status);
+    if (result_.ok()) sdk::JudgeRedisValues(request_.transaction(), &result_);
+    End();
+  }
+
+  void RetryOrFail(sdk::Engine& engine, AttemptFailure::Cause cause, absl::Status status) {
+    if (round_.open > 0) return;
+    if (round_.writes && !round_.lost.ok()) return Fail(round_.lost);
+    AttemptFailure failure{.code = status.code(), .cause = cause, .did_nothing = true};
+    if (absl::IsResourceExhausted(status)) failure.retry_after = kExecuteBusyPause;
+    const SteadyTime now = SteadyClock::now();
+    const sdk::RetryVerdict verdict =
+        sdk::DecideRetry(engine.options().retry, failure, round_.attempts, deadline_ - now, engine.random().Next());
+    if (!verdict.retry) return Fail(std::move(status));
+    engine.loop().RunAt(now + verdict.delay, [self = shared_from_this()] { self->Ask(); });
+  }
+
+  void Fail(absl::Status status) {
+    result_.status = std::move(status);
+    result_.outcome = round_.may_have_run() || !result_.values.empty() ? Outcome::kUnknown : Outcome::kNotApplied;
+    End();
+  }
+
+  void End() {
+    ++round_.number;  // attempts that are still open count no more
+    result_.values.resize(commands_);
+    std::exchange(done_, nullptr)(std::move(result_));
+  }
+
+  const std::weak_ptr<sdk::Engine> engine_;
+  v1::ExecuteRequest request_;
+  const size_t commands_;
+  const SteadyTime deadline_;
+  std::function<void(RedisResult)> done_;
+  Round round_;
+  RedisResult result_;
+};
+
+}  // namespace
+
+void Redis::ExecuteBatchAsync(RedisBatch batch, std::function<void(RedisResult)> done) const {
+  auto& impl = sdk::ClientParts::Of(client_);
+  const std::shared_ptr<sdk::Engine> engine(impl.shared_from_this(), &impl.engine());
+  const size_t commands = batch.commands.size();
+  absl::StatusOr<v1::ExecuteRequest> request = sdk::ExecuteRequestOf(std::move(batch), options_);
+  if (!request.ok()) {
+    engine->loop().Post(
+        [done = std::move(done), why = request.status(), commands] { done(RedisRefusal(why, commands)); });
+    return;
+  }
+  auto run =
+      std::make_shared<RedisRun>(engine, *std::move(request), impl.DeadlineOf(options_.timeout), std::move(done));
+  engine->loop().Post([run = std::move(run)] { run->Ask(); });
+}
+
+RedisResult Redis::ExecuteBatch(RedisBatch batch) const {
+  absl::Status may_block = sdk::ClientParts::Of(client_).CheckMayBlock();
+  if (!may_block.ok()) return RedisRefusal(std::move(may_block), batch.commands.size());
+  RedisResult result;
+  sdk::Latch latch;
+  ExecuteBatchAsync(std::move(batch), [&](RedisResult end) {
+    result = std::move(end);
+    latch.Arrive();
+  });
+  latch.Wait();
+  return result;
+}
+
+RedisResult Redis::Execute(std::vector<std::string> command) const {
+  RedisBatch batch;
+  batch.commands.push_back(std::move(command));
+  return ExecuteBatch(std::move(batch));
+}
+
+}  // namespace v0
+}  // namespace henge
