@@ -31,8 +31,8 @@ LABEL org.opencontainers.image.title="Henge" \
       org.opencontainers.image.revision="${REVISION}"
 RUN apt-get update \
  && apt-get install -y --no-install-recommends \
-      libc-ares2 libcpp-httplib0.11 libcsv3 libedit2 libfmt9 libjemalloc2 liblz4-1 libprometheus-cpp-core1.0 \
-      libre2-9 libsnappy1v5 libspdlog1.10 libssl3 libyaml-0-2 libzstd1 \
+      libc-ares2 libcpp-httplib0.11 libcsv3 libedit2 libfmt9 libhiredis0.14 libjemalloc2 liblz4-1 \
+      libprometheus-cpp-core1.0 libre2-9 libsnappy1v5 libspdlog1.10 libssl3 libyaml-0-2 libzstd1 \
  && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log \
  && install -d -o 10001 -g 10001 -m 0700 /var/lib/henge /certificates /authorities
 COPY deploy/debian/copyright /usr/share/doc/henge/copyright
@@ -45,7 +45,7 @@ ENV HENGE_DATA_DIR=/var/lib/henge \
     HENGE_ADMIN_LISTEN=0.0.0.0:7402
 USER 10001:10001
 VOLUME /var/lib/henge
-EXPOSE 7400 7401 7402
+EXPOSE 6379 7400 7401 7402
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=10s --timeout=6s --start-period=30s CMD ["henge", "health"]
 CMD ["henged"]

@@ -44,6 +44,7 @@ struct CommonText {
   std::string timeout = "5s";
   bool timeout_given = false;
   std::string bucket = "default";
+  bool bucket_given = false;
   bool direct = false;
   bool escaped = false;
   TlsOptions tls;
@@ -61,7 +62,9 @@ void AddCommonOptions(CLI::App& app, CommonText& text) {
   app.add_option("-t,--timeout", text.timeout, "Give up after this long, such as 500ms or 5s")
       ->type_name("DURATION")
       ->each([&text](const std::string&) { text.timeout_given = true; });
-  app.add_option("-b,--bucket", text.bucket, "The namespace of the key");
+  app.add_option("-b,--bucket", text.bucket, "The namespace of the key")->each([&text](const std::string&) {
+    text.bucket_given = true;
+  });
   app.add_flag("--direct", text.direct, "Ask only the nodes of --endpoint; they forward requests for others' keys");
   app.add_option("--tls-ca", text.tls.ca, "Encrypt, and trust nodes with certificates of these authorities")
       ->type_name("FILE");
@@ -180,6 +183,7 @@ absl::StatusOr<CommonFlags> ToFlags(const CommonText& text, Context& context) {
   HENGE_ASSIGN_OR_RETURN(flags.timeout, ParseDuration(text.timeout));
   flags.timeout_given = text.timeout_given;
   flags.bucket = text.bucket;
+  flags.bucket_given = text.bucket_given;
   flags.direct = text.direct;
   flags.tls = text.tls;
   flags.token_file = text.token_file;
@@ -286,6 +290,7 @@ void DeclareCommands(CLI::App& app, Action& chosen) {
   DeclareKeyCommands(app, chosen);
   DeclareManyKeysCommands(app, chosen);
   DeclareIncrCommand(app, chosen);
+  DeclareRedisCommand(app, chosen);
   DeclareScanCommand(app, chosen);
   DeclareWatchCommand(app, chosen);
   DeclareLockCommands(app, chosen);

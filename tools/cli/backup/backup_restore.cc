@@ -111,6 +111,13 @@ absl::StatusOr<RestoreInto> ChooseInto(const WantedBucket& wanted, const Bucket*
                                                  ". --merge restores over them: what was ",
                                                  "written or deleted since the backup stays so. ", elsewhere));
   }
+  const auto shape = [](const Bucket& bucket) {
+    return bucket.typed ? absl::StrCat("typed and ", PlacementOf(bucket)) : "not typed";
+  };
+  if (keys.records == 0 && shape(*there) != shape(*wanted.from)) {
+    return absl::FailedPreconditionError(absl::StrCat("bucket ", there->name, " is empty, but ", shape(*there),
+                                                      ", and the backup's is ", shape(*wanted.from), ". ", elsewhere));
+  }
   if (keys.records == 0 && there->conflict != wanted.from->conflict) {
     return absl::FailedPreconditionError(absl::StrCat("bucket ", there->name, " is empty, but has the conflict policy ",
                                                       NameOf(there->conflict), ", and the backup's has ",
@@ -144,14 +151,22 @@ absl::StatusOr<std::vector<BackupStep::OfBucket>> ChooseRoutes(Context& context,
 // operator has made it for this. A cluster that keeps fewer copies can't have the quorums of one that keeps more.
 absl::Status BringSettings(Context& context, const Bucket& from, const std::string& to, RestoreInto into,
                            uint32_t replicas) {
-  const BucketOptions options{.name = to,
-                              .conflict = std::string(NameOf(from.conflict)),
-                              .read_quorum = std::min(from.read_quorum, replicas),
-                              .write_quorum = std::min(from.write_quorum, replicas),
-                              .mode = std::string(NameOf(from.mode)),
-                              .durability = std::string(NameOf(from.durability)),
-                              .ttl = std::chrono::milliseconds(static_cast<int64_t>(from.ttl_ms))};
-  if (into == RestoreInto::kNew) return CreateBucket(context.flags().endpoints, options, context.ForAdmin()).status();
+  BucketOptions options{.name = to,
+                        .conflict = std::string(NameOf(from.conflict)),
+                        .read_quorum = std::min(from.read_quorum, replicas),
+                        .write_quorum = std::min(from.write_quorum, replicas),
+                        .mode = std::string(NameOf(from.mode)),
+                        .durability = std::string(NameOf(from.durability)),
+                        .ttl = std::chrono::milliseconds(static_cast<int64_t>(from.ttl_ms))};
+  if (from.typed) {
+    options.kind = KindOf(from);
+    options.placement = PlacementOf(from);
+  }
+  if (to == from.name) options.redis_db = from.redis_db;
+  if (into == RestoreInto::kNew) {
+    HENGE_RETURN_IF_ERROR(LeaveOutTakenNumber(context, &options));
+    return CreateBucket(context.flags().endpoints, options, context.ForAdmin()).status();
+  }
   return into == RestoreInto::kEmpty && to == from.name ? BringBucket(context, options) : absl::OkStatus();
 }
 

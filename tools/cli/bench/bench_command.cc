@@ -38,7 +38,8 @@ absl::StatusOr<BucketOptions> LikeBucket(Context& context, const std::string& na
                        .mode = NameOf(model->mode),
                        .durability = NameOf(model->durability),
                        .ttl = std::chrono::milliseconds(static_cast<int64_t>(model->ttl_ms)),
-                       .kind = KindOf(*model)};
+                       .kind = KindOf(*model),
+                       .placement = model->typed ? PlacementOf(*model) : ""};
 }
 
 // Waits until all members know the bucket, or the time is up: those that don't refuse it.

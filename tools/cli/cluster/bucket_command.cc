@@ -1,5 +1,6 @@
 // bucket: makes, lists, changes and drops buckets.
 #include <CLI/App.hpp>
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -8,16 +9,20 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "core/base/quantity.h"
 #include "core/base/status_macros.h"
+#include "core/model/messages/command_message.h"
 #include "core/model/ring/bucket_changes.h"
 #include "henge/admin.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/command_tree.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/flags.h"
+#include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
 #include "tools/cli/output/table.h"
 
@@ -30,6 +35,8 @@ struct BucketFlags {
   std::string action;
   std::string name;
   std::string kind;
+  std::string placement;
+  std::string redis_db;
   std::string conflict;
   std::string mode;
   std::string durability;
@@ -50,16 +57,23 @@ std::string TtlText(milliseconds ttl) {
   return absl::StrCat(ttl.count(), "ms");
 }
 
+std::string DatabaseText(const BucketView& bucket) {
+  return bucket.redis_db.has_value() ? absl::StrCat(*bucket.redis_db) : "";
+}
+
 Json JsonOf(const BucketView& bucket) {
-  return {{"name", bucket.name},
-          {"id", bucket.id},
-          {"kind", bucket.kind},
-          {"conflict", bucket.conflict},
-          {"read_quorum", bucket.read_quorum},
-          {"write_quorum", bucket.write_quorum},
-          {"mode", bucket.mode},
-          {"durability", bucket.durability},
-          {"ttl_ms", bucket.ttl.count()}};
+  Json json = {{"name", bucket.name},
+               {"id", bucket.id},
+               {"kind", bucket.kind},
+               {"conflict", bucket.conflict},
+               {"read_quorum", bucket.read_quorum},
+               {"write_quorum", bucket.write_quorum},
+               {"mode", bucket.mode},
+               {"durability", bucket.durability},
+               {"ttl_ms", bucket.ttl.count()}};
+  if (!bucket.placement.empty()) json["placement"] = bucket.placement;
+  if (bucket.redis_db.has_value()) json["redis_db"] = *bucket.redis_db;
+  return json;
 }
 
 ExitCode List(Context& context) {
@@ -85,13 +99,52 @@ ExitCode List(Context& context) {
                {"MODE"},
                {"DURABILITY"},
                {"TTL", Align::kRight},
-               {"KIND"}});
+               {"KIND"},
+               {.title = "PLACEMENT", .only_if_used = true},
+               {.title = "REDIS DB", .only_if_used = true}});
   for (const BucketView& bucket : *buckets) {
     table.AddRow({bucket.name, absl::StrCat(bucket.id), bucket.conflict, QuorumText(bucket.read_quorum),
-                  QuorumText(bucket.write_quorum), bucket.mode, bucket.durability, TtlText(bucket.ttl), bucket.kind});
+                  QuorumText(bucket.write_quorum), bucket.mode, bucket.durability, TtlText(bucket.ttl), bucket.kind,
+                  bucket.placement, DatabaseText(bucket)});
   }
   table.Print(context.out());
   return ExitCode::kOk;
+}
+
+ExitCode ShowBucket(Context& context, const std::string& name) {
+  if (const absl::Status one = CheckOneCluster(context); !one.ok()) return context.Fail(one);
+  const auto buckets = ListBuckets(context.flags().endpoints, context.ForAdmin());
+  if (!buckets.ok()) return context.Fail(buckets.status());
+  const auto bucket = std::ranges::find(*buckets, name, &BucketView::name);
+  if (bucket == buckets->end()) {
+    return context.Fail(
+        absl::NotFoundError(absl::StrCat("there is no bucket '", Escape(name), "': see 'henge bucket list'")));
+  }
+  if (context.output() == Output::kJson) {
+    context.out() << PrettyJson(JsonOf(*bucket)) << '\n';
+    return ExitCode::kOk;
+  }
+  const std::pair<const char*, std::string> rows[] = {{"name", bucket->name},
+                                                      {"kind", bucket->kind},
+                                                      {"conflict", bucket->kind == "versioned" ? bucket->conflict : ""},
+                                                      {"placement", bucket->placement},
+                                                      {"redis db", DatabaseText(*bucket)},
+                                                      {"mode", bucket->mode},
+                                                      {"read quorum", QuorumText(bucket->read_quorum)},
+                                                      {"write quorum", QuorumText(bucket->write_quorum)},
+                                                      {"durability", bucket->durability},
+                                                      {"ttl", TtlText(bucket->ttl)}};
+  for (const auto& [title, text] : rows) {
+    if (!text.empty()) context.out() << absl::StrFormat("%-14s%s\n", title, text);
+  }
+  return ExitCode::kOk;
+}
+
+absl::StatusOr<int> ParseRedisDb(const std::string& text) {
+  int number = kNoRedisDb;
+  if (text == "none" || (absl::SimpleAtoi(text, &number) && number >= 0 && number < kRedisDatabases)) return number;
+  return absl::InvalidArgumentError(absl::StrCat(
+      "--redis-db: '", Escape(text), "' is no database: write a number from 0 to ", kRedisDatabases - 1, ", or none"));
 }
 
 absl::StatusOr<BucketOptions> OptionsOf(const BucketFlags& flags) {
@@ -101,7 +154,11 @@ absl::StatusOr<BucketOptions> OptionsOf(const BucketFlags& flags) {
                         .write_quorum = flags.write_quorum,
                         .mode = flags.mode,
                         .durability = flags.durability,
-                        .kind = flags.kind};
+                        .kind = flags.kind,
+                        .placement = flags.placement};
+  if (!flags.redis_db.empty()) {
+    HENGE_ASSIGN_OR_RETURN(options.redis_db, ParseRedisDb(flags.redis_db));
+  }
   if (!flags.durability.empty()) {
     if (auto durability = ParseDurability(flags.durability); !durability.ok()) return durability.status();
   }
@@ -114,10 +171,11 @@ absl::StatusOr<BucketOptions> OptionsOf(const BucketFlags& flags) {
 // A usage error, or empty.
 std::string Misuse(const BucketFlags& flags) {
   const bool settings = flags.read_quorum.has_value() || flags.write_quorum.has_value() || !flags.mode.empty() ||
-                        !flags.durability.empty() || !flags.ttl.empty();
+                        !flags.durability.empty() || !flags.ttl.empty() || !flags.redis_db.empty();
   if (flags.name.empty()) return absl::StrCat("'bucket ", flags.action, "' needs the name of the bucket");
   if (flags.action == "set" && !settings) {
-    return "'bucket set' needs something to change: --read-quorum, --write-quorum, --mode, --durability or --ttl";
+    return "'bucket set' needs something to change: --read-quorum, --write-quorum, --mode, --redis-db, --durability or "
+           "--ttl";
   }
   if (flags.action == "drop" && !flags.yes) {
     return absl::StrCat("dropping '", flags.name, "' removes all its keys forever: confirm it with --yes");
@@ -180,6 +238,10 @@ void AddBucketSettings(CLI::App& command, BucketFlags& flags) {
       ->type_name("LEVEL:{fsync}");
   command.add_option("--ttl", flags.ttl, "A put that names no expiry expires after this long; none for never")
       ->type_name("DURATION");
+  command
+      .add_option("--redis-db", flags.redis_db,
+                  "The number of a typed or linearizable bucket on the Redis port, or none")
+      ->type_name("N");
 }
 
 }  // namespace
@@ -197,16 +259,24 @@ void DeclareBucketCommand(CLI::App& app, Action& chosen) {
   };
   CLI::App& create = add("create", "Create a bucket");
   create
-      .add_option(
-          "--kind", flags->kind,
-          "versioned, which always takes writes (default), or linearizable, for compare-and-set, counters and locks")
-      ->check(CLI::IsMember({"versioned", "linearizable"}));
+      .add_option("--kind", flags->kind,
+                  "versioned, which always takes writes (default); typed, for the commands of Redis; or linearizable, "
+                  "for compare-and-set and locks")
+      ->check(CLI::IsMember({"versioned", "linearizable", "typed"}));
+  create
+      .add_option("--placement", flags->placement,
+                  "Of a typed bucket: together, as one Redis (default), or spread over the ring, as Redis Cluster")
+      ->check(CLI::IsMember({"together", "spread"}));
   create
       .add_option("--conflict", flags->conflict,
                   "Keep concurrent versions as siblings (default), or the last writer's only, which is lossy")
       ->check(CLI::IsMember({"siblings", "lww"}));
   AddBucketSettings(create, *flags);
   AddSubcommand(group, "list", "Show the buckets and their settings", chosen, List);
+  AddSubcommand(group, "show", "Show the settings of one bucket", chosen,
+                [flags](Context& context) { return ShowBucket(context, flags->name); })
+      .add_option("NAME", flags->name, "The bucket")
+      ->required();
   AddBucketSettings(add("set", "Change the settings of a bucket"), *flags);
   add("drop", "Remove a bucket with all its keys")
       .add_flag("--yes", flags->yes, "Confirm that all keys of the bucket are lost");

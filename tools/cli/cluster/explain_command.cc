@@ -58,6 +58,20 @@ void PrintVersion(std::ostream& out, const VersionView& version, int64_t now_ms,
   out << '\n';
 }
 
+// The versions of a typed key mean nothing one by one.
+void PrintTypedValue(std::ostream& out, const ReplicaView& replica, int64_t now_ms) {
+  if (replica.type == "none") {
+    out << "    deleted\n";
+    return;
+  }
+  out << "    " << replica.type << " of " << replica.length << (replica.type == "hash" ? " field" : " byte")
+      << (replica.length == 1 ? "" : "s");
+  if (replica.expires_at_ms != 0) {
+    out << (replica.expires_at_ms <= now_ms ? ", expired " : ", expires ") << Ago(replica.expires_at_ms, now_ms);
+  }
+  out << '\n';
+}
+
 void PrintReplica(std::ostream& out, const ReplicaView& replica, int64_t now_ms, bool linearizable) {
   out << "replica " << replica.name << ": ";
   if (!replica.status.ok()) {
@@ -71,6 +85,7 @@ void PrintReplica(std::ostream& out, const ReplicaView& replica, int64_t now_ms,
   out << replica.siblings.size() << (replica.siblings.size() == 1 ? " version" : " versions") << ", digest "
       << Hex(replica.digest) << ", " << replica.object_bytes << " bytes, changed "
       << Ago(static_cast<int64_t>(replica.written_at_ms), now_ms) << '\n';
+  if (!replica.type.empty()) return PrintTypedValue(out, replica, now_ms);
   for (const VersionView& version : replica.siblings) PrintVersion(out, version, now_ms, linearizable);
   if (linearizable) return;
   out << "    context {";
@@ -99,7 +114,8 @@ std::string VerdictOf(const Explanation& found) {
   const std::vector<const ReplicaView*> answered = Answered(found);
   const size_t silent = found.replicas.size() - answered.size();
   if (answered.empty()) return "no replica answered";
-  if (Differ(answered) && found.linearizable) return "the replicas differ: anti-entropy repairs those that are behind";
+  if (Differ(answered) && (found.linearizable || found.typed))
+    return "the replicas differ: anti-entropy repairs those that are behind";
   if (Differ(answered)) return "the replicas differ: a read repairs those that are behind";
   if (silent == 0) return "the replicas are equal";
   return absl::StrCat(answered.size() == 1 ? "one replica answered" : "the replicas that answered are equal", "; ",
@@ -132,7 +148,11 @@ void PrintForPeople(Context& context, const std::string& key, const Explanation&
     out << "hint at " << hint.name << ": " << hint.siblings.size()
         << (hint.siblings.size() == 1 ? " version" : " versions") << ", " << hint.object_bytes << " bytes, kept since "
         << Ago(static_cast<int64_t>(hint.written_at_ms), now_ms) << '\n';
-    for (const VersionView& version : hint.siblings) PrintVersion(out, version, now_ms);
+    if (found.typed) {
+      PrintTypedValue(out, hint, now_ms);
+    } else {
+      for (const VersionView& version : hint.siblings) PrintVersion(out, version, now_ms);
+    }
   }
   out << '\n' << VerdictOf(found) << '\n';
   if (found.reaping.has_value()) out << ReapingText(*found.reaping) << '\n';
@@ -145,6 +165,9 @@ Json ReplicaJson(const ReplicaView& replica, bool linearizable = false) {
     return json;
   }
   json["found"] = replica.found;
+  if (!replica.type.empty()) {
+    json.update({{"type", replica.type}, {"length", replica.length}, {"expires_at_ms", replica.expires_at_ms}});
+  }
   json["siblings"] = Json::array();
   for (const VersionView& version : replica.siblings) {
     json["siblings"].push_back({{"dot",
@@ -190,7 +213,7 @@ void PrintJson(Context& context, const std::string& key, const Explanation& foun
   json["fallbacks"] = Json::array();
   for (uint32_t id : found.fallbacks) json["fallbacks"].push_back(state.NameOf(MemberId(id)));
   if (found.term != 0) json["sequencer"] = state.NameOf(MemberId(found.sequencer));
-  if (found.linearizable) json["term"] = found.term;
+  if (found.linearizable || found.typed) json["term"] = found.term;
   json["answered_by"] = state.NameOf(MemberId(found.answered_by));
   // null: those that answered are equal, the others are unknown
   const std::vector<const ReplicaView*> answered = Answered(found);

@@ -95,6 +95,10 @@ std::vector<Problem> ProblemsOf(const std::string& name, const NodeStatus& statu
   AddHints(name, status, &problems);
   AddPeers(name, status, &problems);
   AddDifferences(status, &problems);
+  if (const uint64_t alone = status.lately("henge_typed_replies_total", "false"); alone > 0) {
+    problems.push_back({absl::StrCat("has served typed keys without a majority, ", alone, " times just now"),
+                        "bring back the other owners; until then locks and rate limits hold for each side alone"});
+  }
   if (const uint64_t collisions = status.figure("henge_dot_collisions_total"); collisions > 0) {
     problems.push_back({absl::StrCat("has seen ", collisions, " versions under a reused identity"),
                         "a store was copied or restored behind the cluster's back: find out which member runs on a "

@@ -10,6 +10,7 @@ namespace henge::cli {
 void DeclareKeyCommands(CLI::App& app, Action& chosen);       // put, get, delete
 void DeclareManyKeysCommands(CLI::App& app, Action& chosen);  // mget, mdelete
 void DeclareIncrCommand(CLI::App& app, Action& chosen);
+void DeclareRedisCommand(CLI::App& app, Action& chosen);
 void DeclareLockCommands(CLI::App& app, Action& chosen);  // lock, elect
 void DeclareWatchCommand(CLI::App& app, Action& chosen);
 void DeclareScanCommand(CLI::App& app, Action& chosen);

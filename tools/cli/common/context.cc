@@ -4,6 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "tools/cli/common/redis_url.h"
 #include "tools/cli/output/json.h"
 
 namespace henge::cli {
@@ -56,12 +57,13 @@ CallOptions Context::CallOptionsFor(const Client& client) const {
 void Context::Say(const std::string& message) {
   if (has_output_) terminal_.out.flush();
   if (terminal_.out_is_unwanted()) return;
-  err() << (terminal_.styled() ? "\033[1mhenge:\033[0m " : "henge: ") << message << '\n';
+  err() << (terminal_.styled() ? "\033[1mhenge:\033[0m " : "henge: ") << WithoutRedisPassword(message) << '\n';
 }
 
 ExitCode Context::Fail(const absl::Status& status) {
   Say(absl::StrCat(absl::StatusCodeToString(status.code()), ": ", status.message()));
-  if (flags_.output == Output::kJson && !has_output_) out() << PrettyJson(FailureJson(status)) << '\n';
+  const absl::Status shown(status.code(), WithoutRedisPassword(std::string(status.message())));
+  if (flags_.output == Output::kJson && !has_output_) out() << PrettyJson(FailureJson(shown)) << '\n';
   return ExitCodeOf(status);
 }
 

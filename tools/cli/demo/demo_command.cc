@@ -32,8 +32,11 @@ void PrintCluster(Context& context, const LocalCluster& cluster) {
     Json json = {{"ok", true}, {"endpoints", cluster.endpoints()}, {"folder", cluster.folder()}};
     json["nodes"] = Json::array();
     for (const LocalNode& node : nodes) {
-      json["nodes"].push_back(
-          {{"name", node.name}, {"address", node.client_address}, {"pid", node.pid}, {"log", node.log}});
+      json["nodes"].push_back({{"name", node.name},
+                               {"address", node.client_address},
+                               {"pid", node.pid},
+                               {"log", node.log},
+                               {"resp_address", node.resp_address}});
     }
     context.out() << PrettyJson(json) << '\n' << std::flush;
     return;
@@ -42,12 +45,13 @@ void PrintCluster(Context& context, const LocalCluster& cluster) {
   // Two copies need both nodes.
   const char* const effect = nodes.size() > 2 ? "the others serve on" : "requests fail until it is back";
   for (const LocalNode& node : nodes) {
-    context.out() << node.name << " serves clients on " << node.client_address << ", process " << node.pid << ", log "
-                  << node.log << '\n';
+    context.out() << node.name << " serves clients on " << node.client_address << ", Redis clients on "
+                  << node.resp_address << ", process " << node.pid << ", log " << node.log << '\n';
   }
   context.out() << "\nTry, in another terminal:\n\n  export HENGE_ENDPOINTS=" << cluster.endpoints() << "\n  " << henge
-                << " put greeting hello\n  " << henge << " get greeting\n  " << henge << " top\n  kill -9 "
-                << nodes.back().pid << "    # " << nodes.back().name << "; " << effect
+                << " put greeting hello\n  " << henge << " get greeting\n  redis-cli -u redis://"
+                << nodes.front().resp_address << " incr visits\n  " << henge << " top\n  kill -9 " << nodes.back().pid
+                << "    # " << nodes.back().name << "; " << effect
                 << "\n\nCtrl-C ends the nodes and deletes their data.\n"
                 << std::flush;
 }

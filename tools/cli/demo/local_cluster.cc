@@ -35,6 +35,8 @@ constexpr size_t kLogShownBytes = 2000;
 // Below the ports that the system gives to outgoing connections.
 constexpr int kPortFirst = 20000;
 constexpr int kPorts = 10000;
+// Where Redis clients look by default.
+constexpr char kUsualRespAddress[] = "127.0.0.1:6379";
 
 // Waits until the node writes its addresses to the pipe. False if it closes the pipe before, because it has ended.
 bool AwaitServing(const FileDescriptor& pipe, steady_clock::time_point until) {
@@ -77,7 +79,7 @@ absl::StatusOr<std::unique_ptr<LocalCluster>> LocalCluster::Create(std::string p
 absl::Status LocalCluster::ChoosePorts(int nodes) {
   std::vector<BoundAddress> held;       // until all are chosen
   const int first = getpid() % kPorts;  // two demos that start at once look at different ports
-  const size_t wanted = 2 * static_cast<size_t>(nodes);
+  const size_t wanted = 3 * static_cast<size_t>(nodes);
   for (int i = 0; i < kPorts && held.size() < wanted; ++i) {
     auto address = BindAddress(absl::StrCat("127.0.0.1:", kPortFirst + (first + i) % kPorts));
     if (address.ok()) held.push_back(*std::move(address));
@@ -86,13 +88,15 @@ absl::Status LocalCluster::ChoosePorts(int nodes) {
     return absl::ResourceExhaustedError(
         absl::StrCat("no ports are free from ", kPortFirst, " to ", kPortFirst + kPorts - 1, ": end other programs"));
   }
-  for (size_t i = 0; i < wanted; i += 2) {
-    const std::string name = absl::StrCat("n", i / 2 + 1);
+  for (size_t i = 0; i < wanted; i += 3) {
+    const std::string name = absl::StrCat("n", i / 3 + 1);
     nodes_.push_back({.name = name,
                       .client_address = held[i].address,
                       .peer_address = held[i + 1].address,
+                      .resp_address = held[i + 2].address,
                       .log = absl::StrCat(folder_, "/", name, ".log")});
   }
+  if (BindAddress(kUsualRespAddress).ok()) nodes_.front().resp_address = kUsualRespAddress;
   return absl::OkStatus();
 }
 
@@ -102,6 +106,7 @@ std::vector<std::string> LocalCluster::ArgumentsOf(const LocalNode& node, int re
                                         absl::StrCat("--data-dir=", folder_, "/", node.name),
                                         absl::StrCat("--client-listen=", node.client_address),
                                         absl::StrCat("--peer-listen=", node.peer_address),
+                                        absl::StrCat("--resp-listen=", node.resp_address),
                                         absl::StrCat("--ready-fd=", ready_fd),
                                         "--log-format=text"};
   if (nodes_.size() > 1) {

@@ -21,6 +21,7 @@ struct LocalNode {
   std::string name;
   std::string client_address;
   std::string peer_address;
+  std::string resp_address;
   std::string log;  // path
   pid_t pid = -1;   // -1: it doesn't run
 };

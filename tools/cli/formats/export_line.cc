@@ -8,9 +8,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/limits.h"
 #include "core/base/nearest_name.h"
 #include "core/base/status_macros.h"
+#include "core/model/messages/command_message.h"
 #include "tools/cli/formats/reading.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
@@ -65,10 +67,7 @@ std::optional<int64_t> WholeNumber(const Json& json) {
   return static_cast<double>(number) == json.get<double>() ? std::optional(number) : std::nullopt;
 }
 
-// One version: its value, and when it expires.
-absl::Status AddVersion(const Json& object, ImportRecord* record) {
-  HENGE_ASSIGN_OR_RETURN(auto value, GetBytes(object, "value"));
-  record->values.push_back(std::move(value));
+absl::Status AddExpiry(const Json& object, ImportRecord* record) {
   const auto expiry = object.find("expires_at_ms");
   const bool absent = expiry == object.end() || expiry->is_null();
   if (absent && object.contains("time_left_ms")) {
@@ -81,6 +80,41 @@ absl::Status AddVersion(const Json& object, ImportRecord* record) {
   record->expires_at_ms.push_back(WholeNumber(*expiry));
   if (!record->expires_at_ms.back().has_value()) return Wrong("\"expires_at_ms\" must be a whole number");
   return CheckImportedExpiry(*record->expires_at_ms.back());
+}
+
+// One version: its value, and when it expires.
+absl::Status AddVersion(const Json& object, ImportRecord* record) {
+  HENGE_ASSIGN_OR_RETURN(auto value, GetBytes(object, "value"));
+  record->values.push_back(std::move(value));
+  return AddExpiry(object, record);
+}
+
+absl::StatusOr<ImportRecord> ParseHash(const Json& json) {
+  const bool encoded = json.contains("fields_b64");
+  const std::string name = encoded ? "fields_b64" : "fields";
+  if (encoded && json.contains("fields")) return Wrong(R"(it has both "fields" and "fields_b64": leave one out)");
+  if (json["type"] != "hash") return Wrong(R"("type" must be "hash" in a record with fields)");
+  HENGE_RETURN_IF_ERROR(
+      CheckFields(json, {"key", "key_b64", "type", name, "expires_at_ms", "time_left_ms", "context"}));
+  const Json& pairs = json[name];
+  const auto is_pair = [](const Json& pair) {
+    return pair.is_array() && pair.size() == 2 && pair[0].is_string() && pair[1].is_string();
+  };
+  if (!pairs.is_array() || pairs.empty() || !std::all_of(pairs.begin(), pairs.end(), is_pair)) {
+    return Wrong(absl::StrCat("\"", name, R"(" must be a list of at least one pair of strings: [["name", "value"]])"));
+  }
+  ImportRecord record;
+  HENGE_ASSIGN_OR_RETURN(record.key, GetBytes(json, "key"));
+  const auto bytes = [encoded](const Json& text) -> absl::StatusOr<std::string> {
+    return encoded ? FromBase64(text.get<std::string>()) : text.get<std::string>();
+  };
+  for (const Json& pair : pairs) {
+    absl::StatusOr<std::string> field = bytes(pair[0]), value = bytes(pair[1]);
+    if (!field.ok() || !value.ok()) return Wrong("\"fields_b64\" has a string that is not base64");
+    record.fields.emplace_back(*std::move(field), *std::move(value));
+  }
+  HENGE_RETURN_IF_ERROR(AddExpiry(json, &record));
+  return record;
 }
 
 absl::Status AddSiblings(const Json& list, ImportRecord* record) {
@@ -96,18 +130,21 @@ absl::Status AddSiblings(const Json& list, ImportRecord* record) {
 // The parser needs many times the memory of its input. So it gets no line that can't be a record.
 bool FitsRecord(std::string_view line) {
   constexpr size_t kPartsMax = 16 * kSiblingsMax * kReplicasMax;
-  size_t parts = 0, bytes = 0, token_bytes = 0, depth = 0;
+  // A hash has many parts, but all of them in lists.
+  const size_t parts_max = line.find("\"hash\"") == std::string_view::npos ? kPartsMax : 3 * kImportedFieldsMax;
+  size_t parts = 0, members = 0, bytes = 0, token_bytes = 0, depth = 0;
   bool in_string = false;
   for (size_t i = 0; i < line.size(); ++i) {
     const char c = line[i];
     if (++token_bytes > kEntryBytesMax || ++bytes > 2 * kClientFrameBytesMax) return false;
     if (c == '"') in_string = !in_string;
+    if (!in_string && (c == ':' || c == '{') && ++members > 2 * kPartsMax) return false;
     if (in_string) {
       if (c != '\\') continue;
       i += line.substr(i).starts_with("\\u00") ? 5 : 1;  // an escape counts as the byte that it stands for
     } else if (c == ',' || c == '[' || c == '{') {
       token_bytes = 0;
-      if (++parts > kPartsMax || (c != ',' && ++depth > kDocumentDepthMax)) return false;
+      if (++parts > parts_max || (c != ',' && ++depth > kDocumentDepthMax)) return false;
     } else if ((c == ']' || c == '}') && depth > 0) {
       --depth;
     }
@@ -173,13 +210,31 @@ absl::StatusOr<uint32_t> QuorumIn(const Json& json, const char* name) {
   return Wrong(absl::StrCat("\"", name, "\" must be a number of replicas, or 0 for a majority"));
 }
 
+absl::Status AddTypeSettings(const Json& json, BucketOptions* bucket) {
+  if (json.contains("kind") || json.contains("placement")) {
+    const Json placement = json.value("placement", Json());
+    if (json.value("kind", Json()) != "typed" || (placement != "together" && placement != "spread")) {
+      return Wrong(R"("kind" must be "typed", with the "placement" "together" or "spread")");
+    }
+    bucket->kind = "typed";
+    bucket->placement = placement.get<std::string>();
+  }
+  if (json.value("redis_db", Json()).is_null()) return absl::OkStatus();
+  const int64_t number = WholeNumber(json["redis_db"]).value_or(-1);
+  if (number < 0 || number >= kRedisDatabases) {
+    return Wrong(absl::StrCat("\"redis_db\" must be a number from 0 to ", kRedisDatabases - 1));
+  }
+  bucket->redis_db = static_cast<int>(number);
+  return absl::OkStatus();
+}
+
 absl::StatusOr<ImportRecord> ParseBucket(const Json& json) {
   const std::vector<std::string> texts = {"bucket", "conflict", "mode", "durability"};
   for (const std::string& name : texts) {
     if (!json.contains(name) || !json[name].is_string()) return Wrong(absl::StrCat("\"", name, "\" must be a string"));
   }
-  HENGE_RETURN_IF_ERROR(
-      CheckFields(json, {"bucket", "conflict", "mode", "durability", "read_quorum", "write_quorum", "ttl_ms"}));
+  HENGE_RETURN_IF_ERROR(CheckFields(json, {"bucket", "conflict", "mode", "durability", "read_quorum", "write_quorum",
+                                           "ttl_ms", "kind", "placement", "redis_db"}));
   BucketOptions bucket{.name = json["bucket"].get<std::string>(),
                        .conflict = json["conflict"].get<std::string>(),
                        .mode = json["mode"].get<std::string>(),
@@ -189,6 +244,7 @@ absl::StatusOr<ImportRecord> ParseBucket(const Json& json) {
   const auto ttl = json.find("ttl_ms");
   if (ttl == json.end() || !ttl->is_number_unsigned()) return Wrong("\"ttl_ms\" must be a whole number from 0");
   bucket.ttl = Millis(ttl->get<int64_t>());
+  HENGE_RETURN_IF_ERROR(AddTypeSettings(json, &bucket));
   ImportRecord record;
   record.bucket = std::move(bucket);
   return record;
@@ -198,13 +254,39 @@ absl::Status NoBucket(const absl::Status& why) {
   return absl::DataLossError(absl::StrCat("it should name the bucket of the records after it: ", why.message()));
 }
 
-void SetVersion(const ScanItem& item, size_t i, Json& object) {
-  SetBytes(object, "value", item.values[i]);
+void SetExpiry(const ScanItem& item, size_t i, Json& object) {
   object["expires_at_ms"] = UnixMillis(item.expires_at(i));
   if (const auto left = item.time_left(i); left.has_value()) object["time_left_ms"] = left->count();
 }
 
+void SetVersion(const ScanItem& item, size_t i, Json& object) {
+  SetBytes(object, "value", item.values[i]);
+  SetExpiry(item, i, object);
+}
+
+void SetHash(const ScanItem& item, Json& object) {
+  const bool text =
+      std::ranges::all_of(item.fields, [](const auto& field) { return IsUtf8(field.first) && IsUtf8(field.second); });
+  object["type"] = "hash";
+  Json& pairs = object[text ? "fields" : "fields_b64"];
+  for (const auto& [name, value] : item.fields) {
+    pairs.push_back(text ? Json::array({name, value}) : Json::array({Base64(name), Base64(value)}));
+  }
+  SetExpiry(item, 0, object);
+}
+
 }  // namespace
+
+std::string HashText(const HashPairs& fields) {
+  return absl::StrCat("{", absl::StrJoin(fields, ", ", absl::PairFormatter(": ")), "}");
+}
+
+absl::Status CheckValueSizes(const ImportRecord& record) {
+  for (const std::string& value : record.values) HENGE_RETURN_IF_ERROR(CheckValue(value));
+  for (const auto& [name, value] : record.fields) HENGE_RETURN_IF_ERROR(CheckValue(value));
+  if (!record.is_hash() || ValueBytes(record) <= kObjectBytesMax) return absl::OkStatus();
+  return Wrong(absl::StrCat("a hash of ", HumanBytes(ValueBytes(record)), " is too large for one key"));
+}
 
 absl::Status CheckImportedExpiry(int64_t expires_at_ms) {
   if (expires_at_ms <= 0 || expires_at_ms >= kEndOf1970Ms) return CheckExpiresAt(expires_at_ms);
@@ -216,7 +298,9 @@ absl::Status CheckImportedExpiry(int64_t expires_at_ms) {
 std::string ExportLine(const ScanItem& item, bool with_context) {
   Json json;
   SetBytes(json, "key", item.key);
-  if (item.values.size() == 1) {
+  if (!item.fields.empty()) {
+    SetHash(item, json);
+  } else if (item.values.size() == 1) {
     SetVersion(item, 0, json);
   } else {
     json["siblings"] = Json::array();
@@ -227,13 +311,16 @@ std::string ExportLine(const ScanItem& item, bool with_context) {
 }
 
 std::string BucketLine(const BucketView& bucket) {
-  return OneLineJson({{"bucket", bucket.name},
-                      {"conflict", bucket.conflict},
-                      {"read_quorum", bucket.read_quorum},
-                      {"write_quorum", bucket.write_quorum},
-                      {"mode", bucket.mode},
-                      {"durability", bucket.durability},
-                      {"ttl_ms", static_cast<uint64_t>(bucket.ttl.count())}});
+  Json json = {{"bucket", bucket.name},
+               {"conflict", bucket.conflict},
+               {"read_quorum", bucket.read_quorum},
+               {"write_quorum", bucket.write_quorum},
+               {"mode", bucket.mode},
+               {"durability", bucket.durability},
+               {"ttl_ms", static_cast<uint64_t>(bucket.ttl.count())}};
+  if (!bucket.placement.empty()) json.update({{"kind", bucket.kind}, {"placement", bucket.placement}});
+  if (bucket.redis_db.has_value()) json["redis_db"] = *bucket.redis_db;
+  return OneLineJson(json);
 }
 
 absl::StatusOr<ImportRecord> ParseJsonLine(const std::string& line) {
@@ -253,6 +340,7 @@ absl::StatusOr<ImportRecord> ParseJsonLine(const std::string& line) {
     if (!bucket.ok()) return NoBucket(bucket.status());
     return bucket;
   }
+  if (json.contains("type") && (json.contains("fields") || json.contains("fields_b64"))) return ParseHash(json);
   HENGE_RETURN_IF_ERROR(CheckFields(
       json, {"key", "key_b64", "value", "value_b64", "expires_at_ms", "time_left_ms", "siblings", "context"}));
   ImportRecord record;

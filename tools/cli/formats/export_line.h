@@ -5,10 +5,16 @@
 //   Either may have "context": BASE64 too, which import uses with --merge. A version that expires also has
 //   "time_left_ms": MS, by the cluster's clock when it was read. Import goes by "expires_at_ms".
 //
+// A hash of a typed bucket has pairs of a name and a value. With "fields_b64" all of them are in Base64.
+//
+//   {"key": ..., "type": "hash", "fields": [[TEXT, TEXT], ...], "expires_at_ms": MS}
+//
 // An export of all buckets has a line before the records of each, with its settings as of henge/admin.h:
 //
 //   {"bucket": NAME, "conflict": ..., "read_quorum": N, "write_quorum": N, "mode": ..., "durability": ..., "ttl_ms":
 //   MS}
+//
+// A typed bucket also has "kind" and "placement", and a Redis database has "redis_db".
 //
 // MS is Unix time in milliseconds, 0 for never. Without it a value that is imported expires as the bucket sets.
 #pragma once
@@ -17,6 +23,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -28,14 +35,35 @@ namespace henge::cli {
 std::string ExportLine(const ScanItem& item, bool with_context);
 std::string BucketLine(const BucketView& bucket);
 
+using HashPairs = std::vector<std::pair<std::string, std::string>>;
+
+// No hash that a node stores has more.
+inline constexpr size_t kImportedFieldsMax = 400'000;
+
 struct ImportRecord {
   std::string key;
-  std::vector<std::string> values;                    // at least one; several are concurrent versions
-  std::vector<std::optional<int64_t>> expires_at_ms;  // of each value; absent = as the bucket sets
+  std::vector<std::string> values;                    // none of a hash; several are concurrent versions
+  std::vector<std::optional<int64_t>> expires_at_ms;  // of each value, or of the hash; absent = as the bucket sets
   std::string context;
   // Set: the line is no record, but says to which bucket those after it belong.
   std::optional<BucketOptions> bucket = std::nullopt;
+  HashPairs fields = {};
+
+  bool is_hash() const { return !fields.empty(); }
 };
+
+// Of the values or fields of a ScanItem or an ImportRecord.
+template <class Record>
+uint64_t ValueBytes(const Record& record) {
+  uint64_t bytes = 0;
+  for (const std::string& value : record.values) bytes += value.size();
+  for (const auto& [name, value] : record.fields) bytes += name.size() + value.size();
+  return bytes;
+}
+// For people: {name: value, name: value}
+std::string HashText(const HashPairs& fields);
+// INVALID_ARGUMENT if the values or fields are larger than any bucket takes them.
+absl::Status CheckValueSizes(const ImportRecord& record);
 
 // INVALID_ARGUMENT for a time that no node can keep, or that is in 1970.
 absl::Status CheckImportedExpiry(int64_t expires_at_ms);

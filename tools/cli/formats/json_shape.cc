@@ -70,6 +70,7 @@ bool JsonShape::is_export_line() const {
     return IsAmong(kRecordFields, name) || IsAmong(kOptionalFields, name);
   };
   if (!complete) return false;
+  if ((Has("key") || Has("key_b64")) && Has("type") && (Has("fields") || Has("fields_b64"))) return true;
   return (Has("bucket") && Has("conflict")) || ((Has("key") || Has("key_b64")) && std::ranges::all_of(fields, known));
 }
 

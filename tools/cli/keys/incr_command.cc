@@ -1,4 +1,4 @@
-// incr: adds to a counter in a linearizable bucket.
+// incr: adds to a counter in a typed or linearizable bucket.
 #include <CLI/App.hpp>
 #include <charconv>
 #include <memory>
@@ -53,7 +53,8 @@ ExitCode Incr(Context& context, const IncrFlags& flags) {
 
 void DeclareIncrCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<IncrFlags>();
-  CLI::App* command = app.add_subcommand("incr", "Add to a number in a linearizable bucket, and print the sum");
+  CLI::App* command =
+      app.add_subcommand("incr", "Add to a number in a typed or linearizable bucket, and print the sum");
   command->add_option("KEY", flags->key, "The key; one without a value counts as 0")->required();
   command->add_option("--by", flags->by, "What to add; may be negative")->type_name("NUMBER");
   command->add_option("--ttl", flags->ttl, "If the key is new, it expires after this long")->type_name("DURATION");

@@ -21,7 +21,7 @@ constexpr size_t kValueShownBytesMax = 50;
 // When the first of the values expires; empty if none does.
 std::string ExpiryText(const ScanItem& item) {
   std::optional<size_t> first;
-  for (size_t i = 0; i < item.values.size(); ++i) {
+  for (size_t i = 0; i < item.expiries.size(); ++i) {
     const bool expires = item.expires_at(i).has_value();
     if (expires && (!first.has_value() || *item.expires_at(i) < *item.expires_at(*first))) first = i;
   }
@@ -34,10 +34,9 @@ std::string ExpiryText(const ScanItem& item) {
 }
 
 void AddRow(const ScanItem& item, Table& table) {
-  uint64_t bytes = 0;
-  for (const std::string& value : item.values) bytes += value.size();
-  table.AddRow({Escape(item.key), absl::StrCat(item.values.size()), absl::StrCat(bytes), ExpiryText(item),
-                item.values.empty() ? "" : OneLine(item.values[0], kValueShownBytesMax)});
+  table.AddRow({Escape(item.key), item.type, absl::StrCat(std::max<size_t>(item.values.size(), 1)),
+                absl::StrCat(ValueBytes(item)), ExpiryText(item),
+                OneLine(item.values.empty() ? HashText(item.fields) : item.values[0], kValueShownBytesMax)});
 }
 
 ExitCode Scan(Context& context, const WalkFlags& flags) {
@@ -47,6 +46,7 @@ ExitCode Scan(Context& context, const WalkFlags& flags) {
   if (!client.ok()) return context.Fail(client.status());
   const Output output = context.output(Output::kTable, Output::kRaw);
   Table table({{.title = "KEY", .width_max = kKeyColumnWidth},
+               {.title = "TYPE", .only_if_used = true},
                {"VERSIONS", Table::Align::kRight},
                {"BYTES", Table::Align::kRight},
                {.title = "EXPIRES", .only_if_used = true},

@@ -10,15 +10,18 @@ namespace henge::cli {
 namespace {
 
 void SpellLargeNumbers(Json& json) {
+  constexpr auto kExact = static_cast<int64_t>(kExactInDoubles);
   if (json.is_structured()) {
     for (Json& part : json) SpellLargeNumbers(part);
   } else if (json.is_number_unsigned() && json.get<uint64_t>() >= kExactInDoubles) {
     json = absl::StrCat(json.get<uint64_t>());
   } else if (json.is_number_integer() && !json.is_number_unsigned() &&
-             json.get<int64_t>() <= -static_cast<int64_t>(kExactInDoubles)) {
+             (json.get<int64_t>() <= -kExact || json.get<int64_t>() >= kExact)) {
     json = absl::StrCat(json.get<int64_t>());
   }
 }
+
+}  // namespace
 
 const char* NameOfOutcome(Outcome outcome) {
   switch (outcome) {
@@ -31,8 +34,6 @@ const char* NameOfOutcome(Outcome outcome) {
   }
   return "unknown";
 }
-
-}  // namespace
 
 void SetBytes(Json& object, const std::string& name, std::string_view bytes) {
   if (IsUtf8(bytes)) {

@@ -24,6 +24,7 @@ void SetBytes(Json& object, const std::string& name, std::string_view bytes);
 // In milliseconds since the Unix epoch; 0 = never.
 int64_t UnixMillis(const Expiry& expiry);
 
+const char* NameOfOutcome(Outcome outcome);
 Json ReadFactsJson(const Facts& facts);
 Json WriteFactsJson(const Facts& facts);
 

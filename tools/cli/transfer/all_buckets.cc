@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/cluster_state.h"
+#include "core/model/ring/databases.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/output/output_file.h"
 
@@ -102,6 +103,22 @@ ExitCode ExportAllBuckets(Context& context, const std::string& file, const WalkF
   return ExitCode::kOk;
 }
 
+void AwaitStateVersion(Context& context, uint64_t version) {
+  const auto until = std::chrono::steady_clock::now() + context.flags().timeout;
+  while (!AllKnow(context, version) && std::chrono::steady_clock::now() < until) std::this_thread::sleep_for(kAskAgain);
+}
+
+absl::Status LeaveOutTakenNumber(Context& context, BucketOptions* bucket) {
+  if (!bucket->redis_db.has_value()) return absl::OkStatus();
+  HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
+  const Bucket* other = FindDatabase(ring.state(), *bucket->redis_db);
+  if (other == nullptr || other->name == bucket->name) return absl::OkStatus();
+  context.Say(absl::StrCat("bucket '", bucket->name, "' was Redis database ", *bucket->redis_db, ", which is '",
+                           other->name, "' here: give it a number with 'henge bucket set --redis-db'"));
+  bucket->redis_db.reset();
+  return absl::OkStatus();
+}
+
 absl::Status BringBucket(Context& context, BucketOptions bucket) {
   const std::string& endpoints = context.flags().endpoints;
   HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
@@ -112,27 +129,37 @@ absl::Status BringBucket(Context& context, BucketOptions bucket) {
                              replicas, replicas == 1 ? " copy" : " copies", " of a key: its quorum is ", replicas));
     *quorum = replicas;
   }
+  HENGE_RETURN_IF_ERROR(LeaveOutTakenNumber(context, &bucket));
   HENGE_ASSIGN_OR_RETURN(const std::vector<BucketView> buckets, ListBuckets(endpoints, context.ForAdmin()));
   const auto present = std::find_if(buckets.begin(), buckets.end(),
                                     [&bucket](const BucketView& view) { return view.name == bucket.name; });
   uint64_t version = 0;
   if (present == buckets.end()) {
     HENGE_ASSIGN_OR_RETURN(version, CreateBucket(endpoints, bucket, context.ForAdmin()));
+  } else if (present->placement != bucket.placement) {
+    const auto shape = [](const std::string& placement) {
+      return placement.empty() ? "not typed" : "typed and " + placement;
+    };
+    return absl::FailedPreconditionError(absl::StrCat("bucket '", bucket.name, "' is ", shape(present->placement),
+                                                      ", which never changes, and the file's is ",
+                                                      shape(bucket.placement), ": drop that bucket first"));
   } else if (present->conflict != bucket.conflict) {
     return absl::FailedPreconditionError(absl::StrCat("bucket '", bucket.name, "' is there with the conflict policy ",
                                                       present->conflict, ", which never changes, and the file wants ",
                                                       bucket.conflict, ": drop that bucket first"));
   } else if (present->read_quorum != bucket.read_quorum || present->write_quorum != bucket.write_quorum ||
-             present->mode != bucket.mode || present->durability != bucket.durability || present->ttl != bucket.ttl) {
+             present->mode != bucket.mode || present->durability != bucket.durability || present->ttl != bucket.ttl ||
+             (bucket.redis_db.has_value() && present->redis_db != bucket.redis_db)) {
     BucketOptions changed = bucket;
     changed.conflict.clear();
+    changed.kind.clear();
+    changed.placement.clear();
     HENGE_ASSIGN_OR_RETURN(version, SetBucket(endpoints, changed, context.ForAdmin()));
   } else {
     return absl::OkStatus();
   }
   // A member that doesn't know the bucket refuses its records.
-  const auto until = std::chrono::steady_clock::now() + context.flags().timeout;
-  while (!AllKnow(context, version) && std::chrono::steady_clock::now() < until) std::this_thread::sleep_for(kAskAgain);
+  AwaitStateVersion(context, version);
   return absl::OkStatus();
 }
 

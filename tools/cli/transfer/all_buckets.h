@@ -16,7 +16,11 @@ ExitCode ExportAllBuckets(Context& context, const std::string& file, const WalkF
 
 // Makes the bucket, or gives one that is there these settings. Returns once all members that answer know them. Lowers
 // quorums that a cluster with fewer replicas can't have, and says so.
-// FAILED_PRECONDITION if a bucket of this name has another conflict policy, which never changes.
+// FAILED_PRECONDITION if a bucket of this name has another conflict policy, kind or placement, which never change.
 absl::Status BringBucket(Context& context, BucketOptions bucket);
+// Waits until each member that answers has this version of the cluster state, at most for the timeout.
+void AwaitStateVersion(Context& context, uint64_t version);
+// Takes its number on the Redis port from `bucket` if another bucket has that number, and says so.
+absl::Status LeaveOutTakenNumber(Context& context, BucketOptions* bucket);
 
 }  // namespace henge::cli

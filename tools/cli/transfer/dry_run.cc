@@ -26,9 +26,9 @@ struct PreviewRow {
   std::optional<int64_t> expires_at_ms;
 };
 
-absl::Status CheckStorable(const ImportRecord& record) {
-  absl::Status status = CheckKey(record.key);
-  for (const std::string& value : record.values) status.Update(CheckValue(value));
+absl::Status CheckStorable(const ImportRecord& record, bool typed) {
+  absl::Status status = typed && record.key.empty() ? absl::OkStatus() : CheckKey(record.key);
+  status.Update(CheckValueSizes(record));
   return status;
 }
 
@@ -66,19 +66,24 @@ Json PreviewJson(const std::vector<PreviewRow>& rows) {
 
 }  // namespace
 
-ExitCode PreviewImport(Context& context, RecordSource& source, uint64_t skip) {
+ExitCode PreviewImport(Context& context, ImportSource& source, uint64_t skip) {
   std::vector<PreviewRow> rows;
   std::string bucket;
+  bool typed = false;
   uint64_t records = 0, failed = 0;
   const absl::Status status = source.Read([&](uint64_t number, absl::StatusOr<ImportRecord> record) {
     const bool names_bucket = record.ok() && record->bucket.has_value();
-    if (names_bucket) bucket = record->bucket->name;
+    if (names_bucket) {
+      bucket = record->bucket->name;
+      typed = record->bucket->kind == "typed";
+    }
     if (names_bucket || number <= skip) return absl::OkStatus();
-    if (const absl::Status bad = record.ok() ? CheckStorable(*record) : record.status(); !bad.ok()) {
+    if (const absl::Status bad = record.ok() ? CheckStorable(*record, typed) : record.status(); !bad.ok()) {
       if (++failed <= kPreviewErrorsMax) context.Say(absl::StrCat(source.Place(number), ": ", bad.message()));
       return absl::OkStatus();
     }
     ++records;
+    if (record->is_hash()) record->values = {HashText(record->fields)};
     for (size_t i = 0; i < record->values.size() && rows.size() < kPreviewVersions; ++i) {
       rows.push_back({bucket, record->key, std::move(record->values[i]), record->expires_at_ms[i]});
     }
@@ -87,7 +92,7 @@ ExitCode PreviewImport(Context& context, RecordSource& source, uint64_t skip) {
   if (!status.ok()) return context.Fail(status);
   if (context.output() == Output::kJson) {
     context.out() << PrettyJson({{"ok", failed == 0},
-                                 {"format", FormatName(source.format())},
+                                 {"format", source.format_name()},
                                  {"records", records},
                                  {"failed", failed},
                                  {"first", PreviewJson(rows)},

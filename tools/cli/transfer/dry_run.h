@@ -4,11 +4,11 @@
 #include <cstdint>
 
 #include "tools/cli/common/context.h"
-#include "tools/cli/transfer/record_source.h"
+#include "tools/cli/transfer/import_source.h"
 
 namespace henge::cli {
 
 // Leaves out the records up to number `skip`. ExitCode::kError if a record would fail.
-ExitCode PreviewImport(Context& context, RecordSource& source, uint64_t skip);
+ExitCode PreviewImport(Context& context, ImportSource& source, uint64_t skip);
 
 }  // namespace henge::cli

@@ -1,11 +1,13 @@
-// import: writes records from a file or standard input to the cluster.
+// import: writes records from a file, standard input or a running Redis to the cluster.
 #include <CLI/App.hpp>
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -13,7 +15,9 @@
 #include "absl/strings/str_format.h"
 #include "core/base/quantity.h"
 #include "core/base/status_macros.h"
+#include "core/model/messages/command_message.h"
 #include "core/model/ring/bucket_changes.h"
+#include "core/model/ring/databases.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/output/encoding.h"
@@ -24,6 +28,7 @@
 #include "tools/cli/transfer/dry_run.h"
 #include "tools/cli/transfer/import_run.h"
 #include "tools/cli/transfer/record_source.h"
+#include "tools/cli/transfer/redis_source.h"
 #include "tools/cli/transfer/resume_file.h"
 
 namespace henge::cli {
@@ -31,9 +36,11 @@ namespace {
 
 constexpr uint64_t kErrorsShownMax = 100;
 constexpr uint64_t kLinesBetweenSaves = 1000;
+constexpr std::chrono::milliseconds kNewDatabasePause{20};
 
 struct ImportFlags {
   SourceFlags source;
+  std::string from;  // a URL of Redis
   bool dry_run = false;
   bool blind = false;
   bool merge = false;
@@ -128,9 +135,9 @@ ExitCode Summarise(Context& context, const ImportEnd& end) {
   return ok ? ExitCode::kOk : ExitCode::kError;
 }
 
-// Reads all lines, and waits for their writes. `enter` makes the bucket of an export of all buckets. An error says why
+// Reads all lines, and waits for their writes. `enter` begins a bucket that the source names. An error says why
 // it ended early.
-absl::Status Pump(RecordSource& source, uint64_t skip, const ResumeFile& resume, ImportRun& run, std::mutex& err_mutex,
+absl::Status Pump(ImportSource& source, uint64_t skip, const ResumeFile& resume, ImportRun& run, std::mutex& err_mutex,
                   Progress& progress, const std::function<absl::Status(const BucketOptions&)>& enter) {
   uint64_t saved_at = skip;
   auto save = [&](uint64_t open_line) { return resume.Write({.at = absl::StrCat(open_line - 1)}); };
@@ -138,10 +145,8 @@ absl::Status Pump(RecordSource& source, uint64_t skip, const ResumeFile& resume,
   bool given_up = false;
   const absl::Status read = source.Read([&](uint64_t line, absl::StatusOr<ImportRecord> record) -> absl::Status {
     if (record.ok() && record->bucket.has_value()) {
-      const BucketOptions& bucket = *record->bucket;
-      HENGE_RETURN_IF_ERROR(run.UseBucket(bucket.name, bucket.conflict == NameOf(ConflictPolicy::kSiblings),
-                                          bucket.mode == NameOf(BucketMode::kStrict)));
-      return enter(bucket);
+      HENGE_RETURN_IF_ERROR(run.Wait());
+      return enter(*record->bucket);
     }
     if (line <= skip) return absl::OkStatus();
     if (!record.ok()) {
@@ -173,13 +178,69 @@ absl::Status Pump(RecordSource& source, uint64_t skip, const ResumeFile& resume,
   return verdict;
 }
 
+absl::Status UseKnownBucket(ImportRun& run, const Bucket& bucket) {
+  return run.UseBucket(
+      {.name = bucket.name, .conflict = NameOf(bucket.conflict), .mode = NameOf(bucket.mode), .kind = KindOf(bucket)});
+}
+
 // Begins with the bucket of the flags. If it is missing, the first record fails.
 absl::Status EnterBucket(Context& context, ImportRun& run) {
   HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
   context.StayIn(ring.state().origin());
   const Bucket* bucket = ring.state().FindBucket(context.flags().bucket);
-  return run.UseBucket(context.flags().bucket, bucket == nullptr || bucket->conflict == ConflictPolicy::kSiblings,
-                       bucket != nullptr && bucket->mode == BucketMode::kStrict);
+  return UseKnownBucket(run, bucket == nullptr ? Bucket{.name = context.flags().bucket} : *bucket);
+}
+
+absl::Status EnterBucketOfFile(Context& context, ImportRun& run, const BucketOptions& bucket) {
+  if (context.flags().bucket != CommonFlags().bucket) {
+    return absl::InvalidArgumentError("the file says into which buckets its records go: leave out --bucket");
+  }
+  HENGE_RETURN_IF_ERROR(BringBucket(context, bucket));
+  return run.UseBucket(bucket);
+}
+
+// The first command makes a database, and needs no admin for it. Its node may hear of that before the endpoint does.
+absl::Status EnterDatabase(Context& context, const Client& client, ImportRun& run, int number) {
+  const auto until = std::chrono::steady_clock::now() + context.flags().timeout;
+  HENGE_RETURN_IF_ERROR(Redis(client, {.database = number}).Execute({"WATCH", "any"}).status);
+  do {
+    HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
+    if (const Bucket* bucket = FindDatabase(ring.state(), number); bucket != nullptr) {
+      AwaitStateVersion(context, ring.version().value());
+      return UseKnownBucket(run, *bucket);
+    }
+    std::this_thread::sleep_for(kNewDatabasePause);
+  } while (std::chrono::steady_clock::now() < until);
+  return absl::UnavailableError(absl::StrCat("the endpoint doesn't know database ", number, " yet: import again"));
+}
+
+absl::StatusOr<std::unique_ptr<ImportSource>> OpenRedis(Context& context, const ImportFlags& flags) {
+  if (!flags.source.file.empty() || !flags.source.format.empty() || !flags.source.TextOfOptions().empty() ||
+      flags.skip > 0 || !flags.resume_file.empty() || flags.merge) {
+    return absl::InvalidArgumentError(
+        "--from reads no file: leave out the file and its options, --skip, --resume-file and --merge");
+  }
+  HENGE_ASSIGN_OR_RETURN(RedisUrl url, ParseRedisUrl(flags.from));
+  if (url.password.empty()) url.password = context.terminal().environment("REDISCLI_AUTH");
+  HENGE_ASSIGN_OR_RETURN(std::unique_ptr<RedisSource> source, RedisSource::Open(url, context.flags().timeout));
+  const auto& databases = source->databases();
+  if (context.flags().bucket_given && databases.size() > 1) {
+    return absl::InvalidArgumentError(
+        "several databases have keys, and a bucket takes one: name it at the end of the URL, such as /0");
+  }
+  if (!context.flags().bucket_given && databases.lower_bound(kRedisDatabases) != databases.end()) {
+    return absl::InvalidArgumentError(absl::StrCat("Henge has no database ", databases.rbegin()->first,
+                                                   ": import the databases one by one, and that one with --bucket"));
+  }
+  return std::unique_ptr<ImportSource>(std::move(source));
+}
+
+absl::StatusOr<std::unique_ptr<ImportSource>> OpenSource(Context& context, const ImportFlags& flags) {
+  if (!flags.from.empty()) return OpenRedis(context, flags);
+  if (IsRedisUrl(flags.source.file)) return absl::InvalidArgumentError("the URL of a Redis goes after --from");
+  HENGE_ASSIGN_OR_RETURN(RecordSource file,
+                         RecordSource::Open(flags.source, context.terminal().in, /*skips_first_line=*/flags.skip > 0));
+  return std::unique_ptr<ImportSource>(std::make_unique<RecordSource>(std::move(file)));
 }
 
 ExitCode Import(Context& context, const ImportFlags& flags) {
@@ -189,8 +250,9 @@ ExitCode Import(Context& context, const ImportFlags& flags) {
   if (flags.source.from_file() && !flags.resume_file.empty() && WouldDestroy(flags.resume_file, flags.source.file)) {
     return context.UsageError("--resume-file would overwrite the file to import: name another file");
   }
-  auto source = RecordSource::Open(flags.source, context.terminal().in, /*skips_first_line=*/flags.skip > 0);
-  if (!source.ok()) return context.Fail(source.status());
+  const auto opened = OpenSource(context, flags);
+  if (!opened.ok()) return context.Fail(opened.status());
+  ImportSource* const source = opened->get();
   if (flags.dry_run) return PreviewImport(context, *source, flags.skip);
   auto client = context.Connect();
   if (!client.ok()) return context.Fail(client.status());
@@ -201,20 +263,21 @@ ExitCode Import(Context& context, const ImportFlags& flags) {
   std::mutex err_mutex;  // errors come from the client's threads
   Progress progress(context.terminal(), true, "records");
   uint64_t errors = 0;
-  auto on_error = [&](uint64_t line, const absl::Status& why) {
+  auto on_error = [&](uint64_t line, const std::string* key, const absl::Status& why) {
+    const std::string named = key == nullptr || flags.from.empty() ? "" : KeyInMessage(*key);
     std::lock_guard lock(err_mutex);
     progress.Clear();
-    if (++errors <= kErrorsShownMax) context.Say(absl::StrCat(source->Place(line), ": ", why.message()));
+    if (++errors <= kErrorsShownMax) context.Say(absl::StrCat(source->Place(line), ": ", named, why.message()));
     if (errors == kErrorsShownMax) context.Say("further errors are counted, not shown");
   };
   ImportRun run(*client, context.CallOptionsFor(*client), again ? ImportMode::kBlindAgain : flags.mode(),
                 flags.concurrency, on_error);
   if (const absl::Status entered = EnterBucket(context, run); !entered.ok()) return context.Fail(entered);
   ImportEnd end;
-  const auto enter = [&context, &progress](const BucketOptions& bucket) -> absl::Status {
+  const auto enter = [&](const BucketOptions& bucket) {
     progress.Clear();
-    if (context.flags().bucket == CommonFlags().bucket) return BringBucket(context, bucket);
-    return absl::InvalidArgumentError("the file says into which buckets its records go: leave out --bucket");
+    if (flags.from.empty()) return EnterBucketOfFile(context, run, bucket);
+    return context.flags().bucket_given ? absl::OkStatus() : EnterDatabase(context, *client, run, *bucket.redis_db);
   };
   end.status = Pump(*source, start->skip, resume, run, err_mutex, progress, enter);
   const absl::Status verdict = run.Wait();
@@ -235,6 +298,11 @@ void DeclareImportCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<ImportFlags>();
   CLI::App* command = app.add_subcommand("import", "Write the records of a file, in place of what their keys hold");
   AddSourceOptions(*command, flags->source);
+  command
+      ->add_option(
+          "--from", flags->from,
+          "Copy a running Redis, redis://[USER:PASSWORD@]HOST:PORT[/DB], into the same databases or into --bucket")
+      ->type_name("URL");
   command->add_flag("--dry-run", flags->dry_run, "Check the file, show its first records, and write nothing");
   command->add_flag("--merge", flags->merge,
                     "Replace only what the export had seen: later writes stay, as siblings. Needs the contexts");

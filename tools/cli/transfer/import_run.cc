@@ -6,6 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/model/ring/bucket_changes.h"
+#include "tools/cli/transfer/typed_write.h"
 
 namespace henge::cli {
 namespace {
@@ -56,16 +58,14 @@ ImportRun::ImportRun(Client client, CallOptions options, ImportMode mode, size_t
       mode_(mode),
       mode_here_(mode),
       on_error_(std::move(on_error)),
-      health_(in_flight_max) {
-  options_.blind = true;  // it reads by itself, if it is to
-}
+      health_(in_flight_max) {}
 
 ImportRun::~ImportRun() {
   Wait().IgnoreError();  // discarded: who cares for the verdict has asked for it
 }
 
 bool ImportRun::Add(uint64_t line, ImportRecord record) {
-  if (mode_ == ImportMode::kMerge && record.context.empty()) {
+  if (mode_ == ImportMode::kMerge && record.context.empty() && !typed_.has_value()) {
     // The other lines will have none either.
     std::lock_guard lock(mutex_);
     misuse_ = absl::InvalidArgumentError(
@@ -73,8 +73,7 @@ bool ImportRun::Add(uint64_t line, ImportRecord record) {
     return false;
   }
   auto item = std::make_shared<Item>(Item{.line = line, .record = std::move(record)});
-  item->bytes = item->record.key.size();
-  for (const std::string& value : item->record.values) item->bytes += value.size();
+  item->bytes = item->record.key.size() + ValueBytes(item->record);
   {
     std::unique_lock lock(mutex_);
     ended_.wait(lock, [&] {
@@ -88,7 +87,12 @@ bool ImportRun::Add(uint64_t line, ImportRecord record) {
     keys_.insert(item->record.key);
     open_lines_.insert(line);
   }
-  if (mode_here_ == ImportMode::kBlind) {
+  if (typed_.has_value()) {
+    WriteTyped(item);
+  } else if (item->record.is_hash()) {
+    End(item, absl::InvalidArgumentError(absl::StrCat("it is a hash, and '", options_.bucket,
+                                                      "' is no typed bucket: name one with --bucket")));
+  } else if (mode_here_ == ImportMode::kBlind) {
     Write(item);
   } else if (mode_here_ == ImportMode::kIfAbsent) {
     WriteIfAbsent(item);
@@ -98,10 +102,15 @@ bool ImportRun::Add(uint64_t line, ImportRecord record) {
   return true;
 }
 
-absl::Status ImportRun::UseBucket(const std::string& bucket, bool has_siblings, bool strict) {
+absl::Status ImportRun::UseBucket(const BucketOptions& bucket) {
   HENGE_RETURN_IF_ERROR(Wait());
-  options_.bucket = bucket;
-  sloppy_ = !strict && !options_.quorum.strict;
+  options_.bucket = bucket.name;
+  typed_.reset();
+  if (bucket.kind == "typed") typed_.emplace(client_, RedisOptions{.bucket = bucket.name, .timeout = options_.timeout});
+  // Elsewhere the run reads by itself, if it is to.
+  options_.blind = !typed_.has_value();
+  const bool has_siblings = bucket.conflict == NameOf(ConflictPolicy::kSiblings) && !typed_.has_value();
+  sloppy_ = bucket.mode != NameOf(BucketMode::kStrict) && !options_.quorum.strict;
   mode_here_ = mode_ == ImportMode::kMerge && !has_siblings ? ImportMode::kIfAbsent : mode_;
   return absl::OkStatus();
 }
@@ -109,7 +118,7 @@ absl::Status ImportRun::UseBucket(const std::string& bucket, bool has_siblings, 
 void ImportRun::AddBad(uint64_t line, const absl::Status& why) {
   std::lock_guard lock(mutex_);
   ++figures_.failed;
-  on_error_(line, why);
+  on_error_(line, nullptr, why);
 }
 
 absl::Status ImportRun::Wait() {
@@ -117,6 +126,20 @@ absl::Status ImportRun::Wait() {
   ended_.wait(lock, [&] { return in_flight_ == 0; });
   health_.End();
   return misuse_.ok() ? health_.verdict() : misuse_;
+}
+
+void ImportRun::WriteTyped(const ItemPtr& item) {
+  const ImportRecord& record = item->record;
+  if (record.values.size() > 1) {
+    return End(item, absl::InvalidArgumentError("it has siblings, and a typed bucket keeps one value: choose one"));
+  }
+  const bool if_absent = mode_here_ == ImportMode::kIfAbsent;
+  // Puts share one stream, which is faster than a call for each record.
+  if (!record.is_hash() && !if_absent && !record.key.empty()) return Write(item);
+  WriteTypedRecord(*typed_, record, if_absent, [this, item](const absl::Status& status) {
+    item->kept = absl::IsAlreadyExists(status);
+    End(item, item->kept ? absl::OkStatus() : status);
+  });
 }
 
 void ImportRun::Read(const ItemPtr& item) {
@@ -202,7 +225,7 @@ void ImportRun::End(const ItemPtr& item, const absl::Status& status) {
     ++figures_.expired;
   } else {
     ++figures_.failed;
-    if (at_fault) on_error_(item->line, status);
+    if (at_fault) on_error_(item->line, &item->record.key, status);
   }
   ended_.notify_all();
 }

@@ -11,11 +11,13 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 
 #include "absl/status/status.h"
 #include "henge/client.h"
+#include "henge/redis.h"
 #include "tools/cli/formats/export_line.h"
 #include "tools/cli/transfer/run_health.h"
 
@@ -42,9 +44,9 @@ enum class ImportMode : uint8_t {
 
 class ImportRun {
  public:
-  // `on_error(line, why)` is called for records that are at fault. It runs under the lock: it must be short, and must
-  // not call this object.
-  using OnError = std::function<void(uint64_t line, const absl::Status& why)>;
+  // `on_error` is called for records that are at fault; `key` is null if there is none. It runs under the lock: it must
+  // be short, and must not call this object.
+  using OnError = std::function<void(uint64_t line, const std::string* key, const absl::Status& why)>;
 
   ImportRun(Client client, CallOptions options, ImportMode mode, size_t in_flight_max, OnError on_error);
   // Waits for every record.
@@ -57,7 +59,7 @@ class ImportRun {
   bool Add(uint64_t line, ImportRecord record);
   // Later records go to this bucket. Waits for those before. If it has no siblings, a merge would replace later writes,
   // so it writes only absent keys there.
-  absl::Status UseBucket(const std::string& bucket, bool has_siblings, bool strict);
+  absl::Status UseBucket(const BucketOptions& bucket);
   // Reports a line without a valid record.
   void AddBad(uint64_t line, const absl::Status& why);
   // Waits for every record. Returns why there was no use in going on, or OK.
@@ -82,6 +84,7 @@ class ImportRun {
   };
   using ItemPtr = std::shared_ptr<Item>;
 
+  void WriteTyped(const ItemPtr& item);
   void Read(const ItemPtr& item);
   void ReadOneOwner(const ItemPtr& item);
   void OnRead(const ItemPtr& item, ReadResult read);
@@ -95,6 +98,7 @@ class ImportRun {
   const ImportMode mode_;
   ImportMode mode_here_;                     // in the present bucket
   bool sloppy_ = false;                      // the same
+  std::optional<Redis> typed_;               // the present bucket, if it is typed
   std::atomic<bool> owners_missing_{false};  // a read has found too few
   const OnError on_error_;
 

@@ -153,7 +153,7 @@ absl::Status RecordSource::Read(const RecordSink& sink) {
       if (std::exchange(recent[hash % recent.size()], hash) == hash) {
         notes_.Count("record repeats", "records repeat", "the key of an earlier one");
       }
-      if (HasOuterSpace(record->key) || HasOuterSpace(record->values[0])) {
+      if (HasOuterSpace(record->key) || (!record->is_hash() && HasOuterSpace(record->values[0]))) {
         notes_.Count("record has", "records have",
                      "a space at the start or the end of the key or the value, which is kept");
       }

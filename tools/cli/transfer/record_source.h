@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "tools/bench/command_line.h"
 #include "tools/cli/formats/reading.h"
+#include "tools/cli/transfer/import_source.h"
 
 namespace henge::cli {
 
@@ -34,7 +35,7 @@ struct SourceFlags {
 // `flags` outlives `command`.
 void AddSourceOptions(CLI::App& command, SourceFlags& flags);
 
-class RecordSource {
+class RecordSource final : public ImportSource {
  public:
   // Finds the format. A file that isn't made of lines is read once here, so that a mistake near its end stops the work
   // before it begins; of a pipe, only one that fits into the head. `standard_input` must outlive this object.
@@ -42,18 +43,16 @@ class RecordSource {
   static absl::StatusOr<RecordSource> Open(const SourceFlags& flags, std::istream& standard_input,
                                            bool skips_first_line = false);
 
-  // Once.
-  absl::Status Read(const RecordSink& sink);
-
   FileFormat format() const { return format_; }
-  // "line 3" or "entry 3".
-  std::string Place(uint64_t number) const;
-  // The number of the last record.
-  uint64_t position() const { return position_; }
-  // 0..1 of the whole; negative if unknown.
-  double share() const { return bytes_total_ > 0 ? static_cast<double>(input_->bytes_read()) / bytes_total_ : -1; }
-  // What the user should know of how the file was read.
-  std::vector<std::string> notes() const { return notes_.Texts(); }
+
+  absl::Status Read(const RecordSink& sink) override;
+  std::string format_name() const override { return FormatName(format_); }
+  std::string Place(uint64_t number) const override;
+  uint64_t position() const override { return position_; }
+  double share() const override {
+    return bytes_total_ > 0 ? static_cast<double>(input_->bytes_read()) / bytes_total_ : -1;
+  }
+  std::vector<std::string> notes() const override { return notes_.Texts(); }
 
  private:
   RecordSource() = default;

@@ -10,34 +10,43 @@
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/scan_position.h"
+#include "core/model/types/stored_key.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/size_option.h"
+#include "tools/cli/formats/export_line.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
 
 namespace henge::cli {
 namespace {
 
-uint64_t BytesOf(const ScanItem& item) {
-  uint64_t bytes = item.key.size();
-  for (const std::string& value : item.values) bytes += value.size();
-  return bytes;
-}
+// A typed bucket may have the empty key. One character is no Base64.
+constexpr char kEmptyKeyToken[] = "_";
 
 // The order of keys depends on it.
-absl::StatusOr<BucketId> IdOfBucket(Context& context) {
+absl::StatusOr<Bucket> WalkedBucket(Context& context) {
   HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
   const Bucket* bucket = ring.state().FindBucket(context.flags().bucket);
   if (bucket == nullptr) return NoSuchBucket(ring.state(), context.flags().bucket);
-  return bucket->id;
+  return *bucket;
+}
+
+absl::Status CheckFitsCsv(const ScanPage& page) {
+  const auto hash = std::ranges::find_if(page.items, [](const ScanItem& item) { return !item.fields.empty(); });
+  if (hash == page.items.end()) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("the key '", Escape(hash->key), "' is a hash, for which CSV has no place: leave out --format csv"));
 }
 
 // The first item behind `last_key`.
-size_t FirstNew(const ScanPage& page, BucketId bucket, const std::string& last_key) {
-  if (last_key.empty()) return 0;
-  const std::string last = ScanPositionOf(bucket, last_key);
+size_t FirstNew(const ScanPage& page, const Bucket& bucket, const std::optional<std::string>& last_key) {
+  if (!last_key.has_value()) return 0;
+  const auto position = [&bucket](const std::string& key) {
+    return ScanPositionOf(bucket.id, StoredKey(bucket, key).key);
+  };
+  const std::string last = position(*last_key);
   const auto at = std::partition_point(page.items.begin(), page.items.end(),
-                                       [&](const ScanItem& item) { return ScanPositionOf(bucket, item.key) <= last; });
+                                       [&](const ScanItem& item) { return position(item.key) <= last; });
   return static_cast<size_t>(at - page.items.begin());
 }
 
@@ -45,7 +54,10 @@ size_t FirstNew(const ScanPage& page, BucketId bucket, const std::string& last_k
 
 std::string EncodePosition(const WalkPosition& position) {
   std::string token = absl::WebSafeBase64Escape(position.cursor);
-  if (!position.last_key.empty()) absl::StrAppend(&token, ".", absl::WebSafeBase64Escape(position.last_key));
+  if (position.last_key.has_value()) {
+    absl::StrAppend(&token, ".",
+                    position.last_key->empty() ? kEmptyKeyToken : absl::WebSafeBase64Escape(*position.last_key));
+  }
   // The start of the ring encodes to nothing, but a token must not be empty.
   return token.empty() ? "." : token;
 }
@@ -53,8 +65,11 @@ std::string EncodePosition(const WalkPosition& position) {
 absl::StatusOr<WalkPosition> DecodePosition(const std::string& token) {
   WalkPosition position;
   std::vector<std::string> parts = absl::StrSplit(token, absl::MaxSplits('.', 1));
-  bool good = absl::WebSafeBase64Unescape(parts[0], &position.cursor) &&
-              (parts.size() == 1 || absl::WebSafeBase64Unescape(parts[1], &position.last_key));
+  bool good = absl::WebSafeBase64Unescape(parts[0], &position.cursor);
+  if (parts.size() == 2 && !parts[1].empty()) {
+    std::string& key = position.last_key.emplace();
+    good = good && (parts[1] == kEmptyKeyToken || absl::WebSafeBase64Unescape(parts[1], &key));
+  }
   if (good && !token.empty()) return position;
   return absl::InvalidArgumentError(
       absl::StrCat("'", token, "' is not a cursor: pass on what an earlier run printed, or start without one"));
@@ -87,14 +102,12 @@ WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags,
   options.timeout = context.flags().timeout;
   WalkResult result;
   result.next = EncodePosition(position);
-  const absl::StatusOr<BucketId> bucket = position.last_key.empty() ? BucketId() : IdOfBucket(context);
+  const absl::StatusOr<Bucket> bucket = !position.last_key.has_value() ? Bucket() : WalkedBucket(context);
   result.status = bucket.status();
   while (result.status.ok() && !result.done && (flags.limit == 0 || result.records < flags.limit)) {
     auto page = client.Scan(position.cursor, options);
-    if (!page.ok()) {
-      result.status = page.status();
-      break;
-    }
+    result.status = page.ok() && flags.to_csv ? CheckFitsCsv(*page) : page.status();
+    if (!result.status.ok()) break;
     size_t next = FirstNew(*page, *bucket, position.last_key);
     // Pages may be shorter than they were, so the key may lie on a later one.
     const bool passed = next < page->items.size();
@@ -102,11 +115,11 @@ WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags,
       const ScanItem& item = page->items[next];
       handle(item);
       ++result.records;
-      result.bytes += BytesOf(item);
+      result.bytes += item.key.size() + ValueBytes(item);
       position.last_key = item.key;
     }
     if (next == page->items.size()) {
-      position = {page->cursor, passed ? "" : position.last_key};
+      position = {page->cursor, passed ? std::nullopt : position.last_key};
       result.done = page->done;
     }
     result.next = EncodePosition(position);

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -16,8 +17,8 @@
 namespace henge::cli {
 
 struct WalkPosition {
-  std::string cursor;    // of the page
-  std::string last_key;  // handled since; empty = none
+  std::string cursor;                   // of the page
+  std::optional<std::string> last_key;  // handled since
 };
 std::string EncodePosition(const WalkPosition& position);
 absl::StatusOr<WalkPosition> DecodePosition(const std::string& token);
@@ -28,6 +29,7 @@ struct WalkFlags {
   uint64_t limit = 0;  // 0 = none
   std::string cursor;  // token
   uint32_t page_bytes = 1 << 20;
+  bool to_csv = false;  // a hash ends the walk
 };
 void AddWalkOptions(CLI::App& command, WalkFlags& flags);
 

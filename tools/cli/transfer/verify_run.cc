@@ -1,13 +1,20 @@
 #include "tools/cli/transfer/verify_run.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 
 namespace henge::cli {
+namespace {
+
+bool IsOfOtherType(const absl::Status& status) { return absl::StrContains(status.message(), "WRONGTYPE"); }
+
+}  // namespace
 
 VerifyRun::VerifyRun(Client client, CallOptions options, size_t in_flight_max, OnComplaint on_complaint)
     : client_(std::move(client)),
@@ -27,6 +34,18 @@ bool VerifyRun::Add(uint64_t line, ImportRecord record) {
     ++in_flight_;
   }
   auto wanted = std::make_shared<ImportRecord>(std::move(record));
+  // Only commands can name the empty key.
+  if (wanted->is_hash() || wanted->key.empty()) {
+    const Redis redis(client_, {.bucket = options_.bucket, .timeout = options_.timeout});
+    redis.ExecuteBatchAsync({.commands = {{wanted->is_hash() ? "HGETALL" : "GET", wanted->key}}},
+                            [this, line, wanted](const RedisResult& read) {
+                              std::lock_guard lock(mutex_);
+                              JudgeTyped(line, *wanted, read);
+                              --in_flight_;
+                              ended_.notify_all();
+                            });
+    return true;
+  }
   client_.GetAsync(wanted->key, options_, [this, line, wanted](absl::StatusOr<ReadResult> read) {
     std::lock_guard lock(mutex_);
     Judge(line, *wanted, read);
@@ -48,10 +67,33 @@ void VerifyRun::AddBad(uint64_t line, const absl::Status& why) {
   on_complaint_(line, std::string(why.message()));
 }
 
+void VerifyRun::JudgeTyped(uint64_t line, const ImportRecord& wanted, const RedisResult& read) {
+  const bool at_fault = health_.Note(line, read.status);
+  if (!read.ok()) {
+    ++(IsOfOtherType(read.status) ? figures_.different : figures_.failed);
+    if (at_fault) on_complaint_(line, std::string(read.status.message()));
+    return;
+  }
+  const std::vector<RedisValue>& parts = read.value().elements;
+  if (wanted.is_hash() ? parts.empty() : read.value().is_null()) {
+    ++figures_.missing;
+    return on_complaint_(line, "the key isn't there");
+  }
+  std::map<std::string_view, std::string_view> ours, theirs;
+  for (const auto& [name, value] : wanted.fields) ours[name] = value;
+  for (size_t i = 1; i < parts.size(); i += 2) theirs[parts[i - 1].text] = parts[i].text;
+  if (wanted.is_hash() ? ours != theirs : wanted.values != std::vector{read.value().text}) {
+    ++figures_.different;
+    return on_complaint_(line, "the key holds another value than the file says");
+  }
+  ++figures_.equal;
+  figures_.bytes += wanted.key.size() + ValueBytes(wanted);
+}
+
 void VerifyRun::Judge(uint64_t line, ImportRecord& wanted, absl::StatusOr<ReadResult>& read) {
   const bool at_fault = health_.Note(line, read.status());
   if (!read.ok()) {
-    ++figures_.failed;
+    ++(IsOfOtherType(read.status()) ? figures_.different : figures_.failed);
     if (at_fault) on_complaint_(line, std::string(read.status().message()));
     return;
   }

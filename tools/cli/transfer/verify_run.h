@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "henge/client.h"
+#include "henge/redis.h"
 #include "tools/cli/formats/export_line.h"
 #include "tools/cli/transfer/run_health.h"
 
@@ -54,6 +55,7 @@ class VerifyRun {
   RunHealth::Trouble trouble() const;
 
  private:
+  void JudgeTyped(uint64_t line, const ImportRecord& wanted, const RedisResult& read);
   void Judge(uint64_t line, ImportRecord& wanted, absl::StatusOr<ReadResult>& read);
 
   Client client_;

@@ -1,0 +1,31 @@
+// Where the records of an import come from: a file, or a running Redis. One thread uses it; any may call Place().
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "tools/cli/formats/reading.h"
+
+namespace henge::cli {
+
+class ImportSource {
+ public:
+  virtual ~ImportSource() = default;
+
+  // Once.
+  virtual absl::Status Read(const RecordSink& sink) = 0;
+
+  virtual std::string format_name() const = 0;
+  // Where a record stands, for messages: "line 3" or "entry 3".
+  virtual std::string Place(uint64_t number) const = 0;
+  // The number of the last record.
+  virtual uint64_t position() const = 0;
+  // 0..1 of the whole; negative if unknown.
+  virtual double share() const = 0;
+  // What the user should know of how the records were read.
+  virtual std::vector<std::string> notes() const = 0;
+};
+
+}  // namespace henge::cli

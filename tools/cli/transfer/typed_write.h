@@ -1,0 +1,19 @@
+// Writes one record of an import to a typed bucket by Redis commands, so that a hash appears whole or not at all.
+#pragma once
+
+#include <functional>
+
+#include "absl/status/status.h"
+#include "henge/redis.h"
+#include "tools/cli/formats/export_line.h"
+
+namespace henge::cli {
+
+// ALREADY_EXISTS: the key is there, and was to be absent. OUT_OF_RANGE: the record has expired. INVALID_ARGUMENT: the
+// bucket refuses it.
+using TypedWriteDone = std::function<void(const absl::Status&)>;
+
+// `record` is a hash, or has one value. `done` runs once, at once or on an IO thread; `redis` must live until then.
+void WriteTypedRecord(const Redis& redis, const ImportRecord& record, bool if_absent, TypedWriteDone done);
+
+}  // namespace henge::cli
