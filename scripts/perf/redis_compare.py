@@ -1,0 +1,167 @@
+"""The part of scripts/measure/compare for stores that speak the Redis protocol. redis-benchmark makes the load."""
+
+import argparse
+import csv
+import dataclasses
+import json
+import os
+import statistics
+import subprocess
+import sys
+
+from . import processes, redis_clusters, tables
+from .redis_clusters import redis_cli
+
+PEERS: dict[str, type[redis_clusters.PrimaryWithReplicas]] = {"valkey": redis_clusters.ValkeyCluster,
+                                                              "kvrocks": redis_clusters.KvrocksCluster}
+PIPELINES = (1, 16)
+WORKLOADS = ("SET", "GET", "INCR", "INCR one key")
+# The least that Henge's rate may be, divided by that of the peer.
+FLOORS = {"valkey": {"SET": 0.5, "GET": 0.5, "INCR": 0.5}, "kvrocks": {"SET": 4.0, "INCR": 4.0}}
+KEYS_OF_ONE_FILL = 500
+LOAD_S_MAX = 600
+REMARK = "Henge answers a write when two nodes have it on disk. The peers answer after one disk."
+
+
+@dataclasses.dataclass
+class Sample:
+    ops_per_s: float
+    p50_ms: float
+    p99_ms: float
+
+
+Stage = tuple[str, int]  # a workload and a pipeline depth
+Samples = dict[str, dict[Stage, list[Sample]]]  # by system
+STAGES: list[Stage] = [(workload, pipeline) for workload in WORKLOADS for pipeline in PIPELINES]
+
+
+class Load:
+    """The clients of one store, which all talk to `port`."""
+
+    def __init__(self, port: int, arguments: argparse.Namespace) -> None:
+        self._port = port
+        self._arguments = arguments
+        self._value = os.urandom(arguments.value_size).hex()[:arguments.value_size]
+
+    def fill(self) -> None:
+        """Writes all keys, under the names that redis-benchmark makes."""
+        keys = range(self._arguments.keys)
+        commands = []
+        for prefix, value in (("key", self._value), ("counter", "0")):
+            for first in keys[::KEYS_OF_ONE_FILL]:
+                words = ["MSET", *(word for k in keys[first:first + KEYS_OF_ONE_FILL]
+                                   for word in (f"{prefix}:{k:012}", value))]
+                commands.append(f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words))
+        redis_cli(self._port, "--pipe", text="".join(commands))
+        if redis_cli(self._port, "GET", f"key:{keys[-1]:012}") != self._value:
+            raise processes.Failure("a key lacks the value that it was given")
+
+    def measure(self, stage: Stage) -> Sample:
+        """redis-benchmark takes a number of requests, not a time. So the warm-up finds the rate first."""
+        least = self._arguments.clients[0] * stage[1]
+        requests, warmed_s = max(least, 1000), 0.0
+        while True:
+            rate = self._run(stage, requests).ops_per_s
+            warmed_s += requests / rate
+            if warmed_s >= self._arguments.warm_up / 2:
+                return self._run(stage, max(least, int(rate * self._arguments.seconds)))
+            requests = max(least, int(min(50 * requests, rate * self._arguments.warm_up)))
+
+    def _run(self, stage: Stage, requests: int) -> Sample:
+        workload, pipeline = stage
+        words = {"SET": ["SET", "key:__rand_int__", self._value], "GET": ["GET", "key:__rand_int__"],
+                 "INCR": ["INCR", "counter:__rand_int__"], "INCR one key": ["INCR", "hot"]}[workload]
+        redis_cli(self._port, "SET", "hot", "0")
+        done = subprocess.run(
+            [processes.need_program("redis-benchmark", "redis-tools"), "-h", "127.0.0.1", "-p", str(self._port),
+             "--csv", "-c", str(self._arguments.clients[0]), "-P", str(pipeline), "-n", str(requests),
+             "-r", str(self._arguments.keys), *words], capture_output=True, text=True, check=False, timeout=LOAD_S_MAX)
+        # It ends at the first error reply.
+        if done.returncode != 0:
+            raise processes.Failure(f"redis-benchmark, {workload}: {done.stderr.strip()}")
+        if "hot" in words and (count := int(redis_cli(self._port, "GET", "hot"))) < requests:
+            raise processes.Failure(f"{requests} increments were answered, and the counter shows {count}")
+        row = next(csv.DictReader(line for line in done.stdout.splitlines() if line.startswith('"')))
+        return Sample(float(row["rps"]), float(row["p50_latency_ms"]), float(row["p99_latency_ms"]))
+
+
+def measure_once(name: str, folder: str, arguments: argparse.Namespace) -> tuple[str, dict[Stage, Sample]]:
+    """The version of the store, and its samples."""
+    cluster = (redis_clusters.HengeRedisCluster if name == "henge" else PEERS[name])(folder, arguments.build)
+    with cluster:
+        if isinstance(cluster, redis_clusters.HengeRedisCluster):
+            port = cluster.redis_ports[(cluster.sequencer() + int(arguments.forwarded)) % cluster.size]
+        else:
+            port = cluster.client_ports[0]
+        load = Load(port, arguments)
+        load.fill()
+        samples = {stage: load.measure(stage) for stage in STAGES}
+        cluster.check()
+        version = cluster.version()
+        for i in range(cluster.size):
+            cluster.kill(i)
+    return version, samples
+
+
+def median_rate(samples: list[Sample]) -> float:
+    return statistics.median(sample.ops_per_s for sample in samples)
+
+
+def ratios_of(samples: Samples) -> list[tuple[str, Stage, float, float | None]]:
+    """What Henge's rate is divided by, the stage, the ratio, and its floor."""
+    if "henge" not in samples:
+        return []
+    ours = {stage: median_rate(found) for stage, found in samples["henge"].items()}
+    ratios = [(peer, stage, ours[stage] / median_rate(samples[peer][stage]), FLOORS[peer].get(stage[0]))
+              for peer in samples if peer != "henge" for stage in STAGES]
+    return ratios + [("its own INCR", stage, ours[stage] / ours["INCR", stage[1]], 1.0)
+                     for stage in STAGES if stage[0] == "INCR one key"]
+
+
+def print_tables(samples: Samples, versions: dict[str, str], arguments: argparse.Namespace) -> None:
+    rows = []
+    for stage in STAGES:
+        for name, by_stage in samples.items():
+            found = by_stage[stage]
+            rates = sorted(sample.ops_per_s for sample in found)
+            rows.append([*stage, f"{name} {versions[name]}", tables.number(median_rate(found)),
+                         f"{tables.number(rates[0])}..{tables.number(rates[-1])}",
+                         tables.number(statistics.median(sample.p50_ms for sample in found), 2),
+                         tables.number(statistics.median(sample.p99_ms for sample in found), 2)])
+    print(f"\n{arguments.clients[0]} connections, {arguments.value_size} bytes, {arguments.keys} keys, "
+          f"medians of {arguments.rounds} rounds")
+    print(tables.render(["command", "pipeline", "system", "ops/s", "range", "p50 ms", "p99 ms"], rows, 3))
+    rows = [[by, *stage, f"{ratio:.2f}", "" if floor is None else f">= {floor:g}",
+             "" if floor is None else "met" if ratio >= floor else "NOT MET"]
+            for by, stage, ratio, floor in ratios_of(samples)]
+    if rows:
+        print("\n" + tables.render(["henge divided by", "command", "pipeline", "ratio", "wanted", ""], rows, 2))
+    node = "a node that is not the sequencer" if arguments.forwarded else "the node of the sequencer"
+    print(f"\n{REMARK}\nThe clients talk to a peer's primary, and in Henge to {node}.")
+
+
+def compare(arguments: argparse.Namespace, folder: str, probe_us: float) -> int:
+    """The exit status. The systems take turns at going first."""
+    names = arguments.systems
+    samples: Samples = {name: {stage: [] for stage in STAGES} for name in names}
+    versions = {}
+    for number in range(arguments.rounds):
+        for name in names[number % len(names):] + names[:number % len(names)]:
+            print(f"round {number + 1} of {arguments.rounds}: {name}", file=sys.stderr)
+            versions[name], found = measure_once(name, folder, arguments)
+            for stage, sample in found.items():
+                samples[name][stage].append(sample)
+    print_tables(samples, versions, arguments)
+    ratios = ratios_of(samples)
+    if arguments.json:
+        settings = ("rounds", "seconds", "warm_up", "clients", "keys", "value_size", "forwarded")
+        with open(arguments.json, "w", encoding="utf-8") as file:
+            json.dump({"ratios": [{"divided_by": by, "command": stage[0], "pipeline": stage[1], "ratio": ratio,
+                                   "floor": floor} for by, stage, ratio, floor in ratios],
+                       "rounds": [{"system": name, "command": stage[0], "pipeline": stage[1],
+                                   "samples": [dataclasses.asdict(sample) for sample in samples[name][stage]]}
+                                  for name in names for stage in STAGES],
+                       "versions": versions, "settings": {name: getattr(arguments, name) for name in settings},
+                       "machine": {"cpus": os.cpu_count(), "fdatasync_us": probe_us}}, file, indent=2)
+            file.write("\n")
+    return int(arguments.floors and any(floor is not None and ratio < floor for _, _, ratio, floor in ratios))
