@@ -34,6 +34,7 @@ x-tls: &tls
 
 x-settings: &settings
   <<: *tls
+  HENGE_RESP_LISTEN: 0.0.0.0:6379
   HENGE_INITIAL_CLUSTER: "n1=n1:7400/n1:7401@a,n2=n2:7400/n2:7401@a,n3=n3:7400/n3:7401@b,n4=n4:7400/n4:7401@b,n5=n5:7400/n5:7401@c"
 
 services:
@@ -65,7 +66,8 @@ services:
     <<: *node
     hostname: n1
     environment: {<<: *settings, HENGE_NAME: n1}
-    ports: ["127.0.0.1:${HENGE_PORT-7400}:7400"]
+    # Of a range the engine takes a port that is free.
+    ports: ["127.0.0.1:${HENGE_PORT-7400}:7400", "127.0.0.1:${REDIS_PORT-6379-6388}:6379"]
     volumes: ["n1:/var/lib/henge", "n1-keys:/certificates:ro"]
   n2:
     <<: *node
@@ -99,6 +101,7 @@ services:
       HENGE_JOIN: n1:7401,n2:7401,n3:7401,n4:7401,n5:7401
       HENGE_AUTO_COMMIT_JOINS: "yes"
       HENGE_ZONE: c
+      HENGE_RESP_LISTEN: 0.0.0.0:6379
     tmpfs: ["/certificates:uid=10001,gid=10001,mode=0700"]
     volumes: [/var/lib/henge, "authorities:/authorities:ro", "./join:/join:ro"]
 

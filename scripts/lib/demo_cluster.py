@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """The part of scripts/demo after the build: starts three nodes, loads real data and kills one node."""
 
+import contextlib
 import json
 import os
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
@@ -12,12 +14,14 @@ SCRIPTS = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
 sys.dont_write_bytecode = True
 sys.path.insert(0, SCRIPTS)
 
-from perf import clusters, processes  # noqa: E402
+from demo_redis import RedisDemo  # noqa: E402
+from perf import clusters, processes, redis_clusters  # noqa: E402
 
 TOP = os.path.dirname(SCRIPTS)
 DATA = os.path.join(SCRIPTS, "lib/demo_data.py")
 SECOND_IMPORT_RECORDS = 20_000
 VICTIM = 2  # n3
+REDIS_PORT = 6379
 
 
 def say(text):
@@ -28,8 +32,13 @@ def step(text):
     say(f"== {text}")
 
 
-class DemoCluster(clusters.HengeCluster):
+class DemoCluster(redis_clusters.HengeRedisCluster):
     """Three nodes, of which one is killed and started again on its old data."""
+
+    def __init__(self, folder, build):
+        super().__init__(folder, build)
+        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", REDIS_PORT)):
+            self.redis_ports[0] = REDIS_PORT
 
     def ended_by_kill(self, i):
         """Waits for the end of node i, which was sent SIGKILL."""
@@ -96,6 +105,15 @@ class Demo:
         processes.wait_until(self.replicas_equal, None, "the repair of the replicas")
         say("   each of the three replicas of each key answered, and all are equal")
 
+    def serve_redis_clients(self):
+        redis = RedisDemo(self.cluster)
+        redis.begin()
+        redis.count_and_kill()
+        step(f"Starting n{redis.victim + 1} again, and asking it")
+        self.cluster.restart(redis.victim)
+        processes.wait_until(self.all_connected, None, "the connection of the nodes")
+        redis.read_at_victim()
+
     def all_connected(self):
         # A replica that was disqualified is tried again beside requests, so each node gets one.
         for i in range(clusters.NODES):
@@ -130,6 +148,7 @@ The cluster stays up until Ctrl-C. Next, in another terminal:
   cd {os.getcwd()}
   export HENGE_ENDPOINT={demo.cluster.endpoints}
   alias henge={demo.henge_path}
+  redis-cli -p {demo.cluster.redis_ports[0]:<5} incr visits       # or any other Redis client
   henge get bash                       # a value
   henge explain bash                   # where it lies, and what each replica holds
   henge put greeting hello             # a write; it replaces what the key holds
@@ -152,8 +171,9 @@ def run(once):
         step("Starting three nodes")
         with DemoCluster(folder, build) as cluster:
             for i in range(clusters.NODES):
-                say(f"   n{i + 1} serves clients on {cluster.endpoint(i)}")
+                say(f"   n{i + 1} serves clients on {cluster.endpoint(i)}, Redis clients on port {cluster.redis_ports[i]}")
             demo = Demo(cluster, folder, build)
+            demo.serve_redis_clients()
             demo.load_packages()
             demo.read_back()
             demo.import_and_kill()
