@@ -13,6 +13,7 @@
 #include "core/model/ring/ring.h"
 #include "core/model/trees/merkle.h"
 #include "core/model/trees/recovery.h"
+#include "core/runtime/batch_replica.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/local_replica.h"
 #include "replica/stamp_source.h"
@@ -57,6 +58,9 @@ class Replica : public LocalReplica {
 
   // As ReplicaStore::OnChanged.
   void OnChanged(ReplicaStore::ChangedCallback changed);
+  // As ReplicaStore::OnWrite, but not for the batches of this shard's own sequencer.
+  void OnWrite(ReplicaStore::WriteCallback written);
+  BatchReplica& batches();
 
   // The partition's present era here.
   Era EraOf(PartitionId partition) const;

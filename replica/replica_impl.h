@@ -20,7 +20,7 @@
 
 namespace henge {
 
-class Replica::Impl {
+class Replica::Impl final : public BatchReplica {
  public:
   Impl(MemberId self, ShardEnvironment environment, StoreEngine& engine, RingPtr ring, StampStart stamps,
        size_t cache_bytes)
@@ -81,7 +81,14 @@ class Replica::Impl {
   absl::Status CheckKey(const RecordKey& key) const;
   bool Expired(MonotonicTime deadline) const { return env_.clock.Now() >= deadline; }
 
+  void OnWrite(ReplicaStore::WriteCallback written);
+  void ReadAll(const Place& place, std::vector<RecordKey> keys, ReadAllFn done) override;
+  void MergeAll(const Place& place, Merges merges, absl::AnyInvocable<void(absl::Status)> done) override;
+  uint64_t Root(PartitionId partition) const override { return engine_.ReadRoot(partition); }
+
  private:
+  // The objects of the records, if all may be written now.
+  absl::StatusOr<std::vector<Object>> CheckMerges(const Place& place, const Merges& merges);
   int64_t WallMs() const { return env_.clock.WallNow().time_since_epoch().count(); }
   bool IsOwner(PartitionId partition) const { return ring_->IsOwner(partition, self_); }
 
@@ -127,6 +134,7 @@ class Replica::Impl {
   std::function<void(PartitionId)> behind_;
   HeardFn heard_;
   std::bitset<kPartitionCount> erased_;  // the partitions in which this process has erased records
+  bool writes_own_batch_ = false;
   ReplicaFigures figures_;
   ReplicaStore store_;
   RecordRepair repair_;

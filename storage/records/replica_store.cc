@@ -1,16 +1,11 @@
 #include "storage/records/replica_store.h"
 
-#include <set>
 #include <utility>
 
-#include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
-#include "absl/container/node_hash_map.h"
 #include "core/base/check.h"
-#include "core/model/ring/slot.h"
 #include "core/model/trees/merkle.h"
-#include "storage/records/disk_reads.h"
-#include "storage/records/record_cache.h"
+#include "storage/records/replica_store_impl.h"
 
 namespace henge {
 namespace {
@@ -18,53 +13,9 @@ namespace {
 // About a millisecond's work.
 constexpr size_t kRecordsPerSlice = 512;
 
-struct Batch;
+}  // namespace
 
-// The newest record of a key: not durable yet, or durable while a disk read of the key is still outstanding. An erased
-// record is an empty object.
-struct Entry {
-  Object object;
-  std::optional<Mark> mark;
-  std::shared_ptr<Batch> batch;  // the batch that makes it durable; null once it is
-  size_t index = 0;              // of its item in `batch`, while that is open
-  uint64_t sequence = 0;
-  uint64_t hash = 0;  // RecordHash, if the engine keeps trees; 0 if erased
-  KeyKind kind;       // of `object`, for the key counts
-  size_t bytes = 0;   // of `object`, encoded
-};
-
-// A node map, because batches point at its entries.
-using Overlay = absl::node_hash_map<RecordKey, Entry>;
-
-// The writes of one turn on their way to the disk, and the callbacks that wait for them.
-struct Batch {
-  struct Written {
-    Overlay::value_type* entry;  // lives at least until its newest batch has ended, and batches end in order
-    size_t key_hash;
-    uint64_t sequence;
-    RecordCache::Place last_seen;  // of the record that it replaces
-  };
-  Batch() {
-    items.reserve(kItemsUsual);
-    written.reserve(kItemsUsual);
-    waiting.reserve(kItemsUsual);
-  }
-  static constexpr size_t kItemsUsual = 16;
-
-  std::vector<CommitItem> items;
-  std::vector<Written> written;  // written[i] belongs to items[i]
-  std::vector<ReplicaStore::DurableCallback> waiting;
-};
-
-// One of the two callbacks is set.
-struct Request {
-  RecordKey key;
-  size_t key_hash;
-  ReplicaStore::ReadCallback read;
-  ReplicaStore::BaseCallback base;
-};
-
-void Refuse(Request& request, const absl::Status& status) {
+void ReplicaStore::Impl::Refuse(Request& request, const absl::Status& status) {
   if (request.read) {
     request.read(status);
   } else {
@@ -72,100 +23,18 @@ void Refuse(Request& request, const absl::Status& status) {
   }
 }
 
-HashedKey KeyOf(const Request& request) { return {request.key, request.key_hash}; }
 
-// The store's answer for a key, not copied yet.
-struct Seen {
-  absl::Status status;
-  const StoredRecord* record = nullptr;  // null: absent, or `status` says why it isn't known
-  RecordCache::Place place = RecordCache::kNoPlace;
-};
-
-Seen SeenIn(const StoreEngine::ReadResult& result) {
+ReplicaStore::Impl::Seen ReplicaStore::Impl::SeenIn(const StoreEngine::ReadResult& result) {
   if (!result.ok()) return {.status = result.status()};
   return {.record = result->has_value() ? &**result : nullptr};
 }
 
-StoreEngine::ReadResult CopyOf(const Seen& seen) {
+StoreEngine::ReadResult ReplicaStore::Impl::CopyOf(const Seen& seen) {
   if (!seen.status.ok()) return seen.status;
   if (seen.record == nullptr) return std::nullopt;
   return *seen.record;
 }
 
-}  // namespace
-
-// Callbacks in the engine and on the loop hold only a weak pointer, so that a late answer does nothing.
-class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Impl> {
- public:
-  Impl(StoreEngine& engine, Executor& loop, size_t cache_bytes) : engine_(engine), loop_(loop), cache_(cache_bytes) {}
-
-  void Enqueue(Request request);
-  // Makes `object` the newest record of the item's key. The item's part in the leaf is filled in here.
-  void Write(Object object, CommitItem item, DurableCallback durable);
-  void Erase(RecordKey key, uint64_t hash, Sync sync, EraseCallback done);
-  void DropLeaf(LeafId leaf, uint64_t hash, EraseCallback done);
-  void AwaitDurable(const RecordKey& key, DurableCallback durable);
-  void OnBroken(BrokenCallback broken) { broken_ = std::move(broken); }
-  void OnChanged(ChangedCallback changed) { changed_ = std::move(changed); }
-  void RestIfIdle();
-  size_t overlay_size() const { return overlay_.size(); }
-
- private:
-  void EmptyCache();
-  void NoteBroken(const RecordKey& key, const absl::Status& status);
-  void Prefetch(const std::vector<Request>& requests) const;
-  void FlushReads();
-  bool NeedsStore(const Request& request) const;
-  bool MayBeCached(const RecordKey& key) const {
-    return dropped_.empty() || !dropped_.contains(LeafId{key.partition, SegmentOf(key.bucket, key.key)});
-  }
-  bool IsOverlaid(HashedKey key) const { return overlay_.find(key.key, key.hash) != overlay_.end(); }
-  bool IsOnDisk(HashedKey key) const {
-    return !disk_reads_.empty() && disk_reads_.find(key.key, key.hash) != disk_reads_.end();
-  }
-  void Remember(HashedKey key, StoreEngine::ReadResult result);
-  void Deliver(Request* request, const Seen& seen, std::vector<Request>* misses);
-  void DeliverBase(HashedKey key, BaseCallback done, const Seen& seen);
-  void StartDiskReads(std::vector<Request> misses);
-  void OnDiskRead(Request request, StoreEngine::ReadResult result);
-
-  // RecordHash of the newest record of `key`, whose base is being delivered; 0 if there is none. `overlaid` is its
-  // place in the overlay.
-  uint64_t HashOfBase(const RecordKey& key, Overlay::const_iterator overlaid) const;
-
-  Batch& OpenBatch();
-  void FlushCommit();
-  void OnCommitted(Batch& batch, const absl::Status& status, std::vector<CommitItem> items);
-
-  StoreEngine& engine_;
-  Executor& loop_;
-  RecordCache cache_;
-  DiskReads<Request> from_disk_{engine_, loop_, [this](Request request, StoreEngine::ReadResult result) {
-                                  OnDiskRead(std::move(request), std::move(result));
-                                }};
-  std::set<LeafId> dropped_;  // the cache may hold records of them that are gone
-  bool used_ = false;         // since the last RestIfIdle()
-  Overlay overlay_;
-  // Keys whose base is being read from the disk, with the waiting callbacks in order. While a key is here, its entry
-  // stays in the overlay (invariant 2).
-  absl::flat_hash_map<RecordKey, std::vector<BaseCallback>> disk_reads_;
-  std::vector<Request> requests_;  // of this turn
-  std::shared_ptr<Batch> batch_;   // of this turn
-  uint64_t last_sequence_ = 0;
-  // The stored record that the running ReadBase callback got as its base; `object` is null if there is none. It is
-  // hashed only if the callback replaces it.
-  struct Delivery {
-    const RecordKey* key = nullptr;
-    size_t key_hash = 0;
-    const std::string* object = nullptr;
-    RecordCache::Place place = RecordCache::kNoPlace;
-    bool broken = false;  // there is a record, but it can't be read
-    KeyKind kind;
-  };
-  Delivery delivery_;
-  BrokenCallback broken_;
-  ChangedCallback changed_ = [](const RecordKey&, bool) {};
-};
 
 void ReplicaStore::Impl::Enqueue(Request request) {
   used_ = true;
@@ -309,10 +178,10 @@ void ReplicaStore::Impl::OnDiskRead(Request request, StoreEngine::ReadResult res
     }
   }
   auto entry = overlay_.find(request.key);
-  if (entry != overlay_.end() && entry->second.batch == nullptr) overlay_.erase(entry);
+  if (entry != overlay_.end() && entry->second.batch == nullptr && entry->second.holds == 0) overlay_.erase(entry);
 }
 
-Batch& ReplicaStore::Impl::OpenBatch() {
+ReplicaStore::Impl::Batch& ReplicaStore::Impl::OpenBatch() {
   if (batch_ != nullptr) return *batch_;
   batch_ = std::make_shared<Batch>();
   loop_.AtTurnEnd(TurnPhase::kCommit, [self = weak_from_this()] {
@@ -325,6 +194,7 @@ void ReplicaStore::Impl::Write(Object object, CommitItem item, DurableCallback d
   Batch& batch = OpenBatch();
   batch.waiting.push_back(std::move(durable));
   const RecordKey& key = item.key;
+  written_(key, object);
   const bool delivered = delivery_.key != nullptr && *delivery_.key == key;
   const HashedKey hashed = delivered ? HashedKey(key, delivery_.key_hash) : HashedKey(key);
   auto found = overlay_.find(key, hashed.hash);
@@ -343,7 +213,7 @@ void ReplicaStore::Impl::Write(Object object, CommitItem item, DurableCallback d
     if (delivered && delivery_.object != nullptr) item.replaced_bytes = key.key.size() + delivery_.object->size();
     found = overlay_.try_emplace(key).first;
   } else {
-    item.replaced_bytes = key.key.size() + found->second.bytes;
+    item.replaced_bytes = found->second.bytes == 0 ? 0 : key.key.size() + found->second.bytes;
   }
   Entry& entry = found->second;
   entry.hash = hash;
@@ -416,7 +286,7 @@ void ReplicaStore::Impl::OnCommitted(Batch& batch, const absl::Status& status, s
       } else {
         cache_.Put(key, std::move(items[i].record), written.last_seen);
       }
-      if (!IsOnDisk(key)) overlay_.erase(overlay_.find(key.key, key.hash));
+      if (entry.holds == 0 && !IsOnDisk(key)) overlay_.erase(overlay_.find(key.key, key.hash));
     }
     for (const CommitItem& item : items) changed_(item.key, item.erase);
   }
@@ -491,6 +361,8 @@ void ReplicaStore::RestIfIdle() { impl_->RestIfIdle(); }
 void ReplicaStore::OnBroken(BrokenCallback broken) { impl_->OnBroken(std::move(broken)); }
 
 void ReplicaStore::OnChanged(ChangedCallback changed) { impl_->OnChanged(std::move(changed)); }
+
+void ReplicaStore::OnWrite(WriteCallback written) { impl_->OnWrite(std::move(written)); }
 
 size_t ReplicaStore::overlay_size() const { return impl_->overlay_size(); }
 

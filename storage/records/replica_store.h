@@ -9,7 +9,7 @@
 //
 // Invariants:
 //   1. ReadBase passes the newest local record to its callback;
-//   2. a record leaves the overlay when it is durable and no disk read of its key is outstanding;
+//   2. a record leaves the overlay when it is durable, not held, and no disk read of its key is outstanding;
 //   3. writes of one key become durable in the order of Write();
 //   4. a record that is read from the cache is the newest durable one of its key, because only this object writes the
 //      shard's records.
@@ -20,8 +20,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/model/messages/messages.h"
@@ -57,6 +59,11 @@ class ReplicaStore {
   using ChangedCallback = absl::AnyInvocable<void(const RecordKey&, bool erased)>;
   void OnChanged(ChangedCallback changed);
 
+  // `written` runs inside each write, with the new record, which is empty for an erasure. It must not call this store.
+  // Set once.
+  using WriteCallback = absl::AnyInvocable<void(const RecordKey&, const Object&)>;
+  void OnWrite(WriteCallback written);
+
   // The durable record of `key`; nullopt if there is none. A broken record answers DATA_LOSS, never "absent".
   using ReadCallback = absl::AnyInvocable<void(absl::StatusOr<std::optional<StoredRecord>>)>;
   void Read(RecordKey key, ReadCallback done);
@@ -66,6 +73,12 @@ class ReplicaStore {
   // only there.
   using BaseCallback = absl::AnyInvocable<void(absl::StatusOr<BaseRecord>)>;
   void ReadBase(RecordKey key, BaseCallback done);
+
+  // The same for several keys in one step, so that their writes become durable together. After OK, `done` may ask for
+  // the base of the key at each index, and write that key. Without keys it runs inside this call.
+  using BaseAt = absl::FunctionRef<BaseRecord(size_t index)>;
+  using BasesCallback = absl::AnyInvocable<void(const absl::Status&, BaseAt)>;
+  void HoldBases(std::vector<RecordKey> keys, BasesCallback done);
 
   // Makes `object` with `mark` the newest record of `key`. `encoded` are the object's canonical bytes. `durable` runs
   // when the record is synced, or with the engine's sticky error.

@@ -1,0 +1,94 @@
+#include "core/model/types/batch_log.h"
+
+#include <algorithm>
+
+namespace henge {
+namespace {
+
+// In the table, which is half empty at times, and in the order.
+constexpr size_t kLoggedJobBytes = 128;
+
+}  // namespace
+
+BatchLog::Job& BatchLog::Note(OpId id, std::string result, MonotonicTime now) {
+  Job& job = jobs_[id];
+  job_bytes_ += kLoggedJobBytes + result.size();
+  job_bytes_ -= job.result.size();
+  job.result = std::move(result);
+  ++job.notes;
+  order_.emplace_back(id, now);
+  return job;
+}
+
+void BatchLog::NoteRun(OpId id, JobTrace trace, uint64_t tenure, std::string result, MonotonicTime now) {
+  Trim(now);
+  Job& job = Note(id, std::move(result), now);
+  job.trace = trace;
+  job.tenure = tenure;
+}
+
+void BatchLog::NoteUnsent(OpId id) {
+  const auto found = jobs_.find(id);
+  if (found != jobs_.end() && found->second.trace != JobTrace::kTaken) found->second.trace = JobTrace::kNone;
+}
+
+void BatchLog::NoteTaken(PartitionId partition, Term term, RecordBatch batch, std::vector<RecordKey> keys,
+                         MonotonicTime now) {
+  Trim(now);
+  for (auto& [id, result] : batch.results) {
+    const auto known = jobs_.find(id);
+    const bool has_result = known != jobs_.end() && known->second.result == result;
+    (has_result ? known->second : Note(id, std::move(result), now)).trace = JobTrace::kTaken;
+  }
+  LastBatch& last = last_[{partition, term}];
+  if (batch.number < last.number) return;
+  key_bytes_ -= last.bytes;
+  last = {.number = batch.number, .keys = std::move(keys), .noted = now};
+  for (const RecordKey& key : last.keys) last.bytes += sizeof(key) + key.key.size();
+  key_bytes_ += last.bytes;
+}
+
+// A job is never known for longer than the keys of its batch.
+void BatchLog::Trim(MonotonicTime now) {
+  const MonotonicTime over = key_bytes_ > bytes_max_ ? now : now - kLife;
+  while (!order_.empty() && (job_bytes_ > bytes_max_ || order_.front().second <= over)) {
+    const auto oldest = jobs_.find(order_.front().first);
+    since_ = std::max(since_, order_.front().second);
+    order_.pop_front();
+    job_bytes_ -= kLoggedJobBytes;
+    if (--oldest->second.notes > 0) continue;
+    job_bytes_ -= oldest->second.result.size();
+    jobs_.erase(oldest);
+  }
+  if (swept_ > over) return;
+  swept_ = now;
+  for (auto last = last_.begin(); last != last_.end();) {
+    const bool goes = last->second.noted <= over;
+    if (goes) key_bytes_ -= last->second.bytes;
+    last = goes ? last_.erase(last) : std::next(last);
+  }
+}
+
+const BatchLog::Job* BatchLog::Find(OpId id) const {
+  const auto found = jobs_.find(id);
+  return found == jobs_.end() || found->second.trace == JobTrace::kNone ? nullptr : &found->second;
+}
+
+std::vector<RecordKey> BatchLog::InDoubt(PartitionId partition, Term term) const {
+  std::vector<RecordKey> keys;
+  const auto end = last_.lower_bound({partition, term});
+  for (auto last = last_.lower_bound({partition, Term()}); last != end; ++last) {
+    keys.insert(keys.end(), last->second.keys.begin(), last->second.keys.end());
+  }
+  return keys;
+}
+
+// A batch of a term is on no disk before two holders know of it: its sequencer, and one that takes it (T30).
+bool ShowsJobLost(std::span<const JobTrace> traces, size_t holders, bool maybe_alone) {
+  if (traces.empty()) return false;
+  const JobTrace most = std::ranges::max(traces);
+  if (traces.size() == holders) return most <= JobTrace::kRun;
+  return traces.size() + 1 == holders && most == JobTrace::kNone && !maybe_alone;
+}
+
+}  // namespace henge

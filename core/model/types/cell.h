@@ -1,0 +1,80 @@
+// A cell: a string, or one field of a hash, as the parts that its writers have left (docs/design/0070-typed-buckets.md).
+//
+// Pure values. A part never changes, except by a fold. A write removes the parts that it replaces, and adds one.
+#pragma once
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/container/inlined_vector.h"
+#include "core/base/ids.h"
+
+namespace henge {
+
+// One sequencer, for as long as it serves a partition without a break, and within one era.
+struct CellWriter {
+  Era era;
+  uint64_t id = 0;
+
+  auto operator<=>(const CellWriter&) const = default;
+};
+
+// The numbers are those on disk.
+enum class PartKind : uint8_t {
+  kValue = 0,
+  kBits = 1,      // a value in which bits were only set; `since` is the clear that it builds on
+  kSubtotal = 2,  // the increments of one writer; `since` is the stamp of the first (T11)
+  kSum = 3,       // the subtotals before the era `since`, under the identity of the newest (T14)
+};
+
+struct CellPart {
+  uint64_t stamp = 0;
+  CellWriter writer;
+  PartKind kind = PartKind::kValue;
+  uint64_t since = 0;
+  uint64_t total = 0;  // modulo 2^64
+  uint64_t place = 0;  // of a field, in the order of creation
+  std::string bytes = {};
+
+  auto operator<=>(const CellPart&) const = default;
+  std::pair<uint64_t, CellWriter> identity() const { return {stamp, writer}; }
+  bool adds() const { return kind == PartKind::kSubtotal || kind == PartKind::kSum; }
+};
+
+// A subtotal as another writer saw it when it replaced the cell. If it goes on elsewhere, it counts from here (T12).
+struct SubtotalReset {
+  CellWriter writer;
+  uint64_t since = 0;
+  uint64_t stamp = 0;
+  uint64_t total = 0;
+
+  auto operator<=>(const SubtotalReset&) const = default;
+  std::pair<CellWriter, uint64_t> subtotal() const { return {writer, since}; }
+};
+
+struct Cell {
+  absl::InlinedVector<CellPart, 1> parts;  // ascending
+  std::optional<std::string> computed;     // the text, unless that is the bytes of the last part
+
+  bool operator==(const Cell&) const = default;
+  bool empty() const { return parts.empty(); }
+  std::string_view text() const {
+    return computed.has_value() ? *computed : empty() ? std::string_view() : parts.back().bytes;
+  }
+  // About its size in a record.
+  size_t bytes() const;
+
+  // The index of the first part after the newest value. Only these increments count.
+  size_t FirstCounted() const;
+  // To be called after each change of `parts`. `resets` ascend.
+  void Compute(std::span<const SubtotalReset> resets);
+  void Fold(Era settled, std::span<const SubtotalReset> resets);
+};
+
+}  // namespace henge

@@ -1,0 +1,233 @@
+#include "core/model/types/head.h"
+
+#include <algorithm>
+
+#include "core/model/versions/hlc.h"
+
+namespace henge {
+namespace {
+
+uint64_t StampAt(int64_t unix_ms) {
+  return static_cast<uint64_t>(std::max<int64_t>(unix_ms, 0)) << HybridClock::kLogicalBits;
+}
+
+template <class List, class Predicate>
+void RemoveFromList(List& list, Predicate goes) {
+  list.erase(std::remove_if(list.begin(), list.end(), goes), list.end());
+}
+
+constexpr auto kSeenWriter = &std::pair<CellWriter, uint64_t>::first;
+
+}  // namespace
+
+KeyType Head::type() const {
+  if (string.empty()) return fields.empty() ? KeyType::kNone : KeyType::kHash;
+  return !fields.empty() && created.second == KeyType::kHash ? KeyType::kHash : KeyType::kString;
+}
+
+std::vector<std::pair<std::string_view, std::string_view>> Head::FieldsInOrder() const {
+  std::vector<const Fields::value_type*> sorted;
+  sorted.reserve(fields.size());
+  for (const Fields::value_type& field : fields) sorted.push_back(&field);
+  std::ranges::stable_sort(sorted, {}, [](const auto* field) { return field->second.parts.back().place; });
+  std::vector<std::pair<std::string_view, std::string_view>> list;
+  list.reserve(sorted.size());
+  for (const Fields::value_type* field : sorted) list.emplace_back(field->first, field->second.text());
+  return list;
+}
+
+uint64_t Head::NextStamp(const HeadWrite& write) {
+  written = std::max(written, write.writer.era);
+  return newest = std::max(newest + 1, StampAt(write.now_ms));
+}
+
+CellPart Head::NewPart(const HeadWrite& write, PartKind kind) {
+  // A head from a backup may know eras that this partition has yet to reach (T20).
+  const CellWriter writer{std::max(write.writer.era, settled.first), write.writer.id};
+  NoteSeen(writer, NextStamp(write));
+  return {.stamp = newest, .writer = writer, .kind = kind};
+}
+
+void Head::NoteSeen(const CellWriter& writer, uint64_t stamp) {
+  auto* at = std::ranges::lower_bound(seen, writer, {}, kSeenWriter);
+  if (at == seen.end() || at->first != writer) at = seen.insert(at, {writer, 0});
+  at->second = std::max(at->second, stamp);
+}
+
+void Head::NoteReset(const SubtotalReset& reset) {
+  auto at = std::ranges::lower_bound(resets, reset.subtotal(), {}, &SubtotalReset::subtotal);
+  if (at == resets.end() || at->subtotal() != reset.subtotal()) at = resets.insert(at, reset);
+  *at = std::max(*at, reset);
+}
+
+bool Head::HasSeen(const CellPart& part) const {
+  if (part.stamp <= cleared || (part.writer.era < settled.first && part.stamp <= settled.second)) return true;
+  const auto* const at = std::ranges::lower_bound(seen, part.writer, {}, kSeenWriter);
+  return at != seen.end() && at->first == part.writer && at->second >= part.stamp;
+}
+
+void Head::Empty(const HeadWrite& write, Cell* cell) {
+  for (const CellPart& part : cell->parts) {
+    const bool may_go_on = part.kind == PartKind::kSubtotal && part.writer.id != write.writer.id;
+    if (may_go_on) NoteReset({part.writer, part.since, part.stamp, part.total});
+  }
+  *cell = Cell();
+}
+
+void Head::Clear(const HeadWrite& write, uint64_t up_to) {
+  Empty(write, &string);
+  fields.clear();
+  field_bytes = 0;
+  seen.clear();
+  cleared = up_to;
+}
+
+void Head::Create(const HeadWrite& write, KeyType new_type, int64_t expires_at) {
+  // The new expiry must not revive what was written elsewhere under the old one.
+  if (HasExpired(write.now_ms)) {
+    cleared = std::max(cleared, StampAt(expiry.second));
+    newest = std::max(newest, cleared);
+    Tidy();
+  }
+  created = {NextStamp(write), new_type};
+  expiry = {newest, expires_at};
+}
+
+void Head::SetText(const HeadWrite& write, std::string text) {
+  Delete(write);
+  string.parts.emplace_back(NewPart(write, PartKind::kValue)).bytes = std::move(text);
+}
+
+void Head::SetBits(const HeadWrite& write, std::string text) {
+  Empty(write, &string);
+  CellPart& part = string.parts.emplace_back(NewPart(write, PartKind::kBits));
+  part.since = cleared;
+  part.bytes = std::move(text);
+}
+
+void Head::AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* cell) {
+  CellPart part = NewPart(write, PartKind::kSubtotal);
+  part.since = part.stamp;
+  part.total = static_cast<uint64_t>(delta);
+  part.place = place;
+  for (size_t i = cell->FirstCounted(); i < cell->parts.size(); ++i) {
+    if (cell->parts[i].writer != part.writer) continue;
+    part.since = cell->parts[i].since;
+    part.total += cell->parts[i].total;
+  }
+  RemoveFromList(cell->parts, [&part](const CellPart& old) { return old.adds() && old.writer == part.writer; });
+  cell->parts.push_back(std::move(part));
+  cell->Compute(resets);
+}
+
+void Head::Add(const HeadWrite& write, int64_t delta) { AddTo(write, delta, /*place=*/0, &string); }
+
+std::pair<Cell*, uint64_t> Head::OpenField(std::string_view name) {
+  const auto at = fields.lower_bound(name);
+  if (at == fields.end() || at->first != name) return {&fields.emplace_hint(at, name, Cell())->second, ++places};
+  field_bytes -= name.size() + at->second.bytes();
+  return {&at->second, at->second.parts.back().place};
+}
+
+void Head::SetField(const HeadWrite& write, std::string_view name, std::string value) {
+  const auto [cell, place] = OpenField(name);
+  Empty(write, cell);
+  CellPart& part = cell->parts.emplace_back(NewPart(write, PartKind::kValue));
+  part.place = place;
+  part.bytes = std::move(value);
+  field_bytes += name.size() + cell->bytes();
+}
+
+void Head::AddToField(const HeadWrite& write, std::string_view name, int64_t delta) {
+  const auto [cell, place] = OpenField(name);
+  AddTo(write, delta, place, cell);
+  field_bytes += name.size() + cell->bytes();
+}
+
+void Head::DeleteField(const HeadWrite& write, std::string_view name) {
+  const auto at = fields.find(name);
+  if (at == fields.end()) return;
+  NextStamp(write);
+  field_bytes -= name.size() + at->second.bytes();
+  fields.erase(at);
+}
+
+void Head::SetExpiry(const HeadWrite& write, int64_t expires_at) { expiry = {NextStamp(write), expires_at}; }
+
+void Head::Delete(const HeadWrite& write) { Clear(write, NextStamp(write)); }
+
+void Head::Expire(const HeadWrite& write) {
+  written = std::max(written, write.writer.era);
+  Clear(write, newest);
+}
+
+void Head::JoinCell(const Head& other, const Cell& theirs, Cell* mine) const {
+  RemoveFromList(mine->parts, [&](const CellPart& part) {
+    return other.HasSeen(part) && !std::ranges::binary_search(theirs.parts, part.identity(), {}, &CellPart::identity);
+  });
+  for (const CellPart& part : theirs.parts) {
+    auto* const at = std::ranges::lower_bound(mine->parts, part.identity(), {}, &CellPart::identity);
+    if (at != mine->parts.end() && at->identity() == part.identity()) {
+      if (*at < part) *at = part;  // the later fold
+    } else if (!HasSeen(part)) {
+      mine->parts.insert(at, part);
+    }
+  }
+}
+
+void Head::Join(const Head& other) {
+  JoinCell(other, other.string, &string);
+  for (auto& [name, cell] : fields) {
+    if (!other.fields.contains(name)) JoinCell(other, Cell(), &cell);
+  }
+  for (const auto& [name, cell] : other.fields) JoinCell(other, cell, &fields[name]);
+  for (const auto& [writer, stamp] : other.seen) NoteSeen(writer, stamp);
+  for (const SubtotalReset& reset : other.resets) NoteReset(reset);
+  newest = std::max(newest, other.newest);
+  cleared = std::max(cleared, other.cleared);
+  created = std::max(created, other.created);
+  expiry = std::max(expiry, other.expiry);
+  settled = std::max(settled, other.settled);
+  written = std::max(written, other.written);
+  born = std::max(born, other.born);
+  places = std::max(places, other.places);
+  Tidy();
+}
+
+void Head::Tidy() {
+  const auto is_settled = [this](const CellWriter& writer, uint64_t stamp) {
+    return writer.era < settled.first && stamp <= settled.second;
+  };
+  RemoveFromList(seen, [&](const auto& one) { return one.second <= cleared || is_settled(one.first, one.second); });
+  RemoveFromList(resets, [&](const SubtotalReset& reset) { return is_settled(reset.writer, reset.stamp); });
+  std::erase_if(fields, [](const Fields::value_type& field) { return field.second.empty(); });
+  string.Compute(resets);
+  field_bytes = 0;
+  for (auto& [name, cell] : fields) {
+    cell.Compute(resets);
+    field_bytes += name.size() + cell.bytes();
+  }
+}
+
+bool Head::DropHiddenType() {
+  if (string.empty() || fields.empty()) return false;
+  type() == KeyType::kHash ? string.parts.clear() : fields.clear();
+  Tidy();
+  return true;
+}
+
+size_t Head::CountWriters() const {
+  size_t reset_writers = 0;
+  for (size_t i = 0; i < resets.size(); ++i) reset_writers += i == 0 || resets[i].writer != resets[i - 1].writer;
+  return std::max(seen.size(), reset_writers);
+}
+
+void Head::Fold(Era era) {
+  if (era <= settled.first) return;
+  string.Fold(era, resets);
+  for (auto& [name, cell] : fields) cell.Fold(era, resets);
+  settled = {era, newest};
+  Tidy();
+}
+
+}  // namespace henge

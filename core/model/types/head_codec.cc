@@ -1,0 +1,155 @@
+// The bytes of a head: docs/FORMAT.md, "Typed keys".
+
+#include <algorithm>
+
+#include "core/base/byte_codec.h"
+#include "core/model/types/head.h"
+
+namespace henge {
+namespace {
+
+constexpr uint8_t kHeadFormat = 1;
+constexpr size_t kHeadCoreBytes = 64;
+
+// Stamps are written as their distance from the newest one, and each writer once.
+class HeadEncoder : public ByteWriter {
+ public:
+  HeadEncoder(std::string* out, uint64_t newest) : ByteWriter(out), newest_(newest) {}
+
+  void Stamp(uint64_t stamp) { Varint(stamp == 0 ? 0 : newest_ - stamp + 1); }
+  void Who(const CellWriter& writer) {
+    const auto index = static_cast<size_t>(std::ranges::find(writers_, writer) - writers_.begin());
+    Varint(index);
+    if (index < writers_.size()) return;
+    writers_.push_back(writer);
+    Varint(writer.era.value());
+    Fixed64(writer.id);
+  }
+  void Parts(const Cell& cell) {
+    Varint(cell.parts.size());
+    for (const CellPart& part : cell.parts) {
+      Byte(static_cast<uint8_t>(part.kind));
+      Stamp(part.stamp);
+      Who(part.writer);
+      Varint(part.place);
+      if (part.kind != PartKind::kValue) Varint(part.since);
+      part.adds() ? Varint(part.total) : String(part.bytes);
+    }
+  }
+
+ private:
+  const uint64_t newest_;
+  absl::InlinedVector<CellWriter, 4> writers_;
+};
+
+class HeadDecoder : public ByteReader {
+ public:
+  explicit HeadDecoder(std::string_view bytes) : ByteReader(bytes) {
+    if (Byte() != kHeadFormat) Fail();
+    newest_ = Fixed64();
+    if (newest_ > INT64_MAX) Fail();
+  }
+
+  uint64_t newest() const { return newest_; }
+  uint64_t Stamp() {
+    const uint64_t distance = VarintUpTo(newest_);
+    return distance == 0 ? 0 : newest_ - distance + 1;
+  }
+  Era AnEra() { return Era(static_cast<uint32_t>(VarintUpTo(UINT32_MAX))); }
+  CellWriter Who() {
+    const size_t index = VarintUpTo(writers_.size());
+    if (index == writers_.size()) writers_.push_back({AnEra(), Fixed64()});
+    return writers_[index];
+  }
+  Cell Parts() {
+    Cell cell;
+    for (size_t left = Count(1); left > 0 && ok(); --left) {
+      const auto kind = static_cast<PartKind>(VarintUpTo(static_cast<uint64_t>(PartKind::kSum)));
+      CellPart part{.stamp = Stamp(), .writer = Who(), .kind = kind, .place = Varint()};
+      if (kind != PartKind::kValue) part.since = Varint();
+      if (part.adds()) {
+        part.total = Varint();
+      } else {
+        part.bytes = String();
+      }
+      if (!cell.empty() && cell.parts.back().identity() >= part.identity()) Fail();
+      cell.parts.push_back(std::move(part));
+    }
+    return cell;
+  }
+
+ private:
+  uint64_t newest_ = 0;
+  absl::InlinedVector<CellWriter, 4> writers_;
+};
+
+}  // namespace
+
+std::string Head::Encode() const {
+  std::string encoded;
+  encoded.reserve(kHeadCoreBytes + bytes());
+  HeadEncoder out(&encoded, newest);
+  out.Byte(kHeadFormat);
+  out.Fixed64(newest);
+  out.Stamp(cleared);
+  out.Stamp(created.first);
+  out.Byte(static_cast<uint8_t>(created.second));
+  out.Stamp(expiry.first);
+  out.Varint(static_cast<uint64_t>(expiry.second));
+  out.Varint(settled.first.value());
+  out.Stamp(settled.second);
+  out.Varint(written.value());
+  out.Varint(born.value());
+  out.Varint(places);
+  out.Varint(seen.size());
+  for (const auto& [writer, stamp] : seen) {
+    out.Who(writer);
+    out.Stamp(stamp);
+  }
+  out.Varint(resets.size());
+  for (const SubtotalReset& reset : resets) {
+    out.Who(reset.writer);
+    out.Varint(reset.since);
+    out.Stamp(reset.stamp);
+    out.Varint(reset.total);
+  }
+  out.Parts(string);
+  out.Varint(fields.size());
+  for (const auto& [name, cell] : fields) {
+    out.String(name);
+    out.Parts(cell);
+  }
+  return encoded;
+}
+
+absl::StatusOr<Head> Head::Decode(std::string_view bytes) {
+  HeadDecoder in(bytes);
+  Head head;
+  head.newest = in.newest();
+  head.cleared = in.Stamp();
+  head.created = {in.Stamp(), static_cast<KeyType>(in.VarintUpTo(static_cast<uint64_t>(KeyType::kHash)))};
+  head.expiry = {in.Stamp(), static_cast<int64_t>(in.Varint())};
+  head.settled = {in.AnEra(), in.Stamp()};
+  head.written = in.AnEra();
+  head.born = in.AnEra();
+  head.places = in.Varint();
+  for (size_t left = in.Count(1); left > 0 && in.ok(); --left) {
+    const CellWriter writer = in.Who();
+    head.NoteSeen(writer, in.Stamp());
+  }
+  for (size_t left = in.Count(1); left > 0 && in.ok(); --left) {
+    head.NoteReset({in.Who(), in.Varint(), in.Stamp(), in.Varint()});
+  }
+  head.string = in.Parts();
+  for (size_t left = in.Count(1); left > 0 && in.ok(); --left) {
+    const std::string_view name = in.String();
+    head.fields.emplace_hint(head.fields.end(), name, in.Parts());
+  }
+  if (!in.AtEnd()) {
+    return absl::DataLossError("cannot parse the record as a typed key: it is damaged, or of a later release");
+  }
+  head.Tidy();
+  return head;
+}
+
+}  // namespace henge

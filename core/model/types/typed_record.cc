@@ -1,0 +1,62 @@
+#include "core/model/types/typed_record.h"
+
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/base/status_macros.h"
+#include "core/model/versions/object_builder.h"
+
+namespace henge {
+namespace {
+
+// Owners erase a dead record at different times, so it can meet the key's next life as a sibling. It is the older of
+// the two, even if a fast clock has stamped it.
+bool IsOfFormerLife(const Head& head, const Head& other, int64_t now_ms) {
+  return head.written < other.born && (head.type() == KeyType::kNone || head.HasExpired(now_ms));
+}
+
+}  // namespace
+
+absl::Status TypedRecord::Absorb(const Object& record, int64_t now_ms) {
+  absl::InlinedVector<Head, 1> heads;
+  for (const Sibling& sibling : record.siblings()) {
+    if (vv.Covers(sibling.dot)) continue;
+    HENGE_ASSIGN_OR_RETURN(heads.emplace_back(), Head::Decode(sibling.value));
+  }
+  for (Head& theirs : heads) {
+    if (head.newest == 0 || IsOfFormerLife(head, theirs, now_ms)) {
+      head = std::move(theirs);
+    } else if (!IsOfFormerLife(theirs, head, now_ms)) {
+      head.Join(theirs);
+    }
+  }
+  vv.Join(record.vv());
+  return absl::OkStatus();
+}
+
+Object TypedRecord::Mint(const Dot& dot) {
+  const bool absent = head.type() == KeyType::kNone;
+  const bool expires = !absent && head.expires_at_ms() <= kExpiresAtMsMax;
+  vv.Raise(dot.actor, dot.counter);
+  Object record;
+  ObjectBuilder::Vv(record) = vv;
+  ObjectBuilder::Siblings(record).push_back({.dot = dot,
+                                             .tombstone = absent,
+                                             .value = head.Encode(),
+                                             .expires_at_ms = expires ? head.expires_at_ms() : 0,
+                                             .hlc = head.newest});
+  return record;
+}
+
+absl::StatusOr<TypedValue> ReadTypedValue(const Object& record, int64_t now_ms) {
+  TypedRecord joined;
+  HENGE_RETURN_IF_ERROR(joined.Absorb(record, now_ms));
+  Head& head = joined.head;
+  if (head.type() == KeyType::kNone) return TypedValue();
+  head.DropHiddenType();
+  TypedValue value{.type = head.type(), .text = std::string(head.string.text()), .expires_at_ms = head.expires_at_ms()};
+  for (const auto& [name, text] : head.FieldsInOrder()) value.fields.emplace_back(name, text);
+  return value;
+}
+
+}  // namespace henge

@@ -1,0 +1,24 @@
+// A key of a typed bucket between its head and its record. Replicas know only the record, whose siblings are heads.
+//
+// A pure value.
+#pragma once
+
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "core/model/types/head.h"
+#include "core/model/versions/object.h"
+
+namespace henge {
+
+struct TypedRecord {
+  Head head;
+  VersionVector vv;  // the head includes all versions that this covers
+
+  // Joins the versions of `record` that are new. After an error nothing has changed.
+  absl::Status Absorb(const Object& record, int64_t now_ms);
+  // The record whose only version is the head. It is a tombstone if the key is absent, and expires with the key.
+  Object Mint(const Dot& dot);
+};
+
+}  // namespace henge

@@ -1,0 +1,157 @@
+// The implementation of ReplicaStore. Internal to storage/records/replica_store*.cc.
+#pragma once
+
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/node_hash_map.h"
+#include "core/model/ring/slot.h"
+#include "storage/records/disk_reads.h"
+#include "storage/records/record_cache.h"
+#include "storage/records/replica_store.h"
+
+namespace henge {
+
+// Callbacks in the engine and on the loop hold only a weak pointer, so that a late answer does nothing.
+class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Impl> {
+ public:
+struct Batch;
+
+// The newest record of a key: not durable yet, or durable while a disk read of the key is still outstanding. An erased
+// record is an empty object.
+struct Entry {
+  Object object;
+  std::optional<Mark> mark;
+  std::shared_ptr<Batch> batch;  // the batch that makes it durable; null once it is
+  size_t index = 0;              // of its item in `batch`, while that is open
+  uint64_t sequence = 0;
+  uint64_t hash = 0;  // RecordHash, if the engine keeps trees; 0 if erased
+  KeyKind kind;       // of `object`, for the key counts
+  size_t bytes = 0;   // of `object`, encoded
+  uint32_t holds = 0;  // by HoldBases
+};
+
+// A node map, because batches point at its entries.
+using Overlay = absl::node_hash_map<RecordKey, Entry>;
+
+// The writes of one turn on their way to the disk, and the callbacks that wait for them.
+struct Batch {
+  struct Written {
+    Overlay::value_type* entry;  // lives at least until its newest batch has ended, and batches end in order
+    size_t key_hash;
+    uint64_t sequence;
+    RecordCache::Place last_seen;  // of the record that it replaces
+  };
+  Batch() {
+    items.reserve(kItemsUsual);
+    written.reserve(kItemsUsual);
+    waiting.reserve(kItemsUsual);
+  }
+  static constexpr size_t kItemsUsual = 16;
+
+  std::vector<CommitItem> items;
+  std::vector<Written> written;  // written[i] belongs to items[i]
+  std::vector<ReplicaStore::DurableCallback> waiting;
+};
+
+// One of the two callbacks is set.
+struct Request {
+  RecordKey key;
+  size_t key_hash;
+  ReplicaStore::ReadCallback read;
+  ReplicaStore::BaseCallback base;
+};
+
+// The store's answer for a key, not copied yet.
+struct Seen {
+  absl::Status status;
+  const StoredRecord* record = nullptr;  // null: absent, or `status` says why it isn't known
+  RecordCache::Place place = RecordCache::kNoPlace;
+};
+
+  Impl(StoreEngine& engine, Executor& loop, size_t cache_bytes) : engine_(engine), loop_(loop), cache_(cache_bytes) {}
+
+  void Enqueue(Request request);
+  // Makes `object` the newest record of the item's key. The item's part in the leaf is filled in here.
+  void Write(Object object, CommitItem item, DurableCallback durable);
+  void Erase(RecordKey key, uint64_t hash, Sync sync, EraseCallback done);
+  void DropLeaf(LeafId leaf, uint64_t hash, EraseCallback done);
+  void AwaitDurable(const RecordKey& key, DurableCallback durable);
+  void OnBroken(BrokenCallback broken) { broken_ = std::move(broken); }
+  void OnChanged(ChangedCallback changed) { changed_ = std::move(changed); }
+  void OnWrite(WriteCallback written) { written_ = std::move(written); }
+  void HoldBases(std::vector<RecordKey> keys, BasesCallback done);
+  void RestIfIdle();
+  size_t overlay_size() const { return overlay_.size(); }
+
+ private:
+  static void Refuse(Request& request, const absl::Status& status);
+  static HashedKey KeyOf(const Request& request) { return {request.key, request.key_hash}; }
+  static Seen SeenIn(const StoreEngine::ReadResult& result);
+  static StoreEngine::ReadResult CopyOf(const Seen& seen);
+
+  void EmptyCache();
+  void NoteBroken(const RecordKey& key, const absl::Status& status);
+  void Prefetch(const std::vector<Request>& requests) const;
+  void FlushReads();
+  bool NeedsStore(const Request& request) const;
+  bool MayBeCached(const RecordKey& key) const {
+    return dropped_.empty() || !dropped_.contains(LeafId{key.partition, SegmentOf(key.bucket, key.key)});
+  }
+  bool IsOverlaid(HashedKey key) const { return overlay_.find(key.key, key.hash) != overlay_.end(); }
+  bool IsOnDisk(HashedKey key) const {
+    return !disk_reads_.empty() && disk_reads_.find(key.key, key.hash) != disk_reads_.end();
+  }
+  void Remember(HashedKey key, StoreEngine::ReadResult result);
+  void Deliver(Request* request, const Seen& seen, std::vector<Request>* misses);
+  void DeliverBase(HashedKey key, BaseCallback done, const Seen& seen);
+  void StartDiskReads(std::vector<Request> misses);
+  void OnDiskRead(Request request, StoreEngine::ReadResult result);
+
+  // RecordHash of the newest record of `key`, whose base is being delivered; 0 if there is none. `overlaid` is its
+  // place in the overlay.
+  uint64_t HashOfBase(const RecordKey& key, Overlay::const_iterator overlaid) const;
+
+  // Keeps the base that is being delivered in the overlay.
+  Overlay::value_type* Hold(BaseRecord base);
+  void Release(Overlay::value_type* held);
+
+  Batch& OpenBatch();
+  void FlushCommit();
+  void OnCommitted(Batch& batch, const absl::Status& status, std::vector<CommitItem> items);
+
+  StoreEngine& engine_;
+  Executor& loop_;
+  RecordCache cache_;
+  DiskReads<Request> from_disk_{engine_, loop_, [this](Request request, StoreEngine::ReadResult result) {
+                                  OnDiskRead(std::move(request), std::move(result));
+                                }};
+  std::set<LeafId> dropped_;  // the cache may hold records of them that are gone
+  bool used_ = false;         // since the last RestIfIdle()
+  Overlay overlay_;
+  // Keys whose base is being read from the disk, with the waiting callbacks in order. While a key is here, its entry
+  // stays in the overlay (invariant 2).
+  absl::flat_hash_map<RecordKey, std::vector<BaseCallback>> disk_reads_;
+  std::vector<Request> requests_;  // of this turn
+  std::shared_ptr<Batch> batch_;   // of this turn
+  uint64_t last_sequence_ = 0;
+  // The stored record that the running ReadBase callback got as its base; `object` is null if there is none. It is
+  // hashed only if the callback replaces it.
+  struct Delivery {
+    const RecordKey* key = nullptr;
+    size_t key_hash = 0;
+    const std::string* object = nullptr;
+    RecordCache::Place place = RecordCache::kNoPlace;
+    bool broken = false;  // there is a record, but it can't be read
+    KeyKind kind;
+  };
+  Delivery delivery_;
+  BrokenCallback broken_;
+  ChangedCallback changed_ = [](const RecordKey&, bool) {};
+  WriteCallback written_ = [](const RecordKey&, const Object&) {};
+};
+
+}  // namespace henge
