@@ -71,7 +71,7 @@ Task<ClientReply> Run(CorePtr core, ClientRequest request, Via via, MonotonicTim
   if (IsMutation(request.op) && request.op_id.IsNone()) {
     request.op_id = {core->env.random.Next64(), core->env.random.Next64()};
   }
-  if (checked->linearizable) {
+  if (checked->linearizable || checked->typed) {
     HENGE_CHECK(core->sequencer != nullptr);
     return RunSequenced(std::move(core), std::move(request), *std::move(checked), via);
   }

@@ -30,7 +30,7 @@ std::string SealForClient(const CoordinatorCore& core, const RecordKey& key, Con
 }
 
 void NoteEarlierAttempt(ClientReply* reply) {
-  const bool by_sequencer = reply->facts.linearizable && reply->facts.needed > 0;
+  const bool by_sequencer = (reply->facts.linearizable || reply->facts.typed) && reply->facts.needed > 0;
   const bool speaks_for_all = absl::IsInvalidArgument(reply->status) || absl::IsAborted(reply->status) || by_sequencer;
   if (reply->outcome != MutationOutcome::kNotApplied || speaks_for_all) return;
   reply->outcome = MutationOutcome::kUnknown;

@@ -40,6 +40,10 @@ absl::Status CheckTouch(const ClientRequest& request, const Bucket& bucket) {
 
 absl::Status CheckKind(const ClientRequest& request, const Bucket& bucket) {
   const ClientOpTraits& traits = TraitsOf(request.op);
+  if (bucket.typed != IsJobOp(request.op) && !bucket.linearizable()) {
+    return absl::UnavailableError(absl::StrCat("the bucket '", bucket.name, "' is ", KindOf(bucket),
+                                               " here, but of another kind at the sender: try again"));
+  }
   if (bucket.linearizable() || (!traits.linearizable && request.condition == KeyCondition::kNone))
     return absl::OkStatus();
   const char* what = IsLockOp(request.op)                 ? "a lock"
@@ -83,6 +87,7 @@ absl::StatusOr<CheckedRequest> CheckRequest(const ClientRequest& request, const 
   HENGE_RETURN_IF_ERROR(CheckTouch(request, *bucket));
   HENGE_RETURN_IF_ERROR(CheckKind(request, *bucket));
   checked.linearizable = bucket->linearizable();
+  checked.typed = bucket->typed;
   checked.key.bucket = bucket->id;
   checked.ttl_ms = request.ttl_ms.value_or(bucket->ttl_ms);
   checked.key.partition = PartitionOf(request.key);

@@ -9,6 +9,10 @@
 namespace henge {
 
 absl::Status MakeCommand(const CheckedRequest& checked, ClientRequest* request) {
+  if (checked.typed) {
+    request->consistency = {.mode = checked.strict ? QuorumMode::kStrict : QuorumMode::kSloppy};
+    return absl::OkStatus();
+  }
   if (request->consistency.has_quorum && checked.quorum != checked.majority) {
     return absl::InvalidArgumentError(absl::StrCat(IsMutation(request->op) ? "w" : "r", " = ", checked.quorum,
                                                    " doesn't fit the linearizable bucket '", request->bucket,
@@ -43,8 +47,9 @@ Task<ClientReply> RunSequenced(CorePtr core, ClientRequest request, CheckedReque
   SequencedRequest command{std::move(request), checked.key, checked.deadline, hops};
   ClientReply reply = co_await core->sequencer->Serve(std::move(command));
   reply.facts.state_version = core->ring->version();
-  reply.facts.linearizable = true;
-  if (via != Via::kClient || reply.facts.needed == 0 || IsLockOp(op)) co_return reply;
+  reply.facts.linearizable = checked.linearizable;
+  reply.facts.typed = checked.typed;
+  if (via != Via::kClient || reply.facts.needed == 0 || IsLockOp(op) || IsJobOp(op)) co_return reply;
   const uint64_t version = op == ClientOp::kDeleteIf && reply.status.ok() ? 0 : reply.version;
   reply.siblings = version == 0 ? 0 : 1;
   reply.context = SealContext({.hlc_max = version}, core->ring->cluster(), checked.key.bucket, checked.key.key);

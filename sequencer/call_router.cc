@@ -23,12 +23,18 @@ constexpr int kTimeoutDoublingsMax = 4;
 constexpr Duration kFirstPause = milliseconds(5);
 // A request whose sender can ask another node begins no further pass after this long.
 constexpr Duration kPassesForImpatient = milliseconds(100);
+// For so long, a write that may run alone goes to no silent owner, which would leave it in doubt (T7).
+constexpr Duration kSilentOwnersSpared = milliseconds(1500);
 // Of one shard.
 constexpr uint64_t kLockCallsMax = 16'384;
 constexpr int64_t kLockCallsRetryAfterMs = 100;
 
 bool MustWaitOut(const ClientRequest& request) {
   return UndoesLaterWrites(request.op, /*has_context=*/false, ConflictPolicy::kNone);
+}
+
+bool MayRunAlone(const SequencedCall& call) {
+  return call.typed && call.request.consistency.mode == QuorumMode::kSloppy;
 }
 
 // A turn has decided, or the sender has to slow down.
@@ -76,6 +82,9 @@ Task<ClientReply> CallRouter::Serve(SequencedRequest request) {
   if (IsLockOp(call->request.op)) call->request.valid_until.reset();
   if (MustRunOnce(call->request.op)) call->write_id = WriteIdOf(call->request);
   call->first_sent = FirstSent(call->request, core_.env.clock.Now());
+  const Bucket* const bucket = core_.ring->state().FindBucket(call->key.bucket);
+  call->typed = bucket != nullptr && bucket->typed;
+  call->maybe_alone = call->request.retry && MayRunAlone(*call);
   if (locks) core_.metrics.lock_waiters = ++lock_calls_;
   ClientReply reply = co_await TryOwners(call);
   if (locks) core_.metrics.lock_waiters = --lock_calls_;
@@ -89,14 +98,21 @@ Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
   const bool patient = call->request.patient && call->hops == 0;
   absl::Status why;  // of the attempt that tells most
   for (int pass = 0;; ++pass) {
-    const PreferenceList owners = OwnersToTry(*call);
+    const PreferenceList owners = OwnersToTry(*call, begun);
     for (const MemberId owner : owners) {
       absl::Status goes_on = CheckGoesOn(*call);
       if (absl::IsDeadlineExceeded(goes_on) && !why.ok()) break;
       if (!goes_on.ok()) co_return NotRun(std::move(goes_on));
       Task<ClientReply> attempt =
-          owner == core_.self ? RunHere(call, wait_until) : Forward(call, owner, pass, wait_until);
+          owner != core_.self ? Forward(call, owner, pass, wait_until, call->maybe_alone)
+          : call->typed ? typed_.Run(call) : RunHere(call, wait_until);
       ClientReply reply = co_await attempt;
+      if (owner == core_.self) reply.facts.coordinator = owner;
+      // The owner serves alone. It needs leave for that, since no other could tell afterwards whether it has (T8).
+      if (call->typed && absl::IsFailedPrecondition(reply.status)) {
+        if (!MayRunAlone(*call) && call->hops > 0) co_return reply;
+        if (MayRunAlone(*call)) reply = co_await Forward(call, owner, pass, wait_until, /*alone=*/true);
+      }
       if (IsFinal(reply)) co_return reply;
       const bool tells_more = owner == core_.self || absl::IsResourceExhausted(reply.status);
       if (why.ok() || (tells_more && !absl::IsDeadlineExceeded(reply.status))) why = std::move(reply.status);
@@ -111,7 +127,7 @@ Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
   if (call->hops > 0 || absl::IsResourceExhausted(why)) co_return NotRun(std::move(why));
   ++core_.metrics.refused;
   co_return NotRun(absl::UnavailableError(
-      absl::StrCat("a linearizable key needs a majority of its owners, and this node reaches none: ", why.message(),
+      absl::StrCat(call->typed ? "the" : "a linearizable", " key needs a majority of its owners, and this node reaches none: ", why.message(),
                    ". Start the missing owners, or ask a node that reaches them")));
 }
 
@@ -125,7 +141,7 @@ absl::Status CallRouter::CheckGoesOn(const SequencedCall& call) const {
   return now < call.request.valid_until.value_or(call.deadline) ? absl::OkStatus() : TooLateError();
 }
 
-PreferenceList CallRouter::OwnersToTry(const SequencedCall& call) {
+PreferenceList CallRouter::OwnersToTry(const SequencedCall& call, MonotonicTime begun) {
   if (call.hops > 1) return {core_.self};
   const PartitionId partition = call.key.partition;
   const std::span<const MemberId> listed = core_.ring->Owners(partition);
@@ -139,6 +155,7 @@ PreferenceList CallRouter::OwnersToTry(const SequencedCall& call) {
   };
   PreferenceList owners;
   for (int wanted = 0; owners.size() < listed.size(); ++wanted) {
+    if (wanted == 3 && !owners.empty() && MayRunAlone(call) && now - begun < kSilentOwnersSpared) break;
     for (const MemberId owner : listed) {
       if (rank(owner) == wanted) owners.push_back(owner);
     }
@@ -154,12 +171,10 @@ Task<ClientReply> CallRouter::RunHere(SequencedCallPtr call, MonotonicTime wait_
     absl::Status won = co_await election;
     if (!won.ok()) co_return NotRun(std::move(won));
   }
-  ClientReply reply = co_await queues_.Run(call, wait_until);
-  reply.facts.coordinator = core_.self;
-  co_return reply;
+  co_return co_await queues_.Run(call, wait_until);
 }
 
-Task<ClientReply> CallRouter::Forward(SequencedCallPtr call, MemberId owner, int pass, MonotonicTime wait_until) {
+Task<ClientReply> CallRouter::Forward(SequencedCallPtr call, MemberId owner, int pass, MonotonicTime wait_until, bool alone) {
   const std::string name = core_.ring->state().NameOf(owner);
   if (!core_.env.transport.IsConnected(owner)) co_return NotRun(absl::UnavailableError("no connection to " + name));
   ++core_.metrics.forwarded;
@@ -173,6 +188,7 @@ Task<ClientReply> CallRouter::Forward(SequencedCallPtr call, MemberId owner, int
   const Duration wait = std::max(wait_until - sent, Duration{0});
   ForwardRequest forward = ForwardOf(*call, valid_until);
   if (call->request.wait) forward.request.budget = wait + kTimeToGrantMax;
+  if (call->typed && IsMutation(call->request.op) && !alone) forward.request.consistency.mode = QuorumMode::kStrict;
   Answer answered;
   const uint64_t number = ++forwards_;
   if (call->request.wait) forwarded_waits_.emplace(number, answered);
@@ -186,6 +202,7 @@ Task<ClientReply> CallRouter::Forward(SequencedCallPtr call, MemberId owner, int
   if (IsMutation(call->request.op) && (!answer.ok() || reply.outcome == MutationOutcome::kUnknown)) {
     call->in_doubt = true;
     call->first_sent = call->first_sent.value_or(sent);
+    call->maybe_alone = call->maybe_alone || alone;
   }
   if (MustWaitOut(call->request) && !answer.ok()) co_await SleepUntil(core_.env.executor, valid_until);
   co_return reply;

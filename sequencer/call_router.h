@@ -10,12 +10,13 @@
 
 #include "core/model/ring/preference_list.h"
 #include "sequencer/key_queues.h"
+#include "sequencer/typed/typed_sequencer.h"
 
 namespace henge {
 
 class CallRouter {
  public:
-  CallRouter(SequencerCore& core, TermBook& terms, KeyQueues& queues) : core_(core), terms_(terms), queues_(queues) {}
+  CallRouter(SequencerCore& core, TermBook& terms, KeyQueues& queues, TypedSequencer& typed) : core_(core), terms_(terms), queues_(queues), typed_(typed) {}
 
   Task<ClientReply> Serve(SequencedRequest request);
   // Stops waiting for the locks that other owners are to grant.
@@ -25,15 +26,17 @@ class CallRouter {
   using Answer = Completion<absl::StatusOr<PeerReply>>;
 
   Task<ClientReply> TryOwners(SequencedCallPtr call);
-  PreferenceList OwnersToTry(const SequencedCall& call);
+  PreferenceList OwnersToTry(const SequencedCall& call, MonotonicTime begun);
   // Why no further attempt may begin; OK if one may.
   absl::Status CheckGoesOn(const SequencedCall& call) const;
   Task<ClientReply> RunHere(SequencedCallPtr call, MonotonicTime wait_until);
-  Task<ClientReply> Forward(SequencedCallPtr call, MemberId owner, int pass, MonotonicTime wait_until);
+  // `alone`: the owner may run a write without a term.
+  Task<ClientReply> Forward(SequencedCallPtr call, MemberId owner, int pass, MonotonicTime wait_until, bool alone);
 
   SequencerCore& core_;
   TermBook& terms_;
   KeyQueues& queues_;
+  TypedSequencer& typed_;
   uint64_t lock_calls_ = 0;
   std::map<uint64_t, Answer> forwarded_waits_;  // by the number of the attempt
   uint64_t forwards_ = 0;

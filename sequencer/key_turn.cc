@@ -9,6 +9,7 @@
 #include "core/base/status_macros.h"
 #include "core/model/terms/ballots.h"
 #include "core/model/versions/read_edge.h"
+#include "sequencer/register_job.h"
 
 namespace henge {
 namespace {
@@ -80,6 +81,7 @@ Task<absl::Status> KeyTurn::Run() {
   }
   if (votes.status.ok()) {
     NoteQuorum(votes);
+    if (!messages_.empty()) core_.publish(std::move(messages_));
   } else {
     // This node's record may be of this term, and on no quorum.
     terms_.End(key_.partition, term_, votes.promised);
@@ -153,7 +155,7 @@ std::optional<VoteRequest> KeyTurn::RunCommands(bool was_read) {
     if (!result.changed) continue;
     held.last_ballot = context.version;
     writes = true;
-    stores = stores || StoresValue(call.request.op);
+    stores = stores || StoresValue(call.request.op) || (IsJobOp(call.request.op) && state_.version == context.version);
   }
   if (!writes && was_read) return std::nullopt;
   if (!writes) return VoteRequest{.key = PromiseKey(key_.partition), .kind = VoteKind::kConfirm, .term = term_};
@@ -168,16 +170,29 @@ std::optional<VoteRequest> KeyTurn::RunCommands(bool was_read) {
                      .object = state_.ToRecord(key_, context.now.wall_ms).Encode()};
 }
 
+CommandResult KeyTurn::Apply(const ClientRequest& request, const CommandContext& context) {
+  if (!IsJobOp(request.op)) return RunCommand(request, context, &state_);
+  absl::Status room = core_.local.AdmitWrite(/*tombstone=*/false);
+  if (!room.ok()) {
+    // Only a run tells whether the job stores a value.
+    KeyState trial = state_;
+    std::vector<ChannelMessage> unsent;
+    RunRegisterJob(request, context, core_.runner, &trial, &unsent);
+    if (trial.version == context.version) return {NotRun(std::move(room))};
+  }
+  return RunRegisterJob(request, context, core_.runner, &state_, &messages_);
+}
+
 CommandResult KeyTurn::RunOne(SequencedCall& call, const CommandContext& context) {
   const ClientRequest& request = call.request;
   if (call.done.is_set()) return {NotRun(absl::DeadlineExceededError("nobody waits for the reply"))};
-  if (!IsMutation(request.op)) return RunCommand(request, context, &state_);
+  if (!IsMutation(request.op)) return Apply(request, context);
   if (std::optional<CommandResult> earlier = FindEarlierAttempt(call); earlier.has_value()) return *std::move(earlier);
   const MonotonicTime now = core_.env.clock.Now();
   if (now >= request.valid_until.value_or(MonotonicTime::max())) return {NotRun(TooLateError())};
   if (absl::Status room = core_.local.AdmitWrite(!StoresValue(request.op)); !room.ok())
     return {NotRun(std::move(room))};
-  CommandResult result = RunCommand(request, context, &state_);
+  CommandResult result = Apply(request, context);
   if (!result.changed) return result;
   call.in_doubt = true;
   call.first_sent = call.first_sent.value_or(now);
@@ -196,6 +211,7 @@ std::optional<CommandResult> KeyTurn::FindEarlierAttempt(const SequencedCall& ca
   if (ran.has_value()) {
     ++core_.metrics.retries_found;
     core_.env.tracer.Event(Severity::kDebug, "FirstAttemptFound", {});
+    if (IsJobOp(call.request.op)) return CommandResult{RecalledJobReply(*ran)};
     return CommandResult{.reply = {.version = ran->version, .number = ran->number}};
   }
   if (!call.first_sent.has_value()) return std::nullopt;

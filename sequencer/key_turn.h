@@ -40,6 +40,7 @@ class KeyTurn {
   // The request that makes the results hold. None if the quorum that was read does.
   std::optional<VoteRequest> RunCommands(bool was_read);
   CommandResult RunOne(SequencedCall& call, const CommandContext& context);
+  CommandResult Apply(const ClientRequest& request, const CommandContext& context);
   // The reply to `call` if it must not run: an earlier attempt has, or may have.
   std::optional<CommandResult> FindEarlierAttempt(const SequencedCall& call);
   void NoteQuorum(const Votes& votes);
@@ -59,6 +60,7 @@ class KeyTurn {
   std::vector<RecentWrite> recalled_;
   MonotonicTime remembered_since_ = MonotonicTime::max();  // by a quorum
   std::vector<CommandResult> results_;
+  std::vector<ChannelMessage> messages_;
 };
 
 }  // namespace henge

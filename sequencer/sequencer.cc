@@ -7,17 +7,18 @@
 namespace henge {
 
 struct Sequencer::Parts {
-  Parts(const VoterPlace& place, ShardEnvironment environment, RingPtr ring)
-      : core(place, environment, std::move(ring)) {}
+  Parts(const VoterPlace& place, ShardEnvironment environment, RingPtr ring, size_t loaded_bytes_max)
+      : core(place, environment, std::move(ring)), typed(core, terms, loaded_bytes_max) {}
 
   SequencerCore core;
   TermBook terms{core};
   KeyQueues queues{core, terms};
-  CallRouter router{core, terms, queues};
+  TypedSequencer typed;
+  CallRouter router{core, terms, queues, typed};
 };
 
-Sequencer::Sequencer(const VoterPlace& place, ShardEnvironment environment, RingPtr ring)
-    : parts_(std::make_unique<Parts>(place, environment, std::move(ring))) {}
+Sequencer::Sequencer(const VoterPlace& place, ShardEnvironment environment, RingPtr ring, size_t loaded_bytes_max)
+    : parts_(std::make_unique<Parts>(place, environment, std::move(ring), loaded_bytes_max)) {}
 
 Sequencer::~Sequencer() = default;
 
@@ -50,12 +51,21 @@ void Sequencer::OnChanged(const RecordKey& key, bool erased) {
   if (parts_->core.ring->ConflictOf(key.bucket) == ConflictPolicy::kNone) parts_->core.voter.OnErased(key);
 }
 
+void Sequencer::OnWrite(const RecordKey& key, const Object& record) { parts_->typed.OnWrite(key, record); }
+
+void Sequencer::OnPublish(std::function<void(std::vector<ChannelMessage>)> publish) {
+  parts_->core.publish = std::move(publish);
+}
+
 void Sequencer::Drain() {
   parts_->core.draining = true;
   parts_->queues.WakeAll();
   parts_->router.EndWaits();
 }
 
-const SequencerMetrics& Sequencer::metrics() const { return parts_->core.metrics; }
+const SequencerMetrics& Sequencer::metrics() const {
+  parts_->core.metrics.loaded_bytes = parts_->typed.loaded_bytes();
+  return parts_->core.metrics;
+}
 
 }  // namespace henge

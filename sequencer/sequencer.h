@@ -1,13 +1,16 @@
-// The sequencer of one shard. It puts the commands of linearizable buckets in one order for each key, and votes on the
-// terms of other nodes (docs/design/0060-linearizable-keys.md).
+// The sequencer of one shard. It puts the commands of linearizable and typed buckets in order, and votes on the terms of
+// other nodes (docs/design/0060-linearizable-keys.md, docs/design/0070-typed-buckets.md).
 //
 // Owned by the shard; runs on its loop. It does nothing until such a bucket is used. It must outlive the tasks that
 // await Serve().
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <vector>
 
 #include "core/model/membership/liveness.h"
+#include "core/model/messages/command_message.h"
 #include "core/runtime/local_sequencer.h"
 #include "sequencer/sequencer_metrics.h"
 #include "sequencer/voter.h"
@@ -16,7 +19,7 @@ namespace henge {
 
 class Sequencer final : public LocalSequencer {
  public:
-  Sequencer(const VoterPlace& place, ShardEnvironment environment, RingPtr ring);
+  Sequencer(const VoterPlace& place, ShardEnvironment environment, RingPtr ring, size_t loaded_bytes_max);
   ~Sequencer() override;
   Sequencer(const Sequencer&) = delete;
   Sequencer& operator=(const Sequencer&) = delete;
@@ -31,6 +34,10 @@ class Sequencer final : public LocalSequencer {
   void UpdateLiveness(LivenessPtr liveness);
   // The replica has written or erased a record, durably.
   void OnChanged(const RecordKey& key, bool erased);
+  // The replica is writing a record that is not of this sequencer's batches.
+  void OnWrite(const RecordKey& key, const Object& record);
+  // `publish` gets key events and the messages of scripts, once their changes are replicated.
+  void OnPublish(std::function<void(std::vector<ChannelMessage>)> publish);
   // Ends the waits for locks, and begins no further attempt.
   void Drain();
 

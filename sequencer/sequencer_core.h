@@ -2,11 +2,14 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
+#include "commands/command_runner.h"
 #include "core/model/terms/key_commands.h"
 #include "core/runtime/local_sequencer.h"
 #include "sequencer/peer_reach.h"
@@ -18,8 +21,10 @@ namespace henge {
 struct SequencerCore {
   SequencerCore(const VoterPlace& place, ShardEnvironment environment, RingPtr first_ring)
       : self(place.self),
+        store(place.store),
         env(environment),
         local(place.local),
+        batches(place.batches),
         reaping(place.reaping),
         ring(std::move(first_ring)),
         voter(place, environment, ring),
@@ -35,8 +40,10 @@ struct SequencerCore {
   }
 
   const MemberId self;
+  const StoreId store;
   ShardEnvironment env;
   LocalReplica& local;
+  BatchReplica& batches;
   const ReapBooks& reaping;
   RingPtr ring;  // read again after every wait
   Voter voter;
@@ -45,6 +52,8 @@ struct SequencerCore {
   RequestAges rounds;                                 // a new age for each ring (P25)
   std::deque<std::pair<uint64_t, Closure>> settling;  // each waits for the rounds up to an age
   bool draining = false;
+  CommandRunner runner;
+  std::function<void(std::vector<ChannelMessage>)> publish = [](const auto&) {};
 };
 
 // One request from its arrival to its reply, over all its attempts.
@@ -53,6 +62,8 @@ struct SequencedCall : SequencedRequest {
   // Set if an attempt may have been applied, here or before the request came: none was sent earlier (T8).
   std::optional<MonotonicTime> first_sent;
   bool in_doubt = false;           // an attempt of this node may have been applied
+  bool typed = false;  // its bucket is
+  bool maybe_alone = false;  // an attempt that may have been applied was allowed to run without a term (T7)
   Completion<CommandResult> done;  // of the attempt that waits for its key's turn
 };
 using SequencedCallPtr = std::shared_ptr<SequencedCall>;

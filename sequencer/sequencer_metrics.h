@@ -20,6 +20,23 @@ struct SequencerMetrics : FigureSet {
   Counter retries_run{this, "henge_linearizable_retries_total", "", {"first_attempt", "lost"}};
   Counter retries_unknown{this, "henge_linearizable_retries_total", "", {"first_attempt", "unknown"}};
   Gauge lock_waiters{this, "henge_lock_waiters", "Requests that wait for a lock at this node."};
+
+  Counter replies_exclusive{this, "henge_typed_replies_total",
+                            "Commands on typed keys that this node has run, by whether it asked a majority.",
+                            {"exclusive", "true"}};
+  Counter replies_alone{this, "henge_typed_replies_total", "", {"exclusive", "false"}};
+  Counter batches{this, "henge_typed_batches_total", "Batches of changed keys that were sent to a majority."};
+  Counter loads_local{this, "henge_typed_loads_total", "Typed keys that were read into memory.", {"from", "self"}};
+  Counter loads_shared{this, "henge_typed_loads_total", "", {"from", "owners"}};
+  Gauge loaded_bytes{this, "henge_typed_loaded_bytes", "Memory of the typed keys that this node serves."};
+  Counter job_retries_found{this, "henge_typed_retries_total",
+                            "Commands that were retried in a later term, by whether their first attempt had run.",
+                            {"first_attempt", "ran"}};
+  Counter job_retries_run{this, "henge_typed_retries_total", "", {"first_attempt", "lost"}};
+  Counter job_retries_unknown{this, "henge_typed_retries_total", "", {"first_attempt", "unknown"}};
+  Counter folds{this, "henge_typed_folds_total", "Times that the subtotals of a key's former writers became one."};
+  Counter type_conflicts{this, "henge_typed_type_conflicts_total",
+                         "Keys that were created with two types during a network partition; the older one is lost."};
 };
 
 }  // namespace henge

@@ -11,7 +11,6 @@
 namespace henge {
 namespace {
 
-constexpr Duration kRoundTimeout = std::chrono::seconds(2);
 // A confirmation goes to as few holders as suffice. After this long it goes to the others, too.
 constexpr Duration kConfirmHedgeDelay = std::chrono::milliseconds(10);
 // A holder that has not answered is asked again after this long, and then after twice as long.
@@ -25,14 +24,14 @@ constexpr Duration kEarlyAckLife = std::chrono::milliseconds(250);
 
 }  // namespace
 
-Completion<Votes> VoteRound::Start(SequencerCore& core, VoteRequest request) {
-  const auto round = std::make_shared<VoteRound>(core, std::move(request));
+Completion<Votes> VoteRound::Start(SequencerCore& core, VoteRequest request, RoundWishes wishes) {
+  const auto round = std::make_shared<VoteRound>(core, std::move(request), std::move(wishes));
   round->Begin();
   return round->done_;
 }
 
-VoteRound::VoteRound(SequencerCore& core, VoteRequest request)
-    : core_(core), request_(std::move(request)), begun_(core.env.clock.Now()), age_(core.rounds.Begin()) {
+VoteRound::VoteRound(SequencerCore& core, VoteRequest request, RoundWishes wishes)
+    : core_(core), request_(std::move(request)), wishes_(std::move(wishes)), begun_(core.env.clock.Now()), age_(core.rounds.Begin()) {
   const Ring& ring = *(votes_.ring = core.ring);
   const PartitionId partition = request_.key.partition;
   HENGE_CHECK(ring.IsOwner(partition, core.self));
@@ -49,7 +48,7 @@ VoteRound::VoteRound(SequencerCore& core, VoteRequest request)
 }
 
 void VoteRound::Begin() {
-  Ask(0);
+  if (request_.kind != VoteKind::kBatch || holders_.size() == 1) Ask(0);
   if (finished_) return;
   // The candidate's own promise is durable first, so that a holder that loses its disk gets the promise back (T9).
   const bool own_first = request_.kind == VoteKind::kPromise;
@@ -77,7 +76,7 @@ void VoteRound::AskTheRest() {
 void VoteRound::Ask(size_t index) {
   holders_[index].state = State::kAsked;
   const MemberId member = holders_[index].member;
-  const MonotonicTime deadline = begun_ + kRoundTimeout;
+  const MonotonicTime deadline = begun_ + wishes_.timeout;
   if (index == 0) {
     return core_.voter.Handle(member, request_, deadline, [self = shared_from_this()](absl::StatusOr<VoteReply> reply) {
       self->OnAnswer(0, std::move(reply));
@@ -93,14 +92,21 @@ void VoteRound::Ask(size_t index) {
 
 void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply> reply) {
   Holder& holder = holders_[index];
+  if (index == 0 && wishes_.own_answer) std::exchange(wishes_.own_answer, nullptr)(reply.ok() && reply->granted);
   if (finished_ || holder.state == State::kAgreed) return;
+  if (reply.ok() && request_.kind == VoteKind::kAsk) votes_.heard.push_back(holder.member);
   if (reply.ok()) votes_.promised = std::max(votes_.promised, reply->promised);
   if (reply.ok() && reply->granted) {
     holder.state = State::kAgreed;
     holder.whole = reply->whole;
-    if (request_.kind == VoteKind::kRead) votes_.answers.push_back({holder.member, *std::move(reply)});
+    const VoteKind kind = request_.kind;
+    if (kind == VoteKind::kRead || kind == VoteKind::kLoad || kind == VoteKind::kRecall) {
+      votes_.answers.push_back({holder.member, *std::move(reply)});
+    }
     if (index == 0) OnOwnAgreement();
+    if (kind == VoteKind::kBatch) OnBatchTaken(index);
   } else {
+    votes_.refused = votes_.refused || reply.ok();
     holder.state = State::kFailed;
     holder.why = reply.ok() ? absl::AbortedError("it follows another sequencer") : reply.status();
   }
@@ -117,6 +123,24 @@ void VoteRound::OnOwnAgreement() {
   if (acks_are_old || request_.kind == VoteKind::kPromise) AskTheRest();
 }
 
+void VoteRound::OnBatchTaken(size_t index) {
+  const MonotonicTime now = holders_[index].agreed_at = core_.env.clock.Now();
+  for (size_t i = 1; i < holders_.size(); ++i) {
+    Holder& holder = holders_[i];
+    const bool is_old = holder.state == State::kAgreed && now - holder.agreed_at > kEarlyAckLife;
+    if (is_old && !std::exchange(holder.asked_twice, true)) Ask(i);
+  }
+  if (holders_[0].state == State::kNotAsked) Ask(0);
+}
+
+bool VoteRound::AwaitsMore() const {
+  if (request_.recall.empty() && !wishes_.lingers) return false;
+  return std::ranges::any_of(holders_, [this](const Holder& holder) {
+    return holder.state == State::kAsked &&
+           !(wishes_.lingers && core_.reach.IsSilent(holder.member, PeerReach::kSilence, begun_));
+  });
+}
+
 bool VoteRound::HasQuorum(bool hopeful) const {
   absl::InlinedVector<MemberId, 2 * kReplicasMax> whole;
   absl::InlinedVector<MemberId, 2 * kReplicasMax> all;
@@ -125,7 +149,9 @@ bool VoteRound::HasQuorum(bool hopeful) const {
     if (open || holder.state == State::kAgreed) all.push_back(holder.member);
     if (open || (holder.state == State::kAgreed && holder.whole)) whole.push_back(holder.member);
   }
-  return !whole.empty() && whole.front() == core_.self && IsQuorum(*votes_.ring, request_.key.partition, whole, all);
+  const auto has_agreed = [&all](MemberId member) { return std::ranges::count(all, member) > 0; };
+  const bool has_self = request_.kind == VoteKind::kBatch || (!whole.empty() && whole.front() == core_.self);
+  return has_self && std::ranges::all_of(wishes_.required, has_agreed) && IsQuorum(*votes_.ring, request_.key.partition, whole, all);
 }
 
 void VoteRound::Decide() {
@@ -134,15 +160,14 @@ void VoteRound::Decide() {
     if (!HasQuorum(/*hopeful=*/true)) Finish(false);
     return;
   }
-  const bool awaits_more = std::ranges::count(holders_, State::kAsked, &Holder::state) > 0;
-  if (request_.recall.empty() || !awaits_more) return Finish(true);
+  if (!AwaitsMore()) return Finish(true);
   if (!std::exchange(lingers_, true)) WakeAfter(kRecallLinger);
 }
 
 void VoteRound::WakeAfter(Duration pause) {
   if (timer_.has_value()) core_.env.executor.Cancel(*timer_);
   pause_ = pause;
-  const MonotonicTime when = std::min(core_.env.clock.Now() + pause, begun_ + kRoundTimeout);
+  const MonotonicTime when = std::min(core_.env.clock.Now() + pause, begun_ + wishes_.timeout);
   timer_ = core_.env.executor.RunAt(when, [self = shared_from_this()] {
     self->timer_.reset();
     self->OnDue();
@@ -154,10 +179,12 @@ void VoteRound::OnDue() {
   for (size_t i = 1; i < holders_.size(); ++i) {
     if (holders_[i].state == State::kAsked) core_.reach.NoteLate(holders_[i].member, begun_, now);
   }
-  if (lingers_ || now >= begun_ + kRoundTimeout) return Finish(lingers_);
+  if (lingers_ || now >= begun_ + wishes_.timeout) return Finish(lingers_);
   const bool waits_for_own = request_.kind == VoteKind::kPromise && holders_[0].state != State::kAgreed;
   for (size_t i = 1; i < holders_.size() && !waits_for_own; ++i) {
     const State state = holders_[i].state;
+    // A second copy of a large batch could overflow the queue in which the first one waits.
+    if (state == State::kAsked && request_.object.size() > 2 * kValueBytesMax) continue;
     if (state == State::kNotAsked || (state != State::kAgreed && pause_ >= kAskAgainDelay)) Ask(i);
   }
   WakeAfter(std::max(2 * pause_, kAskAgainDelay));
@@ -171,6 +198,7 @@ void VoteRound::Finish(bool met) {
   // Calls to silent holders keep this object for a while.
   request_.object = std::string();
   age_.reset();
+  if (!met) wishes_.own_answer = nullptr;
   done_.Set(std::move(votes_));
   core_.TellSettled();
 }

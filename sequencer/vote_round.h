@@ -1,9 +1,11 @@
 // One question to the holders of a partition, until a quorum has agreed or can't any more.
 //
 // Loop-affine; kept alive by its callbacks. This node is always one of the quorum. So its own record of a key, if that
-// is of the present term, is the newest one that a quorum holds.
+// is of the present term, is the newest one that a quorum holds. Only a batch differs: this node takes it after
+// another holder has, and need not be of its quorum (T30).
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -26,15 +28,25 @@ struct Votes {
   RingPtr ring;         // by which they were counted
   uint32_t agreed = 0;
   Term promised;                // the newest that any holder has named
-  std::vector<Answer> answers;  // to a kRead, of those that agreed
+  std::vector<Answer> answers;  // to a kRead, kLoad or kRecall, of those that agreed
+  bool refused = false;  // a holder follows another sequencer
+  std::vector<MemberId> heard;  // that have answered a kAsk
+};
+
+struct RoundWishes {
+  Duration timeout = std::chrono::seconds(2);
+  std::vector<MemberId> required = {};  // must agree, beside a quorum
+  bool lingers = false;  // waits a moment for the other holders that are not silent
+  // Runs when this node has answered, which may be after the round's end, or never if the round fails.
+  absl::AnyInvocable<void(bool agreed)> own_answer = {};
 };
 
 class VoteRound : public std::enable_shared_from_this<VoteRound> {
  public:
   // Asks under the core's present ring, and fills in the request's epoch.
-  static Completion<Votes> Start(SequencerCore& core, VoteRequest request);
+  static Completion<Votes> Start(SequencerCore& core, VoteRequest request, RoundWishes wishes = {});
 
-  VoteRound(SequencerCore& core, VoteRequest request);
+  VoteRound(SequencerCore& core, VoteRequest request, RoundWishes wishes);
 
  private:
   struct Holder {
@@ -42,6 +54,8 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
     enum class State : uint8_t { kNotAsked, kAsked, kAgreed, kFailed } state = State::kNotAsked;
     bool whole = false;
     absl::Status why = absl::OkStatus();  // it has failed
+    MonotonicTime agreed_at = {};  // to a batch, for the first time
+    bool asked_twice = false;
   };
   using State = Holder::State;
 
@@ -50,6 +64,8 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
   void AskTheRest();
   void OnAnswer(size_t index, absl::StatusOr<VoteReply> reply);
   void OnOwnAgreement();
+  void OnBatchTaken(size_t index);
+  bool AwaitsMore() const;
   // `hopeful`: also count those that have not answered.
   bool HasQuorum(bool hopeful) const;
   void Decide();
@@ -60,6 +76,7 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
 
   SequencerCore& core_;
   VoteRequest request_;
+  RoundWishes wishes_;
   const MonotonicTime begun_;
   RequestAges::Token age_;
   absl::InlinedVector<Holder, 4> holders_;  // this node first

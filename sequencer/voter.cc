@@ -25,12 +25,16 @@ Voter::Voter(VoterPlace place, ShardEnvironment environment, RingPtr ring)
 // Writes from before this node held a partition are not in its log. A state in between may have lacked it, too.
 void Voter::UpdateRing(RingPtr ring) {
   const RingPtr before = std::exchange(ring_, std::move(ring));
-  if (std::ranges::none_of(ring_->state().buckets, &Bucket::linearizable)) return;
+  const auto has_sequencers = [](const Bucket& bucket) { return bucket.linearizable() || bucket.typed; };
+  if (std::ranges::none_of(ring_->state().buckets, has_sequencers)) return;
   const bool skipped = ring_->version().value() > before->version().value() + 1;
   for (uint16_t p = 0; p < kPartitionCount; ++p) {
     const PartitionId partition(p);
     if (ring_->Epoch(partition) == before->Epoch(partition) || !ring_->Holds(partition, place_.self)) continue;
     if (skipped || !before->Holds(partition, place_.self)) partitions_[partition].held_since = env_.clock.Now();
+    const std::vector<MemberId> former = HoldersOf(*before, partition);
+    const bool all_stay = std::ranges::all_of(former, [&](MemberId one) { return ring_->Holds(partition, one); });
+    if (skipped || !all_stay || former.size() == 1) partitions_[partition].witness_left = env_.clock.Now();
   }
 }
 
@@ -57,7 +61,7 @@ absl::Status Voter::CheckPlace(const VoteRequest& request) const {
   HENGE_RETURN_IF_ERROR(CheckRecordKey(*ring_, request.key));
   const bool about_term = request.key.bucket == kPromiseBucket;
   const bool names_term =
-      request.kind == VoteKind::kAsk || request.kind == VoteKind::kPromise || request.kind == VoteKind::kConfirm;
+      request.kind != VoteKind::kRead && request.kind != VoteKind::kWrite && request.kind != VoteKind::kRewrite;
   if (ring_->ConflictOf(request.key.bucket) != ConflictPolicy::kNone || about_term != names_term) {
     return absl::InvalidArgumentError("a vote on a record that is not of a linearizable bucket");
   }
@@ -130,6 +134,7 @@ bool Voter::HearsAnother(MemberId candidate, PartitionId partition) {
 void Voter::Decide(Vote vote) {
   const VoteRequest& request = vote.request;
   if (request.kind == VoteKind::kAsk) return vote.done(ReplyTo(vote, !HearsAnother(vote.from, request.key.partition)));
+  if (request.term == Term()) return request.kind == VoteKind::kLoad ? Load(std::move(vote)) : Take(std::move(vote));
   Partition& known = partitions_[request.key.partition];
   const uint64_t ballot = BallotOf(request.term, vote.from.value());
   const Term promised = TermOf(known.promised);
@@ -141,6 +146,9 @@ void Voter::Decide(Vote vote) {
   known.sequencer = vote.from;
   known.served_at = env_.clock.Now();
   if (request.kind == VoteKind::kRead) return StorePromise(std::move(vote), &Voter::Read);
+  if (request.kind == VoteKind::kLoad) return StorePromise(std::move(vote), &Voter::Load);
+  if (request.kind == VoteKind::kRecall) return StorePromise(std::move(vote), &Voter::Recall);
+  if (request.kind == VoteKind::kBatch) return Take(std::move(vote));
   request.kind == VoteKind::kConfirm ? Confirm(std::move(vote)) : Write(std::move(vote));
 }
 

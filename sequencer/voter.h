@@ -15,6 +15,8 @@
 #include "core/model/ring/ring.h"
 #include "core/model/terms/write_log.h"
 #include "core/model/trees/recovery.h"
+#include "core/model/types/batch_log.h"
+#include "core/runtime/batch_replica.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/local_replica.h"
 
@@ -25,6 +27,7 @@ struct VoterPlace {
   MemberId self;
   StoreId store;
   LocalReplica& local;
+  BatchReplica& batches;
   // Serves a MergeRequest or a ReadRequest with all checks that the request of a peer gets.
   std::function<void(PeerRequest, MonotonicTime deadline, PeerHandler::ReplyFn)> ask_replica;
   const Recovery& recovery;
@@ -49,6 +52,7 @@ class Voter {
   // The newest term that this shard has heard of.
   Term Promised(PartitionId partition) const;
   const WriteLog& writes() const { return writes_; }
+  BatchLog& batches() { return batches_; }
 
  private:
   struct Partition {
@@ -59,6 +63,7 @@ class Voter {
     MemberId sequencer;     // that was last served
     MonotonicTime served_at;
     MonotonicTime held_since;
+    MonotonicTime witness_left;  // the present holders may not know of all batches before this time (T8)
   };
   struct Vote {
     MemberId from;
@@ -81,10 +86,18 @@ class Voter {
   void Confirm(Vote vote);
   VoteReply ReplyTo(const Vote& vote, bool granted) const;
 
+  // For typed keys. A vote without a term needs no promise (T7).
+  void Load(Vote vote);
+  void Take(Vote vote);
+  void Recall(Vote vote);
+  bool Follows(const Vote& vote) const;
+  void AnswerWith(Vote vote, std::string body);
+
   const VoterPlace place_;
   ShardEnvironment env_;
   RingPtr ring_;
   WriteLog writes_;
+  BatchLog batches_{env_.clock.Now()};
   absl::node_hash_map<PartitionId, Partition> partitions_;
 };
 

@@ -181,11 +181,12 @@ absl::StatusOr<PeerRequest> FromProto(v1::LeaseCall* in) {
 }
 
 absl::StatusOr<PeerRequest> FromProto(v1::VoteCall* in) {
-  if (in->kind() < static_cast<uint32_t>(VoteKind::kAsk) || in->kind() > static_cast<uint32_t>(VoteKind::kRewrite)) {
+  if (in->kind() < static_cast<uint32_t>(VoteKind::kAsk) || in->kind() > static_cast<uint32_t>(VoteKind::kAlone)) {
     return Invalid(absl::StrCat("a vote of kind ", in->kind()));
   }
   VoteRequest request{.kind = static_cast<VoteKind>(in->kind()), .term = Term(in->term())};
-  if (request.term > kTermMax || (request.term == Term()) != (request.kind == VoteKind::kAsk)) {
+  const bool has_no_term = request.kind == VoteKind::kAsk || request.kind == VoteKind::kAlone;
+  if (request.term > kTermMax || (request.kind != VoteKind::kLoad && (request.term == Term()) != has_no_term)) {
     return Invalid(absl::StrCat("a vote of kind ", in->kind(), " on term ", in->term()));
   }
   if (in->recall_size() % 2 != 0 || static_cast<size_t>(in->recall_size()) > 2 * kTurnCommandsMax) {

@@ -47,6 +47,14 @@ RecordKey PromiseKey(PartitionId partition) {
   return {partition, kPromiseBucket, std::string(key.begin(), key.end())};
 }
 
+std::vector<MemberId> HoldersOf(const Ring& ring, PartitionId partition) {
+  std::vector<MemberId> holders(ring.Owners(partition).begin(), ring.Owners(partition).end());
+  for (const MemberId member : ring.Others(partition)) {
+    if (!ring.IsOwner(partition, member)) holders.push_back(member);
+  }
+  return holders;
+}
+
 size_t QuorumOf(const Ring& ring, std::span<const MemberId> list) {
   return std::min<size_t>(list.size(), ring.state().replicas / 2 + 1);
 }

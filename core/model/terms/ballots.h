@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <vector>
 
 #include "core/base/ids.h"
 #include "core/model/ring/record_key.h"
@@ -27,6 +28,9 @@ Object RecordUnder(uint64_t ballot, const RecordKey& key, Sibling version);
 // A promise is a record of its partition, whose ballot is the term and the candidate's id. So moves, repairs and the
 // rebuilding of a lost disk copy promises along with the data (T9, T10).
 RecordKey PromiseKey(PartitionId partition);
+
+// The owners, then the other members that hold the partition while it moves.
+std::vector<MemberId> HoldersOf(const Ring& ring, PartitionId partition);
 
 // How many members of a list decide. A list that has lost members needs as many as a full one, or all (T10).
 size_t QuorumOf(const Ring& ring, std::span<const MemberId> list);

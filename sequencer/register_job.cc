@@ -1,0 +1,165 @@
+#include "sequencer/register_job.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "commands/reply_writer.h"
+#include "core/base/byte_codec.h"
+#include "core/base/hash.h"
+
+namespace henge {
+namespace {
+
+// A kept reply is its length and up to 15 bytes, over version and number. These versions stand for other replies.
+constexpr uint64_t kReplyNotKept = 0;
+constexpr uint64_t kReplyIsNumber = 16;
+
+void KeepReply(const std::string& text, ClientReply* reply) {
+  if (text.starts_with(':') && absl::SimpleAtoi(text.substr(1), &reply->number)) {
+    reply->version = kReplyIsNumber;
+  } else if (text.size() < kReplyIsNumber) {
+    std::string bytes = static_cast<char>(text.size()) + text;
+    bytes.resize(kReplyIsNumber);
+    ByteReader in(bytes);
+    reply->version = in.Fixed64();
+    reply->number = static_cast<int64_t>(in.Fixed64());
+  }
+}
+
+// Writes go to a copy of the state.
+class RegisterKeyspace final : public Keyspace {
+ public:
+  RegisterKeyspace(std::string_view key, const JobDatabase& database, const CommandContext& context,
+                   const KeyState& state)
+      : key_(key), database_(database), context_(context), state_(&state) {}
+
+  int64_t now_ms() const override { return context_.now.wall_ms; }
+  uint64_t Random() override { return Hash64(key_, context_.version + ++draws_); }
+  const JobDatabase& database() const override { return database_; }
+  bool Select(int number) override { return number == database_.number; }
+
+  KeyType TypeOf(std::string_view key) override { return Exists(key) ? KeyType::kString : KeyType::kNone; }
+  void Delete(std::string_view key) override {
+    if (Exists(key)) Change().DropValue();
+  }
+  int64_t ExpiresAt(std::string_view key) override {
+    return Exists(key) && state_->ends_ms != 0 ? now_ms() + state_->ends_ms - context_.now.running_ms : 0;
+  }
+  void SetExpiry(std::string_view key, int64_t expires_at_ms) override {
+    if (!Exists(key)) return;
+    if (expires_at_ms != 0 && expires_at_ms <= now_ms()) return Delete(key);
+    if (state_->holder != 0) return Abort("ERR the key is a lock, whose TTL only its holder renews");
+    if (expires_at_ms - now_ms() > static_cast<int64_t>(kTtlMsMax)) return Abort("ERR the TTL is over 100 years");
+    Change().expires_at_ms = expires_at_ms;
+    Change().ends_ms = expires_at_ms == 0 ? 0 : context_.now.running_ms + expires_at_ms - now_ms();
+  }
+  int64_t VersionOf(std::string_view key) override {
+    return Exists(key) ? static_cast<int64_t>(Hash64(absl::StrCat(state_->expires_at_ms), state_->version) >> 1 | 1) : 0;
+  }
+  bool HasChanged(std::string_view key, int64_t version) override { return VersionOf(key) != version; }
+  std::vector<std::string> AllKeys() override {
+    RefuseOtherKeys();
+    return {};
+  }
+
+  std::string_view Text(std::string_view key) override { return Exists(key) ? state_->value : std::string_view(); }
+  void SetText(std::string_view key, std::string text) override {
+    const bool is_new = !Exists(key);
+    if (const absl::Status fits = CheckValue(text); !fits.ok()) Abort(absl::StrCat("ERR ", fits.message()));
+    if (aborted()) return;
+    Change().value = std::move(text);
+    Change().version = context_.version;
+    Change().holder = 0;
+    if (is_new && context_.bucket_ttl_ms != 0) SetExpiry(key, now_ms() + static_cast<int64_t>(context_.bucket_ttl_ms));
+  }
+  void SetBits(std::string_view key, std::string text) override { SetText(key, std::move(text)); }
+  void Add(std::string_view key, int64_t delta) override {
+    int64_t number = 0;
+    if (!Exists(key) || absl::SimpleAtoi(state_->value, &number)) SetText(key, absl::StrCat(number + delta));
+  }
+
+  size_t FieldCount(std::string_view) override { return 0; }
+  std::optional<std::string_view> Field(std::string_view, std::string_view) override { return std::nullopt; }
+  FieldList Fields(std::string_view) override { return {}; }
+  void SetField(std::string_view, std::string_view, std::string) override { RefuseOtherTypes(); }
+  void AddToField(std::string_view, std::string_view, int64_t) override { RefuseOtherTypes(); }
+  void DeleteField(std::string_view, std::string_view) override {}
+
+  void Publish(ChannelMessage message) override {
+    message_bytes_ += sizeof(message) + message.channel.size() + message.payload.size();
+    if (message_bytes_ > kValueBytesMax) return Abort("ERR a script of a linearizable bucket may publish at most 1 MiB");
+    messages.push_back(std::move(message));
+  }
+  void Abort(std::string text) override {
+    if (!aborted()) error = std::move(text);
+  }
+  bool aborted() const override { return error.has_value(); }
+
+  std::optional<KeyState> changed;
+  std::vector<ChannelMessage> messages;
+  std::optional<std::string> error;
+
+ private:
+  void RefuseOtherKeys() { Abort("CROSSSLOT a command, transaction or script takes one key of a linearizable bucket"); }
+  void RefuseOtherTypes() { Abort("ERR a linearizable bucket holds only strings: use a typed bucket"); }
+  bool Exists(std::string_view key) {
+    if (key != key_) RefuseOtherKeys();
+    return key == key_ && state_->has_value();
+  }
+  KeyState& Change() {
+    if (!changed.has_value()) state_ = &changed.emplace(*state_);
+    return *changed;
+  }
+
+  const std::string_view key_;
+  const JobDatabase& database_;
+  const CommandContext& context_;
+  const KeyState* state_;
+  uint64_t draws_ = 0;
+  size_t message_bytes_ = 0;
+};
+
+}  // namespace
+
+CommandResult RunRegisterJob(const ClientRequest& request, const CommandContext& context, CommandRunner& runner,
+                             KeyState* state, std::vector<ChannelMessage>* messages) {
+  absl::StatusOr<CommandJob> job = CommandJob::Decode(request.value);
+  if (job.ok() && !job->transaction && job->commands.empty()) job = absl::InvalidArgumentError("there is no command");
+  if (!job.ok()) return {{.status = job.status(), .outcome = MutationOutcome::kNotApplied}};
+  RegisterKeyspace keys(request.key, job->databases[0], context, *state);
+  JobResult answer{.replies = {""}};
+  std::string& text = answer.replies[0];
+  job->transaction ? runner.RunTransaction(*job, keys, &text) : runner.Run(job->commands[0], keys, job->protocol, &text);
+  CommandResult result{.changed = keys.changed.has_value() && !keys.aborted()};
+  if (keys.aborted()) {
+    text = ErrorReply(*keys.error);
+  } else {
+    std::ranges::move(keys.messages, std::back_inserter(*messages));
+  }
+  if (result.changed) {
+    *state = *std::move(keys.changed);
+    KeepReply(text, &result.reply);
+  }
+  result.reply.values.push_back(answer.Encode());
+  return result;
+}
+
+ClientReply RecalledJobReply(const RecentWrite& write) {
+  if (write.version == kReplyNotKept) {
+    return {.status = absl::UnknownError("an earlier attempt has run, but its reply was lost: read the key"),
+            .outcome = MutationOutcome::kUnknown};
+  }
+  std::string bytes;
+  ByteWriter out(&bytes);
+  out.Fixed64(write.version);
+  out.Fixed64(static_cast<uint64_t>(write.number));
+  const std::string text = write.version == kReplyIsNumber ? absl::StrCat(":", write.number, "\r\n")
+                                                           : bytes.substr(1, static_cast<uint8_t>(bytes[0]));
+  return {.values = {JobResult{.replies = {text}}.Encode()}};
+}
+
+}  // namespace henge

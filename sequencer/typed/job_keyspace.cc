@@ -1,0 +1,269 @@
+#include "sequencer/typed/job_keyspace.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "commands/command_runner.h"
+#include "commands/reply_writer.h"
+#include "core/base/hash.h"
+#include "core/model/ring/slot.h"
+#include "core/model/types/stored_key.h"
+
+namespace henge {
+namespace {
+
+constexpr size_t kHashBytesMax = size_t{3} << 20;
+constexpr size_t kJobKeysMax = 131'072;
+constexpr size_t kUndoBytesMax = size_t{128} << 20;
+// No further command of a job begins once it has changed or holds so much.
+constexpr size_t kJobBytesUsual = size_t{1} << 20;
+constexpr size_t kChangeHeaderBytes = 64;
+
+}  // namespace
+
+JobKeyspace::JobKeyspace(Tenure& tenure, const CommandJob& job, int64_t now_ms, uint64_t seed)
+    : tenure_(tenure),
+      job_(job),
+      write_{tenure.writer(), now_ms},
+      random_(seed),
+      run_(tenure.keys.NewMark()),
+      first_bucket_(tenure.core.ring->state().FindBucket(job.databases[0].bucket)) {
+  used_.reserve(job.commands.size());
+}
+
+void JobKeyspace::BeginCommand() {
+  database_ = job_.databases.data();
+  bucket_ = first_bucket_;
+  last_ = nullptr;
+  command_ = tenure_.keys.NewMark();
+  first_undo_ = undo_.size();
+  first_message_ = messages_.size();
+}
+
+bool JobKeyspace::EndCommand(std::string reply, JobResult* result) {
+  if (!aborted()) {
+    held_bytes_ += result->replies.emplace_back(std::move(reply)).size();
+    return std::cmp_less(changed_bytes_, kJobBytesUsual) && held_bytes_ < kJobBytesUsual &&
+           used_.size() < kJobKeysMax / 16;
+  }
+  UndoTo(first_undo_);
+  messages_.resize(first_message_);
+  result->need = need_.need;
+  result->database = need_.database;
+  if (need_.need == JobResult::Need::kNothing) result->replies.push_back(ErrorReply(*error_));
+  return false;
+}
+
+void JobKeyspace::UndoTo(size_t length) {
+  for (; undo_.size() > length; undo_.pop_back()) {
+    Undo& undo = undo_.back();
+    Head& head = undo.key->head;
+    undo.key->saved_in = undo.saved_in;
+    if (auto* core = std::get_if<HeadCore>(&undo.saved)) static_cast<HeadCore&>(head) = std::move(*core);
+    if (auto* fields = std::get_if<Head::Fields>(&undo.saved)) head.fields = std::move(*fields);
+    if (auto* field = std::get_if<SavedField>(&undo.saved)) {
+      head.fields.erase(field->name);
+      if (!field->cell.empty()) head.fields.emplace(std::move(field->name), std::move(field->cell));
+    }
+  }
+}
+
+void JobKeyspace::Abort(std::string error) {
+  if (!aborted()) error_ = std::move(error);
+}
+
+void JobKeyspace::Need(JobResult::Need need, int database) {
+  if (!aborted()) need_ = {.need = need, .database = database};
+  Abort("ERR the command runs again");
+}
+
+uint64_t JobKeyspace::Random() { return Hash64("random", ++random_); }
+
+bool JobKeyspace::Select(int number) {
+  const auto found = std::ranges::find(job_.databases, number, &JobDatabase::number);
+  if (found == job_.databases.end()) {
+    if (number >= 0 && number < kRedisDatabases) Need(JobResult::Need::kDatabase, number);
+    return false;
+  }
+  const Bucket* const bucket = tenure_.core.ring->state().FindBucket(found->bucket);
+  if (bucket == nullptr || !bucket->typed || (tenure_.alone() && bucket->mode == BucketMode::kStrict)) return false;
+  database_ = &*found;
+  bucket_ = bucket;
+  last_ = nullptr;
+  return true;
+}
+
+LoadedKey& JobKeyspace::Find(std::string_view key) {
+  const size_t key_bytes_max = kKeyBytesMax - (bucket_->home.has_value() ? kPartitionTagBytes : 0);
+  name_.partition = bucket_->home.has_value() ? *bucket_->home : PartitionOf(key);
+  name_.bucket = bucket_->id;
+  name_.key.assign(bucket_->home.has_value() ? PartitionTag(*bucket_->home) : "").append(key);
+  if (key.size() > key_bytes_max) {
+    Abort(absl::StrCat("ERR the key has ", key.size(), " bytes, the limit is ", key_bytes_max));
+  } else if (name_.key.empty()) {
+    Abort("ERR a key of a spread bucket can't be empty");
+  } else if (name_.partition != tenure_.partition()) {
+    Abort("CROSSSLOT Keys in request don't hash to the same slot");
+  } else if (used_.size() >= kJobKeysMax) {
+    Abort(absl::StrCat("ERR a command, transaction or script may use at most ", kJobKeysMax, " keys"));
+  } else {
+    const LoadedKeyPtr& loaded = tenure_.keys.Of(name_, tenure_.id());
+    if (std::exchange(loaded->used_in, run_) != run_) used_.push_back({loaded, database_});
+    if (loaded->ready) return *loaded;
+    lacks_keys_ = true;
+    return stand_ins_[name_];
+  }
+  return stand_ins_[RecordKey()];
+}
+
+LoadedKey& JobKeyspace::Read(std::string_view key) {
+  if (last_ == nullptr || ClientKey(*bucket_, name_.key) != key) last_ = &Find(key);
+  LoadedKey& found = *last_;
+  // By a write, so that no sequencer with a slower clock shows it again (T18).
+  if (found.head.HasExpired(now_ms()) && found.head.type() != KeyType::kNone) {
+    SaveAll(found).Expire(write_);
+    NotifyExpired(key, *this);
+  }
+  return found;
+}
+
+Head& JobKeyspace::Save(LoadedKey& key) {
+  if (key.saved_in == command_) return key.head;
+  if (!HasWritten(key)) changed_bytes_ += kChangeHeaderBytes + key.key.key.size() + key.head.bytes();
+  held_bytes_ += sizeof(Undo) + key.head.string.bytes();
+  if (undo_.empty()) undo_.reserve(job_.commands.size());
+  const HeadCore& core = key.head;
+  undo_.push_back({&key, std::exchange(key.saved_in, command_), core});
+  return key.head;
+}
+
+Head& JobKeyspace::SaveField(LoadedKey& key, std::string_view name) {
+  const auto found = Save(key).fields.find(name);
+  SavedField field{std::string(name), found == key.head.fields.end() ? Cell() : found->second};
+  held_bytes_ += sizeof(Undo) + name.size() + field.cell.bytes();
+  undo_.push_back({&key, key.saved_in, std::move(field)});
+  return key.head;
+}
+
+Head& JobKeyspace::SaveAll(LoadedKey& key) {
+  Head& head = Save(key);
+  changed_bytes_ -= static_cast<int64_t>(head.bytes());
+  held_bytes_ += head.field_bytes;
+  if (!head.fields.empty()) undo_.push_back({&key, key.saved_in, std::exchange(head.fields, {})});
+  return head;
+}
+
+void JobKeyspace::CheckSize() {
+  if (std::cmp_less_equal(changed_bytes_, kJobBytesMax) && held_bytes_ <= kUndoBytesMax) return;
+  Abort(absl::StrCat("ERR a command, transaction or script may change at most ", kJobBytesMax >> 20,
+                     " MiB: nothing was changed"));
+}
+
+template <class Change>
+void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, Change change) {
+  if (bytes > kValueBytesMax) Abort(absl::StrCat("ERR the value has ", bytes, " bytes, the limit is ", kValueBytesMax));
+  LoadedKey& found = Read(key);
+  if (aborted()) return;
+  Head& head = Save(found);
+  if (head.type() != type) {
+    if (head.type() != KeyType::kNone) SaveAll(found).Delete(write_);
+    if (head.newest == 0) head.born = tenure_.core.reaping.eras.Of(tenure_.partition()).floor;
+    head.Create(write_, type, bucket_->ttl_ms == 0 ? 0 : now_ms() + static_cast<int64_t>(bucket_->ttl_ms));
+  }
+  const size_t before = head.bytes();
+  change(found);
+  stores_ = true;
+  changed_bytes_ += static_cast<int64_t>(head.bytes()) - static_cast<int64_t>(before);
+  if (head.field_bytes > std::max(before, kHashBytesMax)) {
+    Abort(absl::StrCat("ERR a hash may have at most ", kHashBytesMax >> 20, " MiB: nothing was changed"));
+  }
+  CheckSize();
+}
+
+void JobKeyspace::SetText(std::string_view key, std::string text) {
+  Store(key, KeyType::kString, text.size(), [&](LoadedKey& found) { found.head.SetText(write_, std::move(text)); });
+}
+
+void JobKeyspace::SetBits(std::string_view key, std::string text) {
+  Store(key, KeyType::kString, text.size(), [&](LoadedKey& found) { found.head.SetBits(write_, std::move(text)); });
+}
+
+void JobKeyspace::Add(std::string_view key, int64_t delta) {
+  Store(key, KeyType::kString, 0, [&](LoadedKey& found) { found.head.Add(write_, delta); });
+}
+
+void JobKeyspace::SetField(std::string_view key, std::string_view name, std::string value) {
+  Store(key, KeyType::kHash, std::max(name.size(), value.size()),
+        [&](LoadedKey& found) { SaveField(found, name).SetField(write_, name, std::move(value)); });
+}
+
+void JobKeyspace::AddToField(std::string_view key, std::string_view name, int64_t delta) {
+  Store(key, KeyType::kHash, name.size(),
+        [&](LoadedKey& found) { SaveField(found, name).AddToField(write_, name, delta); });
+}
+
+std::optional<std::string_view> JobKeyspace::Field(std::string_view key, std::string_view name) {
+  const Head::Fields& fields = Read(key).head.fields;
+  const auto found = fields.find(name);
+  return found == fields.end() ? std::nullopt : std::optional(found->second.text());
+}
+
+void JobKeyspace::DeleteField(std::string_view key, std::string_view name) {
+  if (Field(key, name).has_value()) SaveField(Read(key), name).DeleteField(write_, name);
+  CheckSize();
+}
+
+void JobKeyspace::Delete(std::string_view key) {
+  if (TypeOf(key) != KeyType::kNone) SaveAll(Read(key)).Delete(write_);
+  CheckSize();
+}
+
+int64_t JobKeyspace::ExpiresAt(std::string_view key) {
+  return TypeOf(key) == KeyType::kNone ? 0 : Read(key).head.expires_at_ms();
+}
+
+void JobKeyspace::SetExpiry(std::string_view key, int64_t expires_at_ms) {
+  if (TypeOf(key) != KeyType::kNone) Save(Read(key)).SetExpiry(write_, expires_at_ms);
+  CheckSize();
+}
+
+// Odd for a key that exists. A merge may bring a write with an older stamp, so all writers count.
+int64_t JobKeyspace::VersionOf(std::string_view key) {
+  const Head& head = Read(key).head;
+  if (head.type() == KeyType::kNone) return static_cast<int64_t>(head.created.first << 2 >> 1);
+  uint64_t sum = head.newest + head.expiry.first + head.fields.size();
+  for (const auto& [writer, stamp] : head.seen) sum = Hash64("writer", sum) + stamp;
+  return static_cast<int64_t>(Hash64("version", sum) >> 1 | 1);
+}
+
+// The erasure of a tombstone is no change.
+bool JobKeyspace::HasChanged(std::string_view key, int64_t version) {
+  const int64_t present = VersionOf(key);
+  return present != version && !(present == 0 && version % 2 == 0);
+}
+
+// The keys that were created since the listing are still loaded.
+std::vector<std::string> JobKeyspace::AllKeys() {
+  if (!database_->listing.has_value()) Need(JobResult::Need::kListing, database_->number);
+  if (aborted()) return {};
+  std::vector<std::string> names = *database_->listing;
+  for (const LoadedKeyPtr& loaded : tenure_.keys.all()) {
+    if (loaded->tenure != tenure_.id() || loaded->key.bucket != bucket_->id) continue;
+    if (loaded->head.type() != KeyType::kNone) names.emplace_back(ClientKey(*bucket_, loaded->key.key));
+  }
+  held_bytes_ += tenure_.keys.all().size() * sizeof(std::string);  // so that a script can't repeat this for long
+  CheckSize();
+  std::ranges::sort(names);
+  names.erase(std::unique(names.begin(), names.end()), names.end());
+  std::erase_if(names, [this](const std::string& name) { return TypeOf(name) == KeyType::kNone; });
+  return names;
+}
+
+void JobKeyspace::Publish(ChannelMessage message) {
+  changed_bytes_ += static_cast<int64_t>(kChangeHeaderBytes + message.channel.size() + message.payload.size());
+  CheckSize();
+  if (!aborted()) messages_.push_back(std::move(message));
+}
+
+}  // namespace henge

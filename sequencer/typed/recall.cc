@@ -1,0 +1,84 @@
+#include "sequencer/typed/recall.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/model/terms/ballots.h"
+
+namespace henge {
+namespace {
+
+struct Recalled {
+  size_t holders = 0;
+  size_t answers = 0;
+  std::vector<JobTrace> traces;  // of those that remember back far enough
+  bool ran_alone = false;
+  std::optional<std::string> result;
+  std::vector<RecordKey> in_doubt;
+  KeyLoader::Witnesses witnesses;
+};
+
+Task<absl::StatusOr<Recalled>> Recall(KeyLoaderPtr loader, OpId job, MonotonicTime first_sent) {
+  Tenure& tenure = loader->tenure();
+  if (absl::Status holds = tenure.Check(); !holds.ok()) co_return holds;
+  VoteRequest request = tenure.Vote(VoteKind::kRecall);
+  if (!job.IsNone()) request.recall.push_back(job);
+  const Completion<Votes> round = VoteRound::Start(tenure.core, std::move(request), {.lingers = true});
+  const Votes votes = co_await round;
+  if (!votes.status.ok()) {
+    tenure.End(votes.promised);
+    co_return votes.status;
+  }
+  const MonotonicTime now = tenure.core.env.clock.Now();
+  Recalled recalled{.holders = HoldersOf(*votes.ring, tenure.partition()).size(), .answers = votes.answers.size()};
+  recalled.witnesses.since = now;
+  std::vector<uint64_t> roots;
+  for (const auto& [member, vote] : votes.answers) {
+    absl::StatusOr<RecallReply> reply = RecallReply::Decode(vote.object, tenure.partition());
+    if (!reply.ok()) co_return reply.status();
+    roots.push_back(reply->root);
+    if (now - vote.remembers < first_sent) recalled.traces.push_back(reply->trace);
+    recalled.ran_alone = recalled.ran_alone || reply->trace == JobTrace::kRunAlone;
+    if (reply->trace == JobTrace::kTaken) recalled.result = std::move(reply->result);
+    if (!reply->in_doubt.empty()) recalled.witnesses.members.push_back(member);
+    recalled.in_doubt.insert(recalled.in_doubt.end(), reply->in_doubt.begin(), reply->in_doubt.end());
+  }
+  loader->CompareRoots(votes, roots);
+  std::vector<RecordKey>& keys = recalled.in_doubt;
+  std::ranges::sort(keys);
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  co_return recalled;
+}
+
+}  // namespace
+
+Task<absl::Status> SettleEarlierTerms(KeyLoaderPtr loader) {
+  absl::StatusOr<Recalled> recalled = co_await Recall(loader, OpId(), MonotonicTime::min());
+  if (!recalled.ok()) co_return recalled.status();
+  co_return co_await loader->Share(std::move(recalled->in_doubt), std::move(recalled->witnesses));
+}
+
+Task<absl::StatusOr<std::optional<std::string>>> RecallJob(KeyLoaderPtr loader, SequencedCallPtr call) {
+  if (loader->tenure().alone()) {
+    co_return absl::UnknownError("an earlier attempt got no answer, and the owners that know of it are out of reach");
+  }
+  absl::StatusOr<Recalled> recalled =
+      co_await Recall(loader, call->write_id, call->first_sent.value_or(MonotonicTime::min()));
+  if (!recalled.ok()) co_return recalled.status();
+  if (recalled->result.has_value()) {
+    absl::Status shared = co_await loader->Share(std::move(recalled->in_doubt), std::move(recalled->witnesses));
+    if (!shared.ok()) co_return shared;
+    co_return std::move(recalled->result);
+  }
+  std::vector<JobTrace>& traces = recalled->traces;
+  const bool maybe_alone = call->maybe_alone || recalled->ran_alone;
+  if (ShowsJobLost(traces, recalled->holders, maybe_alone)) co_return std::nullopt;
+  traces.resize(traces.size() + recalled->holders - recalled->answers, JobTrace::kNone);
+  if (!maybe_alone && ShowsJobLost(traces, recalled->holders, /*maybe_alone=*/false)) {
+    co_return absl::UnavailableError("an earlier attempt got no answer, and an owner that may know of it is silent");
+  }
+  co_return absl::UnknownError("an earlier attempt got no answer, and the owners can't tell whether it ran");
+}
+
+}  // namespace henge

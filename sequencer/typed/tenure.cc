@@ -1,0 +1,170 @@
+#include "sequencer/typed/tenure.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/model/terms/ballots.h"
+#include "sequencer/typed/alone_round.h"
+#include "sequencer/vote_round.h"
+
+namespace henge {
+namespace {
+
+// No further job joins a batch of this size.
+constexpr size_t kOpenBatchBytesMax = size_t{2} << 20;
+constexpr size_t kRecordHeaderBytes = 96;
+// The other owners may be ahead of this node's disk by so many batches.
+constexpr int kOwnWritesMax = 8;
+// Anti-entropy brings the others.
+constexpr size_t kUnsharedKeysMax = 16'384;
+
+}  // namespace
+
+void TellAll(std::vector<Ending>* waiting, const absl::Status& status) {
+  for (Ending& one : std::exchange(*waiting, {})) one.Set(status);
+}
+
+// A new actor, which counts its batches, needs no marks (P4).
+Tenure::Tenure(const TenureParts& parts, PartitionId partition, Term term)
+    : TenureParts(parts),
+      partition_(partition),
+      term_(term),
+      epoch_(core.ring->Epoch(partition)),
+      actor_{core.store, Lifetime(core.env.random.Next64() | 1), 1} {}
+
+VoteRequest Tenure::Vote(VoteKind kind, std::string body) const {
+  return {PromiseKey(partition_), epoch_, core.reaping.eras.Now(partition_), kind, term_, std::move(body)};
+}
+
+absl::Status Tenure::Check() {
+  const TermBook::Held* const held = alone() ? nullptr : terms.Of(partition_);
+  const bool holds = alone() ? epoch_ == core.ring->Epoch(partition_) && core.voter.IsWhole(partition_)
+                             : held != nullptr && held->term == term_;
+  if (holds && !ended_) return absl::OkStatus();
+  End();
+  return absl::UnavailableError(absl::StrCat("the term of ", core.ring->state().NameOf(core.self), " has ended"));
+}
+
+void Tenure::End(Term seen) {
+  if (!alone()) terms.End(partition_, term_, seen);
+  if (std::exchange(ended_, true)) return;
+  for (const auto& [id, result] : open_.message.results) core.voter.batches().NoteUnsent(id);
+  // Later, so that the caller finds everything as it has left it.
+  core.env.executor.Post([waiting = std::exchange(open_, {}).waiting]() mutable {
+    TellAll(&waiting, absl::CancelledError("the sequencer's term has ended"));
+  });
+}
+
+bool Tenure::HasRoom() const { return open_.bytes < kOpenBatchBytesMax; }
+
+CellWriter Tenure::writer() const {
+  return {open_.age == nullptr ? core.reaping.eras.Now(partition_) : open_.era, id()};
+}
+
+void Tenure::AddKey(const LoadedKeyPtr& key, bool stores) {
+  HENGE_CHECK(!ended_ && key->tenure == id());
+  if (open_.age == nullptr) {
+    open_.era = writer().era;
+    open_.age = core.reaping.requests.Begin();
+  }
+  const size_t before = key->counted_bytes;
+  keys.Recount(*key);
+  open_.message.stores = open_.message.stores || stores;
+  if (std::exchange(key->batch, open_.message.number) == open_.message.number) {
+    open_.bytes += std::max(key->counted_bytes, before) - before;
+    return;
+  }
+  open_.keys.push_back(key);
+  open_.bytes += kRecordHeaderBytes + key->key.key.size() + key->head.bytes();
+  if (alone() && rejoined.empty() && unshared.size() < kUnsharedKeysMax) unshared.insert(key->key);
+  SendSoon();
+}
+
+void Tenure::AddResult(OpId id, const std::string& result) {
+  const auto& kept = open_.message.results.emplace_back(id, result.size() <= BatchLog::kResultBytesMax ? result : "");
+  open_.bytes += sizeof(id) + kept.second.size();
+  core.voter.batches().NoteRun(id, alone() ? JobTrace::kRunAlone : JobTrace::kRun, this->id(), kept.second,
+                               core.env.clock.Now());
+}
+
+Ending Tenure::Commit() {
+  HENGE_CHECK(!ended_);
+  Ending committed = open_.waiting.emplace_back();
+  SendSoon();
+  return committed;
+}
+
+void Tenure::SendSoon() {
+  if (sending_ || own_writes_ >= kOwnWritesMax || (open_.keys.empty() && open_.waiting.empty())) return;
+  sending_ = true;
+  core.env.executor.AtTurnEnd(TurnPhase::kCommit, [self = shared_from_this()] { self->SendOpen(); });
+}
+
+void Tenure::SendOpen() {
+  if (!Check().ok()) return;
+  const uint64_t number = open_.message.number;
+  open_.era = writer().era;
+  const auto batch = std::make_shared<Batch>(std::exchange(open_, {.message = {.number = number + 1}}));
+  batch->message.records.reserve(batch->keys.size());
+  for (const LoadedKeyPtr& key : batch->keys) {
+    batch->message.records.push_back({key->key, key->Mint({actor_, number}).Encode()});
+  }
+  tasks.Spawn(Replicate(shared_from_this(), batch));
+}
+
+Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std::shared_ptr<Batch> batch) {
+  const uint64_t number = batch->message.number;
+  VoteRequest request = Vote(VoteKind::kAlone);
+  request.era = batch->era;
+  Task<absl::Status> writing =
+      alone() ? WriteAlone(&core, std::move(request), std::move(batch->message), rejoined) : AskMajority(batch);
+  const absl::Status status = co_await writing;
+  if (status.ok()) {
+    committed_ = number;
+    sending_ = false;
+    SendSoon();
+  } else {
+    End();
+  }
+  TellAll(&batch->waiting, status);
+}
+
+Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
+  VoteRequest request = Vote(VoteKind::kConfirm);
+  RoundWishes wishes;
+  if (!batch->keys.empty() || !batch->message.results.empty()) {
+    request.kind = VoteKind::kBatch;
+    request.era = batch->era;
+    request.object = std::exchange(batch->message, {}).Encode();
+    ++core.metrics.batches;
+    ++own_writes_;
+    // The keys stay loaded until this node's replica has them (T30).
+    wishes.own_answer = [self = shared_from_this(), batch](bool agreed) {
+      --self->own_writes_;
+      agreed ? self->SendSoon() : self->End();
+    };
+  }
+  const Completion<Votes> round = VoteRound::Start(core, std::move(request), std::move(wishes));
+  const Votes votes = co_await round;
+  if (!votes.status.ok()) End(votes.promised);
+  co_return votes.status;
+}
+
+Ending Tenure::Confirm() {
+  if (alone() || (!open_.keys.empty() && committed_ + 1 == open_.message.number)) return Commit();
+  if (confirming_.empty()) {
+    core.env.executor.AtTurnEnd(TurnPhase::kCommit, [self = shared_from_this()] {
+      self->tasks.Spawn(self->ConfirmFor(self, std::exchange(self->confirming_, {})));
+    });
+  }
+  return confirming_.emplace_back();
+}
+
+Task<void> Tenure::ConfirmFor([[maybe_unused]] std::shared_ptr<Tenure> self, std::vector<Ending> waiting) {
+  absl::Status status = Check();
+  if (status.ok()) status = co_await AskMajority(std::make_shared<Batch>());
+  TellAll(&waiting, status);
+}
+
+}  // namespace henge

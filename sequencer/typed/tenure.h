@@ -1,0 +1,96 @@
+// A tenure: the time for which this node serves the typed keys of one partition, within a term or alone (T7). It gathers
+// their changes in batches, and replicates one batch after the other (T5).
+//
+// On the sequencer's loop; shared by its book, its jobs and its tasks. What it has loaded counts for no later tenure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/model/types/batch_message.h"
+#include "sequencer/sequencer_core.h"
+#include "sequencer/term_book.h"
+#include "sequencer/typed/loaded_keys.h"
+
+namespace henge {
+
+// The parts that all tenures of a shard share. They outlive the tenures' tasks.
+struct TenureParts {
+  SequencerCore& core;
+  TermBook& terms;
+  LoadedKeys& keys;
+  TaskScope& tasks;
+};
+
+using Ending = Completion<absl::Status>;
+// Empties `waiting` first, because those who wait go on inside this call.
+void TellAll(std::vector<Ending>* waiting, const absl::Status& status);
+
+class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
+ public:
+  // Without a term it is alone.
+  Tenure(const TenureParts& parts, PartitionId partition, Term term);
+
+  PartitionId partition() const { return partition_; }
+  uint64_t id() const { return actor_.lifetime.value(); }
+  bool alone() const { return term_ == Term(); }
+  // A vote in its name.
+  VoteRequest Vote(VoteKind kind, std::string body = {}) const;
+
+  // UNAVAILABLE once it is over. To be asked after each wait.
+  absl::Status Check();
+  // Gives the term up, too. A batch that is on its way may still succeed.
+  void End(Term seen = Term());
+
+  // ---- The open batch.
+  bool HasRoom() const;
+  CellWriter writer() const;
+  void AddKey(const LoadedKeyPtr& key, bool stores);
+  void AddResult(OpId id, const std::string& result);
+  // OK once a majority has it and all earlier ones. CANCELLED: it will never be sent.
+  Ending Commit();
+
+  bool IsCommitted(const LoadedKey& key) const { return key.batch <= committed_; }
+  // OK once a majority has confirmed the term, after this call (T4).
+  Ending Confirm();
+
+  // ---- Alone.
+  std::set<RecordKey> unshared;  // were written while the majority was out of reach
+  std::vector<MemberId> rejoined;  // have answered since, whatever gossip says
+  bool in_use = false;           // since the last look for a majority
+
+ private:
+  struct Batch {
+    RecordBatch message;
+    std::vector<LoadedKeyPtr> keys;
+    size_t bytes = 0;
+    Era era;
+    RequestAges::Token age;  // from its first key on (P21)
+    std::vector<Ending> waiting;
+  };
+
+  void SendSoon();
+  void SendOpen();
+  // `self` keeps this object.
+  Task<void> Replicate(std::shared_ptr<Tenure> self, std::shared_ptr<Batch> batch);
+  Task<absl::Status> AskMajority(std::shared_ptr<Batch> batch);
+  Task<void> ConfirmFor(std::shared_ptr<Tenure> self, std::vector<Ending> waiting);
+
+  const PartitionId partition_;
+  const Term term_;
+  const LayoutEpoch epoch_;
+  const Actor actor_;
+  bool ended_ = false;
+  Batch open_{.message = {.number = 1}};
+  uint64_t committed_ = 0;
+  bool sending_ = false;  // a batch is on its way, or leaves in this turn
+  int own_writes_ = 0;    // batches that this node's replica has yet to store
+  std::vector<Ending> confirming_;
+};
+using TenurePtr = std::shared_ptr<Tenure>;
+
+}  // namespace henge

@@ -1,0 +1,123 @@
+#include "sequencer/typed/tenure_book.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "core/model/terms/ballots.h"
+#include "core/runtime/timer_await.h"
+#include "sequencer/typed/recall.h"
+
+namespace henge {
+namespace {
+
+constexpr Duration kAloneAfter = std::chrono::seconds(1);
+// Two failures that lie further apart belong to two outages.
+constexpr Duration kOutageLife = std::chrono::seconds(3);
+// During an outage, each further partition waits so long for its holders.
+constexpr Duration kProbeTimeoutInOutage = std::chrono::milliseconds(100);
+constexpr Duration kMajorityProbePause = std::chrono::milliseconds(200);
+
+bool SeemsToReachMajority(const SequencerCore& core, PartitionId partition) {
+  std::vector<MemberId> holders = HoldersOf(*core.ring, partition);
+  std::erase_if(holders, [&core](MemberId holder) {
+    return holder != core.self && core.reach.IsSilent(holder, PeerReach::kSilence, core.env.clock.Now());
+  });
+  return IsQuorum(*core.ring, partition, holders, holders);
+}
+
+}  // namespace
+
+KeyLoaderPtr TenureBook::Of(PartitionId partition) {
+  const auto known = partitions_.find(partition);
+  if (known == partitions_.end() || !known->second.serves) return nullptr;
+  if (known->second.loader->tenure().Check().ok()) return known->second.loader;
+  known->second.serves = false;
+  return known->second.loader = nullptr;
+}
+
+Ending TenureBook::Open(PartitionId partition) {
+  std::vector<Ending>& waiting = partitions_[partition].waiting;
+  Ending opened = waiting.emplace_back();
+  if (waiting.size() == 1) parts_.tasks.Spawn(RunOpening(partition));
+  return opened;
+}
+
+Task<void> TenureBook::RunOpening(PartitionId partition) {
+  absl::Status status;
+  if (parts_.terms.Of(partition) == nullptr) status = co_await WinTerm(partition);
+  Partition& known = partitions_[partition];
+  const TermBook::Held* const held = parts_.terms.Of(partition);
+  if (held != nullptr && Of(partition) == nullptr) {
+    const auto loader = std::make_shared<KeyLoader>(std::make_shared<Tenure>(parts_, partition, held->term));
+    known.loader = loader;
+    const absl::Status settled = co_await SettleEarlierTerms(loader);
+    status = settled.ok() ? settled : absl::UnavailableError(settled.message());
+    if (!status.ok()) loader->tenure().End();
+    known.serves = known.loader != nullptr;
+  }
+  TellAll(&known.waiting, status);
+}
+
+// The election may be slow for its syncs. The probe beside it needs none, so it tells whether the holders are there.
+Task<absl::Status> TenureBook::WinTerm(PartitionId partition) {
+  SequencerCore& core = parts_.core;
+  const Ending election = parts_.terms.Stand(partition);
+  if (!core.ring->IsOwner(partition, core.self) || !core.voter.IsWhole(partition)) co_return co_await election;
+  std::vector<MemberId> holders = HoldersOf(*core.ring, partition);
+  std::ranges::sort(holders);
+  const MonotonicTime begun = core.env.clock.Now();
+  std::erase_if(outages_, [begun](const auto& one) { return begun - one.second.last > kOutageLife; });
+  const Completion<Votes> probing =
+      VoteRound::Start(core, {.key = PromiseKey(partition), .kind = VoteKind::kAsk},
+                       {.timeout = outages_.contains(holders) ? kProbeTimeoutInOutage : PeerReach::kSilence});
+  const Votes probe = co_await probing;
+  if (probe.status.ok() || probe.refused) outages_.erase(holders);
+  if (probe.status.ok()) co_return co_await election;
+  if (probe.refused) co_return probe.status;
+  Outage& outage = outages_.try_emplace(holders, Outage{begun, begun}).first->second;
+  outage.last = core.env.clock.Now();
+  if (outage.last - outage.first < kAloneAfter) co_return probe.status;
+  co_return absl::FailedPreconditionError(probe.status.message());
+}
+
+KeyLoaderPtr TenureBook::BeginAlone(PartitionId partition) {
+  Partition& known = partitions_[partition];
+  if (known.loader != nullptr) known.loader->tenure().End();
+  known.loader = std::make_shared<KeyLoader>(std::make_shared<Tenure>(parts_, partition, Term()));
+  known.serves = true;
+  if (!parts_.core.ring->IsOwner(partition, parts_.core.self)) known.loader->tenure().End();
+  parts_.core.env.tracer.Event(Severity::kDebug, "ServingAlone", {{"partition", uint64_t{partition.value()}}});
+  parts_.tasks.Spawn(AwaitMajority(known.loader));
+  return known.loader;
+}
+
+// The others get this tenure's writes before its clients go to them, so that nobody misses a write of their own.
+Task<void> TenureBook::AwaitMajority(KeyLoaderPtr loader) {
+  SequencerCore& core = parts_.core;
+  Tenure& tenure = loader->tenure();
+  while (tenure.rejoined.empty()) {
+    co_await SleepUntil(core.env.executor, core.env.clock.Now() + kMajorityProbePause);
+    if (core.draining || !tenure.Check().ok()) co_return;
+    if (!std::exchange(tenure.in_use, false) && !SeemsToReachMajority(core, tenure.partition())) continue;
+    const Completion<Votes> probing = VoteRound::Start(core, tenure.Vote(VoteKind::kAsk), {.lingers = true});
+    Votes probe = co_await probing;
+    if (probe.status.ok() || probe.refused) tenure.rejoined = std::move(probe.heard);
+  }
+  Task<absl::Status> sharing = loader->Share({tenure.unshared.begin(), tenure.unshared.end()}, {});
+  const absl::Status shared = co_await sharing;
+  core.env.tracer.Event(Severity::kDebug, "MajorityRejoined", {{"shared", shared.ToString()}});
+  tenure.unshared.clear();
+  tenure.End();
+  outages_.clear();
+}
+
+void TenureBook::OnWrite(const RecordKey& key, const Object& record) {
+  if (partitions_.empty()) return;
+  const auto known = partitions_.find(key.partition);
+  if (known == partitions_.end() || known->second.loader == nullptr) return;
+  const Bucket* const bucket = parts_.core.ring->state().FindBucket(key.bucket);
+  if (bucket != nullptr && bucket->typed && parts_.keys.OnWrite(key, record)) known->second.loader->DoubtOwnCopy();
+}
+
+}  // namespace henge

@@ -1,0 +1,48 @@
+// The tenures of one shard: it begins them, decides when an owner may serve alone, and when it stops (T7).
+//
+// Owned by the TypedSequencer, on its loop.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "absl/container/node_hash_map.h"
+#include "sequencer/typed/key_loader.h"
+
+namespace henge {
+
+class TenureBook {
+ public:
+  explicit TenureBook(const TenureParts& parts) : parts_(parts) {}
+
+  // Null unless a tenure serves jobs.
+  KeyLoaderPtr Of(PartitionId partition);
+  // Tries to begin one within a term. FAILED_PRECONDITION: no majority answers, and BeginAlone may be called.
+  Ending Open(PartitionId partition);
+  KeyLoaderPtr BeginAlone(PartitionId partition);
+
+  // Somebody else writes a record on this shard.
+  void OnWrite(const RecordKey& key, const Object& record);
+
+ private:
+  struct Partition {
+    KeyLoaderPtr loader;
+    bool serves = false;
+    std::vector<Ending> waiting;  // for the tenure that is being opened
+  };
+  // The failed attempts to reach a majority of some holders.
+  struct Outage {
+    MonotonicTime first;
+    MonotonicTime last;
+  };
+
+  Task<void> RunOpening(PartitionId partition);
+  Task<absl::Status> WinTerm(PartitionId partition);
+  Task<void> AwaitMajority(KeyLoaderPtr loader);
+
+  const TenureParts parts_;
+  absl::node_hash_map<PartitionId, Partition> partitions_;
+  std::map<std::vector<MemberId>, Outage> outages_;  // by the holders, ascending
+};
+
+}  // namespace henge

@@ -1,0 +1,276 @@
+#include "sequencer/typed/typed_sequencer.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "commands/reply_writer.h"
+#include "core/base/status_macros.h"
+#include "core/model/terms/ballots.h"
+#include "core/model/types/stored_key.h"
+#include "core/model/versions/read_edge.h"
+#include "core/runtime/timer_await.h"
+#include "sequencer/typed/alone_round.h"
+#include "sequencer/typed/recall.h"
+
+namespace henge {
+namespace {
+
+// No further command of a job begins after so long, so that other clients get their turn.
+constexpr Duration kJobSlice = std::chrono::milliseconds(5);
+constexpr size_t kJobLoadedBytesMax = size_t{128} << 20;
+// The sweep finds keys that expire later.
+constexpr int64_t kTimedExpiryMsMax = 86'400'000;
+constexpr Duration kExpiryTimeout = std::chrono::seconds(5);
+
+MonotonicTime BeginBy(const SequencedCall& call) {
+  return std::min(call.deadline, call.request.valid_until.value_or(call.deadline));
+}
+
+absl::Status OwnersLate() { return absl::DeadlineExceededError("the owners did not answer in time"); }
+
+// It may go on after the job has given up.
+Task<void> RecallInto(KeyLoaderPtr loader, SequencedCallPtr call, std::shared_ptr<std::optional<std::string>> result,
+                      Ending done) {
+  absl::StatusOr<std::optional<std::string>> recalled = co_await RecallJob(std::move(loader), std::move(call));
+  if (recalled.ok()) *result = std::move(*recalled);
+  done.Set(recalled.status());
+}
+
+}  // namespace
+
+Task<ClientReply> TypedSequencer::Run(SequencedCallPtr call) {
+  absl::StatusOr<CommandJob> commands = CommandJob::Decode(call->request.value);
+  if (!commands.ok()) co_return NotRun(commands.status());
+  Job job{.call = call, .commands = *std::move(commands), .loader = tenures_.Of(call->key.partition)};
+  absl::Status status;
+  if (job.loader == nullptr) status = co_await FindTenure(&job);
+  if (status.ok() && job.loader->tenure().alone()) status = CheckAlone(*call);
+  if (!status.ok()) co_return NotRun(std::move(status));
+  Tenure& tenure = job.loader->tenure();
+  tenure.in_use = true;
+  const bool mutates = IsMutation(call->request.op);
+  if (mutates && (call->first_sent.has_value() || core_.voter.batches().Find(call->write_id) != nullptr)) {
+    status = co_await FindEarlierAttempt(&job);
+  }
+  job.now_ms = core_.env.clock.WallNow().time_since_epoch().count();
+  while (status.ok() && (status = TryToRun(&job)).ok() && !job.committed.has_value()) {
+    Task<absl::Status> wait = tenure.HasRoom() ? LoadKeys(&job) : Await(tenure.Commit(), &job);
+    status = co_await wait;
+  }
+  if (!status.ok()) co_return ReplyTo(&job, status);
+  job.held.clear();
+  keys_.Trim();
+  const MonotonicTime ran = core_.env.clock.Now();
+  const TimerId late =
+      core_.env.executor.RunAt(call->deadline, [committed = *job.committed]() mutable { committed.Set(OwnersLate()); });
+  status = co_await *job.committed;
+  core_.env.executor.Cancel(late);
+  if (job.wrote && !absl::IsCancelled(status)) {
+    call->in_doubt = true;
+    call->first_sent = call->first_sent.value_or(ran);
+    call->maybe_alone = call->maybe_alone || tenure.alone();
+  }
+  co_return ReplyTo(&job, status);
+}
+
+Task<absl::Status> TypedSequencer::Await(Ending ending, const Job* job) {
+  const TimerId late = core_.env.executor.RunAt(BeginBy(*job->call), [ending]() mutable { ending.Set(OwnersLate()); });
+  absl::Status status = co_await ending;
+  core_.env.executor.Cancel(late);
+  co_return status;
+}
+
+Task<absl::Status> TypedSequencer::FindTenure(Job* job) {
+  const PartitionId partition = job->call->key.partition;
+  const absl::Status opened = co_await Await(tenures_.Open(partition), job);
+  job->loader = tenures_.Of(partition);
+  if (job->loader != nullptr) co_return absl::OkStatus();
+  if (opened.ok()) co_return absl::UnavailableError("another owner has taken the term");
+  if (!absl::IsFailedPrecondition(opened)) co_return opened;
+  const absl::Status may = CheckAlone(*job->call);
+  if (absl::IsUnavailable(may)) co_return absl::UnavailableError(absl::StrCat(opened.message(), "; ", may.message()));
+  job->loader = tenures_.BeginAlone(partition);
+  co_return absl::OkStatus();
+}
+
+absl::Status TypedSequencer::CheckAlone(const SequencedCall& call) const {
+  const Bucket* const bucket = core_.ring->state().FindBucket(call.key.bucket);
+  if (bucket == nullptr || bucket->mode == BucketMode::kStrict) {
+    return absl::UnavailableError("a strict bucket is not served without a majority");
+  }
+  HENGE_RETURN_IF_ERROR(CheckCopiesInReach(core_, call.key.partition, *bucket));
+  if (call.request.consistency.mode == QuorumMode::kSloppy) return absl::OkStatus();
+  return absl::FailedPreconditionError("a strict request is not served without a majority");
+}
+
+// An attempt of this tenure is left to TryToRun, because it may yet come while this one waits.
+Task<absl::Status> TypedSequencer::FindEarlierAttempt(Job* job) {
+  const BatchLog::Job* const known = core_.voter.batches().Find(job->call->write_id);
+  if (known != nullptr) job->call->in_doubt = true;
+  if (known != nullptr && known->tenure == job->loader->tenure().id()) co_return absl::OkStatus();
+  const auto result = std::make_shared<std::optional<std::string>>();
+  const Ending recalled;
+  tasks_.Spawn(RecallInto(job->loader, job->call, result, recalled));
+  const absl::Status status = co_await Await(recalled, job);
+  if (!status.ok()) co_return status;
+  job->result = std::move(*result);
+  job->call->in_doubt = job->result.has_value();
+  ++(job->result.has_value() ? core_.metrics.job_retries_found : core_.metrics.job_retries_run);
+  core_.env.tracer.Event(Severity::kDebug, job->result.has_value() ? "JobFound" : "JobLost", {});
+  co_return status;
+}
+
+Task<absl::Status> TypedSequencer::LoadKeys(Job* job) {
+  size_t bytes = 0;
+  for (size_t next = 0; next < job->held.size() && bytes <= kJobLoadedBytesMax;) {
+    std::vector<LoadedKeyPtr> page;
+    const size_t first = next;
+    for (; next < job->held.size() && page.size() < kLoadKeysMax; ++next) {
+      if (!job->held[next]->ready) page.push_back(job->held[next]);
+    }
+    if (page.empty()) break;
+    if (absl::Status loaded = co_await Await(job->loader->Load(page), job); !loaded.ok()) co_return loaded;
+    for (size_t i = first; i < next; ++i) bytes += job->held[i]->counted_bytes;
+  }
+  if (bytes <= kJobLoadedBytesMax) co_return absl::OkStatus();
+  if (!job->commands.transaction && job->commands.commands.size() > 1) {
+    job->commands.commands.resize(1);
+  } else {
+    const std::string error = absl::StrCat("ERR the keys of a command, transaction or script may take at most ",
+                                           kJobLoadedBytesMax >> 20, " MiB of memory: name fewer");
+    job->result = JobResult{.replies = {ErrorReply(error)}}.Encode();
+  }
+  co_return absl::OkStatus();
+}
+
+absl::Status TypedSequencer::CheckMayRun(const Job& job) const {
+  if (core_.env.clock.Now() >= BeginBy(*job.call)) return TooLateError();
+  const ClusterState& state = core_.ring->state();
+  const auto is_unknown = [&state](const JobDatabase& database) { return database.bucket >= state.next_bucket_id; };
+  const BucketId bucket = job.commands.databases[0].bucket;
+  if (bucket != job.call->key.bucket || state.FindBucket(bucket) == nullptr ||
+      std::ranges::any_of(job.commands.databases, is_unknown)) {
+    return absl::UnavailableError("the sequencer knows other buckets than the client's node");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TypedSequencer::TryToRun(Job* job) {
+  Tenure& tenure = job->loader->tenure();
+  SequencedCall& call = *job->call;
+  HENGE_RETURN_IF_ERROR(tenure.Check());
+  const bool mutates = IsMutation(call.request.op);
+  const BatchLog::Job* const known = mutates ? core_.voter.batches().Find(call.write_id) : nullptr;
+  if (known != nullptr && known->tenure == tenure.id()) {
+    job->result = known->result;
+    call.in_doubt = true;
+    call.first_sent = call.first_sent.value_or(MonotonicTime::min());
+  }
+  if (job->result.has_value()) job->committed = tenure.Commit();
+  if (job->result.has_value() || !tenure.HasRoom()) return absl::OkStatus();
+  HENGE_RETURN_IF_ERROR(CheckMayRun(*job));
+
+  if (job->seed == 0) job->seed = core_.env.random.Next64();
+  JobKeyspace keys(tenure, job->commands, job->now_ms, job->seed);
+  JobResult result = RunCommands(job->commands, keys);
+  absl::Status room = keys.wrote() && !keys.lacks_keys() ? core_.local.AdmitWrite(!keys.stores()) : absl::OkStatus();
+  if (keys.lacks_keys() || !room.ok()) {
+    keys.UndoAll();
+    job->held.clear();
+    for (const JobKeyspace::Use& use : keys.used()) job->held.push_back(use.key);
+    return room;
+  }
+  job->messages = keys.TakeMessages();
+  job->wrote = mutates && (keys.wrote() || !job->messages.empty());
+  bool waits = job->wrote;
+  for (const JobKeyspace::Use& use : keys.used()) {
+    if (keys.HasWritten(*use.key)) {
+      tenure.AddKey(use.key, keys.stores());
+      job->loader->ConsiderFold(use.key);
+    }
+    if (use.database->key_events != 0) TimeExpiry(use, job->now_ms);
+    waits = waits || !tenure.IsCommitted(*use.key);
+  }
+  const bool asks_nobody = !waits && !mutates && core_.ring->state().FindBucket(call.key.bucket)->read_quorum == 1;
+  result.exclusive = !tenure.alone() && !asks_nobody;
+  (result.exclusive ? core_.metrics.replies_exclusive : core_.metrics.replies_alone) += result.replies.size();
+  job->result = result.Encode();
+  if (job->wrote) tenure.AddResult(call.write_id, *job->result);
+  job->committed = asks_nobody ? Ending() : waits ? tenure.Commit() : tenure.Confirm();
+  if (asks_nobody) job->committed->Set(absl::OkStatus());
+  return absl::OkStatus();
+}
+
+JobResult TypedSequencer::RunCommands(const CommandJob& commands, JobKeyspace& keys) {
+  const size_t count = commands.transaction ? 1 : commands.commands.size();
+  const MonotonicTime until = count > 1 ? core_.env.clock.Now() + kJobSlice : MonotonicTime();
+  JobResult result;
+  result.replies.reserve(count);
+  for (size_t i = 0; i < count && (i == 0 || core_.env.clock.Now() < until); ++i) {
+    std::string reply;
+    keys.BeginCommand();
+    commands.transaction ? core_.runner.RunTransaction(commands, keys, &reply)
+                         : core_.runner.Run(commands.commands[i], keys, commands.protocol, &reply);
+    if (!keys.EndCommand(std::move(reply), &result)) break;
+  }
+  return result;
+}
+
+void TypedSequencer::TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms) {
+  LoadedKey& key = *use.key;
+  const int64_t expires_at_ms = key.head.type() == KeyType::kNone ? 0 : key.head.expires_at_ms();
+  if (std::exchange(key.timed_expiry_ms, expires_at_ms) == expires_at_ms) return;
+  if (key.expiry_timer.has_value()) core_.env.executor.Cancel(*std::exchange(key.expiry_timer, std::nullopt));
+  if (expires_at_ms == 0 || expires_at_ms > now_ms + kTimedExpiryMsMax) return;
+  const JobDatabase database{use.database->number, use.database->bucket, Role::kRead};
+  const std::chrono::milliseconds left(std::max(expires_at_ms, now_ms) - now_ms + 1);
+  // The timer ends with the key's place in memory.
+  key.expiry_timer = core_.env.executor.RunAt(core_.env.clock.Now() + left, [this, &key, database] {
+    key.expiry_timer.reset();
+    key.timed_expiry_ms = 0;
+    if (!core_.draining && tenures_.Of(key.key.partition) != nullptr) tasks_.Spawn(Expire(key.key, database));
+  });
+}
+
+// Any use of a key deletes it once it has expired. If this one fails, the sweep makes another.
+Task<void> TypedSequencer::Expire(RecordKey key, JobDatabase database) {
+  const Bucket* const bucket = core_.ring->state().FindBucket(key.bucket);
+  if (bucket == nullptr) co_return;
+  database.key_events = bucket->key_events;
+  CommandJob job;
+  job.databases.push_back(std::move(database));
+  job.commands.emplace_back(1, "exists").emplace_back(ClientKey(*bucket, key.key));
+  const auto call = std::make_shared<SequencedCall>();
+  call->request = {.op = ClientOp::kQuery, .value = job.Encode()};
+  call->key = std::move(key);
+  call->deadline = core_.env.clock.Now() + kExpiryTimeout;
+  [[maybe_unused]] const ClientReply reply = co_await Run(call);
+}
+
+ClientReply TypedSequencer::ReplyTo(Job* job, const absl::Status& status) {
+  if (absl::IsDeadlineExceeded(status) || absl::IsResourceExhausted(status)) return NotRun(status);
+  if (!status.ok() && !absl::IsUnknown(status)) return NotRun(absl::UnavailableError(status.message()));
+  ClientReply reply{.status = status};
+  if (status.ok() && job->result->empty()) {
+    reply.status = absl::UnknownError("an earlier attempt has run, but its reply was lost and is too large to be kept");
+  }
+  reply.facts.needed = static_cast<uint32_t>(QuorumOf(*core_.ring, core_.ring->Owners(job->call->key.partition)));
+  if (!reply.status.ok()) {
+    ++core_.metrics.job_retries_unknown;
+    reply.outcome = MutationOutcome::kUnknown;
+    return reply;
+  }
+  const uint32_t owners = job->loader->tenure().alone() ? 1 : reply.facts.needed;
+  if (IsMutation(job->call->request.op)) {
+    reply.facts.primaries = reply.facts.durable = owners;
+  } else {
+    reply.facts.answered = owners;
+  }
+  reply.values.push_back(*std::move(job->result));
+  if (!job->messages.empty()) core_.publish(std::move(job->messages));
+  return reply;
+}
+
+}  // namespace henge

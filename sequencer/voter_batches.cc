@@ -1,0 +1,91 @@
+// The votes of a holder on typed keys: loads, batches, and what earlier terms have left in doubt.
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "sequencer/voter.h"
+
+namespace henge {
+namespace {
+
+// The answer to a load ends with the record that passes this.
+constexpr size_t kLoadReplyBytesMax = size_t{4} << 20;
+
+BatchReplica::Place PlaceOfVote(const VoteRequest& request) {
+  return {request.key.partition, request.epoch, request.era};
+}
+
+}  // namespace
+
+bool Voter::Follows(const Vote& vote) const {
+  return vote.request.term == Term() || Promised(vote.request.key.partition) <= vote.request.term;
+}
+
+void Voter::AnswerWith(Vote vote, std::string body) {
+  VoteReply reply = ReplyTo(vote, Follows(vote));
+  reply.object = std::move(body);
+  reply.remembers =
+      env_.clock.Now() - std::max(batches_.complete_since(), partitions_[vote.request.key.partition].witness_left);
+  vote.done(std::move(reply));
+}
+
+void Voter::Load(Vote vote) {
+  const BatchReplica::Place place = PlaceOfVote(vote.request);
+  absl::StatusOr<LoadRequest> load = LoadRequest::Decode(vote.request.object, place.partition);
+  if (!load.ok()) return vote.done(load.status());
+  const Era floor = place_.reaping.eras.Of(place.partition).floor;
+  auto answer = [this, floor, digests = std::move(load->digests),
+                 vote = std::move(vote)](absl::StatusOr<std::vector<std::string>> objects) mutable {
+    if (!objects.ok()) return vote.done(objects.status());
+    LoadReply reply{.root = place_.batches.Root(vote.request.key.partition), .floor = floor};
+    for (size_t i = 0, bytes = 0; i < objects->size() && bytes < kLoadReplyBytesMax; ++i) {
+      std::optional<std::string>& sent = reply.objects.emplace_back();
+      if (ObjectDigest((*objects)[i]) != digests[i]) bytes += sent.emplace(std::move((*objects)[i])).size();
+    }
+    AnswerWith(std::move(vote), reply.Encode());
+  };
+  place_.batches.ReadAll(place, std::move(load->keys), std::move(answer));
+}
+
+void Voter::Take(Vote vote) {
+  const BatchReplica::Place place = PlaceOfVote(vote.request);
+  absl::StatusOr<RecordBatch> batch = RecordBatch::Decode(std::exchange(vote.request.object, {}), place.partition);
+  if (!batch.ok()) return vote.done(batch.status());
+  BatchReplica::Merges merges{
+      .records = std::move(batch->records), .stores = batch->stores, .own = vote.from == place_.self};
+  std::vector<RecordKey> keys;
+  keys.reserve(merges.records.size());
+  for (const ScannedRecord& record : merges.records) keys.push_back(record.key);
+  // A later term may have heard that no holder has this batch, and run its jobs again (T1).
+  merges.admit = [this, partition = place.partition, term = vote.request.term, rest = *std::move(batch),
+                  keys = std::move(keys)]() mutable {
+    if (term == Term()) return absl::OkStatus();
+    if (Promised(partition) > term) return absl::AbortedError("it follows another sequencer");
+    batches_.NoteTaken(partition, term, std::move(rest), std::move(keys), env_.clock.Now());
+    return absl::OkStatus();
+  };
+  place_.batches.MergeAll(place, std::move(merges), [this, vote = std::move(vote)](const absl::Status& stored) mutable {
+    stored.ok() || !Follows(vote) ? vote.done(ReplyTo(vote, Follows(vote))) : vote.done(stored);
+  });
+}
+
+void Voter::Recall(Vote vote) {
+  const BatchReplica::Place place = PlaceOfVote(vote.request);
+  RecallReply reply{.in_doubt = batches_.InDoubt(place.partition, vote.request.term)};
+  if (const BatchLog::Job* job = vote.request.recall.empty() ? nullptr : batches_.Find(vote.request.recall[0])) {
+    reply.trace = job->trace;
+    reply.result = job->result;
+  }
+  // Batches become durable in order, and a read waits for the writes of its key.
+  std::vector<RecordKey> last;
+  if (!reply.in_doubt.empty()) last.push_back(reply.in_doubt.back());
+  auto answer = [this, reply = std::move(reply),
+                 vote = std::move(vote)](const absl::StatusOr<std::vector<std::string>>& read) mutable {
+    if (!read.ok()) return vote.done(read.status());
+    reply.root = place_.batches.Root(vote.request.key.partition);
+    AnswerWith(std::move(vote), reply.Encode());
+  };
+  place_.batches.ReadAll(place, std::move(last), std::move(answer));
+}
+
+}  // namespace henge
