@@ -24,7 +24,7 @@ struct CheckedRequest {
   bool by_default = false;  // neither the request nor the bucket names a quorum
   bool strict = false;
   bool linearizable = false;  // the bucket is
-  bool typed = false;  // as well
+  bool typed = false;         // as well
   bool patient = false;       // the client asks no other node
   bool as_fallback = false;   // this node is no owner, and coordinates all the same (P12); set by the coordinator
   OpId op_id;                 // the request's

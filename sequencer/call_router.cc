@@ -103,9 +103,9 @@ Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
       absl::Status goes_on = CheckGoesOn(*call);
       if (absl::IsDeadlineExceeded(goes_on) && !why.ok()) break;
       if (!goes_on.ok()) co_return NotRun(std::move(goes_on));
-      Task<ClientReply> attempt =
-          owner != core_.self ? Forward(call, owner, pass, wait_until, call->maybe_alone)
-          : call->typed ? typed_.Run(call) : RunHere(call, wait_until);
+      Task<ClientReply> attempt = owner != core_.self ? Forward(call, owner, pass, wait_until, call->maybe_alone)
+                                  : call->typed       ? typed_.Run(call)
+                                                      : RunHere(call, wait_until);
       ClientReply reply = co_await attempt;
       if (owner == core_.self) reply.facts.coordinator = owner;
       // The owner serves alone. It needs leave for that, since no other could tell afterwards whether it has (T8).
@@ -126,9 +126,9 @@ Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
   }
   if (call->hops > 0 || absl::IsResourceExhausted(why)) co_return NotRun(std::move(why));
   ++core_.metrics.refused;
-  co_return NotRun(absl::UnavailableError(
-      absl::StrCat(call->typed ? "the" : "a linearizable", " key needs a majority of its owners, and this node reaches none: ", why.message(),
-                   ". Start the missing owners, or ask a node that reaches them")));
+  co_return NotRun(absl::UnavailableError(absl::StrCat(
+      call->typed ? "the" : "a linearizable", " key needs a majority of its owners, and this node reaches none: ",
+      why.message(), ". Start the missing owners, or ask a node that reaches them")));
 }
 
 absl::Status CallRouter::CheckGoesOn(const SequencedCall& call) const {
@@ -174,7 +174,8 @@ Task<ClientReply> CallRouter::RunHere(SequencedCallPtr call, MonotonicTime wait_
   co_return co_await queues_.Run(call, wait_until);
 }
 
-Task<ClientReply> CallRouter::Forward(SequencedCallPtr call, MemberId owner, int pass, MonotonicTime wait_until, bool alone) {
+Task<ClientReply> CallRouter::Forward(SequencedCallPtr call, MemberId owner, int pass, MonotonicTime wait_until,
+                                      bool alone) {
   const std::string name = core_.ring->state().NameOf(owner);
   if (!core_.env.transport.IsConnected(owner)) co_return NotRun(absl::UnavailableError("no connection to " + name));
   ++core_.metrics.forwarded;

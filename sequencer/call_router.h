@@ -9,14 +9,15 @@
 #include <map>
 
 #include "core/model/ring/preference_list.h"
-#include "sequencer/key_queues.h"
+#include "sequencer/linearizable/key_queues.h"
 #include "sequencer/typed/typed_sequencer.h"
 
 namespace henge {
 
 class CallRouter {
  public:
-  CallRouter(SequencerCore& core, TermBook& terms, KeyQueues& queues, TypedSequencer& typed) : core_(core), terms_(terms), queues_(queues), typed_(typed) {}
+  CallRouter(SequencerCore& core, TermBook& terms, KeyQueues& queues, TypedSequencer& typed)
+      : core_(core), terms_(terms), queues_(queues), typed_(typed) {}
 
   Task<ClientReply> Serve(SequencedRequest request);
   // Stops waiting for the locks that other owners are to grant.

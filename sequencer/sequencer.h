@@ -1,5 +1,5 @@
-// The sequencer of one shard. It puts the commands of linearizable and typed buckets in order, and votes on the terms of
-// other nodes (docs/design/0060-linearizable-keys.md, docs/design/0070-typed-buckets.md).
+// The sequencer of one shard. It puts the commands of linearizable and typed buckets in order, and votes on the terms
+// of other nodes (docs/design/0060-linearizable-keys.md, docs/design/0070-typed-buckets.md).
 //
 // Owned by the shard; runs on its loop. It does nothing until such a bucket is used. It must outlive the tasks that
 // await Serve().
@@ -12,8 +12,8 @@
 #include "core/model/membership/liveness.h"
 #include "core/model/messages/command_message.h"
 #include "core/runtime/local_sequencer.h"
-#include "sequencer/sequencer_metrics.h"
-#include "sequencer/voter.h"
+#include "sequencer/terms/sequencer_metrics.h"
+#include "sequencer/terms/voter.h"
 
 namespace henge {
 

@@ -54,7 +54,7 @@ Shard::Shard(CoordinatorOptions options, ShardEnvironment environment, StoreEngi
   ResumeRecovery(entropy.recovery);
   replica_->HeedRecovery(&recovery_);
   MakeReaping(options.self, environment, engine, ring, reaping);
-  MakeSequencer(options.self, environment, engine.store_id());
+  MakeSequencer(options.self, environment, engine.store_id(), cache_bytes);
   if (keeper_ == nullptr) return;
   HintDeliveryOptions delivery;
   delivery.self = options.self;
@@ -110,14 +110,16 @@ void Shard::MakeReaping(MemberId self, ShardEnvironment environment, StoreEngine
   coordinator_->HeedReaping(&books_, behind);
 }
 
-void Shard::MakeSequencer(MemberId self, ShardEnvironment environment, StoreId store) {
+void Shard::MakeSequencer(MemberId self, ShardEnvironment environment, StoreId store, size_t loaded_bytes_max) {
   const auto ask_replica = [this, self](PeerRequest request, MonotonicTime deadline, ReplyFn reply) {
     replica_->HandlePeer(self, std::move(request), deadline, std::move(reply));
   };
-  sequencer_ = std::make_unique<Sequencer>(VoterPlace{self, store, *replica_, ask_replica, recovery_, books_},
-                                           environment, ring_);
+  sequencer_ = std::make_unique<Sequencer>(
+      VoterPlace{self, store, *replica_, replica_->batches(), ask_replica, recovery_, books_}, environment, ring_,
+      loaded_bytes_max);
   coordinator_->UseSequencer(sequencer_.get());
   replica_->OnChanged([this](const RecordKey& key, bool erased) { OnChanged(key, erased); });
+  replica_->OnWrite([this](const RecordKey& key, const Object& record) { sequencer_->OnWrite(key, record); });
 }
 
 void Shard::SignalChanges(const WatchedBuckets* watched, std::function<void(std::vector<RecordKey>)> changed) {

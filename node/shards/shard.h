@@ -84,6 +84,10 @@ class Shard : public PeerHandler {
   // `changed` gets the records of `watched` buckets that have changed durably in one turn. `watched` outlives the
   // shard.
   void SignalChanges(const WatchedBuckets* watched, std::function<void(std::vector<RecordKey>)> changed);
+  // As Sequencer::OnPublish.
+  void OnPublish(std::function<void(std::vector<ChannelMessage>)> publish) {
+    sequencer_->OnPublish(std::move(publish));
+  }
   // Starts to compare replicas, and to give up records that this node no longer holds.
   void StartAntiEntropy();
   void StartReaping() { reaper_->Start(); }
@@ -118,7 +122,7 @@ class Shard : public PeerHandler {
   friend class Node;
   void ReadForWatch(ClientRequest get, Coordinator::ReplyFn reply);
 
-  void MakeSequencer(MemberId self, ShardEnvironment environment, StoreId store);
+  void MakeSequencer(MemberId self, ShardEnvironment environment, StoreId store, size_t loaded_bytes_max);
   void OnChanged(const RecordKey& key, bool erased);
   void ResumeRecovery(const RecoveryRecord& record);
   void MakeReaping(MemberId self, ShardEnvironment environment, StoreEngine& engine, const RingPtr& ring,

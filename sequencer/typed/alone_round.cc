@@ -24,8 +24,8 @@ bool IsInReach(const SequencerCore& core, MemberId member) {
 }
 
 absl::Status TooFewCopies(size_t needed, size_t copies) {
-  return absl::UnavailableError(absl::StrCat("the bucket needs w = ", needed, " nodes, and ", copies,
-                                             copies == 1 ? " is" : " are", " in reach"));
+  return absl::UnavailableError(
+      absl::StrCat("the bucket needs w = ", needed, " nodes, and ", copies, copies == 1 ? " is" : " are", " in reach"));
 }
 
 PeerAnswer CallPeer(SequencerCore* core, MemberId member, PeerRequest request) {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/model/types/batch_message.h"
-#include "sequencer/vote_round.h"
+#include "sequencer/terms/vote_round.h"
 
 namespace henge {
 

@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include "sequencer/terms/vote_round.h"
 #include "sequencer/typed/tenure.h"
-#include "sequencer/vote_round.h"
 
 namespace henge {
 
@@ -24,7 +24,8 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
 
   Tenure& tenure() { return *tenure_; }
 
-  // At most kLoadKeysMax keys. The loads of one turn share their messages. A key that somebody else writes meanwhile doesn't become ready.
+  // At most kLoadKeysMax keys. The loads of one turn share their messages. A key that somebody else writes meanwhile
+  // doesn't become ready.
   Ending Load(std::span<const LoadedKeyPtr> keys);
 
   // Holders that a load must hear, in the same process that was running at `since`.

@@ -1,7 +1,7 @@
 // The typed keys that one shard's sequencer holds in memory.
 //
-// Owned by the TypedSequencer, on its loop. A key stays for as long as a job, a load or a batch points to it. The others
-// go when memory is short, those first that were not used lately.
+// Owned by the TypedSequencer, on its loop. A key stays for as long as a job, a load or a batch points to it. The
+// others go when memory is short, those first that were not used lately.
 #pragma once
 
 #include <cstddef>

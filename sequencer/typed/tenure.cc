@@ -5,8 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/model/terms/ballots.h"
+#include "sequencer/terms/vote_round.h"
 #include "sequencer/typed/alone_round.h"
-#include "sequencer/vote_round.h"
 
 namespace henge {
 namespace {
@@ -25,7 +25,7 @@ void TellAll(std::vector<Ending>* waiting, const absl::Status& status) {
   for (Ending& one : std::exchange(*waiting, {})) one.Set(status);
 }
 
-// A new actor, which counts its batches, needs no marks (P4).
+// A new actor, which counts its mints over all keys, needs no marks (P4).
 Tenure::Tenure(const TenureParts& parts, PartitionId partition, Term term)
     : TenureParts(parts),
       partition_(partition),
@@ -108,7 +108,7 @@ void Tenure::SendOpen() {
   const auto batch = std::make_shared<Batch>(std::exchange(open_, {.message = {.number = number + 1}}));
   batch->message.records.reserve(batch->keys.size());
   for (const LoadedKeyPtr& key : batch->keys) {
-    batch->message.records.push_back({key->key, key->Mint({actor_, number}).Encode()});
+    batch->message.records.push_back({key->key, key->Mint({actor_, ++mints_}).Encode()});
   }
   tasks.Spawn(Replicate(shared_from_this(), batch));
 }

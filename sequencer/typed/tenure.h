@@ -1,5 +1,5 @@
-// A tenure: the time for which this node serves the typed keys of one partition, within a term or alone (T7). It gathers
-// their changes in batches, and replicates one batch after the other (T5).
+// A tenure: the time for which this node serves the typed keys of one partition, within a term or alone (T7). It
+// gathers their changes in batches, and replicates one batch after the other (T5).
 //
 // On the sequencer's loop; shared by its book, its jobs and its tasks. What it has loaded counts for no later tenure.
 #pragma once
@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "core/model/types/batch_message.h"
-#include "sequencer/sequencer_core.h"
-#include "sequencer/term_book.h"
+#include "sequencer/terms/sequencer_core.h"
+#include "sequencer/terms/term_book.h"
 #include "sequencer/typed/loaded_keys.h"
 
 namespace henge {
@@ -59,9 +59,9 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   Ending Confirm();
 
   // ---- Alone.
-  std::set<RecordKey> unshared;  // were written while the majority was out of reach
+  std::set<RecordKey> unshared;    // were written while the majority was out of reach
   std::vector<MemberId> rejoined;  // have answered since, whatever gossip says
-  bool in_use = false;           // since the last look for a majority
+  bool in_use = false;             // since the last look for a majority
 
  private:
   struct Batch {
@@ -84,6 +84,7 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   const Term term_;
   const LayoutEpoch epoch_;
   const Actor actor_;
+  uint64_t mints_ = 0;
   bool ended_ = false;
   Batch open_{.message = {.number = 1}};
   uint64_t committed_ = 0;

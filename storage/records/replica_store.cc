@@ -23,7 +23,6 @@ void ReplicaStore::Impl::Refuse(Request& request, const absl::Status& status) {
   }
 }
 
-
 ReplicaStore::Impl::Seen ReplicaStore::Impl::SeenIn(const StoreEngine::ReadResult& result) {
   if (!result.ok()) return {.status = result.status()};
   return {.record = result->has_value() ? &**result : nullptr};
@@ -34,7 +33,6 @@ StoreEngine::ReadResult ReplicaStore::Impl::CopyOf(const Seen& seen) {
   if (seen.record == nullptr) return std::nullopt;
   return *seen.record;
 }
-
 
 void ReplicaStore::Impl::Enqueue(Request request) {
   used_ = true;

@@ -18,59 +18,59 @@ namespace henge {
 // Callbacks in the engine and on the loop hold only a weak pointer, so that a late answer does nothing.
 class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Impl> {
  public:
-struct Batch;
+  struct Batch;
 
-// The newest record of a key: not durable yet, or durable while a disk read of the key is still outstanding. An erased
-// record is an empty object.
-struct Entry {
-  Object object;
-  std::optional<Mark> mark;
-  std::shared_ptr<Batch> batch;  // the batch that makes it durable; null once it is
-  size_t index = 0;              // of its item in `batch`, while that is open
-  uint64_t sequence = 0;
-  uint64_t hash = 0;  // RecordHash, if the engine keeps trees; 0 if erased
-  KeyKind kind;       // of `object`, for the key counts
-  size_t bytes = 0;   // of `object`, encoded
-  uint32_t holds = 0;  // by HoldBases
-};
-
-// A node map, because batches point at its entries.
-using Overlay = absl::node_hash_map<RecordKey, Entry>;
-
-// The writes of one turn on their way to the disk, and the callbacks that wait for them.
-struct Batch {
-  struct Written {
-    Overlay::value_type* entry;  // lives at least until its newest batch has ended, and batches end in order
-    size_t key_hash;
-    uint64_t sequence;
-    RecordCache::Place last_seen;  // of the record that it replaces
+  // The newest record of a key: not durable yet, or durable while a disk read of the key is still outstanding. An
+  // erased record is an empty object.
+  struct Entry {
+    Object object;
+    std::optional<Mark> mark;
+    std::shared_ptr<Batch> batch;  // the batch that makes it durable; null once it is
+    size_t index = 0;              // of its item in `batch`, while that is open
+    uint64_t sequence = 0;
+    uint64_t hash = 0;   // RecordHash, if the engine keeps trees; 0 if erased
+    KeyKind kind;        // of `object`, for the key counts
+    size_t bytes = 0;    // of `object`, encoded
+    uint32_t holds = 0;  // by HoldBases
   };
-  Batch() {
-    items.reserve(kItemsUsual);
-    written.reserve(kItemsUsual);
-    waiting.reserve(kItemsUsual);
-  }
-  static constexpr size_t kItemsUsual = 16;
 
-  std::vector<CommitItem> items;
-  std::vector<Written> written;  // written[i] belongs to items[i]
-  std::vector<ReplicaStore::DurableCallback> waiting;
-};
+  // A node map, because batches point at its entries.
+  using Overlay = absl::node_hash_map<RecordKey, Entry>;
 
-// One of the two callbacks is set.
-struct Request {
-  RecordKey key;
-  size_t key_hash;
-  ReplicaStore::ReadCallback read;
-  ReplicaStore::BaseCallback base;
-};
+  // The writes of one turn on their way to the disk, and the callbacks that wait for them.
+  struct Batch {
+    struct Written {
+      Overlay::value_type* entry;  // lives at least until its newest batch has ended, and batches end in order
+      size_t key_hash;
+      uint64_t sequence;
+      RecordCache::Place last_seen;  // of the record that it replaces
+    };
+    Batch() {
+      items.reserve(kItemsUsual);
+      written.reserve(kItemsUsual);
+      waiting.reserve(kItemsUsual);
+    }
+    static constexpr size_t kItemsUsual = 16;
 
-// The store's answer for a key, not copied yet.
-struct Seen {
-  absl::Status status;
-  const StoredRecord* record = nullptr;  // null: absent, or `status` says why it isn't known
-  RecordCache::Place place = RecordCache::kNoPlace;
-};
+    std::vector<CommitItem> items;
+    std::vector<Written> written;  // written[i] belongs to items[i]
+    std::vector<ReplicaStore::DurableCallback> waiting;
+  };
+
+  // One of the two callbacks is set.
+  struct Request {
+    RecordKey key;
+    size_t key_hash;
+    ReplicaStore::ReadCallback read;
+    ReplicaStore::BaseCallback base;
+  };
+
+  // The store's answer for a key, not copied yet.
+  struct Seen {
+    absl::Status status;
+    const StoredRecord* record = nullptr;  // null: absent, or `status` says why it isn't known
+    RecordCache::Place place = RecordCache::kNoPlace;
+  };
 
   Impl(StoreEngine& engine, Executor& loop, size_t cache_bytes) : engine_(engine), loop_(loop), cache_(cache_bytes) {}
 

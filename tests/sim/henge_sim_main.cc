@@ -6,6 +6,7 @@
 //   henge-sim ... --profile churn|hot-keys   operators change the topology in every run
 //   henge-sim ... --profile updates          clients only count up keys, under many faults
 //   henge-sim ... --profile linearizable     clients use linearizable keys, locks and watches
+//   henge-sim ... --profile typed            clients run Redis commands on a typed bucket
 //   henge-sim ... --plant BUG                plants a bug: the sweep must then report violations
 //   henge-sim ... --require-coverage         fails if no seed of 500 or more hit one of the coverage marks
 //
@@ -62,6 +63,7 @@ struct Totals {
   uint64_t backups = 0, backups_judged = 0, backups_thin = 0, backups_restored = 0, records_refused = 0;
   uint64_t updates = 0, updates_in_doubt = 0;
   SequencedCounts sequenced;
+  TypedCounts typed;
   uint64_t crashed = 0;                       // seeds whose process ended before its run did
   uint64_t marked[kHazardMarks.size()] = {};  // seeds that hit each mark
 
@@ -83,6 +85,7 @@ struct Totals {
     sequenced.answered += o.sequenced.answered, sequenced.refused += o.sequenced.refused;
     sequenced.unknown += o.sequenced.unknown, sequenced.grants += o.sequenced.grants;
     sequenced.watched_changes += o.sequenced.watched_changes;
+    typed.Add(o.typed);
     for (size_t i = 0; i < kHazardMarks.size(); ++i) marked[i] += o.marked[i];
   }
 };
@@ -93,6 +96,7 @@ std::optional<Profile> ParseProfile(std::string_view name) {
   if (name == "hot-keys") return Profile::kHotKeys;
   if (name == "updates") return Profile::kUpdates;
   if (name == "linearizable") return Profile::kLinearizable;
+  if (name == "typed") return Profile::kTyped;
   return std::nullopt;
 }
 
@@ -195,7 +199,8 @@ Totals RunSeed(const Arguments& args, uint64_t seed) {
            r.backups.refused,
            r.updates.applied,
            r.updates.in_doubt,
-           r.sequenced};
+           r.sequenced,
+           r.typed};
   for (size_t i = 0; i < kHazardMarks.size(); ++i) t.marked[i] = marks.Hit(i) ? 1 : 0;
   if (!r.violations.empty()) ShowViolations(r, options, args);
   if (args.single) std::printf("seed %lu: %s\nfingerprint %016lx\n", seed, options.Describe().c_str(), r.fingerprint);
@@ -312,6 +317,8 @@ int Sweep(const Arguments& args) {
   std::printf("linearizable keys: %lu answered, %lu refused, %lu unknown; %lu locks granted; %lu changes watched\n",
               all.sequenced.answered, all.sequenced.refused, all.sequenced.unknown, all.sequenced.grants,
               all.sequenced.watched_changes);
+  std::printf("typed keys: %lu exclusive replies, %lu others, %lu refused, %lu unknown; %lu folds\n",
+              all.typed.exclusive, all.typed.alone, all.typed.refused, all.typed.unknown, all.typed.folds);
   const int missed = ShowMarks(all);
   std::printf("seeds with violations: %lu, not deterministic: %lu, crashed: %lu\n", all.violations,
               all.nondeterministic, all.crashed);
@@ -330,7 +337,7 @@ int Main(int argc, char** argv) {
   if (!Parse(argc, argv, &args)) {
     std::fprintf(stderr,
                  "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] "
-                 "[--profile churn|hot-keys|updates|linearizable] [--plant BUG] [--require-coverage]\n"
+                 "[--profile churn|hot-keys|updates|linearizable|typed] [--plant BUG] [--require-coverage]\n"
                  "  BUG: %s\n",
                  PlantedBugNames().c_str());
     return kExitUsage;

@@ -31,7 +31,7 @@ ProvocationOptions ProvocationOptions::Of(const WorldOptions& options) {
   SimRandom random = SimRandom(options.seed).Split("provocations");
   ProvocationOptions p;
   // They are made for three replicas, and write keys that watchers would see.
-  if (options.sequenced.clients > 0) return p;
+  if (options.sequenced.clients > 0 || options.typed.clients > 0) return p;
   p.blackout = random.Chance(0.08) && options.faults.crashes;
   p.clock = random.Chance(0.9) && options.faults.clock_jumps;
   p.expiring = random.Chance(0.25);

@@ -88,6 +88,7 @@ class World {
   std::unique_ptr<Workload> strict_;  // null in runs without one
   std::unique_ptr<UpdateWorkload> updates_;
   std::unique_ptr<SequencedWorkload> sequenced_;  // null in runs without one
+  std::unique_ptr<TypedWorkload> typed_;          // as well
   std::unique_ptr<StateWorkload> state_;
   std::unique_ptr<TopologyWorkload> topology_;
   std::unique_ptr<BackupWorkload> backups_;
@@ -134,6 +135,10 @@ World::World(const WorldOptions& options, const std::function<void(const std::st
     sequenced_ = std::make_unique<SequencedWorkload>(options_.sequenced, options_.seed, topology,
                                                      [this] { return workload_->Keys(); });
   }
+  if (options_.typed.clients > 0) {
+    typed_ =
+        std::make_unique<TypedWorkload>(options_.typed, options_.seed, topology, &result_.typed, &result_.violations);
+  }
   backups_ = std::make_unique<BackupWorkload>(
       BackupPlan{options_.backups, options_.faults.crashes ? options_.backups : 0, options_.bug}, options_.seed,
       options_.duration,
@@ -152,6 +157,7 @@ void World::AddNode(SimNodeOptions n) {
   if (options_.backups > 0) n.backups = &backup_folder_;
   // An old copy of a disk, or a backup, shows something only if records were erased since.
   n.reaping.interval = options_.faults.old_disk || options_.backups > 0 ? milliseconds(300) : milliseconds(2000);
+  if (options_.typed.clients > 0) n.reaping.interval = milliseconds(200);  // many eras, so that keys are folded
   n.moves = options_.topology.moves;
   if (options_.faults.releases) n.upgrade = QuickUpgrades();
   n.planted = options_.bug;
@@ -163,6 +169,7 @@ void World::AddNode(SimNodeOptions n) {
                                              [this, i = nodes_.size()] { nemesis_->RestartLater(i); }));
   nodes_.back()->ShowLines([this](const std::string& line) {
     result_.deaths += line.find(" MemberDead ") != std::string::npos ? 1 : 0;
+    result_.typed.folds += line.find(" SubtotalsFolded") != std::string::npos ? 1 : 0;
     if (show_) show_(line);
   });
   const Duration apart = options_.clocks_apart / 2;
@@ -382,6 +389,7 @@ void World::JudgeAtRest(SimTime healed_at) {
     CheckFinals();
     updates_->Finish(&result_.violations);
     if (sequenced_ != nullptr) sequenced_->Finish(&result_.violations);
+    if (typed_ != nullptr) typed_->Finish();
     provocations_->Finish(&result_.violations);
     EntropyCheck(scheduler_, nodes_, ring_, UsedPartitions()).CheckTrees(&result_.violations);
     for (auto& node : nodes_) {
@@ -411,6 +419,7 @@ RunResult World::Run() {
   if (!result_.violations.empty()) return result_;
   scheduler_.RunFor(milliseconds(20));
   if (sequenced_ != nullptr) sequenced_->Start(options_.duration, &result_.violations);
+  if (typed_ != nullptr) typed_->Start(options_.duration);
   for (Workload* workload : Workloads()) workload->Start();
   updates_->Start();
   state_->Start();

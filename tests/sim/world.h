@@ -20,6 +20,7 @@
 #include "tests/sim/workloads/sequenced_place.h"
 #include "tests/sim/workloads/state_workload.h"
 #include "tests/sim/workloads/topology_workload.h"
+#include "tests/sim/workloads/typed_workload.h"
 #include "tests/sim/workloads/update_workload.h"
 #include "tests/sim/workloads/workload.h"
 
@@ -58,6 +59,7 @@ enum class Profile : uint8_t {
   kHotKeys,       // the same, while forty clients strictly read and write ten keys
   kUpdates,       // clients only count up keys, under many faults (I10)
   kLinearizable,  // clients use linearizable keys, locks and watches, with 1, 2, 3 or 5 replicas (I27 to I29)
+  kTyped,         // the same clusters and faults, with Redis commands on a typed bucket (I30 to I32)
 };
 
 struct WorldOptions {
@@ -73,6 +75,7 @@ struct WorldOptions {
   WorkloadOptions strict{.bucket = kStrictBucket, .first_client = 70, .clients = 0};
   UpdateWorkloadOptions updates;
   SequencedOptions sequenced;
+  TypedOptions typed;
   Duration clocks_apart{0};  // the wall clocks of two nodes differ by as much, at most
   StateWorkloadOptions state;
   TopologyWorkloadOptions topology;
@@ -105,6 +108,7 @@ struct RunResult {
   uint64_t strict_acked = 0, strict_reads = 0;  // that were answered
   UpdateFigures updates;
   SequencedCounts sequenced;
+  TypedCounts typed;
   uint64_t full_disks = 0;
   HintLedgerFigures hints;                         // I15
   HandoffFigures handoff;                          // I15

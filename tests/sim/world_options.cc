@@ -221,6 +221,21 @@ void Sequence(SimRandom random, WorldOptions* o) {
                   .timely = !o->faults.clock_jumps};
 }
 
+void UseTypes(SimRandom random, WorldOptions* o) {
+  Sequence(random.Split("cluster"), o);
+  o->sequenced = {};
+  o->duration += milliseconds(random.Below(6000));
+  o->typed = {.clients = static_cast<int>(3 + random.Below(6)),
+              .ledgers = static_cast<int>(1 + random.Below(2)),
+              .spread = random.OneIn(2),
+              .strict = random.OneIn(4),
+              .splits = random.OneIn(2),
+              .timeout = milliseconds(700 + random.Below(2000)),
+              .think_time_mean = o->duration / (30 + random.Below(100))};
+  // Its only copy would go with a lost disk.
+  if (!o->typed.strict && !o->faults.wipe && o->topology.joins == 0 && random.OneIn(2)) o->typed.write_quorum = 1;
+}
+
 }  // namespace
 
 WorldOptions WorldOptions::FromSeed(uint64_t seed, Profile profile) {
@@ -282,6 +297,7 @@ WorldOptions WorldOptions::FromSeed(uint64_t seed, Profile profile) {
   SimRandom updates = SimRandom(seed).Split("update-options");
   profile == Profile::kUpdates ? CountOnly(updates, &o) : AddUpdates(updates, &o);
   if (profile == Profile::kLinearizable) Sequence(SimRandom(seed).Split("sequence-options"), &o);
+  if (profile == Profile::kTyped) UseTypes(SimRandom(seed).Split("typed-options"), &o);
   return o;
 }
 
@@ -326,6 +342,10 @@ std::string WorldOptions::Describe() const {
                                           " changes=", updates.changes_of_each, " elsewhere=", updates.elsewhere,
                                           " timeout_ms=", us(updates.timeout) / 1000,
                                           " clocks_apart_ms=", us(clocks_apart) / 1000, " |"),
+      typed.clients == 0
+          ? ""
+          : absl::StrCat(" | typed: clients=", typed.clients, " spread=", typed.spread, " strict=", typed.strict,
+                         " w=", typed.write_quorum, " splits=", typed.splits, " |"),
       sequenced.clients == 0 ? ""
                              : absl::StrCat(" | linearizable: clients=", sequenced.clients, " keys=", sequenced.keys,
                                             " lockers=", sequenced.lockers, " watchers=", sequenced.watchers,

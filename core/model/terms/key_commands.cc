@@ -268,7 +268,8 @@ bool ShowsNotRun(const ClientRequest& request, const KeyState& state) {
 // A client that uses an op id again for another write must not get the reply to the first.
 OpId WriteIdOf(const ClientRequest& request) {
   // Two nodes may make different jobs of one request.
-  if (IsJobOp(request.op)) return {request.op_id.high ^ Hash64(request.key, Hash64(request.bucket, 0)), request.op_id.low};
+  if (IsJobOp(request.op))
+    return {request.op_id.high ^ Hash64(request.key, Hash64(request.bucket, 0)), request.op_id.low};
   const uint64_t numbers =
       request.version ^ static_cast<uint64_t>(request.delta) << 8 ^ static_cast<uint64_t>(request.op);
   return {request.op_id.high ^ Hash64(request.value, Hash64(request.key, Hash64(request.bucket, numbers))),

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/model/types/batch_message.h"
+#include "core/model/versions/object_builder.h"
 #include "core/model/watch/signal_message.h"
 
 namespace henge::sim {
@@ -23,7 +25,8 @@ bool PlantedTermsTransport::Skips(MemberId to, const VoteRequest& vote) const {
     case PlantedBug::kNoFirstRead:
       return vote.kind == VoteKind::kRead;
     case PlantedBug::kNoRewrite:
-      return vote.kind == VoteKind::kRewrite;
+      return vote.kind == VoteKind::kRewrite ||
+             (vote.kind == VoteKind::kBatch && RecordBatch::Decode(vote.object, vote.key.partition)->results.empty());
     case PlantedBug::kOneListVotes:
       return !ring_()->IsOwner(vote.key.partition, to);
     default:
@@ -31,13 +34,33 @@ bool PlantedTermsTransport::Skips(MemberId to, const VoteRequest& vote) const {
   }
 }
 
+void PlantedTermsTransport::Spoil(VoteRequest* vote) const {
+  if (bug_ == PlantedBug::kForgottenJobs && vote->kind == VoteKind::kRecall) vote->recall.clear();
+  if (bug_ != PlantedBug::kTornBatches || vote->kind != VoteKind::kBatch) return;
+  RecordBatch batch = *RecordBatch::Decode(vote->object, vote->key.partition);
+  if (batch.records.size() > 1) batch.records.pop_back();
+  vote->object = batch.Encode();
+}
+
 void PlantedTermsTransport::Spoil(VoteKind kind, VoteReply* reply) const {
+  if (kind == VoteKind::kLoad && reply->granted) {
+    LoadReply load = *LoadReply::Decode(reply->object);
+    for (std::optional<std::string>& object : load.objects) {
+      if (bug_ == PlantedBug::kNoFirstRead) object.reset();
+      if (bug_ != PlantedBug::kUnjoinedHeads || object.value_or("").empty()) continue;
+      Object record = *Object::Decode(*object);
+      ObjectBuilder::Siblings(record).clear();
+      object = record.Encode();
+    }
+    reply->object = load.Encode();
+  }
   if (bug_ == PlantedBug::kIgnoredPromises && kind >= VoteKind::kWrite) reply->granted = true;
   if (bug_ == PlantedBug::kAmnesiacVotes) reply->whole = true;
 }
 
 void PlantedTermsTransport::Call(MemberId to, PeerRequest request, MonotonicTime deadline, Callback done) {
-  if (const auto* vote = std::get_if<VoteRequest>(&request); vote != nullptr) {
+  if (auto* vote = std::get_if<VoteRequest>(&request); vote != nullptr) {
+    Spoil(vote);
     if (Skips(to, *vote)) {
       return loop_.Post(
           [done = std::move(done)]() mutable { done(PeerReply(VoteReply{.granted = true, .whole = true})); });

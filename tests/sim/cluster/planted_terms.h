@@ -1,4 +1,4 @@
-// Planted bugs in the rules of linearizable keys and watches, between a node and its peers or its clients.
+// Planted bugs in the rules of sequenced keys and watches, between a node and its peers or its clients.
 //
 // Owned by the simulated node.
 #pragma once
@@ -26,6 +26,7 @@ class PlantedTermsTransport final : public Transport {
  private:
   // Whether the peer's agreement is made up, and the request never sent.
   bool Skips(MemberId to, const VoteRequest& vote) const;
+  void Spoil(VoteRequest* vote) const;
   void Spoil(VoteKind kind, VoteReply* reply) const;
 
   const PlantedBug bug_;

@@ -1,4 +1,4 @@
-#include "sequencer/key_turn.h"
+#include "sequencer/linearizable/key_turn.h"
 
 #include <algorithm>
 #include <chrono>
@@ -9,7 +9,7 @@
 #include "core/base/status_macros.h"
 #include "core/model/terms/ballots.h"
 #include "core/model/versions/read_edge.h"
-#include "sequencer/register_job.h"
+#include "sequencer/linearizable/register_job.h"
 
 namespace henge {
 namespace {

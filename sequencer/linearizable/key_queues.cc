@@ -1,4 +1,4 @@
-#include "sequencer/key_queues.h"
+#include "sequencer/linearizable/key_queues.h"
 
 #include <algorithm>
 #include <chrono>

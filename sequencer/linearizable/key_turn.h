@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "core/model/terms/key_commands.h"
-#include "sequencer/sequencer_core.h"
-#include "sequencer/term_book.h"
-#include "sequencer/vote_round.h"
+#include "sequencer/terms/sequencer_core.h"
+#include "sequencer/terms/term_book.h"
+#include "sequencer/terms/vote_round.h"
 
 namespace henge {
 

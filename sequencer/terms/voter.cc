@@ -1,4 +1,4 @@
-#include "sequencer/voter.h"
+#include "sequencer/terms/voter.h"
 
 #include <algorithm>
 #include <chrono>

@@ -13,7 +13,7 @@
 #include "absl/container/node_hash_map.h"
 #include "core/runtime/task.h"
 #include "core/runtime/task_scope.h"
-#include "sequencer/key_turn.h"
+#include "sequencer/linearizable/key_turn.h"
 
 namespace henge {
 

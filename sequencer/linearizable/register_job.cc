@@ -1,4 +1,4 @@
-#include "sequencer/register_job.h"
+#include "sequencer/linearizable/register_job.h"
 
 #include <algorithm>
 #include <optional>
@@ -58,7 +58,8 @@ class RegisterKeyspace final : public Keyspace {
     Change().ends_ms = expires_at_ms == 0 ? 0 : context_.now.running_ms + expires_at_ms - now_ms();
   }
   int64_t VersionOf(std::string_view key) override {
-    return Exists(key) ? static_cast<int64_t>(Hash64(absl::StrCat(state_->expires_at_ms), state_->version) >> 1 | 1) : 0;
+    return Exists(key) ? static_cast<int64_t>(Hash64(absl::StrCat(state_->expires_at_ms), state_->version) >> 1 | 1)
+                       : 0;
   }
   bool HasChanged(std::string_view key, int64_t version) override { return VersionOf(key) != version; }
   std::vector<std::string> AllKeys() override {
@@ -91,7 +92,8 @@ class RegisterKeyspace final : public Keyspace {
 
   void Publish(ChannelMessage message) override {
     message_bytes_ += sizeof(message) + message.channel.size() + message.payload.size();
-    if (message_bytes_ > kValueBytesMax) return Abort("ERR a script of a linearizable bucket may publish at most 1 MiB");
+    if (message_bytes_ > kValueBytesMax)
+      return Abort("ERR a script of a linearizable bucket may publish at most 1 MiB");
     messages.push_back(std::move(message));
   }
   void Abort(std::string text) override {
@@ -133,7 +135,8 @@ CommandResult RunRegisterJob(const ClientRequest& request, const CommandContext&
   RegisterKeyspace keys(request.key, job->databases[0], context, *state);
   JobResult answer{.replies = {""}};
   std::string& text = answer.replies[0];
-  job->transaction ? runner.RunTransaction(*job, keys, &text) : runner.Run(job->commands[0], keys, job->protocol, &text);
+  job->transaction ? runner.RunTransaction(*job, keys, &text)
+                   : runner.Run(job->commands[0], keys, job->protocol, &text);
   CommandResult result{.changed = keys.changed.has_value() && !keys.aborted()};
   if (keys.aborted()) {
     text = ErrorReply(*keys.error);

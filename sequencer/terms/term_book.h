@@ -10,7 +10,7 @@
 #include "absl/container/node_hash_map.h"
 #include "core/runtime/task.h"
 #include "core/runtime/task_scope.h"
-#include "sequencer/sequencer_core.h"
+#include "sequencer/terms/sequencer_core.h"
 
 namespace henge {
 

@@ -14,7 +14,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "core/runtime/task.h"
-#include "sequencer/sequencer_core.h"
+#include "sequencer/terms/sequencer_core.h"
 
 namespace henge {
 
@@ -29,14 +29,14 @@ struct Votes {
   uint32_t agreed = 0;
   Term promised;                // the newest that any holder has named
   std::vector<Answer> answers;  // to a kRead, kLoad or kRecall, of those that agreed
-  bool refused = false;  // a holder follows another sequencer
+  bool refused = false;         // a holder follows another sequencer
   std::vector<MemberId> heard;  // that have answered a kAsk
 };
 
 struct RoundWishes {
   Duration timeout = std::chrono::seconds(2);
   std::vector<MemberId> required = {};  // must agree, beside a quorum
-  bool lingers = false;  // waits a moment for the other holders that are not silent
+  bool lingers = false;                 // waits a moment for the other holders that are not silent
   // Runs when this node has answered, which may be after the round's end, or never if the round fails.
   absl::AnyInvocable<void(bool agreed)> own_answer = {};
 };
@@ -54,7 +54,7 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
     enum class State : uint8_t { kNotAsked, kAsked, kAgreed, kFailed } state = State::kNotAsked;
     bool whole = false;
     absl::Status why = absl::OkStatus();  // it has failed
-    MonotonicTime agreed_at = {};  // to a batch, for the first time
+    MonotonicTime agreed_at = {};         // to a batch, for the first time
     bool asked_twice = false;
   };
   using State = Holder::State;

@@ -1,4 +1,4 @@
-#include "sequencer/vote_round.h"
+#include "sequencer/terms/vote_round.h"
 
 #include <algorithm>
 #include <chrono>
@@ -31,7 +31,11 @@ Completion<Votes> VoteRound::Start(SequencerCore& core, VoteRequest request, Rou
 }
 
 VoteRound::VoteRound(SequencerCore& core, VoteRequest request, RoundWishes wishes)
-    : core_(core), request_(std::move(request)), wishes_(std::move(wishes)), begun_(core.env.clock.Now()), age_(core.rounds.Begin()) {
+    : core_(core),
+      request_(std::move(request)),
+      wishes_(std::move(wishes)),
+      begun_(core.env.clock.Now()),
+      age_(core.rounds.Begin()) {
   const Ring& ring = *(votes_.ring = core.ring);
   const PartitionId partition = request_.key.partition;
   HENGE_CHECK(ring.IsOwner(partition, core.self));
@@ -151,7 +155,8 @@ bool VoteRound::HasQuorum(bool hopeful) const {
   }
   const auto has_agreed = [&all](MemberId member) { return std::ranges::count(all, member) > 0; };
   const bool has_self = request_.kind == VoteKind::kBatch || (!whole.empty() && whole.front() == core_.self);
-  return has_self && std::ranges::all_of(wishes_.required, has_agreed) && IsQuorum(*votes_.ring, request_.key.partition, whole, all);
+  return has_self && std::ranges::all_of(wishes_.required, has_agreed) &&
+         IsQuorum(*votes_.ring, request_.key.partition, whole, all);
 }
 
 void VoteRound::Decide() {

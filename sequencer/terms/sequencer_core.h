@@ -12,9 +12,9 @@
 #include "commands/command_runner.h"
 #include "core/model/terms/key_commands.h"
 #include "core/runtime/local_sequencer.h"
-#include "sequencer/peer_reach.h"
-#include "sequencer/sequencer_metrics.h"
-#include "sequencer/voter.h"
+#include "sequencer/terms/peer_reach.h"
+#include "sequencer/terms/sequencer_metrics.h"
+#include "sequencer/terms/voter.h"
 
 namespace henge {
 
@@ -52,7 +52,7 @@ struct SequencerCore {
   RequestAges rounds;                                 // a new age for each ring (P25)
   std::deque<std::pair<uint64_t, Closure>> settling;  // each waits for the rounds up to an age
   bool draining = false;
-  CommandRunner runner;
+  CommandRunner runner{[this] { return env.clock.Now(); }};
   std::function<void(std::vector<ChannelMessage>)> publish = [](const auto&) {};
 };
 
@@ -62,8 +62,8 @@ struct SequencedCall : SequencedRequest {
   // Set if an attempt may have been applied, here or before the request came: none was sent earlier (T8).
   std::optional<MonotonicTime> first_sent;
   bool in_doubt = false;           // an attempt of this node may have been applied
-  bool typed = false;  // its bucket is
-  bool maybe_alone = false;  // an attempt that may have been applied was allowed to run without a term (T7)
+  bool typed = false;              // its bucket is
+  bool maybe_alone = false;        // an attempt that may have been applied was allowed to run without a term (T7)
   Completion<CommandResult> done;  // of the attempt that waits for its key's turn
 };
 using SequencedCallPtr = std::shared_ptr<SequencedCall>;

@@ -21,7 +21,8 @@ struct SequencerMetrics : FigureSet {
   Counter retries_unknown{this, "henge_linearizable_retries_total", "", {"first_attempt", "unknown"}};
   Gauge lock_waiters{this, "henge_lock_waiters", "Requests that wait for a lock at this node."};
 
-  Counter replies_exclusive{this, "henge_typed_replies_total",
+  Counter replies_exclusive{this,
+                            "henge_typed_replies_total",
                             "Commands on typed keys that this node has run, by whether it asked a majority.",
                             {"exclusive", "true"}};
   Counter replies_alone{this, "henge_typed_replies_total", "", {"exclusive", "false"}};
@@ -29,7 +30,8 @@ struct SequencerMetrics : FigureSet {
   Counter loads_local{this, "henge_typed_loads_total", "Typed keys that were read into memory.", {"from", "self"}};
   Counter loads_shared{this, "henge_typed_loads_total", "", {"from", "owners"}};
   Gauge loaded_bytes{this, "henge_typed_loaded_bytes", "Memory of the typed keys that this node serves."};
-  Counter job_retries_found{this, "henge_typed_retries_total",
+  Counter job_retries_found{this,
+                            "henge_typed_retries_total",
                             "Commands that were retried in a later term, by whether their first attempt had run.",
                             {"first_attempt", "ran"}};
   Counter job_retries_run{this, "henge_typed_retries_total", "", {"first_attempt", "lost"}};

@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "sequencer/voter.h"
+#include "sequencer/terms/voter.h"
 
 namespace henge {
 namespace {

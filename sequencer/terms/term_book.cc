@@ -1,4 +1,4 @@
-#include "sequencer/term_book.h"
+#include "sequencer/terms/term_book.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/model/terms/ballots.h"
-#include "sequencer/vote_round.h"
+#include "sequencer/terms/vote_round.h"
 
 namespace henge {
 namespace {

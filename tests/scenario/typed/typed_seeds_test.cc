@@ -1,0 +1,63 @@
+// I30 to I32 under drawn faults: the checkers find a bug that is planted in each rule.
+// `henge-sim --profile typed --seed N --plant BUG` shows the log of a seed.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <iostream>
+#include <string>
+
+#include "tests/sim/world.h"
+
+namespace henge::sim {
+namespace typed_seeds_test {
+
+TEST(TypedSeedsTest, CorrectClustersAreClean) {
+  TypedCounts all;
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    const RunResult result = RunWorld(WorldOptions::FromSeed(seed, Profile::kTyped));
+    for (const Violation& v : result.violations) ADD_FAILURE() << seed << ": " << v.invariant << ": " << v.what;
+    all.Add(result.typed);
+  }
+  EXPECT_GT(all.exclusive, 10 * all.unknown) << "the checker would allow nearly anything";
+  EXPECT_GT(all.alone, 0U);
+}
+
+struct Planted {
+  const char* name;
+  PlantedBug bug;
+  const char* invariant;
+  uint64_t first_seed;  // where the search begins: at one that is known to show the bug, to save time
+};
+
+class TypedPlantedTest : public ::testing::TestWithParam<Planted> {};
+
+TEST_P(TypedPlantedTest, IsFound) {
+  constexpr uint64_t kSeedsMax = 300;
+  const Planted& planted = GetParam();
+  for (uint64_t seed = planted.first_seed; seed < planted.first_seed + kSeedsMax; ++seed) {
+    WorldOptions options = WorldOptions::FromSeed(seed, Profile::kTyped);
+    options.bug = planted.bug;
+    if (std::ranges::count(RunWorld(options).violations, planted.invariant, &Violation::invariant) == 0) continue;
+    std::cout << "found in seed " << seed << "\n";
+    return;
+  }
+  FAIL() << "no seed shows it";
+}
+
+constexpr Planted kPlanted[] = {
+    {"IgnoredPromises", PlantedBug::kIgnoredPromises, "I31", 1},
+    {"UnconfirmedReads", PlantedBug::kUnconfirmedReads, "I31", 1},
+    {"NoFirstRead", PlantedBug::kNoFirstRead, "I31", 1},
+    {"NoRewrite", PlantedBug::kNoRewrite, "I31", 1},
+    {"ForgottenJobs", PlantedBug::kForgottenJobs, "I30", 1},
+    {"TornBatches", PlantedBug::kTornBatches, "I31", 1},
+    {"UnjoinedCounters", PlantedBug::kUnjoinedHeads, "I30", 1},
+    {"UnjoinedHashes", PlantedBug::kUnjoinedHeads, "I32", 1},
+};
+
+INSTANTIATE_TEST_SUITE_P(Rules, TypedPlantedTest, ::testing::ValuesIn(kPlanted),
+                         [](const auto& test) { return std::string(test.param.name); });
+
+}  // namespace typed_seeds_test
+}  // namespace henge::sim

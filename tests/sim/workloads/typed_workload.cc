@@ -1,0 +1,189 @@
+#include "tests/sim/workloads/typed_workload.h"
+
+#include <chrono>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/model/ring/bucket_changes.h"
+#include "core/model/types/stored_key.h"
+
+namespace henge::sim {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+constexpr char kTypedBucket[] = "typed";
+
+std::string TagOfLedger(int ledger) { return absl::StrCat("{ledger", ledger, "}"); }
+
+}  // namespace
+
+TypedWorkload::TypedWorkload(TypedOptions options, uint64_t seed, TopologyPlace world, TypedCounts* counts,
+                             Violations* violations)
+    : options_(options),
+      world_(std::move(world)),
+      random_(SimRandom(seed).Split("typed")),
+      tracer_(world_.scheduler, "world", world_.serious),
+      counts_(counts),
+      violations_(violations) {
+  tracer_.ShowLines(world_.show);
+  for (int i = 0; i < options.ledgers; ++i) ledgers_.emplace_back(TagOfLedger(i), violations);
+  for (size_t i = 0; std::cmp_less(i, options.clients); ++i) users_.push_back({random_.Split("user", i), i});
+}
+
+void TypedWorkload::Start(Duration duration) {
+  const auto create = [options = options_](const ClusterState& state) {
+    return CreateTypedBucket(
+        state, kTypedBucket, options.spread ? BucketPlacement::kSpread : BucketPlacement::kTogether,
+        {.write_quorum = options.write_quorum, .mode = options.strict ? BucketMode::kStrict : BucketMode::kSloppy});
+  };
+  const SimTime limit = world_.scheduler.now() + seconds(60);
+  while (world_.Newest()->state().FindBucket(kTypedBucket) == nullptr) {
+    if (world_.scheduler.now() >= limit) return violations_->push_back({"I17", "no typed bucket can be created"});
+    world_.nodes.front()->ChangeState(create, seconds(1), [](const absl::StatusOr<StateVersion>&) {});
+    world_.scheduler.RunFor(milliseconds(200));
+  }
+  until_ = world_.scheduler.now() + duration;
+  for (User& user : users_) Act(user);
+  if (options_.splits) SplitLater();
+}
+
+PartitionId TypedWorkload::PartitionOfLedger(int ledger) const {
+  return StoredKey(*world_.Newest()->state().FindBucket(kTypedBucket), TagOfLedger(ledger)).partition;
+}
+
+// One owner and the members that are none, against the other owners.
+void TypedWorkload::SplitLater() {
+  world_.scheduler.After(random_.Between(milliseconds(100), milliseconds(1500)), [this] {
+    const Duration length = random_.Between(milliseconds(500), milliseconds(4000));
+    if (world_.scheduler.now() + length >= until_) return;
+    const RingPtr ring = world_.Newest();
+    const std::span<const MemberId> owners = ring->Owners(PartitionOfLedger(0));
+    const MemberId lone = owners[random_.OneIn(2) ? 0 : random_.Below(owners.size())];
+    std::vector<std::pair<HostId, HostId>> links;
+    for (const Member& member : ring->state().members) {
+      if (member.id != lone && std::ranges::count(owners, member.id) > 0) continue;
+      for (const MemberId owner : owners) {
+        if (owner != lone) links.emplace_back(member.id.value(), owner.value());
+        if (owner != lone) links.emplace_back(owner.value(), member.id.value());
+      }
+    }
+    for (const auto& [from, to] : links) world_.network.Cut(from, to);
+    world_.scheduler.After(length, [this, links] {
+      for (const auto& [from, to] : links) world_.network.Mend(from, to);
+      SplitLater();
+    });
+  });
+}
+
+void TypedWorkload::Act(User& user) {
+  if (world_.scheduler.now() >= until_) return;
+  if (user.key.empty()) user = {user.random, user.node, absl::StrCat(TagOfLedger(0), "own", ++names_)};
+  TypedLedger& ledger = ledgers_[user.random.Below(ledgers_.size())];
+  // The first one is never held up by a write, so it meets sequencers that were replaced.
+  const uint64_t dice = &user == &users_.front() ? 0 : user.random.Below(10);
+  TypedStep step = dice < 2   ? ledger.Read(/*at_rest=*/false)
+                     : dice < 5 ? ledger.Enter(/*by_script=*/dice == 2)
+                     : dice < 7 ? ledger.AddOrRemove(user.random)
+                   : dice < 9 ? WriteOwnKey(user)
+                              : ReadOwnKey(user);
+  Run(std::move(step), *world_.nodes[user.node % world_.nodes.size()], [this, &user](const CommandEnd& end) {
+    if (user.random.OneIn(end.kind == CommandEnd::Kind::kAnswered ? 10 : 3)) user.node = user.random.Next64();
+    world_.scheduler.After(user.random.Exponential(options_.think_time_mean), [this, &user] { Act(user); });
+  });
+}
+
+TypedStep TypedWorkload::WriteOwnKey(User& user) {
+  const uint64_t dice = user.random.Below(user.expires ? 4 : 6);
+  const int64_t number = dice < 4 ? 1000 * ++names_ : user.value.value_or(0) + 1;
+  CommandWords words = {dice < 2 ? "DEL" : dice < 4 ? "SET" : "INCR", user.key};
+  if (words[0] == "SET") words.push_back(absl::StrCat(number));
+  if (dice == 3) words.insert(words.end(), {"PX", absl::StrCat(1 + user.random.Below(300))});
+  return {{.commands = {words}}, [&user, dice, number](const CommandEnd& end) {
+            if (end.kind == CommandEnd::Kind::kRefused) return;
+            if (!end.exclusive) user.key.clear();
+            user.value = dice < 2 ? std::nullopt : std::optional(number);
+            user.expires = dice == 3;
+          }};
+}
+
+TypedStep TypedWorkload::ReadOwnKey(User& user) {
+  return {{.commands = {{"GET", user.key}}}, [this, &user](const CommandEnd& end) {
+            if (!end.exclusive) return;
+            if (user.expires && end.value.kind == RespValue::Kind::kNull) user.value.reset();
+            const std::string wanted = user.value.has_value() ? absl::StrCat(*user.value) : "";
+            if (end.value.text == wanted) return;
+            violations_->push_back({"I31", absl::StrCat(user.key, " is '", end.value.text, "', not '", wanted, "'")});
+          }};
+}
+
+void TypedWorkload::Run(TypedStep step, SimNode& node, std::function<void(const CommandEnd&)> next) {
+  step.request.bucket = kTypedBucket;
+  step.request.budget = options_.timeout;
+  const std::string what = absl::StrCat(node.name(), " ", absl::StrJoin(step.request.commands.back(), " "));
+  tracer_.Event(Severity::kDebug, "CommandSent", {{"command", what}});
+  auto ended = [this, what, judge = std::move(step.ended), next = std::move(next)](const CommandEnd& end) {
+    const bool answered = end.kind == CommandEnd::Kind::kAnswered;
+    uint64_t& failures = end.kind == CommandEnd::Kind::kRefused ? counts_->refused : counts_->unknown;
+    ++(end.exclusive ? counts_->exclusive : answered ? counts_->alone : failures);
+    const RespValue& first = end.value.elements.empty() ? end.value : end.value.elements[0];
+    tracer_.Event(Severity::kDebug,
+                  end.exclusive ? "CommandExclusive"
+                  : answered    ? "CommandAlone"
+                                : "CommandFailed",
+                  {{"command", what}, {"reply", absl::StrCat(first.integer, " ", first.text)}});
+    if (answered && (first.kind == RespValue::Kind::kError || (options_.strict && !end.exclusive))) {
+      violations_->push_back({"I31", absl::StrCat(what, " got an error, or no majority: ", first.text)});
+    } else {
+      judge(end);
+    }
+    next(end);
+  };
+  SendCommands(world_.scheduler, node, std::move(step.request), std::move(ended));
+}
+
+bool TypedWorkload::AreOwnersEqual() const {
+  const RingPtr ring = world_.Newest();
+  for (int ledger = 0; ledger < options_.ledgers; ++ledger) {
+    std::set<uint64_t> roots;
+    for (const MemberId owner : ring->Owners(PartitionOfLedger(ledger))) {
+      const SimNode& node = *world_.nodes[owner.value() - 1];
+      if (node.running()) roots.insert(node.ReadRoot(PartitionOfLedger(ledger)));
+    }
+    if (roots.size() != 1) return false;
+  }
+  return true;
+}
+
+// The network may still lose messages.
+void TypedWorkload::RunAtRest(const TypedStep& step) {
+  const RingPtr ring = world_.Newest();
+  const std::vector<Member>& members = ring->state().members;
+  CommandRequest request = step.request;
+  request.bucket = kTypedBucket;
+  request.budget = seconds(5);
+  CommandEnd end;
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    end =
+        AwaitCommands(world_.scheduler, *world_.nodes[members[random_.Below(members.size())].id.value() - 1], request);
+    if (end.exclusive) return step.ended(end);
+  }
+  violations_->push_back({"I17", "no exclusive reply after the heal: " + end.value.text});
+}
+
+void TypedWorkload::Finish() {
+  if (until_ == SimTime{}) return;
+  for (int waited = 0; !AreOwnersEqual(); ++waited) {
+    if (waited == 120) return violations_->push_back({"I17", "the owners of typed keys stay different"});
+    world_.scheduler.RunFor(seconds(1));
+  }
+  for (TypedLedger& ledger : ledgers_) RunAtRest(ledger.Read(/*at_rest=*/true));
+  for (User& user : users_) {
+    if (!user.key.empty()) RunAtRest(ReadOwnKey(user));
+  }
+}
+
+}  // namespace henge::sim

@@ -1,0 +1,79 @@
+// The clients of a typed bucket in one run. They share ledgers, and each has a key of its own, which it sets,
+// increments, deletes and lets expire (I30 to I32).
+//
+// Owned by the world; acts in events of the scheduler.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+
+#include "tests/sim/seams/sim_tracer.h"
+#include "tests/sim/workloads/topology_place.h"
+#include "tests/sim/workloads/typed_ledger.h"
+
+namespace henge::sim {
+
+struct TypedOptions {
+  int clients = 0;  // 0 = no such workload
+  int ledgers = 1;
+  bool spread = false;
+  bool strict = false;
+  uint32_t write_quorum = 0;
+  bool splits = false;  // network partitions that are long enough for an owner to serve alone
+  Duration timeout = std::chrono::seconds(2);
+  Duration think_time_mean = std::chrono::milliseconds(10);
+};
+
+struct TypedCounts {
+  uint64_t exclusive = 0, alone = 0, refused = 0, unknown = 0, folds = 0;
+
+  void Add(const TypedCounts& other) {
+    exclusive += other.exclusive, alone += other.alone, refused += other.refused, unknown += other.unknown;
+    folds += other.folds;
+  }
+};
+
+class TypedWorkload {
+ public:
+  // `counts` and `violations` outlive it.
+  TypedWorkload(TypedOptions options, uint64_t seed, TopologyPlace world, TypedCounts* counts, Violations* violations);
+
+  // Creates the bucket, which lets time pass. Then the clients act for `duration`.
+  void Start(Duration duration);
+  // After the heal: waits until the replicas are equal, reads all keys, and judges.
+  void Finish();
+
+ private:
+  struct User {
+    SimRandom random;
+    size_t node = 0;
+    // It takes a new key after a write that is not exclusive, so it always knows the value.
+    std::string key = {};
+    std::optional<int64_t> value = {};
+    bool expires = false;
+  };
+
+  void Act(User& user);
+  TypedStep WriteOwnKey(User& user);
+  TypedStep ReadOwnKey(User& user);
+  void Run(TypedStep step, SimNode& node, std::function<void(const CommandEnd&)> next);
+  void RunAtRest(const TypedStep& step);
+  void SplitLater();
+  PartitionId PartitionOfLedger(int ledger) const;
+  bool AreOwnersEqual() const;
+
+  const TypedOptions options_;
+  const TopologyPlace world_;
+  SimRandom random_;
+  SimTracer tracer_;
+  TypedCounts* const counts_;
+  Violations* const violations_;
+  std::deque<TypedLedger> ledgers_;
+  std::deque<User> users_;
+  int64_t names_ = 0;
+  SimTime until_{};
+};
+
+}  // namespace henge::sim
