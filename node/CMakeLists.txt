@@ -4,6 +4,7 @@ henge_library(henge_node SOURCES ${NODE_SOURCES}
 add_subdirectory(backup)
 add_subdirectory(frontend/console)
 add_subdirectory(frontend/http)
+add_subdirectory(frontend/resp)
 add_subdirectory(config)
 add_subdirectory(guide)
 add_subdirectory(server)

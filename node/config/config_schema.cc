@@ -76,6 +76,12 @@ constexpr ConfigKey kSchema[] = {
      [](NodeConfig& c) { return &c.peer_listen; },
      {},
      "HOST:PORT where the other members are served. Empty: as for client_listen, or 127.0.0.1:7401."},
+    {"resp_listen",
+     ConfigKind::kString,
+     [](NodeConfig& c) { return &c.resp_listen; },
+     {},
+     "HOST:PORT where Redis clients are served (redis.md), with the encryption and access rules of client_listen. "
+     "Empty: nowhere; but a henged without any setting takes 127.0.0.1:6379, or a free port if that is in use."},
     {"admin_listen",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.admin_listen; },
@@ -120,6 +126,12 @@ constexpr ConfigKey kSchema[] = {
      {},
      "HOST:PORT where clients reach this node. Empty: client_listen or, if that means all interfaces, this machine's "
      "address towards the default route. An initial cluster says it for its members."},
+    {"resp_advertise",
+     ConfigKind::kString,
+     [](NodeConfig& c) { return &c.resp_advertise; },
+     {},
+     "HOST:PORT where clients of Redis Cluster reach this node. Empty: resp_listen or, if that means all interfaces, "
+     "its port on the host where other clients reach this node."},
     {"peer_advertise",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.peer_advertise; },
@@ -147,7 +159,8 @@ constexpr ConfigKey kSchema[] = {
      [](NodeConfig& c) { return &c.ready_file; },
      {},
      "A file that is there while the node serves, with its addresses and process id: client=HOST:PORT, peer=HOST:PORT, "
-     "admin=HOST:PORT and pid=NUMBER, a line each. The node holds a lock (flock) on it, which ends with the process."},
+     "admin=HOST:PORT, pid=NUMBER and, with a Redis port, resp=HOST:PORT, a line each. The node holds a lock (flock) "
+     "on it, which ends with the process."},
     {"ready_fd",
      ConfigKind::kInteger,
      [](NodeConfig& c) { return &c.ready_fd; },
@@ -323,7 +336,8 @@ constexpr ConfigKey kSchema[] = {
      ConfigKind::kBytes,
      [](NodeConfig& c) { return &c.network_memory_bytes_max; },
      {16 << 20, kConfigNoMax},
-     "Buffers of all connections of clients together. Those of members may take as much again. auto: a quarter of the "
+     "Buffers of all connections of clients together. Those of members, and those of the Redis port, may each take as "
+     "much again. auto: a quarter of the "
      "memory that the process may use, from 128MiB to 256MiB.",
      FitNetwork},
     {"limits.reply_memory",

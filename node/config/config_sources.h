@@ -30,6 +30,7 @@ enum class CommandAction : uint8_t {
   kPrintErrors,
   kPrintMan,
   kCheckConfig,
+  kPrintCommands,
 };
 
 // A flag that makes henged print something and end. The parser, --help and the manual page read this list.
@@ -47,6 +48,7 @@ inline constexpr ActionFlag kActionFlags[] = {
     {"--print-events", CommandAction::kPrintEvents,
      "Prints what the events of the log mean, and what to do about them."},
     {"--print-errors", CommandAction::kPrintErrors, "Prints what the codes of errors mean, and what to do about them."},
+    {"--print-commands", CommandAction::kPrintCommands, "Prints the page about the Redis commands in Markdown."},
     {"--print-man", CommandAction::kPrintMan, "Prints the manual page."},
     {"--version", CommandAction::kVersion, "Prints the version."},
     {"--help", CommandAction::kHelp, "Prints the options and the settings."},

@@ -81,6 +81,17 @@ absl::Status CheckAdvertised(const char* setting, const std::string& address) {
       absl::StrCat(setting, " is ", address, ", which nobody else can use: give an address of this machine"));
 }
 
+absl::Status CheckRespPort(const NodeConfig& config) {
+  if (config.resp_listen.empty()) {
+    if (config.resp_advertise.empty()) return absl::OkStatus();
+    return absl::InvalidArgumentError("resp_advertise is given without resp_listen: say where the Redis port listens");
+  }
+  if (absl::Status status = CheckAddress(config.resp_listen, 0); !status.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat("resp_listen ", status.message()));
+  }
+  return CheckAdvertised("resp_advertise", config.resp_advertise);
+}
+
 // A fixed port beside the usual one. Several nodes on one machine have other ports, and must not take each other's.
 std::string AdminListenOf(const std::string& client_listen) {
   const HostPort clients = SplitHostPort(client_listen);
@@ -146,6 +157,7 @@ absl::Status CheckLimits(const NodeConfig& config) {
 absl::StatusOr<NodeConfig> MakeNodeConfig(const Settings& settings, uint64_t memory_bytes) {
   NodeConfig config;
   config.memory_bytes = memory_bytes;
+  config.all_defaults = std::ranges::all_of(settings, [](const auto& one) { return one.second.origin == "default"; });
   // Twice, because what "auto" gives depends on other settings.
   for (int round = 0; round < 2; ++round) {
     for (const ConfigKey& key : ConfigSchema()) {
@@ -179,6 +191,7 @@ absl::StatusOr<NodeConfig> MakeNodeConfig(const Settings& settings, uint64_t mem
   }
   HENGE_RETURN_IF_ERROR(CheckAdvertised("client_advertise", config.client_advertise));
   HENGE_RETURN_IF_ERROR(CheckAdvertised("peer_advertise", config.peer_advertise));
+  HENGE_RETURN_IF_ERROR(CheckRespPort(config));
   if (!config.peer_tls.empty() && config.peer_tls.authorities.empty()) {
     return absl::InvalidArgumentError("tls.peer_cert is given without tls.peer_ca: members must know each other");
   }

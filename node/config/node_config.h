@@ -42,6 +42,9 @@ struct NodeConfig {
   std::string client_listen;
   std::string peer_listen;
   std::string admin_listen;
+  std::string resp_listen;  // empty: no Redis port, unless `all_defaults`
+  std::string resp_advertise;
+  bool all_defaults = false;             // no setting was given
   std::string admin_hosts_text;          // as it was given
   std::vector<std::string> admin_hosts;  // names of this node at the admin port that the cluster doesn't know
   bool open_console = false;             // to other machines, even if this node knows its clients

@@ -1,7 +1,7 @@
 # Below the seams: threads, sockets and locks around a node.
 
 # What every front end needs. It links no gRPC but that of henge_tls, which a front end without gRPC never calls.
-file(GLOB FRONTEND_SOURCES CONFIGURE_DEPENDS listeners/*.cc access/*.cc ../frontend/common/*.cc)
+file(GLOB FRONTEND_SOURCES CONFIGURE_DEPENDS listeners/*.cc access/*.cc)
 henge_library(henge_frontend SOURCES ${FRONTEND_SOURCES} DEPS henge_node henge_process henge_tls Threads::Threads)
 
 # The gRPC streams of clients and peers: the path of every request.
@@ -15,7 +15,7 @@ henge_library(henge_node_streams PCH henge_grpc_pch SOURCES ${COMPAT_SOURCES} ${
 file(GLOB PROCESS_SOURCES CONFIGURE_DEPENDS ../frontend/grpc/*.cc startup/*.cc health/*.cc process/*.cc)
 list(REMOVE_ITEM PROCESS_SOURCES ${STREAM_SOURCES})
 henge_library(henge_node_grpc COLD PCH henge_grpc_pch SOURCES ${PROCESS_SOURCES}
-  DEPS henge_node_streams henge_node_backup henge_config henge_guide henge_http henge_real
+  DEPS henge_node_streams henge_node_backup henge_config henge_guide henge_http henge_resp henge_real
   PRIVATE_DEPS gRPC::grpc++_reflection)
 
 add_subdirectory(henged)

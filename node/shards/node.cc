@@ -106,6 +106,7 @@ absl::Status Node::Start() {
   scans_->HeedEras(&era_note_->eras());
   explainer_ = std::make_unique<Explainer>(options_.self, home.clock, *router_, ring);
   StartWatches();
+  StartChannels();
   for (int i = 0; i < shard_count(); ++i) {
     executor(i).Post([this, i] {
       shards_[i]->StartAntiEntropy();
@@ -339,6 +340,7 @@ void Node::Adopt(const RingPtr& before, const RingPtr& ring) {
   scans_->UpdateRing(ring);
   explainer_->UpdateRing(ring);
   watches_->UpdateRing(ring);
+  channels_->UpdateRing(ring);
   gossip_->UpdateRing(ring);
   TellRecovering();
   leaves_->UpdateRing(ring);
@@ -386,6 +388,7 @@ void Node::CollectFigures(absl::AnyInvocable<void(NodeFigures)> done) {
         sum.upgrade = upgrades_->progress();
         sum.figures.Add(upgrades_->figures());
         sum.figures.Add(watches_->metrics());
+        sum.figures.Add(channels_->figures());
         sum.figures.Add(leaves_->figures());
         sum.figures.Add(recovery_note_->figures());
         sum.figures.Add(gossip_->figures());
@@ -427,6 +430,7 @@ void Node::Drain(Closure idle) {
     gossip_->Stop();
     watches_->Stop();
     signals_->Stop();
+    channels_->Advertise("");
     reaping_->Stop();
     upgrades_->Stop();
     scans_->Drain(one_done);

@@ -14,6 +14,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "coordinator/channels/channel_hub.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/explain.h"
 #include "coordinator/replica_caller.h"
@@ -111,6 +112,7 @@ class Node {
   Shard& shard(int shard) { return *shards_[shard]; }
   // Control loop only.
   Gossip& gossip() { return *gossip_; }
+  ChannelHub& channels() { return *channels_; }
 
   Door& door() { return door_; }
   // Serves one request of a client; `reply` runs on the loop of the key's shard. `outlet`: as for
@@ -194,6 +196,7 @@ class Node {
   void StartGossip();
   void StartMoves();
   void StartWatches();
+  void StartChannels();
   absl::Status StartUpgrades();
   void RestLater();
   void TellRecovering();
@@ -242,6 +245,7 @@ class Node {
   std::unique_ptr<Explainer> explainer_;
   std::unique_ptr<SignalService> signals_;
   std::unique_ptr<WatchHub> watches_;
+  std::unique_ptr<ChannelHub> channels_;
   std::unique_ptr<Gossip> gossip_;
   std::vector<StateVersion> settled_;  // of each shard: HolderReport::settled. Control loop only
   // Whether each shard keeps hints or dirty marks, as it said last; none since the last state. Control loop only.

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "node/config/config_texts.h"
+#include "node/frontend/resp/port_command.h"
 #include "node/guide/error_guide.h"
 #include "node/guide/event_guide.h"
 #include "node/server/process/run_node.h"
@@ -120,6 +121,7 @@ int Main(int argc, char** argv) {
   if (command->action == CommandAction::kPrintReference) return Print(ReferencePage());
   if (command->action == CommandAction::kPrintEvents) return Print(EventPage());
   if (command->action == CommandAction::kPrintErrors) return Print(ErrorPage());
+  if (command->action == CommandAction::kPrintCommands) return Print(RedisCommandsPage());
   if (command->action == CommandAction::kPrintMan) return Print(HengedManualPage());
   return CheckConfig(command->settings);
 }

@@ -65,6 +65,7 @@ class Listener {
   Listener& operator=(const Listener&) = delete;
 
   const std::string& address() const { return address_; }
+  int descriptor_bound() const { return descriptor_bound_; }
   // Any thread.
   const ListenerFigures& figures() const { return figures_; }
 

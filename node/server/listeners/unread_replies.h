@@ -86,6 +86,8 @@ class UnreadReplies::Call {
   }
   // The client has read some, or they were dropped.
   void Remove(size_t bytes) { Change(-static_cast<int64_t>(bytes)); }
+  // For a caller that counts by itself: so many bytes wait now.
+  void Hold(size_t bytes) { Change(static_cast<int64_t>(bytes) - bytes_.load(std::memory_order_relaxed)); }
   // How much more may wait for all clients together.
   size_t room() const { return all_.Left() > 0 ? static_cast<size_t>(all_.Left()) : 0; }
   size_t bytes() const { return static_cast<size_t>(bytes_.load(std::memory_order_relaxed)); }

@@ -22,6 +22,7 @@
 #include "node/frontend/grpc/client_server.h"
 #include "node/frontend/grpc/console_data.h"
 #include "node/frontend/grpc/member_reports.h"
+#include "node/frontend/resp/resp_server.h"
 #include "node/grpc_compat/poller_limit.h"
 #include "node/peer/peer_hub.h"
 #include "node/peer/peer_server.h"
@@ -34,6 +35,7 @@
 #include "node/server/listeners/listener.h"
 #include "node/server/process/node_layout.h"
 #include "node/server/process/process_figures.h"
+#include "node/server/process/resp_port.h"
 #include "node/server/startup/exposure.h"
 #include "node/server/startup/own_name.h"
 #include "node/server/startup/start_point.h"
@@ -82,7 +84,7 @@ class NodeProcess::Impl {
   NodeView View();
 
  private:
-  // Takes both ports, before the store is opened. Nobody is served yet.
+  // Takes the ports, before the store is opened. Nobody is served yet.
   absl::Status BindPorts();
   absl::Status OpenStore();
   absl::Status MakeNode(StartPoint start);
@@ -115,6 +117,7 @@ class NodeProcess::Impl {
   UnreadReplies unread_{config_.reply_bytes_max};
   std::unique_ptr<Listener> peer_port_;
   std::unique_ptr<Listener> client_port_;
+  std::unique_ptr<Listener> resp_port_;  // until resp_ has it
   std::unique_ptr<StoreEngine> engine_;
   std::unique_ptr<HintStore> hints_;
   std::unique_ptr<DiskWatchdog> disk_;
@@ -126,6 +129,7 @@ class NodeProcess::Impl {
   std::unique_ptr<BackupService> backups_;
   std::unique_ptr<PeerServer> peers_;
   std::unique_ptr<ClientServer> clients_;
+  std::unique_ptr<RespServer> resp_;  // null without a Redis port
   std::unique_ptr<RestartCheck> restart_;
   std::unique_ptr<Diagnosis> diagnosis_;
   std::unique_ptr<Vitals> vitals_;
@@ -201,6 +205,11 @@ absl::Status NodeProcess::Impl::BindPorts() {
   const ListenerLimits limits =
       LimitsForClients(files.client_bound, config_.connections_per_host_max, /*encrypted=*/!config_.tls.empty());
   client_port_ = std::make_unique<Listener>(std::move(clients), limits, clock_, tracer_, on_broken);
+  HENGE_ASSIGN_OR_RETURN(std::optional<BoundAddress> resp, BindRespPort(config_, own_name_));
+  if (resp.has_value()) {
+    config_.resp_listen = resp->address;
+    resp_port_ = std::make_unique<Listener>(*std::move(resp), limits, clock_, tracer_, on_broken);
+  }
   const ListenerLimits for_peers = LimitsForPeers(files.peer_bound, /*encrypted=*/!config_.peer_tls.empty());
   peer_port_ = std::make_unique<Listener>(std::move(peers), for_peers, clock_, tracer_, on_broken);
   tracer_.Event(Severity::kInfo, "OpenFiles",
@@ -298,6 +307,10 @@ void NodeProcess::Impl::MakeServers() {
   });
   hub_->OnShutOut([this](MemberId by, const absl::Status& refusal) { node_->NoteShutOut(by, refusal); });
   clients_ = std::make_unique<ClientServer>(*node_, SessionLimits{}, unread_);
+  if (resp_port_ != nullptr) {
+    RespOptions options = RespOptionsOf(config_, resp_port_->descriptor_bound(), security_.client_tls_server());
+    resp_ = std::make_unique<RespServer>(std::move(options), std::move(resp_port_), *node_, clock_, unread_);
+  }
   diagnosis_ = std::make_unique<Diagnosis>(
       config_, clock_, [this](size_t bytes_max) { return tracer_.Tail(bytes_max); },
       [this] { return security_.Expiries(); }, *restart_);
@@ -312,6 +325,7 @@ void NodeProcess::Impl::MakeServers() {
     sum->Add(client_port_->figures());
     sum->Add(peer_port_->figures());
     clients_->AddFigures(sum);
+    if (resp_ != nullptr) resp_->AddFigures(sum);
     sum->Add(unread_.figures());
   };
   const auto add_process = [this](FigureList* sum) {
@@ -351,7 +365,7 @@ absl::Status NodeProcess::Impl::Listen() {
                          StartServer(&clients, *client_port_, kClientFrameBytesMax, security_.client_tls(),
                                      tokens ? ClientCertificate::kOptional : ClientCertificate::kRequired));
   signals_.Attach(*client_listener_, *peer_listener_);
-  return absl::OkStatus();
+  return resp_ == nullptr ? absl::OkStatus() : resp_->Start();
 }
 
 absl::StatusOr<std::unique_ptr<grpc::Server>> NodeProcess::Impl::StartServer(grpc::ServerBuilder* builder,
@@ -418,6 +432,7 @@ void NodeProcess::Impl::CloseStores() {
 void NodeProcess::Impl::StopServers() {
   if (client_port_ != nullptr) client_port_->Stop();
   if (clients_ != nullptr) clients_->Close();
+  if (resp_ != nullptr) resp_->Close();
   if (client_listener_ != nullptr) {
     client_listener_->Shutdown(std::chrono::system_clock::now() + kServerShutdownTime);
     client_listener_.reset();
@@ -452,6 +467,7 @@ absl::StatusOr<std::unique_ptr<NodeProcess>> NodeProcess::Start(const NodeConfig
 
 const std::string& NodeProcess::client_listen() const { return impl_->config().client_listen; }
 const std::string& NodeProcess::peer_listen() const { return impl_->config().peer_listen; }
+const std::string& NodeProcess::resp_listen() const { return impl_->config().resp_listen; }
 std::string NodeProcess::client_address() const { return ReachableAddress(client_listen()); }
 std::string NodeProcess::peer_address() const { return ReachableAddress(peer_listen()); }
 

@@ -219,10 +219,12 @@ int RunNode(const NodeConfig& config, ReadyFile& ready, const SettingsReader& re
     // A port that was chosen at the first start stays.
     now.client_listen = (*process)->client_listen();
     now.peer_listen = (*process)->peer_listen();
+    now.resp_listen = (*process)->resp_listen();
     log.Event(Severity::kInfo, "Listening",
               {{"client_address", (*process)->client_address()},
                {"peer_address", (*process)->peer_address()},
                {"admin_address", now.admin_listen},
+               {"resp_address", now.resp_listen},
                {"release", std::string(kHengeVersion)}});
     supervision.Started();
     if (const std::optional<int> status = RunToTheEnd(*std::move(process), config, stop, **http, log);

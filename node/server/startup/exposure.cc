@@ -10,13 +10,14 @@ namespace henge {
 
 absl::StatusOr<bool> IsExposed(const NodeConfig& config, Tracer& tracer) {
   const std::pair<const std::string*, const TlsFiles*> ports[] = {{&config.client_listen, &config.tls},
-                                                                  {&config.peer_listen, &config.peer_tls}};
+                                                                  {&config.peer_listen, &config.peer_tls},
+                                                                  {&config.resp_listen, &config.tls}};
   bool exposed = false;
   for (const auto& [address, tls] : ports) {
     const bool for_clients = tls == &config.tls;
     // Encryption alone keeps nobody out.
     const bool knows_callers = !tls->authorities.empty() || (for_clients && !config.access_file.empty());
-    if ((!tls->empty() && knows_callers) || IsOnlyLocal(*address)) continue;
+    if (address->empty() || (!tls->empty() && knows_callers) || IsOnlyLocal(*address)) continue;
     if (!config.insecure_any_address) {
       const char* give = for_clients ? "tls.cert, tls.key and tls.ca (`henge pki` makes them)"
                                      : "tls.peer_cert, tls.peer_key and tls.peer_ca (`henge pki` makes them)";

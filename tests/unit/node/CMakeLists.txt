@@ -4,6 +4,5 @@ henge_test(node_test SOURCES ${NODE_TESTS} DEPS henge_node henge_config henge_wi
   henge_storage_test_support)
 add_subdirectory(server)
 add_subdirectory(guide)
-add_subdirectory(frontend/common)
 add_subdirectory(frontend/console)
 add_subdirectory(frontend/http)

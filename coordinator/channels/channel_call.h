@@ -1,0 +1,60 @@
+// The bodies of ControlKind::kChannels (docs/FORMAT.md, "Channels"). Plain values.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/model/messages/command_message.h"
+#include "core/model/messages/messages.h"
+
+namespace henge {
+
+// What SUBSCRIBE, PSUBSCRIBE and SSUBSCRIBE name.
+enum class ChannelKind : uint8_t { kPlain = 0, kPattern = 1, kSharded = 2 };
+inline constexpr size_t kChannelKinds = 3;
+
+// All queues and subscribers of a node share one copy.
+using ChannelMessagePtr = std::shared_ptr<const ChannelMessage>;
+
+// The room that it takes in a queue.
+inline size_t QueuedBytes(const ChannelMessage& message) {
+  return sizeof(message) + message.channel.size() + message.payload.size();
+}
+
+struct ChannelCall {
+  enum class Op : uint8_t {
+    kPublish = 0,
+    kWake = 1,     // the sender has a subscriber again
+    kCount = 2,    // the subscribers of each of `names`
+    kList = 3,     // the names with subscribers that match the only one of `names`
+    kAddress = 4,  // of the Redis port
+  };
+
+  Op op = Op::kPublish;
+  // Of kPublish. The sequence rises within a session, so that no batch counts twice or after a later one.
+  uint64_t session = 0;
+  uint64_t sequence = 0;
+  std::vector<ChannelMessagePtr> messages = {};
+  ChannelKind kind = ChannelKind::kPlain;
+  std::vector<std::string> names = {};
+
+  ControlRequest Encode() const;
+  static absl::StatusOr<ChannelCall> Decode(std::string_view bytes);
+};
+
+struct ChannelAnswer {
+  bool quiet = false;                 // it has no subscriber, and sends kWake if it gets one within kQuietTime
+  bool too_many = false;              // for kList
+  std::vector<uint32_t> counts = {};  // for each message or name
+  std::vector<std::string> names = {};
+
+  std::string Encode() const;
+  static absl::StatusOr<ChannelAnswer> Decode(const absl::StatusOr<PeerReply>& reply);
+};
+
+}  // namespace henge

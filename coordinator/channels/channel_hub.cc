@@ -1,0 +1,190 @@
+#include "coordinator/channels/channel_hub.h"
+
+#include <algorithm>
+
+namespace henge {
+
+ChannelHub::ChannelHub(MemberId self, ShardEnvironment environment, RingPtr ring, std::function<bool(MemberId)> is_dead)
+    : self_(self), env_(environment), is_dead_(std::move(is_dead)), started_at_(env_.clock.Now()) {
+  UpdateRing(std::move(ring));
+}
+
+void ChannelHub::UpdateRing(RingPtr ring) {
+  const ClusterState& state = ring->state();
+  std::erase_if(peers_, [&state](const auto& peer) { return state.FindMember(peer.first) == nullptr; });
+  if (state.level < kLevelOfTerms) return;
+  for (const Member& member : state.members) {
+    // The process before this one may have told it "quiet".
+    if (member.id != self_) peers_.try_emplace(member.id, Peer{nullptr, started_at_ + kQuietTime});
+  }
+}
+
+void ChannelHub::Serve(MemberId from, std::string body, MonotonicTime, ReplyFn reply) {
+  const absl::StatusOr<ChannelCall> call = ChannelCall::Decode(body);
+  if (!call.ok()) return reply(call.status());
+  const auto peer = peers_.find(from);
+  if (peer == peers_.end()) return reply(absl::UnavailableError("this node has an older cluster state: try again"));
+  if (call->op == ChannelCall::Op::kPublish) return reply(Receive(peer->second, *call).Encode());
+  if (call->op == ChannelCall::Op::kWake && peer->second.link != nullptr) peer->second.link->Wake();
+  reply(Answer(*call).Encode());
+}
+
+ChannelAnswer ChannelHub::Receive(Peer& peer, const ChannelCall& call) {
+  if (call.session == peer.session && call.sequence <= peer.sequence) return {};
+  peer.session = call.session;
+  peer.sequence = call.sequence;
+  if (table_.empty()) {
+    peer.spares_until = env_.clock.Now() + kQuietTime;
+    return {.quiet = true};
+  }
+  ChannelAnswer answer;
+  for (const ChannelMessagePtr& message : call.messages) answer.counts.push_back(Deliver(message));
+  return answer;
+}
+
+uint32_t ChannelHub::Deliver(const ChannelMessagePtr& message) {
+  const SubscriberTable::Delivered delivered = table_.Deliver(message);
+  figures_.delivered += delivered.receivers;
+  if (!delivered.complete) ++figures_.dropped;
+  return delivered.receivers;
+}
+
+void ChannelHub::Publish(std::vector<ChannelMessage> messages, Publication::Done done) {
+  figures_.published += messages.size();
+  std::vector<ChannelMessagePtr> shared;
+  std::vector<int64_t> receivers;
+  for (ChannelMessage& message : messages) {
+    shared.push_back(std::make_shared<const ChannelMessage>(std::move(message)));
+    receivers.push_back(Deliver(shared.back()));
+  }
+  const auto publication =
+      done ? std::make_shared<Publication>(Publication{std::move(receivers), std::move(done)}) : nullptr;
+  for (auto& [member, peer] : peers_) {
+    if (peer.link == nullptr) peer.link = std::make_shared<ChannelLink>(env_, member, figures_.dropped);
+    peer.link->Send(shared, publication);
+  }
+  if (publication != nullptr) publication->Release();
+}
+
+void ChannelHub::Subscribe(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind,
+                           std::vector<std::string> names, Done<absl::StatusOr<SubscriptionSteps>> done) {
+  const bool is_first = table_.empty();
+  absl::StatusOr<SubscriptionSteps> steps = table_.Add(subscriber, kind, std::move(names));
+  UpdateGauges();
+  if (steps.ok() && is_first) WakePeers();
+  if (!steps.ok() || waking_ == 0) return done(std::move(steps));
+  confirmations_.emplace_back([done = std::move(done), steps = std::move(steps)]() mutable { done(std::move(steps)); });
+}
+
+void ChannelHub::WakePeers() {
+  for (auto& [member, peer] : peers_) {
+    const MonotonicTime until = std::exchange(peer.spares_until, {});
+    if (until <= env_.clock.Now()) continue;
+    ++waking_;
+    env_.transport.Call(member, ChannelCall{.op = ChannelCall::Op::kWake}.Encode(), until,
+                        [this, until](const absl::StatusOr<PeerReply>& reply) {
+                          if (reply.ok()) return OnAwake();
+                          env_.executor.RunAt(until, [this] { OnAwake(); });
+                        });
+  }
+}
+
+void ChannelHub::OnAwake() {
+  if (--waking_ > 0) return;
+  for (Closure& confirm : std::exchange(confirmations_, {})) confirm();
+}
+
+SubscriptionSteps ChannelHub::Unsubscribe(uint64_t subscriber, ChannelKind kind, std::vector<std::string> names) {
+  SubscriptionSteps steps = table_.Remove(subscriber, kind, std::move(names));
+  UpdateGauges();
+  return steps;
+}
+
+void ChannelHub::Forget(uint64_t subscriber) {
+  for (size_t kind = 0; kind < kChannelKinds; ++kind) Unsubscribe(subscriber, static_cast<ChannelKind>(kind), {});
+}
+
+void ChannelHub::UpdateGauges() {
+  figures_.subscribers = table_.subscribers();
+  figures_.channels = table_.names(ChannelKind::kPlain);
+  figures_.patterns = table_.names(ChannelKind::kPattern);
+}
+
+ChannelAnswer ChannelHub::Answer(const ChannelCall& question) const {
+  ChannelAnswer answer;
+  if (question.op == ChannelCall::Op::kCount) {
+    for (const std::string& name : question.names) answer.counts.push_back(table_.Count(question.kind, name));
+  } else if (question.op == ChannelCall::Op::kList) {
+    std::optional<std::vector<std::string>> names = table_.List(question.kind, question.names.front());
+    answer.too_many = !names.has_value();
+    if (names.has_value()) answer.names = *std::move(names);
+  } else if (question.op == ChannelCall::Op::kAddress && !address_.empty()) {
+    answer.names = {address_};
+  }
+  return answer;
+}
+
+void ChannelHub::AskAll(const ChannelCall& question, Done<Answers> done) {
+  struct Round {
+    Answers answers;
+    Done<Answers> done;
+    size_t missing = 1;
+
+    void Release() {
+      if (--missing == 0) done(std::move(answers));
+    }
+  };
+  const auto round = std::make_shared<Round>(Round{{{self_, Answer(question)}}, std::move(done)});
+  for (const auto& [member, peer] : peers_) {
+    if (is_dead_(member)) continue;
+    ++round->missing;
+    env_.transport.Call(member, question.Encode(), env_.clock.Now() + kChannelPatience,
+                        [round, member = member](const absl::StatusOr<PeerReply>& reply) {
+                          absl::StatusOr<ChannelAnswer> answer = ChannelAnswer::Decode(reply);
+                          if (answer.ok()) round->answers.emplace(member, *std::move(answer));
+                          round->Release();
+                        });
+  }
+  round->Release();
+}
+
+void ChannelHub::Count(ChannelKind kind, std::vector<std::string> names, Done<std::vector<int64_t>> done) {
+  const size_t size = names.size();
+  AskAll({.op = ChannelCall::Op::kCount, .kind = kind, .names = std::move(names)},
+         [size, done = std::move(done)](const Answers& answers) mutable {
+           std::vector<int64_t> sums(size);
+           for (const auto& [member, answer] : answers) {
+             for (size_t i = 0; i < std::min(size, answer.counts.size()); ++i) sums[i] += answer.counts[i];
+           }
+           done(std::move(sums));
+         });
+}
+
+void ChannelHub::List(ChannelKind kind, std::string pattern, Done<absl::StatusOr<std::set<std::string>>> done) {
+  AskAll({.op = ChannelCall::Op::kList, .kind = kind, .names = {std::move(pattern)}},
+         [done = std::move(done)](const Answers& answers) mutable {
+           std::set<std::string> names;
+           for (const auto& [member, answer] : answers) {
+             if (answer.too_many) {
+               return done(absl::ResourceExhaustedError("too many channels to list: give a narrow, simple pattern"));
+             }
+             names.insert(answer.names.begin(), answer.names.end());
+           }
+           done(std::move(names));
+         });
+}
+
+// All cluster clients ask at once when a node dies, so they share a round.
+void ChannelHub::FindAddresses(Done<RespAddresses> done) {
+  wanting_addresses_.push_back(std::move(done));
+  if (wanting_addresses_.size() > 1) return;
+  AskAll({.op = ChannelCall::Op::kAddress}, [this](const Answers& answers) {
+    RespAddresses addresses;
+    for (const auto& [member, answer] : answers) {
+      if (!answer.names.empty()) addresses.emplace(member, answer.names.front());
+    }
+    for (Done<RespAddresses>& wanting : std::exchange(wanting_addresses_, {})) wanting(addresses);
+  });
+}
+
+}  // namespace henge

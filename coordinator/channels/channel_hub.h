@@ -1,0 +1,98 @@
+// Pub/sub across the members, and what else their Redis ports ask each other.
+//
+// A message goes to each member that may have subscribers. One that has none answers "quiet", and is spared for
+// kQuietTime. If it gets a subscriber sooner, it wakes those that it has told so, or lets that time pass, before it
+// confirms the subscription. So members keep no lasting state about each other, and an idle hub sends nothing.
+//
+// Owned by the node; control loop only. A callback may run inside the call, and must not call the hub.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "coordinator/channels/channel_link.h"
+#include "coordinator/channels/subscriber_table.h"
+#include "core/model/ring/ring.h"
+#include "core/runtime/control_plane.h"
+
+namespace henge {
+
+struct ChannelFigures : FigureSet {
+  Counter published{this, "henge_pubsub_published_total", "Messages and key events that began on this node."};
+  Counter delivered{this, "henge_pubsub_delivered_total", "Messages handed to the subscribers of this node."};
+  Counter dropped{this, "henge_pubsub_dropped_total",
+                  "Messages that may have missed subscribers: a member didn't take them, or patterns were too costly."};
+  Gauge subscribers{this, "henge_pubsub_subscribers", "Connections with a subscription."};
+  Gauge channels{this, "henge_pubsub_channels", "Channels with a subscriber on this node, without sharded ones."};
+  Gauge patterns{this, "henge_pubsub_patterns", "Patterns with a subscriber on this node."};
+};
+
+// HOST:PORT of the Redis ports.
+using RespAddresses = std::map<MemberId, std::string>;
+
+class ChannelHub : public ControlService {
+ public:
+  template <class Result>
+  using Done = absl::AnyInvocable<void(Result)>;
+
+  // Questions leave out the members for which `is_dead` holds.
+  ChannelHub(MemberId self, ShardEnvironment environment, RingPtr ring, std::function<bool(MemberId)> is_dead);
+
+  void UpdateRing(RingPtr ring);
+  void Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) override;
+  // Any thread.
+  const ChannelFigures& figures() const { return figures_; }
+
+  // After `done`, the subscriber gets all that is published on any member in reach. It may get messages before.
+  void Subscribe(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind, std::vector<std::string> names,
+                 Done<absl::StatusOr<SubscriptionSteps>> done);
+  // Without names: all of that kind.
+  SubscriptionSteps Unsubscribe(uint64_t subscriber, ChannelKind kind, std::vector<std::string> names);
+  void Forget(uint64_t subscriber);
+  void Publish(std::vector<ChannelMessage> messages, Publication::Done done = nullptr);
+
+  // These cover the members that answer within kChannelPatience.
+  void Count(ChannelKind kind, std::vector<std::string> names, Done<std::vector<int64_t>> done);
+  void List(ChannelKind kind, std::string pattern, Done<absl::StatusOr<std::set<std::string>>> done);
+  void FindAddresses(Done<RespAddresses> done);
+  // That of this node. Empty: it has no Redis port, or shuts down.
+  void Advertise(std::string address) { address_ = std::move(address); }
+
+ private:
+  using Answers = std::map<MemberId, ChannelAnswer>;
+  struct Peer {
+    std::shared_ptr<ChannelLink> link;  // null until the first message
+    MonotonicTime spares_until{};       // it may send this node no messages
+    // Of its last batch.
+    uint64_t session = 0;
+    uint64_t sequence = 0;
+  };
+
+  ChannelAnswer Receive(Peer& peer, const ChannelCall& call);
+  uint32_t Deliver(const ChannelMessagePtr& message);
+  void WakePeers();
+  void OnAwake();
+  ChannelAnswer Answer(const ChannelCall& question) const;
+  void AskAll(const ChannelCall& question, Done<Answers> done);
+  void UpdateGauges();
+
+  const MemberId self_;
+  ShardEnvironment env_;
+  const std::function<bool(MemberId)> is_dead_;
+  const MonotonicTime started_at_;
+  std::map<MemberId, Peer> peers_;  // none while the cluster's level has no channels
+  SubscriberTable table_;
+  size_t waking_ = 0;
+  std::vector<Closure> confirmations_;  // wait until no peer is being woken
+  std::string address_;
+  std::vector<Done<RespAddresses>> wanting_addresses_;
+  ChannelFigures figures_;
+};
+
+}  // namespace henge

@@ -1,0 +1,69 @@
+// What the commands of one connection have chosen. A plain value of its session; RESET makes a new one.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "node/frontend/resp/mailbox.h"
+#include "node/frontend/resp/port_command.h"
+
+namespace henge {
+
+// A command that a client has sent.
+struct PortCall {
+  const KnownCommand* command = nullptr;
+  CommandWords words = {};
+  std::string error = {};                  // why it can't run; never empty without a command
+  std::optional<std::string> answer = {};  // inside EXEC: what the sequencer has replied
+};
+
+// The memory of the commands that wait for EXEC. Their words alone must fit kJobBytesMax.
+inline constexpr size_t kQueuedBytesMax = 2 * kJobBytesMax;
+inline constexpr std::string_view kTransactionTooLarge = "ERR the transaction is too large: divide it";
+
+// Between MULTI and EXEC.
+struct OpenTransaction {
+  int database = 0;  // after its SELECTs so far
+  std::vector<PortCall> calls = {};
+  size_t bytes = 0;
+  bool failed = false;
+};
+
+struct ClientWatches {
+  std::map<std::pair<int, std::string>, int64_t> versions;  // by database and key
+  size_t bytes = 0;
+  bool failed = false;  // a version is unknown, so EXEC must not run
+};
+
+struct ClientSubscriptions {
+  std::shared_ptr<Mailbox> mailbox;  // null until the first one
+  SubscriptionCounts counts = {};
+  int database = 0;       // whose role has allowed the last one
+  bool changing = false;  // messages wait, so that none comes before its confirmation
+
+  bool any() const { return counts != SubscriptionCounts{}; }
+};
+
+enum class ReplyMode : uint8_t { kOn, kOff, kSkipNext };
+
+struct ClientState {
+  RespVersion protocol = RespVersion::kTwo;
+  int database = 0;
+  std::string name;
+  std::string library;
+  std::string library_version;
+  std::optional<OpenTransaction> transaction;
+  ClientWatches watched;
+  ClientSubscriptions subscriptions;
+
+  // Its client takes each reply for a message.
+  bool only_listens() const { return protocol == RespVersion::kTwo && subscriptions.any(); }
+};
+
+}  // namespace henge

@@ -1,0 +1,136 @@
+// CONFIG: the settings of Redis that clients read or set. Those of the node are not among them.
+#include <algorithm>
+#include <map>
+
+#include "absl/strings/ascii.h"
+#include "commands/arguments.h"
+#include "commands/glob.h"
+#include "core/base/text.h"
+#include "core/model/messages/key_events.h"
+#include "node/frontend/resp/resp_session.h"
+#include "platform/net/host_port.h"
+
+namespace henge {
+namespace {
+
+constexpr std::string_view kKeyEventsSetting = "notify-keyspace-events";
+constexpr size_t kConfigPatternsBytesMax = size_t{64} << 10;
+
+// With their defaults. They choose an encoding, or when a script makes Redis say BUSY. Henge has neither, so any number
+// is as good as another.
+constexpr std::pair<std::string_view, std::string_view> kInertSettings[] = {
+    {"hash-max-listpack-entries", "512"}, {"hash-max-listpack-value", "64"},   {"hash-max-ziplist-entries", "512"},
+    {"hash-max-ziplist-value", "64"},     {"list-max-listpack-size", "-2"},    {"list-max-ziplist-size", "-2"},
+    {"list-compress-depth", "0"},         {"set-max-intset-entries", "512"},   {"zset-max-listpack-entries", "128"},
+    {"zset-max-listpack-value", "64"},    {"zset-max-ziplist-entries", "128"}, {"zset-max-ziplist-value", "64"},
+    {"lua-time-limit", "5000"},           {"busy-reply-threshold", "5000"},
+};
+
+using RedisSettings = std::map<std::string_view, std::string>;
+
+RedisSettings SettingsOfPort(const PortContext& port) {
+  RedisSettings settings = {
+      {"appendfsync", "always"},
+      {"appendonly", "yes"},
+      {"cluster-enabled", IsClusterMode(port.node.ring()->state()) ? "yes" : "no"},
+      {"databases", std::to_string(kRedisDatabases)},
+      {"latency-monitor-threshold", "0"},
+      {"latency-tracking", "no"},
+      {"maxclients", std::to_string(port.options.connections_max)},
+      {"maxmemory", "0"},
+      {"maxmemory-policy", "noeviction"},
+      {kKeyEventsSetting, FormatKeyEvents(port.node.key_events())},
+      {"port", SplitHostPort(port.options.address).port},
+      {"proto-max-bulk-len", std::to_string(kValueBytesMax)},
+      {"save", ""},
+      {"slowlog-log-slower-than", "-1"},
+      {"timeout", "0"},
+  };
+  for (const auto& [name, value] : kInertSettings) settings.emplace(name, port.settings.Get(name, value));
+  return settings;
+}
+
+bool IsInertSetting(std::string_view name) {
+  return std::ranges::any_of(kInertSettings, [name](const auto& setting) { return setting.first == name; });
+}
+
+void AnswerConfigGet(RespSession& session, CommandWords& words) {
+  ReplyWriter out = session.reply();
+  if (MemoryOfWords(words) > kConfigPatternsBytesMax) return out.Error(kGlobTooCostly);
+  for (std::string& word : words) absl::AsciiStrToLower(&word);
+  RedisSettings settings = SettingsOfPort(session.port());
+  std::erase_if(settings, [&words](const auto& setting) {
+    return std::none_of(words.begin() + 2, words.end(),
+                        [&setting](const std::string& pattern) { return GlobMatches(pattern, setting.first); });
+  });
+  out.Map(settings.size());
+  for (const auto& [name, value] : settings) {
+    out.Bulk(name);
+    out.Bulk(value);
+  }
+}
+
+std::string ConfigSetFailure(std::string_view name, std::string_view why) {
+  return absl::StrCat("ERR CONFIG SET failed (possibly related to argument '", AbslText(name), "') - ", AbslText(why));
+}
+
+// Empty if the setting, which has the value `now`, can take `value`.
+std::string ObjectionTo(std::string_view name, const std::string& now, const std::string& value) {
+  if (name == kKeyEventsSetting) {
+    return ParseKeyEvents(value).has_value() ? "" : "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.";
+  }
+  if (IsInertSetting(name)) return ParseRedisInteger(value) ? "" : "argument couldn't be parsed into an integer";
+  return IsWord(value, now) ? "" : absl::StrCat("can't set immutable config: Henge keeps it at '", now, "'");
+}
+
+void AnswerConfigSet(RespSession& session, CommandWords& words) {
+  ReplyWriter out = session.reply();
+  if (words.size() % 2 != 0) return out.Error(kSyntaxError);
+  const RedisSettings settings = SettingsOfPort(session.port());
+  RedisSettings changes;
+  for (size_t i = 2; i < words.size(); i += 2) {
+    const auto at = settings.find(absl::AsciiStrToLower(words[i]));
+    if (at == settings.end()) {
+      return out.Error(
+          absl::StrCat("ERR Unknown option or number of arguments for CONFIG SET - '", Echoed(words[i]), "'"));
+    }
+    const bool is_new = changes.emplace(at->first, words[i + 1]).second;
+    const std::string objection = is_new ? ObjectionTo(at->first, at->second, words[i + 1]) : "duplicate parameter";
+    if (!objection.empty()) return out.Error(ConfigSetFailure(at->first, objection));
+  }
+  const auto finish = [changes](RespSession& caller, const absl::Status& stored) {
+    if (!stored.ok()) return caller.reply().Error(ConfigSetFailure(kKeyEventsSetting, StdText(stored.message())));
+    for (const auto& [name, value] : changes) {
+      if (IsInertSetting(name)) caller.port().settings.Set(name, value);
+    }
+    caller.reply().Ok();
+  };
+  const auto events = changes.find(kKeyEventsSetting);
+  if (events == changes.end()) return finish(session, absl::OkStatus());
+  session.port().node.SetKeyEvents(*ParseKeyEvents(events->second), session.Await<absl::Status>(finish));
+}
+
+void AnswerConfigResetStat(RespSession& session, CommandWords&) {
+  session.port().stats.Reset();
+  session.reply().Ok();
+}
+
+// clang-format off
+constexpr PortCommand kConfigRows[] = {
+    {{"config", -2, "", {}, Role::kNone, "", "The settings of Redis that have a meaning here."}},
+    {{"config|get", -3, "noscript loading", {}, Role::kNone, "pattern [pattern ...]",
+      "The settings of Redis that describe this node."}, AnswerConfigGet},
+    {{"config|set", -4, "admin noscript", {}, Role::kAdmin, "name value [name value ...]",
+      "Sets notify-keyspace-events for the cluster. Takes encodings and lua-time-limit, which have no effect."},
+     AnswerConfigSet},
+    {{"config|resetstat", 2, "admin noscript loading", {}, Role::kAdmin, "",
+      "Lets the counters of this node's INFO begin at 0."}, AnswerConfigResetStat},
+    HelpRow("config|help"),
+};
+// clang-format on
+
+}  // namespace
+
+std::span<const PortCommand> ConfigPortCommands() { return kConfigRows; }
+
+}  // namespace henge

@@ -1,0 +1,195 @@
+// INFO: the fields of Redis that have a meaning here, and a section of Henge's own.
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <climits>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_format.h"
+#include "commands/arguments.h"
+#include "core/base/text.h"
+#include "core/model/ring/databases.h"
+#include "node/frontend/resp/resp_session.h"
+#include "node/shards/version.h"
+#include "platform/net/host_port.h"
+#include "platform/os/process_usage.h"
+
+namespace henge {
+namespace {
+
+struct InfoPage {
+  RespSession& session;
+  const NodeFigures& node;
+  PortContext& port = session.port();
+  const RingPtr ring = port.node.ring();
+  const PortStats::Report stats = port.stats.Read();
+  std::string text = {};
+
+  void Add(const absl::AlphaNum& name, const absl::AlphaNum& value) {
+    absl::StrAppend(&text, name, ":", value, "\r\n");
+  }
+  uint64_t Counted(Counter RespFigures::*counter) const {
+    return stats.now.figures.*counter - stats.at_reset.figures.*counter;
+  }
+};
+
+void InfoOfServer(InfoPage& page) {
+  const Duration uptime = page.port.clock.Now() - page.port.started_at;
+  page.Add("redis_version", kRedisVersion);
+  page.Add("server_name", "henge");
+  page.Add("henge_version", kHengeVersion);
+  page.Add("redis_mode", IsClusterMode(page.ring->state()) ? "cluster" : "standalone");
+  page.Add("os", "Linux");
+  page.Add("arch_bits", sizeof(void*) * CHAR_BIT);
+  page.Add("process_id", getpid());
+  page.Add("run_id", page.port.options.run_id);
+  page.Add("tcp_port", SplitHostPort(page.port.options.address).port);
+  page.Add("uptime_in_seconds", uptime / std::chrono::seconds(1));
+  page.Add("uptime_in_days", uptime / std::chrono::days(1));
+}
+
+void InfoOfClients(InfoPage& page) {
+  page.Add("connected_clients", uint64_t{page.stats.now.figures.connections});
+  page.Add("maxclients", page.port.options.connections_max);
+  page.Add("blocked_clients", 0);
+  page.Add("pubsub_clients", uint64_t{page.port.node.channels().figures().subscribers});
+}
+
+void InfoOfMemory(InfoPage& page) {
+  const uint64_t resident = ReadProcessUsage().resident_bytes;
+  page.Add("used_memory", resident);
+  page.Add("used_memory_human", absl::StrFormat("%.2fM", static_cast<double>(resident) / (1 << 20)));
+  page.Add("used_memory_rss", resident);
+  page.Add("used_memory_scripts", page.port.scripts.bytes());
+  page.Add("number_of_cached_scripts", page.port.scripts.count());
+  page.Add("maxmemory", 0);
+  page.Add("maxmemory_policy", "noeviction");
+}
+
+// The store's write-ahead log stands for the append-only file.
+void InfoOfPersistence(InfoPage& page) {
+  page.Add("loading", 0);
+  page.Add("aof_enabled", 1);
+  page.Add("aof_last_write_status", page.node.store_health.ok() ? "ok" : "err");
+}
+
+void InfoOfStats(InfoPage& page) {
+  const ChannelFigures& channels = page.port.node.channels().figures();
+  page.Add("total_connections_received", page.Counted(&RespFigures::accepted));
+  page.Add("total_commands_processed", page.Counted(&RespFigures::commands));
+  page.Add("total_net_input_bytes", page.Counted(&RespFigures::received));
+  page.Add("total_net_output_bytes", page.Counted(&RespFigures::sent));
+  page.Add("total_error_replies", page.Counted(&RespFigures::errors));
+  page.Add("evicted_keys", 0);
+  page.Add("evicted_clients", page.Counted(&RespFigures::evicted));
+  page.Add("pubsub_channels", uint64_t{channels.channels});
+  page.Add("pubsub_patterns", uint64_t{channels.patterns});
+}
+
+void InfoOfReplication(InfoPage& page) {
+  page.Add("role", "master");
+  page.Add("connected_slaves", 0);
+}
+
+void InfoOfCpu(InfoPage& page) {
+  rusage usage{};
+  getrusage(RUSAGE_SELF, &usage);
+  page.Add("used_cpu_sys", absl::StrFormat("%d.%06d", usage.ru_stime.tv_sec, usage.ru_stime.tv_usec));
+  page.Add("used_cpu_user", absl::StrFormat("%d.%06d", usage.ru_utime.tv_sec, usage.ru_utime.tv_usec));
+}
+
+void InfoOfCommands(InfoPage& page) {
+  for (const KnownCommand& command : page.port.table.all()) {
+    const auto counted = [&](FigureCell CommandTally::*cell) {
+      return (page.stats.now.commands[command.index].*cell).Get() -
+             (page.stats.at_reset.commands[command.index].*cell).Get();
+    };
+    const uint64_t calls = counted(&CommandTally::calls);
+    const uint64_t rejected = counted(&CommandTally::rejected);
+    const uint64_t time = counted(&CommandTally::microseconds);
+    if (calls + rejected == 0) continue;
+    page.Add(absl::StrCat("cmdstat_", AbslText(command.spec.name)),
+             absl::StrFormat("calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d", calls, time,
+                             static_cast<double>(time) / static_cast<double>(std::max<uint64_t>(calls, 1)), rejected,
+                             counted(&CommandTally::failed)));
+  }
+}
+
+void InfoOfErrors(InfoPage& page) {
+  for (const auto& [code, count] : page.stats.errors) {
+    page.Add(absl::StrCat("errorstat_", code), absl::StrCat("count=", count));
+  }
+}
+
+void InfoOfCluster(InfoPage& page) { page.Add("cluster_enabled", IsClusterMode(page.ring->state()) ? 1 : 0); }
+
+void InfoOfHenge(InfoPage& page) {
+  const ClusterState& state = page.ring->state();
+  page.Add("henge_node", state.NameOf(page.port.node.self()));
+  page.Add("henge_serving", page.node.service.ok() ? 1 : 0);
+  page.Add("henge_members", state.members.size());
+  page.Add("henge_members_alive", std::ranges::count_if(state.members, [&page](const Member& member) {
+             return page.node.liveness->Of(member.id) == Liveness::kAlive;
+           }));
+  page.Add("henge_replies_not_exclusive", page.Counted(&RespFigures::not_exclusive));
+}
+
+// The store doesn't count the keys that expire, but exporters drop a line that lacks these fields.
+void InfoOfKeyspace(InfoPage& page) {
+  for (int number = 0; number < kRedisDatabases; ++number) {
+    const Bucket* bucket = FindDatabase(page.ring->state(), number);
+    if (bucket == nullptr || !page.session.MayRead(number)) continue;
+    const auto keys = std::ranges::find(page.node.keys, bucket->id, &BucketKeys::bucket);
+    if (keys == page.node.keys.end() || keys->live == 0) continue;
+    page.Add(absl::StrCat("db", number), absl::StrCat("keys=", keys->live, ",expires=0,avg_ttl=0"));
+  }
+}
+
+struct InfoSection {
+  const char* title;
+  void (*write)(InfoPage&);
+  bool by_default = true;
+};
+
+constexpr InfoSection kInfoSections[] = {
+    {"Server", InfoOfServer},     {"Clients", InfoOfClients},
+    {"Memory", InfoOfMemory},     {"Persistence", InfoOfPersistence},
+    {"Stats", InfoOfStats},       {"Replication", InfoOfReplication},
+    {"CPU", InfoOfCpu},           {"Commandstats", InfoOfCommands, false},
+    {"Errorstats", InfoOfErrors}, {"Cluster", InfoOfCluster},
+    {"Henge", InfoOfHenge},       {"Keyspace", InfoOfKeyspace},
+};
+
+bool IsAskedFor(const InfoSection& section, const CommandWords& words) {
+  if (words.size() == 1) return section.by_default;
+  const std::string name = absl::AsciiStrToLower(section.title);
+  return std::any_of(words.begin() + 1, words.end(), [&](const std::string& word) {
+    return IsWord(word, name) || IsWord(word, "all") || IsWord(word, "everything") ||
+           (section.by_default && IsWord(word, "default"));
+  });
+}
+
+void AnswerInfo(RespSession& session, CommandWords& words) {
+  auto write = [words = std::move(words)](RespSession& caller, const NodeFigures& figures) {
+    InfoPage page{caller, figures};
+    for (const InfoSection& section : kInfoSections) {
+      if (!IsAskedFor(section, words)) continue;
+      absl::StrAppend(&page.text, page.text.empty() ? "" : "\r\n", "# ", section.title, "\r\n");
+      section.write(page);
+    }
+    caller.reply().Verbatim(page.text);
+  };
+  session.port().node.CollectFigures(session.Await<NodeFigures>(std::move(write)));
+}
+
+constexpr PortCommand kInfoRows[] = {
+    {{"info", -1, "loading", {}, Role::kNone, "[section ...]", "The state and the counters of this node."}, AnswerInfo},
+};
+
+}  // namespace
+
+std::span<const PortCommand> InfoPortCommands() { return kInfoRows; }
+
+}  // namespace henge

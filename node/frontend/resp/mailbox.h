@@ -1,0 +1,61 @@
+// The messages for one subscriber, on their way from the control loop to the thread of its connection.
+//
+// Shared by the session and the ChannelHub; thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "coordinator/channels/subscriber_table.h"
+
+namespace henge {
+
+// A subscriber that is further behind, in its mailbox or in its output, is disconnected.
+inline constexpr size_t kSubscriberLagBytesMax = size_t{32} << 20;
+
+class Mailbox final : public Subscriber {
+ public:
+  struct Letter {
+    ChannelMessagePtr message;
+    std::optional<std::string> pattern;
+  };
+
+  // `wake` runs for the first letter after each Take().
+  Mailbox(uint64_t id, std::function<void()> wake) : id_(id), wake_(std::move(wake)) {}
+
+  uint64_t id() const override { return id_; }
+
+  void Deliver(const ChannelMessagePtr& message, const std::string* pattern) override {
+    std::unique_lock lock(mutex_);
+    if (bytes_ > kSubscriberLagBytesMax) return;
+    bytes_ += QueuedBytes(*message) + (pattern == nullptr ? 0 : pattern->size());
+    letters_.push_back({message, pattern == nullptr ? std::nullopt : std::optional(*pattern)});
+    if (letters_.size() > 1) return;
+    lock.unlock();
+    wake_();
+  }
+
+  // None once it has overflowed.
+  std::optional<std::vector<Letter>> Take() {
+    const std::lock_guard lock(mutex_);
+    if (bytes_ > kSubscriberLagBytesMax) return std::nullopt;
+    bytes_ = 0;
+    return std::exchange(letters_, {});
+  }
+
+ private:
+  const uint64_t id_;
+  const std::function<void()> wake_;
+  std::mutex mutex_;
+  // Protected by mutex_:
+  std::vector<Letter> letters_;
+  size_t bytes_ = 0;
+};
+
+}  // namespace henge

@@ -1,0 +1,72 @@
+// What all connections of a Redis port share.
+//
+// Owned by the RespServer. Each member is constant or thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "node/frontend/resp/port_command.h"
+#include "node/frontend/resp/port_stats.h"
+#include "node/frontend/resp/script_cache.h"
+#include "node/server/listeners/unread_replies.h"
+#include "node/shards/node.h"
+#include "platform/tls/tls_server.h"
+
+namespace henge {
+
+struct RespOptions {
+  std::string address;  // where clients reach the port
+  std::string run_id;   // 40 hex digits, new with each start
+  int connections_max = 0;
+  size_t input_bytes_max = 0;      // of the commands that all connections have sent, and that don't run yet
+  const TlsServer* tls = nullptr;  // null: no encryption
+};
+
+// The values that CONFIG SET has given to settings without an effect.
+class InertSettings {
+ public:
+  void Set(std::string_view name, std::string value) {
+    const std::lock_guard lock(mutex_);
+    values_[std::string(name)] = std::move(value);
+  }
+  std::string Get(std::string_view name, std::string_view otherwise) const {
+    const std::lock_guard lock(mutex_);
+    const auto at = values_.find(name);
+    return std::string(at == values_.end() ? otherwise : std::string_view(at->second));
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::map<std::string, std::string, std::less<>> values_;  // protected by mutex_
+};
+
+struct PortContext {
+  const RespOptions options;
+  Node& node;
+  Clock& clock;
+  UnreadReplies& unread;
+  // Input is bounded by the rule for replies: the connection that holds the most for the longest time goes first.
+  UnreadReplies input{options.input_bytes_max};
+  const MonotonicTime started_at = clock.Now();
+  const PortCommandTable table = {};
+  PortStats stats{static_cast<size_t>(node.shard_count()), table.all().size()};
+  ScriptCache scripts = {};
+  InertSettings settings = {};
+
+  // Runs `use(hub)` on the control loop.
+  template <class Use>
+  void WithChannels(Use use) {
+    node.executor(0).Post([this, use = std::move(use)]() mutable { use(node.channels()); });
+  }
+};
+
+// Whether database 0 is spread over the ring, so that the port calls itself a Redis Cluster.
+bool IsClusterMode(const ClusterState& state);
+
+}  // namespace henge

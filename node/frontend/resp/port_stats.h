@@ -1,0 +1,76 @@
+// What the Redis port counts, for the node's metrics and for INFO.
+//
+// Each thread of the port writes a tally of its own. The sums are thread-safe. Owned by the port.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/figures.h"
+
+namespace henge {
+
+// Scripts choose the codes of their errors. Further codes count only in the total.
+inline constexpr size_t kErrorCodesMax = 128;
+
+struct RespFigures : FigureSet {
+  Gauge connections{this, "henge_resp_connections", "Open connections of the Redis port."};
+  Counter accepted{this, "henge_resp_connections_total", "Connections that the Redis port has taken."};
+  Counter evicted{this, "henge_resp_evicted_total",
+                  "Connections of the Redis port that were closed because they held too much memory."};
+  Counter broken{this, "henge_resp_protocol_errors_total",
+                 "Connections of the Redis port that were closed for an error of RESP or TLS."};
+  Counter commands{this, "henge_resp_commands_total", "Commands that the Redis port has answered."};
+  Counter errors{this, "henge_resp_error_replies_total", "Error replies of the Redis port."};
+  Counter not_exclusive{this, "henge_resp_not_exclusive_total",
+                        "Replies of the Redis port from batches that an owner served without a majority."};
+  Counter received{this, "henge_resp_received_bytes_total", "Bytes that the Redis port has read."};
+  Counter sent{this, "henge_resp_sent_bytes_total", "Bytes that the Redis port has written."};
+  Histogram batch_time{this, "henge_resp_batch_duration_seconds",
+                       "Time to answer the key commands that one connection has sent together."};
+};
+
+struct CommandTally {
+  FigureCell calls;
+  FigureCell microseconds;
+  FigureCell rejected;
+  FigureCell failed;
+};
+
+struct PortTally {
+  RespFigures figures;
+  std::vector<CommandTally> commands;  // by KnownCommand::index
+};
+
+class PortStats {
+ public:
+  PortStats(size_t threads, size_t commands)
+      : at_reset_{{}, std::vector<CommandTally>(commands)}, tallies_(threads, at_reset_) {}
+
+  PortTally& OfThread(size_t thread) { return tallies_[thread]; }
+  // `reply` begins with '-'.
+  void NoteError(std::string_view reply);
+
+  PortTally Sum() const;
+  // INFO counts from the last CONFIG RESETSTAT. The metrics go on.
+  struct Report {
+    PortTally at_reset;
+    PortTally now;
+    std::map<std::string, uint64_t> errors;  // since the reset, by code
+  };
+  Report Read() const;
+  void Reset();
+
+ private:
+  mutable std::mutex mutex_;
+  PortTally at_reset_;                      // protected by mutex_
+  std::map<std::string, uint64_t> errors_;  // as well
+  std::vector<PortTally> tallies_;
+};
+
+}  // namespace henge

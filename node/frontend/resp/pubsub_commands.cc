@@ -1,0 +1,192 @@
+// Publish and subscribe. The node's ChannelHub has the subscriptions, and reaches the other members.
+#include <iterator>
+#include <set>
+
+#include "commands/arguments.h"
+#include "node/frontend/resp/resp_session.h"
+
+namespace henge {
+namespace {
+
+constexpr size_t kPublishedBytesMax = size_t{8} << 20;
+
+std::vector<std::string> TakeWordsFrom(CommandWords& words, std::ptrdiff_t first) {
+  return {std::make_move_iterator(words.begin() + first), std::make_move_iterator(words.end())};
+}
+
+// False, with an error reply, during an upgrade: older members would get no message.
+bool HasChannels(RespSession& session) {
+  const absl::Status known = CheckFeature("pub/sub", kLevelOfTerms, session.port().node.ring()->state().level);
+  if (!known.ok()) session.reply().Error(absl::StrCat("ERR ", known.message()));
+  return known.ok();
+}
+
+void ConfirmSteps(RespSession& session, ChannelKind kind, const SubscriptionSteps& steps) {
+  SubscriptionCounts& counts = session.state().subscriptions.counts;
+  const auto confirm = [&](const std::string* name) {
+    const auto [channels, patterns, sharded] = counts;
+    ReplyWriter out = session.push();
+    out.Push(3);
+    out.Bulk(session.command()->spec.name);
+    name == nullptr ? out.Null() : out.Bulk(*name);
+    out.Integer(static_cast<int64_t>(kind == ChannelKind::kSharded ? sharded : channels + patterns));
+  };
+  if (steps.empty()) confirm(nullptr);
+  for (const SubscriptionStep& step : steps) {
+    counts = step.after;
+    confirm(&step.name);
+  }
+}
+
+template <ChannelKind kKind>
+void AnswerSubscribe(RespSession& session, CommandWords& words) {
+  if (!HasChannels(session)) return;
+  ClientSubscriptions& own = session.state().subscriptions;
+  if (own.mailbox == nullptr) {
+    const uint64_t id = session.facts().id;
+    own.mailbox = std::make_shared<Mailbox>(id, [&host = session.host(), id] { host.Resume(id, [](RespSession&) {}); });
+  }
+  own.database = session.state().database;
+  own.changing = true;
+  using Steps = absl::StatusOr<SubscriptionSteps>;
+  auto done = session.Await<Steps>([](RespSession& caller, const Steps& steps) {
+    caller.state().subscriptions.changing = false;
+    if (!steps.ok()) return caller.reply().Error(absl::StrCat("ERR ", steps.status().message()));
+    ConfirmSteps(caller, kKind, *steps);
+  });
+  session.port().WithChannels(
+      [mailbox = own.mailbox, names = TakeWordsFrom(words, 1), done = std::move(done)](ChannelHub& hub) mutable {
+        hub.Subscribe(mailbox, kKind, std::move(names), std::move(done));
+      });
+}
+
+template <ChannelKind kKind>
+void AnswerUnsubscribe(RespSession& session, CommandWords& words) {
+  auto done = session.Await<SubscriptionSteps>([](RespSession& caller, const SubscriptionSteps& steps) {
+    if (caller.state().subscriptions.any()) WriteMessages(caller);
+    ConfirmSteps(caller, kKind, steps);
+  });
+  session.port().WithChannels([id = session.facts().id, names = TakeWordsFrom(words, 1), done = std::move(done)](
+                                  ChannelHub& hub) mutable { done(hub.Unsubscribe(id, kKind, std::move(names))); });
+}
+
+// The messages of a pipeline travel together.
+template <ChannelKind kKind>
+void AnswerPublish(RespSession& session, CommandWords& words) {
+  if (!HasChannels(session)) return;
+  std::vector<ChannelMessage> messages;
+  bool too_large = false;
+  for (std::optional<CommandWords> next = std::move(words); next.has_value(); next = session.TakeRepetition()) {
+    ChannelMessage message{std::move((*next)[1]), std::move((*next)[2]), kKind == ChannelKind::kSharded};
+    too_large = message.channel.size() > kChannelNameBytesMax || message.payload.size() > kPublishedBytesMax;
+    if (too_large) break;
+    messages.push_back(std::move(message));
+  }
+  auto done = session.Await<std::vector<int64_t>>([too_large](RespSession& caller, const std::vector<int64_t>& counts) {
+    for (const int64_t receivers : counts) caller.reply().Integer(receivers);
+    if (!too_large) return;
+    caller.reply().Error(absl::StrCat("ERR a channel name has at most ", kChannelNameBytesMax, " bytes, and a message ",
+                                      kPublishedBytesMax >> 20, " MiB"));
+  });
+  session.port().WithChannels([messages = std::move(messages), done = std::move(done)](ChannelHub& hub) mutable {
+    hub.Publish(std::move(messages), std::move(done));
+  });
+}
+
+template <ChannelKind kKind>
+void AnswerNumSub(RespSession& session, CommandWords& words) {
+  std::vector<std::string> names = TakeWordsFrom(words, 2);
+  auto done = session.Await<std::vector<int64_t>>([names](RespSession& caller, const std::vector<int64_t>& counts) {
+    ReplyWriter out = caller.reply();
+    out.Array(2 * names.size());
+    for (size_t i = 0; i < names.size(); ++i) {
+      out.Bulk(names[i]);
+      out.Integer(counts[i]);
+    }
+  });
+  session.port().WithChannels([names = std::move(names), done = std::move(done)](ChannelHub& hub) mutable {
+    hub.Count(kKind, std::move(names), std::move(done));
+  });
+}
+
+// Patterns are only counted.
+template <ChannelKind kKind>
+void AnswerChannelList(RespSession& session, CommandWords& words) {
+  if (words.size() > 3) return session.reply().Error(WrongArity(session.command()->spec.name));
+  using Names = absl::StatusOr<std::set<std::string>>;
+  auto done = session.Await<Names>([](RespSession& caller, const Names& names) {
+    ReplyWriter out = caller.reply();
+    if (!names.ok()) return out.Error(absl::StrCat("ERR ", names.status().message()));
+    if (kKind == ChannelKind::kPattern) return out.Integer(std::ssize(*names));
+    out.Array(names->size());
+    for (const std::string& name : *names) out.Bulk(name);
+  });
+  std::string pattern = words.size() == 3 ? std::move(words[2]) : "*";
+  session.port().WithChannels([pattern = std::move(pattern), done = std::move(done)](ChannelHub& hub) mutable {
+    hub.List(kKind, std::move(pattern), std::move(done));
+  });
+}
+
+// clang-format off
+constexpr PortCommand kPubsubRows[] = {
+    {{"subscribe", -2, "pubsub noscript no_multi", {}, Role::kRead, "channel [channel ...]",
+      "Receives what is published to the channels on any node."},
+     AnswerSubscribe<ChannelKind::kPlain>, PortCommand::kForSubscribers},
+    {{"psubscribe", -2, "pubsub noscript no_multi", {}, Role::kRead, "pattern [pattern ...]",
+      "SUBSCRIBE for all channels that match."}, AnswerSubscribe<ChannelKind::kPattern>, PortCommand::kForSubscribers},
+    {{"ssubscribe", -2, "pubsub noscript no_multi", {1, -1, 1}, Role::kRead, "channel [channel ...]",
+      "SUBSCRIBE for the messages of SPUBLISH."}, AnswerSubscribe<ChannelKind::kSharded>, PortCommand::kForSubscribers},
+    {{"unsubscribe", -1, "pubsub noscript loading no_multi", {}, Role::kNone, "[channel ...]",
+      "Undoes SUBSCRIBE for these channels, or for all."},
+     AnswerUnsubscribe<ChannelKind::kPlain>, PortCommand::kForSubscribers},
+    {{"punsubscribe", -1, "pubsub noscript loading no_multi", {}, Role::kNone, "[pattern ...]",
+      "Undoes PSUBSCRIBE for these patterns, or for all."},
+     AnswerUnsubscribe<ChannelKind::kPattern>, PortCommand::kForSubscribers},
+    {{"sunsubscribe", -1, "pubsub noscript loading no_multi", {1, -1, 1}, Role::kNone, "[channel ...]",
+      "Undoes SSUBSCRIBE for these channels, or for all."},
+     AnswerUnsubscribe<ChannelKind::kSharded>, PortCommand::kForSubscribers},
+    {{"publish", 3, "pubsub fast", {}, Role::kWrite, "channel message",
+      "Sends a message, and counts its receivers on all nodes."}, AnswerPublish<ChannelKind::kPlain>},
+    {{"spublish", 3, "pubsub fast", {1, 1, 1}, Role::kWrite, "channel message", "PUBLISH to a sharded channel."},
+     AnswerPublish<ChannelKind::kSharded>},
+    {{"pubsub", -2, "", {}, Role::kNone, "", "The subscriptions on all nodes."}},
+    {{"pubsub|channels", -2, "pubsub", {}, Role::kRead, "[pattern]", "The channels with a subscriber on any node."},
+     AnswerChannelList<ChannelKind::kPlain>},
+    {{"pubsub|shardchannels", -2, "pubsub", {}, Role::kRead, "[pattern]",
+      "The sharded channels with a subscriber on any node."}, AnswerChannelList<ChannelKind::kSharded>},
+    {{"pubsub|numpat", 2, "pubsub", {}, Role::kRead, "", "Counts the different patterns on all nodes."},
+     AnswerChannelList<ChannelKind::kPattern>},
+    {{"pubsub|numsub", -2, "pubsub", {}, Role::kRead, "[channel ...]",
+      "Counts the subscribers of each channel on all nodes."}, AnswerNumSub<ChannelKind::kPlain>},
+    {{"pubsub|shardnumsub", -2, "pubsub", {}, Role::kRead, "[channel ...]",
+      "Counts the subscribers of each sharded channel on all nodes."}, AnswerNumSub<ChannelKind::kSharded>},
+    HelpRow("pubsub|help"),
+};
+// clang-format on
+
+}  // namespace
+
+void WriteMessages(RespSession& session) {
+  const ClientSubscriptions& own = session.state().subscriptions;
+  const std::optional<std::vector<Mailbox::Letter>> letters = own.mailbox->Take();
+  if (!letters.has_value()) return session.Evict();
+  // The access file may have changed since it subscribed.
+  if (!letters->empty() && !session.MayRead(own.database)) return session.Abort();
+  ReplyWriter out = session.push();
+  for (const auto& [message, pattern] : *letters) {
+    if (message->database >= 0 && !session.MayRead(message->database)) continue;
+    out.Push(pattern.has_value() ? 4 : 3);
+    if (pattern.has_value()) {
+      out.Bulk("pmessage");
+      out.Bulk(*pattern);
+    } else {
+      out.Bulk(message->sharded ? "smessage" : "message");
+    }
+    out.Bulk(message->channel);
+    out.Bulk(message->payload);
+  }
+}
+
+std::span<const PortCommand> PubsubPortCommands() { return kPubsubRows; }
+
+}  // namespace henge

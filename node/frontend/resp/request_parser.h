@@ -1,0 +1,70 @@
+// Divides the bytes of a client into commands: arrays of bulk strings, or inline commands.
+//
+// Pure; owned by a session. It takes any bytes in any pieces, and allocates for the bytes that have come, never for a
+// length that is claimed.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/model/messages/command_message.h"
+
+namespace henge {
+
+// An inline command, or the line of a length.
+inline constexpr size_t kRespLineBytesMax = size_t{64} << 10;
+// A greater length is a protocol error, as in Redis.
+inline constexpr int64_t kRespBulkBytesMax = int64_t{512} << 20;
+// The same for a client that has yet to authenticate.
+inline constexpr int64_t kStrangerWordsMax = 10;
+inline constexpr int64_t kStrangerBulkBytesMax = 16 << 10;
+
+// The memory that a command takes.
+size_t MemoryOfWords(const CommandWords& words);
+
+class RequestParser {
+ public:
+  enum class Result : uint8_t {
+    kIncomplete,
+    kCommand,
+    kTooLarge,  // a command above kJobBytesMax was skipped
+    kBroken,    // for good: error() says why
+  };
+
+  void Append(std::string_view bytes);
+  // `stranger`: the client has yet to authenticate.
+  Result Next(bool stranger, CommandWords* words);
+  // The text of the error reply.
+  const std::string& error() const { return error_; }
+
+  size_t unparsed_bytes() const { return buffer_.size() - at_; }
+  size_t held_bytes() const { return unparsed_bytes() + words_bytes_; }
+  // Gives the memory of parsed bytes back, if the buffer is larger than `kept_bytes`.
+  void Shrink(size_t kept_bytes);
+
+ private:
+  // Each is false if it needs more bytes, or has failed.
+  bool ReadInline();
+  bool ReadCount(bool stranger);
+  bool ReadLength(bool stranger);
+  bool ReadBulk();
+  bool Fail(std::string_view what);
+  // With its '\r', if it has one.
+  std::optional<std::string_view> TakeLine(std::string_view if_too_long);
+
+  std::string buffer_;
+  size_t at_ = 0;
+  size_t searched_ = 0;  // bytes from at_ on that hold no line end
+  // Of the command that has begun:
+  CommandWords words_;
+  size_t words_bytes_ = 0;
+  int64_t words_left_ = 0;
+  std::optional<size_t> bulk_left_;
+  bool skips_ = false;
+  std::string error_;
+};
+
+}  // namespace henge

@@ -1,0 +1,213 @@
+#include "node/frontend/resp/resp_connection.h"
+
+#include <arpa/inet.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <utility>
+
+#include "node/server/listeners/connection_limits.h"
+#include "platform/net/host_port.h"
+#include "platform/net/tcp_connections.h"
+
+namespace henge {
+namespace {
+
+// Smaller amounts are not reported to the node's bounds, which all threads share.
+constexpr size_t kHeldBytesGrain = 4096;
+// A larger buffer is given back as soon as it is empty.
+constexpr size_t kKeptBufferBytes = size_t{16} << 10;
+constexpr size_t kUnsentPieceBytes = size_t{64} << 10;
+constexpr Duration kRespLingerTime = std::chrono::seconds(1);
+constexpr int kKeepAliveIdleS = 60;
+constexpr int kKeepAliveIntervalS = 10;
+
+std::string TextOfEnd(const TcpEnd& end) {
+  std::array<char, INET6_ADDRSTRLEN> host{};
+  inet_ntop(end.ip.size() == sizeof(in_addr) ? AF_INET : AF_INET6, end.ip.data(), host.data(), host.size());
+  return JoinHostPort(host.data(), std::to_string(end.port));
+}
+
+ConnectionFacts FactsOfSocket(uint64_t id, int socket, MonotonicTime now) {
+  const std::optional<TcpEnds> ends = EndsOf(socket);
+  return {id, socket, ends ? TextOfEnd(ends->remote) : "", ends ? TextOfEnd(ends->local) : "", now};
+}
+
+// The listener's timeout would end a client that pauses for seconds with a full window. The protocol has no pings of
+// the server, so TCP has to find the clients that are gone.
+void UseKeepAlive(int socket) {
+  const auto set = [socket](int level, int name, int value) { setsockopt(socket, level, name, &value, sizeof(value)); };
+  set(IPPROTO_TCP, TCP_USER_TIMEOUT, 0);
+  set(SOL_SOCKET, SO_KEEPALIVE, 1);
+  set(IPPROTO_TCP, TCP_KEEPIDLE, kKeepAliveIdleS);
+  set(IPPROTO_TCP, TCP_KEEPINTVL, kKeepAliveIntervalS);
+}
+
+UnreadReplies::Call::EndFn Evicting(SessionHost& host, uint64_t id) {
+  return [&host, id](const absl::Status&) { host.Resume(id, [](RespSession& session) { session.Evict(); }); };
+}
+
+void ReportHeld(UnreadReplies::Call& held, size_t bytes) {
+  bytes -= bytes % kHeldBytesGrain;
+  if (bytes == held.bytes()) return;
+  held.Hold(bytes);
+  held.KeepBound();
+}
+
+}  // namespace
+
+RespConnection::RespConnection(PortContext& port, SessionHost& host, PortTally& tally, uint64_t id,
+                               FileDescriptor socket)
+    : port_(port),
+      figures_(tally.figures),
+      socket_(std::move(socket)),
+      session_(port, host, tally, FactsOfSocket(id, socket_.get(), port.clock.Now())),
+      replies_held_(port.unread, Evicting(host, id)),
+      input_held_(port.input, Evicting(host, id)) {
+  UseKeepAlive(socket_.get());
+  if (port.options.tls == nullptr) return;
+  absl::StatusOr<TlsSession> tls = port.options.tls->Accept();
+  if (tls.ok()) {
+    tls_.emplace(*std::move(tls));
+  } else {
+    session_.Abort();
+  }
+}
+
+bool RespConnection::wants_input() const {
+  if (is_over() || (input_over_ && !lingers_until_.has_value())) return false;
+  return session_.phase() != RespSession::Phase::kOpen ||
+         session_.input().unparsed_bytes() <= std::max(kRespBacklogBytes, unsent_bytes_);
+}
+
+size_t RespConnection::Room() const {
+  const size_t allowed = std::max(kRespBacklogBytes, session_.input().unparsed_bytes());
+  return std::min(allowed - std::min(allowed, unsent_bytes_), kRespBacklogBytes);
+}
+
+bool RespConnection::Read(std::span<char> buffer) {
+  const ssize_t got = recv(socket_.get(), buffer.data(), buffer.size(), 0);
+  if (got <= 0) {
+    if (got == 0) input_over_ = true;
+    if (got == 0 ? lingers_until_.has_value() : errno != EAGAIN && errno != EINTR) session_.Abort();
+    return false;
+  }
+  const std::string_view bytes(buffer.data(), static_cast<size_t>(got));
+  figures_.received += bytes.size();
+  if (session_.phase() != RespSession::Phase::kOpen) return false;
+  tls_.has_value() ? Decrypt(bytes) : session_.input().Append(bytes);
+  return bytes.size() == buffer.size();
+}
+
+void RespConnection::Decrypt(std::string_view bytes) {
+  std::string plain;
+  const absl::Status status = tls_->Receive(bytes, &plain);
+  if (absl::IsCancelled(status)) {
+    input_over_ = true;
+  } else if (!status.ok()) {
+    ++figures_.broken;
+    return session_.End();
+  }
+  if (tls_->established() && !std::exchange(introduced_, true)) {
+    session_.ShowCertificate(tls_->ClientName(), tls_->ClientChain());
+  }
+  session_.input().Append(plain);
+}
+
+bool RespConnection::Turn() {
+  if (is_over() || lingers_until_.has_value()) return false;
+  const bool more = session_.Advance(Room());
+  if (is_over()) return false;
+  Write();
+  KeepBounds();
+  const bool answered_all = session_.phase() == RespSession::Phase::kEnding || (input_over_ && !more);
+  if (answered_all && !session_.waiting() && unsent_.empty() && !is_over()) Close();
+  return more && Room() > 0;
+}
+
+void RespConnection::Write() {
+  while (!unsent_.empty() && !blocked_) {
+    const size_t sent = SendSome(std::string_view(unsent_.front()).substr(sent_of_first_));
+    unsent_bytes_ -= sent;
+    sent_of_first_ += sent;
+    if (sent_of_first_ < unsent_.front().size()) break;
+    unsent_.pop_front();
+    sent_of_first_ = 0;
+  }
+  std::string& output = session_.output();
+  if (!tls_.has_value()) {
+    Send(output);
+  } else {
+    // In pieces, because OpenSSL keeps the largest buffer that it has needed.
+    size_t at = 0;
+    do {
+      const std::string_view piece = std::string_view(output).substr(at, kKeptBufferBytes);
+      if (!piece.empty() && !tls_->Send(piece).ok()) return session_.Abort();
+      Send(tls_->TakeOutput());
+      at += piece.size();
+    } while (at < output.size());
+  }
+  output.clear();
+  if (output.capacity() > kKeptBufferBytes) output.shrink_to_fit();
+}
+
+void RespConnection::Send(std::string_view bytes) {
+  if (!bytes.empty() && unsent_.empty()) bytes.remove_prefix(SendSome(bytes));
+  unsent_bytes_ += bytes.size();
+  while (!bytes.empty()) {
+    if (unsent_.empty() || unsent_.back().size() == kUnsentPieceBytes) unsent_.emplace_back();
+    const std::string_view piece = bytes.substr(0, kUnsentPieceBytes - unsent_.back().size());
+    unsent_.back().append(piece);
+    bytes.remove_prefix(piece.size());
+  }
+}
+
+size_t RespConnection::SendSome(std::string_view bytes) {
+  const ssize_t result = send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
+  if (result < 0 && errno != EAGAIN && errno != EINTR) session_.Abort();
+  const auto sent = static_cast<size_t>(std::max<ssize_t>(result, 0));
+  figures_.sent += sent;
+  blocked_ = sent < bytes.size();
+  return sent;
+}
+
+void RespConnection::KeepBounds() {
+  if ((session_.is_stranger() && unsent_bytes_ >= kRespBacklogBytes) ||
+      (session_.state().subscriptions.any() && unsent_bytes_ > kSubscriberLagBytesMax)) {
+    return session_.Evict();
+  }
+  session_.input().Shrink(kKeptBufferBytes);
+  ReportHeld(replies_held_, unsent_bytes_);
+  ReportHeld(input_held_, session_.held_bytes());
+}
+
+// A socket that is closed with unread bytes resets the connection, and the client may lose the last replies.
+void RespConnection::Close() {
+  if (tls_.has_value()) {
+    tls_->Close();
+    SendSome(tls_->TakeOutput());
+    blocked_ = false;
+  }
+  char byte = 0;
+  if (input_over_ && recv(socket_.get(), &byte, 1, MSG_PEEK) <= 0) return session_.Abort();
+  if (is_over()) return;
+  session_.End();
+  shutdown(socket_.get(), SHUT_WR);
+  lingers_until_ = port_.clock.Now() + kRespLingerTime;
+}
+
+void RespConnection::Sweep(MonotonicTime now) {
+  const Duration age = now - session_.facts().opened_at;
+  if ((tls_.has_value() && !introduced_ && age > std::chrono::milliseconds(kHandshakeTimeoutMs)) ||
+      (session_.is_stranger() && age > kStrangerTimeMax) || now > lingers_until_.value_or(now)) {
+    session_.Abort();
+  }
+  session_.input().Shrink(0);
+  session_.output().shrink_to_fit();
+}
+
+}  // namespace henge

@@ -1,0 +1,74 @@
+// One socket of the Redis port: its TLS, its buffers and their bounds, and its end.
+//
+// Many clients write a whole pipeline before they read, so a connection that stopped reading for its unsent replies
+// would hang. Instead the smaller one of its two backlogs, commands and replies, may always grow. The node's bounds end
+// a client that never reads.
+//
+// Owned by a RespWorker; only on its thread.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <list>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "node/frontend/resp/resp_session.h"
+#include "platform/os/file_descriptor.h"
+
+namespace henge {
+
+// Either backlog may grow so far, whatever the other one is. A client that has yet to authenticate gets no more.
+inline constexpr size_t kRespBacklogBytes = size_t{128} << 10;
+// From the accepted connection to AUTH. A person may be typing.
+inline constexpr Duration kStrangerTimeMax = std::chrono::seconds(60);
+
+class RespConnection {
+ public:
+  RespConnection(PortContext& port, SessionHost& host, PortTally& tally, uint64_t id, FileDescriptor socket);
+
+  RespSession& session() { return session_; }
+  int descriptor() const { return socket_.get(); }
+
+  // Reads once, by way of `buffer`. True if the socket may have more.
+  bool Read(std::span<char> buffer);
+  void NoteWritable() { blocked_ = false; }
+  // Runs commands and sends replies. True if it needs another turn without an event.
+  bool Turn();
+  // About once a second.
+  void Sweep(MonotonicTime now);
+  // Answers the commands that it has read, then ends.
+  void Finish() { input_over_ = true; }
+
+  bool wants_input() const;
+  bool is_blocked() const { return blocked_; }
+  bool is_over() const { return session_.phase() == RespSession::Phase::kAborted; }
+
+ private:
+  void Decrypt(std::string_view bytes);
+  size_t Room() const;
+  void Write();
+  // Keeps what the socket does not take.
+  void Send(std::string_view bytes);
+  size_t SendSome(std::string_view bytes);
+  void KeepBounds();
+  void Close();
+
+  PortContext& port_;
+  RespFigures& figures_;
+  const FileDescriptor socket_;
+  std::optional<TlsSession> tls_;
+  RespSession session_;
+  bool introduced_ = false;  // the session knows the result of the handshake
+  std::list<std::string> unsent_;
+  size_t sent_of_first_ = 0;
+  size_t unsent_bytes_ = 0;
+  bool blocked_ = false;  // the socket is full
+  bool input_over_ = false;
+  std::optional<MonotonicTime> lingers_until_;
+  UnreadReplies::Call replies_held_;
+  UnreadReplies::Call input_held_;
+};
+
+}  // namespace henge

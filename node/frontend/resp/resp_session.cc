@@ -1,0 +1,342 @@
+#include "node/frontend/resp/resp_session.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "core/base/text.h"
+#include "core/model/ring/databases.h"
+
+namespace henge {
+namespace {
+
+constexpr std::string_view kRespProtocolName = "resp";
+constexpr int kStepsOfTurnMax = 256;
+
+size_t MemoryOfCall(const PortCall& call) {
+  return sizeof(call) + MemoryOfWords(call.words) + (call.answer.has_value() ? call.answer->size() : 0);
+}
+
+std::string TextOfRefusal(const absl::Status& refusal) {
+  if (absl::IsUnauthenticated(refusal)) return "NOAUTH Authentication required.";
+  // Nothing has run, and this code makes cluster clients ask another node.
+  return absl::StrCat(absl::IsPermissionDenied(refusal) ? "NOPERM " : "CLUSTERDOWN ", refusal.message());
+}
+
+}  // namespace
+
+RespSession::RespSession(PortContext& port, SessionHost& host, PortTally& tally, ConnectionFacts facts)
+    : port_(port),
+      host_(host),
+      tally_(tally),
+      facts_(std::move(facts)),
+      proof_{absl::StrCat(facts_.remote.starts_with('[') ? "ipv6:" : "ipv4:", facts_.remote)},
+      began_at_(facts_.opened_at) {
+  Identify();
+}
+
+RespSession::~RespSession() { LeaveChannels(); }
+
+void RespSession::LeaveChannels() {
+  if (state_.subscriptions.mailbox != nullptr)
+    port_.WithChannels([id = facts_.id](ChannelHub& hub) { hub.Forget(id); });
+}
+
+void RespSession::Reset() {
+  LeaveChannels();
+  state_ = {};
+  SetReplyMode(ReplyMode::kOn);
+  identity_.emplace(proof_, kRespProtocolName);
+}
+
+void RespSession::Evict() {
+  if (phase_ != Phase::kAborted) ++tally_.figures.evicted;
+  Abort();
+}
+
+void RespSession::SetReplyMode(ReplyMode mode) {
+  if (mode != ReplyMode::kSkipNext || reply_mode_ != ReplyMode::kOff) reply_mode_ = mode;
+  muted_ = mode != ReplyMode::kOn;
+}
+
+size_t RespSession::held_bytes() const {
+  return parser_.held_bytes() + (next_.has_value() ? MemoryOfCall(*next_) : 0) + running_bytes_ + elements_bytes_ +
+         state_.watched.bytes + (state_.transaction.has_value() ? state_.transaction->bytes : 0);
+}
+
+// ---- Who the client is ----
+
+void RespSession::Identify() {
+  identity_.emplace(proof_, kRespProtocolName);
+  stranger_ = !IsAuthenticated();
+}
+
+void RespSession::ShowCertificate(std::string name, std::string chain) {
+  proof_.name = std::move(name);
+  proof_.chain = std::move(chain);
+  Identify();
+}
+
+bool RespSession::IsAuthenticated() {
+  const Caller& client = caller();
+  return client.lapsed.empty() && (client.principal != nullptr || port_.node.door().rules() == nullptr);
+}
+
+std::string_view RespSession::user() {
+  const std::string_view name = caller().name;
+  return name.empty() ? "default" : name;
+}
+
+bool RespSession::Authenticate(std::string_view user, std::string_view token) {
+  const Door& door = port_.node.door();
+  if (door.rules() == nullptr) return user == "default";
+  ClientIdentity claimed({proof_.address}, kRespProtocolName);
+  claimed.ShowToken(token);
+  const Caller& holder = claimed.By(door);
+  const Caller nobody{kRespProtocolName, proof_.address};
+  if (!door.CheckRight(user == "default" || user == holder.name ? holder : nobody, {"auth"}).ok()) return false;
+  identity_->ShowToken(token);
+  stranger_ = false;
+  return true;
+}
+
+bool RespSession::MayRead(int database) {
+  const Principal* principal = caller().principal;
+  if (principal == nullptr) return IsAuthenticated();
+  return principal->RoleIn(DatabaseName(port_.node.ring()->state(), database)) >= Role::kRead;
+}
+
+std::string RespSession::CheckRole(const KnownCommand& command, int database) {
+  const CommandSpec& spec = command.spec;
+  const bool of_node = spec.role == Role::kNone || (spec.role == Role::kAdmin && command.handler != nullptr);
+  const std::string bucket = of_node ? std::string(kAllBuckets) : DatabaseName(port_.node.ring()->state(), database);
+  const absl::Status verdict = port_.node.door().CheckRight(caller(), {spec.name, spec.role, bucket});
+  return verdict.ok() ? "" : TextOfRefusal(verdict);
+}
+
+// ---- From bytes to commands ----
+
+bool RespSession::Advance(size_t room) {
+  // The access file may have come to know its certificate.
+  if (stranger_ && IsAuthenticated()) stranger_ = false;
+  for (int step = 0; phase_ == Phase::kOpen; ++step) {
+    if (!waiting_ && elements_.empty()) in_exec_ = false;
+    if (!in_exec_ && state_.subscriptions.any() && !state_.subscriptions.changing) WriteMessages(*this);
+    if (waiting_ || phase_ != Phase::kOpen) break;
+    if (output_.size() >= room || step == kStepsOfTurnMax) return true;
+    if (!rest_.empty()) {
+      Submit({.database = state_.database, .commands = std::exchange(rest_, {})});
+    } else if (!elements_.empty()) {
+      PortCall call = std::move(elements_.front());
+      elements_.pop_front();
+      elements_bytes_ -= MemoryOfCall(call);
+      Run(std::move(call));
+    } else if (Peek()) {
+      Dispatch();
+    } else if (parser_.error().empty()) {
+      break;
+    } else {
+      ++tally_.figures.broken;
+      muted_ = false;
+      Emit(ErrorReply(parser_.error()));
+      End();
+    }
+  }
+  return false;
+}
+
+bool RespSession::Peek() {
+  if (next_.has_value()) return true;
+  CommandWords words;
+  const RequestParser::Result result = parser_.Next(stranger_, &words);
+  if (result == RequestParser::Result::kCommand) {
+    next_.emplace().words = std::move(words);
+    next_->command = port_.table.Resolve(next_->words, &next_->error);
+  } else if (result == RequestParser::Result::kTooLarge) {
+    next_.emplace().error = absl::StrCat("ERR a command has at most ", kJobBytesMax >> 20, " MiB: divide it");
+  }
+  return next_.has_value();
+}
+
+PortCall RespSession::Take() {
+  PortCall call = *std::move(next_);
+  next_.reset();
+  command_ = call.command;
+  return call;
+}
+
+void RespSession::Dispatch() {
+  PortCall call = Take();
+  muted_ = reply_mode_ != ReplyMode::kOn;
+  if (reply_mode_ == ReplyMode::kSkipNext) reply_mode_ = ReplyMode::kOn;
+  if (call.error.empty()) call.error = CheckState(*call.command);
+  if (!call.error.empty()) return Reject(call.command, call.error);
+  if (state_.transaction.has_value() && (call.command->traits & PortCommand::kNeverQueued) == 0) {
+    return Enqueue(std::move(call));
+  }
+  if (PrepareForSequencer(call, state_.database)) return BeginBatch(std::move(call));
+  Run(std::move(call));
+}
+
+std::string RespSession::CheckState(const KnownCommand& command) {
+  if (stranger_ && !command.HasFlag("no_auth")) return CheckRole(command, state_.database);
+  if (state_.transaction.has_value() && command.HasFlag("no_multi")) {
+    return "ERR Command not allowed inside a transaction";
+  }
+  if (!state_.only_listens() || (command.traits & PortCommand::kForSubscribers) != 0) return "";
+  return absl::StrCat("ERR Can't execute '", AbslText(command.spec.name),
+                      "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
+}
+
+void RespSession::Reject(const KnownCommand* command, std::string_view error) {
+  if (command != nullptr) tally_.commands[command->index].rejected.Add(1);
+  if (state_.transaction.has_value()) state_.transaction = {.database = state_.transaction->database, .failed = true};
+  if (command == nullptr || command->spec.name != "exec") return Emit(ErrorReply(error));
+  state_.transaction.reset();
+  state_.watched = {};
+  if (error.starts_with("ERR ")) error.remove_prefix(4);
+  Emit(ErrorReply(absl::StrCat("EXECABORT Transaction discarded because of: ", AbslText(error))));
+}
+
+void RespSession::Enqueue(PortCall call) {
+  OpenTransaction& transaction = *state_.transaction;
+  std::string error = CheckRole(*call.command, transaction.database);
+  if (transaction.bytes + MemoryOfCall(call) > kQueuedBytesMax) error = kTransactionTooLarge;
+  if (!error.empty()) return Reject(call.command, error);
+  transaction.database = SelectedBy(call).value_or(transaction.database);
+  Emit("+QUEUED\r\n");
+  if (transaction.failed) return;
+  transaction.bytes += MemoryOfCall(call);
+  transaction.calls.push_back(std::move(call));
+}
+
+// ---- Commands of the port ----
+
+void RespSession::Run(PortCall call) {
+  const KnownCommand& command = *call.command;
+  if (call.answer.has_value()) {
+    Count(command, 1, Duration{0}, *call.answer);
+    return Emit(*call.answer);
+  }
+  if (!command.HasFlag("no_auth")) call.error = CheckRole(command, state_.database);
+  if (call.error.empty() && !command.HasFlag("loading")) {
+    const absl::Status open = port_.node.door().Enter(caller()).status();
+    if (!open.ok()) call.error = TextOfRefusal(open);
+  }
+  if (!call.error.empty()) return Reject(&command, call.error);
+  command_ = &command;
+  began_at_ = port_.clock.Now();
+  calls_ = 1;
+  running_bytes_ = MemoryOfWords(call.words);
+  command.handler(*this, call.words);
+  CompleteUnlessWaiting();
+}
+
+void RespSession::CompleteUnlessWaiting() {
+  if (waiting_) return;
+  const std::string reply = std::exchange(reply_, {});
+  Count(*command_, calls_, port_.clock.Now() - began_at_, reply);
+  running_bytes_ = 0;
+  Emit(reply);
+}
+
+std::optional<CommandWords> RespSession::TakeRepetition() {
+  if (muted_ || in_exec_ || calls_ >= kRespBatchCommandsMax || running_bytes_ >= kRespBatchBytesMax)
+    return std::nullopt;
+  if (!Peek() || next_->command != command_ || !next_->error.empty()) return std::nullopt;
+  ++calls_;
+  running_bytes_ += MemoryOfWords(next_->words);
+  return Take().words;
+}
+
+void RespSession::ContinueWith(std::vector<PortCall> calls) {
+  in_exec_ = true;
+  for (PortCall& call : calls) elements_bytes_ += MemoryOfCall(elements_.emplace_back(std::move(call)));
+}
+
+// ---- Commands of sequencers ----
+
+bool RespSession::PrepareForSequencer(PortCall& call, int database) {
+  const std::string_view name = call.command->spec.name;
+  if (!name.starts_with("eval") || !MayRead(database)) return call.command->handler == nullptr;
+  if (!name.starts_with("evalsha")) {
+    port_.scripts.Load(call.words[1]).IgnoreError();  // discarded: the sequencer finds the same error
+    return true;
+  }
+  if (!port_.scripts.Find(call.words[1], &call.words[1])) return false;
+  call.words[0] = name.ends_with("_ro") ? "eval_ro" : "eval";
+  return true;
+}
+
+void RespSession::BeginBatch(PortCall first) {
+  CommandRequest request{.database = state_.database};
+  size_t bytes = 0;
+  const auto add = [&](PortCall call) {
+    batch_.push_back(call.command);
+    bytes += MemoryOfWords(request.commands.emplace_back(std::move(call.words)));
+  };
+  add(std::move(first));
+  const bool skipped = muted_ && reply_mode_ == ReplyMode::kOn;
+  while (!skipped && batch_.size() < kRespBatchCommandsMax && Peek() && next_->error.empty() &&
+         bytes + MemoryOfWords(next_->words) <= kRespBatchBytesMax && PrepareForSequencer(*next_, state_.database)) {
+    add(Take());
+  }
+  Submit(std::move(request));
+}
+
+void RespSession::AwaitReply(CommandRequest request, ReplyStep then) {
+  on_reply_ = std::move(then);
+  Submit(std::move(request));
+}
+
+void RespSession::Submit(CommandRequest request) {
+  request.protocol = state_.protocol;
+  const size_t replies = request.transaction ? 1 : request.commands.size();
+  began_at_ = port_.clock.Now();
+  running_bytes_ = 0;
+  waiting_ = true;
+  absl::StatusOr<Pass<CommandRequest>> pass = port_.node.door().Admit(caller(), std::move(request));
+  if (pass.ok()) return host_.Submit(facts_.id, *std::move(pass));
+  host_.Resume(facts_.id, [replies, error = ErrorReply(TextOfRefusal(pass.status()))](RespSession& session) {
+    session.OnReply({.replies = std::vector(replies, error)});
+  });
+}
+
+void RespSession::OnReply(CommandReply reply) {
+  waiting_ = false;
+  const Duration time = port_.clock.Now() - began_at_;
+  const size_t count = reply.replies.size();
+  tally_.figures.batch_time.Observe(time);
+  if (!reply.exclusive) tally_.figures.not_exclusive += count;
+  if (on_reply_) {
+    std::exchange(on_reply_, nullptr)(*this, std::move(reply));
+    return CompleteUnlessWaiting();
+  }
+  // The client could no longer tell which reply belongs to which command.
+  if (count == 0 || count + reply.rest.size() != batch_.size()) return Abort();
+  const Duration share = time / static_cast<int64_t>(count);
+  for (size_t i = 0; i < count; ++i) {
+    Count(*batch_[i], 1, share, reply.replies[i]);
+    Emit(reply.replies[i]);
+  }
+  batch_.erase(batch_.begin(), batch_.begin() + static_cast<std::ptrdiff_t>(count));
+  rest_ = std::move(reply.rest);
+  for (const CommandWords& words : rest_) running_bytes_ += MemoryOfWords(words);
+}
+
+void RespSession::Count(const KnownCommand& command, size_t calls, Duration time, std::string_view reply) {
+  CommandTally& tally = tally_.commands[command.index];
+  tally_.figures.commands += calls;
+  tally.calls.Add(calls);
+  tally.microseconds.Add(static_cast<uint64_t>(time / std::chrono::microseconds(1)));
+  if (reply.starts_with('-')) tally.failed.Add(1);
+}
+
+void RespSession::Emit(std::string_view reply) {
+  if (reply.starts_with('-')) {
+    ++tally_.figures.errors;
+    port_.stats.NoteError(reply);
+  }
+  if (!muted_) output_.append(reply);
+}
+
+}  // namespace henge
