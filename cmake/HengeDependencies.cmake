@@ -52,6 +52,16 @@ else()
   set(HENGE_ROCKSDB RocksDB::rocksdb-shared)
 endif()
 
+# Lua 5.1 with the libraries cjson and bit, for the scripts of Redis clients.
+pkg_check_modules(LUA REQUIRED lua5.1-cjson lua5.1-bitop lua5.1)
+add_library(Henge::lua INTERFACE IMPORTED)
+target_include_directories(Henge::lua INTERFACE ${LUA_INCLUDE_DIRS})
+set(lua_libraries ${LUA_LINK_LIBRARIES})
+if(HENGE_STATIC_DEPENDENCIES)
+  list(TRANSFORM lua_libraries REPLACE "(liblua[^/]*)\\.so$" "\\1.a")
+endif()
+target_link_libraries(Henge::lua INTERFACE ${lua_libraries})
+
 # The programs' malloc. The sanitizers bring their own.
 add_library(henge_allocator INTERFACE)
 add_library(Henge::allocator ALIAS henge_allocator)

@@ -3,6 +3,7 @@
 // Owned by the sequencer of a shard, on its loop. It keeps nothing between commands but its compiled scripts.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -15,18 +16,19 @@ class ScriptEngine;
 
 class CommandRunner {
  public:
-  CommandRunner();
+  // Without `now`, kScriptTimeMax doesn't hold.
+  explicit CommandRunner(std::function<MonotonicTime()> now = nullptr);
   ~CommandRunner();
   CommandRunner(const CommandRunner&) = delete;
   CommandRunner& operator=(const CommandRunner&) = delete;
 
-  // Checks the words and the role, runs the command, and appends its reply.
+  // Checks the words and the role, runs the command, and appends its reply. That is void after an abort.
   void Run(const CommandWords& words, Keyspace& keys, RespVersion protocol, std::string* reply);
   // The same for the commands of a transaction, unless a watched key has changed. The reply is that of EXEC.
   void RunTransaction(const CommandJob& job, Keyspace& keys, std::string* reply);
 
  private:
-  std::unique_ptr<ScriptEngine> scripts_;  // made for the first script
+  std::unique_ptr<ScriptEngine> scripts_;
 };
 
 // Publishes the events of a key of the selected database that has expired, if the database wants them.

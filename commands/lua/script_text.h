@@ -11,12 +11,16 @@
 namespace henge {
 
 inline constexpr size_t kScriptBytesMax = size_t{256} << 10;
+// Errors name a script so.
+inline constexpr const char* kScriptChunkName = "@user_script";
 
 // 40 hex digits in lower case.
 std::string ScriptSha1(std::string_view body);
 
 // For SCRIPT LOAD: the text of the error reply if the script is too long, or its shebang or its syntax is wrong.
 std::optional<std::string> CheckScript(std::string_view body);
+// The text of the error reply for a message of the compiler.
+std::string CompileError(std::string_view message);
 
 struct ScriptText {
   std::string_view code;  // without the shebang, but with its line end
@@ -24,7 +28,7 @@ struct ScriptText {
   bool no_writes = false;
 };
 
-// Reads a first line such as "#!lua flags=no-writes". The message of an error is the reply's text.
+// Checks the size, and reads a first line such as "#!lua flags=no-writes". The message of an error is the reply's text.
 absl::StatusOr<ScriptText> ReadShebang(std::string_view body);
 
 }  // namespace henge

@@ -1,0 +1,41 @@
+// The rows of the commands with their handlers. A new command is a function and a row in the file of its group.
+//
+// Constant data; any thread.
+#pragma once
+
+#include <span>
+#include <string_view>
+
+#include "commands/command_call.h"
+#include "commands/command_spec.h"
+
+namespace henge {
+
+struct CommandRow {
+  CommandSpec spec;
+  void (*handler)(CommandCall&) = nullptr;
+
+  // Checks the role before the handler, and the bounds after it.
+  void Run(CommandCall call) const;
+};
+
+inline constexpr KeyPlaces kNoKeys{};
+inline constexpr KeyPlaces kOneKey{1, 1, 1};
+inline constexpr KeyPlaces kTwoKeys{1, 2, 1};
+inline constexpr KeyPlaces kOnlyKeys{1, -1, 1};
+
+std::span<const CommandRow> StringRows();
+std::span<const CommandRow> BitmapRows();
+std::span<const CommandRow> HashRows();
+std::span<const CommandRow> KeyRows();
+std::span<const CommandRow> ExpiryRows();
+std::span<const CommandRow> DatabaseRows();
+std::span<const CommandRow> ScriptRows();
+std::span<const CommandRow> WatchRows();
+std::span<const CommandRow> PublishRows();
+std::span<const CommandRow> ConnectionRows();
+
+// In any case of letters. Null if there is none.
+const CommandRow* FindCommandRow(std::string_view name);
+
+}  // namespace henge

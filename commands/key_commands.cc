@@ -1,0 +1,204 @@
+// Keys of any type. SCAN, KEYS and RANDOMKEY run here only within scripts and transactions.
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "commands/command_table.h"
+#include "commands/name_scan.h"
+#include "core/base/text.h"
+
+namespace henge {
+namespace {
+
+constexpr std::string_view kSameKeyError = "ERR source and destination objects are the same";
+
+void RunDel(CommandCall& call) {
+  int64_t deleted = 0;
+  for (const std::string& key : std::span(call.words).subspan(1)) {
+    if (call.keys.TypeOf(key) == KeyType::kNone) continue;
+    call.Remove(key);
+    ++deleted;
+  }
+  call.reply.Integer(deleted);
+}
+
+void RunExists(CommandCall& call) {
+  int64_t found = 0;
+  for (const std::string& key : std::span(call.words).subspan(1)) found += call.Peek(key) != KeyType::kNone;
+  call.reply.Integer(found);
+}
+
+void RunType(CommandCall& call) { call.reply.Simple(NameOf(call.Peek(call.key()))); }
+
+// Of the command's key, which exists.
+TypedValue CopyOfValue(CommandCall& call) {
+  TypedValue value{.type = call.keys.TypeOf(call.key()), .expires_at_ms = call.keys.ExpiresAt(call.key())};
+  size_t steps = 0;
+  switch (value.type) {
+    case KeyType::kString:
+      value.text = call.keys.Text(call.key());
+      steps = StepsToCopy(value.text.size());
+      break;
+    case KeyType::kHash:
+      for (const auto& [name, text] : call.keys.Fields(call.key())) {
+        value.fields.emplace_back(name, text);
+        steps += 4 * kStepsOfElement + StepsToCopy(name.size() + text.size());
+      }
+      break;
+    case KeyType::kNone:
+      break;
+  }
+  call.budget.Spend(steps);
+  return value;
+}
+
+// Says whether it did. Without `replace` the key must be absent.
+bool PlaceValue(CommandCall& call, std::string_view key, TypedValue value, bool replace) {
+  if (call.keys.TypeOf(key) != KeyType::kNone) {
+    if (!replace) return false;
+    call.keys.Delete(key);
+  }
+  if (value.type == KeyType::kString) call.keys.SetText(key, std::move(value.text));
+  for (auto& [name, text] : value.fields) call.keys.SetField(key, name, std::move(text));
+  call.keys.SetExpiry(key, value.expires_at_ms);
+  call.Notify('n', "new", key);
+  return true;
+}
+
+void RenameKey(CommandCall& call, bool replace) {
+  if (call.keys.TypeOf(call.key()) == KeyType::kNone) return call.reply.Error("ERR no such key");
+  const std::string& target = call.words[2];
+  const bool renamed = target != call.key() && PlaceValue(call, target, CopyOfValue(call), replace);
+  replace ? call.reply.Ok() : call.reply.Integer(renamed);
+  if (!renamed) return;
+  call.keys.Delete(call.key());
+  call.Notify('g', "rename_from", call.key());
+  call.Notify('g', "rename_to", target);
+}
+
+void RunRename(CommandCall& call) { RenameKey(call, /*replace=*/true); }
+void RunRenameNx(CommandCall& call) { RenameKey(call, /*replace=*/false); }
+
+// Copies the command's key, which exists, and replies whether it did.
+bool CopyIntoDatabase(CommandCall& call, int database, std::string_view target, bool replace) {
+  TypedValue value = CopyOfValue(call);
+  const DatabaseRestorer restorer(call.keys);
+  if (!call.Select(database) || !call.Permitted()) return false;
+  const bool placed = PlaceValue(call, target, std::move(value), replace);
+  call.reply.Integer(placed);
+  return placed;
+}
+
+void NotifyInDatabase(CommandCall& call, int database, std::string_view event, std::string_view key) {
+  const DatabaseRestorer restorer(call.keys);
+  if (call.Select(database)) call.Notify('g', event, key);
+}
+
+void RunCopy(CommandCall& call) {
+  std::optional<int> database = call.keys.database().number;
+  bool replace = false;
+  for (size_t at = 3; at < call.words.size(); ++at) {
+    if (IsWord(call.words[at], "replace")) {
+      replace = true;
+    } else if (IsWord(call.words[at], "db") && at + 1 < call.words.size()) {
+      database = call.Database(++at);
+      if (!database) return;
+    } else {
+      return call.reply.Error(kSyntaxError);
+    }
+  }
+  const std::string& target = call.words[2];
+  if (database == call.keys.database().number && target == call.key()) return call.reply.Error(kSameKeyError);
+  if (call.Peek(call.key()) == KeyType::kNone) return call.reply.Integer(0);
+  if (CopyIntoDatabase(call, *database, target, replace)) NotifyInDatabase(call, *database, "copy_to", target);
+}
+
+void RunMove(CommandCall& call) {
+  const std::optional<int> database = call.Database(2);
+  if (!database) return;
+  if (database == call.keys.database().number) return call.reply.Error(kSameKeyError);
+  if (call.keys.TypeOf(call.key()) == KeyType::kNone) return call.reply.Integer(0);
+  if (!CopyIntoDatabase(call, *database, call.key(), /*replace=*/false)) return;
+  call.keys.Delete(call.key());
+  call.Notify('g', "move_from", call.key());
+  NotifyInDatabase(call, *database, "move_to", call.key());
+}
+
+void RunObject(CommandCall& call) {
+  const std::string what = absl::AsciiStrToLower(call.words[1]);
+  const bool untracked = what == "idletime" || what == "freq";
+  if (!untracked && what != "encoding" && what != "refcount" && what != "help") {
+    return call.reply.Error(UnknownSubcommand(call.words));
+  }
+  if (call.words.size() != (what == "help" ? 2 : 3)) return call.reply.Error(WrongArity("object|" + what));
+  if (what == "help") {
+    call.reply.Array(2);
+    call.reply.Simple("OBJECT ENCODING <key>: int or raw for a string, listpack for a hash, which is one record.");
+    return call.reply.Simple("OBJECT REFCOUNT <key>: 1, since keys share no values.");
+  }
+  const KeyType type = call.Peek(call.words[2]);
+  if (type == KeyType::kNone) return call.reply.Null();
+  if (untracked) return call.reply.Error("ERR Henge does not track when or how often a key is used");
+  if (what == "refcount") return call.reply.Integer(1);
+  if (type != KeyType::kString) return call.reply.Bulk("listpack");
+  call.reply.Bulk(ParseRedisInteger(call.keys.Text(call.words[2])) ? "int" : "raw");
+}
+
+void ReplyWithKeys(CommandCall& call, const ScanArguments& scan, bool with_cursor) {
+  const std::vector<std::string> all = call.AllKeys();
+  std::optional<NamePage> page = ScanNames(call, std::vector<std::string_view>(all.begin(), all.end()), scan);
+  if (!page) return;
+  if (scan.type)
+    std::erase_if(page->matches, [&](size_t i) { return !IsWord(*scan.type, NameOf(call.keys.TypeOf(all[i]))); });
+  with_cursor ? BeginScanReply(page->cursor, page->matches.size(), call.reply) : call.reply.Array(page->matches.size());
+  for (const size_t i : page->matches) call.reply.Bulk(all[i]);
+}
+
+void RunKeys(CommandCall& call) {
+  ReplyWithKeys(call, {.pattern = call.words[1], .count = INT64_MAX}, /*with_cursor=*/false);
+}
+
+void RunScan(CommandCall& call) {
+  const absl::StatusOr<ScanArguments> scan = ParseScanArguments(call.words);
+  if (!scan.ok()) return call.reply.Error(StdText(scan.status().message()));
+  ReplyWithKeys(call, *scan, /*with_cursor=*/true);
+}
+
+void RunRandomKey(CommandCall& call) {
+  const std::vector<std::string> all = call.AllKeys();
+  all.empty() ? call.reply.Null() : call.reply.Bulk(all[call.keys.Random() % all.size()]);
+}
+
+constexpr CommandRow kKeyRows[] = {
+    {{"copy", -3, "write denyoom", kTwoKeys, Role::kWrite, "source destination [DB database] [REPLACE]",
+      "Copies a key with its expiry."},
+     RunCopy},
+    {{"del", -2, "write", kOnlyKeys, Role::kWrite, "key [key ...]", "Deletes keys."}, RunDel},
+    {{"exists", -2, "readonly fast", kOnlyKeys, Role::kRead, "key [key ...]", "Counts the keys that exist."},
+     RunExists},
+    {{"keys", 2, "readonly", kNoKeys, Role::kRead, "pattern", "Returns all keys that match a pattern."}, RunKeys},
+    {{"move", 3, "write fast", kOneKey, Role::kWrite, "key database", "Moves a key to another database."}, RunMove},
+    {{"object",
+      -2,
+      "readonly",
+      {2, 2, 1},
+      Role::kRead,
+      "subcommand [key]",
+      "Returns the ENCODING or the REFCOUNT of a value."},
+     RunObject},
+    {{"randomkey", 1, "readonly", kNoKeys, Role::kRead, "", "Returns a random key."}, RunRandomKey},
+    {{"rename", 3, "write", kTwoKeys, Role::kWrite, "key newkey", "Renames a key."}, RunRename},
+    {{"renamenx", 3, "write fast", kTwoKeys, Role::kWrite, "key newkey", "Renames a key if the new name is free."},
+     RunRenameNx},
+    {{"scan", -2, "readonly", kNoKeys, Role::kRead, "cursor [MATCH pattern] [COUNT count] [TYPE type]",
+      "Returns a page of keys."},
+     RunScan},
+    {{"touch", -2, "readonly fast", kOnlyKeys, Role::kRead, "key [key ...]", "The same as EXISTS."}, RunExists},
+    {{"type", 2, "readonly fast", kOneKey, Role::kRead, "key", "Returns the type of a key."}, RunType},
+    {{"unlink", -2, "write fast", kOnlyKeys, Role::kWrite, "key [key ...]", "The same as DEL."}, RunDel},
+};
+
+}  // namespace
+
+std::span<const CommandRow> KeyRows() { return kKeyRows; }
+
+}  // namespace henge
