@@ -7,6 +7,8 @@
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/slot.h"
 #include "core/model/terms/ballots.h"
+#include "core/model/types/stored_key.h"
+#include "core/model/versions/conflict.h"
 #include "core/model/versions/hlc.h"
 #include "core/model/versions/object_builder.h"
 #include "core/model/versions/read_edge.h"
@@ -62,6 +64,31 @@ void ShowKeyState(ExplainedReplica* replica) {
   shown.hlc = replica->written_at_ms << HybridClock::kLogicalBits;
 }
 
+void ShowTypedValue(int64_t now_ms, ExplainedReplica* replica) {
+  absl::StatusOr<TypedValue> value = ReadTypedValue(replica->object, now_ms);
+  replica->status.Update(value.status());
+  if (!value.ok()) return;
+  replica->value = *std::move(value);
+  for (Sibling& shown : ObjectBuilder::Siblings(replica->object)) {
+    Object alone;
+    ObjectBuilder::Add(alone, shown);
+    shown.value = ReadTypedValue(alone, now_ms).value_or(TypedValue()).text;
+  }
+}
+
+void ShowTypedValues(int64_t now_ms, KeyExplanation* out) {
+  Object all;
+  for (std::vector<ExplainedReplica>* copies : {&out->replicas, &out->hints}) {
+    for (ExplainedReplica& copy : *copies) {
+      Object stored = copy.object;
+      ShowTypedValue(now_ms, &copy);
+      if (copy.status.ok()) MergeRecord(ConflictPolicy::kSiblings, &all, std::move(stored));
+    }
+  }
+  absl::StatusOr<TypedValue> value = ReadTypedValue(all, now_ms);
+  if (value.ok() && value->IsLiveAt(now_ms)) out->value = *std::move(value);
+}
+
 }  // namespace
 
 Explainer::Explainer(MemberId self, Clock& clock, ReplicaCaller& replicas, RingPtr ring)
@@ -71,8 +98,7 @@ void Explainer::Run(ExplainQuery query, Done done) {
   if (absl::Status key = CheckKey(query.key); !key.ok()) return done(std::move(key));
   const Bucket* bucket = ring_->state().FindBucket(query.bucket.empty() ? "default" : query.bucket);
   if (bucket == nullptr) return done(NoSuchBucket(ring_->state(), query.bucket));
-  const PartitionId partition = PartitionOf(query.key);
-  tasks_.Spawn(Serve(RecordKey{partition, bucket->id, std::move(query.key)}, std::move(done)));
+  tasks_.Spawn(Serve(StoredKey(*bucket, query.key), std::move(done)));
 }
 
 Task<std::vector<ExplainedReplica>> Explainer::AskAll(RingPtr ring, std::vector<MemberId> members, RecordKey key,
@@ -126,13 +152,16 @@ Task<void> Explainer::Serve(RecordKey key, Done done) {
     out.reaping = ReapOutlook{.wait = {.why = ReapHold::kClocks}};
   }
   out.linearizable = ring->ConflictOf(key.bucket) == ConflictPolicy::kNone;
-  if (out.linearizable) {
-    for (ExplainedReplica& replica : out.replicas) ShowKeyState(&replica);
+  out.typed = ring->state().FindBucket(key.bucket)->typed;
+  if (out.linearizable || out.typed) {
     asked = out.owners;
     RecordKey promise_key = PromiseKey(key.partition);
     const std::vector<ExplainedReplica> promises =
         co_await AskAll(ring, std::move(asked), std::move(promise_key), /*from_hints=*/false);
     for (const ExplainedReplica& promise : promises) out.promise = std::max(out.promise, promise.object.MaxHlc());
+  }
+  if (out.linearizable) {
+    for (ExplainedReplica& replica : out.replicas) ShowKeyState(&replica);
     done(std::move(out));
     co_return;
   }
@@ -142,6 +171,7 @@ Task<void> Explainer::Serve(RecordKey key, Done done) {
   for (ExplainedReplica& hint : hints) {
     if (hint.found) out.hints.push_back(std::move(hint));
   }
+  if (out.typed) ShowTypedValues(now_ms, &out);
   done(std::move(out));
 }
 

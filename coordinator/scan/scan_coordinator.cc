@@ -12,6 +12,7 @@
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/scan_position.h"
 #include "core/model/terms/key_state.h"
+#include "core/model/types/stored_key.h"
 #include "core/model/versions/read_edge.h"
 #include "core/runtime/timer_await.h"
 
@@ -23,6 +24,10 @@ constexpr Duration kAttemptTimeMax = std::chrono::seconds(2);
 constexpr int kAttemptShare = 3;
 // For so long an owner that failed is asked last.
 constexpr Duration kFailureHolds = std::chrono::seconds(10);
+// For so long a scan that can do without a silent owner doesn't ask it.
+constexpr Duration kSilenceHolds = std::chrono::seconds(4);
+// A shorter wait says more about the client's budget than about the owner.
+constexpr Duration kSilenceMin = std::chrono::milliseconds(500);
 
 // After so many partitions without a record for the scan, it asks where the next one is; also after the first
 // partition.
@@ -66,6 +71,23 @@ bool RaiseEra(const std::vector<std::pair<MemberId, PeerReply>>& pages, Era* era
 
 bool HasPrefix(std::string_view key, std::string_view prefix) { return key.substr(0, prefix.size()) == prefix; }
 
+std::optional<ScanRecord> ShowTyped(const Object& object, int64_t now_ms, bool with_expired) {
+  absl::StatusOr<TypedValue> value = ReadTypedValue(object, now_ms);
+  if (!value.ok() || value->type == KeyType::kNone || !(with_expired || value->IsLiveAt(now_ms))) return std::nullopt;
+  ScanRecord shown{.type = value->type, .fields = std::move(value->fields)};
+  if (value->type == KeyType::kString) shown.values.push_back(std::move(value->text));
+  if (value->expires_at_ms != 0) shown.expires_at_ms = {std::min(value->expires_at_ms, kExpiresAtMsMax)};
+  return shown;
+}
+
+size_t WireBytesOf(const ScanRecord& record) {
+  const bool is_plain = record.version == 0 && record.type == KeyType::kNone;
+  size_t bytes = record.key.size() + record.context.size() + kFieldWireBytes * (is_plain ? 1 : 2);
+  for (const std::string& value : record.values) bytes += value.size() + kFieldWireBytes;
+  for (const auto& [name, value] : record.fields) bytes += name.size() + value.size() + kFieldWireBytes;
+  return bytes;
+}
+
 }  // namespace
 
 struct ScanCoordinator::Scan {
@@ -78,6 +100,11 @@ struct ScanCoordinator::Scan {
   bool strict = false;
   bool linearizable = false;
   bool with_expired = false;
+  bool keys_only = false;
+  bool any_owner = false;
+  bool typed = false;
+  std::optional<PartitionId> home;
+  std::string_view tag;  // before each key of a together bucket, and before `prefix`
   MonotonicTime deadline;
 };
 
@@ -118,7 +145,12 @@ absl::StatusOr<ScanCoordinator::Scan> ScanCoordinator::Check(ScanQuery query) co
   scan.strict = query.strict || bucket->mode == BucketMode::kStrict;
   scan.linearizable = bucket->linearizable();
   scan.with_expired = query.with_expired;
-  scan.prefix = std::move(query.prefix);
+  scan.keys_only = query.keys_only;
+  scan.any_owner = query.any_owner && !scan.strict;
+  scan.typed = bucket->typed;
+  scan.home = bucket->home;
+  if (scan.home.has_value()) scan.tag = PartitionTag(*scan.home);
+  scan.prefix = std::string(scan.tag) + query.prefix;
   scan.bytes_max = std::min(query.bytes_max == 0 ? options_.bytes_default : query.bytes_max, options_.bytes_max);
   const Duration budget = query.budget == Duration::zero() ? options_.budget_default : query.budget;
   scan.deadline = clock_.Now() + std::min(budget, options_.budget_max);
@@ -159,7 +191,8 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPatiently(Scan scan) {
   for (int repeats = 0;; ++repeats) {
     absl::Status place = co_await TakePlace(scan.deadline);
     if (!place.ok()) co_return place;
-    absl::StatusOr<ScanResultPage> page = co_await ReadPage(scan);
+    Task<absl::StatusOr<ScanResultPage>> reading = scan.home.has_value() ? ReadHomePage(scan) : ReadPage(scan);
+    absl::StatusOr<ScanResultPage> page = co_await std::move(reading);
     LeavePlace();
     if (!scan.patient || draining_ || !absl::IsUnavailable(page.status())) co_return page;
     const MonotonicTime again = clock_.Now() + PauseBeforeRepeat(/*refused=*/true, repeats, Duration{0});
@@ -195,8 +228,7 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
       Admission::Ticket room = reading_.Enter(AnswerBytesMax(*ring_, partition, scan.quorum, scan.bytes_max));
       if (!room.admitted() && i > 0) break;
       results.emplace_back();
-      tasks_.Spawn(ReadPartition(partition, i == 0 ? at.in_partition : "", scan.bytes_max, scan.quorum, scan.strict,
-                                 scan.deadline, std::move(room), results.back()));
+      tasks_.Spawn(ReadPartition(&scan, partition, i == 0 ? at.in_partition : "", std::move(room), results.back()));
     }
     for (Completion<Reading>& result : results) {
       Reading reading = co_await result;
@@ -212,6 +244,7 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
       }
       bytes_read += merged->bytes;
       ++partitions;
+      page.below_quorum = page.below_quorum || reading.below_quorum;
       Take(scan, *merged, &page, &bytes);
       at = merged->done ? ScanCursor{at.partition + 1, ""} : ScanCursor{at.partition, std::move(merged->cursor)};
       full = bytes >= scan.bytes_max || !merged->done || clock_.Now() >= scan.deadline;
@@ -229,10 +262,39 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
     full = clock_.Now() >= scan.deadline;
   }
   if (partitions_bytes > 0) partition_bytes_ = std::max<size_t>(partitions_bytes / partitions, 1);
-  page.done = at.partition == kPartitionCount;
-  page.partitions_done = static_cast<uint32_t>(at.partition);
-  page.cursor = SealScanCursor(at, ring_->cluster());
+  EndPage(at, &page);
   co_return page;
+}
+
+Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadHomePage(Scan scan) {
+  const PartitionId home = *scan.home;
+  ScanResultPage page;
+  ScanCursor at = scan.cursor.partition < home.value() ? ScanCursor{home.value(), ""} : scan.cursor;
+  if (at.partition == home.value()) {
+    Completion<Reading> result;
+    Admission::Ticket room = reading_.Enter(AnswerBytesMax(*ring_, home, scan.quorum, scan.bytes_max));
+    tasks_.Spawn(ReadPartition(&scan, home, at.in_partition, std::move(room), result));
+    Reading reading = co_await result;
+    if (!reading.page.ok()) co_return reading.page.status();
+    MergedPage& merged = *reading.page;
+    page.below_quorum = reading.below_quorum;
+    const std::string end = merged.cursor;
+    size_t bytes = 0;
+    Take(scan, merged, &page, &bytes);
+    const bool took_all = !merged.done && merged.cursor == end && !merged.records.empty();
+    page.passed_others = took_all && merged.records.back().key.bucket != scan.bucket;
+    at = {merged.done ? kPartitionCount : at.partition, std::move(merged.cursor)};
+    if (page.passed_others) at = CursorBehindOthers(merged.records.back().key, scan.bucket);
+  }
+  EndPage(at.partition == home.value() ? at : ScanCursor{kPartitionCount, ""}, &page);
+  co_return page;
+}
+
+void ScanCoordinator::EndPage(const ScanCursor& at, ScanResultPage* page) const {
+  page->done = at.partition == kPartitionCount;
+  page->partitions_done = static_cast<uint32_t>(at.partition);
+  page->segments_done = RingSegmentOf(at);
+  page->cursor = SealScanCursor(at, ring_->cluster());
 }
 
 bool ScanCoordinator::Works(MemberId member) const {
@@ -241,12 +303,15 @@ bool ScanCoordinator::Works(MemberId member) const {
 }
 
 Task<ScanCoordinator::Answers> ScanCoordinator::AskOwners(RingPtr ring, PartitionId partition, PeerRequest request,
-                                                          size_t needed, MonotonicTime deadline, bool strict) {
+                                                          size_t needed, MonotonicTime deadline, bool strict,
+                                                          bool any_owner) {
   const std::span<const MemberId> listed = ring->Owners(partition);
   std::vector<MemberId> owners(listed.begin(), listed.end());
   std::stable_partition(owners.begin(), owners.end(), [this](MemberId m) { return Works(m); });
   // The own replica first: it costs no message.
   std::stable_partition(owners.begin(), owners.end(), [this](MemberId m) { return m == self_; });
+  const auto is_silent = [this](MemberId m) { return silent_until_.contains(m) && clock_.Now() < silent_until_[m]; };
+  if (any_owner && !std::ranges::all_of(owners, is_silent)) std::erase_if(owners, is_silent);
   Answers answers;
   size_t asked = 0;
   while (answers.replies.size() < needed && asked < owners.size()) {
@@ -254,7 +319,7 @@ Task<ScanCoordinator::Answers> ScanCoordinator::AskOwners(RingPtr ring, Partitio
     const MonotonicTime now = clock_.Now();
     const Duration left = std::max(deadline - now, Duration{0});
     // The last owners have all the time: nobody is left to be asked in their place.
-    const bool last = owners.size() - asked <= needed - answers.replies.size();
+    const bool last = !any_owner && owners.size() - asked <= needed - answers.replies.size();
     const MonotonicTime attempt_deadline = last ? deadline : now + std::min(kAttemptTimeMax, left / kAttemptShare);
     for (; asked < owners.size() && answers.replies.size() + calls.size() < needed; ++asked) {
       Completion<absl::StatusOr<PeerReply>> answer;
@@ -269,11 +334,15 @@ Task<ScanCoordinator::Answers> ScanCoordinator::AskOwners(RingPtr ring, Partitio
         reply = UnconfirmedError(ring->state(), page->awaits);
       if (reply.ok()) {
         failed_at_.erase(member);
+        silent_until_.erase(member);
         answers.replies.emplace_back(member, *std::move(reply));
         continue;
       }
       if (absl::IsUnavailable(reply.status()) || absl::IsDeadlineExceeded(reply.status())) {
         failed_at_[member] = clock_.Now();
+      }
+      if (absl::IsDeadlineExceeded(reply.status()) && attempt_deadline - now >= kSilenceMin) {
+        silent_until_[member] = clock_.Now() + kSilenceHolds;
       }
       const Member* info = ring->state().FindMember(member);
       absl::StrAppend(&answers.failures, answers.failures.empty() ? "" : "; ", info == nullptr ? "?" : info->name, ": ",
@@ -292,8 +361,10 @@ Task<int> ScanCoordinator::PassOver(Scan scan, int from) {
                     .bucket = scan.bucket,
                     .prefix = scan.prefix};
   PeerRequest request = ControlRequest{ControlKind::kSeek, ask.Encode()};
+  const size_t asked = NeededOf(*ring, first, scan.quorum);
   const Answers answers =
-      co_await AskOwners(ring, first, std::move(request), NeededOf(*ring, first, scan.quorum), scan.deadline);
+      co_await AskOwners(ring, first, std::move(request), asked, scan.deadline, /*strict=*/false, scan.any_owner);
+  const bool makes_do = scan.any_owner && answers.replies.size() < asked;
   std::map<MemberId, int> until;
   for (const auto& [member, reply] : answers.replies) {
     const absl::StatusOr<SeekAnswer> answer = SeekAnswer::Decode(std::get<ControlReply>(reply).body);
@@ -307,25 +378,28 @@ Task<int> ScanCoordinator::PassOver(Scan scan, int from) {
       const auto said = until.find(m);
       return said != until.end() && said->second > at;
     });
+    if (makes_do && empty > 0 && empty >= std::ranges::count_if(owners, [this](MemberId m) { return Works(m); }))
+      continue;
     if (static_cast<size_t>(empty) < NeededOf(*ring, partition, scan.quorum)) break;
   }
   co_return at;
 }
 
-Task<void> ScanCoordinator::ReadPartition(PartitionId partition, std::string cursor, uint32_t bytes_max,
-                                          uint32_t quorum, bool strict, MonotonicTime deadline, Admission::Ticket room,
-                                          Completion<Reading> result) {
+Task<void> ScanCoordinator::ReadPartition(const Scan* scan, PartitionId partition, std::string cursor,
+                                          Admission::Ticket room, Completion<Reading> result) {
   const RingPtr ring = ring_;
-  const size_t needed = NeededOf(*ring, partition, quorum);
-  ScanRequest request{partition, ring->Epoch(partition), std::move(cursor), bytes_max};
+  const size_t needed = NeededOf(*ring, partition, scan->quorum);
+  ScanRequest request{partition, ring->Epoch(partition), std::move(cursor), scan->bytes_max};
   if (eras_ != nullptr) request.era = (*eras_)[partition.value()].era;
   Answers answers;
   // Pages of different eras: one of them may be from an old copy, which refuses a request with the newer era (P24).
   do {
     PeerRequest asked = request;
-    answers = co_await AskOwners(ring, partition, std::move(asked), needed, deadline, strict);
+    answers =
+        co_await AskOwners(ring, partition, std::move(asked), needed, scan->deadline, scan->strict, scan->any_owner);
   } while (RaiseEra(answers.replies, &request.era));
-  if (answers.replies.size() < needed) {
+  const bool below_quorum = answers.replies.size() < needed;
+  if (scan->any_owner ? answers.replies.empty() : below_quorum) {
     result.Set({std::move(room),
                 QuorumError(/*timed_out=*/false, static_cast<int>(needed),
                             absl::StrCat(answers.replies.size(), " of ", needed, " needed owners of partition ",
@@ -336,10 +410,12 @@ Task<void> ScanCoordinator::ReadPartition(PartitionId partition, std::string cur
   pages.reserve(answers.replies.size());
   for (auto& [member, reply] : answers.replies) pages.push_back(std::get<ScanReply>(std::move(reply)));
   result.Set({std::move(room),
-              MergeScanPages(std::move(pages), [this](BucketId bucket) { return ring_->ConflictOf(bucket); })});
+              MergeScanPages(std::move(pages), [this](BucketId bucket) { return ring_->ConflictOf(bucket); }),
+              below_quorum});
 }
 
 std::optional<ScanRecord> ScanCoordinator::Show(const Scan& scan, const MergedRecord& record, int64_t now_ms) const {
+  if (scan.typed) return ShowTyped(record.object, now_ms, scan.with_expired);
   ScanRecord shown;
   if (scan.linearizable) {
     absl::StatusOr<KeyState> state = KeyState::FromRecord(record.object);
@@ -364,17 +440,23 @@ void ScanCoordinator::Take(const Scan& scan, MergedPage& merged, ScanResultPage*
   const size_t records_before = page->records.size();
   for (MergedRecord& record : merged.records) {
     if (record.key.bucket != scan.bucket || !HasPrefix(record.key.key, scan.prefix)) continue;
+    if (scan.keys_only) *bytes += merged.bytes / merged.records.size();
     std::optional<ScanRecord> seen = Show(scan, record, now_ms);
     if (!seen.has_value()) continue;
     ScanRecord& shown = *seen;
     if (!shown.expires_at_ms.empty()) page->now_ms = now_ms;
     shown.key = std::move(record.key.key);
-    size_t more = shown.key.size() + shown.context.size() + kFieldWireBytes * (shown.version == 0 ? 1 : 2);
-    for (const std::string& value : shown.values) more += value.size() + kFieldWireBytes;
+    shown.key.erase(0, scan.tag.size());
+    if (scan.keys_only) {
+      page->records.push_back(
+          {.key = std::move(shown.key), .expires_at_ms = std::move(shown.expires_at_ms), .type = shown.type});
+      continue;
+    }
+    const size_t more = WireBytesOf(shown);
     if (!page->records.empty() && *bytes + more > kPageWireBytesMax) {
       // Only the first partition of a page is read from a cursor, and that one has given a record.
       const bool took_any = page->records.size() > records_before;
-      merged.cursor = took_any ? ScanPositionOf(scan.bucket, page->records.back().key) : "";
+      merged.cursor = took_any ? ScanPositionOf(scan.bucket, std::string(scan.tag) + page->records.back().key) : "";
       merged.done = false;
       return;
     }

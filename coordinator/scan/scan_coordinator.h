@@ -54,8 +54,11 @@ struct ScanQuery {
   bool patient = false;     // the client asks no other node
   Duration budget{0};       // 0 = the default
   bool strict = false;      // only owners count that a strict read would count (P15)
-  // Also show linearizable keys that have expired by this node's clock. Only their sequencer knows for sure.
+  // Also show linearizable and typed keys that have expired by this node's clock. Only their sequencer knows for sure.
   bool with_expired = false;
+  // Leave out values, fields and contexts. `bytes_max` then bounds what is read of the bucket, with its deleted keys.
+  bool keys_only = false;
+  bool any_owner = false;  // unless the scan is strict, fewer owners than the quorum will do if no more answer
 };
 
 struct ScanRecord {
@@ -74,7 +77,10 @@ struct ScanResultPage {
   std::string cursor;  // sealed
   bool done = false;
   uint32_t partitions_done = 0;
-  int64_t now_ms = 0;  // if a value expires: this node's wall time, from which the time left counts
+  int64_t now_ms = 0;          // if a value expires: this node's wall time, from which the time left counts
+  uint32_t segments_done = 0;  // as RingSegmentOf() counts them
+  bool below_quorum = false;   // see ScanQuery::any_owner
+  bool passed_others = false;  // the page of a together bucket has ended among the records of another one
 };
 
 class ScanCoordinator {
@@ -105,6 +111,7 @@ class ScanCoordinator {
   struct Reading {
     Admission::Ticket room;
     PageResult page;
+    bool below_quorum = false;
   };
   struct Scan;
   struct Answers {
@@ -121,19 +128,25 @@ class ScanCoordinator {
   // during the pauses.
   Task<absl::StatusOr<ScanResultPage>> ReadPatiently(Scan scan);
   Task<absl::StatusOr<ScanResultPage>> ReadPage(Scan scan);
+  // The same for a together bucket.
+  Task<absl::StatusOr<ScanResultPage>> ReadHomePage(Scan scan);
+  void EndPage(const ScanCursor& at, ScanResultPage* page) const;
   // How many partitions a page reads at first.
   int FirstWindow(const Scan& scan) const;
   // Whether the last call to `member` was answered, or failed long ago.
   bool Works(MemberId member) const;
   // Asks `needed` owners of `partition`, and another one for each that fails. Returns fewer replies only if no owner is
-  // left. With `strict`, the page of an unconfirmed copy is a failure.
+  // left. With `strict`, the page of an unconfirmed copy is a failure. With `any_owner`, owners that were silent just
+  // now
+  // are left out.
   Task<Answers> AskOwners(RingPtr ring, PartitionId partition, PeerRequest request, size_t needed,
-                          MonotonicTime deadline, bool strict = false);
+                          MonotonicTime deadline, bool strict, bool any_owner);
   // The next partition to read, `from` or a later one. A quorum of the owners of each skipped partition has said that
   // it has no matching record.
   Task<int> PassOver(Scan scan, int from);
-  Task<void> ReadPartition(PartitionId partition, std::string cursor, uint32_t bytes_max, uint32_t quorum, bool strict,
-                           MonotonicTime deadline, Admission::Ticket room, Completion<Reading> result);
+  // `scan` lasts until `result` is set.
+  Task<void> ReadPartition(const Scan* scan, PartitionId partition, std::string cursor, Admission::Ticket room,
+                           Completion<Reading> result);
   // None if a client would see no value.
   std::optional<ScanRecord> Show(const Scan& scan, const MergedRecord& record, int64_t now_ms) const;
   // Adds the live records of `merged` to `page`, and their size to `bytes`. If the page has no room for one, `merged`
@@ -143,7 +156,8 @@ class ScanCoordinator {
   const ScanSettings options_;
   Admission reading_{std::numeric_limits<int>::max(), options_.read_bytes_max};
   const MemberId self_;
-  std::map<MemberId, MonotonicTime> failed_at_;  // the last failure of members that have not answered since
+  std::map<MemberId, MonotonicTime> failed_at_;     // the last failure of members that have not answered since
+  std::map<MemberId, MonotonicTime> silent_until_;  // of those that let a call time out
   Clock& clock_;
   Executor& loop_;
   ReplicaCaller& replicas_;

@@ -4,6 +4,7 @@
 #include "core/base/byte_codec.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
+#include "core/model/ring/slot.h"
 
 namespace henge {
 namespace {
@@ -11,8 +12,37 @@ namespace {
 constexpr uint8_t kFormat = 1;
 constexpr uint64_t kChecksumSeed = 0x7363'616e'6375'7273;
 constexpr size_t kChecksumBytes = 8;
+// A position begins with its partition and its segment, and the bucket follows (ScanPositionOf).
+constexpr int kPositionSegmentBytes = 3;
+constexpr int kPositionBucketBytes = 4;
+
+void AppendToPosition(uint32_t number, int bytes, std::string* position) {
+  for (int shift = 8 * (bytes - 1); shift >= 0; shift -= 8) *position += static_cast<char>(number >> shift);
+}
 
 }  // namespace
+
+uint32_t RingSegmentOf(const RecordKey& key) {
+  return key.partition.value() * kPartitionSegments + SegmentOf(key.bucket, key.key);
+}
+
+uint32_t RingSegmentOf(const ScanCursor& cursor) {
+  const uint32_t first = static_cast<uint32_t>(cursor.partition) * kPartitionSegments;
+  if (cursor.in_partition.size() < kPositionSegmentBytes) return first;
+  return first + static_cast<uint8_t>(cursor.in_partition[kPositionSegmentBytes - 1]);
+}
+
+ScanCursor CursorAtSegment(uint32_t segment) {
+  ScanCursor cursor{.partition = static_cast<int>(segment / kPartitionSegments)};
+  if (segment < kRingSegments) AppendToPosition(segment, kPositionSegmentBytes, &cursor.in_partition);
+  return cursor;
+}
+
+ScanCursor CursorBehindOthers(const RecordKey& last, BucketId bucket) {
+  ScanCursor cursor = CursorAtSegment(RingSegmentOf(last) + (last.bucket < bucket ? 0 : 1));
+  if (cursor.partition < kPartitionCount) AppendToPosition(bucket.value(), kPositionBucketBytes, &cursor.in_partition);
+  return cursor;
+}
 
 std::string SealScanCursor(const ScanCursor& cursor, ClusterId cluster) {
   std::string bytes;

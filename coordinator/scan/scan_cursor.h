@@ -5,11 +5,14 @@
 // Untrusted input.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
+#include "core/base/limits.h"
+#include "core/model/ring/record_key.h"
 
 namespace henge {
 
@@ -19,6 +22,18 @@ struct ScanCursor {
 
   bool operator==(const ScanCursor&) const = default;
 };
+
+// The segments of all partitions, numbered in the order of a scan.
+inline constexpr uint32_t kPartitionSegments = 256;
+inline constexpr uint32_t kRingSegments = kPartitionCount * kPartitionSegments;
+uint32_t RingSegmentOf(const RecordKey& key);
+// The first segment that a scan at `cursor` has not read to its end.
+uint32_t RingSegmentOf(const ScanCursor& cursor);
+// Before all records of `segment`, which is at most kRingSegments.
+ScanCursor CursorAtSegment(uint32_t segment);
+// Behind `last`, a record of another bucket, and as near as possible to the next record of `bucket`. That bucket has no
+// empty key.
+ScanCursor CursorBehindOthers(const RecordKey& last, BucketId bucket);
 
 std::string SealScanCursor(const ScanCursor& cursor, ClusterId cluster);
 

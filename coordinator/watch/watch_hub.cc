@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
+#include "core/model/types/stored_key.h"
 
 namespace henge {
 
@@ -22,6 +23,7 @@ absl::StatusOr<WatcherId> WatchHub::Open(const WatchQuery& query, std::function<
   HENGE_RETURN_IF_ERROR(CheckFeature("a watch", kLevelOfTerms, ring_->state().level));
   const Bucket* const bucket = ring_->state().FindBucket(query.bucket.empty() ? "default" : query.bucket);
   if (bucket == nullptr) return NoSuchBucket(ring_->state(), query.bucket);
+  if (bucket->home.has_value()) HENGE_RETURN_IF_ERROR(CheckKey(StoredKey(*bucket, query.key).key));
   const WatchScope scope{bucket->id, query.prefix, query.key};
   const bool is_new = !groups_.contains(scope);
   if (watchers_.size() >= limits_.watchers_max || (is_new && groups_.size() >= limits_.topics_max)) {

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/model/ring/slot.h"
+#include "core/model/types/stored_key.h"
 
 namespace henge {
 namespace {
@@ -31,11 +32,7 @@ size_t BytesOfStale(const std::string& key) { return 2 * (key.size() + 64); }
 
 WatchTopic::WatchTopic(const WatchSources& sources, WatchScope scope, const Bucket& bucket,
                        std::function<void()> on_news)
-    : sources_(sources),
-      scope_(std::move(scope)),
-      bucket_(bucket.name),
-      linearizable_(bucket.linearizable()),
-      on_news_(std::move(on_news)) {}
+    : sources_(sources), scope_(std::move(scope)), bucket_(bucket), on_news_(std::move(on_news)) {}
 
 template <class Step>
 void WatchTopic::After(Duration pause, Step step) {
@@ -52,7 +49,8 @@ void WatchTopic::UpdateRing(RingPtr ring) {
   if (ring_ == nullptr) After(kSubscribeTime, [](WatchTopic& topic) { topic.begun_ = true; });
   ring_ = std::move(ring);
   const auto is_wanted = [this](MemberId member) {
-    return scope_.prefix ? ring_->state().FindMember(member) != nullptr : ring_->Holds(PartitionOf(scope_.key), member);
+    return scope_.prefix ? ring_->state().FindMember(member) != nullptr
+                         : ring_->Holds(StoredKey(bucket_, scope_.key).partition, member);
   };
   for (auto at = feeds_.begin(); at != feeds_.end();) {
     const auto feed = at++;
@@ -70,7 +68,8 @@ void WatchTopic::UpdateRing(RingPtr ring) {
 
 void WatchTopic::Subscribe(MemberId member) {
   const auto on_signals = [this](const std::vector<std::string>& keys) {
-    for (const std::string& key : keys) {
+    for (const std::string& stored : keys) {
+      const std::string key(ClientKey(bucket_, stored));
       if (scope_.prefix ? key.starts_with(scope_.key) : key == scope_.key) MarkStale(key);
     }
     GoOn();
@@ -79,7 +78,8 @@ void WatchTopic::Subscribe(MemberId member) {
     scan_wanted_ = true;
     GoOn();
   };
-  feeds_[member] = std::make_shared<SignalFeed>(sources_.env, sources_.members, member, scope_,
+  WatchScope stored{scope_.bucket, scope_.prefix, StoredKey(bucket_, scope_.key).key};
+  feeds_[member] = std::make_shared<SignalFeed>(sources_.env, sources_.members, member, std::move(stored),
                                                 SignalFeed::Listener{on_signals, on_gap});
   feeds_[member]->Poll();
 }
@@ -126,12 +126,12 @@ void WatchTopic::GoOn() {
 }
 
 void WatchTopic::Scan(std::string cursor) {
-  ScanQuery query{.bucket = bucket_,
+  ScanQuery query{.bucket = bucket_.name,
                   .cursor = std::move(cursor),
                   .prefix = scope_.key,
                   .budget = kTopicScanTimeout,
                   .strict = true,
-                  .with_expired = true};
+                  .with_expired = bucket_.linearizable()};
   auto done = [weak = weak_from_this(), asked = sources_.env.clock.Now()](absl::StatusOr<ScanResultPage> page) {
     const std::shared_ptr<WatchTopic> self = weak.lock();
     if (self == nullptr || !self->status_.ok()) return;
@@ -150,7 +150,7 @@ void WatchTopic::Scan(std::string cursor) {
 void WatchTopic::OnPage(ScanResultPage page) {
   for (ScanRecord& record : page.records) {
     unseen_.erase(record.key);
-    if (!linearizable_) {
+    if (!bucket_.linearizable()) {
       Take(record.key, {std::move(record.values)}, record.expires_at_ms, page.now_ms);
       continue;
     }
@@ -175,16 +175,20 @@ void WatchTopic::Read(const std::string& key) {
   listed_bytes_ -= BytesOfStale(key);
   // Strict, and of a majority whatever the bucket sets, so that no later read shows less (P14).
   const auto majority = static_cast<uint32_t>(ring_->Owners(PartitionOf(key)).size() / 2 + 1);
-  ClientRequest get{.bucket = bucket_,
-                    .key = key,
-                    .consistency = {majority, /*has_quorum=*/!linearizable_, QuorumMode::kStrict},
-                    .budget = kTopicReadTimeout};
+  ClientRequest get{
+      .bucket = bucket_.name,
+      .key = key,
+      .consistency = {majority, /*has_quorum=*/!bucket_.linearizable() && !bucket_.typed, QuorumMode::kStrict},
+      .budget = kTopicReadTimeout};
   sources_.get(std::move(get), [weak = weak_from_this(), key, asked = sources_.env.clock.Now()](ClientReply reply) {
     const std::shared_ptr<WatchTopic> self = weak.lock();
     if (self == nullptr || !self->status_.ok()) return;
     self->reading_.erase(key);
     const bool absent = absl::IsNotFound(reply.status) && reply.outcome != MutationOutcome::kNotApplied;
-    if (reply.status.ok() || absent) {
+    // A watcher sees only the strings of a typed bucket.
+    const bool other_type =
+        reply.facts.typed && absl::IsFailedPrecondition(reply.status) && reply.outcome == MutationOutcome::kApplied;
+    if (reply.status.ok() || absent || other_type) {
       self->failing_since_.reset();
       self->owed_.erase(key);
       self->Take(key, {std::move(reply.values), reply.version}, reply.expires_at_ms, reply.now_ms);

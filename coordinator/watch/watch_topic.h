@@ -63,8 +63,7 @@ class WatchTopic : public std::enable_shared_from_this<WatchTopic> {
 
   const WatchSources& sources_;
   const WatchScope scope_;
-  const std::string bucket_;
-  const bool linearizable_;
+  const Bucket bucket_;
   const std::function<void()> on_news_;
   RingPtr ring_;
   absl::Status status_;

@@ -138,6 +138,26 @@ uint32_t CountMovesOf(MemberId member, const ClusterState& state, const Assignme
   return moves;
 }
 
+// The partition of a together bucket may be far above the average. Only the data of its owners bound its size.
+void WarnOfLargePartitions(const ClusterState& state, const Spaces& spaces, TopologyPlan* plan) {
+  std::set<PartitionId> seen;
+  for (const Bucket& bucket : state.buckets) {
+    if (!bucket.home.has_value() || !seen.insert(*bucket.home).second) continue;
+    const PreferenceList& before = state.owners[bucket.home->value()];
+    uint64_t most = 0;
+    for (const auto& [member, space] : spaces) {
+      if (IsListed(before, member)) most = std::max(most, space.data_bytes);
+    }
+    for (const auto& [member, space] : spaces) {
+      const bool gains = IsListed(plan->owners[bucket.home->value()], member) && !IsListed(before, member);
+      if (!gains || most <= space.room_bytes) continue;
+      plan->unkept_rules.push_back(absl::StrCat(state.NameOf(member), " would get all of bucket ", bucket.name,
+                                                ", which may have up to ", most >> 20, " MiB, and has room for ",
+                                                space.room_bytes >> 20, " MiB"));
+    }
+  }
+}
+
 }  // namespace
 
 size_t ZonesOf(const ClusterState& state, std::span<const MemberId> list) {
@@ -209,6 +229,7 @@ uint64_t CopyBytes(const ClusterState& state, const Spaces& spaces) {
 
 void AddSpace(const ClusterState& state, const Spaces& spaces, TopologyPlan* plan) {
   plan->copy_bytes = CopyBytes(state, spaces);
+  WarnOfLargePartitions(state, spaces, plan);
   for (TopologyPlan::OfMember& row : plan->members) {
     const auto space = spaces.find(row.id);
     if (space == spaces.end()) row.holds_up = CountMovesOf(row.id, state, plan->owners);

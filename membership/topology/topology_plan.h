@@ -45,7 +45,7 @@ struct TopologyPlan {
   uint64_t copy_bytes = 0;        // of one of them, on average; 0 before AddSpace
   // Rules that the plan breaks, and why; one sentence each. Only an operator may force such a plan.
   std::vector<std::string> broken_rules;
-  // Rules that are not kept, and were not kept before either; likewise.
+  // Rules that are not kept, and were not kept before either, and risks that can't be measured; likewise.
   std::vector<std::string> unkept_rules;
   Assignment owners;       // the preference lists at its end
   bool counts_new = true;  // new members get their whole share (Member::is_new)

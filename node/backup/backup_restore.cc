@@ -7,6 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/model/backup/backup_set.h"
+#include "core/model/ring/bucket_changes.h"
+#include "core/model/types/stored_key.h"
 #include "core/runtime/timer_await.h"
 #include "node/backup/backup_jobs.h"
 
@@ -46,6 +48,7 @@ struct BackupService::Restoring {
   struct Route {
     BucketId to;
     RestoreInto into = RestoreInto::kNew;
+    std::optional<PartitionId> home = {};  // of `to`
   };
   struct Batch {
     std::vector<BackupReader::Record> records;
@@ -138,6 +141,11 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
     const Bucket* to = ring->state().FindBucket(wanted.to);
     if (from == nullptr) return absl::NotFoundError(absl::StrCat("the backup has no bucket ", wanted.from));
     if (to == nullptr) return absl::UnavailableError(absl::StrCat("this node knows no bucket ", wanted.to, " yet"));
+    if (from->typed != to->typed || from->home.has_value() != to->home.has_value()) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "the bucket ", from->name, " of the backup is ", KindOf(*from), " and ", PlacementOf(*from), ", and ",
+          to->name, " of this cluster is ", KindOf(*to), " and ", PlacementOf(*to), ": restore into a new bucket"));
+    }
     if (from->conflict != to->conflict) {
       return absl::FailedPreconditionError(
           absl::StrCat("the buckets ", from->name, " of the backup and ", to->name,
@@ -153,7 +161,7 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
     });
     if (twice)
       return absl::InvalidArgumentError(absl::StrCat("bucket ", from->name, " or ", to->name, " is named twice"));
-    restoring->routes[from->id] = {.to = to->id, .into = wanted.into};
+    restoring->routes[from->id] = {.to = to->id, .into = wanted.into, .home = to->home};
   }
   absl::StatusOr<std::unique_ptr<BackupReader>> reader = archive_->Read(*std::move(parts));
   if (!reader.ok()) return reader.status();
@@ -185,7 +193,7 @@ std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& resto
   for (BackupReader::Record& record : records) {
     const auto route = restoring.routes.find(record.key.bucket);
     if (route == restoring.routes.end()) continue;
-    const auto [to, into] = route->second;
+    const auto [to, into, home] = route->second;
     const bool live = record.object.HasLiveValue(WallMs());
     if (into != RestoreInto::kSame) {
       // Where nothing is, nothing needs to be deleted.
@@ -194,6 +202,10 @@ std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& resto
       if (ring->ConflictOf(to) == ConflictPolicy::kNone) record.object = BeforeAllTerms(std::move(record.object));
     }
     record.key.bucket = to;
+    if (home.has_value()) {
+      record.key.partition = *home;
+      record.key.key.replace(0, kPartitionTagBytes, PartitionTag(*home));
+    }
     const Era now = parts_.node.eras()[record.key.partition.value()].era;
     sending.push_back({.key = std::move(record.key),
                        .object = record.object.Encode(),

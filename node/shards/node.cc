@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "coordinator/commands/expiry_sweep.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/slot.h"
+#include "node/shards/command_link.h"
 #include "node/shards/identity.h"
 #include "proto/codec/peer_codec.h"
 #include "replica/stamp_reserve.h"
@@ -102,11 +104,10 @@ absl::Status Node::Start() {
   control_plane_.Register(ControlKind::kReap, *reaping_);
   shards_[0]->ServeControl(&control_plane_);
   router_ = std::make_unique<Router>(*this);
-  scans_ = std::make_unique<ScanCoordinator>(options_.scan, options_.self, home.clock, home.executor, *router_, ring);
-  scans_->HeedEras(&era_note_->eras());
-  explainer_ = std::make_unique<Explainer>(options_.self, home.clock, *router_, ring);
+  StartScans();
   StartWatches();
   StartChannels();
+  StartCommands();
   for (int i = 0; i < shard_count(); ++i) {
     executor(i).Post([this, i] {
       shards_[i]->StartAntiEntropy();
@@ -117,6 +118,7 @@ absl::Status Node::Start() {
   HENGE_RETURN_IF_ERROR(StartUpgrades());
   control().Post([this, ring] {
     if (options_.on_state) options_.on_state(ring);
+    sweep_->UpdateRing(ring);
     keeper_->Begin();
     reaping_->Compare();
   });
@@ -124,6 +126,13 @@ absl::Status Node::Start() {
   StartMoves();
   RestLater();
   return absl::OkStatus();
+}
+
+void Node::StartScans() {
+  const ShardEnvironment& home = environment_.shards[0];
+  scans_ = std::make_unique<ScanCoordinator>(options_.scan, options_.self, home.clock, home.executor, *router_, ring());
+  scans_->HeedEras(&era_note_->eras());
+  explainer_ = std::make_unique<Explainer>(options_.self, home.clock, *router_, ring());
 }
 
 StateKeeperHooks Node::KeeperHooks() {
@@ -341,6 +350,7 @@ void Node::Adopt(const RingPtr& before, const RingPtr& ring) {
   explainer_->UpdateRing(ring);
   watches_->UpdateRing(ring);
   channels_->UpdateRing(ring);
+  sweep_->UpdateRing(ring);
   gossip_->UpdateRing(ring);
   TellRecovering();
   leaves_->UpdateRing(ring);
@@ -410,6 +420,10 @@ void Node::CollectFigures(absl::AnyInvocable<void(NodeFigures)> done) {
 
 void Node::Drain(Closure idle) {
   door_.Close();
+  DrainCommands([this, idle = std::move(idle)]() mutable { DrainShards(std::move(idle)); });
+}
+
+void Node::DrainShards(Closure idle) {
   struct Draining {
     int missing;
     Closure idle;

@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -42,6 +43,10 @@
 #include "storage/records/store_engine.h"
 
 namespace henge {
+
+class CommandLink;
+class ExpirySweep;
+class KeyCensus;
 
 struct NodeOptions {
   MemberId self;
@@ -190,13 +195,21 @@ class Node {
 
  private:
   class Router;
+  friend class CommandLink;
 
   // Tells all shards what the requests of one shard have found out about a peer.
   void ShareVerdicts();
   void StartGossip();
   void StartMoves();
+  void StartScans();
   void StartWatches();
   void StartChannels();
+  void StartCommands();
+  // Control loop only.
+  void ProposeDatabase(int number, absl::AnyInvocable<void(absl::Status)> done);
+  // The two steps of Drain(). Commands come first, because they need all the rest.
+  void DrainCommands(Closure idle);
+  void DrainShards(Closure idle);
   absl::Status StartUpgrades();
   void RestLater();
   void TellRecovering();
@@ -246,6 +259,10 @@ class Node {
   std::unique_ptr<SignalService> signals_;
   std::unique_ptr<WatchHub> watches_;
   std::unique_ptr<ChannelHub> channels_;
+  std::unique_ptr<KeyCensus> census_;
+  std::vector<std::unique_ptr<CommandLink>> command_links_;  // of each shard
+  std::unique_ptr<ExpirySweep> sweep_;
+  std::map<int, std::vector<absl::AnyInvocable<void(absl::Status)>>> awaiting_database_;  // control loop only
   std::unique_ptr<Gossip> gossip_;
   std::vector<StateVersion> settled_;  // of each shard: HolderReport::settled. Control loop only
   // Whether each shard keeps hints or dirty marks, as it said last; none since the last state. Control loop only.

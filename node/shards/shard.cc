@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/commands/command_dispatcher.h"
 
 namespace henge {
 namespace {
@@ -136,6 +137,7 @@ void Shard::OnChanged(const RecordKey& key, bool erased) {
 }
 
 void Shard::ReadForWatch(ClientRequest get, Coordinator::ReplyFn reply) {
+  if (dispatcher_->Takes(get)) return dispatcher_->HandleOperation(std::move(get), Duration{0}, std::move(reply));
   coordinator_->Handle(std::move(get), Via::kClient, std::move(reply));
 }
 
@@ -158,16 +160,29 @@ void Shard::MarkRecovering(const std::vector<PartitionId>& partitions, RecoveryC
 }
 
 void Shard::HandleClient(Pass<ClientRequest>&& pass, Coordinator::ReplyFn reply, ReplyOutlet* outlet) {
+  const Duration waited = clock_.Now() - pass.entered_at_;
+  if (dispatcher_ != nullptr && dispatcher_->Takes(pass.request_)) {
+    return dispatcher_->HandleOperation(std::move(pass.request_), waited, std::move(reply));
+  }
+  Coordinate(std::move(pass.request_), waited, std::move(reply), outlet);
+}
+
+void Shard::HandleCommands(Pass<CommandRequest>&& pass, absl::AnyInvocable<void(CommandReply)> reply) {
+  dispatcher_->Handle(std::move(pass.request_), std::move(pass.rights_), clock_.Now() - pass.entered_at_,
+                      std::move(reply));
+}
+
+void Shard::Coordinate(ClientRequest&& request, Duration waited, Coordinator::ReplyFn reply, ReplyOutlet* outlet) {
   const MonotonicTime now = clock_.Now();
   bool sampled = false;
   for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_}) {
     sampled |= budget->WantsSample(now);
   }
   // The wait for a lock says nothing about the load.
-  if (sampled && pass.request().op != ClientOp::kLock) {
-    reply = Sampled(std::move(reply), IsMutation(pass.request().op) ? ForegroundKind::kWrite : ForegroundKind::kRead);
+  if (sampled && request.op != ClientOp::kLock) {
+    reply = Sampled(std::move(reply), IsMutation(request.op) ? ForegroundKind::kWrite : ForegroundKind::kRead);
   }
-  coordinator_->Handle(std::move(pass.request_), Via::kClient, std::move(reply), now - pass.entered_at_, outlet);
+  coordinator_->Handle(std::move(request), Via::kClient, std::move(reply), waited, outlet);
 }
 
 // Shows the budget of the background work how long clients wait.
@@ -273,6 +288,7 @@ void Shard::UpdateRing(RingPtr ring, Closure settled) {
   reap_member_->UpdateRing(ring);
   reaper_->UpdateRing(ring);
   sequencer_->UpdateRing(ring);
+  if (dispatcher_ != nullptr) dispatcher_->UpdateRing(ring);
   if (settled)
     settled = [this, settled = std::move(settled)]() mutable { sequencer_->AfterRounds(std::move(settled)); };
   coordinator_->UpdateRing(std::move(ring), std::move(settled));

@@ -37,6 +37,8 @@
 
 namespace henge {
 
+class CommandDispatcher;
+
 // Without a store, a shard keeps no hints.
 struct ShardHints {
   HintStore* store = nullptr;
@@ -81,6 +83,8 @@ class Shard : public PeerHandler {
   void UpdateLiveness(LivenessPtr liveness);
   // The handler of ControlRequests that reach this shard. It outlives the shard. Without: UNIMPLEMENTED.
   void ServeControl(PeerHandler* control) { control_ = control; }
+  // It serves commands and typed buckets, and lasts as long as the loop runs.
+  void UseDispatcher(CommandDispatcher* dispatcher) { dispatcher_ = dispatcher; }
   // `changed` gets the records of `watched` buckets that have changed durably in one turn. `watched` outlives the
   // shard.
   void SignalChanges(const WatchedBuckets* watched, std::function<void(std::vector<RecordKey>)> changed);
@@ -121,6 +125,9 @@ class Shard : public PeerHandler {
   // Only a node reads without a client's pass: for its watchers, who have passed the door.
   friend class Node;
   void ReadForWatch(ClientRequest get, Coordinator::ReplyFn reply);
+  // A dispatcher has checked the roles for the jobs that come this way.
+  friend class CommandLink;
+  void Coordinate(ClientRequest&& request, Duration waited, Coordinator::ReplyFn reply, ReplyOutlet* outlet = nullptr);
 
   void MakeSequencer(MemberId self, ShardEnvironment environment, StoreId store, size_t loaded_bytes_max);
   void OnChanged(const RecordKey& key, bool erased);
@@ -138,6 +145,7 @@ class Shard : public PeerHandler {
   RingPtr ring_;
   bool stranger_said_ = false;
   PeerHandler* control_ = nullptr;
+  CommandDispatcher* dispatcher_ = nullptr;
   BackgroundBudget background_;
   BackgroundBudget reaping_budget_;  // of the rounds alone
   BackgroundBudget moving_budget_;

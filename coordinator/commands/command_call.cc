@@ -1,0 +1,83 @@
+#include "coordinator/commands/command_call.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "commands/reply_writer.h"
+#include "core/base/text.h"
+#include "core/model/ring/databases.h"
+#include "core/runtime/timer_await.h"
+
+namespace henge {
+namespace {
+
+constexpr char kNoEffectError[] = "ERR the command had no effect: ";
+constexpr char kInDoubtError[] = "ERR the outcome is unknown, the command may have taken effect: ";
+constexpr char kInPartError[] = "ERR the outcome is unknown, the command may have taken effect for some keys: ";
+
+}  // namespace
+
+MonotonicTime CommandDeadline(const DispatchCore& core, Duration budget, Duration waited) {
+  if (budget == Duration{0}) return core.env.clock.Now() + core.options.budget_default;
+  return core.env.clock.Now() + std::clamp(budget, Duration{0}, core.options.budget_max) - waited;
+}
+
+std::string ReplyTooLarge(const char* advice) {
+  return ErrorReply(absl::StrCat("ERR the reply would have more than ", kJoinedReplyBytesMax, " bytes: ", advice));
+}
+
+CommandCall::CommandCall(DispatchCore& core, const CommandRights& rights, const CommandRequest& request,
+                         Duration waited)
+    : core_(core),
+      rights_(rights),
+      protocol_(request.protocol),
+      has_budget_(request.budget != Duration{0}),
+      waited_(waited),
+      deadline_(CommandDeadline(core, request.budget, waited)) {}
+
+void CommandCall::NoteProgress(bool exclusive) {
+  reply_.exclusive = reply_.exclusive && exclusive;
+  if (!has_budget_ && !core_.draining) deadline_ = core_.env.clock.Now() + core_.options.budget_default;
+}
+
+std::string CommandCall::Fail(const absl::Status& why, bool in_doubt) {
+  reply_.status.Update(why);
+  reply_.in_doubt = reply_.in_doubt || in_doubt;
+  if (in_doubt) return ErrorReply(absl::StrCat(kInDoubtError, why.message()));
+  if (absl::IsPermissionDenied(why)) return ErrorReply(absl::StrCat("NOPERM ", why.message()));
+  return ErrorReply(absl::StrCat(kNoEffectError, why.message()));
+}
+
+std::string CommandCall::FailInPart(std::string_view error) {
+  absl::string_view why = absl::StripSuffix(absl::StripPrefix(AbslText(error), "-"), "\r\n");
+  for (const char* verdict : {kNoEffectError, kInDoubtError, kInPartError, "ERR "}) absl::ConsumePrefix(&why, verdict);
+  reply_.status.Update(absl::AbortedError(why));
+  reply_.in_doubt = true;
+  return ErrorReply(absl::StrCat(kInPartError, why));
+}
+
+JobDatabase CommandCall::DatabaseOf(const Bucket& bucket) const {
+  return {bucket.redis_db.value_or(-1), bucket.id, rights_.RoleIn(bucket.name), bucket.key_events};
+}
+
+CommandJob CommandCall::JobIn(const Bucket& bucket) const {
+  return {.databases = {DatabaseOf(bucket)}, .protocol = protocol_};
+}
+
+Task<absl::Status> CommandCall::OpenDatabase(int number) {
+  while (FindDatabase(core_.ring->state(), number) == nullptr) {
+    const absl::Status too_late = absl::UnavailableError(absl::StrCat(
+        "database ", number, " is new, and was not created in time: that needs a majority of the members"));
+    if (core_.env.clock.Now() >= deadline_) co_return too_late;
+    Completion<absl::Status> created;
+    const CompleteAt late(core_.env.executor, created, deadline_, too_late);
+    core_.cluster.CreateDatabase(number, [created](absl::Status status) mutable { created.Set(std::move(status)); });
+    absl::Status status = co_await created;
+    if (!status.ok()) co_return status;
+    NoteProgress(/*exclusive=*/true);
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace henge

@@ -1,0 +1,63 @@
+// What the commands of one request share: the client's rights, the deadline, and the account of failures.
+//
+// Lives in the request's coroutine, on the dispatcher's loop.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "coordinator/commands/command_cluster.h"
+#include "coordinator/commands/command_rights.h"
+#include "core/model/messages/command_message.h"
+
+namespace henge {
+
+// Of a reply that the dispatcher puts together: that of KEYS, SCAN, or an MGET of several partitions.
+inline constexpr size_t kJoinedReplyBytesMax = size_t{64} << 20;
+
+class CommandCall {
+ public:
+  // `waited`: how long the request has been in this node.
+  CommandCall(DispatchCore& core, const CommandRights& rights, const CommandRequest& request, Duration waited);
+
+  DispatchCore& core() const { return core_; }
+  const CommandRights& rights() const { return rights_; }
+  RespVersion protocol() const { return protocol_; }
+  CommandReply& reply() { return reply_; }
+
+  MonotonicTime deadline() const { return deadline_; }
+  // A client without a budget has the default one for each step, so that a long pipeline or FLUSHDB can end.
+  void NoteProgress(bool exclusive);
+  // Only the first job has waited in a queue.
+  Duration TakeWaited() { return std::exchange(waited_, Duration{0}); }
+
+  // Notes the failure, and returns it as an error reply. Its code is never one after which Redis clients repeat a
+  // command by themselves (T40).
+  std::string Fail(const absl::Status& why, bool in_doubt = false);
+  // The reply to a write in several steps, of which one has ended with the reply `error`.
+  std::string FailInPart(std::string_view error);
+
+  // A job without commands, in which `bucket` is selected.
+  CommandJob JobIn(const Bucket& bucket) const;
+  JobDatabase DatabaseOf(const Bucket& bucket) const;
+  // Creates the database if nobody has. After OK, core().ring has it.
+  Task<absl::Status> OpenDatabase(int number);
+
+ private:
+  DispatchCore& core_;
+  const CommandRights& rights_;
+  const RespVersion protocol_;
+  const bool has_budget_;
+  Duration waited_;
+  MonotonicTime deadline_;
+  CommandReply reply_;
+};
+
+// The deadline of a request with `budget`, 0 for the default, that has been in this node for `waited`.
+MonotonicTime CommandDeadline(const DispatchCore& core, Duration budget, Duration waited);
+// The error reply beyond kJoinedReplyBytesMax.
+std::string ReplyTooLarge(const char* advice);
+
+}  // namespace henge

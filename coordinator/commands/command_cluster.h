@@ -1,0 +1,40 @@
+// How the dispatcher of a shard reaches the other shards, the control loop and the cluster.
+//
+// Implemented by the node. All calls and their callbacks run on the dispatcher's loop.
+#pragma once
+
+#include <cstdint>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "coordinator/commands/key_census.h"
+#include "coordinator/coordinator.h"
+#include "coordinator/scan/scan_coordinator.h"
+#include "core/runtime/environment.h"
+#include "core/runtime/task_scope.h"
+
+namespace henge {
+
+class CommandCluster {
+ public:
+  virtual ~CommandCluster() = default;
+
+  // As Coordinator::Handle, at the shard of the request's key.
+  virtual void SendJob(ClientRequest request, Duration waited, Coordinator::ReplyFn reply) = 0;
+  virtual void Scan(ScanQuery query, ScanCoordinator::Done done) = 0;
+  virtual void CountKeys(BucketId bucket, KeyCensus::Done done) = 0;
+  // After OK the dispatcher's ring has the database, whoever has made it.
+  virtual void CreateDatabase(int number, absl::AnyInvocable<void(absl::Status)> done) = 0;
+};
+
+// What all requests of one dispatcher share. It outlives them.
+struct DispatchCore {
+  const CoordinatorOptions options;
+  const ShardEnvironment env;
+  CommandCluster& cluster;
+  RingPtr ring;
+  bool draining = false;
+  TaskScope jobs = {};  // that run beside each other; their requests await them
+};
+
+}  // namespace henge

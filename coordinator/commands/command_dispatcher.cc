@@ -1,0 +1,126 @@
+#include "coordinator/commands/command_dispatcher.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "coordinator/commands/command_run.h"
+#include "coordinator/commands/job_sending.h"
+#include "coordinator/commands/typed_operation.h"
+#include "coordinator/replies.h"
+#include "core/model/ring/slot.h"
+#include "core/model/types/stored_key.h"
+
+namespace henge {
+namespace {
+
+absl::Status DrainingError() { return absl::UnavailableError("this node is shutting down: ask another one"); }
+
+// The sequencer knows an earlier attempt by the op id and the key.
+ClientRequest EnvelopeOfOperation(const ClientRequest& request, const Bucket& bucket) {
+  const bool mutates = IsMutation(request.op);
+  return {.op = mutates ? ClientOp::kCommand : ClientOp::kQuery,
+          .bucket = request.bucket,
+          .key = StoredKey(bucket, request.key).key,
+          .op_id = mutates ? request.op_id : OpId(),
+          .retry = request.retry,
+          .consistency = request.consistency,
+          .patient = request.patient,
+          .valid_until = request.valid_until,
+          .retry_age = request.retry_age};
+}
+
+}  // namespace
+
+PartitionId FirstPartitionOf(const CommandRequest& request, const ClusterState& state) {
+  const Bucket* bucket = BucketOfRequest(request, state);
+  if (bucket != nullptr && bucket->home.has_value()) return *bucket->home;
+  if (request.commands.empty() || request.commands.front().empty()) return PartitionId(0);
+  const CommandWords& words = request.commands.front();
+  const CommandSpec* spec = FindKeyCommand(words.front());
+  std::vector<std::string_view> keys;
+  if (!CheckWords(spec, words).has_value()) AppendKeys(*spec, words, &keys);
+  return keys.empty() ? PartitionId(0) : PartitionOf(keys.front());
+}
+
+CommandDispatcher::CommandDispatcher(CoordinatorOptions options, ShardEnvironment environment, CommandCluster& cluster,
+                                     RingPtr ring)
+    : core_{.options = options, .env = environment, .cluster = cluster} {
+  UpdateRing(std::move(ring));
+}
+
+void CommandDispatcher::UpdateRing(RingPtr ring) {
+  core_.ring = std::move(ring);
+  any_typed_ = std::ranges::any_of(core_.ring->state().buckets, &Bucket::typed);
+}
+
+void CommandDispatcher::Drain(Closure idle) {
+  core_.draining = true;
+  requests_.Close(std::move(idle));
+}
+
+void CommandDispatcher::Handle(CommandRequest request, std::unique_ptr<const CommandRights> rights, Duration waited,
+                               ReplyFn reply) {
+  if (core_.draining) {
+    CommandCall call(core_, *rights, request, waited);
+    const size_t replies = request.transaction ? 1 : std::max<size_t>(request.commands.size(), 1);
+    call.reply().replies.assign(replies, call.Fail(DrainingError()));
+    return reply(std::move(call.reply()));
+  }
+  requests_.Spawn(Serve(std::move(request), std::move(rights), waited, std::move(reply)));
+}
+
+Task<void> CommandDispatcher::Serve(CommandRequest request, std::unique_ptr<const CommandRights> rights,
+                                    Duration waited, ReplyFn reply) {
+  CommandRun run(core_, *rights, std::move(request), waited);
+  CommandReply result = co_await run.Run();
+  reply(std::move(result));
+}
+
+bool CommandDispatcher::Takes(const ClientRequest& request) const {
+  const Bucket* bucket = any_typed_ ? core_.ring->state().FindBucket(request.bucket) : nullptr;
+  return bucket != nullptr && bucket->typed;
+}
+
+void CommandDispatcher::HandleOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply) {
+  if (core_.draining) return reply(Refused(request, DrainingError()));
+  requests_.Spawn(ServeOperation(std::move(request), waited, std::move(reply)));
+}
+
+ClientReply CommandDispatcher::Refused(const ClientRequest& request, absl::Status why) const {
+  ClientReply reply{.status = std::move(why), .outcome = MutationOutcome::kNotApplied};
+  reply.facts = {.state_version = core_.ring->version(), .coordinator = core_.options.self, .typed = true};
+  if (request.retry && IsMutation(request.op)) NoteEarlierAttempt(&reply);
+  return reply;
+}
+
+Task<void> CommandDispatcher::ServeOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply) {
+  const RingPtr ring = core_.ring;
+  const auto wall_ms = [this] { return core_.env.clock.WallNow().time_since_epoch().count(); };
+  OperationPlace place{*ring->state().FindBucket(request.bucket), ring->cluster(), wall_ms(), ring->state().replicas};
+  absl::StatusOr<CommandJob> job = JobOfOperation(request, place);
+  if (!job.ok()) co_return reply(Refused(request, job.status()));
+  const ClientRequest envelope = EnvelopeOfOperation(request, place.bucket);
+  const MonotonicTime deadline = CommandDeadline(core_, request.budget, waited);
+  std::vector<std::string> replies;
+  ClientReply answer;
+  // A sequencer may answer the commands of a get in several steps.
+  for (bool more = true; more;) {
+    answer = co_await SendJob(&core_, &envelope, &*job, deadline, std::exchange(waited, Duration{0}));
+    absl::StatusOr<JobResult> result = answer.status.ok() ? ResultOfJob(*job, answer) : answer.status;
+    if (!result.ok() || result->replies.empty()) break;
+    job->commands.erase(job->commands.begin(), job->commands.begin() + std::ssize(result->replies));
+    std::ranges::move(result->replies, std::back_inserter(replies));
+    more = !job->transaction && !job->commands.empty();
+  }
+  place.now_ms = wall_ms();
+  if (answer.status.ok()) {
+    AnswerOperation(request, place, replies, &answer);
+  } else if (request.retry && IsMutation(request.op)) {
+    NoteEarlierAttempt(&answer);
+  }
+  answer.facts.typed = true;
+  reply(std::move(answer));
+}
+
+}  // namespace henge

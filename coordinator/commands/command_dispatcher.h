@@ -1,0 +1,47 @@
+// Serves the Redis commands of clients: it finds their bucket, divides them into jobs for the sequencers, and puts the
+// replies together. Operations on single keys of typed buckets become jobs here, too.
+//
+// One for each shard, on its loop; owned by the node. It serves the keys of all shards.
+#pragma once
+
+#include <memory>
+
+#include "absl/functional/any_invocable.h"
+#include "coordinator/commands/command_cluster.h"
+#include "coordinator/commands/command_rights.h"
+#include "core/model/messages/command_message.h"
+
+namespace henge {
+
+// The partition that the first command of `request` probably uses.
+PartitionId FirstPartitionOf(const CommandRequest& request, const ClusterState& state);
+
+class CommandDispatcher {
+ public:
+  // `cluster` outlives it.
+  CommandDispatcher(CoordinatorOptions options, ShardEnvironment environment, CommandCluster& cluster, RingPtr ring);
+
+  // `reply` runs once, perhaps within the call. `waited`: as for Coordinator::Handle.
+  using ReplyFn = absl::AnyInvocable<void(CommandReply)>;
+  void Handle(CommandRequest request, std::unique_ptr<const CommandRights> rights, Duration waited, ReplyFn reply);
+
+  // Whether the bucket of `request` is typed.
+  bool Takes(const ClientRequest& request) const;
+  // Only for a request that it takes, and that the door has admitted.
+  void HandleOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply);
+
+  void UpdateRing(RingPtr ring);
+  // Refuses new requests. `idle` runs when the last one has been answered; until then `cluster` must go on serving.
+  void Drain(Closure idle);
+
+ private:
+  Task<void> Serve(CommandRequest request, std::unique_ptr<const CommandRights> rights, Duration waited, ReplyFn reply);
+  Task<void> ServeOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply);
+  ClientReply Refused(const ClientRequest& request, absl::Status why) const;
+
+  DispatchCore core_;
+  bool any_typed_ = false;
+  TaskScope requests_;
+};
+
+}  // namespace henge

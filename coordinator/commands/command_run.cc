@@ -1,0 +1,216 @@
+#include "coordinator/commands/command_run.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "commands/reply_writer.h"
+#include "coordinator/commands/command_routes.h"
+#include "coordinator/commands/database_commands.h"
+#include "coordinator/commands/job_sending.h"
+#include "core/model/ring/bucket_changes.h"
+#include "core/model/ring/databases.h"
+
+namespace henge {
+namespace {
+
+const CommandSpec* SpecOfWords(const CommandWords& words) {
+  return words.empty() ? nullptr : FindKeyCommand(words.front());
+}
+
+bool IsDatabaseNumber(int number) { return number >= 0 && number < kRedisDatabases; }
+
+std::string JobTooLarge(size_t bytes) {
+  return ErrorReply(absl::StrCat("ERR the command or transaction has ", bytes, " bytes, the limit is ", kJobBytesMax));
+}
+
+}  // namespace
+
+const Bucket* BucketOfRequest(const CommandRequest& request, const ClusterState& state) {
+  return request.bucket.empty() ? FindDatabase(state, request.database) : state.FindBucket(request.bucket);
+}
+
+CommandRun::CommandRun(DispatchCore& core, const CommandRights& rights, CommandRequest request, Duration waited)
+    : call_(core, rights, request, waited), request_(std::move(request)) {}
+
+Task<CommandReply> CommandRun::Run() {
+  std::vector<CommandWords>& commands = request_.commands;
+  if (request_.transaction) {
+    FindBucket();
+    co_await RunTransaction();
+    co_return std::move(call_.reply());
+  }
+  if (commands.empty()) commands.emplace_back();
+  call_.reply().replies.reserve(commands.size());
+  while (next() < commands.size() && reply_bytes_ < kRequestReplyBytesMax) {
+    FindBucket();
+    std::vector<Routed> plain = PlainCommands();
+    if (plain.empty()) {
+      co_await RunAlone();
+    } else if (std::ranges::count(plain, plain.front().route, &Routed::route) == std::ssize(plain)) {
+      co_await RunInOneJob(std::move(plain));
+    } else {
+      co_await RunInWave(std::move(plain));
+    }
+  }
+  for (size_t i = next(); i < commands.size(); ++i) call_.reply().rest.push_back(std::move(commands[i]));
+  co_return std::move(call_.reply());
+}
+
+void CommandRun::Answer(std::string reply) {
+  reply_bytes_ += reply.size();
+  call_.reply().replies.push_back(std::move(reply));
+}
+
+void CommandRun::FindBucket() {
+  if (ring_ == call_.core().ring) return;
+  ring_ = call_.core().ring;
+  bucket_ = BucketOfRequest(request_, ring_->state());
+  if (bucket_ != nullptr && !bucket_->typed && !bucket_->linearizable()) bucket_ = nullptr;
+}
+
+Task<absl::Status> CommandRun::OpenBucket() {
+  if (bucket_ != nullptr) co_return absl::OkStatus();
+  if (!request_.bucket.empty()) {
+    if (ring_->state().FindBucket(request_.bucket) == nullptr) co_return NoSuchBucket(ring_->state(), request_.bucket);
+    co_return absl::InvalidArgumentError(
+        absl::StrCat("commands need a typed or a linearizable bucket, and '", request_.bucket,
+                     "' is versioned: use one from 'henge bucket create NAME --kind typed'"));
+  }
+  if (!IsDatabaseNumber(request_.database)) co_return absl::InvalidArgumentError("DB index is out of range");
+  absl::Status opened = co_await call_.OpenDatabase(request_.database);
+  FindBucket();
+  co_return opened;
+}
+
+std::optional<std::string> CommandRun::Denial(std::string_view command, Role role) {
+  const std::string name = request_.bucket.empty() ? DatabaseName(ring_->state(), request_.database) : request_.bucket;
+  const absl::Status allowed = call_.rights().Check({command, std::max(role, Role::kRead), name});
+  return allowed.ok() ? std::nullopt : std::optional(call_.Fail(allowed));
+}
+
+std::optional<std::string> CommandRun::Refusal(const CommandSpec* spec, const CommandWords& words) {
+  if (words.empty()) return call_.Fail(absl::InvalidArgumentError("it is empty: give its name"));
+  if (const std::optional<std::string> wrong = CheckWords(spec, words); wrong.has_value()) return ErrorReply(*wrong);
+  if (const size_t bytes = BytesOfWords(words); bytes > kJobBytesMax) return JobTooLarge(bytes);
+  return Denial(spec->name, spec->role);
+}
+
+std::vector<CommandRun::Routed> CommandRun::PlainCommands() {
+  std::vector<Routed> plain;
+  if (bucket_ == nullptr || bucket_->linearizable()) return plain;
+  // A command for administrators goes to the audit log.
+  const Role role = std::min(call_.rights().RoleIn(bucket_->name), Role::kWrite);
+  plain.reserve(std::min(request_.commands.size() - next(), kWaveCommandsMax));
+  std::vector<std::string_view> keys;
+  size_t bytes = 0;
+  bool one_route = true;
+  for (size_t i = next(); i < request_.commands.size(); ++i) {
+    const CommandWords& words = request_.commands[i];
+    const CommandSpec* spec = SpecOfWords(words);
+    if (spec == nullptr || std::max(spec->role, Role::kRead) > role || CheckWords(spec, words).has_value()) break;
+    bytes += BytesOfWords(words);
+    if (bytes > kSharedJobBytesMax || FindDatabaseCommand(*spec) != nullptr) break;
+    if (!bucket_->home.has_value()) {
+      keys.clear();
+      AppendKeys(*spec, words, &keys);
+      if (keys.empty()) break;
+    }
+    const std::optional<std::string_view> route = SharedRoute(*bucket_, keys);
+    if (!route.has_value()) break;
+    one_route = one_route && (plain.empty() || *route == plain.front().route);
+    if (!one_route && plain.size() >= kWaveCommandsMax) break;
+    plain.push_back({spec, *route});
+  }
+  return plain;
+}
+
+Task<void> CommandRun::RunInOneJob(std::vector<Routed> commands) {
+  RoutedJob routed{std::string(commands.front().route), call_.JobIn(*bucket_)};
+  routed.job.commands.reserve(commands.size());
+  for (size_t i = 0; i < commands.size(); ++i) routed.Add(*commands[i].spec, std::move(request_.commands[next() + i]));
+  co_await AdvanceJob(&call_, bucket_, &routed);
+  for (std::string& reply : routed.replies) Answer(std::move(reply));
+  std::ranges::move(routed.job.commands, request_.commands.begin() + static_cast<std::ptrdiff_t>(next()));
+}
+
+Task<void> CommandRun::RunInWave(std::vector<Routed> commands) {
+  std::vector<RoutedJob> jobs;
+  std::vector<std::pair<size_t, size_t>> places;  // of each command: its job, and its place there
+  jobs.reserve(commands.size());
+  places.reserve(commands.size());
+  for (size_t i = 0; i < commands.size(); ++i) {
+    auto job = std::ranges::find(jobs, commands[i].route, &RoutedJob::route);
+    if (job == jobs.end()) job = jobs.insert(job, {std::string(commands[i].route), call_.JobIn(*bucket_)});
+    places.emplace_back(job - jobs.begin(), job->job.commands.size());
+    job->Add(*commands[i].spec, std::move(request_.commands[next() + i]));
+  }
+  co_await RunWave(&call_, bucket_, &jobs);
+  for (const auto& [job, place] : places) Answer(std::move(jobs[job].replies[place]));
+}
+
+Task<void> CommandRun::RunAlone() {
+  CommandWords& words = request_.commands[next()];
+  const CommandSpec* spec = SpecOfWords(words);
+  if (std::optional<std::string> refusal = Refusal(spec, words); refusal.has_value())
+    co_return Answer(*std::move(refusal));
+  if (bucket_ == nullptr) {
+    // The command is checked again: the database may turn out to have another name, and so other roles.
+    const absl::Status opened = co_await OpenBucket();
+    if (!opened.ok()) Answer(call_.Fail(opened));
+    co_return;
+  }
+  std::vector<std::string_view> keys;
+  AppendKeys(*spec, words, &keys);
+  const std::optional<std::string_view> route = SharedRoute(*bucket_, keys);
+  if (const DatabaseCommand command = FindDatabaseCommand(*spec); command != nullptr) {
+    Answer(co_await command(&call_, bucket_, &words));
+  } else if (route.has_value()) {
+    std::vector<Routed> only(1, {spec, *route});
+    co_await RunInOneJob(std::move(only));
+  } else if (MaySplit(*spec)) {
+    Answer(co_await RunInParts(&call_, bucket_, spec, std::move(words)));
+  } else {
+    Answer(CrossSlotReply(*bucket_));
+  }
+}
+
+// The sequencer checks the roles in the databases that the transaction selects.
+Task<void> CommandRun::RunTransaction() {
+  if (std::optional<std::string> denial = Denial("exec", Role::kRead); denial.has_value())
+    co_return Answer(*std::move(denial));
+  const absl::Status opened = co_await OpenBucket();
+  if (!opened.ok()) co_return Answer(call_.Fail(opened));
+  RoutedJob routed{.job = call_.JobIn(*bucket_)};
+  std::vector<std::string_view> keys;
+  size_t bytes = 0;
+  bool selects = false;
+  for (const CommandWords& words : request_.commands) {
+    const CommandSpec* spec = SpecOfWords(words);
+    const bool elsewhere = selects && spec != nullptr && !CheckWords(spec, words).has_value();
+    std::optional<std::string> refusal = elsewhere ? std::nullopt : Refusal(spec, words);
+    if (refusal.has_value()) co_return Answer(*std::move(refusal));
+    selects = selects || spec->name == "select";
+    routed.writes = routed.writes || spec->role >= Role::kWrite;
+    bytes += BytesOfWords(words);
+    AppendKeys(*spec, words, &keys);
+  }
+  for (KeyVersion& watched : request_.watched) {
+    if (!request_.bucket.empty() || !IsDatabaseNumber(watched.database))
+      watched.database = routed.job.databases.front().number;
+    bytes += sizeof(KeyVersion) + watched.key.size();
+    keys.emplace_back(watched.key);
+  }
+  if (bytes > kJobBytesMax) co_return Answer(JobTooLarge(bytes));
+  const std::optional<std::string_view> route = SharedRoute(*bucket_, keys);
+  if (!route.has_value()) co_return Answer(CrossSlotReply(*bucket_));
+  routed.route = *route;
+  routed.job.commands = std::move(request_.commands);
+  routed.job.transaction = true;
+  routed.job.watched = std::move(request_.watched);
+  co_await AdvanceJob(&call_, bucket_, &routed);
+  Answer(std::move(routed.replies.front()));
+}
+
+}  // namespace henge

@@ -1,0 +1,62 @@
+// Runs the commands of one request, in their order within each partition (T38).
+//
+// Lives in the request's coroutine, on the dispatcher's loop. The commands that have a reply are always the first ones.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "commands/command_spec.h"
+#include "coordinator/commands/command_call.h"
+
+namespace henge {
+
+// A request begins no further command once its replies are this large.
+inline constexpr size_t kRequestReplyBytesMax = size_t{1} << 20;
+// A job takes no further command beyond this size.
+inline constexpr size_t kSharedJobBytesMax = size_t{1} << 20;
+
+// The bucket that `request` names; null if `state` has none.
+const Bucket* BucketOfRequest(const CommandRequest& request, const ClusterState& state);
+
+class CommandRun {
+ public:
+  CommandRun(DispatchCore& core, const CommandRights& rights, CommandRequest request, Duration waited);
+
+  // Once.
+  Task<CommandReply> Run();
+
+ private:
+  // A command that can share a job with its neighbours.
+  struct Routed {
+    const CommandSpec* spec;
+    std::string_view route;
+  };
+
+  size_t next() { return call_.reply().replies.size(); }
+  void Answer(std::string reply);
+  void FindBucket();
+  // Why there is no bucket for commands, unless it is a database that can be created.
+  Task<absl::Status> OpenBucket();
+  // The error reply to a command that can't run, or to a client without the role.
+  std::optional<std::string> Refusal(const CommandSpec* spec, const CommandWords& words);
+  std::optional<std::string> Denial(std::string_view command, Role role);
+  // The commands from the next one on that need no more than a job.
+  std::vector<Routed> PlainCommands();
+
+  Task<void> RunTransaction();
+  Task<void> RunAlone();
+  Task<void> RunInOneJob(std::vector<Routed> commands);
+  Task<void> RunInWave(std::vector<Routed> commands);
+
+  CommandCall call_;
+  CommandRequest request_;
+  RingPtr ring_;
+  const Bucket* bucket_ = nullptr;  // in ring_; null unless it serves commands
+  size_t reply_bytes_ = 0;
+};
+
+}  // namespace henge

@@ -1,0 +1,198 @@
+#include "coordinator/commands/database_commands.h"
+
+#include <algorithm>
+#include <iterator>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "commands/arguments.h"
+#include "commands/glob.h"
+#include "commands/reply_writer.h"
+#include "coordinator/commands/job_sending.h"
+#include "coordinator/commands/key_walk.h"
+#include "core/model/types/stored_key.h"
+
+namespace henge {
+namespace {
+
+// SCAN returns after so many pages, however few keys they held.
+constexpr int kScanPagesMax = 16;
+// A guess, from which COUNT gives the size of the first page.
+constexpr int64_t kScanRecordBytes = 256;
+constexpr int64_t kScanCountMax = 100'000;
+constexpr size_t kFlushKeysOfJob = 1024;
+
+// The elements of an array of keys, while their number is not known yet.
+class KeyArray {
+ public:
+  void Add(std::string_view key) {
+    ReplyWriter(RespVersion::kTwo, &elements_).Bulk(key);
+    ++count_;
+  }
+  void Add(const KeyArray& more) {
+    elements_ += more.elements_;
+    count_ += more.count_;
+  }
+  size_t bytes() const { return elements_.size(); }
+  std::string Reply() const { return absl::StrCat("*", count_, "\r\n", elements_); }
+
+ private:
+  std::string elements_;
+  size_t count_ = 0;
+};
+
+std::string ScanReplyOf(uint32_t cursor, const KeyArray& keys) {
+  std::string reply;
+  ReplyWriter out(RespVersion::kTwo, &reply);
+  out.Array(2);
+  out.Bulk(absl::StrCat(cursor % kRingSegments));
+  out.Raw(keys.Reply());
+  return reply;
+}
+
+// The cursor is the number of a segment, and a reply holds whole segments. So any node can go on, and no key comes
+// twice.
+Task<std::string> ScanDatabase(CommandCall* call, const Bucket* bucket, const CommandWords* words) {
+  const absl::StatusOr<ScanArguments> asked = ParseScanArguments(*words);
+  if (!asked.ok()) co_return ErrorReply(std::string(asked.status().message()));
+  const auto from = static_cast<uint32_t>(std::min<uint64_t>(asked->cursor, kRingSegments));
+  int64_t wanted = std::min(asked->count, kScanCountMax);
+  KeyWalk walk(call, bucket, from, static_cast<uint32_t>(wanted * kScanRecordBytes));
+  Glob pattern(asked->pattern);
+  KeyArray whole;
+  KeyArray open;  // of the segment `at`
+  uint32_t at = from;
+  for (int pages = 0; !walk.done() && (at == from || pages < kScanPagesMax); ++pages) {
+    const KeyWalk::Page page = co_await walk.Next();
+    if (!page.ok()) co_return call->Fail(page.status());
+    // Whether the reply ends before `segment`.
+    const auto reach = [&](uint32_t segment) {
+      if (std::exchange(at, segment) == segment) return false;
+      whole.Add(std::exchange(open, {}));
+      return wanted <= 0;
+    };
+    for (const ScanRecord& record : *page) {
+      if (reach(RingSegmentOf(StoredKey(*bucket, record.key)))) co_return ScanReplyOf(at, whole);
+      --wanted;
+      if (asked->type.has_value() && !IsWord(*asked->type, NameOf(bucket->typed ? record.type : KeyType::kString)))
+        continue;
+      if (pattern.Matches(record.key)) open.Add(record.key);
+      if (pattern.too_costly()) co_return ErrorReply(kGlobTooCostly);
+    }
+    if (reach(walk.segment())) break;
+    if (open.bytes() > kJoinedReplyBytesMax) co_return ReplyTooLarge("use a narrower pattern");
+  }
+  co_return ScanReplyOf(at, whole);
+}
+
+Task<std::string> ListDatabase(CommandCall* call, const Bucket* bucket, const CommandWords* words) {
+  Glob pattern((*words)[1]);
+  KeyArray keys;
+  for (KeyWalk walk(call, bucket); !walk.done();) {
+    const KeyWalk::Page page = co_await walk.Next();
+    if (!page.ok()) co_return call->Fail(page.status());
+    for (const ScanRecord& record : *page) {
+      if (pattern.Matches(record.key)) keys.Add(record.key);
+    }
+    if (pattern.too_costly()) co_return ErrorReply(kGlobTooCostly);
+    if (keys.bytes() > kJoinedReplyBytesMax) co_return ReplyTooLarge("use SCAN");
+  }
+  co_return keys.Reply();
+}
+
+Task<std::string> PickRandomKey(CommandCall* call, const Bucket* bucket, const CommandWords* /*words*/) {
+  Random& random = call->core().env.random;
+  const uint64_t partition = bucket->home.has_value() ? bucket->home->value() : random.Below(kPartitionCount);
+  const auto middle = static_cast<uint32_t>(partition * kPartitionSegments + random.Below(kPartitionSegments));
+  std::string reply;
+  ReplyWriter out(call->protocol(), &reply);
+  for (int half = 0; half < 2; ++half) {
+    const uint32_t end = half == 0 ? kRingSegments : middle;
+    for (KeyWalk walk(call, bucket, half == 0 ? middle : 0); walk.segment() < end;) {
+      const KeyWalk::Page page = co_await walk.Next();
+      if (!page.ok()) co_return call->Fail(page.status());
+      if (page->empty()) continue;
+      out.Bulk((*page)[random.Below(page->size())].key);
+      co_return reply;
+    }
+  }
+  out.Null();
+  co_return reply;
+}
+
+Task<std::string> CountDatabase(CommandCall* call, const Bucket* bucket, const CommandWords* /*words*/) {
+  Completion<absl::StatusOr<KeyTotals>> counted;
+  call->core().cluster.CountKeys(
+      bucket->id, [counted](absl::StatusOr<KeyTotals> totals) mutable { counted.Set(std::move(totals)); });
+  const absl::StatusOr<KeyTotals> totals = co_await counted;
+  if (!totals.ok()) co_return call->Fail(totals.status());
+  uint64_t keys = totals->live;
+  if (totals->records <= (bucket->home.has_value() ? kExactSizeTogetherMax : kExactSizeSpreadMax)) {
+    keys = 0;
+    for (KeyWalk walk(call, bucket); !walk.done();) {
+      const KeyWalk::Page page = co_await walk.Next();
+      if (!page.ok()) co_return call->Fail(page.status());
+      keys += page->size();
+    }
+  }
+  co_return absl::StrCat(":", keys, "\r\n");
+}
+
+Task<std::string> FlushBuckets(CommandCall* call, std::vector<Bucket> buckets) {
+  const CommandSpec* const del = FindKeyCommand("del");
+  bool deleted_any = false;
+  const auto failure = [&](const std::string& error) { return deleted_any ? call->FailInPart(error) : error; };
+  for (Bucket& bucket : buckets) {
+    bucket.key_events = 0;  // as in Redis, a flush has none
+    for (KeyWalk walk(call, &bucket); !walk.done();) {
+      KeyWalk::Page page = co_await walk.Next();
+      if (!page.ok()) co_return failure(call->Fail(page.status()));
+      for (size_t next = 0; next < page->size();) {
+        CommandWords words(1, "del");
+        while (next < page->size() && words.size() <= kFlushKeysOfJob) words.push_back(std::move((*page)[next++].key));
+        const std::string reply = co_await RunInParts(call, &bucket, del, std::move(words));
+        if (reply.starts_with('-')) co_return failure(reply);
+        deleted_any = true;
+      }
+    }
+  }
+  co_return "+OK\r\n";
+}
+
+Task<std::string> FlushDatabase(CommandCall* call, const Bucket* bucket, const CommandWords* words) {
+  if (!AreFlushArguments(*words)) co_return ErrorReply(kSyntaxError);
+  std::vector<Bucket> buckets(1, *bucket);
+  co_return co_await FlushBuckets(call, std::move(buckets));
+}
+
+Task<std::string> FlushAllDatabases(CommandCall* call, const Bucket* bucket, const CommandWords* words) {
+  if (!AreFlushArguments(*words)) co_return ErrorReply(kSyntaxError);
+  std::vector<Bucket> buckets(1, *bucket);
+  const CommandSpec& spec = *FindKeyCommand(words->front());
+  for (const Bucket& other : call->core().ring->state().buckets) {
+    // A bucket without a number is a server of its own.
+    if (!bucket->redis_db.has_value() || !other.redis_db.has_value() || other.id == bucket->id) continue;
+    const absl::Status allowed = call->rights().Check({spec.name, spec.role, other.name});
+    if (!allowed.ok()) co_return call->Fail(allowed);
+    buckets.push_back(other);
+  }
+  co_return co_await FlushBuckets(call, std::move(buckets));
+}
+
+constexpr std::pair<std::string_view, DatabaseCommand> kDatabaseCommands[] = {
+    {"scan", ScanDatabase},    {"keys", ListDatabase},     {"randomkey", PickRandomKey},
+    {"dbsize", CountDatabase}, {"flushdb", FlushDatabase}, {"flushall", FlushAllDatabases},
+};
+
+}  // namespace
+
+DatabaseCommand FindDatabaseCommand(const CommandSpec& spec) {
+  if (spec.keys.first != 0) return nullptr;
+  for (const auto& [name, command] : kDatabaseCommands) {
+    if (name == spec.name) return command;
+  }
+  return nullptr;
+}
+
+}  // namespace henge

@@ -1,0 +1,24 @@
+// The commands about all keys of a database: SCAN, KEYS, RANDOMKEY, DBSIZE, FLUSHDB and FLUSHALL.
+//
+// On the dispatcher's loop. They read the owners page by page, so they hold up no other client, and are not atomic.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "commands/command_spec.h"
+#include "coordinator/commands/command_call.h"
+
+namespace henge {
+
+// Up to so many records, DBSIZE counts the keys one by one. In a spread bucket each may cost a round trip.
+inline constexpr uint64_t kExactSizeTogetherMax = 10'000;
+inline constexpr uint64_t kExactSizeSpreadMax = 1000;
+
+// Returns the reply. The words and the role have been checked. The pointers last until the task has ended.
+using DatabaseCommand = Task<std::string> (*)(CommandCall* call, const Bucket* bucket, const CommandWords* words);
+
+// Null for a command that a sequencer runs.
+DatabaseCommand FindDatabaseCommand(const CommandSpec& spec);
+
+}  // namespace henge

@@ -1,0 +1,55 @@
+// Finds the number of a bucket's keys from the counts that the stores keep, without a scan.
+//
+// Owned by the node; runs on the control loop. It also answers the same question of other members
+// (ControlKind::kKeyCounts).
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "coordinator/replica_caller.h"
+#include "core/model/membership/liveness.h"
+#include "core/model/ring/ring.h"
+#include "core/runtime/clock.h"
+#include "core/runtime/control_plane.h"
+#include "core/runtime/task_scope.h"
+
+namespace henge {
+
+struct KeyTotals {
+  uint64_t live = 0;
+  uint64_t records = 0;  // including deleted and expired keys
+
+  bool operator==(const KeyTotals&) const = default;
+};
+
+// The bucket's keys, by what some members hold. Exact while all replicas are equal and, if the bucket is spread, all
+// members have answered. UNAVAILABLE if no owner has.
+absl::StatusOr<KeyTotals> EstimateKeys(const Ring& ring, const Bucket& bucket,
+                                       const std::map<MemberId, KeyTotals>& held);
+
+class KeyCensus : public ControlService {
+ public:
+  using CountHere = std::function<KeyTotals(BucketId)>;
+  KeyCensus(Clock& clock, ReplicaCaller& members, CountHere count_here);
+
+  // `done` runs once, on the loop.
+  using Done = absl::AnyInvocable<void(absl::StatusOr<KeyTotals>)>;
+  void Count(RingPtr ring, LivenessPtr liveness, BucketId bucket, Done done);
+
+  void Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) override;
+
+ private:
+  Task<void> AskMembers(RingPtr ring, LivenessPtr liveness, const Bucket* bucket, Done done);
+
+  Clock& clock_;
+  ReplicaCaller& members_;
+  const CountHere count_here_;
+  TaskScope tasks_;
+};
+
+}  // namespace henge

@@ -1,0 +1,38 @@
+#include "coordinator/commands/key_walk.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace henge {
+
+KeyWalk::KeyWalk(CommandCall* call, const Bucket* bucket, uint32_t from, uint32_t bytes)
+    : call_(*call),
+      bucket_(*bucket),
+      query_{.bucket = bucket->name,
+             .cursor = SealScanCursor(CursorAtSegment(from), call->core().ring->cluster()),
+             .bytes_max = std::clamp(bytes, kPageBytesMin, kPageBytesMax),
+             .patient = true,
+             .keys_only = true,
+             .any_owner = true},
+      segment_(from) {}
+
+Task<KeyWalk::Page> KeyWalk::Next() {
+  DispatchCore& core = call_.core();
+  query_.budget = call_.deadline() - core.env.clock.Now();
+  if (query_.budget <= Duration{0}) co_return absl::DeadlineExceededError("the time ran out before all keys were read");
+  Completion<absl::StatusOr<ScanResultPage>> read;
+  core.cluster.Scan(query_, [read](absl::StatusOr<ScanResultPage> page) mutable { read.Set(std::move(page)); });
+  absl::StatusOr<ScanResultPage> page = co_await read;
+  if (!page.ok()) co_return page.status();
+  // A scan goes by the name, which another bucket may have by now.
+  if (core.ring->state().IsDropped(bucket_.id)) co_return absl::NotFoundError("the bucket was dropped");
+  call_.NoteProgress(/*exclusive=*/!page->below_quorum);
+  query_.cursor = std::move(page->cursor);
+  // Small pages skip the other buckets of a shared partition at less cost.
+  const uint32_t bytes_max = page->passed_others ? query_.bytes_max : kPageBytesMax;
+  query_.bytes_max = std::min(2 * query_.bytes_max, bytes_max);
+  segment_ = page->segments_done;
+  co_return std::move(page->records);
+}
+
+}  // namespace henge

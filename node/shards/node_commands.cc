@@ -1,0 +1,89 @@
+// Connects the command dispatchers of a node with its shards and the cluster state.
+#include <memory>
+#include <utility>
+
+#include "coordinator/commands/expiry_sweep.h"
+#include "core/model/ring/databases.h"
+#include "node/shards/command_link.h"
+#include "node/shards/node.h"
+
+namespace henge {
+namespace {
+
+// A change that somebody else has made already is as good.
+absl::Status UnlessMadeAlready(const absl::Status& status) {
+  return absl::IsAlreadyExists(status) ? absl::OkStatus() : status;
+}
+
+}  // namespace
+
+void Node::StartCommands() {
+  const ShardEnvironment& home = environment_.shards[0];
+  census_ = std::make_unique<KeyCensus>(home.clock, replicas(), [this, &clock = home.clock](BucketId bucket) {
+    for (const BucketKeys& keys : environment_.engine.CountKeys(clock.WallNow().time_since_epoch().count())) {
+      if (keys.bucket == bucket) return KeyTotals{keys.live, keys.records};
+    }
+    return KeyTotals();
+  });
+  control_plane_.Register(ControlKind::kKeyCounts, *census_);
+  for (int i = 0; i < shard_count(); ++i) {
+    command_links_.push_back(std::make_unique<CommandLink>(*this, i));
+    shard(i).UseDispatcher(&command_links_.back()->dispatcher());
+  }
+  CommandLink& link = *command_links_.front();
+  sweep_ = std::make_unique<ExpirySweep>(
+      ExpirySweep::Parts{self(), home, link, link.dispatcher(), [this](MemberId member) { return IsAlive(member); }});
+}
+
+int Node::ShardFor(const CommandRequest& request) const {
+  return shard_count() == 1 ? 0 : ShardOfPartition(FirstPartitionOf(request, ring()->state()));
+}
+
+void Node::Serve(Pass<CommandRequest> pass, absl::AnyInvocable<void(CommandReply)> reply) {
+  const int index = ShardFor(pass.request());
+  executor(index).Post([this, index, pass = std::move(pass), reply = std::move(reply)]() mutable {
+    shard(index).HandleCommands(std::move(pass), std::move(reply));
+  });
+}
+
+// All clients that meet a new database at this node share one proposal.
+void Node::ProposeDatabase(int number, absl::AnyInvocable<void(absl::Status)> done) {
+  auto& waiting = awaiting_database_[number];
+  waiting.push_back(std::move(done));
+  if (waiting.size() > 1) return;
+  keeper_->Propose([number](const ClusterState& state) { return CreateDatabase(state, number); },
+                   options_.coordinator.budget_default,
+                   [this, number](const absl::StatusOr<StateVersion>& made) {
+                     for (auto& one : std::exchange(awaiting_database_[number], {}))
+                       one(UnlessMadeAlready(made.status()));
+                   });
+}
+
+// Some frameworks set the mask at each start of each process. That makes no new state.
+void Node::SetKeyEvents(uint32_t mask, absl::AnyInvocable<void(absl::Status)> done) {
+  const auto change = [mask](const ClusterState& state) -> absl::StatusOr<ClusterState> {
+    if (state.key_events == mask) return absl::AlreadyExistsError("the key events are set already");
+    return WithKeyEvents(state, mask);
+  };
+  ChangeState(change, options_.coordinator.budget_default,
+              [done = std::move(done)](const absl::StatusOr<StateVersion>& made) mutable {
+                done(UnlessMadeAlready(made.status()));
+              });
+}
+
+void Node::DrainCommands(Closure idle) {
+  // Counted down on the control loop only.
+  const auto missing = std::make_shared<int>(shard_count());
+  const auto then = std::make_shared<Closure>(std::move(idle));
+  const auto one_done = [this, missing, then] {
+    control().Post([missing, then] {
+      if (--*missing == 0) (*then)();
+    });
+  };
+  control().Post([this] { sweep_->Stop(); });
+  for (int i = 0; i < shard_count(); ++i) {
+    executor(i).Post([this, i, one_done] { command_links_[i]->dispatcher().Drain(one_done); });
+  }
+}
+
+}  // namespace henge
