@@ -62,7 +62,7 @@ void CommandDispatcher::Drain(Closure idle) {
 void CommandDispatcher::Handle(CommandRequest request, std::unique_ptr<const CommandRights> rights, Duration waited,
                                ReplyFn reply) {
   if (core_.draining) {
-    CommandCall call(core_, *rights, request, waited);
+    DispatchCall call(core_, *rights, request, waited);
     const size_t replies = request.transaction ? 1 : std::max<size_t>(request.commands.size(), 1);
     call.reply().replies.assign(replies, call.Fail(DrainingError()));
     return reply(std::move(call.reply()));

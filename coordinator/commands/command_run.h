@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "commands/command_spec.h"
-#include "coordinator/commands/command_call.h"
+#include "coordinator/commands/dispatch_call.h"
 
 namespace henge {
 
@@ -52,7 +52,7 @@ class CommandRun {
   Task<void> RunInOneJob(std::vector<Routed> commands);
   Task<void> RunInWave(std::vector<Routed> commands);
 
-  CommandCall call_;
+  DispatchCall call_;
   CommandRequest request_;
   RingPtr ring_;
   const Bucket* bucket_ = nullptr;  // in ring_; null unless it serves commands

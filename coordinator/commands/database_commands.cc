@@ -53,7 +53,7 @@ std::string ScanReplyOf(uint32_t cursor, const KeyArray& keys) {
 
 // The cursor is the number of a segment, and a reply holds whole segments. So any node can go on, and no key comes
 // twice.
-Task<std::string> ScanDatabase(CommandCall* call, const Bucket* bucket, const CommandWords* words) {
+Task<std::string> ScanDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* words) {
   const absl::StatusOr<ScanArguments> asked = ParseScanArguments(*words);
   if (!asked.ok()) co_return ErrorReply(std::string(asked.status().message()));
   const auto from = static_cast<uint32_t>(std::min<uint64_t>(asked->cursor, kRingSegments));
@@ -86,7 +86,7 @@ Task<std::string> ScanDatabase(CommandCall* call, const Bucket* bucket, const Co
   co_return ScanReplyOf(at, whole);
 }
 
-Task<std::string> ListDatabase(CommandCall* call, const Bucket* bucket, const CommandWords* words) {
+Task<std::string> ListDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* words) {
   Glob pattern((*words)[1]);
   KeyArray keys;
   for (KeyWalk walk(call, bucket); !walk.done();) {
@@ -101,7 +101,7 @@ Task<std::string> ListDatabase(CommandCall* call, const Bucket* bucket, const Co
   co_return keys.Reply();
 }
 
-Task<std::string> PickRandomKey(CommandCall* call, const Bucket* bucket, const CommandWords* /*words*/) {
+Task<std::string> PickRandomKey(DispatchCall* call, const Bucket* bucket, const CommandWords* /*words*/) {
   Random& random = call->core().env.random;
   const uint64_t partition = bucket->home.has_value() ? bucket->home->value() : random.Below(kPartitionCount);
   const auto middle = static_cast<uint32_t>(partition * kPartitionSegments + random.Below(kPartitionSegments));
@@ -121,7 +121,7 @@ Task<std::string> PickRandomKey(CommandCall* call, const Bucket* bucket, const C
   co_return reply;
 }
 
-Task<std::string> CountDatabase(CommandCall* call, const Bucket* bucket, const CommandWords* /*words*/) {
+Task<std::string> CountDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* /*words*/) {
   Completion<absl::StatusOr<KeyTotals>> counted;
   call->core().cluster.CountKeys(
       bucket->id, [counted](absl::StatusOr<KeyTotals> totals) mutable { counted.Set(std::move(totals)); });
@@ -139,7 +139,7 @@ Task<std::string> CountDatabase(CommandCall* call, const Bucket* bucket, const C
   co_return absl::StrCat(":", keys, "\r\n");
 }
 
-Task<std::string> FlushBuckets(CommandCall* call, std::vector<Bucket> buckets) {
+Task<std::string> FlushBuckets(DispatchCall* call, std::vector<Bucket> buckets) {
   const CommandSpec* const del = FindKeyCommand("del");
   bool deleted_any = false;
   const auto failure = [&](const std::string& error) { return deleted_any ? call->FailInPart(error) : error; };
@@ -160,13 +160,13 @@ Task<std::string> FlushBuckets(CommandCall* call, std::vector<Bucket> buckets) {
   co_return "+OK\r\n";
 }
 
-Task<std::string> FlushDatabase(CommandCall* call, const Bucket* bucket, const CommandWords* words) {
+Task<std::string> FlushDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* words) {
   if (!AreFlushArguments(*words)) co_return ErrorReply(kSyntaxError);
   std::vector<Bucket> buckets(1, *bucket);
   co_return co_await FlushBuckets(call, std::move(buckets));
 }
 
-Task<std::string> FlushAllDatabases(CommandCall* call, const Bucket* bucket, const CommandWords* words) {
+Task<std::string> FlushAllDatabases(DispatchCall* call, const Bucket* bucket, const CommandWords* words) {
   if (!AreFlushArguments(*words)) co_return ErrorReply(kSyntaxError);
   std::vector<Bucket> buckets(1, *bucket);
   const CommandSpec& spec = *FindKeyCommand(words->front());

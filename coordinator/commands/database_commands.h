@@ -7,7 +7,7 @@
 #include <string>
 
 #include "commands/command_spec.h"
-#include "coordinator/commands/command_call.h"
+#include "coordinator/commands/dispatch_call.h"
 
 namespace henge {
 
@@ -16,7 +16,7 @@ inline constexpr uint64_t kExactSizeTogetherMax = 10'000;
 inline constexpr uint64_t kExactSizeSpreadMax = 1000;
 
 // Returns the reply. The words and the role have been checked. The pointers last until the task has ended.
-using DatabaseCommand = Task<std::string> (*)(CommandCall* call, const Bucket* bucket, const CommandWords* words);
+using DatabaseCommand = Task<std::string> (*)(DispatchCall* call, const Bucket* bucket, const CommandWords* words);
 
 // Null for a command that a sequencer runs.
 DatabaseCommand FindDatabaseCommand(const CommandSpec& spec);

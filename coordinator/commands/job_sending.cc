@@ -35,7 +35,7 @@ void TakeReplies(std::vector<std::string> replies, RoutedJob* routed) {
   }
 }
 
-void FailJob(CommandCall& call, const absl::Status& why, bool in_doubt, RoutedJob* routed) {
+void FailJob(DispatchCall& call, const absl::Status& why, bool in_doubt, RoutedJob* routed) {
   const CommandJob& job = routed->job;
   std::vector<std::string> errors(RepliesOwed(job));
   for (size_t i = 0; i < errors.size(); ++i) {
@@ -45,7 +45,7 @@ void FailJob(CommandCall& call, const absl::Status& why, bool in_doubt, RoutedJo
   TakeReplies(std::move(errors), routed);
 }
 
-Task<absl::Status> AddDatabase(CommandCall* call, const Bucket* selected, int number, CommandJob* job) {
+Task<absl::Status> AddDatabase(DispatchCall* call, const Bucket* selected, int number, CommandJob* job) {
   const std::string name = DatabaseName(call->core().ring->state(), number);
   absl::Status status = call->rights().Check({"select", Role::kRead, name});
   // A database that the job could not reach anyway is not created for it.
@@ -57,7 +57,7 @@ Task<absl::Status> AddDatabase(CommandCall* call, const Bucket* selected, int nu
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> AddListing(CommandCall* call, JobDatabase* database) {
+Task<absl::Status> AddListing(DispatchCall* call, JobDatabase* database) {
   const RingPtr ring = call->core().ring;
   const Bucket* bucket = ring->state().FindBucket(database->bucket);
   if (bucket == nullptr || !bucket->home.has_value()) {
@@ -80,7 +80,7 @@ Task<absl::Status> AddListing(CommandCall* call, JobDatabase* database) {
 }
 
 // Each need is met once at most, so a job can't ask forever.
-Task<absl::Status> MeetNeed(CommandCall* call, const Bucket* selected, const JobResult* result, CommandJob* job) {
+Task<absl::Status> MeetNeed(DispatchCall* call, const Bucket* selected, const JobResult* result, CommandJob* job) {
   const auto known = std::ranges::find(job->databases, result->database, &JobDatabase::number);
   const bool is_known = known != job->databases.end();
   if (result->need == JobResult::Need::kDatabase && !is_known && result->database >= 0) {
@@ -92,7 +92,7 @@ Task<absl::Status> MeetNeed(CommandCall* call, const Bucket* selected, const Job
   co_return absl::InternalError("the sequencer has neither run the command nor asked for anything new");
 }
 
-Task<void> FinishJob(CommandCall* call, const Bucket* bucket, RoutedJob* routed, Completion<bool> finished) {
+Task<void> FinishJob(DispatchCall* call, const Bucket* bucket, RoutedJob* routed, Completion<bool> finished) {
   while (!routed->job.commands.empty()) co_await AdvanceJob(call, bucket, routed);
   finished.Set(true);
 }
@@ -138,7 +138,7 @@ void RoutedJob::Add(const CommandSpec& spec, CommandWords words) {
   job.commands.push_back(std::move(words));
 }
 
-Task<void> AdvanceJob(CommandCall* call, const Bucket* bucket, RoutedJob* routed) {
+Task<void> AdvanceJob(DispatchCall* call, const Bucket* bucket, RoutedJob* routed) {
   CommandJob& job = routed->job;
   const ClientRequest envelope{.op = routed->writes ? ClientOp::kCommand : ClientOp::kQuery,
                                .bucket = bucket->name,
@@ -169,13 +169,13 @@ Task<void> AdvanceJob(CommandCall* call, const Bucket* bucket, RoutedJob* routed
   for (JobDatabase& database : job.databases) database.listing.reset();
 }
 
-Task<void> RunWave(CommandCall* call, const Bucket* bucket, std::vector<RoutedJob>* jobs) {
+Task<void> RunWave(DispatchCall* call, const Bucket* bucket, std::vector<RoutedJob>* jobs) {
   std::vector<Completion<bool>> finished(jobs->size());
   for (size_t i = 0; i < jobs->size(); ++i) call->core().jobs.Spawn(FinishJob(call, bucket, &(*jobs)[i], finished[i]));
   for (const Completion<bool>& one : finished) co_await one;
 }
 
-Task<std::string> RunInParts(CommandCall* call, const Bucket* bucket, const CommandSpec* spec, CommandWords words) {
+Task<std::string> RunInParts(DispatchCall* call, const Bucket* bucket, const CommandSpec* spec, CommandWords words) {
   std::vector<CommandPart> parts = SplitCommand(*bucket, *spec, std::move(words));
   if (parts.empty()) co_return ErrorReply(WrongArity(spec->name));
   std::vector<std::string> replies;

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "commands/command_spec.h"
-#include "coordinator/commands/command_call.h"
+#include "coordinator/commands/dispatch_call.h"
 
 namespace henge {
 
@@ -35,10 +35,10 @@ struct RoutedJob {
 };
 
 // Gets the replies of at least one command. If the cluster fails, each command gets an error.
-Task<void> AdvanceJob(CommandCall* call, const Bucket* bucket, RoutedJob* routed);
+Task<void> AdvanceJob(DispatchCall* call, const Bucket* bucket, RoutedJob* routed);
 // Runs all jobs at the same time, and each to its end.
-Task<void> RunWave(CommandCall* call, const Bucket* bucket, std::vector<RoutedJob>* jobs);
+Task<void> RunWave(DispatchCall* call, const Bucket* bucket, std::vector<RoutedJob>* jobs);
 // Runs a command that MaySplit(), with a job for each route.
-Task<std::string> RunInParts(CommandCall* call, const Bucket* bucket, const CommandSpec* spec, CommandWords words);
+Task<std::string> RunInParts(DispatchCall* call, const Bucket* bucket, const CommandSpec* spec, CommandWords words);
 
 }  // namespace henge

@@ -5,7 +5,7 @@
 
 namespace henge {
 
-KeyWalk::KeyWalk(CommandCall* call, const Bucket* bucket, uint32_t from, uint32_t bytes)
+KeyWalk::KeyWalk(DispatchCall* call, const Bucket* bucket, uint32_t from, uint32_t bytes)
     : call_(*call),
       bucket_(*bucket),
       query_{.bucket = bucket->name,

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "coordinator/commands/command_call.h"
+#include "coordinator/commands/dispatch_call.h"
 
 namespace henge {
 
@@ -17,7 +17,7 @@ class KeyWalk {
 
   // Begins at the segment `from`, as RingSegmentOf() counts them. The first page reads about `bytes` of records, and
   // later ones more. The pointers outlive the walk.
-  KeyWalk(CommandCall* call, const Bucket* bucket, uint32_t from = 0, uint32_t bytes = kPageBytesMin);
+  KeyWalk(DispatchCall* call, const Bucket* bucket, uint32_t from = 0, uint32_t bytes = kPageBytesMin);
 
   // The records have no values. A page may be empty.
   using Page = absl::StatusOr<std::vector<ScanRecord>>;
@@ -28,7 +28,7 @@ class KeyWalk {
   bool done() const { return segment_ >= kRingSegments; }
 
  private:
-  CommandCall& call_;
+  DispatchCall& call_;
   const Bucket& bucket_;
   ScanQuery query_;
   uint32_t segment_;

@@ -17,10 +17,10 @@ namespace henge {
 // Of a reply that the dispatcher puts together: that of KEYS, SCAN, or an MGET of several partitions.
 inline constexpr size_t kJoinedReplyBytesMax = size_t{64} << 20;
 
-class CommandCall {
+class DispatchCall {
  public:
   // `waited`: how long the request has been in this node.
-  CommandCall(DispatchCore& core, const CommandRights& rights, const CommandRequest& request, Duration waited);
+  DispatchCall(DispatchCore& core, const CommandRights& rights, const CommandRequest& request, Duration waited);
 
   DispatchCore& core() const { return core_; }
   const CommandRights& rights() const { return rights_; }

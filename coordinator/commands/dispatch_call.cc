@@ -1,4 +1,4 @@
-#include "coordinator/commands/command_call.h"
+#include "coordinator/commands/dispatch_call.h"
 
 #include <algorithm>
 
@@ -27,8 +27,8 @@ std::string ReplyTooLarge(const char* advice) {
   return ErrorReply(absl::StrCat("ERR the reply would have more than ", kJoinedReplyBytesMax, " bytes: ", advice));
 }
 
-CommandCall::CommandCall(DispatchCore& core, const CommandRights& rights, const CommandRequest& request,
-                         Duration waited)
+DispatchCall::DispatchCall(DispatchCore& core, const CommandRights& rights, const CommandRequest& request,
+                           Duration waited)
     : core_(core),
       rights_(rights),
       protocol_(request.protocol),
@@ -36,12 +36,12 @@ CommandCall::CommandCall(DispatchCore& core, const CommandRights& rights, const 
       waited_(waited),
       deadline_(CommandDeadline(core, request.budget, waited)) {}
 
-void CommandCall::NoteProgress(bool exclusive) {
+void DispatchCall::NoteProgress(bool exclusive) {
   reply_.exclusive = reply_.exclusive && exclusive;
   if (!has_budget_ && !core_.draining) deadline_ = core_.env.clock.Now() + core_.options.budget_default;
 }
 
-std::string CommandCall::Fail(const absl::Status& why, bool in_doubt) {
+std::string DispatchCall::Fail(const absl::Status& why, bool in_doubt) {
   reply_.status.Update(why);
   reply_.in_doubt = reply_.in_doubt || in_doubt;
   if (in_doubt) return ErrorReply(absl::StrCat(kInDoubtError, why.message()));
@@ -49,7 +49,7 @@ std::string CommandCall::Fail(const absl::Status& why, bool in_doubt) {
   return ErrorReply(absl::StrCat(kNoEffectError, why.message()));
 }
 
-std::string CommandCall::FailInPart(std::string_view error) {
+std::string DispatchCall::FailInPart(std::string_view error) {
   absl::string_view why = absl::StripSuffix(absl::StripPrefix(AbslText(error), "-"), "\r\n");
   for (const char* verdict : {kNoEffectError, kInDoubtError, kInPartError, "ERR "}) absl::ConsumePrefix(&why, verdict);
   reply_.status.Update(absl::AbortedError(why));
@@ -57,15 +57,15 @@ std::string CommandCall::FailInPart(std::string_view error) {
   return ErrorReply(absl::StrCat(kInPartError, why));
 }
 
-JobDatabase CommandCall::DatabaseOf(const Bucket& bucket) const {
+JobDatabase DispatchCall::DatabaseOf(const Bucket& bucket) const {
   return {bucket.redis_db.value_or(-1), bucket.id, rights_.RoleIn(bucket.name), bucket.key_events};
 }
 
-CommandJob CommandCall::JobIn(const Bucket& bucket) const {
+CommandJob DispatchCall::JobIn(const Bucket& bucket) const {
   return {.databases = {DatabaseOf(bucket)}, .protocol = protocol_};
 }
 
-Task<absl::Status> CommandCall::OpenDatabase(int number) {
+Task<absl::Status> DispatchCall::OpenDatabase(int number) {
   while (FindDatabase(core_.ring->state(), number) == nullptr) {
     const absl::Status too_late = absl::UnavailableError(absl::StrCat(
         "database ", number, " is new, and was not created in time: that needs a majority of the members"));
