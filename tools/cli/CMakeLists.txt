@@ -5,7 +5,7 @@ file(GLOB CLI_BASE_SOURCES CONFIGURE_DEPENDS output/*.cc common/*.cc formats/*.c
 henge_library(henge_cli_base PCH henge_cli_pch SOURCES ${CLI_BASE_SOURCES}
   DEPS henge_client henge_model henge_process CLI11::CLI11 nlohmann_json::nlohmann_json absl::str_format absl::strings
        absl::time
-  PRIVATE_DEPS ZLIB::ZLIB PkgConfig::YAML PkgConfig::HIREDIS ${HENGE_CSV} tomlplusplus::tomlplusplus)
+  PRIVATE_DEPS ZLIB::ZLIB PkgConfig::YAML ${HENGE_HIREDIS} ${HENGE_CSV} tomlplusplus::tomlplusplus)
 
 # The command groups share translation units: each unit pays for the templates of CLI11 and of the JSON library anew.
 file(GLOB_RECURSE CLI_SOURCES CONFIGURE_DEPENDS *.cc)

@@ -38,7 +38,7 @@ std::string BucketLine(const BucketView& bucket);
 using HashPairs = std::vector<std::pair<std::string, std::string>>;
 
 // No hash that a node stores has more.
-inline constexpr size_t kImportedFieldsMax = 400'000;
+inline constexpr size_t kImportedFieldsMax = 200'000;
 
 struct ImportRecord {
   std::string key;

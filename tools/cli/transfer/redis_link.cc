@@ -1,6 +1,6 @@
 #include "tools/cli/transfer/redis_link.h"
 
-#include <hiredis.h>
+#include <hiredis/hiredis.h>
 
 #include <cerrno>
 #include <utility>
