@@ -66,6 +66,12 @@ def _section(title, comment, table):
     return "\n".join(part for part in (f"### {title}\n", f"{comment}\n" if comment else "", table) if part)
 
 
+def _enums(file, enums, path, parent=""):
+    for i, enum in enumerate(enums):
+        rows = [[f"`{value.name}`", str(value.number), file.comment(*path, i, _VALUE, j)] for j, value in enumerate(enum.value)]
+        yield _section(parent + enum.name, file.comment(*path, i), _table(["Value", "Number", "Meaning"], rows))
+
+
 def _messages(file, messages, path, parent=""):
     for i, message in enumerate(messages):
         here = (*path, i)
@@ -74,6 +80,7 @@ def _messages(file, messages, path, parent=""):
         table = _table(["Field", "Number", "Type", "Meaning"], rows) if rows else "It has no fields.\n"
         yield _section(parent + message.name, file.comment(*here), table)
         yield from _messages(file, message.nested_type, (*here, _NESTED), f"{parent}{message.name}.")
+        yield from _enums(file, message.enum_type, (*here, message.ENUM_TYPE_FIELD_NUMBER), f"{parent}{message.name}.")
 
 
 def _file_parts(file):
@@ -88,9 +95,7 @@ def _file_parts(file):
             rows.append([f"`{call.name}`", request, reply, file.comment(_SERVICE, i, _METHOD, j)])
         yield _table(["Call", "Request", "Reply", "Meaning"], rows)
     yield from _messages(file, descriptor.message_type, (_MESSAGE,))
-    for i, enum in enumerate(descriptor.enum_type):
-        rows = [[f"`{value.name}`", str(value.number), file.comment(_ENUM, i, _VALUE, j)] for j, value in enumerate(enum.value)]
-        yield _section(enum.name, file.comment(_ENUM, i), _table(["Value", "Number", "Meaning"], rows))
+    yield from _enums(file, descriptor.enum_type, (_ENUM,))
 
 
 def page(top, how):
