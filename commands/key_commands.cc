@@ -29,17 +29,17 @@ void RunExists(CommandCall& call) {
 
 void RunType(CommandCall& call) { call.reply.Simple(NameOf(call.Peek(call.key()))); }
 
-// Of the command's key, which exists.
-TypedValue CopyOfValue(CommandCall& call) {
-  TypedValue value{.type = call.keys.TypeOf(call.key()), .expires_at_ms = call.keys.ExpiresAt(call.key())};
+// Of a key that exists.
+TypedValue CopyOfValue(CommandCall& call, std::string_view key) {
+  TypedValue value{.type = call.keys.TypeOf(key), .expires_at_ms = call.keys.ExpiresAt(key)};
   size_t steps = 0;
   switch (value.type) {
     case KeyType::kString:
-      value.text = call.keys.Text(call.key());
+      value.text = call.keys.Text(key);
       steps = StepsToCopy(value.text.size());
       break;
     case KeyType::kHash:
-      for (const auto& [name, text] : call.keys.Fields(call.key())) {
+      for (const auto& [name, text] : call.keys.Fields(key)) {
         value.fields.emplace_back(name, text);
         steps += 4 * kStepsOfElement + StepsToCopy(name.size() + text.size());
       }
@@ -67,7 +67,7 @@ bool PlaceValue(CommandCall& call, std::string_view key, TypedValue value, bool 
 void RenameKey(CommandCall& call, bool replace) {
   if (call.keys.TypeOf(call.key()) == KeyType::kNone) return call.reply.Error("ERR no such key");
   const std::string& target = call.words[2];
-  const bool renamed = target != call.key() && PlaceValue(call, target, CopyOfValue(call), replace);
+  const bool renamed = target != call.key() && PlaceValue(call, target, CopyOfValue(call, call.key()), replace);
   replace ? call.reply.Ok() : call.reply.Integer(renamed);
   if (!renamed) return;
   call.keys.Delete(call.key());
@@ -80,7 +80,7 @@ void RunRenameNx(CommandCall& call) { RenameKey(call, /*replace=*/false); }
 
 // Copies the command's key, which exists, and replies whether it did.
 bool CopyIntoDatabase(CommandCall& call, int database, std::string_view target, bool replace) {
-  TypedValue value = CopyOfValue(call);
+  TypedValue value = CopyOfValue(call, call.key());
   const DatabaseRestorer restorer(call.keys);
   if (!call.Select(database) || !call.Permitted()) return false;
   const bool placed = PlaceValue(call, target, std::move(value), replace);
@@ -143,6 +143,20 @@ void RunObject(CommandCall& call) {
   call.reply.Bulk(ParseRedisInteger(call.keys.Text(call.words[2])) ? "int" : "raw");
 }
 
+// The size is exact, so SAMPLES changes nothing.
+void RunMemory(CommandCall& call) {
+  const CommandWords& words = call.words;
+  if (!IsWord(words[1], "usage")) return call.reply.Error("ERR unknown subcommand: Henge has only MEMORY USAGE");
+  if (words.size() < 3) return call.reply.Error(WrongArity("memory|usage"));
+  if (words.size() > 3 && (words.size() != 5 || !IsWord(words[3], "samples"))) return call.reply.Error(kSyntaxError);
+  if (words.size() > 3 && !call.Integer(4)) return;
+  if (call.keys.TypeOf(words[2]) == KeyType::kNone) return call.reply.Null();
+  const TypedValue value = CopyOfValue(call, words[2]);
+  size_t bytes = words[2].size() + value.text.size();
+  for (const auto& [name, text] : value.fields) bytes += name.size() + text.size();
+  call.reply.Integer(static_cast<int64_t>(bytes));
+}
+
 void ReplyWithKeys(CommandCall& call, const ScanArguments& scan, bool with_cursor) {
   const std::vector<std::string> all = call.AllKeys();
   std::optional<NamePage> page = ScanNames(call, std::vector<std::string_view>(all.begin(), all.end()), scan);
@@ -168,6 +182,8 @@ void RunRandomKey(CommandCall& call) {
   all.empty() ? call.reply.Null() : call.reply.Bulk(all[call.keys.Random() % all.size()]);
 }
 
+constexpr KeyPlaces kKeyOfSubcommand{2, 2, 1};
+
 constexpr CommandRow kKeyRows[] = {
     {{"copy", -3, "write denyoom", kTwoKeys, Role::kWrite, "source destination [DB database] [REPLACE]",
       "Copies a key with its expiry."},
@@ -176,13 +192,11 @@ constexpr CommandRow kKeyRows[] = {
     {{"exists", -2, "readonly fast", kOnlyKeys, Role::kRead, "key [key ...]", "Counts the keys that exist."},
      RunExists},
     {{"keys", 2, "readonly", kNoKeys, Role::kRead, "pattern", "Returns all keys that match a pattern."}, RunKeys},
+    {{"memory", -2, "readonly", kKeyOfSubcommand, Role::kRead, "USAGE key [SAMPLES count]",
+      "Returns the bytes of a key and its value."},
+     RunMemory},
     {{"move", 3, "write fast", kOneKey, Role::kWrite, "key database", "Moves a key to another database."}, RunMove},
-    {{"object",
-      -2,
-      "readonly",
-      {2, 2, 1},
-      Role::kRead,
-      "subcommand [key]",
+    {{"object", -2, "readonly", kKeyOfSubcommand, Role::kRead, "subcommand [key]",
       "Returns the ENCODING or the REFCOUNT of a value."},
      RunObject},
     {{"randomkey", 1, "readonly", kNoKeys, Role::kRead, "", "Returns a random key."}, RunRandomKey},
