@@ -18,8 +18,10 @@ from perf import clusters, processes  # noqa: E402
 class RedisNodes(clusters.HengeCluster):
     """A context manager. `settings` are further arguments of each henged."""
 
-    def __init__(self, folder, settings=(), **options):
+    def __init__(self, folder, settings=(), token_file=None, **options):
         super().__init__(folder, BUILD, settings=("--resp-listen", "127.0.0.1:0", *settings), **options)
+        if token_file:
+            self._client_flags = [f"--token-file={token_file}"]
 
     def resp_port(self, i):
         """It changes when the node starts again."""
@@ -32,8 +34,8 @@ class RedisNodes(clusters.HengeCluster):
 
 
 @contextlib.contextmanager
-def three_nodes(*settings):
-    with tempfile.TemporaryDirectory(prefix="henge-redis-") as folder, RedisNodes(folder, settings) as nodes:
+def three_nodes(*settings, **options):
+    with tempfile.TemporaryDirectory(prefix="henge-redis-") as folder, RedisNodes(folder, settings, **options) as nodes:
         yield nodes
 
 
