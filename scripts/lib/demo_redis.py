@@ -32,7 +32,7 @@ class RedisDemo:
             self._log_in()
 
     def count_and_kill(self) -> None:
-        say(f"== redis-cli counts {INCREMENTS} visits; n{self.victim + 1}, which runs the commands, is killed meanwhile")
+        say(f"== redis-cli counts {INCREMENTS} visits; n{self.victim + 1}, which runs the commands, dies meanwhile")
         third = INCREMENTS // 3
         with subprocess.Popen(redis_clusters.cli_command(self._port), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                               text=True) as client:

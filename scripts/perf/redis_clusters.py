@@ -43,12 +43,12 @@ class HengeRedisCluster(clusters.HengeCluster):
     """Henge with its defaults, and a Redis port on each node."""
 
     def __init__(self, folder: str, build: str) -> None:
-        super().__init__(folder, build)
+        clusters.HengeCluster.__init__(self, folder, build)
         # The cluster takes the free ports before these.
         self.redis_ports: list[int] = processes.free_ports(4 * self.size)[-self.size:]
 
     def _command(self, i: int) -> list[str]:
-        return [*super()._command(i), "--resp-listen", f"127.0.0.1:{self.redis_ports[i]}"]
+        return [*clusters.HengeCluster._command(self, i), "--resp-listen", f"127.0.0.1:{self.redis_ports[i]}"]
 
     def sequencer(self) -> int:
         """The node that runs the commands of database 0."""
@@ -66,7 +66,7 @@ class PrimaryWithReplicas(clusters.Cluster):
     program = ""
 
     def __init__(self, folder: str, build: str) -> None:
-        super().__init__(folder, build)
+        clusters.Cluster.__init__(self, folder, build)
         self._program = peer_program(self.program, build)
 
     def _settings(self) -> list[str]:

@@ -9,7 +9,7 @@ import statistics
 import subprocess
 import sys
 
-from . import processes, redis_clusters, tables
+from . import clusters, processes, redis_clusters, tables
 from .redis_clusters import redis_cli
 
 PEERS: dict[str, type[redis_clusters.PrimaryWithReplicas]] = {"valkey": redis_clusters.ValkeyCluster,
@@ -82,7 +82,16 @@ class Load:
         if "hot" in words and (count := int(redis_cli(self._port, "GET", "hot"))) < requests:
             raise processes.Failure(f"{requests} increments were answered, and the counter shows {count}")
         row = next(csv.DictReader(line for line in done.stdout.splitlines() if line.startswith('"')))
+        if row["rps"] == "inf":  # it counts whole milliseconds
+            return self._run(stage, 10 * requests)
         return Sample(float(row["rps"]), float(row["p50_latency_ms"]), float(row["p99_latency_ms"]))
+
+
+def end_at_once(cluster: clusters.Cluster) -> None:
+    """All nodes must have lived until now. An orderly end would only cost time."""
+    cluster.check()
+    for i in range(cluster.size):
+        cluster.kill(i)
 
 
 def measure_once(name: str, folder: str, arguments: argparse.Namespace) -> tuple[str, dict[Stage, Sample]]:
@@ -96,10 +105,8 @@ def measure_once(name: str, folder: str, arguments: argparse.Namespace) -> tuple
         load = Load(port, arguments)
         load.fill()
         samples = {stage: load.measure(stage) for stage in STAGES}
-        cluster.check()
         version = cluster.version()
-        for i in range(cluster.size):
-            cluster.kill(i)
+        end_at_once(cluster)
     return version, samples
 
 
