@@ -19,7 +19,7 @@
 namespace henge {
 
 // Has room for the channel of the longest key's events.
-inline constexpr size_t kChannelNameBytesMax = 2 * kKeyBytesMax;
+inline constexpr size_t kChannelNameBytesMax = size_t{8} << 10;
 inline constexpr size_t kChannelPatternBytesMax = 256;
 // Different patterns on one node. Each message is compared with all of them, within so many steps.
 inline constexpr size_t kChannelPatternsMax = 8192;

@@ -1,0 +1,107 @@
+"""Other people's clients and libraries, unchanged, against three nodes.
+
+Each program in clients/ gets the ports of the nodes, and fails by its exit status. With `plain` it has a database that
+nobody configured, and with `cluster` a spread bucket. Their packages are kept in the folder of the build.
+"""
+
+import shutil
+import subprocess
+import sys
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from redis_nodes import BUILD, TIMEOUT_S, Connection, processes, three_nodes
+
+FOLDER = Path(BUILD, "redis-clients")
+PYTHON = str(FOLDER / "python/venv/bin/python")
+INSTALL_S = 400
+# For each language, the commands that install, and then the one that runs.
+STEPS = {
+    "python": [[sys.executable, "-m", "venv", "venv"],
+               [PYTHON, "-m", "pip", "install", "--quiet", "--no-compile", "-r", "requirements.txt"],
+               [PYTHON, "check.py"]],
+    "node": [["npm", "install", "--no-audit", "--no-fund", "--ignore-scripts"], ["node", "check.mjs"]],
+    "go": [["go", "build", "-mod=mod", "-buildvcs=false", "-o", "check", "."], ["./check"]],
+    "java": [["mvn", "--batch-mode", "--quiet", "dependency:build-classpath", "-Dmdep.outputFile=classpath"],
+             ["java", "-XX:TieredStopAtLevel=1", "-cp", "@classpath", "Check.java"]],
+}
+
+
+def run(*command, timeout=TIMEOUT_S, **options):
+    done = subprocess.run(list(map(str, command)), check=False, text=True, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, timeout=timeout, **options)
+    if done.returncode != 0:
+        raise AssertionError(f"{command} ended with status {done.returncode}:\n{done.stdout}")
+    return done.stdout
+
+
+def install(language):
+    shutil.copytree(Path(__file__).with_name("clients") / language, FOLDER / language, dirs_exist_ok=True)
+    for step in STEPS[language][:-1]:
+        run(*step, cwd=FOLDER / language, timeout=INSTALL_S)
+
+
+def setUpModule():
+    for program, package in (("npm", "npm"), ("go", "golang-go"), ("mvn", "maven"), ("redis-cli", "redis-tools")):
+        processes.need_program(program, package)
+    with ThreadPoolExecutor(len(STEPS)) as pool:
+        list(pool.map(install, STEPS))
+
+
+class PlainTest(unittest.TestCase):
+    mode = "plain"
+    benchmark_flags = ()
+
+    @classmethod
+    def setUpClass(cls):
+        cls.nodes = cls.enterClassContext(three_nodes())
+
+    def check(self, language):
+        run(*STEPS[language][-1], self.mode, *self.nodes.resp_ports, cwd=FOLDER / language)
+
+    def tool(self, name, node, *arguments, **options):
+        return run(name, "-h", "127.0.0.1", "-p", self.nodes.resp_port(node), *arguments, **options)
+
+    def test_python(self):
+        self.check("python")
+
+    def test_node(self):
+        self.check("node")
+
+    def test_go(self):
+        self.check("go")
+
+    def test_java(self):
+        self.check("java")
+
+    def test_redis_cli(self):
+        loaded = self.tool("redis-cli", 0, "--pipe", input="".join(f"HSET cli:{i} f {i}\r\n" for i in range(100)))
+        self.assertIn("errors: 0, replies: 100", loaded)
+        self.assertEqual(self.tool("redis-cli", 1, "-c", "--json", "HGETALL", "cli:7"), '{"f":"7"}\n')
+        self.assertEqual(set(self.tool("redis-cli", 2, "--scan", "--pattern", "cli:*").split()),
+                         {f"cli:{i}" for i in range(100)})
+        self.assertIn("CLIENT SETNAME name", self.tool("redis-cli", 0, "CLIENT", "HELP"))
+
+    def test_redis_benchmark(self):
+        output = self.tool("redis-benchmark", 0, *self.benchmark_flags, "-n", 960, "-c", 6, "-P", 16, "-q",
+                           "-t", "ping,set,get,incr,hset,mset")
+        self.assertEqual(output.count("requests per second"), 7, output)
+        self.assertNotRegex(output, "(?i)warning|error")
+
+
+class ClusterTest(PlainTest):
+    mode = "cluster"
+    benchmark_flags = ("--cluster",)
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.nodes.run(["bucket", "create", "wide", "--kind", "typed", "--placement", "spread", "--redis-db", "0"], TIMEOUT_S)
+        nodes = [cls.enterClassContext(Connection(port)) for port in cls.nodes.resp_ports]
+        cls.nodes.await_that("the bucket", lambda: all(b"cluster_enabled:1" in node.call("INFO") for node in nodes),
+                             TIMEOUT_S)
+
+
+if __name__ == "__main__":
+    unittest.main()
