@@ -1,4 +1,5 @@
 // Publish and subscribe. The node's ChannelHub has the subscriptions, and reaches the other members.
+#include <chrono>
 #include <iterator>
 #include <set>
 
@@ -9,16 +10,30 @@ namespace henge {
 namespace {
 
 constexpr size_t kPublishedBytesMax = size_t{8} << 20;
+constexpr Duration kFoundingWaitMax = std::chrono::seconds(5);
+constexpr Duration kFoundingLookPause = std::chrono::milliseconds(20);
 
 std::vector<std::string> TakeWordsFrom(CommandWords& words, std::ptrdiff_t first) {
   return {std::make_move_iterator(words.begin() + first), std::make_move_iterator(words.end())};
 }
 
-// False, with an error reply, during an upgrade: older members would get no message.
-bool HasChannels(RespSession& session) {
-  const absl::Status known = CheckFeature("pub/sub", kLevelOfTerms, session.port().node.ring()->state().level);
-  if (!known.ok()) session.reply().Error(absl::StrCat("ERR ", known.message()));
-  return known.ok();
+// False while the cluster version has no channels, because older members would get no message. The command then gets
+// an error, or runs again in a moment: a new cluster serves just before its members have agreed on its version.
+bool HasChannels(RespSession& session, CommandWords& words) {
+  const RingPtr ring = session.port().node.ring();
+  const absl::Status known = CheckFeature("pub/sub", kLevelOfTerms, ring->state().level);
+  if (known.ok()) return true;
+  const MonotonicTime now = session.port().clock.Now();
+  if (ring->version() > StateVersion(1) || now > session.active_at() + kFoundingWaitMax) {
+    session.reply().Error(absl::StrCat("ERR ", known.message()));
+    return false;
+  }
+  Closure again = session.Await(
+      [words = std::move(words)](RespSession& caller) mutable { caller.command()->handler(caller, words); });
+  Executor& loop = session.port().node.executor(0);
+  loop.Post(
+      [&loop, now, again = std::move(again)]() mutable { loop.RunAt(now + kFoundingLookPause, std::move(again)); });
+  return false;
 }
 
 void ConfirmSteps(RespSession& session, ChannelKind kind, const SubscriptionSteps& steps) {
@@ -40,7 +55,7 @@ void ConfirmSteps(RespSession& session, ChannelKind kind, const SubscriptionStep
 
 template <ChannelKind kKind>
 void AnswerSubscribe(RespSession& session, CommandWords& words) {
-  if (!HasChannels(session)) return;
+  if (!HasChannels(session, words)) return;
   ClientSubscriptions& own = session.state().subscriptions;
   if (own.mailbox == nullptr) {
     const uint64_t id = session.facts().id;
@@ -73,7 +88,7 @@ void AnswerUnsubscribe(RespSession& session, CommandWords& words) {
 // The messages of a pipeline travel together.
 template <ChannelKind kKind>
 void AnswerPublish(RespSession& session, CommandWords& words) {
-  if (!HasChannels(session)) return;
+  if (!HasChannels(session, words)) return;
   std::vector<ChannelMessage> messages;
   bool too_large = false;
   for (std::optional<CommandWords> next = std::move(words); next.has_value(); next = session.TakeRepetition()) {

@@ -2,6 +2,7 @@
 
 Each program in clients/ gets the ports of the nodes, and fails by its exit status. With `plain` it has a database that
 nobody configured, and with `cluster` a spread bucket. Their packages are kept in the folder of the build.
+They need Node.js 20, Go 1.24, Java 17 and Maven.
 """
 
 import shutil
@@ -22,7 +23,8 @@ STEPS = {
                [PYTHON, "-m", "pip", "install", "--quiet", "--no-compile", "-r", "requirements.txt"],
                [PYTHON, "check.py"]],
     "node": [["npm", "install", "--no-audit", "--no-fund", "--ignore-scripts"], ["node", "check.mjs"]],
-    "go": [["go", "build", "-mod=mod", "-buildvcs=false", "-o", "check", "."], ["./check"]],
+    "go": [["env", "CGO_ENABLED=0", "go", "build", "-mod=mod", "-buildvcs=false", "-gcflags=all=-N -l -dwarf=false"],
+           ["./check"]],
     "java": [["mvn", "--batch-mode", "--quiet", "dependency:build-classpath", "-Dmdep.outputFile=classpath"],
              ["java", "-XX:TieredStopAtLevel=1", "-cp", "@classpath", "Check.java"]],
 }
