@@ -13,7 +13,9 @@ constexpr Duration kLastRepliesTime = std::chrono::milliseconds(500);
 
 class RespProtocol final : public PortProtocol {
  public:
-  explicit RespProtocol(const RespWorker::Team& workers) : workers_(workers) {}
+  RespProtocol(const RespWorker::Team& workers, bool encrypted) : workers_(workers), encrypted_(encrypted) {}
+
+  bool ServesHalfClosed() const override { return !encrypted_; }
 
   void Take(AcceptedConnection accepted) override {
     ++last_id_;
@@ -28,6 +30,7 @@ class RespProtocol final : public PortProtocol {
 
  private:
   const RespWorker::Team& workers_;
+  const bool encrypted_;
   uint64_t last_id_ = 0;
 };
 
@@ -44,7 +47,7 @@ RespServer::~RespServer() { Close(); }
 
 absl::Status RespServer::Start() {
   for (const auto& worker : workers_) HENGE_RETURN_IF_ERROR(worker->Start());
-  return listener_->Start(std::make_unique<RespProtocol>(workers_));
+  return listener_->Start(std::make_unique<RespProtocol>(workers_, port_.options.tls != nullptr));
 }
 
 void RespServer::Close() {

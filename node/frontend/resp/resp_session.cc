@@ -109,7 +109,9 @@ std::string RespSession::CheckRole(const KnownCommand& command, int database) {
   const CommandSpec& spec = command.spec;
   const bool of_node = spec.role == Role::kNone || (spec.role == Role::kAdmin && command.handler != nullptr);
   const std::string bucket = of_node ? std::string(kAllBuckets) : DatabaseName(port_.node.ring()->state(), database);
-  const absl::Status verdict = port_.node.door().CheckRight(caller(), {spec.name, spec.role, bucket});
+  // The audit log limits its different lines, and a stranger's commands must not crowd out its guesses of tokens.
+  const Need need = stranger_ ? Need{"command"} : Need{spec.name, spec.role, bucket};
+  const absl::Status verdict = port_.node.door().CheckRight(caller(), need);
   return verdict.ok() ? "" : TextOfRefusal(verdict);
 }
 

@@ -154,11 +154,14 @@ void Listener::Queue(AcceptedConnection accepted) {
 // The newest goes first, since its client has the most patience left. In the order of their arrival, each would get its
 // turn just before its client gives up, once there are too many. Hardly any handshake would then succeed.
 void Listener::HandOver() {
-  while (!waiting_.empty() && waiting_.front().HasLeft()) waiting_.pop_front();
+  const auto has_left = [this](const AcceptedConnection& one) {
+    return !protocol_->ServesHalfClosed() && one.HasLeft();
+  };
+  while (!waiting_.empty() && has_left(waiting_.front())) waiting_.pop_front();
   while (!waiting_.empty() && pace_.Admits(clock_.Now())) {
     AcceptedConnection next = std::move(waiting_.back());
     waiting_.pop_back();
-    if (next.HasLeft()) continue;
+    if (has_left(next)) continue;
     pace_.Take(clock_.Now());
     ConfigureConnection(next.connection.get());
     descriptor_max_ = std::max(descriptor_max_, next.connection.get());

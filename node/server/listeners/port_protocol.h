@@ -30,6 +30,8 @@ class PortProtocol {
 
   // Takes a connection that doesn't block. It counts for the limits until its descriptor is closed.
   virtual void Take(AcceptedConnection accepted) = 0;
+  // Whether a client that has closed its side before Take() may have sent whole requests, and await their replies.
+  virtual bool ServesHalfClosed() const { return false; }
 
   // What a connection for which there is no room gets at once. Only on a port without TLS, like Refusal().
   virtual std::string GreetingOfRefused() const { return ""; }

@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import random
 import resource
+import signal
 import socket
 import subprocess
 import unittest
@@ -52,9 +53,13 @@ class BadInputTest(PortTest):
             client.send(b"PING\r\n*2000000000\r\n$16000000\r\nhalf")
             self.assertEqual(client.read(), "+PONG")
         self.assertLess(self.number("used_memory") - before, 32 * MIB)
+
+    def test_a_client_that_closes_its_side_at_once_gets_the_replies_to_its_whole_commands(self):
+        self.nodes.nodes[0].send_signal(signal.SIGSTOP)
         client = self.connect()
         client.send(b"GET kept\r\n" + encode("SET", "kept", "no")[:-2])
         client.socket.shutdown(socket.SHUT_WR)
+        self.nodes.nodes[0].send_signal(signal.SIGCONT)
         self.assertEqual(client.rest(), b"$3\r\nyes\r\n")
 
     def test_the_half_commands_of_all_clients_have_one_bound(self):
@@ -110,7 +115,7 @@ class BadInputTest(PortTest):
                 self.until("the connections", lambda n=thousands: self.number("connected_clients") > 1000 * n)
             self.assertEqual(self.connect()("GET", "kept"), "yes")
             self.assertLess(self.number("used_memory") - before, 64 * MIB)
-        self.until("their end", lambda: self.number("connected_clients") == 1)
+        self.until("their end", lambda: self.number("connected_clients") == 2)
 
     def test_an_endless_or_hungry_script_fails_without_effect(self):
         client = self.connect()
