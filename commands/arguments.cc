@@ -51,6 +51,18 @@ std::string FormatRedisFloat(long double number) {
   return std::string(text == "-0" ? "0" : text);
 }
 
+absl::StatusOr<int> ParseDatabase(std::string_view word) {
+  const std::optional<int64_t> number = ParseRedisInteger(word);
+  if (!number) return absl::InvalidArgumentError(AbslText(kNotAnInteger));
+  if (*number < INT32_MIN || *number > INT32_MAX) return absl::InvalidArgumentError(OutOfRange(INT32_MIN, INT32_MAX));
+  if (*number < 0 || *number >= kRedisDatabases) return absl::InvalidArgumentError(AbslText(kNoSuchDatabase));
+  return static_cast<int>(*number);
+}
+
+std::string OutOfRange(int64_t least, int64_t most) {
+  return absl::StrCat("ERR value is out of range, value must between ", least, " and ", most);
+}
+
 std::string WrongArity(std::string_view name) {
   return absl::StrCat("ERR wrong number of arguments for '", AbslText(name), "' command");
 }

@@ -27,6 +27,10 @@ std::optional<long double> ParseRedisFloat(std::string_view text);
 // Of a finite number: without an exponent, and with at most 17 decimals.
 std::string FormatRedisFloat(long double number);
 
+// The message of an error is the reply's text.
+absl::StatusOr<int> ParseDatabase(std::string_view word);
+
+std::string OutOfRange(int64_t least, int64_t most);
 // `name` is in lower case, such as "get" or "config|get".
 std::string WrongArity(std::string_view name);
 // For words[1].

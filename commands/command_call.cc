@@ -32,15 +32,14 @@ std::optional<int64_t> CommandCall::Integer(size_t at) {
 std::optional<int64_t> CommandCall::Integer(size_t at, int64_t least, int64_t most) {
   const std::optional<int64_t> number = Integer(at);
   if (!number || (*number >= least && *number <= most)) return number;
-  reply.Error(absl::StrCat("ERR value is out of range, value must between ", least, " and ", most));
+  reply.Error(OutOfRange(least, most));
   return std::nullopt;
 }
 
 std::optional<int> CommandCall::Database(size_t at) {
-  const std::optional<int64_t> number = Integer(at, INT32_MIN, INT32_MAX);
-  if (!number) return std::nullopt;
-  if (*number >= 0 && *number < kRedisDatabases) return static_cast<int>(*number);
-  reply.Error(kNoSuchDatabase);
+  const absl::StatusOr<int> number = ParseDatabase(words[at]);
+  if (number.ok()) return *number;
+  reply.Error(StdText(number.status().message()));
   return std::nullopt;
 }
 

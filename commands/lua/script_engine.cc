@@ -63,10 +63,10 @@ int OpenScriptGlobals(lua_State* lua) {
   return 0;
 }
 
-// The handler of a script's errors. It notes the line while the script's frames are still there.
+// The handler of a script's errors. It notes the innermost line of Lua while the frames are still there.
 int NoteErrorPlace(lua_State* lua) {
   lua_Debug frame;
-  for (int level = 1; level <= 2 && lua_getstack(lua, level, &frame) != 0; ++level) {
+  for (int level = 1; lua_getstack(lua, level, &frame) != 0; ++level) {
     lua_getinfo(lua, "Sl", &frame);
     RunOf(lua).error_place = absl::StrCat(frame.source, ":", frame.currentline);
     if (std::string_view(frame.what) != "C") break;
