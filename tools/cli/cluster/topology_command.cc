@@ -178,7 +178,7 @@ ExitCode ShowPlan(Context& context) {
   ShowMembers(context, *plan);
   ShowZones(context, *plan);
   for (const std::string& rule : plan->broken_rules) context.out() << "\nbreaks a rule: " << rule << '\n';
-  for (const std::string& rule : plan->unkept_rules) context.out() << "\nas before: " << rule << '\n';
+  for (const std::string& rule : plan->unkept_rules) context.out() << "\nnote: " << rule << '\n';
   if (plan->copies == 0) {
     context.out() << "\nthe data lies where it should: nothing would move\n";
     return ExitCode::kOk;

@@ -64,7 +64,7 @@ TEST_F(TopologyCommandTest, APlanShowsWhatMovesAndHowToBeginIt) {
   Serve();
   shown = Run({"cluster", "plan"});
   EXPECT_THAT(shown.out, HasSubstr("breaks a rule: n1 has no room"));
-  EXPECT_THAT(shown.out, HasSubstr("as before: two copies lie in one zone"));
+  EXPECT_THAT(shown.out, HasSubstr("note: two copies lie in one zone"));
   EXPECT_THAT(shown.out, HasSubstr("henge cluster commit 12 --force"));
 }
 
