@@ -13,7 +13,7 @@ namespace henge {
 
 // Up to so many records, DBSIZE counts the keys one by one. In a spread bucket each may cost a round trip.
 inline constexpr uint64_t kExactSizeTogetherMax = 10'000;
-inline constexpr uint64_t kExactSizeSpreadMax = 1000;
+inline constexpr uint64_t kExactSizeSpreadMax = 200;
 
 // Returns the reply. The words and the role have been checked. The pointers last until the task has ended.
 using DatabaseCommand = Task<std::string> (*)(DispatchCall* call, const Bucket* bucket, const CommandWords* words);

@@ -22,11 +22,11 @@ absl::AnyInvocable<void(Result)> CommandLink::Back(absl::AnyInvocable<void(Resul
 void CommandLink::SendJob(ClientRequest request, Duration waited, Coordinator::ReplyFn reply) {
   const int index = node_.ShardOfPartition(PartitionOf(request.key));
   Shard& shard = node_.shard(index);
-  if (index == shard_) return shard.Coordinate(std::move(request), waited, std::move(reply));
   const MonotonicTime entered_at = node_.shard(shard_).now() - waited;
+  if (index == shard_) return shard.Coordinate(std::move(request), entered_at, std::move(reply));
   node_.executor(index).Post(
       [&shard, entered_at, request = std::move(request), back = Back(std::move(reply))]() mutable {
-        shard.Coordinate(std::move(request), shard.now() - entered_at, std::move(back));
+        shard.Coordinate(std::move(request), entered_at, std::move(back));
       });
 }
 

@@ -160,11 +160,10 @@ void Shard::MarkRecovering(const std::vector<PartitionId>& partitions, RecoveryC
 }
 
 void Shard::HandleClient(Pass<ClientRequest>&& pass, Coordinator::ReplyFn reply, ReplyOutlet* outlet) {
-  const Duration waited = clock_.Now() - pass.entered_at_;
   if (dispatcher_ != nullptr && dispatcher_->Takes(pass.request_)) {
-    return dispatcher_->HandleOperation(std::move(pass.request_), waited, std::move(reply));
+    return dispatcher_->HandleOperation(std::move(pass.request_), clock_.Now() - pass.entered_at_, std::move(reply));
   }
-  Coordinate(std::move(pass.request_), waited, std::move(reply), outlet);
+  Coordinate(std::move(pass.request_), pass.entered_at_, std::move(reply), outlet);
 }
 
 void Shard::HandleCommands(Pass<CommandRequest>&& pass, absl::AnyInvocable<void(CommandReply)> reply) {
@@ -172,7 +171,8 @@ void Shard::HandleCommands(Pass<CommandRequest>&& pass, absl::AnyInvocable<void(
                       std::move(reply));
 }
 
-void Shard::Coordinate(ClientRequest&& request, Duration waited, Coordinator::ReplyFn reply, ReplyOutlet* outlet) {
+void Shard::Coordinate(ClientRequest&& request, MonotonicTime entered_at, Coordinator::ReplyFn reply,
+                       ReplyOutlet* outlet) {
   const MonotonicTime now = clock_.Now();
   bool sampled = false;
   for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_}) {
@@ -182,7 +182,7 @@ void Shard::Coordinate(ClientRequest&& request, Duration waited, Coordinator::Re
   if (sampled && request.op != ClientOp::kLock) {
     reply = Sampled(std::move(reply), IsMutation(request.op) ? ForegroundKind::kWrite : ForegroundKind::kRead);
   }
-  coordinator_->Handle(std::move(request), Via::kClient, std::move(reply), waited, outlet);
+  coordinator_->Handle(std::move(request), Via::kClient, std::move(reply), now - entered_at, outlet);
 }
 
 // Shows the budget of the background work how long clients wait.

@@ -127,7 +127,8 @@ class Shard : public PeerHandler {
   void ReadForWatch(ClientRequest get, Coordinator::ReplyFn reply);
   // A dispatcher has checked the roles for the jobs that come this way.
   friend class CommandLink;
-  void Coordinate(ClientRequest&& request, Duration waited, Coordinator::ReplyFn reply, ReplyOutlet* outlet = nullptr);
+  void Coordinate(ClientRequest&& request, MonotonicTime entered_at, Coordinator::ReplyFn reply,
+                  ReplyOutlet* outlet = nullptr);
 
   void MakeSequencer(MemberId self, ShardEnvironment environment, StoreId store, size_t loaded_bytes_max);
   void OnChanged(const RecordKey& key, bool erased);
