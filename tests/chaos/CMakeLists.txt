@@ -4,7 +4,7 @@ henge_library(henge_fault_run COLD PCH henge_grpc_pch
           lost_disks.cc paced_load.cc second_recorder.cc topology_orders.cc
   DEPS henge_chaos henge_client henge_sim_world absl::str_format)
 henge_test(henged_fault_test SOURCES henged_fault_test.cc henged_lock_fault_test.cc henged_update_fault_test.cc
-  load_history_test.cc
+  henged_redis_fault_test.cc load_history_test.cc
   DEPS henge_fault_run LABELS chaos TIMEOUT 180)
 henge_program(henge-chaos PCH henge_test_pch SOURCES henge_chaos_main.cc
   DEPS henge_fault_run)

@@ -123,6 +123,15 @@ TEST_F(AccessTest, APassNeedsTheRoleOfItsOwnRequest) {
   EXPECT_TRUE(absl::IsUnauthenticated(door_.Admit({}, ClientRequest{.bucket = "carts"}).status()));
 }
 
+TEST_F(AccessTest, CommandsNeedAKnownCallerAndNoClientSendsAJob) {
+  const Visit ops = *door_.Enter({"stream", "127.0.0.1:1", "ops", rules_->Named("ops")});
+  EXPECT_TRUE(ops.Admit(CommandRequest{}).ok());
+  EXPECT_TRUE(absl::IsUnauthenticated(door_.Admit({}, CommandRequest{}).status()));
+  for (ClientOp op : {ClientOp::kCommand, ClientOp::kQuery}) {
+    EXPECT_TRUE(absl::IsInvalidArgument(ops.Admit(ClientRequest{.op = op}).status()));
+  }
+}
+
 TEST_F(AccessTest, ChangesAreAuditedWithoutRules) {
   DoorAccess only_audit;
   only_audit.audit = [this](const Caller& caller, const Need& need, const absl::Status&) {

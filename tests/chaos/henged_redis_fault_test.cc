@@ -1,0 +1,190 @@
+// 64 Redis clients increment one counter and fill hashes, while five real nodes die in turn and then are split 3|2.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <array>
+#include <atomic>
+#include <fstream>
+#include <iostream>
+#include <numeric>
+#include <optional>
+#include <set>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "commands/reply_writer.h"
+#include "core/model/messages/resp_value.h"
+#include "henge/admin.h"
+#include "tests/integration/harness/henged_cluster.h"
+#include "tests/integration/harness/socket_address.h"
+
+namespace henge::chaos {
+namespace henged_redis_fault_test {
+
+constexpr int kNodes = 5;
+constexpr size_t kClients = 64;
+// After so many increments a client adds a field to one of the hashes, which all clients share.
+constexpr size_t kFieldEvery = 4;
+constexpr size_t kHashes = 64;
+
+class RespConnection {
+ public:
+  explicit RespConnection(const std::string& address) : socket_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+    const timeval patience{.tv_sec = 30};
+    const sockaddr_in to = ToSocketAddress(address);
+    open_ = setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) == 0 &&
+            connect(socket_, reinterpret_cast<const sockaddr*>(&to), sizeof(to)) == 0;
+  }
+  ~RespConnection() { close(socket_); }
+  RespConnection(const RespConnection&) = delete;
+  RespConnection& operator=(const RespConnection&) = delete;
+
+  bool open() const { return open_; }
+
+  // A broken connection is an unknown outcome.
+  RespValue Call(const CommandWords& words) {
+    std::string bytes;
+    ReplyWriter out(RespVersion::kTwo, &bytes);
+    out.Array(words.size());
+    for (const std::string& word : words) out.Bulk(word);
+    open_ = open_ && send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL) == std::ssize(bytes);
+    std::array<char, 4096> piece{};
+    for (bytes.clear(); open_;) {
+      const ssize_t got = recv(socket_, piece.data(), piece.size(), 0);
+      open_ = got > 0 || (got < 0 && errno == EINTR);
+      if (got > 0) bytes.append(piece.data(), static_cast<size_t>(got));
+      if (absl::StatusOr<RespValue> reply = ParseRespValue(bytes); reply.ok()) return *std::move(reply);
+    }
+    return {.kind = RespValue::Kind::kError, .text = "ERR the outcome is unknown: the connection has ended"};
+  }
+
+ private:
+  const int socket_;
+  bool open_ = false;
+};
+
+class HengedRedisFault : public ::testing::Test {
+ protected:
+  struct Worker {
+    std::atomic<uint64_t> added = 0;
+    uint64_t unknown = 0;
+    std::array<std::set<std::string>, kHashes> fields;  // acknowledged
+    std::jthread thread;
+  };
+
+  static int NodeOf(size_t client) { return static_cast<int>(client % kNodes); }
+  static std::string HashName(size_t hash) { return absl::StrCat("hash", hash); }
+
+  // Until its node dies, or it is stopped.
+  static void Work(const std::stop_token& stop, const std::string& address, size_t number, Worker* worker) {
+    RespConnection connection(address);
+    while (connection.open() && !stop.stop_requested()) {
+      const RespValue sum = connection.Call({"INCR", "count"});
+      if (sum.kind != RespValue::Kind::kInteger) {
+        EXPECT_THAT(sum.text, ::testing::ContainsRegex("^ERR the (outcome is unknown|command had no effect)"));
+        worker->unknown += sum.text.starts_with("ERR the outcome is unknown") ? 1 : 0;
+      } else if (const uint64_t added = ++worker->added; added % kFieldEvery == 0) {
+        const size_t hash = (number + added / kFieldEvery) % kHashes;
+        const std::string field = absl::StrCat(number, ".", added);
+        if (connection.Call({"HSET", HashName(hash), field, "v"}).integer == 1) worker->fields[hash].insert(field);
+      }
+    }
+  }
+
+  void StartClientsOf(int node) {
+    ASSERT_TRUE(cluster_.process(node).AwaitReady());
+    std::ifstream ready(cluster_.process(node).ready_path());
+    for (std::string line; std::getline(ready, line);) {
+      if (line.starts_with("resp=")) addresses_[node] = line.substr(line.find('=') + 1);
+    }
+    for (size_t i = node; i < kClients; i += kNodes) {
+      workers_[i].thread = {};
+      workers_[i].thread = std::jthread(Work, addresses_[node], i, &workers_[i]);
+    }
+  }
+
+  // Each client gets increments and a field acknowledged that it has sent after this call.
+  void AwaitProgress(const std::string& when, int dead = -1) {
+    std::array<uint64_t, kClients> wanted{};
+    for (size_t i = 0; i < kClients; ++i) wanted[i] = NodeOf(i) == dead ? 0 : workers_[i].added + 2 * kFieldEvery;
+    for (size_t i = 0; i < kClients; ++i) {
+      ASSERT_TRUE(HengedCluster::AwaitTrue([&] { return workers_[i].added >= wanted[i]; }))
+          << "client " << i << " " << when;
+    }
+  }
+
+  // One owner of the database and a node that is none are one side.
+  void Split() {
+    const auto key = ExplainKey(cluster_.client_address(0), "redis-0", "count", std::chrono::seconds(10));
+    ASSERT_TRUE(key.ok()) << key.status();
+    const std::vector<int> few = {static_cast<int>(key->owners.at(0)) - 1, static_cast<int>(key->fallbacks.at(0)) - 1};
+    std::vector<int> most(kNodes);
+    std::iota(most.begin(), most.end(), 0);
+    for (const int node : few) std::erase(most, node);
+    cluster_.mesh().Part(few, most);
+    AwaitProgress("in the partition");
+    EXPECT_THAT(RespConnection(addresses_[few[1]]).Call({"INFO"}).text,
+                ::testing::ContainsRegex("henge_replies_not_exclusive:[1-9]"));
+    EXPECT_GT(cluster_.client(few[0]).Figure("henge_typed_replies_total", "false"), 0U);
+    cluster_.mesh().Heal();
+    AwaitProgress("after the partition");
+  }
+
+  size_t CountLostFields(RespConnection& connection) {
+    size_t lost = 0;
+    for (size_t hash = 0; hash < kHashes; ++hash) {
+      std::set<std::string> missing;
+      for (const Worker& worker : workers_) missing.insert(worker.fields[hash].begin(), worker.fields[hash].end());
+      const RespValue names = connection.Call({"HKEYS", HashName(hash)});
+      for (const RespValue& name : names.elements) missing.erase(name.text);
+      lost += missing.size();
+    }
+    return lost;
+  }
+
+  HengedCluster cluster_{kNodes, {"--resp-listen", "127.0.0.1:0"}};
+  std::array<std::string, kNodes> addresses_;
+  std::array<Worker, kClients> workers_;
+};
+
+TEST_F(HengedRedisFault, EachAcknowledgedIncrementCountsOnceAndNoFieldIsLost) {
+  cluster_.UseMesh();
+  ASSERT_TRUE(cluster_.StartAll());
+  for (int node = 0; node < kNodes; ++node) ASSERT_NO_FATAL_FAILURE(StartClientsOf(node));
+  for (int node = 0; node < kNodes; ++node) {
+    ASSERT_NO_FATAL_FAILURE(AwaitProgress("with all nodes"));
+    cluster_.process(node).Kill();
+    ASSERT_NO_FATAL_FAILURE(AwaitProgress("without " + HengedCluster::NameOf(node), node));
+    ASSERT_TRUE(cluster_.Start(node) && cluster_.AwaitWhole(node));
+    ASSERT_NO_FATAL_FAILURE(StartClientsOf(node));
+  }
+  ASSERT_NO_FATAL_FAILURE(AwaitProgress("after the kills"));
+  ASSERT_NO_FATAL_FAILURE(Split());
+  for (Worker& worker : workers_) worker.thread.request_stop();
+  uint64_t added = 0;
+  uint64_t unknown = 0;
+  for (Worker& worker : workers_) {
+    worker.thread.join();
+    added += worker.added;
+    unknown += worker.unknown;
+  }
+  uint64_t total = 0;
+  for (const std::string& address : addresses_) {
+    RespConnection connection(address);
+    ASSERT_TRUE(HengedCluster::AwaitTrue([&] {
+      total = static_cast<uint64_t>(connection.Call({"INCRBY", "count", "0"}).integer);
+      return total >= added;
+    })) << total
+        << " of " << added;
+    EXPECT_LE(total, added + unknown);
+    ASSERT_TRUE(HengedCluster::AwaitTrue([&] { return CountLostFields(connection) == 0; }));
+  }
+  std::cout << added << " acknowledged, " << unknown << " unknown, total " << total << "\n";
+}
+
+}  // namespace henged_redis_fault_test
+}  // namespace henge::chaos

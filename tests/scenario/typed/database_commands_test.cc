@@ -1,0 +1,124 @@
+// The commands about all keys of a database, and the sweep for expired keys.
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "coordinator/commands/database_commands.h"
+#include "core/model/messages/key_events.h"
+#include "tests/scenario/typed/dispatcher_scene.h"
+
+namespace henge::sim {
+namespace database_commands_test {
+
+using std::chrono::seconds;
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+using ::testing::StartsWith;
+using Keys = std::multiset<std::string>;
+
+class DatabaseScenario : public DispatcherScene {
+ protected:
+  Keys Fill(int database, uint64_t count, const std::string& prefix = "key", size_t value_bytes = 1) {
+    Keys keys;
+    CommandWords words = {"MSET"};
+    for (uint64_t i = 0; i < count; ++i)
+      words.insert(words.end(), {*keys.insert(absl::StrCat(prefix, i)), std::string(value_bytes, 'v')});
+    EXPECT_EQ(Do(1, words, database), "+OK\r\n");
+    return keys;
+  }
+
+  // Each page comes from another node.
+  Keys Scan(int database, const CommandWords& options = {}) {
+    CommandWords words = {"SCAN", "0"};
+    words.insert(words.end(), options.begin(), options.end());
+    Keys keys;
+    pages_ = 0;
+    do {
+      const RespValue page = *ParseRespValue(Do(1 + pages_++ % scene_.size(), words, database));
+      if (page.elements.size() != 2) return {page.text};
+      words[1] = page.elements[0].text;
+      for (const RespValue& key : page.elements[1].elements) keys.insert(key.text);
+    } while (words[1] != "0");
+    return keys;
+  }
+
+  int pages_ = 0;
+};
+
+TEST_F(DatabaseScenario, EachKindOfBucketIsListedCountedAndFlushed) {
+  Order({.name = "wide", .kind = "typed", .placement = "spread", .redis_db = 1});
+  Order({.name = "locks", .kind = "linearizable", .redis_db = 2});
+  for (const int database : {0, 1, 2}) {
+    SCOPED_TRACE(database);
+    const Keys keys = Fill(database, 30);
+    Do(1, {"SET", "brief", "v", "PX", "1"}, database);
+    scene_.Run(seconds(1));
+    EXPECT_EQ(Scan(database, {"COUNT", "5"}), keys);
+    EXPECT_GE(pages_, 5);
+    EXPECT_THAT(Scan(database, {"MATCH", "key?7", "TYPE", "STRING"}), ElementsAre("key17", "key27"));
+    EXPECT_EQ(Do(2, {"KEYS", "*y7"}, database), "*1\r\n$4\r\nkey7\r\n");
+    EXPECT_EQ(Do(other_, {"DBSIZE"}, database), ":30\r\n");
+    EXPECT_TRUE(keys.contains(ParseRespValue(Do(3, {"RANDOMKEY"}, database))->text));
+    EXPECT_EQ(Do(3, {"SCAN", "18446744073709551615"}, database), "*2\r\n$1\r\n0\r\n*0\r\n");
+  }
+  EXPECT_EQ(Do(4, {"FLUSHDB", "NOW"}, 1), "-ERR syntax error\r\n");
+  EXPECT_EQ(Do(4, {"FLUSHDB"}, 1), "+OK\r\n");
+  EXPECT_THAT(Scan(1), IsEmpty());
+  EXPECT_EQ(Do(5, {"DBSIZE"}, 2), ":30\r\n");
+  EXPECT_EQ(Do(5, {"FLUSHALL", "ASYNC"}, 1), "+OK\r\n");
+  for (const int database : {0, 1, 2}) EXPECT_EQ(Do(1, {"RANDOMKEY"}, database), "$-1\r\n");
+}
+
+TEST_F(DatabaseScenario, DatabasesOfOnePartitionStayApart) {
+  const Keys before = Fill(0, 300, "before", 3000);
+  Keys few = Fill(1, 40);
+  const Keys after = Fill(2, 300, "after", 3000);
+  ASSERT_EQ(Do(1, {"HSET", *few.insert(""), "f", "v"}, 1), ":1\r\n");
+  EXPECT_EQ(Scan(1), few);
+  EXPECT_THAT(Scan(1, {"TYPE", "hash"}), ElementsAre(""));
+  EXPECT_EQ(Do(2, {"FLUSHDB"}, 1), "+OK\r\n");
+  EXPECT_EQ(Scan(0), before);
+  EXPECT_EQ(Scan(2, {"COUNT", "1000"}), after);
+}
+
+TEST_F(DatabaseScenario, ALargeDatabaseIsCountedByItsOwners) {
+  Order({.name = "wide", .kind = "typed", .placement = "spread", .redis_db = 0});
+  Fill(0, kExactSizeSpreadMax + 7, "{tag}");
+  scene_.Run(seconds(1));
+  EXPECT_EQ(Do(scene_.Others("tag")[0], {"DBSIZE"}), absl::StrCat(":", kExactSizeSpreadMax + 7, "\r\n"));
+}
+
+TEST_F(DatabaseScenario, T7OnlyASloppyDatabaseIsListedWithoutAMajority) {
+  Order({.name = "redis-1", .mode = "strict", .kind = "typed", .redis_db = 1});
+  for (const int database : {0, 1}) Fill(database, 1);
+  scene_.Run(seconds(1));
+  scene_.Isolate(owners_[0]);
+  scene_.Isolate(owners_[1]);
+  const CommandReply reply = Call(other_, {.commands = {{"KEYS", "*"}}});
+  EXPECT_THAT(reply.replies, ElementsAre("*1\r\n$4\r\nkey0\r\n"));
+  EXPECT_FALSE(reply.exclusive);
+  // The last owner begins to serve alone. A write would be left in doubt meanwhile.
+  ASSERT_EQ(Do(other_, {"GET", "key0"}), "$1\r\nv\r\n");
+  EXPECT_THAT(Call(other_, {.commands = {{"FLUSHDB"}, {"DBSIZE"}}}).replies, ElementsAre("+OK\r\n", ":0\r\n"));
+  EXPECT_THAT(Do(other_, {"KEYS", "*"}, 1), StartsWith("-ERR"));
+}
+
+TEST_F(DatabaseScenario, T18AKeyThatNoSequencerHoldsHasOneExpiredEvent) {
+  const auto events = std::make_shared<std::vector<std::string>>();
+  for (int i = 0; i < 2 * scene_.size(); ++i) {
+    scene_.node(1 + i / 2).node().shard(i % 2).OnPublish([events](const std::vector<ChannelMessage>& messages) {
+      for (const ChannelMessage& message : messages) events->push_back(message.channel + " " + message.payload);
+    });
+  }
+  scene_.node(1).node().SetKeyEvents(*ParseKeyEvents("Exg"),
+                                     [](const absl::Status& set) { EXPECT_TRUE(set.ok()) << set; });
+  scene_.Run(seconds(1));
+  Fill(0, 3);
+  ASSERT_EQ(Do(other_, {"SET", "session", "v", "EX", "2"}), "+OK\r\n");
+  scene_.node(owners_[0]).Kill();
+  scene_.Run(seconds(15));
+  EXPECT_EQ(Do(other_, {"FLUSHDB"}), "+OK\r\n");
+  EXPECT_THAT(*events, ElementsAre("__keyevent@0__:expire session", "__keyevent@0__:expired session"));
+}
+
+}  // namespace database_commands_test
+}  // namespace henge::sim

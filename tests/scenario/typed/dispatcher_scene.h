@@ -1,0 +1,65 @@
+// Five nodes of two shards each, to which a test sends commands as their front ends do.
+#pragma once
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/model/messages/resp_value.h"
+#include "core/model/ring/databases.h"
+#include "core/model/types/stored_key.h"
+#include "tests/sim/cluster/scene.h"
+
+namespace henge::sim {
+
+class DispatcherScene : public ::testing::Test {
+ protected:
+  using Pending = std::shared_ptr<std::optional<CommandReply>>;
+  static constexpr std::chrono::seconds kPatience{60};
+
+  void SetUp() override {
+    ASSERT_TRUE(scene_.Until([this] { return scene_.Settled() && State(1).level >= kLevelOfTerms; }, kPatience));
+    scene_.Run(std::chrono::seconds(3));
+  }
+  void TearDown() override {
+    std::vector<std::string> troubles = scene_.Troubles(planned_alarm_);
+    // The monitor knows a record by its key alone, and these tests have one key in several buckets.
+    std::erase_if(troubles, [](const std::string& trouble) { return trouble.starts_with("I6: the version vector"); });
+    EXPECT_THAT(troubles, ::testing::IsEmpty());
+  }
+
+  const ClusterState& State(int node) { return scene_.node(node).node().ring()->state(); }
+  void Order(const BucketOrder& order) {
+    ASSERT_EQ(scene_.Change(1, *ChangeOf(order)), absl::OkStatus());
+    scene_.Run(std::chrono::milliseconds(200));
+  }
+
+  Pending Send(int node, CommandRequest request) {
+    Pass<CommandRequest> pass = *scene_.node(node).node().door().Admit({"test", ""}, std::move(request));
+    Pending reply = std::make_shared<std::optional<CommandReply>>();
+    scene_.node(node).node().Serve(std::move(pass), [reply](CommandReply got) { *reply = std::move(got); });
+    return reply;
+  }
+  CommandReply Await(const Pending& reply) {
+    scene_.Until([&reply] { return reply->has_value(); }, kPatience);
+    return reply->value_or(CommandReply{.replies = {"-no reply\r\n"}});
+  }
+  CommandReply Call(int node, CommandRequest request) { return Await(Send(node, std::move(request))); }
+  std::string Do(int node, CommandWords words, int database = 0) {
+    return Call(node, {.database = database, .commands = {std::move(words)}}).replies.at(0);
+  }
+
+  std::string planned_alarm_;
+  Scene scene_{{.shards = 2}};
+  // Of the databases that nobody has configured.
+  const std::string tag_{PartitionTag(HomeOfBucket("redis-0"))};
+  const std::vector<int> owners_ = scene_.Owners(tag_);
+  const int other_ = scene_.Others(tag_)[0];
+};
+
+}  // namespace henge::sim

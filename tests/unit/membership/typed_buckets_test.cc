@@ -1,0 +1,92 @@
+// Typed buckets and Redis databases in the cluster state.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "core/base/status_macros.h"
+#include "core/model/ring/bucket_changes.h"
+#include "core/model/ring/databases.h"
+#include "membership/state/bucket_order.h"
+#include "membership/topology/topology_plan.h"
+
+namespace henge {
+namespace typed_buckets_test {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+constexpr auto kSet = BucketOrder::Action::kSet;
+
+class TypedBucketsTest : public ::testing::Test {
+ protected:
+  TypedBucketsTest() { state_.level = kLevelOfTerms; }
+
+  absl::Status Apply(const BucketOrder& order) {
+    HENGE_ASSIGN_OR_RETURN(const StateChange change, ChangeOf(order));
+    HENGE_ASSIGN_OR_RETURN(state_, change(state_));
+    return absl::OkStatus();
+  }
+  std::string Order(const BucketOrder& order) { return Apply(order).ToString(); }
+
+  ClusterState state_ = Successor(*MakeInitialState("token", 1, {{"n1", "h:1", "h:2"}, {"n2", "h:3", "h:4"}}), 1);
+};
+
+TEST_F(TypedBucketsTest, OrdersThatCannotWorkSayWhy) {
+  ASSERT_EQ(Order({.name = "a", .kind = "typed", .redis_db = 0}), "OK");
+  EXPECT_THAT(Order({.name = "a"}), HasSubstr("kind = typed"));
+  EXPECT_THAT(Order({.name = "b", .kind = "typed", .redis_db = 0}), HasSubstr("is the bucket \"a\""));
+  EXPECT_THAT(Order({.name = "b", .kind = "typed", .redis_db = 16}), HasSubstr("from 0 to 15"));
+  EXPECT_THAT(Order({.name = "b", .redis_db = 1}), HasSubstr("versioned bucket can't"));
+  EXPECT_THAT(Order({.name = "b", .conflict = "lww", .kind = "typed"}), HasSubstr("leave out the conflict policy"));
+  EXPECT_THAT(Order({.name = "b", .placement = "together"}), HasSubstr("only a typed bucket"));
+  EXPECT_THAT(Order({.name = "b", .kind = "typed", .placement = "near"}), HasSubstr("together or spread"));
+  EXPECT_THAT(Order({.action = kSet, .name = "a", .placement = "spread"}), HasSubstr("never changes"));
+  state_.level = kLevelOfLeases;
+  EXPECT_THAT(Order({.name = "b", .kind = "typed"}), HasSubstr("needs cluster version 0.3"));
+}
+
+TEST_F(TypedBucketsTest, ANumberMovesToAnotherBucketWithTheKeyEvents) {
+  state_ = *CreateDatabase(*WithKeyEvents(*CreateDatabase(state_, 0), 5), 1);
+  EXPECT_EQ(FindDatabase(state_, 0)->home, FindDatabase(state_, 1)->home);
+  for (const int number : {0, 1}) EXPECT_EQ(FindDatabase(state_, number)->key_events, 5U);
+  ASSERT_EQ(Order({.action = kSet, .name = "redis-0", .redis_db = kNoRedisDb}), "OK");
+  EXPECT_EQ(state_.FindBucket("redis-0")->key_events, 0U);
+  EXPECT_EQ(CreateDatabase(state_, 0)->FindBucket("redis-0")->redis_db, 0);
+  ASSERT_EQ(Order({.name = "redis-2", .kind = "linearizable", .redis_db = 0}), "OK");
+  EXPECT_EQ(DatabaseName(state_, 0), "redis-2");
+  EXPECT_EQ(FindDatabase(state_, 0)->key_events, 5U);
+  EXPECT_TRUE(absl::IsAlreadyExists(CreateDatabase(state_, 0).status()));
+  EXPECT_TRUE(absl::IsFailedPrecondition(CreateDatabase(state_, 2).status()));
+}
+
+TEST_F(TypedBucketsTest, OnlyStatesWithTypesHaveTheNewBytes) {
+  ASSERT_EQ(Order({.name = "wide", .kind = "typed", .placement = "spread"}), "OK");
+  ASSERT_EQ(Order({.name = "locks", .kind = "linearizable", .redis_db = 15}), "OK");
+  state_ = *WithKeyEvents(*CreateDatabase(state_, 0), 5);
+  for (const ReleaseLevel level : {kLevelOfTerms, kLevelFirst}) {
+    state_.level = level;
+    const std::string bytes = state_.Encode();
+    EXPECT_TRUE(ClusterState::Decode(bytes) == absl::StatusOr<ClusterState>(state_));
+    const std::string older = WithoutTypes(state_).Encode();
+    EXPECT_EQ(older[0], level == kLevelFirst ? 2 : 6);
+    for (size_t size = older.size(); size < bytes.size(); ++size)
+      EXPECT_FALSE(ClusterState::Decode(bytes.substr(0, size)).ok());
+  }
+  state_.buckets.back().redis_db = 15;
+  EXPECT_FALSE(ClusterState::Decode(state_.Encode()).ok()) << "one number twice";
+}
+
+TEST_F(TypedBucketsTest, APlanNamesATogetherBucketThatMayNotFit) {
+  state_ = *CreateDatabase(state_, 0);
+  const size_t home = HomeOfBucket("redis-0").value();
+  const MemberId from = state_.owners[home][0];
+  const MemberId to(3 - from.value());
+  TopologyPlan plan{.owners = state_.owners};
+  plan.owners[home] = {to};
+  for (const uint64_t room_mib : {10, 9}) {
+    AddSpace(state_, {{from, {.data_bytes = 10 << 20}}, {to, {.room_bytes = room_mib << 20}}}, &plan);
+  }
+  EXPECT_THAT(plan.unkept_rules,
+              ElementsAre(HasSubstr("redis-0, which may have up to 10 MiB, and has room for 9 MiB")));
+}
+
+}  // namespace typed_buckets_test
+}  // namespace henge
