@@ -103,9 +103,9 @@ ExitCode List(Context& context) {
                {.title = "PLACEMENT", .only_if_used = true},
                {.title = "REDIS DB", .only_if_used = true}});
   for (const BucketView& bucket : *buckets) {
-    table.AddRow({bucket.name, absl::StrCat(bucket.id), bucket.conflict, QuorumText(bucket.read_quorum),
-                  QuorumText(bucket.write_quorum), bucket.mode, bucket.durability, TtlText(bucket.ttl), bucket.kind,
-                  bucket.placement, DatabaseText(bucket)});
+    table.AddRow({bucket.name, absl::StrCat(bucket.id), bucket.kind == "typed" ? "merged" : bucket.conflict,
+                  QuorumText(bucket.read_quorum), QuorumText(bucket.write_quorum), bucket.mode, bucket.durability,
+                  TtlText(bucket.ttl), bucket.kind, bucket.placement, DatabaseText(bucket)});
   }
   table.Print(context.out());
   return ExitCode::kOk;

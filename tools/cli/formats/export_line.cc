@@ -93,7 +93,7 @@ absl::StatusOr<ImportRecord> ParseHash(const Json& json) {
   const bool encoded = json.contains("fields_b64");
   const std::string name = encoded ? "fields_b64" : "fields";
   if (encoded && json.contains("fields")) return Wrong(R"(it has both "fields" and "fields_b64": leave one out)");
-  if (json["type"] != "hash") return Wrong(R"("type" must be "hash" in a record with fields)");
+  if (json.value("type", Json()) != "hash") return Wrong(R"("type" must be "hash" in a record with fields)");
   HENGE_RETURN_IF_ERROR(
       CheckFields(json, {"key", "key_b64", "type", name, "expires_at_ms", "time_left_ms", "context"}));
   const Json& pairs = json[name];
@@ -340,7 +340,8 @@ absl::StatusOr<ImportRecord> ParseJsonLine(const std::string& line) {
     if (!bucket.ok()) return NoBucket(bucket.status());
     return bucket;
   }
-  if (json.contains("type") && (json.contains("fields") || json.contains("fields_b64"))) return ParseHash(json);
+  if (json.contains("fields_b64") || (json.contains("fields") && (json.contains("type") || !json.contains("value"))))
+    return ParseHash(json);
   HENGE_RETURN_IF_ERROR(CheckFields(
       json, {"key", "key_b64", "value", "value_b64", "expires_at_ms", "time_left_ms", "siblings", "context"}));
   ImportRecord record;

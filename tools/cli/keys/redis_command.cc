@@ -117,6 +117,9 @@ ExitCode ReportRedisResult(Context& context, const RedisResult& result) {
   if (result.ok()) return ExitCode::kOk;
   if (result.outcome == Outcome::kApplied) {
     context.Say(Escape(std::string(absl::StripTrailingAsciiWhitespace(result.status.message()))));
+    if (result.value().text.starts_with("ERR unknown command")) {
+      context.Say("commands about a connection or a server, such as MULTI and INFO, need the Redis port");
+    }
     return ExitCode::kError;
   }
   const ExitCode code = context.Fail(result.status);

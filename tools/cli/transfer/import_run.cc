@@ -135,7 +135,7 @@ void ImportRun::WriteTyped(const ItemPtr& item) {
   }
   const bool if_absent = mode_here_ == ImportMode::kIfAbsent;
   // Puts share one stream, which is faster than a call for each record.
-  if (!record.is_hash() && !if_absent && !record.key.empty()) return Write(item);
+  if (!record.is_hash() && !if_absent && !record.key.empty() && item->next_value == 0) return Write(item);
   WriteTypedRecord(*typed_, record, if_absent, [this, item](const absl::Status& status) {
     item->kept = absl::IsAlreadyExists(status);
     End(item, item->kept ? absl::OkStatus() : status);
@@ -199,6 +199,8 @@ void ImportRun::Write(const ItemPtr& item) {
 }
 
 void ImportRun::OnWritten(const ItemPtr& item, const WriteResult& result) {
+  // A new sequencer may not know whether the put has run. Twice does no harm.
+  if (typed_.has_value() && absl::IsUnknown(result.status)) return WriteTyped(item);
   const bool expired = absl::IsOutOfRange(result.status);
   item->any_written |= result.ok();
   if (!result.ok() && !expired) return End(item, result.status);

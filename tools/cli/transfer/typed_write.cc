@@ -56,7 +56,8 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
 
   void OnEnded(const RedisResult& result) {
     // Twice the same transaction leaves the same key.
-    const bool lost = absl::IsUnavailable(result.status) && result.outcome == Outcome::kUnknown;
+    const bool lost =
+        (absl::IsUnavailable(result.status) || absl::IsUnknown(result.status)) && result.outcome == Outcome::kUnknown;
     if ((lost || absl::IsAborted(result.status)) && attempts_ < kTypedWriteAttemptsMax) return Attempt();
     const bool refused = absl::IsFailedPrecondition(result.status) || absl::IsOutOfRange(result.status);
     done_(refused ? absl::InvalidArgumentError(result.status.message()) : result.status);

@@ -48,11 +48,16 @@ ExitCode Summarise(Context& context, const RecordSource& source, const VerifyRun
                              trouble.lines == 1 ? "" : absl::StrCat(" (", trouble.lines, " lines were not read so)")));
   }
   for (const std::string& note : source.notes()) context.Say(note);
+  // The replies about hashes tell nothing of replicas.
+  const bool only_hashes = figures.answered_min == 0 && figures.equal + figures.different > 0;
+  const std::string replicas =
+      only_hashes
+          ? ""
+          : absl::StrCat("; at least ", figures.answered_min, figures.answered_min == 1 ? " replica" : " replicas",
+                         " answered each read, ", figures.behind, " answers were behind");
   context.Say(absl::StrCat("verified ", figures.total(), " records in ", HumanDuration(seconds), ": ", figures.equal,
                            " equal (", HumanBytes(figures.bytes), "), ", figures.different, " different, ",
-                           figures.missing, " missing, ", figures.failed, " not read; at least ", figures.answered_min,
-                           figures.answered_min == 1 ? " replica" : " replicas", " answered each read, ",
-                           figures.behind, " answers were behind"));
+                           figures.missing, " missing, ", figures.failed, " not read", replicas));
   return figures.equal == figures.total() ? ExitCode::kOk : ExitCode::kError;
 }
 
