@@ -91,6 +91,15 @@ class PageTest(unittest.TestCase):
             self.assertIn(wanted, shown)
         self.assertEqual(shown.count("has it"), 6)
 
+    def test_3_b_a_hash_shows_its_fields_as_texts(self):
+        self.cluster.run(["redis", "HSET", NASTY_KEY, "<i>name</i>", LONG_VALUE], 30)
+        self.page.await_text("#buckets", "redis-0 (Redis database 0)")
+        self.page.find("#bucket").clear()
+        self.page.find("#bucket").send_keys("redis-0", Keys.ENTER)
+        self.page.await_text("#key-result", "1 field")
+        self.assertIn("<i>name</i> eggs:éé", self.page.text("#key-result"))
+        self.page.run("const bucket = document.getElementById('bucket'); bucket.value = bucket.defaultValue")
+
     def test_4_every_control_is_reached_by_keyboard(self):
         self.page.run("document.activeElement.blur(); window.getSelection().removeAllRanges(); window.scrollTo(0, 0)")
         reached = []

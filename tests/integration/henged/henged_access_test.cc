@@ -84,6 +84,10 @@ int CallMethod(const std::string& address, const MethodDescriptor& method, const
     const auto* field = request->GetDescriptor()->FindFieldByName(name);
     if (field != nullptr) request->GetReflection()->SetString(request.get(), field, "carts");
   }
+  if (method.name() == "Execute") {
+    auto* command = static_cast<v1::ExecuteRequest&>(*request).add_commands();
+    for (const char* word : {"INCR", "k"}) command->add_words(word);
+  }
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(10));
   if (!token.empty()) context.AddMetadata("authorization", "Bearer " + token);
@@ -146,6 +150,7 @@ const std::map<std::string, std::string> kLeast = {{"Get", "reader"},
                                                    {"Put", "writer"},
                                                    {"Delete", "writer"},
                                                    {"Scan", "reader"},
+                                                   {"Execute", "writer"},
                                                    {"Touch", "writer"},
                                                    {"Persist", "writer"},
                                                    {"OP_TOUCH", "writer"},
@@ -224,6 +229,12 @@ TEST_F(HengedAccess, EachKindOfRequestNeedsItsRole) {
       }
     }
     for (const auto& [op, code] : CallStream(address, token)) codes[op][name] = code;
+  }
+  for (const char* between_nodes : {"OP_COMMAND", "OP_QUERY"}) {
+    for (const auto& [name, code] : codes.at(between_nodes)) {
+      EXPECT_EQ(code, grpc::INVALID_ARGUMENT) << between_nodes << " of " << name;
+    }
+    codes.erase(between_nodes);
   }
   for (const auto& [request, by_principal] : codes) ExpectLeast(request, by_principal);
   EXPECT_EQ(codes["CompareReplicas"]["auditor"], 0);

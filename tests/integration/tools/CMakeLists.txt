@@ -8,3 +8,5 @@ add_test(NAME tools.files COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURC
 set_tests_properties(tools.files PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
 add_test(NAME tools.coordination COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/coordination_test.py)
 set_tests_properties(tools.coordination PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
+add_test(NAME tools.typed COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/typed_test.py)
+set_tests_properties(tools.typed PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")

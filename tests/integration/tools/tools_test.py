@@ -5,6 +5,7 @@ import json
 import os
 import re
 import signal
+import socket
 import subprocess
 import sys
 import tarfile
@@ -121,6 +122,14 @@ class ToolsTest(unittest.TestCase):
     def on_terminal(self, *arguments):
         return TerminalProgram([HENGE, *arguments], {**ENVIRONMENT, "TERM": "xterm", "HOME": self.scratch.name,
                                                      "HENGE_ENDPOINTS": self.demo.about["endpoints"]})
+
+    def test_each_node_of_a_demo_has_a_redis_port(self):
+        demo = Demo(self.enterContext(tempfile.TemporaryDirectory()), 2)
+        self.addCleanup(demo.end)
+        for count, node in enumerate(demo.about["nodes"], 1):
+            with socket.create_connection(tuple(node["resp_address"].split(":")), SECONDS_MAX) as connection:
+                connection.sendall(b"INCR visits\r\n")
+                self.assertEqual(connection.recv(200), b":%d\r\n" % count)
 
     def test_many_keys_at_once(self):
         for key, value in ("many:1", "one"), ("many:2", "two\nlines"):

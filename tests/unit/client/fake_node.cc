@@ -55,6 +55,19 @@ class FakeNode::KvService final : public v1::Kv::Service {
     return grpc::Status::OK;
   }
 
+  grpc::Status Execute(grpc::ServerContext*, const v1::ExecuteRequest* request, v1::ExecuteReply* reply) override {
+    ExecuteHandler handler;
+    {
+      std::lock_guard lock(node_.mutex_);
+      handler = node_.execute_handler_;
+    }
+    if (!handler) return {grpc::StatusCode::UNIMPLEMENTED, ""};
+    std::optional<v1::ExecuteReply> answer = handler(*request);
+    if (!answer.has_value()) return {grpc::StatusCode::UNAVAILABLE, "cut off"};
+    *reply = *std::move(answer);
+    return grpc::Status::OK;
+  }
+
  private:
   bool Answer(const v1::ClientFrame& frame, grpc::ServerReaderWriter<v1::ServerFrame, v1::ClientFrame>* stream) {
     v1::ServerFrame answer;
@@ -230,6 +243,11 @@ void FakeNode::OnBackup(BackupHandler handler) {
 void FakeNode::OnBootstrap(BootstrapHandler handler) {
   std::lock_guard lock(mutex_);
   bootstrap_handler_ = std::move(handler);
+}
+
+void FakeNode::OnExecute(ExecuteHandler handler) {
+  std::lock_guard lock(mutex_);
+  execute_handler_ = std::move(handler);
 }
 
 void FakeNode::OnScan(ScanHandler handler) {

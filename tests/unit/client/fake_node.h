@@ -34,6 +34,9 @@ class FakeNode {
 
   void OnRequest(Handler handler);
   void OnScan(ScanHandler handler);
+  // Without a value the call is cut off.
+  using ExecuteHandler = std::function<std::optional<v1::ExecuteReply>(const v1::ExecuteRequest&)>;
+  void OnExecute(ExecuteHandler handler);
   // The next scan ends with this error of gRPC, without a reply.
   void FailNextScan(grpc::StatusCode code) { scan_failure_ = code; }
   // Sets the answer of GetClusterState, and the cluster to which later streams say that the node belongs.
@@ -97,6 +100,7 @@ class FakeNode {
   std::condition_variable changed_;
   Handler handler_;
   ScanHandler scan_handler_;
+  ExecuteHandler execute_handler_;
   BucketHandler bucket_handler_;
   BootstrapHandler bootstrap_handler_;
   RecoverHandler recover_handler_;

@@ -1,0 +1,97 @@
+"""`henge import --from` copies a redis-server that this test starts."""
+
+import json
+import os
+import socket
+import subprocess
+import tempfile
+import unittest
+import urllib.parse
+
+from redis_nodes import BUILD, processes, redis_server
+
+# redis_nodes has put the scripts on the path.
+from perf import redis_clusters
+from releases.nodes import Nodes
+
+PASSWORD = "s3cr@t/:%41"
+KEYS = 2500  # more than a page of the scan
+FILL = f"""
+for i = 1, {KEYS} do redis.call('set', 'k' .. i, i) end
+for i = 1, 1000 do redis.call('hset', 'wide', 'f' .. i, i) end
+redis.call('set', '\\255\\0', '\\254\\r\\n', 'ex', 5000)
+redis.call('hset', 'session', '\\255', '', 'user', 'ada')
+redis.call('expire', 'session', 9000)
+redis.call('select', 2)
+redis.call('set', '', 'fits')
+redis.call('rpush', 'queue', 'job')
+redis.call('setrange', 'long', 1048576, 'x')
+for i = 1, 4 do redis.call('hset', 'heavy', i, string.rep('x', 1000000)) end
+"""
+DIGEST = """
+local parts = {}
+for _, key in ipairs(redis.call('keys', '*')) do
+  local hash = redis.call('type', key).ok == 'hash'
+  local all = hash and redis.call('hgetall', key) or {'', redis.call('get', key)}
+  local ttl = math.ceil(redis.call('ttl', key) / 1000 - 0.5)
+  for i = 1, #all, 2 do parts[#parts + 1] = redis.sha1hex(table.concat({key, ttl, all[i], all[i + 1]}, '|')) end
+end
+table.sort(parts)
+return #parts .. ' ' .. redis.sha1hex(table.concat(parts))
+"""
+
+
+class ImportTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        cls.nodes = cls.enterClassContext(Nodes(os.path.join(BUILD, "bin"), folder, 3))
+        cls.nodes.start()
+        cls.nodes.converge()
+        cls.port = cls.enterClassContext(redis_server("--requirepass", PASSWORD))
+        cls.redis("EVAL", FILL, "0")
+        cls.redis("ACL", "SETUSER", "reader", "on", f">{PASSWORD}", "~*", "+@read", "+select")
+        cls.url = f"redis://:{urllib.parse.quote(PASSWORD, safe='')}@127.0.0.1:{cls.port}"
+
+    @classmethod
+    def redis(cls, *words):
+        return redis_clusters.redis_cli(cls.port, "--no-auth-warning", "-a", PASSWORD, *words)
+
+    def test_all_databases_are_copied_and_each_other_key_is_named(self):
+        preview = self.nodes.attempt("import", "--from", self.url, "--dry-run")
+        self.assertIn("key 'queue'", preview.stderr)
+        self.assertNotIn("redis-0", self.nodes.henge("bucket", "list"))
+        done = self.nodes.attempt("-o", "json", "import", "--from", self.url)
+        figures = json.loads(done.stdout)
+        self.assertEqual((done.returncode, figures["written"], figures["failed"]), (1, KEYS + 4, 3), done.stderr)
+        for key in ("queue", "long", "heavy"):
+            self.assertIn(f"database 2: key '{key}': ", done.stderr)
+        self.assertEqual(self.nodes.json("redis", "EVAL", DIGEST, "0")["reply"], self.redis("EVAL", DIGEST, "0"))
+        self.assertEqual(self.nodes.json("redis", "--db", "2", "KEYS", "*")["reply"], [""])
+
+    def test_a_user_who_only_reads_copies_one_database_into_a_bucket(self):
+        self.nodes.henge("bucket", "create", "spread", "--kind", "typed", "--placement", "spread")
+        command = self.nodes.command("-b", "spread", "import", "--from", f"redis://reader:@127.0.0.1:{self.port}/0")
+        subprocess.run(command, env={**processes.environment(), "REDISCLI_AUTH": PASSWORD}, check=True)
+        self.assertEqual(len(self.nodes.henge("-b", "spread", "scan").splitlines()), KEYS + 3)
+
+    def test_failures_give_the_reason_and_never_the_password(self):
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0))).getsockname()[1]
+        for arguments, reason in ((["--from", f"redis://127.0.0.1:{self.port}"], "wants a password"),
+                                  (["--from", f"redis://:s3cr@127.0.0.1:{self.port}"], "refuses the user"),
+                                  (["--from", f"redis://:s3cr@127.0.0.1:{silent}", "-t", "200ms"], "no answer"),
+                                  (["--from", self.url.replace("//", "//reader")], "name one"),
+                                  (["--from", self.url, "-b", "default"], "several databases"),
+                                  (["--from", f"{self.url}/16"], "no database 16"),
+                                  (["--from", self.url, "--resume-file", "r"], "reads no file"),
+                                  ([f"--form={self.url}"], "no option"),
+                                  ([self.url], "after --from")):
+            with self.subTest(reason):
+                done = self.nodes.attempt("-o", "json", "import", *arguments)
+                self.assertNotEqual(done.returncode, 0)
+                self.assertIn(reason, done.stderr)
+                self.assertNotIn("s3cr", done.stdout + done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
