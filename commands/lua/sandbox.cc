@@ -113,7 +113,7 @@ void* LuaSandbox::Allocate(void* self, void* block, size_t old_bytes, size_t new
       return nullptr;
     }
     // This also pays for filling and collecting the block. The next hook acts on it.
-    box.run_->budget.Spend(kStepsOfLuaValue + 4 * StepsToCopy(more));
+    box.run_->budget.Spend(4 * (kStepsOfLuaValue + StepsToCopy(more)));
     box.has_large_block_ = box.has_large_block_ || new_bytes >= kLargeBlockBytes;
   }
   void* moved = std::realloc(block, new_bytes);

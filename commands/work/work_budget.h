@@ -15,8 +15,10 @@ namespace henge {
 
 // About 200 ms.
 inline constexpr int64_t kStepsMax = 50'000'000;
-// A few instructions of Lua, such as a comparison of huge strings, have a cost that its library doesn't show.
+// A few instructions of Lua, such as a comparison of huge strings, have a cost that its library doesn't show. So
+// scripts also end after this time. Each step adds far more than it takes, so that a busy machine ends none.
 inline constexpr Duration kScriptTimeMax = std::chrono::seconds(1);
+inline constexpr Duration kTimeAddedByStep = std::chrono::nanoseconds(100);
 inline constexpr size_t kReplyBytesMax = size_t{16} << 20;
 
 inline constexpr std::string_view kTooMuchWork =
@@ -38,7 +40,7 @@ class WorkBudget {
   // The time counts from the first call.
   void NoteTime(MonotonicTime now) {
     if (!begun_) begun_ = now;
-    if (now - *begun_ > kScriptTimeMax) spent_ = kStepsMax + 1;
+    if (now - *begun_ > kScriptTimeMax + spent_ * kTimeAddedByStep) spent_ = kStepsMax + 1;
   }
 
   int64_t spent() const { return spent_; }
