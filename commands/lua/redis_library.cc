@@ -10,7 +10,7 @@
 namespace henge {
 namespace {
 
-constexpr size_t kStepsOfRedisCall = 5 * kStepsOfLuaValue;
+constexpr size_t kStepsOfRedisCall = 15 * kStepsOfLuaValue;
 
 int PushRedisError(lua_State* lua, const char* text) {
   lua_pushfstring(lua, "ERR %s", text);
