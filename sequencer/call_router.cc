@@ -23,8 +23,9 @@ constexpr int kTimeoutDoublingsMax = 4;
 constexpr Duration kFirstPause = milliseconds(5);
 // A request whose sender can ask another node begins no further pass after this long.
 constexpr Duration kPassesForImpatient = milliseconds(100);
-// For so long, a write that may run alone goes to no silent owner, which would leave it in doubt (T7).
-constexpr Duration kSilentOwnersSpared = milliseconds(1500);
+// For so long, a job goes to no silent owner, which would leave it in doubt before another can run it alone (T7). An
+// owner never sends one there: its own election finds out who answers.
+constexpr Duration kSilentOwnersSpared = milliseconds(2500);
 // Of one shard.
 constexpr uint64_t kLockCallsMax = 16'384;
 constexpr int64_t kLockCallsRetryAfterMs = 100;
@@ -153,9 +154,10 @@ PreferenceList CallRouter::OwnersToTry(const SequencedCall& call, MonotonicTime 
     if (owner == core_.self) return first ? 0 : fit ? 1 : 2;
     return core_.reach.IsSilent(owner, PeerReach::kSilence, now) ? 3 : 1;
   };
+  const bool stands = fit && core_.ring->IsOwner(partition, core_.self);
   PreferenceList owners;
   for (int wanted = 0; owners.size() < listed.size(); ++wanted) {
-    if (wanted == 3 && !owners.empty() && MayRunAlone(call) && now - begun < kSilentOwnersSpared) break;
+    if (wanted == 3 && call.typed && !owners.empty() && (stands || now - begun < kSilentOwnersSpared)) break;
     for (const MemberId owner : listed) {
       if (rank(owner) == wanted) owners.push_back(owner);
     }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "core/base/ids.h"
 #include "core/base/time.h"
 #include "core/model/membership/liveness.h"
@@ -22,21 +23,26 @@ class PeerReach {
 
   explicit PeerReach(const Transport& transport) : transport_(transport) {}
 
-  void UpdateLiveness(LivenessPtr liveness) { liveness_ = std::move(liveness); }
+  void UpdateLiveness(LivenessPtr liveness) {
+    liveness_ = std::move(liveness);
+    back_.clear();
+  }
 
   // A call that was sent at `sent` has no answer yet.
   void NoteLate(MemberId peer, MonotonicTime sent, MonotonicTime now) {
     Lateness& late = late_[peer];
     if (now - late.noted >= kLateFor) late.since = sent;
     late.noted = now;
+    back_.erase(peer);
   }
   void NoteAnswer(MemberId peer) {
     if (!late_.empty()) late_.erase(peer);
+    if (liveness_->Of(peer) == Liveness::kDead) back_.insert(peer);
   }
 
   // Whether `peer` is out of reach, or has been late for `span` or longer.
   bool IsSilent(MemberId peer, Duration span, MonotonicTime now) const {
-    if (!transport_.IsConnected(peer) || liveness_->Of(peer) == Liveness::kDead) return true;
+    if (!transport_.IsConnected(peer) || (liveness_->Of(peer) == Liveness::kDead && !back_.contains(peer))) return true;
     const auto late = late_.find(peer);
     return late != late_.end() && now - late->second.noted < kLateFor &&
            late->second.noted - late->second.since >= span;
@@ -54,6 +60,7 @@ class PeerReach {
   const Transport& transport_;
   LivenessPtr liveness_ = std::make_shared<const LivenessSnapshot>();
   absl::flat_hash_map<MemberId, Lateness> late_;
+  absl::flat_hash_set<MemberId> back_;  // have answered, although gossip still calls them dead
 };
 
 }  // namespace henge

@@ -75,7 +75,12 @@ Task<absl::StatusOr<std::optional<std::string>>> RecallJob(KeyLoaderPtr loader, 
   const bool maybe_alone = call->maybe_alone || recalled->ran_alone;
   if (ShowsJobLost(traces, recalled->holders, maybe_alone)) co_return std::nullopt;
   traces.resize(traces.size() + recalled->holders - recalled->answers, JobTrace::kNone);
-  if (!maybe_alone && ShowsJobLost(traces, recalled->holders, /*maybe_alone=*/false)) {
+  // A slow owner is worth the wait. So is one that is gone, unless the job needs it only to rule out a run alone.
+  const SequencerCore& core = loader->tenure().core;
+  const bool one_is_gone = std::ranges::any_of(HoldersOf(*core.ring, call->key.partition), [&core](MemberId holder) {
+    return holder != core.self && !core.env.transport.IsConnected(holder);
+  });
+  if (!(maybe_alone && one_is_gone) && ShowsJobLost(traces, recalled->holders, maybe_alone)) {
     co_return absl::UnavailableError("an earlier attempt got no answer, and an owner that may know of it is silent");
   }
   co_return absl::UnknownError("an earlier attempt got no answer, and the owners can't tell whether it ran");
