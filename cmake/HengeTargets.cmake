@@ -43,7 +43,9 @@ endfunction()
 
 # The targets of the sanitizer builds. henge_tests: the unit and contract tests, without the programs that users run.
 # henge_thread_tests: the tests labelled "threads". They start threads of ours; only such tests can show a race.
+# henge_node_tests: henge_tests without those of the tools and of the simulator itself, which have the label "tools" there.
 add_custom_target(henge_tests)
+add_custom_target(henge_node_tests)
 add_custom_target(henge_thread_tests)
 
 # henge_test(NAME [OPTIMIZED] SOURCES ... DEPS ... [LABELS ...] [TIMEOUT seconds]): one gtest binary, whose tests ctest
@@ -67,6 +69,11 @@ function(henge_test name)
   endif()
   if(ARG_LABELS MATCHES "^(unit|contract|threads)")
     add_dependencies(henge_tests ${name})
+    if(NOT CMAKE_CURRENT_SOURCE_DIR MATCHES "/tests/unit/(tools|sim)")
+      add_dependencies(henge_node_tests ${name})
+    elseif(HENGE_SANITIZER STREQUAL "address")
+      set(ARG_LABELS tools)
+    endif()
   endif()
   if(ARG_LABELS STREQUAL "threads")
     add_dependencies(henge_thread_tests ${name})
