@@ -94,7 +94,7 @@ std::string RedisCommandsPage() {
     if (!only_contains && command.handler != AnswerHelp) groups[command.group][command.spec.name] = &command;
   }
   std::string page =
-      "# Redis commands\n\n`scripts/dev/reference` writes this page from `henged --print-commands`. Any other command "
+      "# Redis commands\n\n`scripts/dev/reference` writes this page from the tables of commands. Any other command "
       "gets an error.\n[redis.md](redis.md) lists the differences from Redis, and "
       "[security.md](security.md#the-redis-port) explains the roles.\n";
   for (const auto& [group, commands] : groups) {

@@ -48,7 +48,7 @@ void UseKeepAlive(int socket) {
 }
 
 UnreadReplies::Call::EndFn Evicting(SessionHost& host, uint64_t id) {
-  return [&host, id](const absl::Status&) { host.Resume(id, [](RespSession& session) { session.Evict(); }); };
+  return [&host, id](const absl::Status&) { host.Evict(id); };
 }
 
 void ReportHeld(UnreadReplies::Call& held, size_t bytes) {

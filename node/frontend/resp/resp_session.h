@@ -39,6 +39,8 @@ class SessionHost {
   virtual void Submit(uint64_t session, Pass<CommandRequest> pass) = 0;
   // Runs `step` on this thread if the session still exists, and lets the session go on. Any thread.
   virtual void Resume(uint64_t session, Step step) = 0;
+  // Closes its connection before this thread serves another one, which could take more memory. Any thread.
+  virtual void Evict(uint64_t session) = 0;
   // Runs `visit` for each session of the port on that session's thread, one after the other, and then `done`.
   virtual void VisitAll(std::function<void(RespSession&)> visit, Closure done) = 0;
 };

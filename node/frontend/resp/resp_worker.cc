@@ -146,11 +146,31 @@ void RespWorker::Serve(uint64_t id, Slot& slot) {
   RespConnection& connection = *slot.connection;
   if (connection.Turn()) ServeSoon(id, slot);
   const uint32_t events = (connection.wants_input() ? EPOLLIN : 0U) | (connection.is_blocked() ? EPOLLOUT : 0U);
-  if (!connection.is_over() && (std::exchange(slot.events, events) == events ||
-                                SetEvents(epoll_, EPOLL_CTL_MOD, connection.descriptor(), id, events))) {
-    return;
+  const bool changed = std::exchange(slot.events, events) != events;
+  if (connection.is_over() || (changed && !SetEvents(epoll_, EPOLL_CTL_MOD, connection.descriptor(), id, events))) {
+    slots_.erase(id);
+    tally_.figures.connections = slots_.size();
   }
-  slots_.erase(id);
+  if (has_evicted_.load(std::memory_order_relaxed)) CloseEvicted();
+}
+
+void RespWorker::Evict(uint64_t session) {
+  {
+    const std::lock_guard lock(mutex_);
+    evicted_.push_back(session);
+    has_evicted_ = true;
+  }
+  Post([this] { CloseEvicted(); });
+}
+
+void RespWorker::CloseEvicted() {
+  std::vector<uint64_t> evicted;
+  {
+    const std::lock_guard lock(mutex_);
+    evicted.swap(evicted_);
+    has_evicted_ = false;
+  }
+  for (const uint64_t id : evicted) tally_.figures.evicted += slots_.erase(id);
   tally_.figures.connections = slots_.size();
 }
 

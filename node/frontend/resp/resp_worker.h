@@ -7,6 +7,7 @@
 // Owned by the RespServer. It outlives the node's loops, whose closures refer to it.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -38,6 +39,7 @@ class RespWorker final : public SessionHost {
 
   void Submit(uint64_t session, Pass<CommandRequest> pass) override;
   void Resume(uint64_t session, Step step) override;
+  void Evict(uint64_t session) override;
   void VisitAll(std::function<void(RespSession&)> visit, Closure done) override;
 
  private:
@@ -55,9 +57,10 @@ class RespWorker final : public SessionHost {
   void Post(Closure closure);
   // Null if the connection has ended.
   Slot* Find(uint64_t id);
-  // Gives a connection its turn, and may destroy it.
+  // Gives a connection its turn, and may destroy it or others.
   void Serve(uint64_t id, Slot& slot);
   void ServeSoon(uint64_t id, Slot& slot);
+  void CloseEvicted();
   void HandOver();
   // On the loop of `shard`.
   void Return(int shard, uint64_t id, CommandReply reply);
@@ -84,6 +87,8 @@ class RespWorker final : public SessionHost {
   // Protected by mutex_:
   std::vector<Closure> inbox_;
   bool sleeping_ = false;
+  std::vector<uint64_t> evicted_;
+  std::atomic<bool> has_evicted_ = false;  // also read without it
 
   std::thread thread_;
 };

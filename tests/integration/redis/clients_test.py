@@ -6,9 +6,11 @@ They need Node.js 20, Go 1.24, Java 17 and Maven.
 """
 
 import shutil
+import socket
 import subprocess
 import sys
 import unittest
+import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -17,11 +19,14 @@ from redis_nodes import BUILD, TIMEOUT_S, Connection, processes, three_nodes
 FOLDER = Path(BUILD, "redis-clients")
 PYTHON = str(FOLDER / "python/venv/bin/python")
 INSTALL_S = 400
-# For each language, the commands that install, and then the one that runs.
+# For each folder, the commands that install, and then the one that runs.
 STEPS = {
     "python": [[sys.executable, "-m", "venv", "venv"],
                [PYTHON, "-m", "pip", "install", "--quiet", "--no-compile", "-r", "requirements.txt"],
                [PYTHON, "check.py"]],
+    # Unpacked, because installing it would start a service.
+    "exporter": [["sh", "-c", "rm -f *.deb && apt-get download prometheus-redis-exporter && dpkg -x *.deb ."],
+                 ["usr/bin/prometheus-redis-exporter"]],
     "node": [["npm", "install", "--no-audit", "--no-fund", "--ignore-scripts"], ["node", "check.mjs"]],
     "go": [["env", "CGO_ENABLED=0", "go", "build", "-mod=mod", "-buildvcs=false", "-gcflags=all=-N -l -dwarf=false"],
            ["./check"]],
@@ -39,7 +44,7 @@ def run(*command, timeout=TIMEOUT_S, **options):
 
 
 def install(language):
-    shutil.copytree(Path(__file__).with_name("clients") / language, FOLDER / language, dirs_exist_ok=True)
+    (FOLDER / language).mkdir(exist_ok=True)
     for step in STEPS[language][:-1]:
         run(*step, cwd=FOLDER / language, timeout=INSTALL_S)
 
@@ -47,6 +52,7 @@ def install(language):
 def setUpModule():
     for program, package in (("npm", "npm"), ("go", "golang-go"), ("mvn", "maven"), ("redis-cli", "redis-tools")):
         processes.need_program(program, package)
+    shutil.copytree(Path(__file__).with_name("clients"), FOLDER, dirs_exist_ok=True)
     with ThreadPoolExecutor(len(STEPS)) as pool:
         list(pool.map(install, STEPS))
 
@@ -84,6 +90,23 @@ class PlainTest(unittest.TestCase):
         self.assertEqual(set(self.tool("redis-cli", 2, "--scan", "--pattern", "cli:*").split()),
                          {f"cli:{i}" for i in range(100)})
         self.assertIn("CLIENT SETNAME name", self.tool("redis-cli", 0, "CLIENT", "HELP"))
+
+    def test_redis_exporter(self):
+        self.tool("redis-cli", 0, "SET", "exported", 1)
+        port, exporter = processes.free_ports(1)[0], processes.Processes()
+        self.addCleanup(exporter.stop)
+        exporter.start([*STEPS["exporter"][-1], f"-redis.addr=redis://127.0.0.1:{self.nodes.resp_port(0)}",
+                        f"-web.listen-address=127.0.0.1:{port}"], Path(self.nodes.folder, "exporter.log"),
+                       cwd=FOLDER / "exporter")
+
+        def listens():
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", port)) == 0
+        processes.wait_until(listens, exporter, "redis_exporter")
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=TIMEOUT_S) as page:
+            metrics = page.read().decode()
+        for name in ("up", 'commands_total{cmd="set"}', "memory_used_bytes", "config_maxclients"):
+            self.assertRegex(metrics, f"(?m)^redis_{name} [1-9]")
 
     def test_redis_benchmark(self):
         output = self.tool("redis-benchmark", 0, *self.benchmark_flags, "-n", 960, "-c", 6, "-P", 16, "-q",

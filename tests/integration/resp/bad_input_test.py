@@ -3,11 +3,13 @@
 import contextlib
 import itertools
 import random
+import re
 import resource
 import signal
 import socket
 import subprocess
 import unittest
+from pathlib import Path
 
 from wire import HENGED, TIMEOUT_S, PortTest, encode
 
@@ -102,6 +104,16 @@ class BadInputTest(PortTest):
             if receivers == 1:
                 break
         self.assertLess(len(deaf.rest()), sent * MIB)
+
+    def test_one_message_for_many_such_subscribers_is_not_kept_for_each(self):
+        def peak():
+            return int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{self.nodes.pids[0]}/status").read_text())[1]) << 10
+        for _ in range(200):
+            self.connect()("SUBSCRIBE", "many")
+        before = peak()
+        self.assertEqual(self.other("PUBLISH", "many", "x" * 8 * MIB), 200)
+        self.until("the evictions", lambda: self.number("evicted_clients") >= 180)
+        self.assertLess(peak() - before, 200 * MIB)
 
     def test_idle_connections_cost_little(self):
         hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
