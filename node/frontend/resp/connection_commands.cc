@@ -1,5 +1,6 @@
 // The commands that begin, test and end a connection.
 #include "commands/arguments.h"
+#include "core/base/text.h"
 #include "node/frontend/resp/resp_session.h"
 
 namespace henge {
@@ -60,10 +61,9 @@ void AnswerHello(RespSession& session, CommandWords& words) {
 }
 
 void AnswerSelect(RespSession& session, CommandWords& words) {
-  const std::optional<int64_t> number = ParseRedisInteger(words[1]);
-  if (!number.has_value()) return session.reply().Error(kNotAnInteger);
-  if (*number < 0 || *number >= kRedisDatabases) return session.reply().Error(kNoSuchDatabase);
-  session.state().database = static_cast<int>(*number);
+  const absl::StatusOr<int> number = ParseDatabase(words[1]);
+  if (!number.ok()) return session.reply().Error(StdText(number.status().message()));
+  session.state().database = *number;
   session.reply().Ok();
 }
 
@@ -111,8 +111,8 @@ constexpr PortCommand kConnectionRows[] = {
 
 std::optional<int> SelectedBy(const PortCall& call) {
   if (call.command->spec.name != "select") return std::nullopt;
-  const int64_t number = ParseRedisInteger(call.words[1]).value_or(-1);
-  return number >= 0 && number < kRedisDatabases ? std::optional(static_cast<int>(number)) : std::nullopt;
+  const absl::StatusOr<int> number = ParseDatabase(call.words[1]);
+  return number.ok() ? std::optional(*number) : std::nullopt;
 }
 
 std::span<const PortCommand> ConnectionPortCommands() { return kConnectionRows; }

@@ -122,7 +122,8 @@ class ClusterTest(PlainTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.nodes.run(["bucket", "create", "wide", "--kind", "typed", "--placement", "spread", "--redis-db", "0"], TIMEOUT_S)
+        cls.nodes.run(["bucket", "create", "wide", "--kind", "typed", "--placement", "spread", "--redis-db", "0"],
+                      TIMEOUT_S)
         nodes = [cls.enterClassContext(Connection(port)) for port in cls.nodes.resp_ports]
         cls.nodes.await_that("the bucket", lambda: all(b"cluster_enabled:1" in node.call("INFO") for node in nodes),
                              TIMEOUT_S)

@@ -44,7 +44,8 @@ class CommandTest(PortTest):
                          [["subscribe", "news", 1], ("psubscribe", "n*s", 1), ["ssubscribe", "news", 1]])
         self.assertEqual(publisher.lines("PUBSUB NUMSUB news x", "PUBSUB CHANNELS n*", "PUBSUB NUMPAT",
                                          "PUBSUB SHARDNUMSUB news"), [["news", 1, "x", 0], ["news"], 1, ["news", 1]])
-        self.assertEqual(publisher.lines(*(f"PUBLISH news {i}" for i in range(3000)), "SPUBLISH news s"), [2] * 3000 + [1])
+        self.assertEqual(publisher.lines(*(f"PUBLISH news {i}" for i in range(3000)), "SPUBLISH news s"),
+                         [2] * 3000 + [1])
         for i in map(str, range(3000)):
             self.assertEqual([plain.read(), pattern.read()], [["message", "news", i], ("pmessage", "n*s", "news", i)])
         self.assertEqual(sharded.read(), ["smessage", "news", "s"])
@@ -87,7 +88,8 @@ class CommandTest(PortTest):
 
     def test_replies_can_be_left_out(self):
         client = self.connect()
-        client.send(b"CLIENT REPLY SKIP\nINCR r\nINCR r\nCLIENT REPLY OFF\nINCR r\nCLIENT REPLY ON\nINCR r\nQUIT\nPING\n")
+        client.send(b"CLIENT REPLY SKIP\nINCR r\nINCR r\n"
+                    b"CLIENT REPLY OFF\nINCR r\nCLIENT REPLY ON\nINCR r\nQUIT\nPING\n")
         self.assertEqual(client.rest(), b":2\r\n+OK\r\n:4\r\n+OK\r\n")
 
     def test_info_counts_from_its_reset_and_the_metrics_go_on(self):

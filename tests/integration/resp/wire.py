@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "redis"))
-from redis_nodes import BUILD, TIMEOUT_S, RedisNodes  # noqa: E402
+from redis_nodes import BUILD, TIMEOUT_S, RedisNodes
 
 HENGED = str(Path(BUILD, "bin", "henged"))
 HENGE = str(Path(BUILD, "bin", "henge"))

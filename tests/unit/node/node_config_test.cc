@@ -29,6 +29,12 @@ std::string ErrorOf(std::vector<std::string> args) {
   return std::string(config.status().message());
 }
 
+TEST(NodeConfig, AnySettingTurnsTheDefaultRedisPortOff) {
+  EXPECT_TRUE(ConfigOf({})->all_defaults);
+  EXPECT_FALSE(ConfigOf({"--name", "n1"})->all_defaults);
+  EXPECT_EQ(ConfigOf({"--name", "n1"})->resp_listen, "");
+}
+
 TEST(NodeConfig, WithNothingGivenItIsASingleNodeOnLoopback) {
   auto config = ConfigOf({});
   ASSERT_TRUE(config.ok()) << config.status();
