@@ -1,7 +1,7 @@
 // The sizes of caches and buffers that fit the machine: shares of the memory that the process may use.
 //
-// One node takes at most three sixteenths of the memory for caches and write buffers, so three nodes on one machine
-// leave it room. The functions return at least `least`, or at most `most`, whatever the memory.
+// One node takes at most a quarter of the memory for caches, typed keys and write buffers, so three nodes on one
+// machine leave it room. The functions return at least `least`, or at most `most`, whatever the memory.
 #pragma once
 
 #include <cstdint>

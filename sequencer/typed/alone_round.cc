@@ -28,10 +28,10 @@ absl::Status TooFewCopies(size_t needed, size_t copies) {
       absl::StrCat("the bucket needs w = ", needed, " nodes, and ", copies, copies == 1 ? " is" : " are", " in reach"));
 }
 
-PeerAnswer CallPeer(SequencerCore* core, MemberId member, PeerRequest request) {
+PeerAnswer CallPeer(SequencerCore* core, MemberId member, PeerRequest request, Duration timeout = kAloneCallTimeout) {
   PeerAnswer answer;
   const MonotonicTime sent = core->env.clock.Now();
-  core->env.transport.Call(member, std::move(request), sent + kAloneCallTimeout,
+  core->env.transport.Call(member, std::move(request), sent + timeout,
                            [core, member, sent, answer](absl::StatusOr<PeerReply> reply) mutable {
                              const bool late = absl::IsDeadlineExceeded(reply.status());
                              if (late) core->reach.NoteLate(member, sent, core->env.clock.Now());
@@ -58,6 +58,11 @@ Task<bool> StoreHints(SequencerCore* core, MemberId fallback, HintRequest hint, 
 }
 
 }  // namespace
+
+void ProbeFallbacks(SequencerCore* core, PartitionId partition) {
+  const ReadRequest probe{.key = PromiseKey(partition), .epoch = core->ring->Epoch(partition), .from_hints = true};
+  for (const MemberId fallback : core->ring->Fallbacks(partition)) CallPeer(core, fallback, probe, PeerReach::kSilence);
+}
 
 absl::Status CheckCopiesInReach(const SequencerCore& core, PartitionId partition, const Bucket& bucket) {
   const size_t needed = CopiesNeeded(*core.ring, partition, bucket);

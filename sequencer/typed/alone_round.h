@@ -10,6 +10,9 @@
 
 namespace henge {
 
+// Finds out which fallbacks are silent. A node that is cut off from all others is slow to call any of them dead.
+void ProbeFallbacks(SequencerCore* core, PartitionId partition);
+
 // UNAVAILABLE unless so many nodes seem to be in reach as a write to `bucket` needs.
 absl::Status CheckCopiesInReach(const SequencerCore& core, PartitionId partition, const Bucket& bucket);
 

@@ -6,6 +6,7 @@
 
 #include "core/model/terms/ballots.h"
 #include "core/runtime/timer_await.h"
+#include "sequencer/typed/alone_round.h"
 #include "sequencer/typed/recall.h"
 
 namespace henge {
@@ -77,6 +78,10 @@ Task<absl::Status> TenureBook::WinTerm(PartitionId partition) {
   if (probe.refused) co_return probe.status;
   Outage& outage = outages_.try_emplace(holders, Outage{begun, begun}).first->second;
   outage.last = core.env.clock.Now();
+  if (outage.last >= next_fallback_probe_) {
+    next_fallback_probe_ = outage.last + kAloneAfter;
+    ProbeFallbacks(&core, partition);
+  }
   if (outage.last - outage.first < kAloneAfter) co_return probe.status;
   co_return absl::FailedPreconditionError(probe.status.message());
 }

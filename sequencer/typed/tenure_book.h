@@ -43,6 +43,7 @@ class TenureBook {
   const TenureParts parts_;
   absl::node_hash_map<PartitionId, Partition> partitions_;
   std::map<std::vector<MemberId>, Outage> outages_;  // by the holders, ascending
+  MonotonicTime next_fallback_probe_;
 };
 
 }  // namespace henge

@@ -46,10 +46,12 @@ Task<ClientReply> TypedSequencer::Run(SequencedCallPtr call) {
   Job job{.call = call, .commands = *std::move(commands), .loader = tenures_.Of(call->key.partition)};
   absl::Status status;
   if (job.loader == nullptr) status = co_await FindTenure(&job);
-  if (status.ok() && job.loader->tenure().alone()) status = CheckAlone(*call);
+  if (status.ok() && job.loader->tenure().alone()) {
+    job.loader->tenure().in_use = true;
+    status = CheckAlone(*call);
+  }
   if (!status.ok()) co_return NotRun(std::move(status));
   Tenure& tenure = job.loader->tenure();
-  tenure.in_use = true;
   const bool mutates = IsMutation(call->request.op);
   if (mutates && (call->first_sent.has_value() || core_.voter.batches().Find(call->write_id) != nullptr)) {
     status = co_await FindEarlierAttempt(&job);

@@ -46,14 +46,14 @@ TEST_P(TypedPlantedTest, IsFound) {
 }
 
 constexpr Planted kPlanted[] = {
-    {"IgnoredPromises", PlantedBug::kIgnoredPromises, "I31", 1},
-    {"UnconfirmedReads", PlantedBug::kUnconfirmedReads, "I31", 1},
-    {"NoFirstRead", PlantedBug::kNoFirstRead, "I31", 1},
+    {"IgnoredPromises", PlantedBug::kIgnoredPromises, "I31", 6},
+    {"UnconfirmedReads", PlantedBug::kUnconfirmedReads, "I31", 2},
+    {"NoFirstRead", PlantedBug::kNoFirstRead, "I31", 2},
     {"NoRewrite", PlantedBug::kNoRewrite, "I31", 1},
-    {"ForgottenJobs", PlantedBug::kForgottenJobs, "I30", 1},
-    {"TornBatches", PlantedBug::kTornBatches, "I31", 1},
-    {"UnjoinedCounters", PlantedBug::kUnjoinedHeads, "I30", 1},
-    {"UnjoinedHashes", PlantedBug::kUnjoinedHeads, "I32", 1},
+    {"ForgottenJobs", PlantedBug::kForgottenJobs, "I30", 10},
+    {"TornBatches", PlantedBug::kTornBatches, "I31", 2},
+    {"UnjoinedCounters", PlantedBug::kUnjoinedHeads, "I30", 2},
+    {"UnjoinedHashes", PlantedBug::kUnjoinedHeads, "I32", 2},
 };
 
 INSTANTIATE_TEST_SUITE_P(Rules, TypedPlantedTest, ::testing::ValuesIn(kPlanted),

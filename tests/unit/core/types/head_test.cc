@@ -211,7 +211,10 @@ Head WithAllKindsOfParts() {
 
 // These bytes are on users' disks.
 TEST(HeadTest, TheFormatStays) {
-  const std::string stored = "GOLDEN";
+  const std::string stored =
+      "010000eb03000000000081800c0281800c88270180800c010002030001010000000000000081800801010200000000000000"
+      "010201030000000000000081809c0301008080a41f81800804010181809c0302000001620203736574010081800401020176"
+      "0373756d020380800c03000100000000000000010103020101018080ac1fffffffffffffffffff01";
   EXPECT_EQ(absl::BytesToHexString(WithAllKindsOfParts().Encode()), stored);
   EXPECT_THAT(Head::Decode(absl::HexStringToBytes(stored))->FieldsInOrder(),
               ElementsAre(Pair("sum", "2"), Pair("set", "v")));
