@@ -32,7 +32,7 @@ WORDS = {
     "mode": ["WRAP", "SAT", "FAIL"],
     "pair": ["key value"],
     "entry": ["field value"],
-    "db": [0, 1, 0, 1, 16, -1],
+    "db": [0, 1, 0, 1, 16, -1, 2**31],
     "copy": ["REPLACE", "DB db"],
     "glob": [b"*", b"f?", b"*[1-3]", b"f[^2]*", b"\\f1", b"f[1"],
     "scan": ["MATCH glob", "COUNT index"],

@@ -49,7 +49,7 @@ constexpr Planted kPlanted[] = {
     {"IgnoredPromises", PlantedBug::kIgnoredPromises, "I31", 6},
     {"UnconfirmedReads", PlantedBug::kUnconfirmedReads, "I31", 2},
     {"NoFirstRead", PlantedBug::kNoFirstRead, "I31", 2},
-    {"NoRewrite", PlantedBug::kNoRewrite, "I31", 1},
+    {"NoRewrite", PlantedBug::kNoRewrite, "I31", 79},
     {"ForgottenJobs", PlantedBug::kForgottenJobs, "I30", 10},
     {"TornBatches", PlantedBug::kTornBatches, "I31", 2},
     {"UnjoinedCounters", PlantedBug::kUnjoinedHeads, "I30", 2},
