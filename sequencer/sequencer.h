@@ -11,9 +11,11 @@
 
 #include "core/model/membership/liveness.h"
 #include "core/model/messages/command_message.h"
+#include "core/model/ring/ring.h"
+#include "core/runtime/environment.h"
 #include "core/runtime/local_sequencer.h"
 #include "sequencer/terms/sequencer_metrics.h"
-#include "sequencer/terms/voter.h"
+#include "sequencer/terms/voter_place.h"
 
 namespace henge {
 

@@ -6,33 +6,17 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 
 #include "absl/container/node_hash_map.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "core/model/reaping/reap_books.h"
 #include "core/model/ring/ring.h"
 #include "core/model/terms/write_log.h"
-#include "core/model/trees/recovery.h"
 #include "core/model/types/batch_log.h"
-#include "core/runtime/batch_replica.h"
 #include "core/runtime/environment.h"
-#include "core/runtime/local_replica.h"
+#include "sequencer/terms/voter_place.h"
 
 namespace henge {
-
-// The other parts of its shard that a voter needs. All outlive it.
-struct VoterPlace {
-  MemberId self;
-  StoreId store;
-  LocalReplica& local;
-  BatchReplica& batches;
-  // Serves a MergeRequest or a ReadRequest with all checks that the request of a peer gets.
-  std::function<void(PeerRequest, MonotonicTime deadline, PeerHandler::ReplyFn)> ask_replica;
-  const Recovery& recovery;
-  const ReapBooks& reaping;
-};
 
 class Voter {
  public:
@@ -63,7 +47,8 @@ class Voter {
     MemberId sequencer;     // that was last served
     MonotonicTime served_at;
     MonotonicTime held_since;
-    MonotonicTime witness_left;  // the present holders may not know of all batches before this time (T8)
+    Term recalled, recalled_before;  // the last two terms that have sent a kRecall
+    MonotonicTime witness_left;      // the present holders may not know of all batches before this time (T8)
   };
   struct Vote {
     MemberId from;

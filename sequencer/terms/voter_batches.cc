@@ -71,9 +71,12 @@ void Voter::Take(Vote vote) {
 
 void Voter::Recall(Vote vote) {
   const BatchReplica::Place place = PlaceOfVote(vote.request);
-  RecallReply reply{.in_doubt = batches_.InDoubt(place.partition, vote.request.term)};
+  Partition& known = partitions_[place.partition];
+  if (vote.request.term > known.recalled) known.recalled_before = std::exchange(known.recalled, vote.request.term);
+  RecallReply reply{.former = known.recalled_before, .in_doubt = batches_.InDoubt(place.partition, vote.request.term)};
   if (const BatchLog::Job* job = vote.request.recall.empty() ? nullptr : batches_.Find(vote.request.recall[0])) {
     reply.trace = job->trace;
+    reply.term = job->term;
     reply.result = job->result;
   }
   // Batches become durable in order, and a read waits for the writes of its key.

@@ -15,6 +15,11 @@ struct Recalled {
   std::vector<JobTrace> traces;  // of those that remember back far enough
   bool ran_alone = false;
   std::optional<std::string> result;
+  Term term;    // of the job's batch
+  Term former;  // the last term before this one that may have served
+  std::vector<MemberId> takers;
+  std::vector<MemberId> remembering;
+  RingPtr ring;
   std::vector<RecordKey> in_doubt;
   KeyLoader::Witnesses witnesses;
 };
@@ -32,15 +37,24 @@ Task<absl::StatusOr<Recalled>> Recall(KeyLoaderPtr loader, OpId job, MonotonicTi
   }
   const MonotonicTime now = tenure.core.env.clock.Now();
   Recalled recalled{.holders = HoldersOf(*votes.ring, tenure.partition()).size(), .answers = votes.answers.size()};
+  recalled.ring = votes.ring;
   recalled.witnesses.since = now;
   std::vector<uint64_t> roots;
   for (const auto& [member, vote] : votes.answers) {
     absl::StatusOr<RecallReply> reply = RecallReply::Decode(vote.object, tenure.partition());
     if (!reply.ok()) co_return reply.status();
     roots.push_back(reply->root);
-    if (now - vote.remembers < first_sent) recalled.traces.push_back(reply->trace);
+    if (now - vote.remembers < first_sent) {
+      recalled.traces.push_back(reply->trace);
+      recalled.remembering.push_back(member);
+    }
+    recalled.former = std::max(recalled.former, reply->former);
     recalled.ran_alone = recalled.ran_alone || reply->trace == JobTrace::kRunAlone;
-    if (reply->trace == JobTrace::kTaken) recalled.result = std::move(reply->result);
+    if (reply->trace == JobTrace::kTaken) {
+      recalled.result = std::move(reply->result);
+      recalled.term = reply->term;
+      recalled.takers.push_back(member);
+    }
     if (!reply->in_doubt.empty()) recalled.witnesses.members.push_back(member);
     recalled.in_doubt.insert(recalled.in_doubt.end(), reply->in_doubt.begin(), reply->in_doubt.end());
   }
@@ -51,11 +65,23 @@ Task<absl::StatusOr<Recalled>> Recall(KeyLoaderPtr loader, OpId job, MonotonicTi
   co_return recalled;
 }
 
+// A term that has served without the job's batch may have given its number or its lock to another client.
+bool HaveAllTermsSeen(const Recalled& recalled, const Tenure& tenure) {
+  const auto are_quorum = [&](const std::vector<MemberId>& holders) {
+    return IsQuorum(*recalled.ring, tenure.partition(), holders, holders);
+  };
+  const bool none_between = recalled.term.value() + 1 == tenure.term().value() ||
+                            (are_quorum(recalled.remembering) && recalled.former <= recalled.term);
+  return are_quorum(recalled.takers) ||
+         (none_between && std::ranges::find_first_of(recalled.takers, tenure.settled_with) != recalled.takers.end());
+}
+
 }  // namespace
 
 Task<absl::Status> SettleEarlierTerms(KeyLoaderPtr loader) {
   absl::StatusOr<Recalled> recalled = co_await Recall(loader, OpId(), MonotonicTime::min());
   if (!recalled.ok()) co_return recalled.status();
+  loader->tenure().settled_with = recalled->witnesses.members;
   co_return co_await loader->Share(std::move(recalled->in_doubt), std::move(recalled->witnesses));
 }
 
@@ -69,7 +95,8 @@ Task<absl::StatusOr<std::optional<std::string>>> RecallJob(KeyLoaderPtr loader, 
   if (recalled->result.has_value()) {
     absl::Status shared = co_await loader->Share(std::move(recalled->in_doubt), std::move(recalled->witnesses));
     if (!shared.ok()) co_return shared;
-    co_return std::move(recalled->result);
+    if (HaveAllTermsSeen(*recalled, loader->tenure())) co_return std::move(recalled->result);
+    co_return absl::UnknownError("an earlier attempt has run, but later commands may have missed it: read the key");
   }
   std::vector<JobTrace>& traces = recalled->traces;
   const bool maybe_alone = call->maybe_alone || recalled->ran_alone;

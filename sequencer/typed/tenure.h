@@ -37,6 +37,7 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
 
   PartitionId partition() const { return partition_; }
   uint64_t id() const { return actor_.lifetime.value(); }
+  Term term() const { return term_; }
   bool alone() const { return term_ == Term(); }
   // A vote in its name.
   VoteRequest Vote(VoteKind kind, std::string body = {}) const;
@@ -57,6 +58,9 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   bool IsCommitted(const LoadedKey& key) const { return key.batch <= committed_; }
   // OK once a majority has confirmed the term, after this call (T4).
   Ending Confirm();
+
+  // The holders whose last batches it has settled before its first job.
+  std::vector<MemberId> settled_with;
 
   // ---- Alone.
   std::set<RecordKey> unshared;    // were written while the majority was out of reach

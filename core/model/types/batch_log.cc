@@ -38,7 +38,9 @@ void BatchLog::NoteTaken(PartitionId partition, Term term, RecordBatch batch, st
   for (auto& [id, result] : batch.results) {
     const auto known = jobs_.find(id);
     const bool has_result = known != jobs_.end() && known->second.result == result;
-    (has_result ? known->second : Note(id, std::move(result), now)).trace = JobTrace::kTaken;
+    Job& job = has_result ? known->second : Note(id, std::move(result), now);
+    job.trace = JobTrace::kTaken;
+    job.term = term;
   }
   LastBatch& last = last_[{partition, term}];
   if (batch.number < last.number) return;

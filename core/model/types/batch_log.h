@@ -29,6 +29,7 @@ class BatchLog {
   struct Job {
     std::string result;
     uint64_t tenure = 0;  // in which this shard has run it; 0: it has not
+    Term term;            // of the batch that this shard has taken
     uint32_t notes = 0;   // its places in `order_`
     JobTrace trace = JobTrace::kNone;
   };

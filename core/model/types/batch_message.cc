@@ -114,6 +114,8 @@ std::string RecallReply::Encode() const {
   ByteWriter out(&bytes);
   out.Fixed64(root);
   out.Byte(static_cast<uint8_t>(trace));
+  out.Varint(term.value());
+  out.Varint(former.value());
   out.String(result);
   out.Varint(in_doubt.size());
   for (const RecordKey& key : in_doubt) WriteBatchKey(key, &out);
@@ -124,6 +126,8 @@ absl::StatusOr<RecallReply> RecallReply::Decode(std::string_view bytes, Partitio
   ByteReader in(bytes);
   RecallReply reply{.root = in.Fixed64(),
                     .trace = static_cast<JobTrace>(in.VarintUpTo(static_cast<uint64_t>(JobTrace::kTaken))),
+                    .term = Term(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX))),
+                    .former = Term(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX))),
                     .result = std::string(in.String())};
   for (size_t left = in.Count(kBatchKeyBytesMin); left > 0 && in.ok(); --left) {
     reply.in_doubt.push_back(ReadBatchKey(partition, &in));

@@ -58,6 +58,8 @@ enum class JobTrace : uint8_t {
 struct RecallReply {
   uint64_t root = 0;
   JobTrace trace = JobTrace::kNone;
+  Term term = {};                        // with kTaken: of the batch
+  Term former = {};                      // the last one before the caller's that has recalled anything here
   std::string result = {};               // with kTaken, as in RecordBatch
   std::vector<RecordKey> in_doubt = {};  // were written by batches that may lack a majority
 

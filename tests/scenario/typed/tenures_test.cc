@@ -82,6 +82,27 @@ TEST_F(TypedScenario, T30EachJobRunsOnceAndWithinASecondWheneverTheSequencerDies
   EXPECT_GT(scene_.Count("JobLost"), 0);
 }
 
+TEST_F(TypedScenario, T30AReplyThatATermHasMissedIsNotGiven) {
+  ASSERT_EQ(Run(owners_[0], {"INCR", "{k}n"}).value.integer, 1);
+  scene_.Run(milliseconds(100));
+  // Only the last owner gets the batch, and nobody hears it. The second one takes over with the first.
+  scene_.Cut(owners_[0], owners_[1]);
+  for (int node = 1; node <= scene_.size(); ++node) scene_.Cut(owners_[2], node);
+  CommandEnd first;
+  SendCommands(scene_.scheduler(), scene_.node(owners_[0]),
+               {.bucket = "sloppy", .commands = {{"INCR", "{k}n"}}, .budget = seconds(8)},
+               [&first](const CommandEnd& end) { first = end; });
+  scene_.Run(milliseconds(1600));
+  scene_.network().Mend(static_cast<HostId>(owners_[0]), static_cast<HostId>(owners_[1]));
+  const CommandEnd second = Run(owners_[1], {"INCR", "{k}n"});
+  scene_.Heal();
+  scene_.Run(seconds(10));
+  EXPECT_TRUE(second.exclusive) << second.value.text;
+  EXPECT_EQ(second.value.integer, 2);
+  EXPECT_THAT(first.value.text, HasSubstr("may have missed it")) << first.value.integer;
+  EXPECT_EQ(Run(owners_[1], {"GET", "{k}n"}).value.text, "3");
+}
+
 TEST_F(TypedScenario, T8OneClientWinsALockOfALinearizableBucketWheneverTheSequencerDies) {
   for (int delay = 0; delay < 6'000; delay += 500) {
     int winners = 0;
