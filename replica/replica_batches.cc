@@ -42,8 +42,10 @@ void Replica::Impl::ReadAll(const Place& place, std::vector<RecordKey> keys, Rea
       [objects = std::move(objects), done = std::move(done)](const absl::Status& status) mutable {
         status.ok() ? done(std::move(*objects)) : done(status);
       });
-  for (size_t i = 0; i < keys.size() && fits.ok(); ++i) {
-    if (ring_->state().IsDropped(keys[i].bucket) || !(fits = CheckKey(keys[i])).ok()) continue;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (ring_->state().IsDropped(keys[i].bucket)) continue;
+    fits = CheckKey(keys[i]);
+    if (!fits.ok()) break;
     ++figures_.reads;
     all->Expect();
     store_.AwaitDurable(keys[i], [this, all, key = keys[i], into = first + i](const absl::Status& durable) mutable {

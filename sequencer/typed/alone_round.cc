@@ -86,7 +86,7 @@ Task<Votes> AskInReach(SequencerCore* core, VoteRequest request, std::vector<Mem
                      });
   for (const auto& [member, answer] : asked) {
     absl::StatusOr<PeerReply> reply = co_await answer;
-    if (reply.ok()) votes.answers.push_back({member, std::get<VoteReply>(*std::move(reply))});
+    if (reply.ok()) votes.answers.push_back({member, std::move(std::get<VoteReply>(*reply))});
     if (!reply.ok() && member == core->self) votes.status = absl::UnavailableError(reply.status().message());
   }
   co_return votes;

@@ -1,9 +1,11 @@
 #include "sequencer/typed/tenure.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/model/ring/slot.h"
 #include "core/model/terms/ballots.h"
 #include "sequencer/terms/vote_round.h"
 #include "sequencer/typed/alone_round.h"
@@ -107,7 +109,14 @@ void Tenure::SendOpen() {
   open_.era = writer().era;
   const auto batch = std::make_shared<Batch>(std::exchange(open_, {.message = {.number = number + 1}}));
   batch->message.records.reserve(batch->keys.size());
-  for (const LoadedKeyPtr& key : batch->keys) {
+  // A partition is one list of the memtable. Inserts in its order find most of their way in the processor's cache.
+  std::vector<std::pair<uint8_t, size_t>> order;
+  order.reserve(batch->keys.size());
+  for (const LoadedKeyPtr& key : batch->keys)
+    order.emplace_back(SegmentOf(key->key.bucket, key->key.key), order.size());
+  std::ranges::sort(order);
+  for (const auto& [segment, index] : order) {
+    const LoadedKeyPtr& key = batch->keys[index];
     batch->message.records.push_back({key->key, key->Mint({actor_, ++mints_}).Encode()});
   }
   tasks.Spawn(Replicate(shared_from_this(), batch));
