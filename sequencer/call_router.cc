@@ -99,8 +99,9 @@ Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
   const bool patient = call->request.patient && call->hops == 0;
   absl::Status why;  // of the attempt that tells most
   for (int pass = 0;; ++pass) {
-    const PreferenceList owners = OwnersToTry(*call, begun);
+    const PreferenceList owners = OwnersToTry(*call);
     for (const MemberId owner : owners) {
+      if (call->typed && owner != core_.self && Spares(*call, owner, begun)) continue;
       absl::Status goes_on = CheckGoesOn(*call);
       if (absl::IsDeadlineExceeded(goes_on) && !why.ok()) break;
       if (!goes_on.ok()) co_return NotRun(std::move(goes_on));
@@ -142,11 +143,25 @@ absl::Status CallRouter::CheckGoesOn(const SequencedCall& call) const {
   return now < call.request.valid_until.value_or(call.deadline) ? absl::OkStatus() : TooLateError();
 }
 
-PreferenceList CallRouter::OwnersToTry(const SequencedCall& call, MonotonicTime begun) {
+bool CallRouter::IsFit(PartitionId partition) const {
+  return core_.ring->IsOwner(partition, core_.self) && core_.voter.IsWhole(partition) &&
+         core_.local.AdmitWrite(/*tombstone=*/false).ok();
+}
+
+bool CallRouter::Spares(const SequencedCall& call, MemberId owner, MonotonicTime begun) const {
+  const MonotonicTime now = core_.env.clock.Now();
+  const auto is_silent = [&](MemberId one) {
+    return one != core_.self && core_.reach.IsSilent(one, PeerReach::kSilence, now);
+  };
+  return is_silent(owner) && !std::ranges::all_of(core_.ring->Owners(call.key.partition), is_silent) &&
+         (now - begun < kSilentOwnersSpared || IsFit(call.key.partition));
+}
+
+PreferenceList CallRouter::OwnersToTry(const SequencedCall& call) {
   if (call.hops > 1) return {core_.self};
   const PartitionId partition = call.key.partition;
   const std::span<const MemberId> listed = core_.ring->Owners(partition);
-  const bool fit = core_.voter.IsWhole(partition) && core_.local.AdmitWrite(/*tombstone=*/false).ok();
+  const bool fit = IsFit(partition);
   // The sender of a forwarded request has tried the owners before this one.
   const bool first = fit && (call.hops > 0 || terms_.Of(partition) != nullptr);
   const MonotonicTime now = core_.env.clock.Now();
@@ -154,10 +169,8 @@ PreferenceList CallRouter::OwnersToTry(const SequencedCall& call, MonotonicTime 
     if (owner == core_.self) return first ? 0 : fit ? 1 : 2;
     return core_.reach.IsSilent(owner, PeerReach::kSilence, now) ? 3 : 1;
   };
-  const bool stands = fit && core_.ring->IsOwner(partition, core_.self);
   PreferenceList owners;
   for (int wanted = 0; owners.size() < listed.size(); ++wanted) {
-    if (wanted == 3 && call.typed && !owners.empty() && (stands || now - begun < kSilentOwnersSpared)) break;
     for (const MemberId owner : listed) {
       if (rank(owner) == wanted) owners.push_back(owner);
     }

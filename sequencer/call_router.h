@@ -27,7 +27,11 @@ class CallRouter {
   using Answer = Completion<absl::StatusOr<PeerReply>>;
 
   Task<ClientReply> TryOwners(SequencedCallPtr call);
-  PreferenceList OwnersToTry(const SequencedCall& call, MonotonicTime begun);
+  PreferenceList OwnersToTry(const SequencedCall& call);
+  // Whether this node could be the sequencer.
+  bool IsFit(PartitionId partition) const;
+  // Whether a job that came at `begun` leaves this owner out.
+  bool Spares(const SequencedCall& call, MemberId owner, MonotonicTime begun) const;
   // Why no further attempt may begin; OK if one may.
   absl::Status CheckGoesOn(const SequencedCall& call) const;
   Task<ClientReply> RunHere(SequencedCallPtr call, MonotonicTime wait_until);
