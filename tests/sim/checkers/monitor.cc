@@ -63,8 +63,11 @@ void Monitor::OnHintRemovalEnd(int node, const HintKey& key, bool removed, const
     const auto has = [&](MemberId member) { return HeldEver(member, key.record, vv); };
     const std::span<const MemberId> owners = ring.Owners(key.record.partition);
     // P18: if the target has lost the partition, the owners of now get the hint.
-    return has(key.target) ||
-           (!ring.Holds(key.record.partition, key.target) && std::all_of(owners.begin(), owners.end(), has));
+    // So they do if it has lost its disk amid a reaping, and refuses the hint's era.
+    const bool goes_around = !ring.Holds(key.record.partition, key.target) || (lost_disks_ > 0 && owners.size() > 1);
+    return has(key.target) || (goes_around && std::ranges::all_of(owners, [&](MemberId owner) {
+                                 return owner == key.target || has(owner);
+                               }));
   });
 }
 
