@@ -98,6 +98,8 @@ void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply> reply) {
   Holder& holder = holders_[index];
   if (index == 0 && wishes_.own_answer) std::exchange(wishes_.own_answer, nullptr)(reply.ok() && reply->granted);
   if (finished_ || holder.state == State::kAgreed) return;
+  // The round's own timer is due, too, and notes all who are late.
+  if (absl::IsDeadlineExceeded(reply.status()) && core_.env.clock.Now() >= begun_ + wishes_.timeout) return;
   if (reply.ok() && request_.kind == VoteKind::kAsk) votes_.heard.push_back(holder.member);
   if (reply.ok()) votes_.promised = std::max(votes_.promised, reply->promised);
   if (reply.ok() && reply->granted) {
