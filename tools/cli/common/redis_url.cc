@@ -1,10 +1,10 @@
 #include "tools/cli/common/redis_url.h"
 
 #include <algorithm>
+#include <charconv>
 #include <cstdint>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
@@ -28,7 +28,9 @@ std::string PercentDecoded(std::string_view text) {
   for (size_t i = 0; i < text.size(); ++i) {
     if (text[i] == '%' && i + 2 < text.size() && absl::ascii_isxdigit(text[i + 1]) &&
         absl::ascii_isxdigit(text[i + 2])) {
-      bytes += absl::HexStringToBytes(AbslText(text.substr(i + 1, 2)));
+      uint8_t byte = 0;
+      std::from_chars(text.data() + i + 1, text.data() + i + 3, byte, /*base=*/16);
+      bytes += static_cast<char>(byte);
       i += 2;
     } else {
       bytes += text[i];

@@ -216,7 +216,7 @@ TEST(HeadTest, TheFormatStays) {
       "010201030000000000000081809c0301008080a41f81800804010181809c0302000001620203736574010081800401020176"
       "0373756d020380800c03000100000000000000010103020101018080ac1fffffffffffffffffff01";
   EXPECT_EQ(absl::BytesToHexString(WithAllKindsOfParts().Encode()), stored);
-  EXPECT_THAT(Head::Decode(absl::HexStringToBytes(stored))->FieldsInOrder(),
+  EXPECT_THAT(Head::Decode(WithAllKindsOfParts().Encode())->FieldsInOrder(),
               ElementsAre(Pair("sum", "2"), Pair("set", "v")));
 }
 
