@@ -22,6 +22,9 @@ using Kind = CommandEnd::Kind;
 
 class TypedScenario : public ::testing::Test {
  protected:
+  explicit TypedScenario(PlantedBug planted = PlantedBug::kNone)
+      : scene_({.planted = planted, .reaping = {.interval = milliseconds(500)}}) {}
+
   void SetUp() override {
     ASSERT_TRUE(scene_.Until([this] { return scene_.Settled(); }, seconds(60)));
     scene_.Run(seconds(10));
@@ -61,11 +64,37 @@ class TypedScenario : public ::testing::Test {
     return ends;
   }
 
-  Scene scene_{{.reaping = {.interval = milliseconds(500)}}};
+  // Only the second owner gets a write. It shows it as the next sequencer, and dies.
+  std::string ReadAgainWhatOneOwnerHad() {
+    Run(owners_[0], {"SET", "k", "old"});
+    scene_.Run(milliseconds(100));
+    scene_.Cut(owners_[0], owners_[2]);
+    scene_.Cut(owners_[1], owners_[0]);
+    AwaitCommands(scene_.scheduler(), scene_.node(owners_[0]),
+                  {.bucket = "sloppy", .commands = {{"SET", "k", "new"}}, .budget = milliseconds(50)});
+    scene_.Heal();
+    scene_.node(owners_[0]).Kill();
+    EXPECT_EQ(Run(owners_[1], {"GET", "k"}).value.text, "new");
+    scene_.node(owners_[1]).Kill();
+    scene_.Start(owners_[0]);
+    scene_.Run(seconds(5));
+    return Run(owners_[2], {"GET", "k"}).value.text;
+  }
+
+  Scene scene_;
   const std::vector<int> owners_ = scene_.Owners("k");
   const std::vector<int> others_ = scene_.Others("k");
   int deaths_ = 0;
 };
+
+TEST_F(TypedScenario, T2AValueThatWasShownStays) { EXPECT_EQ(ReadAgainWhatOneOwnerHad(), "new"); }
+
+class NoRewriteScenario : public TypedScenario {
+ protected:
+  NoRewriteScenario() : TypedScenario(PlantedBug::kNoRewrite) {}
+};
+
+TEST_F(NoRewriteScenario, T2WithoutTheRuleItGoesBack) { EXPECT_EQ(ReadAgainWhatOneOwnerHad(), "old"); }
 
 TEST_F(TypedScenario, T30EachJobRunsOnceAndWithinASecondWheneverTheSequencerDies) {
   const CommandWords both = {"EVAL", "redis.call('incr', '{k}b') return redis.call('incr', KEYS[1])", "1", "{k}a"};
