@@ -110,7 +110,7 @@ Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
                                                       : RunHere(call, wait_until);
       ClientReply reply = co_await attempt;
       if (owner == core_.self) reply.facts.coordinator = owner;
-      // The owner serves alone. It needs leave for that, since no other could tell afterwards whether it has (T8).
+      // The owner serves alone. It needs permission, since no other could tell afterwards whether the job ran (T8).
       if (call->typed && absl::IsFailedPrecondition(reply.status)) {
         if (!MayRunAlone(*call) && call->hops > 0) co_return reply;
         if (MayRunAlone(*call)) reply = co_await Forward(call, owner, pass, wait_until, /*alone=*/true);

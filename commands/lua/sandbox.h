@@ -18,7 +18,7 @@
 
 namespace henge {
 
-// That one run may add to the state, with its garbage.
+// The memory that one run may add to the state, with its garbage.
 inline constexpr size_t kScriptMemoryBytesMax = size_t{64} << 20;
 
 // The steps of a call, and of handling one value in a library.

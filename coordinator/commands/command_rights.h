@@ -1,4 +1,4 @@
-// What the client of a CommandRequest may do. Its buckets are known only as its commands run, so the door can't decide
+// The rights of a CommandRequest's client. Its buckets are known only as its commands run, so the door can't decide
 // beforehand.
 //
 // Made by the door, and owned by the request; any thread.

@@ -1,7 +1,7 @@
 // A tenure: the time for which this node serves the typed keys of one partition, within a term or alone (T7). It
 // gathers their changes in batches, and replicates one batch after the other (T5).
 //
-// On the sequencer's loop; shared by its book, its jobs and its tasks. What it has loaded counts for no later tenure.
+// On the sequencer's loop; shared by its book, its jobs and its tasks. A later tenure loads its keys again.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// What the commands of one connection have chosen. A plain value of its session; RESET makes a new one.
+// The settings of one connection. A plain value of its session; RESET makes a new one.
 #pragma once
 
 #include <cstddef>

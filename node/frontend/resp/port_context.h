@@ -1,4 +1,4 @@
-// What all connections of a Redis port share.
+// The state that all connections of a Redis port share.
 //
 // Owned by the RespServer. Each member is constant or thread-safe.
 #pragma once

@@ -1,4 +1,4 @@
-// What the Redis port counts, for the node's metrics and for INFO.
+// The counters of the Redis port, for the node's metrics and for INFO.
 //
 // Each thread of the port writes a tally of its own. The sums are thread-safe. Owned by the port.
 #pragma once

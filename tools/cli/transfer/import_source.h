@@ -24,7 +24,7 @@ class ImportSource {
   virtual uint64_t position() const = 0;
   // 0..1 of the whole; negative if unknown.
   virtual double share() const = 0;
-  // What the user should know of how the records were read.
+  // Remarks for the user on how the records were read.
   virtual std::vector<std::string> notes() const = 0;
 };
 

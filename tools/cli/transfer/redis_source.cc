@@ -18,7 +18,7 @@ namespace {
 constexpr char kKeysOfScanPage[] = "1000";
 // By the server's estimate of its memory. A single key of this size is far beyond any limit, and isn't fetched.
 constexpr int64_t kFetchedBytesMax = int64_t{64} << 20;
-// What a key counts if the server doesn't tell.
+// The size assumed for a key if the server doesn't tell.
 constexpr auto kUnknownKeyBytes = static_cast<int64_t>(kValueBytesMax);
 // The answers of PTTL.
 constexpr int64_t kPttlForever = -1;
