@@ -1,5 +1,6 @@
 #include "commands/command_call.h"
 
+#include <cmath>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -100,6 +101,16 @@ void CommandCall::Notify(char letter, std::string_view event, std::string_view k
 void CommandCall::NotifyWrite(bool existed, char letter, std::string_view event) {
   if (!existed) Notify('n', "new", key());
   Notify(letter, event, key());
+}
+
+std::optional<int64_t> CommandCall::Timeout(size_t at) {
+  const std::optional<long double> seconds = ParseRedisFloat(words[at]);
+  const long double ms = std::ceil(seconds.value_or(0) * 1000);
+  if (seconds && ms >= 0 && ms < static_cast<long double>(INT64_MAX - keys.now_ms())) return static_cast<int64_t>(ms);
+  reply.Error(!seconds ? "ERR timeout is not a float or out of range"
+              : ms < 0 ? "ERR timeout is negative"
+                       : "ERR timeout is out of range");
+  return std::nullopt;
 }
 
 bool CommandCall::Spend(uint64_t steps) {

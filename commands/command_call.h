@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "commands/arguments.h"
@@ -24,6 +25,16 @@ class ScriptEngine;
 // The steps of handling one key or field.
 inline constexpr size_t kStepsOfElement = 20;
 
+// The steps of adding, changing or removing one member of a collection.
+inline constexpr size_t kStepsOfMemberWrite = 200;
+
+// A command that has found nothing, and wants to wait for one of its keys to change (T39).
+struct BlockedCommand {
+  std::vector<std::string> keys;
+  int64_t timeout_ms = 0;   // 0 = for ever
+  CommandWords again = {};  // what to run after a change, unless that is the same words
+};
+
 struct CommandCall {
   const CommandSpec& spec;
   const CommandWords& words;  // they have passed CheckWords
@@ -32,6 +43,8 @@ struct CommandCall {
   size_t reply_begin;  // of the whole transaction, if this is part of one
   WorkBudget& budget;
   ScriptEngine& scripts;
+  std::optional<BlockedCommand>* blocked = nullptr;  // null within a transaction or script, where nothing waits
+  bool has_waited = false;                           // this is not the command's first run
 
   const std::string& key() const { return words[1]; }
   // Returns false.
@@ -69,6 +82,13 @@ struct CommandCall {
   void Notify(char letter, std::string_view event, std::string_view key);
   // The same for key(), after the event "new" if it did not exist.
   void NotifyWrite(bool existed, char letter, std::string_view event);
+
+  // Word `at` as the seconds for which a command may wait, in milliseconds.
+  std::optional<int64_t> Timeout(size_t at);
+  // The handler also writes the reply for the case that the time runs out.
+  void Block(BlockedCommand command) const {
+    if (blocked != nullptr) *blocked = std::move(command);
+  }
 
   // Counts work. Aborts if that or the reply is beyond its bound. False after any abort.
   bool Spend(uint64_t steps);

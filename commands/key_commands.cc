@@ -44,7 +44,7 @@ TypedValue CopyOfValue(CommandCall& call, std::string_view key) {
         steps += 4 * kStepsOfElement + StepsToCopy(name.size() + text.size());
       }
       break;
-    case KeyType::kNone:
+    default:
       break;
   }
   call.budget.Spend(steps);

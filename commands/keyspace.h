@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "core/model/messages/command_message.h"
+#include "core/model/types/member_index.h"
 #include "core/model/types/typed_value.h"
 
 namespace henge {
@@ -60,6 +61,33 @@ class Keyspace {
   virtual void AddToField(std::string_view key, std::string_view name, int64_t delta) = 0;
   virtual void DeleteField(std::string_view key, std::string_view name) = 0;
 
+  // `text` is a HyperLogLog in which no register is lower than in the string.
+  virtual void SetRegisters(std::string_view key, std::string text) { SetText(key, std::move(text)); }
+
+  // The key is a collection of `type`, or absent. It exists while it has a member. The value of a sorted set's member
+  // is its score as a decimal number. An index is valid until its key changes, its elements until the command ends.
+  // As they are here, these functions fit a database that holds only strings.
+  virtual const MemberIndex& Members(std::string_view /*key*/) { return no_members_; }
+  // Of concurrent values the newest wins, or that with the greatest bytes.
+  enum class Winner : uint8_t { kNewest, kGreatest };
+  virtual void SetMember(std::string_view /*key*/, KeyType /*type*/, std::string_view /*name*/,
+                         std::string_view /*value*/, Winner /*winner*/) {
+    RefuseCollections();
+  }
+  // The member is absent, or an integer in its shortest form, and the sum fits. Concurrent increments add up.
+  virtual void AddToMember(std::string_view /*key*/, KeyType /*type*/, std::string_view /*name*/, int64_t /*delta*/) {
+    RefuseCollections();
+  }
+  virtual void DeleteMember(std::string_view /*key*/, std::string_view /*name*/) {}
+
+  // For the names of new members, which must differ from those that another sequencer makes meanwhile.
+  struct Origin {
+    uint64_t stamp = 0;   // (Unix milliseconds << 16) + a counter, below 2^63; grows with each write of the key
+    uint64_t writer = 0;  // random, for each tenure
+    std::optional<MemberId> alone;  // this node, if it serves without a majority (T7)
+  };
+  virtual Origin OriginOfNextWrite(std::string_view /*key*/) { return {}; }
+
   // The message leaves once the changes are replicated.
   virtual void Publish(ChannelMessage message) = 0;
 
@@ -67,6 +95,11 @@ class Keyspace {
   // itself for a key of another partition and beyond its limits; a write may then have no effect.
   virtual void Abort(std::string error) = 0;
   virtual bool aborted() const = 0;
+
+ private:
+  void RefuseCollections() { Abort("ERR a linearizable bucket holds only strings: use a typed bucket"); }
+
+  MemberIndex no_members_;
 };
 
 }  // namespace henge

@@ -51,6 +51,8 @@ void Sequencer::OnChanged(const RecordKey& key, bool erased) {
   if (parts_->core.ring->ConflictOf(key.bucket) == ConflictPolicy::kNone) parts_->core.voter.OnErased(key);
 }
 
+void Sequencer::UseMemory(std::shared_ptr<CollectionMemory> memory) { parts_->typed.UseMemory(std::move(memory)); }
+
 void Sequencer::OnWrite(const RecordKey& key, const Object& record) { parts_->typed.OnWrite(key, record); }
 
 void Sequencer::OnPublish(std::function<void(std::vector<ChannelMessage>)> publish) {

@@ -16,6 +16,7 @@
 #include "core/runtime/local_sequencer.h"
 #include "sequencer/terms/sequencer_metrics.h"
 #include "sequencer/terms/voter_place.h"
+#include "sequencer/typed/collection_memory.h"
 
 namespace henge {
 
@@ -25,6 +26,9 @@ class Sequencer final : public LocalSequencer {
   ~Sequencer() override;
   Sequencer(const Sequencer&) = delete;
   Sequencer& operator=(const Sequencer&) = delete;
+
+  // Before the first request. Without this call, collections have no limit.
+  void UseMemory(std::shared_ptr<CollectionMemory> memory);
 
   Task<ClientReply> Serve(SequencedRequest request) override;
   // Serves the call of a peer.

@@ -13,6 +13,8 @@ inline constexpr int kPartitionCount = 16384;
 inline constexpr int kReplicasDefault = 3;
 
 inline constexpr size_t kKeyBytesMax = 4096;
+// The key of a collection's page is longer than the collection's.
+inline constexpr size_t kRecordKeyBytesMax = kKeyBytesMax + 8;
 inline constexpr size_t kValueBytesMax = size_t{1} << 20;
 inline constexpr size_t kBucketNameBytesMax = 64;
 // Room for the version vector of a key that tens of thousands of restarts have written to.

@@ -347,6 +347,13 @@ constexpr ConfigKey kSchema[] = {
      "Replies that clients have not read yet, of all clients together. What scans read at once may take as much again. "
      "auto: a sixteenth of the memory that the process may use, from 64MiB to 4GiB.",
      FitCache},
+    {"limits.collection_memory",
+     ConfigKind::kBytes,
+     [](NodeConfig& c) { return &c.node.collection_bytes_max; },
+     {1 << 20, kConfigNoMax},
+     "The large hashes, sets, lists and streams that this node serves. It unloads those that were not used lately, and "
+     "none may grow beyond this. auto: a quarter of the memory that the process may use, at least 64MiB.",
+     FitCollections},
     {"limits.connections_per_host",
      ConfigKind::kInteger,
      [](NodeConfig& c) { return &c.connections_per_host_max; },

@@ -27,6 +27,11 @@ int64_t FitNetwork(const NodeConfig& config, int64_t least) {
   return Bounded(config.memory_bytes / kNetworkShare, least, kNetworkBytesMax);
 }
 
+int64_t FitCollections(const NodeConfig& config, int64_t least) {
+  constexpr uint64_t kCollectionShare = 4;
+  return Bounded(config.memory_bytes / kCollectionShare, least, INT64_MAX);
+}
+
 int64_t FitWriteBuffer(const NodeConfig& config, int64_t least) {
   const uint64_t all = std::min(config.memory_bytes / kShare, config.store.free_bytes_for_writes);
   return Bounded(all / static_cast<uint64_t>(config.store.write_buffers_max), least, kWriteBufferBytesMax);

@@ -80,6 +80,7 @@ absl::Status Node::Start() {
   HENGE_ASSIGN_OR_RETURN(std::vector<PartitionEras> eras, EraNote::Load(environment_.engine));
   era_note_ = std::make_unique<EraNote>(environment_.engine, home.clock, control(), std::move(eras));
   reaping_ = std::make_unique<ReapService>(self(), home, *era_note_, ShardsForReaping(), ring);
+  const auto collections = std::make_shared<CollectionMemory>(options_.collection_bytes_max, shard_count());
   for (const ShardEnvironment& shard : environment_.shards) {
     const StampStart stamps{.shard = static_cast<int>(shards_.size()),
                             .floor = stamp_floor,
@@ -94,6 +95,7 @@ absl::Status Node::Start() {
     shards_.push_back(std::make_unique<Shard>(options_.coordinator, shard, environment_.engine, ring, stamps,
                                               options_.record_cache_bytes / environment_.shards.size(), hints,
                                               std::move(entropy), ReapingOfShard(stamps.shard)));
+    shards_.back()->UseMemory(collections);
   }
   control_plane_.Register(ControlKind::kState, *keeper_);
   control_plane_.Register(ControlKind::kRecover, keeper_->recovery_service());

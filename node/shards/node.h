@@ -56,8 +56,9 @@ struct NodeOptions {
   WatchLimits watches;
   SwimSettings gossip;
   size_t record_cache_bytes = size_t{56} << 20;  // of all shards together
-  uint64_t hint_bytes_max = uint64_t{1} << 30;   // as well
-  BackgroundBudgetOptions background;            // of all shards together
+  size_t collection_bytes_max = size_t{64} << 20;
+  uint64_t hint_bytes_max = uint64_t{1} << 30;  // as well
+  BackgroundBudgetOptions background;           // of all shards together
   // Runs on the control loop for the state that the node starts with, and for each that it adopts.
   std::function<void(const RingPtr&)> on_state;
   // Runs on the control loop when this node's store holds the state of a recovered cluster (P32). The process has to

@@ -88,6 +88,8 @@ class Shard : public PeerHandler {
   // `changed` gets the records of `watched` buckets that have changed durably in one turn. `watched` outlives the
   // shard.
   void SignalChanges(const WatchedBuckets* watched, std::function<void(std::vector<RecordKey>)> changed);
+  // As Sequencer::UseMemory.
+  void UseMemory(std::shared_ptr<CollectionMemory> memory) { sequencer_->UseMemory(std::move(memory)); }
   // As Sequencer::OnPublish.
   void OnPublish(std::function<void(std::vector<ChannelMessage>)> publish) {
     sequencer_->OnPublish(std::move(publish));

@@ -30,6 +30,10 @@ struct SequencerMetrics : FigureSet {
   Counter loads_local{this, "henge_typed_loads_total", "Typed keys that were read into memory.", {"from", "self"}};
   Counter loads_shared{this, "henge_typed_loads_total", "", {"from", "owners"}};
   Gauge loaded_bytes{this, "henge_typed_loaded_bytes", "Memory of the typed keys that this node serves."};
+  Counter page_loads{this, "henge_typed_page_loads_total", "Pages of large collections that were read into memory."};
+  Counter pages_swept{this, "henge_typed_pages_swept_total", "Pages of deleted collections that were emptied."};
+  Counter reruns{this, "henge_typed_reruns_total", "Runs of commands that were undone because a key was not loaded."};
+  Gauge blocked{this, "henge_typed_blocked_commands", "Commands such as BRPOP that wait for a key on this node."};
   Counter job_retries_found{this,
                             "henge_typed_retries_total",
                             "Commands that were retried in a later term, by whether their first attempt had run.",

@@ -16,6 +16,7 @@
 #include "core/model/ring/record_key.h"
 #include "core/model/types/typed_record.h"
 #include "core/runtime/executor.h"
+#include "sequencer/typed/collection_memory.h"
 
 namespace henge {
 
@@ -40,6 +41,8 @@ class LoadedKeys {
  public:
   LoadedKeys(Executor& loop, size_t bytes_max) : loop_(loop), bytes_max_(bytes_max) {}
 
+  void UseMemory(std::shared_ptr<CollectionMemory> memory) { memory_ = std::move(memory); }
+
   // Not ready if it is new, or was loaded in another tenure.
   const LoadedKeyPtr& Of(const RecordKey& key, uint64_t tenure);
   // Somebody else writes `record` here. Returns false if that is no news.
@@ -59,6 +62,7 @@ class LoadedKeys {
 
   Executor& loop_;
   const size_t bytes_max_;
+  std::shared_ptr<CollectionMemory> memory_ = std::make_shared<CollectionMemory>(SIZE_MAX / 2, 1);
   size_t bytes_ = 0;
   uint64_t marks_ = 0;
   std::list<LoadedKeyPtr> order_;  // the first one goes next

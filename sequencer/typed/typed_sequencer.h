@@ -23,6 +23,7 @@ class TypedSequencer {
   Task<ClientReply> Run(SequencedCallPtr call);
 
   void OnWrite(const RecordKey& key, const Object& record) { tenures_.OnWrite(key, record); }
+  void UseMemory(std::shared_ptr<CollectionMemory> memory) { keys_.UseMemory(std::move(memory)); }
   size_t loaded_bytes() const { return keys_.bytes(); }
 
  private:

@@ -43,6 +43,14 @@ struct Bucket {
 // The records of this id are the promises of the partitions (core/model/terms/ballots.h). No cluster state lists it.
 inline constexpr BucketId kPromiseBucket{UINT32_MAX};
 
+// The pages of a typed bucket's collections have an id of their own, because any bytes are a valid key of a client. No
+// cluster state lists it. It is dropped with its bucket.
+inline constexpr uint32_t kPageBucketBit = uint32_t{1} << 31;
+constexpr BucketId PageBucketOf(BucketId bucket) { return BucketId(bucket.value() | kPageBucketBit); }
+constexpr bool IsPageBucket(BucketId id) { return (id.value() & kPageBucketBit) != 0 && id != kPromiseBucket; }
+// The bucket that the records of `id` belong to.
+constexpr BucketId ListedBucketOf(BucketId id) { return IsPageBucket(id) ? BucketId(id.value() ^ kPageBucketBit) : id; }
+
 // INVALID_ARGUMENT unless `name` is 1 to kBucketNameBytesMax letters, digits, '-', '_' and '.', the first one a letter
 // or a digit.
 absl::Status CheckBucketName(std::string_view name);

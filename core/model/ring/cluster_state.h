@@ -107,10 +107,14 @@ struct ClusterState {
   const Bucket* FindBucket(BucketId id) const;
   // Whether there may be records with this id.
   bool HasRecordsOf(BucketId id) const {
-    return FindBucket(id) != nullptr || (id == kPromiseBucket && level >= kLevelOfTerms);
+    const Bucket* const bucket = FindBucket(ListedBucketOf(id));
+    if (bucket != nullptr) return bucket->typed || !IsPageBucket(id);
+    return id == kPromiseBucket && level >= kLevelOfTerms;
   }
   // Whether the bucket with this id was dropped. An unknown id that wasn't may belong to a later version of the state.
-  bool IsDropped(BucketId id) const { return id < next_bucket_id && FindBucket(id) == nullptr; }
+  bool IsDropped(BucketId id) const {
+    return ListedBucketOf(id) < next_bucket_id && FindBucket(ListedBucketOf(id)) == nullptr;
+  }
   // The id of version 1, which no recovery changes. The stores of the members belong to it.
   ClusterId origin() const { return former.empty() ? cluster : former.front(); }
   bool HasFormer(ClusterId id) const;

@@ -4,11 +4,13 @@
 
 #include "core/base/byte_codec.h"
 #include "core/model/types/head.h"
+#include "core/model/types/stored_key.h"
 
 namespace henge {
 namespace {
 
 constexpr uint8_t kHeadFormat = 1;
+constexpr char kPagedHeadFormat = 3;
 constexpr size_t kHeadCoreBytes = 64;
 
 // Stamps are written as their distance from the newest one, and each writer once.
@@ -84,6 +86,11 @@ class HeadDecoder : public ByteReader {
 };
 
 }  // namespace
+
+bool HoldsPages(const Object& head) {
+  return std::ranges::any_of(head.siblings(),
+                             [](const Sibling& one) { return one.value.starts_with(kPagedHeadFormat); });
+}
 
 std::string Head::Encode() const {
   std::string encoded;

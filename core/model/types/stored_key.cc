@@ -39,4 +39,22 @@ std::string_view ClientKey(const Bucket& bucket, std::string_view stored) {
   return bucket.home.has_value() ? stored.substr(std::min(stored.size(), kPartitionTagBytes)) : stored;
 }
 
+RecordKey PageKey(const RecordKey& head, uint32_t page) {
+  if (page == 0) return head;
+  RecordKey key{head.partition, PageBucketOf(head.bucket), std::string(PartitionTag(head.partition))};
+  key.key += head.key;
+  ByteWriter(&key.key).Fixed32(page);
+  return key;
+}
+
+std::optional<PageName> ParsePageKey(const RecordKey& key) {
+  if (!IsPageBucket(key.bucket)) return PageName{key, 0};
+  ByteReader in(key.key);
+  in.Raw(kPartitionTagBytes);
+  const std::string_view head = in.Raw(in.remaining() - sizeof(uint32_t));
+  const uint32_t page = in.Fixed32();
+  if (page == 0 || head.empty() || PartitionOf(head) != key.partition) return std::nullopt;
+  return PageName{{key.partition, ListedBucketOf(key.bucket), std::string(head)}, page};
+}
+
 }  // namespace henge

@@ -1,14 +1,18 @@
-// The keys of records in a bucket whose keys lie together: each begins with a hash tag of the bucket's partition.
+// The keys of the records of typed buckets. If a bucket's keys lie together, each begins with a hash tag of the
+// bucket's partition. In all other buckets a head has the client's key.
 //
-// Pure. In all other buckets a record has the client's key.
+// Pure.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "core/model/ring/bucket.h"
 #include "core/model/ring/record_key.h"
+#include "core/model/versions/object.h"
 
 namespace henge {
 
@@ -19,5 +23,19 @@ std::string_view PartitionTag(PartitionId partition);
 
 RecordKey StoredKey(const Bucket& bucket, std::string_view key);
 std::string_view ClientKey(const Bucket& bucket, std::string_view stored);
+
+// The record of a collection's page: the partition's tag, the head's key and the number, in the bucket of pages. Page 0
+// is the head itself.
+RecordKey PageKey(const RecordKey& head, uint32_t page);
+
+struct PageName {
+  RecordKey head;
+  uint32_t page = 0;
+};
+// The reverse. Nothing if `key` lies in a bucket of pages, but is no page.
+std::optional<PageName> ParsePageKey(const RecordKey& key);
+
+// Whether a sibling of this record of a typed bucket is a head that counts pages. It must not be erased then (T15).
+bool HoldsPages(const Object& head);
 
 }  // namespace henge

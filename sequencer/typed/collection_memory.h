@@ -1,0 +1,20 @@
+// The memory of a node for collections that have pages. One shard may use all of it, since the Redis databases share
+// one. When it is full, the shards that have more than an equal share unload collections.
+//
+// Shared by the sequencers of all shards; thread-safe.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+
+namespace henge {
+
+struct CollectionMemory {
+  CollectionMemory(size_t limit, size_t shards) : bytes_max(limit), share(limit / shards) {}
+
+  const size_t bytes_max;
+  const size_t share;
+  std::atomic<size_t> bytes = 0;
+};
+
+}  // namespace henge
