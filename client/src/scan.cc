@@ -35,6 +35,7 @@ ScanPage TakePage(v1::ScanPageReply& reply) {
     for (v1::HashField& field : *entry.mutable_fields()) {
       item.fields.emplace_back(std::move(*field.mutable_name()), std::move(*field.mutable_value()));
     }
+    item.members_omitted = entry.members_omitted();
     item.version = entry.version();
     item.read_at = sdk::ReadTimeOf(reply.now_ms());
   }
@@ -57,6 +58,7 @@ class Client::Impl::PageRun : public std::enable_shared_from_this<PageRun> {
     request_.set_prefix(options.prefix);
     request_.set_strict(options.strict);
     request_.set_knows_types(true);
+    request_.set_knows_collections(true);
     if (options.replicas > 0) request_.set_quorum(options.replicas);
   }
 

@@ -216,9 +216,10 @@ struct ReplicaView {
   uint64_t digest = 0;         // equal on replicas with equal records
   uint64_t object_bytes = 0;
   // In a typed bucket, with its versions joined.
-  std::string type = {};      // string, hash, none
-  uint64_t length = 0;        // bytes of the string, or fields of the hash
+  std::string type = {};      // as the command TYPE says it
+  uint64_t length = 0;        // bytes of the string, or members in the head of the collection
   int64_t expires_at_ms = 0;  // Unix time; 0 = never
+  uint32_t pages = 0;         // further records that may hold members
 };
 struct Explanation {
   uint32_t partition = 0;

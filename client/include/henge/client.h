@@ -212,9 +212,13 @@ struct ScanItem {
   std::vector<Expiry> expiries;  // of each value; empty if none of them expires
   Expiry read_at;                // by the cluster's clock; absent if no value of the page expires
   uint64_t version = 0;          // in a linearizable bucket
-  // In a typed bucket: "string", or "hash". A hash has `fields` and no values, and expires at expires_at().
+  // In a typed bucket: "string", "hash", "set", "zset", "list" or "stream". Only a string has a value. The key expires
+  // at expires_at().
   std::string type = {};
-  std::vector<std::pair<std::string, std::string>> fields = {};
+  std::vector<std::pair<std::string, std::string>> fields = {};  // of a hash: all, or none
+  // The item has none of the collection's members: read them with Redis commands, which may find that none is left. Set
+  // for a hash of over 3 MiB, and for all other collections.
+  bool members_omitted = false;
 
   // As in ReadResult.
   Expiry expires_at(size_t value = 0) const { return value < expiries.size() ? expiries[value] : std::nullopt; }

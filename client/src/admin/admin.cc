@@ -103,6 +103,7 @@ ReplicaView ReplicaOf(const v1::ExplainReplica& replica) {
   view.object_bytes = replica.object_bytes();
   view.type = replica.type();
   view.length = replica.length();
+  view.pages = replica.pages();
   view.expires_at_ms = replica.expires_at_ms();
   return view;
 }
