@@ -161,8 +161,10 @@ TEST_F(RedisCommands, AnyWordsGetOneReply) {
       ASSERT_EQ(FindKeyCommand(spec->name), spec);
       for (int round = 0; round < 200; ++round) {
         keys_.Select(0);
+        keys_.databases[0].role = Role::kWrite;
+        keys_.values[0] = {{"s", {KeyType::kString, "12"}}};
+        keys_.SetMember("h", KeyType::kHash, "s", "1", Keyspace::Winner::kNewest);
         keys_.databases[0].role = spec->role;
-        keys_.values[0] = {{"s", {KeyType::kString, "12"}}, {"h", {KeyType::kHash, "", {{"s", "1"}}}}};
         CommandWords words{std::string(spec->name)};
         while (std::ssize(words) < std::abs(spec->arity) - 1 + round % 6)
           words.push_back(pool[keys_.Random() % pool.size()]);

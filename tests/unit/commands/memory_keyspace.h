@@ -14,11 +14,21 @@
 #include "absl/strings/str_split.h"
 #include "commands/command_runner.h"
 #include "core/model/messages/resp_value.h"
+#include "core/model/types/cell.h"
 
 namespace henge {
 
 class MemoryKeyspace final : public Keyspace {
  public:
+  struct Value {
+    KeyType type = KeyType::kNone;
+    std::string text = {};
+    MemberIndex members = MemberIndex();
+    int64_t expires_at_ms = 0;
+
+    bool IsLiveAt(int64_t now) const { return type != KeyType::kNone && (expires_at_ms == 0 || expires_at_ms > now); }
+  };
+
   MemoryKeyspace() {
     for (int i = 0; i < kRedisDatabases; ++i) databases[i] = {.number = i, .role = Role::kWrite};
   }
@@ -59,28 +69,62 @@ class MemoryKeyspace final : public Keyspace {
     merge = "sum";
   }
 
-  size_t FieldCount(std::string_view key) override { return At(key).fields.size(); }
-  std::optional<std::string_view> Field(std::string_view key, std::string_view name) override {
-    for (const auto& field : At(key).fields) {
-      if (field.first == name) return field.second;
-    }
-    return std::nullopt;
+  void SetRegisters(std::string_view key, std::string text) override {
+    SetText(key, std::move(text));
+    merge = "maximum";
   }
-  FieldList Fields(std::string_view key) override { return {At(key).fields.begin(), At(key).fields.end()}; }
+
+  size_t FieldCount(std::string_view key) override { return Members(key).size(); }
+  std::optional<std::string_view> Field(std::string_view key, std::string_view name) override {
+    const Element* field = Members(key).Find(name);
+    return field == nullptr ? std::nullopt : std::optional(field->value());
+  }
+  FieldList Fields(std::string_view key) override {
+    FieldList fields;
+    for (const Element::Ptr& field : elements_) {
+      if (Members(key).Find(field->name()) == field.get()) fields.emplace_back(field->name(), field->value());
+    }
+    std::ranges::sort(fields, {}, [&](const auto& field) { return Members(key).Find(field.first)->place(); });
+    return fields;
+  }
   void SetField(std::string_view key, std::string_view name, std::string value) override {
-    auto& fields = Change(key, KeyType::kHash).fields;
-    const auto old = std::find_if(fields.begin(), fields.end(), [&](const auto& field) { return field.first == name; });
-    (old == fields.end() ? fields.emplace_back(name, "") : *old).second = std::move(value);
-    merge = "newest";
+    SetMember(key, KeyType::kHash, name, value, Winner::kNewest);
   }
   void AddToField(std::string_view key, std::string_view name, int64_t delta) override {
-    SetField(key, name, Sum(Field(key, name).value_or(""), delta));
+    AddToMember(key, KeyType::kHash, name, delta);
+  }
+  void DeleteField(std::string_view key, std::string_view name) override { DeleteMember(key, name); }
+
+  const MemberIndex& Members(std::string_view key) override {
+    EXPECT_TRUE(TypeOf(key) != KeyType::kString) << key;
+    return At(key).members;
+  }
+  void SetMember(std::string_view key, KeyType type, std::string_view name, std::string_view value,
+                 Winner winner) override {
+    if (aborted()) return;
+    MemberIndex& members = Change(key, type).members;
+    if (members.empty()) members = MemberIndex(type);
+    const Element* old = members.Find(name);
+    Cell cell;
+    CellPart& part = cell.parts.emplace_back();
+    part.place = old != nullptr ? old->place() : writes;
+    part.bytes = value;
+    members.Put(*elements_.emplace_back(Element::Make(type, name, cell, 0)));
+    merge = winner == Winner::kNewest ? "newest" : "greatest";
+  }
+  void AddToMember(std::string_view key, KeyType type, std::string_view name, int64_t delta) override {
+    const Element* old = Members(key).Find(name);
+    SetMember(key, type, name, Sum(old != nullptr ? old->value() : "", delta), Winner::kNewest);
     merge = "sum";
   }
-  void DeleteField(std::string_view key, std::string_view name) override {
-    std::erase_if(Change(key, KeyType::kHash).fields, [&](const auto& field) { return field.first == name; });
-    if (FieldCount(key) == 0) Delete(key);
+  void DeleteMember(std::string_view key, std::string_view name) override {
+    const Element* old = Members(key).Find(name);
+    if (old == nullptr || aborted()) return;
+    Value& value = Change(key, TypeOf(key));
+    value.members.Erase(*old);
+    if (value.members.empty()) value = {};
   }
+  Origin OriginOfNextWrite(std::string_view /*key*/) override { return {NextStamp(), writer, alone}; }
 
   void Publish(ChannelMessage message) override { messages.push_back(message.channel + " " + message.payload); }
   void Abort(std::string error) override { abort_error = std::move(error); }
@@ -88,9 +132,12 @@ class MemoryKeyspace final : public Keyspace {
 
   int64_t time_ms = 1'000'000;
   uint64_t seed = 1;
+  uint64_t writer = 1;
+  std::optional<MemberId> alone;
+  uint64_t writes = 0;  // of keys and of members
   int unreachable = -1;
   std::array<JobDatabase, kRedisDatabases> databases;
-  std::array<std::map<std::string, TypedValue>, kRedisDatabases> values;
+  std::array<std::map<std::string, Value>, kRedisDatabases> values;
   std::string merge;  // how the latest write would merge
   std::vector<std::string> messages;
   std::string abort_error;  // an abort undoes nothing here
@@ -99,21 +146,27 @@ class MemoryKeyspace final : public Keyspace {
   static std::string Sum(std::string_view text, int64_t delta) {
     return std::to_string((text.empty() ? 0 : std::stoll(std::string(text))) + delta);
   }
-  TypedValue& At(std::string_view key) {
+  Value& At(std::string_view key) {
     EXPECT_TRUE(database().role >= Role::kRead) << key;
-    TypedValue& value = values[selected_][std::string(key)];
+    Value& value = values[selected_][std::string(key)];
     if (!value.IsLiveAt(time_ms)) value = {};
     return value;
   }
-  TypedValue& Change(std::string_view key, KeyType type) {
-    TypedValue& value = At(key);
+  Value& Change(std::string_view key, KeyType type) {
+    Value& value = At(key);
     EXPECT_TRUE(database().role >= Role::kWrite) << key;
     EXPECT_TRUE(type != KeyType::kNone && (value.type == type || value.type == KeyType::kNone)) << key;
     ++versions_[selected_][std::string(key)];
+    ++writes;
+    stamp_ = NextStamp();
     value.type = type;
     return value;
   }
 
+  uint64_t NextStamp() const { return std::max(stamp_ + 1, static_cast<uint64_t>(time_ms) << 16); }
+
+  std::vector<Element::Ptr> elements_;  // all that were ever made, so that a test can copy `values`
+  uint64_t stamp_ = 0;
   int selected_ = 0;
   std::array<std::map<std::string, int64_t>, kRedisDatabases> versions_;
 };
