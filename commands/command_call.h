@@ -28,13 +28,6 @@ inline constexpr size_t kStepsOfElement = 20;
 // The steps of adding, changing or removing one member of a collection.
 inline constexpr size_t kStepsOfMemberWrite = 200;
 
-// A command that has found nothing, and wants to wait for one of its keys to change (T39).
-struct BlockedCommand {
-  std::vector<std::string> keys;
-  int64_t timeout_ms = 0;   // 0 = for ever
-  CommandWords again = {};  // what to run after a change, unless that is the same words
-};
-
 struct CommandCall {
   const CommandSpec& spec;
   const CommandWords& words;  // they have passed CheckWords

@@ -42,12 +42,13 @@ CommandRunner::CommandRunner(std::function<MonotonicTime()> now)
 
 CommandRunner::~CommandRunner() = default;
 
-void CommandRunner::Run(const CommandWords& words, Keyspace& keys, RespVersion protocol, std::string* reply) {
+void CommandRunner::Run(const CommandWords& words, Keyspace& keys, RespVersion protocol, std::string* reply,
+                        std::optional<BlockedCommand>* blocked, bool has_waited) {
   ReplyWriter writer(protocol, reply);
   const CommandRow* row = CheckedRow(words, "", writer);
   if (row == nullptr) return;
   WorkBudget budget;
-  row->Run({row->spec, words, keys, writer, writer.size(), budget, *scripts_});
+  row->Run({row->spec, words, keys, writer, writer.size(), budget, *scripts_, blocked, has_waited});
 }
 
 void CommandRunner::RunTransaction(const CommandJob& job, Keyspace& keys, std::string* reply) {

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -23,7 +24,9 @@ class CommandRunner {
   CommandRunner& operator=(const CommandRunner&) = delete;
 
   // Checks the words and the role, runs the command, and appends its reply. That is void after an abort.
-  void Run(const CommandWords& words, Keyspace& keys, RespVersion protocol, std::string* reply);
+  // `blocked` and `has_waited` are those of CommandCall.
+  void Run(const CommandWords& words, Keyspace& keys, RespVersion protocol, std::string* reply,
+           std::optional<BlockedCommand>* blocked = nullptr, bool has_waited = false);
   // The same for the commands of a transaction, unless a watched key has changed. The reply is that of EXEC.
   void RunTransaction(const CommandJob& job, Keyspace& keys, std::string* reply);
 

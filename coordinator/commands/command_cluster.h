@@ -4,12 +4,15 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <memory>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "coordinator/commands/key_census.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/scan/scan_coordinator.h"
+#include "core/model/messages/command_message.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/task_scope.h"
 
@@ -34,7 +37,11 @@ struct DispatchCore {
   CommandCluster& cluster;
   RingPtr ring;
   bool draining = false;
-  TaskScope jobs = {};  // that run beside each other; their requests await them
+  // Of the blocking commands, as in JobWait:
+  uint64_t wait_sender = 0;
+  uint64_t last_wait = 0;
+  std::map<uint64_t, std::shared_ptr<ClientWait>> waits = {};  // by their numbers
+  TaskScope jobs = {};                                         // that run beside each other, or beside a wait
 };
 
 }  // namespace henge

@@ -27,6 +27,42 @@ size_t EncodedSizeOf(const std::vector<std::string>& strings) {
 void WriteDatabaseNumber(int number, ByteWriter* out) { out->Byte(static_cast<uint8_t>(number + 1)); }
 int ReadDatabaseNumber(ByteReader* in) { return static_cast<int>(in->VarintUpTo(kRedisDatabases)) - 1; }
 
+void WriteJobWait(const JobWait& wait, ByteWriter* out) {
+  out->Byte(static_cast<uint8_t>(wait.step));
+  out->Fixed64(wait.sender);
+  out->Varint(wait.number);
+  out->Varint(wait.ticket);
+  WriteStrings(wait.keys, out);
+}
+
+JobWait ReadJobWait(ByteReader* in) {
+  JobWait wait;
+  wait.step = static_cast<WaitStep>(in->VarintUpTo(static_cast<uint64_t>(WaitStep::kLeave)));
+  wait.sender = in->Fixed64();
+  wait.number = in->Varint();
+  wait.ticket = in->VarintUpTo(INT64_MAX);
+  wait.keys = ReadStrings(in);
+  return wait;
+}
+
+void WriteWaitResult(const WaitResult& wait, ByteWriter* out) {
+  out->Byte(wait.called ? 1 : 0);
+  out->Varint(wait.ticket);
+  WriteStrings(wait.command.keys, out);
+  out->Varint(static_cast<uint64_t>(wait.command.timeout_ms));
+  WriteStrings(wait.command.again, out);
+}
+
+WaitResult ReadWaitResult(ByteReader* in) {
+  WaitResult wait;
+  wait.called = in->VarintUpTo(1) == 1;
+  wait.ticket = in->VarintUpTo(INT64_MAX);
+  wait.command.keys = ReadStrings(in);
+  wait.command.timeout_ms = static_cast<int64_t>(in->VarintUpTo(INT64_MAX));
+  wait.command.again = ReadStrings(in);
+  return wait;
+}
+
 }  // namespace
 
 std::string CommandJob::Encode() const {
@@ -55,6 +91,7 @@ std::string CommandJob::Encode() const {
   }
   out.Varint(commands.size());
   for (const CommandWords& words : commands) WriteStrings(words, &out);
+  if (wait.has_value()) WriteJobWait(*wait, &out);
   return bytes;
 }
 
@@ -83,6 +120,7 @@ absl::StatusOr<CommandJob> CommandJob::Decode(std::string_view bytes) {
     words = ReadStrings(&in);
     if (words.empty()) in.Fail();
   }
+  if (!in.AtEnd() && job.commands.size() == 1 && !job.transaction) job.wait = ReadJobWait(&in);
   if (!in.AtEnd() || job.databases.empty()) return absl::InvalidArgumentError("cannot parse the message as commands");
   return job;
 }
@@ -95,6 +133,7 @@ std::string JobResult::Encode() const {
   out.Byte(static_cast<uint8_t>(need));
   WriteDatabaseNumber(database, &out);
   WriteStrings(replies, &out);
+  if (wait.has_value()) WriteWaitResult(*wait, &out);
   return bytes;
 }
 
@@ -105,6 +144,7 @@ absl::StatusOr<JobResult> JobResult::Decode(std::string_view bytes) {
   result.need = static_cast<Need>(in.VarintUpTo(static_cast<uint64_t>(Need::kListing)));
   result.database = ReadDatabaseNumber(&in);
   result.replies = ReadStrings(&in);
+  if (!in.AtEnd()) result.wait = ReadWaitResult(&in);
   if (!in.AtEnd()) return absl::DataLossError("cannot parse the message as replies to commands");
   return result;
 }

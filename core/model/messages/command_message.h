@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -37,6 +38,8 @@ struct KeyVersion {
   bool operator==(const KeyVersion&) const = default;
 };
 
+class ClientWait;
+
 // Commands of one client, which take effect in their order.
 struct CommandRequest {
   std::string bucket = {};  // empty: that of `database`
@@ -46,7 +49,8 @@ struct CommandRequest {
   bool transaction = false;
   std::vector<KeyVersion> watched = {};  // of a transaction
   RespVersion protocol = RespVersion::kTwo;
-  Duration budget{0};  // 0 = the server's default
+  Duration budget{0};                     // 0 = the server's default
+  std::shared_ptr<ClientWait> wait = {};  // lets the front end stop a blocking command; may be null
 };
 
 struct CommandReply {
@@ -70,6 +74,44 @@ struct JobDatabase {
   bool operator==(const JobDatabase&) const = default;
 };
 
+// A command that has found nothing, and wants to wait for one of its keys to change (T39).
+struct BlockedCommand {
+  std::vector<std::string> keys;
+  int64_t timeout_ms = 0;   // 0 = for ever
+  CommandWords again = {};  // what to run after a change, unless that is the same words
+
+  bool operator==(const BlockedCommand&) const = default;
+};
+
+// The jobs of one blocking command (docs/design/0071-blocking-commands.md).
+enum class WaitStep : uint8_t {
+  kFirst = 0,   // runs it; if it blocks, it gets a place in the lines of its keys
+  kListen = 1,  // keeps the place, and ends when the waiter is called or after a second; writes nothing
+  kClaim = 2,   // runs it, if it has its turn
+  kLast = 3,    // gives the place up, and runs it once more
+  kLeave = 4,   // gives the place up
+};
+
+struct JobWait {
+  WaitStep step = WaitStep::kFirst;
+  uint64_t sender = 0;  // random, for each dispatcher
+  uint64_t number = 0;  // of the command at its sender
+  // From the first result, so that any sequencer can restore the place:
+  uint64_t ticket = 0;
+  std::vector<std::string> keys = {};
+
+  bool operator==(const JobWait&) const = default;
+};
+
+struct WaitResult {
+  bool called = false;  // the next step is a claim
+  // Of the first step. Its reply is the one for a wait that ends without a change.
+  uint64_t ticket = 0;
+  BlockedCommand command = {};
+
+  bool operator==(const WaitResult&) const = default;
+};
+
 // Commands on one partition; in a linearizable bucket, one command or transaction on one key.
 struct CommandJob {
   std::vector<JobDatabase> databases = {};  // the first one is selected
@@ -77,6 +119,7 @@ struct CommandJob {
   bool transaction = false;
   std::vector<KeyVersion> watched = {};
   RespVersion protocol = RespVersion::kTwo;
+  std::optional<JobWait> wait = {};  // only with a single command
 
   bool operator==(const CommandJob&) const = default;
   std::string Encode() const;
@@ -91,6 +134,7 @@ struct JobResult {
   enum class Need : uint8_t { kNothing = 0, kDatabase = 1, kListing = 2 } need = Need::kNothing;
   int database = 0;
   bool exclusive = true;
+  std::optional<WaitResult> wait = {};  // the command has to wait
 
   bool operator==(const JobResult&) const = default;
   std::string Encode() const;
