@@ -20,6 +20,8 @@ struct KeyPlaces {
   int last = 0;
   int step = 0;
   int counted_at = 0;  // not 0: this word is the number of the keys that follow it
+  // Appends the keys that follow a keyword. The words may be wrong in any way but their number.
+  void (*find)(const CommandWords& words, std::vector<std::string_view>* keys) = nullptr;
 };
 
 struct CommandSpec {

@@ -92,6 +92,7 @@ void AppendKeys(const CommandSpec& spec, const CommandWords& words, std::vector<
     const int64_t last = places.last < 0 ? size + places.last : std::min<int64_t>(places.last, size - 1);
     for (int64_t at = places.first; at <= last; at += places.step) keys->emplace_back(words[at]);
   }
+  if (places.find != nullptr) places.find(words, keys);
   if (places.counted_at != 0) {
     // The handler refuses a wrong number.
     const int64_t count = ParseRedisInteger(words[places.counted_at]).value_or(0);

@@ -50,15 +50,18 @@ void WriteKeySearch(ReplyWriter& out, const char* step, const char* type,
 
 void WriteKeySpecs(ReplyWriter& out, const KnownCommand& command) {
   const KeyPlaces& keys = command.spec.keys;
-  const auto begin = [&](int index) {
+  const auto flags = [&] {
     out.Map(3);
     out.Bulk("flags");
     out.Set(1);
     const char* access = command.spec.role >= Role::kWrite ? "RW" : "RO";
     out.Simple(command.HasFlag("pubsub") ? "not_key" : access);
+  };
+  const auto begin = [&](int index) {
+    flags();
     WriteKeySearch(out, "begin_search", "index", {{"index", index}});
   };
-  out.Set((keys.first != 0 ? 1 : 0) + (keys.counted_at != 0 ? 1 : 0));
+  out.Set((keys.first != 0 ? 1 : 0) + (keys.counted_at != 0 ? 1 : 0) + (keys.find != nullptr ? 1 : 0));
   if (keys.first != 0) {
     begin(keys.first);
     const int last = keys.last < 0 ? keys.last : keys.last - keys.first;
@@ -67,6 +70,11 @@ void WriteKeySpecs(ReplyWriter& out, const KnownCommand& command) {
   if (keys.counted_at != 0) {
     begin(keys.counted_at);
     WriteKeySearch(out, "find_keys", "keynum", {{"keynumidx", 0}, {"firstkey", 1}, {"keystep", 1}});
+  }
+  if (keys.find != nullptr) {
+    // Clients then ask COMMAND GETKEYS.
+    flags();
+    for (const char* step : {"begin_search", "find_keys"}) WriteKeySearch(out, step, "unknown", {});
   }
 }
 
@@ -160,7 +168,9 @@ void AnswerCommandGetKeys(RespSession& session, CommandWords& words) {
   const KnownCommand* command = session.port().table.Resolve(words, &error);
   if (command == nullptr) return out.Error("ERR Invalid command specified");
   const KeyPlaces& places = command->spec.keys;
-  if (places.first == 0 && places.counted_at == 0) return out.Error("ERR The command has no key arguments");
+  if (places.first == 0 && places.counted_at == 0 && places.find == nullptr) {
+    return out.Error("ERR The command has no key arguments");
+  }
   if (!error.empty()) return out.Error("ERR Invalid number of arguments specified for command");
   std::vector<std::string_view> keys;
   AppendKeys(command->spec, words, &keys);
