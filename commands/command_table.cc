@@ -19,6 +19,8 @@ struct CommandIndex {
     Add("string", StringRows());
     Add("bitmap", BitmapRows());
     Add("hash", HashRows());
+    Add("list", ListEndRows());
+    Add("list", ListRows());
     Add("generic", KeyRows());
     Add("generic", ExpiryRows());
     Add("server", DatabaseRows());

@@ -27,6 +27,8 @@ inline constexpr KeyPlaces kOnlyKeys{1, -1, 1};
 std::span<const CommandRow> StringRows();
 std::span<const CommandRow> BitmapRows();
 std::span<const CommandRow> HashRows();
+std::span<const CommandRow> ListEndRows();
+std::span<const CommandRow> ListRows();
 std::span<const CommandRow> KeyRows();
 std::span<const CommandRow> ExpiryRows();
 std::span<const CommandRow> DatabaseRows();
