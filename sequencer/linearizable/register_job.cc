@@ -83,13 +83,6 @@ class RegisterKeyspace final : public Keyspace {
     if (!Exists(key) || absl::SimpleAtoi(state_->value, &number)) SetText(key, absl::StrCat(number + delta));
   }
 
-  size_t FieldCount(std::string_view) override { return 0; }
-  std::optional<std::string_view> Field(std::string_view, std::string_view) override { return std::nullopt; }
-  FieldList Fields(std::string_view) override { return {}; }
-  void SetField(std::string_view, std::string_view, std::string) override { RefuseOtherTypes(); }
-  void AddToField(std::string_view, std::string_view, int64_t) override { RefuseOtherTypes(); }
-  void DeleteField(std::string_view, std::string_view) override {}
-
   void Publish(ChannelMessage message) override {
     message_bytes_ += sizeof(message) + message.channel.size() + message.payload.size();
     if (message_bytes_ > kValueBytesMax)
@@ -107,7 +100,6 @@ class RegisterKeyspace final : public Keyspace {
 
  private:
   void RefuseOtherKeys() { Abort("CROSSSLOT a command, transaction or script takes one key of a linearizable bucket"); }
-  void RefuseOtherTypes() { Abort("ERR a linearizable bucket holds only strings: use a typed bucket"); }
   bool Exists(std::string_view key) {
     if (key != key_) RefuseOtherKeys();
     return key == key_ && state_->has_value();

@@ -98,7 +98,7 @@ Task<absl::Status> WriteAlone(SequencerCore* core, VoteRequest request, RecordBa
   const PartitionId partition = request.key.partition;
   HintRequest hint{.epoch = request.epoch, .era = request.era};
   for (const ScannedRecord& record : batch.records) {
-    const Bucket* const bucket = ring->state().FindBucket(record.key.bucket);
+    const Bucket* const bucket = ring->state().FindBucket(ListedBucketOf(record.key.bucket));
     if (bucket != nullptr) hint.needed = std::max<uint32_t>(hint.needed, CopiesNeeded(*ring, partition, *bucket));
   }
   batch.results.clear();

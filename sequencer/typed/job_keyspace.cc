@@ -13,12 +13,16 @@
 namespace henge {
 namespace {
 
-constexpr size_t kHashBytesMax = size_t{3} << 20;
 constexpr size_t kJobKeysMax = 131'072;
 constexpr size_t kUndoBytesMax = size_t{128} << 20;
 // No further command of a job begins once it has changed or holds so much.
 constexpr size_t kJobBytesUsual = size_t{1} << 20;
 constexpr size_t kChangeHeaderBytes = 64;
+
+std::string CollectionTooLarge(size_t bytes_max, const char* remedy) {
+  return absl::StrCat("OOM the collection needs more than its ", bytes_max >> 20, " MiB of memory: ", remedy,
+                      ", or raise limits.collection_memory");
+}
 
 }  // namespace
 
@@ -32,6 +36,12 @@ JobKeyspace::JobKeyspace(Tenure& tenure, const CommandJob& job, int64_t now_ms, 
   used_.reserve(job.commands.size());
 }
 
+JobKeyspace::~JobKeyspace() {
+  for (const Use& use : used_) {
+    if (use.key->collection != nullptr) use.key->collection->Keep();
+  }
+}
+
 void JobKeyspace::BeginCommand() {
   database_ = job_.databases.data();
   bucket_ = first_bucket_;
@@ -42,6 +52,8 @@ void JobKeyspace::BeginCommand() {
 }
 
 bool JobKeyspace::EndCommand(std::string reply, JobResult* result) {
+  CheckSize();
+  CheckGrowth();
   if (!aborted()) {
     held_bytes_ += result->replies.emplace_back(std::move(reply)).size();
     return std::cmp_less(changed_bytes_, kJobBytesUsual) && held_bytes_ < kJobBytesUsual &&
@@ -58,14 +70,9 @@ bool JobKeyspace::EndCommand(std::string reply, JobResult* result) {
 void JobKeyspace::UndoTo(size_t length) {
   for (; undo_.size() > length; undo_.pop_back()) {
     Undo& undo = undo_.back();
-    Head& head = undo.key->head;
     undo.key->saved_in = undo.saved_in;
-    if (auto* core = std::get_if<HeadCore>(&undo.saved)) static_cast<HeadCore&>(head) = std::move(*core);
-    if (auto* fields = std::get_if<Head::Fields>(&undo.saved)) head.fields = std::move(*fields);
-    if (auto* field = std::get_if<SavedField>(&undo.saved)) {
-      head.fields.erase(field->name);
-      if (!field->cell.empty()) head.fields.emplace(std::move(field->name), std::move(field->cell));
-    }
+    if (undo.key->collection != nullptr) undo.key->collection->UndoTo(undo.steps);
+    static_cast<HeadCore&>(undo.key->head) = std::move(undo.head);
   }
 }
 
@@ -110,48 +117,53 @@ LoadedKey& JobKeyspace::Find(std::string_view key) {
   } else {
     const LoadedKeyPtr& loaded = tenure_.keys.Of(name_, tenure_.id());
     if (std::exchange(loaded->used_in, run_) != run_) used_.push_back({loaded, database_});
-    if (loaded->ready) return *loaded;
+    if (tenure_.keys.IsLoaded(*loaded)) return *loaded;
     lacks_keys_ = true;
     return stand_ins_[name_];
   }
   return stand_ins_[RecordKey()];
 }
 
+template <class Change>
+void JobKeyspace::Write(LoadedKey& key, Change change) {
+  const size_t key_bytes = key.key.key.size();
+  if (key.saved_in != command_) {
+    if (!HasWritten(key)) changed_bytes_ += static_cast<int64_t>(kChangeHeaderBytes + key_bytes + key.head_bytes());
+    held_bytes_ += sizeof(Undo) + key.head.string.bytes();
+    if (undo_.empty()) undo_.reserve(job_.commands.size());
+    const HeadCore& core = key.head;
+    undo_.push_back({&key, std::exchange(key.saved_in, command_), core,
+                     key.collection == nullptr ? 0 : key.collection->steps(), key.member_bytes()});
+  }
+  changed_bytes_ -= static_cast<int64_t>(key.ChangedBytes(key_bytes));
+  change();
+  changed_bytes_ += static_cast<int64_t>(key.ChangedBytes(key_bytes));
+}
+
 LoadedKey& JobKeyspace::Read(std::string_view key) {
   if (last_ == nullptr || ClientKey(*bucket_, name_.key) != key) last_ = &Find(key);
   LoadedKey& found = *last_;
   // By a write, so that no sequencer with a slower clock shows it again (T18).
-  if (found.head.HasExpired(now_ms()) && found.head.type() != KeyType::kNone) {
-    SaveAll(found).Expire(write_);
+  if (found.head.HasExpired(now_ms()) && found.type() != KeyType::kNone) {
+    Write(found, [&] { found.Expire(write_); });
     NotifyExpired(key, *this);
   }
   return found;
 }
 
-Head& JobKeyspace::Save(LoadedKey& key) {
-  if (key.saved_in == command_) return key.head;
-  if (!HasWritten(key)) changed_bytes_ += kChangeHeaderBytes + key.key.key.size() + key.head.bytes();
-  held_bytes_ += sizeof(Undo) + key.head.string.bytes();
-  if (undo_.empty()) undo_.reserve(job_.commands.size());
-  const HeadCore& core = key.head;
-  undo_.push_back({&key, std::exchange(key.saved_in, command_), core});
-  return key.head;
+bool JobKeyspace::CheckComplete(const LoadedKey& key) {
+  if (!key.complete()) Abort(CollectionTooLarge(tenure_.keys.collection_bytes_max(), "delete the key"));
+  return key.complete();
 }
 
-Head& JobKeyspace::SaveField(LoadedKey& key, std::string_view name) {
-  const auto found = Save(key).fields.find(name);
-  SavedField field{std::string(name), found == key.head.fields.end() ? Cell() : found->second};
-  held_bytes_ += sizeof(Undo) + name.size() + field.cell.bytes();
-  undo_.push_back({&key, key.saved_in, std::move(field)});
-  return key.head;
-}
-
-Head& JobKeyspace::SaveAll(LoadedKey& key) {
-  Head& head = Save(key);
-  changed_bytes_ -= static_cast<int64_t>(head.bytes());
-  held_bytes_ += head.field_bytes;
-  if (!head.fields.empty()) undo_.push_back({&key, key.saved_in, std::exchange(head.fields, {})});
-  return head;
+// At the end of a command, so that one which removes more than it adds always works.
+void JobKeyspace::CheckGrowth() {
+  const size_t bytes_max = tenure_.keys.collection_bytes_max();
+  for (const Undo& before : std::span(undo_).subspan(first_undo_)) {
+    if (before.key->member_bytes() > std::max(bytes_max, before.member_bytes)) {
+      Abort(CollectionTooLarge(bytes_max, "remove members"));
+    }
+  }
 }
 
 void JobKeyspace::CheckSize() {
@@ -164,20 +176,20 @@ template <class Change>
 void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, Change change) {
   if (bytes > kValueBytesMax) Abort(absl::StrCat("ERR the value has ", bytes, " bytes, the limit is ", kValueBytesMax));
   LoadedKey& found = Read(key);
+  if (IsCollection(type) && CheckComplete(found) && found.head.pages == kPagesMax) {
+    Abort(absl::StrCat("ERR a collection may have at most ", kPagesMax, " pages: remove members"));
+  }
   if (aborted()) return;
-  Head& head = Save(found);
-  if (head.type() != type) {
-    if (head.type() != KeyType::kNone) SaveAll(found).Delete(write_);
-    if (head.newest == 0) head.born = tenure_.core.reaping.eras.Of(tenure_.partition()).floor;
-    head.Create(write_, type, bucket_->ttl_ms == 0 ? 0 : now_ms() + static_cast<int64_t>(bucket_->ttl_ms));
-  }
-  const size_t before = head.bytes();
-  change(found);
+  Write(found, [&] {
+    if (found.type() != type) {
+      if (found.type() != KeyType::kNone) found.Delete(write_);
+      if (found.head.newest == 0) found.head.born = tenure_.core.reaping.eras.Of(tenure_.partition()).floor;
+      found.Create(write_, type, bucket_->ttl_ms == 0 ? 0 : now_ms() + static_cast<int64_t>(bucket_->ttl_ms));
+    }
+    change(found);
+  });
   stores_ = true;
-  changed_bytes_ += static_cast<int64_t>(head.bytes()) - static_cast<int64_t>(before);
-  if (head.field_bytes > std::max(before, kHashBytesMax)) {
-    Abort(absl::StrCat("ERR a hash may have at most ", kHashBytesMax >> 20, " MiB: nothing was changed"));
-  }
+  if (IsCollection(type)) held_bytes_ += 2 * kChangeHeaderBytes + bytes;
   CheckSize();
 }
 
@@ -186,36 +198,54 @@ void JobKeyspace::SetText(std::string_view key, std::string text) {
 }
 
 void JobKeyspace::SetBits(std::string_view key, std::string text) {
-  Store(key, KeyType::kString, text.size(), [&](LoadedKey& found) { found.head.SetBits(write_, std::move(text)); });
+  Store(key, KeyType::kString, text.size(),
+        [&](LoadedKey& found) { found.head.Raise(write_, PartKind::kBits, std::move(text)); });
+}
+
+void JobKeyspace::SetRegisters(std::string_view key, std::string text) {
+  Store(key, KeyType::kString, text.size(),
+        [&](LoadedKey& found) { found.head.Raise(write_, PartKind::kRegisters, std::move(text)); });
 }
 
 void JobKeyspace::Add(std::string_view key, int64_t delta) {
   Store(key, KeyType::kString, 0, [&](LoadedKey& found) { found.head.Add(write_, delta); });
 }
 
-void JobKeyspace::SetField(std::string_view key, std::string_view name, std::string value) {
-  Store(key, KeyType::kHash, std::max(name.size(), value.size()),
-        [&](LoadedKey& found) { SaveField(found, name).SetField(write_, name, std::move(value)); });
+const MemberIndex& JobKeyspace::Members(std::string_view key) {
+  const LoadedKey& found = Read(key);
+  if (!IsCollection(found.type())) return Keyspace::Members(key);
+  CheckComplete(found);
+  return found.collection->members();
 }
 
-void JobKeyspace::AddToField(std::string_view key, std::string_view name, int64_t delta) {
-  Store(key, KeyType::kHash, name.size(),
-        [&](LoadedKey& found) { SaveField(found, name).AddToField(write_, name, delta); });
+void JobKeyspace::SetMember(std::string_view key, KeyType type, std::string_view name, std::string_view value,
+                            Winner winner) {
+  const PartKind kind = winner == Winner::kGreatest ? PartKind::kGreatest : PartKind::kValue;
+  Store(key, type, std::max(name.size(), value.size()),
+        [&](LoadedKey& found) { found.collection->Set(write_, name, kind, value); });
 }
 
-std::optional<std::string_view> JobKeyspace::Field(std::string_view key, std::string_view name) {
-  const Head::Fields& fields = Read(key).head.fields;
-  const auto found = fields.find(name);
-  return found == fields.end() ? std::nullopt : std::optional(found->second.text());
+void JobKeyspace::AddToMember(std::string_view key, KeyType type, std::string_view name, int64_t delta) {
+  Store(key, type, name.size(), [&](LoadedKey& found) { found.collection->Add(write_, name, delta); });
 }
 
-void JobKeyspace::DeleteField(std::string_view key, std::string_view name) {
-  if (Field(key, name).has_value()) SaveField(Read(key), name).DeleteField(write_, name);
-  CheckSize();
+// The size counts at the end of the command, since further removals may empty the page.
+void JobKeyspace::DeleteMember(std::string_view key, std::string_view name) {
+  if (Members(key).Find(name) == nullptr || aborted()) return;
+  LoadedKey& found = Read(key);
+  Write(found, [&] { found.collection->Remove(write_, name); });
+  held_bytes_ += kChangeHeaderBytes;
+}
+
+Keyspace::Origin JobKeyspace::OriginOfNextWrite(std::string_view key) {
+  Origin origin{Read(key).head.PeekStamp(now_ms()), tenure_.id(), std::nullopt};
+  if (tenure_.alone()) origin.alone = tenure_.core.self;
+  return origin;
 }
 
 void JobKeyspace::Delete(std::string_view key) {
-  if (TypeOf(key) != KeyType::kNone) SaveAll(Read(key)).Delete(write_);
+  LoadedKey& found = Read(key);
+  if (found.type() != KeyType::kNone) Write(found, [&] { found.Delete(write_); });
   CheckSize();
 }
 
@@ -224,15 +254,18 @@ int64_t JobKeyspace::ExpiresAt(std::string_view key) {
 }
 
 void JobKeyspace::SetExpiry(std::string_view key, int64_t expires_at_ms) {
-  if (TypeOf(key) != KeyType::kNone) Save(Read(key)).SetExpiry(write_, expires_at_ms);
+  LoadedKey& found = Read(key);
+  if (found.type() != KeyType::kNone) Write(found, [&] { found.head.SetExpiry(write_, expires_at_ms); });
   CheckSize();
 }
 
 // Odd for a key that exists. A merge may bring a write with an older stamp, so all writers count.
 int64_t JobKeyspace::VersionOf(std::string_view key) {
-  const Head& head = Read(key).head;
-  if (head.type() == KeyType::kNone) return static_cast<int64_t>(head.created.first << 2 >> 1);
-  uint64_t sum = head.newest + head.expiry.first + head.fields.size();
+  const LoadedKey& found = Read(key);
+  const Head& head = found.head;
+  if (found.type() == KeyType::kNone) return static_cast<int64_t>(head.created.first << 2 >> 1);
+  uint64_t sum =
+      head.newest + head.expiry.first + (found.collection == nullptr ? 0 : found.collection->members().size());
   for (const auto& [writer, stamp] : head.seen) sum = Hash64("writer", sum) + stamp;
   return static_cast<int64_t>(Hash64("version", sum) >> 1 | 1);
 }
@@ -248,11 +281,11 @@ std::vector<std::string> JobKeyspace::AllKeys() {
   if (!database_->listing.has_value()) Need(JobResult::Need::kListing, database_->number);
   if (aborted()) return {};
   std::vector<std::string> names = *database_->listing;
-  for (const LoadedKeyPtr& loaded : tenure_.keys.all()) {
-    if (loaded->tenure != tenure_.id() || loaded->key.bucket != bucket_->id) continue;
-    if (loaded->head.type() != KeyType::kNone) names.emplace_back(ClientKey(*bucket_, loaded->key.key));
-  }
-  held_bytes_ += tenure_.keys.all().size() * sizeof(std::string);  // so that a script can't repeat this for long
+  tenure_.keys.ForEach([&](const LoadedKey& loaded) {
+    held_bytes_ += sizeof(std::string);  // so that a script can't repeat this for long
+    if (loaded.tenure != tenure_.id() || loaded.key.bucket != bucket_->id) return;
+    if (loaded.type() != KeyType::kNone) names.emplace_back(ClientKey(*bucket_, loaded.key.key));
+  });
   CheckSize();
   std::ranges::sort(names);
   names.erase(std::unique(names.begin(), names.end()), names.end());

@@ -8,7 +8,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "commands/keyspace.h"
@@ -20,6 +19,8 @@ class JobKeyspace final : public Keyspace {
  public:
   // Both outlive it. The job's first database is a typed bucket of the tenure's ring.
   JobKeyspace(Tenure& tenure, const CommandJob& job, int64_t now_ms, uint64_t seed);
+  // What was not undone stays.
+  ~JobKeyspace() override;
 
   void BeginCommand();
   // Adds the reply, or the error of a command that was aborted. False if the job has to end here.
@@ -30,7 +31,7 @@ class JobKeyspace final : public Keyspace {
     LoadedKeyPtr key;
     const JobDatabase* database = nullptr;
   };
-  // If one of them is not ready, the run has taken it for absent.
+  // If one of them is not loaded, the run has taken it for absent.
   const std::vector<Use>& used() const { return used_; }
   bool lacks_keys() const { return lacks_keys_; }
   bool HasWritten(const LoadedKey& key) const { return key.saved_in > run_; }
@@ -42,7 +43,7 @@ class JobKeyspace final : public Keyspace {
   uint64_t Random() override;
   const JobDatabase& database() const override { return *database_; }
   bool Select(int number) override;
-  KeyType TypeOf(std::string_view key) override { return Read(key).head.type(); }
+  KeyType TypeOf(std::string_view key) override { return Read(key).type(); }
   void Delete(std::string_view key) override;
   int64_t ExpiresAt(std::string_view key) override;
   void SetExpiry(std::string_view key, int64_t expires_at_ms) override;
@@ -53,39 +54,41 @@ class JobKeyspace final : public Keyspace {
   void SetText(std::string_view key, std::string text) override;
   void SetBits(std::string_view key, std::string text) override;
   void Add(std::string_view key, int64_t delta) override;
-  size_t FieldCount(std::string_view key) override { return Read(key).head.fields.size(); }
-  std::optional<std::string_view> Field(std::string_view key, std::string_view name) override;
-  FieldList Fields(std::string_view key) override { return Read(key).head.FieldsInOrder(); }
-  void SetField(std::string_view key, std::string_view name, std::string value) override;
-  void AddToField(std::string_view key, std::string_view name, int64_t delta) override;
-  void DeleteField(std::string_view key, std::string_view name) override;
+  void SetRegisters(std::string_view key, std::string text) override;
+  const MemberIndex& Members(std::string_view key) override;
+  void SetMember(std::string_view key, KeyType type, std::string_view name, std::string_view value,
+                 Winner winner) override;
+  void AddToMember(std::string_view key, KeyType type, std::string_view name, int64_t delta) override;
+  void DeleteMember(std::string_view key, std::string_view name) override;
+  Origin OriginOfNextWrite(std::string_view key) override;
   void Publish(ChannelMessage message) override;
   void Abort(std::string error) override;
   bool aborted() const override { return error_.has_value(); }
 
  private:
-  struct SavedField {
-    std::string name;
-    Cell cell;
-  };
+  // A key before a command.
   struct Undo {
     LoadedKey* key = nullptr;
-    uint64_t saved_in = 0;  // of the key before
-    std::variant<HeadCore, SavedField, Head::Fields> saved;
+    uint64_t saved_in = 0;
+    HeadCore head;
+    size_t steps = 0;  // of its collection
+    size_t member_bytes = 0;
   };
 
   // Deletes it first if it has expired.
   LoadedKey& Read(std::string_view key);
   LoadedKey& Find(std::string_view key);
   void Need(JobResult::Need need, int database);
-  // Each notes what is about to change.
-  Head& Save(LoadedKey& key);
-  Head& SaveField(LoadedKey& key, std::string_view name);
-  Head& SaveAll(LoadedKey& key);
+  // Aborts unless all its members are in memory.
+  bool CheckComplete(const LoadedKey& key);
+  // Runs `change` so that it can be undone, and counts its bytes.
+  template <class Change>
+  void Write(LoadedKey& key, Change change);
   // Runs `change` on the key, which it creates if it is absent, and checks the limits. `bytes` are of the new value.
   template <class Change>
   void Store(std::string_view key, KeyType type, size_t bytes, Change change);
   void CheckSize();
+  void CheckGrowth();
   void UndoTo(size_t length);
 
   Tenure& tenure_;
@@ -99,7 +102,7 @@ class JobKeyspace final : public Keyspace {
   RecordKey name_;             // of the last key
   LoadedKey* last_ = nullptr;  // null after a change of the database
   std::vector<Use> used_;
-  std::map<RecordKey, LoadedKey> stand_ins_;  // for keys that are not ready
+  std::map<RecordKey, LoadedKey> stand_ins_;  // for keys that are not loaded
   bool lacks_keys_ = false;
   bool stores_ = false;
   std::vector<Undo> undo_;

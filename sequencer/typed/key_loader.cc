@@ -1,7 +1,6 @@
 #include "sequencer/typed/key_loader.h"
 
 #include <algorithm>
-#include <chrono>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
@@ -15,10 +14,20 @@ namespace {
 
 // The holders store a batch at different times, so a root may equal one that this node had a moment ago.
 constexpr size_t kOwnRootsKept = 4;
-constexpr size_t kUnfoldedWritersMax = 8;
-constexpr size_t kKeysToFoldMax = 1024;
-// After a fold that has failed, or has to wait for reaping.
-constexpr Duration kFoldPause = std::chrono::seconds(5);
+// The reads of a collection that are under way together, so that the disks work while the loop builds the index.
+constexpr int kPageLanes = 2;
+
+// The newer of two copies replaces the older one, as on a replica.
+absl::StatusOr<Object> MergeCopies(RecordLoad* load) {
+  Object all;
+  for (const std::string& bytes : std::exchange(load->objects, {})) {
+    if (bytes.empty()) continue;
+    HENGE_ASSIGN_OR_RETURN(Object copy, Object::Decode(bytes));
+    load->has_value = load->has_value || !std::ranges::all_of(copy.siblings(), &Sibling::tombstone);
+    all.Merge(std::move(copy));
+  }
+  return all;
+}
 
 }  // namespace
 
@@ -30,44 +39,75 @@ Ending KeyLoader::Load(std::span<const LoadedKeyPtr> keys) {
   };
   while (!waiting_.empty() && wanted_.size() + keys.size() > kLoadKeysMax) begin();
   if (waiting_.empty()) tenure_->core.env.executor.AtTurnEnd(TurnPhase::kRead, begin);
-  wanted_.insert(wanted_.end(), keys.begin(), keys.end());
+  for (const LoadedKeyPtr& key : keys) wanted_.push_back({key});
   return waiting_.emplace_back();
 }
 
-Task<void> KeyLoader::LoadWanted([[maybe_unused]] KeyLoaderPtr self, std::vector<LoadedKeyPtr> keys,
+Task<void> KeyLoader::LoadWanted([[maybe_unused]] KeyLoaderPtr self, std::vector<RecordLoad> heads,
                                  std::vector<Ending> waiting) {
-  Task<absl::StatusOr<Era>> loading = LoadPage(std::move(keys), {});
+  Task<absl::StatusOr<Era>> loading = LoadRecords(heads, {});
   const absl::StatusOr<Era> loaded = co_await loading;
   TellAll(&waiting, loaded.status());
 }
 
-Task<absl::StatusOr<Era>> KeyLoader::LoadPage(std::vector<LoadedKeyPtr> keys, Witnesses witnesses) {
+Ending KeyLoader::LoadPages(const LoadedKeyPtr& key) {
+  PageLoad& load = page_loads_[key->key];
+  Ending loaded = load.waiting.emplace_back();
+  if (load.lanes > 0) return loaded;
+  load.lanes = kPageLanes;
+  for (int i = 0; i < kPageLanes; ++i) tenure_->tasks.Spawn(RunLane(shared_from_this(), key, &load));
+  return loaded;
+}
+
+Task<void> KeyLoader::RunLane([[maybe_unused]] KeyLoaderPtr self, LoadedKeyPtr key, PageLoad* load) {
+  while (load->status.ok() && key->ready && !tenure_->keys.IsLoaded(*key)) {
+    std::vector<RecordLoad> pages;
+    const absl::btree_set<PageNumber>& unread = key->collection->unread();
+    for (auto at = unread.lower_bound(load->next); at != unread.end() && pages.size() < kLoadKeysMax; ++at) {
+      pages.push_back({key, *at});
+    }
+    if (pages.empty()) break;
+    load->next = pages.back().page + 1;
+    Task<absl::StatusOr<Era>> loading = LoadRecords(pages, {});
+    const absl::StatusOr<Era> loaded = co_await loading;
+    load->status.Update(loaded.status());
+    // Reads from memory end within the turn, and other keys must get theirs.
+    const ShardEnvironment& env = tenure_->core.env;
+    if (pages.size() == kLoadKeysMax) co_await SleepUntil(env.executor, env.clock.Now());
+  }
+  if (--load->lanes > 0) co_return;
+  PageLoad ended = std::move(page_loads_.extract(key->key).mapped());
+  TellAll(&ended.waiting, ended.status);
+}
+
+Task<absl::StatusOr<Era>> KeyLoader::LoadRecords(std::span<RecordLoad> records, Witnesses witnesses) {
   if (absl::Status holds = tenure_->Check(); !holds.ok()) co_return holds;
   SequencerCore& core = tenure_->core;
   const PartitionId partition = tenure_->partition();
   [[maybe_unused]] const RequestAges::Token age = core.reaping.requests.Begin();
-  std::vector<Loading> page;
   std::vector<RecordKey> names;
-  page.reserve(keys.size());
-  names.reserve(keys.size());
-  for (const LoadedKeyPtr& key : keys) {
-    page.push_back({key, key->changes});
-    names.push_back(key->key);
+  names.reserve(records.size());
+  for (RecordLoad& record : records) {
+    const LoadedKey& key = *record.key;
+    record.changes = record.page == 0 ? key.changes : key.collection == nullptr ? 0 : key.collection->news();
+    names.push_back(PageKey(key.key, record.page));
   }
   Completion<absl::StatusOr<std::vector<std::string>>> reading;
   core.batches.ReadAll({partition, core.ring->Epoch(partition), core.reaping.eras.Now(partition)}, std::move(names),
                        [reading](auto read) mutable { reading.Set(std::move(read)); });
   absl::StatusOr<std::vector<std::string>> own = co_await reading;
   if (!own.ok()) co_return own.status();
-  for (size_t i = 0; i < page.size(); ++i) page[i].objects.push_back(std::move((*own)[i]));
-  absl::StatusOr<Era> floor = Era();
   const bool asks = !caught_up_ || !witnesses.members.empty();
-  (asks ? core.metrics.loads_shared : core.metrics.loads_local) += page.size();
-  if (asks) floor = co_await AskHolders(&page, std::move(witnesses));
+  for (size_t i = 0; i < records.size(); ++i) {
+    records[i].objects.push_back(std::move((*own)[i]));
+    ++(records[i].page != 0 ? core.metrics.page_loads : asks ? core.metrics.loads_shared : core.metrics.loads_local);
+  }
+  absl::StatusOr<Era> floor = Era();
+  if (asks) floor = co_await AskHolders(records, std::move(witnesses));
   absl::Status status = floor.ok() ? tenure_->Check() : floor.status();
-  for (size_t i = 0; i < page.size() && status.ok(); ++i) {
+  for (size_t i = 0; i < records.size() && status.ok(); ++i) {
     if (!tenure_->HasRoom()) status = co_await AwaitRoom();
-    if (status.ok()) status = Install(page[i]);
+    if (status.ok()) status = Install(&records[i]);
   }
   tenure_->keys.Trim();
   if (!status.ok()) co_return status;
@@ -82,13 +122,13 @@ Task<absl::Status> KeyLoader::AwaitRoom() {
   co_return tenure_->Check();
 }
 
-Task<absl::StatusOr<Era>> KeyLoader::AskHolders(std::vector<Loading>* page, Witnesses witnesses) {
+Task<absl::StatusOr<Era>> KeyLoader::AskHolders(std::span<RecordLoad> records, Witnesses witnesses) {
   Era floor(UINT32_MAX);
-  for (std::span<Loading> rest(*page); !rest.empty();) {
+  for (std::span<RecordLoad> rest = records; !rest.empty();) {
     if (absl::Status holds = tenure_->Check(); !holds.ok()) co_return holds;
     LoadRequest load;
-    for (const Loading& loading : rest) {
-      load.keys.push_back(loading.key->key);
+    for (const RecordLoad& loading : rest) {
+      load.keys.push_back(PageKey(loading.key->key, loading.page));
       load.digests.push_back(ObjectDigest(loading.objects[0]));
     }
     VoteRequest request = tenure_->Vote(VoteKind::kLoad, load.Encode());
@@ -108,11 +148,11 @@ Task<absl::StatusOr<Era>> KeyLoader::AskHolders(std::vector<Loading>* page, Witn
   co_return floor;
 }
 
-absl::StatusOr<size_t> KeyLoader::TakeAnswers(const Votes& votes, const Witnesses& witnesses, std::span<Loading> page,
-                                              Era* floor) {
+absl::StatusOr<size_t> KeyLoader::TakeAnswers(const Votes& votes, const Witnesses& witnesses,
+                                              std::span<RecordLoad> records, Era* floor) {
   HENGE_RETURN_IF_ERROR(votes.status);
   const MonotonicTime now = tenure_->core.env.clock.Now();
-  size_t count = page.size();
+  size_t count = records.size();
   std::vector<uint64_t> roots;
   for (const auto& [member, vote] : votes.answers) {
     if (witnesses.since.has_value() && !vote.whole && now - vote.remembers > *witnesses.since &&
@@ -124,35 +164,48 @@ absl::StatusOr<size_t> KeyLoader::TakeAnswers(const Votes& votes, const Witnesse
     *floor = std::min(*floor, vote.whole ? reply.floor : Era());
     count = std::min(count, reply.objects.size());
     for (size_t i = 0; i < count; ++i) {
-      if (reply.objects[i].has_value()) page[i].objects.push_back(*std::move(reply.objects[i]));
+      if (reply.objects[i].has_value()) records[i].objects.push_back(*std::move(reply.objects[i]));
     }
   }
   if (!tenure_->alone()) CompareRoots(votes, roots);
   return count;
 }
 
-absl::Status KeyLoader::Install(const Loading& loading) {
-  LoadedKey& key = *loading.key;
-  const ShardEnvironment& env = tenure_->core.env;
-  // A head that is joined from several versions is in no record yet.
-  bool is_new = loading.objects.size() > 1;
-  for (const std::string& bytes : loading.objects) {
-    if (bytes.empty()) continue;
-    const absl::StatusOr<Object> record = Object::Decode(bytes);
-    if (record.ok() && !key.vv.Covers(record->vv())) is_new |= !key.vv.empty() || record->siblings().size() > 1;
-    absl::Status absorbed =
-        record.ok() ? key.Absorb(*record, env.clock.WallNow().time_since_epoch().count()) : record.status();
-    if (absorbed.ok()) continue;
-    key.ready = false;
-    return absorbed;
+absl::Status KeyLoader::Install(RecordLoad* load) {
+  LoadedKey& key = *load->key;
+  if (load->page > key.head.pages) return absl::OkStatus();
+  const bool differs = load->objects.size() > 1;
+  const absl::StatusOr<Object> record = MergeCopies(load);
+  const absl::StatusOr<bool> is_new = !record.ok()      ? record.status()
+                                      : load->page == 0 ? InstallHead(*load, *record)
+                                                        : key.collection->Absorb(load->page, *record, load->changes);
+  if (!is_new.ok()) key.ready = false;
+  if (is_new.ok() && (differs || *is_new)) {
+    if (load->page != 0) key.collection->Rewrite(load->page);
+    tenure_->AddKey(load->key, /*stores=*/false);
+  } else {
+    tenure_->keys.Recount(key);
   }
-  if (key.head.DropHiddenType()) {
-    ++tenure_->core.metrics.type_conflicts;
-    env.tracer.Event(Severity::kDebug, "TypeConflict", {{"key", key.key.key}});
+  return is_new.status();
+}
+
+absl::StatusOr<bool> KeyLoader::InstallHead(const RecordLoad& load, const Object& record) {
+  LoadedKey& key = *load.key;
+  SequencerCore& core = tenure_->core;
+  const bool is_news = !key.vv.Covers(record.vv());
+  HENGE_ASSIGN_OR_RETURN(const TypedKey::Absorbed absorbed,
+                         key.AbsorbHead(record, core.env.clock.WallNow().time_since_epoch().count()));
+  if (absorbed.type_conflict) {
+    ++core.metrics.type_conflicts;
+    core.env.tracer.Event(Severity::kDebug, "TypeConflict", {{"key", key.key.key}});
   }
-  is_new ? tenure_->AddKey(loading.key, /*stores=*/false) : tenure_->keys.Recount(key);
-  key.ready = key.ready || key.changes == loading.changes;
-  return absl::OkStatus();
+  if (is_news && key.head.pages > 0) {
+    // A member may be one era ahead of this one. A still later era is that of a backup's cluster.
+    const uint32_t latest = core.reaping.eras.Now(tenure_->partition()).value() + 1;
+    key.paged_before = Era(std::min(key.head.written.value(), latest) + 1);
+  }
+  key.ready = key.ready || key.changes == load.changes;
+  return absorbed.joined;
 }
 
 void KeyLoader::CompareRoots(const Votes& votes, std::span<const uint64_t> roots) {
@@ -175,68 +228,20 @@ Task<absl::Status> KeyLoader::Share(std::vector<RecordKey> keys, Witnesses witne
   absl::Status status = tenure_->Check();
   if (keys.empty()) co_return status;
   while (status.ok() && !keys.empty()) {
-    std::vector<LoadedKeyPtr> page;
-    for (; !keys.empty() && page.size() < kLoadKeysMax; keys.pop_back()) {
-      page.push_back(tenure_->keys.Of(keys.back(), tenure_->id()));
+    std::vector<RecordLoad> records;
+    for (; !keys.empty() && records.size() + 1 < kLoadKeysMax; keys.pop_back()) {
+      const std::optional<PageName> name = ParsePageKey(keys.back());
+      if (!name.has_value()) continue;
+      const LoadedKeyPtr key = tenure_->keys.Of(name->head, tenure_->id());
+      if (std::ranges::count(records, key, &RecordLoad::key) == 0) records.push_back({key});
+      if (name->page != 0) records.push_back({key, name->page});
     }
-    const absl::StatusOr<Era> loaded = co_await LoadPage(std::move(page), witnesses);
+    const absl::StatusOr<Era> loaded = co_await LoadRecords(records, witnesses);
     status = loaded.ok() ? tenure_->Check() : loaded.status();
   }
   if (!status.ok()) co_return status;
   const Ending committed = tenure_->Commit();
   co_return co_await committed;
-}
-
-void KeyLoader::ConsiderFold(const LoadedKeyPtr& key) {
-  if (key->head.CountWriters() <= kUnfoldedWritersMax || tenure_->alone() || to_fold_.size() >= kKeysToFoldMax) return;
-  to_fold_.insert(key->key);
-  if (!std::exchange(folding_, true)) tenure_->tasks.Spawn(FoldWanted(shared_from_this()));
-}
-
-Task<void> KeyLoader::FoldWanted([[maybe_unused]] KeyLoaderPtr self) {
-  const ShardEnvironment& env = tenure_->core.env;
-  for (Duration pause{0};;) {
-    co_await SleepUntil(env.executor, env.clock.Now() + pause);
-    if (to_fold_.empty() || !tenure_->Check().ok()) break;
-    std::vector<LoadedKeyPtr> keys;
-    while (!to_fold_.empty() && keys.size() < kLoadKeysMax) {
-      keys.push_back(tenure_->keys.Of(to_fold_.extract(to_fold_.begin()).value(), tenure_->id()));
-    }
-    const BucketId bucket = keys[0]->key.bucket;
-    const absl::StatusOr<bool> folded = co_await Fold(std::move(keys));
-    if (folded.ok() && !*folded && tenure_->Check().ok()) AskForRound(bucket);
-    pause = folded.value_or(false) ? Duration{0} : kFoldPause;
-  }
-  folding_ = false;
-}
-
-// No owner takes a write from before its floor (P22). So all owners together have all of them.
-Task<absl::StatusOr<bool>> KeyLoader::Fold(std::vector<LoadedKeyPtr> keys) {
-  SequencerCore& core = tenure_->core;
-  if (core.ring->MoveOf(tenure_->partition()) != nullptr) co_return absl::UnavailableError("the partition moves");
-  Witnesses all{.members = HoldersOf(*core.ring, tenure_->partition())};
-  const absl::StatusOr<Era> floor = co_await LoadPage(keys, std::move(all));
-  if (!floor.ok()) co_return floor.status();
-  bool enough = true;
-  for (const LoadedKeyPtr& key : keys) {
-    if (absl::Status room = co_await AwaitRoom(); !room.ok()) co_return room;
-    const Era settled = std::min(*floor, tenure_->writer().era);
-    if (key->ready && key->head.CountWriters() > kUnfoldedWritersMax && settled > key->head.settled.first) {
-      key->head.Fold(settled);
-      tenure_->AddKey(key, /*stores=*/false);
-      ++core.metrics.folds;
-      core.env.tracer.Event(Severity::kDebug, "SubtotalsFolded", {});
-    }
-    enough = enough && key->head.CountWriters() <= kUnfoldedWritersMax;
-  }
-  co_return enough;
-}
-
-// A tombstone makes the partition's leader begin a round. This one is empty, so it would hide no key of that name.
-void KeyLoader::AskForRound(BucketId bucket) {
-  RecordKey name{tenure_->partition(), bucket, std::string(PartitionTag(tenure_->partition()))};
-  absl::StrAppend(&name.key, tenure_->core.env.random.Next64());
-  tenure_->AddKey(tenure_->keys.Of(name, tenure_->id()), /*stores=*/false);
 }
 
 }  // namespace henge

@@ -1,43 +1,59 @@
-// Brings the keys of a tenure into memory, with all that earlier terms have acknowledged (T2), and folds them (T13).
+// Brings the keys of a tenure into memory, with all that earlier terms have acknowledged (T2).
 //
 // One for each tenure, on the sequencer's loop; shared by its jobs and its tasks. A key that the holders have in
 // different forms goes into the next batch, so no reply rests on a record that only a minority has.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "sequencer/terms/vote_round.h"
+#include "sequencer/typed/key_upkeep.h"
 #include "sequencer/typed/tenure.h"
 
 namespace henge {
+
+// One record of a key, while it is loaded.
+struct RecordLoad {
+  LoadedKeyPtr key;
+  PageNumber page = 0;
+  uint64_t changes = 0;                   // by others, when the read began
+  std::vector<std::string> objects = {};  // this node's, then those that differ
+  bool has_value = false;                 // in any of them
+};
 
 class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
  public:
   explicit KeyLoader(TenurePtr tenure) : tenure_(std::move(tenure)) {}
 
   Tenure& tenure() { return *tenure_; }
+  KeyUpkeep& upkeep() { return upkeep_; }
 
-  // At most kLoadKeysMax keys. The loads of one turn share their messages. A key that somebody else writes meanwhile
-  // doesn't become ready.
+  // The heads of at most kLoadKeysMax keys. The loads of one turn share their messages. A key that somebody else writes
+  // meanwhile doesn't become ready.
   Ending Load(std::span<const LoadedKeyPtr> keys);
+  // The pages that a head counts. All who wait for a collection share one load, which goes on if they give up.
+  Ending LoadPages(const LoadedKeyPtr& key);
 
   // Holders that a load must hear, in the same process that was running at `since`.
   struct Witnesses {
     std::vector<MemberId> members;
     std::optional<MonotonicTime> since;
   };
-  // Ends once a majority has all that the witnesses have of these keys.
+  // Ends once a majority has all that the witnesses have of these records.
   Task<absl::Status> Share(std::vector<RecordKey> keys, Witnesses witnesses);
 
-  // Folds the key soon, if it has many writers.
-  void ConsiderFold(const LoadedKeyPtr& key);
+  // At most kLoadKeysMax records; a page comes after its head, unless that is ready. Returns the lowest floor of those
+  // who have answered.
+  Task<absl::StatusOr<Era>> LoadRecords(std::span<RecordLoad> records, Witnesses witnesses);
+  // OK once the open batch has room.
+  Task<absl::Status> AwaitRoom();
 
   // The roots that holders have named after their promises. If a majority's equal this node's, loads stay local.
   void CompareRoots(const Votes& votes, std::span<const uint64_t> roots);
@@ -45,34 +61,31 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
   void DoubtOwnCopy();
 
  private:
-  struct Loading {
-    LoadedKeyPtr key;
-    uint32_t changes = 0;
-    std::vector<std::string> objects = {};  // this node's, then those that differ
+  struct PageLoad {
+    std::vector<Ending> waiting;
+    PageNumber next = 1;
+    int lanes = 0;  // that still run
+    absl::Status status;
   };
 
   // `self` keeps this object.
-  Task<void> LoadWanted(std::shared_ptr<KeyLoader> self, std::vector<LoadedKeyPtr> keys, std::vector<Ending> waiting);
-  Task<void> FoldWanted(std::shared_ptr<KeyLoader> self);
-  // At most kLoadKeysMax keys. Both return the lowest floor of those who have answered.
-  Task<absl::StatusOr<Era>> LoadPage(std::vector<LoadedKeyPtr> keys, Witnesses witnesses);
-  Task<absl::StatusOr<Era>> AskHolders(std::vector<Loading>* page, Witnesses witnesses);
-  // Returns for how many keys all have answered.
-  absl::StatusOr<size_t> TakeAnswers(const Votes& votes, const Witnesses& witnesses, std::span<Loading> page,
+  Task<void> LoadWanted(std::shared_ptr<KeyLoader> self, std::vector<RecordLoad> heads, std::vector<Ending> waiting);
+  Task<void> RunLane(std::shared_ptr<KeyLoader> self, LoadedKeyPtr key, PageLoad* load);
+  Task<absl::StatusOr<Era>> AskHolders(std::span<RecordLoad> records, Witnesses witnesses);
+  // Returns for how many records all have answered.
+  absl::StatusOr<size_t> TakeAnswers(const Votes& votes, const Witnesses& witnesses, std::span<RecordLoad> records,
                                      Era* floor);
-  absl::Status Install(const Loading& loading);
-  Task<absl::Status> AwaitRoom();
-  // False if some of them have to wait for a round of reaping.
-  Task<absl::StatusOr<bool>> Fold(std::vector<LoadedKeyPtr> keys);
-  void AskForRound(BucketId bucket);
+  absl::Status Install(RecordLoad* load);
+  // Returns whether the result is in no record yet.
+  absl::StatusOr<bool> InstallHead(const RecordLoad& load, const Object& record);
 
   const TenurePtr tenure_;
-  std::vector<LoadedKeyPtr> wanted_;  // in this turn
+  std::vector<RecordLoad> wanted_;  // in this turn
   std::vector<Ending> waiting_;
   bool caught_up_ = false;
   std::vector<uint64_t> own_roots_;  // the last ones
-  std::set<RecordKey> to_fold_;
-  bool folding_ = false;
+  std::map<RecordKey, PageLoad> page_loads_;
+  KeyUpkeep upkeep_{*this};
 };
 using KeyLoaderPtr = std::shared_ptr<KeyLoader>;
 

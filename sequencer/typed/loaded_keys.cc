@@ -1,5 +1,7 @@
 #include "sequencer/typed/loaded_keys.h"
 
+#include "core/model/types/stored_key.h"
+
 namespace henge {
 namespace {
 
@@ -17,20 +19,24 @@ const LoadedKeyPtr& LoadedKeys::Of(const RecordKey& key, uint64_t tenure) {
     if (loaded->tenure == tenure) return loaded;
     Drop(found->second);
   }
-  const LoadedKeyPtr& loaded = order_.emplace_back(std::make_shared<LoadedKey>());
+  const LoadedKeyPtr& loaded = whole_.order.emplace_back(std::make_shared<LoadedKey>());
   loaded->key = key;
   loaded->tenure = tenure;
-  places_.emplace(std::pair(key.bucket, std::string_view(loaded->key.key)), std::prev(order_.end()));
+  places_.emplace(std::pair(key.bucket, std::string_view(loaded->key.key)), std::prev(whole_.order.end()));
   Recount(*loaded);
   return loaded;
 }
 
 bool LoadedKeys::OnWrite(const RecordKey& key, const Object& record) {
-  const auto found = places_.find({key.bucket, key.key});
+  const std::optional<PageName> name = ParsePageKey(key);
+  const auto found = name.has_value() ? places_.find({name->head.bucket, name->head.key}) : places_.end();
   if (found == places_.end()) return !record.empty();
   LoadedKey& loaded = **found->second;
+  if (name->page != 0) {
+    return loaded.collection == nullptr ? !record.empty() : loaded.collection->NoteWrite(name->page, record.vv());
+  }
   const bool is_news = !loaded.vv.Covers(record.vv());
-  if (found->second->use_count() == 1 && record.vv() != loaded.vv) {
+  if (found->second->use_count() == 1 && record.vv() != loaded.vv && loaded.head.pages == 0) {
     Drop(found->second);
   } else if (is_news) {
     loaded.ready = false;
@@ -39,31 +45,57 @@ bool LoadedKeys::OnWrite(const RecordKey& key, const Object& record) {
   return is_news;
 }
 
+void LoadedKeys::Count(LoadedKey& key, size_t bytes) {
+  const size_t growth = bytes - std::exchange(key.counted_bytes, bytes);  // modulo 2^64
+  GroupOf(key).bytes += growth;
+  if (key.counted_as_paged) memory_->bytes.fetch_add(growth, std::memory_order_relaxed);
+}
+
 void LoadedKeys::Recount(LoadedKey& key) {
-  bytes_ -= key.counted_bytes;
-  key.counted_bytes = sizeof(key) + 2 * kLinkBytes + key.key.key.size() + key.head.bytes() +
-                      key.head.fields.size() * (sizeof(Cell) + kLinkBytes);
-  bytes_ += key.counted_bytes;
+  if (key.counted_as_paged != (key.head.pages > 0)) {
+    Count(key, 0);
+    Group& former = GroupOf(key);
+    key.counted_as_paged = !key.counted_as_paged;
+    GroupOf(key).order.splice(GroupOf(key).order.end(), former.order, places_.at({key.key.bucket, key.key.key}));
+  }
+  Count(key, sizeof(key) + 2 * kLinkBytes + key.key.key.size() + key.head.string.bytes() +
+                 (key.collection == nullptr ? 0 : key.collection->bytes()));
 }
 
 void LoadedKeys::Trim() {
-  for (int passed = 0; bytes_ > bytes_max_ && passed < kKeysPassedMax;) {
-    const bool spared = std::exchange(order_.front()->recent, false) && passed < kKeysPassedMax / 2;
-    if (!spared && order_.front().use_count() == 1) {
-      Drop(order_.begin());
+  Trim(whole_, [this] { return whole_.bytes > bytes_max_; });
+  // The last one stays, or each command on a collection at the limit would load it.
+  Trim(paged_, [this] {
+    return paged_.bytes > memory_->share && paged_.order.size() > 1 &&
+           memory_->bytes.load(std::memory_order_relaxed) > memory_->bytes_max;
+  });
+}
+
+void LoadedKeys::Trim(Group& group, absl::FunctionRef<bool()> is_full) {
+  std::list<LoadedKeyPtr>& order = group.order;
+  for (int passed = 0; is_full() && passed < kKeysPassedMax;) {
+    const bool spared = std::exchange(order.front()->recent, false) && passed < kKeysPassedMax / 2;
+    if (!spared && order.front().use_count() == 1) {
+      Drop(order.begin());
     } else {
-      order_.splice(order_.end(), order_, order_.begin());
+      order.splice(order.end(), order, order.begin());
       ++passed;
     }
+  }
+}
+
+void LoadedKeys::ForEach(absl::FunctionRef<void(const LoadedKey&)> visit) const {
+  for (const Group* const group : {&whole_, &paged_}) {
+    for (const LoadedKeyPtr& key : group->order) visit(*key);
   }
 }
 
 void LoadedKeys::Drop(Place place) {
   LoadedKey& key = **place;
   if (key.expiry_timer.has_value()) loop_.Cancel(*key.expiry_timer);
-  bytes_ -= key.counted_bytes;
+  Count(key, 0);
   places_.erase({key.key.bucket, key.key.key});
-  order_.erase(place);
+  GroupOf(key).order.erase(place);
 }
 
 }  // namespace henge

@@ -1,7 +1,7 @@
 // The typed keys that one shard's sequencer holds in memory.
 //
 // Owned by the TypedSequencer, on its loop. A key stays for as long as a job, a load or a batch points to it. The
-// others go when memory is short, those first that were not used lately.
+// others go when memory is short, those first that were not used lately. Keys with pages have a limit of their own.
 #pragma once
 
 #include <cstddef>
@@ -13,19 +13,24 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "core/model/ring/record_key.h"
-#include "core/model/types/typed_record.h"
+#include "core/model/types/typed_key.h"
 #include "core/runtime/executor.h"
 #include "sequencer/typed/collection_memory.h"
 
 namespace henge {
 
-struct LoadedKey : TypedRecord {
+struct LoadedKey : TypedKey {
   RecordKey key;
   uint64_t tenure = 0;
-  bool ready = false;    // it includes this node's record, and a majority has it or gets it with `batch`
-  uint32_t changes = 0;  // of this node's record, by others
-  uint64_t batch = 0;    // the number of the last one with this key
+  bool ready = false;      // the head includes this node's record, and a majority has it or gets it with `batch`
+  uint32_t changes = 0;    // of this node's record, by others
+  uint64_t batch = 0;      // the number of the last one with this key
+  size_t batch_bytes = 0;  // that it has in that one
+  // From this floor on, the owners have all pages that other tenures have written with the versions in `head` (T15).
+  Era paged_before;
+  bool in_upkeep = false;
   std::optional<TimerId> expiry_timer;
   int64_t timed_expiry_ms = 0;
   // Marks of JobKeyspace.
@@ -33,6 +38,7 @@ struct LoadedKey : TypedRecord {
   uint64_t saved_in = 0;
   // Of LoadedKeys.
   size_t counted_bytes = 0;
+  bool counted_as_paged = false;
   bool recent = true;
 };
 using LoadedKeyPtr = std::shared_ptr<LoadedKey>;
@@ -47,25 +53,39 @@ class LoadedKeys {
   const LoadedKeyPtr& Of(const RecordKey& key, uint64_t tenure);
   // Somebody else writes `record` here. Returns false if that is no news.
   bool OnWrite(const RecordKey& key, const Object& record);
-  // The head of a key of the present tenure has changed.
+  // A key of the present tenure has changed.
   void Recount(LoadedKey& key);
   void Trim();
 
-  const std::list<LoadedKeyPtr>& all() const { return order_; }
-  size_t bytes() const { return bytes_; }
+  // No collection grows beyond this. But a merge may pass it, so a load gives up only some way above it.
+  size_t collection_bytes_max() const { return memory_->bytes_max; }
+  bool IsTooLarge(const LoadedKey& key) const { return key.member_bytes() > memory_->bytes_max / 4 * 5; }
+  // Whether a job may use it. Of a collection that is too large, that may use only the head.
+  bool IsLoaded(const LoadedKey& key) const { return key.ready && (key.complete() || IsTooLarge(key)); }
+
+  void ForEach(absl::FunctionRef<void(const LoadedKey&)> visit) const;
+  size_t bytes() const { return whole_.bytes + paged_.bytes; }
   // Above all earlier ones.
   uint64_t NewMark() { return ++marks_; }
 
  private:
   using Place = std::list<LoadedKeyPtr>::iterator;
+  struct Group {
+    std::list<LoadedKeyPtr> order;  // the first one goes next
+    size_t bytes = 0;
+  };
+
+  Group& GroupOf(const LoadedKey& key) { return key.counted_as_paged ? paged_ : whole_; }
+  void Count(LoadedKey& key, size_t bytes);
+  void Trim(Group& group, absl::FunctionRef<bool()> is_full);
   void Drop(Place place);
 
   Executor& loop_;
   const size_t bytes_max_;
-  std::shared_ptr<CollectionMemory> memory_ = std::make_shared<CollectionMemory>(SIZE_MAX / 2, 1);
-  size_t bytes_ = 0;
+  std::shared_ptr<CollectionMemory> memory_ = std::make_shared<CollectionMemory>(SIZE_MAX / 4, 1);
   uint64_t marks_ = 0;
-  std::list<LoadedKeyPtr> order_;  // the first one goes next
+  Group whole_;  // each is one record
+  Group paged_;
   absl::flat_hash_map<std::pair<BucketId, std::string_view>, Place> places_;
 };
 

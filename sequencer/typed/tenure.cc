@@ -7,6 +7,7 @@
 #include "core/base/check.h"
 #include "core/model/ring/slot.h"
 #include "core/model/terms/ballots.h"
+#include "core/model/types/stored_key.h"
 #include "sequencer/terms/vote_round.h"
 #include "sequencer/typed/alone_round.h"
 
@@ -15,7 +16,6 @@ namespace {
 
 // No further job joins a batch of this size.
 constexpr size_t kOpenBatchBytesMax = size_t{2} << 20;
-constexpr size_t kRecordHeaderBytes = 96;
 // The other owners may be ahead of this node's disk by so many batches.
 constexpr int kOwnWritesMax = 8;
 // Anti-entropy brings the others.
@@ -70,16 +70,14 @@ void Tenure::AddKey(const LoadedKeyPtr& key, bool stores) {
     open_.era = writer().era;
     open_.age = core.reaping.requests.Begin();
   }
-  const size_t before = key->counted_bytes;
   keys.Recount(*key);
   open_.message.stores = open_.message.stores || stores;
   if (std::exchange(key->batch, open_.message.number) == open_.message.number) {
-    open_.bytes += std::max(key->counted_bytes, before) - before;
-    return;
+    open_.bytes -= key->batch_bytes;
+  } else {
+    open_.keys.push_back(key);
   }
-  open_.keys.push_back(key);
-  open_.bytes += kRecordHeaderBytes + key->key.key.size() + key->head.bytes();
-  if (alone() && rejoined.empty() && unshared.size() < kUnsharedKeysMax) unshared.insert(key->key);
+  open_.bytes += key->batch_bytes = key->ChangedBytes(key->key.key.size());
   SendSoon();
 }
 
@@ -108,18 +106,29 @@ void Tenure::SendOpen() {
   const uint64_t number = open_.message.number;
   open_.era = writer().era;
   const auto batch = std::make_shared<Batch>(std::exchange(open_, {.message = {.number = number + 1}}));
-  batch->message.records.reserve(batch->keys.size());
+  batch->message.records = MintRecords(batch->keys);
+  tasks.Spawn(Replicate(shared_from_this(), batch));
+}
+
+std::vector<ScannedRecord> Tenure::MintRecords(const std::vector<LoadedKeyPtr>& changed) {
+  std::vector<ScannedRecord> minted;
   // A partition is one list of the memtable. Inserts in its order find most of their way in the processor's cache.
   std::vector<std::pair<uint8_t, size_t>> order;
-  order.reserve(batch->keys.size());
-  for (const LoadedKeyPtr& key : batch->keys)
-    order.emplace_back(SegmentOf(key->key.bucket, key->key.key), order.size());
-  std::ranges::sort(order);
-  for (const auto& [segment, index] : order) {
-    const LoadedKeyPtr& key = batch->keys[index];
-    batch->message.records.push_back({key->key, key->Mint({actor_, ++mints_}).Encode()});
+  minted.reserve(changed.size());
+  order.reserve(changed.size());
+  for (const LoadedKeyPtr& key : changed) {
+    key->TakeChanges([&](PageNumber page, TypedRecord& record, std::span<const Element::Ptr> elements) {
+      RecordKey name = PageKey(key->key, page);
+      if (alone() && rejoined.empty() && unshared.size() < kUnsharedKeysMax) unshared.insert(name);
+      order.emplace_back(SegmentOf(name.bucket, name.key), minted.size());
+      minted.push_back({std::move(name), record.Mint({actor_, ++mints_}, elements).Encode()});
+    });
   }
-  tasks.Spawn(Replicate(shared_from_this(), batch));
+  std::ranges::sort(order);
+  std::vector<ScannedRecord> sorted;
+  sorted.reserve(minted.size());
+  for (const auto& [segment, index] : order) sorted.push_back(std::move(minted[index]));
+  return sorted;
 }
 
 Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std::shared_ptr<Batch> batch) {

@@ -79,6 +79,7 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
 
   void SendSoon();
   void SendOpen();
+  std::vector<ScannedRecord> MintRecords(const std::vector<LoadedKeyPtr>& changed);
   // `self` keeps this object.
   Task<void> Replicate(std::shared_ptr<Tenure> self, std::shared_ptr<Batch> batch);
   Task<absl::Status> AskMajority(std::shared_ptr<Batch> batch);

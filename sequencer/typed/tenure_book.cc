@@ -121,7 +121,7 @@ void TenureBook::OnWrite(const RecordKey& key, const Object& record) {
   if (partitions_.empty()) return;
   const auto known = partitions_.find(key.partition);
   if (known == partitions_.end() || known->second.loader == nullptr) return;
-  const Bucket* const bucket = parts_.core.ring->state().FindBucket(key.bucket);
+  const Bucket* const bucket = parts_.core.ring->state().FindBucket(ListedBucketOf(key.bucket));
   if (bucket != nullptr && bucket->typed && parts_.keys.OnWrite(key, record)) known->second.loader->DoubtOwnCopy();
 }
 

@@ -134,14 +134,23 @@ Task<absl::Status> TypedSequencer::LoadKeys(Job* job) {
     }
     if (page.empty()) break;
     if (absl::Status loaded = co_await Await(job->loader->Load(page), job); !loaded.ok()) co_return loaded;
-    for (size_t i = first; i < next; ++i) bytes += job->held[i]->counted_bytes;
+    for (size_t i = first; i < next; ++i) bytes += job->held[i]->head.pages > 0 ? 0 : job->held[i]->counted_bytes;
   }
-  if (bytes <= kJobLoadedBytesMax) co_return absl::OkStatus();
+  size_t bytes_max = kJobLoadedBytesMax;
+  if (bytes <= bytes_max) bytes_max += 2 * keys_.collection_bytes_max();
+  for (size_t i = 0; i < job->held.size() && bytes <= bytes_max; ++i) {
+    const LoadedKeyPtr& key = job->held[i];
+    if (key->ready && !keys_.IsLoaded(*key)) {
+      if (absl::Status loaded = co_await Await(job->loader->LoadPages(key), job); !loaded.ok()) co_return loaded;
+    }
+    if (key->head.pages > 0) bytes += key->member_bytes();
+  }
+  if (bytes <= bytes_max) co_return absl::OkStatus();
   if (!job->commands.transaction && job->commands.commands.size() > 1) {
     job->commands.commands.resize(1);
   } else {
     const std::string error = absl::StrCat("ERR the keys of a command, transaction or script may take at most ",
-                                           kJobLoadedBytesMax >> 20, " MiB of memory: name fewer");
+                                           bytes_max >> 20, " MiB of memory: name fewer");
     job->result = JobResult{.replies = {ErrorReply(error)}}.Encode();
   }
   co_return absl::OkStatus();
@@ -180,6 +189,7 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
   absl::Status room = keys.wrote() && !keys.lacks_keys() ? core_.local.AdmitWrite(!keys.stores()) : absl::OkStatus();
   if (keys.lacks_keys() || !room.ok()) {
     keys.UndoAll();
+    if (room.ok()) ++core_.metrics.reruns;
     job->held.clear();
     for (const JobKeyspace::Use& use : keys.used()) job->held.push_back(use.key);
     return room;
@@ -188,11 +198,10 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
   job->wrote = mutates && (keys.wrote() || !job->messages.empty());
   bool waits = job->wrote;
   for (const JobKeyspace::Use& use : keys.used()) {
-    if (keys.HasWritten(*use.key)) {
-      tenure.AddKey(use.key, keys.stores());
-      job->loader->ConsiderFold(use.key);
-    }
-    if (use.database->key_events != 0) TimeExpiry(use, job->now_ms);
+    const bool is_paged = use.key->head.pages > 0;
+    if (keys.HasWritten(*use.key)) tenure.AddKey(use.key, keys.stores());
+    if (keys.HasWritten(*use.key) || is_paged) job->loader->upkeep().Consider(use.key);
+    if (use.database->key_events != 0 || is_paged) TimeExpiry(use, job->now_ms);
     waits = waits || !tenure.IsCommitted(*use.key);
   }
   const bool asks_nobody = !waits && !mutates && core_.ring->state().FindBucket(call.key.bucket)->read_quorum == 1;
@@ -222,7 +231,7 @@ JobResult TypedSequencer::RunCommands(const CommandJob& commands, JobKeyspace& k
 
 void TypedSequencer::TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms) {
   LoadedKey& key = *use.key;
-  const int64_t expires_at_ms = key.head.type() == KeyType::kNone ? 0 : key.head.expires_at_ms();
+  const int64_t expires_at_ms = key.type() == KeyType::kNone ? 0 : key.head.expires_at_ms();
   if (std::exchange(key.timed_expiry_ms, expires_at_ms) == expires_at_ms) return;
   if (key.expiry_timer.has_value()) core_.env.executor.Cancel(*std::exchange(key.expiry_timer, std::nullopt));
   if (expires_at_ms == 0 || expires_at_ms > now_ms + kTimedExpiryMsMax) return;

@@ -4,6 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/model/types/hyperloglog.h"
 
 namespace henge {
 namespace {
@@ -22,7 +23,10 @@ std::string NewestValueOf(std::span<const CellPart> parts) {
   const CellPart& newest = parts.back();
   std::string text = newest.bytes;
   for (const CellPart& part : parts.first(parts.size() - 1)) {
-    if (newest.kind != PartKind::kBits || part.kind != PartKind::kBits || part.since != newest.since) continue;
+    if (part.kind != newest.kind || part.since != newest.since) continue;
+    if (part.kind == PartKind::kRegisters) text = JoinHyperLogLogs(text, part.bytes);
+    if (part.kind == PartKind::kGreatest && part.bytes > text) text = part.bytes;
+    if (part.kind != PartKind::kBits) continue;
     text.resize(std::max(text.size(), part.bytes.size()));
     for (size_t i = 0; i < part.bytes.size(); ++i) text[i] = static_cast<char>(text[i] | part.bytes[i]);
   }
@@ -65,7 +69,7 @@ void Cell::Fold(Era settled, std::span<const SubtotalReset> resets) {
     const uint64_t total = (sum.has_value() ? sum->total : 0) + AddendOf(part, resets);
     sum = CellPart{part.stamp, part.writer, PartKind::kSum, settled.value(), total, part.place};
   }
-  parts.erase(std::remove_if(parts.begin(), parts.end(), folds), parts.end());
+  RemoveParts(folds);
   if (sum.has_value()) parts.insert(std::ranges::lower_bound(parts, *sum), *sum);
 }
 

@@ -1,9 +1,10 @@
-// A cell: a string, or one field of a hash, as the parts that its writers have left
+// A cell: a string, or one member of a collection, as the parts that its writers have left
 // (docs/design/0070-typed-buckets.md).
 //
 // Pure values. A part never changes, except by a fold. A write removes the parts that it replaces, and adds one.
 #pragma once
 
+#include <algorithm>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
@@ -29,9 +30,11 @@ struct CellWriter {
 // The numbers are those on disk.
 enum class PartKind : uint8_t {
   kValue = 0,
-  kBits = 1,      // a value in which bits were only set; `since` is the clear that it builds on
-  kSubtotal = 2,  // the increments of one writer; `since` is the stamp of the first (T11)
-  kSum = 3,       // the subtotals before the era `since`, under the identity of the newest (T14)
+  kBits = 1,       // a value in which bits were only set; `since` is the clear that it builds on
+  kSubtotal = 2,   // the increments of one writer; `since` is the stamp of the first (T11)
+  kSum = 3,        // the subtotals before the era `since`, under the identity of the newest (T14)
+  kRegisters = 4,  // as kBits, for a HyperLogLog whose registers were only raised
+  kGreatest = 5,   // a value that gives way to concurrent ones with greater bytes
 };
 
 struct CellPart {
@@ -71,6 +74,13 @@ struct Cell {
   // About its size in a record.
   size_t bytes() const;
 
+  // Returns whether there was one.
+  template <class Predicate>
+  bool RemoveParts(Predicate goes) {
+    const size_t before = parts.size();
+    parts.erase(std::remove_if(parts.begin(), parts.end(), goes), parts.end());
+    return parts.size() < before;
+  }
   // The index of the first part after the newest value. Only these increments count.
   size_t FirstCounted() const;
   // To be called after each change of `parts`. `resets` ascend.

@@ -7,6 +7,8 @@
 namespace henge {
 namespace {
 
+constexpr size_t kUnfoldedWritersMax = 8;
+
 uint64_t StampAt(int64_t unix_ms) {
   return static_cast<uint64_t>(std::max<int64_t>(unix_ms, 0)) << HybridClock::kLogicalBits;
 }
@@ -20,9 +22,15 @@ constexpr auto kSeenWriter = &std::pair<CellWriter, uint64_t>::first;
 
 }  // namespace
 
+bool Head::Has(KeyType wanted) const {
+  if (!IsCollection(wanted)) return wanted == KeyType::kString && !string.empty();
+  const auto first = fields.lower_bound(FieldName(wanted, ""));
+  return PagedType() == wanted || (first != fields.end() && TypeOfField(first->first) == wanted);
+}
+
 KeyType Head::type() const {
-  if (string.empty()) return fields.empty() ? KeyType::kNone : KeyType::kHash;
-  return !fields.empty() && created.second == KeyType::kHash ? KeyType::kHash : KeyType::kString;
+  if (Has(created.second)) return created.second;
+  return !string.empty() ? KeyType::kString : fields.empty() ? PagedType() : TypeOfField(fields.begin()->first);
 }
 
 std::vector<std::pair<std::string_view, std::string_view>> Head::FieldsInOrder() const {
@@ -32,14 +40,16 @@ std::vector<std::pair<std::string_view, std::string_view>> Head::FieldsInOrder()
   std::ranges::stable_sort(sorted, {}, [](const auto* field) { return field->second.parts.back().place; });
   std::vector<std::pair<std::string_view, std::string_view>> list;
   list.reserve(sorted.size());
-  for (const Fields::value_type* field : sorted) list.emplace_back(field->first, field->second.text());
+  for (const Fields::value_type* field : sorted) list.emplace_back(MemberOfField(field->first), field->second.text());
   return list;
 }
 
 uint64_t Head::NextStamp(const HeadWrite& write) {
   written = std::max(written, write.writer.era);
-  return newest = std::max(newest + 1, StampAt(write.now_ms));
+  return newest = PeekStamp(write.now_ms);
 }
+
+uint64_t Head::PeekStamp(int64_t now_ms) const { return std::max(newest + 1, StampAt(now_ms)); }
 
 CellPart Head::NewPart(const HeadWrite& write, PartKind kind) {
   // A head from a backup may know eras that this partition has yet to reach (T20).
@@ -77,7 +87,6 @@ void Head::Empty(const HeadWrite& write, Cell* cell) {
 void Head::Clear(const HeadWrite& write, uint64_t up_to) {
   Empty(write, &string);
   fields.clear();
-  field_bytes = 0;
   seen.clear();
   cleared = up_to;
 }
@@ -98,11 +107,16 @@ void Head::SetText(const HeadWrite& write, std::string text) {
   string.parts.emplace_back(NewPart(write, PartKind::kValue)).bytes = std::move(text);
 }
 
-void Head::SetBits(const HeadWrite& write, std::string text) {
-  Empty(write, &string);
-  CellPart& part = string.parts.emplace_back(NewPart(write, PartKind::kBits));
-  part.since = cleared;
-  part.bytes = std::move(text);
+void Head::Raise(const HeadWrite& write, PartKind kind, std::string text) {
+  Assign(write, kind, std::move(text), /*place=*/0, &string);
+  string.parts.back().since = cleared;
+}
+
+void Head::Assign(const HeadWrite& write, PartKind kind, std::string value, uint64_t place, Cell* cell) {
+  Empty(write, cell);
+  CellPart& part = cell->parts.emplace_back(NewPart(write, kind));
+  part.place = place;
+  part.bytes = std::move(value);
 }
 
 void Head::AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* cell) {
@@ -115,41 +129,18 @@ void Head::AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* ce
     part.since = cell->parts[i].since;
     part.total += cell->parts[i].total;
   }
-  RemoveFromList(cell->parts, [&part](const CellPart& old) { return old.adds() && old.writer == part.writer; });
+  cell->RemoveParts([&part](const CellPart& old) { return old.adds() && old.writer == part.writer; });
   cell->parts.push_back(std::move(part));
   cell->Compute(resets);
 }
 
 void Head::Add(const HeadWrite& write, int64_t delta) { AddTo(write, delta, /*place=*/0, &string); }
 
-std::pair<Cell*, uint64_t> Head::OpenField(std::string_view name) {
-  const auto at = fields.lower_bound(name);
-  if (at == fields.end() || at->first != name) return {&fields.emplace_hint(at, name, Cell())->second, ++places};
-  field_bytes -= name.size() + at->second.bytes();
-  return {&at->second, at->second.parts.back().place};
-}
-
-void Head::SetField(const HeadWrite& write, std::string_view name, std::string value) {
-  const auto [cell, place] = OpenField(name);
-  Empty(write, cell);
-  CellPart& part = cell->parts.emplace_back(NewPart(write, PartKind::kValue));
-  part.place = place;
-  part.bytes = std::move(value);
-  field_bytes += name.size() + cell->bytes();
-}
-
-void Head::AddToField(const HeadWrite& write, std::string_view name, int64_t delta) {
-  const auto [cell, place] = OpenField(name);
-  AddTo(write, delta, place, cell);
-  field_bytes += name.size() + cell->bytes();
-}
-
-void Head::DeleteField(const HeadWrite& write, std::string_view name) {
-  const auto at = fields.find(name);
-  if (at == fields.end()) return;
-  NextStamp(write);
-  field_bytes -= name.size() + at->second.bytes();
-  fields.erase(at);
+void Head::NotePaged(const HeadWrite& write, KeyType of, const CellPart& part) {
+  written = std::max(written, write.writer.era);
+  newest = part.stamp;
+  filled = {part.stamp, of};
+  NoteSeen(part.writer, part.stamp);
 }
 
 void Head::SetExpiry(const HeadWrite& write, int64_t expires_at) { expiry = {NextStamp(write), expires_at}; }
@@ -162,7 +153,7 @@ void Head::Expire(const HeadWrite& write) {
 }
 
 void Head::JoinCell(const Head& other, const Cell& theirs, Cell* mine) const {
-  RemoveFromList(mine->parts, [&](const CellPart& part) {
+  mine->RemoveParts([&](const CellPart& part) {
     return other.HasSeen(part) && !std::ranges::binary_search(theirs.parts, part.identity(), {}, &CellPart::identity);
   });
   for (const CellPart& part : theirs.parts) {
@@ -191,6 +182,8 @@ void Head::Join(const Head& other) {
   written = std::max(written, other.written);
   born = std::max(born, other.born);
   places = std::max(places, other.places);
+  pages = std::max(pages, other.pages);
+  filled = std::max(filled, other.filled);
   Tidy();
 }
 
@@ -202,24 +195,20 @@ void Head::Tidy() {
   RemoveFromList(resets, [&](const SubtotalReset& reset) { return is_settled(reset.writer, reset.stamp); });
   std::erase_if(fields, [](const Fields::value_type& field) { return field.second.empty(); });
   string.Compute(resets);
-  field_bytes = 0;
-  for (auto& [name, cell] : fields) {
-    cell.Compute(resets);
-    field_bytes += name.size() + cell.bytes();
-  }
+  for (auto& [name, cell] : fields) cell.Compute(resets);
 }
 
 bool Head::DropHiddenType() {
-  if (string.empty() || fields.empty()) return false;
-  type() == KeyType::kHash ? string.parts.clear() : fields.clear();
-  Tidy();
-  return true;
+  const KeyType shown = type();
+  bool found = std::erase_if(fields, [shown](const auto& field) { return TypeOfField(field.first) != shown; }) > 0;
+  if (shown != KeyType::kString && !std::exchange(string, {}).empty()) found = true;
+  return found || (PagedType() != shown && PagedType() != KeyType::kNone);
 }
 
-size_t Head::CountWriters() const {
+bool Head::IsCrowded() const {
   size_t reset_writers = 0;
   for (size_t i = 0; i < resets.size(); ++i) reset_writers += i == 0 || resets[i].writer != resets[i - 1].writer;
-  return std::max(seen.size(), reset_writers);
+  return std::max(seen.size(), reset_writers) > kUnfoldedWritersMax;
 }
 
 void Head::Fold(Era era) {

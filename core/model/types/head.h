@@ -1,4 +1,5 @@
-// The head: the whole state of one key of a typed bucket (docs/design/0070-typed-buckets.md).
+// The head: the value of one record of a typed bucket (docs/design/0070-typed-buckets.md). That is a whole key, unless
+// it is a collection with further pages.
 //
 // A pure value. Join is commutative, associative and idempotent, and each write makes a head that includes the one
 // before. A stamp is Unix time in the form of a hybrid clock, but above all stamps of the key.
@@ -8,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,6 +18,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
 #include "core/model/types/cell.h"
+#include "core/model/types/element.h"
 #include "core/model/types/typed_value.h"
 
 namespace henge {
@@ -26,7 +29,7 @@ struct HeadWrite {
   int64_t now_ms = 0;
 };
 
-// All of a head but its fields, so that a write to a large hash is cheap to undo.
+// All of a head but its fields, so that a write is cheap to undo.
 struct HeadCore {
   uint64_t newest = 0;   // stamp
   uint64_t cleared = 0;  // no part up to this stamp counts (T12)
@@ -41,11 +44,21 @@ struct HeadCore {
   Era born;                           // the partition's floor when the key had no record
   std::vector<SubtotalReset> resets;  // ascending, one for each subtotal
   uint64_t places = 0;                // that were given to fields
-  size_t field_bytes = 0;
+  // Members may lie in the pages from 1 to this one. `filled` is for those who read no pages: the newest write to them
+  // and its type, unless they are empty. Only these two can fall, and a join may raise them again without harm (T15).
+  PageNumber pages = 0;
+  std::pair<uint64_t, KeyType> filled = {};
   Cell string;
 
   bool operator==(const HeadCore&) const = default;
 };
+
+// The name of a field is the type of its collection as one byte, then the name of the member.
+inline std::string FieldName(KeyType type, std::string_view member) {
+  return std::string(1, static_cast<char>(type)).append(member);
+}
+inline KeyType TypeOfField(std::string_view field) { return static_cast<KeyType>(field[0]); }
+inline std::string_view MemberOfField(std::string_view field) { return field.substr(1); }
 
 struct Head : HeadCore {
   using Fields = std::map<std::string, Cell, std::less<>>;
@@ -53,53 +66,57 @@ struct Head : HeadCore {
 
   bool operator==(const Head&) const = default;
 
-  // Both ignore the expiry.
+  // These three ignore the expiry.
   KeyType type() const;
+  KeyType PagedType() const { return filled.first > cleared ? filled.second : KeyType::kNone; }
   std::vector<std::pair<std::string_view, std::string_view>> FieldsInOrder() const;
   int64_t expires_at_ms() const { return expiry.second; }
   bool HasExpired(int64_t now_ms) const { return expiry.second != 0 && expiry.second <= now_ms; }
-  // About its size in a record.
-  size_t bytes() const { return field_bytes + string.bytes(); }
+  // Whether it includes the write of `part`, or a clear above it.
+  bool HasSeen(const CellPart& part) const;
 
-  // The key is absent. One of the next five writes has to follow.
+  // The key is absent. A write of the string or of a cell has to follow.
   void Create(const HeadWrite& write, KeyType new_type, int64_t expires_at);
   void SetText(const HeadWrite& write, std::string text);
-  void SetBits(const HeadWrite& write, std::string text);
+  // `kind` is kBits or kRegisters.
+  void Raise(const HeadWrite& write, PartKind kind, std::string text);
   void Add(const HeadWrite& write, int64_t delta);
-  void SetField(const HeadWrite& write, std::string_view name, std::string value);
-  void AddToField(const HeadWrite& write, std::string_view name, int64_t delta);
-  // The removal of the last field clears nothing (T17).
-  void DeleteField(const HeadWrite& write, std::string_view name);
   void SetExpiry(const HeadWrite& write, int64_t expires_at);
   void Delete(const HeadWrite& write);
   // Deletes a key whose time is over. A later write elsewhere, with a new expiry, survives this.
   void Expire(const HeadWrite& write);
 
+  // Writes to one of its cells, which the caller keeps. A removal needs only a stamp, and clears nothing (T17).
+  void Assign(const HeadWrite& write, PartKind kind, std::string value, uint64_t place, Cell* cell);
+  void AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* cell);
+  // For a value that goes elsewhere.
+  void Empty(const HeadWrite& write, Cell* cell);
+  uint64_t NextStamp(const HeadWrite& write);
+  uint64_t PeekStamp(int64_t now_ms) const;
+  uint64_t NewPlace(KeyType of) { return of == KeyType::kHash ? ++places : 0; }
+  // `part` was written to a further page.
+  void NotePaged(const HeadWrite& write, KeyType of, const CellPart& part);
+
   void Join(const Head& other);
   // After concurrent creations of two types, removes the older one. Returns whether there was one (T19).
   bool DropHiddenType();
-  // How many writers it has to tell apart.
-  size_t CountWriters() const;
+  // Whether it has to tell so many writers apart that it should be folded.
+  bool IsCrowded() const;
   // This head includes all that any writer before `era` will ever have written (T13, T14).
   void Fold(Era era);
 
-  // docs/FORMAT.md, "Typed keys".
-  std::string Encode() const;
+  // docs/FORMAT.md, "Typed keys". `elements` are further fields.
+  std::string Encode(std::span<const Element::Ptr> elements = {}) const;
   static absl::StatusOr<Head> Decode(std::string_view bytes);
 
  private:
-  uint64_t NextStamp(const HeadWrite& write);
+  bool Has(KeyType wanted) const;
   CellPart NewPart(const HeadWrite& write, PartKind kind);
   void NoteSeen(const CellWriter& writer, uint64_t stamp);
   void NoteReset(const SubtotalReset& reset);
-  bool HasSeen(const CellPart& part) const;
-  void Empty(const HeadWrite& write, Cell* cell);
   void Clear(const HeadWrite& write, uint64_t up_to);
-  void AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* cell);
-  // Takes the field out of `field_bytes`, and returns it with its place.
-  std::pair<Cell*, uint64_t> OpenField(std::string_view name);
   void JoinCell(const Head& other, const Cell& theirs, Cell* mine) const;
-  // Drops what the clear and the settled era imply, and computes the texts and the size.
+  // Drops what the clear and the settled era imply, and computes the texts.
   void Tidy();
 };
 

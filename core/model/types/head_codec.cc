@@ -9,7 +9,9 @@
 namespace henge {
 namespace {
 
-constexpr uint8_t kHeadFormat = 1;
+// A head has the lowest format that can hold it.
+constexpr char kHashHeadFormat = 1;
+constexpr char kTypedHeadFormat = 2;
 constexpr char kPagedHeadFormat = 3;
 constexpr size_t kHeadCoreBytes = 64;
 
@@ -47,11 +49,14 @@ class HeadEncoder : public ByteWriter {
 class HeadDecoder : public ByteReader {
  public:
   explicit HeadDecoder(std::string_view bytes) : ByteReader(bytes) {
-    if (Byte() != kHeadFormat) Fail();
+    format_ = static_cast<char>(VarintUpTo(kPagedHeadFormat));
+    if (format_ == 0) Fail();
     newest_ = Fixed64();
     if (newest_ > INT64_MAX) Fail();
   }
 
+  char format() const { return format_; }
+  KeyType Type() { return static_cast<KeyType>(VarintUpTo(static_cast<uint64_t>(KeyType::kStream))); }
   uint64_t newest() const { return newest_; }
   uint64_t Stamp() {
     const uint64_t distance = VarintUpTo(newest_);
@@ -66,7 +71,7 @@ class HeadDecoder : public ByteReader {
   Cell Parts() {
     Cell cell;
     for (size_t left = Count(1); left > 0 && ok(); --left) {
-      const auto kind = static_cast<PartKind>(VarintUpTo(static_cast<uint64_t>(PartKind::kSum)));
+      const auto kind = static_cast<PartKind>(VarintUpTo(static_cast<uint64_t>(PartKind::kGreatest)));
       CellPart part{.stamp = Stamp(), .writer = Who(), .kind = kind, .place = Varint()};
       if (kind != PartKind::kValue) part.since = Varint();
       if (part.adds()) {
@@ -81,9 +86,20 @@ class HeadDecoder : public ByteReader {
   }
 
  private:
+  char format_ = 0;
   uint64_t newest_ = 0;
   absl::InlinedVector<CellWriter, 4> writers_;
 };
+
+char FormatOf(const Head& head, std::span<const Element::Ptr> elements) {
+  if (head.pages > 0) return kPagedHeadFormat;
+  const bool needs_types =
+      head.created.second > KeyType::kHash ||
+      std::ranges::count(head.string.parts, PartKind::kRegisters, &CellPart::kind) > 0 ||
+      (!head.fields.empty() && TypeOfField(head.fields.rbegin()->first) != KeyType::kHash) ||
+      std::ranges::any_of(elements, [](const Element::Ptr& element) { return element->type() != KeyType::kHash; });
+  return needs_types ? kTypedHeadFormat : kHashHeadFormat;
+}
 
 }  // namespace
 
@@ -92,12 +108,20 @@ bool HoldsPages(const Object& head) {
                              [](const Sibling& one) { return one.value.starts_with(kPagedHeadFormat); });
 }
 
-std::string Head::Encode() const {
+std::string Head::Encode(std::span<const Element::Ptr> elements) const {
+  size_t bytes = kHeadCoreBytes + string.bytes();
+  for (const Element::Ptr& element : elements) bytes += element->bytes();
   std::string encoded;
-  encoded.reserve(kHeadCoreBytes + bytes());
+  encoded.reserve(bytes);
+  const char format = FormatOf(*this, elements);
   HeadEncoder out(&encoded, newest);
-  out.Byte(kHeadFormat);
+  out.Byte(format);
   out.Fixed64(newest);
+  if (format == kPagedHeadFormat) {
+    out.Varint(pages);
+    out.Stamp(filled.first);
+    out.Byte(static_cast<uint8_t>(filled.second));
+  }
   out.Stamp(cleared);
   out.Stamp(created.first);
   out.Byte(static_cast<uint8_t>(created.second));
@@ -121,10 +145,17 @@ std::string Head::Encode() const {
     out.Varint(reset.total);
   }
   out.Parts(string);
-  out.Varint(fields.size());
-  for (const auto& [name, cell] : fields) {
-    out.String(name);
+  out.Varint(fields.size() + elements.size());
+  const auto add_field = [&](KeyType of, std::string_view member, const Cell& cell) {
+    if (format != kHashHeadFormat) out.Byte(static_cast<uint8_t>(of));
+    out.String(member);
     out.Parts(cell);
+  };
+  for (const auto& [name, cell] : fields) add_field(TypeOfField(name), MemberOfField(name), cell);
+  Cell unpacked;
+  for (const Element::Ptr& element : elements) {
+    element->Unpack(&unpacked);
+    add_field(element->type(), element->name(), unpacked);
   }
   return encoded;
 }
@@ -133,8 +164,12 @@ absl::StatusOr<Head> Head::Decode(std::string_view bytes) {
   HeadDecoder in(bytes);
   Head head;
   head.newest = in.newest();
+  if (in.format() == kPagedHeadFormat) {
+    head.pages = static_cast<PageNumber>(in.VarintUpTo(kPagesMax));
+    head.filled = {in.Stamp(), in.Type()};
+  }
   head.cleared = in.Stamp();
-  head.created = {in.Stamp(), static_cast<KeyType>(in.VarintUpTo(static_cast<uint64_t>(KeyType::kHash)))};
+  head.created = {in.Stamp(), in.Type()};
   head.expiry = {in.Stamp(), static_cast<int64_t>(in.Varint())};
   head.settled = {in.AnEra(), in.Stamp()};
   head.written = in.AnEra();
@@ -149,8 +184,10 @@ absl::StatusOr<Head> Head::Decode(std::string_view bytes) {
   }
   head.string = in.Parts();
   for (size_t left = in.Count(1); left > 0 && in.ok(); --left) {
-    const std::string_view name = in.String();
-    head.fields.emplace_hint(head.fields.end(), name, in.Parts());
+    const KeyType of = in.format() == kHashHeadFormat ? KeyType::kHash : in.Type();
+    if (!IsCollection(of)) in.Fail();
+    std::string name = FieldName(of, in.String());
+    head.fields.emplace_hint(head.fields.end(), std::move(name), in.Parts());
   }
   if (!in.AtEnd()) {
     return absl::DataLossError("cannot parse the record as a typed key: it is damaged, or of a later release");

@@ -10,9 +10,9 @@ namespace henge {
 namespace {
 
 // Owners erase a dead record at different times, so it can meet the key's next life as a sibling. It is the older of
-// the two, even if a fast clock has stamped it.
+// the two, even if a fast clock has stamped it. A head with pages is never erased.
 bool IsOfFormerLife(const Head& head, const Head& other, int64_t now_ms) {
-  return head.written < other.born && (head.type() == KeyType::kNone || head.HasExpired(now_ms));
+  return head.written < other.born && head.pages == 0 && (head.type() == KeyType::kNone || head.HasExpired(now_ms));
 }
 
 }  // namespace
@@ -34,15 +34,15 @@ absl::Status TypedRecord::Absorb(const Object& record, int64_t now_ms) {
   return absl::OkStatus();
 }
 
-Object TypedRecord::Mint(const Dot& dot) {
-  const bool absent = head.type() == KeyType::kNone;
+Object TypedRecord::Mint(const Dot& dot, std::span<const Element::Ptr> elements) {
+  const bool absent = elements.empty() && head.type() == KeyType::kNone;
   const bool expires = !absent && head.expires_at_ms() <= kExpiresAtMsMax;
   vv.Raise(dot.actor, dot.counter);
   Object record;
   ObjectBuilder::Vv(record) = vv;
   ObjectBuilder::Siblings(record).push_back({.dot = dot,
                                              .tombstone = absent,
-                                             .value = head.Encode(),
+                                             .value = head.Encode(elements),
                                              .expires_at_ms = expires ? head.expires_at_ms() : 0,
                                              .hlc = head.newest});
   return record;
@@ -52,9 +52,10 @@ absl::StatusOr<TypedValue> ReadTypedValue(const Object& record, int64_t now_ms) 
   TypedRecord joined;
   HENGE_RETURN_IF_ERROR(joined.Absorb(record, now_ms));
   Head& head = joined.head;
-  if (head.type() == KeyType::kNone) return TypedValue();
+  if (head.type() == KeyType::kNone) return TypedValue{.pages = head.pages};
   head.DropHiddenType();
   TypedValue value{.type = head.type(), .text = std::string(head.string.text()), .expires_at_ms = head.expires_at_ms()};
+  value.pages = head.pages;
   for (const auto& [name, text] : head.FieldsInOrder()) value.fields.emplace_back(name, text);
   return value;
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 
 #include "absl/status/status.h"
 #include "core/model/types/head.h"
@@ -17,8 +18,13 @@ struct TypedRecord {
 
   // Joins the versions of `record` that are new. After an error nothing has changed.
   absl::Status Absorb(const Object& record, int64_t now_ms);
-  // The record whose only version is the head. It is a tombstone if the key is absent, and expires with the key.
-  Object Mint(const Dot& dot);
+  // Whether Absorb would make a head that is in no record yet.
+  bool Joins(const Object& record) const {
+    return !vv.Covers(record.vv()) && (!vv.empty() || record.siblings().size() > 1);
+  }
+  // The record whose only version is the head, with `elements` as further fields. It is a tombstone if the key is
+  // absent, and expires with the key.
+  Object Mint(const Dot& dot, std::span<const Element::Ptr> elements = {});
 };
 
 }  // namespace henge

@@ -23,6 +23,27 @@ using ::testing::Pair;
 HeadWrite A(int64_t now_ms, uint32_t era = 0) { return {{Era(era), 1}, now_ms}; }
 HeadWrite B(int64_t now_ms, uint32_t era = 0) { return {{Era(era), 2}, now_ms}; }
 
+uint64_t PlaceOf(Head& head, const Cell& cell, KeyType type) {
+  return cell.empty() ? head.NewPlace(type) : cell.parts.back().place;
+}
+
+void SetField(Head& head, const HeadWrite& write, std::string_view name, std::string value,
+              KeyType type = KeyType::kHash) {
+  Cell& cell = head.fields[FieldName(type, name)];
+  const PartKind kind = type == KeyType::kStream ? PartKind::kGreatest : PartKind::kValue;
+  head.Assign(write, kind, std::move(value), PlaceOf(head, cell, type), &cell);
+}
+
+void AddToField(Head& head, const HeadWrite& write, std::string_view name, int64_t delta,
+                KeyType type = KeyType::kHash) {
+  Cell& cell = head.fields[FieldName(type, name)];
+  head.AddTo(write, delta, PlaceOf(head, cell, type), &cell);
+}
+
+void DeleteField(Head& head, const HeadWrite& write, std::string_view name, KeyType type = KeyType::kHash) {
+  if (head.fields.erase(FieldName(type, name)) > 0) head.NextStamp(write);
+}
+
 Head Joined(Head one, const Head& other) {
   one.Join(other);
   return one;
@@ -57,8 +78,8 @@ TEST(HeadTest, TheNewestStringWinsButBitsJoin) {
   Head a;
   a.SetText(A(1), "\x01");
   Head b = a;
-  a.SetBits(A(2), "\x03");
-  b.SetBits(B(3), "\x05\x01");
+  a.Raise(A(2), PartKind::kBits, "\x03");
+  b.Raise(B(3), PartKind::kBits, "\x05\x01");
   EXPECT_EQ(TextOfJoin(a, b), "\x07\x01");
   a.SetText(A(4), "text");
   EXPECT_EQ(TextOfJoin(a, b), "text");
@@ -74,11 +95,11 @@ TEST(HeadTest, AWriteFollowsAllThatItHasSeenWhateverItsClockSays) {
 
 TEST(HeadTest, T17T34ARemovedFieldStaysAwayAndTakesNoOtherAlong) {
   Head a;
-  a.SetField(A(1), "milk", "1");
+  SetField(a, A(1), "milk", "1");
   Head b = a;
-  b.SetField(B(2), "tea", "2");
-  b.SetField(B(3), "bread", "3");
-  a.DeleteField(A(4), "milk");
+  SetField(b, B(2), "tea", "2");
+  SetField(b, B(3), "bread", "3");
+  DeleteField(a, A(4), "milk");
   EXPECT_THAT(Joined(a, b).FieldsInOrder(), ElementsAre(Pair("tea", "2"), Pair("bread", "3")));
 }
 
@@ -111,25 +132,25 @@ TEST(HeadTest, T19TheNewestCreationSetsTheType) {
   a.Create(A(1), KeyType::kString, 0);
   a.Add(A(5), 1);
   b.Create(B(2), KeyType::kHash, 0);
-  b.SetField(B(2), "f", "v");
+  SetField(b, B(2), "f", "v");
   a.Join(b);
   EXPECT_EQ(a.type(), KeyType::kHash);
   EXPECT_TRUE(a.DropHiddenType());
-  a.DeleteField(A(6), "f");
+  DeleteField(a, A(6), "f");
   EXPECT_EQ(a.type(), KeyType::kNone);
 }
 
 TEST(HeadTest, T14AFoldKeepsTheSumAndIsNoWrite) {
   Head old;
-  for (uint32_t era = 0; era < 100; ++era) old.AddToField(A(1 + era, era), "n", 1);
+  for (uint32_t era = 0; era < 100; ++era) AddToField(old, A(1 + era, era), "n", 1);
   Head folded = old, less = old;
   folded.Fold(Era(100));
   less.Fold(Era(50));
-  less.AddToField(B(200, 100), "n", 1);
+  AddToField(less, B(200, 100), "n", 1);
   EXPECT_LT(folded.Encode().size(), 64U);
   EXPECT_THAT(Joined(old, folded).FieldsInOrder(), ElementsAre(Pair("n", "100")));
   EXPECT_THAT(Joined(less, folded).FieldsInOrder(), ElementsAre(Pair("n", "101")));
-  old.DeleteField(B(200, 100), "n");
+  DeleteField(old, B(200, 100), "n");
   EXPECT_EQ(Joined(old, folded).type(), KeyType::kNone);
 }
 
@@ -159,14 +180,16 @@ void WriteAtRandom(std::mt19937& random, const HeadWrite& write, Head* head) {
   if (head->type() != KeyType::kNone && head->HasExpired(write.now_ms)) return head->Expire(write);
   if (dice == 0) return head->Delete(write);
   if (dice == 1) return head->SetExpiry(write, write.now_ms + 5);
-  const KeyType type = head->type() != KeyType::kNone ? head->type() : random() % 2 ? KeyType::kHash : KeyType::kString;
+  const KeyType type =
+      head->type() != KeyType::kNone ? head->type() : static_cast<KeyType>(1 + random() % 2 * (1 + random() % 5));
   if (head->type() == KeyType::kNone) head->Create(write, type, 0);
-  if (type == KeyType::kHash) {
-    return dice < 4   ? head->SetField(write, name, "7")
-           : dice < 6 ? head->DeleteField(write, name)
-                      : head->AddToField(write, name, 1);
+  if (IsCollection(type)) {
+    return dice < 4   ? SetField(*head, write, name, absl::StrCat(random() % 9), type)
+           : dice < 6 ? DeleteField(*head, write, name, type)
+                      : AddToField(*head, write, name, 1, type);
   }
-  dice < 4 ? head->SetText(write, name) : dice < 6 ? head->SetBits(write, name) : head->Add(write, 1);
+  const PartKind kind = dice == 4 ? PartKind::kBits : PartKind::kRegisters;
+  dice < 4 ? head->SetText(write, name) : dice < 6 ? head->Raise(write, kind, name) : head->Add(write, 1);
 }
 
 TEST(HeadTest, TheJoinIsALatticeOnRandomHistories) {
@@ -200,12 +223,12 @@ TEST(HeadTest, TheJoinIsALatticeOnRandomHistories) {
 Head WithAllKindsOfParts() {
   Head head, other;
   head.Create(A(1000), KeyType::kHash, 5000);
-  head.AddToField(A(1000), "sum", 3);
+  AddToField(head, A(1000), "sum", 3);
   head.Fold(Era(1));
-  head.AddToField(A(1001, 1), "set", 4);
-  head.SetField(B(1002, 1), "set", "v");
-  head.AddToField(B(1003, 1), "sum", -1);
-  other.SetBits({{Era(1), 3}, 900}, "b");
+  AddToField(head, A(1001, 1), "set", 4);
+  SetField(head, B(1002, 1), "set", "v");
+  AddToField(head, B(1003, 1), "sum", -1);
+  other.Raise({{Era(1), 3}, 900}, PartKind::kBits, "b");
   return Joined(head, other);
 }
 

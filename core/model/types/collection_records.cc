@@ -1,0 +1,141 @@
+// A collection and its records: what it takes from them, what it gives them, and their upkeep.
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "core/base/status_macros.h"
+#include "core/model/types/collection.h"
+
+namespace henge {
+
+void Collection::TakeChanges(Taker take) {
+  take(0, head_, pages_[0].elements);
+  for (const PageNumber number : std::exchange(changed_, {})) {
+    Page& page = pages_[number];
+    page.changed = false;
+    unswept_.erase(number);
+    if (page.record->head.IsCrowded()) crowded_.insert(number);
+    take(number, *page.record, page.elements);
+  }
+  changed_bytes_ = 0;
+}
+
+void Collection::Unpack(PageNumber number) {
+  Head& page = RecordOf(number).head;
+  for (const Element::Ptr& element : ExchangeAll(number, {})) {
+    if (std::ranges::count(life_.shown.CopiesOf(element->name()), element.get()) > 0) Show(element.get(), nullptr);
+    Cell& cell = page.fields[FieldName(element->type(), element->name())];
+    element->Unpack(&cell);
+    cell.Compute(page.resets);
+  }
+}
+
+void Collection::Pack(PageNumber number) {
+  Head& head = head_.head;
+  Head& page = RecordOf(number).head;
+  std::vector<Element::Ptr> elements;
+  elements.reserve(page.fields.size());
+  for (auto& [field, cell] : page.fields) {
+    const KeyType type = TypeOfField(field);
+    // Repairs go record by record. A part that the head has not seen may be of the type that the key is about to get.
+    const auto is_hidden = [&](const CellPart& part) {
+      return type == members().type() ? part.stamp <= head.cleared : head.HasSeen(part);
+    };
+    if (cell.RemoveParts(is_hidden)) {
+      cell.Compute(page.resets);
+      if (number != 0) unswept_.insert(number);
+    }
+    if (cell.empty()) continue;
+    head.newest = std::max(head.newest, cell.parts.back().stamp);
+    elements.push_back(Element::Make(type, MemberOfField(field), cell, number));
+  }
+  page.fields.clear();
+  while (!elements.empty() && life_.pages <= number) Grow();
+  pages_[number].early = false;
+  for (const Element::Ptr& element : elements) {
+    if (element->type() == members().type()) {
+      Show(nullptr, element.get());
+    } else {
+      pages_[number].early = true;
+    }
+  }
+  ExchangeAll(number, std::move(elements));
+  NoteRoom(number);
+  outdated_.clear();
+}
+
+void Collection::LendFields() { Unpack(0); }
+
+// The new head may hide members. It may also come with a version of a page that was begun here without a read.
+void Collection::TakeFields() {
+  Head& head = head_.head;
+  ++news_;
+  while (pages_.size() <= head.pages) pages_.push_back({.record = std::make_unique<TypedRecord>(), .news = news_});
+  head.pages = static_cast<PageNumber>(pages_.size() - 1);
+  life_ = {.shown = ShownMembers(head.type() == KeyType::kNone ? head.created.second : head.type()),
+           .pages = head.pages + 1};
+  for (PageNumber number = 1; number <= head.pages; ++number) unread_.insert(unread_.end(), number);
+  Pack(0);
+}
+
+bool Collection::NoteWrite(PageNumber number, const VersionVector& vv) {
+  if (number >= pages_.size()) return !vv.empty();
+  if (pages_[number].record->vv.Covers(vv)) return false;
+  pages_[number].news = ++news_;
+  unread_.insert(number);
+  return true;
+}
+
+absl::StatusOr<bool> Collection::Absorb(PageNumber number, const Object& record, uint64_t read_at) {
+  TypedRecord& page = RecordOf(number);
+  if (page.vv.Covers(record.vv()) && !unread_.contains(number)) return false;
+  const bool joins = page.Joins(record);
+  unread_.insert(number);
+  Unpack(number);
+  const absl::Status absorbed = page.Absorb(record, /*now_ms=*/0);
+  Pack(number);
+  HENGE_RETURN_IF_ERROR(absorbed);
+  if (pages_[number].news <= read_at) unread_.erase(number);
+  return NoteFilled() || joins;
+}
+
+size_t Collection::Sweep(size_t count) {
+  while (life_.pages < pages_.size() && unswept_.size() < count) Grow();
+  size_t swept = 0;
+  for (; swept < count && !unswept_.empty(); ++swept) Rewrite(unswept_.extract(unswept_.begin()).value());
+  return swept;
+}
+
+bool Collection::IsSpare(PageNumber number) const {
+  return number != 0 && IsEmpty(number) && !pages_[number].changed && !unswept_.contains(number);
+}
+
+void Collection::ReleaseLastPage() {
+  const PageNumber number = head_.head.pages--;
+  life_.pages = std::min(life_.pages, number);
+  NoteRoom(number);
+  crowded_.erase(number);
+  pages_.pop_back();
+  if (pages_.size() * 4 < pages_.capacity()) pages_.shrink_to_fit();
+}
+
+std::vector<PageNumber> Collection::TakeCrowdedPages(size_t count) {
+  std::vector<PageNumber> numbers;
+  while (numbers.size() < count && !crowded_.empty()) numbers.push_back(crowded_.extract(crowded_.begin()).value());
+  return numbers;
+}
+
+void Collection::Fold(PageNumber number, Era era) {
+  std::vector<std::string> scattered;
+  for (const Element::Ptr& element : pages_[number].elements) {
+    if (life_.shown.CopiesOf(element->name()).size() > 1) scattered.emplace_back(element->name());
+  }
+  for (const std::string& name : scattered) DropReplacedSubtotals(name);
+  Unpack(number);
+  RecordOf(number).head.Fold(era);
+  Pack(number);
+  Rewrite(number);
+  Keep();
+}
+
+}  // namespace henge

@@ -1,0 +1,49 @@
+// The whole state of one key of a typed bucket, as a sequencer holds it: the head, and the members if it has had any.
+//
+// A pure value that stays in one place.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "core/model/types/collection.h"
+
+namespace henge {
+
+struct TypedKey : TypedRecord {
+  TypedKey() = default;
+  TypedKey(const TypedKey&) = delete;
+  TypedKey& operator=(const TypedKey&) = delete;
+
+  std::unique_ptr<Collection> collection;
+
+  // Ignores the expiry.
+  KeyType type() const;
+  bool complete() const { return collection == nullptr || collection->complete(); }
+  // About the size of the head's record, and of all that TakeChanges would give if keys have `key_bytes`.
+  size_t head_bytes() const { return head.string.bytes() + (collection == nullptr ? 0 : collection->head_bytes()); }
+  size_t ChangedBytes(size_t key_bytes) const;
+  size_t member_bytes() const { return collection == nullptr ? 0 : collection->member_bytes(); }
+
+  // As those of Head.
+  void Create(const HeadWrite& write, KeyType new_type, int64_t expires_at);
+  void Delete(const HeadWrite& write);
+  void Expire(const HeadWrite& write);
+  // Returns false if the page has few writers, or `era` is no progress.
+  bool Fold(PageNumber number, Era era);
+
+  struct Absorbed {
+    bool joined = false;  // from several versions, so that the result is in no record yet
+    bool type_conflict = false;
+  };
+  // Joins the versions of the head's record that are new.
+  absl::StatusOr<Absorbed> AbsorbHead(const Object& record, int64_t now_ms);
+  // The head always goes with its pages (T16).
+  void TakeChanges(Collection::Taker take) {
+    collection == nullptr ? take(0, *this, {}) : collection->TakeChanges(take);
+  }
+};
+
+}  // namespace henge

@@ -1,0 +1,152 @@
+#include "sequencer/typed/key_upkeep.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/model/terms/ballots.h"
+#include "core/model/types/stored_key.h"
+#include "core/runtime/timer_await.h"
+#include "sequencer/typed/key_loader.h"
+
+namespace henge {
+namespace {
+
+constexpr size_t kUpkeepKeysMax = 65'536;
+// Between two passes, so that a busy queue doesn't give up a page with each pop.
+constexpr Duration kUpkeepPause = std::chrono::seconds(1);
+// After an owner has not answered.
+constexpr Duration kSettlePause = std::chrono::seconds(5);
+
+bool NeedsUpkeep(const LoadedKey& key) {
+  if (!key.ready || !key.complete()) return false;
+  if (key.head.pages == 0) return key.head.IsCrowded();
+  const Collection& collection = *key.collection;
+  return key.head.IsCrowded() || collection.NeedsSweep() || collection.HasCrowdedPages() ||
+         collection.IsEmpty(key.head.pages);
+}
+
+}  // namespace
+
+void KeyUpkeep::Consider(const LoadedKeyPtr& key) {
+  if (key->in_upkeep || !NeedsUpkeep(*key) || wanted_.size() >= kUpkeepKeysMax) return;
+  key->in_upkeep = true;
+  wanted_.push_back(key);
+  if (!std::exchange(running_, true)) loader_.tenure().tasks.Spawn(Run(loader_.shared_from_this()));
+}
+
+Task<void> KeyUpkeep::Run([[maybe_unused]] KeyLoaderPtr owner) {
+  Tenure& tenure = loader_.tenure();
+  const ShardEnvironment& env = tenure.core.env;
+  for (Duration pause{0};; pause = due_.empty() ? kUpkeepPause : Duration{0}) {
+    co_await SleepUntil(env.executor, env.clock.Now() + pause);
+    if (due_.empty()) due_.swap(wanted_);
+    if (due_.empty() || tenure.core.draining || !tenure.Check().ok()) break;
+    co_await Step();
+  }
+  running_ = false;
+}
+
+Task<void> KeyUpkeep::Step() {
+  Tenure& tenure = loader_.tenure();
+  SequencerCore& core = tenure.core;
+  // A page whose change has yet to reach the owners can't be settled.
+  const Ending committed = tenure.Commit();
+  absl::Status status = co_await committed;
+  if (!status.ok() || !tenure.Check().ok()) co_return;
+  const bool may_write = core.local.AdmitWrite(/*tombstone=*/true).ok();
+  const bool may_read =
+      !tenure.alone() && core.ring->MoveOf(tenure.partition()) == nullptr && core.env.clock.Now() >= next_read_;
+  std::vector<RecordLoad> records;
+  std::vector<LoadedKeyPtr> swept;
+  for (size_t pages = 0; !due_.empty() && records.size() + pages + 1 < kLoadKeysMax && tenure.HasRoom();) {
+    const LoadedKeyPtr key = due_.back().lock();
+    due_.pop_back();
+    if (key != nullptr) key->in_upkeep = false;
+    if (key == nullptr || !may_write || !NeedsUpkeep(*key)) continue;
+    const size_t room = kLoadKeysMax - 1 - records.size() - pages;
+    if (key->head.pages > 0 && key->collection->NeedsSweep()) {
+      const size_t count = key->collection->Sweep(room);
+      if (count > 0) tenure.AddKey(key, /*stores=*/false);
+      core.metrics.pages_swept += count;
+      pages += count;
+      swept.push_back(key);
+    } else if (may_read) {
+      ChooseRecords(key, room, &records);
+    }
+  }
+  for (const LoadedKeyPtr& key : swept) key->collection->NeedsSweep() ? due_.push_back(key) : Consider(key);
+  if (!records.empty()) status = co_await Settle(records);
+  if (!status.ok()) next_read_ = core.env.clock.Now() + kSettlePause;
+}
+
+void KeyUpkeep::ChooseRecords(const LoadedKeyPtr& key, size_t pages, std::vector<RecordLoad>* records) {
+  const Era floor = loader_.tenure().core.reaping.eras.Of(key->key.partition).floor;
+  const size_t first = records->size();
+  records->push_back({key});
+  bool needs_round = key->head.IsCrowded() && floor <= key->head.settled.first;
+  const bool folds_head = key->head.IsCrowded() && !needs_round;
+  if (key->head.pages > 0) {
+    Collection& collection = *key->collection;
+    needs_round = needs_round || (collection.IsEmpty(key->head.pages) && floor < key->paged_before);
+    for (PageNumber page = key->head.pages; pages > 0 && floor >= key->paged_before && collection.IsSpare(page);
+         --pages) {
+      records->push_back({key, page--});
+    }
+    for (const PageNumber page : collection.TakeCrowdedPages(pages)) {
+      const bool folds = floor > collection.HeadOf(page).settled.first;
+      if (folds) records->push_back({key, page});
+      needs_round = needs_round || !folds;
+    }
+  }
+  if (!folds_head && records->size() == first + 1) records->pop_back();
+  if (needs_round) AskForRound(key->key.bucket);
+}
+
+// No owner takes a write from before its floor (P22). So all owners together have all of them.
+Task<absl::Status> KeyUpkeep::Settle(std::span<RecordLoad> records) {
+  Tenure& tenure = loader_.tenure();
+  KeyLoader::Witnesses all{.members = HoldersOf(*tenure.core.ring, tenure.partition())};
+  const absl::StatusOr<Era> floor = co_await loader_.LoadRecords(records, std::move(all));
+  if (!floor.ok()) co_return floor.status();
+  bool changed = false;
+  for (const RecordLoad& record : records) {
+    if (absl::Status room = co_await loader_.AwaitRoom(); !room.ok()) co_return room;
+    changed = SettleRecord(record, *floor);
+    if (changed) tenure.AddKey(record.key, /*stores=*/false);
+    // The load has written it again, for an owner that was behind.
+    if (!changed && record.page != 0 && record.page == record.key->head.pages) Consider(record.key);
+  }
+  // Only the last key may have more records than there was room for.
+  if (changed) due_.push_back(records.back().key);
+  co_return absl::OkStatus();
+}
+
+bool KeyUpkeep::SettleRecord(const RecordLoad& record, Era floor) {
+  Tenure& tenure = loader_.tenure();
+  LoadedKey& key = *record.key;
+  if (!key.ready || !key.complete() || record.page > key.head.pages) return false;
+  if (record.page != 0 && record.page == key.head.pages && !record.has_value && floor >= key.paged_before &&
+      key.collection->IsSpare(record.page)) {
+    key.collection->ReleaseLastPage();
+    if (key.head.pages == 0) tenure.core.env.tracer.Event(Severity::kDebug, "PagesReleased", {});
+    return true;
+  }
+  if (!key.Fold(record.page, std::min(floor, tenure.writer().era))) return false;
+  ++tenure.core.metrics.folds;
+  tenure.core.env.tracer.Event(Severity::kDebug, "SubtotalsFolded", {});
+  return true;
+}
+
+// A tombstone makes the partition's leader begin a round. This one is empty, so it would hide no key of that name.
+void KeyUpkeep::AskForRound(BucketId bucket) {
+  Tenure& tenure = loader_.tenure();
+  const Era era = tenure.writer().era;
+  if (std::exchange(asked_in_, era) == era) return;
+  RecordKey name{tenure.partition(), bucket, std::string(PartitionTag(tenure.partition()))};
+  absl::StrAppend(&name.key, tenure.core.env.random.Next64());
+  tenure.AddKey(tenure.keys.Of(name, tenure.id()), /*stores=*/false);
+}
+
+}  // namespace henge

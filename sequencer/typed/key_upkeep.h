@@ -1,0 +1,47 @@
+// What a tenure does for its keys in the background. It empties the pages that a clear has hidden, gives up pages that
+// are no longer needed (T15), and folds records that have many writers (T13).
+//
+// Owned by the tenure's KeyLoader, on the sequencer's loop. Work that can't be done now is left to the key's next use.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "sequencer/typed/tenure.h"
+
+namespace henge {
+
+class KeyLoader;
+struct RecordLoad;
+
+class KeyUpkeep {
+ public:
+  explicit KeyUpkeep(KeyLoader& loader) : loader_(loader) {}
+
+  // A job has used the key.
+  void Consider(const LoadedKeyPtr& key);
+
+ private:
+  // `owner` keeps this object.
+  Task<void> Run(std::shared_ptr<KeyLoader> owner);
+  // Does one batch of the work in `due_`.
+  Task<void> Step();
+  // Appends the key's head and up to `pages` pages, if a read from all owners can settle any of them.
+  void ChooseRecords(const LoadedKeyPtr& key, size_t pages, std::vector<RecordLoad>* records);
+  Task<absl::Status> Settle(std::span<RecordLoad> records);
+  // Returns whether the key has changed.
+  bool SettleRecord(const RecordLoad& record, Era floor);
+  void AskForRound(BucketId bucket);
+
+  KeyLoader& loader_;
+  std::vector<std::weak_ptr<LoadedKey>> wanted_;  // for the next pass
+  std::vector<std::weak_ptr<LoadedKey>> due_;     // in this one; the last goes first
+  bool running_ = false;
+  MonotonicTime next_read_;  // from all owners
+  std::optional<Era> asked_in_;
+};
+
+}  // namespace henge
