@@ -38,6 +38,7 @@ struct CommandCall {
   ScriptEngine& scripts;
   std::optional<BlockedCommand>* blocked = nullptr;  // null within a transaction or script, where nothing waits
   bool has_waited = false;                           // this is not the command's first run
+  bool in_script = false;
 
   const std::string& key() const { return words[1]; }
   // Returns false.

@@ -21,6 +21,10 @@ struct CommandIndex {
     Add("hash", HashRows());
     Add("list", ListEndRows());
     Add("list", ListRows());
+    Add("stream", StreamRows());
+    Add("stream", StreamReadRows());
+    Add("stream", GroupRows());
+    Add("stream", PendingRows());
     Add("generic", KeyRows());
     Add("generic", ExpiryRows());
     Add("server", DatabaseRows());

@@ -23,12 +23,17 @@ inline constexpr KeyPlaces kNoKeys{};
 inline constexpr KeyPlaces kOneKey{1, 1, 1};
 inline constexpr KeyPlaces kTwoKeys{1, 2, 1};
 inline constexpr KeyPlaces kOnlyKeys{1, -1, 1};
+inline constexpr KeyPlaces kKeyOfSubcommand{2, 2, 1};
 
 std::span<const CommandRow> StringRows();
 std::span<const CommandRow> BitmapRows();
 std::span<const CommandRow> HashRows();
 std::span<const CommandRow> ListEndRows();
 std::span<const CommandRow> ListRows();
+std::span<const CommandRow> StreamRows();
+std::span<const CommandRow> StreamReadRows();
+std::span<const CommandRow> GroupRows();
+std::span<const CommandRow> PendingRows();
 std::span<const CommandRow> KeyRows();
 std::span<const CommandRow> ExpiryRows();
 std::span<const CommandRow> DatabaseRows();

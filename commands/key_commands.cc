@@ -182,8 +182,6 @@ void RunRandomKey(CommandCall& call) {
   all.empty() ? call.reply.Null() : call.reply.Bulk(all[call.keys.Random() % all.size()]);
 }
 
-constexpr KeyPlaces kKeyOfSubcommand{2, 2, 1};
-
 constexpr CommandRow kKeyRows[] = {
     {{"copy", -3, "write denyoom", kTwoKeys, Role::kWrite, "source destination [DB database] [REPLACE]",
       "Copies a key with its expiry."},

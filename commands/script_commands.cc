@@ -26,7 +26,9 @@ class CommandsOfScript final : public ScriptHost {
     if (const char* refusal = RefusalOf(row, words)) {
       writer.Error(refusal);
     } else {
-      row->Run({row->spec, words, eval_.keys, writer, writer.size(), eval_.budget, eval_.scripts});
+      CommandCall call{row->spec, words, eval_.keys, writer, writer.size(), eval_.budget, eval_.scripts};
+      call.in_script = true;
+      row->Run(call);
     }
     return !eval_.keys.aborted();
   }
