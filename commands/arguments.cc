@@ -17,11 +17,29 @@ namespace {
 // Room for all digits of the greatest long double.
 constexpr size_t kFloatTextBytes = 5 * 1024;
 
+template <typename Float>
+std::optional<Float> ParseWholeFloat(std::string_view text, Float (*parse)(const char*, char**)) {
+  if (text.empty() || absl::ascii_isspace(text[0])) return std::nullopt;
+  const std::string terminated(text);
+  char* end = nullptr;
+  errno = 0;
+  const Float number = parse(terminated.c_str(), &end);
+  const bool out_of_range = errno == ERANGE && (number == 0 || std::isinf(number));
+  if (end != terminated.c_str() + text.size() || out_of_range || std::isnan(number)) return std::nullopt;
+  return number;
+}
+
 }  // namespace
 
 bool IsWord(std::string_view word, std::string_view lower) {
   return std::equal(word.begin(), word.end(), lower.begin(), lower.end(),
                     [](char a, char b) { return absl::ascii_tolower(a) == b; });
+}
+
+bool TakeFlag(std::string_view word, std::string_view lower, bool* flag) {
+  if (!IsWord(word, lower)) return false;
+  *flag = true;
+  return true;
 }
 
 std::optional<int64_t> ParseRedisInteger(std::string_view text) {
@@ -33,14 +51,26 @@ std::optional<int64_t> ParseRedisInteger(std::string_view text) {
 }
 
 std::optional<long double> ParseRedisFloat(std::string_view text) {
-  if (text.empty() || text.size() >= kFloatTextBytes || absl::ascii_isspace(text[0])) return std::nullopt;
+  return text.size() < kFloatTextBytes ? ParseWholeFloat<long double>(text, std::strtold) : std::nullopt;
+}
+
+std::optional<double> ParseRedisDouble(std::string_view text) {
+  if (const std::optional<int64_t> integer = ParseRedisInteger(text)) return static_cast<double>(*integer);
+  return ParseWholeFloat<double>(text, std::strtod);
+}
+
+std::optional<double> ParseLenientDouble(std::string_view text, bool in_range) {
   const std::string terminated(text);
   char* end = nullptr;
   errno = 0;
-  const long double number = std::strtold(terminated.c_str(), &end);
-  const bool out_of_range = errno == ERANGE && (number == 0 || std::isinf(number));
-  if (end != terminated.c_str() + text.size() || out_of_range || std::isnan(number)) return std::nullopt;
+  const double number = std::strtod(terminated.c_str(), &end);
+  if (*end != '\0' || std::isnan(number) || (in_range && errno == ERANGE)) return std::nullopt;
   return number;
+}
+
+std::string FormatRedisDouble(double number) {
+  char digits[32];
+  return {digits, std::to_chars(digits, std::end(digits), number, std::chars_format::general, 17).ptr};
 }
 
 std::string FormatRedisFloat(long double number) {
@@ -100,6 +130,18 @@ absl::StatusOr<ScanArguments> ParseScanArguments(const CommandWords& words, size
     }
   }
   return scan;
+}
+
+void AppendStoreKey(const CommandWords& words, size_t at, std::vector<std::string_view>* keys) {
+  const std::string* key = nullptr;
+  for (; at + 1 < words.size(); ++at) {
+    if (IsWord(words[at], "store") || IsWord(words[at], "storedist")) {
+      key = &words[++at];
+    } else if (IsWord(words[at], "by") || IsWord(words[at], "get")) {
+      ++at;
+    }
+  }
+  if (key != nullptr) keys->emplace_back(*key);
 }
 
 bool AreFlushArguments(const CommandWords& words) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/model/messages/command_message.h"
@@ -15,10 +16,13 @@ namespace henge {
 inline constexpr std::string_view kSyntaxError = "ERR syntax error";
 inline constexpr std::string_view kNotAnInteger = "ERR value is not an integer or out of range";
 inline constexpr std::string_view kNotAFloat = "ERR value is not a valid float";
+inline constexpr std::string_view kNotPositive = "ERR value is out of range, must be positive";
 inline constexpr std::string_view kNoSuchDatabase = "ERR DB index is out of range";
 
 // Whether `word` is `lower` in any case of letters.
 bool IsWord(std::string_view word, std::string_view lower);
+// The same, and sets `flag` if it is.
+bool TakeFlag(std::string_view word, std::string_view lower, bool* flag);
 
 // Only the shortest decimal form: no '+', space, leading zero or "-0".
 std::optional<int64_t> ParseRedisInteger(std::string_view text);
@@ -26,6 +30,11 @@ std::optional<int64_t> ParseRedisInteger(std::string_view text);
 std::optional<long double> ParseRedisFloat(std::string_view text);
 // Of a finite number: without an exponent, and with at most 17 decimals.
 std::string FormatRedisFloat(long double number);
+// For scores. They are shown with 17 significant digits.
+std::optional<double> ParseRedisDouble(std::string_view text);
+std::string FormatRedisDouble(double number);
+// Also takes spaces in front, anything after a NUL, and an empty text as 0. Unless `in_range`, it may overflow.
+std::optional<double> ParseLenientDouble(std::string_view text, bool in_range = false);
 
 // The message of an error is the reply's text.
 absl::StatusOr<int> ParseDatabase(std::string_view word);
@@ -47,6 +56,9 @@ struct ScanArguments {
 // The cursor is word 1 of SCAN, and word 2 of HSCAN, which has no TYPE. The message of an error is the reply's text.
 absl::StatusOr<ScanArguments> ParseScanArguments(const CommandWords& words, size_t cursor_at = 1);
 std::optional<uint64_t> ParseScanCursor(const std::string& word);
+
+// The destination of SORT or GEORADIUS, if the options from word `at` on name one.
+void AppendStoreKey(const CommandWords& words, size_t at, std::vector<std::string_view>* keys);
 
 // Whether FLUSHDB or FLUSHALL has no argument but SYNC or ASYNC.
 bool AreFlushArguments(const CommandWords& words);

@@ -18,6 +18,11 @@ struct CommandIndex {
   CommandIndex() {
     Add("string", StringRows());
     Add("bitmap", BitmapRows());
+    Add("set", SetRows());
+    Add("sorted-set", SortedSetRows());
+    Add("sorted-set", SortedRangeRows());
+    Add("geo", GeoRows());
+    Add("hyperloglog", HyperLogLogRows());
     Add("hash", HashRows());
     Add("list", ListEndRows());
     Add("list", ListRows());
@@ -27,6 +32,7 @@ struct CommandIndex {
     Add("stream", PendingRows());
     Add("generic", KeyRows());
     Add("generic", ExpiryRows());
+    Add("generic", SortRows());
     Add("server", DatabaseRows());
     Add("scripting", ScriptRows());
     Add("transactions", WatchRows());

@@ -8,9 +8,7 @@
 namespace henge {
 namespace {
 
-// As in Redis, a small collection is one page.
-constexpr size_t kNamesOfOnePage = 128;
-// Each page looks at all names, so a large collection gets larger pages than COUNT asks for.
+// Each page looks at all names, so a large database gets larger pages than COUNT asks for.
 constexpr size_t kPagesOfNames = 64;
 
 uint64_t CursorOfName(std::string_view name) { return Hash64(name) >> 11; }

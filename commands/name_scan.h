@@ -1,4 +1,4 @@
-// Scans names that are all in memory: the fields of a hash, or the keys that a script or transaction sees.
+// Scans names that are all in memory: the keys that a script or transaction sees.
 //
 // The cursor is 53 bits of a fixed hash of a name. So it stays valid while names come and go, and on any node.
 #pragma once
@@ -13,6 +13,9 @@
 #include "commands/command_call.h"
 
 namespace henge {
+
+// As in Redis, a small collection is one page.
+inline constexpr size_t kNamesOfOnePage = 128;
 
 struct NamePage {
   uint64_t cursor = 0;

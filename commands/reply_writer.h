@@ -29,6 +29,7 @@ class ReplyWriter {
     out_->reserve(out_->size() + bytes.size() + 2);
     out_->append(bytes).append("\r\n");
   }
+  void Double(std::string_view digits) { three_ ? Line(',', digits) : Bulk(digits); }
   // Text for people. `format` has three letters.
   void Verbatim(std::string_view text, std::string_view format = "txt") {
     if (!three_) return Bulk(text);

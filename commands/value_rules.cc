@@ -49,4 +49,12 @@ std::optional<IndexRange> ReadRange(CommandCall& call, size_t at) {
   return IndexRange{*first, *last};
 }
 
+bool ReadLimit(CommandCall& call, size_t at, int64_t* offset, int64_t* count) {
+  const std::optional<IndexRange> numbers = ReadRange(call, at);
+  if (!numbers) return false;
+  *offset = numbers->first;
+  *count = numbers->last;
+  return true;
+}
+
 }  // namespace henge

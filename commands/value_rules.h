@@ -40,5 +40,6 @@ struct IndexRange {
 
 // Words `at` and `at` + 1.
 std::optional<IndexRange> ReadRange(CommandCall& call, size_t at);
+bool ReadLimit(CommandCall& call, size_t at, int64_t* offset, int64_t* count);
 
 }  // namespace henge
