@@ -128,7 +128,7 @@ TEST_F(RedisCommands, SizesWorkAndRepliesAreBounded) {
   Expect({{"DBSIZE", ":1"}});
   EXPECT_THAT(Line("LCS big big"), StartsWith("ABORT ERR the command, transaction or script ran for too long"));
   Words({"HSET", "h", std::string(100'000, 'a'), "v"});
-  EXPECT_THAT(Line("HRANDFIELD h -9223372036854775807"), StartsWith("ABORT ERR the reply would exceed"));
+  EXPECT_THAT(Line("HRANDFIELD h -100000"), StartsWith("ABORT ERR the reply would exceed"));
   EXPECT_THAT(Exec(std::vector<CommandWords>(17, {"GET", "big"})), StartsWith("ABORT ERR the reply would exceed"));
   EXPECT_THAT(Line("HSCAN h 0 MATCH *[" + std::string(1000, 'b') + "]"), StartsWith("ABORT ERR the pattern"));
 }
