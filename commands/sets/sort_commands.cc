@@ -142,7 +142,7 @@ void RunSort(CommandCall& call) {
   const MemberIndex* index = MembersToRead(call, call.key(), is_set ? type : KeyType::kList);
   if (index == nullptr) return;
   // A set has no order of its own. Redis promises one for what it stores, and to scripts.
-  if (!options.sorts && type == KeyType::kSet && (options.destination || call.blocked == nullptr)) {
+  if (!options.sorts && type == KeyType::kSet && (options.destination || call.in_script)) {
     options.sorts = options.alphabetic = true;
     options.by.reset();
   }
