@@ -146,6 +146,11 @@ class Coordinator::Impl {
       return reply(NotBegun(absl::DeadlineExceededError("the request's time was over before this node began it")));
     }
     const MonotonicTime now = core_->env.clock.Now();
+    // A blocked command was admitted and counted with its first job, and a key may be reserved for it.
+    if (request.wait && IsJobOp(request.op)) {
+      scope_.Spawn(ServeWaiter(std::move(request), via, std::move(reply), now));
+      return;
+    }
     if (via == Via::kClient && !MayCome(request, waited, now)) return Refuse(std::move(reply));
     Admission::Ticket ticket = core_->admission.Enter(BytesOf(request), WaitingForMemory());
     if (!ticket.admitted()) return Refuse(std::move(reply));
@@ -239,6 +244,12 @@ class Coordinator::Impl {
   Task<void> ServeLock(ClientRequest request, Via via, ReplyFn reply, MonotonicTime began_at) {
     ClientReply result = co_await Run(core_, std::move(request), via, began_at, nullptr);
     if (!absl::IsAborted(result.status)) Count(result, &core_->figures);
+    reply(std::move(result));
+  }
+
+  // As ServeLock. Most of these jobs are renewals, which no client has asked for, so none is counted.
+  Task<void> ServeWaiter(ClientRequest request, Via via, ReplyFn reply, MonotonicTime began_at) {
+    ClientReply result = co_await Run(core_, std::move(request), via, began_at, nullptr);
     reply(std::move(result));
   }
 

@@ -47,9 +47,12 @@ std::optional<MonotonicTime> FirstSent(const ClientRequest& request, MonotonicTi
   return request.valid_until.value_or(now) - request.retry_age;
 }
 
+// The claim of a blocked command is as short as any other write.
+bool WaitsAtSequencer(const ClientRequest& request) { return request.wait && request.op != ClientOp::kCommand; }
+
 MonotonicTime WaitUntil(const SequencedCall& call, MonotonicTime now) {
-  if (call.request.op != ClientOp::kLock || !call.request.wait) return now;
-  return std::min(now + LockWaitMax(call.request.ttl_ms.value_or(0)),
+  if (!WaitsAtSequencer(call.request)) return now;
+  return std::min(now + (call.typed ? kListenTime : LockWaitMax(call.request.ttl_ms.value_or(0))),
                   call.deadline - std::min((call.deadline - now) / 5, kTimeToGrantMax));
 }
 
@@ -95,7 +98,7 @@ Task<ClientReply> CallRouter::Serve(SequencedRequest request) {
 
 Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
   const MonotonicTime begun = core_.env.clock.Now();
-  const MonotonicTime wait_until = WaitUntil(*call, begun);
+  MonotonicTime wait_until = WaitUntil(*call, begun);
   const bool patient = call->request.patient && call->hops == 0;
   absl::Status why;  // of the attempt that tells most
   for (int pass = 0;; ++pass) {
@@ -105,8 +108,9 @@ Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
       absl::Status goes_on = CheckGoesOn(*call);
       if (absl::IsDeadlineExceeded(goes_on) && !why.ok()) break;
       if (!goes_on.ok()) co_return NotRun(std::move(goes_on));
+      if (call->typed && call->request.wait) wait_until = WaitUntil(*call, core_.env.clock.Now());
       Task<ClientReply> attempt = owner != core_.self ? Forward(call, owner, pass, wait_until, call->maybe_alone)
-                                  : call->typed       ? typed_.Run(call)
+                                  : call->typed       ? typed_.Run(call, wait_until)
                                                       : RunHere(call, wait_until);
       ClientReply reply = co_await attempt;
       if (owner == core_.self) reply.facts.coordinator = owner;
@@ -203,11 +207,11 @@ Task<ClientReply> CallRouter::Forward(SequencedCallPtr call, MemberId owner, int
   const MonotonicTime valid_until = std::min(sent + timeout * kBeginQuarters / 4, latest);
   const Duration wait = std::max(wait_until - sent, Duration{0});
   ForwardRequest forward = ForwardOf(*call, valid_until);
-  if (call->request.wait) forward.request.budget = wait + kTimeToGrantMax;
+  if (WaitsAtSequencer(call->request)) forward.request.budget = wait + kTimeToGrantMax;
   if (call->typed && IsMutation(call->request.op) && !alone) forward.request.consistency.mode = QuorumMode::kStrict;
   Answer answered;
   const uint64_t number = ++forwards_;
-  if (call->request.wait) forwarded_waits_.emplace(number, answered);
+  if (WaitsAtSequencer(call->request)) forwarded_waits_.emplace(number, answered);
   core_.env.transport.Call(owner, std::move(forward), std::min(sent + wait + timeout, call->deadline),
                            [answered](absl::StatusOr<PeerReply> reply) mutable { answered.Set(std::move(reply)); });
   absl::StatusOr<PeerReply> answer = co_await answered;

@@ -20,7 +20,7 @@ class CallRouter {
       : core_(core), terms_(terms), queues_(queues), typed_(typed) {}
 
   Task<ClientReply> Serve(SequencedRequest request);
-  // Stops waiting for the locks that other owners are to grant.
+  // Stops waiting for locks and keys at other owners.
   void EndWaits();
 
  private:

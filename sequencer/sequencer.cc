@@ -36,6 +36,7 @@ void Sequencer::UpdateRing(RingPtr ring) {
   parts_->core.voter.UpdateRing(ring);
   parts_->core.ring = std::move(ring);
   parts_->queues.WakeAll();
+  parts_->typed.CheckWaiters();
 }
 
 void Sequencer::AfterRounds(Closure settled) {
@@ -62,11 +63,13 @@ void Sequencer::OnPublish(std::function<void(std::vector<ChannelMessage>)> publi
 void Sequencer::Drain() {
   parts_->core.draining = true;
   parts_->queues.WakeAll();
+  parts_->typed.CheckWaiters();
   parts_->router.EndWaits();
 }
 
 const SequencerMetrics& Sequencer::metrics() const {
   parts_->core.metrics.loaded_bytes = parts_->typed.loaded_bytes();
+  parts_->core.metrics.blocked = parts_->typed.waiters();
   return parts_->core.metrics;
 }
 

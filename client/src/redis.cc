@@ -6,7 +6,9 @@
 
 #include <algorithm>
 #include <memory>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "client/src/calls/latch.h"
@@ -15,6 +17,7 @@
 #include "client/src/calls/wire.h"
 #include "client/src/impl.h"
 #include "client/src/transport/unary.h"
+#include "core/model/messages/blocking_words.h"
 #include "core/model/ring/databases.h"
 #include "core/model/ring/slot.h"
 
@@ -34,6 +37,13 @@ constexpr SteadyDuration kExecuteProbeTime = std::chrono::seconds(1);
 
 RedisResult RedisRefusal(absl::Status why, size_t commands) {
   return {std::move(why), Outcome::kNotApplied, std::vector<RedisValue>(std::max<size_t>(commands, 1))};
+}
+
+// A node lets only the first command of a request wait. It returns before a later one that may.
+SteadyDuration WaitTimeOfRequest(const v1::ExecuteRequest& request) {
+  const auto& words = request.commands(0).words();
+  if (request.transaction()) return {};
+  return WaitTimeOf(std::vector<std::string>(words.begin(), words.end())).value_or(Duration{0});
 }
 
 // Most commands name their key first. A wrong guess costs one hop between the nodes.
@@ -64,13 +74,14 @@ void ProbeNode(const NodePtr& node) {
 // One batch under way, on the engine's first loop. Its calls keep it alive.
 class RedisRun : public std::enable_shared_from_this<RedisRun> {
  public:
-  // `engine` expires with the last copy of the client.
-  RedisRun(std::weak_ptr<sdk::Engine> engine, v1::ExecuteRequest request, SteadyTime deadline,
+  // `engine` expires with the last copy of the client. `adds_waits`: the wait of a blocking command moves the deadline.
+  RedisRun(std::weak_ptr<sdk::Engine> engine, v1::ExecuteRequest request, SteadyTime deadline, bool adds_waits,
            std::function<void(RedisResult)> done)
       : engine_(std::move(engine)),
         request_(std::move(request)),
         commands_(static_cast<size_t>(request_.commands_size())),
         deadline_(deadline),
+        adds_waits_(adds_waits),
         done_(std::move(done)) {}
 
   void Ask() {
@@ -78,22 +89,24 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
     if (engine == nullptr) return Fail(absl::CancelledError("the client has ended"));
     const SteadyTime now = SteadyClock::now();
     if (now >= deadline_) return Fail(absl::DeadlineExceededError("no answer in time: give the call a longer timeout"));
-    ++round_.attempts;
+    if (++round_.attempts == 1) round_.wait = WaitTimeOfRequest(request_);
     const NodePtr node = Choose(*engine->topology().view(), now);
     if (node == nullptr) {
       return RetryOrFail(*engine, AttemptFailure::Cause::kNotSent,
                          absl::UnavailableError(absl::StrCat("no node is connected: ", engine->topology().WhyNone())));
     }
     request_.set_retry(round_.may_have_run());
-    const auto budget = std::chrono::ceil<std::chrono::microseconds>(sdk::ServerBudget(deadline_ - now));
+    const SteadyDuration time = deadline_ - now + (adds_waits_ ? round_.wait : SteadyDuration{});
+    const auto budget = std::chrono::ceil<std::chrono::microseconds>(sdk::ServerBudget(time));
     request_.set_budget_us(static_cast<uint64_t>(budget.count()));
     ++round_.open;
     StartExecute(
-        engine->loop(), *node, request_, deadline_ - now,
+        engine->loop(), *node, request_, time,
         [self = shared_from_this(), node, round = round_.number](absl::Status status, v1::ExecuteReply& reply) {
           if (round == self->round_.number) self->OnEnded(node, std::move(status), reply);
         });
-    AskAnotherIfSilent(*engine, node, now);
+    round_.asked_at = now;
+    if (round_.wait == SteadyDuration{}) AskAnotherIfSilent(*engine, node, now);
   }
 
  private:
@@ -106,6 +119,9 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
     absl::Status lost = {};  // why an attempt has ended without an answer
     bool writes = false;     // a node has refused a retry
     std::vector<const sdk::Connection*> tried = {};
+    SteadyDuration wait = {};    // of a blocking command
+    SteadyDuration waited = {};  // by which it has moved the deadline
+    SteadyTime asked_at = {};
 
     bool may_have_run() const { return open > 0 || !lost.ok(); }
   };
@@ -151,6 +167,11 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
     const std::shared_ptr<sdk::Engine> engine = engine_.lock();
     if (engine == nullptr) return Fail(absl::CancelledError("the client has ended"));
     --round_.open;
+    if (adds_waits_) {
+      const SteadyDuration waited = std::min(SteadyClock::now() - round_.asked_at, round_.wait - round_.waited);
+      round_.waited += waited;
+      deadline_ += waited;
+    }
     if (transport.ok()) return OnReply(*engine, node, reply);
     const std::string why = absl::StrCat(node->address(), ": ", transport.message());
     if (absl::IsUnimplemented(transport)) return Fail(absl::UnimplementedError(why));
@@ -212,7 +233,8 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
   const std::weak_ptr<sdk::Engine> engine_;
   v1::ExecuteRequest request_;
   const size_t commands_;
-  const SteadyTime deadline_;
+  SteadyTime deadline_;
+  const bool adds_waits_;
   std::function<void(RedisResult)> done_;
   Round round_;
   RedisResult result_;
@@ -230,8 +252,8 @@ void Redis::ExecuteBatchAsync(RedisBatch batch, std::function<void(RedisResult)>
         [done = std::move(done), why = request.status(), commands] { done(RedisRefusal(why, commands)); });
     return;
   }
-  auto run =
-      std::make_shared<RedisRun>(engine, *std::move(request), impl.DeadlineOf(options_.timeout), std::move(done));
+  auto run = std::make_shared<RedisRun>(engine, *std::move(request), impl.DeadlineOf(options_.timeout),
+                                        !options_.timeout.has_value(), std::move(done));
   engine->loop().Post([run = std::move(run)] { run->Ask(); });
 }
 

@@ -10,11 +10,10 @@
 #include "coordinator/replies.h"
 #include "core/model/ring/slot.h"
 #include "core/model/types/stored_key.h"
+#include "core/runtime/client_wait.h"
 
 namespace henge {
 namespace {
-
-absl::Status DrainingError() { return absl::UnavailableError("this node is shutting down: ask another one"); }
 
 // The sequencer knows an earlier attempt by the op id and the key.
 ClientRequest EnvelopeOfOperation(const ClientRequest& request, const Bucket& bucket) {
@@ -56,6 +55,7 @@ void CommandDispatcher::UpdateRing(RingPtr ring) {
 
 void CommandDispatcher::Drain(Closure idle) {
   core_.draining = true;
+  for (const auto& [number, wait] : core_.waits) wait->Stop(ClientWait::Reason::kDraining);
   requests_.Close(std::move(idle));
 }
 

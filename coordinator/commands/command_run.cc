@@ -6,9 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "commands/reply_writer.h"
+#include "coordinator/commands/blocking_run.h"
 #include "coordinator/commands/command_routes.h"
 #include "coordinator/commands/database_commands.h"
 #include "coordinator/commands/job_sending.h"
+#include "core/model/messages/blocking_words.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 
@@ -43,7 +45,9 @@ Task<CommandReply> CommandRun::Run() {
   }
   if (commands.empty()) commands.emplace_back();
   call_.reply().replies.reserve(commands.size());
-  while (next() < commands.size() && reply_bytes_ < kRequestReplyBytesMax) {
+  while (next() < commands.size() && reply_bytes_ < kRequestReplyBytesMax && !wait_failed_) {
+    // A wait must not hold back the replies before it.
+    if (next() > 0 && WaitTimeOf(commands[next()]).has_value()) break;
     FindBucket();
     std::vector<Routed> plain = PlainCommands();
     if (plain.empty()) {
@@ -111,7 +115,7 @@ std::vector<CommandRun::Routed> CommandRun::PlainCommands() {
     const CommandSpec* spec = SpecOfWords(words);
     if (spec == nullptr || std::max(spec->role, Role::kRead) > role || CheckWords(spec, words).has_value()) break;
     bytes += BytesOfWords(words);
-    if (bytes > kSharedJobBytesMax || FindDatabaseCommand(*spec) != nullptr) break;
+    if (bytes > kSharedJobBytesMax || FindDatabaseCommand(*spec) != nullptr || WaitTimeOf(words).has_value()) break;
     if (!bucket_->home.has_value()) {
       keys.clear();
       AppendKeys(*spec, words, &keys);
@@ -150,6 +154,15 @@ Task<void> CommandRun::RunInWave(std::vector<Routed> commands) {
   for (const auto& [job, place] : places) Answer(std::move(jobs[job].replies[place]));
 }
 
+Task<void> CommandRun::RunBlocking(Routed command) {
+  if (!bucket_->typed) co_return Answer(ErrorReply("ERR a linearizable bucket holds only strings: use a typed bucket"));
+  RoutedJob routed{std::string(command.route), call_.JobIn(*bucket_)};
+  routed.Add(*command.spec, std::move(request_.commands[next()]));
+  BlockingRun run(call_, *bucket_, std::move(routed), request_.wait);
+  Answer(co_await run.Run());
+  wait_failed_ = !call_.reply().status.ok();
+}
+
 Task<void> CommandRun::RunAlone() {
   CommandWords& words = request_.commands[next()];
   const CommandSpec* spec = SpecOfWords(words);
@@ -166,6 +179,9 @@ Task<void> CommandRun::RunAlone() {
   const std::optional<std::string_view> route = SharedRoute(*bucket_, keys);
   if (const DatabaseCommand command = FindDatabaseCommand(*spec); command != nullptr) {
     Answer(co_await command(&call_, bucket_, &words));
+  } else if (route.has_value() && WaitTimeOf(words).has_value()) {
+    const Routed blocking{spec, *route};
+    co_await RunBlocking(blocking);
   } else if (route.has_value()) {
     std::vector<Routed> only(1, {spec, *route});
     co_await RunInOneJob(std::move(only));

@@ -49,6 +49,7 @@ class CommandRun {
 
   Task<void> RunTransaction();
   Task<void> RunAlone();
+  Task<void> RunBlocking(Routed command);
   Task<void> RunInOneJob(std::vector<Routed> commands);
   Task<void> RunInWave(std::vector<Routed> commands);
 
@@ -57,6 +58,7 @@ class CommandRun {
   RingPtr ring_;
   const Bucket* bucket_ = nullptr;  // in ring_; null unless it serves commands
   size_t reply_bytes_ = 0;
+  bool wait_failed_ = false;  // the commands behind it must not run
 };
 
 }  // namespace henge

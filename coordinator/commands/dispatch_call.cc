@@ -6,6 +6,7 @@
 #include "absl/strings/strip.h"
 #include "commands/reply_writer.h"
 #include "core/base/text.h"
+#include "core/model/messages/blocking_words.h"
 #include "core/model/ring/databases.h"
 #include "core/runtime/timer_await.h"
 
@@ -23,6 +24,8 @@ MonotonicTime CommandDeadline(const DispatchCore& core, Duration budget, Duratio
   return core.env.clock.Now() + std::clamp(budget, Duration{0}, core.options.budget_max) - waited;
 }
 
+absl::Status DrainingError() { return absl::UnavailableError("this node is shutting down: ask another one"); }
+
 std::string ReplyTooLarge(const char* advice) {
   return ErrorReply(absl::StrCat("ERR the reply would have more than ", kJoinedReplyBytesMax, " bytes: ", advice));
 }
@@ -32,13 +35,19 @@ DispatchCall::DispatchCall(DispatchCore& core, const CommandRights& rights, cons
     : core_(core),
       rights_(rights),
       protocol_(request.protocol),
-      has_budget_(request.budget != Duration{0}),
+      one_deadline_(request.budget != Duration{0}),
+      ends_at_(core.env.clock.Now() + (one_deadline_ ? std::min(request.budget, kEndlessWait) - waited : kEndlessWait)),
       waited_(waited),
       deadline_(CommandDeadline(core, request.budget, waited)) {}
 
 void DispatchCall::NoteProgress(bool exclusive) {
   reply_.exclusive = reply_.exclusive && exclusive;
-  if (!has_budget_ && !core_.draining) deadline_ = core_.env.clock.Now() + core_.options.budget_default;
+  if (!one_deadline_ && !core_.draining) RenewDeadline();
+}
+
+void DispatchCall::RenewDeadline() {
+  one_deadline_ = false;
+  deadline_ = std::min(core_.env.clock.Now() + core_.options.budget_default, ends_at_);
 }
 
 std::string DispatchCall::Fail(const absl::Status& why, bool in_doubt) {

@@ -30,6 +30,10 @@ class DispatchCall {
   MonotonicTime deadline() const { return deadline_; }
   // A client without a budget has the default one for each step, so that a long pipeline or FLUSHDB can end.
   void NoteProgress(bool exclusive);
+  // The end of the client's whole budget, however long that is.
+  MonotonicTime ends_at() const { return ends_at_; }
+  // For a command that may wait: from now on each step has the default budget, within the client's.
+  void RenewDeadline();
   // Only the first job has waited in a queue.
   Duration TakeWaited() { return std::exchange(waited_, Duration{0}); }
 
@@ -49,7 +53,8 @@ class DispatchCall {
   DispatchCore& core_;
   const CommandRights& rights_;
   const RespVersion protocol_;
-  const bool has_budget_;
+  bool one_deadline_;  // for all steps
+  const MonotonicTime ends_at_;
   Duration waited_;
   MonotonicTime deadline_;
   CommandReply reply_;
@@ -57,6 +62,7 @@ class DispatchCall {
 
 // The deadline of a request with `budget`, 0 for the default, that has been in this node for `waited`.
 MonotonicTime CommandDeadline(const DispatchCore& core, Duration budget, Duration waited);
+absl::Status DrainingError();
 // The error reply beyond kJoinedReplyBytesMax.
 std::string ReplyTooLarge(const char* advice);
 

@@ -178,8 +178,8 @@ void Shard::Coordinate(ClientRequest&& request, MonotonicTime entered_at, Coordi
   for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_}) {
     sampled |= budget->WantsSample(now);
   }
-  // The wait for a lock says nothing about the load.
-  if (sampled && request.op != ClientOp::kLock) {
+  // The wait for a lock or a key says nothing about the load.
+  if (sampled && request.op != ClientOp::kLock && !request.wait) {
     reply = Sampled(std::move(reply), IsMutation(request.op) ? ForegroundKind::kWrite : ForegroundKind::kRead);
   }
   coordinator_->Handle(std::move(request), Via::kClient, std::move(reply), now - entered_at, outlet);

@@ -34,6 +34,7 @@ struct SequencerMetrics : FigureSet {
   Counter pages_swept{this, "henge_typed_pages_swept_total", "Pages of deleted collections that were emptied."};
   Counter reruns{this, "henge_typed_reruns_total", "Runs of commands that were undone because a key was not loaded."};
   Gauge blocked{this, "henge_typed_blocked_commands", "Commands such as BRPOP that wait for a key on this node."};
+  Counter probes{this, "henge_typed_probes_total", "Trial runs that tell whether a blocked command can be served."};
   Counter job_retries_found{this,
                             "henge_typed_retries_total",
                             "Commands that were retried in a later term, by whether their first attempt had run.",

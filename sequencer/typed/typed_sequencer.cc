@@ -24,10 +24,6 @@ constexpr size_t kJobLoadedBytesMax = size_t{128} << 20;
 constexpr int64_t kTimedExpiryMsMax = 86'400'000;
 constexpr Duration kExpiryTimeout = std::chrono::seconds(5);
 
-MonotonicTime BeginBy(const SequencedCall& call) {
-  return std::min(call.deadline, call.request.valid_until.value_or(call.deadline));
-}
-
 absl::Status OwnersLate() { return absl::DeadlineExceededError("the owners did not answer in time"); }
 
 // It may go on after the job has given up.
@@ -40,7 +36,7 @@ Task<void> RecallInto(KeyLoaderPtr loader, SequencedCallPtr call, std::shared_pt
 
 }  // namespace
 
-Task<ClientReply> TypedSequencer::Run(SequencedCallPtr call) {
+Task<ClientReply> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until) {
   absl::StatusOr<CommandJob> commands = CommandJob::Decode(call->request.value);
   if (!commands.ok()) co_return NotRun(commands.status());
   Job job{.call = call, .commands = *std::move(commands), .loader = tenures_.Of(call->key.partition)};
@@ -56,19 +52,28 @@ Task<ClientReply> TypedSequencer::Run(SequencedCallPtr call) {
   if (mutates && (call->first_sent.has_value() || core_.voter.batches().Find(call->write_id) != nullptr)) {
     status = co_await FindEarlierAttempt(&job);
   }
+  if (status.ok() && job.commands.wait.has_value()) status = co_await StandInLine(&job, listen_until);
   job.now_ms = core_.env.clock.WallNow().time_since_epoch().count();
-  while (status.ok() && (status = TryToRun(&job)).ok() && !job.committed.has_value()) {
-    Task<absl::Status> wait = tenure.HasRoom() ? LoadKeys(&job) : Await(tenure.Commit(), &job);
+  while (status.ok() && !job.committed.has_value() && (status = TryToRun(&job)).ok() && !job.committed.has_value()) {
+    Task<absl::Status> wait = job.key_free.has_value() ? AwaitFreeKey(&job)
+                              : tenure.HasRoom()       ? LoadKeys(&job)
+                                                       : Await(tenure.Commit(), &job);
     status = co_await wait;
   }
   if (!status.ok()) co_return ReplyTo(&job, status);
   job.held.clear();
   keys_.Trim();
   const MonotonicTime ran = core_.env.clock.Now();
+  job.claim.reset();
+  lines_.Pump();
   const TimerId late =
       core_.env.executor.RunAt(call->deadline, [committed = *job.committed]() mutable { committed.Set(OwnersLate()); });
   status = co_await *job.committed;
   core_.env.executor.Cancel(late);
+  // So that the client finds the destination of a BLMOVE changed, too.
+  for (const Ending& served : job.served) {
+    [[maybe_unused]] const absl::Status in_time = co_await AwaitUntil(served, job.PauseUntil(ran, kReservationTime));
+  }
   if (job.wrote && !absl::IsCancelled(status)) {
     call->in_doubt = true;
     call->first_sent = call->first_sent.value_or(ran);
@@ -78,7 +83,7 @@ Task<ClientReply> TypedSequencer::Run(SequencedCallPtr call) {
 }
 
 Task<absl::Status> TypedSequencer::Await(Ending ending, const Job* job) {
-  const TimerId late = core_.env.executor.RunAt(BeginBy(*job->call), [ending]() mutable { ending.Set(OwnersLate()); });
+  const TimerId late = core_.env.executor.RunAt(job->BeginBy(), [ending]() mutable { ending.Set(OwnersLate()); });
   absl::Status status = co_await ending;
   core_.env.executor.Cancel(late);
   co_return status;
@@ -157,7 +162,7 @@ Task<absl::Status> TypedSequencer::LoadKeys(Job* job) {
 }
 
 absl::Status TypedSequencer::CheckMayRun(const Job& job) const {
-  if (core_.env.clock.Now() >= BeginBy(*job.call)) return TooLateError();
+  if (core_.env.clock.Now() >= job.BeginBy()) return TooLateError();
   const ClusterState& state = core_.ring->state();
   const auto is_unknown = [&state](const JobDatabase& database) { return database.bucket >= state.next_bucket_id; };
   const BucketId bucket = job.commands.databases[0].bucket;
@@ -168,32 +173,51 @@ absl::Status TypedSequencer::CheckMayRun(const Job& job) const {
   return absl::OkStatus();
 }
 
+void TypedSequencer::FindRunOfTenure(Job* job) {
+  SequencedCall& call = *job->call;
+  if (!IsMutation(call.request.op)) return;
+  const uint64_t tenure = job->loader->tenure().id();
+  const BatchLog::Job* const known = core_.voter.batches().Find(call.write_id);
+  if (known != nullptr && known->tenure == tenure) {
+    job->result = known->result;
+    call.in_doubt = true;
+    call.first_sent = call.first_sent.value_or(MonotonicTime::min());
+  } else if (const BatchLog::Job* idle = idle_runs_.Find(call.write_id); idle != nullptr && idle->tenure == tenure) {
+    if (!job->result.has_value()) job->result = idle->result;
+  }
+}
+
+// The network may bring the job again. If a pop has found nothing, its copy must not take an element for nobody.
+void TypedSequencer::NoteIdleRun(const Job& job) {
+  const SequencedCall& call = *job.call;
+  if (call.hops == 0 || !IsMutation(call.request.op) || job.result->size() > BatchLog::kResultBytesMax) return;
+  idle_runs_.NoteRun(call.write_id, JobTrace::kRun, job.loader->tenure().id(), *job.result, core_.env.clock.Now());
+}
+
 absl::Status TypedSequencer::TryToRun(Job* job) {
   Tenure& tenure = job->loader->tenure();
   SequencedCall& call = *job->call;
   HENGE_RETURN_IF_ERROR(tenure.Check());
   const bool mutates = IsMutation(call.request.op);
-  const BatchLog::Job* const known = mutates ? core_.voter.batches().Find(call.write_id) : nullptr;
-  if (known != nullptr && known->tenure == tenure.id()) {
-    job->result = known->result;
-    call.in_doubt = true;
-    call.first_sent = call.first_sent.value_or(MonotonicTime::min());
-  }
+  FindRunOfTenure(job);
   if (job->result.has_value()) job->committed = tenure.Commit();
   if (job->result.has_value() || !tenure.HasRoom()) return absl::OkStatus();
   HENGE_RETURN_IF_ERROR(CheckMayRun(*job));
+  if (EndsWithoutTurn(job)) return absl::OkStatus();
 
   if (job->seed == 0) job->seed = core_.env.random.Next64();
   JobKeyspace keys(tenure, job->commands, job->now_ms, job->seed);
-  JobResult result = RunCommands(job->commands, keys);
+  JobResult result = job->commands.wait.has_value() ? RunBlocking(*job, keys) : RunCommands(job->commands, keys);
   absl::Status room = keys.wrote() && !keys.lacks_keys() ? core_.local.AdmitWrite(!keys.stores()) : absl::OkStatus();
-  if (keys.lacks_keys() || !room.ok()) {
+  if (keys.lacks_keys() || !room.ok() || GivesWay(job, keys)) {
     keys.UndoAll();
-    if (room.ok()) ++core_.metrics.reruns;
+    if (keys.lacks_keys()) ++core_.metrics.reruns;
     job->held.clear();
     for (const JobKeyspace::Use& use : keys.used()) job->held.push_back(use.key);
     return room;
   }
+  if (job->Is(WaitStep::kFirst) && result.wait.has_value()) TakePlace(*job, keys, &result);
+  TellLines(job, keys, result);
   job->messages = keys.TakeMessages();
   job->wrote = mutates && (keys.wrote() || !job->messages.empty());
   bool waits = job->wrote;
@@ -204,11 +228,16 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
     if (use.database->key_events != 0 || is_paged) TimeExpiry(use, job->now_ms);
     waits = waits || !tenure.IsCommitted(*use.key);
   }
+  // The client learns nothing from this run, so it needs no majority. The id for which `$` stands does.
+  if (result.wait.has_value() && !job->wrote && (mutates || result.wait->command.again.empty())) {
+    EndWithoutEffect(job, result);
+    return absl::OkStatus();
+  }
   const bool asks_nobody = !waits && !mutates && core_.ring->state().FindBucket(call.key.bucket)->read_quorum == 1;
   result.exclusive = !tenure.alone() && !asks_nobody;
   (result.exclusive ? core_.metrics.replies_exclusive : core_.metrics.replies_alone) += result.replies.size();
   job->result = result.Encode();
-  if (job->wrote) tenure.AddResult(call.write_id, *job->result);
+  job->wrote ? tenure.AddResult(call.write_id, *job->result) : NoteIdleRun(*job);
   job->committed = asks_nobody ? Ending() : waits ? tenure.Commit() : tenure.Confirm();
   if (asks_nobody) job->committed->Set(absl::OkStatus());
   return absl::OkStatus();
@@ -219,7 +248,9 @@ JobResult TypedSequencer::RunCommands(const CommandJob& commands, JobKeyspace& k
   const MonotonicTime until = count > 1 ? core_.env.clock.Now() + kJobSlice : MonotonicTime();
   JobResult result;
   result.replies.reserve(count);
+  AwaitedUses awaited;
   for (size_t i = 0; i < count && (i == 0 || core_.env.clock.Now() < until); ++i) {
+    if (i > 0 && WaitersComeFirst(commands, i, keys, &awaited)) break;
     std::string reply;
     keys.BeginCommand();
     commands.transaction ? core_.runner.RunTransaction(commands, keys, &reply)

@@ -4,13 +4,19 @@
 // has all that it has read and written. So a job waits for no keys but its own (T37).
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
+#include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "commands/command_spec.h"
+#include "core/model/types/batch_log.h"
 #include "sequencer/typed/job_keyspace.h"
 #include "sequencer/typed/tenure_book.h"
+#include "sequencer/waiters/waiting_lines.h"
 
 namespace henge {
 
@@ -20,13 +26,19 @@ class TypedSequencer {
       : core_(core), keys_(core.env.executor, loaded_bytes_max), tenures_({core, terms, keys_, tasks_}) {}
 
   // Ends by the call's deadline. FAILED_PRECONDITION: it could run alone, but the sender has not allowed that.
-  Task<ClientReply> Run(SequencedCallPtr call);
+  // The listener of a blocked command waits until `listen_until`.
+  Task<ClientReply> Run(SequencedCallPtr call, MonotonicTime listen_until = {});
+  // Sends away the waiters of the partitions that this node has stopped serving.
+  void CheckWaiters();
 
-  void OnWrite(const RecordKey& key, const Object& record) { tenures_.OnWrite(key, record); }
+  void OnWrite(const RecordKey& key, const Object& record);
   void UseMemory(std::shared_ptr<CollectionMemory> memory) { keys_.UseMemory(std::move(memory)); }
   size_t loaded_bytes() const { return keys_.bytes(); }
+  size_t waiters() const { return lines_.size(); }
 
  private:
+  static constexpr size_t kIdleRunBytesMax = size_t{4} << 20;
+
   struct Job {
     SequencedCallPtr call;
     CommandJob commands;
@@ -39,6 +51,32 @@ class TypedSequencer {
     std::vector<ChannelMessage> messages;
     std::optional<Ending> committed;
     bool wrote = false;
+
+    std::shared_ptr<void> claim;     // until a claim has run
+    std::optional<Ending> key_free;  // it has met a key that is reserved for a waiter
+    std::optional<MonotonicTime> gives_way_until;
+    std::vector<Ending> served;  // the waiters for the keys that it has changed
+
+    MonotonicTime BeginBy() const {
+      return std::min(call->deadline, call->request.valid_until.value_or(call->deadline));
+    }
+    // The end of a pause of at most `most`, after which there is still time to begin.
+    MonotonicTime PauseUntil(MonotonicTime now, Duration most) const {
+      return now + std::min(most, (BeginBy() - now) * 3 / 4);
+    }
+    bool Is(WaitStep step) const { return commands.wait.has_value() && commands.wait->step == step; }
+    WaiterId waiter() const { return {call->key.partition, commands.wait->sender, commands.wait->number}; }
+    std::optional<WaiterId> claimant() const { return Is(WaitStep::kClaim) ? std::optional(waiter()) : std::nullopt; }
+    void EndAtOnce(const JobResult& reply) {
+      result = reply.Encode();
+      committed.emplace().Set(absl::OkStatus());
+    }
+  };
+  // The keys of a run that have waiters.
+  struct AwaitedUses {
+    size_t checked = 0;
+    std::vector<const LoadedKey*> keys;
+    const CommandSpec* writer = nullptr;  // the first command that has changed one
   };
 
   // All of these end by the time from which the job must not begin.
@@ -49,17 +87,43 @@ class TypedSequencer {
 
   absl::Status CheckAlone(const SequencedCall& call) const;
   absl::Status CheckMayRun(const Job& job) const;
-  // Sets `committed`, unless keys have to be loaded first.
+  // Sets `result` if this tenure has run the job before.
+  void FindRunOfTenure(Job* job);
+  void NoteIdleRun(const Job& job);
+  // Sets `committed`, unless keys have to be loaded first, or waiters come first.
   absl::Status TryToRun(Job* job);
   JobResult RunCommands(const CommandJob& commands, JobKeyspace& keys);
   void TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms);
   Task<void> Expire(RecordKey key, JobDatabase database);
   ClientReply ReplyTo(Job* job, const absl::Status& status);
 
+  // ---- Blocking commands, in typed_waits.cc.
+  // Sets `committed`, unless the job has to run.
+  Task<absl::Status> StandInLine(Job* job, MonotonicTime listen_until);
+  bool EnterLines(const Job& job, const CommandJob& commands);
+  Task<void> ConfirmWhileAwaited(PartitionId partition);
+  bool MightEnd(PartitionId partition, const CommandJob& job);
+  bool EndsWithoutTurn(Job* job);
+  void EndWithoutEffect(Job* job, const JobResult& result);
+  JobResult RunBlocking(const Job& job, JobKeyspace& keys);
+  // Undoes the run if there is no room.
+  void TakePlace(const Job& job, JobKeyspace& keys, JobResult* result);
+  // Whether the run has used a reserved key. Then it sets `key_free`.
+  bool GivesWay(Job* job, const JobKeyspace& keys);
+  Task<absl::Status> AwaitFreeKey(Job* job);
+  Task<absl::Status> AwaitUntil(Ending ending, MonotonicTime until);
+  void TellLines(Job* job, const JobKeyspace& keys, const JobResult& result);
+  // Whether the job has to end before its command `next`.
+  bool WaitersComeFirst(const CommandJob& job, size_t next, const JobKeyspace& keys, AwaitedUses* awaited) const;
+
   SequencerCore& core_;
   LoadedKeys keys_;
   TenureBook tenures_;
-  TaskScope tasks_;  // last: its frames go before what they refer to
+  BatchLog idle_runs_{core_.env.clock.Now(), kIdleRunBytesMax};  // the writes of other nodes that changed nothing
+  WaitingLines lines_{core_.env.executor, core_.env.clock,
+                      [this](PartitionId partition, const CommandJob& job) { return MightEnd(partition, job); }};
+  std::set<PartitionId> awaited_;  // ConfirmWhileAwaited runs for these
+  TaskScope tasks_;                // last: its frames go before what they refer to
 };
 
 }  // namespace henge

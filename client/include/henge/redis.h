@@ -8,6 +8,8 @@
 // A call goes on to another node if it only reads, or if it surely has not run. A write whose answer is lost ends with
 // Outcome::kUnknown, and is never repeated. Client::Put and Client::Increment do get over that: the nodes know their
 // retries.
+//
+// A blocking command such as BRPOP waits for as long as it says, unless RedisOptions::timeout ends the call first.
 #pragma once
 
 #include <cstdint>
@@ -68,7 +70,7 @@ struct RedisBatch {
 struct RedisOptions {
   std::string bucket = {};             // empty = that of `database`
   int database = 0;                    // as on the Redis port
-  std::optional<Millis> timeout = {};  // of each call; absent = ClientOptions::timeout
+  std::optional<Millis> timeout = {};  // of each call; absent = ClientOptions::timeout, beside the waits
 };
 
 // A cheap handle, safe for use from many threads.

@@ -23,6 +23,8 @@ constexpr int kResolveIntervalMs = 1000;
 // gRPC's own resolver asks DNS for IPv6 addresses even of names that /etc/hosts has. If the server is silent for so
 // long, the resolver uses what it has found. `henge` asks the C library instead (platform/net/name_lookup.h).
 constexpr int kResolveTimeMaxMs = 1500;
+// A blocking command may have no deadline. Only a ping then finds that its node has vanished.
+constexpr int kNodePingMs = 20'000;
 
 int ToMs(SteadyDuration time) {
   return static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
@@ -73,6 +75,9 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, SteadyDur
   // A node that has moved is found soon: its name is looked up again.
   arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, kResolveIntervalMs);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kNodePingMs);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kNodePingMs);
+  arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   // Nodes are reached directly; a proxy in the environment is meant for the web.
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   // The SDK's retries choose another node; gRPC's own can't.

@@ -7,9 +7,11 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/remote_clock.h"
 #include "core/base/status_macros.h"
+#include "core/model/messages/blocking_words.h"
 #include "core/model/messages/cluster_header.h"
 #include "henge/v1/client.grpc.pb.h"
 #include "node/frontend/common/shard_batch.h"
+#include "node/frontend/grpc/blocking_call.h"
 #include "node/frontend/grpc/client_commands.h"
 #include "node/frontend/grpc/client_watch.h"
 #include "node/grpc_compat/cancel_call.h"
@@ -297,8 +299,9 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
   grpc::ServerUnaryReactor* Execute(grpc::CallbackServerContext* context, const v1::ExecuteRequest* request,
                                     v1::ExecuteReply* reply) override {
     server_.figures_.received += request->ByteSizeLong();
-    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    absl::StatusOr<Pass<CommandRequest>> pass = AdmitCommands(*context, *request);
+    BlockingCall* blocking = nullptr;
+    absl::StatusOr<Pass<CommandRequest>> pass = AdmitCommands(*context, *request, &blocking);
+    grpc::ServerUnaryReactor* reactor = blocking == nullptr ? context->DefaultReactor() : blocking;
     if (!pass.ok()) {
       ++server_.figures_.refused;
       CommandReplyToProto(*request, {.status = pass.status()}, reply);
@@ -315,13 +318,19 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
   }
 
  private:
+  // Makes the reactor `blocking` if the request may wait, which only its first command can.
   absl::StatusOr<Pass<CommandRequest>> AdmitCommands(const grpc::CallbackServerContext& context,
-                                                     const v1::ExecuteRequest& message) const {
+                                                     const v1::ExecuteRequest& message, BlockingCall** blocking) const {
     ClientIdentity client(ProofOf(context), "unary");
     const absl::StatusOr<Visit> visit = server_.Enter(context, client.By(server_.node_.door()));
     if (!visit.ok()) return visit.status();
     HENGE_ASSIGN_OR_RETURN(CommandRequest request, CommandRequestFromProto(message));
-    request.budget = BudgetFromWire(BudgetOf(context, message.budget_us()));
+    constexpr uint64_t kEndlessUs = kEndlessWait / std::chrono::microseconds(1);
+    request.budget = std::chrono::microseconds(std::min(BudgetOf(context, message.budget_us()), kEndlessUs));
+    if (!request.transaction && WaitTimeOf(request.commands.front()).has_value()) {
+      *blocking = new BlockingCall(server_.node_.door(), ProofOf(context));
+      request.wait = (*blocking)->wait();
+    }
     return visit->Admit(std::move(request));
   }
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "commands/arguments.h"
@@ -35,7 +36,8 @@ std::string LineOfClient(RespSession& session) {
   const ConnectionFacts& facts = session.facts();
   const ClientState& state = session.state();
   const MonotonicTime now = session.port().clock.Now();
-  const std::string flags = absl::StrCat(state.subscriptions.any() ? "P" : "", state.transaction ? "x" : "");
+  const std::string flags =
+      absl::StrCat(state.subscriptions.any() ? "P" : "", state.transaction ? "x" : "", session.blocked() ? "b" : "");
   const auto [channels, patterns, sharded] = state.subscriptions.counts;
   std::string user(session.user());
   std::ranges::replace_if(user, std::not_fn(IsVisible), '_');
@@ -127,6 +129,7 @@ void AnswerClientKill(RespSession& session, CommandWords& words) {
   const auto killed = std::make_shared<int64_t>(itself ? 1 : 0);
   const auto kill = [filter, killed, id = session.facts().id](RespSession& other) {
     if (other.facts().id == id || !filter.Matches(other)) return;
+    other.StopWait(ClientWait::Reason::kGone);
     other.Abort();
     ++*killed;
   };
@@ -135,6 +138,26 @@ void AnswerClientKill(RespSession& session, CommandWords& words) {
     if (!only_address) return caller.reply().Integer(*killed);
     *killed > 0 ? caller.reply().Ok() : caller.reply().Error("ERR No such client");
   }));
+}
+
+void AnswerClientUnblock(RespSession& session, CommandWords& words) {
+  if (words.size() > 4) {
+    return session.reply().Error(
+        absl::StrCat("ERR unknown subcommand or wrong number of arguments for '", words[1], "'. Try CLIENT HELP."));
+  }
+  const bool fails = words.size() == 4 && !IsWord(words[3], "timeout");
+  if (fails && !IsWord(words[3], "error")) {
+    return session.reply().Error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
+  }
+  const std::optional<int64_t> id = ParseRedisInteger(words[2]);
+  if (!id.has_value()) return session.reply().Error(kNotAnInteger);
+  const auto stopped = std::make_shared<bool>(false);
+  const auto stop = [id, fails, stopped](RespSession& other) {
+    if (!std::cmp_equal(other.facts().id, *id) || !other.blocked()) return;
+    *stopped = other.StopWait(fails ? ClientWait::Reason::kError : ClientWait::Reason::kTimeout);
+  };
+  session.host().VisitAll(stop,
+                          session.Await([stopped](RespSession& caller) { caller.reply().Integer(*stopped ? 1 : 0); }));
 }
 
 void AnswerClientId(RespSession& session, CommandWords&) {
@@ -188,6 +211,8 @@ constexpr PortCommand kClientRows[] = {
       "A line about each connection of this node."}, AnswerClientList},
     {{"client|kill", -3, "admin noscript loading", {}, Role::kAdmin, "address | ID|TYPE|ADDR|LADDR|USER|SKIPME value ...",
       "Closes the connections of this node that fit all filters."}, AnswerClientKill},
+    {{"client|unblock", -3, "admin noscript loading", {}, Role::kAdmin, "id [TIMEOUT|ERROR]",
+      "Ends the blocking command of a connection of this node."}, AnswerClientUnblock},
     HelpRow("client|help"),
 };
 // clang-format on

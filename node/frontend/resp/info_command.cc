@@ -53,7 +53,7 @@ void InfoOfServer(InfoPage& page) {
 void InfoOfClients(InfoPage& page) {
   page.Add("connected_clients", uint64_t{page.stats.now.figures.connections});
   page.Add("maxclients", page.port.options.connections_max);
-  page.Add("blocked_clients", 0);
+  page.Add("blocked_clients", uint64_t{page.stats.now.figures.blocked});
   page.Add("pubsub_clients", uint64_t{page.port.node.channels().figures().subscribers});
 }
 

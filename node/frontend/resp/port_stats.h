@@ -20,6 +20,7 @@ inline constexpr size_t kErrorCodesMax = 128;
 
 struct RespFigures : FigureSet {
   Gauge connections{this, "henge_resp_connections", "Open connections of the Redis port."};
+  Gauge blocked{this, "henge_resp_blocked_clients", "Connections of the Redis port that wait in a blocking command."};
   Counter accepted{this, "henge_resp_connections_total", "Connections that the Redis port has taken."};
   Counter evicted{this, "henge_resp_evicted_total",
                   "Connections of the Redis port that were closed because they held too much memory."};

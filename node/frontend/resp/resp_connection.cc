@@ -80,7 +80,8 @@ RespConnection::RespConnection(PortContext& port, SessionHost& host, PortTally& 
 
 bool RespConnection::wants_input() const {
   if (is_over() || (input_over_ && !lingers_until_.has_value())) return false;
-  return session_.phase() != RespSession::Phase::kOpen ||
+  // The end of a blocked client shows only behind all that it has sent.
+  return session_.phase() != RespSession::Phase::kOpen || session_.blocked() ||
          session_.input().unparsed_bytes() <= std::max(kRespBacklogBytes, unsent_bytes_);
 }
 
@@ -122,6 +123,7 @@ bool RespConnection::Turn() {
   if (is_over() || lingers_until_.has_value()) return false;
   const bool more = session_.Advance(Room());
   if (is_over()) return false;
+  if (input_over_ || session_.phase() != RespSession::Phase::kOpen) session_.StopWait(ClientWait::Reason::kGone);
   Write();
   KeepBounds();
   const bool answered_all = session_.phase() == RespSession::Phase::kEnding || (input_over_ && !more);

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "core/base/text.h"
+#include "core/model/messages/blocking_words.h"
 #include "core/model/ring/databases.h"
 
 namespace henge {
@@ -34,7 +35,11 @@ RespSession::RespSession(PortContext& port, SessionHost& host, PortTally& tally,
   Identify();
 }
 
-RespSession::~RespSession() { LeaveChannels(); }
+RespSession::~RespSession() {
+  LeaveChannels();
+  StopWait(ClientWait::Reason::kGone);
+  SetBlocked(false);
+}
 
 void RespSession::LeaveChannels() {
   if (state_.subscriptions.mailbox != nullptr)
@@ -277,9 +282,15 @@ void RespSession::BeginBatch(PortCall first) {
     bytes += MemoryOfWords(request.commands.emplace_back(std::move(call.words)));
   };
   add(std::move(first));
+  if (WaitTimeOf(request.commands.front()).has_value()) {
+    request.wait = wait_ = std::make_shared<ClientWait>(
+        [&host = host_, id = facts_.id] { host.Resume(id, [](RespSession& session) { session.NoteBlocked(); }); });
+    return Submit(std::move(request));
+  }
   const bool skipped = muted_ && reply_mode_ == ReplyMode::kOn;
   while (!skipped && batch_.size() < kRespBatchCommandsMax && Peek() && next_->error.empty() &&
-         bytes + MemoryOfWords(next_->words) <= kRespBatchBytesMax && PrepareForSequencer(*next_, state_.database)) {
+         !WaitTimeOf(next_->words).has_value() && bytes + MemoryOfWords(next_->words) <= kRespBatchBytesMax &&
+         PrepareForSequencer(*next_, state_.database)) {
     add(Take());
   }
   Submit(std::move(request));
@@ -303,11 +314,29 @@ void RespSession::Submit(CommandRequest request) {
   });
 }
 
+void RespSession::NoteBlocked() {
+  SetBlocked(true);
+  if (!CheckRole(*command_, state_.database).empty()) StopWait(ClientWait::Reason::kDenied);
+}
+
+void RespSession::SetBlocked(bool blocked) {
+  if (std::exchange(blocked_, blocked) == blocked) return;
+  const uint64_t before = tally_.figures.blocked;
+  tally_.figures.blocked = blocked ? before + 1 : before - 1;
+}
+
 void RespSession::OnReply(CommandReply reply) {
   waiting_ = false;
-  const Duration time = port_.clock.Now() - began_at_;
+  const bool has_waited = blocked_;
+  SetBlocked(false);
+  // The client has closed its side. As in Redis, the commands behind the wait never run.
+  if (std::exchange(wait_, nullptr) != nullptr && absl::IsCancelled(reply.status)) {
+    if (phase_ == Phase::kOpen) End();
+    return;
+  }
+  const Duration time = has_waited ? Duration{0} : port_.clock.Now() - began_at_;
   const size_t count = reply.replies.size();
-  tally_.figures.batch_time.Observe(time);
+  if (!has_waited) tally_.figures.batch_time.Observe(time);
   if (!reply.exclusive) tally_.figures.not_exclusive += count;
   if (on_reply_) {
     std::exchange(on_reply_, nullptr)(*this, std::move(reply));

@@ -1,6 +1,7 @@
 // The protocol of one connection, without its socket: takes bytes, runs their commands in order, and gives bytes.
 //
-// One thing runs at a time (T38): a batch of the key commands that have come in a row, or a command of the port.
+// One thing runs at a time (T38): a batch of the key commands that have come in a row, a blocking command, or a
+// command of the port.
 //
 // Owned by its connection; only on that connection's thread. Other threads name it by its id, through the SessionHost.
 #pragma once
@@ -9,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,6 +19,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "commands/reply_writer.h"
+#include "core/runtime/client_wait.h"
 #include "node/frontend/resp/client_state.h"
 #include "node/frontend/resp/port_context.h"
 #include "node/frontend/resp/request_parser.h"
@@ -80,6 +83,10 @@ class RespSession {
   void OnReply(CommandReply reply);
   Phase phase() const { return phase_; }
   bool waiting() const { return waiting_; }
+  // Its blocking command has a place in line.
+  bool blocked() const { return blocked_; }
+  // False if no blocking command runs, or it was stopped before.
+  bool StopWait(ClientWait::Reason why) { return wait_ != nullptr && wait_->Stop(why); }
   // It has never authenticated, and has to.
   bool is_stranger() const { return stranger_; }
   // The memory of its commands, without those that a shard has.
@@ -150,6 +157,8 @@ class RespSession {
   void CompleteUnlessWaiting();
   void BeginBatch(PortCall first);
   void Submit(CommandRequest request);
+  void NoteBlocked();
+  void SetBlocked(bool blocked);
   void Count(const KnownCommand& command, size_t calls, Duration time, std::string_view reply);
   void Emit(std::string_view reply);
   void Identify();
@@ -173,6 +182,8 @@ class RespSession {
   const KnownCommand* command_ = nullptr;
   MonotonicTime began_at_;
   bool waiting_ = false;
+  std::shared_ptr<ClientWait> wait_;  // of a blocking command
+  bool blocked_ = false;
   bool muted_ = false;
   size_t calls_ = 0;
   size_t running_bytes_ = 0;

@@ -159,9 +159,13 @@ class RoleTest(EncryptedTest):
     def test_a_withdrawn_token_ends_commands_and_messages(self):
         client, subscriber = self.login("guest"), self.login("guest")
         subscriber("SUBSCRIBE", "c")
+        waiter = self.login("guest")
+        waiter.send(b"XREAD BLOCK 0 STREAMS s $\r\n")
+        self.until("the wait", lambda: client.info()["blocked_clients"] == "1")
         self.allow(set(ROLES) - {"guest"})
         self.reload()
         self.until("the new rules", lambda: client("GET", "k") == NOAUTH)
+        self.assertRegex(waiter.read(), "^-NOPERM")
         self.login("ops")("PUBLISH", "c", "m")
         with self.assertRaises((ssl.SSLError, ConnectionError)):
             subscriber.read()

@@ -134,8 +134,9 @@ ExitCode RunRedisCommand(Context& context, const RedisFlags& flags) {
   }
   const absl::StatusOr<Client> client = context.Connect();
   if (!client.ok()) return context.Fail(client.status());
-  const Redis redis(*client,
-                    {.bucket = common.bucket_given ? common.bucket : "", .database = flags.database.value_or(0)});
+  const Redis redis(*client, {.bucket = common.bucket_given ? common.bucket : "",
+                              .database = flags.database.value_or(0),
+                              .timeout = common.timeout_given ? std::optional(common.timeout) : std::nullopt});
   return ReportRedisResult(context, redis.Execute(flags.words));
 }
 

@@ -1,0 +1,50 @@
+// Runs one blocking command, as a series of jobs: it listens until the sequencer calls it, and then claims its turn
+// (docs/design/0071-blocking-commands.md).
+//
+// Lives in the request's coroutine, on the dispatcher's loop.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "coordinator/commands/job_sending.h"
+#include "core/runtime/client_wait.h"
+
+namespace henge {
+
+class BlockingRun {
+ public:
+  // `routed` has one command, for the typed bucket `bucket`. `wait` may be null.
+  BlockingRun(DispatchCall& call, const Bucket& bucket, RoutedJob routed, std::shared_ptr<ClientWait> wait);
+  ~BlockingRun();
+  BlockingRun(const BlockingRun&) = delete;
+  BlockingRun& operator=(const BlockingRun&) = delete;
+
+  // The command's reply. Once.
+  Task<std::string> Run();
+
+ private:
+  using Answer = Completion<std::optional<ClientReply>>;
+
+  // Each result has `wait`, or else the command's reply.
+  Task<JobResult> Try(WaitStep step);
+  Task<JobResult> Listen(MonotonicTime until);
+  JobResult ResultOf(const ClientReply& reply, bool may_have_written);
+
+  // Sets the step of the job, and returns its envelope.
+  ClientRequest Prepare(WaitStep step);
+  // For a step that writes nothing, so that nobody has to await its end.
+  Answer SendAside(WaitStep step);
+  // None while the command may go on waiting.
+  std::optional<std::string> ReplyIfStopped(const std::string& timed_out);
+
+  DispatchCall& call_;
+  DispatchCore& core_;
+  const std::string bucket_;
+  RoutedJob routed_;
+  const std::shared_ptr<ClientWait> wait_;
+  std::optional<Answer> listening_;
+};
+
+}  // namespace henge
