@@ -2,17 +2,16 @@
 
 import contextlib
 import os
-import socket
 import sys
 import tempfile
 from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[3]
 BUILD = os.environ.get("BUILD_FOLDER", str(TOP / "build"))
-TIMEOUT_S = 60
 
 sys.path.insert(0, str(TOP / "scripts"))
 from perf import clusters, processes  # noqa: E402
+from perf.redis_connection import TIMEOUT_S, Connection  # noqa: E402, F401
 
 
 class RedisNodes(clusters.HengeCluster):
@@ -52,37 +51,3 @@ def redis_server(*settings):
             yield port
         finally:
             children.stop()
-
-
-class Connection(contextlib.AbstractContextManager):
-    """Sends commands, and returns the bytes of their replies."""
-
-    def __init__(self, port):
-        self._socket = socket.create_connection(("127.0.0.1", port), TIMEOUT_S)
-        self._input = self._socket.makefile("rb")
-
-    def __exit__(self, *_):
-        self._input.close()
-        self._socket.close()
-
-    def call(self, *words):
-        return self.pipeline([words])[0]
-
-    def pipeline(self, commands):
-        parts = []
-        for command in commands:
-            words = [word if isinstance(word, bytes) else str(word).encode() for word in command]
-            parts += [b"*%d\r\n" % len(words), *(b"$%d\r\n%s\r\n" % (len(word), word) for word in words)]
-        self._socket.sendall(b"".join(parts))
-        return [self.read() for _ in commands]
-
-    def read(self):
-        line = self._input.readline()
-        if not line:
-            raise ConnectionError("the server has closed the connection")
-        kind = line[:1]
-        if kind in b"$=" and int(line[1:]) >= 0:
-            return line + self._input.read(int(line[1:]) + 2)
-        if kind in b"*~>%":
-            return line + b"".join(self.read() for _ in range(int(line[1:]) * (2 if kind == b"%" else 1)))
-        return line
