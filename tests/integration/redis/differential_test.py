@@ -3,14 +3,19 @@
 SEEDS="7 8 9" tries other commands.
 """
 
+import itertools
 import os
+import re
 import unittest
 
+import random_commands
+import random_sets
 from random_commands import RandomCommands
 from redis_nodes import Connection, redis_server, three_nodes
 
 SEEDS = [int(seed) for seed in os.environ.get("SEEDS", "1 2 3").split()]
 ROUNDS = 50
+ROUNDS_OF_A_SPILL = 5
 
 
 def events_until_the_mark(subscriber):
@@ -24,8 +29,9 @@ class DifferentialTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.nodes = cls.enterClassContext(three_nodes())
-        # In this encoding Redis keeps the order of fields, as Henge always does.
-        cls.redis_port = cls.enterClassContext(redis_server("--hash-max-listpack-value", "10000"))
+        # In this encoding Redis keeps the order of members, as Henge always does.
+        cls.redis_port = cls.enterClassContext(redis_server("--hash-max-listpack-value", "10000",
+                                                            "--zset-max-listpack-entries", "10000"))
 
     def connect(self, node, protocol):
         pair = [self.enterContext(Connection(port)) for port in (self.redis_port, self.nodes.resp_port(node % 3))]
@@ -33,32 +39,48 @@ class DifferentialTest(unittest.TestCase):
             self.assertRegex(connection.call("HELLO", protocol), rb"version\r\n\$\d+\r\n7\.0\.")
         return pair
 
-    def compare(self, pair, commands):
+    def compare(self, pair, commands, family=None):
+        comparable = getattr(family, "comparable", lambda _, reply: reply)
         for i, (wanted, got) in enumerate(zip(*(connection.pipeline(commands) for connection in pair), strict=True)):
-            if got != wanted:
+            if comparable(commands[i], got) != comparable(commands[i], wanted):
                 self.fail(f"{commands[i]}\n  Redis: {wanted}\n  Henge: {got}\n  after: {commands[max(0, i - 8):i]}")
 
-    def compare_commands(self, seed, protocol):
-        chance = RandomCommands(f"{seed} {protocol}")
+    def compare_commands(self, family, seed, protocol, spilled):
+        chance = RandomCommands(f"{seed} {protocol} {spilled}", family)
         pair, subscribers = self.connect(seed, protocol), self.connect(seed + 1, protocol)
         self.compare(pair, [["FLUSHALL"], ["CONFIG", "SET", "notify-keyspace-events", "KAnm"]])
         self.compare(subscribers, [["PSUBSCRIBE", "*"]])
-        for _ in range(ROUNDS):
+        for number in range(ROUNDS // 2):
+            spill = family.SPILL if spilled and number % ROUNDS_OF_A_SPILL == 0 else []
             commands = [command for _ in range(15) for command in chance.commands()]
-            self.compare(pair, [*commands, ["GET", "mark"]])
+            self.compare(pair, [*spill, *commands, ["GET", "mark"]], family)
             self.assertEqual(*map(events_until_the_mark, subscribers), commands)
         self.compare(subscribers, [["PUNSUBSCRIBE"]])
 
-    def test_commands_and_transactions(self):
-        for seed in SEEDS:
-            for protocol in (2, 3):
-                with self.subTest(seed=seed, protocol=protocol):
-                    self.compare_commands(seed, protocol)
+    def compare_family(self, family, *categories):
+        """Each command that Redis has in these categories must succeed at least once, at both sizes."""
+        redis = self.enterContext(Connection(self.redis_port))
+        listed = b"".join(redis.call("ACL", "CAT", category) for category in categories).decode()
+        wanted = {name for name in listed.split() if not re.search(r"^[*$]|\|help$|^pf(debug|selftest)$", name)}
+        for spilled in (False, True):
+            redis.call("CONFIG", "RESETSTAT")
+            for seed, protocol in itertools.product(SEEDS, (2, 3)):
+                with self.subTest(seed=seed, protocol=protocol, spilled=spilled):
+                    self.compare_commands(family, seed, protocol, spilled)
+            stats = redis.call("INFO", "commandstats").decode()
+            counts = re.findall(r"cmdstat_(.*):calls=(\d+).*failed_calls=(\d+)", stats)
+            self.assertEqual(wanted - {name for name, calls, failed in counts if calls != failed}, set())
+
+    def test_strings_hashes_and_keys(self):
+        self.compare_family(random_commands, "string", "bitmap", "hash")
+
+    def test_sets_and_sorted_sets(self):
+        self.compare_family(random_sets, "set", "sortedset", "geo", "hyperloglog")
 
     def test_the_libraries_of_scripts(self):
         for seed in SEEDS:
             for protocol in (2, 3):
-                chance, pair = RandomCommands(f"{seed} {protocol}"), self.connect(seed, protocol)
+                chance, pair = RandomCommands(f"{seed} {protocol}", random_commands), self.connect(seed, protocol)
                 with self.subTest(seed=seed, protocol=protocol):
                     for _ in range(ROUNDS):
                         self.compare(pair, [command for _ in range(15) for command in chance.scripts()])

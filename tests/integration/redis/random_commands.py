@@ -37,6 +37,8 @@ WORDS = {
     "glob": [b"*", b"f?", b"*[1-3]", b"f[^2]*", b"\\f1", b"f[1"],
     "scan": ["MATCH glob", "COUNT index"],
 }
+# A form with "!" comes only within a transaction, where it can't block. One with "~" comes only on its own, so that
+# the family's comparable() sees its reply. Neither gets a wrong word.
 # Only the key "t" gets relative expiries, which the two servers turn into different times.
 FORMS = """
     GET key; SET str value; SET num int; SET key value option*; SETNX key value; GETSET key value; GETDEL key;
@@ -53,6 +55,8 @@ FORMS = """
     SET t v EX span; GETEX t PX span; EXPIRE t span; PEXPIRE t span NX?; PERSIST t; TTL none; PING value?; ECHO value;
     DBSIZE; KEYS [s]; NOSUCH value*
 """
+# These make collections too large for one record.
+SPILL = [["DEL", "h"], ["HSET", "h", *(word for i in range(120, 0, -1) for word in (f"f{i}", i))]]
 ROUNDED_TTL = "local t = redis.call('pttl', 't') return t < 0 and t or math.floor(t / 1e6 + 0.5)"
 CALLS = ["return redis.call(unpack(ARGV))", "return {redis.pcall(unpack(ARGV))}",
          "redis.setresp(3)\nreturn redis.call(unpack(ARGV))", "return {pcall(redis.call, unpack(ARGV))}"]
@@ -91,18 +95,32 @@ STRUCT_PARTS = [*"<>!bBhHlLiIfdxs ", "!2", "I2", "i8", "c2", "Bc0", "q"]
 
 
 class RandomCommands(random.Random):
+    def __init__(self, seed, family):
+        """`family` is a module with WORDS, FORMS and SPILL, as this one."""
+        super().__init__(seed)
+        self._words = WORDS | family.WORDS
+        forms = [form.strip() for form in family.FORMS.split(";")]
+        self._alone = [form for form in forms if form[0] != "!"]
+        # Transactions are rare, so the forms that need one get more weight.
+        self._queued = [form for form in forms if form[0] != "~"] + 4 * [form for form in forms if form[0] == "!"]
+
     def words(self, form):
+        if callable(form):
+            form = form(self)
         if not isinstance(form, str):
             return [form]
         words = []
         for word in form.split():
             name = word.rstrip("?*")
             for _ in range(self.randint(*{"?": (0, 1), "*": (0, 3)}.get(word[-1], (1, 1)))):
-                words += self.words(self.choice(WORDS[name])) if name in WORDS else [name]
+                words += self.words(self.choice(self._words[name])) if name in self._words else [name]
         return words
 
-    def command(self):
-        words = self.words(self.choice(FORMS.split(";")))
+    def command(self, in_transaction=False):
+        form = self.choice(self._queued if in_transaction else self._alone)
+        if form[0] in "!~":
+            return self.words(form[1:])
+        words = self.words(form)
         if self.random() < 0.1:
             at = self.randint(1, len(words))
             words[at:at + 1] = ["junk" if at > 1 else f"junk-{words[0]}"]
@@ -112,8 +130,9 @@ class RandomCommands(random.Random):
 
     def commands(self):
         """A few, perhaps as a transaction."""
-        some = [self.command() for _ in range(self.randint(0, 5))]
-        if self.random() < 0.8:
+        in_transaction = self.random() < 0.2
+        some = [self.command(in_transaction) for _ in range(self.randint(0, 5))]
+        if not in_transaction:
             return [*some, ["EVAL", ROUNDED_TTL, 1, "t"]]
         watch = [self.words("WATCH key key?"), self.command()] if self.random() < 0.5 else []
         return [*watch, ["MULTI"], *some, ["EXEC" if self.random() < 0.9 else "DISCARD"]]
