@@ -88,6 +88,9 @@ class Cluster:
     def check(self):
         self._processes.check()
 
+    def disk_bytes(self, i: int) -> int:
+        return _bytes_in(self._data(i))
+
     def bench_command(self, *arguments):
         return [*self._bench_command(), "--json", "--watch-pid", ",".join(map(str, self.pids)), *arguments]
 

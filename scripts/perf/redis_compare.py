@@ -8,6 +8,7 @@ import os
 import statistics
 import subprocess
 import sys
+from collections.abc import Callable
 
 from . import clusters, processes, redis_clusters, tables
 from .redis_clusters import redis_cli
@@ -30,9 +31,37 @@ class Sample:
     p99_ms: float
 
 
+Store = redis_clusters.HengeRedisCluster | redis_clusters.PrimaryWithReplicas
 Stage = tuple[str, int]  # a workload and a pipeline depth
 Samples = dict[str, dict[Stage, list[Sample]]]  # by system
+Ratios = list[tuple[str, Stage, float, float | None]]  # what Henge's rate is divided by, where, the ratio, its floor
 STAGES: list[Stage] = [(workload, pipeline) for workload in WORKLOADS for pipeline in PIPELINES]
+
+
+def benchmark(port: int, words: list[str], requests: int, clients: int, pipeline: int, keys: int) -> Sample:
+    """Each __rand_int__ in the words becomes a number below `keys`."""
+    done = subprocess.run(
+        [processes.need_program("redis-benchmark", "redis-tools"), "-h", "127.0.0.1", "-p", str(port), "--csv",
+         "-c", str(clients), "-P", str(pipeline), "-n", str(requests), "-r", str(keys), *words],
+        capture_output=True, text=True, check=False, timeout=LOAD_S_MAX)
+    # It ends at the first error reply.
+    if done.returncode != 0:
+        raise processes.Failure(f"redis-benchmark, {words[0]}: {done.stderr.strip()}")
+    row = next(csv.DictReader(line for line in done.stdout.splitlines() if line.startswith('"')))
+    if row["rps"] == "inf":  # it counts whole milliseconds
+        return benchmark(port, words, 10 * requests, clients, pipeline, keys)
+    return Sample(float(row["rps"]), float(row["p50_latency_ms"]), float(row["p99_latency_ms"]))
+
+
+def timed(run: Callable[[int], Sample], least: int, requests: int, arguments: argparse.Namespace) -> Sample:
+    """redis-benchmark takes a number of requests, not a time. So the warm-up finds the rate, from `requests` on."""
+    warmed_s = 0.0
+    while True:
+        rate = run(requests).ops_per_s
+        warmed_s += requests / rate
+        if warmed_s >= arguments.warm_up / 2:
+            return run(max(least, int(rate * arguments.seconds)))
+        requests = max(least, int(min(50 * requests, rate * arguments.warm_up)))
 
 
 class Load:
@@ -57,34 +86,18 @@ class Load:
             raise processes.Failure("a key lacks the value that it was given")
 
     def measure(self, stage: Stage) -> Sample:
-        """redis-benchmark takes a number of requests, not a time. So the warm-up finds the rate first."""
         least = self._arguments.clients[0] * stage[1]
-        requests, warmed_s = max(least, 1000), 0.0
-        while True:
-            rate = self._run(stage, requests).ops_per_s
-            warmed_s += requests / rate
-            if warmed_s >= self._arguments.warm_up / 2:
-                return self._run(stage, max(least, int(rate * self._arguments.seconds)))
-            requests = max(least, int(min(50 * requests, rate * self._arguments.warm_up)))
+        return timed(lambda requests: self._run(stage, requests), least, max(least, 1000), self._arguments)
 
     def _run(self, stage: Stage, requests: int) -> Sample:
         workload, pipeline = stage
         words = {"SET": ["SET", "key:__rand_int__", self._value], "GET": ["GET", "key:__rand_int__"],
                  "INCR": ["INCR", "counter:__rand_int__"], "INCR one key": ["INCR", "hot"]}[workload]
         redis_cli(self._port, "SET", "hot", "0")
-        done = subprocess.run(
-            [processes.need_program("redis-benchmark", "redis-tools"), "-h", "127.0.0.1", "-p", str(self._port),
-             "--csv", "-c", str(self._arguments.clients[0]), "-P", str(pipeline), "-n", str(requests),
-             "-r", str(self._arguments.keys), *words], capture_output=True, text=True, check=False, timeout=LOAD_S_MAX)
-        # It ends at the first error reply.
-        if done.returncode != 0:
-            raise processes.Failure(f"redis-benchmark, {workload}: {done.stderr.strip()}")
+        sample = benchmark(self._port, words, requests, self._arguments.clients[0], pipeline, self._arguments.keys)
         if "hot" in words and (count := int(redis_cli(self._port, "GET", "hot"))) < requests:
             raise processes.Failure(f"{requests} increments were answered, and the counter shows {count}")
-        row = next(csv.DictReader(line for line in done.stdout.splitlines() if line.startswith('"')))
-        if row["rps"] == "inf":  # it counts whole milliseconds
-            return self._run(stage, 10 * requests)
-        return Sample(float(row["rps"]), float(row["p50_latency_ms"]), float(row["p99_latency_ms"]))
+        return sample
 
 
 def end_at_once(cluster: clusters.Cluster) -> None:
@@ -94,15 +107,21 @@ def end_at_once(cluster: clusters.Cluster) -> None:
         cluster.kill(i)
 
 
+def new_store(name: str, folder: str, arguments: argparse.Namespace) -> Store:
+    return (redis_clusters.HengeRedisCluster if name == "henge" else PEERS[name])(folder, arguments.build)
+
+
+def port_of(cluster: Store, arguments: argparse.Namespace) -> int:
+    """The one that the clients talk to."""
+    if isinstance(cluster, redis_clusters.HengeRedisCluster):
+        return cluster.redis_ports[(cluster.sequencer() + int(arguments.forwarded)) % cluster.size]
+    return int(cluster.client_ports[0])
+
+
 def measure_once(name: str, folder: str, arguments: argparse.Namespace) -> tuple[str, dict[Stage, Sample]]:
     """The version of the store, and its samples."""
-    cluster = (redis_clusters.HengeRedisCluster if name == "henge" else PEERS[name])(folder, arguments.build)
-    with cluster:
-        if isinstance(cluster, redis_clusters.HengeRedisCluster):
-            port = cluster.redis_ports[(cluster.sequencer() + int(arguments.forwarded)) % cluster.size]
-        else:
-            port = cluster.client_ports[0]
-        load = Load(port, arguments)
+    with new_store(name, folder, arguments) as cluster:
+        load = Load(port_of(cluster, arguments), arguments)
         load.fill()
         samples = {stage: load.measure(stage) for stage in STAGES}
         version = cluster.version()
@@ -114,8 +133,7 @@ def median_rate(samples: list[Sample]) -> float:
     return statistics.median(sample.ops_per_s for sample in samples)
 
 
-def ratios_of(samples: Samples) -> list[tuple[str, Stage, float, float | None]]:
-    """What Henge's rate is divided by, the stage, the ratio, and its floor."""
+def ratios_of(samples: Samples) -> Ratios:
     if "henge" not in samples:
         return []
     ours = {stage: median_rate(found) for stage, found in samples["henge"].items()}
@@ -125,9 +143,9 @@ def ratios_of(samples: Samples) -> list[tuple[str, Stage, float, float | None]]:
                      for stage in STAGES if stage[0] == "INCR one key"]
 
 
-def print_tables(samples: Samples, versions: dict[str, str], arguments: argparse.Namespace) -> None:
+def print_tables(samples: Samples, ratios: Ratios, versions: dict[str, str], arguments: argparse.Namespace) -> None:
     rows = []
-    for stage in STAGES:
+    for stage in next(iter(samples.values())):
         for name, by_stage in samples.items():
             found = by_stage[stage]
             rates = sorted(sample.ops_per_s for sample in found)
@@ -138,9 +156,9 @@ def print_tables(samples: Samples, versions: dict[str, str], arguments: argparse
     print(f"\n{arguments.clients[0]} connections, {arguments.value_size} bytes, {arguments.keys} keys, "
           f"medians of {arguments.rounds} rounds")
     print(tables.render(["command", "pipeline", "system", "ops/s", "range", "p50 ms", "p99 ms"], rows, 3))
-    rows = [[by, *stage, f"{ratio:.2f}", "" if floor is None else f">= {floor:g}",
+    rows = [[by, *stage, f"{ratio:.2f}", "" if floor is None else f">= {floor:.2g}",
              "" if floor is None else "met" if ratio >= floor else "NOT MET"]
-            for by, stage, ratio, floor in ratios_of(samples)]
+            for by, stage, ratio, floor in ratios]
     if rows:
         print("\n" + tables.render(["henge divided by", "command", "pipeline", "ratio", "wanted", ""], rows, 2))
     node = "a node that is not the sequencer" if arguments.forwarded else "the node of the sequencer"
@@ -158,8 +176,16 @@ def compare(arguments: argparse.Namespace, folder: str, probe_us: float) -> int:
             versions[name], found = measure_once(name, folder, arguments)
             for stage, sample in found.items():
                 samples[name][stage].append(sample)
-    print_tables(samples, versions, arguments)
-    ratios = ratios_of(samples)
+    return report(samples, ratios_of(samples), versions, arguments, probe_us, {})
+
+
+def report(samples: Samples, ratios: Ratios, versions: dict[str, str], arguments: argparse.Namespace, probe_us: float,
+           figures: dict[str, float]) -> int:
+    """Prints the tables and writes the JSON file. Returns the exit status."""
+    print_tables(samples, ratios, versions, arguments)
+    if figures:
+        rows = [[name, tables.number(value, 1)] for name, value in figures.items()]
+        print("\n" + tables.render(["figure", ""], rows))
     if arguments.json:
         settings = ("rounds", "seconds", "warm_up", "clients", "keys", "value_size", "forwarded")
         with open(arguments.json, "w", encoding="utf-8") as file:
@@ -167,7 +193,8 @@ def compare(arguments: argparse.Namespace, folder: str, probe_us: float) -> int:
                                    "floor": floor} for by, stage, ratio, floor in ratios],
                        "rounds": [{"system": name, "command": stage[0], "pipeline": stage[1],
                                    "samples": [dataclasses.asdict(sample) for sample in samples[name][stage]]}
-                                  for name in names for stage in STAGES],
+                                  for name in samples for stage in samples[name]],
+                       "figures": figures,
                        "versions": versions, "settings": {name: getattr(arguments, name) for name in settings},
                        "machine": {"cpus": os.cpu_count(), "fdatasync_us": probe_us}}, file, indent=2)
             file.write("\n")
