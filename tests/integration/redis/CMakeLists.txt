@@ -7,3 +7,6 @@ foreach(file IN LISTS REDIS_TESTS)
   add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${file})
   set_tests_properties(${name} PROPERTIES LABELS redis TIMEOUT 600 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
 endforeach()
+add_test(NAME redis.suite_stress COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/suite_test.py)
+set_tests_properties(redis.suite_stress PROPERTIES LABELS long TIMEOUT 1800
+  ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR};STRESS=1")

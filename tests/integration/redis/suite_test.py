@@ -1,6 +1,6 @@
 """The tests of Redis 7.0, from Debian's source package, pass on three nodes. suite_skips.toml has the exceptions.
 
-UNITS="type/hash scan" runs only some of its files.
+UNITS="type/hash scan" runs only some of its files. STRESS=1 adds the tests that take minutes.
 """
 
 import concurrent.futures
@@ -18,9 +18,12 @@ from redis_nodes import processes, three_nodes
 
 # Each file empties all databases, so files that run at the same time need clusters of their own.
 LANES = (("type/string", "type/incr"), ("type/hash", "bitfield"),
-         ("bitops", "expire", "keyspace", "scan", "multi", "scripting", "pubsub", "protocol", "auth"))
+         ("bitops", "expire", "keyspace", "scan", "multi", "scripting", "pubsub", "protocol", "auth"),
+         ("type/set", "hyperloglog", "sort"), ("type/zset", "geo"))
+SLOW_TEST_MS = 5000
 ONLY = os.environ.get("UNITS", "").split()
-SKIPS = tomllib.loads(Path(__file__).with_name("suite_skips.toml").read_text())["skip"]
+SKIPS = [skip for skip in tomllib.loads(Path(__file__).with_name("suite_skips.toml").read_text())["skip"]
+         if skip["kind"] != "stress" or not os.environ.get("STRESS")]
 SKIPPED_TESTS = [name for skip in SKIPS for name in skip.get("tests", ())]
 SKIPPED_TAGS = [tag for skip in SKIPS for tag in skip.get("tags", ())]
 
@@ -91,6 +94,9 @@ class SuiteTest(unittest.TestCase):
     def judge(self, unit, run):
         passed, by_name, by_tag = (run.stdout.count(f"\n[{word}]: ") for word in ("ok", "skip", "ignore"))
         print(f"{unit}: {passed} passed, {by_name} skipped by name, {by_tag} tests or blocks by tag", flush=True)
+        for name, ms in re.findall(r"(?m)^\[ok\]: (.*) \((\d+) ms\)$", run.stdout):
+            if int(ms) > SLOW_TEST_MS:
+                print(f"  {int(ms) // 1000} s: {name}")
         with self.subTest(unit):
             self.assertEqual(run.returncode, 0, re.sub(r"(?m)^\[(ok|skip|ignore)\].*\n", "", run.stdout))
             self.assertGreater(passed, 0)
@@ -102,9 +108,10 @@ class SuiteTest(unittest.TestCase):
                 for i, unit in enumerate(units) if not ONLY or unit in ONLY}
 
     def test_units(self):
-        clusters = [self.enterContext(three_nodes()) for _ in LANES]
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            lanes = pool.map(self.run_lane, LANES, clusters, processes.free_ports(len(LANES)))
+        wanted = [units for units in LANES if not ONLY or set(units) & set(ONLY)]
+        clusters = [self.enterContext(three_nodes()) for _ in wanted]
+        with concurrent.futures.ThreadPoolExecutor(len(wanted)) as pool:
+            lanes = pool.map(self.run_lane, wanted, clusters, processes.free_ports(len(wanted)))
             runs = {unit: run for lane in lanes for unit, run in lane.items()}
         for unit, run in runs.items():
             self.judge(unit, run)
@@ -132,7 +139,7 @@ class SuiteTest(unittest.TestCase):
 
     def test_each_skip_has_a_reason(self):
         for skip in SKIPS:
-            self.assertIn(skip["kind"], ("debugging", "replication", "encodings", "functions", "limits", "types"))
+            self.assertIn(skip["kind"], ("debugging", "replication", "encodings", "functions", "limits", "stress"))
             self.assertTrue(skip["reason"])
 
 
