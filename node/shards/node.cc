@@ -80,23 +80,7 @@ absl::Status Node::Start() {
   HENGE_ASSIGN_OR_RETURN(std::vector<PartitionEras> eras, EraNote::Load(environment_.engine));
   era_note_ = std::make_unique<EraNote>(environment_.engine, home.clock, control(), std::move(eras));
   reaping_ = std::make_unique<ReapService>(self(), home, *era_note_, ShardsForReaping(), ring);
-  const auto collections = std::make_shared<CollectionMemory>(options_.collection_bytes_max, shard_count());
-  for (const ShardEnvironment& shard : environment_.shards) {
-    const StampStart stamps{.shard = static_cast<int>(shards_.size()),
-                            .floor = stamp_floor,
-                            .exceed_future = options_.exceed_future_stamps};
-    ShardHints hints{.store = environment_.hints,
-                     .bytes_max = options_.hint_bytes_max / environment_.shards.size(),
-                     .shards = shard_count(),
-                     .budget = options_.background};
-    hints.budget.bytes_per_second_max =
-        std::max<uint64_t>(1, hints.budget.bytes_per_second_max / environment_.shards.size());
-    EntropyStart entropy = EntropyOfShard(stamps.shard);
-    shards_.push_back(std::make_unique<Shard>(options_.coordinator, shard, environment_.engine, ring, stamps,
-                                              options_.record_cache_bytes / environment_.shards.size(), hints,
-                                              std::move(entropy), ReapingOfShard(stamps.shard)));
-    shards_.back()->UseMemory(collections);
-  }
+  MakeShards(ring, stamp_floor);
   control_plane_.Register(ControlKind::kState, *keeper_);
   control_plane_.Register(ControlKind::kRecover, keeper_->recovery_service());
   leaves_ = std::make_unique<LeafService>(self(), home, environment_.engine, ring);
@@ -128,6 +112,26 @@ absl::Status Node::Start() {
   StartMoves();
   RestLater();
   return absl::OkStatus();
+}
+
+void Node::MakeShards(const RingPtr& ring, uint64_t stamp_floor) {
+  const auto collections = std::make_shared<CollectionMemory>(options_.collection_bytes_max, shard_count());
+  for (const ShardEnvironment& shard : environment_.shards) {
+    const StampStart stamps{.shard = static_cast<int>(shards_.size()),
+                            .floor = stamp_floor,
+                            .exceed_future = options_.exceed_future_stamps};
+    ShardHints hints{.store = environment_.hints,
+                     .bytes_max = options_.hint_bytes_max / environment_.shards.size(),
+                     .shards = shard_count(),
+                     .budget = options_.background};
+    hints.budget.bytes_per_second_max =
+        std::max<uint64_t>(1, hints.budget.bytes_per_second_max / environment_.shards.size());
+    EntropyStart entropy = EntropyOfShard(stamps.shard);
+    shards_.push_back(std::make_unique<Shard>(options_.coordinator, shard, environment_.engine, ring, stamps,
+                                              options_.record_cache_bytes / environment_.shards.size(), hints,
+                                              std::move(entropy), ReapingOfShard(stamps.shard)));
+    shards_.back()->UseMemory(collections);
+  }
 }
 
 void Node::StartScans() {
@@ -386,8 +390,13 @@ void Node::CollectFigures(absl::AnyInvocable<void(NodeFigures)> done) {
         NodeFigures& sum = gathering->sum;
         const int64_t wall_ms = environment_.shards[0].clock.WallNow().time_since_epoch().count();
         sum.keys = environment_.engine.CountKeys(wall_ms);
-        std::erase_if(sum.keys, [](const BucketKeys& keys) { return keys.bucket == kPromiseBucket; });
         StoreFigures store = environment_.engine.figures();
+        for (const BucketKeys& keys : sum.keys) {
+          if (IsPageBucket(keys.bucket)) store.pages = store.pages + keys.records;
+        }
+        std::erase_if(sum.keys, [](const BucketKeys& keys) {
+          return keys.bucket == kPromiseBucket || IsPageBucket(keys.bucket);
+        });
         for (const BucketKeys& keys : sum.keys) {
           store.keys = store.keys + keys.live;
           store.records_kept = store.records_kept + keys.records;

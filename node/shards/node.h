@@ -200,6 +200,7 @@ class Node {
 
   // Tells all shards what the requests of one shard have found out about a peer.
   void ShareVerdicts();
+  void MakeShards(const RingPtr& ring, uint64_t stamp_floor);
   void StartGossip();
   void StartMoves();
   void StartScans();

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/remote_clock.h"
 #include "core/base/status_macros.h"
+#include "core/model/ring/fence.h"
 #include "core/model/ring/slot.h"
 #include "core/model/terms/ballots.h"
 #include "proto/codec/client_codec.h"
@@ -41,7 +42,7 @@ void KeyToProto(RecordKey key, LayoutEpoch epoch, Era era, v1::WireKey* out) {
 }
 
 absl::StatusOr<RecordKey> KeyFromProto(v1::WireKey* in) {
-  HENGE_RETURN_IF_ERROR(CheckKey(in->key()));
+  HENGE_RETURN_IF_ERROR(CheckKeyIn(BucketId(in->bucket()), in->key()));
   PartitionId partition = PartitionOf(in->key());
   if (in->partition() != partition.value()) {
     return Invalid(absl::StrCat("partition ", in->partition(), " for a key of partition ", partition.value()));

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/model/ring/fence.h"
 
 namespace henge {
 namespace {
@@ -68,7 +69,9 @@ absl::StatusOr<TreeRequest> TreeRequestFromProto(v1::TreeCall* in) {
   if (in->stride() < 1 || in->stride() > kTreeStrideMax || in->first() >= in->stride()) {
     return BadTreeCall(absl::StrCat("the partitions ", in->first(), " modulo ", in->stride()));
   }
-  if (in->after_key().size() > kKeyBytesMax) return BadTreeCall("a key to go on after that is too long");
+  if (!in->after_key().empty() && !CheckKeyIn(BucketId(in->after_bucket()), in->after_key()).ok()) {
+    return BadTreeCall("a key to go on after that is too long");
+  }
   TreeRequest request;
   request.level = static_cast<TreeLevel>(in->level());
   HENGE_RETURN_IF_ERROR(CheckNodes(*in, request.level));
@@ -107,7 +110,7 @@ absl::StatusOr<TreeReply> TreeReplyFromProto(v1::TreeAnswer* in) {
   reply.hashes.assign(in->hashes().begin(), in->hashes().end());
   reply.records.reserve(static_cast<size_t>(in->records_size()));
   for (v1::TreeAnswer::Record& record : *in->mutable_records()) {
-    if (const absl::Status key = CheckKey(record.key()); !key.ok()) {
+    if (const absl::Status key = CheckKeyIn(BucketId(record.bucket()), record.key()); !key.ok()) {
       return absl::InternalError(absl::StrCat("the peer lists a wrong record: ", key.message()));
     }
     reply.records.push_back({BucketId(record.bucket()), std::move(*record.mutable_key()), record.hash()});

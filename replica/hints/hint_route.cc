@@ -7,7 +7,7 @@ namespace henge {
 
 HintRoute RouteOf(const Ring& ring, const HintKey& key) {
   HintRoute route;
-  if (ring.state().FindBucket(key.record.bucket) == nullptr) {
+  if (ring.state().FindBucket(ListedBucketOf(key.record.bucket)) == nullptr) {
     route.fate = ring.state().IsDropped(key.record.bucket) ? HintFate::kDrop : HintFate::kWait;
     return route;
   }

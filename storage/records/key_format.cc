@@ -48,8 +48,8 @@ absl::StatusOr<RecordKey> ParseStorageKey(std::string_view bytes) {
   if (bytes.size() < kStorageKeyHeaderBytes) {
     return absl::DataLossError(absl::StrCat("a storage key of ", bytes.size(), " bytes, which is too short"));
   }
-  RecordKey key{PartitionId(static_cast<uint16_t>(BigEndian(bytes.substr(0, 2)))),
-                BucketId(BigEndian(bytes.substr(3, 4))), std::string(bytes.substr(kStorageKeyHeaderBytes))};
+  RecordKey key{PartitionId(static_cast<uint16_t>(BigEndian(bytes.substr(0, 2)))), BucketOfKey(bytes),
+                std::string(bytes.substr(kStorageKeyHeaderBytes))};
   if (key.partition.value() >= kPartitionCount || key.partition != PartitionOf(key.key)) {
     return absl::DataLossError("a storage key whose partition is not that of its key");
   }
@@ -64,6 +64,8 @@ std::string PartitionBegin(PartitionId partition) { return PartitionPrefix(parti
 std::string PartitionEnd(PartitionId partition) { return PartitionPrefix(uint32_t{partition.value()} + 1); }
 
 std::string LeafKey(LeafId leaf) { return PartitionPrefix(leaf.partition.value()) + static_cast<char>(leaf.segment); }
+
+BucketId BucketOfKey(std::string_view bytes) { return BucketId(BigEndian(bytes.substr(kLeafKeyBytes, 4))); }
 
 LeafId LeafOfKey(std::string_view bytes) {
   return {PartitionId(static_cast<uint16_t>(BigEndian(bytes.substr(0, 2)))), static_cast<uint8_t>(bytes[2])};

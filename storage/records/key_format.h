@@ -38,6 +38,8 @@ std::string LeafKey(LeafId leaf);
 // The leaf whose key is at the start of `bytes`, which has at least kLeafKeyBytes. Doesn't check that the partition
 // exists.
 LeafId LeafOfKey(std::string_view bytes);
+// `bytes` has at least kStorageKeyHeaderBytes.
+BucketId BucketOfKey(std::string_view bytes);
 
 // The key of the metadata `name` of the node. It sorts after every record.
 std::string MetaKey(std::string_view name);

@@ -74,9 +74,10 @@ struct StoreOptions {
 enum class DiskClass : uint8_t { kPlenty, kNoCopies, kControlOnly, kFull };
 
 struct StoreFigures : FigureSet {
-  // The node fills in these two, from CountKeys().
+  // The node fills in these three, from CountKeys().
   Gauge keys{this, "henge_keys", "Keys with a live value that this node holds."};
   Gauge records_kept{this, "henge_records", "Records that this node holds, with those of deleted and expired keys."};
+  Gauge pages{this, "henge_collection_pages", "Further records that it holds for the members of large collections."};
   Gauge data_bytes{this, "henge_data_bytes", "Size of tables, blob files and memtables."};
   Gauge free_bytes{this, "henge_disk_free_bytes", "Free space on the disk of the data."};
   Gauge memory_bytes{this, "henge_storage_memory_bytes", "Memory of memtables, block cache and table readers."};
@@ -143,6 +144,8 @@ class StoreEngine : public MetaStore {
   };
   using ScanDone = absl::AnyInvocable<void(absl::StatusOr<Page>)>;
   virtual void Scan(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) = 0;
+  // The same, but seeks past the pages of collections.
+  virtual void ScanKeys(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) = 0;
 
   // Looks for the first partition from `from` on with a durable record of `bucket` whose key begins with `prefix`. A
   // deleted or broken record counts, too. Runs on the scan worker. Answers kPartitionCount if there is none, or an

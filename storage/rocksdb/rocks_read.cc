@@ -9,6 +9,7 @@
 #include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "core/base/text.h"
+#include "core/model/ring/bucket.h"
 #include "storage/records/key_format.h"
 #include "storage/records/stored_record.h"
 #include "storage/rocksdb/database/range_reader.h"
@@ -86,6 +87,15 @@ class PageAnswers {
   size_t bytes_ = 0;
 };
 
+// In each segment the pages of collections follow all keys, and only a promise may follow them.
+void SeekPastPages(const RangeReader& at) {
+  while (at->Valid() && at->key().size() >= kStorageKeyHeaderBytes) {
+    const std::string_view key = at->key().ToStringView();
+    if (!IsPageBucket(BucketOfKey(key))) return;
+    at->Seek(LeafKey(LeafOfKey(key)).append(kStorageKeyHeaderBytes - kLeafKeyBytes, '\xff'));
+  }
+}
+
 }  // namespace
 
 // Some keys of one call of ReadBlocking. The job that ends last answers the call.
@@ -106,12 +116,19 @@ struct RocksEngine::ReadJob : ReadWork {
 };
 
 struct RocksEngine::ScanJob : ReadWork {
-  ScanJob() : ReadWork(ReadKind::kPage) {}
+  ScanJob(PartitionId of, std::string after, size_t bytes, Executor& on, ScanDone then)
+      : ReadWork(ReadKind::kPage),
+        partition(of),
+        cursor(std::move(after)),
+        bytes_max(bytes),
+        loop(&on),
+        done(std::move(then)) {}
   PartitionId partition;
   std::string cursor;
   size_t bytes_max = 0;
   Executor* loop = nullptr;
   ScanDone done;
+  bool skips_pages = false;
 };
 
 struct RocksEngine::SeekJob : ReadWork {
@@ -228,12 +245,13 @@ void RocksEngine::RunReadJob(ReadJob& job) {
 
 void RocksEngine::Scan(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) {
   uses_.fetch_add(1, std::memory_order_relaxed);
-  auto job = std::make_unique<ScanJob>();
-  job->partition = partition;
-  job->cursor = std::move(cursor);
-  job->bytes_max = bytes_max;
-  job->loop = &loop;
-  job->done = std::move(done);
+  parts_.scan_worker->Submit(std::make_unique<ScanJob>(partition, std::move(cursor), bytes_max, loop, std::move(done)));
+}
+
+void RocksEngine::ScanKeys(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) {
+  uses_.fetch_add(1, std::memory_order_relaxed);
+  auto job = std::make_unique<ScanJob>(partition, std::move(cursor), bytes_max, loop, std::move(done));
+  job->skips_pages = true;
   parts_.scan_worker->Submit(std::move(job));
 }
 
@@ -312,7 +330,9 @@ absl::StatusOr<StoreEngine::Page> RocksEngine::ReadPage(const ScanJob& job) {
   size_t bytes = 0;
   at->Seek(job.cursor.empty() ? begin : job.cursor + '\0');
   // A scan of the cluster can't go on after a page that holds nothing, so that the page goes on behind broken records.
-  for (; at->Valid() && (bytes < job.bytes_max || page.items.empty()); at->Next()) {
+  for (;; at->Next()) {
+    if (job.skips_pages) SeekPastPages(at);
+    if (!at->Valid() || (bytes >= job.bytes_max && !page.items.empty())) break;
     std::string_view storage_key = at->key().ToStringView();
     bytes += storage_key.size() + at->value().size();
     page.cursor = std::string(storage_key);

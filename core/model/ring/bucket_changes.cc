@@ -1,7 +1,6 @@
 #include "core/model/ring/bucket_changes.h"
 
 #include <algorithm>
-#include <limits>
 #include <string>
 #include <utility>
 #include <vector>
@@ -77,7 +76,7 @@ absl::StatusOr<ClusterState> WithNewBucket(const ClusterState& state, Bucket buc
     return absl::AlreadyExistsError(absl::StrCat("there is a bucket \"", there->name, "\" already, with ", kind,
                                                  ": choose another name, or `set` this one"));
   }
-  if (state.buckets.size() >= kBucketsMax || state.next_bucket_id.value() == std::numeric_limits<uint32_t>::max()) {
+  if (state.buckets.size() >= kBucketsMax || state.next_bucket_id.value() >= kPageBucketBit - 1) {
     return absl::ResourceExhaustedError(absl::StrCat("the cluster has ", state.buckets.size(),
                                                      " buckets and can't take another: drop one, or share one by a "
                                                      "prefix of the key"));

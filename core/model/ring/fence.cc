@@ -40,8 +40,13 @@ absl::Status CheckEpoch(const Ring& ring, PartitionId partition, LayoutEpoch epo
                                          partition.value(), " is at ", ring.Epoch(partition).value()));
 }
 
+absl::Status CheckKeyIn(BucketId bucket, std::string_view key) {
+  if (IsPageBucket(bucket) && !key.empty() && key.size() <= kRecordKeyBytesMax) return absl::OkStatus();
+  return CheckKey(key);
+}
+
 absl::Status CheckRecordKey(const Ring& ring, const RecordKey& key) {
-  HENGE_RETURN_IF_ERROR(CheckKey(key.key));
+  HENGE_RETURN_IF_ERROR(CheckKeyIn(key.bucket, key.key));
   if (ring.state().HasRecordsOf(key.bucket)) return absl::OkStatus();
   const uint64_t version = ring.version().value();
   // P34: an unknown id below the next one was dropped forever; a higher one belongs to a state yet to come here.

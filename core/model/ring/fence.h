@@ -1,6 +1,8 @@
 // Pure checks of the partition, bucket and cluster that a message names against the cluster state (P32, P33, P34).
 #pragma once
 
+#include <string_view>
+
 #include "absl/status/status.h"
 #include "core/model/ring/record_key.h"
 #include "core/model/ring/ring.h"
@@ -11,8 +13,9 @@ namespace henge {
 // up. INVALID_ARGUMENT: no such partition.
 absl::Status CheckEpoch(const Ring& ring, PartitionId partition, LayoutEpoch epoch);
 
-// INVALID_ARGUMENT for an empty key and one that is too long. FAILED_PRECONDITION for a dropped bucket, ABORTED for one
-// that this node doesn't know yet.
+// INVALID_ARGUMENT for an empty key and one that is too long for a record with this id.
+absl::Status CheckKeyIn(BucketId bucket, std::string_view key);
+// The same, and FAILED_PRECONDITION for a dropped bucket, ABORTED for one that this node doesn't know yet.
 absl::Status CheckRecordKey(const Ring& ring, const RecordKey& key);
 
 // Whether `from`, which has the cluster id `theirs` and `version` of the cluster state, may speak to a member of

@@ -149,6 +149,9 @@ class MonitoredEngine : public StoreEngine {
   void Scan(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) override {
     engine_->Scan(partition, std::move(cursor), bytes_max, loop, std::move(done));
   }
+  void ScanKeys(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) override {
+    engine_->ScanKeys(partition, std::move(cursor), bytes_max, loop, std::move(done));
+  }
   void Seek(PartitionId from, BucketId bucket, std::string prefix, Executor& loop, SeekDone done) override {
     engine_->Seek(from, bucket, std::move(prefix), loop, std::move(done));
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/model/ring/bucket.h"
 
 namespace henge::node_test {
 
@@ -71,6 +72,14 @@ void FakeStoreEngine::Scan(PartitionId partition, std::string cursor, size_t byt
     page.items.emplace_back(key, record);
   }
   loop.Post([page = std::move(page), done = std::move(done)]() mutable { done(std::move(page)); });
+}
+
+void FakeStoreEngine::ScanKeys(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop,
+                               ScanDone done) {
+  Scan(partition, std::move(cursor), bytes_max, loop, [done = std::move(done)](absl::StatusOr<Page> page) mutable {
+    if (page.ok()) std::erase_if(page->items, [](const auto& item) { return IsPageBucket(item.first.bucket); });
+    done(std::move(page));
+  });
 }
 
 std::vector<BucketKeys> FakeStoreEngine::CountKeys(int64_t /*now_ms*/) const {
