@@ -1,9 +1,10 @@
 #include "coordinator/commands/expiry_sweep.h"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
+#include <vector>
 
+#include "coordinator/commands/own_commands.h"
 #include "core/model/messages/key_events.h"
 #include "core/runtime/timer_await.h"
 
@@ -16,12 +17,6 @@ constexpr Duration kSweepPause = std::chrono::seconds(1);
 // A sweep rests so many times as long as it has worked, but no longer than kSweepRestMax.
 constexpr int kSweepRestFactor = 9;
 constexpr Duration kSweepRestMax = std::chrono::seconds(5);
-
-class RightsOfSweep : public CommandRights {
- public:
-  Role RoleIn(std::string_view /*bucket*/) const override { return Role::kRead; }
-  absl::Status Check(const Need& /*need*/) const override { return absl::OkStatus(); }
-};
 
 bool PublishesExpired(const Bucket& bucket) {
   return bucket.typed && (bucket.key_events & KeyEventBit('x')) != 0 &&
@@ -80,18 +75,13 @@ Task<absl::StatusOr<std::string>> ExpirySweep::SweepPage(std::string bucket, std
                       [read](absl::StatusOr<ScanResultPage> page) mutable { read.Set(std::move(page)); });
   absl::StatusOr<ScanResultPage> page = co_await read;
   if (!page.ok()) co_return page.status();
-  CommandRequest touch{.bucket = std::move(bucket)};
+  std::vector<std::string> expired;
   for (ScanRecord& record : page->records) {
     if (record.expires_at_ms.empty() || record.expires_at_ms.front() > page->now_ms) continue;
-    touch.commands.push_back({"exists", std::move(record.key)});
+    expired.push_back(std::move(record.key));
   }
-  if (!touch.commands.empty()) {
-    Completion<absl::Status> touched;
-    parts_.dispatcher.Handle(std::move(touch), std::make_unique<RightsOfSweep>(), Duration{0},
-                             [touched](CommandReply reply) mutable { touched.Set(std::move(reply.status)); });
-    absl::Status status = co_await touched;
-    if (!status.ok()) co_return status;
-  }
+  absl::Status touched = co_await TouchKeys(&parts_.dispatcher, std::move(bucket), std::move(expired));
+  if (!touched.ok()) co_return touched;
   if (page->done) page->cursor.clear();
   co_return std::move(page->cursor);
 }

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "coordinator/commands/command_dispatcher.h"
+#include "coordinator/commands/own_commands.h"
 
 namespace henge {
 namespace {
@@ -100,6 +101,9 @@ void Shard::MakeReaping(MemberId self, ShardEnvironment environment, StoreEngine
   reaper_ = std::make_unique<Reaper>(start.options, AntiEntropyPlace{self, shards_, shard_}, environment, engine,
                                      *reap_member_, books_, reaping_figures_, ReapBudgets{background_, reaping_budget_},
                                      ring, start.behind);
+  reaper_->TouchWith([this](std::string bucket, std::vector<std::string> keys) {
+    return TouchKeys(dispatcher_, std::move(bucket), std::move(keys));
+  });
   if (start.in_doubt) books_.doubts.DoubtAll();
   const auto behind = [this, compares = start.in_doubt, tell = start.behind](PartitionId partition) {
     if (compares) books_.doubts.Doubt(partition);
@@ -128,10 +132,10 @@ void Shard::SignalChanges(const WatchedBuckets* watched, std::function<void(std:
   signal_ = std::move(changed);
 }
 
-// An erasure changes nothing that a reader sees.
+// An erasure changes nothing that a reader sees, and a page is no key.
 void Shard::OnChanged(const RecordKey& key, bool erased) {
   sequencer_->OnChanged(key, erased);
-  if (erased || watched_ == nullptr || !watched_->Has(key.bucket)) return;
+  if (erased || IsPageBucket(key.bucket) || watched_ == nullptr || !watched_->Has(key.bucket)) return;
   if (changed_.empty()) executor_.AtTurnEnd(TurnPhase::kSend, [this] { signal_(std::exchange(changed_, {})); });
   changed_.push_back(key);
 }

@@ -7,6 +7,7 @@
 #include "core/model/reaping/reapable.h"
 #include "core/model/ring/slot.h"
 #include "core/model/trees/merkle.h"
+#include "core/model/types/stored_key.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {
@@ -180,6 +181,11 @@ void ReapMember::Adopt(PartitionId partition, const PartitionEras& eras) {
 
 // ---- Records ----
 
+bool ReapMember::IsHeld(BucketId bucket, const Object& object) const {
+  const Bucket* const listed = ring_->state().FindBucket(bucket);
+  return listed != nullptr && listed->typed && HoldsPages(object);
+}
+
 bool ReapMember::HoldsSame(const ReapRequest& request, const ReapRecord& record,
                            const absl::StatusOr<ReadReply>& read) const {
   if (!read.ok() || !read->found) return false;
@@ -187,7 +193,8 @@ bool ReapMember::HoldsSame(const ReapRequest& request, const ReapRecord& record,
   if (RecordHash(tree_key, record.bucket, record.key, read->object) != record.hash) return false;
   const absl::StatusOr<Object> object = Object::Decode(read->object);
   const int64_t now_ms = env_.clock.WallNow().time_since_epoch().count();
-  return object.ok() && request.partition == PartitionOf(record.key) && (record.fold || IsReapable(*object, now_ms));
+  if (!object.ok() || IsHeld(record.bucket, *object)) return false;
+  return request.partition == PartitionOf(record.key) && (record.fold || IsReapable(*object, now_ms));
 }
 
 // The slots are no shorter than the rounds need, so that the work is spread evenly. This shard takes part in about

@@ -65,6 +65,9 @@ class ReapMember {
   // that round was stopped. The member then raises its era by itself.
   void Hear(PartitionId partition, Era era);
 
+  // Whether the record is a head that counts pages. No round may take it: it alone hides their deleted members (T15).
+  bool IsHeld(BucketId bucket, const Object& object) const;
+
  private:
   // A step in progress, or a finished one whose answer the leader has not fetched.
   struct Work {

@@ -6,6 +6,8 @@
 #include "core/base/limits.h"
 #include "core/model/reaping/reapable.h"
 #include "core/model/ring/slot.h"
+#include "core/model/types/stored_key.h"
+#include "core/model/types/typed_value.h"
 #include "core/runtime/timer_await.h"
 #include "storage/records/key_format.h"
 
@@ -24,6 +26,16 @@ constexpr size_t kGroupRecordsMax = 512;
 constexpr Duration kRestMax = std::chrono::seconds(30);
 // A partition rests for up to so many intervals. Its owners may differ for long, as where one has a wrong clock.
 constexpr int kSetbackIntervalsMax = 6;
+// Of one job for held heads. The sequencer loads their pages, and clients' jobs share its batches.
+constexpr size_t kTouchKeysMax = 32;
+// Among the held heads of one Find(). Each failure may take a timeout, during which no round begins in the partition.
+constexpr int kTouchFailuresMax = 2;
+
+// A string may have replaced the collection, or a concurrent delete may hide it.
+bool HasLeftItsPages(const Object& head, int64_t now_ms) {
+  const absl::StatusOr<TypedValue> value = ReadTypedValue(head, now_ms);
+  return value.ok() && !IsCollection(value->type);
+}
 
 // A removed member keeps nothing for others, and never will again (P19).
 bool TakesPart(const Member& member) { return member.status != MemberStatus::kRemoved; }
@@ -153,20 +165,30 @@ Task<void> Reaper::Reap(PartitionId partition) {
   const auto setback = setbacks_.find(partition);
   if (setback != setbacks_.end() && env_.clock.Now() < setback->second.until) co_return;
   ReapPlaces::Segments segments = books_.places.Take(partition, env_.clock.WallNow().time_since_epoch().count());
+  std::string cursor;
+  bool differs = false;
   while (segments.any() && !stopped_) {
-    Found found = co_await Find(partition, segments);
-    if (found.records.empty()) break;
+    Found found = co_await Find(partition, segments, cursor);
+    if (found.records.empty() && found.held.empty()) break;
     hindrance = Hindrance(partition);  // it may have changed meanwhile
     // Operators learn of the records that wait, and only of those.
     if (hindrance.has_value()) waits_[partition] = *hindrance;
-    const bool done = !hindrance.has_value() && co_await Round(partition, std::move(found.records));
-    if (!done) {
+    RoundEnd end = hindrance.has_value() ? RoundEnd::kFailed : RoundEnd::kDone;
+    if (!hindrance.has_value()) {
+      if (!found.records.empty()) end = co_await Round(partition, std::move(found.records));
+      co_await TouchHeld(std::move(found.held));
+    }
+    if (end == RoundEnd::kFailed) {
       books_.places.Add(partition, segments);
       if (!hindrance.has_value()) NoteSetback(partition);
       co_return;
     }
+    // A few busy records must not delay the rest of the partition.
+    differs = differs || end == RoundEnd::kPartly;
     segments = found.left;
+    cursor = std::move(found.cursor);
   }
+  if (differs) co_return NoteSetback(partition);
   waits_.erase(partition);
   setbacks_.erase(partition);
 }
@@ -179,21 +201,30 @@ void Reaper::NoteSetback(PartitionId partition) {
 
 // ---- Finding records ----
 
-void Reaper::Consider(const RecordKey& key, const StoredRecord& stored, Records* found) {
-  const absl::StatusOr<Object> object = Object::Decode(stored.object);
-  if (!object.ok() || ring_->state().FindBucket(key.bucket) == nullptr) return;
-  const bool reapable = IsReapable(*object, env_.clock.WallNow().time_since_epoch().count());
-  if (reapable || FoldableEntries(*object) >= kFoldEntriesMin) {
+void Reaper::Consider(const RecordKey& key, const StoredRecord& stored, Found* found) {
+  absl::StatusOr<Object> object = Object::Decode(stored.object);
+  if (!object.ok() || ring_->state().FindBucket(ListedBucketOf(key.bucket)) == nullptr) return;
+  const int64_t now_ms = env_.clock.WallNow().time_since_epoch().count();
+  const bool reapable = IsReapable(*object, now_ms);
+  if (member_.IsHeld(key.bucket, *object)) {
+    if (reapable || HasLeftItsPages(*object, now_ms)) {
+      found->held.push_back(key);
+      books_.places.Note(ReapPlaces::Place{key.partition, SegmentOf(key.bucket, key.key)});
+    } else {
+      Fold(&*object);  // only its expiry is a reason to look again
+      books_.places.Note(ReapPlaces::PlaceOf(key, *object));
+    }
+  } else if (reapable || FoldableEntries(*object) >= kFoldEntriesMin) {
     const uint64_t hash = RecordHash(engine_.tree_key(), key.bucket, key.key, stored.object);
-    found->push_back({.bucket = key.bucket, .key = key.key, .hash = hash, .fold = !reapable});
+    found->records.push_back({.bucket = key.bucket, .key = key.key, .hash = hash, .fold = !reapable});
   } else {
     books_.places.Note(ReapPlaces::PlaceOf(key, *object));  // it may expire later
   }
 }
 
 // Reads the partition from the first wanted segment to the last, and skips the longer gaps.
-Task<Reaper::Found> Reaper::Find(PartitionId partition, ReapPlaces::Segments segments) {
-  Found found{.records = {}, .left = segments};
+Task<Reaper::Found> Reaper::Find(PartitionId partition, ReapPlaces::Segments segments, std::string cursor) {
+  Found found{.records = {}, .held = {}, .left = segments, .cursor = {}};
   const auto passed = [&found](int segment) {
     for (int s = 0; s < segment; ++s) found.left.reset(static_cast<size_t>(s));
   };
@@ -201,7 +232,6 @@ Task<Reaper::Found> Reaper::Find(PartitionId partition, ReapPlaces::Segments seg
   for (int segment = 0; segment < kTreeLeaves; ++segment) {
     if (tree.leaf(static_cast<uint8_t>(segment)) == 0) found.left.reset(static_cast<size_t>(segment));
   }
-  std::string cursor;
   while (found.left.any() && !stopped_) {
     int next = 0;
     while (!found.left[static_cast<size_t>(next)]) ++next;
@@ -218,12 +248,13 @@ Task<Reaper::Found> Reaper::Find(PartitionId partition, ReapPlaces::Segments seg
     uint64_t bytes = 0;
     for (const auto& [key, stored] : page->items) {
       const uint8_t segment = SegmentOf(key.bucket, key.key);
-      if (found.records.size() == options_.records_max) {
+      bytes += stored.object.size();
+      if (found.left[segment]) Consider(key, stored, &found);
+      if (found.records.size() + found.held.size() == options_.records_max) {
         passed(segment);
+        found.cursor = StorageKey(key);
         co_return found;
       }
-      bytes += stored.object.size();
-      if (found.left[segment]) Consider(key, stored, &found.records);
     }
     const Duration wait = budgets_.reads.Take(bytes, env_.clock.Now());
     if (wait > Duration{0}) co_await SleepUntil(env_.executor, env_.clock.Now() + wait);
@@ -235,6 +266,26 @@ Task<Reaper::Found> Reaper::Find(PartitionId partition, ReapPlaces::Segments seg
     passed(LeafOfKey(cursor).segment);
   }
   co_return found;
+}
+
+// A batch that fails is repeated at the next look.
+Task<void> Reaper::TouchHeld(std::vector<RecordKey> held) {
+  std::ranges::sort(held);
+  int failures = 0;
+  for (size_t next = 0; next < held.size() && failures < kTouchFailuresMax;) {
+    const RingPtr ring = ring_;
+    const Bucket* const bucket = ring->state().FindBucket(held[next].bucket);
+    if (bucket == nullptr) break;
+    std::vector<std::string> keys;
+    for (; next < held.size() && held[next].bucket == bucket->id && keys.size() < kTouchKeysMax; ++next) {
+      keys.emplace_back(ClientKey(*bucket, held[next].key));
+    }
+    co_await AwaitTurn(keys.size());
+    if (stopped_) break;
+    Task<absl::Status> touching = touch_(bucket->name, std::move(keys));
+    const absl::Status touched = co_await std::move(touching);
+    if (!touched.ok()) ++failures;
+  }
 }
 
 // ---- Rounds ----
@@ -272,15 +323,32 @@ Task<void> Reaper::AwaitTurn(size_t records) {
   next_group_ += std::chrono::duration_cast<Duration>(length);
 }
 
-Task<bool> Reaper::Round(PartitionId partition, Records records) {
+bool Reaper::KeepProved(PartitionId partition, const std::vector<uint32_t>& votes, size_t owners, Records* records) {
+  Records proved;
+  bool differs = false;
+  for (size_t i = 0; i < records->size(); ++i) {
+    ReapRecord& record = (*records)[i];
+    if (votes[i] == owners) {
+      proved.push_back(std::move(record));
+      continue;
+    }
+    books_.places.Note(ReapPlaces::Place{partition, SegmentOf(record.bucket, record.key)});
+    // Without even this node's vote it was written again, as the pages of a queue are all the time.
+    differs = differs || votes[i] > 0;
+  }
+  *records = std::move(proved);
+  return differs;
+}
+
+Task<Reaper::RoundEnd> Reaper::Round(PartitionId partition, Records records) {
   co_await AwaitTurn(records.size());
-  if (stopped_) co_return false;
+  if (stopped_) co_return RoundEnd::kFailed;
   const PartitionEras& ours = books_.eras.Of(partition);
   ReapRequest request{.partition = partition, .state = ring_->version()};
   request.call.leader = ours.era;
   request.call.round = Era(std::max(ours.known, heard_[partition]).value() + 1);
   const size_t owners = ring_->Owners(partition).size();
-  bool all = true;
+  RoundEnd result = RoundEnd::kDone;
   for (std::optional<ReapPhase> phase = ReapPhase::kProve; phase.has_value(); phase = PhaseAfter(*phase)) {
     request.call.phase = *phase;
     request.records.clear();
@@ -294,22 +362,19 @@ Task<bool> Reaper::Round(PartitionId partition, Records records) {
     if (!end.done) {
       ++figures_.given_up;
       waits_[partition] = end.wait;
-      co_return false;
+      co_return RoundEnd::kFailed;
     }
     if (*phase != ReapPhase::kProve) continue;
-    Records proved;
-    for (size_t i = 0; i < records.size(); ++i) {
-      if (end.votes[i] == owners) proved.push_back(std::move(records[i]));
+    if (KeepProved(partition, end.votes, owners, &records)) {
+      waits_[partition] = {.why = ReapHold::kDifference};
+      result = RoundEnd::kPartly;
     }
-    all = proved.size() == records.size();
-    if (!all) waits_[partition] = {.why = ReapHold::kDifference};
-    records = std::move(proved);
-    if (records.empty()) co_return false;
+    if (records.empty()) co_return result == RoundEnd::kDone ? result : RoundEnd::kFailed;
   }
   ++figures_.rounds;
   heard_.erase(partition);
   setbacks_.erase(partition);  // also if some records stay: the next round takes others
-  co_return all;
+  co_return result;
 }
 
 std::vector<MemberId> Reaper::AskedIn(const ReapRequest& request) const {

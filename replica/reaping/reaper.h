@@ -3,6 +3,9 @@
 // Loop-affine, owned by the shard. It checks the segments that ReapPlaces lists, in several partitions at once. A round
 // needs every member of the cluster. While one is down, or keeps a hint or a dirty mark of the partition, nothing is
 // erased there, and waits() says why.
+//
+// The head of a deleted collection is held until its sequencer has given up the pages (T15). A sequencer knows only
+// the keys in use, so the reaper touches such a key at each look.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +13,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -43,6 +47,10 @@ class Reaper {
          ReapMember& member, ReapBooks& books, ReapingFigures& figures, ReapBudgets budgets, RingPtr ring,
          std::function<void(PartitionId)> behind);
 
+  // `touch` makes the sequencer use some keys of a typed bucket. Call this before Start().
+  using Touch = std::function<Task<absl::Status>(std::string bucket, std::vector<std::string> keys)>;
+  void TouchWith(Touch touch) { touch_ = std::move(touch); }
+
   // Begins with a check of all records.
   void Start();
   void Stop() { stopped_ = true; }
@@ -70,7 +78,15 @@ class Reaper {
 
   struct Found {
     Records records;
-    ReapPlaces::Segments left;  // not looked at yet
+    std::vector<RecordKey> held;  // heads whose pages are to be given up
+    ReapPlaces::Segments left;    // not looked at yet, or only up to `cursor`
+    std::string cursor;
+  };
+
+  enum class RoundEnd : uint8_t {
+    kDone,    // each record is erased, or was written again
+    kPartly,  // the owners differ in some records
+    kFailed,
   };
 
   Task<void> Run();
@@ -80,14 +96,17 @@ class Reaper {
   Task<void> Work(Completion<bool> end);
   Task<void> Reap(PartitionId partition);
   void NoteSetback(PartitionId partition);
-  Task<Found> Find(PartitionId partition, ReapPlaces::Segments segments);
-  void Consider(const RecordKey& key, const StoredRecord& stored, Records* found);
+  Task<Found> Find(PartitionId partition, ReapPlaces::Segments segments, std::string cursor);
+  void Consider(const RecordKey& key, const StoredRecord& stored, Found* found);
+  Task<void> TouchHeld(std::vector<RecordKey> held);
   // Tells the budget how fast clients delete.
   void KeepUp();
   // Waits until the budget allows a group of rounds, and this round with so many records is one of them.
   Task<void> AwaitTurn(size_t records);
-  // Returns whether the round has erased all of `records`.
-  Task<bool> Round(PartitionId partition, Records records);
+  Task<RoundEnd> Round(PartitionId partition, Records records);
+  // Leaves the records that all `owners` have proved, and notes the others for the next look. Returns whether the
+  // owners differ.
+  bool KeepProved(PartitionId partition, const std::vector<uint32_t>& votes, size_t owners, Records* records);
   // The proof: this node's own part comes last (MayLead).
   Task<PhaseEnd> Prove(ReapRequest request);
   Task<PhaseEnd> Phase(ReapRequest request, std::vector<MemberId> missing);
@@ -112,6 +131,7 @@ class Reaper {
   RingPtr ring_;
   LivenessPtr liveness_;
   std::function<void(PartitionId)> behind_;
+  Touch touch_;
   std::map<PartitionId, Era> heard_;  // the newest round that a member knows, if the last one did not end
   std::map<PartitionId, ReapWait> waits_;
   std::map<PartitionId, Setback> setbacks_;

@@ -1,0 +1,25 @@
+// The commands that a node sends for its own work. They may read all buckets.
+//
+// They run on the loop of the dispatcher, which outlives them.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "coordinator/commands/command_dispatcher.h"
+#include "core/model/types/typed_value.h"
+#include "core/runtime/task.h"
+
+namespace henge {
+
+// Makes the sequencers use these keys of a typed bucket. They then delete those that have expired (T18), and empty the
+// pages of deleted collections (T15).
+Task<absl::Status> TouchKeys(CommandDispatcher* dispatcher, std::string bucket, std::vector<std::string> keys);
+
+// The fields and the expiry of a hash at one instant; no fields if the key is absent. UNAVAILABLE if the commands fail,
+// as for a key of another type.
+Task<absl::StatusOr<TypedValue>> ReadHashAtSequencer(CommandDispatcher* dispatcher, std::string bucket, std::string key,
+                                                     Duration budget);
+
+}  // namespace henge
