@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "coordinator/pacing/patience.h"
 #include "coordinator/replies.h"
+#include "coordinator/scan/scan_parts.h"
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/seek_message.h"
@@ -36,13 +37,6 @@ constexpr size_t kEmptyMin = 16;
 // An answer that passes over so many partitions shows a small bucket. The scan then asks again after each one it reads.
 constexpr int kSparseGapMin = 4;
 
-// By default, gRPC's clients refuse a larger message.
-constexpr size_t kGrpcMessageBytes = size_t{4} << 20;
-// The rest is for the cursor and the other fields.
-constexpr size_t kPageWireBytesMax = kGrpcMessageBytes - 2 * kKeyBytesMax;
-// At most, for the tags and lengths of a record or of a value, with its expiry.
-constexpr size_t kFieldWireBytes = 16;
-
 // How many owners of `partition` must answer. `quorum` 0: a majority.
 size_t NeededOf(const Ring& ring, PartitionId partition, uint32_t quorum) {
   return quorum > 0 ? quorum : ring.Owners(partition).size() / 2 + 1;
@@ -61,52 +55,29 @@ int NextWindow(size_t partitions, size_t bytes, size_t room, int window_max) {
   return static_cast<int>(std::clamp<size_t>(fit, 1, static_cast<size_t>(window_max)));
 }
 
-// Raises `era` to the newest one of the pages. Returns whether it rose, and a page has an older one.
-bool RaiseEra(const std::vector<std::pair<MemberId, PeerReply>>& pages, Era* era) {
+// What a reply says about the owner's copy of the partition.
+struct ScannedCopy {
+  Era era;
+  MemberId awaits;
+};
+
+ScannedCopy CopyBehind(const PeerReply& reply) {
+  if (const auto* page = std::get_if<ScanReply>(&reply)) return {page->era, page->awaits};
+  if (const auto* read = std::get_if<ReadReply>(&reply)) return {read->era, read->awaits};
+  return {};
+}
+
+// Raises `era` to the newest one of the replies. Returns whether it rose, and a reply has an older one.
+bool RaiseEra(const std::vector<std::pair<MemberId, PeerReply>>& replies, Era* era) {
   const Era asked = *era;
-  for (const auto& [member, page] : pages) *era = std::max(*era, std::get<ScanReply>(page).era);
-  return *era > asked && std::any_of(pages.begin(), pages.end(),
-                                     [era](const auto& page) { return std::get<ScanReply>(page.second).era < *era; });
+  for (const auto& [member, reply] : replies) *era = std::max(*era, CopyBehind(reply).era);
+  return *era > asked &&
+         std::ranges::any_of(replies, [era](const auto& one) { return CopyBehind(one.second).era < *era; });
 }
 
 bool HasPrefix(std::string_view key, std::string_view prefix) { return key.substr(0, prefix.size()) == prefix; }
 
-std::optional<ScanRecord> ShowTyped(const Object& object, int64_t now_ms, bool with_expired) {
-  absl::StatusOr<TypedValue> value = ReadTypedValue(object, now_ms);
-  if (!value.ok() || value->type == KeyType::kNone || !(with_expired || value->IsLiveAt(now_ms))) return std::nullopt;
-  ScanRecord shown{.type = value->type, .fields = std::move(value->fields)};
-  if (value->type == KeyType::kString) shown.values.push_back(std::move(value->text));
-  if (value->expires_at_ms != 0) shown.expires_at_ms = {std::min(value->expires_at_ms, kExpiresAtMsMax)};
-  return shown;
-}
-
-size_t WireBytesOf(const ScanRecord& record) {
-  const bool is_plain = record.version == 0 && record.type == KeyType::kNone;
-  size_t bytes = record.key.size() + record.context.size() + kFieldWireBytes * (is_plain ? 1 : 2);
-  for (const std::string& value : record.values) bytes += value.size() + kFieldWireBytes;
-  for (const auto& [name, value] : record.fields) bytes += name.size() + value.size() + kFieldWireBytes;
-  return bytes;
-}
-
 }  // namespace
-
-struct ScanCoordinator::Scan {
-  BucketId bucket;
-  ScanCursor cursor;
-  std::string prefix;
-  uint32_t bytes_max = 0;
-  uint32_t quorum = 0;  // 0 = a majority
-  bool patient = false;
-  bool strict = false;
-  bool linearizable = false;
-  bool with_expired = false;
-  bool keys_only = false;
-  bool any_owner = false;
-  bool typed = false;
-  std::optional<PartitionId> home;
-  std::string_view tag;  // before each key of a together bucket, and before `prefix`
-  MonotonicTime deadline;
-};
 
 ScanCoordinator::ScanCoordinator(ScanSettings options, MemberId self, Clock& clock, Executor& loop,
                                  ReplicaCaller& replicas, RingPtr ring)
@@ -147,6 +118,7 @@ absl::StatusOr<ScanCoordinator::Scan> ScanCoordinator::Check(ScanQuery query) co
   scan.with_expired = query.with_expired;
   scan.keys_only = query.keys_only;
   scan.any_owner = query.any_owner && !scan.strict;
+  scan.reads_pages = bucket->typed && query.reads_pages && !query.keys_only;
   scan.typed = bucket->typed;
   scan.home = bucket->home;
   if (scan.home.has_value()) scan.tag = PartitionTag(*scan.home);
@@ -193,6 +165,10 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPatiently(Scan scan) {
     if (!place.ok()) co_return place;
     Task<absl::StatusOr<ScanResultPage>> reading = scan.home.has_value() ? ReadHomePage(scan) : ReadPage(scan);
     absl::StatusOr<ScanResultPage> page = co_await std::move(reading);
+    if (page.ok() && scan.reads_pages) {
+      const absl::Status filled = co_await FillHashes(&scan, &*page);
+      if (!filled.ok()) page = filled;
+    }
     LeavePlace();
     if (!scan.patient || draining_ || !absl::IsUnavailable(page.status())) co_return page;
     const MonotonicTime again = clock_.Now() + PauseBeforeRepeat(/*refused=*/true, repeats, Duration{0});
@@ -213,6 +189,8 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
   ScanResultPage page;
   ScanCursor at = scan.cursor;
   size_t bytes = 0;
+  // The other half of the time is for FillHashes.
+  const MonotonicTime until = scan.reads_pages ? scan.deadline - (scan.deadline - clock_.Now()) / 2 : scan.deadline;
   int window = FirstWindow(scan);
   size_t empty = 0;  // partitions without a record for the scan, since one with any or the last question
   bool full = false;
@@ -228,7 +206,7 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
       Admission::Ticket room = reading_.Enter(AnswerBytesMax(*ring_, partition, scan.quorum, scan.bytes_max));
       if (!room.admitted() && i > 0) break;
       results.emplace_back();
-      tasks_.Spawn(ReadPartition(&scan, partition, i == 0 ? at.in_partition : "", std::move(room), results.back()));
+      tasks_.Spawn(ReadPartition(scan, partition, i == 0 ? at.in_partition : "", std::move(room), results.back()));
     }
     for (Completion<Reading>& result : results) {
       Reading reading = co_await result;
@@ -247,7 +225,7 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
       page.below_quorum = page.below_quorum || reading.below_quorum;
       Take(scan, *merged, &page, &bytes);
       at = merged->done ? ScanCursor{at.partition + 1, ""} : ScanCursor{at.partition, std::move(merged->cursor)};
-      full = bytes >= scan.bytes_max || !merged->done || clock_.Now() >= scan.deadline;
+      full = bytes >= scan.bytes_max || !merged->done || clock_.Now() >= until;
     }
     partitions_bytes += bytes_read;
     if (!full) window = NextWindow(results.size(), bytes_read, scan.bytes_max - bytes, options_.window_max);
@@ -259,7 +237,7 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
     sparse = next - at.partition >= kSparseGapMin;
     if (sparse) window = 1;
     at.partition = next;
-    full = clock_.Now() >= scan.deadline;
+    full = clock_.Now() >= until;
   }
   if (partitions_bytes > 0) partition_bytes_ = std::max<size_t>(partitions_bytes / partitions, 1);
   EndPage(at, &page);
@@ -273,7 +251,7 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadHomePage(Scan scan) {
   if (at.partition == home.value()) {
     Completion<Reading> result;
     Admission::Ticket room = reading_.Enter(AnswerBytesMax(*ring_, home, scan.quorum, scan.bytes_max));
-    tasks_.Spawn(ReadPartition(&scan, home, at.in_partition, std::move(room), result));
+    tasks_.Spawn(ReadPartition(scan, home, at.in_partition, std::move(room), result));
     Reading reading = co_await result;
     if (!reading.page.ok()) co_return reading.page.status();
     MergedPage& merged = *reading.page;
@@ -329,9 +307,8 @@ Task<ScanCoordinator::Answers> ScanCoordinator::AskOwners(RingPtr ring, Partitio
     }
     for (auto& [member, answer] : calls) {
       absl::StatusOr<PeerReply> reply = co_await answer;
-      const auto* page = reply.ok() ? std::get_if<ScanReply>(&*reply) : nullptr;
-      if (strict && page != nullptr && page->awaits != MemberId())
-        reply = UnconfirmedError(ring->state(), page->awaits);
+      const MemberId awaits = reply.ok() ? CopyBehind(*reply).awaits : MemberId();
+      if (strict && awaits != MemberId()) reply = UnconfirmedError(ring->state(), awaits);
       if (reply.ok()) {
         failed_at_.erase(member);
         silent_until_.erase(member);
@@ -385,37 +362,48 @@ Task<int> ScanCoordinator::PassOver(Scan scan, int from) {
   co_return at;
 }
 
-Task<void> ScanCoordinator::ReadPartition(const Scan* scan, PartitionId partition, std::string cursor,
-                                          Admission::Ticket room, Completion<Reading> result) {
+Task<absl::StatusOr<ScanCoordinator::Answers>> ScanCoordinator::AskQuorum(const Scan* scan, PartitionId partition,
+                                                                          PeerRequest request) {
   const RingPtr ring = ring_;
   const size_t needed = NeededOf(*ring, partition, scan->quorum);
-  ScanRequest request{partition, ring->Epoch(partition), std::move(cursor), scan->bytes_max};
-  if (eras_ != nullptr) request.era = (*eras_)[partition.value()].era;
+  auto* const read = std::get_if<ReadRequest>(&request);
+  Era* const era = read != nullptr ? &read->era : &std::get<ScanRequest>(request).era;
+  if (eras_ != nullptr) *era = (*eras_)[partition.value()].era;
   Answers answers;
-  // Pages of different eras: one of them may be from an old copy, which refuses a request with the newer era (P24).
+  // Replies of different eras: one of them may be from an old copy, which refuses a request with the newer era (P24).
   do {
     PeerRequest asked = request;
     answers =
         co_await AskOwners(ring, partition, std::move(asked), needed, scan->deadline, scan->strict, scan->any_owner);
-  } while (RaiseEra(answers.replies, &request.era));
-  const bool below_quorum = answers.replies.size() < needed;
-  if (scan->any_owner ? answers.replies.empty() : below_quorum) {
-    result.Set({std::move(room),
-                QuorumError(/*timed_out=*/false, static_cast<int>(needed),
-                            absl::StrCat(answers.replies.size(), " of ", needed, " needed owners of partition ",
-                                         partition.value(), " answered the scan (", answers.failures, ")"))});
+  } while (RaiseEra(answers.replies, era));
+  if (answers.replies.size() >= (scan->any_owner ? 1 : needed)) co_return answers;
+  co_return QuorumError(/*timed_out=*/false, static_cast<int>(needed),
+                        absl::StrCat(answers.replies.size(), " of ", needed, " needed owners of partition ",
+                                     partition.value(), " answered the scan (", answers.failures, ")"));
+}
+
+Task<void> ScanCoordinator::ReadPartition(Scan scan, PartitionId partition, std::string cursor, Admission::Ticket room,
+                                          Completion<Reading> result) {
+  const size_t needed = NeededOf(*ring_, partition, scan.quorum);
+  PeerRequest request = ScanRequest{partition, ring_->Epoch(partition), std::move(cursor), scan.bytes_max};
+  absl::StatusOr<Answers> answers = co_await AskQuorum(&scan, partition, std::move(request));
+  if (!answers.ok()) {
+    result.Set({std::move(room), answers.status()});
     co_return;
   }
+  const bool below_quorum = answers->replies.size() < needed;
   std::vector<ScanReply> pages;
-  pages.reserve(answers.replies.size());
-  for (auto& [member, reply] : answers.replies) pages.push_back(std::get<ScanReply>(std::move(reply)));
+  pages.reserve(answers->replies.size());
+  for (auto& [member, reply] : answers->replies) pages.push_back(std::get<ScanReply>(std::move(reply)));
   result.Set({std::move(room),
               MergeScanPages(std::move(pages), [this](BucketId bucket) { return ring_->ConflictOf(bucket); }),
               below_quorum});
 }
 
 std::optional<ScanRecord> ScanCoordinator::Show(const Scan& scan, const MergedRecord& record, int64_t now_ms) const {
-  if (scan.typed) return ShowTyped(record.object, now_ms, scan.with_expired);
+  if (scan.typed) {
+    return ShowTyped(ReadTypedValue(record.object, now_ms).value_or(TypedValue()), now_ms, scan.with_expired);
+  }
   ScanRecord shown;
   if (scan.linearizable) {
     absl::StatusOr<KeyState> state = KeyState::FromRecord(record.object);

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <limits>
 #include <map>
 #include <optional>
@@ -58,7 +59,8 @@ struct ScanQuery {
   bool with_expired = false;
   // Leave out values, fields and contexts. `bytes_max` then bounds what is read of the bucket, with its deleted keys.
   bool keys_only = false;
-  bool any_owner = false;  // unless the scan is strict, fewer owners than the quorum will do if no more answer
+  bool any_owner = false;   // unless the scan is strict, fewer owners than the quorum will do if no more answer
+  bool reads_pages = true;  // else the fields of a hash with pages are omitted
 };
 
 struct ScanRecord {
@@ -67,9 +69,10 @@ struct ScanRecord {
   std::vector<int64_t> expires_at_ms;  // of each value, 0 = never; empty if none expires
   std::string context;
   uint64_t version = 0;  // in a linearizable bucket
-  // In a typed bucket. A string has one value. A hash has none, but may have one expiry.
+  // In a typed bucket. A string has one value. A collection has none, but may have one expiry.
   KeyType type = KeyType::kNone;
-  std::vector<std::pair<std::string, std::string>> fields = {};
+  std::vector<std::pair<std::string, std::string>> fields = {};  // of a hash: all, or none
+  bool members_omitted = false;                                  // a collection without its `fields`
 };
 
 struct ScanResultPage {
@@ -101,6 +104,12 @@ class ScanCoordinator {
   // Scans name this node's eras from now on, so that an owner with an older copy refuses them (P24). `eras` has one
   // entry for each partition, and outlives this object.
   void HeedEras(const std::vector<PartitionEras>* eras) { eras_ = eras; }
+
+  // `read` gets a hash from its sequencer. A scan needs that if the hash changes while its pages are read. Without it,
+  // such a scan is UNAVAILABLE.
+  using HashReader =
+      std::function<Task<absl::StatusOr<TypedValue>>(std::string bucket, std::string key, Duration budget)>;
+  void ReadBusyHashesWith(HashReader read) { read_busy_hash_ = std::move(read); }
 
   // Refuses new scans. `idle` runs when the last one has been answered.
   void Drain(Closure idle);
@@ -141,17 +150,30 @@ class ScanCoordinator {
   // are left out.
   Task<Answers> AskOwners(RingPtr ring, PartitionId partition, PeerRequest request, size_t needed,
                           MonotonicTime deadline, bool strict, bool any_owner);
+  // Asks the scan's quorum for a ScanRequest or a ReadRequest, until the replies are of one era.
+  Task<absl::StatusOr<Answers>> AskQuorum(const Scan* scan, PartitionId partition, PeerRequest request);
   // The next partition to read, `from` or a later one. A quorum of the owners of each skipped partition has said that
   // it has no matching record.
   Task<int> PassOver(Scan scan, int from);
-  // `scan` lasts until `result` is set.
-  Task<void> ReadPartition(const Scan* scan, PartitionId partition, std::string cursor, Admission::Ticket room,
+  // May outlast a page that fails.
+  Task<void> ReadPartition(Scan scan, PartitionId partition, std::string cursor, Admission::Ticket room,
                            Completion<Reading> result);
   // None if a client would see no value.
   std::optional<ScanRecord> Show(const Scan& scan, const MergedRecord& record, int64_t now_ms) const;
   // Adds the live records of `merged` to `page`, and their size to `bytes`. If the page has no room for one, `merged`
   // is made to end before it.
   void Take(const Scan& scan, MergedPage& merged, ScanResultPage* page, size_t* bytes) const;
+
+  // ---- Hashes with pages (scan_hashes.cc). The pointers last until the task has ended.
+
+  // Gives the hashes of `page` their fields, unless they have too many. The page may then end earlier.
+  Task<absl::Status> FillHashes(const Scan* scan, ScanResultPage* page);
+  // The key's value at one instant. None if it is a hash that is too large.
+  Task<absl::StatusOr<std::optional<TypedValue>>> ReadWhole(const Scan* scan, RecordKey key);
+  // Reads so many records of a collection at once, each from a quorum. Page 0 is the head.
+  Task<absl::StatusOr<std::vector<Object>>> ReadRecords(const Scan* scan, RecordKey head, uint32_t first,
+                                                        uint32_t count);
+  Task<void> ReadRecord(const Scan* scan, RecordKey key, Completion<absl::StatusOr<Object>> result);
 
   const ScanSettings options_;
   Admission reading_{std::numeric_limits<int>::max(), options_.read_bytes_max};
@@ -163,6 +185,7 @@ class ScanCoordinator {
   ReplicaCaller& replicas_;
   RingPtr ring_;
   const std::vector<PartitionEras>* eras_ = nullptr;
+  HashReader read_busy_hash_;
   size_t partition_bytes_ = 0;  // what a partition of the last page held on average; 0: unknown
   bool draining_ = false;
   int scans_ = 0;   // those that wait included

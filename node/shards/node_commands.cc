@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "coordinator/commands/expiry_sweep.h"
+#include "coordinator/commands/own_commands.h"
 #include "core/model/ring/databases.h"
 #include "node/shards/command_link.h"
 #include "node/shards/node.h"
@@ -31,6 +32,9 @@ void Node::StartCommands() {
     shard(i).UseDispatcher(&command_links_.back()->dispatcher());
   }
   CommandLink& link = *command_links_.front();
+  scans_->ReadBusyHashesWith([&link](std::string bucket, std::string key, Duration budget) {
+    return ReadHashAtSequencer(&link.dispatcher(), std::move(bucket), std::move(key), budget);
+  });
   sweep_ = std::make_unique<ExpirySweep>(
       ExpirySweep::Parts{self(), home, link, link.dispatcher(), [this](MemberId member) { return IsAlive(member); }});
 }

@@ -59,11 +59,15 @@ absl::StatusOr<Pass<ClientRequest>> DecodeAndAdmit(const Visit& visit, v1::Reque
   return visit.Admit(*std::move(request));
 }
 
-void ScanToProto(absl::StatusOr<ScanResultPage> page, bool knows_types, v1::ScanPageReply* out) {
+void ScanToProto(absl::StatusOr<ScanResultPage> page, const v1::ScanPageRequest& request, v1::ScanPageReply* out) {
   // Such a client would take a hash for a key without a value, and its export would lack it.
-  if (page.ok() && !knows_types && std::ranges::count(page->records, KeyType::kHash, &ScanRecord::type) > 0) {
+  if (page.ok() && !request.knows_types() && std::ranges::count(page->records, KeyType::kHash, &ScanRecord::type) > 0) {
     page = absl::FailedPreconditionError(
         "the bucket has hashes, which this client doesn't know: use one of release 0.3 or later, or set knows_types");
+  }
+  if (page.ok() && !request.knows_collections() && std::ranges::any_of(page->records, &ScanRecord::members_omitted)) {
+    page = absl::FailedPreconditionError(
+        "the bucket has collections whose members a scan doesn't give: use a newer client, or set knows_collections");
   }
   if (!page.ok()) {
     out->set_code(static_cast<uint32_t>(page.status().code()));
@@ -77,6 +81,7 @@ void ScanToProto(absl::StatusOr<ScanResultPage> page, bool knows_types, v1::Scan
     for (int64_t expires_at_ms : record.expires_at_ms) entry->add_expires_at_ms(expires_at_ms);
     entry->set_context(std::move(record.context));
     entry->set_version(record.version);
+    entry->set_members_omitted(record.members_omitted);
     if (record.type != KeyType::kNone) entry->set_type(std::string(NameOf(record.type)));
     for (auto& [name, value] : record.fields) {
       v1::HashField* field = entry->add_fields();
@@ -284,12 +289,12 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     absl::StatusOr<Pass<ScanQuery>> pass = visit.ok() ? visit->Admit(std::move(query)) : visit.status();
     if (!pass.ok()) {
       ++server_.figures_.refused;
-      ScanToProto(pass.status(), request->knows_types(), reply);
+      ScanToProto(pass.status(), *request, reply);
       reactor->Finish(grpc::Status::OK);
       return reactor;
     }
     server_.node_.Scan(*std::move(pass), [context, reactor, request, reply](absl::StatusOr<ScanResultPage> page) {
-      ScanToProto(std::move(page), request->knows_types(), reply);
+      ScanToProto(std::move(page), *request, reply);
       SingleCall<v1::ScanPageRequest, v1::ScanPageReply>::CountReply(context);
       reactor->Finish(grpc::Status::OK);
     });

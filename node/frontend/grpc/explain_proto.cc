@@ -19,7 +19,8 @@ void ReplicaToProto(const ExplainedReplica& replica, const StoreNames& names, bo
   if (typed && replica.found) {
     const TypedValue& value = replica.value;
     out->set_type(std::string(NameOf(value.type)));
-    out->set_length(value.type == KeyType::kHash ? value.fields.size() : value.text.size());
+    out->set_length(IsCollection(value.type) ? value.fields.size() : value.text.size());
+    out->set_pages(value.pages);
     out->set_expires_at_ms(value.expires_at_ms);
   }
   for (const Sibling& sibling : replica.object.siblings()) {

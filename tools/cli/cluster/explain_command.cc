@@ -60,12 +60,21 @@ void PrintVersion(std::ostream& out, const VersionView& version, int64_t now_ms,
 
 // The versions of a typed key mean nothing one by one.
 void PrintTypedValue(std::ostream& out, const ReplicaView& replica, int64_t now_ms) {
+  const std::string pages = absl::StrCat(replica.pages, replica.pages == 1 ? " page" : " pages");
   if (replica.type == "none") {
-    out << "    deleted\n";
+    out << "    deleted" << (replica.pages > 0 ? ", and kept until the sequencer has given up its " + pages : "")
+        << '\n';
     return;
   }
-  out << "    " << replica.type << " of " << replica.length << (replica.type == "hash" ? " field" : " byte")
-      << (replica.length == 1 ? "" : "s");
+  const bool is_string = replica.type == "string";
+  const char* const member = replica.type == "hash" ? " field" : " member";
+  out << "    " << replica.type;
+  // The members of a stream are also its groups and their pending entries.
+  if (replica.type != "stream") {
+    out << " of " << replica.length << (is_string ? " byte" : member) << (replica.length == 1 ? "" : "s");
+    if (replica.pages > 0 && !is_string) out << " in its head";
+  }
+  if (replica.pages > 0) out << ", with " << pages << (is_string ? " of a former collection" : "");
   if (replica.expires_at_ms != 0) {
     out << (replica.expires_at_ms <= now_ms ? ", expired " : ", expires ") << Ago(replica.expires_at_ms, now_ms);
   }
@@ -167,6 +176,7 @@ Json ReplicaJson(const ReplicaView& replica, bool linearizable = false) {
   json["found"] = replica.found;
   if (!replica.type.empty()) {
     json.update({{"type", replica.type}, {"length", replica.length}, {"expires_at_ms", replica.expires_at_ms}});
+    json["pages"] = replica.pages;
   }
   json["siblings"] = Json::array();
   for (const VersionView& version : replica.siblings) {

@@ -34,6 +34,10 @@ std::string ExpiryText(const ScanItem& item) {
 }
 
 void AddRow(const ScanItem& item, Table& table) {
+  if (item.members_omitted) {
+    table.AddRow({Escape(item.key), item.type, "1", "-", ExpiryText(item), "(read it with 'henge redis')"});
+    return;
+  }
   table.AddRow({Escape(item.key), item.type, absl::StrCat(std::max<size_t>(item.values.size(), 1)),
                 absl::StrCat(ValueBytes(item)), ExpiryText(item),
                 OneLine(item.values.empty() ? HashText(item.fields) : item.values[0], kValueShownBytesMax)});

@@ -38,14 +38,26 @@ function valueCell(version, values) {
   return el('span', {}, start, ' ', el('span', { class: 'soft' }, bytes(size)));
 }
 
-function typedCell({ type, length }, { starts, sizes }) {
-  if (type === 'none') return el('span', { class: 'soft' }, 'deleted');
+// What a collection shows of a member's name and value. A list's names are positions. A stream's members are encoded.
+const MEMBER_VIEWS = {
+  hash: (name, value) => [name, ' ', value],
+  set: (name) => [name],
+  zset: (name, score) => [name, ' ', score],
+  list: (_, value) => [value],
+};
+
+function typedCell({ type, length, pages }, { starts, sizes }) {
+  const paged = pages > 0 ? `, with ${counted(pages, 'page')}` : '';
+  if (type === 'none') return el('span', { class: 'soft' }, 'deleted', paged && `${paged} to give up`);
   const parts = starts.map((start, i) => startView(start, Number(sizes[i])));
   const size = Number(length);
   if (type === 'string') return el('span', {}, parts[0], ' ', el('span', { class: 'soft' }, bytes(size)));
-  const fields = parts.flatMap((name, i) => (i % 2 === 0 ? [el('div', {}, name, ' ', parts[i + 1])] : []));
-  const shown = fields.length < size ? `the first ${fields.length} of ` : '';
-  return el('div', {}, ...fields, el('span', { class: 'soft' }, shown, counted(size, 'field')));
+  const view = MEMBER_VIEWS[type];
+  if (!view) return el('span', { class: 'soft' }, `a ${type}`, paged);
+  const members = parts.flatMap((name, i) => (i % 2 === 0 ? [el('div', {}, ...view(name, parts[i + 1]))] : []));
+  const shown = members.length < size ? `the first ${members.length} of ` : '';
+  const count = counted(size, type === 'hash' ? 'field' : 'member');
+  return el('div', {}, ...members, el('span', { class: 'soft' }, shown, count, paged && ` in its head${paged}`));
 }
 
 function holderCell(holder, has) {

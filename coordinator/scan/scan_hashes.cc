@@ -1,0 +1,187 @@
+// The part of a scan that puts hashes together from their pages. It reads records, so it needs no sequencer and takes
+// none of its memory. Each batch also writes the head: if that is the same afterwards, the pages are of one instant.
+#include <algorithm>
+#include <utility>
+
+#include "coordinator/scan/scan_parts.h"
+#include "core/base/status_macros.h"
+#include "core/model/ring/scan_position.h"
+#include "core/model/ring/slot.h"
+#include "core/model/types/stored_key.h"
+#include "core/model/types/typed_key.h"
+
+namespace henge {
+namespace {
+
+// A larger hash comes without its fields. Each counts with kScannedFieldBytes beside its name and value.
+constexpr size_t kScannedHashBytesMax = size_t{3} << 20;
+constexpr size_t kScannedFieldBytes = 16;
+// No hash has more pages unless its key has been larger. This bounds the reads for one key.
+constexpr uint32_t kScannedPagesMax = 8192;
+// The pages that are read at once. Their number begins low and doubles, because each may hold a large value.
+constexpr uint32_t kHashWindowMin = 4;
+constexpr uint32_t kHashWindowMax = 64;
+
+size_t ScannedBytesOf(const TypedValue& hash) {
+  size_t bytes = 0;
+  for (const auto& [name, value] : hash.fields) bytes += name.size() + value.size() + kScannedFieldBytes;
+  return bytes;
+}
+
+}  // namespace
+
+// The fields of a hash, as its pages come in.
+class ScannedHash {
+ public:
+  // `head` counts pages.
+  absl::Status Begin(const Object& head, int64_t now_ms) {
+    bytes_ = head.EncodedSize();
+    return key_.AbsorbHead(head, now_ms).status();
+  }
+
+  absl::Status Add(uint32_t first, const std::vector<Object>& pages) {
+    for (const Object& page : pages) {
+      HENGE_RETURN_IF_ERROR(key_.collection->Absorb(first++, page, key_.collection->news()).status());
+      bytes_ += page.EncodedSize();
+    }
+    if (!IsTooLarge()) return absl::OkStatus();
+    // Records also hold stamps, and perhaps the members of a deleted collection.
+    bytes_ = 0;
+    for (const Element* field : All()) bytes_ += field->name().size() + field->value().size();
+    return absl::OkStatus();
+  }
+
+  bool IsTooLarge() const {
+    return bytes_ + key_.collection->members().size() * kScannedFieldBytes > kScannedHashBytesMax;
+  }
+
+  // In the order of their creation.
+  std::vector<std::pair<std::string, std::string>> Fields() const {
+    using Placed = std::pair<uint64_t, const Element*>;
+    std::vector<Placed> all;
+    all.reserve(key_.collection->members().size());
+    for (const Element* field : All()) all.emplace_back(field->place(), field);
+    std::ranges::stable_sort(all, {}, &Placed::first);
+    std::vector<std::pair<std::string, std::string>> fields;
+    fields.reserve(all.size());
+    for (const auto& [place, field] : all) fields.emplace_back(field->name(), field->value());
+    return fields;
+  }
+
+ private:
+  std::vector<const Element*> All() const {
+    std::vector<const Element*> all;
+    key_.collection->members().Walk(0, /*backwards=*/false, [&all](const Element& field) {
+      all.push_back(&field);
+      return true;
+    });
+    return all;
+  }
+
+  TypedKey key_;
+  size_t bytes_ = 0;  // of names and values, or more
+};
+
+Task<absl::Status> ScanCoordinator::FillHashes(const Scan* scan, ScanResultPage* page) {
+  std::vector<ScanRecord> found = std::exchange(page->records, {});
+  std::string last;  // the stored key of the last record that is done
+  size_t bytes = 0;
+  for (ScanRecord& record : found) {
+    std::string stored = std::string(scan->tag) + record.key;
+    std::optional<ScanRecord> shown = std::move(record);
+    bool ends = false;
+    if (shown->type == KeyType::kHash && shown->members_omitted) {
+      absl::StatusOr<std::optional<TypedValue>> whole = absl::ResourceExhaustedError("the page is full");
+      RecordKey key{PartitionOf(stored), scan->bucket, stored};
+      if (bytes < scan->bytes_max) whole = co_await ReadWhole(scan, std::move(key));
+      ends = !whole.ok();
+      if (ends && last.empty()) co_return whole.status();
+      if (!ends && whole->has_value() && ScannedBytesOf(**whole) <= kScannedHashBytesMax) {
+        const int64_t now_ms = clock_.WallNow().time_since_epoch().count();
+        if ((*whole)->expires_at_ms != 0) page->now_ms = now_ms;
+        shown = ShowTyped(**std::move(whole), now_ms, scan->with_expired);
+        if (shown.has_value()) shown->key = stored.substr(scan->tag.size());
+      }
+    }
+    if (shown.has_value()) bytes += WireBytesOf(*shown);
+    if (ends || (bytes > kPageWireBytesMax && !last.empty())) {
+      EndPage({PartitionOf(last).value(), ScanPositionOf(scan->bucket, last)}, page);
+      break;
+    }
+    if (shown.has_value()) page->records.push_back(*std::move(shown));
+    last = std::move(stored);
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<std::optional<TypedValue>>> ScanCoordinator::ReadWhole(const Scan* scan, RecordKey key) {
+  const int64_t now_ms = clock_.WallNow().time_since_epoch().count();
+  const absl::StatusOr<std::vector<Object>> before = co_await ReadRecords(scan, key, 0, 1);
+  if (!before.ok()) co_return before.status();
+  const Object& head = before->front();
+  absl::StatusOr<TypedValue> value = ReadTypedValue(head, now_ms);
+  if (!value.ok()) co_return value.status();
+  if (value->type != KeyType::kHash || value->pages == 0) co_return std::optional(*std::move(value));
+  if (value->pages > kScannedPagesMax) co_return std::optional<TypedValue>();
+  ScannedHash hash;
+  if (absl::Status begun = hash.Begin(head, now_ms); !begun.ok()) co_return begun;
+  for (uint32_t done = 0; done < value->pages;) {
+    const uint32_t count = std::min(std::clamp(done, kHashWindowMin, kHashWindowMax), value->pages - done);
+    absl::StatusOr<std::vector<Object>> more = co_await ReadRecords(scan, key, done + 1, count);
+    if (!more.ok()) co_return more.status();
+    if (absl::Status added = hash.Add(done + 1, *more); !added.ok()) co_return added;
+    if (hash.IsTooLarge()) co_return std::optional<TypedValue>();
+    done += count;
+  }
+  const absl::StatusOr<std::vector<Object>> after = co_await ReadRecords(scan, key, 0, 1);
+  if (!after.ok()) co_return after.status();
+  const Bucket* const bucket = ring_->state().FindBucket(key.bucket);
+  if (after->front() == head) {
+    value->fields = hash.Fields();
+  } else if (read_busy_hash_ && bucket != nullptr && clock_.Now() < scan->deadline) {
+    Task<absl::StatusOr<TypedValue>> reading =
+        read_busy_hash_(bucket->name, key.key.substr(scan->tag.size()), scan->deadline - clock_.Now());
+    value = co_await std::move(reading);
+  } else {
+    value = absl::UnavailableError("a hash has changed while it was read: try again");
+  }
+  if (!value.ok()) co_return value.status();
+  value->pages = 0;  // none is left to read
+  co_return std::optional(*std::move(value));
+}
+
+Task<absl::StatusOr<std::vector<Object>>> ScanCoordinator::ReadRecords(const Scan* scan, RecordKey head, uint32_t first,
+                                                                       uint32_t count) {
+  if (clock_.Now() >= scan->deadline) {
+    co_return absl::DeadlineExceededError("the time ran out within a large hash: give the scan a longer timeout");
+  }
+  std::vector<Completion<absl::StatusOr<Object>>> reads(count);
+  for (uint32_t i = 0; i < count; ++i) tasks_.Spawn(ReadRecord(scan, PageKey(head, first + i), reads[i]));
+  std::vector<Object> records;
+  absl::Status status;
+  for (const Completion<absl::StatusOr<Object>>& read : reads) {
+    absl::StatusOr<Object> record = co_await read;
+    status.Update(record.status());
+    if (record.ok()) records.push_back(*std::move(record));
+  }
+  if (!status.ok()) co_return status;
+  co_return records;
+}
+
+Task<void> ScanCoordinator::ReadRecord(const Scan* scan, RecordKey key, Completion<absl::StatusOr<Object>> result) {
+  const PartitionId partition = key.partition;
+  PeerRequest request = ReadRequest{.key = std::move(key), .epoch = ring_->Epoch(partition)};
+  const absl::StatusOr<Answers> answers = co_await AskQuorum(scan, partition, std::move(request));
+  absl::Status status = answers.status();
+  Object merged;
+  for (size_t i = 0; status.ok() && i < answers->replies.size(); ++i) {
+    const auto* const read = std::get_if<ReadReply>(&answers->replies[i].second);
+    absl::StatusOr<Object> copy = absl::InternalError("another kind of reply");
+    if (read != nullptr) copy = read->found ? Object::Decode(read->object) : Object();
+    status = copy.status();
+    if (copy.ok()) MergeRecord(ConflictPolicy::kSiblings, &merged, *std::move(copy));
+  }
+  result.Set(status.ok() ? absl::StatusOr<Object>(std::move(merged)) : status);
+}
+
+}  // namespace henge

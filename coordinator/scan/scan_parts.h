@@ -1,0 +1,44 @@
+// What the source files of ScanCoordinator share. Internal to coordinator/scan.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "coordinator/scan/scan_coordinator.h"
+#include "core/base/limits.h"
+
+namespace henge {
+
+// By default, gRPC's clients refuse a larger message.
+inline constexpr size_t kGrpcMessageBytes = size_t{4} << 20;
+// The rest is for the cursor and the other fields.
+inline constexpr size_t kPageWireBytesMax = kGrpcMessageBytes - 2 * kKeyBytesMax;
+
+struct ScanCoordinator::Scan {
+  BucketId bucket;
+  ScanCursor cursor;
+  std::string prefix;
+  uint32_t bytes_max = 0;
+  uint32_t quorum = 0;  // 0 = a majority
+  bool patient = false;
+  bool strict = false;
+  bool linearizable = false;
+  bool with_expired = false;
+  bool keys_only = false;
+  bool any_owner = false;
+  bool reads_pages = false;
+  bool typed = false;
+  std::optional<PartitionId> home;
+  std::string_view tag;  // before each key of a together bucket, and before `prefix`
+  MonotonicTime deadline;
+};
+
+size_t WireBytesOf(const ScanRecord& record);
+
+// Without its key. None if a client would see no value. The members are omitted if `value` counts pages.
+std::optional<ScanRecord> ShowTyped(TypedValue value, int64_t now_ms, bool with_expired);
+
+}  // namespace henge
