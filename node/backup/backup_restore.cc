@@ -1,7 +1,12 @@
 // Sends the records of a backup to their owners, through the same merge as every other record. Or only reads them, to
 // find those that are damaged in all parts.
+//
+// The pages of a collection are looked up by its head, so that none arrives which no head counts. They are sent before
+// the head, because a sequencer gives up the pages that it finds empty.
 #include <algorithm>
+#include <deque>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -9,6 +14,7 @@
 #include "core/model/backup/backup_set.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/types/stored_key.h"
+#include "core/model/types/typed_value.h"
 #include "core/runtime/timer_await.h"
 #include "node/backup/backup_jobs.h"
 
@@ -43,21 +49,27 @@ std::string_view NameOf(BackupOrder::Action action) {
   return "unknown";
 }
 
-// The reader and `partition` are the worker's.
+// The reader and its position are the worker's.
 struct BackupService::Restoring {
   struct Route {
     BucketId to;
     RestoreInto into = RestoreInto::kNew;
     std::optional<PartitionId> home = {};  // of `to`
+    bool typed = false;
   };
   struct Batch {
+    std::vector<BackupReader::Record> pages;  // of the heads in `records`, or in a later batch
     std::vector<BackupReader::Record> records;
+    size_t steps = 0;  // records that were read or looked for
+    bool amid_collection = false;
     uint64_t bytes = 0;
     uint64_t damaged = 0;  // records, as in BackupWork
     std::vector<PartitionId> damaged_in;
     std::vector<PartitionId> unreadable_in;
     int partition = 0;  // the present one
     bool done = false;
+
+    bool full() const { return bytes >= kBatchBytes || steps >= kBatchRecords; }
   };
 
   std::unique_ptr<BackupReader> reader;
@@ -66,6 +78,40 @@ struct BackupService::Restoring {
   int partition = 0;
   int shares = 1;
   bool found = false;  // a record of the partition
+  int64_t begun_ms = 0;
+  std::deque<BackupReader::Record> heads;  // from the last read, waiting for their pages
+  uint32_t pages_done = 0;                 // of the first one
+
+  // By one time for the whole restore: a head that expires meanwhile must still follow its pages.
+  bool BringsPages(const BackupReader::Record& record) const {
+    const auto route = routes.find(record.key.bucket);
+    return route != routes.end() && route->second.typed && HoldsPages(record.object) &&
+           record.object.HasLiveValue(begun_ms);
+  }
+
+  // Adds further pages of the first waiting head, and after the last one the head.
+  absl::Status TakeCollection(Batch* batch) {
+    BackupReader::Record& head = heads.front();
+    const absl::StatusOr<TypedValue> value = ReadTypedValue(head.object, begun_ms);
+    while (value.ok() && pages_done < value->pages) {
+      if (batch->full()) return absl::OkStatus();
+      HENGE_ASSIGN_OR_RETURN(BackupReader::Record page, reader->FindPage(PageKey(head.key, ++pages_done)));
+      ++batch->steps;
+      if (page.object.empty()) continue;
+      page.era = std::min(page.era, head.era);  // owners that refuse the head refuse its pages, too
+      batch->bytes += page.key.key.size() + page.object.EncodedSize();
+      batch->pages.push_back(std::move(page));
+    }
+    if (value.ok()) {
+      batch->records.push_back(std::move(head));
+    } else {
+      ++batch->damaged;
+      batch->damaged_in.push_back(head.key.partition);
+    }
+    heads.pop_front();
+    pages_done = 0;
+    return absl::OkStatus();
+  }
 
   // Goes on to the next partition of the share. In a small backup most are empty, so that one without a record is a
   // reason to look where the next record lies.
@@ -88,20 +134,33 @@ struct BackupService::Restoring {
 
   absl::StatusOr<Batch> Next() {
     Batch batch;
-    while (batch.bytes < kBatchBytes && batch.records.size() < kBatchRecords && partition < kPartitionCount) {
-      absl::StatusOr<BackupReader::Page> page =
-          reader->Read(PartitionId(static_cast<uint16_t>(partition)), kBatchBytes - batch.bytes,
-                       kBatchRecords - batch.records.size());
+    while (!batch.full() && (partition < kPartitionCount || !heads.empty())) {
+      if (!heads.empty()) {
+        const bool was_begun = pages_done > 0;
+        HENGE_RETURN_IF_ERROR(TakeCollection(&batch));
+        if (was_begun) break;  // between two collections the restore can stop
+        continue;
+      }
+      absl::StatusOr<BackupReader::Page> page = reader->Read(PartitionId(static_cast<uint16_t>(partition)),
+                                                             kBatchBytes - batch.bytes, kBatchRecords - batch.steps);
       if (!page.ok()) return page.status();
       batch.bytes += page->bytes;
-      std::move(page->records.begin(), page->records.end(), std::back_inserter(batch.records));
+      batch.steps += page->records.size();
+      for (BackupReader::Record& record : page->records) {
+        if (BringsPages(record)) {
+          heads.push_back(std::move(record));
+        } else if (!sends || !IsPageBucket(record.key.bucket)) {
+          batch.records.push_back(std::move(record));
+        }
+      }
       found = found || !page->records.empty();
       CountDamaged(*page, &batch);
       if (page->unreadable) batch.unreadable_in.emplace_back(static_cast<uint16_t>(partition));
       if (page->done) HENGE_RETURN_IF_ERROR(GoOn());
     }
     batch.partition = partition;
-    batch.done = partition >= kPartitionCount;
+    batch.done = partition >= kPartitionCount && heads.empty();
+    batch.amid_collection = pages_done > 0;
     return batch;
   }
 };
@@ -161,7 +220,7 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
     });
     if (twice)
       return absl::InvalidArgumentError(absl::StrCat("bucket ", from->name, " or ", to->name, " is named twice"));
-    restoring->routes[from->id] = {.to = to->id, .into = wanted.into, .home = to->home};
+    restoring->routes[from->id] = {.to = to->id, .into = wanted.into, .home = to->home, .typed = to->typed};
   }
   absl::StatusOr<std::unique_ptr<BackupReader>> reader = archive_->Read(*std::move(parts));
   if (!reader.ok()) return reader.status();
@@ -174,6 +233,7 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
 
 Task<absl::Status> BackupService::BeginRestore(BackupOrder order) {
   auto restoring = std::make_shared<Restoring>();
+  restoring->begun_ms = WallMs();
   // The ring is a snapshot that any thread may read.
   Completion<absl::Status> opening =
       Do<absl::Status>([this, order, restoring] { return FindRoutes(order, restoring.get()); });
@@ -191,21 +251,23 @@ std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& resto
   std::vector<Sending> sending;
   sending.reserve(records.size());
   for (BackupReader::Record& record : records) {
-    const auto route = restoring.routes.find(record.key.bucket);
-    if (route == restoring.routes.end()) continue;
-    const auto [to, into, home] = route->second;
-    const bool live = record.object.HasLiveValue(WallMs());
+    const auto route = restoring.routes.find(ListedBucketOf(record.key.bucket));
+    std::optional<PageName> name = ParsePageKey(record.key);
+    if (route == restoring.routes.end() || !name.has_value()) continue;
+    const auto [to, into, home, typed] = route->second;
+    const bool live = record.object.HasLiveValue(WallMs()) || restoring.BringsPages(record);
     if (into != RestoreInto::kSame) {
       // Where nothing is, nothing needs to be deleted.
       if (!live) continue;
       record.object = WithOtherStores(record.object, cluster, to);
       if (ring->ConflictOf(to) == ConflictPolicy::kNone) record.object = BeforeAllTerms(std::move(record.object));
     }
-    record.key.bucket = to;
+    name->head.bucket = to;
     if (home.has_value()) {
-      record.key.partition = *home;
-      record.key.key.replace(0, kPartitionTagBytes, PartitionTag(*home));
+      name->head.partition = *home;
+      name->head.key.replace(0, kPartitionTagBytes, PartitionTag(*home));
     }
+    record.key = PageKey(name->head, name->page);
     const Era now = parts_.node.eras()[record.key.partition.value()].era;
     sending.push_back({.key = std::move(record.key),
                        .object = record.object.Encode(),
@@ -234,14 +296,17 @@ Task<void> BackupService::Restore(std::shared_ptr<Restoring> restoring) {
       // Deletes in the restored buckets wait, so that no round makes the rest of a partition look too old.
       parts_.node.HoldReaping(parts_.home.clock.Now() + kReapingPause, [] {});
       std::vector<Sending> records = ToSend(*restoring, std::move(batch->records));
-      status = co_await Send(std::move(records));
+      std::vector<Sending> pages = ToSend(*restoring, std::move(batch->pages));
+      if (!pages.empty()) status = co_await Send(std::move(pages));
+      if (status.ok()) status = co_await Send(std::move(records));
     } else {
       work_->records += batch->records.size();
       work_->bytes += bytes;
     }
     work_->done = static_cast<uint64_t>(std::min(partition, kPartitionCount));
     co_await Pace(bytes);
-    if (status.ok()) status = CheckAsked();
+    // A restore that is stopped first brings the head of the pages that it has sent.
+    if (status.ok() && (!batch->amid_collection || closed_)) status = CheckAsked();
   }
   const bool sent = restoring->sends;
   Completion<bool> ending = Do<bool>([restoring = std::move(restoring)]() mutable {

@@ -246,6 +246,9 @@ Task<absl::Status> BackupService::Take(BackupOrder order) {
   Completion<absl::Status> linking = Link([this] { return archive_->LinkRecords(parts_.engine); });
   absl::Status linked = co_await linking;
   if (!linked.ok()) co_return linked;
+  head.has_pages = std::ranges::any_of(parts_.engine.CountKeys(begun_ms), [](const BucketKeys& keys) {
+    return IsPageBucket(keys.bucket) && keys.records > 0;
+  });
   // A copy that has turned out to be old meanwhile is half deleted there (P24).
   for (PartitionId partition : parts_.node.unsure()) head.behind[partition.value()] = true;
   state = CheckState(order.state);

@@ -56,12 +56,18 @@ absl::StatusOr<std::vector<MemberId>> TargetsOf(rocksdb::DB& hints, const Cluste
   return std::vector<MemberId>(targets.begin(), targets.end());
 }
 
+absl::StatusOr<Object> SavedObject(std::string_view storage_key, const rocksdb::Slice& value) {
+  HENGE_ASSIGN_OR_RETURN(const StoredRecord stored, DecodeStoredRecord(storage_key, value.ToStringView()));
+  return Object::Decode(stored.object);
+}
+
 }  // namespace
 
 // The hints of all parts for one partition, merged, in storage order. There are few: members rarely miss writes.
 class BackupReader::Hints {
  public:
-  std::map<std::string, Record> by_key;
+  std::map<std::string, Record> by_key;  // that Read() has yet to return
+  std::map<std::string, Record> of_pages;
 };
 
 struct BackupReader::Part {
@@ -296,7 +302,28 @@ absl::Status BackupReader::Enter(PartitionId partition) {
     part->Seek({partition, 0});
     HENGE_RETURN_IF_ERROR(part->PassDamage({partition, 0}));
   }
+  hints_->of_pages.clear();
+  for (const auto& hint : hints_->by_key) {
+    if (IsPageBucket(hint.second.key.bucket)) hints_->of_pages.insert(hint);
+  }
   return absl::OkStatus();
+}
+
+absl::StatusOr<BackupReader::Record> BackupReader::FindPage(const RecordKey& key) const {
+  const std::string wanted = StorageKey(key);
+  const auto hint = hints_->of_pages.find(wanted);
+  Record record = hint == hints_->of_pages.end() ? Record{.key = key} : hint->second;
+  for (const std::unique_ptr<Part>& part : parts_) {
+    if (part->manifest.behind[key.partition.value()]) continue;
+    const RangeReader at(*part->data, wanted + '\0');
+    at->Seek(wanted);
+    absl::Status read = FromRocksRead(at->status(), kReadingRecords);
+    if (!read.ok() && !absl::IsDataLoss(read)) return read;
+    if (!at->Valid()) continue;
+    absl::StatusOr<Object> object = SavedObject(wanted, at->value());
+    if (object.ok()) Merge(&record, *std::move(object), part->manifest.eras[key.partition.value()]);
+  }
+  return record;
 }
 
 absl::StatusOr<BackupReader::Page> BackupReader::Read(PartitionId partition, size_t bytes_max, size_t records_max) {
@@ -324,9 +351,7 @@ absl::StatusOr<BackupReader::Page> BackupReader::Read(PartitionId partition, siz
     for (const std::unique_ptr<Part>& part : parts_) {
       if (part->at == nullptr || !part->at->Valid() || part->at->key() != least) continue;
       absl::StatusOr<RecordKey> key = ParseStorageKey(least);
-      const absl::StatusOr<StoredRecord> stored = DecodeStoredRecord(least, part->at->value().ToStringView());
-      absl::StatusOr<Object> object =
-          stored.ok() ? Object::Decode(stored->object) : absl::StatusOr<Object>(stored.status());
+      absl::StatusOr<Object> object = SavedObject(least, part->at->value());
       part->at->Next();
       HENGE_RETURN_IF_ERROR(part->PassDamage(LeafOfKey(least)));
       if (!key.ok()) continue;
@@ -339,7 +364,7 @@ absl::StatusOr<BackupReader::Page> BackupReader::Read(PartitionId partition, siz
       }
     }
     if (record.object.empty()) {
-      ++page.damaged[record.key.bucket];
+      ++page.damaged[ListedBucketOf(record.key.bucket)];
       continue;
     }
     for (Part* part : damaged) part->whole_here = false;  // theirs may have been newer

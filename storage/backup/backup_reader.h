@@ -64,6 +64,10 @@ class BackupReader {
   // pages of a partition before the next one. A call for another partition begins at its first record.
   absl::StatusOr<Page> Read(PartitionId partition, size_t bytes_max, size_t records_max);
 
+  // One page of a collection in the partition of the last Read(). Its object is empty if no part has it intact. Read()
+  // returns the page as well, and reports its damage.
+  absl::StatusOr<Record> FindPage(const RecordKey& key) const;
+
  private:
   struct Part;
   class Hints;

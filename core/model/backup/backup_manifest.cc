@@ -11,6 +11,7 @@ namespace henge {
 namespace {
 
 constexpr uint8_t kManifestVersion = 1;
+constexpr uint8_t kPagedManifestVersion = 2;
 constexpr uint64_t kManifestSeed = 0x6261636b75706d00;
 constexpr size_t kManifestChecksumBytes = 8;
 constexpr size_t kFileBytesMin = 1 + 1 + 8 + 8 + 1;
@@ -77,7 +78,7 @@ uint64_t BackupManifest::BytesHere() const {
 std::string BackupManifest::Encode() const {
   std::string bytes;
   ByteWriter out(&bytes);
-  out.Byte(kManifestVersion);
+  out.Byte(has_pages ? kPagedManifestVersion : kManifestVersion);
   out.String(name);
   out.Fixed64(number);
   out.Varint(member.value());
@@ -106,11 +107,14 @@ absl::StatusOr<BackupManifest> BackupManifest::Decode(std::string_view bytes) {
     return Damaged("its checksum is wrong");
   }
   ByteReader in(body);
-  if (const int version = in.Byte(); version != kManifestVersion) {
-    return absl::FailedPreconditionError(absl::StrCat("the backup has format ", version, ", this program knows format ",
-                                                      kManifestVersion, ": use the henged version that wrote it"));
+  const int version = in.Byte();
+  if (version != kManifestVersion && version != kPagedManifestVersion) {
+    return absl::FailedPreconditionError(absl::StrCat("the backup has format ", version,
+                                                      ", this program knows formats up to ", kPagedManifestVersion,
+                                                      ": use the henged version that wrote it"));
   }
   BackupManifest out;
+  out.has_pages = version == kPagedManifestVersion;
   out.name = std::string(in.String());
   out.number = in.Fixed64();
   out.member = MemberId(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)));

@@ -37,6 +37,9 @@ struct BackupManifest {
   std::vector<Era> eras;     // kPartitionCount: the stamps of the part's records (P21)
   std::vector<bool> behind;  // kPartitionCount: the member was recovering there, so its copy counts for nothing (P15)
   std::vector<BackupFile> files;
+  // The store has pages of collections. The manifest then has a format of its own, so that a node which would restore
+  // only their heads refuses the part.
+  bool has_pages = false;
 
   std::string MemberName() const { return state.NameOf(member); }
   // The bytes of all files, and of those that lie in this part.

@@ -66,7 +66,10 @@ void PartToProto(BackupPart part, bool whole, v1::BackupsReply::Part* out) {
   }
   if (!whole) return;
   manifest.files.clear();
-  out->set_manifest(manifest.Encode());
+  // The command reads no records, so an older one may drive a backup with pages.
+  BackupManifest shown = manifest;
+  shown.has_pages = false;
+  out->set_manifest(shown.Encode());
 }
 
 void WorkToProto(const BackupWork& work, v1::BackupsReply::Work* out) {
