@@ -7,6 +7,7 @@
 //   henge-sim ... --profile updates          clients only count up keys, under many faults
 //   henge-sim ... --profile linearizable     clients use linearizable keys, locks and watches
 //   henge-sim ... --profile typed            clients run Redis commands on a typed bucket
+//   henge-sim ... --profile collections      the same, on sets, sorted sets, lists and streams
 //   henge-sim ... --plant BUG                plants a bug: the sweep must then report violations
 //   henge-sim ... --require-coverage         fails if no seed of 500 or more hit one of the coverage marks
 //
@@ -97,6 +98,7 @@ std::optional<Profile> ParseProfile(std::string_view name) {
   if (name == "updates") return Profile::kUpdates;
   if (name == "linearizable") return Profile::kLinearizable;
   if (name == "typed") return Profile::kTyped;
+  if (name == "collections") return Profile::kCollections;
   return std::nullopt;
 }
 
@@ -335,11 +337,12 @@ int Sweep(const Arguments& args) {
 int Main(int argc, char** argv) {
   Arguments args;
   if (!Parse(argc, argv, &args)) {
-    std::fprintf(stderr,
-                 "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] "
-                 "[--profile churn|hot-keys|updates|linearizable|typed] [--plant BUG] [--require-coverage]\n"
-                 "  BUG: %s\n",
-                 PlantedBugNames().c_str());
+    std::fprintf(
+        stderr,
+        "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] "
+        "[--profile churn|hot-keys|updates|linearizable|typed|collections] [--plant BUG] [--require-coverage]\n"
+        "  BUG: %s\n",
+        PlantedBugNames().c_str());
     return kExitUsage;
   }
   if (args.single) args.jobs = 1;

@@ -60,6 +60,7 @@ enum class Profile : uint8_t {
   kUpdates,       // clients only count up keys, under many faults (I10)
   kLinearizable,  // clients use linearizable keys, locks and watches, with 1, 2, 3 or 5 replicas (I27 to I29)
   kTyped,         // the same clusters and faults, with Redis commands on a typed bucket (I30 to I32)
+  kCollections,   // the same, mostly on collections with pages (I33, I34)
 };
 
 struct WorldOptions {

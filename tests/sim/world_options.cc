@@ -221,12 +221,13 @@ void Sequence(SimRandom random, WorldOptions* o) {
                   .timely = !o->faults.clock_jumps};
 }
 
-void UseTypes(SimRandom random, WorldOptions* o) {
+void UseTypes(SimRandom random, Profile profile, WorldOptions* o) {
   Sequence(random.Split("cluster"), o);
   o->sequenced = {};
   o->duration += milliseconds(random.Below(6000));
   o->typed = {.clients = static_cast<int>(3 + random.Below(6)),
               .ledgers = static_cast<int>(1 + random.Below(2)),
+              .collections = profile == Profile::kCollections,
               .spread = random.OneIn(2),
               .strict = random.OneIn(4),
               .splits = random.OneIn(2),
@@ -297,7 +298,7 @@ WorldOptions WorldOptions::FromSeed(uint64_t seed, Profile profile) {
   SimRandom updates = SimRandom(seed).Split("update-options");
   profile == Profile::kUpdates ? CountOnly(updates, &o) : AddUpdates(updates, &o);
   if (profile == Profile::kLinearizable) Sequence(SimRandom(seed).Split("sequence-options"), &o);
-  if (profile == Profile::kTyped) UseTypes(SimRandom(seed).Split("typed-options"), &o);
+  if (profile >= Profile::kTyped) UseTypes(SimRandom(seed).Split("typed-options"), profile, &o);
   return o;
 }
 

@@ -1,4 +1,4 @@
-// I30 to I32 under drawn faults: the checkers find a bug that is planted in each rule.
+// I30 to I34 under drawn faults: the checkers find a bug that is planted in each rule.
 // `henge-sim --profile typed --seed N --plant BUG` shows the log of a seed.
 #include <gtest/gtest.h>
 
@@ -15,7 +15,8 @@ namespace typed_seeds_test {
 TEST(TypedSeedsTest, CorrectClustersAreClean) {
   TypedCounts all;
   for (uint64_t seed = 1; seed <= 20; ++seed) {
-    const RunResult result = RunWorld(WorldOptions::FromSeed(seed, Profile::kTyped));
+    const RunResult result =
+        RunWorld(WorldOptions::FromSeed(seed, seed % 2 == 0 ? Profile::kTyped : Profile::kCollections));
     for (const Violation& v : result.violations) ADD_FAILURE() << seed << ": " << v.invariant << ": " << v.what;
     all.Add(result.typed);
   }
@@ -27,7 +28,8 @@ struct Planted {
   const char* name;
   PlantedBug bug;
   const char* invariant;
-  uint64_t first_seed;  // where the search begins: at one that is known to show the bug, to save time
+  uint64_t first_seed;     // where the search begins: at one that is known to show the bug, to save time
+  const char* about = "";  // a part of the violation's text, with the profile collections
 };
 
 class TypedPlantedTest : public ::testing::TestWithParam<Planted> {};
@@ -35,10 +37,13 @@ class TypedPlantedTest : public ::testing::TestWithParam<Planted> {};
 TEST_P(TypedPlantedTest, IsFound) {
   constexpr uint64_t kSeedsMax = 300;
   const Planted& planted = GetParam();
+  const auto shows = [&planted](const Violation& found) {
+    return found.invariant == planted.invariant && found.what.find(planted.about) != std::string::npos;
+  };
   for (uint64_t seed = planted.first_seed; seed < planted.first_seed + kSeedsMax; ++seed) {
-    WorldOptions options = WorldOptions::FromSeed(seed, Profile::kTyped);
+    WorldOptions options = WorldOptions::FromSeed(seed, *planted.about == 0 ? Profile::kTyped : Profile::kCollections);
     options.bug = planted.bug;
-    if (std::ranges::count(RunWorld(options).violations, planted.invariant, &Violation::invariant) == 0) continue;
+    if (std::ranges::none_of(RunWorld(options).violations, shows)) continue;
     std::cout << "found in seed " << seed << "\n";
     return;
   }

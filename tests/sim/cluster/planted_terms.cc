@@ -3,10 +3,27 @@
 #include <utility>
 
 #include "core/model/types/batch_message.h"
+#include "core/model/types/head.h"
+#include "core/model/types/stored_key.h"
 #include "core/model/versions/object_builder.h"
 #include "core/model/watch/signal_message.h"
 
 namespace henge::sim {
+namespace {
+
+Object SpoiledHeads(PlantedBug bug, Object record) {
+  if (bug == PlantedBug::kUnjoinedHeads) ObjectBuilder::Siblings(record).clear();
+  if (bug != PlantedBug::kForgottenRemovals && bug != PlantedBug::kForgottenClears) return record;
+  for (Sibling& sibling : ObjectBuilder::Siblings(record)) {
+    Head head = *Head::Decode(sibling.value);
+    if (bug == PlantedBug::kForgottenRemovals) head.seen.clear();
+    if (bug == PlantedBug::kForgottenClears) head.cleared = 0;
+    sibling.value = head.Encode();
+  }
+  return record;
+}
+
+}  // namespace
 
 bool PlantedTermsTransport::Plants(PlantedBug bug) {
   return bug >= PlantedBug::kIgnoredPromises && bug <= PlantedBug::kUnnoticedGaps;
@@ -36,21 +53,27 @@ bool PlantedTermsTransport::Skips(MemberId to, const VoteRequest& vote) const {
 
 void PlantedTermsTransport::Spoil(VoteRequest* vote) const {
   if (bug_ == PlantedBug::kForgottenJobs && vote->kind == VoteKind::kRecall) vote->recall.clear();
-  if (bug_ != PlantedBug::kTornBatches || vote->kind != VoteKind::kBatch) return;
+  if ((bug_ != PlantedBug::kTornBatches && bug_ != PlantedBug::kHeadlessPages) || vote->kind != VoteKind::kBatch)
+    return;
   RecordBatch batch = *RecordBatch::Decode(vote->object, vote->key.partition);
-  if (batch.records.size() > 1) batch.records.pop_back();
+  if (bug_ == PlantedBug::kTornBatches && batch.records.size() > 1) batch.records.pop_back();
+  if (bug_ == PlantedBug::kHeadlessPages) {
+    std::erase_if(batch.records,
+                  [](const ScannedRecord& record) { return HoldsPages(*Object::Decode(record.object)); });
+  }
   vote->object = batch.Encode();
 }
 
-void PlantedTermsTransport::Spoil(VoteKind kind, VoteReply* reply) const {
+void PlantedTermsTransport::Spoil(const VoteRequest& vote, VoteReply* reply) const {
+  const VoteKind kind = vote.kind;
   if (kind == VoteKind::kLoad && reply->granted) {
+    const std::vector<RecordKey> keys = LoadRequest::Decode(vote.object, vote.key.partition)->keys;
     LoadReply load = *LoadReply::Decode(reply->object);
-    for (std::optional<std::string>& object : load.objects) {
+    for (size_t i = 0; i < load.objects.size(); ++i) {
+      std::optional<std::string>& object = load.objects[i];
       if (bug_ == PlantedBug::kNoFirstRead) object.reset();
-      if (bug_ != PlantedBug::kUnjoinedHeads || object.value_or("").empty()) continue;
-      Object record = *Object::Decode(*object);
-      ObjectBuilder::Siblings(record).clear();
-      object = record.Encode();
+      if (bug_ == PlantedBug::kStalePages && IsPageBucket(keys[i].bucket)) object.reset();
+      if (!object.value_or("").empty()) object = SpoiledHeads(bug_, *Object::Decode(*object)).Encode();
     }
     reply->object = load.Encode();
   }
@@ -68,8 +91,8 @@ void PlantedTermsTransport::Call(MemberId to, PeerRequest request, MonotonicTime
     if (bug_ == PlantedBug::kNoTakeover && ring_()->Owners(vote->key.partition).front() != self_) {
       return loop_.Post([done = std::move(done)]() mutable { done(PeerReply(VoteReply{.whole = true})); });
     }
-    done = [this, kind = vote->kind, done = std::move(done)](absl::StatusOr<PeerReply> reply) mutable {
-      if (reply.ok()) Spoil(kind, &std::get<VoteReply>(*reply));
+    done = [this, asked = *vote, done = std::move(done)](absl::StatusOr<PeerReply> reply) mutable {
+      if (reply.ok()) Spoil(asked, &std::get<VoteReply>(*reply));
       done(std::move(reply));
     };
   }

@@ -27,7 +27,7 @@ class PlantedTermsTransport final : public Transport {
   // Whether the peer's agreement is made up, and the request never sent.
   bool Skips(MemberId to, const VoteRequest& vote) const;
   void Spoil(VoteRequest* vote) const;
-  void Spoil(VoteKind kind, VoteReply* reply) const;
+  void Spoil(const VoteRequest& vote, VoteReply* reply) const;
 
   const PlantedBug bug_;
   const MemberId self_;

@@ -16,6 +16,8 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr char kTypedBucket[] = "typed";
+constexpr size_t kLoggedBytes = 140;
+constexpr uint32_t kPagesLookedFor = 200;
 
 std::string TagOfLedger(int ledger) { return absl::StrCat("{ledger", ledger, "}"); }
 
@@ -31,6 +33,10 @@ TypedWorkload::TypedWorkload(TypedOptions options, uint64_t seed, TopologyPlace 
       violations_(violations) {
   tracer_.ShowLines(world_.show);
   for (int i = 0; i < options.ledgers; ++i) ledgers_.emplace_back(TagOfLedger(i), violations);
+  for (uint64_t i = 0; options.collections && i < 3; ++i) {
+    const auto kind = static_cast<CollectionLedger::Kind>((seed + 2 * i) % CollectionLedger::kKinds);
+    collections_.emplace_back(TagOfLedger(0), kind, violations);
+  }
   for (size_t i = 0; std::cmp_less(i, options.clients); ++i) users_.push_back({random_.Split("user", i), i});
 }
 
@@ -82,18 +88,26 @@ void TypedWorkload::SplitLater() {
 void TypedWorkload::Act(User& user) {
   if (world_.scheduler.now() >= until_) return;
   if (user.key.empty()) user = {user.random, user.node, absl::StrCat(TagOfLedger(0), "own", ++names_)};
-  TypedLedger& ledger = ledgers_[user.random.Below(ledgers_.size())];
-  // The first one is never held up by a write, so it meets sequencers that were replaced.
-  const uint64_t dice = &user == &users_.front() ? 0 : user.random.Below(10);
-  TypedStep step = dice < 2   ? ledger.Read(/*at_rest=*/false)
-                     : dice < 5 ? ledger.Enter(/*by_script=*/dice == 2)
-                     : dice < 7 ? ledger.AddOrRemove(user.random)
-                   : dice < 9 ? WriteOwnKey(user)
-                              : ReadOwnKey(user);
+  TypedStep step = NextStep(user);
   Run(std::move(step), *world_.nodes[user.node % world_.nodes.size()], [this, &user](const CommandEnd& end) {
     if (user.random.OneIn(end.kind == CommandEnd::Kind::kAnswered ? 10 : 3)) user.node = user.random.Next64();
     world_.scheduler.After(user.random.Exponential(options_.think_time_mean), [this, &user] { Act(user); });
   });
+}
+
+TypedStep TypedWorkload::NextStep(User& user) {
+  TypedLedger& ledger = ledgers_[user.random.Below(ledgers_.size())];
+  // The first one is never held up by a write, so it meets sequencers that were replaced.
+  const uint64_t dice = &user == &users_.front() ? 0 : user.random.Below(10);
+  if (options_.collections && !user.random.OneIn(8)) {
+    CollectionLedger& collection = collections_[user.random.Below(collections_.size())];
+    return dice == 0 ? collection.Read(/*at_rest=*/false) : collection.Change(user.random);
+  }
+  return dice < 2   ? ledger.Read(/*at_rest=*/false)
+           : dice < 5 ? ledger.Enter(/*by_script=*/dice == 2)
+           : dice < 7 ? ledger.AddOrRemove(user.random)
+         : dice < 9 ? WriteOwnKey(user)
+                    : ReadOwnKey(user);
 }
 
 TypedStep TypedWorkload::WriteOwnKey(User& user) {
@@ -123,18 +137,20 @@ TypedStep TypedWorkload::ReadOwnKey(User& user) {
 void TypedWorkload::Run(TypedStep step, SimNode& node, std::function<void(const CommandEnd&)> next) {
   step.request.bucket = kTypedBucket;
   step.request.budget = options_.timeout;
-  const std::string what = absl::StrCat(node.name(), " ", absl::StrJoin(step.request.commands.back(), " "));
+  const std::string what =
+      absl::StrCat(node.name(), " ", absl::StrJoin(step.request.commands.back(), " ")).substr(0, kLoggedBytes);
   tracer_.Event(Severity::kDebug, "CommandSent", {{"command", what}});
   auto ended = [this, what, judge = std::move(step.ended), next = std::move(next)](const CommandEnd& end) {
     const bool answered = end.kind == CommandEnd::Kind::kAnswered;
     uint64_t& failures = end.kind == CommandEnd::Kind::kRefused ? counts_->refused : counts_->unknown;
     ++(end.exclusive ? counts_->exclusive : answered ? counts_->alone : failures);
     const RespValue& first = end.value.elements.empty() ? end.value : end.value.elements[0];
-    tracer_.Event(Severity::kDebug,
-                  end.exclusive ? "CommandExclusive"
-                  : answered    ? "CommandAlone"
-                                : "CommandFailed",
-                  {{"command", what}, {"reply", absl::StrCat(first.integer, " ", first.text)}});
+    tracer_.Event(
+        Severity::kDebug,
+        end.exclusive ? "CommandExclusive"
+        : answered    ? "CommandAlone"
+                      : "CommandFailed",
+        {{"command", what}, {"reply", absl::StrCat(first.integer, " ", first.text.substr(0, 2 * kLoggedBytes))}});
     if (answered && (first.kind == RespValue::Kind::kError || (options_.strict && !end.exclusive))) {
       violations_->push_back({"I31", absl::StrCat(what, " got an error, or no majority: ", first.text)});
     } else {
@@ -183,6 +199,33 @@ void TypedWorkload::Finish() {
   for (TypedLedger& ledger : ledgers_) RunAtRest(ledger.Read(/*at_rest=*/true));
   for (User& user : users_) {
     if (!user.key.empty()) RunAtRest(ReadOwnKey(user));
+  }
+  for (CollectionLedger& collection : collections_) RunAtRest(collection.Read(/*at_rest=*/true));
+  if (options_.collections && violations_->empty()) DeleteCollections();
+}
+
+std::string TypedWorkload::FindRecordOfCollections() const {
+  const RingPtr ring = world_.Newest();
+  for (const CollectionLedger& collection : collections_) {
+    const RecordKey head = StoredKey(*ring->state().FindBucket(kTypedBucket), collection.key());
+    for (const MemberId owner : ring->Owners(head.partition)) {
+      SimNode& node = *world_.nodes[owner.value() - 1];
+      for (uint32_t page = 0; node.running() && page < kPagesLookedFor; ++page) {
+        if (node.ReadRecord(PageKey(head, page)).empty()) continue;
+        return absl::StrCat(node.name(), " keeps page ", page, " of ", collection.key());
+      }
+    }
+  }
+  return "";
+}
+
+void TypedWorkload::DeleteCollections() {
+  for (const CollectionLedger& collection : collections_) {
+    RunAtRest({{.commands = {{"DEL", collection.key()}}}, [](const CommandEnd&) {}});
+  }
+  for (int waited = 0; !FindRecordOfCollections().empty(); ++waited) {
+    if (waited == 100) return violations_->push_back({"I34", FindRecordOfCollections()});
+    world_.scheduler.RunFor(seconds(3));
   }
 }
 

@@ -1,5 +1,5 @@
 // The clients of a typed bucket in one run. They share ledgers, and each has a key of its own, which it sets,
-// increments, deletes and lets expire (I30 to I32).
+// increments, deletes and lets expire (I30 to I34).
 //
 // Owned by the world; acts in events of the scheduler.
 #pragma once
@@ -10,6 +10,7 @@
 #include <string>
 
 #include "tests/sim/seams/sim_tracer.h"
+#include "tests/sim/workloads/collection_ledger.h"
 #include "tests/sim/workloads/topology_place.h"
 #include "tests/sim/workloads/typed_ledger.h"
 
@@ -18,6 +19,7 @@ namespace henge::sim {
 struct TypedOptions {
   int clients = 0;  // 0 = no such workload
   int ledgers = 1;
+  bool collections = false;  // most commands go to three CollectionLedgers
   bool spread = false;
   bool strict = false;
   uint32_t write_quorum = 0;
@@ -56,6 +58,7 @@ class TypedWorkload {
   };
 
   void Act(User& user);
+  TypedStep NextStep(User& user);
   TypedStep WriteOwnKey(User& user);
   TypedStep ReadOwnKey(User& user);
   void Run(TypedStep step, SimNode& node, std::function<void(const CommandEnd&)> next);
@@ -63,6 +66,9 @@ class TypedWorkload {
   void SplitLater();
   PartitionId PartitionOfLedger(int ledger) const;
   bool AreOwnersEqual() const;
+  // Empty if there is none.
+  std::string FindRecordOfCollections() const;
+  void DeleteCollections();
 
   const TypedOptions options_;
   const TopologyPlace world_;
@@ -71,6 +77,7 @@ class TypedWorkload {
   TypedCounts* const counts_;
   Violations* const violations_;
   std::deque<TypedLedger> ledgers_;
+  std::deque<CollectionLedger> collections_;
   std::deque<User> users_;
   int64_t names_ = 0;
   SimTime until_{};
