@@ -112,7 +112,8 @@ LoadedKey& JobKeyspace::Find(std::string_view key) {
     Abort("ERR a key of a spread bucket can't be empty");
   } else if (name_.partition != tenure_.partition()) {
     Abort("CROSSSLOT Keys in request don't hash to the same slot");
-  } else if (used_.size() >= kJobKeysMax) {
+  } else if (used_.size() >= kJobKeysMax && !tenure_.keys.WasUsedIn(run_, name_)) {
+    // A key that the command has seen must not vanish under it.
     Abort(absl::StrCat("ERR a command, transaction or script may use at most ", kJobKeysMax, " keys"));
   } else {
     const LoadedKeyPtr& loaded = tenure_.keys.Of(name_, tenure_.id());

@@ -27,6 +27,11 @@ const LoadedKeyPtr& LoadedKeys::Of(const RecordKey& key, uint64_t tenure) {
   return loaded;
 }
 
+bool LoadedKeys::WasUsedIn(uint64_t run, const RecordKey& key) const {
+  const auto found = places_.find({key.bucket, key.key});
+  return found != places_.end() && (*found->second)->used_in == run;
+}
+
 bool LoadedKeys::OnWrite(const RecordKey& key, const Object& record) {
   const std::optional<PageName> name = ParsePageKey(key);
   const auto found = name.has_value() ? places_.find({name->head.bucket, name->head.key}) : places_.end();

@@ -51,6 +51,7 @@ class LoadedKeys {
 
   // Not ready if it is new, or was loaded in another tenure.
   const LoadedKeyPtr& Of(const RecordKey& key, uint64_t tenure);
+  bool WasUsedIn(uint64_t run, const RecordKey& key) const;
   // Somebody else writes `record` here. Returns false if that is no news.
   bool OnWrite(const RecordKey& key, const Object& record);
   // A key of the present tenure has changed.
