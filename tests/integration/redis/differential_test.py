@@ -29,6 +29,7 @@ class DifferentialTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.nodes = cls.enterClassContext(three_nodes())
+        os.environ["LC_ALL"] = "C"  # for SORT ALPHA in Redis
         # In this encoding Redis keeps the order of members, as Henge always does.
         cls.redis_port = cls.enterClassContext(redis_server("--hash-max-listpack-value", "10000",
                                                             "--zset-max-listpack-entries", "10000"))

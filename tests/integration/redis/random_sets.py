@@ -3,12 +3,12 @@
 import random
 
 # Some keys keep to one use, where Redis would else leave the result open: "lex" has one score, "one" one member, and
-# the places in "geo" have different distances.
+# the places in "geo" have different distances. PFCOUNT stays out of scripts: only Henge lets EVAL_RO call it.
 WORDS = {
     "key": ["set", "zset", "s", "h"],
     "set": ["s1", "s1", "s2", "s2", "s3", "s3", "key"],
     "zset": ["z1", "z1", "z2", "z2", "z3", "z3", "key"],
-    "member": ["a", "b", "c", "f1", "f2", 1, 2, -7, b"", b"\0\xff", lambda chance: f"f{chance.randrange(200)}"],
+    "member": ["a", "b", "c", "f1", "f2", 1, 2, -7, b"", b"\xff\0", lambda chance: f"f{chance.randrange(200)}"],
     "score": [0, 1, 1, 2, -3, 40, 77, "0.1", "-2.5", "1e3", "oddscore"],
     "oddscore": ["inf", "-inf", "+inf", "nan", "-0", "3e25", "1e-20", "0x10", "1e999", 2**53 - 1, b"", b" 1"],
     "scored": ["score member"],
@@ -69,7 +69,7 @@ FORMS = """
     RPUSH items few few*; MSET w0 score w1 few w2 few; HSET o1 f few; SORT items BY pattern sorting*;
     SORT_RO items ALPHA? sorting*; SORT ints ALPHA? limit?; SORT lex BY nosort sorting*; SORT_RO lex ALPHA sorting*;
     ~SORT ints BY pattern sorting* STORE sorted; LRANGE sorted 0 -1;
-    PFADD p1 member*; PFADD p2 visitors; PFCOUNT log log?; PFMERGE p3 log*; GETRANGE log 16 -1;
+    PFADD p1 member*; PFADD p2 visitors; ~PFCOUNT log log?; PFMERGE p3 log*; GETRANGE log 16 -1;
     DEL key p3?; TYPE key; SET s value; HSET h entry; COPY set s3 REPLACE; RENAME z3 z2; PEXPIREAT key milli;
     PEXPIRETIME key
 """
