@@ -13,9 +13,9 @@ constexpr int64_t kDefaultAutoClaims = 100;
 constexpr int64_t kAutoClaimsMax = INT64_MAX / 16;
 constexpr size_t kLooksForEachAutoClaim = 10;
 
-// That of words 1 and 2. Nothing after an error reply.
+// That of words 1 and 2. Nothing after an error reply. The caller tells of a miss, at the point where Redis does.
 std::optional<ConsumerGroup> FindNamedGroup(CommandCall& call) {
-  if (!call.FindToRead(call.key(), KeyType::kStream)) return std::nullopt;
+  if (!call.FindToWrite(call.key(), KeyType::kStream)) return std::nullopt;
   ConsumerGroup group({call, call.key()}, call.words[2]);
   if (group.Exists()) return group;
   call.reply.Error(NoSuchStreamOrGroup(group));
@@ -79,6 +79,7 @@ bool ReadPendingQuery(CommandCall& call, PendingQuery* query) {
 void RunXPending(CommandCall& call) {
   PendingQuery query;
   if (call.words.size() > 3 && !ReadPendingQuery(call, &query)) return;
+  call.Peek(call.key());
   const std::optional<ConsumerGroup> group = FindNamedGroup(call);
   if (!group) return;
   if (call.words.size() == 3) return SummarisePending(call, *group);
@@ -165,6 +166,7 @@ bool ReadClaimOptions(CommandCall& call, size_t at, EntryClaim* claim) {
 }
 
 void RunXClaim(CommandCall& call) {
+  call.Peek(call.key());
   const std::optional<ConsumerGroup> group = FindNamedGroup(call);
   if (!group) return;
   const std::optional<int64_t> idle_ms = ParseRedisInteger(call.words[4]);
@@ -187,6 +189,7 @@ void RunXClaim(CommandCall& call) {
 }
 
 void RunXAutoClaim(CommandCall& call) {
+  call.Peek(call.key());
   const CommandWords& words = call.words;
   const std::optional<int64_t> idle_ms = ParseRedisInteger(words[4]);
   if (!idle_ms) return call.reply.Error("ERR Invalid min-idle-time argument for XAUTOCLAIM");

@@ -2,6 +2,8 @@
 
 #include <iterator>
 
+#include "commands/member_access.h"
+
 namespace henge {
 namespace {
 
@@ -36,13 +38,7 @@ void VisitRanks(CommandCall& call, std::string_view key, RankSpan ranks, bool ba
 
 std::vector<const Element*> MembersAtRanks(CommandCall& call, std::string_view key, RankSpan ranks, size_t most,
                                            bool backwards) {
-  std::vector<const Element*> members;
-  if (most == 0) return members;
-  VisitRanks(call, key, ranks, backwards, [&](const Element& member) {
-    members.push_back(&member);
-    return members.size() < most;
-  });
-  return members;
+  return MembersByRank(call, call.keys.Members(key), LimitRanks(ranks, 0, most, backwards), backwards);
 }
 
 bool WriteRankedMember(CommandCall& call, std::string_view key, KeyType type, std::string_view name,

@@ -66,8 +66,9 @@ size_t TrimStream(const StreamKey& stream, const TrimOptions& options) {
                                 : entries.size() - std::min<size_t>(entries.size(), *options.length_max);
   if (options.approximate) {
     const size_t limit = options.limit == 0 ? SIZE_MAX : static_cast<size_t>(options.limit.value_or(kDefaultTrimLimit));
-    // The last block may be short.
-    if (count < entries.size() || count > limit) count = std::min(count - count % kEntriesOfStreamBlock, limit);
+    // Blocks count from the first entry ever, so those at both ends may be short.
+    const size_t of_kept_block = (stream.Facts().added - entries.size() + count) % kEntriesOfStreamBlock;
+    if (count < entries.size() || count > limit) count = std::min(count - std::min(count, of_kept_block), limit);
   }
   if (count == 0) return 0;
   stream.SetFacts(stream.Facts());
