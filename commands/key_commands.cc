@@ -1,8 +1,10 @@
 // Keys of any type. SCAN, KEYS and RANDOMKEY run here only within scripts and transactions.
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "commands/command_table.h"
+#include "commands/member_access.h"
 #include "commands/name_scan.h"
 #include "core/base/text.h"
 
@@ -10,6 +12,9 @@ namespace henge {
 namespace {
 
 constexpr std::string_view kSameKeyError = "ERR source and destination objects are the same";
+// By KeyType. Henge stores all collections alike, but clients expect a name that Redis has for the type.
+constexpr std::string_view kEncodingNames[] = {"", "raw", "listpack", "hashtable", "skiplist", "quicklist", "stream"};
+constexpr int64_t kMemorySamplesMin = 1024;
 
 void RunDel(CommandCall& call) {
   int64_t deleted = 0;
@@ -29,45 +34,55 @@ void RunExists(CommandCall& call) {
 
 void RunType(CommandCall& call) { call.reply.Simple(NameOf(call.Peek(call.key()))); }
 
-// Of a key that exists.
-TypedValue CopyOfValue(CommandCall& call, std::string_view key) {
-  TypedValue value{.type = call.keys.TypeOf(key), .expires_at_ms = call.keys.ExpiresAt(key)};
-  size_t steps = 0;
-  switch (value.type) {
-    case KeyType::kString:
-      value.text = call.keys.Text(key);
-      steps = StepsToCopy(value.text.size());
-      break;
-    case KeyType::kHash:
-      for (const auto& [name, text] : call.keys.Fields(key)) {
-        value.fields.emplace_back(name, text);
-        steps += 4 * kStepsOfElement + StepsToCopy(name.size() + text.size());
-      }
-      break;
-    default:
-      break;
+struct CopiedValue {
+  KeyType type;
+  int64_t expires_at_ms;
+  std::string text = {};
+  ElementList members = {};
+};
+
+// Of a key that exists. It also counts the work of writing the copy, so a collection that is too large aborts early.
+CopiedValue CopyOfValue(CommandCall& call, std::string_view key) {
+  CopiedValue value{call.keys.TypeOf(key), call.keys.ExpiresAt(key)};
+  if (value.type == KeyType::kString) {
+    value.text = call.keys.Text(key);
+    call.Spend(StepsToCopy(value.text.size()));
+    return value;
   }
-  call.budget.Spend(steps);
+  const MemberIndex& members = call.keys.Members(key);
+  if (!call.Spend(members.size() * kStepsOfMemberWrite)) return value;
+  value.members = AllMembersInOrder(call, members);
   return value;
 }
 
-// Says whether it did. Without `replace` the key must be absent.
-bool PlaceValue(CommandCall& call, std::string_view key, TypedValue value, bool replace) {
-  if (call.keys.TypeOf(key) != KeyType::kNone) {
+// Copies the command's key, which exists, and says whether it did. Without `replace` the target must be absent.
+// Nothing after an error reply or an abort.
+std::optional<bool> CopyKeyTo(CommandCall& call, int database, std::string_view target, bool replace) {
+  const DatabaseRestorer restorer(call.keys);
+  const int source = call.keys.database().number;
+  if (!call.Select(database) || !call.Permitted()) return std::nullopt;
+  if (call.keys.TypeOf(target) != KeyType::kNone) {
     if (!replace) return false;
-    call.keys.Delete(key);
+    call.keys.Delete(target);
   }
-  if (value.type == KeyType::kString) call.keys.SetText(key, std::move(value.text));
-  for (auto& [name, text] : value.fields) call.keys.SetField(key, name, std::move(text));
-  call.keys.SetExpiry(key, value.expires_at_ms);
-  call.Notify('n', "new", key);
+  if (source != database) call.keys.Select(source);
+  CopiedValue value = CopyOfValue(call, call.key());
+  if (!call.Select(database)) return std::nullopt;
+  if (value.type == KeyType::kString) call.keys.SetText(target, std::move(value.text));
+  for (const Element* member : value.members) {
+    if (!call.Spend(StepsToCopy(member->bytes()))) break;
+    call.keys.SetMember(target, value.type, member->name(), member->value(), Keyspace::Winner::kNewest);
+  }
+  if (call.keys.aborted()) return std::nullopt;
+  call.keys.SetExpiry(target, value.expires_at_ms);
+  call.Notify('n', "new", target);
   return true;
 }
 
 void RenameKey(CommandCall& call, bool replace) {
   if (call.keys.TypeOf(call.key()) == KeyType::kNone) return call.reply.Error("ERR no such key");
   const std::string& target = call.words[2];
-  const bool renamed = target != call.key() && PlaceValue(call, target, CopyOfValue(call, call.key()), replace);
+  const bool renamed = target != call.key() && CopyKeyTo(call, call.keys.database().number, target, replace) == true;
   replace ? call.reply.Ok() : call.reply.Integer(renamed);
   if (!renamed) return;
   call.keys.Delete(call.key());
@@ -80,12 +95,9 @@ void RunRenameNx(CommandCall& call) { RenameKey(call, /*replace=*/false); }
 
 // Copies the command's key, which exists, and replies whether it did.
 bool CopyIntoDatabase(CommandCall& call, int database, std::string_view target, bool replace) {
-  TypedValue value = CopyOfValue(call, call.key());
-  const DatabaseRestorer restorer(call.keys);
-  if (!call.Select(database) || !call.Permitted()) return false;
-  const bool placed = PlaceValue(call, target, std::move(value), replace);
-  call.reply.Integer(placed);
-  return placed;
+  const std::optional<bool> copied = CopyKeyTo(call, database, target, replace);
+  if (copied) call.reply.Integer(*copied);
+  return copied == true;
 }
 
 void NotifyInDatabase(CommandCall& call, int database, std::string_view event, std::string_view key) {
@@ -132,29 +144,42 @@ void RunObject(CommandCall& call) {
   if (call.words.size() != (what == "help" ? 2 : 3)) return call.reply.Error(WrongArity("object|" + what));
   if (what == "help") {
     call.reply.Array(2);
-    call.reply.Simple("OBJECT ENCODING <key>: int or raw for a string, listpack for a hash, which is one record.");
+    call.reply.Simple("OBJECT ENCODING <key>: int or raw for a string, and one name for each other type.");
     return call.reply.Simple("OBJECT REFCOUNT <key>: 1, since keys share no values.");
   }
   const KeyType type = call.Peek(call.words[2]);
   if (type == KeyType::kNone) return call.reply.Null();
   if (untracked) return call.reply.Error("ERR Henge does not track when or how often a key is used");
   if (what == "refcount") return call.reply.Integer(1);
-  if (type != KeyType::kString) return call.reply.Bulk("listpack");
-  call.reply.Bulk(ParseRedisInteger(call.keys.Text(call.words[2])) ? "int" : "raw");
+  call.reply.Bulk(ParseRedisInteger(call.TextOrEmpty(call.words[2])) ? "int"
+                                                                     : kEncodingNames[static_cast<size_t>(type)]);
 }
 
-// The size is exact, so SAMPLES changes nothing.
+// From evenly spread samples; 0 takes all members.
+size_t BytesOfMembers(CommandCall& call, const MemberIndex& members, int64_t samples) {
+  const size_t count =
+      std::min<size_t>(members.size(), samples == 0 ? INT64_MAX : std::max(samples, kMemorySamplesMin));
+  if (count == 0 || !call.Spend(2 * kStepsOfElement * count)) return 0;
+  size_t bytes = 0;
+  for (size_t i = 0; i < count; ++i) {
+    const Element& member = members.At(i * members.size() / count);
+    bytes += member.name().size() + member.value().size();
+  }
+  return bytes * members.size() / count;
+}
+
 void RunMemory(CommandCall& call) {
   const CommandWords& words = call.words;
   if (!IsWord(words[1], "usage")) return call.reply.Error("ERR unknown subcommand: Henge has only MEMORY USAGE");
   if (words.size() < 3) return call.reply.Error(WrongArity("memory|usage"));
   if (words.size() > 3 && (words.size() != 5 || !IsWord(words[3], "samples"))) return call.reply.Error(kSyntaxError);
-  if (words.size() > 3 && !call.Integer(4)) return;
-  if (call.keys.TypeOf(words[2]) == KeyType::kNone) return call.reply.Null();
-  const TypedValue value = CopyOfValue(call, words[2]);
-  size_t bytes = words[2].size() + value.text.size();
-  for (const auto& [name, text] : value.fields) bytes += name.size() + text.size();
-  call.reply.Integer(static_cast<int64_t>(bytes));
+  const std::optional<int64_t> samples = words.size() > 3 ? call.Integer(4) : kMemorySamplesMin;
+  if (!samples) return;
+  const KeyType type = call.keys.TypeOf(words[2]);
+  if (type == KeyType::kNone) return call.reply.Null();
+  const size_t bytes = type == KeyType::kString ? call.keys.Text(words[2]).size()
+                                                : BytesOfMembers(call, call.keys.Members(words[2]), *samples);
+  call.reply.Integer(static_cast<int64_t>(words[2].size() + bytes));
 }
 
 void ReplyWithKeys(CommandCall& call, const ScanArguments& scan, bool with_cursor) {

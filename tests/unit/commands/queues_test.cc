@@ -122,10 +122,21 @@ TEST_F(Queues, ATrimOfMostOfALongListWritesOnlyTheRest) {
   push.front() = "RPUSH";
   push.back() = "z";
   Words(push);
+  EXPECT_EQ(Line("MEMORY USAGE k"), absl::StrCat(":", 1 + 17 * (push.size() - 2)));
   Do("EXPIRE k 9");
   keys_.writes = 0;
   Expect({{"LTRIM k -2 -1", "+OK"}, {"LRANGE k 0 -1", "*2 $1 k $1 z"}, {"TTL k", ":9"}});
   EXPECT_EQ(keys_.writes, 4U);
+}
+
+TEST_F(Queues, AKeyMovesWithAllItsMembers) {
+  for (const char* fill : {"RPUSH k b a", "XADD k 1 f v; XGROUP CREATE k g 0; XREADGROUP GROUP g c STREAMS k >"}) {
+    Do(absl::StrCat("FLUSHALL; SELECT 0; ", fill, "; EXPIRE k 9"));
+    const StoredMembers before = Stored();
+    Do("SET a v; RENAME k a; COPY a k; MOVE k 1; SELECT 1");
+    EXPECT_EQ(Stored(), before);
+    Expect({{"TTL k", ":9"}});
+  }
 }
 
 TEST_F(Queues, APopWaitsOnPastAKeyOfAnotherType) {
