@@ -43,7 +43,7 @@ bool ReadTrimOptions(CommandCall& call, TrimOptions* options) {
       options->limit = call.Integer(++at);
       if (!options->limit) return false;
       if (*options->limit < 0) return call.Refuse("ERR The LIMIT argument must be >= 0.");
-    } else if (IsWord(words[at], "nomkstream")) {
+    } else if (call.spec.name == "xadd" && IsWord(words[at], "nomkstream")) {
       options->creates = false;
     } else {
       break;
@@ -81,7 +81,7 @@ size_t TrimStream(const StreamKey& stream, const TrimOptions& options) {
 void RunXTrim(CommandCall& call) {
   TrimOptions options;
   if (!ReadTrimOptions(call, &options)) return;
-  if (options.end < call.words.size() || !options.creates) return call.reply.Error(kSyntaxError);
+  if (options.end < call.words.size()) return call.reply.Error(kSyntaxError);
   if (!options.trims() && options.limit == 0)
     return call.reply.Error("ERR syntax error, XTRIM must be called with a trimming strategy");
   if (!CheckTrimLimit(call, options) || !call.FindToWrite(call.key(), KeyType::kStream)) return;

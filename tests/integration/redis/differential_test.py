@@ -9,6 +9,7 @@ import re
 import unittest
 
 import random_commands
+import random_queues
 import random_sets
 from random_commands import RandomCommands
 from redis_nodes import Connection, redis_server, three_nodes
@@ -77,6 +78,9 @@ class DifferentialTest(unittest.TestCase):
 
     def test_sets_and_sorted_sets(self):
         self.compare_family(random_sets, "set", "sortedset", "geo", "hyperloglog")
+
+    def test_lists_and_streams(self):
+        self.compare_family(random_queues, "list", "stream")
 
     def test_the_libraries_of_scripts(self):
         for seed in SEEDS:

@@ -19,7 +19,8 @@ from redis_nodes import processes, three_nodes
 # Each file empties all databases, so files that run at the same time need clusters of their own.
 LANES = (("type/string", "type/incr"), ("type/hash", "bitfield"),
          ("bitops", "expire", "keyspace", "scan", "multi", "scripting", "pubsub", "protocol", "auth"),
-         ("type/set", "hyperloglog", "sort"), ("type/zset", "geo"))
+         ("type/set", "hyperloglog", "sort"), ("type/zset", "geo"),
+         ("type/list", "type/list-2", "type/list-3"), ("type/stream", "type/stream-cgroups"))
 SLOW_TEST_MS = 5000
 ONLY = os.environ.get("UNITS", "").split()
 SKIPS = [skip for skip in tomllib.loads(Path(__file__).with_name("suite_skips.toml").read_text())["skip"]
