@@ -16,25 +16,42 @@ from releases.nodes import Nodes
 
 PASSWORD = "s3cr@t/:%41"
 KEYS = 2500  # more than a page of the scan
+PATIENCE = ("-t", "30s")  # in an unoptimised build, strings wait long behind the parts of collections
 FILL = f"""
 for i = 1, {KEYS} do redis.call('set', 'k' .. i, i) end
-for i = 1, 1000 do redis.call('hset', 'wide', 'f' .. i, i) end
+for i = 1, 2100 do
+  redis.call('hset', 'wide', 'f' .. i, i)
+  redis.call('sadd', 'set', '\\255' .. i)
+  redis.call('zadd', 'board', i / 3, i)
+  redis.call('lpush', 'jobs', i % 9)
+  redis.call('xadd', 'log', '*', '\\255', i)
+end
+redis.call('expire', 'jobs', 7000)
+redis.call('xgroup', 'create', 'log', 'g', 0)
+redis.call('xreadgroup', 'group', 'g', 'ann', 'count', 1200, 'streams', 'log', '>')
+redis.call('pfadd', 'visitors', 'ada', 'bob')
 redis.call('set', '\\255\\0', '\\254\\r\\n', 'ex', 5000)
 redis.call('hset', 'session', '\\255', '', 'user', 'ada')
 redis.call('expire', 'session', 9000)
 redis.call('select', 2)
 redis.call('set', '', 'fits')
-redis.call('rpush', 'queue', 'job')
+redis.call('rpush', 'queue', string.rep('x', 1048577))
 redis.call('setrange', 'long', 1048576, 'x')
 for i = 1, 4 do redis.call('hset', 'heavy', i, string.rep('x', 1000000)) end
 """
 DIGEST = """
 local parts = {}
 for _, key in ipairs(redis.call('keys', '*')) do
-  local hash = redis.call('type', key).ok == 'hash'
-  local all = hash and redis.call('hgetall', key) or {'', redis.call('get', key)}
+  local kind = redis.call('type', key).ok
   local ttl = math.ceil(redis.call('ttl', key) / 1000 - 0.5)
-  for i = 1, #all, 2 do parts[#parts + 1] = redis.sha1hex(table.concat({key, ttl, all[i], all[i + 1]}, '|')) end
+  local function add(...) parts[#parts + 1] = redis.sha1hex(cmsgpack.pack(key, kind, ttl, ...)) end
+  local function read(command, ...) return redis.call(command, key, ...) end
+  if kind == 'string' then add(read('get')) end
+  if kind == 'hash' then for _, name in ipairs(read('hkeys')) do add(name, read('hget', name)) end end
+  if kind == 'set' then for _, name in ipairs(read('smembers')) do add(name) end end
+  if kind == 'zset' then add(read('zrange', 0, -1, 'withscores')) end
+  if kind == 'list' then add(read('lrange', 0, -1)) end
+  if kind == 'stream' then add(read('xrange', '-', '+'), read('xpending', 'g'), redis.call('xinfo', 'groups', key)) end
 end
 table.sort(parts)
 return #parts .. ' ' .. redis.sha1hex(table.concat(parts))
@@ -61,19 +78,20 @@ class ImportTest(unittest.TestCase):
         preview = self.nodes.attempt("import", "--from", self.url, "--dry-run")
         self.assertIn("key 'queue'", preview.stderr)
         self.assertNotIn("redis-0", self.nodes.henge("bucket", "list"))
-        done = self.nodes.attempt("-o", "json", "import", "--from", self.url)
+        done = self.nodes.attempt("-o", "json", "import", "--from", self.url, *PATIENCE)
         figures = json.loads(done.stdout)
-        self.assertEqual((done.returncode, figures["written"], figures["failed"]), (1, KEYS + 4, 3), done.stderr)
-        for key in ("queue", "long", "heavy"):
+        self.assertEqual((done.returncode, figures["written"], figures["failed"]), (1, KEYS + 10, 2), done.stderr)
+        for key in ("queue", "long"):
             self.assertIn(f"database 2: key '{key}': ", done.stderr)
         self.assertEqual(self.nodes.json("redis", "EVAL", DIGEST, "0")["reply"], self.redis("EVAL", DIGEST, "0"))
-        self.assertEqual(self.nodes.json("redis", "--db", "2", "KEYS", "*")["reply"], [""])
+        self.assertCountEqual(self.nodes.json("redis", "--db", "2", "KEYS", "*")["reply"], ["", "heavy"])
 
     def test_a_user_who_only_reads_copies_one_database_into_a_bucket(self):
         self.nodes.henge("bucket", "create", "spread", "--kind", "typed", "--placement", "spread")
-        command = self.nodes.command("-b", "spread", "import", "--from", f"redis://reader:@127.0.0.1:{self.port}/0")
+        command = self.nodes.command(*PATIENCE, "-b", "spread", "import", "--from",
+                                     f"redis://reader:@127.0.0.1:{self.port}/0")
         subprocess.run(command, env={**processes.environment(), "REDISCLI_AUTH": PASSWORD}, check=True)
-        self.assertEqual(len(self.nodes.henge("-b", "spread", "scan").splitlines()), KEYS + 3)
+        self.assertEqual(len(self.nodes.henge(*PATIENCE, "-b", "spread", "scan").splitlines()), KEYS + 8)
 
     def test_failures_give_the_reason_and_never_the_password(self):
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0))).getsockname()[1]

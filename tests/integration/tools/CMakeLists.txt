@@ -10,3 +10,5 @@ add_test(NAME tools.coordination COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURREN
 set_tests_properties(tools.coordination PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
 add_test(NAME tools.typed COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/typed_test.py)
 set_tests_properties(tools.typed PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
+add_test(NAME tools.collections COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/collections_test.py)
+set_tests_properties(tools.collections PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")

@@ -89,30 +89,20 @@ absl::Status AddVersion(const Json& object, ImportRecord* record) {
   return AddExpiry(object, record);
 }
 
-absl::StatusOr<ImportRecord> ParseHash(const Json& json) {
-  const bool encoded = json.contains("fields_b64");
-  const std::string name = encoded ? "fields_b64" : "fields";
-  if (encoded && json.contains("fields")) return Wrong(R"(it has both "fields" and "fields_b64": leave one out)");
-  if (json.value("type", Json()) != "hash") return Wrong(R"("type" must be "hash" in a record with fields)");
-  HENGE_RETURN_IF_ERROR(
-      CheckFields(json, {"key", "key_b64", "type", name, "expires_at_ms", "time_left_ms", "context"}));
-  const Json& pairs = json[name];
-  const auto is_pair = [](const Json& pair) {
-    return pair.is_array() && pair.size() == 2 && pair[0].is_string() && pair[1].is_string();
-  };
-  if (!pairs.is_array() || pairs.empty() || !std::all_of(pairs.begin(), pairs.end(), is_pair)) {
-    return Wrong(absl::StrCat("\"", name, R"(" must be a list of at least one pair of strings: [["name", "value"]])"));
+bool IsOfCollection(const Json& json) {
+  if (json.contains("value") && !json.contains("type")) return false;
+  for (const auto& [name, value] : json.items()) {
+    if (IsSectionName(name)) return true;
   }
+  return json.contains("members_omitted");
+}
+
+absl::StatusOr<ImportRecord> ParseCollection(Json& json) {
+  if (json.contains("part")) json["part"] = WholeNumber(json["part"]).value_or(0);
   ImportRecord record;
+  HENGE_ASSIGN_OR_RETURN(record.collection, TakeCollectionPart(json));
+  HENGE_RETURN_IF_ERROR(CheckFields(json, {"key", "key_b64", "expires_at_ms", "time_left_ms", "context"}));
   HENGE_ASSIGN_OR_RETURN(record.key, GetBytes(json, "key"));
-  const auto bytes = [encoded](const Json& text) -> absl::StatusOr<std::string> {
-    return encoded ? FromBase64(text.get<std::string>()) : text.get<std::string>();
-  };
-  for (const Json& pair : pairs) {
-    absl::StatusOr<std::string> field = bytes(pair[0]), value = bytes(pair[1]);
-    if (!field.ok() || !value.ok()) return Wrong("\"fields_b64\" has a string that is not base64");
-    record.fields.emplace_back(*std::move(field), *std::move(value));
-  }
   HENGE_RETURN_IF_ERROR(AddExpiry(json, &record));
   return record;
 }
@@ -130,8 +120,8 @@ absl::Status AddSiblings(const Json& list, ImportRecord* record) {
 // The parser needs many times the memory of its input. So it gets no line that can't be a record.
 bool FitsRecord(std::string_view line) {
   constexpr size_t kPartsMax = 16 * kSiblingsMax * kReplicasMax;
-  // A hash has many parts, but all of them in lists.
-  const size_t parts_max = line.find("\"hash\"") == std::string_view::npos ? kPartsMax : 3 * kImportedFieldsMax;
+  // A collection has many parts, but all of them in lists.
+  const size_t parts_max = line.find("\"type\"") == std::string_view::npos ? kPartsMax : 3 * kImportedFieldsMax;
   size_t parts = 0, members = 0, bytes = 0, token_bytes = 0, depth = 0;
   bool in_string = false;
   for (size_t i = 0; i < line.size(); ++i) {
@@ -265,13 +255,9 @@ void SetVersion(const ScanItem& item, size_t i, Json& object) {
 }
 
 void SetHash(const ScanItem& item, Json& object) {
-  const bool text =
-      std::ranges::all_of(item.fields, [](const auto& field) { return IsUtf8(field.first) && IsUtf8(field.second); });
-  object["type"] = "hash";
-  Json& pairs = object[text ? "fields" : "fields_b64"];
-  for (const auto& [name, value] : item.fields) {
-    pairs.push_back(text ? Json::array({name, value}) : Json::array({Base64(name), Base64(value)}));
-  }
+  CollectionPart hash{.type = "hash"};
+  for (const auto& [name, value] : item.fields) hash.sections[kHashFields].push_back({name, value});
+  SetCollectionPart(hash, object);
   SetExpiry(item, 0, object);
 }
 
@@ -283,9 +269,20 @@ std::string HashText(const HashPairs& fields) {
 
 absl::Status CheckValueSizes(const ImportRecord& record) {
   for (const std::string& value : record.values) HENGE_RETURN_IF_ERROR(CheckValue(value));
-  for (const auto& [name, value] : record.fields) HENGE_RETURN_IF_ERROR(CheckValue(value));
-  if (!record.is_hash() || ValueBytes(record) <= kObjectBytesMax) return absl::OkStatus();
-  return Wrong(absl::StrCat("a hash of ", HumanBytes(ValueBytes(record)), " is too large for one key"));
+  return record.collection.has_value() ? CheckPartSizes(*record.collection) : absl::OkStatus();
+}
+
+uint64_t ValueBytes(const ScanItem& item) {
+  uint64_t bytes = 0;
+  for (const std::string& value : item.values) bytes += value.size();
+  for (const auto& [name, value] : item.fields) bytes += name.size() + value.size();
+  return bytes;
+}
+
+uint64_t ValueBytes(const ImportRecord& record) {
+  uint64_t bytes = record.collection.has_value() ? record.collection->Bytes() : 0;
+  for (const std::string& value : record.values) bytes += value.size();
+  return bytes;
 }
 
 absl::Status CheckImportedExpiry(int64_t expires_at_ms) {
@@ -298,7 +295,11 @@ absl::Status CheckImportedExpiry(int64_t expires_at_ms) {
 std::string ExportLine(const ScanItem& item, bool with_context) {
   Json json;
   SetBytes(json, "key", item.key);
-  if (!item.fields.empty()) {
+  if (item.members_omitted) {
+    json["type"] = item.type;
+    json["members_omitted"] = true;
+    SetExpiry(item, 0, json);
+  } else if (!item.fields.empty()) {
     SetHash(item, json);
   } else if (item.values.size() == 1) {
     SetVersion(item, 0, json);
@@ -308,6 +309,14 @@ std::string ExportLine(const ScanItem& item, bool with_context) {
   }
   if (with_context) json["context"] = Base64(item.context);
   return OneLineJson(json);
+}
+
+std::string ExportLine(const ScanItem& item, const CollectionPart& part) {
+  Json json;
+  SetBytes(json, "key", item.key);
+  SetCollectionPart(part, json);
+  SetExpiry(item, 0, json);
+  return OneLineJson(std::move(json));
 }
 
 std::string BucketLine(const BucketView& bucket) {
@@ -340,8 +349,7 @@ absl::StatusOr<ImportRecord> ParseJsonLine(const std::string& line) {
     if (!bucket.ok()) return NoBucket(bucket.status());
     return bucket;
   }
-  if (json.contains("fields_b64") || (json.contains("fields") && (json.contains("type") || !json.contains("value"))))
-    return ParseHash(json);
+  if (IsOfCollection(json)) return ParseCollection(json);
   HENGE_RETURN_IF_ERROR(CheckFields(
       json, {"key", "key_b64", "value", "value_b64", "expires_at_ms", "time_left_ms", "siblings", "context"}));
   ImportRecord record;

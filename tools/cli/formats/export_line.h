@@ -9,6 +9,9 @@
 //
 //   {"key": ..., "type": "hash", "fields": [[TEXT, TEXT], ...], "expires_at_ms": MS}
 //
+// The other collections have other sections in the place of "fields" (collection_part.h). A large one takes several
+// lines, with "part": 1, 2, ... and with "more": true in all but the last.
+//
 // An export of all buckets has a line before the records of each, with its settings as of henge/admin.h:
 //
 //   {"bucket": NAME, "conflict": ..., "read_quorum": N, "write_quorum": N, "mode": ..., "durability": ..., "ttl_ms":
@@ -29,40 +32,38 @@
 #include "absl/status/statusor.h"
 #include "henge/admin.h"
 #include "henge/client.h"
+#include "tools/cli/formats/collection_part.h"
 
 namespace henge::cli {
 
 std::string ExportLine(const ScanItem& item, bool with_context);
+std::string ExportLine(const ScanItem& item, const CollectionPart& part);
 std::string BucketLine(const BucketView& bucket);
 
 using HashPairs = std::vector<std::pair<std::string, std::string>>;
 
-// No hash that a node stores has more.
+// No line of an export has more.
 inline constexpr size_t kImportedFieldsMax = 200'000;
 
 struct ImportRecord {
   std::string key;
-  std::vector<std::string> values;                    // none of a hash; several are concurrent versions
-  std::vector<std::optional<int64_t>> expires_at_ms;  // of each value, or of the hash; absent = as the bucket sets
+  std::vector<std::string> values;                    // none of a collection; several are concurrent versions
+  std::vector<std::optional<int64_t>> expires_at_ms;  // of each value, or of the key; absent = as the bucket sets
   std::string context;
   // Set: the line is no record, but says to which bucket those after it belong.
   std::optional<BucketOptions> bucket = std::nullopt;
-  HashPairs fields = {};
+  std::optional<CollectionPart> collection = std::nullopt;
 
-  bool is_hash() const { return !fields.empty(); }
+  bool begins_key() const { return !collection.has_value() || collection->number == 1; }
+  bool ends_key() const { return !collection.has_value() || !collection->more; }
 };
 
-// Of the values or fields of a ScanItem or an ImportRecord.
-template <class Record>
-uint64_t ValueBytes(const Record& record) {
-  uint64_t bytes = 0;
-  for (const std::string& value : record.values) bytes += value.size();
-  for (const auto& [name, value] : record.fields) bytes += name.size() + value.size();
-  return bytes;
-}
+// Of the values or members.
+uint64_t ValueBytes(const ScanItem& item);
+uint64_t ValueBytes(const ImportRecord& record);
 // For people: {name: value, name: value}
 std::string HashText(const HashPairs& fields);
-// INVALID_ARGUMENT if the values or fields are larger than any bucket takes them.
+// INVALID_ARGUMENT if the values or members are larger than any bucket takes them.
 absl::Status CheckValueSizes(const ImportRecord& record);
 
 // INVALID_ARGUMENT for a time that no node can keep, or that is in 1970.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "tools/cli/formats/collection_part.h"
 #include "tools/cli/formats/reading.h"
 #include "tools/cli/output/json.h"
 
@@ -70,7 +71,8 @@ bool JsonShape::is_export_line() const {
     return IsAmong(kRecordFields, name) || IsAmong(kOptionalFields, name);
   };
   if (!complete) return false;
-  if ((Has("key") || Has("key_b64")) && Has("type") && (Has("fields") || Has("fields_b64"))) return true;
+  const bool has_members = Has("members_omitted") || std::ranges::any_of(fields, IsSectionName);
+  if ((Has("key") || Has("key_b64")) && Has("type") && has_members) return true;
   return (Has("bucket") && Has("conflict")) || ((Has("key") || Has("key_b64")) && std::ranges::all_of(fields, known));
 }
 

@@ -44,7 +44,7 @@ WalkResult WalkBuckets(Context& context, Client& client, const WalkFlags& flags,
     Context inner(context.terminal(), std::move(of_bucket));
     const WalkResult result = WalkRecords(
         inner, client, flags, WalkPosition(), progress, [&](const ScanItem& item) { writer.Add(item); },
-        [&](const WalkResult&) { return on_page(); });
+        [&](const WalkResult&) { return on_page(); }, &writer);
     sum.records += result.records;
     sum.bytes += result.bytes;
     sum.status = result.status;

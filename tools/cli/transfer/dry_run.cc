@@ -82,8 +82,8 @@ ExitCode PreviewImport(Context& context, ImportSource& source, uint64_t skip) {
       if (++failed <= kPreviewErrorsMax) context.Say(absl::StrCat(source.Place(number), ": ", bad.message()));
       return absl::OkStatus();
     }
-    ++records;
-    if (record->is_hash()) record->values = {HashText(record->fields)};
+    if (record->ends_key()) ++records;
+    if (record->collection.has_value() && record->begins_key()) record->values = {record->collection->Text()};
     for (size_t i = 0; i < record->values.size() && rows.size() < kPreviewVersions; ++i) {
       rows.push_back({bucket, record->key, std::move(record->values[i]), record->expires_at_ms[i]});
     }

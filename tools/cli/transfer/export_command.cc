@@ -72,7 +72,8 @@ ExitCode ToStandardOutput(Context& context, Client& client, const ExportFlags& f
   auto handle = [&writer](const ScanItem& item) { writer.Add(item); };
   auto on_page = [&](const WalkResult&) { return FlushStandardOutput(context); };
   Progress progress(context.terminal(), !context.terminal().out_is_terminal, "keys");
-  const WalkResult result = WalkRecords(context, client, flags.walk, std::move(position), progress, handle, on_page);
+  const WalkResult result =
+      WalkRecords(context, client, flags.walk, std::move(position), progress, handle, on_page, &writer);
   const double seconds = progress.seconds();
   progress.Clear();
   if (result.status.ok()) {
@@ -122,12 +123,13 @@ ExitCode ToFile(Context& context, Client& client, const ExportFlags& flags, Walk
   };
   auto handle = [&writer](const ScanItem& item) { writer.Add(item); };
   Progress progress(context.terminal(), true, "keys");
-  WalkResult result = WalkRecords(context, client, flags.walk, std::move(position), progress, handle, on_page);
+  WalkResult result = WalkRecords(context, client, flags.walk, std::move(position), progress, handle, on_page, &writer);
   const double seconds = progress.seconds();
   progress.Clear();
   writer.Seal();
   const bool goes_on = resume.enabled() && !result.done;
-  absl::Status kept = goes_on ? save(result) : absl::OkStatus();
+  // After half of a collection the position saved before holds, and the next run cuts the file back to it.
+  absl::Status kept = goes_on && !result.within_key ? save(result) : absl::OkStatus();
   if (result.status.ok()) result.status = std::move(kept);
   if (result.status.ok() && !goes_on) result.status = file->Publish();
   if (result.status.ok() && !goes_on) {

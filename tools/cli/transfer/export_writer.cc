@@ -34,6 +34,8 @@ void ExportWriter::Add(const ScanItem& item) {
   Write(form_.csv ? ExportCsvRows(item) : ExportLine(item, form_.with_context) + '\n');
 }
 
+void ExportWriter::Add(const ScanItem& item, const CollectionPart& part) { Write(ExportLine(item, part) + '\n'); }
+
 void ExportWriter::Add(const BucketView& bucket) { Write(BucketLine(bucket) + '\n'); }
 
 // A file of gzip may have several members.

@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "henge/admin.h"
 #include "henge/client.h"
+#include "tools/cli/formats/collection_part.h"
 
 struct z_stream_s;
 
@@ -31,6 +32,7 @@ class ExportWriter {
   ExportWriter& operator=(const ExportWriter&) = delete;
 
   void Add(const ScanItem& item);
+  void Add(const ScanItem& item, const CollectionPart& part);
   void Add(const BucketView& bucket);
   // After it the bytes so far are a whole file, and more may follow.
   void Seal();

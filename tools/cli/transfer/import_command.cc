@@ -27,6 +27,7 @@
 #include "tools/cli/transfer/all_buckets.h"
 #include "tools/cli/transfer/dry_run.h"
 #include "tools/cli/transfer/import_run.h"
+#include "tools/cli/transfer/part_order.h"
 #include "tools/cli/transfer/record_source.h"
 #include "tools/cli/transfer/redis_source.h"
 #include "tools/cli/transfer/resume_file.h"

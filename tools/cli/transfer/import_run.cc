@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
+#include "tools/cli/transfer/part_order.h"
 #include "tools/cli/transfer/typed_write.h"
 
 namespace henge::cli {
@@ -82,16 +83,19 @@ bool ImportRun::Add(uint64_t line, ImportRecord record) {
       return (room && free) || !health_.verdict().ok();
     });
     if (!health_.verdict().ok()) return false;
+    if (!item->record.begins_key() && !Continues(item)) return true;
+    if (!item->record.ends_key()) last_part_ = item;
     ++in_flight_;
     bytes_in_flight_ += item->bytes;
     keys_.insert(item->record.key);
-    open_lines_.insert(line);
+    open_lines_.insert(item->line);
   }
   if (typed_.has_value()) {
     WriteTyped(item);
-  } else if (item->record.is_hash()) {
-    End(item, absl::InvalidArgumentError(absl::StrCat("it is a hash, and '", options_.bucket,
-                                                      "' is no typed bucket: name one with --bucket")));
+  } else if (item->record.collection.has_value()) {
+    End(item,
+        absl::InvalidArgumentError(absl::StrCat("it is a ", item->record.collection->type, ", and '", options_.bucket,
+                                                "' is no typed bucket: name one with --bucket")));
   } else if (mode_here_ == ImportMode::kBlind) {
     Write(item);
   } else if (mode_here_ == ImportMode::kIfAbsent) {
@@ -128,14 +132,25 @@ absl::Status ImportRun::Wait() {
   return misuse_.ok() ? health_.verdict() : misuse_;
 }
 
+bool ImportRun::Continues(const ItemPtr& item) {
+  if (last_part_ == nullptr) {  // --skip has left out the first part
+    ++figures_.failed;
+    on_error_(item->line, nullptr, PartWithoutStart(item->record));
+    last_part_ = item;
+  }
+  // All parts count as the line of the first, so a resumed import begins the key again.
+  item->line = last_part_->line;
+  return last_part_->goes_on;
+}
+
 void ImportRun::WriteTyped(const ItemPtr& item) {
   const ImportRecord& record = item->record;
   if (record.values.size() > 1) {
     return End(item, absl::InvalidArgumentError("it has siblings, and a typed bucket keeps one value: choose one"));
   }
-  const bool if_absent = mode_here_ == ImportMode::kIfAbsent;
+  const bool if_absent = mode_here_ == ImportMode::kIfAbsent && record.begins_key();
   // Puts share one stream, which is faster than a call for each record.
-  if (!record.is_hash() && !if_absent && !record.key.empty() && item->next_value == 0) return Write(item);
+  if (!record.collection.has_value() && !if_absent && !record.key.empty() && item->next_value == 0) return Write(item);
   WriteTypedRecord(*typed_, record, if_absent, [this, item](const absl::Status& status) {
     item->kept = absl::IsAlreadyExists(status);
     End(item, item->kept ? absl::OkStatus() : status);
@@ -215,19 +230,26 @@ void ImportRun::End(const ItemPtr& item, const absl::Status& status) {
   keys_.erase(item->record.key);
   const bool expired = absl::IsOutOfRange(status);
   const bool settled = status.ok() || expired || absl::IsInvalidArgument(status);
-  if (settled) open_lines_.erase(item->line);
+  item->goes_on = status.ok() && !item->kept && !item->record.ends_key();
+  if (settled && !item->goes_on) open_lines_.erase(item->line);
   const bool at_fault = health_.Note(item->line, expired ? absl::OkStatus() : status);
   if (item->kept) {
     ++figures_.kept;
   } else if (status.ok()) {
-    ++figures_.written;
+    if (!item->goes_on) ++figures_.written;
     if (item->unread && item->any_written) ++figures_.unread;
     figures_.bytes += item->bytes;
   } else if (expired) {
     ++figures_.expired;
   } else {
     ++figures_.failed;
-    if (at_fault) on_error_(item->line, &item->record.key, status);
+    if (!item->record.begins_key()) {
+      const std::string why = absl::StrCat("part ", item->record.collection->number,
+                                           " failed, so the key is incomplete: ", status.message());
+      on_error_(item->line, &item->record.key, absl::Status(status.code(), why));
+    } else if (at_fault) {
+      on_error_(item->line, &item->record.key, status);
+    }
   }
   ended_.notify_all();
 }

@@ -81,9 +81,12 @@ class ImportRun {
     bool kept = false;  // the values of its key
     bool unread = false;
     uint64_t bytes = 0;
+    bool goes_on = false;  // it is written, and the key's next part may follow
   };
   using ItemPtr = std::shared_ptr<Item>;
 
+  // For a later part of a collection, under the lock, when the one before has ended. False if it is to be left out.
+  bool Continues(const ItemPtr& item);
   void WriteTyped(const ItemPtr& item);
   void Read(const ItemPtr& item);
   void ReadOneOwner(const ItemPtr& item);
@@ -108,6 +111,7 @@ class ImportRun {
   absl::Status misuse_;            // why no record of the file can be written as asked
   std::set<std::string> keys_;     // in flight
   std::set<uint64_t> open_lines_;  // in flight, or failed with an error that may pass
+  ItemPtr last_part_;              // of the latest collection in several parts
   size_t in_flight_ = 0;
   uint64_t bytes_in_flight_ = 0;
   ImportFigures figures_;

@@ -11,6 +11,7 @@
 #include "core/base/status_macros.h"
 #include "tools/cli/formats/find_format.h"
 #include "tools/cli/output/output_file.h"
+#include "tools/cli/transfer/part_order.h"
 
 namespace henge::cli {
 namespace {
@@ -146,21 +147,24 @@ absl::Status RecordSource::Check(const std::string& encoding) {
 absl::Status RecordSource::Read(const RecordSink& sink) {
   // Lines may well be a log of writes, and their keys are of several buckets.
   std::vector<uint64_t> recent(IsOfLines(format_) ? 0 : kRecentKeySlots);
+  PartOrder order(sink);
   const RecordSink watch = [&](uint64_t number, absl::StatusOr<ImportRecord> record) {
     position_ = number;
-    if (!recent.empty() && record.ok() && !record->bucket.has_value()) {
+    if (!recent.empty() && record.ok() && !record->bucket.has_value() && record->begins_key()) {
       const uint64_t hash = Hash64(record->key, /*seed=*/0);
       if (std::exchange(recent[hash % recent.size()], hash) == hash) {
         notes_.Count("record repeats", "records repeat", "the key of an earlier one");
       }
-      if (HasOuterSpace(record->key) || (!record->is_hash() && HasOuterSpace(record->values[0]))) {
+      if (HasOuterSpace(record->key) || (!record->values.empty() && HasOuterSpace(record->values[0]))) {
         notes_.Count("record has", "records have",
                      "a space at the start or the end of the key or the value, which is kept");
       }
     }
-    return sink(number, std::move(record));
+    return order.Add(number, std::move(record));
   };
-  return ReadRecords({format_, *input_, options_, watch, notes_, skips_first_line_});
+  absl::Status status = ReadRecords({format_, *input_, options_, watch, notes_, skips_first_line_});
+  if (!absl::IsCancelled(status)) status.Update(order.End());
+  return status;
 }
 
 std::string RecordSource::Place(uint64_t number) const { return absl::StrCat(UnitOf(format_), " ", number); }

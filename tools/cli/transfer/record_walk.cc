@@ -2,6 +2,8 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <deque>
+#include <span>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -16,6 +18,8 @@
 #include "tools/cli/formats/export_line.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
+#include "tools/cli/transfer/collection_reader.h"
+#include "tools/cli/transfer/part_order.h"
 
 namespace henge::cli {
 namespace {
@@ -32,10 +36,10 @@ absl::StatusOr<Bucket> WalkedBucket(Context& context) {
 }
 
 absl::Status CheckFitsCsv(const ScanPage& page) {
-  const auto hash = std::ranges::find_if(page.items, [](const ScanItem& item) { return !item.fields.empty(); });
-  if (hash == page.items.end()) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat("the key '", Escape(hash->key), "' is a hash, for which CSV has no place: leave out --format csv"));
+  const auto found = std::ranges::find_if(page.items, [](const ScanItem& item) { return IsCollectionType(item.type); });
+  if (found == page.items.end()) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("the key '", Escape(found->key), "' is a ", found->type,
+                                                 ", for which CSV has no place: leave out --format csv"));
 }
 
 // The first item behind `last_key`.
@@ -49,6 +53,49 @@ size_t FirstNew(const ScanPage& page, const Bucket& bucket, const std::optional<
                                        [&](const ScanItem& item) { return position(item.key) <= last; });
   return static_cast<size_t>(at - page.items.begin());
 }
+
+// Exports the collections of one page whose members the scan omits. Most are small, so it asks about many at once.
+class OmittedMembers {
+ public:
+  OmittedMembers(Context& context, const Client& client)
+      : context_(context), redis_(client, {.bucket = context.flags().bucket, .timeout = context.flags().timeout}) {}
+
+  // The first of `items`, which are the rest of the page.
+  absl::Status Export(std::span<const ScanItem> items, ExportWriter& writer, WalkResult* result) {
+    if (ahead_.empty()) ReadAhead(items);
+    CollectionRead read = std::move(ahead_.front());
+    ahead_.pop_front();
+    const PartSink write = [&](const CollectionPart& part) {
+      writer.Add(items[0], part);
+      result->bytes += part.Bytes() + (part.more ? 0 : items[0].key.size());
+      result->within_key = part.more;
+      return absl::OkStatus();
+    };
+    HENGE_ASSIGN_OR_RETURN(const CollectionReadEnd end, ReadCollection(std::move(read), CallerOf(redis_), write));
+    if (end.found) ++result->records;
+    if (end.shifted) context_.Say(KeyInMessage(items[0].key) + kListShifted);
+    return absl::OkStatus();
+  }
+
+ private:
+  static constexpr size_t kKeysAheadMax = 32;
+
+  void ReadAhead(std::span<const ScanItem> items) {
+    RedisBatch batch;
+    for (size_t i = 0; i < items.size() && ahead_.size() < kKeysAheadMax; ++i) {
+      if (!items[i].members_omitted) continue;
+      ahead_.push_back({items[i].key, items[i].type});
+      batch.commands.push_back(ahead_.back().FirstCommand());
+    }
+    // After a failure, each key asks for itself.
+    RedisResult first = redis_.ExecuteBatch(std::move(batch));
+    for (size_t i = 0; first.ok() && i < ahead_.size(); ++i) ahead_[i].first_reply = std::move(first.values[i]);
+  }
+
+  Context& context_;
+  const Redis redis_;
+  std::deque<CollectionRead> ahead_;
+};
 
 }  // namespace
 
@@ -92,7 +139,7 @@ absl::StatusOr<WalkPosition> StartOf(const WalkFlags& flags) {
 
 WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags, WalkPosition position,
                        Progress& progress, const std::function<void(const ScanItem&)>& handle,
-                       const std::function<absl::Status(const WalkResult&)>& on_page) {
+                       const std::function<absl::Status(const WalkResult&)>& on_page, ExportWriter* parts) {
   ScanOptions options;
   options.bucket = context.flags().bucket;
   options.prefix = flags.prefix;
@@ -111,11 +158,17 @@ WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags,
     size_t next = FirstNew(*page, *bucket, position.last_key);
     // Pages may be shorter than they were, so the key may lie on a later one.
     const bool passed = next < page->items.size();
+    OmittedMembers omitted(context, client);
     for (; next < page->items.size() && (flags.limit == 0 || result.records < flags.limit); ++next) {
       const ScanItem& item = page->items[next];
-      handle(item);
-      ++result.records;
-      result.bytes += item.key.size() + ValueBytes(item);
+      if (item.members_omitted && parts != nullptr) {
+        result.status = omitted.Export(std::span(page->items).subspan(next), *parts, &result);
+        if (!result.status.ok()) break;
+      } else {
+        handle(item);
+        ++result.records;
+        result.bytes += item.key.size() + ValueBytes(item);
+      }
       position.last_key = item.key;
     }
     if (next == page->items.size()) {
@@ -123,7 +176,7 @@ WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags,
       result.done = page->done;
     }
     result.next = EncodePosition(position);
-    result.status = on_page(result);
+    if (result.status.ok()) result.status = on_page(result);
     progress.Update(page->progress, result.records, result.bytes);
   }
   return result;

@@ -13,6 +13,7 @@
 #include "tools/bench/command_line.h"
 #include "tools/cli/common/context.h"
 #include "tools/cli/output/progress.h"
+#include "tools/cli/transfer/export_writer.h"
 
 namespace henge::cli {
 
@@ -29,7 +30,7 @@ struct WalkFlags {
   uint64_t limit = 0;  // 0 = none
   std::string cursor;  // token
   uint32_t page_bytes = 1 << 20;
-  bool to_csv = false;  // a hash ends the walk
+  bool to_csv = false;  // a collection ends the walk
 };
 void AddWalkOptions(CLI::App& command, WalkFlags& flags);
 
@@ -38,17 +39,18 @@ absl::StatusOr<WalkPosition> StartOf(const WalkFlags& flags);
 
 struct WalkResult {
   uint64_t records = 0;
-  uint64_t bytes = 0;   // of keys and values
-  bool done = false;    // nothing follows
-  std::string next;     // token of the position to continue from
-  absl::Status status;  // why the walk ended early
+  uint64_t bytes = 0;       // of keys and values
+  bool done = false;        // nothing follows
+  std::string next;         // token of the position to continue from
+  absl::Status status;      // why the walk ended early
+  bool within_key = false;  // it ended after some parts of a collection, which lies behind `next`
 };
 
 // Calls `handle` for each record, and after each page `on_page` with the result so far. An error of `on_page` ends the
-// walk.
+// walk. With `parts`, a collection whose members the scan omits is read by commands, and goes there instead.
 WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags, WalkPosition position,
                        Progress& progress, const std::function<void(const ScanItem&)>& handle,
-                       const std::function<absl::Status(const WalkResult&)>& on_page);
+                       const std::function<absl::Status(const WalkResult&)>& on_page, ExportWriter* parts = nullptr);
 
 absl::Status FlushStandardOutput(Context& context);
 void SayExported(Context& context, const WalkResult& result, double seconds);

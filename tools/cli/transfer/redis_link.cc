@@ -13,8 +13,8 @@
 namespace henge::cli {
 namespace {
 
-// The reply to SCAN is the deepest that the import asks for.
-constexpr int kLinkReplyDepthMax = 2;
+// The reply to XRANGE is the deepest that the import asks for.
+constexpr int kLinkReplyDepthMax = 3;
 
 RedisValue ValueOfReply(const redisReply& reply, int depth) {
   using Kind = RedisValue::Kind;

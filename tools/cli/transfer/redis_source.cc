@@ -11,13 +11,16 @@
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
 #include "tools/cli/output/encoding.h"
+#include "tools/cli/transfer/part_order.h"
 
 namespace henge::cli {
 namespace {
 
 constexpr char kKeysOfScanPage[] = "1000";
-// By the server's estimate of its memory. A single key of this size is far beyond any limit, and isn't fetched.
+// By the server's estimate of its memory. A string of this size is far beyond any limit, and isn't fetched.
 constexpr int64_t kFetchedBytesMax = int64_t{64} << 20;
+// Of a larger collection the first reply has so few members, since each may be large.
+constexpr size_t kFirstMembersOfLargeKey = 16;
 // The size assumed for a key if the server doesn't tell.
 constexpr auto kUnknownKeyBytes = static_cast<int64_t>(kValueBytesMax);
 // The answers of PTTL.
@@ -101,7 +104,7 @@ absl::Status RedisSource::ReadPage(std::vector<RedisValue> names, const RecordSi
     commands.push_back({"MEMORY", "USAGE", name.text});
   }
   HENGE_ASSIGN_OR_RETURN(const std::vector<RedisValue> replies, link_.Pipeline(commands));
-  std::vector<Key> keys;
+  std::vector<CollectionRead> keys;
   int64_t bytes = 0;
   for (size_t i = 0; i < names.size(); ++i) {
     const RedisValue& type = replies[2 * i];
@@ -109,28 +112,29 @@ absl::Status RedisSource::ReadPage(std::vector<RedisValue> names, const RecordSi
     if (type.text == "none") continue;  // gone since the scan
     if (IsErrorReply(type)) {
       HENGE_RETURN_IF_ERROR(Reject(names[i].text, type.text, sink));
-    } else if (type.text != "string" && type.text != "hash") {
+    } else if (type.text != "string" && !IsCollectionType(type.text)) {
       ++unsupported_[type.text];
       HENGE_RETURN_IF_ERROR(Reject(names[i].text, absl::StrCat("Henge has no type ", type.text), sink));
-    } else if (size > kFetchedBytesMax) {
+    } else if (size > kFetchedBytesMax && type.text == "string") {
       const std::string why = absl::StrCat("about ", HumanBytes(size), " are too large for one key");
       HENGE_RETURN_IF_ERROR(Reject(names[i].text, why, sink));
     } else {
-      keys.push_back({std::move(names[i].text), type.text == "hash"});
+      keys.push_back(
+          {std::move(names[i].text), type.text, size > kFetchedBytesMax ? kFirstMembersOfLargeKey : kPartRowsMax});
       bytes += size;
     }
     if (bytes < kFetchedBytesMax) continue;
     HENGE_RETURN_IF_ERROR(ReadValues(std::exchange(keys, {}), sink));
     bytes = 0;
   }
-  return ReadValues(keys, sink);
+  return ReadValues(std::move(keys), sink);
 }
 
-absl::Status RedisSource::ReadValues(const std::vector<Key>& keys, const RecordSink& sink) {
+absl::Status RedisSource::ReadValues(std::vector<CollectionRead> keys, const RecordSink& sink) {
   std::vector<std::vector<std::string>> commands;
-  for (const Key& key : keys) {
-    commands.push_back({key.is_hash ? "HGETALL" : "GET", key.name});
-    commands.push_back({"PTTL", key.name});
+  for (const CollectionRead& read : keys) {
+    commands.push_back(read.type == "string" ? std::vector<std::string>{"GET", read.key} : read.FirstCommand());
+    commands.push_back({"PTTL", read.key});
   }
   HENGE_ASSIGN_OR_RETURN(std::vector<RedisValue> replies, link_.Pipeline(commands));
   // After the replies, so that no key expires early.
@@ -139,23 +143,48 @@ absl::Status RedisSource::ReadValues(const std::vector<Key>& keys, const RecordS
     RedisValue& value = replies[2 * i];
     const RedisValue& ttl = replies[2 * i + 1];
     if (IsErrorReply(value) || IsErrorReply(ttl)) {
-      HENGE_RETURN_IF_ERROR(Reject(keys[i].name, IsErrorReply(value) ? value.text : ttl.text, sink));
+      HENGE_RETURN_IF_ERROR(Reject(keys[i].key, IsErrorReply(value) ? value.text : ttl.text, sink));
       continue;
     }
-    if (ttl.integer == kPttlAbsent || (keys[i].is_hash ? value.elements.size() < 2 : value.is_null())) continue;
+    if (ttl.integer == kPttlAbsent || value.is_null()) continue;
     ImportRecord record;
-    record.key = keys[i].name;
-    if (!keys[i].is_hash) record.values.push_back(std::move(value.text));
-    for (size_t j = 1; j < value.elements.size(); j += 2) {
-      record.fields.emplace_back(std::move(value.elements[j - 1].text), std::move(value.elements[j].text));
-    }
+    record.key = keys[i].key;
     const int64_t left_ms = std::clamp<int64_t>(ttl.integer, 0, kExpiresAtMsMax - now_ms);
     record.expires_at_ms.emplace_back(ttl.integer == kPttlForever ? 0 : now_ms + left_ms);
+    if (keys[i].type != "string") {
+      keys[i].first_reply = std::move(value);
+      HENGE_RETURN_IF_ERROR(ReadParts(std::move(keys[i]), record, sink));
+      continue;
+    }
+    record.values.push_back(std::move(value.text));
     const absl::Status fits = CheckValueSizes(record);
     HENGE_RETURN_IF_ERROR(fits.ok() ? sink(++position_, std::move(record))
-                                    : Reject(keys[i].name, std::string(fits.message()), sink));
+                                    : Reject(keys[i].key, std::string(fits.message()), sink));
   }
   return absl::OkStatus();
+}
+
+absl::Status RedisSource::ReadParts(CollectionRead read, const ImportRecord& record, const RecordSink& sink) {
+  bool begun = false;
+  absl::Status of_sink;
+  const PartSink pass_on = [&](CollectionPart part) {
+    HENGE_RETURN_IF_ERROR(CheckPartSizes(part));
+    if (!std::exchange(begun, true)) ++position_;
+    ImportRecord with_part = record;
+    with_part.collection = std::move(part);
+    of_sink = sink(position_, std::move(with_part));
+    return of_sink;
+  };
+  const CommandCaller call = [this](const std::vector<std::string>& command) { return link_.Call(command); };
+  const absl::StatusOr<CollectionReadEnd> end = ReadCollection(std::move(read), call, pass_on);
+  HENGE_RETURN_IF_ERROR(of_sink);
+  if (end.ok()) {
+    if (end->shifted) notes_.push_back(KeyInMessage(record.key) + kListShifted);
+    return absl::OkStatus();
+  }
+  const std::string why = absl::StrCat(begun ? "it is incomplete: " : "", end.status().message());
+  HENGE_RETURN_IF_ERROR(Reject(record.key, why, sink));
+  return absl::IsUnavailable(end.status()) ? end.status() : absl::OkStatus();
 }
 
 absl::Status RedisSource::Reject(const std::string& key, const std::string& why, const RecordSink& sink) {
@@ -176,11 +205,6 @@ std::vector<std::string> RedisSource::notes() const {
     notes.push_back(absl::StrCat("not copied: ", keys, keys == 1 ? " key" : " keys", " of the type ", Escape(type)));
   }
   return notes;
-}
-
-std::string KeyInMessage(const std::string& key) {
-  constexpr size_t kShownBytesMax = 200;
-  return absl::StrCat("key '", OneLine(key, kShownBytesMax), "': ");
 }
 
 }  // namespace henge::cli

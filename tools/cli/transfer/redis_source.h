@@ -1,4 +1,4 @@
-// The strings and hashes of a running Redis, with their TTLs, as the records of an import. It only reads.
+// The keys of a running Redis, with their TTLs, as the records of an import. It only reads.
 //
 // It goes by SCAN, so it finds each key that is there all the time, and is no snapshot. Each key that it can't copy is
 // a failed record. Before the keys of each database comes a record that names it as a bucket, with its number.
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "tools/cli/transfer/collection_reader.h"
 #include "tools/cli/transfer/import_source.h"
 #include "tools/cli/transfer/redis_link.h"
 
@@ -36,18 +37,15 @@ class RedisSource final : public ImportSource {
   const std::map<int, uint64_t>& databases() const { return databases_; }
 
  private:
-  struct Key {
-    std::string name;
-    bool is_hash = false;
-  };
-
   explicit RedisSource(RedisLink link) : link_(std::move(link)) {}
 
   void ReadInfo(const std::string& info, const std::optional<int>& only);
   absl::Status ReadDatabase(const RecordSink& sink);
   // Learns the types and sizes first, so that neither side holds more than a few large values at once.
   absl::Status ReadPage(std::vector<RedisValue> names, const RecordSink& sink);
-  absl::Status ReadValues(const std::vector<Key>& keys, const RecordSink& sink);
+  absl::Status ReadValues(std::vector<CollectionRead> keys, const RecordSink& sink);
+  // `record` has the key and its expiry.
+  absl::Status ReadParts(CollectionRead read, const ImportRecord& record, const RecordSink& sink);
   absl::Status Reject(const std::string& key, const std::string& why, const RecordSink& sink);
 
   RedisLink link_;
@@ -57,8 +55,5 @@ class RedisSource final : public ImportSource {
   std::map<std::string, uint64_t> unsupported_;  // keys by type
   std::vector<std::string> notes_;
 };
-
-// "key 'KEY': ". The keys of Redis have no line numbers.
-std::string KeyInMessage(const std::string& key);
 
 }  // namespace henge::cli

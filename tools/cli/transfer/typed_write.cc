@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
@@ -12,14 +13,54 @@ namespace {
 
 constexpr int kTypedWriteAttemptsMax = 5;
 
+using CommandList = std::vector<std::vector<std::string>>;
+
+void AddStreamCommands(const std::string& key, const CollectionPart& part, CommandList& commands) {
+  if (part.number == 1 && part.sections[kStreamEntries].empty()) {
+    // Nothing else creates a stream without an entry.
+    commands.push_back({"XGROUP", "CREATE", key, "", "0", "MKSTREAM"});
+    commands.push_back({"XGROUP", "DESTROY", key, ""});
+  }
+  for (const MemberRow& row : part.sections[kStreamEntries]) {
+    commands.push_back({"XADD", key});
+    commands.back().insert(commands.back().end(), row.begin(), row.end());
+  }
+  for (const MemberRow& row : part.sections[kStreamState]) {
+    commands.push_back({"XSETID", key, row[0], "ENTRIESADDED", row[1], "MAXDELETEDID", row[2]});
+  }
+  for (const MemberRow& row : part.sections[kStreamGroups]) {
+    commands.push_back({"XGROUP", "DESTROY", key, row[0]});  // for a retry
+    commands.push_back({"XGROUP", "CREATE", key, row[0], row[1], "ENTRIESREAD", row[2]});
+  }
+  for (const MemberRow& row : part.sections[kStreamConsumers]) {
+    commands.push_back({"XGROUP", "CREATECONSUMER", key, row[0], row[1]});
+  }
+  for (const MemberRow& row : part.sections[kStreamPending]) {
+    commands.push_back(
+        {"XCLAIM", key, row[0], row[1], "0", row[2], "TIME", row[3], "RETRYCOUNT", row[4], "FORCE", "JUSTID"});
+  }
+}
+
+void AddPartCommands(const std::string& key, const CollectionPart& part, CommandList& commands) {
+  if (part.number == 1) commands.push_back({"DEL", key});
+  if (part.type == "stream") return AddStreamCommands(key, part, commands);
+  constexpr std::pair<Section, const char*> kAdders[] = {
+      {kHashFields, "HSET"}, {kSetMembers, "SADD"}, {kMemberScores, "ZADD"}, {kListItems, "RPUSH"}};
+  for (const auto& [section, name] : kAdders) {
+    if (part.sections[section].empty()) continue;
+    std::vector<std::string> words = {name, key};
+    for (const MemberRow& row : part.sections[section]) {
+      words.insert(words.end(), row.begin(), row.end());
+      if (section == kMemberScores) std::swap(words.back(), words[words.size() - 2]);
+    }
+    commands.push_back(std::move(words));
+  }
+}
+
 RedisBatch BatchOfRecord(const ImportRecord& record) {
   RedisBatch batch{.commands = {}, .transaction = true};
-  if (record.is_hash()) {
-    batch.commands = {{"DEL", record.key}, {"HSET", record.key}};
-    for (const auto& [name, value] : record.fields) {
-      batch.commands.back().push_back(name);
-      batch.commands.back().push_back(value);
-    }
+  if (record.collection.has_value()) {
+    AddPartCommands(record.key, *record.collection, batch.commands);
   } else {
     batch.commands.push_back({"SET", record.key, record.values.front()});
   }
@@ -33,29 +74,53 @@ RedisBatch BatchOfRecord(const ImportRecord& record) {
 class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
  public:
   TypedWrite(const Redis& redis, const ImportRecord& record, bool if_absent, TypedWriteDone done)
-      : redis_(redis), key_(record.key), batch_(BatchOfRecord(record)), if_absent_(if_absent), done_(std::move(done)) {}
+      : redis_(redis),
+        key_(record.key),
+        batch_(BatchOfRecord(record)),
+        if_absent_(if_absent),
+        has_more_(!record.ends_key()),
+        done_(std::move(done)) {
+    if (!record.begins_key()) {
+      const CollectionPart& part = *record.collection;
+      appended_ = std::ssize(part.sections[kListItems]) + std::ssize(part.sections[kStreamEntries]);
+      if (appended_ > 0) measure_ = part.type == "list" ? "LLEN" : "XLEN";
+    }
+    // With WATCH, an attempt that was given up can't run after a later part.
+    watches_ = if_absent || (record.begins_key() ? has_more_ : appended_ > 0);
+  }
 
   void Attempt() {
     ++attempts_;
-    if (!if_absent_) return Write();
-    redis_.ExecuteBatchAsync({.commands = {{"WATCH", key_}, {"EXISTS", key_}}},
+    if (!watches_) return Write();
+    redis_.ExecuteBatchAsync({.commands = {{"WATCH", key_}, {measure_, key_}}},
                              [self = shared_from_this()](const RedisResult& seen) { self->OnSeen(seen); });
   }
 
  private:
   void OnSeen(const RedisResult& seen) {
     if (!seen.ok()) return OnEnded(seen);
-    if (seen.values[1].integer != 0) return done_(absl::AlreadyExistsError("the key holds a value"));
+    const int64_t size = seen.values[1].integer;
+    if (may_have_run_ && size != size_before_) {
+      if (appended_ > 0 && size == size_before_ + appended_) return done_(absl::OkStatus());
+      if (appended_ > 0 || (if_absent_ && has_more_)) {
+        return done_(absl::UnknownError("a reply was lost, and the key has changed: delete it, and import it again"));
+      }
+    }
+    if (if_absent_ && size != 0) return done_(absl::AlreadyExistsError("the key holds a value"));
+    size_before_ = size;
     batch_.watched = {{key_, seen.values[0].integer}};
     Write();
   }
 
   void Write() {
-    redis_.ExecuteBatchAsync(batch_, [self = shared_from_this()](const RedisResult& result) { self->OnEnded(result); });
+    redis_.ExecuteBatchAsync(batch_, [self = shared_from_this()](const RedisResult& result) {
+      self->may_have_run_ |= result.outcome == Outcome::kUnknown;
+      self->OnEnded(result);
+    });
   }
 
   void OnEnded(const RedisResult& result) {
-    // Twice the same transaction leaves the same key.
+    // Twice the same transaction leaves the same key, unless it appends. Then the length tells whether it has run.
     const bool lost =
         (absl::IsUnavailable(result.status) || absl::IsUnknown(result.status)) && result.outcome == Outcome::kUnknown;
     if ((lost || absl::IsAborted(result.status)) && attempts_ < kTypedWriteAttemptsMax) return Attempt();
@@ -67,7 +132,13 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
   const std::string key_;
   RedisBatch batch_;
   const bool if_absent_;
+  const bool has_more_;
   const TypedWriteDone done_;
+  bool watches_ = false;
+  const char* measure_ = "EXISTS";
+  int64_t appended_ = 0;  // items or entries of a later part
+  int64_t size_before_ = 0;
+  bool may_have_run_ = false;
   int attempts_ = 0;
 };
 

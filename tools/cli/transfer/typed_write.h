@@ -1,4 +1,4 @@
-// Writes one record of an import to a typed bucket by Redis commands, so that a hash appears whole or not at all.
+// Writes one record of an import to a typed bucket as one transaction, so that it appears whole or not at all.
 #pragma once
 
 #include <functional>
@@ -13,7 +13,7 @@ namespace henge::cli {
 // bucket refuses it.
 using TypedWriteDone = std::function<void(const absl::Status&)>;
 
-// `record` is a hash, or has one value. `done` runs once, at once or on an IO thread; `redis` must live until then.
+// `record` has a part or one value. `done` runs once, at once or on an IO thread; `redis` must live until then.
 void WriteTypedRecord(const Redis& redis, const ImportRecord& record, bool if_absent, TypedWriteDone done);
 
 }  // namespace henge::cli

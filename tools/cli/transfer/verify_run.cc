@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "tools/cli/transfer/collection_reader.h"
 
 namespace henge::cli {
 namespace {
@@ -27,6 +28,12 @@ VerifyRun::~VerifyRun() {
 }
 
 bool VerifyRun::Add(uint64_t line, ImportRecord record) {
+  // One command reads a hash of one line, so many of those can be in flight.
+  if (record.collection.has_value() && (record.collection->type != "hash" || !record.collection->is_whole())) {
+    AddPart(line, record);
+    std::lock_guard lock(mutex_);
+    return health_.verdict().ok();
+  }
   {
     std::unique_lock lock(mutex_);
     ended_.wait(lock, [&] { return in_flight_ < health_.window() || !health_.verdict().ok(); });
@@ -35,9 +42,9 @@ bool VerifyRun::Add(uint64_t line, ImportRecord record) {
   }
   auto wanted = std::make_shared<ImportRecord>(std::move(record));
   // Only commands can name the empty key.
-  if (wanted->is_hash() || wanted->key.empty()) {
+  if (wanted->collection.has_value() || wanted->key.empty()) {
     const Redis redis(client_, {.bucket = options_.bucket, .timeout = options_.timeout});
-    redis.ExecuteBatchAsync({.commands = {{wanted->is_hash() ? "HGETALL" : "GET", wanted->key}}},
+    redis.ExecuteBatchAsync({.commands = {{wanted->collection.has_value() ? "HGETALL" : "GET", wanted->key}}},
                             [this, line, wanted](const RedisResult& read) {
                               std::lock_guard lock(mutex_);
                               JudgeTyped(line, *wanted, read);
@@ -67,6 +74,31 @@ void VerifyRun::AddBad(uint64_t line, const absl::Status& why) {
   on_complaint_(line, std::string(why.message()));
 }
 
+void VerifyRun::AddPart(uint64_t line, const ImportRecord& record) {
+  if (record.begins_key()) wanted_ = {};
+  wanted_.Add(*record.collection);
+  if (!record.ends_key()) return;
+  const Redis redis(client_, {.bucket = options_.bucket, .timeout = options_.timeout});
+  CollectionDigest held;
+  const absl::StatusOr<CollectionReadEnd> end =
+      ReadCollection({record.key, record.collection->type}, CallerOf(redis), [&held](const CollectionPart& part) {
+        held.Add(part);
+        return absl::OkStatus();
+      });
+  const bool missing = end.ok() && !end->found && redis.Execute({"TYPE", record.key}).value().text == "none";
+  std::lock_guard lock(mutex_);
+  if (health_.Note(line, end.status())) on_complaint_(line, std::string(end.status().message()));
+  if (!end.ok()) {
+    ++figures_.failed;
+  } else if (held.Matches(wanted_)) {
+    ++figures_.equal;
+    figures_.bytes += record.key.size() + wanted_.bytes();
+  } else {
+    ++(missing ? figures_.missing : figures_.different);
+    on_complaint_(line, missing ? "the key isn't there" : "the key holds another value than the file says");
+  }
+}
+
 void VerifyRun::JudgeTyped(uint64_t line, const ImportRecord& wanted, const RedisResult& read) {
   const bool at_fault = health_.Note(line, read.status);
   if (!read.ok()) {
@@ -75,14 +107,16 @@ void VerifyRun::JudgeTyped(uint64_t line, const ImportRecord& wanted, const Redi
     return;
   }
   const std::vector<RedisValue>& parts = read.value().elements;
-  if (wanted.is_hash() ? parts.empty() : read.value().is_null()) {
+  if (wanted.collection.has_value() ? parts.empty() : read.value().is_null()) {
     ++figures_.missing;
     return on_complaint_(line, "the key isn't there");
   }
   std::map<std::string_view, std::string_view> ours, theirs;
-  for (const auto& [name, value] : wanted.fields) ours[name] = value;
+  if (wanted.collection.has_value()) {
+    for (const MemberRow& field : wanted.collection->sections[kHashFields]) ours[field[0]] = field[1];
+  }
   for (size_t i = 1; i < parts.size(); i += 2) theirs[parts[i - 1].text] = parts[i].text;
-  if (wanted.is_hash() ? ours != theirs : wanted.values != std::vector{read.value().text}) {
+  if (wanted.collection.has_value() ? ours != theirs : wanted.values != std::vector{read.value().text}) {
     ++figures_.different;
     return on_complaint_(line, "the key holds another value than the file says");
   }

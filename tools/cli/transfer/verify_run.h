@@ -14,6 +14,7 @@
 #include "henge/client.h"
 #include "henge/redis.h"
 #include "tools/cli/formats/export_line.h"
+#include "tools/cli/transfer/collection_digest.h"
 #include "tools/cli/transfer/run_health.h"
 
 namespace henge::cli {
@@ -55,12 +56,15 @@ class VerifyRun {
   RunHealth::Trouble trouble() const;
 
  private:
+  // After the last part it reads the key, on the calling thread.
+  void AddPart(uint64_t line, const ImportRecord& record);
   void JudgeTyped(uint64_t line, const ImportRecord& wanted, const RedisResult& read);
   void Judge(uint64_t line, ImportRecord& wanted, absl::StatusOr<ReadResult>& read);
 
   Client client_;
   CallOptions options_;
   const OnComplaint on_complaint_;
+  CollectionDigest wanted_;  // the parts so far of the latest collection
 
   mutable std::mutex mutex_;
   std::condition_variable ended_;

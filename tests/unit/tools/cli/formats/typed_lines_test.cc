@@ -17,7 +17,9 @@ TEST(TypedLines, AHashComesBackInItsOrder) {
     const auto record =
         ParseJsonLine(ExportLine({.key = "k", .type = "hash", .fields = fields}, /*with_context=*/true));
     ASSERT_TRUE(record.ok()) << record.status();
-    EXPECT_EQ(record->fields, fields);
+    HashPairs read;
+    for (const MemberRow& row : record->collection->sections[kHashFields]) read.emplace_back(row[0], row[1]);
+    EXPECT_EQ(read, fields);
     EXPECT_THAT(record->expires_at_ms, testing::ElementsAre(0));
   }
 }

@@ -1,0 +1,32 @@
+#include "tools/cli/transfer/collection_digest.h"
+
+#include <set>
+
+#include "core/base/hash.h"
+
+namespace henge::cli {
+
+void CollectionDigest::Add(const CollectionPart& part) {
+  bytes_ += part.Bytes();
+  for (size_t section = 0; section < kSectionCount; ++section) {
+    const size_t time_column = kSectionForms[section].columns.find('t');
+    std::set<uint64_t> seen;  // a line may name a member twice
+    for (const MemberRow& row : part.sections[section]) {
+      uint64_t hash = section == kListItems ? Hash64("", ++items_) : 0;
+      for (size_t i = 0; i < row.size(); ++i) {
+        if (i != time_column) hash = Hash64(row[i], hash);
+      }
+      if (seen.insert(hash).second) sums_[section] += hash;
+    }
+  }
+}
+
+bool CollectionDigest::Matches(const CollectionDigest& wanted) const {
+  std::array<uint64_t, kSectionCount> sums = sums_;
+  for (const Section implied : {kStreamState, kStreamConsumers}) {
+    if (wanted.sums_[implied] == 0) sums[implied] = 0;
+  }
+  return sums == wanted.sums_;
+}
+
+}  // namespace henge::cli
