@@ -31,7 +31,9 @@ void SortMembersBy(Number (*number_of)(const Element&), ElementList* members) {
 
 void SortAsClientsSee(CommandCall& call, KeyType type, ElementList* members) {
   if (type == KeyType::kSet) return SortIfFewIntegers(members);
-  if (!call.Spend(StepsToSort(members->size(), 0))) return members->clear();
+  size_t name_bytes = 0;
+  for (const Element* member : *members) name_bytes += member->name().size();
+  if (!call.Spend(StepsToSort(members->size(), name_bytes))) return members->clear();
   if (type == KeyType::kHash)
     return SortMembersBy<uint64_t>([](const Element& field) { return field.place(); }, members);
   SortMembersBy<double>([](const Element& member) { return member.score(); }, members);

@@ -74,27 +74,6 @@ class MemoryKeyspace final : public Keyspace {
     merge = "maximum";
   }
 
-  size_t FieldCount(std::string_view key) override { return Members(key).size(); }
-  std::optional<std::string_view> Field(std::string_view key, std::string_view name) override {
-    const Element* field = Members(key).Find(name);
-    return field == nullptr ? std::nullopt : std::optional(field->value());
-  }
-  FieldList Fields(std::string_view key) override {
-    FieldList fields;
-    for (const Element::Ptr& field : elements_) {
-      if (Members(key).Find(field->name()) == field.get()) fields.emplace_back(field->name(), field->value());
-    }
-    std::ranges::sort(fields, {}, [&](const auto& field) { return Members(key).Find(field.first)->place(); });
-    return fields;
-  }
-  void SetField(std::string_view key, std::string_view name, std::string value) override {
-    SetMember(key, KeyType::kHash, name, value, Winner::kNewest);
-  }
-  void AddToField(std::string_view key, std::string_view name, int64_t delta) override {
-    AddToMember(key, KeyType::kHash, name, delta);
-  }
-  void DeleteField(std::string_view key, std::string_view name) override { DeleteMember(key, name); }
-
   const MemberIndex& Members(std::string_view key) override {
     EXPECT_TRUE(TypeOf(key) != KeyType::kString) << key;
     return At(key).members;

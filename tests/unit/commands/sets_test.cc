@@ -110,15 +110,17 @@ TEST_F(SetCommands, SamplesEachPairEquallyOften) {
 
 // A transaction has steps for fewer than 300 walks over such a collection.
 TEST_F(SetCommands, TheWorkOfACommandDoesNotGrowWithItsCollection) {
+  Fill("h", KeyType::kHash, 10'000);
   Fill("s", KeyType::kSet, 10'000);
   Fill("z", KeyType::kSortedSet, 10'000);
   Line("SADD few m1 x");
   const auto often = [this](const char* line) {
     return Exec(std::vector<CommandWords>(300, absl::StrSplit(line, ' ')));
   };
-  for (const char* line : {"SSCAN s 0", "SRANDMEMBER s 3", "SINTER s few", "SDIFF few s", "ZINTERCARD 2 z s LIMIT 1",
-                           "SPOP s", "ZCOUNT z 0 inf", "ZRANGE z 0 inf BYSCORE LIMIT 9990 2",
-                           "SORT z BY none LIMIT 9990 2", "GEORADIUS z 0 0 1 km", "ZPOPMAX z"}) {
+  for (const char* line :
+       {"HSCAN h 0", "HRANDFIELD h -3", "SSCAN s 0", "SRANDMEMBER s 3", "SINTER s few", "SDIFF few s",
+        "ZINTERCARD 2 z s LIMIT 1", "SPOP s", "ZCOUNT z 0 inf", "ZRANGE z 0 inf BYSCORE LIMIT 9990 2",
+        "SORT z BY none LIMIT 9990 2", "GEORADIUS z 0 0 1 km", "ZPOPMAX z"}) {
     EXPECT_THAT(often(line), ::testing::StartsWith("*300 ")) << line;
   }
   EXPECT_EQ(often("SSCAN s 0 COUNT 10000 MATCH x"), "ABORT " + std::string(kTooMuchWork));
@@ -146,6 +148,28 @@ TEST_F(SetCommands, AGeoSearchFindsWhatATestOfEachMemberFinds) {
     }
   }
   EXPECT_LT(visited, 2 * inside);
+}
+
+// The fixture checks that each gets exactly one reply, and keeps the contract of the keyspace.
+TEST_F(SetCommands, ExtremeArgumentsGetOneReply) {
+  Expect({{"ZADD z -inf a -1 b 0.5 c 1e16 d 1e300 e inf f", ":6"}, {"SADD s 1 2 3", ":3"}});
+  const auto before = keys_.values;
+  const CommandWords extremes = {"9223372036854775807", "-9223372036854775808", "0", "-1", "inf", "1e308", "nan", ""};
+  for (const char* form :
+       {"ZRANGE z $x $y REV", "ZREMRANGEBYRANK z $x $y", "ZRANGESTORE z z inf -inf BYSCORE REV LIMIT $x $y",
+        "ZCOUNT z ($x $y", "ZRANGEBYLEX z $x [$y", "ZSCAN z $x COUNT $y", "ZMPOP $x z MAX COUNT $y", "ZPOPMAX z $x",
+        "ZRANDMEMBER z $x WITHSCORES", "ZINTER 2 z z WEIGHTS $x $y WITHSCORES", "ZUNIONSTORE z $x z",
+        "SINTERCARD $x s LIMIT $y", "SPOP s $x", "SORT s LIMIT $x $y", "SORT z BY $x DESC LIMIT $x $y GET $y",
+        "GEOADD z $x $y a", "GEOHASH z a b c d e f", "GEOSEARCH z FROMMEMBER f BYBOX $x $y mi WITHHASH",
+        "GEORADIUSBYMEMBER z d $x km COUNT $y STOREDIST z"}) {
+    for (const std::string& x : extremes) {
+      for (const std::string& y : extremes) {
+        const std::string line = absl::StrReplaceAll(form, {{"$x", x}, {"$y", y}});
+        keys_.values = before;
+        EXPECT_THAT(Line(line), ::testing::Not(::testing::HasSubstr("nan"))) << line;
+      }
+    }
+  }
 }
 
 std::string Sketch(int first, int end) {
