@@ -47,7 +47,7 @@ class CollectionsTest(unittest.TestCase):
     def redis(self, line, *words):
         return self.nodes.json("-b", self.bucket, "redis", *line.split(), *words)["reply"]
 
-    def expect(self, line, records, **figures):
+    def expect(self, line, records, /, **figures):
         """Returns the messages of the command."""
         done = self.nodes.attempt("-b", self.bucket, "-o", "json", *line.split(), text=lines_of(records))
         self.assertEqual({name: json.loads(done.stdout)[name] for name in figures}, figures, done.stderr)
