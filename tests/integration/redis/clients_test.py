@@ -7,18 +7,16 @@ They need Node.js 20, Go 1.24, Java 17 and Maven.
 
 import shutil
 import socket
-import subprocess
 import sys
 import unittest
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from redis_nodes import BUILD, TIMEOUT_S, Connection, processes, three_nodes
+from redis_nodes import BUILD, INSTALL_S, TIMEOUT_S, Connection, processes, run, three_nodes
 
 FOLDER = Path(BUILD, "redis-clients")
 PYTHON = str(FOLDER / "python/venv/bin/python")
-INSTALL_S = 400
 # For each folder, the commands that install, and then the one that runs.
 STEPS = {
     "python": [[sys.executable, "-m", "venv", "venv"],
@@ -33,14 +31,6 @@ STEPS = {
     "java": [["mvn", "--batch-mode", "--quiet", "dependency:build-classpath", "-Dmdep.outputFile=classpath"],
              ["java", "-XX:TieredStopAtLevel=1", "-cp", "@classpath", "Check.java"]],
 }
-
-
-def run(*command, timeout=TIMEOUT_S, **options):
-    done = subprocess.run(list(map(str, command)), check=False, text=True, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, timeout=timeout, **options)
-    if done.returncode != 0:
-        raise AssertionError(f"{command} ended with status {done.returncode}:\n{done.stdout}")
-    return done.stdout
 
 
 def install(language):

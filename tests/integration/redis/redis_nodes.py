@@ -2,12 +2,14 @@
 
 import contextlib
 import os
+import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[3]
 BUILD = os.environ.get("BUILD_FOLDER", str(TOP / "build"))
+INSTALL_S = 400
 
 sys.path.insert(0, str(TOP / "scripts"))
 from perf import clusters, processes  # noqa: E402
@@ -51,3 +53,16 @@ def redis_server(*settings):
             yield port
         finally:
             children.stop()
+
+
+def sequencer_of(nodes):
+    """The node that has run the most commands."""
+    return max(range(nodes.size), key=lambda i: nodes.figure(i, "henge_typed_replies_total"))
+
+
+def run(*command, timeout=TIMEOUT_S, **options):
+    done = subprocess.run(list(map(str, command)), check=False, text=True, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, timeout=timeout, **options)
+    if done.returncode != 0:
+        raise AssertionError(f"{command} ended with status {done.returncode}:\n{done.stdout}")
+    return done.stdout

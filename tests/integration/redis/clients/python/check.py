@@ -47,7 +47,7 @@ class Common(unittest.TestCase):
 
     def test_limits(self):
         stores = [limits.storage.storage_from_string(f"{self.scheme}://127.0.0.1:{port}") for port in PORTS]
-        for name in ("fixed-window", "sliding-window-counter"):
+        for name in ("fixed-window", "moving-window", "sliding-window-counter"):
             hits = [limits.strategies.STRATEGIES[name](store).hit(limits.parse("4/hour"), name) for store in stores * 2]
             self.assertEqual(hits, [True] * 4 + [False] * 2)
 

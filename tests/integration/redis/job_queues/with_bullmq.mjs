@@ -1,0 +1,32 @@
+// Arguments: `work PORT`, or `add PORT JOBS`.
+import assert from "node:assert/strict";
+import { appendFileSync } from "node:fs";
+
+import { Queue, QueueEvents, Worker } from "bullmq";
+
+const [role, port, count] = process.argv.slice(2);
+const connection = { host: "127.0.0.1", port: Number(port) };
+
+async function double({ data }) {
+  appendFileSync("ran", `${data.number}\n`);
+  return 2 * data.number;
+}
+
+if (role === "work") {
+  new Worker("jobs", double, { connection, concurrency: 4 }).on("error", (error) => {
+    console.error(error);
+    process.exit(1);
+  });
+} else {
+  const queue = new Queue("jobs", { connection });
+  const events = new QueueEvents("jobs", { connection });
+  await events.waitUntilReady();
+  const jobs = [];
+  for (let number = 0; number < Number(count); number++) {
+    jobs.push(await queue.add("double", { number }, [{}, {}, { delay: 20 }, { priority: 3 }][number % 4]));
+  }
+  for (const [number, job] of jobs.entries()) assert.equal(await job.waitUntilFinished(events, 60000), 2 * number);
+  assert.deepEqual(await queue.getJobCounts("completed", "failed"), { completed: jobs.length, failed: 0 });
+  assert.equal((await queue.getWorkers()).length, 1);
+  await Promise.all([queue.close(), events.close()]);
+}

@@ -1,0 +1,16 @@
+"""Arguments: `work PORT`, or `add PORT JOBS`."""
+
+import sys
+
+import celery
+from job import double
+
+URL = f"redis://127.0.0.1:{sys.argv[2]}"
+app = celery.Celery(broker=URL, backend=URL)
+task = app.task(double)
+if sys.argv[1] == "work":
+    app.worker_main(["worker", "--pool=solo", f"--hostname=worker@{sys.argv[2]}"])
+else:
+    results = [task.delay(number) for number in range(int(sys.argv[3]))]
+    for number, result in enumerate(results):
+        assert result.get(timeout=60) == 2 * number
