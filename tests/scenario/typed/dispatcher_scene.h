@@ -22,6 +22,8 @@ class DispatcherScene : public ::testing::Test {
   using Pending = std::shared_ptr<std::optional<CommandReply>>;
   static constexpr std::chrono::seconds kPatience{60};
 
+  explicit DispatcherScene(const SceneOptions& options = {.shards = 2}) : scene_(options) {}
+
   void SetUp() override {
     ASSERT_TRUE(scene_.Until([this] { return scene_.Settled() && State(1).level >= kLevelOfTerms; }, kPatience));
     scene_.Run(std::chrono::seconds(3));
@@ -55,7 +57,7 @@ class DispatcherScene : public ::testing::Test {
   }
 
   std::string planned_alarm_;
-  Scene scene_{{.shards = 2}};
+  Scene scene_;
   // Of the databases that nobody has configured.
   const std::string tag_{PartitionTag(HomeOfBucket("redis-0"))};
   const std::vector<int> owners_ = scene_.Owners(tag_);

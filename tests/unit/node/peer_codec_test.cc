@@ -6,7 +6,9 @@
 #include <gtest/gtest.h>
 
 #include "core/base/limits.h"
+#include "core/model/ring/fence.h"
 #include "core/model/ring/slot.h"
+#include "core/model/types/stored_key.h"
 #include "tests/unit/node/wire_bytes.h"
 #include "tests/unit/node/wire_equality.h"
 
@@ -206,6 +208,22 @@ TEST(PeerCodec, RepliesSurviveTheWire) {
 TEST(PeerCodec, StatusesSurviveTheWire) {
   auto back = DecodePeerReply(EncodePeerReply(absl::FailedPreconditionError("epoch 3, here 4")));
   EXPECT_EQ(back.status(), absl::FailedPreconditionError("epoch 3, here 4"));
+}
+
+TEST(PeerCodec, APageOfTheLongestKeySurvivesTheWire) {
+  const RecordKey page = PageKey(KeyOf(std::string(kKeyBytesMax, 'k')), 7);
+  MergeRequest merge = FullMerge();
+  merge.key = page;
+  EXPECT_EQ(RoundTrip(merge).key, page);
+  TreeRequest tree = FullTree();
+  tree.after_bucket = page.bucket;
+  tree.after_key = page.key;
+  EXPECT_EQ(RoundTrip(tree).after_key, page.key);
+  TreeReply reply;
+  reply.records = {{page.bucket, page.key, 5}};
+  EXPECT_EQ(ReplyRoundTrip(reply).records, reply.records);
+  EXPECT_FALSE(CheckKeyIn(page.bucket, page.key + "k").ok());
+  EXPECT_FALSE(CheckKeyIn(ListedBucketOf(page.bucket), page.key).ok());
 }
 
 TEST(PeerCodec, TreesSurviveTheWire) {

@@ -30,6 +30,17 @@ TEST(BackupManifestTest, IsReadAsItWasWritten) {
   EXPECT_EQ(read->BytesHere(), 16u);
 }
 
+TEST(BackupManifestTest, OnlyAPartWithPagesHasTheSecondFormat) {
+  BackupManifest manifest = ManifestOf("b1", 2);
+  for (const bool has_pages : {false, true}) {
+    manifest.has_pages = has_pages;
+    EXPECT_EQ(manifest.Encode()[0], has_pages ? 2 : 1);
+    const auto read = BackupManifest::Decode(manifest.Encode());
+    ASSERT_TRUE(read.ok()) << read.status();
+    EXPECT_EQ(read->has_pages, has_pages);
+  }
+}
+
 TEST(BackupManifestTest, EveryFlippedByteIsFound) {
   BackupManifest manifest = ManifestOf("b1", 1);
   const std::string bytes = manifest.Encode();
