@@ -50,31 +50,6 @@ class Keyspace {
   virtual void SetBits(std::string_view key, std::string text) = 0;
   // The string is an integer, and the sum fits.
   virtual void Add(std::string_view key, int64_t delta) = 0;
-
-  // The key is a hash or absent. It exists while it has a field.
-  using FieldList = std::vector<std::pair<std::string_view, std::string_view>>;
-  virtual size_t FieldCount(std::string_view key) { return Members(key).size(); }
-  virtual std::optional<std::string_view> Field(std::string_view key, std::string_view name) {
-    const Element* const field = Members(key).Find(name);
-    return field == nullptr ? std::nullopt : std::optional(field->value());
-  }
-  // In the order of their creation.
-  virtual FieldList Fields(std::string_view key) {
-    std::vector<const Element*> all;
-    Members(key).Scan(0, SIZE_MAX, &all);
-    std::ranges::sort(all, {}, &Element::place);
-    FieldList list;
-    for (const Element* const field : all) list.emplace_back(field->name(), field->value());
-    return list;
-  }
-  virtual void SetField(std::string_view key, std::string_view name, std::string value) {
-    SetMember(key, KeyType::kHash, name, value, Winner::kNewest);
-  }
-  virtual void AddToField(std::string_view key, std::string_view name, int64_t delta) {
-    AddToMember(key, KeyType::kHash, name, delta);
-  }
-  virtual void DeleteField(std::string_view key, std::string_view name) { DeleteMember(key, name); }
-
   // `text` is a HyperLogLog in which no register is lower than in the string.
   virtual void SetRegisters(std::string_view key, std::string text) { SetText(key, std::move(text)); }
 
