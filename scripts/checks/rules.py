@@ -7,7 +7,7 @@ from .tree import Finding
 RULES = "docs/design/0002-protocol-rules.md"
 HAZARDS = "docs/design/0004-hazards-and-invariants.md"
 TERMS = "docs/design/0060-linearizable-keys.md"
-TYPES = "docs/design/0070-typed-buckets.md"  # has further rules with the letter T
+TYPES = ("docs/design/0070-typed-buckets.md", "docs/design/0072-collections.md")  # have further rules with the letter T
 # Letter of the number -> what it numbers, and the page with its table.
 TABLES = {"P": ("protocol rule", RULES), "H": ("hazard", HAZARDS), "I": ("invariant", HAZARDS),
           "T": ("rule", TERMS)}
@@ -21,7 +21,7 @@ _TEST_NAME = re.compile(r"\b\w*TEST\w*\(\s*\w+\s*,\s*(\w+)")
 
 def _rows(documents):
     """The numbers that have a row, each in the page of its letter."""
-    pages = [(letter, page) for letter, (_, page) in TABLES.items()] + [("T", TYPES)]
+    pages = [(letter, page) for letter, (_, page) in TABLES.items()] + [("T", page) for page in TYPES]
     return {number for letter, page in pages for number in _ROW.findall(documents.get(page, "")) if number[0] == letter}
 
 

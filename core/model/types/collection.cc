@@ -46,7 +46,7 @@ void Collection::Set(const HeadWrite& write, std::string_view name, PartKind kin
       old != nullptr ? old->page() : PageFor(copies.empty() ? name.size() + value.size() : SIZE_MAX);
   const uint64_t place = !copies.empty() ? copies.back()->place() : head_.head.NewPlace(members().type());
   for (const Element* const copy : copies) {
-    // A value that has moved leaves an older one behind, or a backup could miss the member in both pages.
+    // A value that has moved leaves an older one behind, since a repair may bring only the old page.
     if (copy == old || (value.size() > kLongValueBytes && IsPlainValue(*copy))) continue;
     Write(copy->page(), name, copy, [&write](Head& page, Cell* cell) { page.Empty(write, cell); });
   }

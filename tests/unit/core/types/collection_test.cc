@@ -155,7 +155,7 @@ TEST(CollectionTest, T35AMemberInTwoPagesIsJoinedAndRemovedFromBoth) {
   EXPECT_FALSE(b.Shown().contains("both"));
 }
 
-TEST(CollectionTest, ValuesThatGrowLeaveTheirPageButNoBackupMissesThem) {
+TEST(CollectionTest, ValuesThatGrowLeaveTheirPageButItKeepsTheMembers) {
   Side a(1);
   a.Fill(100);
   a.Commit();
