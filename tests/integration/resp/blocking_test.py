@@ -38,7 +38,8 @@ class BlockingTest(PortTest):
         cases = {"BLPOP x k 0": ["k", "a"], "BRPOP k 0": ["k", "a"], "BLMOVE k to LEFT LEFT 0": "a",
                  "BRPOPLPUSH k to 0": "a", "BLMPOP 0 1 k LEFT": ["k", ["a"]], "BZPOPMIN k 0": ["k", "a", "1"],
                  "BZPOPMAX k 0": ["k", "a", "1"], "BZMPOP 0 1 k MIN": ["k", [["a", "1"]]],
-                 "XREAD COUNT 1 BLOCK 0 STREAMS k $": entry, "XREADGROUP GROUP streams c NOACK BLOCK 0 STREAMS k >": entry}
+                 "XREAD COUNT 1 BLOCK 0 STREAMS k $": entry,
+                 "XREADGROUP GROUP streams c NOACK BLOCK 0 STREAMS k >": entry}
         writer = self.connect(0)
         self.assertCountEqual([name for name, _, flags, *_ in writer("COMMAND") if "+blocking" in flags],
                               [line.split()[0].lower() for line in cases])

@@ -62,7 +62,8 @@ class CollectionsTest(unittest.TestCase):
         self.redis("del set")
         self.expect("verify", SMALL, equal=2, different=2, missing=1)
         self.assertIn("CSV has no place", self.nodes.attempt("-b", "small", "export", "--format", "csv").stderr)
-        scanned = self.nodes.attempt("-b", "small", "import", text=self.nodes.henge("-b", "small", "-o", "json", "scan"))
+        lines = self.nodes.henge("-b", "small", "-o", "json", "scan")
+        scanned = self.nodes.attempt("-b", "small", "import", text=lines)
         self.assertEqual((scanned.returncode, scanned.stderr.count("none of the key's members")), (ERROR, 3))
 
     def test_large_collections_go_in_parts(self):
