@@ -28,7 +28,8 @@ Completion<CommandReply> SendAsNode(CommandDispatcher* dispatcher, CommandReques
 Task<absl::Status> TouchKeys(CommandDispatcher* dispatcher, std::string bucket, std::vector<std::string> keys) {
   if (keys.empty()) co_return absl::OkStatus();
   CommandRequest request{.bucket = std::move(bucket)};
-  for (std::string& key : keys) request.commands.push_back({"exists", std::move(key)});
+  // WATCH only reads a version. Unlike EXISTS, it publishes no event "keymiss".
+  for (std::string& key : keys) request.commands.push_back({"watch", std::move(key)});
   const Completion<CommandReply> answer = SendAsNode(dispatcher, std::move(request));
   const CommandReply reply = co_await answer;
   co_return reply.status;

@@ -283,7 +283,7 @@ Task<void> TypedSequencer::Expire(RecordKey key, JobDatabase database) {
   database.key_events = bucket->key_events;
   CommandJob job;
   job.databases.push_back(std::move(database));
-  job.commands.emplace_back(1, "exists").emplace_back(ClientKey(*bucket, key.key));
+  job.commands.emplace_back(1, "watch").emplace_back(ClientKey(*bucket, key.key));
   const auto call = std::make_shared<SequencedCall>();
   call->request = {.op = ClientOp::kQuery, .value = job.Encode()};
   call->key = std::move(key);
