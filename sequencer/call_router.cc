@@ -24,7 +24,8 @@ constexpr Duration kFirstPause = milliseconds(5);
 // A request whose sender can ask another node begins no further pass after this long.
 constexpr Duration kPassesForImpatient = milliseconds(100);
 // For so long, a job goes to no silent owner, which would leave it in doubt before another can run it alone (T7). An
-// owner never sends one there: its own election finds out who answers.
+// owner never sends one there: its own election finds out who answers. Nor does a waiter go there: it would stay
+// so long that the owner in reach forgets the outage.
 constexpr Duration kSilentOwnersSpared = milliseconds(2500);
 // Of one shard.
 constexpr uint64_t kLockCallsMax = 16'384;
@@ -158,7 +159,7 @@ bool CallRouter::Spares(const SequencedCall& call, MemberId owner, MonotonicTime
     return one != core_.self && core_.reach.IsSilent(one, PeerReach::kSilence, now);
   };
   return is_silent(owner) && !std::ranges::all_of(core_.ring->Owners(call.key.partition), is_silent) &&
-         (now - begun < kSilentOwnersSpared || IsFit(call.key.partition));
+         (now - begun < kSilentOwnersSpared || IsFit(call.key.partition) || WaitsAtSequencer(call.request));
 }
 
 PreferenceList CallRouter::OwnersToTry(const SequencedCall& call) {
