@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/model/ring/slot.h"
+#include "core/model/types/typed_record.h"
 #include "replica/merge_marks.h"
 #include "replica/replica_impl.h"
 
@@ -167,7 +169,9 @@ void Replica::Impl::MergeInto(BaseRecord base, MergeRequest request, Object inco
   std::string encoded = incoming_wins ? std::move(request.object) : merged.Encode();
   if (request.minter.has_value()) reply.minter_counter = merged.vv().Get(*request.minter);
   if (!collided && merged.HasDotCollision()) CountCollision();
-  const std::optional<ReapPlaces::Place> place = ReapPlaces::PlaceOf(request.key, merged);
+  std::optional<ReapPlaces::Place> place = ReapPlaces::PlaceOf(request.key, merged);
+  // A value has replaced a collection. Its sequencer may die before it has swept the pages (T15).
+  if (HoldsEmptyPages(merged)) place = {request.key.partition, SegmentOf(request.key.bucket, request.key.key)};
   store_.Write(std::move(request.key), std::move(merged), std::move(encoded), base.mark, WallMs(),
                [this, place, reply, done = std::move(done)](absl::Status status) mutable {
                  if (reaping_ != nullptr) reaping_->places.Note(place);

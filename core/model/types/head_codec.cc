@@ -5,6 +5,7 @@
 #include "core/base/byte_codec.h"
 #include "core/model/types/head.h"
 #include "core/model/types/stored_key.h"
+#include "core/model/types/typed_record.h"
 
 namespace henge {
 namespace {
@@ -106,6 +107,17 @@ char FormatOf(const Head& head, std::span<const Element::Ptr> elements) {
 bool HoldsPages(const Object& head) {
   return std::ranges::any_of(head.siblings(),
                              [](const Sibling& one) { return one.value.starts_with(kPagedHeadFormat); });
+}
+
+bool HoldsEmptyPages(const Object& head) {
+  return std::ranges::any_of(head.siblings(), [](const Sibling& one) {
+    if (!one.value.starts_with(kPagedHeadFormat)) return false;
+    HeadDecoder in(one.value);
+    const uint64_t pages = in.VarintUpTo(kPagesMax);
+    const std::pair<uint64_t, KeyType> filled = {in.Stamp(), in.Type()};
+    const uint64_t cleared = in.Stamp();
+    return in.ok() && pages > 0 && filled.first <= cleared;
+  });
 }
 
 std::string Head::Encode(std::span<const Element::Ptr> elements) const {

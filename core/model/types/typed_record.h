@@ -27,4 +27,7 @@ struct TypedRecord {
   Object Mint(const Dot& dot, std::span<const Element::Ptr> elements = {});
 };
 
+// Whether a sibling is a head that counts pages, and says that they show no member. Reads only its first bytes.
+bool HoldsEmptyPages(const Object& head);
+
 }  // namespace henge

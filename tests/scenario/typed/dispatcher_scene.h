@@ -32,6 +32,7 @@ class DispatcherScene : public ::testing::Test {
     std::vector<std::string> troubles = scene_.Troubles(planned_alarm_);
     // The monitor knows a record by its key alone, and these tests have one key in several buckets.
     std::erase_if(troubles, [](const std::string& trouble) { return trouble.starts_with("I6: the version vector"); });
+    if (copies_records_) std::erase_if(troubles, [](const std::string& one) { return one.starts_with("I5: dot"); });
     EXPECT_THAT(troubles, ::testing::IsEmpty());
   }
 
@@ -57,6 +58,7 @@ class DispatcherScene : public ::testing::Test {
   }
 
   std::string planned_alarm_;
+  bool copies_records_ = false;  // the test puts a version under a second key
   Scene scene_;
   // Of the databases that nobody has configured.
   const std::string tag_{PartitionTag(HomeOfBucket("redis-0"))};

@@ -244,6 +244,7 @@ TEST_F(PageRecordsScenario, ARestoreBringsOnlyCountedPagesAndTheHeadLast) {
   Fill(longest_);
   Fill("expires");
   Do(other_, {"EXPIRE", "expires", "3"});
+  copies_records_ = true;
   const RecordKey stray = PageKey(HeadOf(longest_), kPages + 1);
   SimNode& owner = scene_.node(owners_[0]);
   const MergeRequest merge{.key = stray,
