@@ -29,6 +29,15 @@ class RedisNodes(clusters.HengeCluster):
         lines = Path(self._ready_file(i)).read_text().split()
         return next(int(line.rsplit(":", 1)[1]) for line in lines if line.startswith("resp="))
 
+    def restart_with(self, *settings):
+        self._settings = (*self._settings, *settings)
+        for i in range(self.size):
+            self.kill(i)
+        for i in range(self.size):
+            self.start(i)
+        for i in range(self.size):
+            self.await_serving(i, 60)
+
     @property
     def resp_ports(self):
         return [self.resp_port(i) for i in range(self.size)]
