@@ -58,6 +58,16 @@ constexpr Planted kPlanted[] = {
     {"TornBatches", PlantedBug::kTornBatches, "I31", 2},
     {"UnjoinedCounters", PlantedBug::kUnjoinedHeads, "I30", 2},
     {"UnjoinedHashes", PlantedBug::kUnjoinedHeads, "I32", 2},
+    {"UnjoinedSets", PlantedBug::kUnjoinedHeads, "I33", 5, "}set"},
+    {"UnjoinedSortedSets", PlantedBug::kUnjoinedHeads, "I33", 11, "}zset"},
+    {"UnjoinedScores", PlantedBug::kUnjoinedHeads, "I33", 1, "}scores"},
+    {"UnjoinedLists", PlantedBug::kUnjoinedHeads, "I33", 2, "}list"},
+    {"UnjoinedStreams", PlantedBug::kUnjoinedHeads, "I33", 6, "}stream"},
+    {"UnjoinedHyperLogLogs", PlantedBug::kUnjoinedHeads, "I33", 4, "}visitors"},
+    {"StalePages", PlantedBug::kStalePages, "I33", 6, "popped twice"},
+    {"HeadlessPages", PlantedBug::kHeadlessPages, "I33", 2, "lost"},
+    {"ForgottenRemovals", PlantedBug::kForgottenRemovals, "I33", 1, "back"},
+    {"ForgottenClears", PlantedBug::kForgottenClears, "I33", 1, "}cleared: back"},
 };
 
 INSTANTIATE_TEST_SUITE_P(Rules, TypedPlantedTest, ::testing::ValuesIn(kPlanted),

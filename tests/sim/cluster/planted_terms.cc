@@ -53,13 +53,15 @@ bool PlantedTermsTransport::Skips(MemberId to, const VoteRequest& vote) const {
 
 void PlantedTermsTransport::Spoil(VoteRequest* vote) const {
   if (bug_ == PlantedBug::kForgottenJobs && vote->kind == VoteKind::kRecall) vote->recall.clear();
-  if ((bug_ != PlantedBug::kTornBatches && bug_ != PlantedBug::kHeadlessPages) || vote->kind != VoteKind::kBatch)
-    return;
+  if (vote->kind != VoteKind::kBatch) return;
   RecordBatch batch = *RecordBatch::Decode(vote->object, vote->key.partition);
   if (bug_ == PlantedBug::kTornBatches && batch.records.size() > 1) batch.records.pop_back();
   if (bug_ == PlantedBug::kHeadlessPages) {
     std::erase_if(batch.records,
                   [](const ScannedRecord& record) { return HoldsPages(*Object::Decode(record.object)); });
+  }
+  for (ScannedRecord& record : batch.records) {
+    if (bug_ != PlantedBug::kUnjoinedHeads) record.object = SpoiledHeads(bug_, *Object::Decode(record.object)).Encode();
   }
   vote->object = batch.Encode();
 }
