@@ -29,8 +29,7 @@ void StreamExtent::Advance(GroupCursor* cursor, StreamId id) const {
   if (!cursor->read || HasGapFrom(*this, id)) {
     cursor->read = AddedUpTo(*this, id);
   } else {
-    // After a merge `added` may count the entries of one side only.
-    cursor->read = std::min(SaturatedIncrement(*cursor->read), facts.added);
+    cursor->read = SaturatedIncrement(*cursor->read);
   }
 }
 

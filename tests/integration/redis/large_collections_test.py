@@ -65,6 +65,7 @@ def read(kind, chunk):
 class LargeCollectionsTest(unittest.TestCase):
     def setUp(self):
         self.files = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (self.files / "backups").mkdir()
         self.nodes = self.enterContext(three_nodes("--backup-dir", str(self.files / "backups")))
         self.owners = [0, 1, 2]  # the first one stays, and has the clients
 

@@ -63,9 +63,8 @@ SPILL = [["DEL", "l", "x"], ["RPUSH", "l", *(item for i in range(80) for item in
 
 def comparable(words, reply):
     """Without the times, and the figures of Redis's radix tree."""
-    # After XSETID, Redis may count more entries as read than were added. Henge's lag stops at 0.
-    reply = re.sub(rb":(\d+)(\r\n\$3\r\nlag\r\n):-(\d+)",
-                   lambda found: b":%d%s:0" % (int(found[1]) - int(found[3]), found[2]), reply)
+    # After XSETID, more entries may count as read than as added. Henge's lag stops at 0.
+    reply = re.sub(rb"(lag\r\n):-\d+", rb"\1:0", reply)
     if words[0] == "XPENDING":
         return re.sub(rb":\d+(\r\n:)", rb"idle\1", reply)
     if words[0] == "XINFO":

@@ -15,7 +15,9 @@ const host = "127.0.0.1";
 const cluster = process.argv[2] === "cluster";
 const ports = process.argv.slice(3).map(Number);
 
-const ioredis = (port) => (cluster ? new IoRedis.Cluster([{ host, port }]) : new IoRedis({ host, port }));
+// A busy machine may need more than the default second for the list of slots.
+const patient = { slotsRefreshTimeout: 30_000 };
+const ioredis = (port) => (cluster ? new IoRedis.Cluster([{ host, port }], patient) : new IoRedis({ host, port }));
 
 function nodeRedis(port) {
   const url = `redis://${host}:${port}`;
