@@ -66,8 +66,8 @@ constexpr Planted kPlanted[] = {
     {"UnjoinedHyperLogLogs", PlantedBug::kUnjoinedHeads, "I33", 4, "}visitors"},
     {"StalePages", PlantedBug::kStalePages, "I33", 6, "popped twice"},
     {"HeadlessPages", PlantedBug::kHeadlessPages, "I33", 2, "lost"},
-    {"ForgottenRemovals", PlantedBug::kForgottenRemovals, "I33", 1, "back"},
-    {"ForgottenClears", PlantedBug::kForgottenClears, "I33", 1, "}cleared: back"},
+    {"ForgottenRemovals", PlantedBug::kForgottenRemovals, "I33", 25, "back"},
+    {"ForgottenClears", PlantedBug::kForgottenClears, "I33", 9, "}cleared: back"},
 };
 
 INSTANTIATE_TEST_SUITE_P(Rules, TypedPlantedTest, ::testing::ValuesIn(kPlanted),
