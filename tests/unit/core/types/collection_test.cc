@@ -206,7 +206,7 @@ TEST(CollectionTest, T14APageWithManyWritersIsFolded) {
 // Some writes, which must act as on a map, and are undone now and then.
 void WriteAtRandom(std::mt19937& random, bool mixes_types, Side& side) {
   const Members before = side.Shown();
-  const HeadCore head = side.key.head;
+  const Head head = side.key.head;
   Members expected = before;
   for (uint32_t left = random() % 120; left > 0; --left) {
     const std::string name = absl::StrCat(random() % 250);
@@ -225,7 +225,7 @@ void WriteAtRandom(std::mt19937& random, bool mixes_types, Side& side) {
   ASSERT_TRUE(side.Shown() == expected);
   if (random() % 4 != 0 || side.key.collection == nullptr) return;
   side.key.collection->UndoTo(0);
-  static_cast<HeadCore&>(side.key.head) = head;
+  side.key.head = head;
   ASSERT_TRUE(side.Shown() == before);
   ASSERT_EQ(side.key.collection->changed_pages() + side.key.collection->changed_page_bytes(), 0U);
 }
