@@ -16,6 +16,8 @@ namespace {
 constexpr size_t kOwnRootsKept = 4;
 // The reads of a collection that are under way together, so that the disks work while the loop builds the index.
 constexpr int kPageLanes = 2;
+// Then other keys have their turn.
+constexpr size_t kPagesOfTurn = 8;
 
 // The newer of two copies replaces the older one, as on a replica.
 absl::StatusOr<Object> MergeCopies(RecordLoad* load) {
@@ -71,9 +73,6 @@ Task<void> KeyLoader::RunLane([[maybe_unused]] KeyLoaderPtr self, LoadedKeyPtr k
     Task<absl::StatusOr<Era>> loading = LoadRecords(pages, {});
     const absl::StatusOr<Era> loaded = co_await loading;
     load->status.Update(loaded.status());
-    // Reads from memory end within the turn, and other keys must get theirs.
-    const ShardEnvironment& env = tenure_->core.env;
-    if (pages.size() == kLoadKeysMax) co_await SleepUntil(env.executor, env.clock.Now());
   }
   if (--load->lanes > 0) co_return;
   PageLoad ended = std::move(page_loads_.extract(key->key).mapped());
@@ -106,7 +105,9 @@ Task<absl::StatusOr<Era>> KeyLoader::LoadRecords(std::span<RecordLoad> records, 
   if (asks) floor = co_await AskHolders(records, std::move(witnesses));
   absl::Status status = floor.ok() ? tenure_->Check() : floor.status();
   for (size_t i = 0; i < records.size() && status.ok(); ++i) {
-    if (!tenure_->HasRoom()) status = co_await AwaitRoom();
+    const bool pauses = records[i].page != 0 && (i + 1) % kPagesOfTurn == 0;
+    if (pauses) co_await SleepUntil(core.env.executor, core.env.clock.Now());
+    if (pauses || !tenure_->HasRoom()) status = co_await AwaitRoom();
     if (status.ok()) status = Install(&records[i]);
   }
   tenure_->keys.Trim();

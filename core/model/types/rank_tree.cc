@@ -11,6 +11,7 @@ constexpr size_t kNodeEntriesMax = 64;
 constexpr size_t kNodeEntriesMin = 16;
 // A node grows by so many entries, not by doubling, because the nodes are a third of a collection's memory.
 constexpr size_t kNodeGrowth = 8;
+constexpr size_t kEntriesOfCacheLine = 64 / sizeof(RankTree::Entry);
 
 struct NodePlace {
   size_t below = 0;  // entries
@@ -20,6 +21,8 @@ struct NodePlace {
 };
 
 NodePlace PlaceAmong(const std::vector<RankTree::Entry>& entries, uint64_t number, std::string_view name) {
+  // In a large tree the search would wait for one cache line after the other.
+  for (size_t i = 0; i < entries.size(); i += kEntriesOfCacheLine) __builtin_prefetch(&entries[i]);
   const auto at = std::partition_point(entries.begin(), entries.end(), [&](const RankTree::Entry& entry) {
     return entry.number != number ? entry.number < number : entry.element->name() < name;
   });
