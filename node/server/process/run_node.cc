@@ -115,7 +115,10 @@ std::optional<int> RunToTheEnd(std::unique_ptr<NodeProcess> process, const NodeC
   http.Attach(process->View());
   const StopEvent::Reason reason = stop.Wait();
   log.Event(reason.failed ? Severity::kAlarm : Severity::kInfo, "Stopping", {{"why", reason.text}});
-  const Duration patience = reason.failed ? std::min(config.drain_timeout, kFailedDrainTime) : config.drain_timeout;
+  Duration patience = reason.failed ? std::min(config.drain_timeout, kFailedDrainTime) : config.drain_timeout;
+  // Only a drained node can start again in this process, and requests that wait for other nodes may take their whole
+  // time.
+  if (reason.failed && reason.restart) patience += config.drain_timeout;
   bool drained = false;
   // The disk may not answer, but what was acknowledged is on it already. If the time is over, the process ends before
   // this function returns, so the thread may use all of its variables.
