@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 
+#include "tests/sim/search/bug_habitat.h"
 #include "tests/sim/world.h"
 
 namespace henge::sim {
@@ -97,29 +98,6 @@ TEST(SeedsTest, TwoRunsOfOneSeedHaveOneFingerprint) {
     fingerprints.insert(first);
   }
   EXPECT_EQ(fingerprints.size(), 6u) << "different seeds are different runs";
-}
-
-// Whether a run with these options has what `bug` needs to show itself. Other runs would only take time.
-bool CanShow(PlantedBug bug, Profile profile, const WorldOptions& options) {
-  if (profile == Profile::kDrawn && options.Moves()) return false;
-  switch (bug) {
-    case PlantedBug::kSloppyStrictReads:
-    case PlantedBug::kSloppyStrictWrites:  // only a node that is no owner can stand in for one
-      return options.strict.clients > 0 && options.nodes > 3 && options.faults.partitions;
-    case PlantedBug::kFreshRestores:
-    case PlantedBug::kStaleCopies:
-      return options.backups > 0 && options.workload.deletes > 0;
-    case PlantedBug::kUnmergedRestores:
-      return options.backups > 0 && !options.faults.wipe;
-    case PlantedBug::kThinBackups:  // the parts that are left may all be of other owners
-      return options.backups > 0 && !options.faults.wipe && options.nodes == 5;
-    case PlantedBug::kForgetExpiries:  // the caches have the right expiries until all nodes lose power
-      return options.workload.expiring > 0 && options.workload.touches == 0 && options.blackout_at_rest;
-    case PlantedBug::kReapUnproved:
-      return options.workload.deletes > 0 && options.faults.partitions && options.faults.events > 3;
-    default:
-      return true;
-  }
 }
 
 // The first seed in which `bug` violates `invariant`; 0 if none does. Runs at most `runs` seeds that can show the bug.

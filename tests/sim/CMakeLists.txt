@@ -7,9 +7,10 @@ henge_library(henge_sim_seams COLD SOURCES ${SIM_SEAMS} DEPS henge_runtime henge
   PRIVATE_DEPS PkgConfig::XXHASH)
 henge_library(henge_sim_world COLD SOURCES ${SIM_SOURCES} DEPS henge_sim_seams henge_storage henge_node henge_node_backup
   PRIVATE_DEPS henge_client_decisions PkgConfig::XXHASH)
+henge_library(henge_sim_search COLD SOURCES search/bug_habitat.cc search/shrink.cc DEPS henge_sim_world)
 
 henge_program(henge-sim COLD SOURCES henge_sim_main.cc
-  DEPS henge_sim_world henge_process Henge::allocator)
+  DEPS henge_sim_search henge_process Henge::allocator)
 add_subdirectory(gossip)
 add_subdirectory(entropy)
 add_subdirectory(growth)

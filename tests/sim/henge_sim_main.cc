@@ -9,6 +9,9 @@
 //   henge-sim ... --profile typed            clients run Redis commands on a typed bucket
 //   henge-sim ... --profile collections      the same, on sets, sorted sets, lists and streams
 //   henge-sim ... --plant BUG                plants a bug: the sweep must then report violations
+//   henge-sim ... --plant BUG --find N       runs the seeds that can show it, in its profile, until N have
+//   henge-sim --bugs                         lists the bugs
+//   henge-sim --seed N ... --shrink          makes a failing run smaller, and prints the --reduce that repeats it
 //   henge-sim ... --require-coverage         fails if no seed of 500 or more hit one of the coverage marks
 //
 // Exit status: 0 clean, 1 usage, 127 a run crashed, 129 a violation, 130 a run is not deterministic, 131 a coverage
@@ -24,14 +27,20 @@
 #include <cstring>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "core/base/check.h"
 #include "platform/os/usable_cpu.h"
 #include "tests/sim/hazard_marks.h"
+#include "tests/sim/search/bug_habitat.h"
+#include "tests/sim/search/shrink.h"
 #include "tests/sim/world.h"
 
 namespace henge::sim {
@@ -51,6 +60,9 @@ struct Arguments {
   bool require_coverage = false;
   std::string bug;
   std::string profile;
+  bool shrink = false;
+  std::vector<std::string> reductions;
+  uint64_t finds = 0;
 };
 
 // What one job reports to its parent: the bytes of this struct, through a pipe.
@@ -112,8 +124,8 @@ bool Parse(int argc, char** argv, Arguments* out) {
     const std::string flag = argv[i];
     const std::string value = i + 1 < argc ? argv[i + 1] : "";
     uint64_t number = 0;
-    if (flag == "--verbose" || flag == "--require-coverage") {
-      (flag == "--verbose" ? out->verbose : out->require_coverage) = true;
+    if (flag == "--verbose" || flag == "--shrink" || flag == "--require-coverage") {
+      (flag == "--verbose" ? out->verbose : flag == "--shrink" ? out->shrink : out->require_coverage) = true;
       continue;
     }
     ++i;
@@ -131,16 +143,23 @@ bool Parse(int argc, char** argv, Arguments* out) {
       out->profile = value;
     } else if (flag == "--plant" && ParsePlantedBug(value) != PlantedBug::kNone) {
       out->bug = value;
+    } else if (flag == "--find" && ParseNumber(value, &number) && number > 0) {
+      out->finds = number;
+    } else if (flag == "--reduce") {
+      out->reductions = absl::StrSplit(value, ',');
+      WorldOptions any;
+      if (!std::ranges::all_of(out->reductions, [&any](const auto& name) { return Reduce(name, &any); })) return false;
     } else {
       return false;
     }
   }
-  return argc > 1 && out->first <= out->last;
+  return argc > 1 && out->first <= out->last && (out->single || !out->shrink) && (out->finds == 0 || !out->bug.empty());
 }
 
 WorldOptions OptionsOf(const Arguments& args, uint64_t seed) {
   WorldOptions options = WorldOptions::FromSeed(seed, ParseProfile(args.profile).value_or(Profile::kDrawn));
   options.bug = ParsePlantedBug(args.bug);
+  for (const std::string& name : args.reductions) Reduce(name, &options);
   return options;
 }
 
@@ -152,9 +171,10 @@ void ShowViolations(const RunResult& result, const WorldOptions& options, const 
   for (const Violation& v : result.violations) {
     if (++shown[v.invariant] <= kShownMax) std::printf("  %s: %s\n", v.invariant.c_str(), v.what.c_str());
   }
-  std::printf("  reproduce: henge-sim --seed %lu --verbose%s%s%s%s\n", result.seed,
+  std::printf("  reproduce: henge-sim --seed %lu --verbose%s%s%s%s%s%s\n", result.seed,
               args.profile.empty() ? "" : " --profile ", args.profile.c_str(), args.bug.empty() ? "" : " --plant ",
-              args.bug.c_str());
+              args.bug.c_str(), args.reductions.empty() ? "" : " --reduce ",
+              absl::StrJoin(args.reductions, ",").c_str());
   std::fflush(stdout);
 }
 
@@ -334,19 +354,82 @@ int Sweep(const Arguments& args) {
   return 0;
 }
 
+// The invariants that a run violates, in their order, or "crash". It runs in a process of its own.
+std::vector<std::string> ViolatedBy(const WorldOptions& options) {
+  int ends[2];
+  HENGE_CHECK(pipe(ends) == 0);
+  std::fflush(nullptr);
+  const pid_t pid = fork();
+  HENGE_CHECK(pid >= 0);
+  if (pid == 0) {
+    std::set<std::string> told;
+    for (const Violation& v : RunWorld(options).violations) {
+      if (told.insert(v.invariant).second) dprintf(ends[1], "%s ", v.invariant.c_str());
+    }
+    _exit(0);
+  }
+  close(ends[1]);
+  int status = 0;
+  waitpid(pid, &status, 0);
+  std::string names(PIPE_BUF, '\0');
+  names.resize(std::max<ssize_t>(0, read(ends[0], names.data(), names.size())));
+  close(ends[0]);
+  if (status != 0) return {"crash"};
+  return absl::StrSplit(names, ' ', absl::SkipEmpty());
+}
+
+int FindBug(const Arguments& args) {
+  const PlantedBug bug = ParsePlantedBug(args.bug);
+  const Profile profile = ParseProfile(args.profile).value_or(ProfileFor(bug));
+  uint64_t finds = 0, runs = 0;
+  for (uint64_t seed = args.first; seed <= args.last && finds < args.finds; ++seed) {
+    WorldOptions options = WorldOptions::FromSeed(seed, profile);
+    if (!CanShow(bug, profile, options)) continue;
+    options.bug = bug;
+    ++runs;
+    const std::vector<std::string> violated = ViolatedBy(options);
+    if (violated.empty()) continue;
+    std::printf("seed %lu, run %lu: %s\n", seed, std::exchange(runs, 0), absl::StrJoin(violated, " ").c_str());
+    ++finds;
+  }
+  return finds > 0 ? kExitViolation : 0;
+}
+
+int ShrinkSeed(Arguments args) {
+  const WorldOptions whole = OptionsOf(args, args.first);
+  const std::vector<std::string> violated = ViolatedBy(whole);
+  if (violated.empty()) {
+    std::printf("seed %lu does not fail, so there is nothing to shrink\n", args.first);
+    return 0;
+  }
+  std::printf("shrinking seed %lu for as long as it shows %s\n  options: %s\n", args.first, violated[0].c_str(),
+              whole.Describe().c_str());
+  const auto fails = [&violated](const WorldOptions& smaller) {
+    return std::ranges::count(ViolatedBy(smaller), violated[0]) > 0;
+  };
+  for (std::string& name : Shrink(whole, fails)) args.reductions.push_back(std::move(name));
+  args.single = false;
+  const Totals left = RunSeeds(args);
+  if (left.crashed > 0) return kExitCrash;
+  std::printf("%lu mutations, %lu reads and %lu events are left\n", left.mutations, left.reads, left.events);
+  return kExitViolation;
+}
+
 int Main(int argc, char** argv) {
+  if (argc == 2 && argv[1] == std::string_view("--bugs")) return std::puts(PlantedBugNames().c_str()) < 0;
   Arguments args;
   if (!Parse(argc, argv, &args)) {
-    std::fprintf(
-        stderr,
-        "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] "
-        "[--profile churn|hot-keys|updates|linearizable|typed|collections] [--plant BUG] [--require-coverage]\n"
-        "  BUG: %s\n",
-        PlantedBugNames().c_str());
+    std::fprintf(stderr,
+                 "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] "
+                 "[--profile churn|hot-keys|updates|linearizable|typed|collections] [--plant BUG [--find N]] "
+                 "[--require-coverage] [--reduce NAMES]\n"
+                 "       henge-sim --seed N ... --shrink\n"
+                 "  BUG: %s\n",
+                 PlantedBugNames().c_str());
     return kExitUsage;
   }
   if (args.single) args.jobs = 1;
-  return Sweep(args);
+  return args.shrink ? ShrinkSeed(args) : args.finds > 0 ? FindBug(args) : Sweep(args);
 }
 
 }  // namespace

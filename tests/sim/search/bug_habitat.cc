@@ -1,0 +1,73 @@
+#include "tests/sim/search/bug_habitat.h"
+
+namespace henge::sim {
+
+Profile ProfileFor(PlantedBug bug) {
+  using enum PlantedBug;
+  switch (bug) {
+    case kHastyMoves:
+    case kDropUnsent:
+      return Profile::kChurn;
+    case kSharedLeases:
+      return Profile::kUpdates;
+    case kUnaskedPromises:
+    case kNoTakeover:
+    case kNoRewrite:
+    case kAmnesiacVotes:
+    case kOneListVotes:
+    case kLostSignals:
+    case kUnnoticedGaps:
+    case kRepeatedWrites:
+    case kSharedLocks:
+    case kEarlyExpiry:
+      return Profile::kLinearizable;
+    case kIgnoredPromises:
+    case kUnconfirmedReads:
+    case kNoFirstRead:
+    case kForgottenJobs:
+    case kTornBatches:
+    case kUnjoinedHeads:
+      return Profile::kTyped;
+    case kStalePages:
+    case kHeadlessPages:
+    case kForgottenRemovals:
+    case kForgottenClears:
+      return Profile::kCollections;
+    default:
+      return Profile::kDrawn;
+  }
+}
+
+bool CanShow(PlantedBug bug, Profile profile, const WorldOptions& options) {
+  if (profile == Profile::kDrawn && options.Moves()) return false;
+  switch (bug) {
+    case PlantedBug::kSloppyStrictReads:
+    case PlantedBug::kSloppyStrictWrites:  // only a node that is no owner can stand in for one
+      return options.strict.clients > 0 && options.nodes > 3 && options.faults.partitions;
+    case PlantedBug::kFreshRestores:
+    case PlantedBug::kStaleCopies:
+      return options.backups > 0 && options.workload.deletes > 0;
+    case PlantedBug::kUnmergedRestores:
+      return options.backups > 0 && !options.faults.wipe;
+    case PlantedBug::kThinBackups:  // the parts that are left may all be of other owners
+      return options.backups > 0 && !options.faults.wipe && options.nodes == 5;
+    case PlantedBug::kForgetExpiries:  // the caches have the right expiries until all nodes lose power
+      return options.workload.expiring > 0 && options.workload.touches == 0 && options.blackout_at_rest;
+    case PlantedBug::kReapUnproved:
+      return options.workload.deletes > 0 && options.faults.partitions && options.faults.events > 3;
+    case PlantedBug::kForgetFloor:
+      return options.faults.old_disk;
+    case PlantedBug::kForgetLevels:
+      return options.faults.releases;
+    case PlantedBug::kForgetStates:
+      return options.state.changes > 0;
+    case PlantedBug::kOneListVotes:
+      return options.Moves();
+    case PlantedBug::kUnaskedPromises:
+      return options.replicas > 2 && options.sequenced.splits && !options.Moves();
+    default:
+      return profile < Profile::kLinearizable || (options.replicas > 2 && !options.Moves());
+  }
+}
+
+}  // namespace henge::sim

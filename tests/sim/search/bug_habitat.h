@@ -1,0 +1,12 @@
+// The runs in which a planted bug can show. Pure.
+#pragma once
+
+#include "tests/sim/world.h"
+
+namespace henge::sim {
+
+Profile ProfileFor(PlantedBug bug);
+// Whether a run with these options has what `bug` needs to show itself. Other runs would only take time.
+bool CanShow(PlantedBug bug, Profile profile, const WorldOptions& options);
+
+}  // namespace henge::sim

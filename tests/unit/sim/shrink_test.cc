@@ -1,0 +1,24 @@
+#include "tests/sim/search/shrink.h"
+
+#include <gtest/gtest.h>
+
+namespace henge::sim {
+namespace shrink_test {
+
+TEST(ShrinkTest, LeavesWhatTheFailureNeedsAndItsNamesRepeatThat) {
+  WorldOptions options = WorldOptions::FromSeed(1, Profile::kHotKeys);
+  options.faults.pauses = options.faults.crashes = true;
+  // The moves can go only after a reduction that comes later in the list.
+  const auto fails = [](const WorldOptions& o) {
+    return o.faults.pauses && o.workload.clients >= 3 && (o.Moves() || o.workload.keys == 1);
+  };
+  for (const std::string& name : Shrink(options, fails)) ASSERT_TRUE(Reduce(name, &options));
+  EXPECT_TRUE(fails(options));
+  EXPECT_EQ(options.workload.clients, 3);
+  EXPECT_EQ(options.nodes, 3U);
+  EXPECT_FALSE(options.Moves() || options.faults.crashes);
+  EXPECT_FALSE(Reduce("no-such-thing", &options));
+}
+
+}  // namespace shrink_test
+}  // namespace henge::sim
