@@ -13,6 +13,8 @@ x-node: &node
     certificates:
       condition: service_completed_successfully
   restart: unless-stopped
+  # With HENGE_CHAOS=yes, `henge chaos run --compose PROJECT` may break the nodes.
+  labels: {henge.chaos: "${HENGE_CHAOS:-no}"}
   # The nodes end within 10 s.
   stop_grace_period: 20s
   # Caches and buffers fit this limit by themselves. Memory and swap have the same one, so that nothing is swapped out.

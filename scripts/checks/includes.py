@@ -55,8 +55,9 @@ LAYERS = {
     "client": ("core/base", "core/model", "platform/tls", "proto"),
     "tools/bench": ("core/base", "client", "proto"),
     "tools/autoscale": ("core/base",),
+    "tools/chaos": (*CORE, "platform/os", "platform/net", "platform/tls", "client"),
     "tools/cli": ("core/base", "core/model", "platform/os", "platform/net", "platform/tls", "client", "tools/bench",
-                  "tools/autoscale"),
+                  "tools/autoscale", "tools/chaos"),
 }
 GENERATED = "proto/henge/"
 CLIENT_PUBLIC = "client/include/"

@@ -9,7 +9,8 @@ SOURCE_FOLDERS = ("proto", "core", "platform", "storage", "commands", "coordinat
 # The directories of a node that may use gRPC, and all that may use threads, locks and the system's clocks.
 NODE_GRPC = ("node/grpc_compat/", "node/rpc/", "node/peer/", "node/frontend/grpc/", "node/server/startup/",
              "node/server/health/", "node/server/process/", "node/server/henged/")
-BELOW_SEAMS = ("platform/", *NODE_GRPC, "node/server/", "node/frontend/", "client/", "tools/bench/", "tools/cli/")
+BELOW_SEAMS = ("platform/", *NODE_GRPC, "node/server/", "node/frontend/", "client/", "tools/bench/", "tools/chaos/",
+               "tools/cli/")
 CPP_SUFFIXES = (".h", ".cc")
 DOCUMENT_FOLDERS = ("docs", "proto", "scripts", "tests")
 DOCUMENT_SUFFIXES = (".md", ".proto", ".py", ".sh")

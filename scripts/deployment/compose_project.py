@@ -31,7 +31,7 @@ class Project:
         self.folder = folder
         # An empty port is a free one.
         self._environment = {**processes.environment(), "HENGE_IMAGE": IMAGE, "HENGE_PORT": "", "HENGE_MEMORY": MEMORY,
-                             "PROMETHEUS_IMAGE": PROMETHEUS_IMAGE, "PROMETHEUS_PORT": ""}
+                             "PROMETHEUS_IMAGE": PROMETHEUS_IMAGE, "PROMETHEUS_PORT": "", "HENGE_CHAOS": "yes"}
 
     def command(self, *arguments):
         return [*self.docker.compose_command(), "-p", NAME, "-f", os.path.join(TOP, "deploy/docker-compose.yml"),

@@ -1,17 +1,11 @@
-# Faults under load: a cluster behind proxies, its clients, and the checks of what they saw.
-henge_library(henge_fault_run COLD PCH henge_grpc_pch
-  SOURCES chaos_load.cc convergence.cc fault_report.cc fault_run.cc final_reads.cc growth_script.cc load_history.cc
-          lost_disks.cc paced_load.cc second_recorder.cc topology_orders.cc
-  DEPS henge_chaos henge_client henge_sim_world absl::str_format)
+# Faults under load, by the drills of tools/chaos or step by step.
 henge_test(henged_fault_test SOURCES henged_fault_test.cc henged_lock_fault_test.cc henged_update_fault_test.cc
-  henged_redis_fault_test.cc load_history_test.cc
-  DEPS henge_fault_run LABELS chaos TIMEOUT 180)
-henge_program(henge-chaos PCH henge_test_pch SOURCES henge_chaos_main.cc
-  DEPS henge_fault_run)
+  henged_redis_fault_test.cc
+  DEPS henge_fault_run henge_chaos LABELS chaos TIMEOUT 180)
 henge_program(henge-upgrade PCH henge_test_pch SOURCES henge_upgrade_main.cc
-  DEPS henge_fault_run)
-henge_program(henge-reap PCH henge_test_pch SOURCES henge_reap_main.cc
-  DEPS henge_fault_run)
+  DEPS henge_fault_run henge_chaos)
+henge_program(henge-reap PCH henge_test_pch SOURCES henge_reap_main.cc paced_load.cc second_recorder.cc
+  DEPS henge_chaos absl::str_format)
 henge_program(henge-coordination COLD PCH henge_grpc_pch SOURCES henge_coordination_main.cc
   DEPS henge_chaos henge_bench absl::str_format)
 

@@ -27,10 +27,10 @@
 #include "core/base/release_level.h"
 #include "core/base/status_macros.h"
 #include "henge/admin.h"
-#include "tests/chaos/chaos_load.h"
-#include "tests/chaos/convergence.h"
-#include "tests/chaos/final_reads.h"
 #include "tests/integration/harness/henged_cluster.h"
+#include "tools/chaos/cluster/convergence.h"
+#include "tools/chaos/history/history_reader.h"
+#include "tools/chaos/program/fault_run.h"
 
 namespace henge::chaos {
 namespace {
@@ -47,7 +47,19 @@ struct UpgradeRunOptions {
   std::string former;
   int nodes = 4;
   int keys = 2048;
-  ChaosLoadOptions load{.clients = 16, .pause = Millis(5)};
+  LoadOptions load{.clients = 16, .pause = Millis(5)};
+};
+
+// The former release may have no Redis port.
+class GrpcServers final : public Servers {
+ public:
+  explicit GrpcServers(const HengedCluster& cluster) : cluster_(cluster) {}
+  Nodes members() const override { return FirstNodes(cluster_.size()); }
+  std::string ClientAddress(int node) const override { return cluster_.client_address(node); }
+  RespRoute RespPort(int) const override { return {}; }
+
+ private:
+  const HengedCluster& cluster_;
 };
 
 // Every file below `folder` but the lock, by name, as a hash of its bytes.
@@ -64,10 +76,7 @@ std::map<std::string, uint64_t> BytesBelow(const std::string& folder) {
 class UpgradeRun {
  public:
   explicit UpgradeRun(UpgradeRunOptions options)
-      : options_(std::move(options)),
-        cluster_(options_.nodes),
-        history_(options_.keys),
-        load_(options_.load, Endpoints(), recorder_, history_) {}
+      : options_(std::move(options)), cluster_(options_.nodes), load_(options_.load, servers_, recorder_) {}
 
   // An error if the run could not be made, or if a step did not do what it has to.
   absl::Status Run() {
@@ -91,29 +100,27 @@ class UpgradeRun {
   bool Report() {
     uint64_t ok = 0, failed_reads = 0, failed_writes = 0;
     double slowest = 0;
-    for (const SecondRow& row : recorder_.Rows()) {
+    const uint64_t acked =
+        std::ranges::count_if(history_.operations, [](const Operation& o) { return o.ok() && !o.reads(); });
+    for (const SecondRow& row : TimelineOf(history_, warm_).rows) {
       ok += row.ok, failed_reads += row.failed_reads, failed_writes += row.failed_writes;
       slowest = std::max(slowest, row.max_ms);
     }
     std::printf(
         "%lu calls ended well, the slowest took %.0f ms; %lu reads and %lu writes failed; %lu writes were acked\n", ok,
-        slowest, failed_reads, failed_writes, history_.acked());
-    for (const FailedCall& call : recorder_.Failures()) {
+        slowest, failed_reads, failed_writes, acked);
+    for (const FailedCall& call : FailuresOf(history_, warm_)) {
       std::printf("  failed at %.1f s after %.1f s: %s\n", call.at_s, call.took_s, call.why.c_str());
     }
-    for (const sim::Violation& v : violations_) std::printf("  %s: %s\n", v.invariant.c_str(), v.what.c_str());
-    const bool good = violations_.empty() && failed_reads + failed_writes == 0 && history_.acked() > 0;
+    for (const std::string& violation : violations_) std::printf("  %s\n", violation.c_str());
+    const bool good = violations_.empty() && failed_reads + failed_writes == 0 && acked > 0;
     std::printf("verdict: %s\n", good ? "no acked write was lost, and no request failed" : "FAILED");
     return good;
   }
 
  private:
   std::string Former() const { return options_.former + "/henged"; }
-  std::vector<std::string> Addresses() const {
-    std::vector<std::string> addresses;
-    for (int i = 0; i < options_.nodes; ++i) addresses.push_back(cluster_.client_address(i));
-    return addresses;
-  }
+  std::vector<std::string> Addresses() const { return servers_.ClientAddresses(); }
   std::string Endpoints() const { return absl::StrJoin(Addresses(), ","); }
   void Say(const std::string& what) const {
     std::printf("%5.1f s  %s\n", std::chrono::duration<double>(steady_clock::now() - began_).count(), what.c_str());
@@ -130,7 +137,7 @@ class UpgradeRun {
     new_formats_ = first.upgrade.release != ReleaseOf(kKnownLevels.newest);
     HENGE_RETURN_IF_ERROR(load_.Start());
     std::this_thread::sleep_for(kWarmUp);
-    recorder_.Start();
+    warm_ = recorder_.Now();
     return absl::OkStatus();
   }
 
@@ -220,8 +227,10 @@ class UpgradeRun {
     load_.Stop();
     const auto now = steady_clock::now();
     HENGE_RETURN_IF_ERROR(AwaitConverged(Addresses(), now, now + kConvergence));
-    HENGE_ASSIGN_OR_RETURN(const auto finals, ReadAllKeys(Addresses(), options_.keys, options_.load.replicas));
-    violations_ = JudgeAll(history_, finals);
+    load_.ReadAll();
+    HENGE_RETURN_IF_ERROR(recorder_.Finish());
+    HENGE_ASSIGN_OR_RETURN(history_, ReadHistory(recorder_.path()));
+    HENGE_ASSIGN_OR_RETURN(violations_, ProblemsOf(history_));
     Say("every key was read through every node");
     return absl::OkStatus();
   }
@@ -229,10 +238,12 @@ class UpgradeRun {
   const UpgradeRunOptions options_;
   const steady_clock::time_point began_ = steady_clock::now();
   HengedCluster cluster_;
-  SecondRecorder recorder_;
-  LoadHistory history_;
-  ChaosLoad load_;
-  sim::Violations violations_;
+  GrpcServers servers_{cluster_};
+  Recorder recorder_{cluster_.scratch() / "history.jsonl", "upgrade", {}};
+  Load load_;
+  Micros warm_{0};
+  History history_;
+  std::vector<std::string> violations_;
   bool new_formats_ = false;  // the present release has some
 };
 
@@ -249,6 +260,7 @@ bool Parse(int argc, char** argv, UpgradeRunOptions* options) {
                                               : nullptr;
     if (number == nullptr || !absl::SimpleAtoi(argv[i + 1], number) || *number < 1) return false;
   }
+  options->load.workloads.emplace_back(SiblingWorkload()).keys = options->keys;
   return argc % 2 == 1 && !options->former.empty() && options->nodes >= 3;
 }
 

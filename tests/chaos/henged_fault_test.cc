@@ -2,8 +2,8 @@
 // measures the speed, on an idle machine.
 #include <gtest/gtest.h>
 
-#include "tests/chaos/fault_report.h"
-#include "tests/chaos/fault_run.h"
+#include "tools/chaos/program/fault_report.h"
+#include "tools/chaos/program/fault_run.h"
 
 namespace henge::chaos {
 namespace henged_fault_test {
@@ -51,7 +51,7 @@ TEST(HengedGrowthFault, LosesNothingAndFailsNoRequest) {
   options.warm_up = std::chrono::seconds(1);
   options.before = std::chrono::seconds(1);
   options.after = std::chrono::seconds(1);
-  options.down = std::chrono::seconds(2);
+  options.during = std::chrono::seconds(8);
   options.keys = 512;
   options.load.pause = Millis(40);
   const absl::StatusOr<FaultReport> report = RunFault(options);

@@ -1,8 +1,6 @@
 // 64 Redis clients increment one counter and fill hashes, while five real nodes die in turn and then are split 3|2.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include <array>
 #include <atomic>
@@ -16,11 +14,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "commands/reply_writer.h"
 #include "core/model/messages/resp_value.h"
 #include "henge/admin.h"
 #include "tests/integration/harness/henged_cluster.h"
-#include "tests/integration/harness/socket_address.h"
+#include "tools/chaos/network/resp_connection.h"
 
 namespace henge::chaos {
 namespace henged_redis_fault_test {
@@ -31,40 +28,24 @@ constexpr size_t kClients = 64;
 constexpr size_t kFieldEvery = 4;
 constexpr size_t kHashes = 64;
 
-class RespConnection {
+constexpr std::chrono::seconds kTimeout{30};
+
+// A broken connection is an unknown outcome.
+class RedisClient {
  public:
-  explicit RespConnection(const std::string& address) : socket_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-    const timeval patience{.tv_sec = 30};
-    const sockaddr_in to = ToSocketAddress(address);
-    open_ = setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) == 0 &&
-            connect(socket_, reinterpret_cast<const sockaddr*>(&to), sizeof(to)) == 0;
-  }
-  ~RespConnection() { close(socket_); }
-  RespConnection(const RespConnection&) = delete;
-  RespConnection& operator=(const RespConnection&) = delete;
+  explicit RedisClient(const std::string& address) : connection_(RespConnection::Open({address}, kTimeout)) {}
 
-  bool open() const { return open_; }
+  bool open() const { return connection_.ok(); }
 
-  // A broken connection is an unknown outcome.
-  RespValue Call(const CommandWords& words) {
-    std::string bytes;
-    ReplyWriter out(RespVersion::kTwo, &bytes);
-    out.Array(words.size());
-    for (const std::string& word : words) out.Bulk(word);
-    open_ = open_ && send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL) == std::ssize(bytes);
-    std::array<char, 4096> piece{};
-    for (bytes.clear(); open_;) {
-      const ssize_t got = recv(socket_, piece.data(), piece.size(), 0);
-      open_ = got > 0 || (got < 0 && errno == EINTR);
-      if (got > 0) bytes.append(piece.data(), static_cast<size_t>(got));
-      if (absl::StatusOr<RespValue> reply = ParseRespValue(bytes); reply.ok()) return *std::move(reply);
-    }
+  RespValue Call(const std::vector<std::string>& words) {
+    const absl::StatusOr<RespValue> reply = open() ? connection_->Call(words, kTimeout) : connection_.status();
+    if (reply.ok()) return *reply;
+    connection_ = reply.status();
     return {.kind = RespValue::Kind::kError, .text = "ERR the outcome is unknown: the connection has ended"};
   }
 
  private:
-  const int socket_;
-  bool open_ = false;
+  absl::StatusOr<RespConnection> connection_;
 };
 
 class HengedRedisFault : public ::testing::Test {
@@ -81,7 +62,7 @@ class HengedRedisFault : public ::testing::Test {
 
   // Until its node dies, or it is stopped.
   static void Work(const std::stop_token& stop, const std::string& address, size_t number, Worker* worker) {
-    RespConnection connection(address);
+    RedisClient connection(address);
     while (connection.open() && !stop.stop_requested()) {
       const RespValue sum = connection.Call({"INCR", "count"});
       if (sum.kind != RespValue::Kind::kInteger) {
@@ -127,14 +108,14 @@ class HengedRedisFault : public ::testing::Test {
     for (const int node : few) std::erase(most, node);
     cluster_.mesh().Part(few, most);
     AwaitProgress("in the partition");
-    EXPECT_THAT(RespConnection(addresses_[few[1]]).Call({"INFO"}).text,
+    EXPECT_THAT(RedisClient(addresses_[few[1]]).Call({"INFO"}).text,
                 ::testing::ContainsRegex("henge_replies_not_exclusive:[1-9]"));
     EXPECT_GT(cluster_.client(few[0]).Figure("henge_typed_replies_total", "false"), 0U);
     cluster_.mesh().Heal();
     AwaitProgress("after the partition");
   }
 
-  size_t CountLostFields(RespConnection& connection) {
+  size_t CountLostFields(RedisClient& connection) {
     size_t lost = 0;
     for (size_t hash = 0; hash < kHashes; ++hash) {
       std::set<std::string> missing;
@@ -174,7 +155,7 @@ TEST_F(HengedRedisFault, EachAcknowledgedIncrementCountsOnceAndNoFieldIsLost) {
   }
   uint64_t total = 0;
   for (const std::string& address : addresses_) {
-    RespConnection connection(address);
+    RedisClient connection(address);
     ASSERT_TRUE(HengedCluster::AwaitTrue([&] {
       total = static_cast<uint64_t>(connection.Call({"INCRBY", "count", "0"}).integer);
       return total >= added;

@@ -11,23 +11,11 @@
 #include <string>
 #include <vector>
 
+#include "tools/chaos/history/timeline.h"
+
 namespace henge::chaos {
 
 using SteadyTime = std::chrono::steady_clock::time_point;
-
-struct SecondRow {
-  uint64_t ok = 0;
-  uint64_t failed_reads = 0;
-  uint64_t failed_writes = 0;
-  double p50_ms = 0, p99_ms = 0, max_ms = 0;  // of all calls that ended in it, failed ones too
-};
-
-struct FailedCall {
-  double at_s = 0;  // when it ended
-  double took_s = 0;
-  bool write = false;
-  std::string why;
-};
 
 class SecondRecorder {
  public:

@@ -11,7 +11,8 @@ henge_library(henge_cli_base PCH henge_cli_pch SOURCES ${CLI_BASE_SOURCES}
 file(GLOB_RECURSE CLI_SOURCES CONFIGURE_DEPENDS *.cc)
 list(REMOVE_ITEM CLI_SOURCES ${CLI_BASE_SOURCES} ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
 henge_library(henge_cli COLD PCH henge_cli_pch SOURCES ${CLI_SOURCES}
-  DEPS henge_cli_base henge_autoscale henge_bench_command henge_tls PRIVATE_DEPS ZLIB::ZLIB PkgConfig::LIBEDIT)
+  DEPS henge_cli_base henge_autoscale henge_bench_command henge_drills henge_tls PRIVATE_DEPS ZLIB::ZLIB PkgConfig::LIBEDIT)
 target_compile_definitions(henge_cli PRIVATE HENGE_VERSION="${PROJECT_VERSION}")
 
 henge_program(henge COLD SOURCES main.cc DEPS henge_cli absl::synchronization Henge::allocator)
+add_dependencies(henge henge-faults)

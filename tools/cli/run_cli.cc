@@ -32,7 +32,7 @@ constexpr char kPrintMan[] = "--print-man";
 constexpr char kFooter[] =
     "These options belong to several commands, and 'henge COMMAND --help' names those that it takes. Data goes to\n"
     "standard output, messages to standard error. With -o json a command prints one document, also if it fails.\n"
-    "Exit status: 0 ok, 1 error, 2 usage, 3 not found, 4 no quorum or no node, 5 conflict, 6 lock lost.\n"
+    "Exit status: 0 ok, 1 error, 2 usage, 3 not found, 4 no quorum or no node, 5 conflict, 6 lock lost, 7 undecided.\n"
     "Environment: HENGE_ENDPOINTS (or HENGE_ENDPOINT) for --endpoint, HENGE_TLS_CA, HENGE_TLS_CERT, HENGE_TLS_KEY,\n"
     "HENGE_TOKEN_FILE, NO_COLOR.";
 
@@ -175,6 +175,7 @@ absl::StatusOr<CommonFlags> ToFlags(const CommonText& text, Context& context) {
   for (const char* name : {"HENGE_ENDPOINTS", "HENGE_ENDPOINT"}) {
     if (flags.endpoints.empty()) flags.endpoints = terminal.environment(name);
   }
+  flags.endpoints_given = !flags.endpoints.empty();
   if (flags.endpoints.empty()) flags.endpoints = kDefaultEndpoint;
   if (text.output == "table") flags.output = Output::kTable;
   if (text.output == "json") flags.output = Output::kJson;
@@ -310,6 +311,7 @@ void DeclareCommands(CLI::App& app, Action& chosen) {
   DeclareDebugCommand(app, chosen);
   DeclareBenchCommand(app, chosen);
   DeclareDemoCommand(app, chosen);
+  DeclareChaosCommand(app, chosen);
   DeclarePkiCommand(app, chosen);
   DeclareAccessCommand(app, chosen);
   DeclareShellCommand(app, chosen);

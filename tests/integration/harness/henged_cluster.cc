@@ -7,18 +7,11 @@
 
 #include "core/base/check.h"
 #include "platform/net/host_port.h"
-#include "platform/tls/authority.h"
 #include "platform/tls/credentials.h"
 #include "tests/support/free_address.h"
+#include "tools/chaos/cluster/certificates.h"
 
 namespace henge::chaos {
-namespace {
-
-constexpr char kClientAuthority[] = "clients-ca";
-constexpr char kPeerAuthority[] = "peers-ca";
-constexpr int kCertificateDays = 10;
-
-}  // namespace
 
 HengedCluster::HengedCluster(int members, std::vector<std::string> more, const std::vector<int>& proxied)
     : founders_(members), more_(std::move(more)), members_(static_cast<size_t>(members)) {
@@ -28,7 +21,7 @@ HengedCluster::HengedCluster(int members, std::vector<std::string> more, const s
     std::string reached_at = peer_addresses_.back();
     if (std::find(proxied.begin(), proxied.end(), i) != proxied.end()) {
       reached_at = FreeAddress();
-      proxies_[i] = std::make_unique<TcpProxy>(reached_at, peer_addresses_.back());
+      proxies_[i] = TcpProxy::Open(reached_at, peer_addresses_.back()).value();
     }
     list_ += (i > 0 ? "," : "") + NameOf(i) + "=" + client_addresses_.back() + "/" + reached_at;
     seeds_ += (i > 0 ? "," : "") + reached_at;
@@ -46,10 +39,7 @@ std::vector<std::string> HengedCluster::Flags(int i, const std::string& data_dir
                  {"--join=" + seeds_, "--client-listen=" + client_address(i), "--peer-listen=" + peer_address(i)});
   }
   if (!tls_.ca.empty()) {
-    const std::string own = scratch_ / NameOf(i);
-    flags.insert(flags.end(), {"--tls-ca=" + tls_.ca, "--tls-cert=" + own + ".crt", "--tls-key=" + own + ".key",
-                               "--tls-peer-ca=" + (scratch_ / kPeerAuthority) + ".crt",
-                               "--tls-peer-cert=" + own + "-peer.crt", "--tls-peer-key=" + own + "-peer.key"});
+    for (const std::string& flag : TlsFlagsOf(scratch_.path(), NameOf(i))) flags.push_back(flag);
   }
   if (proxies_.contains(i)) flags.push_back("--peer-listen=" + peer_address(i));
   if (mesh_ != nullptr && i < founders_) {
@@ -82,15 +72,10 @@ bool HengedCluster::Join() {
   return Start(size() - 1);
 }
 
-void HengedCluster::UseMesh() { mesh_ = std::make_unique<ProxyMesh>(peer_addresses_); }
+void HengedCluster::UseMesh() { mesh_ = std::make_unique<ProxyMesh>(ProxyMesh::Open(peer_addresses_).value()); }
 
 void HengedCluster::UseTls() {
-  for (const char* authority : {kClientAuthority, kPeerAuthority}) {
-    HENGE_CHECK(MakeAuthority(scratch_ / authority, authority, kCertificateDays).ok());
-  }
-  HENGE_CHECK(
-      IssueCertificate(scratch_ / kClientAuthority, scratch_ / "client", {"client", {}, kCertificateDays}).ok());
-  tls_ = {scratch_ / (std::string(kClientAuthority) + ".crt"), scratch_ / "client.crt", scratch_ / "client.key"};
+  tls_ = MakeAuthorities(scratch_.path()).value();
   const auto credentials = MakeChannelCredentials({tls_.certificate, tls_.key, tls_.ca});
   HENGE_CHECK(credentials.ok());
   credentials_ = *credentials;
@@ -101,11 +86,7 @@ void HengedCluster::UseTls() {
 }
 
 void HengedCluster::Certify(int i) const {
-  const std::string name = NameOf(i);
-  const std::string host = SplitHostPort(client_address(i)).host;
-  HENGE_CHECK(IssueCertificate(scratch_ / kClientAuthority, scratch_ / name, {name, {host}, kCertificateDays}).ok());
-  HENGE_CHECK(
-      IssueCertificate(scratch_ / kPeerAuthority, scratch_ / (name + "-peer"), {name, {name}, kCertificateDays}).ok());
+  HENGE_CHECK(CertifyNode(scratch_.path(), NameOf(i), SplitHostPort(client_address(i)).host).ok());
 }
 
 bool HengedCluster::Start(int i) {

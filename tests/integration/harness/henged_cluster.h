@@ -12,9 +12,9 @@
 
 #include "henge/tls.h"
 #include "tests/integration/harness/henged_process.h"
-#include "tests/integration/harness/proxy_mesh.h"
 #include "tests/integration/harness/raw_client.h"
-#include "tests/integration/harness/tcp_proxy.h"
+#include "tools/chaos/network/proxy_mesh.h"
+#include "tools/chaos/network/tcp_proxy.h"
 
 namespace henge::chaos {
 

@@ -13,7 +13,7 @@
 #include "client/src/calls/reconnect_pause.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
-#include "tests/integration/harness/socket_address.h"
+#include "tools/chaos/network/socket_address.h"
 
 namespace henge::chaos {
 namespace {

@@ -17,7 +17,7 @@
 #include <gtest/gtest.h>
 
 #include "core/base/check.h"
-#include "tests/integration/harness/socket_address.h"
+#include "tools/chaos/network/socket_address.h"
 
 namespace henge::chaos {
 namespace {

@@ -1,6 +1,6 @@
 // The proxy that the fault tests rely on: it cuts, delays and throttles each direction on its own, and resets
 // connections.
-#include "tests/integration/harness/tcp_proxy.h"
+#include "tools/chaos/network/tcp_proxy.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -39,7 +39,7 @@ class TcpProxyTest : public ::testing::Test {
     sockaddr_in at = Resolved(server);
     EXPECT_EQ(bind(listener_, reinterpret_cast<sockaddr*>(&at), sizeof(at)), 0);
     EXPECT_EQ(listen(listener_, 8), 0);
-    proxy_ = std::make_unique<TcpProxy>(door, server);
+    proxy_ = TcpProxy::Open(door, server).value();
     near_ = socket(AF_INET, SOCK_STREAM, 0);
     at = Resolved(door);
     EXPECT_EQ(connect(near_, reinterpret_cast<sockaddr*>(&at), sizeof(at)), 0);

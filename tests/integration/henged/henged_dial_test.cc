@@ -15,7 +15,7 @@ class HengedDialTest : public ::testing::Test {
  protected:
   HengedDialTest() {
     EXPECT_TRUE(cluster_.StartAll());
-    door_.emplace(address_, cluster_.client_address(0));
+    door_ = TcpProxy::Open(address_, cluster_.client_address(0)).value();
   }
 
   // Connects only through the proxy `door_`.
@@ -27,7 +27,7 @@ class HengedDialTest : public ::testing::Test {
 
   HengedCluster cluster_{1};
   const std::string address_ = FreeAddress();
-  std::optional<TcpProxy> door_;
+  std::unique_ptr<TcpProxy> door_;
 };
 
 TEST_F(HengedDialTest, OneConnectionThatFailsIsMadeAgain) {

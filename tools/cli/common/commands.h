@@ -30,6 +30,7 @@ void DeclareDoctorCommand(CLI::App& app, Action& chosen);
 void DeclareTopCommand(CLI::App& app, Action& chosen);
 void DeclareDebugCommand(CLI::App& app, Action& chosen);
 void DeclareDemoCommand(CLI::App& app, Action& chosen);
+void DeclareChaosCommand(CLI::App& app, Action& chosen);
 void DeclarePkiCommand(CLI::App& app, Action& chosen);
 void DeclareAccessCommand(CLI::App& app, Action& chosen);
 // Completes the commands and options that `app` has when the shell runs.

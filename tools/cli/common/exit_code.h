@@ -14,6 +14,7 @@ enum class ExitCode : int {
   kUnavailable = 4,  // no quorum, no node, no time
   kConflict = 5,     // several concurrent versions, where one was asked for; or it is there already
   kLockLost = 6,     // a lock ended while its command ran
+  kUndecided = 7,    // a history shows no violation, but a check could not be finished
   kNoReader = 141,   // the reader of standard output has ended: what a shell shows after SIGPIPE
 };
 

@@ -43,6 +43,7 @@ struct CommonFlags {
   bool direct = false;  // only the nodes that `endpoints` names
   TlsOptions tls;
   std::string token_file;
+  bool endpoints_given = false;
   bool bucket_given = false;  // without --bucket, Redis commands go to a database
 
   // For the calls of henge/admin.h.

@@ -16,7 +16,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "tools/cli/demo/child_process.h"
+#include "platform/os/child_process.h"
 #include "tools/cli/output/encoding.h"
 
 namespace henge::cli {

@@ -20,9 +20,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "platform/os/child_process.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/commands.h"
-#include "tools/cli/demo/child_process.h"
 #include "tools/cli/formats/text_lines.h"
 #include "tools/cli/shell/line_editor.h"
 #include "tools/cli/shell/words.h"

@@ -1,0 +1,139 @@
+"""Each drill with all workloads, a second opinion on linearizability, and servers that do lose writes."""
+
+import json
+import shutil
+import subprocess
+import unittest
+from pathlib import Path
+
+from fixture import BUILD, ChaosCase, processes
+
+PROMISES = {"no-loss", "no-return", "no-phantom", "siblings", "agreement", "expiry", "counters", "sets", "queues",
+            "linearizable", "locks", "watches"}
+
+
+class DrillCase(ChaosCase):
+    def drill(self, name, *options, status=0):
+        """The promises. The history alone must give the same verdict."""
+        verdict = self.document("run", name, "--seconds", "10", "--rate", "300", "--history", "h.jsonl",
+                                "--logs", "logs", *options, status=status)
+        self.assertEqual(self.document("check", "h.jsonl", status=status), verdict)
+        self.assertEqual(list(self.scratch.iterdir()), [])
+        self.lines = [json.loads(line) for line in (self.folder / "h.jsonl").read_text().splitlines()]
+        self.faults = [line["fault"] for line in self.lines if "fault" in line]
+        return verdict["promises"]
+
+    def events(self, node, name):
+        return (self.folder / f"logs/{node}.log").read_text().count(f" {name} ")
+
+
+class DrillTest(DrillCase):
+    def holds(self, name, node, event, *options, times=1, without=frozenset()):
+        """The node's own log shows that the fault has struck."""
+        self.assertEqual(set(self.drill(name, *options)), PROMISES - without)
+        self.assertGreaterEqual(self.events(node, event), times)
+
+    def test_kill(self):
+        self.holds("kill", "n2", "Listening", "--seed", "2", "--nodes", "3", times=2)
+
+    def test_kill_all(self):
+        self.holds("kill-all", "n5", "Listening", "--tls", times=2)
+
+    def test_pause(self):
+        self.holds("pause", "n2", "PeerDisqualified peer=n1")
+
+    def test_isolate(self):
+        self.holds("isolate", "n1", "PeerDisqualified", times=4)
+
+    def test_one_way(self):
+        self.holds("one-way", "n1", "PeerDisqualified peer=n2")
+
+    def test_flapping(self):
+        self.holds("flapping", "n1", "PeerDisqualified")
+        self.assertGreater(len(self.faults), 2)
+
+    def test_slow_link(self):
+        self.holds("slow-link", "n2", "PeerDisqualified peer=n1")
+
+    def test_full_disk(self):
+        self.holds("full-disk", "n1", "ALARM")
+
+    def test_wiped_disk(self):
+        self.holds("wiped-disk", "n1", "Listening", times=2)
+
+    def test_old_disk(self):
+        self.holds("old-disk", "n1", "Listening", times=3, without={"queues", "linearizable", "locks", "watches"})
+
+    def test_clock_jump(self):
+        self.holds("clock-jump", "n1", "ClockOff")
+
+    def test_rolling_restart(self):
+        self.holds("rolling-restart", "n5", "Stopped")
+
+    def test_growth(self):
+        self.holds("growth", "n6", "Listening")
+
+    def test_random(self):
+        self.assertEqual(set(self.drill("random", "--seed", "3")), PROMISES)
+        self.assertTrue(self.faults)
+
+
+class PorcupineTest(DrillCase):
+    def verdicts(self):
+        text = "".join(json.dumps(line) + "\n" for line in self.lines)
+        ours = self.document("check", "-", "--edn", "h.edn", stdin=text, status=None)["promises"]["linearizable"]
+        theirs, count = subprocess.check_output(self.folder / "go/judge", text=True,
+                                                input=(self.folder / "h.edn").read_text()).split()
+        self.assertGreater(int(count), 30)
+        return ours["result"], theirs
+
+    def test_both_accept_a_real_history_and_reject_a_stale_read_in_it(self):
+        shutil.copytree(Path(__file__).with_name("porcupine"), self.folder / "go")
+        subprocess.run([processes.need_program("go", "golang-go"), "build", "-mod=mod", "-buildvcs=false"],
+                       cwd=self.folder / "go", check=True)
+        self.assertEqual(set(self.drill("split")), PROMISES)
+        self.assertEqual(self.faults, ["partition n1,n2 | n3,n4,n5"])
+        self.assertEqual(self.verdicts(), ("holds", "Ok"))
+        done = [line for line in self.lines if line.get("model") == "register" and line["outcome"] == "ok"]
+
+        def after(first, op):
+            return (one for one in done if (one["key"], one["op"]) == (first["key"], op) and one["start"] > first["end"])
+        old, read = next((old, read) for old in done if old["op"] == "put"
+                         for new in after(old, "put") for read in after(new, "get"))
+        read["values"] = [old["value"]]
+        self.assertEqual(self.verdicts(), ("violated", "Illegal"))
+
+
+class RedisTest(ChaosCase):
+    def test_a_primary_on_the_minoritys_side_loses_acknowledged_writes(self):
+        verdict = self.document("run", "split", "--target", "redis", "--nodes", "3", "--seconds", "30", status=1)
+        self.assertEqual({name: promise["result"] for name, promise in verdict["promises"].items()},
+                         {"no-phantom": "holds", "agreement": "holds", "counters": "violated", "sets": "violated"})
+        self.assertIn("appendfsync always", verdict["settings"]["redis.conf"])
+
+    def test_a_slow_link_loses_nothing(self):
+        self.henge("chaos", "run", "slow-link", "--target", "redis", "--nodes", "3", "--seconds", "3")
+
+    def test_a_wrong_setting_is_named(self):
+        done = self.henge("chaos", "run", "kill", "--target", "redis", "--redis-setting", "no-such 1", status=4)
+        self.assertIn("no-such 1", done.stderr)
+
+
+class ForgetfulNodesTest(DrillCase):
+    def test_the_workloads_notice_disks_that_lose_the_end_of_their_log(self):
+        program = self.folder / "forgetful"
+        program.write_text(f"""#!/usr/bin/env python3
+import os, pathlib, sys
+for log in pathlib.Path(sys.argv[2].removeprefix("--data-dir=")).glob("data/*.log"):
+    if (first := log.read_bytes().find(b"cart:")) >= 0:
+        os.truncate(log, first)
+os.execv({str(BUILD / "bin/henged")!r}, sys.argv)
+""")
+        program.chmod(0o755)
+        promises = self.drill("kill-all", "--nodes", "3", "--henged", program, status=1)
+        for name in "no-loss", "counters", "sets", "linearizable":
+            self.assertEqual(promises[name]["result"], "violated", name)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,130 @@
+// Keys whose writes name the values that they replace (I1, I4, I7), and whose values may expire.
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "tools/chaos/check/key_history.h"
+
+namespace henge::chaos {
+namespace {
+
+// How far the ancestors of each sibling are followed. It keeps the check linear.
+constexpr size_t kAncestorsMax = 64;
+// Servers round their times, and their clocks are slewed.
+constexpr Micros kExpiryTolerance = std::chrono::milliseconds(100);
+
+bool MayHaveExpired(const Operation& put, const Operation& read, const ClockJumps& clocks) {
+  return put.duration > Micros(0) &&
+         put.start + put.duration <= read.end + clocks.SkewWithin(put.start, read.end) + kExpiryTolerance;
+}
+
+// The values that the final reads need not show. They show neither tombstones nor expired values, so each delete and
+// each expired put that may have taken effect stands for its ancestors.
+ValueSet Superseded(const KeyHistory& key, const ClockJumps& clocks) {
+  Operations waiting;
+  for (const Operation* write : key.operations) {
+    if (write->reads() || !write->may_apply()) continue;
+    if (write->verb == Verb::kDelete || key.final_values.contains(write->value) ||
+        MayHaveExpired(*write, *key.final_read, clocks)) {
+      waiting.push_back(write);
+    }
+  }
+  ValueSet superseded;
+  while (!waiting.empty()) {
+    const Operation* write = waiting.back();
+    waiting.pop_back();
+    for (const std::string& value : write->values) {
+      const Operation* ancestor = Find(key.writers, value);
+      if (superseded.insert(value).second && ancestor != nullptr) waiting.push_back(ancestor);
+    }
+  }
+  return superseded;
+}
+
+void CheckNothingLost(const KeyHistory& key, const ClockJumps& clocks, Tally& tally) {
+  const Operations puts = key.Acknowledged(Verb::kPut);
+  if (puts.empty() || !key.WasReadAtRest(tally)) return;
+  const ValueSet superseded = Superseded(key, clocks);
+  for (const Operation* put : puts) {
+    if (MayHaveExpired(*put, *key.final_read, clocks)) continue;
+    tally.Checked();
+    if (key.final_values.contains(put->value) || superseded.contains(put->value)) continue;
+    tally.Violated(Quote(put->value) + " is gone, and no value or delete is in its place", {put, key.final_read});
+  }
+}
+
+void CheckNothingCameBack(const KeyHistory& key, Tally& tally) {
+  for (const Operation* write : key.operations) {
+    if (write->reads() || !write->ok()) continue;
+    for (const std::string& value : write->values) {
+      const Operation* old = Find(key.writers, value);
+      if (old == nullptr || old->retried || !key.WasReadAtRest(tally)) continue;
+      tally.Checked();
+      if (key.final_values.contains(value)) tally.Violated(Quote(value) + " is back", {old, write, key.final_read});
+    }
+  }
+}
+
+// An ancestor of `put` that is in `shown`, or null. All of those began at `oldest` or later.
+const Operation* ShownAncestor(const KeyHistory& key, const Operation& put, const ValueSet& shown, Micros oldest) {
+  Operations line = {&put};
+  size_t steps = 0;
+  for (size_t next = 0; next < line.size(); ++next) {
+    for (const std::string& value : line[next]->values) {
+      if (++steps > kAncestorsMax) return nullptr;
+      const Operation* ancestor = Find(key.writers, value);
+      if (ancestor == nullptr || ancestor->start < oldest) continue;
+      if (!ancestor->retried && shown.contains(value)) return ancestor;
+      line.push_back(ancestor);
+    }
+  }
+  return nullptr;
+}
+
+void CheckSiblings(const KeyHistory& key, const Operation& read, const Operations& puts, Tally& tally) {
+  if (puts.size() < 2) return;
+  tally.Checked();
+  const ValueSet shown(read.values.begin(), read.values.end());
+  const Micros oldest = std::ranges::min(puts, {}, &Operation::start)->start;
+  for (const Operation* put : puts) {
+    if (const Operation* ancestor = ShownAncestor(key, *put, shown, oldest); ancestor != nullptr) {
+      return tally.Violated(absl::StrCat(Quote(ancestor->value), " is shown beside its successor ", Quote(put->value)),
+                            {ancestor, put, &read});
+    }
+  }
+}
+
+// The instant after which no read may show the value of `put`, if all clocks are right. A put that was retried or not
+// acknowledged may be applied late, and its TTL counts from then on.
+Micros LatestExpiry(const Operation& put) {
+  const bool known = put.duration > Micros(0) && put.ok() && !put.retried;
+  return known ? put.end + put.duration + kExpiryTolerance : Micros::max();
+}
+
+}  // namespace
+
+void CheckValues(const KeyHistory& key, const ClockJumps& clocks, Verdict& verdict) {
+  CheckNothingLost(key, clocks, verdict.promises[Promise::kNoLoss]);
+  CheckNothingCameBack(key, verdict.promises[Promise::kNoReturn]);
+  Tally& expiry = verdict.promises[Promise::kExpiry];
+  Micros first_expiry = Micros::max();
+  Micros first_touch = Micros::max();
+  for (const Operation* write : key.operations) {
+    first_expiry = std::min(first_expiry, LatestExpiry(*write));
+    if (write->verb == Verb::kTouch && write->may_apply()) first_touch = std::min(first_touch, write->start);
+  }
+  for (const Operation* read : key.Acknowledged(Verb::kGet)) {
+    Operations puts;
+    for (const std::string& value : read->values) {
+      if (const Operation* put = Find(key.writers, value); put != nullptr) puts.push_back(put);
+    }
+    CheckSiblings(key, *read, puts, verdict.promises[Promise::kSiblings]);
+    if (read->start <= first_expiry || read->end >= first_touch) continue;
+    expiry.Checked();
+    const auto expired = std::ranges::find_if(puts, [&](const Operation* put) {
+      return read->start - clocks.SkewWithin(put->start, read->end) > LatestExpiry(*put);
+    });
+    if (expired != puts.end()) expiry.Violated(Quote((*expired)->value) + " is shown after its TTL", {*expired, read});
+  }
+}
+
+}  // namespace henge::chaos

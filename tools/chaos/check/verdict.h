@@ -1,0 +1,70 @@
+// The result of checking a history. It points into that history, which must outlive it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "tools/chaos/history/history.h"
+
+namespace henge::chaos {
+
+enum class Promise : uint8_t {
+  kNoLoss,
+  kNoReturn,
+  kNoPhantom,
+  kSiblings,
+  kAgreement,
+  kExpiry,
+  kCounters,
+  kSets,
+  kQueues,
+  kLinearizable,
+  kLocks,
+  kWatches,
+};
+// For programs, and for people.
+const char* NameOf(Promise promise);
+const char* ClaimOf(Promise promise);
+
+// From the best to the worst.
+enum class Result : uint8_t { kHolds, kUndecided, kViolated };
+const char* NameOf(Result result);
+
+struct Evidence {
+  std::string text;
+  std::vector<const Operation*> operations;  // of one key, in the order of their starts; at least one
+};
+
+// What the history says about one promise.
+class Tally {
+ public:
+  static constexpr size_t kEvidenceMax = 3;
+
+  void Checked(uint64_t count = 1) { checked_ += count; }
+  // Null and repeated operations are dropped.
+  void Violated(std::string text, std::vector<const Operation*> operations);
+  void Undecided(std::string text, const Operation& operation);
+
+  Result result() const;
+  uint64_t checked() const { return checked_; }
+  uint64_t violations() const { return violations_; }
+  // Of the first violations; if there is none, of why it is undecided.
+  const std::vector<Evidence>& evidence() const { return evidence_; }
+  // "3 violations in 120 checks".
+  std::string Summary() const;
+
+ private:
+  uint64_t checked_ = 0;
+  uint64_t violations_ = 0;
+  std::vector<Evidence> evidence_;
+};
+
+struct Verdict {
+  std::map<Promise, Tally> promises;  // only those that the history has put to the test
+  Result result = Result::kHolds;     // with the history's observations
+};
+
+}  // namespace henge::chaos

@@ -1,0 +1,59 @@
+// A Redis primary with replicas on this machine. Each node is a redis-server and a Sentinel.
+//
+// Sentinel tells everybody the same address of a server, so a link can't have a proxy of its own. Instead each node has
+// a loopback host that its connections come from, and the proxy before each server has rules for each such host. A
+// client is on the machine of one node: it asks that Sentinel for the primary, and shares that node's links.
+#pragma once
+
+#include <array>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tools/chaos/cluster/cluster.h"
+
+namespace henge::chaos {
+
+struct RedisClusterOptions {
+  int nodes = 5;
+  int primary = 0;
+  std::vector<std::string> settings;  // further lines of redis.conf
+};
+
+class RedisCluster final : public Cluster {
+ public:
+  explicit RedisCluster(RedisClusterOptions options) : options_(std::move(options)) {}
+
+  absl::Status Start() override;
+  absl::Status Strike(const Nodes& nodes, Blow blow) override;
+  absl::Status SetLinks(const Nodes& from, const Nodes& to, const LinkRule& rule) override;
+  absl::Status Heal() override;
+  absl::Status AwaitRest(std::chrono::seconds time) override;
+
+  Nodes members() const override { return FirstNodes(options_.nodes); }
+  std::string ClientAddress(int /*node*/) const override { return ""; }
+  RespRoute RespPort(int node) const override { return {nodes_[node][kServer].address}; }
+  absl::StatusOr<RespRoute> RespPortForWrites(int node) const override;
+  Settings settings() const override;
+
+ private:
+  enum Role : uint8_t { kServer, kSentinel };
+  struct Process {
+    std::string name;
+    std::string address;
+    std::unique_ptr<TcpProxy> proxy;
+  };
+
+  std::vector<std::string> ChosenSettings(Role role) const;
+  absl::Status Configure(int node, Role role);
+  // Why the servers are not one primary with replicas that have all its data; empty if they are.
+  std::string Unsettled() const;
+
+  const RedisClusterOptions options_;
+  std::string program_;
+  std::string version_;
+  std::vector<std::array<Process, 2>> nodes_;  // by Role
+};
+
+}  // namespace henge::chaos

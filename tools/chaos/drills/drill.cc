@@ -1,0 +1,200 @@
+#include "tools/chaos/drills/drill.h"
+
+#include <algorithm>
+#include <thread>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "tools/chaos/cluster/convergence.h"
+#include "tools/chaos/drills/topology_drills.h"
+
+namespace henge::chaos {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+constexpr LinkRule kCut{.cut = true};
+constexpr LinkRule kSlowLink{.delay = milliseconds(200)};
+constexpr std::chrono::minutes kClockJump{10};
+constexpr seconds kNoticeTime{60};
+// A wipe waits for the cluster twice, so only a long run draws it.
+constexpr seconds kTimeLeftForWipe{60};
+
+Nodes Victim(const Stage& stage) { return {stage.order[0]}; }
+Nodes Others(const Stage& stage) { return Without(stage.order, Victim(stage)); }
+std::string VictimName(const Stage& stage) { return NodeName(stage.order[0]); }
+Micros Between(Stage& stage, milliseconds least, milliseconds most) {
+  return least + milliseconds(stage.random.Below((most - least).count()));
+}
+
+absl::Status StrikeNodes(Stage& stage, const char* verb, const Nodes& nodes, Blow blow, Micros time) {
+  return stage.Inflict(absl::StrCat(verb, " ", NodeNames(nodes)), time,
+                       [&] { return stage.cluster.Strike(nodes, blow); });
+}
+
+absl::Status Partition(Stage& stage, const Nodes& one, const Nodes& other, Micros time) {
+  return stage.Inflict(absl::StrCat("partition ", NodeNames(one), " | ", NodeNames(other)), time,
+                       [&] { return stage.cluster.SetBothWays(one, other, kCut); });
+}
+
+// A fault that the node doesn't notice, as with a statically linked henged, would prove nothing.
+absl::Status BreakMachine(Stage& stage, MachineFaults faults, const std::function<bool(const NodeStatus&)>& noticed) {
+  HENGE_RETURN_IF_ERROR(stage.local().SetMachineFaults(stage.order[0], faults));
+  return AwaitCondition(kNoticeTime, [&] {
+    const auto status = FetchNodeStatus(stage.cluster.ClientAddress(stage.order[0]), {seconds(2), stage.cluster.tls()});
+    // A node that waits for room has closed its ports.
+    const bool waits = faults.disk_is_full != 0 && absl::IsUnavailable(status.status());
+    return waits || (status.ok() && noticed(*status)) ? "" : VictimName(stage) + " has not noticed the fault";
+  });
+}
+
+absl::Status AwaitReadiness(const Stage& stage) {
+  return AwaitNodes(stage.cluster.ClientAddresses(), kNoticeTime, stage.cluster.tls(), &NodeStatus::not_ready);
+}
+
+absl::Status KillOne(Stage& stage) { return StrikeNodes(stage, "kill", Victim(stage), Blow::kKill, stage.length); }
+absl::Status PauseOne(Stage& stage) { return StrikeNodes(stage, "pause", Victim(stage), Blow::kPause, stage.length); }
+absl::Status KillAll(Stage& stage) { return StrikeNodes(stage, "kill", stage.order, Blow::kKill, stage.length / 4); }
+absl::Status Isolate(Stage& stage) { return Partition(stage, Victim(stage), Others(stage), stage.length); }
+absl::Status PartPair(Stage& stage) { return Partition(stage, Victim(stage), {stage.order[1]}, stage.length); }
+
+absl::Status Split(Stage& stage) {
+  const Nodes minority(stage.order.begin(), stage.order.begin() + std::ssize(stage.order) / 2);
+  return Partition(stage, minority, Without(stage.order, minority), stage.length);
+}
+
+absl::Status CutOneWay(Stage& stage) {
+  return stage.Inflict(absl::StrCat("block ", VictimName(stage), " to ", NodeName(stage.order[1])), stage.length,
+                       [&] { return stage.cluster.SetLinks(Victim(stage), {stage.order[1]}, kCut); });
+}
+
+absl::Status Flap(Stage& stage) {
+  for (Micros left = stage.length; left > Micros(0);) {
+    const Micros down = Between(stage, milliseconds(300), milliseconds(1500));
+    const Micros up = Between(stage, milliseconds(200), milliseconds(1000));
+    HENGE_RETURN_IF_ERROR(Partition(stage, Victim(stage), Others(stage), down));
+    std::this_thread::sleep_for(up);
+    left -= down + up;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SlowDown(Stage& stage) {
+  return stage.Inflict(absl::StrCat("delay the links of ", VictimName(stage), " by ", kSlowLink.delay.count(), " ms"),
+                       stage.length,
+                       [&] { return stage.cluster.SetBothWays(Victim(stage), Others(stage), kSlowLink); });
+}
+
+absl::Status FillDisk(Stage& stage) {
+  HENGE_RETURN_IF_ERROR(stage.Inflict("fill the disk of " + VictimName(stage), stage.length, [&] {
+    return BreakMachine(stage, {.disk_is_full = 1},
+                        [](const NodeStatus& status) { return status.disk == "full" || status.state == "failed"; });
+  }));
+  return AwaitNodes(stage.cluster.ClientAddresses(), kNoticeTime, stage.cluster.tls(), &NodeStatus::serves_nobody);
+}
+
+absl::Status JumpClock(Stage& stage) {
+  for (const seconds jump : {seconds(kClockJump), -seconds(kClockJump)}) {
+    const auto noticed = [jump](const NodeStatus& status) {
+      return abs(milliseconds(status.clock_ahead_ms) - jump) < abs(jump) / 2;
+    };
+    HENGE_RETURN_IF_ERROR(stage.Inflict(
+        absl::StrCat("clock of ", VictimName(stage), " ", kClockJump.count(),
+                     jump > seconds(0) ? " min ahead" : " min behind"),
+        stage.length / 2,
+        [&] { return BreakMachine(stage, {.clock_offset_seconds = static_cast<int32_t>(jump.count())}, noticed); },
+        jump));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RestartInTurn(Stage& stage) {
+  for (const int node : stage.order) {
+    const auto next = std::chrono::steady_clock::now() + stage.length / std::ssize(stage.order);
+    HENGE_RETURN_IF_ERROR(AwaitReadiness(stage));
+    HENGE_RETURN_IF_ERROR(StrikeNodes(stage, "restart", {node}, Blow::kShutDown, Micros(0)));
+    std::this_thread::sleep_until(next);
+  }
+  return absl::OkStatus();
+}
+
+// The last node is never the victim: a leak shows only in a process that lives through the whole run.
+absl::Status DrawFaults(Stage& stage) {
+  const Micros end = stage.recorder.Now() + stage.length;
+  for (Micros left = stage.length; left > seconds(0); left = end - stage.recorder.Now()) {
+    const Drill& drill = AllDrills()[stage.random.Below(AllDrills().size())];
+    if (!drill.is_drawn || drill.needs > stage.offers || (drill.strike == WipeOneDisk && left < kTimeLeftForWipe))
+      continue;
+    for (size_t i = stage.order.size() - 1; i > 1; --i)
+      std::swap(stage.order[i - 1], stage.order[stage.random.Below(i)]);
+    stage.length = std::min(left, Between(stage, seconds(1), seconds(8)));
+    HENGE_RETURN_IF_ERROR(drill.strike(stage));
+    std::this_thread::sleep_for(std::min(Between(stage, seconds(1), seconds(3)), end - stage.recorder.Now()));
+  }
+  return absl::OkStatus();
+}
+
+constexpr Drill kDrills[] = {
+    {"kill", "kill -9 of one node", KillOne, Needs::kNodes, /*is_drawn=*/true},
+    {.name = "kill-all", .description = "kill -9 of all nodes at once", .strike = KillAll, .keeps_quorum = false},
+    {"pause", "one node freezes, and its connections stay open", PauseOne, Needs::kNodes, /*is_drawn=*/true},
+    {"isolate", "one node reaches no other", Isolate, Needs::kNodes, /*is_drawn=*/true},
+    {"split", "the network splits into two halves", Split, Needs::kNodes, /*is_drawn=*/true},
+    {"partial", "two nodes lose the link between them", PartPair, Needs::kNodes, /*is_drawn=*/true},
+    {"one-way", "one link fails in one direction", CutOneWay, Needs::kNodes, /*is_drawn=*/true},
+    {"flapping", "one node loses its links again and again", Flap, Needs::kNodes, /*is_drawn=*/true},
+    {"slow-link", "the links of one node take 200 ms each way", SlowDown, Needs::kProxies, /*is_drawn=*/true},
+    {"full-disk", "the disk of one node is full", FillDisk, Needs::kPreload, /*is_drawn=*/true},
+    {"wiped-disk", "one node returns with an empty disk", WipeOneDisk, Needs::kLocal, /*is_drawn=*/true},
+    {.name = "old-disk",
+     .description = "one node returns with an old copy of its disk",
+     .strike = RestoreOldDisk,
+     .needs = Needs::kLocal,
+     .keeps_votes = false},
+    {"clock-jump", "one clock is 10 minutes ahead, then as far behind", JumpClock, Needs::kPreload, /*is_drawn=*/true},
+    {"rolling-restart", "each node shuts down and starts, in turn", RestartInTurn},
+    {"growth", "a node joins, and another is killed while data moves", GrowByOne, Needs::kLocal},
+    {"random", "one fault after the other, drawn by the seed", DrawFaults},
+    {.name = "moves",
+     .description = "a node leaves, one gains weight, one is killed twice (long)",
+     .strike = MoveAndKill,
+     .needs = Needs::kLocal,
+     .nodes_least = 4},
+    {.name = "grow-and-shrink",
+     .description = "two nodes join, three leave, one is killed twice (long)",
+     .strike = GrowAndShrink,
+     .needs = Needs::kLocal,
+     .nodes_least = 4},
+    {.name = "lost-disks",
+     .description = "a disk from before keys were erased, then an empty one (long)",
+     .strike = LoseDisks,
+     .needs = Needs::kLocal,
+     .keeps_votes = false,
+     .prepare = PrepareLostDisks,
+     .inspect = InspectLostDisks},
+};
+
+}  // namespace
+
+absl::Status Stage::Inflict(const std::string& text, Micros time, const std::function<absl::Status()>& act,
+                            Micros clock_jump) {
+  announce(text);
+  const Micros start = recorder.Now();
+  absl::Status status = act();
+  if (status.ok()) std::this_thread::sleep_for(time);
+  status.Update(cluster.Heal());
+  recorder.Add(FaultSpan{text, start, recorder.Now(), clock_jump});
+  announce("healed");
+  return status;
+}
+
+std::span<const Drill> AllDrills() { return kDrills; }
+
+const Drill* FindDrill(std::string_view name) {
+  const auto* found = std::ranges::find(kDrills, name, &Drill::name);
+  return found == std::end(kDrills) ? nullptr : found;
+}
+
+}  // namespace henge::chaos

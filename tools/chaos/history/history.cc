@@ -1,0 +1,48 @@
+#include "tools/chaos/history/history.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+
+namespace henge::chaos {
+namespace {
+
+constexpr size_t kQuotedBytesMax = 80;
+constexpr size_t kListedValuesMax = 4;
+
+std::string ListOf(const std::vector<std::string>& values) {
+  std::string text = values.empty() ? "nothing" : "";
+  const size_t listed = std::min(values.size(), kListedValuesMax);
+  for (size_t i = 0; i < listed; ++i) absl::StrAppend(&text, i == 0 ? "" : ", ", Quote(values[i]));
+  if (listed < values.size()) absl::StrAppend(&text, " and ", values.size() - listed, " more");
+  return text;
+}
+
+}  // namespace
+
+std::string Quote(std::string_view text) {
+  size_t kept = std::min(text.size(), kQuotedBytesMax);
+  while (kept > 0 && kept < text.size() && (text[kept] & 0xc0) == 0x80) --kept;  // not within a character
+  return absl::StrCat("\"", std::string(text.substr(0, kept)), kept < text.size() ? "\"..." : "\"");
+}
+
+std::string Describe(const Operation& operation) {
+  std::string text = absl::StrCat(operation.is_final ? "final " : "", NameOf(operation.verb));
+  if (!operation.value.empty()) absl::StrAppend(&text, " ", Quote(operation.value));
+  if (operation.shows_values()) {
+    if (operation.ok()) absl::StrAppend(&text, " shows ", ListOf(operation.values));
+  } else if (operation.verb == Verb::kCas || !operation.values.empty()) {
+    absl::StrAppend(&text, operation.verb == Verb::kDelete ? " " : " in place of ", ListOf(operation.values));
+  }
+  const bool locks = operation.verb == Verb::kAcquire;
+  if (operation.number.has_value()) {
+    absl::StrAppend(&text, locks ? " with token " : operation.reads() ? " shows " : " ", *operation.number);
+  }
+  if (operation.duration > Micros(0)) {
+    absl::StrAppend(&text, locks ? ", held for " : " with a TTL of ", InSeconds(operation.duration), " s");
+  }
+  absl::StrAppend(&text, ": ", NameOf(operation.ending));
+  return operation.note.empty() ? text : absl::StrCat(text, " (", operation.note, ")");
+}
+
+}  // namespace henge::chaos

@@ -1,0 +1,46 @@
+// Writes a history's file while clients work, so that a long run takes no more memory than a short one.
+//
+// Owned by the run. Thread-safe.
+#pragma once
+
+#include <chrono>
+#include <fstream>
+#include <mutex>
+#include <string>
+
+#include "absl/status/status.h"
+#include "tools/chaos/history/history.h"
+#include "tools/chaos/history/timeline.h"
+
+namespace henge::chaos {
+
+class Recorder {
+ public:
+  Recorder(std::string path, const std::string& title, const Settings& settings);
+
+  // The clock of this history.
+  Micros Now() const { return std::chrono::floor<Micros>(std::chrono::steady_clock::now() - origin_); }
+
+  void Add(const Operation& operation);
+  void Add(const FaultSpan& fault);
+  void Add(const Observation& observation);
+  void Add(const UsageSample& sample);
+
+  // The operations since the last call.
+  SecondRow TakeRow();
+  // An error if any line could not be written.
+  absl::Status Finish();
+
+  const std::string& path() const { return path_; }
+
+ private:
+  void Write(const std::string& line);
+
+  const std::string path_;
+  const std::chrono::steady_clock::time_point origin_ = std::chrono::steady_clock::now();
+  std::mutex mutex_;
+  std::ofstream file_;  // under mutex_
+  RowBuilder recent_;   // under mutex_
+};
+
+}  // namespace henge::chaos

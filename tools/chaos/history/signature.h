@@ -1,0 +1,51 @@
+// The operations that each model has, with their fields in a history's file. Pure.
+#pragma once
+
+#include "tools/chaos/history/history.h"
+
+namespace henge::chaos {
+
+// Each text is the name under which the file has that member of Operation; null if the operation has none.
+struct Signature {
+  Model model;
+  Verb verb;
+  const char* jepsen;  // the :f of Jepsen's checkers
+  const char* value = nullptr;
+  const char* values = nullptr;
+  const char* number = nullptr;
+  const char* duration = nullptr;
+};
+
+inline constexpr Signature kSignatures[] = {
+    {Model::kValues, Verb::kGet, "read", nullptr, "values"},
+    {Model::kValues, Verb::kPut, "write", "value", "replaces", nullptr, "ttl"},
+    {Model::kValues, Verb::kDelete, "delete", nullptr, "replaces"},
+    {Model::kValues, Verb::kTouch, "touch"},
+    {Model::kCounter, Verb::kGet, "read", nullptr, nullptr, "number"},
+    {Model::kCounter, Verb::kAdd, "add", nullptr, nullptr, "number"},
+    {Model::kSet, Verb::kGet, "read", nullptr, "values"},
+    {Model::kSet, Verb::kAdd, "add", "value"},
+    {Model::kSet, Verb::kRemove, "remove", "value"},
+    {Model::kQueue, Verb::kGet, "read", nullptr, "values"},
+    {Model::kQueue, Verb::kPush, "enqueue", "value"},
+    {Model::kQueue, Verb::kPop, "dequeue", nullptr, "values"},
+    {Model::kRegister, Verb::kGet, "read", nullptr, "values"},
+    {Model::kRegister, Verb::kPut, "write", "value"},
+    {Model::kRegister, Verb::kDelete, "write"},
+    {Model::kRegister, Verb::kCas, "cas", "value", "replaces"},
+    {Model::kLock, Verb::kAcquire, "acquire", nullptr, nullptr, "token", "held"},
+    {Model::kWatch, Verb::kGet, "read", nullptr, "values"},
+    {Model::kWatch, Verb::kPut, "write", "value"},
+    {Model::kWatch, Verb::kDelete, "write"},
+    {Model::kWatch, Verb::kSee, "see", nullptr, "values"},
+};
+
+// Null if the model has no such operation.
+inline const Signature* SignatureOf(const Operation& operation) {
+  for (const Signature& signature : kSignatures) {
+    if (signature.model == operation.model && signature.verb == operation.verb) return &signature;
+  }
+  return nullptr;
+}
+
+}  // namespace henge::chaos

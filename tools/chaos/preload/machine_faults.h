@@ -1,0 +1,16 @@
+// The faults of one node's machine. The harness writes them into a file, which libhenge-faults.so maps in the node.
+#pragma once
+
+#include <cstdint>
+
+namespace henge::chaos {
+
+// Has the path of the file. henged would take a name that begins with HENGE_ for a setting.
+inline constexpr char kFaultsVariable[] = "_HENGE_FAULTS";
+
+struct MachineFaults {
+  int32_t clock_offset_seconds = 0;
+  int32_t disk_is_full = 0;
+};
+
+}  // namespace henge::chaos

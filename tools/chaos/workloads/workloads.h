@@ -1,0 +1,33 @@
+// The workloads: one row for each protocol that a workload runs through.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+
+#include "tools/chaos/workloads/worker.h"
+
+namespace henge::chaos {
+
+enum class Protocol : uint8_t { kGrpc, kResp };
+inline const char* NameOf(Protocol protocol) { return protocol == Protocol::kGrpc ? "gRPC" : "RESP"; }
+
+// The typed buckets are spread, so that each node has keys to lose.
+enum class BucketUse : uint8_t { kVersioned, kTyped, kStrict, kLinearizable };
+const char* NameOf(BucketUse use);
+
+struct Workload {
+  const char* name;
+  Protocol protocol;
+  BucketUse bucket;
+  Model model;
+  WorkerMaker* make;
+  int keys;
+  const char* description;
+};
+
+std::span<const Workload> AllWorkloads();
+// Carts through gRPC, which every release of Henge serves.
+inline const Workload& SiblingWorkload() { return AllWorkloads().front(); }
+
+}  // namespace henge::chaos
