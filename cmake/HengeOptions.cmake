@@ -33,7 +33,7 @@ endif()
 # By default GCC collects its garbage from 128 MiB on, which takes a twentieth of its time and frees little.
 add_compile_options("$<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=786432>")
 
-set(HENGE_SANITIZER "" CACHE STRING "empty, address (with undefined) or thread")
+set(HENGE_SANITIZER "" CACHE STRING "empty, address (with undefined), thread, or fuzzer (with Clang)")
 
 find_program(HENGE_CCACHE ccache)
 if(HENGE_CCACHE)
@@ -74,6 +74,11 @@ if(HENGE_SANITIZER STREQUAL "address")
 elseif(HENGE_SANITIZER STREQUAL "thread")
   add_compile_options(-fsanitize=thread)
   add_link_options(-fsanitize=thread)
+elseif(HENGE_SANITIZER STREQUAL "fuzzer")
+  # Optimising would take longer than the fuzzing. The warnings are chosen for GCC.
+  add_compile_options(-O0 -w -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
+                      -fno-sanitize=null,alignment,vptr,object-size,function)
+  add_link_options(-fsanitize=address,undefined)
 endif()
 
 include_directories(${CMAKE_SOURCE_DIR})

@@ -1,0 +1,30 @@
+#include "tests/fuzz/decoders.h"
+
+#include <algorithm>
+#include <cstdint>
+
+namespace henge::fuzz {
+
+// The linker puts it in the place of Hash64. No mutation would get past a real checksum, which a peer or a client can
+// compute.
+uint64_t ConstantHash(std::string_view bytes,
+                      uint64_t seed) asm("__wrap__ZN5henge6Hash64ESt17basic_string_viewIcSt11char_traitsIcEEm");
+uint64_t ConstantHash(std::string_view /*bytes*/, uint64_t /*seed*/) { return 1; }
+
+std::vector<Decoder> AllDecoders() {
+  std::vector<Decoder> all;
+  AddBinaryDecoders(&all);
+  AddRedisDecoders(&all);
+  AddTextDecoders(&all);
+  return all;
+}
+
+bool Feed(const std::vector<Decoder>& decoders, std::string_view input) {
+  const size_t end = input.find('\n');
+  const auto decoder = std::ranges::find(decoders, input.substr(0, end), &Decoder::name);
+  if (end == std::string_view::npos || decoder == decoders.end()) return false;
+  decoder->accepts(input.substr(end + 1));
+  return true;
+}
+
+}  // namespace henge::fuzz

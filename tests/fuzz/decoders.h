@@ -1,0 +1,28 @@
+// Our decoders and parsers, grouped into fuzz targets (docs/TESTING.md, "Fuzzing").
+//
+// An input is the name of a decoder, a line break, and the bytes for it. A decoder that breaks a rule ends the process.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace henge::fuzz {
+
+struct Decoder {
+  std::string target;
+  std::string name;
+  std::vector<std::string> samples;  // that it accepts
+  std::function<bool(std::string_view bytes)> accepts;
+};
+
+std::vector<Decoder> AllDecoders();
+// False if the input names none of them.
+bool Feed(const std::vector<Decoder>& decoders, std::string_view input);
+
+void AddBinaryDecoders(std::vector<Decoder>* all);
+void AddRedisDecoders(std::vector<Decoder>* all);
+void AddTextDecoders(std::vector<Decoder>* all);
+
+}  // namespace henge::fuzz

@@ -1,0 +1,82 @@
+// What Redis clients send: the protocol, the arguments of commands, and what scripts pass to our Lua libraries.
+#include <chrono>
+
+#include "commands/command_runner.h"
+#include "core/base/check.h"
+#include "core/model/messages/resp_value.h"
+#include "node/frontend/resp/request_parser.h"
+#include "tests/fuzz/decoders.h"
+#include "tests/unit/commands/memory_keyspace.h"
+
+namespace henge::fuzz {
+namespace {
+
+std::vector<CommandWords> CommandsIn(std::string_view bytes, size_t piece) {
+  RequestParser parser;
+  std::vector<CommandWords> commands;
+  for (size_t at = 0; at < bytes.size(); at += piece) {
+    parser.Append(bytes.substr(at, piece));
+    for (CommandWords words; parser.Next(/*stranger=*/false, &words) == RequestParser::Result::kCommand;)
+      commands.push_back(words);
+  }
+  return commands;
+}
+
+bool ParsesInAnyPieces(std::string_view bytes) {
+  const std::vector<CommandWords> commands = CommandsIn(bytes, bytes.size());
+  HENGE_CHECK(CommandsIn(bytes, 1) == commands);
+  return !commands.empty();
+}
+
+// Each gets exactly one reply. False if one is an error.
+bool RunsCommands(const std::vector<CommandWords>& commands) {
+  MemoryKeyspace keys;
+  CommandRunner runner([now = MonotonicTime()]() mutable { return now += std::chrono::milliseconds(10); });
+  bool served = true;
+  for (const CommandWords& words : commands) {
+    std::string reply;
+    runner.Run(words, keys, words.size() % 2 == 0 ? RespVersion::kTwo : RespVersion::kThree, &reply);
+    if (keys.aborted()) return false;
+    HENGE_CHECK(ParseRespValue(reply).ok());
+    served &= !reply.starts_with('-');
+  }
+  return served;
+}
+
+// The script gets the bytes before the first line break, and those after it.
+Decoder ScriptDecoder(const char* name, const char* script, const char* sample) {
+  return {"commands", name, {sample}, [script](std::string_view bytes) {
+            const size_t end = bytes.find('\n');
+            return RunsCommands(
+                {{"EVAL", script, "0", std::string(bytes.substr(0, end)), std::string(bytes.substr(end + 1))}});
+          }};
+}
+
+}  // namespace
+
+void AddRedisDecoders(std::vector<Decoder>* all) {
+  all->push_back(
+      {"resp", "request", {"*2\r\n$3\r\nGET\r\n$1\r\nk\r\n", "SET \"a\\x41\\n\" 'b c'\r\nPING\n"}, ParsesInAnyPieces});
+  all->push_back({"resp",
+                  "reply",
+                  {"*3\r\n:1\r\n$-1\r\n-ERR no\r\n", "|1\r\n+a\r\n_\r\n%1\r\n=5\r\ntxt:k\r\n~2\r\n,1.5\r\n#t\r\n"},
+                  [](auto bytes) { return ParseRespValue(bytes).ok(); }});
+  all->push_back(
+      {"commands",
+       "dialogue",
+       {"SET a 1 PX 100 NX\nINCRBYFLOAT a 1e3\nSETRANGE a 2 x\nGETRANGE a 0 -1\nEXPIRE a 5 GT\nLCS a b IDX\n",
+        "BITFIELD a OVERFLOW SAT INCRBY i5 #1 9 GET u4 0\nBITPOS a 1 0 -1 BIT\nPFADD h x\nPFCOUNT h\n",
+        "HSET h f 1\nHINCRBY h f 2\nHSCAN h 0 MATCH [a-f]*\nSADD s 1 2\nSORT s BY h->* LIMIT 0 1 GET #\n",
+        "ZADD z GT 1.5 a 2 b\nZRANGE z (1 +inf BYSCORE LIMIT 0 1\nZLEXCOUNT z [a +\nZUNION 1 z WEIGHTS 2\n",
+        "GEOADD g 13.4 52.5 a\nGEOSEARCH g FROMLONLAT 13 52 BYBOX 200 200 km WITHDIST\n",
+        "RPUSH l a b\nLINSERT l BEFORE b c\nLPOS l c RANK -1\nLTRIM l 1 -1\nBLMOVE l m LEFT RIGHT 0.1\n",
+        "XADD x MAXLEN ~ 5 1-* f v\nXGROUP CREATE x g 0\nXREADGROUP GROUP g c STREAMS x >\nXAUTOCLAIM x g d 0 0\n"},
+       [](auto bytes) { return RunsCommands(CommandsIn(bytes, bytes.size())); }});
+  all->push_back(ScriptDecoder("msgpack", "return cmsgpack.pack(cmsgpack.unpack(ARGV[2]))",
+                               "\n\x93\x01\xa1x\x81\xa1k\xcd\x01\x02"));
+  all->push_back(ScriptDecoder("struct", "return {struct.unpack(ARGV[1], ARGV[2])}", ">!2Bc0i2f\n\x01xyzklmn"));
+  all->push_back(
+      ScriptDecoder("pattern", "return string.gsub(ARGV[2], ARGV[1], '%1')", "(%a+)%b()[^x-z]-%f[%d]\nab(c)d1"));
+}
+
+}  // namespace henge::fuzz
