@@ -22,6 +22,8 @@ LANES = (("type/string", "type/incr"), ("type/hash", "bitfield"),
          ("type/set", "hyperloglog", "sort"), ("type/zset", "geo"),
          ("type/list", "type/list-2", "type/list-3"), ("type/stream", "type/stream-cgroups"))
 SLOW_TEST_MS = 5000
+# A stress test waits for many thousand syncs, one after the other.
+TEST_S = 3600 if os.environ.get("STRESS") else 300
 ONLY = os.environ.get("UNITS", "").split()
 SKIPS = [skip for skip in tomllib.loads(Path(__file__).with_name("suite_skips.toml").read_text())["skip"]
          if skip["kind"] != "stress" or not os.environ.get("STRESS")]
@@ -83,7 +85,7 @@ class SuiteTest(unittest.TestCase):
         """The harness listens on `own_port`, which is 32 below its base port."""
         command = [processes.need_program("tclsh", "tcl"), "tests/test_helper.tcl", "--single", f"unit/{unit}",
                    "--host", "127.0.0.1", "--port", str(port), "--baseport", str(own_port + 32), "--clients", "1",
-                   "--timeout", "300", "--durable", "--ignore-encoding", "--ignore-digest", *options,
+                   "--timeout", str(TEST_S), "--durable", "--ignore-encoding", "--ignore-digest", *options,
                    "--skipfile", self.folder / "skips", "--tags", " ".join(f"-{tag}" for tag in SKIPPED_TAGS)]
         log = tests.with_name(f"{Path(unit).name}.log")
         with log.open("wb") as output:
