@@ -97,7 +97,8 @@ class PorcupineTest(DrillCase):
         done = [line for line in self.lines if line.get("model") == "register" and line["outcome"] == "ok"]
 
         def after(first, op):
-            return (one for one in done if (one["key"], one["op"]) == (first["key"], op) and one["start"] > first["end"])
+            return (one for one in done if one["key"] == first["key"] and one["op"] == op
+                    and one["start"] > first["end"])
         old, read = next((old, read) for old in done if old["op"] == "put"
                          for new in after(old, "put") for read in after(new, "get"))
         read["values"] = [old["value"]]
@@ -120,17 +121,23 @@ class RedisTest(ChaosCase):
 
 
 class ForgetfulNodesTest(DrillCase):
-    def test_the_workloads_notice_disks_that_lose_the_end_of_their_log(self):
-        program = self.folder / "forgetful"
-        program.write_text(f"""#!/usr/bin/env python3
-import os, pathlib, sys
-for log in pathlib.Path(sys.argv[2].removeprefix("--data-dir=")).glob("data/*.log"):
-    if (first := log.read_bytes().find(b"cart:")) >= 0:
-        os.truncate(log, first)
-os.execv({str(BUILD / "bin/henged")!r}, sys.argv)
-""")
+    def kill_all(self, first_start, second_start):
+        """The shell commands run before each node, whose data directory is $disk."""
+        program = self.folder / "henged"
+        program.write_text(f'#!/bin/sh\ndisk=${{2#--data-dir=}}\nif [ -d "$disk" ]; then\n{second_start}\n'
+                           f'else\n{first_start}\nfi\nexec {BUILD}/bin/henged "$@"\n')
         program.chmod(0o755)
-        promises = self.drill("kill-all", "--nodes", "3", "--henged", program, status=1)
+        return self.drill("kill-all", "--nodes", "3", "--henged", program, status=1)
+
+    def test_nodes_that_do_not_return_fail_the_drill(self):
+        self.assertEqual(self.kill_all(":", "echo no disk; exit 1")["no-loss"]["result"], "undecided")
+        self.assertTrue(any("no disk" in line.get("detail", "") for line in self.lines))
+
+    def test_the_workloads_notice_when_all_disks_go_back_to_the_first_writes(self):
+        promises = self.kill_all(
+            '''(until grep -qrs cart: "$disk"; do kill -0 $$ || exit; sleep 0.05; done
+                kill -STOP $$; cp -a "$disk" "$disk.copy"; kill -CONT $$) &''',
+            'rm -r "$disk"; mv "$disk.copy" "$disk"')
         for name in "no-loss", "counters", "sets", "linearizable":
             self.assertEqual(promises[name]["result"], "violated", name)
 

@@ -31,6 +31,7 @@ class CheckTest(ChaosCase):
         for data in gzip.compress(GOOD.encode()), windows.encode("utf-8-sig"), windows.encode("utf-16"):
             (self.folder / "h").write_bytes(data)
             self.assertEqual(self.document("check", "h")["operations"], 2)
+        self.check(text_of({**PUT, "start": 1e6, "ttl": None}, operation(2, "get", values=None, final=True)), status=1)
 
     def test_a_broken_history_gets_no_verdict(self):
         for text, words in (

@@ -6,7 +6,7 @@ import unittest
 from fixture import TOP, ChaosCase, operation, text_of
 
 sys.path.insert(0, str(TOP / "tests/integration/console"))
-from browser import FAINT_TEXTS, PHONE, Browser  # noqa: E402
+from browser import FAINT_TEXTS, PHONE, Browser
 
 MARKUP = "</title></svg></code><img src=x onerror=alert(1)><script>1</script>&amp; \"ü\""
 

@@ -19,6 +19,9 @@ struct CounterRange {
     if (surely || *add.number > 0) most += *add.number;
   }
   bool Contains(int64_t number) const { return least <= number && number <= most; }
+  std::string Text() const {
+    return absl::StrFormat("%d", least) + (least == most ? "" : absl::StrFormat(" to %d", most));
+  }
 };
 
 }  // namespace
@@ -32,7 +35,7 @@ void CheckCounter(const KeyHistory& key, Tally& tally) {
     for (; next != key.operations.end() && (*next)->start <= read->end; ++next) begun.Add(**next, false);
     tally.Checked();
     if (begun.Contains(*read->number)) continue;
-    tally.Violated(absl::StrFormat("the increments until then make %d to %d", begun.least, begun.most), {read});
+    tally.Violated("the increments until then make " + begun.Text(), {read});
   }
   const Operations adds = key.Acknowledged(Verb::kAdd);
   if ((adds.empty() && key.final_read == nullptr) || !key.WasReadAtRest(tally)) return;
@@ -42,8 +45,8 @@ void CheckCounter(const KeyHistory& key, Tally& tally) {
   const int64_t total = *key.final_read->number;
   if (all.Contains(total)) return;
   const bool lacks = total < all.least;
-  tally.Violated(absl::StrFormat("the counter is too %s by %d: its increments make %d to %d", lacks ? "low" : "high",
-                                 lacks ? all.least - total : total - all.most, all.least, all.most),
+  tally.Violated(absl::StrFormat("the counter is too %s by %d: its increments make %s", lacks ? "low" : "high",
+                                 lacks ? all.least - total : total - all.most, all.Text()),
                  {adds.empty() ? nullptr : adds.back(), key.final_read});
 }
 

@@ -186,7 +186,7 @@ absl::Status Stage::Inflict(const std::string& text, Micros time, const std::fun
   if (status.ok()) std::this_thread::sleep_for(time);
   status.Update(cluster.Heal());
   recorder.Add(FaultSpan{text, start, recorder.Now(), clock_jump});
-  announce("healed");
+  announce(status.ok() ? "healed" : "the drill cannot go on");
   return status;
 }
 

@@ -93,7 +93,7 @@ absl::Status AwaitFormed(const Cluster& cluster) {
 
 // Whatever keeps a drill from its end is a finding about the cluster: a node that doesn't start, data that doesn't
 // move.
-void RunUnderLoad(Stage& stage, const DrillOptions& options, DrillResult* result) {
+bool RunUnderLoad(Stage& stage, const DrillOptions& options, DrillResult* result) {
   Meter meter(stage.cluster, stage.recorder, options);
   stage.announce = [&meter](const std::string& event) { meter.Announce(event); };
   std::this_thread::sleep_for(options.warm_up);
@@ -107,6 +107,7 @@ void RunUnderLoad(Stage& stage, const DrillOptions& options, DrillResult* result
       std::max(options.after, result->began + options.before + options.during + options.after - result->healed));
   result->stopped = stage.recorder.Now();
   stage.announce = options.on_phase;
+  return status.ok();
 }
 
 }  // namespace
@@ -127,22 +128,25 @@ absl::StatusOr<DrillResult> RunDrill(Cluster& cluster, const DrillOptions& optio
   Load load(options.load, cluster, recorder);
   if (is_henge) HENGE_RETURN_IF_ERROR(load.CreateBuckets(cluster.bucket_prefix()));
   HENGE_RETURN_IF_ERROR(load.Start());
-  RunUnderLoad(stage, options, &result);
+  const bool is_healed = RunUnderLoad(stage, options, &result);
   load.Stop();
   if (options.drill->keeps_quorum) load.JudgeAvailability();
 
   options.on_phase("waiting until the replicas are equal");
-  result.convergence = cluster.AwaitRest(options.convergence);
+  result.convergence = cluster.AwaitRest(is_healed ? options.convergence : std::chrono::seconds(0));
   result.converged = recorder.Now();
   const std::string took =
       absl::StrFormat("%.1f s after the heal, %.1f s after the load", InSeconds(result.converged - result.healed),
                       InSeconds(result.converged - result.stopped));
   recorder.Add(Observation{"The cluster converges", result.convergence.ok(),
                            result.convergence.ok() ? took : absl::StrCat(took, ": ", result.convergence.message())});
-  if (options.drill->inspect != nullptr) HENGE_RETURN_IF_ERROR(options.drill->inspect(stage));
+  if (is_healed && options.drill->inspect != nullptr) HENGE_RETURN_IF_ERROR(options.drill->inspect(stage));
 
-  options.on_phase("reading each key through each node");
-  load.ReadAll();
+  // Otherwise a node may still be down, and a write that only waits there would look lost.
+  if (is_healed) {
+    options.on_phase("reading each key through each node");
+    load.ReadAll();
+  }
   for (const std::string& end : cluster.sandbox().TakeEnded()) recorder.Add(Observation{"No node crashes", false, end});
   HENGE_RETURN_IF_ERROR(recorder.Finish());
   return result;

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <cmath>
 #include <fstream>
 #include <span>
 #include <utility>
@@ -24,16 +25,19 @@ class LineFields {
  public:
   explicit LineFields(nlohmann::json object) : object_(std::move(object)) {}
 
-  bool Has(const char* name) const { return name != nullptr && object_.contains(name); }
+  bool Has(const char* name) const { return name != nullptr && object_.contains(name) && !object_[name].is_null(); }
 
   std::string Text(const char* name) { return AsText(name, Take(name)); }
   std::string OptionalText(const char* name) { return Has(name) ? Text(name) : ""; }
 
   int64_t Number(const char* name, int64_t least = INT64_MIN, int64_t most = INT64_MAX) {
     const nlohmann::json field = Take(name);
-    const bool whole = field.is_number_unsigned() ? field.get<uint64_t>() <= INT64_MAX : field.is_number_integer();
+    const double real = field.is_number_float() ? field.get<double>() : 0;
+    const bool whole = field.is_number_unsigned()
+                           ? field.get<uint64_t>() <= INT64_MAX
+                           : field.is_number() && real == std::trunc(real) && std::abs(real) < kHistoryTimeMax;
     if (whole && field.get<int64_t>() >= least && field.get<int64_t>() <= most) return field.get<int64_t>();
-    Wrong(name, absl::StrCat("must be a whole number from ", least, " to ", most));
+    Wrong(name, whole ? absl::StrCat("must be from ", least, " to ", most) : "must be a whole number, without quotes");
     return 0;
   }
   Micros Time(const char* name) { return Micros(Number(name, 0, kHistoryTimeMax)); }
@@ -46,7 +50,7 @@ class LineFields {
 
   std::vector<std::string> Texts(const char* name) {
     const nlohmann::json field = Take(name);
-    if (!field.is_array()) Wrong(name, "must be a list");
+    if (!field.is_array() && !field.is_null()) Wrong(name, "must be a list");  // Go writes null for an empty one
     std::vector<std::string> texts;
     texts.reserve(field.size());
     for (const nlohmann::json& item : field) texts.push_back(AsText(name, item));
@@ -74,7 +78,9 @@ class LineFields {
 
   // A misspelt field would change the verdict, so none may be left.
   absl::Status Done() {
-    if (!object_.empty()) Wrong(object_.begin().key(), "is no field of such a line");
+    for (const auto& item : object_.items()) {
+      if (!item.value().is_null()) Wrong(item.key(), "is no field of such a line");
+    }
     return status_;
   }
 

@@ -30,6 +30,7 @@ h1 { font-size: 22px; margin: 0; } h2 { font-size: 17px; margin: 24px 0 6px; }
 table { border-collapse: collapse; width: 100%; }
 td, th { border-top: 1px solid var(--rule); padding: 3px 12px 3px 0; text-align: left; vertical-align: top; }
 th, td:first-child { white-space: nowrap; } td:first-child { width: 6em; }
+section td:nth-child(2) { width: 4em; } section td:nth-child(3) { width: 11em; }
 code { white-space: pre-wrap; unicode-bidi: isolate; }
 .holds { color: var(--good); } .violated { color: var(--bad); } .undecided { color: var(--open); }
 #verdict, td[class] { font-weight: 600; }

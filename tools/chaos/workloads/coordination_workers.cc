@@ -130,7 +130,9 @@ class WatchWorker final : public Worker {
     for (int i = 0; i < keys_; ++i) {
       const std::string key = absl::StrCat(prefix_, i);
       // discarded: the checker judges what the watcher has by then.
-      AwaitCondition(limit - session_.Now(), [&] { return IsCurrent(key) ? "" : key; }).IgnoreError();
+      AwaitCondition(limit - session_.Now(), [&] {
+        return session_.Now() > limit || IsCurrent(key) ? "" : key;
+      }).IgnoreError();
       session_.Record(Look(key));
     }
   }
