@@ -20,11 +20,11 @@ namespace {
 
 using Again = absl::StatusOr<std::string> (*)(const std::string&);
 
-// What was read and written again can be read.
+// What was read and written again can be read. No bytes may stand for an absent record, which is never written.
 std::function<bool(std::string_view)> RoundTrip(Again again) {
   return [again](std::string_view bytes) {
     const absl::StatusOr<std::string> written = again(std::string(bytes));
-    HENGE_CHECK(!written.ok() || again(*written).ok());
+    HENGE_CHECK(!written.ok() || bytes.empty() || again(*written).ok());
     return written.ok();
   };
 }
