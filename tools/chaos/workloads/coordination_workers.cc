@@ -129,10 +129,9 @@ class WatchWorker final : public Worker {
     const Micros limit = session_.Now() + kWatchDelayMax;
     for (int i = 0; i < keys_; ++i) {
       const std::string key = absl::StrCat(prefix_, i);
+      const auto stale = [&] { return session_.Now() > limit || IsCurrent(key) ? "" : key; };
       // discarded: the checker judges what the watcher has by then.
-      AwaitCondition(limit - session_.Now(), [&] {
-        return session_.Now() > limit || IsCurrent(key) ? "" : key;
-      }).IgnoreError();
+      AwaitCondition(limit - session_.Now(), stale).IgnoreError();
       session_.Record(Look(key));
     }
   }
