@@ -23,7 +23,8 @@ install(FILES ${CMAKE_SOURCE_DIR}/proto/henge/v1/client.proto ${CMAKE_SOURCE_DIR
 
 install(TARGETS henged RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT henge_server)
 install(TARGETS henge RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT henge_cli)
-install(TARGETS henge-faults LIBRARY DESTINATION lib/henge COMPONENT henge_cli)
+# Nearer to /usr/lib, CPack would take it for a public library, and have the package run ldconfig.
+install(TARGETS henge-faults LIBRARY DESTINATION lib/henge/preload COMPONENT henge_cli)
 
 # The built command writes its own completion scripts.
 set(completions ${CMAKE_BINARY_DIR}/completions)

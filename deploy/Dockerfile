@@ -38,7 +38,7 @@ RUN apt-get update \
  && install -d -o 10001 -g 10001 -m 0700 /var/lib/henge /certificates /authorities
 COPY deploy/debian/copyright /usr/share/doc/henge/copyright
 COPY --from=programs /src/build/image/henge* /usr/bin/
-COPY --from=programs /src/build/image/libhenge-faults.so /usr/lib/henge/
+COPY --from=programs /src/build/image/libhenge-faults.so /usr/lib/henge/preload/
 RUN henged --version && henge --version
 
 ENV HENGE_DATA_DIR=/var/lib/henge \

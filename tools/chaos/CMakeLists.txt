@@ -9,10 +9,10 @@ henge_library(henge_clusters COLD SOURCES ${CLUSTER_SOURCES} DEPS henge_client h
 file(GLOB DRILL_SOURCES CONFIGURE_DEPENDS workloads/*.cc drills/*.cc)
 henge_library(henge_drills COLD SOURCES ${DRILL_SOURCES} DEPS henge_clusters henge_histories henge_runtime)
 
-# The programs look for it in ../lib/henge, in the build as in an installation.
+# The programs look for it in ../lib/henge/preload, in the build as in an installation.
 add_library(henge-faults MODULE preload/preload.cc)
 target_compile_options(henge-faults PRIVATE -U_FORTIFY_SOURCE -fno-sanitize=all)
-set_target_properties(henge-faults PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/henge)
+set_target_properties(henge-faults PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/henge/preload)
 
 # henge-chaos: the same drills at full load, with a verdict on the throughput.
 henge_library(henge_fault_run COLD SOURCES program/fault_report.cc program/fault_run.cc DEPS henge_drills)

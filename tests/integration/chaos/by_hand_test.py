@@ -65,8 +65,8 @@ class DemoTest(ChaosCase):
     def test_a_node_outlasts_a_full_disk_although_a_request_waits_for_a_peer(self):
         faults, program = self.folder / "faults", self.folder / "henged"
         faults.write_bytes(struct.pack("ii", 0, 0))
-        program.write_text(f"#!/bin/sh\nLD_PRELOAD={BUILD}/lib/henge/libhenge-faults.so _HENGE_FAULTS={faults} "
-                           f'exec {BUILD}/bin/henged --drain-timeout=30s "$@"\n')
+        program.write_text(f"#!/bin/sh\nLD_PRELOAD={BUILD}/lib/henge/preload/libhenge-faults.so "
+                           f'_HENGE_FAULTS={faults} exec {BUILD}/bin/henged --drain-timeout=30s "$@"\n')
         program.chmod(0o755)
         first = self.demo("--henged", program)[0]
         self.heal(first)

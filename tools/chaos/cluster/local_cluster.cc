@@ -57,7 +57,8 @@ absl::Status LocalCluster::FindPrograms() {
     return absl::InvalidArgumentError(options_.henged + " is not an executable program: name henged by --henged");
   }
   if (!options_.machine_faults) return absl::OkStatus();
-  const auto library = std::filesystem::path(OwnPath()).parent_path().parent_path() / "lib/henge/libhenge-faults.so";
+  const auto library =
+      std::filesystem::path(OwnPath()).parent_path().parent_path() / "lib/henge/preload/libhenge-faults.so";
   preload_ = FileDescriptor(open(library.c_str(), O_RDONLY | O_CLOEXEC));
   if (preload_.valid()) return absl::OkStatus();
   return absl::NotFoundError(absl::StrCat("this drill needs ", library.string(), ": install the package henge-cli"));
