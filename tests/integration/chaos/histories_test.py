@@ -91,6 +91,16 @@ class RefusalTest(ChaosCase):
         self.assertIn("n1 serves no", self.henge("chaos", "run", "kill", "--henged", "/bin/false", status=4).stderr)
         self.assertEqual(list(self.scratch.iterdir()), [])
 
+    def test_a_compose_project_that_was_not_started_for_faults_is_only_listed(self):
+        docker = self.folder / "docker"
+        self.settings["env"]["PATH"] = f"{self.folder}:{self.settings['env']['PATH']}"
+        for containers, words in (("", "no cluster runs"),
+                                  ("certificates c0\nn1 a1 yes\nn2 a2 no\nn3 a3 yes", "was not started for faults")):
+            docker.write_text(f"#!/bin/sh\necho $1 >>calls\necho '{containers}'\n")
+            docker.chmod(0o755)
+            self.assertIn(words, self.henge("chaos", "run", "kill", "--compose", "shop", status=4).stderr)
+        self.assertEqual((self.folder / "calls").read_text(), "ps\nps\n")
+
     def test_the_manual_names_each_drill_and_workload(self):
         listed = self.document("list")
         for row in listed["drills"] + listed["workloads"]:
