@@ -1,4 +1,4 @@
-// What nodes read from their disks and from each other. A new golden format is fuzzed without a change here.
+// The formats on disk and between nodes. A new golden format is fuzzed without a change here.
 #include <utility>
 
 #include "commands/queues/stream_format.h"
@@ -20,7 +20,7 @@ namespace {
 
 using Again = absl::StatusOr<std::string> (*)(const std::string&);
 
-// What was read and written again can be read. No bytes may stand for an absent record, which is never written.
+// A decoder must accept its result, encoded again. Empty input may mean an absent record, which is never written.
 std::function<bool(std::string_view)> RoundTrip(Again again) {
   return [again](std::string_view bytes) {
     const absl::StatusOr<std::string> written = again(std::string(bytes));

@@ -70,7 +70,7 @@ void CheckPhantoms(const KeyHistory& key, Tally& tally) {
   }
 }
 
-// What a final read shows, in a form that is equal on all nodes.
+// The values of a final read, in a form that is equal on all nodes.
 std::vector<std::string_view> LastingValues(const KeyHistory& key, const Operation& read) {
   std::vector<std::string_view> values;
   for (const std::string& value : read.values) {

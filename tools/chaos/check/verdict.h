@@ -38,7 +38,7 @@ struct Evidence {
   std::vector<const Operation*> operations;  // of one key, in the order of their starts; at least one
 };
 
-// What the history says about one promise.
+// The checks and violations of one promise.
 class Tally {
  public:
   static constexpr size_t kEvidenceMax = 3;

@@ -14,7 +14,7 @@
 
 namespace henge::chaos {
 
-// What a drill needs of a cluster. One that has a later of these has the earlier ones too.
+// A drill's demands on a cluster. Each level includes those before it.
 enum class Needs : uint8_t {
   kNodes,    // that can be stopped and cut off
   kProxies,  // on the links

@@ -21,7 +21,7 @@ struct DrillOptions {
   std::chrono::seconds convergence{120};  // from the end of the load
   // Each second of the load, on a thread of the run, with the faults that began or ended in it.
   std::function<void(int second, const SecondRow& row, const std::string& events)> on_second = [](auto&&...) {};
-  // What the run waits for, before and after the load.
+  // Names each phase before and after the load.
   std::function<void(const std::string&)> on_phase = [](const auto&) {};
 };
 

@@ -71,7 +71,7 @@ struct FaultSpan {
   Micros clock_jump{0};  // by which a server's clock was wrong meanwhile
 };
 
-// What the program that made the history has seen beyond the operations. No checker can confirm it.
+// A finding of the recording program, beyond the operations. No checker can confirm it.
 struct Observation {
   std::string claim;
   bool holds = true;

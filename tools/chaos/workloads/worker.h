@@ -1,4 +1,4 @@
-// What one client does in a workload. Owned by the load; it runs on the thread of its session, which outlives it.
+// One client's part in a workload. Owned by the load; it runs on the thread of its session, which outlives it.
 #pragma once
 
 #include <memory>
