@@ -93,7 +93,7 @@ absl::Status AwaitFormed(const Cluster& cluster) {
 
 // Whatever keeps a drill from its end is a finding about the cluster: a node that doesn't start, data that doesn't
 // move.
-bool RunUnderLoad(Stage& stage, const DrillOptions& options, DrillResult* result) {
+absl::Status RunUnderLoad(Stage& stage, const DrillOptions& options, DrillResult* result) {
   Meter meter(stage.cluster, stage.recorder, options);
   stage.announce = [&meter](const std::string& event) { meter.Announce(event); };
   std::this_thread::sleep_for(options.warm_up);
@@ -107,7 +107,7 @@ bool RunUnderLoad(Stage& stage, const DrillOptions& options, DrillResult* result
       std::max(options.after, result->began + options.before + options.during + options.after - result->healed));
   result->stopped = stage.recorder.Now();
   stage.announce = options.on_phase;
-  return status.ok();
+  return status;
 }
 
 }  // namespace
@@ -128,7 +128,8 @@ absl::StatusOr<DrillResult> RunDrill(Cluster& cluster, const DrillOptions& optio
   Load load(options.load, cluster, recorder);
   if (is_henge) HENGE_RETURN_IF_ERROR(load.CreateBuckets(cluster.bucket_prefix()));
   HENGE_RETURN_IF_ERROR(load.Start());
-  const bool is_healed = RunUnderLoad(stage, options, &result);
+  result.faults = RunUnderLoad(stage, options, &result);
+  const bool is_healed = result.faults.ok();
   load.Stop();
   if (options.drill->keeps_quorum) load.JudgeAvailability();
 

@@ -32,6 +32,7 @@ struct DrillResult {
   Micros healed{0};
   Micros stopped{0};
   Micros converged{0};
+  absl::Status faults;  // not OK if the drill has not reached its end
   absl::Status convergence;
 };
 

@@ -51,6 +51,7 @@ class FaultRun {
                        .convergence = options_.convergence - options_.after};
     drill.load.workloads.emplace_back(SiblingWorkload()).keys = options_.keys;
     HENGE_ASSIGN_OR_RETURN(const DrillResult result, RunDrill(cluster_, drill));
+    HENGE_RETURN_IF_ERROR(result.faults);
     HENGE_ASSIGN_OR_RETURN(const History history, ReadHistory(result.history_path));
     HENGE_ASSIGN_OR_RETURN(report_.violations, ProblemsOf(history));
     clients_ = cluster_.ClientAddresses();
