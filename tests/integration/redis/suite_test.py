@@ -18,9 +18,11 @@ from redis_nodes import processes, three_nodes
 
 # Each file empties all databases, so files that run at the same time need clusters of their own.
 LANES = (("type/string", "type/incr"), ("type/hash", "bitfield"),
-         ("bitops", "expire", "keyspace", "scan", "multi", "scripting", "pubsub", "protocol", "auth"),
+         ("bitops", "expire", "keyspace", "scan", "multi", "pubsub", "protocol", "auth"),
          ("type/set", "hyperloglog", "sort"), ("type/zset", "geo"),
          ("type/list", "type/list-2", "type/list-3"), ("type/stream", "type/stream-cgroups"))
+# Some scripts come near the limit of work. Beside the lanes they get too little of a core to end within their timeout.
+AFTER_LANES = ("scripting",)
 SLOW_TEST_MS = 5000
 # A stress test waits for many thousand syncs, one after the other.
 TEST_S = 3600 if os.environ.get("STRESS") else 300
@@ -105,17 +107,18 @@ class SuiteTest(unittest.TestCase):
             self.assertGreater(passed, 0)
 
     def run_lane(self, units, nodes, own_port):
-        tests = self.copy(str(own_port))
+        tests = self.copy(tempfile.mkdtemp(dir=self.folder))
         edit(tests, "unit/auth.tcl", '"auth external:skip"}}', "auth}}")  # the block without a password
         return {unit: self.run_unit(tests, unit, nodes.resp_port(i % nodes.size), own_port)
                 for i, unit in enumerate(units) if not ONLY or unit in ONLY}
 
     def test_units(self):
-        wanted = [units for units in LANES if not ONLY or set(units) & set(ONLY)]
+        wanted = [units for units in LANES if not ONLY or set(units) & set(ONLY)] or [()]
         clusters = [self.enterContext(three_nodes()) for _ in wanted]
         with concurrent.futures.ThreadPoolExecutor(len(wanted)) as pool:
             lanes = pool.map(self.run_lane, wanted, clusters, processes.free_ports(len(wanted)))
             runs = {unit: run for lane in lanes for unit, run in lane.items()}
+        runs |= self.run_lane(AFTER_LANES, clusters[0], *processes.free_ports(1))
         for unit, run in runs.items():
             self.judge(unit, run)
         for nodes in clusters:
