@@ -117,6 +117,7 @@ void Shard::MakeReaping(MemberId self, ShardEnvironment environment, StoreEngine
 
 void Shard::MakeSequencer(MemberId self, ShardEnvironment environment, StoreId store, size_t loaded_bytes_max) {
   const auto ask_replica = [this, self](PeerRequest request, MonotonicTime deadline, ReplyFn reply) {
+    if (IsForHints(request)) return Handle(self, std::move(request), deadline, std::move(reply));
     replica_->HandlePeer(self, std::move(request), deadline, std::move(reply));
   };
   sequencer_ = std::make_unique<Sequencer>(

@@ -92,6 +92,9 @@ class Round : public std::enable_shared_from_this<Round> {
   Task<void> RepairAll();
   static Task<void> Lane(std::shared_ptr<Round> round, Completion<bool> done);
   Task<void> RepairNext();
+  // Whether the peer's leaf and this node's pass through one value within a moment. Under load, owners take the same
+  // batches at different times, so that no leaf of a large partition is equal at one instant (T31).
+  Task<bool> PassesSameValue(LeafId leaf);
   struct LeafRepair {
     bool here = true;   // this node has all that the peer has in the segment
     bool there = true;  // the peer has all that this node has
@@ -128,6 +131,7 @@ class Round : public std::enable_shared_from_this<Round> {
   std::map<PartitionId, uint64_t> roots_;  // the peer's, of the partitions that differ and need a whole copy
   std::set<PartitionId> open_;             // partitions of which this node may still lack records that the peer has
   std::set<PartitionId> differ_;           // differ in any leaf
+  std::set<PartitionId> large_;            // a list of one segment costs more than some looks at its leaf
   std::deque<LeafId> to_repair_;           // ascending, until the repairs begin
   std::deque<PartitionId> to_copy_;
   MonotonicTime repair_until_;

@@ -13,6 +13,10 @@ namespace {
 // Between the attempts, RecordRepair replaces a record that can't be read here, if all its owners answer.
 constexpr int kPullAttempts = 4;
 constexpr Duration kPullPause = std::chrono::milliseconds(500);
+// Of a segment of a large partition.
+constexpr size_t kLargeLeafRecords = 128;
+constexpr int kLeafLooks = 20;
+constexpr Duration kLeafLookPause = std::chrono::milliseconds(10);
 
 std::pair<BucketId, std::string_view> PlaceOf(const LeafRecord& record) { return {record.bucket, record.key}; }
 
@@ -87,6 +91,10 @@ Task<void> Round::RepairNext() {
     look_again_ = true;
     co_return;
   }
+  if (large_.contains(leaf.partition) && !core_->recovery.IsRecovering(leaf.partition)) {
+    const bool same = co_await PassesSameValue(leaf);
+    if (same) co_return core_->watch.LeafIsEqual(peer_, leaf.partition, leaf.segment);
+  }
   ++core_->figures.leaves_scanned;
   const LeafRepair repaired = co_await RepairLeaf(leaf);
   // A recovery is over even if the peer takes nothing: data must be able to move away from a full disk (P37).
@@ -94,6 +102,23 @@ Task<void> Round::RepairNext() {
   if (!repaired.here || !repaired.there) co_return;
   core_->pace.OnRepaired(core_->env.clock.Now());
   core_->watch.LeafIsEqual(peer_, leaf.partition, leaf.segment);
+}
+
+Task<bool> Round::PassesSameValue(LeafId leaf) {
+  const std::vector<uint32_t> branch(1,
+                                     leaf.partition.value() * uint32_t{kTreeBranches} + leaf.segment / kLeavesOfBranch);
+  Hashes ours;
+  Hashes theirs;
+  for (int look = 0; look < kLeafLooks; ++look) {
+    if (look > 0) co_await SleepUntil(core_->env.executor, core_->env.clock.Now() + kLeafLookPause);
+    ours.push_back(core_->engine.ReadTree(leaf.partition).leaf(leaf.segment));
+    const absl::StatusOr<TreeReply> reply = co_await Ask(TreeLevel::kLeaves, branch, kLeavesOfBranch);
+    if (!reply.ok()) break;
+    ours.push_back(core_->engine.ReadTree(leaf.partition).leaf(leaf.segment));
+    theirs.push_back(reply->hashes[leaf.segment % kLeavesOfBranch]);
+    if (std::ranges::find_first_of(ours, theirs) != ours.end()) co_return true;
+  }
+  co_return false;
 }
 
 Task<absl::StatusOr<Round::Window>> Round::ReadWindow(LeafId leaf, std::optional<RecordKey> after) {
@@ -106,6 +131,7 @@ Task<absl::StatusOr<Round::Window>> Round::ReadWindow(LeafId leaf, std::optional
   window.unreadable_here = absl::IsDataLoss(ours.status());
   if (window.unreadable_here) co_return window;
   if (!ours.ok()) co_return std::move(ours).status();
+  if (ours->records.size() >= kLargeLeafRecords) large_.insert(leaf.partition);
   absl::StatusOr<TreeReply> theirs = co_await AskRecords(leaf, after);
   if (absl::IsDataLoss(theirs.status())) {
     SayUnreadableThere(leaf.partition);

@@ -25,6 +25,7 @@ struct SequencerCore {
         env(environment),
         local(place.local),
         batches(place.batches),
+        ask_replica(place.ask_replica),
         reaping(place.reaping),
         ring(std::move(first_ring)),
         voter(place, environment, ring),
@@ -44,6 +45,7 @@ struct SequencerCore {
   ShardEnvironment env;
   LocalReplica& local;
   BatchReplica& batches;
+  const decltype(VoterPlace::ask_replica) ask_replica;
   const ReapBooks& reaping;
   RingPtr ring;  // read again after every wait
   Voter voter;
@@ -51,6 +53,7 @@ struct SequencerCore {
   SequencerMetrics metrics;
   RequestAges rounds;                                 // a new age for each ring (P25)
   std::deque<std::pair<uint64_t, Closure>> settling;  // each waits for the rounds up to an age
+  size_t unstored_hint_bytes = 0;
   bool draining = false;
   CommandRunner runner{[this] { return env.clock.Now(); }};
   std::function<void(std::vector<ChannelMessage>)> publish = [](const auto&) {};

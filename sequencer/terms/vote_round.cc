@@ -97,6 +97,7 @@ void VoteRound::Ask(size_t index) {
 void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply> reply) {
   Holder& holder = holders_[index];
   if (index == 0 && wishes_.own_answer) std::exchange(wishes_.own_answer, nullptr)(reply.ok() && reply->granted);
+  if (index != 0 && !reply.ok() && holder.state != State::kAgreed && wishes_.missed) wishes_.missed(holder.member);
   if (finished_ || holder.state == State::kAgreed) return;
   // The round's own timer is due, too, and notes all who are late.
   if (absl::IsDeadlineExceeded(reply.status()) && core_.env.clock.Now() >= begun_ + wishes_.timeout) return;

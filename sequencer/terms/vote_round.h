@@ -39,6 +39,8 @@ struct RoundWishes {
   bool lingers = false;                 // waits a moment for the other holders that are not silent
   // Runs when this node has answered, which may be after the round's end, or never if the round fails.
   absl::AnyInvocable<void(bool agreed)> own_answer = {};
+  // Runs for each call to another holder that fails, also after the round's end.
+  absl::AnyInvocable<void(MemberId holder)> missed = {};
 };
 
 class VoteRound : public std::enable_shared_from_this<VoteRound> {

@@ -17,7 +17,7 @@ struct VoterPlace {
   StoreId store;
   LocalReplica& local;
   BatchReplica& batches;
-  // Serves a MergeRequest or a ReadRequest with all checks that the request of a peer gets.
+  // Serves a MergeRequest, a ReadRequest or a HintRequest with all checks that the request of a peer gets.
   std::function<void(PeerRequest, MonotonicTime deadline, PeerHandler::ReplyFn)> ask_replica;
   const Recovery& recovery;
   const ReapBooks& reaping;

@@ -10,6 +10,7 @@
 #include "core/model/types/stored_key.h"
 #include "sequencer/terms/vote_round.h"
 #include "sequencer/typed/alone_round.h"
+#include "sequencer/typed/missed_batch.h"
 
 namespace henge {
 namespace {
@@ -151,10 +152,13 @@ Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std:
 Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
   VoteRequest request = Vote(VoteKind::kConfirm);
   RoundWishes wishes;
+  std::shared_ptr<MissedBatch> missed;
   if (!batch->keys.empty() || !batch->message.results.empty()) {
     request.kind = VoteKind::kBatch;
     request.era = batch->era;
-    request.object = std::exchange(batch->message, {}).Encode();
+    request.object = batch->message.Encode();
+    missed = std::make_shared<MissedBatch>(core, request, std::exchange(batch->message, {}).records);
+    wishes.missed = [missed](MemberId holder) { missed->NoteMissed(holder); };
     ++core.metrics.batches;
     ++own_writes_;
     // The keys stay loaded until this node's replica has them (T30).
@@ -166,6 +170,7 @@ Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
   const Completion<Votes> round = VoteRound::Start(core, std::move(request), std::move(wishes));
   const Votes votes = co_await round;
   if (!votes.status.ok()) End(votes.promised);
+  if (votes.status.ok() && missed != nullptr) missed->NoteCommitted();
   co_return votes.status;
 }
 

@@ -1,0 +1,58 @@
+// The owners of a large database become equal without lists of all its keys (T31).
+#include "absl/strings/str_cat.h"
+#include "tests/scenario/typed/dispatcher_scene.h"
+
+namespace henge::sim {
+namespace large_partition_test {
+
+using std::chrono::seconds;
+
+class LargePartition : public DispatcherScene {
+ protected:
+  LargePartition() : DispatcherScene({.nodes = 4}) {}
+
+  void Write(int first, int count) {
+    CommandWords words(1, "MSET");
+    for (int key = first; key < first + count; ++key) words.insert(words.end(), {absl::StrCat(key), "v"});
+    ASSERT_EQ(Do(other_, words), "+OK\r\n");
+  }
+  bool OwnersAreEqual() {
+    return scene_.node(owners_[1]).ReadRoot(PartitionOf(tag_)) == scene_.node(owners_[2]).ReadRoot(PartitionOf(tag_));
+  }
+};
+
+TEST_F(LargePartition, AnOwnerGetsTheBatchesThatItHasMissedAsHints) {
+  Write(0, 1);
+  scene_.Run(seconds(1));
+  EXPECT_EQ(scene_.Hints(), 0U);
+  scene_.node(owners_[2]).Kill();
+  Write(0, 300);
+  scene_.Run(seconds(3));
+  EXPECT_EQ(scene_.Hints(), 300U);
+  scene_.Start(owners_[2]);
+  EXPECT_TRUE(scene_.Until([this] { return scene_.Hints() == 0; }, kPatience));
+  EXPECT_TRUE(OwnersAreEqual());
+}
+
+TEST_F(LargePartition, SegmentsThatHaveBecomeEqualMeanwhileAreNotListed) {
+  for (int first = 0; first < 45'000; first += 5000) Write(first, 5000);
+  scene_.Run(seconds(1));
+  scene_.node(owners_[2]).Kill();
+  Write(-1000, 1000);
+  scene_.Run(seconds(3));
+  // Its hints go with it. The repairs begin, and then most keys are written again.
+  scene_.node(owners_[0]).Kill();
+  scene_.Start(owners_[2]);
+  const auto listed = [this](int owner) -> uint64_t {
+    return scene_.node(owner).node().shard(0).anti_entropy().figures().leaves_scanned;
+  };
+  const uint64_t before = listed(owners_[1]);
+  ASSERT_TRUE(scene_.Until([&] { return listed(owners_[1]) + listed(owners_[2]) > before; }, kPatience));
+  Write(-1000, 990);
+  scene_.Run(seconds(30));
+  EXPECT_TRUE(OwnersAreEqual());
+  EXPECT_LT(listed(owners_[1]) + listed(owners_[2]) - before, 100U);
+}
+
+}  // namespace large_partition_test
+}  // namespace henge::sim
