@@ -11,6 +11,10 @@ namespace {
 // A partition is copied if at least so many of its segments differ, and one in so many of those that hold records.
 constexpr size_t kDifferingMin = 8;
 constexpr size_t kUsedForEach = 8;
+// In a large partition, a few records make all segments differ. A copy that has passed so many known records, and
+// brought fewer than one for each kKnownForEach, leaves the rest to the repair of segments (T31).
+constexpr size_t kKnownOfLargeCopy = 8192;
+constexpr size_t kKnownForEach = 64;
 
 struct Merging {
   size_t missing = 1;  // one for the caller, until it has begun them all
@@ -89,14 +93,21 @@ Task<void> Round::CopyNext() {
 Task<Round::CopyEnd> Round::CopyPartition(PartitionId partition) {
   CopyEnd end = CopyEnd::kWhole;
   std::string cursor;
+  size_t passed = 0;
+  size_t brought = 0;
   for (bool done = false; !done && end == CopyEnd::kWhole;) {
     if (core_->engine.disk_class() != DiskClass::kPlenty || IsLeft(partition)) co_return CopyEnd::kLater;
+    if (passed >= kKnownOfLargeCopy && brought * kKnownForEach < passed && !core_->recovery.IsRecovering(partition)) {
+      large_.insert(partition);
+      co_return CopyEnd::kPartly;
+    }
     absl::StatusOr<Hashes> known = co_await KnownAfter(partition, cursor);
     if (!known.ok()) co_return CopyEnd::kPartly;
     ScanRequest request{.partition = partition, .epoch = core_->ring->Epoch(partition), .cursor = cursor};
     request.bytes_max = static_cast<uint32_t>(core_->options.copy_page_bytes);
     request.for_exchange = true;
     request.era = core_->replica.EraOf(partition);
+    passed += known->size();
     request.known = *std::move(known);
     absl::StatusOr<PeerReply> reply = co_await Call(std::move(request), core_->options.copy_time_max);
     auto* page = reply.ok() ? std::get_if<ScanReply>(&*reply) : nullptr;
@@ -104,6 +115,7 @@ Task<Round::CopyEnd> Round::CopyPartition(PartitionId partition) {
     done = page->done;
     if (!done && page->cursor <= cursor) co_return CopyEnd::kPartly;
     cursor = page->cursor;
+    brought += page->items.size();
     end = co_await MergePage(std::move(*page));
   }
   co_return end;

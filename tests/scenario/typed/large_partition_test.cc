@@ -31,27 +31,30 @@ TEST_F(LargePartition, AnOwnerGetsTheBatchesThatItHasMissedAsHints) {
   EXPECT_EQ(scene_.Hints(), 300U);
   scene_.Start(owners_[2]);
   EXPECT_TRUE(scene_.Until([this] { return scene_.Hints() == 0; }, kPatience));
-  EXPECT_TRUE(OwnersAreEqual());
+  const RecordKey last = StoredKey(*State(other_).FindBucket("redis-0"), "299");
+  EXPECT_EQ(scene_.node(owners_[2]).ReadRecord(last).Encode(), scene_.node(owners_[1]).ReadRecord(last).Encode());
+  EXPECT_TRUE(scene_.Until([this] { return OwnersAreEqual(); }, kPatience));
+  EXPECT_LE(scene_.node(owners_[2]).EntropyFigures().repaired_here, 1U) << "only the promise of the term";
 }
 
 TEST_F(LargePartition, SegmentsThatHaveBecomeEqualMeanwhileAreNotListed) {
   for (int first = 0; first < 45'000; first += 5000) Write(first, 5000);
   scene_.Run(seconds(1));
   scene_.node(owners_[2]).Kill();
-  Write(-1000, 1000);
+  Write(-400, 400);
   scene_.Run(seconds(3));
   // Its hints go with it. The repairs begin, and then most keys are written again.
   scene_.node(owners_[0]).Kill();
+  scene_.Run(seconds(1));
   scene_.Start(owners_[2]);
-  const auto listed = [this](int owner) -> uint64_t {
-    return scene_.node(owner).node().shard(0).anti_entropy().figures().leaves_scanned;
-  };
+  const auto listed = [this](int owner) -> uint64_t { return scene_.node(owner).EntropyFigures().leaves_scanned; };
   const uint64_t before = listed(owners_[1]);
   ASSERT_TRUE(scene_.Until([&] { return listed(owners_[1]) + listed(owners_[2]) > before; }, kPatience));
-  Write(-1000, 990);
+  Write(-400, 390);
   scene_.Run(seconds(30));
   EXPECT_TRUE(OwnersAreEqual());
   EXPECT_LT(listed(owners_[1]) + listed(owners_[2]) - before, 100U);
+  EXPECT_EQ(scene_.node(owners_[2]).EntropyFigures().copied, 0U);
 }
 
 }  // namespace large_partition_test
