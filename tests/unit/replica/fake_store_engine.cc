@@ -106,8 +106,9 @@ absl::Status FakeStoreEngine::OpenTrees(ClusterId cluster) {
 
 PartitionTree FakeStoreEngine::ReadTree(PartitionId partition) const {
   PartitionTree tree;
-  for (const auto& [key, record] : records) {
-    if (key.partition != partition) continue;
+  for (auto at = records.lower_bound({partition, BucketId(), ""}); at != records.end(); ++at) {
+    const auto& [key, record] = *at;
+    if (key.partition != partition) break;
     tree.Apply(SegmentOf(key.bucket, key.key), RecordHash(tree_key_, key.bucket, key.key, record.object));
   }
   for (const auto& [leaf, wrong] : drift) {
