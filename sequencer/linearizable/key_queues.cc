@@ -14,6 +14,25 @@ constexpr int64_t kLargeValuesRetryAfterMs = 20;
 }  // namespace
 
 Task<ClientReply> KeyQueues::Run(SequencedCallPtr call, MonotonicTime wait_until) {
+  if (call->request.op == ClientOp::kUnlock) return Unlock(std::move(call));
+  return RunInTurns(std::move(call), wait_until);
+}
+
+Task<ClientReply> KeyQueues::Unlock(SequencedCallPtr call) {
+  const auto place = unlocking_.emplace(call->request.holder, call->key);
+  std::vector<Completion<bool>> left;
+  if (const auto lock = locks_.find(call->key); lock != locks_.end()) {
+    for (const Sleeper& sleeper : lock->second.sleepers) {
+      if (sleeper.holder == call->request.holder) left.push_back(sleeper.woken);
+    }
+  }
+  for (Completion<bool>& one : left) one.Set(false);
+  ClientReply reply = co_await RunInTurns(call, MonotonicTime());
+  unlocking_.erase(place);
+  co_return reply;
+}
+
+Task<ClientReply> KeyQueues::RunInTurns(SequencedCallPtr call, MonotonicTime wait_until) {
   for (;;) {
     call->done = Completion<CommandResult>();
     const Completion<CommandResult> done = call->done;
@@ -27,6 +46,7 @@ Task<ClientReply> KeyQueues::Run(SequencedCallPtr call, MonotonicTime wait_until
     CommandResult result = co_await done;
     core_.env.executor.Cancel(late);
     if (!result.queued || core_.draining || core_.env.clock.Now() >= wait_until) co_return std::move(result.reply);
+    if (unlocking_.contains({call->request.holder, call->key})) co_return std::move(result.reply);
     const bool woken = co_await Sleep(call, wait_until);
     if (!woken || core_.draining) co_return std::move(result.reply);
   }

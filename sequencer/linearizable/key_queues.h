@@ -8,6 +8,8 @@
 #include <list>
 #include <map>
 #include <optional>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "absl/container/node_hash_map.h"
@@ -32,13 +34,16 @@ class KeyQueues {
  private:
   struct Sleeper {
     uint64_t holder = 0;
-    Completion<bool> woken;  // false: its time is over
+    Completion<bool> woken;  // false: its time is over, or its client has left
   };
   struct Lock {
     std::list<Sleeper> sleepers;
     std::optional<TimerId> timer;  // for the end of the holder's or the first waiter's time
   };
 
+  Task<ClientReply> RunInTurns(SequencedCallPtr call, MonotonicTime wait_until);
+  // Also ends the holder's calls that still wait, or they would take the lock for a client that has gone.
+  Task<ClientReply> Unlock(SequencedCallPtr call);
   Task<void> Work(RecordKey key);
   void Answer(KeyTurn& turn, const absl::Status& status, std::vector<SequencedCallPtr>* waiting);
   Task<bool> Sleep(SequencedCallPtr call, MonotonicTime until);
@@ -50,6 +55,7 @@ class KeyQueues {
   TermBook& terms_;
   absl::node_hash_map<RecordKey, std::vector<SequencedCallPtr>> waiting_;  // of the keys with a turn under way
   std::map<RecordKey, Lock> locks_;
+  std::multiset<std::pair<uint64_t, RecordKey>> unlocking_;  // with the holder
   size_t held_bytes_ = 0;
   TaskScope workers_;
 };
