@@ -49,7 +49,13 @@ bool CommandCall::Permitted() { return keys.database().role >= spec.role || Refu
 bool CommandCall::Select(int number) { return SelectOrAbort(number, keys); }
 
 KeyType CommandCall::Peek(std::string_view key) {
-  const KeyType type = keys.TypeOf(key);
+  KeyType type = keys.TypeOf(key);
+  if (keys.is_cache()) {
+    constexpr std::string_view kReadNoValue[] = {"exists", "type",       "object",     "ttl",
+                                                 "pttl",   "expiretime", "pexpiretime"};
+    if (keys.MarksOf(key).hidden()) type = KeyType::kNone;
+    if (std::ranges::count(kReadNoValue, spec.name) == 0) keys.NoteRead(key, type != KeyType::kNone);
+  }
   if (type == KeyType::kNone) Notify('m', "keymiss", key);
   return type;
 }

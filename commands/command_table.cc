@@ -17,6 +17,7 @@ struct CommandIndex {
   // The names of the groups are those of COMMAND DOCS.
   CommandIndex() {
     Add("string", StringRows());
+    Add("string", MetaRows());
     Add("bitmap", BitmapRows());
     Add("set", SetRows());
     Add("sorted-set", SortedSetRows());

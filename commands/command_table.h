@@ -26,6 +26,7 @@ inline constexpr KeyPlaces kOnlyKeys{1, -1, 1};
 inline constexpr KeyPlaces kKeyOfSubcommand{2, 2, 1};
 
 std::span<const CommandRow> StringRows();
+std::span<const CommandRow> MetaRows();
 std::span<const CommandRow> BitmapRows();
 std::span<const CommandRow> SetRows();
 std::span<const CommandRow> SortedSetRows();

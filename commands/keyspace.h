@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/model/cache/cache_marks.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/types/member_index.h"
 #include "core/model/types/typed_value.h"
@@ -76,6 +77,14 @@ class Keyspace {
     std::optional<MemberId> alone;  // this node, if it serves without a majority (T7)
   };
   virtual Origin OriginOfNextWrite(std::string_view /*key*/) { return {}; }
+
+  // The functions after this one are only for a cache. Each new value resets the marks, and has a new `cas`.
+  virtual bool is_cache() const { return false; }
+  virtual CacheMarks MarksOf(std::string_view /*key*/) { return {}; }
+  virtual void SetMarks(std::string_view /*key*/, const CacheMarks& /*marks*/) {}
+  virtual CacheHistory HistoryOf(std::string_view /*key*/) { return {}; }
+  // For the hit rate, and for eviction.
+  virtual void NoteRead(std::string_view /*key*/, bool /*hit*/) {}
 
   // The message leaves once the changes are replicated.
   virtual void Publish(ChannelMessage message) = 0;

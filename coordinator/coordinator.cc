@@ -12,6 +12,7 @@
 #include "coordinator/get_operation.h"
 #include "coordinator/mutation_operation.h"
 #include "coordinator/pacing/queue_limit.h"
+#include "coordinator/pacing/shared_reads.h"
 #include "coordinator/read_round.h"
 #include "coordinator/replies.h"
 #include "coordinator/request_checks.h"
@@ -231,7 +232,22 @@ class Coordinator::Impl {
   Task<void> Serve(ClientRequest request, Via via, ReplyFn reply, [[maybe_unused]] Admission::Ticket ticket,
                    RequestAges::Token begun, MonotonicTime began_at, ReplyOutlet* outlet) {
     [[maybe_unused]] const RequestAges::Token age = core_->BeginAge();
-    ClientReply result = co_await Run(core_, std::move(request), via, began_at, outlet);
+    const uint64_t read = via == Via::kClient ? SharedReads::HashOf(request) : 0;
+    const Duration budget = request.budget == Duration{0} ? core_->options.budget_default : request.budget;
+    const auto joined =
+        read == 0 ? std::nullopt
+                  : shared_.Join(read, request, began_at, began_at + std::min(budget, core_->options.budget_max));
+    SharedReads::Share share;
+    if (joined.has_value()) share = co_await *joined;
+    if (share.reply != nullptr) ++core_->figures.shared_reads;
+    // A cache counts their hits and misses, too.
+    if (request.op == ClientOp::kQuery && !share.followers.empty()) request.delta = std::ssize(share.followers);
+    // Its followers must not wait for a client that reads nothing.
+    Task<ClientReply> running = share.reply != nullptr ? AtOnce(std::move(*share.reply))
+                                                       : Run(core_, std::move(request), via, began_at,
+                                                             share.followers.empty() ? outlet : nullptr);
+    ClientReply result = co_await std::move(running);
+    if (read != 0) shared_.End(read, std::move(share), result);
     core_->figures.durations.Observe(core_->env.clock.Now() - began_at);
     Count(result, &core_->figures);
     reply(std::move(result));
@@ -263,6 +279,7 @@ class Coordinator::Impl {
 
   CorePtr core_;
   QueueLimit queue_limit_;
+  SharedReads shared_{core_->env.executor};
   RequestAges begun_;  // a new age for each ring (P25)
   std::deque<Settling> settling_;
   bool draining_ = false;

@@ -80,6 +80,7 @@ struct CoordinatorFigures : FigureSet {
                           "How long members took to answer first attempts. Reads include those of this node.",
                           {"operation", "read"}};
   Histogram replica_writes{this, "henge_replica_request_duration_seconds", "", {"operation", "write"}};
+  Counter shared_reads{this, "henge_requests_shared_total", "Reads that got the reply to an equal one of their turn."};
   Counter forwarded{this, "henge_requests_forwarded_total", "Requests that an owner coordinated instead."};
   Counter as_fallback{this, "henge_requests_as_fallback_total",
                       "Requests that this node coordinated as a fallback, not as an owner (P12)."};

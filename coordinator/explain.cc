@@ -98,6 +98,8 @@ void Explainer::Run(ExplainQuery query, Done done) {
   if (absl::Status key = CheckKey(query.key); !key.ok()) return done(std::move(key));
   const Bucket* bucket = ring_->state().FindBucket(query.bucket.empty() ? "default" : query.bucket);
   if (bucket == nullptr) return done(NoSuchBucket(ring_->state(), query.bucket));
+  if (absl::Status stored = CheckIsStored(*bucket, "show records: get the key"); !stored.ok())
+    return done(std::move(stored));
   tasks_.Spawn(Serve(StoredKey(*bucket, query.key), std::move(done)));
 }
 

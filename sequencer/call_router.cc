@@ -10,6 +10,7 @@
 #include "core/model/terms/ballots.h"
 #include "core/model/versions/read_edge.h"
 #include "core/runtime/timer_await.h"
+#include "sequencer/cache/missed_job.h"
 
 namespace henge {
 namespace {
@@ -94,7 +95,20 @@ Task<ClientReply> CallRouter::Serve(SequencedRequest request) {
   ClientReply reply = co_await TryOwners(call);
   if (locks) core_.metrics.lock_waiters = --lock_calls_;
   if (reply.facts.needed == 0 && call->in_doubt) reply.outcome = MutationOutcome::kUnknown;
+  if (absl::IsUnavailable(reply.status) && MayMiss(*call)) {
+    CacheHolder& caches = core_.voter.caches();
+    std::optional<std::string> misses =
+        RunAsMisses(call->request, caches.now().wall_ms, core_.runner, caches.Of(call->key.bucket)->metrics);
+    if (misses.has_value()) reply = ClientReply{.values = std::vector(1, *std::move(misses))};
+  }
   co_return reply;
+}
+
+// A client that can ask other nodes does so, unless this one is cut off.
+bool CallRouter::MayMiss(const SequencedCall& call) {
+  return call.request.op == ClientOp::kQuery && call.hops == 0 && !call.request.wait && !core_.draining &&
+         core_.voter.caches().Of(call.key.bucket) != nullptr &&
+         (call.request.patient || !SeemsToReachMajority(core_, call.key.partition));
 }
 
 Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
@@ -128,6 +142,7 @@ Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
     const Duration pause = kFirstPause * (1 << std::min(pass, kTimeoutDoublingsMax));
     const MonotonicTime again = now + pause + Duration(core_.env.random.Below(static_cast<uint64_t>(pause.count())));
     const bool gives_way = !patient && again > begun + kPassesForImpatient;
+    if (MayMiss(*call) && !SeemsToReachMajority(core_, call->key.partition)) break;
     if (gives_way || absl::IsResourceExhausted(why) || again >= call->deadline || !CheckGoesOn(*call).ok()) break;
     co_await SleepUntil(core_.env.executor, again);
   }

@@ -27,6 +27,8 @@ class CallRouter {
   using Answer = Completion<absl::StatusOr<PeerReply>>;
 
   Task<ClientReply> TryOwners(SequencedCallPtr call);
+  // Whether the call reads a cache for a client of this node, so that it may end as a miss.
+  bool MayMiss(const SequencedCall& call);
   PreferenceList OwnersToTry(const SequencedCall& call);
   // Whether this node could be the sequencer.
   bool IsFit(PartitionId partition) const;

@@ -67,6 +67,8 @@ void Sequencer::Drain() {
   parts_->router.EndWaits();
 }
 
+CacheHolder& Sequencer::caches() { return parts_->core.voter.caches(); }
+
 const SequencerMetrics& Sequencer::metrics() const {
   parts_->core.metrics.loaded_bytes = parts_->typed.loaded_bytes();
   parts_->core.metrics.blocked = parts_->typed.waiters();

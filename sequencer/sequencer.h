@@ -20,6 +20,8 @@
 
 namespace henge {
 
+class CacheHolder;
+
 class Sequencer final : public LocalSequencer {
  public:
   Sequencer(const VoterPlace& place, ShardEnvironment environment, RingPtr ring, size_t loaded_bytes_max);
@@ -47,6 +49,7 @@ class Sequencer final : public LocalSequencer {
   // Ends the waits for locks, and begins no further attempt.
   void Drain();
 
+  CacheHolder& caches();
   const SequencerMetrics& metrics() const;
 
  private:

@@ -9,9 +9,11 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "coordinator/commands/cache_census.h"
 #include "coordinator/commands/key_census.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/scan/scan_coordinator.h"
+#include "core/model/cache/hot_keys.h"
 #include "core/model/messages/command_message.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/task_scope.h"
@@ -26,6 +28,7 @@ class CommandCluster {
   virtual void SendJob(ClientRequest request, Duration waited, Coordinator::ReplyFn reply) = 0;
   virtual void Scan(ScanQuery query, ScanCoordinator::Done done) = 0;
   virtual void CountKeys(BucketId bucket, KeyCensus::Done done) = 0;
+  virtual void AskCaches(CacheQuestion question, CacheCensus::Done done) = 0;
   // After OK the dispatcher's ring has the database, whoever has made it.
   virtual void CreateDatabase(int number, absl::AnyInvocable<void(absl::Status)> done) = 0;
 };
@@ -37,6 +40,7 @@ struct DispatchCore {
   CommandCluster& cluster;
   RingPtr ring;
   bool draining = false;
+  HotKeys hot_keys = {};
   // Of the blocking commands, as in JobWait:
   uint64_t wait_sender = 0;
   uint64_t last_wait = 0;

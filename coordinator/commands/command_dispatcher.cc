@@ -26,7 +26,8 @@ ClientRequest EnvelopeOfOperation(const ClientRequest& request, const Bucket& bu
           .consistency = request.consistency,
           .patient = request.patient,
           .valid_until = request.valid_until,
-          .retry_age = request.retry_age};
+          .retry_age = request.retry_age,
+          .repeatable = !mutates};
 }
 
 }  // namespace

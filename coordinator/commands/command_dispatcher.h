@@ -30,6 +30,9 @@ class CommandDispatcher {
   // Only for a request that it takes, and that the door has admitted.
   void HandleOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply);
 
+  // It notes the keys of commands. The shard adds those of other requests.
+  HotKeys& hot_keys() { return core_.hot_keys; }
+
   void UpdateRing(RingPtr ring);
   // Refuses new requests. `idle` runs when the last one has been answered; until then `cluster` must go on serving.
   void Drain(Closure idle);

@@ -11,6 +11,7 @@
 #include "commands/reply_writer.h"
 #include "coordinator/commands/job_sending.h"
 #include "coordinator/commands/key_walk.h"
+#include "coordinator/commands/whole_cache.h"
 #include "core/model/types/stored_key.h"
 
 namespace henge {
@@ -121,11 +122,16 @@ Task<std::string> PickRandomKey(DispatchCall* call, const Bucket* bucket, const 
   co_return reply;
 }
 
-Task<std::string> CountDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* /*words*/) {
+Task<absl::StatusOr<KeyTotals>> EstimateDatabase(DispatchCall* call, const Bucket* bucket) {
+  if (bucket->cache.has_value()) co_return co_await CountCache(call, bucket);
   Completion<absl::StatusOr<KeyTotals>> counted;
   call->core().cluster.CountKeys(
       bucket->id, [counted](absl::StatusOr<KeyTotals> totals) mutable { counted.Set(std::move(totals)); });
-  const absl::StatusOr<KeyTotals> totals = co_await counted;
+  co_return co_await counted;
+}
+
+Task<std::string> CountDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* /*words*/) {
+  const absl::StatusOr<KeyTotals> totals = co_await EstimateDatabase(call, bucket);
   if (!totals.ok()) co_return call->Fail(totals.status());
   uint64_t keys = totals->live;
   if (totals->records <= (bucket->home.has_value() ? kExactSizeTogetherMax : kExactSizeSpreadMax)) {
@@ -145,6 +151,11 @@ Task<std::string> FlushBuckets(DispatchCall* call, std::vector<Bucket> buckets) 
   const auto failure = [&](const std::string& error) { return deleted_any ? call->FailInPart(error) : error; };
   for (Bucket& bucket : buckets) {
     bucket.key_events = 0;  // as in Redis, a flush has none
+    if (bucket.cache.has_value()) {
+      if (std::string reply = co_await FlushCache(call, &bucket); reply.starts_with('-')) co_return reply;
+      deleted_any = true;
+      continue;
+    }
     for (KeyWalk walk(call, &bucket); !walk.done();) {
       KeyWalk::Page page = co_await walk.Next();
       if (!page.ok()) co_return failure(call->Fail(page.status()));

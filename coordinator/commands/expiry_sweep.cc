@@ -19,7 +19,7 @@ constexpr int kSweepRestFactor = 9;
 constexpr Duration kSweepRestMax = std::chrono::seconds(5);
 
 bool PublishesExpired(const Bucket& bucket) {
-  return bucket.typed && (bucket.key_events & KeyEventBit('x')) != 0 &&
+  return bucket.typed && !bucket.cache.has_value() && (bucket.key_events & KeyEventBit('x')) != 0 &&
          (bucket.key_events & (KeyEventBit('K') | KeyEventBit('E'))) != 0;
 }
 

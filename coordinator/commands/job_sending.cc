@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "commands/arguments.h"
+#include "commands/cache/meta_flags.h"
 #include "commands/reply_writer.h"
 #include "coordinator/commands/command_routes.h"
 #include "coordinator/commands/key_walk.h"
@@ -33,6 +34,26 @@ void TakeReplies(std::vector<std::string> replies, RoutedJob* routed) {
   } else {
     std::ranges::move(replies, std::back_inserter(routed->replies));
   }
+}
+
+// Other reads may draw at random, or tell one caller to compute a value.
+bool IsRepeatable(const CommandWords& words) {
+  constexpr std::string_view kNames[] = {"get",       "mget",   "exists", "hget",      "hmget",  "hgetall", "smembers",
+                                         "sismember", "lrange", "zrange", "zrevrange", "zscore", "zrank",   "zrevrank"};
+  return std::ranges::any_of(kNames, [&words](std::string_view name) { return IsWord(words[0], name); }) ||
+         (words.size() > 2 && words[0] == "meta.get" && words[2] == "p" &&
+          !MetaFlags(std::span(words).subspan(2)).Has('N'));
+}
+
+void NoteUsedKeys(DispatchCore& core, const Bucket& bucket, std::span<const CommandWords> commands) {
+  std::vector<std::string_view> keys;
+  for (const CommandWords& words : commands) {
+    const CommandSpec& spec = *FindKeyCommand(words[0]);
+    if (spec.name == "select") break;
+    AppendKeys(spec, words, &keys);
+  }
+  const MonotonicTime now = core.env.clock.Now();
+  for (const std::string_view key : keys) core.hot_keys.Note(bucket.name, key, now);
 }
 
 void FailJob(DispatchCall& call, const absl::Status& why, bool in_doubt, RoutedJob* routed) {
@@ -143,7 +164,8 @@ Task<void> AdvanceJob(DispatchCall* call, const Bucket* bucket, RoutedJob* route
   const ClientRequest envelope{.op = routed->writes ? ClientOp::kCommand : ClientOp::kQuery,
                                .bucket = bucket->name,
                                .key = routed->route,
-                               .patient = true};
+                               .patient = true,
+                               .repeatable = !routed->writes && std::ranges::all_of(job.commands, IsRepeatable)};
   std::vector<CommandWords> held_back;
   for (const size_t before = routed->replies.size(); routed->replies.size() == before;) {
     const ClientReply reply = co_await SendJob(&call->core(), &envelope, &job, call->deadline(), call->TakeWaited());
@@ -154,6 +176,8 @@ Task<void> AdvanceJob(DispatchCall* call, const Bucket* bucket, RoutedJob* route
     }
     call->NoteProgress(result->exclusive);
     if (!result->replies.empty()) {
+      NoteUsedKeys(call->core(), *bucket,
+                   std::span(job.commands).first(job.transaction ? job.commands.size() : result->replies.size()));
       TakeReplies(std::move(result->replies), routed);
       break;
     }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "coordinator/commands/whole_cache.h"
+
 namespace henge {
 
 KeyWalk::KeyWalk(DispatchCall* call, const Bucket* bucket, uint32_t from, uint32_t bytes)
@@ -20,6 +22,10 @@ Task<KeyWalk::Page> KeyWalk::Next() {
   DispatchCore& core = call_.core();
   query_.budget = call_.deadline() - core.env.clock.Now();
   if (query_.budget <= Duration{0}) co_return absl::DeadlineExceededError("the time ran out before all keys were read");
+  if (bucket_.cache.has_value()) {
+    const uint32_t bytes = std::exchange(query_.bytes_max, std::min(2 * query_.bytes_max, kPageBytesMax));
+    co_return co_await ListCache(&call_, &bucket_, bytes / (kPageBytesMax / CacheQuestion::kKeysMax), &segment_);
+  }
   Completion<absl::StatusOr<ScanResultPage>> read;
   core.cluster.Scan(query_, [read](absl::StatusOr<ScanResultPage> page) mutable { read.Set(std::move(page)); });
   absl::StatusOr<ScanResultPage> page = co_await read;

@@ -1,4 +1,5 @@
-// Lists the keys of a database page by page, from quorum scans. In a sloppy bucket it goes on without a majority.
+// Lists the keys of a database page by page: from quorum scans, or from the holders of a cache. In a sloppy bucket it
+// goes on without a majority.
 //
 // Lives in a request's coroutine, on the dispatcher's loop. Keys come in the order of their segments.
 #pragma once

@@ -57,4 +57,16 @@ Task<absl::StatusOr<TypedValue>> ReadHashAtSequencer(CommandDispatcher* dispatch
   co_return hash;
 }
 
+Task<std::vector<int64_t>> ReadTtls(CommandDispatcher* dispatcher, int database, std::vector<std::string> keys) {
+  CommandRequest request{.database = database};
+  for (std::string& key : keys) request.commands.push_back({"pttl", std::move(key)});
+  const Completion<CommandReply> answer = SendAsNode(dispatcher, std::move(request));
+  const CommandReply reply = co_await answer;
+  std::vector<int64_t> ttls(keys.size());
+  for (size_t i = 0; i < std::min(ttls.size(), reply.replies.size()); ++i) {
+    ttls[i] = ParseRespValue(reply.replies[i]).value_or(RespValue()).integer;
+  }
+  co_return ttls;
+}
+
 }  // namespace henge

@@ -22,4 +22,7 @@ Task<absl::Status> TouchKeys(CommandDispatcher* dispatcher, std::string bucket, 
 Task<absl::StatusOr<TypedValue>> ReadHashAtSequencer(CommandDispatcher* dispatcher, std::string bucket, std::string key,
                                                      Duration budget);
 
+// The reply of PTTL for each key of a database, or 0 where it has failed.
+Task<std::vector<int64_t>> ReadTtls(CommandDispatcher* dispatcher, int database, std::vector<std::string> keys);
+
 }  // namespace henge

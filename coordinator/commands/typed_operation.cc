@@ -136,6 +136,7 @@ absl::Status StatusOfErrorReply(const std::string& error) {
     return absl::FailedPreconditionError(
         "the key holds no string (WRONGTYPE): use the commands of its type, such as HGETALL");
   }
+  if (error.starts_with("OOM")) return absl::FailedPreconditionError(error);
   if (error.starts_with(kNotAnInteger)) {
     return absl::FailedPreconditionError(
         "the key's value is no decimal integer of 64 bits, so nothing was added: put a number, or delete the key");

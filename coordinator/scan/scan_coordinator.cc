@@ -100,6 +100,7 @@ absl::StatusOr<ScanCoordinator::Scan> ScanCoordinator::Check(ScanQuery query) co
   if (draining_) return absl::UnavailableError("this node is shutting down: go on at another one");
   const Bucket* bucket = ring_->state().FindBucket(query.bucket.empty() ? "default" : query.bucket);
   if (bucket == nullptr) return NoSuchBucket(ring_->state(), query.bucket);
+  HENGE_RETURN_IF_ERROR(CheckIsStored(*bucket, "be scanned or exported: the Redis command SCAN lists its keys"));
   Scan scan;
   scan.bucket = bucket->id;
   HENGE_ASSIGN_OR_RETURN(scan.cursor, OpenScanCursor(query.cursor, ring_->cluster()));

@@ -68,7 +68,7 @@ void SignalService::BeginSession(Subscription& subscription) {
 void SignalService::OnChanged(const std::vector<RecordKey>& keys) {
   std::set<Id> signalled;
   for (const RecordKey& key : keys) {
-    Signal({key.bucket, /*prefix=*/false, key.key}, key.key, &signalled);
+    if (!key.key.empty()) Signal({key.bucket, /*prefix=*/false, key.key}, key.key, &signalled);
     for (auto at = prefixes_.begin(); at != prefixes_.end() && at->first <= key.key.size(); ++at) {
       Signal({key.bucket, /*prefix=*/true, key.key.substr(0, at->first)}, key.key, &signalled);
     }
@@ -80,7 +80,7 @@ void SignalService::Signal(const WatchScope& scope, const std::string& key, std:
   for (auto at = by_scope_.lower_bound({scope, Id()}); at != by_scope_.end() && at->first == scope; ++at) {
     Subscription& subscription = subscriptions_.at(at->second);
     signalled->insert(at->second);
-    if (subscription.bytes >= kSubscriptionBytesMax || bytes_ >= kBytesMax) {
+    if (key.empty() || subscription.bytes >= kSubscriptionBytesMax || bytes_ >= kBytesMax) {
       BeginSession(subscription);
     } else if (subscription.changed.insert(key).second) {
       subscription.bytes += BytesOfSignal(key);

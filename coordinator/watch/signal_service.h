@@ -32,7 +32,7 @@ class SignalService : public ControlService {
   SignalService(ShardEnvironment environment, WatchedBuckets& watched) : env_(environment), watched_(watched) {}
 
   void Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) override;
-  // These records have changed durably.
+  // These records have changed durably, or these keys of caches. An empty key stands for a flush.
   void OnChanged(const std::vector<RecordKey>& keys);
   // Refuses all polls, also those that it holds.
   void Stop();

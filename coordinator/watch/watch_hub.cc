@@ -23,6 +23,7 @@ absl::StatusOr<WatcherId> WatchHub::Open(const WatchQuery& query, std::function<
   HENGE_RETURN_IF_ERROR(CheckFeature("a watch", kLevelOfTerms, ring_->state().level));
   const Bucket* const bucket = ring_->state().FindBucket(query.bucket.empty() ? "default" : query.bucket);
   if (bucket == nullptr) return NoSuchBucket(ring_->state(), query.bucket);
+  HENGE_RETURN_IF_ERROR(CheckIsStored(*bucket, "be watched: use CLIENT TRACKING on the Redis port"));
   if (bucket->home.has_value()) HENGE_RETURN_IF_ERROR(CheckKey(StoredKey(*bucket, query.key).key));
   const WatchScope scope{bucket->id, query.prefix, query.key};
   const bool is_new = !groups_.contains(scope);

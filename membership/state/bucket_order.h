@@ -23,12 +23,15 @@ struct BucketOrder {
   std::string mode;        // empty = unchanged
   std::string durability;  // empty = unchanged
   std::optional<uint64_t> ttl_ms;
-  std::string kind;                  // kCreate; empty = as `conflict` implies
-  std::string placement = {};        // kCreate of a typed bucket; empty = together
-  std::optional<int> redis_db = {};  // -1 takes the number away
+  std::string kind;                               // kCreate; empty = as `conflict` implies
+  std::string placement = {};                     // kCreate; empty = together if it is typed, else spread
+  std::optional<int> redis_db = {};               // -1 takes the number away
+  std::optional<uint64_t> max_memory_bytes = {};  // of a cache
+  std::string eviction = {};                      // of a cache; empty = unchanged
 };
 
 // INVALID_ARGUMENT for an unknown word, or for a new kind, placement or conflict policy of an existing bucket.
-absl::StatusOr<StateChange> ChangeOf(const BucketOrder& order);
+// The change fails if it raises the bounds of all caches above `cache_bytes_max`.
+absl::StatusOr<StateChange> ChangeOf(const BucketOrder& order, uint64_t cache_bytes_max = UINT64_MAX);
 
 }  // namespace henge

@@ -200,6 +200,10 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
     const Bucket* to = ring->state().FindBucket(wanted.to);
     if (from == nullptr) return absl::NotFoundError(absl::StrCat("the backup has no bucket ", wanted.from));
     if (to == nullptr) return absl::UnavailableError(absl::StrCat("this node knows no bucket ", wanted.to, " yet"));
+    // A caller that names all buckets also names the caches, of which the backup has no record.
+    if (from->cache.has_value() != to->cache.has_value()) {
+      return CheckIsStored(from->cache.has_value() ? *from : *to, "be restored");
+    }
     if (from->typed != to->typed || from->home.has_value() != to->home.has_value()) {
       return absl::FailedPreconditionError(absl::StrCat(
           "the bucket ", from->name, " of the backup is ", KindOf(*from), " and ", PlacementOf(*from), ", and ",

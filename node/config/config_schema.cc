@@ -82,6 +82,17 @@ constexpr ConfigKey kSchema[] = {
      {},
      "HOST:PORT where Redis clients are served (redis.md), with the encryption and access rules of client_listen. "
      "Empty: nowhere; but a henged without any setting takes 127.0.0.1:6379, or a free port if that is in use."},
+    {"memcached_listen",
+     ConfigKind::kString,
+     [](NodeConfig& c) { return &c.memcached_listen; },
+     {},
+     "HOST:PORT where Memcached clients are served (caches.md), with the encryption and access rules of client_listen. "
+     "Empty: nowhere."},
+    {"memcached_bucket",
+     ConfigKind::kString,
+     [](NodeConfig& c) { return &c.memcached_bucket; },
+     {},
+     "The cache that Memcached clients use."},
     {"admin_listen",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.admin_listen; },
@@ -353,6 +364,13 @@ constexpr ConfigKey kSchema[] = {
      {1 << 20, kConfigNoMax},
      "The large hashes, sets, lists and streams that this node serves. It unloads those that were not used lately, and "
      "none may grow beyond this. auto: a quarter of the memory that the process may use, at least 64MiB.",
+     FitCollections},
+    {"limits.cache_memory",
+     ConfigKind::kBytes,
+     [](NodeConfig& c) { return &c.node.cache_bytes_max; },
+     {1 << 20, kConfigNoMax},
+     "All cache buckets on this node. If their bounds add up to more, each gets its share of this. auto: a quarter of "
+     "the memory that the process may use, at least 64MiB.",
      FitCollections},
     {"limits.connections_per_host",
      ConfigKind::kInteger,

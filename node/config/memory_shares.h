@@ -16,7 +16,7 @@ int64_t FitCache(const NodeConfig& config, int64_t least);
 // Of the buffers of all connections of clients, and of those of members.
 int64_t FitNetwork(const NodeConfig& config, int64_t least);
 
-// Of the large collections that the node serves.
+// Of the large collections that the node serves, and of its cache buckets.
 int64_t FitCollections(const NodeConfig& config, int64_t least);
 
 // Of one write buffer. The disk must have room for all of them when puts are still accepted.

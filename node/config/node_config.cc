@@ -81,6 +81,15 @@ absl::Status CheckAdvertised(const char* setting, const std::string& address) {
       absl::StrCat(setting, " is ", address, ", which nobody else can use: give an address of this machine"));
 }
 
+absl::Status CheckMemcachedPort(const NodeConfig& config) {
+  if (config.memcached_listen.empty()) return absl::OkStatus();
+  if (absl::Status status = CheckAddress(config.memcached_listen, 0); !status.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat("memcached_listen ", status.message()));
+  }
+  const absl::Status named = CheckBucketName(config.memcached_bucket);
+  return named.ok() ? named : absl::InvalidArgumentError(absl::StrCat("memcached_bucket: ", named.message()));
+}
+
 absl::Status CheckRespPort(const NodeConfig& config) {
   if (config.resp_listen.empty()) {
     if (config.resp_advertise.empty()) return absl::OkStatus();
@@ -192,6 +201,7 @@ absl::StatusOr<NodeConfig> MakeNodeConfig(const Settings& settings, uint64_t mem
   HENGE_RETURN_IF_ERROR(CheckAdvertised("client_advertise", config.client_advertise));
   HENGE_RETURN_IF_ERROR(CheckAdvertised("peer_advertise", config.peer_advertise));
   HENGE_RETURN_IF_ERROR(CheckRespPort(config));
+  HENGE_RETURN_IF_ERROR(CheckMemcachedPort(config));
   if (!config.peer_tls.empty() && config.peer_tls.authorities.empty()) {
     return absl::InvalidArgumentError("tls.peer_cert is given without tls.peer_ca: members must know each other");
   }

@@ -42,7 +42,9 @@ struct NodeConfig {
   std::string client_listen;
   std::string peer_listen;
   std::string admin_listen;
-  std::string resp_listen;  // empty: no Redis port, unless `all_defaults`
+  std::string resp_listen;       // empty: no Redis port, unless `all_defaults`
+  std::string memcached_listen;  // empty: no Memcached port
+  std::string memcached_bucket = "memcached";
   std::string resp_advertise;
   bool all_defaults = false;             // no setting was given
   std::string admin_hosts_text;          // as it was given

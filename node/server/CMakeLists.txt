@@ -15,7 +15,7 @@ henge_library(henge_node_streams PCH henge_grpc_pch SOURCES ${COMPAT_SOURCES} ${
 file(GLOB PROCESS_SOURCES CONFIGURE_DEPENDS ../frontend/grpc/*.cc startup/*.cc health/*.cc process/*.cc)
 list(REMOVE_ITEM PROCESS_SOURCES ${STREAM_SOURCES})
 henge_library(henge_node_grpc COLD PCH henge_grpc_pch SOURCES ${PROCESS_SOURCES}
-  DEPS henge_node_streams henge_node_backup henge_config henge_guide henge_http henge_resp henge_real
+  DEPS henge_node_streams henge_node_backup henge_config henge_guide henge_http henge_resp henge_memcached henge_real
   PRIVATE_DEPS gRPC::grpc++_reflection)
 
 add_subdirectory(henged)

@@ -42,6 +42,12 @@ void CommandLink::CountKeys(BucketId bucket, KeyCensus::Done done) {
   });
 }
 
+void CommandLink::AskCaches(CacheQuestion question, CacheCensus::Done done) {
+  node_.control().Post([this, question, back = Back(std::move(done))]() mutable {
+    node_.cache_census_->Ask(*node_.ring(), *node_.gossip().liveness(), question, std::move(back));
+  });
+}
+
 // The control loop posts a new ring to all shards before it posts this answer.
 void CommandLink::CreateDatabase(int number, absl::AnyInvocable<void(absl::Status)> done) {
   node_.control().Post(

@@ -18,6 +18,7 @@ class CommandLink : public CommandCluster {
   void SendJob(ClientRequest request, Duration waited, Coordinator::ReplyFn reply) override;
   void Scan(ScanQuery query, ScanCoordinator::Done done) override;
   void CountKeys(BucketId bucket, KeyCensus::Done done) override;
+  void AskCaches(CacheQuestion question, CacheCensus::Done done) override;
   void CreateDatabase(int number, absl::AnyInvocable<void(absl::Status)> done) override;
 
  private:

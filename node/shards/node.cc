@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "coordinator/commands/expiry_sweep.h"
+#include "coordinator/watch/key_tracker.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/slot.h"
@@ -94,6 +95,7 @@ absl::Status Node::Start() {
   StartWatches();
   StartChannels();
   StartCommands();
+  StartCaches();
   for (int i = 0; i < shard_count(); ++i) {
     executor(i).Post([this, i] {
       shards_[i]->StartAntiEntropy();
@@ -356,6 +358,7 @@ void Node::Adopt(const RingPtr& before, const RingPtr& ring) {
   explainer_->UpdateRing(ring);
   watches_->UpdateRing(ring);
   channels_->UpdateRing(ring);
+  tracker_->UpdateRing(ring);
   sweep_->UpdateRing(ring);
   gossip_->UpdateRing(ring);
   TellRecovering();
@@ -410,6 +413,7 @@ void Node::CollectFigures(absl::AnyInvocable<void(NodeFigures)> done) {
         sum.figures.Add(upgrades_->figures());
         sum.figures.Add(watches_->metrics());
         sum.figures.Add(channels_->figures());
+        sum.figures.Add(tracker_->metrics());
         sum.figures.Add(leaves_->figures());
         sum.figures.Add(recovery_note_->figures());
         sum.figures.Add(gossip_->figures());

@@ -44,9 +44,11 @@
 
 namespace henge {
 
+class CacheCensus;
 class CommandLink;
 class ExpirySweep;
 class KeyCensus;
+class KeyTracker;
 
 struct NodeOptions {
   MemberId self;
@@ -57,6 +59,7 @@ struct NodeOptions {
   SwimSettings gossip;
   size_t record_cache_bytes = size_t{56} << 20;  // of all shards together
   size_t collection_bytes_max = size_t{64} << 20;
+  size_t cache_bytes_max = size_t{64} << 20;
   uint64_t hint_bytes_max = uint64_t{1} << 30;  // as well
   BackgroundBudgetOptions background;           // of all shards together
   // Runs on the control loop for the state that the node starts with, and for each that it adopts.
@@ -111,6 +114,7 @@ class Node {
   // The cluster of a peer shuts this node out (Door::NoteShutOut). Any thread.
   void NoteShutOut(MemberId by, const absl::Status& refusal);
   StoreId store_id() const { return environment_.engine.store_id(); }
+  size_t cache_bytes_max() const { return options_.cache_bytes_max; }
   int shard_count() const { return static_cast<int>(environment_.shards.size()); }
   int ShardOfPartition(PartitionId partition) const { return ShardOf(partition, shard_count()); }
   Executor& executor(int shard) { return environment_.shards[shard].executor; }
@@ -119,6 +123,7 @@ class Node {
   // Control loop only.
   Gossip& gossip() { return *gossip_; }
   ChannelHub& channels() { return *channels_; }
+  KeyTracker& tracker() { return *tracker_; }
 
   Door& door() { return door_; }
   // Serves one request of a client; `reply` runs on the loop of the key's shard. `outlet`: as for
@@ -207,6 +212,7 @@ class Node {
   void StartWatches();
   void StartChannels();
   void StartCommands();
+  void StartCaches();
   // Control loop only.
   void ProposeDatabase(int number, absl::AnyInvocable<void(absl::Status)> done);
   // The two steps of Drain(). Commands come first, because they need all the rest.
@@ -262,8 +268,10 @@ class Node {
   std::unique_ptr<WatchHub> watches_;
   std::unique_ptr<ChannelHub> channels_;
   std::unique_ptr<KeyCensus> census_;
+  std::unique_ptr<CacheCensus> cache_census_;
   std::vector<std::unique_ptr<CommandLink>> command_links_;  // of each shard
   std::unique_ptr<ExpirySweep> sweep_;
+  std::unique_ptr<KeyTracker> tracker_;
   std::map<int, std::vector<absl::AnyInvocable<void(absl::Status)>>> awaiting_database_;  // control loop only
   std::unique_ptr<Gossip> gossip_;
   std::vector<StateVersion> settled_;  // of each shard: HolderReport::settled. Control loop only

@@ -4,6 +4,7 @@
 
 #include "coordinator/commands/expiry_sweep.h"
 #include "coordinator/commands/own_commands.h"
+#include "coordinator/watch/key_tracker.h"
 #include "core/model/ring/databases.h"
 #include "node/shards/command_link.h"
 #include "node/shards/node.h"
@@ -35,6 +36,7 @@ void Node::StartCommands() {
   scans_->ReadBusyHashesWith([&link](std::string bucket, std::string key, Duration budget) {
     return ReadHashAtSequencer(&link.dispatcher(), std::move(bucket), std::move(key), budget);
   });
+  tracker_ = std::make_unique<KeyTracker>(home, replicas(), link.dispatcher(), ring());
   sweep_ = std::make_unique<ExpirySweep>(
       ExpirySweep::Parts{self(), home, link, link.dispatcher(), [this](MemberId member) { return IsAlive(member); }});
 }

@@ -72,6 +72,7 @@ void AddTo(NodeFigures* sum, const NodeFigures& shard) {
   for (const auto& [wait, partitions] : shard.reaping_waits) sum->reaping_waits[wait] += partitions;
   sum->figures.Add(shard.figures);
   AddTo(&sum->hints, shard.hints);
+  sum->hot_keys.insert(sum->hot_keys.end(), shard.hot_keys.begin(), shard.hot_keys.end());
   for (const PeerEntropy& from : shard.peers) AddPeer(&sum->peers, from);
   for (const PeerHealth& from : shard.health) {
     PeerHealth* to = FindOrInsert(&sum->health, from, &PeerHealth::peer);

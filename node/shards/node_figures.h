@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "coordinator/coordinator.h"
 #include "core/base/figures.h"
+#include "core/model/cache/hot_keys.h"
 #include "core/model/membership/liveness.h"
 #include "core/model/reaping/reap_wait.h"
 #include "membership/upgrade/upgrade_driver.h"
@@ -24,6 +25,7 @@ struct NodeFigures {
   std::vector<PeerHealth> health;
   // The reasons why deleted records can't be erased yet, each with the number of partitions that this node leads.
   std::map<ReapWait, uint64_t> reaping_waits;
+  std::vector<HotKey> hot_keys;  // among the requests of this node's clients; a key may be there for each shard
 
   // Of the node as a whole.
   DiskClass disk = DiskClass::kPlenty;

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "coordinator/commands/command_dispatcher.h"
 #include "coordinator/commands/own_commands.h"
+#include "sequencer/cache/cache_holder.h"
 
 namespace henge {
 namespace {
@@ -136,9 +137,17 @@ void Shard::SignalChanges(const WatchedBuckets* watched, std::function<void(std:
 // An erasure changes nothing that a reader sees, and a page is no key.
 void Shard::OnChanged(const RecordKey& key, bool erased) {
   sequencer_->OnChanged(key, erased);
-  if (erased || IsPageBucket(key.bucket) || watched_ == nullptr || !watched_->Has(key.bucket)) return;
+  if (!erased && !IsPageBucket(key.bucket)) Signal(key.partition, key.bucket, key.key);
+}
+
+void Shard::Signal(PartitionId partition, BucketId bucket, std::string_view key) {
+  if (watched_ == nullptr || !watched_->Has(bucket)) return;
   if (changed_.empty()) executor_.AtTurnEnd(TurnPhase::kSend, [this] { signal_(std::exchange(changed_, {})); });
-  changed_.push_back(key);
+  changed_.push_back({partition, bucket, std::string(key)});
+}
+
+void Shard::HoldCaches(std::shared_ptr<CacheMemory> memory) {
+  caches().Start(std::move(memory), std::bind_front(&Shard::Signal, this));
 }
 
 void Shard::ReadForWatch(ClientRequest get, Coordinator::ReplyFn reply) {
@@ -165,6 +174,7 @@ void Shard::MarkRecovering(const std::vector<PartitionId>& partitions, RecoveryC
 }
 
 void Shard::HandleClient(Pass<ClientRequest>&& pass, Coordinator::ReplyFn reply, ReplyOutlet* outlet) {
+  if (dispatcher_ != nullptr) dispatcher_->hot_keys().Note(pass.request_.bucket, pass.request_.key, pass.entered_at_);
   if (dispatcher_ != nullptr && dispatcher_->Takes(pass.request_)) {
     return dispatcher_->HandleOperation(std::move(pass.request_), clock_.Now() - pass.entered_at_, std::move(reply));
   }
@@ -330,6 +340,8 @@ NodeFigures Shard::Figures() {
   HintFigures hints = hint_figures();
   figures.figures.Add(coordinator_->figures());
   figures.figures.Add(sequencer_->metrics());
+  caches().AddMetrics(&figures.figures);
+  if (dispatcher_ != nullptr) figures.hot_keys = dispatcher_->hot_keys().Read(clock_.Now());
   figures.figures.Add(replica_->figures());
   figures.figures.Add(hints);
   figures.figures.Add(anti_entropy_->figures());

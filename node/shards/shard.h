@@ -37,6 +37,7 @@
 
 namespace henge {
 
+class CacheMemory;
 class CommandDispatcher;
 
 // Without a store, a shard keeps no hints.
@@ -90,6 +91,9 @@ class Shard : public PeerHandler {
   void SignalChanges(const WatchedBuckets* watched, std::function<void(std::vector<RecordKey>)> changed);
   // As Sequencer::UseMemory.
   void UseMemory(std::shared_ptr<CollectionMemory> memory) { sequencer_->UseMemory(std::move(memory)); }
+  // As CacheHolder::Start.
+  void HoldCaches(std::shared_ptr<CacheMemory> memory);
+  CacheHolder& caches() { return sequencer_->caches(); }
   // As Sequencer::OnPublish.
   void OnPublish(std::function<void(std::vector<ChannelMessage>)> publish) {
     sequencer_->OnPublish(std::move(publish));
@@ -134,6 +138,7 @@ class Shard : public PeerHandler {
 
   void MakeSequencer(MemberId self, ShardEnvironment environment, StoreId store, size_t loaded_bytes_max);
   void OnChanged(const RecordKey& key, bool erased);
+  void Signal(PartitionId partition, BucketId bucket, std::string_view key);
   void ResumeRecovery(const RecoveryRecord& record);
   void MakeReaping(MemberId self, ShardEnvironment environment, StoreEngine& engine, const RingPtr& ring,
                    const ReapingStart& start);

@@ -18,7 +18,7 @@ namespace henge {
 namespace {
 
 constexpr size_t kScanCursorBytesMax = kKeyBytesMax + 64;
-constexpr auto kControlKindMax = static_cast<uint32_t>(ControlKind::kKeyCounts);
+constexpr auto kControlKindMax = static_cast<uint32_t>(ControlKind::kCaches);
 
 template <class... Ts>
 struct Overloaded : Ts... {
@@ -182,7 +182,7 @@ absl::StatusOr<PeerRequest> FromProto(v1::LeaseCall* in) {
 }
 
 absl::StatusOr<PeerRequest> FromProto(v1::VoteCall* in) {
-  if (in->kind() < static_cast<uint32_t>(VoteKind::kAsk) || in->kind() > static_cast<uint32_t>(VoteKind::kAlone)) {
+  if (in->kind() < static_cast<uint32_t>(VoteKind::kAsk) || in->kind() > static_cast<uint32_t>(VoteKind::kTouch)) {
     return Invalid(absl::StrCat("a vote of kind ", in->kind()));
   }
   VoteRequest request{.kind = static_cast<VoteKind>(in->kind()), .term = Term(in->term())};
@@ -254,6 +254,7 @@ void ToProto(VoteReply reply, v1::PeerAnswer* out) {
   answer->set_promised(reply.promised.value());
   answer->set_object(std::move(reply.object));
   answer->set_age_ms(reply.age_ms);
+  answer->set_process(reply.process);
   answer->set_remembers_us(
       static_cast<uint64_t>(std::chrono::floor<std::chrono::microseconds>(reply.remembers).count()));
   answer->clear_recalled();
@@ -320,6 +321,7 @@ VoteReply FromProto(v1::VoteAnswer* in) {
   VoteReply reply{.granted = in->granted(), .whole = in->whole(), .promised = Term(in->promised())};
   if (!in->object().empty()) reply.object = std::move(*in->mutable_object());
   reply.age_ms = in->age_ms();
+  reply.process = in->process();
   reply.remembers = TimeFromWire(in->remembers_us()).time_since_epoch();
   for (const v1::VoteAnswer::Write& write : in->recalled()) {
     reply.recalled.push_back({{write.id_high(), write.id_low()}, write.version(), write.number(), /*chosen=*/true});

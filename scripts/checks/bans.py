@@ -41,7 +41,8 @@ BANS = (
     _ban("lock", r"\bstd::(recursive_|shared_|timed_|recursive_timed_|shared_timed_)?mutex\b|\bstd::condition_variable|"
                  r"\babsl::(Mutex|CondVar|Notification|BlockingCounter)\b|\bstd::(scoped_lock|lock_guard|unique_lock|"
                  r"counting_semaphore|binary_semaphore|latch|barrier)\b",
-         (*BELOW_SEAMS, "storage/rocksdb/shared_places.h", "storage/rocksdb/rocks_places.cc"),  # between two workers
+         (*BELOW_SEAMS, "storage/rocksdb/shared_places.h", "storage/rocksdb/rocks_places.cc",  # between two workers
+          "sequencer/cache/cache_memory.h"),  # between shards, once for each new cache
          "a lock above the seams: one loop owns the state; post to its Executor (core/runtime/executor.h) instead"),
     _ban("sleep", r"\b(sleep_for|sleep_until|usleep|nanosleep|SleepFor)\s*\(|(?<![\w.>:])sleep\s*\(",
          BELOW_SEAMS, "a blocking sleep above the seams: use Executor::RunAt of core/runtime/executor.h instead"),

@@ -12,6 +12,7 @@
 #include "commands/command_runner.h"
 #include "core/model/terms/key_commands.h"
 #include "core/runtime/local_sequencer.h"
+#include "sequencer/cache/holder_processes.h"
 #include "sequencer/terms/peer_reach.h"
 #include "sequencer/terms/sequencer_metrics.h"
 #include "sequencer/terms/voter.h"
@@ -50,6 +51,7 @@ struct SequencerCore {
   RingPtr ring;  // read again after every wait
   Voter voter;
   PeerReach reach;
+  HolderProcesses processes;
   SequencerMetrics metrics;
   RequestAges rounds;                                 // a new age for each ring (P25)
   std::deque<std::pair<uint64_t, Closure>> settling;  // each waits for the rounds up to an age

@@ -26,6 +26,8 @@ class TermBook {
 
   // Null if this node holds no term, as far as it knows. Valid until the next wait.
   Held* Of(PartitionId partition);
+  // Of a term that Of() has returned since the last wait.
+  uint64_t NextBallot(PartitionId partition) { return ++partitions_.at(partition).held.last_ballot; }
   // Begins an election, or joins the one under way. UNAVAILABLE says why it has failed.
   Completion<absl::Status> Stand(PartitionId partition);
   // Gives `term` up, if this node still holds it. Its next one will be above `seen`.

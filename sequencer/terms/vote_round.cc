@@ -96,6 +96,7 @@ void VoteRound::Ask(size_t index) {
 
 void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply> reply) {
   Holder& holder = holders_[index];
+  if (index != 0 && reply.ok()) core_.processes.Note(holder.member, reply->process);
   if (index == 0 && wishes_.own_answer) std::exchange(wishes_.own_answer, nullptr)(reply.ok() && reply->granted);
   if (index != 0 && !reply.ok() && holder.state != State::kAgreed && wishes_.missed) wishes_.missed(holder.member);
   if (finished_ || holder.state == State::kAgreed) return;
@@ -107,7 +108,7 @@ void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply> reply) {
     holder.state = State::kAgreed;
     holder.whole = reply->whole;
     const VoteKind kind = request_.kind;
-    if (kind == VoteKind::kRead || kind == VoteKind::kLoad || kind == VoteKind::kRecall) {
+    if (kind == VoteKind::kRead || kind == VoteKind::kLoad || kind == VoteKind::kRecall || kind == VoteKind::kFetch) {
       votes_.answers.push_back({holder.member, *std::move(reply)});
     }
     if (index == 0) OnOwnAgreement();

@@ -28,7 +28,7 @@ struct Votes {
   RingPtr ring;         // by which they were counted
   uint32_t agreed = 0;
   Term promised;                // the newest that any holder has named
-  std::vector<Answer> answers;  // to a kRead, kLoad or kRecall, of those that agreed
+  std::vector<Answer> answers;  // to a kRead, kLoad, kRecall or kFetch, of those that agreed
   bool refused = false;         // a holder follows another sequencer
   std::vector<MemberId> heard;  // that have answered a kAsk
 };

@@ -25,6 +25,7 @@ Voter::Voter(VoterPlace place, ShardEnvironment environment, RingPtr ring)
 // Writes from before this node held a partition are not in its log. A state in between may have lacked it, too.
 void Voter::UpdateRing(RingPtr ring) {
   const RingPtr before = std::exchange(ring_, std::move(ring));
+  caches_.UpdateRing(ring_);
   const auto has_sequencers = [](const Bucket& bucket) { return bucket.linearizable() || bucket.typed; };
   if (std::ranges::none_of(ring_->state().buckets, has_sequencers)) return;
   const bool skipped = ring_->version().value() > before->version().value() + 1;
@@ -120,7 +121,9 @@ void Voter::StorePromise(Vote vote, Step next) {
 
 VoteReply Voter::ReplyTo(const Vote& vote, bool granted) const {
   const PartitionId partition = vote.request.key.partition;
-  return {.granted = granted, .whole = vote.whole && IsWhole(partition), .promised = Promised(partition)};
+  const bool whole = vote.whole && IsWhole(partition);
+  return {
+      .granted = granted, .whole = whole, .promised = Promised(partition), .process = whole ? caches_.process() : 0};
 }
 
 bool Voter::HearsAnother(MemberId candidate, PartitionId partition) {
@@ -148,6 +151,10 @@ void Voter::Decide(Vote vote) {
   if (request.kind == VoteKind::kRead) return StorePromise(std::move(vote), &Voter::Read);
   if (request.kind == VoteKind::kLoad) return StorePromise(std::move(vote), &Voter::Load);
   if (request.kind == VoteKind::kRecall) return StorePromise(std::move(vote), &Voter::Recall);
+  if (request.kind == VoteKind::kFetch) return StorePromise(std::move(vote), &Voter::Fetch);
+  if (request.kind == VoteKind::kTouch) return Touch(std::move(vote));
+  // After a restart, only the promise keeps an earlier term from filling a cache (T26).
+  if (request.kind == VoteKind::kBatch && caches_.process() != 0) return StorePromise(std::move(vote), &Voter::Take);
   if (request.kind == VoteKind::kBatch) return Take(std::move(vote));
   request.kind == VoteKind::kConfirm ? Confirm(std::move(vote)) : Write(std::move(vote));
 }

@@ -14,6 +14,7 @@
 #include "core/model/terms/write_log.h"
 #include "core/model/types/batch_log.h"
 #include "core/runtime/environment.h"
+#include "sequencer/cache/cache_holder.h"
 #include "sequencer/terms/voter_place.h"
 
 namespace henge {
@@ -37,6 +38,7 @@ class Voter {
   Term Promised(PartitionId partition) const;
   const WriteLog& writes() const { return writes_; }
   BatchLog& batches() { return batches_; }
+  CacheHolder& caches() { return caches_; }
 
  private:
   struct Partition {
@@ -75,6 +77,8 @@ class Voter {
   void Load(Vote vote);
   void Take(Vote vote);
   void Recall(Vote vote);
+  void Fetch(Vote vote);
+  void Touch(Vote vote);
   bool Follows(const Vote& vote) const;
   void AnswerWith(Vote vote, std::string body);
 
@@ -83,6 +87,7 @@ class Voter {
   RingPtr ring_;
   WriteLog writes_;
   BatchLog batches_{env_.clock.Now()};
+  CacheHolder caches_{place_.self, env_, ring_};
   absl::node_hash_map<PartitionId, Partition> partitions_;
 };
 

@@ -1,8 +1,10 @@
-// The votes of a holder on typed keys: loads, batches, and what earlier terms have left in doubt.
+// The votes of a holder on typed keys and caches: loads, batches, and what earlier terms have left in doubt.
 #include <algorithm>
 #include <memory>
 #include <utility>
 
+#include "core/model/ring/fence.h"
+#include "core/model/terms/ballots.h"
 #include "sequencer/terms/voter.h"
 
 namespace henge {
@@ -51,22 +53,57 @@ void Voter::Take(Vote vote) {
   const BatchReplica::Place place = PlaceOfVote(vote.request);
   absl::StatusOr<RecordBatch> batch = RecordBatch::Decode(std::exchange(vote.request.object, {}), place.partition);
   if (!batch.ok()) return vote.done(batch.status());
+  const bool has_caches = !batch->caches.writes.empty();
+  if (has_caches && TermOf(batch->caches.ballot) != vote.request.term) {
+    return vote.done(absl::InvalidArgumentError("a batch with the ballot of another term"));
+  }
+  if (absl::Status knows = caches_.CheckKnows(batch->caches); !knows.ok()) return vote.done(std::move(knows));
   BatchReplica::Merges merges{
       .records = std::move(batch->records), .stores = batch->stores, .own = vote.from == place_.self};
   std::vector<RecordKey> keys;
   keys.reserve(merges.records.size());
   for (const ScannedRecord& record : merges.records) keys.push_back(record.key);
+  for (const CacheWrites& writes : batch->caches.writes) {
+    for (const CacheChange& change : writes.changes) {
+      if (change.is_new) keys.push_back({place.partition, writes.bucket, change.key});
+    }
+  }
   // A later term may have heard that no holder has this batch, and run its jobs again (T1).
-  merges.admit = [this, partition = place.partition, term = vote.request.term, rest = *std::move(batch),
-                  keys = std::move(keys)]() mutable {
+  merges.admit = [this, partition = place.partition, epoch = place.epoch, whole = vote.whole, term = vote.request.term,
+                  rest = *std::move(batch), keys = std::move(keys)]() mutable {
     if (term == Term()) return absl::OkStatus();
     if (Promised(partition) > term) return absl::AbortedError("it follows another sequencer");
+    caches_.Take(partition, rest.caches, whole && epoch == ring_->Epoch(partition));
     batches_.NoteTaken(partition, term, std::move(rest), std::move(keys), env_.clock.Now());
     return absl::OkStatus();
   };
-  place_.batches.MergeAll(place, std::move(merges), [this, vote = std::move(vote)](const absl::Status& stored) mutable {
+  auto answer = [this, vote = std::move(vote)](const absl::Status& stored) mutable {
     stored.ok() || !Follows(vote) ? vote.done(ReplyTo(vote, Follows(vote))) : vote.done(stored);
-  });
+  };
+  if (!has_caches || !merges.records.empty())
+    return place_.batches.MergeAll(place, std::move(merges), std::move(answer));
+  const absl::Status fits = CheckEpoch(*ring_, place.partition, place.epoch);
+  answer(fits.ok() ? merges.admit() : fits);
+}
+
+void Voter::Fetch(Vote vote) {
+  absl::StatusOr<CacheKeys> asked = CacheKeys::Decode(vote.request.object, vote.request.key.partition);
+  if (!asked.ok()) return vote.done(asked.status());
+  CacheCopies reply;
+  for (size_t i = 0, bytes = 0; i < asked->keys.size() && bytes < kLoadReplyBytesMax; ++i) {
+    if (vote.from == place_.self) asked->keys[i].number = 0;
+    bytes += reply.copies.emplace_back(caches_.CopyOf(asked->keys[i], vote.request.term)).item.size();
+  }
+  AnswerWith(std::move(vote), reply.Encode());
+}
+
+void Voter::Touch(Vote vote) {
+  if (vote.from != place_.self) {
+    const absl::StatusOr<CacheKeys> used = CacheKeys::Decode(vote.request.object, vote.request.key.partition);
+    if (!used.ok()) return vote.done(used.status());
+    caches_.Touch(*used);
+  }
+  Confirm(std::move(vote));
 }
 
 void Voter::Recall(Vote vote) {
@@ -81,7 +118,9 @@ void Voter::Recall(Vote vote) {
   }
   // Batches become durable in order, and a read waits for the writes of its key.
   std::vector<RecordKey> last;
-  if (!reply.in_doubt.empty()) last.push_back(reply.in_doubt.back());
+  for (auto key = reply.in_doubt.rbegin(); key != reply.in_doubt.rend() && last.empty(); ++key) {
+    if (caches_.Of(key->bucket) == nullptr && !ring_->state().IsDropped(key->bucket)) last.push_back(*key);
+  }
   auto answer = [this, reply = std::move(reply),
                  vote = std::move(vote)](const absl::StatusOr<std::vector<std::string>>& read) mutable {
     if (!read.ok()) return vote.done(read.status());

@@ -7,8 +7,10 @@
 #include "commands/command_runner.h"
 #include "commands/reply_writer.h"
 #include "core/base/hash.h"
+#include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/slot.h"
 #include "core/model/types/stored_key.h"
+#include "sequencer/cache/missed_job.h"
 
 namespace henge {
 namespace {
@@ -24,6 +26,15 @@ std::string CollectionTooLarge(size_t bytes_max, const char* remedy) {
                       ", or raise limits.collection_memory");
 }
 
+size_t HeldCacheBytes(const LoadedKey& key) { return key.type() == KeyType::kNone ? 0 : key.CacheBytes(); }
+
+// It begins with the words of Redis, which clients look for.
+std::string CacheIsFull(EvictionPolicy policy) {
+  return absl::StrCat("OOM command not allowed when used memory > 'maxmemory'. The cache is full, and ", NameOf(policy),
+                      policy == EvictionPolicy::kNoEviction ? " evicts nothing" : " evicts only keys with a TTL",
+                      ": delete keys, or change --max-memory or --eviction");
+}
+
 }  // namespace
 
 JobKeyspace::JobKeyspace(Tenure& tenure, const CommandJob& job, int64_t now_ms, uint64_t seed)
@@ -32,7 +43,8 @@ JobKeyspace::JobKeyspace(Tenure& tenure, const CommandJob& job, int64_t now_ms, 
       write_{tenure.writer(), now_ms},
       random_(seed),
       run_(tenure.keys.NewMark()),
-      first_bucket_(tenure.core.ring->state().FindBucket(job.databases[0].bucket)) {
+      first_bucket_(tenure.core.ring->state().FindBucket(job.databases[0].bucket)),
+      cache_(tenure.core.voter.caches().Of(job.databases[0].bucket)) {
   used_.reserve(job.commands.size());
 }
 
@@ -53,7 +65,7 @@ void JobKeyspace::BeginCommand() {
 
 bool JobKeyspace::EndCommand(std::string reply, JobResult* result) {
   CheckSize();
-  CheckGrowth();
+  is_cache() ? CheckCacheRoom() : CheckGrowth();
   if (!aborted()) {
     held_bytes_ += result->replies.emplace_back(std::move(reply)).size();
     return std::cmp_less(changed_bytes_, kJobBytesUsual) && held_bytes_ < kJobBytesUsual &&
@@ -71,6 +83,7 @@ void JobKeyspace::UndoTo(size_t length) {
   for (; undo_.size() > length; undo_.pop_back()) {
     Undo& undo = undo_.back();
     undo.key->saved_in = undo.saved_in;
+    undo.key->marks = undo.marks;
     if (undo.key->collection != nullptr) undo.key->collection->UndoTo(undo.steps);
     static_cast<HeadCore&>(undo.key->head) = std::move(undo.head);
   }
@@ -95,6 +108,7 @@ bool JobKeyspace::Select(int number) {
   }
   const Bucket* const bucket = tenure_.core.ring->state().FindBucket(found->bucket);
   if (bucket == nullptr || !bucket->typed || (tenure_.alone() && bucket->mode == BucketMode::kStrict)) return false;
+  if (bucket != first_bucket_ && (is_cache() || bucket->cache.has_value())) return false;
   database_ = &*found;
   bucket_ = bucket;
   last_ = nullptr;
@@ -117,7 +131,10 @@ LoadedKey& JobKeyspace::Find(std::string_view key) {
     Abort(absl::StrCat("ERR a command, transaction or script may use at most ", kJobKeysMax, " keys"));
   } else {
     const LoadedKeyPtr& loaded = tenure_.keys.Of(name_, tenure_.id());
-    if (std::exchange(loaded->used_in, run_) != run_) used_.push_back({loaded, database_});
+    if (std::exchange(loaded->used_in, run_) != run_) {
+      if (is_cache()) tenure_.caches.Open(loaded);
+      used_.push_back({loaded, database_});
+    }
     if (tenure_.keys.IsLoaded(*loaded)) return *loaded;
     lacks_keys_ = true;
     return stand_ins_[name_];
@@ -129,16 +146,19 @@ template <class Change>
 void JobKeyspace::Write(LoadedKey& key, Change change) {
   const size_t key_bytes = key.key.key.size();
   if (key.saved_in != command_) {
-    if (!HasWritten(key)) changed_bytes_ += static_cast<int64_t>(kChangeHeaderBytes + key_bytes + key.head_bytes());
+    if (!HasWritten(key))
+      changed_bytes_ +=
+          static_cast<int64_t>(kChangeHeaderBytes + key_bytes + (is_cache() ? key.BatchBytes() : key.head_bytes()));
     held_bytes_ += sizeof(Undo) + key.head.string.bytes();
     if (undo_.empty()) undo_.reserve(job_.commands.size());
     const HeadCore& core = key.head;
     undo_.push_back({&key, std::exchange(key.saved_in, command_), core,
-                     key.collection == nullptr ? 0 : key.collection->steps(), key.member_bytes()});
+                     key.collection == nullptr ? 0 : key.collection->steps(), key.member_bytes(), key.marks,
+                     is_cache() ? HeldCacheBytes(key) : 0});
   }
-  changed_bytes_ -= static_cast<int64_t>(key.ChangedBytes(key_bytes));
+  changed_bytes_ -= static_cast<int64_t>(key.BatchBytes());
   change();
-  changed_bytes_ += static_cast<int64_t>(key.ChangedBytes(key_bytes));
+  changed_bytes_ += static_cast<int64_t>(key.BatchBytes());
 }
 
 LoadedKey& JobKeyspace::Read(std::string_view key) {
@@ -188,6 +208,7 @@ void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, Change
       found.Create(write_, type, bucket_->ttl_ms == 0 ? 0 : now_ms() + static_cast<int64_t>(bucket_->ttl_ms));
     }
     change(found);
+    if (is_cache()) found.marks = {.cas = tenure_.caches.NextBallot()};
   });
   stores_ = true;
   if (IsCollection(type)) held_bytes_ += 2 * kChangeHeaderBytes + bytes;
@@ -234,7 +255,10 @@ void JobKeyspace::AddToMember(std::string_view key, KeyType type, std::string_vi
 void JobKeyspace::DeleteMember(std::string_view key, std::string_view name) {
   if (Members(key).Find(name) == nullptr || aborted()) return;
   LoadedKey& found = Read(key);
-  Write(found, [&] { found.collection->Remove(write_, name); });
+  Write(found, [&] {
+    found.collection->Remove(write_, name);
+    if (is_cache()) found.marks = {.cas = tenure_.caches.NextBallot()};
+  });
   held_bytes_ += kChangeHeaderBytes;
 }
 
@@ -264,6 +288,10 @@ void JobKeyspace::SetExpiry(std::string_view key, int64_t expires_at_ms) {
 int64_t JobKeyspace::VersionOf(std::string_view key) {
   const LoadedKey& found = Read(key);
   const Head& head = found.head;
+  if (is_cache()) {
+    const uint64_t hash = Hash64(absl::StrCat(head.expires_at_ms()), found.marks.cas);
+    return found.type() == KeyType::kNone ? 0 : static_cast<int64_t>(hash >> 1 | 1);
+  }
   if (found.type() == KeyType::kNone) return static_cast<int64_t>(head.created.first << 2 >> 1);
   uint64_t sum =
       head.newest + head.expiry.first + (found.collection == nullptr ? 0 : found.collection->members().size());
@@ -298,6 +326,65 @@ void JobKeyspace::Publish(ChannelMessage message) {
   changed_bytes_ += static_cast<int64_t>(kChangeHeaderBytes + message.channel.size() + message.payload.size());
   CheckSize();
   if (!aborted()) messages_.push_back(std::move(message));
+}
+
+CacheMarks JobKeyspace::MarksOf(std::string_view key) {
+  return TypeOf(key) == KeyType::kNone ? CacheMarks() : Read(key).marks;
+}
+
+void JobKeyspace::SetMarks(std::string_view key, const CacheMarks& marks) {
+  LoadedKey& found = Read(key);
+  if (found.type() != KeyType::kNone) Write(found, [&] { found.marks = marks; });
+}
+
+CacheHistory JobKeyspace::HistoryOf(std::string_view key) {
+  const LoadedKey& found = Read(key);
+  const CacheEntry* const entry = HasWritten(found) ? nullptr : cache_->table.Find(tenure_.partition(), found.key.key);
+  if (entry == nullptr || found.read_in == run_) return {.was_read = found.read_in == run_};
+  return {entry->was_read, (tenure_.core.voter.caches().now().tick - entry->used) / kCacheTicksPerSecond};
+}
+
+void JobKeyspace::NoteRead(std::string_view key, bool hit) {
+  ++(hit ? hits_ : misses_);
+  Read(key).read_in = run_;
+}
+
+void JobKeyspace::CheckCacheRoom() {
+  const CacheTable& table = cache_->table;
+  int64_t growth = 0;
+  int64_t unevictable = 0;
+  const bool was_aborted = aborted();
+  for (const Undo& before : std::span(undo_).subspan(first_undo_)) {
+    const LoadedKey& key = *before.key;
+    const size_t bytes = HeldCacheBytes(key);
+    const auto more = static_cast<int64_t>(bytes - before.cache_bytes);
+    growth += more;
+    if (!table.MayEvict(key.head.expires_at_ms() != 0)) unevictable += more;
+    if (more > 0 && key.member_bytes() > kValueBytesMax) {
+      Abort("OOM a collection in a cache may take at most 1 MiB of memory: remove members, or use a typed bucket");
+    } else if (more > 0 && bytes > table.settings().bytes_max) {
+      Abort(absl::StrCat("OOM the value takes ", bytes, " bytes of memory, and the whole cache has ",
+                         table.settings().bytes_max, ": store less, or raise --max-memory"));
+    }
+  }
+  if (growth > 0 && !table.MayEvict(/*expires=*/false) &&
+      !table.HasRoomFor(static_cast<size_t>(std::max<int64_t>(unevictable_growth_ + growth, 0)))) {
+    Abort(CacheIsFull(table.settings().eviction));
+  }
+  refused_ = aborted() && !was_aborted;
+  if (!aborted()) unevictable_growth_ += unevictable;
+}
+
+std::shared_ptr<void> JobKeyspace::CloseCache(const ClientRequest& request) {
+  const bool mutates = IsMutation(request.op);
+  for (const Use& use : used_) tenure_.caches.Close(use.key, {use.key->read_in == run_, HasWritten(*use.key), mutates});
+  cache_->metrics.hits += hits_ * ReadersOf(request);
+  cache_->metrics.misses += misses_ * ReadersOf(request);
+  if (refused_) ++cache_->metrics.refusals;
+  if (unevictable_growth_ <= 0) return nullptr;
+  const auto bytes = static_cast<size_t>(unevictable_growth_);
+  cache_->table.usage()->reserved += bytes;
+  return {nullptr, [usage = cache_->table.usage(), bytes](void*) { usage->reserved -= bytes; }};
 }
 
 }  // namespace henge

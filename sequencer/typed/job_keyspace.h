@@ -38,6 +38,9 @@ class JobKeyspace final : public Keyspace {
   bool wrote() const { return !undo_.empty(); }
   bool stores() const { return stores_; }
   std::vector<ChannelMessage> TakeMessages() { return std::move(messages_); }
+  // For a run on a cache that counts: puts its changes into the open batch, and counts its reads. The result reserves
+  // their memory, and is to be kept until the batch has ended.
+  std::shared_ptr<void> CloseCache(const ClientRequest& request);
 
   int64_t now_ms() const override { return write_.now_ms; }
   uint64_t Random() override;
@@ -61,6 +64,11 @@ class JobKeyspace final : public Keyspace {
   void AddToMember(std::string_view key, KeyType type, std::string_view name, int64_t delta) override;
   void DeleteMember(std::string_view key, std::string_view name) override;
   Origin OriginOfNextWrite(std::string_view key) override;
+  bool is_cache() const override { return cache_ != nullptr; }
+  CacheMarks MarksOf(std::string_view key) override;
+  void SetMarks(std::string_view key, const CacheMarks& marks) override;
+  CacheHistory HistoryOf(std::string_view key) override;
+  void NoteRead(std::string_view key, bool hit) override;
   void Publish(ChannelMessage message) override;
   void Abort(std::string error) override;
   bool aborted() const override { return error_.has_value(); }
@@ -73,6 +81,8 @@ class JobKeyspace final : public Keyspace {
     HeadCore head;
     size_t steps = 0;  // of its collection
     size_t member_bytes = 0;
+    CacheMarks marks;
+    size_t cache_bytes = 0;
   };
 
   // Deletes it first if it has expired.
@@ -89,6 +99,7 @@ class JobKeyspace final : public Keyspace {
   void Store(std::string_view key, KeyType type, size_t bytes, Change change);
   void CheckSize();
   void CheckGrowth();
+  void CheckCacheRoom();
   void UndoTo(size_t length);
 
   Tenure& tenure_;
@@ -97,6 +108,11 @@ class JobKeyspace final : public Keyspace {
   uint64_t random_;
   const uint64_t run_;
   const Bucket* const first_bucket_;
+  HeldCache* const cache_;  // a job that uses a cache uses no other bucket
+  uint64_t hits_ = 0;
+  uint64_t misses_ = 0;
+  int64_t unevictable_growth_ = 0;
+  bool refused_ = false;
   const JobDatabase* database_ = nullptr;
   const Bucket* bucket_ = nullptr;
   RecordKey name_;             // of the last key

@@ -47,6 +47,15 @@ Ending KeyLoader::Load(std::span<const LoadedKeyPtr> keys) {
 
 Task<void> KeyLoader::LoadWanted([[maybe_unused]] KeyLoaderPtr self, std::vector<RecordLoad> heads,
                                  std::vector<Ending> waiting) {
+  std::vector<LoadedKeyPtr> cached;
+  for (const RecordLoad& head : heads) {
+    if (head.key->in_cache && std::ranges::count(cached, head.key) == 0) cached.push_back(head.key);
+  }
+  if (std::erase_if(heads, [](const RecordLoad& head) { return head.key->in_cache; }) > 0) {
+    Task<absl::Status> fetching = tenure_->caches.Fetch(std::move(cached), {});
+    const absl::Status fetched = co_await fetching;
+    if (!fetched.ok() || heads.empty()) co_return TellAll(&waiting, fetched);
+  }
   Task<absl::StatusOr<Era>> loading = LoadRecords(heads, {});
   const absl::StatusOr<Era> loaded = co_await loading;
   TellAll(&waiting, loaded.status());
@@ -107,20 +116,12 @@ Task<absl::StatusOr<Era>> KeyLoader::LoadRecords(std::span<RecordLoad> records, 
   for (size_t i = 0; i < records.size() && status.ok(); ++i) {
     const bool pauses = records[i].page != 0 && (i + 1) % kPagesOfTurn == 0;
     if (pauses) co_await SleepUntil(core.env.executor, core.env.clock.Now());
-    if (pauses || !tenure_->HasRoom()) status = co_await AwaitRoom();
+    if (pauses || !tenure_->HasRoom()) status = co_await tenure_->AwaitRoom();
     if (status.ok()) status = Install(&records[i]);
   }
   tenure_->keys.Trim();
   if (!status.ok()) co_return status;
   co_return floor;
-}
-
-Task<absl::Status> KeyLoader::AwaitRoom() {
-  while (tenure_->Check().ok() && !tenure_->HasRoom()) {
-    const Ending committed = tenure_->Commit();
-    if (absl::Status status = co_await committed; !status.ok()) co_return status;
-  }
-  co_return tenure_->Check();
 }
 
 Task<absl::StatusOr<Era>> KeyLoader::AskHolders(std::span<RecordLoad> records, Witnesses witnesses) {
@@ -225,9 +226,38 @@ void KeyLoader::DoubtOwnCopy() {
   own_roots_.clear();
 }
 
+Task<absl::Status> KeyLoader::ShareCached(std::vector<RecordKey> keys, std::vector<MemberId> witnesses) {
+  while (tenure_->Check().ok() && !keys.empty()) {
+    std::vector<LoadedKeyPtr> page;
+    for (; !keys.empty() && page.size() < kLoadKeysMax; keys.pop_back()) {
+      if (tenure_->core.voter.caches().Of(keys.back().bucket) == nullptr) continue;
+      const LoadedKeyPtr& key = tenure_->keys.Of(keys.back(), tenure_->id());
+      tenure_->caches.Open(key);
+      if (!key->ready) page.push_back(key);
+    }
+    Task<absl::Status> fetching = tenure_->caches.Fetch(std::move(page), witnesses);
+    if (absl::Status fetched = co_await fetching; !fetched.ok()) co_return fetched;
+  }
+  co_return tenure_->Check();
+}
+
 Task<absl::Status> KeyLoader::Share(std::vector<RecordKey> keys, Witnesses witnesses) {
   absl::Status status = tenure_->Check();
   if (keys.empty()) co_return status;
+  // Its kind is unknown.
+  const auto is_ahead = [this](const RecordKey& key) {
+    return ListedBucketOf(key.bucket) >= tenure_->core.ring->state().next_bucket_id;
+  };
+  if (std::ranges::any_of(keys, is_ahead)) co_return absl::AbortedError("this node has yet to learn of a bucket");
+  const auto is_cached = [this](const RecordKey& key) {
+    return tenure_->core.voter.caches().Of(key.bucket) != nullptr;
+  };
+  std::vector<RecordKey> cached;
+  std::ranges::copy_if(keys, std::back_inserter(cached), is_cached);
+  if (std::erase_if(keys, is_cached) > 0) {
+    Task<absl::Status> sharing = ShareCached(std::move(cached), witnesses.members);
+    status = co_await sharing;
+  }
   while (status.ok() && !keys.empty()) {
     std::vector<RecordLoad> records;
     for (; !keys.empty() && records.size() + 1 < kLoadKeysMax; keys.pop_back()) {

@@ -52,8 +52,6 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
   // At most kLoadKeysMax records; a page comes after its head, unless that is ready. Returns the lowest floor of those
   // who have answered.
   Task<absl::StatusOr<Era>> LoadRecords(std::span<RecordLoad> records, Witnesses witnesses);
-  // OK once the open batch has room.
-  Task<absl::Status> AwaitRoom();
 
   // The roots that holders have named after their promises. If a majority's equal this node's, loads stay local.
   void CompareRoots(const Votes& votes, std::span<const uint64_t> roots);
@@ -70,6 +68,7 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
 
   // `self` keeps this object.
   Task<void> LoadWanted(std::shared_ptr<KeyLoader> self, std::vector<RecordLoad> heads, std::vector<Ending> waiting);
+  Task<absl::Status> ShareCached(std::vector<RecordKey> keys, std::vector<MemberId> witnesses);
   Task<void> RunLane(std::shared_ptr<KeyLoader> self, LoadedKeyPtr key, PageLoad* load);
   Task<absl::StatusOr<Era>> AskHolders(std::span<RecordLoad> records, Witnesses witnesses);
   // Returns for how many records all have answered.

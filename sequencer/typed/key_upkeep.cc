@@ -112,7 +112,7 @@ Task<absl::Status> KeyUpkeep::Settle(std::span<RecordLoad> records) {
   if (!floor.ok()) co_return floor.status();
   bool changed = false;
   for (const RecordLoad& record : records) {
-    if (absl::Status room = co_await loader_.AwaitRoom(); !room.ok()) co_return room;
+    if (absl::Status room = co_await loader_.tenure().AwaitRoom(); !room.ok()) co_return room;
     changed = SettleRecord(record, *floor);
     if (changed) tenure.AddKey(record.key, /*stores=*/false);
     // The load has written it again, for an owner that was behind.

@@ -9,6 +9,7 @@ namespace {
 constexpr size_t kLinkBytes = 64;
 // One call passes over so many keys that have to stay.
 constexpr int kKeysPassedMax = 256;
+constexpr size_t kLoadedCacheBytesMax = size_t{2} << 20;
 
 }  // namespace
 
@@ -53,14 +54,16 @@ bool LoadedKeys::OnWrite(const RecordKey& key, const Object& record) {
 void LoadedKeys::Count(LoadedKey& key, size_t bytes) {
   const size_t growth = bytes - std::exchange(key.counted_bytes, bytes);  // modulo 2^64
   GroupOf(key).bytes += growth;
-  if (key.counted_as_paged) memory_->bytes.fetch_add(growth, std::memory_order_relaxed);
+  if (key.counted_as == LoadedKey::Kind::kPaged) memory_->bytes.fetch_add(growth, std::memory_order_relaxed);
 }
 
 void LoadedKeys::Recount(LoadedKey& key) {
-  if (key.counted_as_paged != (key.head.pages > 0)) {
+  using Kind = LoadedKey::Kind;
+  const Kind kind = key.in_cache ? Kind::kCached : key.head.pages > 0 ? Kind::kPaged : Kind::kWhole;
+  if (key.counted_as != kind) {
     Count(key, 0);
     Group& former = GroupOf(key);
-    key.counted_as_paged = !key.counted_as_paged;
+    key.counted_as = kind;
     GroupOf(key).order.splice(GroupOf(key).order.end(), former.order, places_.at({key.key.bucket, key.key.key}));
   }
   Count(key, sizeof(key) + 2 * kLinkBytes + key.key.key.size() + key.head.string.bytes() +
@@ -69,6 +72,7 @@ void LoadedKeys::Recount(LoadedKey& key) {
 
 void LoadedKeys::Trim() {
   Trim(whole_, [this] { return whole_.bytes > bytes_max_; });
+  Trim(cached_, [this] { return cached_.bytes > std::min(kLoadedCacheBytesMax, bytes_max_); });
   // The last one stays, or each command on a collection at the limit would load it.
   Trim(paged_, [this] {
     return paged_.bytes > memory_->share && paged_.order.size() > 1 &&
@@ -90,7 +94,7 @@ void LoadedKeys::Trim(Group& group, absl::FunctionRef<bool()> is_full) {
 }
 
 void LoadedKeys::ForEach(absl::FunctionRef<void(const LoadedKey&)> visit) const {
-  for (const Group* const group : {&whole_, &paged_}) {
+  for (const Group* const group : {&whole_, &paged_, &cached_}) {
     for (const LoadedKeyPtr& key : group->order) visit(*key);
   }
 }

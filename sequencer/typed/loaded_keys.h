@@ -2,6 +2,7 @@
 //
 // Owned by the TypedSequencer, on its loop. A key stays for as long as a job, a load or a batch points to it. The
 // others go when memory is short, those first that were not used lately. Keys with pages have a limit of their own.
+// So do those of caches, which are in memory anyway.
 #pragma once
 
 #include <cstddef>
@@ -14,6 +15,8 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
+#include "core/model/cache/cache_entry.h"
+#include "core/model/cache/cache_marks.h"
 #include "core/model/ring/record_key.h"
 #include "core/model/types/typed_key.h"
 #include "core/runtime/executor.h"
@@ -33,13 +36,29 @@ struct LoadedKey : TypedKey {
   bool in_upkeep = false;
   std::optional<TimerId> expiry_timer;
   int64_t timed_expiry_ms = 0;
+  // Of TenureCaches.
+  bool in_cache = false;
+  bool is_new = false;  // it was written since its last batch
+  uint8_t frequency = 0;
+  CacheMarks marks;
+  uint64_t ballot = 0;      // of its last batch
+  uint64_t flushed_at = 0;  // the last flush before it was loaded
   // Marks of JobKeyspace.
+  uint64_t read_in = 0;
   uint64_t used_in = 0;
   uint64_t saved_in = 0;
   // Of LoadedKeys.
   size_t counted_bytes = 0;
-  bool counted_as_paged = false;
+  enum class Kind : uint8_t { kWhole, kPaged, kCached } counted_as = Kind::kWhole;
   bool recent = true;
+
+  // A cache sends the whole value with each change.
+  size_t BatchBytes() const { return in_cache ? CacheBytes() : ChangedBytes(key.key.size()); }
+  // At least its memory in the table of a cache.
+  size_t CacheBytes() const {
+    constexpr size_t kMarkBytes = 8;
+    return CacheEntry::MemoryFor(key.key.size() + kMarkBytes + head.string.text().size() + member_bytes());
+  }
 };
 using LoadedKeyPtr = std::shared_ptr<LoadedKey>;
 
@@ -65,7 +84,7 @@ class LoadedKeys {
   bool IsLoaded(const LoadedKey& key) const { return key.ready && (key.complete() || IsTooLarge(key)); }
 
   void ForEach(absl::FunctionRef<void(const LoadedKey&)> visit) const;
-  size_t bytes() const { return whole_.bytes + paged_.bytes; }
+  size_t bytes() const { return whole_.bytes + paged_.bytes + cached_.bytes; }
   // Above all earlier ones.
   uint64_t NewMark() { return ++marks_; }
 
@@ -76,7 +95,11 @@ class LoadedKeys {
     size_t bytes = 0;
   };
 
-  Group& GroupOf(const LoadedKey& key) { return key.counted_as_paged ? paged_ : whole_; }
+  Group& GroupOf(const LoadedKey& key) {
+    return key.counted_as == LoadedKey::Kind::kWhole   ? whole_
+           : key.counted_as == LoadedKey::Kind::kPaged ? paged_
+                                                       : cached_;
+  }
   void Count(LoadedKey& key, size_t bytes);
   void Trim(Group& group, absl::FunctionRef<bool()> is_full);
   void Drop(Place place);
@@ -87,6 +110,7 @@ class LoadedKeys {
   uint64_t marks_ = 0;
   Group whole_;  // each is one record
   Group paged_;
+  Group cached_;
   absl::flat_hash_map<std::pair<BucketId, std::string_view>, Place> places_;
 };
 

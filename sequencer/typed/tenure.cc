@@ -61,6 +61,14 @@ void Tenure::End(Term seen) {
 
 bool Tenure::HasRoom() const { return open_.bytes < kOpenBatchBytesMax; }
 
+Task<absl::Status> Tenure::AwaitRoom() {
+  while (Check().ok() && !HasRoom()) {
+    const Ending committed = Commit();
+    if (absl::Status status = co_await committed; !status.ok()) co_return status;
+  }
+  co_return Check();
+}
+
 CellWriter Tenure::writer() const {
   return {open_.age == nullptr ? core.reaping.eras.Now(partition_) : open_.era, id()};
 }
@@ -78,7 +86,7 @@ void Tenure::AddKey(const LoadedKeyPtr& key, bool stores) {
   } else {
     open_.keys.push_back(key);
   }
-  open_.bytes += key->batch_bytes = key->ChangedBytes(key->key.key.size());
+  open_.bytes += key->batch_bytes = key->BatchBytes();
   SendSoon();
 }
 
@@ -108,6 +116,7 @@ void Tenure::SendOpen() {
   open_.era = writer().era;
   const auto batch = std::make_shared<Batch>(std::exchange(open_, {.message = {.number = number + 1}}));
   batch->message.records = MintRecords(batch->keys);
+  batch->message.caches = caches.TakeBatch(batch->keys);
   tasks.Spawn(Replicate(shared_from_this(), batch));
 }
 
@@ -118,6 +127,7 @@ std::vector<ScannedRecord> Tenure::MintRecords(const std::vector<LoadedKeyPtr>& 
   minted.reserve(changed.size());
   order.reserve(changed.size());
   for (const LoadedKeyPtr& key : changed) {
+    if (key->in_cache) continue;
     key->TakeChanges([&](PageNumber page, TypedRecord& record, std::span<const Element::Ptr> elements) {
       RecordKey name = PageKey(key->key, page);
       if (alone() && rejoined.empty() && unshared.size() < kUnsharedKeysMax) unshared.insert(name);
@@ -153,7 +163,7 @@ Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
   VoteRequest request = Vote(VoteKind::kConfirm);
   RoundWishes wishes;
   std::shared_ptr<MissedBatch> missed;
-  if (!batch->keys.empty() || !batch->message.results.empty()) {
+  if (!batch->keys.empty() || !batch->message.results.empty() || !batch->message.caches.writes.empty()) {
     request.kind = VoteKind::kBatch;
     request.era = batch->era;
     request.object = batch->message.Encode();
@@ -166,6 +176,8 @@ Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
       --self->own_writes_;
       agreed ? self->SendSoon() : self->End();
     };
+  } else if (std::optional<std::string> touches = caches.TakeTouches(); touches.has_value()) {
+    request = Vote(VoteKind::kTouch, *std::move(touches));
   }
   const Completion<Votes> round = VoteRound::Start(core, std::move(request), std::move(wishes));
   const Votes votes = co_await round;
@@ -176,12 +188,16 @@ Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
 
 Ending Tenure::Confirm() {
   if (alone() || (!open_.keys.empty() && committed_ + 1 == open_.message.number)) return Commit();
-  if (confirming_.empty()) {
-    core.env.executor.AtTurnEnd(TurnPhase::kCommit, [self = shared_from_this()] {
-      self->tasks.Spawn(self->ConfirmFor(self, std::exchange(self->confirming_, {})));
-    });
-  }
+  ConfirmSoon();
   return confirming_.emplace_back();
+}
+
+void Tenure::ConfirmSoon() {
+  if (std::exchange(confirms_, true)) return;
+  core.env.executor.AtTurnEnd(TurnPhase::kCommit, [self = shared_from_this()] {
+    self->confirms_ = false;
+    self->tasks.Spawn(self->ConfirmFor(self, std::exchange(self->confirming_, {})));
+  });
 }
 
 Task<void> Tenure::ConfirmFor([[maybe_unused]] std::shared_ptr<Tenure> self, std::vector<Ending> waiting) {

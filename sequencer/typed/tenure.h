@@ -15,6 +15,7 @@
 #include "sequencer/terms/sequencer_core.h"
 #include "sequencer/terms/term_book.h"
 #include "sequencer/typed/loaded_keys.h"
+#include "sequencer/typed/tenure_caches.h"
 
 namespace henge {
 
@@ -49,6 +50,8 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
 
   // ---- The open batch.
   bool HasRoom() const;
+  // OK once it has.
+  Task<absl::Status> AwaitRoom();
   CellWriter writer() const;
   void AddKey(const LoadedKeyPtr& key, bool stores);
   void AddResult(OpId id, const std::string& result);
@@ -58,6 +61,10 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   bool IsCommitted(const LoadedKey& key) const { return key.batch <= committed_; }
   // OK once a majority has confirmed the term, after this call (T4).
   Ending Confirm();
+  // Makes a confirmation leave in this turn, with the reads of caches.
+  void ConfirmSoon();
+
+  TenureCaches caches{*this};
 
   // The holders whose last batches it has settled before its first job.
   std::vector<MemberId> settled_with;
@@ -93,8 +100,9 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   bool ended_ = false;
   Batch open_{.message = {.number = 1}};
   uint64_t committed_ = 0;
-  bool sending_ = false;  // a batch is on its way, or leaves in this turn
-  int own_writes_ = 0;    // batches that this node's replica has yet to store
+  bool sending_ = false;   // a batch is on its way, or leaves in this turn
+  int own_writes_ = 0;     // batches that this node's replica has yet to store
+  bool confirms_ = false;  // in this turn
   std::vector<Ending> confirming_;
 };
 using TenurePtr = std::shared_ptr<Tenure>;

@@ -19,6 +19,8 @@ constexpr Duration kOutageLife = std::chrono::seconds(3);
 constexpr Duration kProbeTimeoutInOutage = std::chrono::milliseconds(100);
 constexpr Duration kMajorityProbePause = std::chrono::milliseconds(200);
 
+}  // namespace
+
 bool SeemsToReachMajority(const SequencerCore& core, PartitionId partition) {
   std::vector<MemberId> holders = HoldersOf(*core.ring, partition);
   std::erase_if(holders, [&core](MemberId holder) {
@@ -26,8 +28,6 @@ bool SeemsToReachMajority(const SequencerCore& core, PartitionId partition) {
   });
   return IsQuorum(*core.ring, partition, holders, holders);
 }
-
-}  // namespace
 
 KeyLoaderPtr TenureBook::Of(PartitionId partition) {
   const auto known = partitions_.find(partition);

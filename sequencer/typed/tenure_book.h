@@ -11,6 +11,9 @@
 
 namespace henge {
 
+// By the silence of the holders, without asking them.
+bool SeemsToReachMajority(const SequencerCore& core, PartitionId partition);
+
 class TenureBook {
  public:
   explicit TenureBook(const TenureParts& parts) : parts_(parts) {}

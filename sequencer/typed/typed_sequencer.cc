@@ -105,7 +105,9 @@ Task<absl::Status> TypedSequencer::FindTenure(Job* job) {
 absl::Status TypedSequencer::CheckAlone(const SequencedCall& call) const {
   const Bucket* const bucket = core_.ring->state().FindBucket(call.key.bucket);
   if (bucket == nullptr || bucket->mode == BucketMode::kStrict) {
-    return absl::UnavailableError("a strict bucket is not served without a majority");
+    return absl::UnavailableError(bucket != nullptr && bucket->cache.has_value()
+                                      ? "a cache takes no writes without a majority"
+                                      : "a strict bucket is not served without a majority");
   }
   HENGE_RETURN_IF_ERROR(CheckCopiesInReach(core_, call.key.partition, *bucket));
   if (call.request.consistency.mode == QuorumMode::kSloppy) return absl::OkStatus();
@@ -203,12 +205,13 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
   if (job->result.has_value()) job->committed = tenure.Commit();
   if (job->result.has_value() || !tenure.HasRoom()) return absl::OkStatus();
   HENGE_RETURN_IF_ERROR(CheckMayRun(*job));
-  if (EndsWithoutTurn(job)) return absl::OkStatus();
+  if (EndsWithoutTurn(job) || FlushesCache(job)) return absl::OkStatus();
 
   if (job->seed == 0) job->seed = core_.env.random.Next64();
   JobKeyspace keys(tenure, job->commands, job->now_ms, job->seed);
   JobResult result = job->commands.wait.has_value() ? RunBlocking(*job, keys) : RunCommands(job->commands, keys);
-  absl::Status room = keys.wrote() && !keys.lacks_keys() ? core_.local.AdmitWrite(!keys.stores()) : absl::OkStatus();
+  absl::Status room = keys.wrote() && !keys.lacks_keys() && !keys.is_cache() ? core_.local.AdmitWrite(!keys.stores())
+                                                                             : absl::OkStatus();
   if (keys.lacks_keys() || !room.ok() || GivesWay(job, keys)) {
     keys.UndoAll();
     if (keys.lacks_keys()) ++core_.metrics.reruns;
@@ -220,14 +223,7 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
   TellLines(job, keys, result);
   job->messages = keys.TakeMessages();
   job->wrote = mutates && (keys.wrote() || !job->messages.empty());
-  bool waits = job->wrote;
-  for (const JobKeyspace::Use& use : keys.used()) {
-    const bool is_paged = use.key->head.pages > 0;
-    if (keys.HasWritten(*use.key)) tenure.AddKey(use.key, keys.stores());
-    if (keys.HasWritten(*use.key) || is_paged) job->loader->upkeep().Consider(use.key);
-    if (use.database->key_events != 0 || is_paged) TimeExpiry(use, job->now_ms);
-    waits = waits || !tenure.IsCommitted(*use.key);
-  }
+  const bool waits = KeepRun(job, keys) || job->wrote;
   // The client learns nothing from this run, so it needs no majority. The id for which `$` stands does.
   if (result.wait.has_value() && !job->wrote && (mutates || result.wait->command.again.empty())) {
     EndWithoutEffect(job, result);
@@ -241,6 +237,33 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
   job->committed = asks_nobody ? Ending() : waits ? tenure.Commit() : tenure.Confirm();
   if (asks_nobody) job->committed->Set(absl::OkStatus());
   return absl::OkStatus();
+}
+
+// No result is kept: a retry may flush again.
+bool TypedSequencer::FlushesCache(Job* job) {
+  const CommandJob& commands = job->commands;
+  if (commands.transaction || commands.commands.size() != 1 || commands.commands[0][0] != "flushdb") return false;
+  if (core_.voter.caches().Of(job->call->key.bucket) == nullptr) return false;
+  job->loader->tenure().caches.Flush(job->call->key.bucket);
+  job->result = JobResult{.replies = {"+OK\r\n"}}.Encode();
+  job->committed = job->loader->tenure().Commit();
+  return true;
+}
+
+bool TypedSequencer::KeepRun(Job* job, JobKeyspace& keys) {
+  Tenure& tenure = job->loader->tenure();
+  if (keys.is_cache()) job->cache_room = keys.CloseCache(job->call->request);
+  bool waits = false;
+  for (const JobKeyspace::Use& use : keys.used()) {
+    if (!keys.is_cache()) {
+      const bool is_paged = use.key->head.pages > 0;
+      if (keys.HasWritten(*use.key)) tenure.AddKey(use.key, keys.stores());
+      if (keys.HasWritten(*use.key) || is_paged) job->loader->upkeep().Consider(use.key);
+      if (use.database->key_events != 0 || is_paged) TimeExpiry(use, job->now_ms);
+    }
+    waits = waits || !tenure.IsCommitted(*use.key);
+  }
+  return waits;
 }
 
 JobResult TypedSequencer::RunCommands(const CommandJob& commands, JobKeyspace& keys) {

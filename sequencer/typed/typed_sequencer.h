@@ -51,6 +51,7 @@ class TypedSequencer {
     std::vector<ChannelMessage> messages;
     std::optional<Ending> committed;
     bool wrote = false;
+    std::shared_ptr<void> cache_room;  // that its writes will take
 
     std::shared_ptr<void> claim;     // until a claim has run
     std::optional<Ending> key_free;  // it has met a key that is reserved for a waiter
@@ -92,6 +93,10 @@ class TypedSequencer {
   void NoteIdleRun(const Job& job);
   // Sets `committed`, unless keys have to be loaded first, or waiters come first.
   absl::Status TryToRun(Job* job);
+  // The dispatcher sends FLUSHDB to each partition of a cache. Returns whether this is such a job.
+  bool FlushesCache(Job* job);
+  // Puts the changes of a run into the open batch. Returns whether a key of the run has yet to reach a majority.
+  bool KeepRun(Job* job, JobKeyspace& keys);
   JobResult RunCommands(const CommandJob& commands, JobKeyspace& keys);
   void TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms);
   Task<void> Expire(RecordKey key, JobDatabase database);

@@ -57,6 +57,7 @@ Task<void> TypedSequencer::ConfirmWhileAwaited(PartitionId partition) {
 bool TypedSequencer::MightEnd(PartitionId partition, const CommandJob& job) {
   const KeyLoaderPtr loader = tenures_.Of(partition);
   if (loader == nullptr || core_.ring->state().FindBucket(job.databases[0].bucket) == nullptr) return false;
+  if (loader->tenure().alone() && core_.voter.caches().Of(job.databases[0].bucket) != nullptr) return false;
   ++core_.metrics.probes;
   JobKeyspace keys(loader->tenure(), job, core_.env.clock.WallNow().time_since_epoch().count(), /*seed=*/0);
   std::string reply;

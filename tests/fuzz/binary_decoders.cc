@@ -96,6 +96,12 @@ void AddTypedMessages(std::vector<Decoder>* all) {
   const std::string object = golden::DiskFormats().front().sample();
   add("batch", RecordBatch{1, true, {{key, object}}, {{{1, 2}, "result"}}}, VoteAgain<RecordBatch>);
   add("load-call", LoadRequest{{key}, {7}}, VoteAgain<LoadRequest>);
+  add("cache-batch", RecordBatch{.number = 1, .caches = {7, {9}, {{key.bucket, true, {{key.key, "item", 5}}}}}},
+      VoteAgain<RecordBatch>);
+  add("cache-keys", CacheKeys{{{key, 7}}}, VoteAgain<CacheKeys>);
+  add("cache-copies", CacheCopies{{{7, 5, "item", true}}}, golden::DecodeAndEncode<CacheCopies>);
+  add("cache-question", CacheQuestion{key.bucket, 3, 10}, golden::DecodeAndEncode<CacheQuestion>);
+  add("cache-contents", CacheContents{1, 9, {"k"}, {key.partition}}, golden::DecodeAndEncode<CacheContents>);
   add("load-answer", LoadReply{1, Era(2), {object, std::nullopt}}, golden::DecodeAndEncode<LoadReply>);
   add("recall-answer", RecallReply{1, JobTrace::kTaken, Term(3), Term(2), "result", {key}}, VoteAgain<RecallReply>);
   add("job",

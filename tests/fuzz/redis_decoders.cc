@@ -1,9 +1,10 @@
-// What Redis clients send: the protocol, the arguments of commands, and what scripts pass to our Lua libraries.
+// The input of Redis and Memcached clients: the protocols, the arguments of commands, and those of our Lua libraries.
 #include <chrono>
 
 #include "commands/command_runner.h"
 #include "core/base/check.h"
 #include "core/model/messages/resp_value.h"
+#include "node/frontend/memcached/memcached_parser.h"
 #include "node/frontend/resp/request_parser.h"
 #include "tests/fuzz/decoders.h"
 #include "tests/unit/commands/memory_keyspace.h"
@@ -43,6 +44,31 @@ bool RunsCommands(const std::vector<CommandWords>& commands) {
   return served;
 }
 
+std::string MemcachedReplies(std::string_view bytes, size_t piece) {
+  MemcachedParser parser;
+  MemoryKeyspace keys;
+  CommandRunner runner;
+  std::string out;
+  for (size_t at = 0; at < bytes.size(); at += piece) {
+    parser.Append(bytes.substr(at, piece));
+    while (const std::optional<MemcachedCall> call = parser.Next(/*stranger=*/false)) {
+      std::string reply;
+      if (!call->words.empty()) runner.Run(call->words, keys, RespVersion::kTwo, &reply);
+      if (keys.aborted()) return out;
+      HENGE_CHECK(call->words.empty() || ParseRespValue(reply).ok());
+      WriteMemcachedReply(*call, reply, &out);
+    }
+    parser.Shrink(0);
+  }
+  return out;
+}
+
+bool AnswersInAnyPieces(std::string_view bytes) {
+  const std::string replies = MemcachedReplies(bytes, bytes.size());
+  HENGE_CHECK(MemcachedReplies(bytes, 1) == replies);
+  return !replies.empty() && replies.find("ERROR") == std::string::npos;
+}
+
 // The script gets the bytes before the first line break, and those after it.
 Decoder ScriptDecoder(const char* name, const char* script, const char* sample) {
   return {"commands", name, {sample}, [script](std::string_view bytes) {
@@ -72,6 +98,13 @@ void AddRedisDecoders(std::vector<Decoder>* all) {
         "RPUSH l a b\nLINSERT l BEFORE b c\nLPOS l c RANK -1\nLTRIM l 1 -1\nBLMOVE l m LEFT RIGHT 0.1\n",
         "XADD x MAXLEN ~ 5 1-* f v\nXGROUP CREATE x g 0\nXREADGROUP GROUP g c STREAMS x >\nXAUTOCLAIM x g d 0 0\n"},
        [](auto bytes) { return RunsCommands(CommandsIn(bytes, bytes.size())); }});
+  all->push_back(
+      {"memcached",
+       "dialogue",
+       {"set k 1 0 1\r\n7\r\nincr k 2 noreply\r\nappend k 0 0 1\r\n0\r\ngats 9 k j\r\ndelete k 0\r\nflush_all\r\n",
+        "cas k 0 -1 1 5\r\nx\r\ntouch k 2592001\r\nverbosity 1\r\nstats items\r\nquit\r\n",
+        "mg aw== b k v c t N30 R5 Ox\r\nms k 1 C0 I F3 T9 MS q\r\n1\r\nmd k I T3\r\nma k N0 J1 D2 M- v\r\nme k\r\n"},
+       AnswersInAnyPieces});
   all->push_back(ScriptDecoder("msgpack", "return cmsgpack.pack(cmsgpack.unpack(ARGV[2]))",
                                "\n\x93\x01\xa1x\x81\xa1k\xcd\x01\x02"));
   all->push_back(ScriptDecoder("struct", "return {struct.unpack(ARGV[1], ARGV[2])}", ">!2Bc0i2f\n\x01xyzklmn"));

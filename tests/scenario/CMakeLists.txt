@@ -6,3 +6,5 @@ henge_test(scenario_test SOURCES ${SCENARIO_SOURCES} DEPS henge_sim_search henge
          HintMarksTest.P17AFullStore* EntropyScenarioTest.ConvergesAfterFaults* MovesTest.RandomRuns*
          CrashStepsTest.I7APowerLoss* HintsTest.H17H20* UpdateScenarioTest.EachAcknowledged*
          LinearizableSeedsTest.* Rules/LinearizablePlantedTest.* TypedSeedsTest.* Rules/TypedPlantedTest.*)
+henge_test(cache_scenario_test SOURCES caches/caches_test.cc DEPS henge_sim_search Henge::allocator LABELS sim TIMEOUT 240
+  SWEEPS CacheSeedsTest.*)

@@ -8,6 +8,7 @@
 //   henge-sim ... --profile linearizable     clients use linearizable keys, locks and watches
 //   henge-sim ... --profile typed            clients run Redis commands on a typed bucket
 //   henge-sim ... --profile collections      the same, on sets, sorted sets, lists and streams
+//   henge-sim ... --profile caches           the same, on a cache that evicts
 //   henge-sim ... --plant BUG                plants a bug: the sweep must then report violations
 //   henge-sim ... --plant BUG --find N       runs the seeds that can show it, in its profile, until N have
 //   henge-sim --bugs                         lists the bugs
@@ -111,6 +112,7 @@ std::optional<Profile> ParseProfile(std::string_view name) {
   if (name == "linearizable") return Profile::kLinearizable;
   if (name == "typed") return Profile::kTyped;
   if (name == "collections") return Profile::kCollections;
+  if (name == "caches") return Profile::kCaches;
   return std::nullopt;
 }
 
@@ -339,8 +341,9 @@ int Sweep(const Arguments& args) {
   std::printf("linearizable keys: %lu answered, %lu refused, %lu unknown; %lu locks granted; %lu changes watched\n",
               all.sequenced.answered, all.sequenced.refused, all.sequenced.unknown, all.sequenced.grants,
               all.sequenced.watched_changes);
-  std::printf("typed keys: %lu exclusive replies, %lu others, %lu refused, %lu unknown; %lu folds\n",
-              all.typed.exclusive, all.typed.alone, all.typed.refused, all.typed.unknown, all.typed.folds);
+  std::printf(
+      "typed keys: %lu exclusive replies, %lu others, %lu refused, %lu unknown; %lu folds; %lu hits of caches\n",
+      all.typed.exclusive, all.typed.alone, all.typed.refused, all.typed.unknown, all.typed.folds, all.typed.hits);
   const int missed = ShowMarks(all);
   std::printf("seeds with violations: %lu, not deterministic: %lu, crashed: %lu\n", all.violations,
               all.nondeterministic, all.crashed);
@@ -421,7 +424,7 @@ int Main(int argc, char** argv) {
   if (!Parse(argc, argv, &args)) {
     std::fprintf(stderr,
                  "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] "
-                 "[--profile churn|hot-keys|updates|linearizable|typed|collections] [--plant BUG [--find N]] "
+                 "[--profile churn|hot-keys|updates|linearizable|typed|collections|caches] [--plant BUG [--find N]] "
                  "[--require-coverage] [--reduce NAMES]\n"
                  "       henge-sim --seed N ... --shrink\n"
                  "  BUG: %s\n",

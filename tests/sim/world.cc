@@ -158,6 +158,8 @@ void World::AddNode(SimNodeOptions n) {
   // An old copy of a disk, or a backup, shows something only if records were erased since.
   n.reaping.interval = options_.faults.old_disk || options_.backups > 0 ? milliseconds(300) : milliseconds(2000);
   if (options_.typed.clients > 0) n.reaping.interval = milliseconds(200);  // many eras, so that keys are folded
+  // Each node has another bound, so that they evict different keys.
+  if (options_.typed.cache_bytes > 0) n.cache_bytes_max = options_.typed.cache_bytes * (2 + nodes_.size() % 3) / 2;
   n.moves = options_.topology.moves;
   if (options_.faults.releases) n.upgrade = QuickUpgrades();
   n.planted = options_.bug;

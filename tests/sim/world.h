@@ -61,6 +61,7 @@ enum class Profile : uint8_t {
   kLinearizable,  // clients use linearizable keys, locks and watches, with 1, 2, 3 or 5 replicas (I27 to I29)
   kTyped,         // the same clusters and faults, with Redis commands on a typed bucket (I30 to I32)
   kCollections,   // the same, mostly on collections with pages (I33, I34)
+  kCaches,        // the same on a cache that evicts (I35)
 };
 
 struct WorldOptions {

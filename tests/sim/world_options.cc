@@ -233,6 +233,7 @@ void UseTypes(SimRandom random, Profile profile, WorldOptions* o) {
               .splits = random.OneIn(2),
               .timeout = milliseconds(700 + random.Below(2000)),
               .think_time_mean = o->duration / (30 + random.Below(100))};
+  if (profile == Profile::kCaches) o->typed.cache_bytes = 300 + random.Below(2000);
   // Its only copy would go with a lost disk.
   if (!o->typed.strict && !o->faults.wipe && o->topology.joins == 0 && random.OneIn(2)) o->typed.write_quorum = 1;
 }

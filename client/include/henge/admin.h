@@ -36,6 +36,7 @@ struct AdminOptions {
   // Only nodes of the cluster with this id are asked, so that a program doesn't follow an address into another cluster.
   // It is the cluster's first id, which a recovery keeps. FAILED_PRECONDITION if only others answer. 0 = any cluster.
   uint64_t cluster = 0;
+  bool hot_keys = false;  // a node's status names them
 };
 
 // A node's view of one peer.
@@ -127,6 +128,12 @@ struct UpgradeView {
   std::optional<std::chrono::milliseconds> left;  // if nobody does, until the cluster works by `next`
 };
 
+struct HotKeyView {
+  std::string bucket;
+  std::string key;
+  double per_second = 0;  // uses in the last seconds, at least
+};
+
 // A node's report about itself.
 struct NodeStatus {
   uint32_t member = 0;
@@ -158,6 +165,7 @@ struct NodeStatus {
   std::vector<FigureView> figures;
   UpgradeView upgrade;
   std::string not_ready;  // why the next node may not be stopped yet; empty: it may, or the node doesn't say
+  std::vector<HotKeyView> hot_keys = {};  // among its clients' requests, in the buckets that the caller may read
 
   // The value of the figure with this name, such as "henge_hints_delivered_total"; 0 if the node has none. Several with
   // this name are added up, or only those that have `label` as the value of a label.
@@ -251,11 +259,13 @@ struct BucketView {
   uint32_t read_quorum = 0;          // of a call that names none; 0 = a majority
   uint32_t write_quorum = 0;         // 0 = a majority
   std::string mode;                  // sloppy, strict
-  std::string durability;            // fsync
+  std::string durability;            // fsync; none for a cache
   std::chrono::milliseconds ttl{0};  // of a put that names no expiry; 0 = none
-  std::string kind = {};             // versioned, typed, or linearizable with the conflict policy none
+  std::string kind = {};             // versioned, typed, cache, or linearizable with the conflict policy none
   std::string placement = {};        // of a typed bucket: together, spread
   std::optional<int> redis_db = {};  // its number on the Redis port
+  uint64_t max_memory_bytes = 0;     // of a cache, on each node
+  std::string eviction = {};         // of a cache
 };
 
 absl::StatusOr<std::vector<BucketView>> ListBuckets(std::string_view endpoints, const AdminOptions& options);
@@ -269,9 +279,11 @@ struct BucketOptions {
   std::string mode;
   std::string durability;
   std::optional<std::chrono::milliseconds> ttl;
-  std::string kind = {};             // for CreateBucket only: versioned, linearizable or typed
-  std::string placement = {};        // for CreateBucket only, of a typed bucket: together or spread
-  std::optional<int> redis_db = {};  // its number on the Redis port; -1 = none
+  std::string kind = {};                          // for CreateBucket only: versioned, linearizable, typed or cache
+  std::string placement = {};                     // for CreateBucket only, of a typed bucket: together or spread
+  std::optional<int> redis_db = {};               // its number on the Redis port; -1 = none
+  std::optional<uint64_t> max_memory_bytes = {};  // of a cache, on each node
+  std::string eviction = {};  // of a cache: allkeys-lru, allkeys-lfu, volatile-lru, volatile-ttl or noeviction
 };
 
 // Each returns the version of the cluster state that holds the change. A node with an older version goes by the old

@@ -138,9 +138,11 @@ absl::Status CompareReplicas(std::string_view endpoint, const AdminOptions& opti
 }
 
 absl::StatusOr<NodeStatus> FetchNodeStatus(std::string_view endpoint, const AdminOptions& options) {
+  v1::NodeStatusRequest request;
+  request.set_hot_keys(options.hot_keys);
   auto reply = sdk::AskFirst(
-      endpoint, sdk::AdminMethod<v1::NodeStatusRequest, v1::NodeStatusReply>(&v1::Admin::Stub::GetNodeStatus),
-      v1::NodeStatusRequest(), options);
+      endpoint, sdk::AdminMethod<v1::NodeStatusRequest, v1::NodeStatusReply>(&v1::Admin::Stub::GetNodeStatus), request,
+      options);
   if (!reply.ok()) return reply.status();
   NodeStatus status;
   status.member = reply->member();
@@ -172,6 +174,7 @@ absl::StatusOr<NodeStatus> FetchNodeStatus(std::string_view endpoint, const Admi
   }
   for (const auto& peer : reply->entropy()) status.entropy.push_back(EntropyOf(peer));
   for (const auto& figure : reply->figures()) AddFigure(FigureOf(figure), &status.figures);
+  for (const auto& hot : reply->hot_keys()) status.hot_keys.push_back({hot.bucket(), hot.key(), hot.per_second()});
   status.upgrade = sdk::UpgradeOf(reply->upgrade());
   return status;
 }

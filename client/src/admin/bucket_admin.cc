@@ -21,11 +21,14 @@ absl::StatusOr<uint64_t> Propose(std::string_view endpoints, v1::BucketAction ac
   request.set_name(bucket.name);
   request.set_kind(bucket.kind);
   // A node that knows no kinds would ignore the field, and create a versioned bucket.
-  const bool new_kind = bucket.kind == "linearizable" || bucket.kind == "typed";
-  const bool implied = bucket.conflict.empty() || (bucket.kind == "typed" && bucket.conflict == "siblings");
+  const bool typed = bucket.kind == "typed" || bucket.kind == "cache";
+  const bool new_kind = bucket.kind == "linearizable" || typed;
+  const bool implied = bucket.conflict.empty() || (typed && bucket.conflict == "siblings");
   request.set_conflict(new_kind && implied ? "none" : bucket.conflict);
   request.set_placement(bucket.placement);
   if (bucket.redis_db.has_value()) request.set_redis_db(*bucket.redis_db);
+  if (bucket.max_memory_bytes.has_value()) request.set_max_memory_bytes(*bucket.max_memory_bytes);
+  request.set_eviction(bucket.eviction);
   request.set_mode(bucket.mode);
   request.set_durability(bucket.durability);
   if (bucket.read_quorum.has_value()) request.set_read_quorum(*bucket.read_quorum);
@@ -68,6 +71,10 @@ absl::StatusOr<std::vector<BucketView>> ListBuckets(std::string_view endpoints, 
                      .kind = KindOf(bucket),
                      .placement = bucket.typed ? PlacementOf(bucket) : "",
                      .redis_db = bucket.redis_db});
+    if (!bucket.cache.has_value()) continue;
+    views.back().conflict = views.back().durability = "none";
+    views.back().max_memory_bytes = bucket.cache->bytes_max;
+    views.back().eviction = NameOf(bucket.cache->eviction);
   }
   return views;
 }

@@ -9,6 +9,7 @@ inline v1::ClusterStateRequest StateRequest() {
   v1::ClusterStateRequest request;
   request.set_knows_linearizable(true);
   request.set_knows_typed(true);
+  request.set_knows_caches(true);
   return request;
 }
 

@@ -66,6 +66,9 @@ struct ClientRequest {
   int64_t delta = 0;
   uint64_t holder = 0;
   Duration retry_age{0};  // 0 = unknown
+
+  // Of a kQuery, only within its node: two runs at one instant have equal replies.
+  bool repeatable = false;
 };
 
 // The certainty about a mutation after its reply (P13).
@@ -277,6 +280,7 @@ enum class ControlKind : uint8_t {
   kSignals = 10,    // which watched keys have changed: core/model/watch/signal_message.h
   kChannels = 11,   // messages for subscribers, and which members have any
   kKeyCounts = 12,  // how many keys of a bucket a member holds: coordinator/commands/key_census.h
+  kCaches = 13,     // which keys of a cache a member holds: core/model/cache/cache_message.h
 };
 struct ControlRequest {
   ControlKind kind = ControlKind::kGossip;

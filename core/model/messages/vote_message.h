@@ -36,6 +36,9 @@ enum class VoteKind : uint8_t {
   kBatch = 8,   // store these records at once, unless you have promised a later term (T1, T21)
   kRecall = 9,  // promise this term, then say what earlier terms have left in doubt (T8)
   kAlone = 10,  // store these records of an owner that has no term (T7)
+  // For caches. Each `object` is a message of core/model/cache/cache_message.h.
+  kFetch = 11,  // promise this term, then send your copies of these keys (T25)
+  kTouch = 12,  // note that these keys were read, then confirm
 };
 
 // The most commands that run on one key at once.
@@ -62,6 +65,7 @@ struct VoteReply {
   uint64_t age_ms = 0;      // of the record, by the callee's wall clock
   std::vector<RecentWrite> recalled = {};
   Duration remembers{0};  // it has forgotten no write to the key for so long
+  uint64_t process = 0;   // in any answer, if the callee holds caches: new with each start (T26)
 
   bool operator==(const VoteReply&) const = default;
 };

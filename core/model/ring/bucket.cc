@@ -76,7 +76,11 @@ bool HasTypeFields(const Bucket& bucket) { return bucket.typed || bucket.redis_d
 
 void EncodeTypeFields(const std::vector<Bucket>& buckets, ByteWriter* out) {
   for (const Bucket& bucket : buckets) {
-    out->Byte(bucket.typed ? 1 : 0);
+    out->Byte(bucket.cache.has_value() ? 2 : bucket.typed ? 1 : 0);
+    if (bucket.cache.has_value()) {
+      out->Varint(bucket.cache->bytes_max);
+      out->Byte(static_cast<uint8_t>(bucket.cache->eviction));
+    }
     out->Varint(bucket.home.has_value() ? bucket.home->value() + 1U : 0U);
     out->Varint(bucket.redis_db.has_value() ? static_cast<uint64_t>(*bucket.redis_db) + 1 : 0);
     out->Varint(bucket.key_events);
@@ -86,7 +90,12 @@ void EncodeTypeFields(const std::vector<Bucket>& buckets, ByteWriter* out) {
 void DecodeTypeFields(ByteReader* in, std::vector<Bucket>* buckets) {
   std::set<uint64_t> numbers;
   for (Bucket& bucket : *buckets) {
-    bucket.typed = in->VarintUpTo(bucket.conflict == ConflictPolicy::kSiblings ? 1 : 0) == 1;
+    const uint64_t kind = in->VarintUpTo(bucket.conflict == ConflictPolicy::kSiblings ? 2 : 0);
+    bucket.typed = kind != 0;
+    if (kind == 2) {
+      bucket.cache = CacheSettings{in->VarintUpTo(kCacheBoundMax), ReadEnum(in, EvictionPolicy::kVolatileTtl)};
+      if (bucket.cache->bytes_max < kCacheBoundMin || bucket.mode != BucketMode::kStrict) in->Fail();
+    }
     const uint64_t home = in->VarintUpTo(bucket.typed ? kPartitionCount : 0);
     if (home != 0) bucket.home = PartitionId(static_cast<uint16_t>(home - 1));
     const uint64_t number = in->VarintUpTo(bucket.typed || bucket.linearizable() ? kRedisDatabases : 0);

@@ -21,6 +21,25 @@ enum class BucketMode : uint8_t { kSloppy = 0, kStrict = 1 };
 // own name.
 enum class Durability : uint8_t { kFsync = 0 };
 
+// As Redis's maxmemory-policy. The numbers are those on disk.
+enum class EvictionPolicy : uint8_t {
+  kNoEviction = 0,
+  kAllKeysLru = 1,
+  kVolatileLru = 2,
+  kAllKeysLfu = 3,
+  kVolatileTtl = 4
+};
+
+inline constexpr uint64_t kCacheBoundMin = uint64_t{1} << 20;
+inline constexpr uint64_t kCacheBoundMax = uint64_t{1} << 46;
+
+struct CacheSettings {
+  uint64_t bytes_max = 0;  // on each node
+  EvictionPolicy eviction = EvictionPolicy::kAllKeysLru;
+
+  bool operator==(const CacheSettings&) const = default;
+};
+
 struct Bucket {
   BucketId id;
   std::string name;
@@ -35,6 +54,8 @@ struct Bucket {
   std::optional<PartitionId> home = {};  // of a typed bucket whose keys lie together
   std::optional<int> redis_db = {};      // its number on the Redis port
   uint32_t key_events = 0;               // that its sequencers publish
+  // A cache is a typed, strict bucket whose keys lie only in memory. Whether a bucket is one never changes.
+  std::optional<CacheSettings> cache = {};
 
   bool operator==(const Bucket&) const = default;
   bool linearizable() const { return conflict == ConflictPolicy::kNone; }

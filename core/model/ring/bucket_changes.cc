@@ -14,6 +14,7 @@ namespace henge {
 namespace {
 
 constexpr std::string_view kDefaultName = "default";
+constexpr const char* kEvictionNames[] = {"noeviction", "allkeys-lru", "volatile-lru", "allkeys-lfu", "volatile-ttl"};
 
 absl::Status CheckQuorumDefault(const char* which, uint32_t quorum, uint32_t replicas) {
   if (quorum <= replicas) return absl::OkStatus();
@@ -24,12 +25,26 @@ absl::Status CheckQuorumDefault(const char* which, uint32_t quorum, uint32_t rep
                                                  " from 1 to ", replicas, ", or 0 for a majority"));
 }
 
-absl::Status CheckLinearizable(const Bucket& bucket) {
+absl::Status CheckUsesMajority(const Bucket& bucket) {
   if (bucket.read_quorum == 0 && bucket.write_quorum == 0 && bucket.mode == BucketMode::kStrict) {
     return absl::OkStatus();
   }
+  return absl::InvalidArgumentError(absl::StrCat(
+      "a ", KindOf(bucket), " bucket always uses a majority of the owners: leave out the quorums and the mode"));
+}
+
+absl::Status ApplyToCache(const BucketSettings& settings, Bucket* bucket) {
+  if (!bucket->cache.has_value()) {
+    if (!settings.bytes_max.has_value() && !settings.eviction.has_value()) return absl::OkStatus();
+    return absl::InvalidArgumentError("only a cache has a bound and evicts keys: create one with --kind cache");
+  }
+  if (settings.durability.has_value())
+    return absl::InvalidArgumentError("a cache has no disk: leave out the durability");
+  CacheSettings& cache = *bucket->cache;
+  cache = {settings.bytes_max.value_or(cache.bytes_max), settings.eviction.value_or(cache.eviction)};
+  if (cache.bytes_max >= kCacheBoundMin && cache.bytes_max <= kCacheBoundMax) return CheckUsesMajority(*bucket);
   return absl::InvalidArgumentError(
-      "a linearizable bucket always uses a majority of the owners: leave out the quorums and the mode");
+      "a cache needs a bound from 1 MiB to 64 TiB for its memory on each node: give one such as --max-memory 256MiB");
 }
 
 absl::Status ApplyRedisDb(int number, const ClusterState& state, Bucket* bucket) {
@@ -61,7 +76,8 @@ absl::Status Apply(const BucketSettings& settings, const ClusterState& state, Bu
   if (settings.mode.has_value()) bucket->mode = *settings.mode;
   if (settings.durability.has_value()) bucket->durability = *settings.durability;
   if (settings.ttl_ms.has_value()) bucket->ttl_ms = *settings.ttl_ms;
-  if (bucket->linearizable()) HENGE_RETURN_IF_ERROR(CheckLinearizable(*bucket));
+  if (bucket->linearizable()) HENGE_RETURN_IF_ERROR(CheckUsesMajority(*bucket));
+  HENGE_RETURN_IF_ERROR(ApplyToCache(settings, bucket));
   HENGE_RETURN_IF_ERROR(CheckQuorumDefault("r", bucket->read_quorum, state.replicas));
   HENGE_RETURN_IF_ERROR(CheckQuorumDefault("w", bucket->write_quorum, state.replicas));
   return CheckTtl(bucket->ttl_ms);
@@ -128,14 +144,35 @@ absl::StatusOr<ClusterState> CreateTypedBucket(const ClusterState& state, std::s
   return WithNewBucket(state, std::move(bucket), settings);
 }
 
+absl::StatusOr<ClusterState> CreateCache(const ClusterState& state, std::string_view name, BucketPlacement placement,
+                                         const BucketSettings& settings) {
+  HENGE_RETURN_IF_ERROR(CheckFeature("a cache", kLevelOfTerms, state.level));
+  Bucket bucket{.name = std::string(name), .mode = BucketMode::kStrict, .typed = true, .cache = CacheSettings()};
+  if (placement == BucketPlacement::kTogether) bucket.home = HomeOfBucket(name);
+  return WithNewBucket(state, std::move(bucket), settings);
+}
+
+uint64_t CacheBytesOf(const ClusterState& state) {
+  uint64_t sum = 0;
+  for (const Bucket& bucket : state.buckets) sum += bucket.cache.has_value() ? bucket.cache->bytes_max : 0;
+  return sum;
+}
+
+absl::Status CheckIsStored(const Bucket& bucket, const char* use) {
+  if (!bucket.cache.has_value()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("the bucket '", bucket.name, "' is a cache, whose keys lie only in memory, so it can't ", use));
+}
+
 absl::StatusOr<ClusterState> SetBucket(const ClusterState& state, std::string_view name,
                                        const BucketSettings& settings) {
   ClusterState next = state;
   auto bucket = Find(next, name);
   if (bucket == next.buckets.end()) return NoSuchBucket(state, name);
   if (!settings.read_quorum && !settings.write_quorum && !settings.mode && !settings.durability && !settings.ttl_ms &&
-      !settings.redis_db) {
-    return absl::InvalidArgumentError("nothing to change was given: name r, w, mode, durability, ttl or redis-db");
+      !settings.redis_db && !settings.bytes_max && !settings.eviction) {
+    return absl::InvalidArgumentError(
+        "nothing to change was given: name r, w, mode, durability, ttl, redis-db, max-memory or eviction");
   }
   HENGE_RETURN_IF_ERROR(Apply(settings, state, &*bucket));
   return next;
@@ -158,12 +195,20 @@ const char* NameOf(ConflictPolicy conflict) {
   return conflict == ConflictPolicy::kSiblings ? "siblings" : "lww";
 }
 const char* KindOf(const Bucket& bucket) {
-  if (bucket.typed) return "typed";
+  if (bucket.typed) return bucket.cache.has_value() ? "cache" : "typed";
   return bucket.linearizable() ? "linearizable" : "versioned";
 }
 const char* PlacementOf(const Bucket& bucket) { return bucket.home.has_value() ? "together" : "spread"; }
 const char* NameOf(BucketMode mode) { return mode == BucketMode::kSloppy ? "sloppy" : "strict"; }
 const char* NameOf([[maybe_unused]] Durability durability) { return "fsync"; }
+
+const char* NameOf(EvictionPolicy policy) { return kEvictionNames[static_cast<size_t>(policy)]; }
+
+absl::StatusOr<EvictionPolicy> ParseEvictionPolicy(std::string_view word) {
+  const auto* const found = std::find(std::begin(kEvictionNames), std::end(kEvictionNames), word);
+  if (found != std::end(kEvictionNames)) return static_cast<EvictionPolicy>(found - kEvictionNames);
+  return UnknownWord("eviction policy", word, "noeviction, allkeys-lru, volatile-lru, allkeys-lfu or volatile-ttl");
+}
 
 absl::StatusOr<ConflictPolicy> ParseConflict(std::string_view word) {
   if (word == "siblings") return ConflictPolicy::kSiblings;
@@ -173,14 +218,15 @@ absl::StatusOr<ConflictPolicy> ParseConflict(std::string_view word) {
 }
 
 absl::StatusOr<ConflictPolicy> ParseKindAndConflict(std::string_view kind, std::string_view conflict) {
-  if (kind == "typed") {
+  if (kind == "typed" || kind == "cache") {
     if (conflict.empty() || conflict == "siblings") return ConflictPolicy::kSiblings;
+    if (kind == "cache") return absl::InvalidArgumentError("a cache has no conflicts: leave out the conflict policy");
     return absl::InvalidArgumentError(
         "a typed bucket merges concurrent writes by their type: leave out the conflict policy");
   }
   const bool linearizable = kind == "linearizable";
   if (!linearizable && !kind.empty() && kind != "versioned") {
-    return UnknownWord("kind of bucket", kind, "versioned, linearizable or typed");
+    return UnknownWord("kind of bucket", kind, "versioned, linearizable, typed or cache");
   }
   if (conflict.empty()) return linearizable ? ConflictPolicy::kNone : ConflictPolicy::kSiblings;
   HENGE_ASSIGN_OR_RETURN(const ConflictPolicy policy, ParseConflict(conflict));

@@ -28,6 +28,9 @@ struct BucketSettings {
   std::optional<Durability> durability;
   std::optional<uint64_t> ttl_ms;    // 0 = none
   std::optional<int> redis_db = {};  // or kNoRedisDb
+  // Of a cache.
+  std::optional<uint64_t> bytes_max = {};
+  std::optional<EvictionPolicy> eviction = {};
 };
 
 // Adds a bucket under an id that was never used (P34). ALREADY_EXISTS: a bucket has this name. INVALID_ARGUMENT: a bad
@@ -37,6 +40,13 @@ absl::StatusOr<ClusterState> CreateBucket(const ClusterState& state, std::string
                                           const BucketSettings& settings);
 absl::StatusOr<ClusterState> CreateTypedBucket(const ClusterState& state, std::string_view name,
                                                BucketPlacement placement, const BucketSettings& settings);
+absl::StatusOr<ClusterState> CreateCache(const ClusterState& state, std::string_view name, BucketPlacement placement,
+                                         const BucketSettings& settings);
+
+// The sum of the bounds of all caches.
+uint64_t CacheBytesOf(const ClusterState& state);
+// FAILED_PRECONDITION if `bucket` is a cache, for a use that needs records. `use` is such as "be watched".
+absl::Status CheckIsStored(const Bucket& bucket, const char* use);
 
 // Changes the present `settings`; the conflict policy never changes (P34). NOT_FOUND: no such bucket. INVALID_ARGUMENT:
 // as above, or `settings` is empty.
@@ -55,11 +65,13 @@ absl::Status NoSuchBucket(const ClusterState& state, std::string_view name);
 const char* NameOf(ConflictPolicy conflict);
 const char* NameOf(BucketMode mode);
 const char* NameOf(Durability durability);
+const char* NameOf(EvictionPolicy policy);
+absl::StatusOr<EvictionPolicy> ParseEvictionPolicy(std::string_view word);
 absl::StatusOr<ConflictPolicy> ParseConflict(std::string_view word);
 absl::StatusOr<BucketMode> ParseBucketMode(std::string_view word);
 absl::StatusOr<Durability> ParseDurability(std::string_view word);
 
-// "versioned", "linearizable" or "typed". The conflict policy of the second is "none".
+// "versioned", "linearizable", "typed" or "cache". The conflict policy of the second is "none".
 const char* KindOf(const Bucket& bucket);
 // "together" or "spread". Only a typed bucket can be the first.
 const char* PlacementOf(const Bucket& bucket);

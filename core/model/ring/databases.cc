@@ -58,6 +58,7 @@ ClusterState WithoutTypes(ClusterState state) {
   for (Bucket& bucket : state.buckets) {
     if (bucket.typed) bucket.conflict = ConflictPolicy::kLastWriterWins;
     bucket.typed = false;
+    bucket.cache.reset();
     bucket.home.reset();
     bucket.redis_db.reset();
     bucket.key_events = 0;

@@ -48,6 +48,7 @@ std::string RecordBatch::Encode() const {
     out.Fixed64(id.low);
     out.String(result);
   }
+  if (!caches.writes.empty()) caches.Write(&out);
   return bytes;
 }
 
@@ -61,6 +62,7 @@ absl::StatusOr<RecordBatch> RecordBatch::Decode(std::string_view bytes, Partitio
     id = {in.Fixed64(), in.Fixed64()};
     result = in.String();
   }
+  if (in.remaining() > 0) batch.caches = CacheBatch::Read(partition, &in);
   return IfReadWhole(in, std::move(batch));
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/model/cache/cache_message.h"
 #include "core/model/messages/messages.h"
 
 namespace henge {
@@ -24,6 +25,7 @@ struct RecordBatch {
   bool stores = false;  // a new value, so that the disk needs room
   std::vector<ScannedRecord> records = {};
   std::vector<std::pair<OpId, std::string>> results = {};  // of its jobs; empty: too large to keep (T8)
+  CacheBatch caches = {};
 
   std::string Encode() const;
   static absl::StatusOr<RecordBatch> Decode(std::string_view bytes, PartitionId partition);

@@ -94,6 +94,11 @@ void Console::Register(httplib::Server* server) {
   server->Get("/api/v1/ring", [this](const Request& in, Response& out) {
     ShowJson([](ConsoleSource& source, const ConsoleCaller&) { return source.RingJson(); }, in, &out);
   });
+  server->Get("/api/v1/hot-keys", [this](const Request& in, Response& out) {
+    const std::string token = in.get_header_value("Authorization");
+    ShowJson([&](ConsoleSource& source, const ConsoleCaller& caller) { return source.HotKeysJson(caller, token); }, in,
+             &out);
+  });
   server->Get("/api/v1/key", [this](const Request& in, Response& out) { ShowKey(in, &out); });
 }
 

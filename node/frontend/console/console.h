@@ -29,7 +29,7 @@ class Console {
   void Register(httplib::Server* server);
 
  private:
-  using Reader = absl::StatusOr<std::string> (*)(ConsoleSource&, const ConsoleCaller& caller);
+  using Reader = std::function<absl::StatusOr<std::string>(ConsoleSource&, const ConsoleCaller& caller)>;
   void ShowJson(Reader read, const httplib::Request& in, httplib::Response* out);
   void ShowKey(const httplib::Request& in, httplib::Response* out);
 

@@ -26,6 +26,8 @@ class ConsoleSource {
   virtual absl::StatusOr<std::string> ClusterJson(const ConsoleCaller& caller) = 0;
   // GET /api/v1/ring.
   virtual absl::StatusOr<std::string> RingJson() = 0;
+  // GET /api/v1/hot-keys. It refuses callers as the next one does.
+  virtual absl::StatusOr<std::string> HotKeysJson(const ConsoleCaller& caller, const std::string& authorization) = 0;
   // GET /api/v1/key. `done` runs once, or never if the node ends before: UNAUTHENTICATED or PERMISSION_DENIED for a
   // caller who may not read the key, INVALID_ARGUMENT, NOT_FOUND (bucket).
   virtual void TellKey(KeyQuestion question, absl::AnyInvocable<void(absl::StatusOr<std::string>)> done) = 0;

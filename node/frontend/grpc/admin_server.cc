@@ -11,6 +11,7 @@
 #include "node/frontend/grpc/admin_rights.h"
 #include "node/frontend/grpc/backup_calls.h"
 #include "node/frontend/grpc/explain_proto.h"
+#include "node/frontend/grpc/hot_key_report.h"
 #include "node/frontend/grpc/recovery_calls.h"
 #include "node/frontend/grpc/status_proto.h"
 #include "node/frontend/grpc/topology_calls.h"
@@ -30,8 +31,10 @@ absl::StatusOr<BucketOrder> OrderFromProto(const v1::ChangeBucketRequest& in) {
   order.kind = in.kind();
   order.placement = in.placement();
   if (in.has_redis_db()) order.redis_db = in.redis_db();
+  if (in.has_max_memory_bytes()) order.max_memory_bytes = in.max_memory_bytes();
+  order.eviction = in.eviction();
   // It is there for nodes that know no kinds.
-  if (order.kind == "typed" && order.conflict == "none") order.conflict.clear();
+  if ((order.kind == "typed" || order.kind == "cache") && order.conflict == "none") order.conflict.clear();
   switch (in.action()) {
     case v1::BUCKET_ACTION_CREATE:
       order.action = BucketOrder::Action::kCreate;
@@ -120,11 +123,15 @@ class AdminServer::Service
     return reactor;
   }
 
-  grpc::ServerUnaryReactor* GetNodeStatus(grpc::CallbackServerContext* context, const v1::NodeStatusRequest*,
+  grpc::ServerUnaryReactor* GetNodeStatus(grpc::CallbackServerContext* context, const v1::NodeStatusRequest* request,
                                           v1::NodeStatusReply* reply) override {
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     const bool whole = MaySeeStatus(server_.node_.door(), *context);
-    Fill(reply, whole, [reactor, reply, whole] {
+    BucketFilter hot_keys;
+    if (request->hot_keys())
+      hot_keys =
+          ReadableBuckets(server_.node_.door(), ClientIdentity(ProofOf(*context), "unary").By(server_.node_.door()));
+    Fill(reply, whole, std::move(hot_keys), [reactor, reply, whole] {
       if (!whole) KeepHealth(reply);
       reactor->Finish(grpc::Status::OK);
     });
@@ -133,10 +140,12 @@ class AdminServer::Service
 
   // As AdminServer::GetStatus. Without `whole`, for strangers, it leaves out the figures that take long to read: they
   // would keep the thread from all other connections.
-  void Fill(v1::NodeStatusReply* reply, bool whole, Closure done) {
-    auto fill = [this, reply, done = std::move(done)](const NodeFigures& figures) mutable {
+  void Fill(v1::NodeStatusReply* reply, bool whole, BucketFilter hot_keys, Closure done) {
+    auto fill = [this, reply, hot_keys = std::move(hot_keys),
+                 done = std::move(done)](const NodeFigures& figures) mutable {
       NodeFiguresToProto(figures, server_.counters_before_, server_.node_.ring()->state(), reply);
       FillProcess(figures, reply);
+      if (hot_keys) ReportHotKeys(figures.hot_keys, hot_keys, reply->mutable_hot_keys());
       done();
     };
     if (whole) {
@@ -185,7 +194,8 @@ class AdminServer::Service
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     auto answer = VersionAnswer(reactor, reply);
     absl::StatusOr<BucketOrder> order = OrderFromProto(*request);
-    absl::StatusOr<StateChange> change = order.ok() ? ChangeOf(*order) : absl::StatusOr<StateChange>(order.status());
+    absl::StatusOr<StateChange> change =
+        order.ok() ? ChangeOf(*order, server_.node_.cache_bytes_max()) : absl::StatusOr<StateChange>(order.status());
     if (change.ok()) {
       server_.node_.ChangeState(*std::move(change), BudgetOf(*context), std::move(answer));
     } else {
@@ -377,7 +387,8 @@ void AdminServer::Collect(absl::AnyInvocable<void(NodeFigures)> done) {
 }
 
 void AdminServer::GetStatus(v1::NodeStatusReply* reply, Closure done) {
-  service_->Fill(reply, /*whole=*/true, std::move(done));
+  service_->Fill(
+      reply, /*whole=*/true, [](std::string_view) { return true; }, std::move(done));
 }
 
 void AdminServer::Describe(const KeyExplanation& explanation, v1::ExplainReply* reply) {
@@ -406,7 +417,10 @@ void AdminServer::NoteCounters() {
 std::string AdminServer::Encoded(const RingPtr& ring, const v1::ClusterStateRequest& request) {
   std::lock_guard lock(mutex_);
   if (std::exchange(encoded_of_, ring) != ring) encoded_ = {};
-  std::string& encoded = encoded_[request.knows_typed() ? 2 : request.knows_linearizable() ? 1 : 0];
+  std::string& encoded = encoded_[request.knows_caches()         ? 3
+                                  : request.knows_typed()        ? 2
+                                  : request.knows_linearizable() ? 1
+                                                                 : 0];
   if (encoded.empty()) encoded = EncodeForClients(ring->state(), request);
   return encoded;
 }

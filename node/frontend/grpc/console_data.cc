@@ -18,6 +18,7 @@
 #include "core/model/ring/cluster_state.h"
 #include "henge/v1/console.pb.h"
 #include "node/frontend/grpc/admin_rights.h"
+#include "node/frontend/grpc/hot_key_report.h"
 #include "node/server/access/client_identity.h"
 
 namespace henge {
@@ -59,9 +60,11 @@ void Drop(Repeated* list, Unwanted unwanted) {
 void Shorten(bool large_cluster, v1::NodeStatusReply* report) {
   for (v1::Figure& figure : *report->mutable_figures()) figure.set_name(PresentFigureName(figure.name()));
   Drop(report->mutable_figures(), [](const v1::Figure& figure) {
-    return std::find(kFigures.begin(), kFigures.end(), figure.name()) == kFigures.end();
+    return !figure.name().starts_with("henge_cache_") &&
+           std::find(kFigures.begin(), kFigures.end(), figure.name()) == kFigures.end();
   });
   for (v1::EntropyPeer& peer : *report->mutable_entropy()) peer.clear_partitions();
+  report->clear_hot_keys();
   if (!large_cluster) return;
   Drop(report->mutable_peers(), [](const v1::PeerStatus& peer) {
     return peer.connected() && !peer.disqualified() && peer.liveness() == "alive";
@@ -134,6 +137,10 @@ void BucketToProto(const Bucket& bucket, v1::ConsoleCluster::Bucket* out) {
   out->set_ttl_ms(bucket.ttl_ms);
   out->set_kind(KindOf(bucket));
   if (bucket.typed) out->set_placement(PlacementOf(bucket));
+  if (bucket.cache.has_value()) {
+    out->set_max_memory_bytes(bucket.cache->bytes_max);
+    out->set_eviction(NameOf(bucket.cache->eviction));
+  }
   if (bucket.redis_db.has_value()) out->set_redis_db(static_cast<uint32_t>(*bucket.redis_db));
 }
 
@@ -264,6 +271,23 @@ absl::StatusOr<std::string> ConsoleData::RingJson() {
     arc->set_partitions(arc->partitions() + 1);
   }
   return ToJson(out);
+}
+
+absl::StatusOr<std::string> ConsoleData::HotKeysJson(const ConsoleCaller& caller, const std::string& authorization) {
+  const KeyAccess access = KeyAccessOf(security_, caller);
+  if (access.kind == KeyAccess::Kind::kHidden) return absl::PermissionDeniedError(access.why);
+  ClientProof proof{caller.address};
+  if (!authorization.empty()) proof.authorization = authorization;
+  ClientIdentity client(std::move(proof), "http");
+  const Door& door = node_.door();
+  HENGE_RETURN_IF_ERROR(door.CheckRight(client.By(door), {"HotKeys"}));
+  std::vector<HotKey> keys;
+  for (const auto& [member, report] : reports_.Newest(*node_.ring()).members) {
+    if (report.status != nullptr && report.silent.empty()) AppendHotKeys(report.status->hot_keys(), &keys);
+  }
+  v1::ConsoleHotKeys hot;
+  ReportHotKeys(std::move(keys), ReadableBuckets(door, client.By(door)), hot.mutable_hot_keys());
+  return ToJson(hot);
 }
 
 absl::Status ConsoleData::CheckReader(const KeyQuestion& question) const {

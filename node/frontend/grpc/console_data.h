@@ -22,6 +22,7 @@ class ConsoleData : public ConsoleSource {
 
   absl::StatusOr<std::string> ClusterJson(const ConsoleCaller& caller) override;
   absl::StatusOr<std::string> RingJson() override;
+  absl::StatusOr<std::string> HotKeysJson(const ConsoleCaller& caller, const std::string& authorization) override;
   void TellKey(KeyQuestion question, absl::AnyInvocable<void(absl::StatusOr<std::string>)> done) override;
 
  private:

@@ -50,6 +50,8 @@ void ProgressToProto(const UpgradeProgress& progress, v1::UpgradeProgress* out) 
 
 std::string EncodeForClients(ClusterState state, const v1::ClusterStateRequest& request) {
   state.level = kLevelFirst;
+  if (request.knows_caches()) return state.Encode();
+  for (Bucket& bucket : state.buckets) bucket.cache.reset();
   if (request.knows_typed()) return state.Encode();
   state = WithoutTypes(std::move(state));
   for (Bucket& bucket : state.buckets) {

@@ -36,8 +36,8 @@ std::string LineOfClient(RespSession& session) {
   const ConnectionFacts& facts = session.facts();
   const ClientState& state = session.state();
   const MonotonicTime now = session.port().clock.Now();
-  const std::string flags =
-      absl::StrCat(state.subscriptions.any() ? "P" : "", state.transaction ? "x" : "", session.blocked() ? "b" : "");
+  const std::string flags = absl::StrCat(state.subscriptions.any() ? "P" : "", state.transaction ? "x" : "",
+                                         session.blocked() ? "b" : "", state.tracking ? "t" : "");
   const auto [channels, patterns, sharded] = state.subscriptions.counts;
   std::string user(session.user());
   std::ranges::replace_if(user, std::not_fn(IsVisible), '_');
@@ -109,7 +109,7 @@ void AnswerClientList(RespSession& session, CommandWords& words) {
   const auto describe = [filter, lines](RespSession& other) {
     if (filter.Matches(other)) lines->emplace(other.facts().id, LineOfClient(other));
   };
-  session.host().VisitAll(describe, session.Await([lines](RespSession& caller) {
+  session.host().VisitAll(StepOf<RespSession>(describe), session.Await([lines](RespSession& caller) {
     std::string text;
     for (const auto& [id, line] : *lines) text += line;
     caller.reply().Verbatim(text);
@@ -133,7 +133,7 @@ void AnswerClientKill(RespSession& session, CommandWords& words) {
     other.Abort();
     ++*killed;
   };
-  session.host().VisitAll(kill, session.Await([killed, itself, only_address](RespSession& caller) {
+  session.host().VisitAll(StepOf<RespSession>(kill), session.Await([killed, itself, only_address](RespSession& caller) {
     if (itself) caller.End();
     if (!only_address) return caller.reply().Integer(*killed);
     *killed > 0 ? caller.reply().Ok() : caller.reply().Error("ERR No such client");
@@ -156,7 +156,7 @@ void AnswerClientUnblock(RespSession& session, CommandWords& words) {
     if (!std::cmp_equal(other.facts().id, *id) || !other.blocked()) return;
     *stopped = other.StopWait(fails ? ClientWait::Reason::kError : ClientWait::Reason::kTimeout);
   };
-  session.host().VisitAll(stop,
+  session.host().VisitAll(StepOf<RespSession>(stop),
                           session.Await([stopped](RespSession& caller) { caller.reply().Integer(*stopped ? 1 : 0); }));
 }
 

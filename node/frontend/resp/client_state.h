@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -50,6 +51,27 @@ struct ClientSubscriptions {
   bool any() const { return counts != SubscriptionCounts{}; }
 };
 
+// The keys that a client has yet to be told to drop.
+struct InvalidKeys {
+  bool all = false;
+  std::set<std::string> keys = {};
+  size_t bytes = 0;
+
+  bool any() const { return all || !keys.empty(); }
+};
+
+struct ClientTracking {
+  std::vector<std::string> prefixes;  // with BCAST, at least one
+  std::optional<int64_t> redirect;
+  bool opts_in = false;
+  bool opts_out = false;
+  bool no_loop = false;
+  bool opted = false;   // by CLIENT CACHING, for the next command
+  bool broken = false;  // the connection of `redirect` has ended
+  bool tells_broken = false;
+  InvalidKeys invalid;
+};
+
 enum class ReplyMode : uint8_t { kOn, kOff, kSkipNext };
 
 struct ClientState {
@@ -61,6 +83,8 @@ struct ClientState {
   std::optional<OpenTransaction> transaction;
   ClientWatches watched;
   ClientSubscriptions subscriptions;
+  std::optional<ClientTracking> tracking;
+  InvalidKeys redirected;  // from other connections
 
   // Its client takes each reply for a message.
   bool only_listens() const { return protocol == RespVersion::kTwo && subscriptions.any(); }

@@ -7,6 +7,7 @@
 #include "commands/glob.h"
 #include "core/base/text.h"
 #include "core/model/messages/key_events.h"
+#include "core/model/ring/bucket_changes.h"
 #include "node/frontend/resp/resp_session.h"
 #include "platform/net/host_port.h"
 
@@ -29,7 +30,7 @@ constexpr std::pair<std::string_view, std::string_view> kInertSettings[] = {
 
 using RedisSettings = std::map<std::string_view, std::string>;
 
-RedisSettings SettingsOfPort(const PortContext& port) {
+RedisSettings SettingsOfPort(const PortContext& port, const CacheSettings& cache) {
   RedisSettings settings = {
       {"appendfsync", "always"},
       {"appendonly", "yes"},
@@ -38,8 +39,8 @@ RedisSettings SettingsOfPort(const PortContext& port) {
       {"latency-monitor-threshold", "0"},
       {"latency-tracking", "no"},
       {"maxclients", std::to_string(port.options.connections_max)},
-      {"maxmemory", "0"},
-      {"maxmemory-policy", "noeviction"},
+      {"maxmemory", std::to_string(cache.bytes_max)},
+      {"maxmemory-policy", NameOf(cache.eviction)},
       {kKeyEventsSetting, FormatKeyEvents(port.node.key_events())},
       {"port", SplitHostPort(port.options.address).port},
       {"proto-max-bulk-len", std::to_string(kValueBytesMax)},
@@ -59,7 +60,7 @@ void AnswerConfigGet(RespSession& session, CommandWords& words) {
   ReplyWriter out = session.reply();
   if (MemoryOfWords(words) > kConfigPatternsBytesMax) return out.Error(kGlobTooCostly);
   for (std::string& word : words) absl::AsciiStrToLower(&word);
-  RedisSettings settings = SettingsOfPort(session.port());
+  RedisSettings settings = SettingsOfPort(session.port(), session.SelectedCache());
   std::erase_if(settings, [&words](const auto& setting) {
     return std::none_of(words.begin() + 2, words.end(),
                         [&setting](const std::string& pattern) { return GlobMatches(pattern, setting.first); });
@@ -81,13 +82,16 @@ std::string ObjectionTo(std::string_view name, const std::string& now, const std
     return ParseKeyEvents(value).has_value() ? "" : "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.";
   }
   if (IsInertSetting(name)) return ParseRedisInteger(value) ? "" : "argument couldn't be parsed into an integer";
+  if (name.starts_with("maxmemory") && !IsWord(value, now)) {
+    return "can't set immutable config: give a cache --max-memory and --eviction with 'henge bucket'";
+  }
   return IsWord(value, now) ? "" : absl::StrCat("can't set immutable config: Henge keeps it at '", now, "'");
 }
 
 void AnswerConfigSet(RespSession& session, CommandWords& words) {
   ReplyWriter out = session.reply();
   if (words.size() % 2 != 0) return out.Error(kSyntaxError);
-  const RedisSettings settings = SettingsOfPort(session.port());
+  const RedisSettings settings = SettingsOfPort(session.port(), session.SelectedCache());
   RedisSettings changes;
   for (size_t i = 2; i < words.size(); i += 2) {
     const auto at = settings.find(absl::AsciiStrToLower(words[i]));

@@ -10,6 +10,7 @@
 #include "absl/strings/str_format.h"
 #include "commands/arguments.h"
 #include "core/base/text.h"
+#include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 #include "node/frontend/resp/resp_session.h"
 #include "node/shards/version.h"
@@ -54,6 +55,7 @@ void InfoOfClients(InfoPage& page) {
   page.Add("connected_clients", uint64_t{page.stats.now.figures.connections});
   page.Add("maxclients", page.port.options.connections_max);
   page.Add("blocked_clients", uint64_t{page.stats.now.figures.blocked});
+  page.Add("tracking_clients", page.node.figures.Of("henge_tracking_clients"));
   page.Add("pubsub_clients", uint64_t{page.port.node.channels().figures().subscribers});
 }
 
@@ -64,8 +66,9 @@ void InfoOfMemory(InfoPage& page) {
   page.Add("used_memory_rss", resident);
   page.Add("used_memory_scripts", page.port.scripts.bytes());
   page.Add("number_of_cached_scripts", page.port.scripts.count());
-  page.Add("maxmemory", 0);
-  page.Add("maxmemory_policy", "noeviction");
+  page.Add("used_memory_caches", page.node.figures.Of("henge_cache_bytes"));
+  page.Add("maxmemory", page.session.SelectedCache().bytes_max);
+  page.Add("maxmemory_policy", NameOf(page.session.SelectedCache().eviction));
 }
 
 // The store's write-ahead log stands for the append-only file.
@@ -82,7 +85,10 @@ void InfoOfStats(InfoPage& page) {
   page.Add("total_net_input_bytes", page.Counted(&RespFigures::received));
   page.Add("total_net_output_bytes", page.Counted(&RespFigures::sent));
   page.Add("total_error_replies", page.Counted(&RespFigures::errors));
-  page.Add("evicted_keys", 0);
+  page.Add("keyspace_hits", page.node.figures.Of("henge_cache_hits_total"));
+  page.Add("keyspace_misses", page.node.figures.Of("henge_cache_misses_total"));
+  page.Add("evicted_keys", page.node.figures.Of("henge_cache_evictions_total"));
+  page.Add("tracking_total_keys", page.node.figures.Of("henge_tracking_keys"));
   page.Add("evicted_clients", page.Counted(&RespFigures::evicted));
   page.Add("pubsub_channels", uint64_t{channels.channels});
   page.Add("pubsub_patterns", uint64_t{channels.patterns});
@@ -142,8 +148,10 @@ void InfoOfKeyspace(InfoPage& page) {
     const Bucket* bucket = FindDatabase(page.ring->state(), number);
     if (bucket == nullptr || !page.session.MayRead(number)) continue;
     const auto keys = std::ranges::find(page.node.keys, bucket->id, &BucketKeys::bucket);
-    if (keys == page.node.keys.end() || keys->live == 0) continue;
-    page.Add(absl::StrCat("db", number), absl::StrCat("keys=", keys->live, ",expires=0,avg_ttl=0"));
+    const uint64_t live =
+        keys != page.node.keys.end() ? keys->live : page.node.figures.Of("henge_cache_keys", bucket->name);
+    if (live == 0) continue;
+    page.Add(absl::StrCat("db", number), absl::StrCat("keys=", live, ",expires=0,avg_ttl=0"));
   }
 }
 

@@ -18,15 +18,11 @@ namespace {
 constexpr size_t kCommandNameBytesMax = 48;
 
 constexpr std::pair<std::string_view, std::span<const PortCommand> (*)()> kPortGroups[] = {
-    {"connection", ConnectionPortCommands},
-    {"connection", ClientPortCommands},
-    {"transactions", TransactionPortCommands},
-    {"scripting", ScriptPortCommands},
-    {"pubsub", PubsubPortCommands},
-    {"server", ServerPortCommands},
-    {"server", InfoPortCommands},
-    {"server", ConfigPortCommands},
-    {"server", TablePortCommands},
+    {"connection", ConnectionPortCommands}, {"connection", ClientPortCommands},
+    {"connection", TrackingPortCommands},   {"transactions", TransactionPortCommands},
+    {"scripting", ScriptPortCommands},      {"pubsub", PubsubPortCommands},
+    {"server", ServerPortCommands},         {"server", InfoPortCommands},
+    {"server", ConfigPortCommands},         {"server", TablePortCommands},
     {"cluster", ClusterPortCommands},
 };
 

@@ -42,6 +42,7 @@ struct PortCommand {
 
 std::span<const PortCommand> ConnectionPortCommands();
 std::span<const PortCommand> ClientPortCommands();
+std::span<const PortCommand> TrackingPortCommands();
 std::span<const PortCommand> TransactionPortCommands();
 std::span<const PortCommand> ScriptPortCommands();
 std::span<const PortCommand> PubsubPortCommands();

@@ -51,7 +51,6 @@ struct PortContext {
   Node& node;
   Clock& clock;
   UnreadReplies& unread;
-  // Input is bounded by the rule for replies: the connection that holds the most for the longest time goes first.
   UnreadReplies input{options.input_bytes_max};
   const MonotonicTime started_at = clock.Now();
   const PortCommandTable table = {};

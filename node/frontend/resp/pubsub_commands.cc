@@ -59,7 +59,7 @@ void AnswerSubscribe(RespSession& session, CommandWords& words) {
   ClientSubscriptions& own = session.state().subscriptions;
   if (own.mailbox == nullptr) {
     const uint64_t id = session.facts().id;
-    own.mailbox = std::make_shared<Mailbox>(id, [&host = session.host(), id] { host.Resume(id, [](RespSession&) {}); });
+    own.mailbox = std::make_shared<Mailbox>(id, [&host = session.host(), id] { host.Resume(id, [](PortSession&) {}); });
   }
   own.database = session.state().database;
   own.changing = true;

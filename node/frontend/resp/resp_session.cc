@@ -10,7 +10,6 @@
 namespace henge {
 namespace {
 
-constexpr std::string_view kRespProtocolName = "resp";
 constexpr int kStepsOfTurnMax = 256;
 
 size_t MemoryOfCall(const PortCall& call) {
@@ -26,14 +25,10 @@ std::string TextOfRefusal(const absl::Status& refusal) {
 }  // namespace
 
 RespSession::RespSession(PortContext& port, SessionHost& host, PortTally& tally, ConnectionFacts facts)
-    : port_(port),
-      host_(host),
+    : PortSession("resp", port.node.door(), host, std::move(facts), tally.figures.evicted),
+      port_(port),
       tally_(tally),
-      facts_(std::move(facts)),
-      proof_{absl::StrCat(facts_.remote.starts_with('[') ? "ipv6:" : "ipv4:", facts_.remote)},
-      began_at_(facts_.opened_at) {
-  Identify();
-}
+      began_at_(facts_.opened_at) {}
 
 RespSession::~RespSession() {
   LeaveChannels();
@@ -42,6 +37,7 @@ RespSession::~RespSession() {
 }
 
 void RespSession::LeaveChannels() {
+  EndTracking(*this);
   if (state_.subscriptions.mailbox != nullptr)
     port_.WithChannels([id = facts_.id](ChannelHub& hub) { hub.Forget(id); });
 }
@@ -50,12 +46,7 @@ void RespSession::Reset() {
   LeaveChannels();
   state_ = {};
   SetReplyMode(ReplyMode::kOn);
-  identity_.emplace(proof_, kRespProtocolName);
-}
-
-void RespSession::Evict() {
-  if (phase_ != Phase::kAborted) ++tally_.figures.evicted;
-  Abort();
+  ForgetToken();
 }
 
 void RespSession::SetReplyMode(ReplyMode mode) {
@@ -70,38 +61,16 @@ size_t RespSession::held_bytes() const {
 
 // ---- Who the client is ----
 
-void RespSession::Identify() {
-  identity_.emplace(proof_, kRespProtocolName);
-  stranger_ = !IsAuthenticated();
-}
-
-void RespSession::ShowCertificate(std::string name, std::string chain) {
-  proof_.name = std::move(name);
-  proof_.chain = std::move(chain);
-  Identify();
-}
-
-bool RespSession::IsAuthenticated() {
-  const Caller& client = caller();
-  return client.lapsed.empty() && (client.principal != nullptr || port_.node.door().rules() == nullptr);
-}
-
 std::string_view RespSession::user() {
   const std::string_view name = caller().name;
   return name.empty() ? "default" : name;
 }
 
-bool RespSession::Authenticate(std::string_view user, std::string_view token) {
-  const Door& door = port_.node.door();
-  if (door.rules() == nullptr) return user == "default";
-  ClientIdentity claimed({proof_.address}, kRespProtocolName);
-  claimed.ShowToken(token);
-  const Caller& holder = claimed.By(door);
-  const Caller nobody{kRespProtocolName, proof_.address};
-  if (!door.CheckRight(user == "default" || user == holder.name ? holder : nobody, {"auth"}).ok()) return false;
-  identity_->ShowToken(token);
-  stranger_ = false;
-  return true;
+CacheSettings RespSession::SelectedCache() const {
+  const RingPtr ring = port_.node.ring();
+  const Bucket* const bucket = FindDatabase(ring->state(), state_.database);
+  return bucket != nullptr && bucket->cache.has_value() ? *bucket->cache
+                                                        : CacheSettings{0, EvictionPolicy::kNoEviction};
 }
 
 bool RespSession::MayRead(int database) {
@@ -128,6 +97,7 @@ bool RespSession::Advance(size_t room) {
   for (int step = 0; phase_ == Phase::kOpen; ++step) {
     if (!waiting_ && elements_.empty()) in_exec_ = false;
     if (!in_exec_ && state_.subscriptions.any() && !state_.subscriptions.changing) WriteMessages(*this);
+    if (!in_exec_ && (!waiting_ || blocked_)) WriteInvalidations(*this);
     if (waiting_ || phase_ != Phase::kOpen) break;
     if (output_.size() >= room || step == kStepsOfTurnMax) return true;
     if (!rest_.empty()) {
@@ -283,8 +253,9 @@ void RespSession::BeginBatch(PortCall first) {
   };
   add(std::move(first));
   if (WaitTimeOf(request.commands.front()).has_value()) {
-    request.wait = wait_ = std::make_shared<ClientWait>(
-        [&host = host_, id = facts_.id] { host.Resume(id, [](RespSession& session) { session.NoteBlocked(); }); });
+    request.wait = wait_ = std::make_shared<ClientWait>([&host = host_, id = facts_.id] {
+      host.Resume(id, StepOf<RespSession>([](RespSession& session) { session.NoteBlocked(); }));
+    });
     return Submit(std::move(request));
   }
   const bool skipped = muted_ && reply_mode_ == ReplyMode::kOn;
@@ -303,13 +274,14 @@ void RespSession::AwaitReply(CommandRequest request, ReplyStep then) {
 
 void RespSession::Submit(CommandRequest request) {
   request.protocol = state_.protocol;
+  if (state_.tracking.has_value()) TrackKeys(*this, request);
   const size_t replies = request.transaction ? 1 : request.commands.size();
   began_at_ = port_.clock.Now();
   running_bytes_ = 0;
   waiting_ = true;
   absl::StatusOr<Pass<CommandRequest>> pass = port_.node.door().Admit(caller(), std::move(request));
   if (pass.ok()) return host_.Submit(facts_.id, *std::move(pass));
-  host_.Resume(facts_.id, [replies, error = ErrorReply(TextOfRefusal(pass.status()))](RespSession& session) {
+  host_.Resume(facts_.id, [replies, error = ErrorReply(TextOfRefusal(pass.status()))](PortSession& session) {
     session.OnReply({.replies = std::vector(replies, error)});
   });
 }

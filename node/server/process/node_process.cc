@@ -22,6 +22,7 @@
 #include "node/frontend/grpc/client_server.h"
 #include "node/frontend/grpc/console_data.h"
 #include "node/frontend/grpc/member_reports.h"
+#include "node/frontend/memcached/memcached_server.h"
 #include "node/frontend/resp/resp_server.h"
 #include "node/grpc_compat/poller_limit.h"
 #include "node/peer/peer_hub.h"
@@ -117,7 +118,8 @@ class NodeProcess::Impl {
   UnreadReplies unread_{config_.reply_bytes_max};
   std::unique_ptr<Listener> peer_port_;
   std::unique_ptr<Listener> client_port_;
-  std::unique_ptr<Listener> resp_port_;  // until resp_ has it
+  std::unique_ptr<Listener> resp_port_;       // until resp_ has it
+  std::unique_ptr<Listener> memcached_port_;  // likewise
   std::unique_ptr<StoreEngine> engine_;
   std::unique_ptr<HintStore> hints_;
   std::unique_ptr<DiskWatchdog> disk_;
@@ -129,7 +131,8 @@ class NodeProcess::Impl {
   std::unique_ptr<BackupService> backups_;
   std::unique_ptr<PeerServer> peers_;
   std::unique_ptr<ClientServer> clients_;
-  std::unique_ptr<RespServer> resp_;  // null without a Redis port
+  std::unique_ptr<RespServer> resp_;            // null without a Redis port
+  std::unique_ptr<MemcachedServer> memcached_;  // likewise
   std::unique_ptr<RestartCheck> restart_;
   std::unique_ptr<Diagnosis> diagnosis_;
   std::unique_ptr<Vitals> vitals_;
@@ -209,6 +212,11 @@ absl::Status NodeProcess::Impl::BindPorts() {
   if (resp.has_value()) {
     config_.resp_listen = resp->address;
     resp_port_ = std::make_unique<Listener>(*std::move(resp), limits, clock_, tracer_, on_broken);
+  }
+  if (!config_.memcached_listen.empty()) {
+    HENGE_ASSIGN_OR_RETURN(BoundAddress memcached, own_name_.Listen(config_.memcached_listen, BindAddress));
+    config_.memcached_listen = memcached.address;
+    memcached_port_ = std::make_unique<Listener>(std::move(memcached), limits, clock_, tracer_, on_broken);
   }
   const ListenerLimits for_peers = LimitsForPeers(files.peer_bound, /*encrypted=*/!config_.peer_tls.empty());
   peer_port_ = std::make_unique<Listener>(std::move(peers), for_peers, clock_, tracer_, on_broken);
@@ -311,6 +319,11 @@ void NodeProcess::Impl::MakeServers() {
     RespOptions options = RespOptionsOf(config_, resp_port_->descriptor_bound(), security_.client_tls_server());
     resp_ = std::make_unique<RespServer>(std::move(options), std::move(resp_port_), *node_, clock_, unread_);
   }
+  if (memcached_port_ != nullptr) {
+    const MemcachedOptions options{config_.memcached_listen, config_.memcached_bucket, config_.network_memory_bytes_max,
+                                   security_.client_tls_server()};
+    memcached_ = std::make_unique<MemcachedServer>(options, std::move(memcached_port_), *node_, clock_, unread_);
+  }
   diagnosis_ = std::make_unique<Diagnosis>(
       config_, clock_, [this](size_t bytes_max) { return tracer_.Tail(bytes_max); },
       [this] { return security_.Expiries(); }, *restart_);
@@ -326,6 +339,7 @@ void NodeProcess::Impl::MakeServers() {
     sum->Add(peer_port_->figures());
     clients_->AddFigures(sum);
     if (resp_ != nullptr) resp_->AddFigures(sum);
+    if (memcached_ != nullptr) memcached_->AddFigures(sum);
     sum->Add(unread_.figures());
   };
   const auto add_process = [this](FigureList* sum) {
@@ -365,6 +379,7 @@ absl::Status NodeProcess::Impl::Listen() {
                          StartServer(&clients, *client_port_, kClientFrameBytesMax, security_.client_tls(),
                                      tokens ? ClientCertificate::kOptional : ClientCertificate::kRequired));
   signals_.Attach(*client_listener_, *peer_listener_);
+  if (memcached_ != nullptr) HENGE_RETURN_IF_ERROR(memcached_->Start());
   return resp_ == nullptr ? absl::OkStatus() : resp_->Start();
 }
 
@@ -433,6 +448,7 @@ void NodeProcess::Impl::StopServers() {
   if (client_port_ != nullptr) client_port_->Stop();
   if (clients_ != nullptr) clients_->Close();
   if (resp_ != nullptr) resp_->Close();
+  if (memcached_ != nullptr) memcached_->Close();
   if (client_listener_ != nullptr) {
     client_listener_->Shutdown(std::chrono::system_clock::now() + kServerShutdownTime);
     client_listener_.reset();
@@ -468,6 +484,7 @@ absl::StatusOr<std::unique_ptr<NodeProcess>> NodeProcess::Start(const NodeConfig
 const std::string& NodeProcess::client_listen() const { return impl_->config().client_listen; }
 const std::string& NodeProcess::peer_listen() const { return impl_->config().peer_listen; }
 const std::string& NodeProcess::resp_listen() const { return impl_->config().resp_listen; }
+const std::string& NodeProcess::memcached_listen() const { return impl_->config().memcached_listen; }
 std::string NodeProcess::client_address() const { return ReachableAddress(client_listen()); }
 std::string NodeProcess::peer_address() const { return ReachableAddress(peer_listen()); }
 

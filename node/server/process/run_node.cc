@@ -164,6 +164,14 @@ absl::StatusOr<std::unique_ptr<AdminHttp>> StartHttp(const NodeConfig& config, c
   });
 }
 
+// A port that was chosen at the first start stays.
+void KeepPorts(const NodeProcess& process, NodeConfig* config) {
+  config->client_listen = process.client_listen();
+  config->peer_listen = process.peer_listen();
+  config->resp_listen = process.resp_listen();
+  config->memcached_listen = process.memcached_listen();
+}
+
 }  // namespace
 
 int RunNode(const NodeConfig& config, ReadyFile& ready, const SettingsReader& read_settings) {
@@ -219,15 +227,13 @@ int RunNode(const NodeConfig& config, ReadyFile& ready, const SettingsReader& re
       return Stopped(reason.has_value() && reason->failed ? 1 : 0, log);
     }
     if (!process.ok()) return Fail(config, process.status(), &log);
-    // A port that was chosen at the first start stays.
-    now.client_listen = (*process)->client_listen();
-    now.peer_listen = (*process)->peer_listen();
-    now.resp_listen = (*process)->resp_listen();
+    KeepPorts(**process, &now);
     log.Event(Severity::kInfo, "Listening",
               {{"client_address", (*process)->client_address()},
                {"peer_address", (*process)->peer_address()},
                {"admin_address", now.admin_listen},
                {"resp_address", now.resp_listen},
+               {"memcached_address", now.memcached_listen},
                {"release", std::string(kHengeVersion)}});
     supervision.Started();
     if (const std::optional<int> status = RunToTheEnd(*std::move(process), config, stop, **http, log);

@@ -37,12 +37,13 @@ absl::Status CheckPortsDiffer(const NodeConfig& config) {
   const std::pair<const char*, HostPort> ports[] = {{"admin_listen", SplitHostPort(config.admin_listen)},
                                                     {"client_listen", SplitHostPort(config.client_listen)},
                                                     {"peer_listen", SplitHostPort(config.peer_listen)},
-                                                    {"resp_listen", SplitHostPort(config.resp_listen)}};
+                                                    {"resp_listen", SplitHostPort(config.resp_listen)},
+                                                    {"memcached_listen", SplitHostPort(config.memcached_listen)}};
   for (size_t i = 0; i < std::size(ports); ++i) {
     const auto& [name, one] = ports[i];
     for (const auto& [other_name, other] : std::span(ports).subspan(i + 1)) {
       const bool overlap = one.host == other.host || IsWildcardHost(one.host) || IsWildcardHost(other.host);
-      if (!overlap || one.port != other.port || one.port == "0") continue;
+      if (!overlap || one.port != other.port || one.port == "0" || one.port.empty()) continue;
       return absl::InvalidArgumentError(
           absl::StrCat(name, " and ", other_name, " both have port ", one.port, ": give each a port of its own"));
     }
@@ -68,8 +69,8 @@ std::vector<absl::Status> CheckSurroundings(const NodeConfig& config, const Hold
   errors.push_back(CheckOthersCanReach(config.members, config.name, config.client_listen, config.peer_listen));
   errors.push_back(IsExposed(config, log).status());
   errors.push_back(ShareFiles(RaiseFileLimit(), config.members.size()).status());
-  for (const std::string* address :
-       {&config.admin_listen, &config.client_listen, &config.peer_listen, &config.resp_listen}) {
+  for (const std::string* address : {&config.admin_listen, &config.client_listen, &config.peer_listen,
+                                     &config.resp_listen, &config.memcached_listen}) {
     if (!address->empty()) errors.push_back(CheckPort(*address, holds_port, log));
   }
   errors.push_back(CheckPortsDiffer(config));

@@ -24,10 +24,25 @@ class RedisNodes(clusters.HengeCluster):
         if token_file:
             self._client_flags = [f"--token-file={token_file}"]
 
-    def resp_port(self, i):
+    def port(self, i, protocol):
         """It changes when the node starts again."""
         lines = Path(self._ready_file(i)).read_text().split()
-        return next(int(line.rsplit(":", 1)[1]) for line in lines if line.startswith("resp="))
+        return next(int(line.rsplit(":", 1)[1]) for line in lines if line.startswith(f"{protocol}="))
+
+    def resp_port(self, i):
+        return self.port(i, "resp")
+
+    def await_state(self):
+        """Until all have the same cluster state, and it is past the first."""
+        def agree():
+            versions = {one["status"]["state_version"] for one in self.run(["status"], TIMEOUT_S)["members"]}
+            return len(versions) == 1 and versions != {1}
+        self.await_that("one cluster state", agree, TIMEOUT_S)
+
+    def change_bucket(self, line):
+        self.await_state()
+        self.run(["bucket", *line.split()], TIMEOUT_S)
+        self.await_state()
 
     def restart_with(self, *settings):
         self._settings = (*self._settings, *settings)

@@ -87,8 +87,8 @@ class PortTest(unittest.TestCase):
         return Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="henge-resp-")))
 
     @classmethod
-    def start(cls, *settings, size=1):
-        cls.nodes = cls.enterClassContext(Nodes(cls.new_folder(), ("--shards", "2", *settings), size=size))
+    def start(cls, *settings, size=1, **options):
+        cls.nodes = cls.enterClassContext(Nodes(cls.new_folder(), ("--shards", "2", *settings), size=size, **options))
 
     def tearDown(self):
         self.nodes.check()

@@ -55,6 +55,10 @@ enum class PlantedBug : uint8_t {
   kHeadlessPages,       // other holders get pages without their head (T16 absent)
   kForgottenRemovals,   // a load gets heads and pages that don't say what they have seen (T34 absent)
   kForgottenClears,     // a load gets heads without their clear stamp (T15 absent)
+  kMinorityHits,        // an owner that lacks a cache's key counts as one that holds it (T25 absent)
+  kLateBatches,         // a late copy of a cache's batch counts as the newest (T26 absent)
+  kLocalDeletes,        // other holders of a cache get no deletes (T27 absent)
+  kLocalFlushes,        // the same for flushes
   kLostSignals,         // other nodes' signals name no keys (T28 absent)
   kUnnoticedGaps,       // a broken subscription is not renewed (T29 absent)
   kRepeatedWrites,      // a retry is taken for a new write (T8 absent)

@@ -38,7 +38,7 @@ bool PlantedTermsTransport::Skips(MemberId to, const VoteRequest& vote) const {
     case PlantedBug::kUnaskedPromises:
       return vote.kind == VoteKind::kPromise || vote.kind == VoteKind::kAsk;
     case PlantedBug::kUnconfirmedReads:
-      return vote.kind == VoteKind::kConfirm;
+      return vote.kind == VoteKind::kConfirm || vote.kind == VoteKind::kTouch;
     case PlantedBug::kNoFirstRead:
       return vote.kind == VoteKind::kRead;
     case PlantedBug::kNoRewrite:
@@ -63,7 +63,24 @@ void PlantedTermsTransport::Spoil(VoteRequest* vote) const {
   for (ScannedRecord& record : batch.records) {
     if (bug_ != PlantedBug::kUnjoinedHeads) record.object = SpoiledHeads(bug_, *Object::Decode(record.object)).Encode();
   }
+  for (CacheWrites& writes : batch.caches.writes) {
+    if (bug_ == PlantedBug::kLocalFlushes) writes.flushes = false;
+    if (bug_ == PlantedBug::kLocalDeletes)
+      std::erase_if(writes.changes, [](const CacheChange& one) { return one.item.empty(); });
+  }
   vote->object = batch.Encode();
+}
+
+void PlantedTermsTransport::RepeatEarlierBatch(MemberId to, const VoteRequest& vote, MonotonicTime deadline) {
+  const PartitionId partition = vote.key.partition;
+  absl::StatusOr<RecordBatch> late =
+      RecordBatch::Decode(std::exchange(earlier_[{to, partition}], vote.object), partition);
+  if (!late.ok()) return;
+  late->caches.ballot = RecordBatch::Decode(vote.object, partition)->caches.ballot + 1;
+  VoteRequest again = vote;
+  again.object = late->Encode();
+  loop_.Post(
+      [this, to, again, deadline] { inner_.Call(to, again, deadline, [](const absl::StatusOr<PeerReply>&) {}); });
 }
 
 void PlantedTermsTransport::Spoil(const VoteRequest& vote, VoteReply* reply) const {
@@ -79,6 +96,11 @@ void PlantedTermsTransport::Spoil(const VoteRequest& vote, VoteReply* reply) con
     }
     reply->object = load.Encode();
   }
+  if (bug_ == PlantedBug::kMinorityHits && kind == VoteKind::kFetch && reply->granted) {
+    CacheCopies fetched = *CacheCopies::Decode(reply->object);
+    for (CacheCopy& copy : fetched.copies) copy.ballot = std::max<uint64_t>(copy.ballot, 1), copy.has_older = true;
+    reply->object = fetched.Encode();
+  }
   if (bug_ == PlantedBug::kIgnoredPromises && kind >= VoteKind::kWrite) reply->granted = true;
   if (bug_ == PlantedBug::kAmnesiacVotes) reply->whole = true;
 }
@@ -86,6 +108,7 @@ void PlantedTermsTransport::Spoil(const VoteRequest& vote, VoteReply* reply) con
 void PlantedTermsTransport::Call(MemberId to, PeerRequest request, MonotonicTime deadline, Callback done) {
   if (auto* vote = std::get_if<VoteRequest>(&request); vote != nullptr) {
     Spoil(vote);
+    if (bug_ == PlantedBug::kLateBatches && vote->kind == VoteKind::kBatch) RepeatEarlierBatch(to, *vote, deadline);
     if (Skips(to, *vote)) {
       return loop_.Post(
           [done = std::move(done)]() mutable { done(PeerReply(VoteReply{.granted = true, .whole = true})); });

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 
+#include <map>
 #include "core/model/ring/ring.h"
 #include "core/runtime/executor.h"
 #include "core/runtime/transport.h"
@@ -27,6 +28,7 @@ class PlantedTermsTransport final : public Transport {
   // Whether the peer's agreement is made up, and the request never sent.
   bool Skips(MemberId to, const VoteRequest& vote) const;
   void Spoil(VoteRequest* vote) const;
+  void RepeatEarlierBatch(MemberId to, const VoteRequest& vote, MonotonicTime deadline);
   void Spoil(const VoteRequest& vote, VoteReply* reply) const;
 
   const PlantedBug bug_;
@@ -34,6 +36,7 @@ class PlantedTermsTransport final : public Transport {
   Transport& inner_;
   Executor& loop_;
   const std::function<RingPtr()> ring_;
+  std::map<std::pair<MemberId, PartitionId>, std::string> earlier_;
 };
 
 // Changes a client's request as `bug` says, if it is one of the client port.

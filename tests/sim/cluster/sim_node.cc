@@ -214,6 +214,7 @@ NodeOptions SimNode::OptionsOfNode() {
                 .state = options_.state,
                 .gossip = options_.gossip,
                 .record_cache_bytes = kRecordCacheBytes,
+                .cache_bytes_max = options_.cache_bytes_max,
                 .hint_bytes_max = options_.hint_bytes_max,
                 .background = options_.background,
                 .anti_entropy = options_.anti_entropy,

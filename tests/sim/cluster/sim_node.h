@@ -61,6 +61,7 @@ struct SimNodeOptions {
   AntiEntropyOptions anti_entropy;
   ScrubOptions scrub;
   ReapingOptions reaping;
+  size_t cache_bytes_max = size_t{64} << 20;
   MoveDriverOptions moves;
   UpgradeOptions upgrade;  // its levels are those of the release that is installed first
   Duration background_interval = std::chrono::milliseconds(2);  // between two background jobs of the store

@@ -33,6 +33,11 @@ Profile ProfileFor(PlantedBug bug) {
     case kForgottenRemovals:
     case kForgottenClears:
       return Profile::kCollections;
+    case kMinorityHits:
+    case kLateBatches:
+    case kLocalDeletes:
+    case kLocalFlushes:
+      return Profile::kCaches;
     default:
       return Profile::kDrawn;
   }

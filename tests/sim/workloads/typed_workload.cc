@@ -33,6 +33,8 @@ TypedWorkload::TypedWorkload(TypedOptions options, uint64_t seed, TopologyPlace 
       violations_(violations) {
   tracer_.ShowLines(world_.show);
   for (int i = 0; i < options.ledgers; ++i) ledgers_.emplace_back(TagOfLedger(i), violations);
+  for (int i = 0; options.cache_bytes > 0 && i < options.ledgers; ++i)
+    caches_.emplace_back(TagOfLedger(i), &counts->hits, violations);
   for (uint64_t i = 0; options.collections && i < 3; ++i) {
     const auto kind = static_cast<CollectionLedger::Kind>((seed + 2 * i) % CollectionLedger::kKinds);
     collections_.emplace_back(TagOfLedger(0), kind, violations);
@@ -42,8 +44,10 @@ TypedWorkload::TypedWorkload(TypedOptions options, uint64_t seed, TopologyPlace 
 
 void TypedWorkload::Start(Duration duration) {
   const auto create = [options = options_](const ClusterState& state) {
+    const BucketPlacement placement = options.spread ? BucketPlacement::kSpread : BucketPlacement::kTogether;
+    if (options.cache_bytes > 0) return CreateCache(state, kTypedBucket, placement, {.bytes_max = kCacheBoundMin});
     return CreateTypedBucket(
-        state, kTypedBucket, options.spread ? BucketPlacement::kSpread : BucketPlacement::kTogether,
+        state, kTypedBucket, placement,
         {.write_quorum = options.write_quorum, .mode = options.strict ? BucketMode::kStrict : BucketMode::kSloppy});
   };
   const SimTime limit = world_.scheduler.now() + seconds(60);
@@ -99,6 +103,12 @@ TypedStep TypedWorkload::NextStep(User& user) {
   TypedLedger& ledger = ledgers_[user.random.Below(ledgers_.size())];
   // The first one is never held up by a write, so it meets sequencers that were replaced.
   const uint64_t dice = &user == &users_.front() ? 0 : user.random.Below(10);
+  if (!caches_.empty()) {
+    CacheLedger& cache = caches_[user.random.Below(caches_.size())];
+    if (dice < 6) return cache.Read(user.random.Below(CacheLedger::kKeys));
+    // While a member is silent, the flush of a spread cache takes thousands of terms.
+    return !options_.spread && user.random.OneIn(30) ? cache.Flush() : cache.Change(user.random);
+  }
   if (options_.collections && !user.random.OneIn(8)) {
     CollectionLedger& collection = collections_[user.random.Below(collections_.size())];
     return dice == 0 ? collection.Read(/*at_rest=*/false) : collection.Change(user.random);
@@ -151,7 +161,7 @@ void TypedWorkload::Run(TypedStep step, SimNode& node, std::function<void(const 
         : answered    ? "CommandAlone"
                       : "CommandFailed",
         {{"command", what}, {"reply", absl::StrCat(first.integer, " ", first.text.substr(0, 2 * kLoggedBytes))}});
-    if (answered && (first.kind == RespValue::Kind::kError || (options_.strict && !end.exclusive))) {
+    if (answered && (first.kind == RespValue::Kind::kError || (options_.strict && caches_.empty() && !end.exclusive))) {
       violations_->push_back({"I31", absl::StrCat(what, " got an error, or no majority: ", first.text)});
     } else {
       judge(end);
@@ -195,6 +205,9 @@ void TypedWorkload::Finish() {
   for (int waited = 0; !AreOwnersEqual(); ++waited) {
     if (waited == 120) return violations_->push_back({"I17", "the owners of typed keys stay different"});
     world_.scheduler.RunFor(seconds(1));
+  }
+  for (CacheLedger& cache : caches_) {
+    for (size_t key = 0; key < CacheLedger::kKeys; ++key) RunAtRest(cache.Read(key));
   }
   for (TypedLedger& ledger : ledgers_) RunAtRest(ledger.Read(/*at_rest=*/true));
   for (User& user : users_) {

@@ -1,5 +1,5 @@
 // The clients of a typed bucket in one run. They share ledgers, and each has a key of its own, which it sets,
-// increments, deletes and lets expire (I30 to I34).
+// increments, deletes and lets expire (I30 to I35).
 //
 // Owned by the world; acts in events of the scheduler.
 #pragma once
@@ -10,6 +10,7 @@
 #include <string>
 
 #include "tests/sim/seams/sim_tracer.h"
+#include "tests/sim/workloads/cache_ledger.h"
 #include "tests/sim/workloads/collection_ledger.h"
 #include "tests/sim/workloads/topology_place.h"
 #include "tests/sim/workloads/typed_ledger.h"
@@ -20,6 +21,7 @@ struct TypedOptions {
   int clients = 0;  // 0 = no such workload
   int ledgers = 1;
   bool collections = false;  // most commands go to three CollectionLedgers
+  size_t cache_bytes = 0;    // not 0: the bucket is a cache of about this size, and all commands go to CacheLedgers
   bool spread = false;
   bool strict = false;
   uint32_t write_quorum = 0;
@@ -29,11 +31,11 @@ struct TypedOptions {
 };
 
 struct TypedCounts {
-  uint64_t exclusive = 0, alone = 0, refused = 0, unknown = 0, folds = 0;
+  uint64_t exclusive = 0, alone = 0, refused = 0, unknown = 0, folds = 0, hits = 0;
 
   void Add(const TypedCounts& other) {
     exclusive += other.exclusive, alone += other.alone, refused += other.refused, unknown += other.unknown;
-    folds += other.folds;
+    folds += other.folds, hits += other.hits;
   }
 };
 
@@ -78,6 +80,7 @@ class TypedWorkload {
   Violations* const violations_;
   std::deque<TypedLedger> ledgers_;
   std::deque<CollectionLedger> collections_;
+  std::deque<CacheLedger> caches_;
   std::deque<User> users_;
   int64_t names_ = 0;
   SimTime until_{};

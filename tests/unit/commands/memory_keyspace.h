@@ -25,6 +25,7 @@ class MemoryKeyspace final : public Keyspace {
     std::string text = {};
     MemberIndex members = MemberIndex();
     int64_t expires_at_ms = 0;
+    CacheMarks marks = {};
 
     bool IsLiveAt(int64_t now) const { return type != KeyType::kNone && (expires_at_ms == 0 || expires_at_ms > now); }
   };
@@ -67,6 +68,12 @@ class MemoryKeyspace final : public Keyspace {
   void Add(std::string_view key, int64_t delta) override {
     SetText(key, Sum(Text(key), delta));
     merge = "sum";
+  }
+
+  bool is_cache() const override { return true; }
+  CacheMarks MarksOf(std::string_view key) override { return At(key).marks; }
+  void SetMarks(std::string_view key, const CacheMarks& marks) override {
+    if (TypeOf(key) != KeyType::kNone) Change(key, TypeOf(key)).marks = marks;
   }
 
   void SetRegisters(std::string_view key, std::string text) override {

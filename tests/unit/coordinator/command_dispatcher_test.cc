@@ -53,6 +53,7 @@ class CommandDispatcherTest : public ::testing::Test, public CommandCluster {
   }
   void Scan(ScanQuery, ScanCoordinator::Done) override { ADD_FAILURE() << "a scan"; }
   void CountKeys(BucketId, KeyCensus::Done) override { ADD_FAILURE() << "a count"; }
+  void AskCaches(CacheQuestion, CacheCensus::Done done) override { done({}); }
   void CreateDatabase(int, absl::AnyInvocable<void(absl::Status)>) override { ADD_FAILURE() << "a new database"; }
 
   void Begin(CommandRequest request) {

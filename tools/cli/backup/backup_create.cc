@@ -8,6 +8,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "core/base/status_macros.h"
+#include "core/model/ring/bucket_changes.h"
 #include "tools/cli/backup/backup_nodes.h"
 #include "tools/cli/backup/backup_steps.h"
 #include "tools/cli/common/cluster_view.h"
@@ -137,6 +138,11 @@ ExitCode CreateBackup(Context& context, const BackupFlags& flags) {
     if (attempt > 0) std::this_thread::sleep_for(kAttemptPause);
     const absl::StatusOr<Ring> ring = FetchRing(context);
     if (!ring.ok()) return context.Fail(ring.status());
+    for (const Bucket& bucket : ring->state().buckets) {
+      const absl::Status stored = CheckIsStored(bucket, "be part of a backup");
+      if (!stored.ok() && bucket.name == context.flags().bucket) return context.Fail(stored);
+      if (!stored.ok() && attempt == 0) context.Say(std::string(stored.message()));
+    }
     const BackupNodes nodes(context, ring->state());
     members = nodes.nodes().size();
     const absl::Status is_new = attempt == 0 ? CheckNewName(nodes, named.name) : absl::OkStatus();

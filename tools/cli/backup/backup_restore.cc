@@ -62,12 +62,15 @@ bool DependsOnKeys(const WantedBucket& wanted, const Bucket* there, bool same_cl
 absl::StatusOr<std::vector<WantedBucket>> WantedBuckets(const ClusterState& then, const BackupFlags& flags) {
   std::vector<WantedBucket> wanted;
   if (flags.buckets.empty()) {
-    for (const Bucket& bucket : then.buckets) wanted.push_back({&bucket, bucket.name});
+    for (const Bucket& bucket : then.buckets) {
+      if (!bucket.cache.has_value()) wanted.push_back({&bucket, bucket.name});
+    }
   }
   for (const std::string& text : flags.buckets) {
     const std::pair<std::string, std::string> names = absl::StrSplit(text, absl::MaxSplits('=', 1));
     const Bucket* from = then.FindBucket(names.first);
     if (from == nullptr) return absl::NotFoundError(absl::StrCat("the backup has no bucket ", names.first));
+    HENGE_RETURN_IF_ERROR(CheckIsStored(*from, "be restored: the backup has none of them"));
     wanted.push_back({from, names.second.empty() ? names.first : names.second});
   }
   // Two buckets in one would hide values of each other.
@@ -102,6 +105,7 @@ std::vector<std::string> LeaveOutDropped(const ClusterState& now, std::vector<Wa
 absl::StatusOr<RestoreInto> ChooseInto(const WantedBucket& wanted, const Bucket* there, bool same_cluster,
                                        const KeysOfBucket& keys, bool merge) {
   if (there == nullptr) return RestoreInto::kNew;
+  HENGE_RETURN_IF_ERROR(CheckIsStored(*there, "take a backup's records: restore into a new bucket"));
   const std::string elsewhere = absl::StrCat("--into ", wanted.from->name, "=NAME restores into a new bucket");
   if (same_cluster && there->id == wanted.from->id) {
     // Keys that are only deleted would stay so, and the command would seem to have restored them.
@@ -383,6 +387,13 @@ ExitCode RestoreBackup(Context& context, const BackupFlags& flags) {
   if (!parts.ok()) return context.Fail(parts.status());
   const auto manifests = ManifestsOf(*parts, flags.name);
   if (!manifests.ok()) return context.Fail(manifests.status());
+  for (const Bucket& bucket : manifests->front().state.buckets) {
+    if (!bucket.cache.has_value() || state.FindBucket(bucket.name) != nullptr) continue;
+    context.Say(absl::StrCat("a backup has no caches. To have this one again: henge bucket create ", bucket.name,
+                             " --kind cache --placement ", PlacementOf(bucket), " --max-memory ",
+                             bucket.cache->bytes_max, " --eviction ", NameOf(bucket.cache->eviction),
+                             bucket.redis_db.has_value() ? absl::StrCat(" --redis-db ", *bucket.redis_db) : ""));
+  }
   if (const std::string thin = TextOfRanges(ThinRanges(*manifests)); !thin.empty() && !flags.incomplete) {
     return context.Fail(absl::FailedPreconditionError(
         absl::StrCat("the backup lacks the parts of ", manifests->front().state.NamesOf(MissingMembers(*manifests)),

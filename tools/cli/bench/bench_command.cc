@@ -31,6 +31,14 @@ absl::StatusOr<BucketOptions> LikeBucket(Context& context, const std::string& na
   context.StayIn(ring.state().origin());
   const Bucket* model = ring.state().FindBucket(context.flags().bucket);
   if (model == nullptr) return NoSuchBucket(ring.state(), context.flags().bucket);
+  if (model->cache.has_value()) {
+    return BucketOptions{.name = name,
+                         .ttl = std::chrono::milliseconds(static_cast<int64_t>(model->ttl_ms)),
+                         .kind = "cache",
+                         .placement = PlacementOf(*model),
+                         .max_memory_bytes = model->cache->bytes_max,
+                         .eviction = NameOf(model->cache->eviction)};
+  }
   return BucketOptions{.name = name,
                        .conflict = NameOf(model->conflict),
                        .read_quorum = model->read_quorum,

@@ -41,6 +41,8 @@ struct BucketFlags {
   std::string mode;
   std::string durability;
   std::string ttl;
+  std::string max_memory;
+  std::string eviction;
   std::optional<uint32_t> read_quorum, write_quorum;
   bool yes = false;
 };
@@ -61,6 +63,10 @@ std::string DatabaseText(const BucketView& bucket) {
   return bucket.redis_db.has_value() ? absl::StrCat(*bucket.redis_db) : "";
 }
 
+std::string BoundText(const BucketView& bucket) {
+  return bucket.kind == "cache" ? HumanBytes(bucket.max_memory_bytes) : "";
+}
+
 Json JsonOf(const BucketView& bucket) {
   Json json = {{"name", bucket.name},
                {"id", bucket.id},
@@ -73,6 +79,8 @@ Json JsonOf(const BucketView& bucket) {
                {"ttl_ms", bucket.ttl.count()}};
   if (!bucket.placement.empty()) json["placement"] = bucket.placement;
   if (bucket.redis_db.has_value()) json["redis_db"] = *bucket.redis_db;
+  if (bucket.kind == "cache")
+    json.update({{"max_memory_bytes", bucket.max_memory_bytes}, {"eviction", bucket.eviction}});
   return json;
 }
 
@@ -101,11 +109,14 @@ ExitCode List(Context& context) {
                {"TTL", Align::kRight},
                {"KIND"},
                {.title = "PLACEMENT", .only_if_used = true},
-               {.title = "REDIS DB", .only_if_used = true}});
+               {.title = "REDIS DB", .only_if_used = true},
+               {.title = "MAX MEMORY", .only_if_used = true},
+               {.title = "EVICTION", .only_if_used = true}});
   for (const BucketView& bucket : *buckets) {
     table.AddRow({bucket.name, absl::StrCat(bucket.id), bucket.kind == "typed" ? "merged" : bucket.conflict,
                   QuorumText(bucket.read_quorum), QuorumText(bucket.write_quorum), bucket.mode, bucket.durability,
-                  TtlText(bucket.ttl), bucket.kind, bucket.placement, DatabaseText(bucket)});
+                  TtlText(bucket.ttl), bucket.kind, bucket.placement, DatabaseText(bucket), BoundText(bucket),
+                  bucket.eviction});
   }
   table.Print(context.out());
   return ExitCode::kOk;
@@ -129,6 +140,8 @@ ExitCode ShowBucket(Context& context, const std::string& name) {
                                                       {"conflict", bucket->kind == "versioned" ? bucket->conflict : ""},
                                                       {"placement", bucket->placement},
                                                       {"redis db", DatabaseText(*bucket)},
+                                                      {"max memory", BoundText(*bucket)},
+                                                      {"eviction", bucket->eviction},
                                                       {"mode", bucket->mode},
                                                       {"read quorum", QuorumText(bucket->read_quorum)},
                                                       {"write quorum", QuorumText(bucket->write_quorum)},
@@ -155,7 +168,15 @@ absl::StatusOr<BucketOptions> OptionsOf(const BucketFlags& flags) {
                         .mode = flags.mode,
                         .durability = flags.durability,
                         .kind = flags.kind,
-                        .placement = flags.placement};
+                        .placement = flags.placement,
+                        .eviction = flags.eviction};
+  if (!flags.max_memory.empty()) {
+    options.max_memory_bytes = ParseByteSize(flags.max_memory);
+    if (!options.max_memory_bytes.has_value()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("--max-memory: '", Escape(flags.max_memory), "' is no size: write one such as 256MiB"));
+    }
+  }
   if (!flags.redis_db.empty()) {
     HENGE_ASSIGN_OR_RETURN(options.redis_db, ParseRedisDb(flags.redis_db));
   }
@@ -171,11 +192,12 @@ absl::StatusOr<BucketOptions> OptionsOf(const BucketFlags& flags) {
 // A usage error, or empty.
 std::string Misuse(const BucketFlags& flags) {
   const bool settings = flags.read_quorum.has_value() || flags.write_quorum.has_value() || !flags.mode.empty() ||
-                        !flags.durability.empty() || !flags.ttl.empty() || !flags.redis_db.empty();
+                        !flags.durability.empty() || !flags.ttl.empty() || !flags.redis_db.empty() ||
+                        !flags.max_memory.empty() || !flags.eviction.empty();
   if (flags.name.empty()) return absl::StrCat("'bucket ", flags.action, "' needs the name of the bucket");
   if (flags.action == "set" && !settings) {
-    return "'bucket set' needs something to change: --read-quorum, --write-quorum, --mode, --redis-db, --durability or "
-           "--ttl";
+    return "'bucket set' needs something to change: --read-quorum, --write-quorum, --mode, --redis-db, --max-memory, "
+           "--eviction, --durability or --ttl";
   }
   if (flags.action == "drop" && !flags.yes) {
     return absl::StrCat("dropping '", flags.name, "' removes all its keys forever: confirm it with --yes");
@@ -240,8 +262,12 @@ void AddBucketSettings(CLI::App& command, BucketFlags& flags) {
       ->type_name("DURATION");
   command
       .add_option("--redis-db", flags.redis_db,
-                  "The number of a typed or linearizable bucket on the Redis port, or none")
+                  "The number of a typed, linearizable or cache bucket on the Redis port, or none")
       ->type_name("N");
+  command.add_option("--max-memory", flags.max_memory, "The memory of a cache on each node, such as 256MiB")
+      ->type_name("SIZE");
+  command.add_option("--eviction", flags.eviction, "Which keys a full cache drops (default: allkeys-lru)")
+      ->check(CLI::IsMember({"noeviction", "allkeys-lru", "volatile-lru", "allkeys-lfu", "volatile-ttl"}));
 }
 
 }  // namespace
@@ -260,12 +286,13 @@ void DeclareBucketCommand(CLI::App& app, Action& chosen) {
   CLI::App& create = add("create", "Create a bucket");
   create
       .add_option("--kind", flags->kind,
-                  "versioned, which always takes writes (default); typed, for the commands of Redis; or linearizable, "
-                  "for compare-and-set and locks")
-      ->check(CLI::IsMember({"versioned", "linearizable", "typed"}));
+                  "versioned, which always takes writes (default); typed, for the commands of Redis; linearizable, "
+                  "for compare-and-set and locks; or cache, which lies only in memory")
+      ->check(CLI::IsMember({"versioned", "linearizable", "typed", "cache"}));
   create
       .add_option("--placement", flags->placement,
-                  "Of a typed bucket: together, as one Redis (default), or spread over the ring, as Redis Cluster")
+                  "together, as one Redis (default of a typed bucket), or spread over the ring, as Redis Cluster "
+                  "(default of a cache)")
       ->check(CLI::IsMember({"together", "spread"}));
   create
       .add_option("--conflict", flags->conflict,

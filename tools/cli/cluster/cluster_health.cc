@@ -74,6 +74,7 @@ std::vector<ClusterKeys> CountKeys(const ClusterState& state, const std::vector<
   const double copies = held / kPartitionCount;
   std::vector<ClusterKeys> all;
   for (const Bucket& bucket : state.buckets) {
+    if (bucket.cache.has_value()) continue;
     uint64_t live = 0;
     uint64_t records = 0;
     ClusterKeys keys{.bucket = bucket.name, .estimated = !all_answer || !state.moves.empty()};

@@ -14,6 +14,7 @@
 #include "core/model/membership/clock_watch.h"
 #include "core/model/reaping/reap_wait.h"
 #include "henge/admin.h"
+#include "tools/cli/cluster/cache_status.h"
 #include "tools/cli/cluster/cluster_health.h"
 #include "tools/cli/cluster/member_problems.h"
 #include "tools/cli/cluster/move_progress.h"
@@ -292,6 +293,7 @@ void PrintJson(Context& context, const Ring& ring, const std::vector<MemberAnswe
     json["keys"].push_back(
         {{"bucket", keys.bucket}, {"live", keys.live}, {"records", keys.records}, {"estimated", keys.estimated}});
   }
+  json["caches"] = CachesJson(ring.state(), answers);
   json["members"] = Json::array();
   for (const MemberAnswer& answer : answers) {
     Json member = {{"name", answer.member->name},
@@ -315,6 +317,7 @@ ExitCode Show(Context& context, const Ring& ring, const std::vector<MemberAnswer
     PrintJson(context, ring, answers, health);
   else
     PrintForPeople(context, ring, answers, health, all_peers);
+  if (context.output() != Output::kJson) PrintCaches(ring.state(), answers, context.out());
   SayProblems(context, ring, answers);
   for (const std::string& line : ProblemLines(ring.state(), answers)) context.Say(line);
   SayMissingCopies(context, ring.state());

@@ -31,6 +31,7 @@ absl::StatusOr<TopLook> Look(Context& context) {
   context.StayIn(ring->state().origin());
   AdminOptions options = context.ForAdmin();
   options.timeout = std::min(options.timeout, kAnswerTime);
+  options.hot_keys = true;
   const auto at = steady_clock::now();
   return LookOf(*ring, AskMembers(ring->state(), options), at);
 }
@@ -87,7 +88,8 @@ void DeclareTopCommand(CLI::App& app, Action& chosen) {
   command->add_option("--interval", *interval, "The refresh interval")->type_name("DURATION");
   command->footer(
       "p99: 99 % of the requests of the last interval took no longer. BUILD: partitions whose data a member is still\n"
-      "getting or comparing. In a pipe, or with TERM=dumb, one snapshot is printed after one interval.");
+      "getting or comparing. In a pipe, or with TERM=dumb, one snapshot is printed after one interval.\n"
+      "HOT KEY: the keys that clients use most, in the buckets that you may read.");
   command->callback([&chosen, interval] {
     chosen = [interval](Context& context) {
       const auto time = ParseDuration(*interval);

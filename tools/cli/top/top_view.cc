@@ -102,6 +102,8 @@ std::string LineOf(const TopRow& row) {
                          HumanBytes(member.memory_bytes), member.hints, member.recovering);
 }
 
+constexpr size_t kTopHotKeys = 5;
+
 }  // namespace
 
 TopLook LookOf(const Ring& ring, const std::vector<MemberAnswer>& answers, std::chrono::steady_clock::time_point at) {
@@ -120,9 +122,11 @@ TopLook LookOf(const Ring& ring, const std::vector<MemberAnswer>& answers, std::
       member.memory_bytes = status.resident_bytes;
       member.hints = HintsOf(status);
       member.recovering = status.recovering_partitions;
+      for (const HotKeyView& hot : status.hot_keys) look.hot_keys.push_back({hot.bucket, hot.key, hot.per_second});
     }
     look.members.push_back(std::move(member));
   }
+  KeepHottest(kTopHotKeys, &look.hot_keys);
   return look;
 }
 
@@ -161,6 +165,11 @@ std::vector<std::string> TopLines(const TopLook& before, const TopLook& now, Top
       absl::StrFormat("%-14s %-11s %9s %9s %7s %10s %8s %5s", "NAME", "STATE", "REQ/S", "p99", "CPU", "MEMORY", "HINTS",
                       "BUILD")};
   for (const TopRow& row : rows) lines.push_back(LineOf(row));
+  if (!now.hot_keys.empty())
+    lines.insert(lines.end(), {"", absl::StrFormat("%9s %-16s %s", "USES/S", "BUCKET", "HOT KEY")});
+  for (const HotKey& hot : now.hot_keys) {
+    lines.push_back(absl::StrFormat("%9.0f %-16s %s", hot.per_second, Escape(hot.bucket), Escape(hot.key)));
+  }
   lines.insert(lines.end(), {"", kKeysLine});
   if (lines.size() > height) lines.resize(height);
   for (std::string& line : lines) line.resize(std::min(line.size(), width));

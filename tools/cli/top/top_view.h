@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/model/cache/hot_keys.h"
 #include "core/model/ring/ring.h"
 #include "tools/cli/common/cluster_view.h"
 
@@ -29,6 +30,7 @@ struct TopLook {
   std::vector<OfMember> members;
   std::string summary;
   size_t partitions_moving = 0;
+  std::vector<HotKey> hot_keys = {};  // the hottest first
 };
 TopLook LookOf(const Ring& ring, const std::vector<MemberAnswer>& answers, std::chrono::steady_clock::time_point at);
 

@@ -38,6 +38,10 @@ WalkResult WalkBuckets(Context& context, Client& client, const WalkFlags& flags,
   Progress progress(context.terminal(), !context.terminal().out_is_terminal, "keys");
   WalkResult sum;
   for (const BucketView& bucket : buckets) {
+    if (bucket.kind == "cache") {
+      context.Say(absl::StrCat("the bucket '", bucket.name, "' is a cache, and is left out"));
+      continue;
+    }
     writer.Add(bucket);
     CommonFlags of_bucket = context.flags();
     of_bucket.bucket = bucket.name;

@@ -110,7 +110,8 @@ absl::Status ImportRun::UseBucket(const BucketOptions& bucket) {
   HENGE_RETURN_IF_ERROR(Wait());
   options_.bucket = bucket.name;
   typed_.reset();
-  if (bucket.kind == "typed") typed_.emplace(client_, RedisOptions{.bucket = bucket.name, .timeout = options_.timeout});
+  if (bucket.kind == "typed" || bucket.kind == "cache")
+    typed_.emplace(client_, RedisOptions{.bucket = bucket.name, .timeout = options_.timeout});
   // Elsewhere the run reads by itself, if it is to.
   options_.blind = !typed_.has_value();
   const bool has_siblings = bucket.conflict == NameOf(ConflictPolicy::kSiblings) && !typed_.has_value();

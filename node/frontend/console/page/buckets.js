@@ -9,6 +9,7 @@ const partitions = 16_384;
 const quorum = (needed) => (needed === 0 ? 'majority' : String(needed));
 
 function conflictsOf({ kind, placement, conflict }) {
+  if (kind === 'cache') return `none: cache, ${placement}`;
   if (kind === 'typed') return `merged: typed, ${placement}`;
   return { lww: 'last writer wins', none: 'none: linearizable' }[conflict] ?? conflict;
 }
@@ -17,6 +18,7 @@ function conflictsOf({ kind, placement, conflict }) {
 function keysOf(bucket, reports) {
   const copies = reports.reduce((sum, report) => sum + Number(report.owned_partitions), 0) / partitions;
   const held = reports.flatMap((report) => report.keys).filter((keys) => keys.bucket === bucket.id);
+  if (bucket.kind === 'cache') return '–';
   return copies > 0 ? count(held.reduce((sum, keys) => sum + Number(keys.live), 0) / copies) : '–';
 }
 

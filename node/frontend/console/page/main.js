@@ -2,6 +2,7 @@
 
 import { Refusal, read } from './api.js';
 import { bucketsView } from './buckets.js';
+import { cachesView, showHotKeys } from './caches.js';
 import { Chart } from './chart.js';
 import { byId, el, show } from './dom.js';
 import { Past, figure } from './figures.js';
@@ -110,13 +111,14 @@ function showDetails(cluster) {
   const { members, moves } = cluster;
   show(byId('members'), membersTable(members, past, ring));
   show(byId('warnings'), warningsView(cluster));
-  show(byId('buckets'), bucketsView(cluster));
+  show(byId('buckets'), bucketsView(cluster), cachesView(cluster));
   show(byId('sight'), sightTable(members));
   show(byId('entropy'), entropyView(members));
   show(byId('hints'), hintsView(members));
   show(byId('moves'), movesView(moves));
   show(byId('cluster'), BigInt(cluster.cluster).toString(16).padStart(16, '0').slice(0, 8));
   keys.update(cluster);
+  showHotKeys(cluster);
 }
 
 function showAge(cluster) {

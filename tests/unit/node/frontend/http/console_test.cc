@@ -29,6 +29,7 @@ class FakeSource : public ConsoleSource {
     return "cluster for " + caller.address + " at " + caller.node_address;
   }
   absl::StatusOr<std::string> RingJson() override { return "ring"; }
+  absl::StatusOr<std::string> HotKeysJson(const ConsoleCaller&, const std::string&) override { return "{}"; }
   void TellKey(KeyQuestion question, absl::AnyInvocable<void(absl::StatusOr<std::string>)> done) override {
     if (question.key == "slow") return Keep(std::move(done));
     if (question.authorization != "Bearer secret") return done(absl::PermissionDeniedError("no role"));

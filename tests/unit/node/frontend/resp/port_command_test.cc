@@ -29,7 +29,7 @@ TEST(PortCommandTest, ASubcommandIsCalledOnlyThroughItsContainer) {
   EXPECT_TRUE(error_of({"client|help", "x"}).starts_with("ERR unknown command"));
   EXPECT_EQ(error_of({"client"}), "ERR wrong number of arguments for 'client' command");
   EXPECT_EQ(error_of({"client", "id", "x"}), "ERR wrong number of arguments for 'client|id' command");
-  EXPECT_EQ(error_of({"client", "tracking"}), "ERR unknown subcommand 'tracking'. Try CLIENT HELP.");
+  EXPECT_EQ(error_of({"client", "pause"}), "ERR unknown subcommand 'pause'. Try CLIENT HELP.");
 }
 
 }  // namespace henge::port_command_test

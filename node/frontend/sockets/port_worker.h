@@ -1,10 +1,10 @@
-// A thread of the Redis port, with its connections.
+// A thread of a port, with its connections.
 //
 // A turn reads the sockets that are ready, runs what other threads have posted, and answers. Then it gives each shard
 // the requests of all connections at once. A shard returns the replies of its own turn at once, too. So under load a
 // batch of commands costs one recv and one send, and threads are seldom woken.
 //
-// Owned by the RespServer. It outlives the node's loops, whose closures refer to it.
+// Owned by the PortServer. It outlives the node's loops, whose closures refer to it.
 #pragma once
 
 #include <atomic>
@@ -18,16 +18,16 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "node/frontend/resp/resp_connection.h"
+#include "node/frontend/sockets/port_connection.h"
 
 namespace henge {
 
-class RespWorker final : public SessionHost {
+class PortWorker final : public SessionHost {
  public:
-  using Team = std::vector<std::unique_ptr<RespWorker>>;
+  using Team = std::vector<std::unique_ptr<PortWorker>>;
 
   // It is `team[index]`.
-  RespWorker(PortContext& port, const Team& team, size_t index);
+  PortWorker(SocketPort& port, const Team& team, size_t index);
 
   absl::Status Start();
   // Any thread.
@@ -39,12 +39,13 @@ class RespWorker final : public SessionHost {
 
   void Submit(uint64_t session, Pass<CommandRequest> pass) override;
   void Resume(uint64_t session, Step step) override;
+  void Visit(uint64_t session, Step step) override { team_[session % team_.size()]->Resume(session, std::move(step)); }
   void Evict(uint64_t session) override;
-  void VisitAll(std::function<void(RespSession&)> visit, Closure done) override;
+  void VisitAll(std::function<void(PortSession&)> visit, Closure done) override;
 
  private:
   struct Slot {
-    std::unique_ptr<RespConnection> connection;
+    std::unique_ptr<PortConnection> connection;
     uint32_t events = 0;  // that epoll reports
     bool due = false;     // it is in due_
   };
@@ -64,12 +65,12 @@ class RespWorker final : public SessionHost {
   void HandOver();
   // On the loop of `shard`.
   void Return(int shard, uint64_t id, CommandReply reply);
-  void VisitFromHere(std::function<void(RespSession&)> visit, Closure done);
+  void VisitFromHere(std::function<void(PortSession&)> visit, Closure done);
 
-  PortContext& port_;
+  SocketPort& port_;
   const Team& team_;
   const size_t index_;
-  PortTally& tally_;
+  const SocketMetrics figures_;
   FileDescriptor epoll_;
   FileDescriptor wake_;
 

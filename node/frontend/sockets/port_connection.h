@@ -1,10 +1,10 @@
-// One socket of the Redis port: its TLS, its buffers and their bounds, and its end.
+// One socket of a port: its TLS, its buffers and their bounds, and its end.
 //
 // Many clients write a whole pipeline before they read, so a connection that stopped reading for its unsent replies
 // would hang. Instead the smaller one of its two backlogs, commands and replies, may always grow. The node's bounds end
 // a client that never reads.
 //
-// Owned by a RespWorker; only on its thread.
+// Owned by a PortWorker; only on its thread.
 #pragma once
 
 #include <chrono>
@@ -14,21 +14,21 @@
 #include <span>
 #include <string>
 
-#include "node/frontend/resp/resp_session.h"
+#include "node/frontend/sockets/port_session.h"
 #include "platform/os/file_descriptor.h"
 
 namespace henge {
 
 // Either backlog may grow so far, whatever the other one is. A client that has yet to authenticate gets no more.
-inline constexpr size_t kRespBacklogBytes = size_t{128} << 10;
+inline constexpr size_t kPortBacklogBytes = size_t{128} << 10;
 // From the accepted connection to AUTH. A person may be typing.
 inline constexpr Duration kStrangerTimeMax = std::chrono::seconds(60);
 
-class RespConnection {
+class PortConnection {
  public:
-  RespConnection(PortContext& port, SessionHost& host, PortTally& tally, uint64_t id, FileDescriptor socket);
+  PortConnection(SocketPort& port, SessionHost& host, size_t thread, uint64_t id, FileDescriptor socket);
 
-  RespSession& session() { return session_; }
+  PortSession& session() { return *session_; }
   int descriptor() const { return socket_.get(); }
 
   // Reads once, by way of `buffer`. True if the socket may have more.
@@ -43,7 +43,7 @@ class RespConnection {
 
   bool wants_input() const;
   bool is_blocked() const { return blocked_; }
-  bool is_over() const { return session_.phase() == RespSession::Phase::kAborted; }
+  bool is_over() const { return session_->phase() == PortSession::Phase::kAborted; }
 
  private:
   void Decrypt(std::string_view bytes);
@@ -55,11 +55,11 @@ class RespConnection {
   void KeepBounds();
   void Close();
 
-  PortContext& port_;
-  RespFigures& figures_;
+  SocketPort& port_;
+  const SocketMetrics figures_;
   const FileDescriptor socket_;
   std::optional<TlsSession> tls_;
-  RespSession session_;
+  const std::unique_ptr<PortSession> session_;
   bool introduced_ = false;  // the session knows the result of the handshake
   std::list<std::string> unsent_;
   size_t sent_of_first_ = 0;

@@ -1,4 +1,4 @@
-#include "node/frontend/resp/resp_worker.h"
+#include "node/frontend/sockets/port_worker.h"
 
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <chrono>
 
+#include "absl/strings/str_cat.h"
 #include "platform/net/listen_address.h"
 #include "platform/os/thread_name.h"
 
@@ -20,7 +21,7 @@ constexpr size_t kEventsOfTurnMax = 256;
 constexpr size_t kReadBytes = size_t{128} << 10;
 // Enough for the largest value, so that many large commands don't all lie half read in memory.
 constexpr int kReadsOfTurnMax = 10;
-constexpr Duration kRespSweepInterval = std::chrono::seconds(1);
+constexpr Duration kPortSweepInterval = std::chrono::seconds(1);
 
 bool SetEvents(const FileDescriptor& epoll, int operation, int descriptor, uint64_t id, uint32_t events) {
   epoll_event event{.events = events, .data = {.u64 = id}};
@@ -29,27 +30,27 @@ bool SetEvents(const FileDescriptor& epoll, int operation, int descriptor, uint6
 
 }  // namespace
 
-RespWorker::RespWorker(PortContext& port, const Team& team, size_t index)
+PortWorker::PortWorker(SocketPort& port, const Team& team, size_t index)
     : port_(port),
       team_(team),
       index_(index),
-      tally_(port.stats.OfThread(index)),
+      figures_(port.metrics(index)),
       requests_(static_cast<size_t>(port.node.shard_count())),
       buffer_(kReadBytes),
       replies_(requests_.size()) {}
 
-absl::Status RespWorker::Start() {
+absl::Status PortWorker::Start() {
   epoll_ = FileDescriptor(epoll_create1(EPOLL_CLOEXEC));
   wake_ = FileDescriptor(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   // Each write is an edge, so the counter is never read.
   if (!epoll_.valid() || !wake_.valid() || !SetEvents(epoll_, EPOLL_CTL_ADD, wake_.get(), kWakeId, EPOLLIN | EPOLLET)) {
-    return ListenFailure(port_.options.address, errno);
+    return ListenFailure(port_.address, errno);
   }
   thread_ = std::thread([this] { Run(); });
   return absl::OkStatus();
 }
 
-void RespWorker::Finish(MonotonicTime deadline) {
+void PortWorker::Finish(MonotonicTime deadline) {
   Post([this, deadline] {
     ends_at_ = deadline;
     for (auto& [id, slot] : slots_) {
@@ -59,11 +60,11 @@ void RespWorker::Finish(MonotonicTime deadline) {
   });
 }
 
-void RespWorker::Join() {
+void PortWorker::Join() {
   if (thread_.joinable()) thread_.join();
 }
 
-void RespWorker::Post(Closure closure) {
+void PortWorker::Post(Closure closure) {
   std::unique_lock lock(mutex_);
   inbox_.push_back(std::move(closure));
   if (!std::exchange(sleeping_, false)) return;
@@ -71,22 +72,22 @@ void RespWorker::Post(Closure closure) {
   eventfd_write(wake_.get(), 1);
 }
 
-void RespWorker::Adopt(uint64_t id, FileDescriptor socket) {
+void PortWorker::Adopt(uint64_t id, FileDescriptor socket) {
   Post([this, id, socket = std::move(socket)]() mutable {
     if (!SetEvents(epoll_, EPOLL_CTL_ADD, socket.get(), id, EPOLLIN)) return;
-    Slot& slot = slots_[id] = {std::make_unique<RespConnection>(port_, *this, tally_, id, std::move(socket)), EPOLLIN};
-    ++tally_.figures.accepted;
-    tally_.figures.connections = slots_.size();
+    Slot& slot = slots_[id] = {std::make_unique<PortConnection>(port_, *this, index_, id, std::move(socket)), EPOLLIN};
+    ++figures_.accepted;
+    figures_.connections = slots_.size();
     Serve(id, slot);
   });
 }
 
-void RespWorker::Run() {
-  NameThisThread(absl::StrCat("henge-resp-", index_));
+void PortWorker::Run() {
+  NameThisThread(absl::StrCat("henge-", port_.name, "-", index_));
   while (!ends_at_.has_value() || (!slots_.empty() && port_.clock.Now() < *ends_at_)) {
     Poll();
     if (const MonotonicTime now = port_.clock.Now(); now >= sweeps_at_) {
-      sweeps_at_ = now + kRespSweepInterval;
+      sweeps_at_ = now + kPortSweepInterval;
       for (auto& [id, slot] : slots_) {
         slot.connection->Sweep(now);
         if (slot.connection->is_over()) ServeSoon(id, slot);
@@ -103,7 +104,7 @@ void RespWorker::Run() {
   slots_.clear();
 }
 
-void RespWorker::Poll() {
+void PortWorker::Poll() {
   const Duration rest = std::max<Duration>(ends_at_.value_or(sweeps_at_) - port_.clock.Now(), Duration{0});
   int wait_ms = slots_.empty() ? -1 : static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(rest).count());
   {
@@ -123,15 +124,15 @@ void RespWorker::Poll() {
   for (int i = 0; i < count; ++i) OnEvent(events[i].data.u64, events[i].events);
 }
 
-RespWorker::Slot* RespWorker::Find(uint64_t id) {
+PortWorker::Slot* PortWorker::Find(uint64_t id) {
   const auto at = slots_.find(id);
   return at == slots_.end() ? nullptr : &at->second;
 }
 
-void RespWorker::OnEvent(uint64_t id, uint32_t events) {
+void PortWorker::OnEvent(uint64_t id, uint32_t events) {
   Slot* slot = Find(id);
   if (slot == nullptr) return;
-  RespConnection& connection = *slot->connection;
+  PortConnection& connection = *slot->connection;
   if ((events & (EPOLLERR | EPOLLHUP)) != 0) connection.session().Abort();
   if ((events & EPOLLOUT) != 0) connection.NoteWritable();
   if ((events & EPOLLIN) != 0) {
@@ -142,19 +143,19 @@ void RespWorker::OnEvent(uint64_t id, uint32_t events) {
   Serve(id, *slot);
 }
 
-void RespWorker::Serve(uint64_t id, Slot& slot) {
-  RespConnection& connection = *slot.connection;
+void PortWorker::Serve(uint64_t id, Slot& slot) {
+  PortConnection& connection = *slot.connection;
   if (connection.Turn()) ServeSoon(id, slot);
   const uint32_t events = (connection.wants_input() ? EPOLLIN : 0U) | (connection.is_blocked() ? EPOLLOUT : 0U);
   const bool changed = std::exchange(slot.events, events) != events;
   if (connection.is_over() || (changed && !SetEvents(epoll_, EPOLL_CTL_MOD, connection.descriptor(), id, events))) {
     slots_.erase(id);
-    tally_.figures.connections = slots_.size();
+    figures_.connections = slots_.size();
   }
   if (has_evicted_.load(std::memory_order_relaxed)) CloseEvicted();
 }
 
-void RespWorker::Evict(uint64_t session) {
+void PortWorker::Evict(uint64_t session) {
   {
     const std::lock_guard lock(mutex_);
     evicted_.push_back(session);
@@ -163,22 +164,22 @@ void RespWorker::Evict(uint64_t session) {
   Post([this] { CloseEvicted(); });
 }
 
-void RespWorker::CloseEvicted() {
+void PortWorker::CloseEvicted() {
   std::vector<uint64_t> evicted;
   {
     const std::lock_guard lock(mutex_);
     evicted.swap(evicted_);
     has_evicted_ = false;
   }
-  for (const uint64_t id : evicted) tally_.figures.evicted += slots_.erase(id);
-  tally_.figures.connections = slots_.size();
+  for (const uint64_t id : evicted) figures_.evicted += slots_.erase(id);
+  figures_.connections = slots_.size();
 }
 
-void RespWorker::ServeSoon(uint64_t id, Slot& slot) {
+void PortWorker::ServeSoon(uint64_t id, Slot& slot) {
   if (!std::exchange(slot.due, true)) due_.push_back(id);
 }
 
-void RespWorker::Resume(uint64_t session, Step step) {
+void PortWorker::Resume(uint64_t session, Step step) {
   Post([this, session, step = std::move(step)]() mutable {
     Slot* slot = Find(session);
     if (slot == nullptr) return;
@@ -187,12 +188,12 @@ void RespWorker::Resume(uint64_t session, Step step) {
   });
 }
 
-void RespWorker::Submit(uint64_t session, Pass<CommandRequest> pass) {
+void PortWorker::Submit(uint64_t session, Pass<CommandRequest> pass) {
   const int shard = port_.node.ShardFor(pass.request());
   requests_[shard].emplace_back(session, std::move(pass));
 }
 
-void RespWorker::HandOver() {
+void PortWorker::HandOver() {
   for (int shard = 0; shard < port_.node.shard_count(); ++shard) {
     const size_t count = requests_[shard].size();
     if (count == 0) continue;
@@ -206,7 +207,7 @@ void RespWorker::HandOver() {
   }
 }
 
-void RespWorker::Return(int shard, uint64_t id, CommandReply reply) {
+void PortWorker::Return(int shard, uint64_t id, CommandReply reply) {
   replies_[shard].emplace_back(id, std::move(reply));
   if (replies_[shard].size() > 1) return;
   port_.node.executor(shard).AtTurnEnd(TurnPhase::kSend, [this, shard] {
@@ -221,11 +222,11 @@ void RespWorker::Return(int shard, uint64_t id, CommandReply reply) {
   });
 }
 
-void RespWorker::VisitAll(std::function<void(RespSession&)> visit, Closure done) {
+void PortWorker::VisitAll(std::function<void(PortSession&)> visit, Closure done) {
   team_.front()->VisitFromHere(std::move(visit), std::move(done));
 }
 
-void RespWorker::VisitFromHere(std::function<void(RespSession&)> visit, Closure done) {
+void PortWorker::VisitFromHere(std::function<void(PortSession&)> visit, Closure done) {
   Post([this, visit = std::move(visit), done = std::move(done)]() mutable {
     for (auto& [id, slot] : slots_) {
       if (!slot.connection->is_over()) visit(slot.connection->session());

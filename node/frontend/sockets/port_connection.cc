@@ -1,4 +1,4 @@
-#include "node/frontend/resp/resp_connection.h"
+#include "node/frontend/sockets/port_connection.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -22,7 +22,7 @@ constexpr size_t kHeldBytesGrain = 4096;
 // A larger buffer is given back as soon as it is empty.
 constexpr size_t kKeptBufferBytes = size_t{16} << 10;
 constexpr size_t kUnsentPieceBytes = size_t{64} << 10;
-constexpr Duration kRespLingerTime = std::chrono::seconds(1);
+constexpr Duration kPortLingerTime = std::chrono::seconds(1);
 constexpr int kKeepAliveIdleS = 60;
 constexpr int kKeepAliveIntervalS = 10;
 
@@ -60,78 +60,77 @@ void ReportHeld(UnreadReplies::Call& held, size_t bytes) {
 
 }  // namespace
 
-RespConnection::RespConnection(PortContext& port, SessionHost& host, PortTally& tally, uint64_t id,
-                               FileDescriptor socket)
+PortConnection::PortConnection(SocketPort& port, SessionHost& host, size_t thread, uint64_t id, FileDescriptor socket)
     : port_(port),
-      figures_(tally.figures),
+      figures_(port.metrics(thread)),
       socket_(std::move(socket)),
-      session_(port, host, tally, FactsOfSocket(id, socket_.get(), port.clock.Now())),
+      session_(port.open(thread, host, FactsOfSocket(id, socket_.get(), port.clock.Now()))),
       replies_held_(port.unread, Evicting(host, id)),
       input_held_(port.input, Evicting(host, id)) {
   UseKeepAlive(socket_.get());
-  if (port.options.tls == nullptr) return;
-  absl::StatusOr<TlsSession> tls = port.options.tls->Accept();
+  if (port.tls == nullptr) return;
+  absl::StatusOr<TlsSession> tls = port.tls->Accept();
   if (tls.ok()) {
     tls_.emplace(*std::move(tls));
   } else {
-    session_.Abort();
+    session_->Abort();
   }
 }
 
-bool RespConnection::wants_input() const {
+bool PortConnection::wants_input() const {
   if (is_over() || (input_over_ && !lingers_until_.has_value())) return false;
   // The end of a blocked client shows only behind all that it has sent.
-  return session_.phase() != RespSession::Phase::kOpen || session_.blocked() ||
-         session_.input().unparsed_bytes() <= std::max(kRespBacklogBytes, unsent_bytes_);
+  return session_->phase() != PortSession::Phase::kOpen || session_->blocked() ||
+         session_->unparsed_bytes() <= std::max(kPortBacklogBytes, unsent_bytes_);
 }
 
-size_t RespConnection::Room() const {
-  const size_t allowed = std::max(kRespBacklogBytes, session_.input().unparsed_bytes());
-  return std::min(allowed - std::min(allowed, unsent_bytes_), kRespBacklogBytes);
+size_t PortConnection::Room() const {
+  const size_t allowed = std::max(kPortBacklogBytes, session_->unparsed_bytes());
+  return std::min(allowed - std::min(allowed, unsent_bytes_), kPortBacklogBytes);
 }
 
-bool RespConnection::Read(std::span<char> buffer) {
+bool PortConnection::Read(std::span<char> buffer) {
   const ssize_t got = recv(socket_.get(), buffer.data(), buffer.size(), 0);
   if (got <= 0) {
     if (got == 0) input_over_ = true;
-    if (got == 0 ? lingers_until_.has_value() : errno != EAGAIN && errno != EINTR) session_.Abort();
+    if (got == 0 ? lingers_until_.has_value() : errno != EAGAIN && errno != EINTR) session_->Abort();
     return false;
   }
   const std::string_view bytes(buffer.data(), static_cast<size_t>(got));
   figures_.received += bytes.size();
-  if (session_.phase() != RespSession::Phase::kOpen) return false;
-  tls_.has_value() ? Decrypt(bytes) : session_.input().Append(bytes);
+  if (session_->phase() != PortSession::Phase::kOpen) return false;
+  tls_.has_value() ? Decrypt(bytes) : session_->Receive(bytes);
   return bytes.size() == buffer.size();
 }
 
-void RespConnection::Decrypt(std::string_view bytes) {
+void PortConnection::Decrypt(std::string_view bytes) {
   std::string plain;
   const absl::Status status = tls_->Receive(bytes, &plain);
   if (absl::IsCancelled(status)) {
     input_over_ = true;
   } else if (!status.ok()) {
     ++figures_.broken;
-    return session_.End();
+    return session_->End();
   }
   if (tls_->established() && !std::exchange(introduced_, true)) {
-    session_.ShowCertificate(tls_->ClientName(), tls_->ClientChain());
+    session_->ShowCertificate(tls_->ClientName(), tls_->ClientChain());
   }
-  session_.input().Append(plain);
+  session_->Receive(plain);
 }
 
-bool RespConnection::Turn() {
+bool PortConnection::Turn() {
   if (is_over() || lingers_until_.has_value()) return false;
-  const bool more = session_.Advance(Room());
+  const bool more = session_->Advance(Room());
   if (is_over()) return false;
-  if (input_over_ || session_.phase() != RespSession::Phase::kOpen) session_.StopWait(ClientWait::Reason::kGone);
+  if (input_over_ || session_->phase() != PortSession::Phase::kOpen) session_->StopWait(ClientWait::Reason::kGone);
   Write();
   KeepBounds();
-  const bool answered_all = session_.phase() == RespSession::Phase::kEnding || (input_over_ && !more);
-  if (answered_all && !session_.waiting() && unsent_.empty() && !is_over()) Close();
+  const bool answered_all = session_->phase() == PortSession::Phase::kEnding || (input_over_ && !more);
+  if (answered_all && !session_->waiting() && unsent_.empty() && !is_over()) Close();
   return more && Room() > 0;
 }
 
-void RespConnection::Write() {
+void PortConnection::Write() {
   while (!unsent_.empty() && !blocked_) {
     const size_t sent = SendSome(std::string_view(unsent_.front()).substr(sent_of_first_));
     unsent_bytes_ -= sent;
@@ -140,7 +139,7 @@ void RespConnection::Write() {
     unsent_.pop_front();
     sent_of_first_ = 0;
   }
-  std::string& output = session_.output();
+  std::string& output = session_->output();
   if (!tls_.has_value()) {
     Send(output);
   } else {
@@ -148,7 +147,7 @@ void RespConnection::Write() {
     size_t at = 0;
     do {
       const std::string_view piece = std::string_view(output).substr(at, kKeptBufferBytes);
-      if (!piece.empty() && !tls_->Send(piece).ok()) return session_.Abort();
+      if (!piece.empty() && !tls_->Send(piece).ok()) return session_->Abort();
       Send(tls_->TakeOutput());
       at += piece.size();
     } while (at < output.size());
@@ -157,7 +156,7 @@ void RespConnection::Write() {
   if (output.capacity() > kKeptBufferBytes) output.shrink_to_fit();
 }
 
-void RespConnection::Send(std::string_view bytes) {
+void PortConnection::Send(std::string_view bytes) {
   if (!bytes.empty() && unsent_.empty()) bytes.remove_prefix(SendSome(bytes));
   unsent_bytes_ += bytes.size();
   while (!bytes.empty()) {
@@ -168,48 +167,47 @@ void RespConnection::Send(std::string_view bytes) {
   }
 }
 
-size_t RespConnection::SendSome(std::string_view bytes) {
+size_t PortConnection::SendSome(std::string_view bytes) {
   const ssize_t result = send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
-  if (result < 0 && errno != EAGAIN && errno != EINTR) session_.Abort();
+  if (result < 0 && errno != EAGAIN && errno != EINTR) session_->Abort();
   const auto sent = static_cast<size_t>(std::max<ssize_t>(result, 0));
   figures_.sent += sent;
   blocked_ = sent < bytes.size();
   return sent;
 }
 
-void RespConnection::KeepBounds() {
-  if ((session_.is_stranger() && unsent_bytes_ >= kRespBacklogBytes) ||
-      (session_.state().subscriptions.any() && unsent_bytes_ > kSubscriberLagBytesMax)) {
-    return session_.Evict();
+void PortConnection::KeepBounds() {
+  if ((session_->is_stranger() && unsent_bytes_ >= kPortBacklogBytes) || unsent_bytes_ > session_->unsent_bytes_max()) {
+    return session_->Evict();
   }
-  session_.input().Shrink(kKeptBufferBytes);
+  session_->ShrinkInput(kKeptBufferBytes);
   ReportHeld(replies_held_, unsent_bytes_);
-  ReportHeld(input_held_, session_.held_bytes());
+  ReportHeld(input_held_, session_->held_bytes());
 }
 
 // A socket that is closed with unread bytes resets the connection, and the client may lose the last replies.
-void RespConnection::Close() {
+void PortConnection::Close() {
   if (tls_.has_value()) {
     tls_->Close();
     SendSome(tls_->TakeOutput());
     blocked_ = false;
   }
   char byte = 0;
-  if (input_over_ && recv(socket_.get(), &byte, 1, MSG_PEEK) <= 0) return session_.Abort();
+  if (input_over_ && recv(socket_.get(), &byte, 1, MSG_PEEK) <= 0) return session_->Abort();
   if (is_over()) return;
-  session_.End();
+  session_->End();
   shutdown(socket_.get(), SHUT_WR);
-  lingers_until_ = port_.clock.Now() + kRespLingerTime;
+  lingers_until_ = port_.clock.Now() + kPortLingerTime;
 }
 
-void RespConnection::Sweep(MonotonicTime now) {
-  const Duration age = now - session_.facts().opened_at;
+void PortConnection::Sweep(MonotonicTime now) {
+  const Duration age = now - session_->facts().opened_at;
   if ((tls_.has_value() && !introduced_ && age > std::chrono::milliseconds(kHandshakeTimeoutMs)) ||
-      (session_.is_stranger() && age > kStrangerTimeMax) || now > lingers_until_.value_or(now)) {
-    session_.Abort();
+      (session_->is_stranger() && age > kStrangerTimeMax) || now > lingers_until_.value_or(now)) {
+    session_->Abort();
   }
-  session_.input().Shrink(0);
-  session_.output().shrink_to_fit();
+  session_->ShrinkInput(0);
+  session_->output().shrink_to_fit();
 }
 
 }  // namespace henge

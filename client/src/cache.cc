@@ -1,0 +1,85 @@
+#include "henge/cache.h"
+
+#include <algorithm>
+#include <map>
+#include <thread>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+
+namespace henge {
+inline namespace v0 {
+namespace {
+
+// Memcached takes a greater number for a Unix time.
+constexpr std::chrono::days kCacheTimeMax{30};
+constexpr Millis kFirstCachePause{5};
+constexpr Millis kCachePauseMax{200};
+
+bool IsCacheTime(Millis time) { return time.count() >= 0 && time <= kCacheTimeMax; }
+
+bool IsCacheOutage(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) || absl::IsResourceExhausted(status) ||
+         absl::StartsWith(status.message(), "OOM");
+}
+
+// The reply to META.GET.
+struct CachedValue {
+  explicit CachedValue(std::vector<RedisValue> reply) {
+    reply.resize(3);
+    for (const absl::string_view flag : absl::StrSplit(reply[1].text, ' ', absl::SkipEmpty())) {
+      flags[flag[0]] = std::string(flag.substr(1));
+    }
+    if (flags['e'] == "0") value = std::move(reply[2].text);
+  }
+
+  std::map<char, std::string> flags;
+  std::optional<std::string> value;
+};
+
+}  // namespace
+
+absl::StatusOr<std::string> Cache::GetOrCompute(const std::string& key,
+                                                const std::function<absl::StatusOr<std::string>()>& compute,
+                                                const ComputeOptions& options) const {
+  if (!IsCacheTime(options.ttl) || !IsCacheTime(options.refresh_before) || !IsCacheTime(options.compute_timeout) ||
+      !IsCacheTime(options.wait_timeout) || options.compute_timeout.count() == 0 ||
+      (options.ttl.count() != 0 && options.refresh_before >= options.ttl)) {
+    return absl::InvalidArgumentError(
+        "give times from 0 to 30 days, a compute_timeout above 0, and a refresh_before below the ttl");
+  }
+  const auto deadline = std::chrono::steady_clock::now() + options.wait_timeout;
+  for (Millis pause = kFirstCachePause;; pause = std::min(2 * pause, kCachePauseMax)) {
+    RedisResult read =
+        redis_.Execute({"META.GET", key, "v", "c", "e", absl::StrCat("N", options.compute_timeout.count()),
+                        absl::StrCat("R", options.refresh_before.count())});
+    if (!read.ok()) return IsCacheOutage(read.status) ? compute() : read.status;
+    CachedValue found(std::move(read.values.front().elements));
+    if (found.flags.contains('W')) {
+      absl::StatusOr<std::string> fresh = compute();
+      const std::string unchanged = "C" + found.flags['c'];
+      const bool stored =
+          fresh.ok() &&
+          redis_.Execute({"META.SET", key, *fresh, unchanged, absl::StrCat("T", options.ttl.count())}).ok();
+      // So that the others need not wait. If this fails, too, the claim ends by its timeout.
+      if (!stored && !found.value.has_value()) redis_.Execute({"META.DELETE", key, unchanged});
+      if (fresh.ok() || !found.value.has_value()) return fresh;
+    }
+    if (found.value.has_value()) return *std::move(found.value);
+    if (!found.flags.contains('Z')) return compute();
+    const auto now = std::chrono::steady_clock::now();
+    if (now >= deadline)
+      return absl::DeadlineExceededError("other callers are still computing the value: give a longer wait_timeout");
+    std::this_thread::sleep_until(std::min(now + pause, deadline));
+  }
+}
+
+absl::Status Cache::Invalidate(const std::string& key, std::chrono::seconds stale_for) const {
+  if (!IsCacheTime(stale_for)) return absl::InvalidArgumentError("give a stale_for from 0 to 30 days");
+  if (stale_for.count() == 0) return redis_.Execute({"META.DELETE", key}).status;
+  return redis_.Execute({"META.DELETE", key, "I", absl::StrCat("T", stale_for.count())}).status;
+}
+
+}  // namespace v0
+}  // namespace henge

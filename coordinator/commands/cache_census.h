@@ -1,0 +1,43 @@
+// Asks the members what they hold of a cache, and answers the same question of others (ControlKind::kCaches).
+//
+// Owned by the node; runs on the control loop.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "coordinator/replica_caller.h"
+#include "core/model/cache/cache_message.h"
+#include "core/model/membership/liveness.h"
+#include "core/model/ring/ring.h"
+#include "core/runtime/clock.h"
+#include "core/runtime/control_plane.h"
+#include "core/runtime/task_scope.h"
+
+namespace henge {
+
+// Of the members that have answered.
+using CacheAnswers = std::map<MemberId, CacheContents>;
+
+class CacheCensus : public ControlService {
+ public:
+  // Returns the answer of each shard.
+  using AskShards = std::function<std::vector<Completion<CacheContents>>(const CacheQuestion&)>;
+  CacheCensus(Clock& clock, ReplicaCaller& members, AskShards ask_shards)
+      : clock_(clock), members_(members), ask_shards_(std::move(ask_shards)) {}
+
+  using Done = absl::AnyInvocable<void(CacheAnswers)>;
+  void Ask(const Ring& ring, const LivenessSnapshot& liveness, const CacheQuestion& question, Done done);
+
+  void Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) override;
+
+ private:
+  Clock& clock_;
+  ReplicaCaller& members_;
+  const AskShards ask_shards_;
+  TaskScope tasks_;
+};
+
+}  // namespace henge

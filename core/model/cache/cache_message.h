@@ -1,0 +1,96 @@
+// The messages about the keys of caches, as plain values. docs/FORMAT.md, "Caches", has the bytes.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/base/byte_codec.h"
+#include "core/model/ring/record_key.h"
+
+namespace henge {
+
+struct CacheChange {
+  std::string key;
+  std::string item = {};  // empty: a delete
+  int64_t expires_at_ms = 0;
+  uint8_t frequency = 0;
+  bool is_new = true;  // false: the same value under a new ballot
+};
+
+// The changes to one cache.
+struct CacheWrites {
+  BucketId bucket;
+  bool flushes = false;  // all keys of the partition go first
+  std::vector<CacheChange> changes = {};
+};
+
+// The part of a batch that is about caches.
+struct CacheBatch {
+  uint64_t ballot = 0;
+  // The holders' processes, as the sequencer knew them when it made the batch. No other may create a key from it (T26).
+  std::vector<uint64_t> processes = {};
+  std::vector<CacheWrites> writes = {};
+
+  void Write(ByteWriter* out) const;
+  static CacheBatch Read(PartitionId partition, ByteReader* in);
+};
+
+// A number for each of some keys. In a kFetch it is the ballot of the caller's own copy, in a kTouch the frequency.
+struct CacheKeys {
+  struct Key {
+    RecordKey name;
+    uint64_t number = 0;
+  };
+  std::vector<Key> keys = {};
+
+  std::string Encode() const;
+  static absl::StatusOr<CacheKeys> Decode(std::string_view bytes, PartitionId partition);
+};
+
+struct CacheCopy {
+  uint64_t ballot = 0;  // 0: the holder lacks the key
+  int64_t expires_at_ms = 0;
+  std::string item = {};   // empty unless it is newer than the caller's
+  bool has_older = false;  // the holder has keys of this cache and partition from earlier terms
+};
+
+// The answer to a kFetch, for its first keys; at least one.
+struct CacheCopies {
+  std::vector<CacheCopy> copies = {};
+
+  std::string Encode() const;
+  static absl::StatusOr<CacheCopies> Decode(std::string_view bytes);
+};
+
+// ControlKind::kCaches: asks a member what it holds of a cache.
+struct CacheQuestion {
+  static constexpr uint32_t kKeysMax = 1024;
+
+  BucketId bucket;
+  uint32_t from = 0;  // a segment of the ring
+  uint32_t keys = 0;  // about so many are listed
+  bool asks_partitions = false;
+
+  std::string Encode() const;
+  static absl::StatusOr<CacheQuestion> Decode(std::string_view bytes);
+};
+
+struct CacheContents {
+  uint64_t count = 0;                  // of all its keys
+  uint32_t end = UINT32_MAX;           // `keys` has all from the question's segment to before this one
+  std::vector<std::string> keys = {};  // as stored
+  // Since its last flush, the member has held or fetched keys in these partitions only.
+  std::vector<PartitionId> partitions = {};
+  StateVersion version = {};  // of its cluster state; none if the parts of a sum differ
+
+  // Of another shard or member.
+  void Add(CacheContents other);
+  std::string Encode() const;
+  static absl::StatusOr<CacheContents> Decode(std::string_view bytes);
+};
+
+}  // namespace henge

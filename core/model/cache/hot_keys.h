@@ -1,0 +1,49 @@
+// Finds the keys that clients use most, in bounded memory: the Space-Saving algorithm, over windows of time.
+//
+// A pure value of one shard's loop.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/time.h"
+
+namespace henge {
+
+struct HotKey {
+  std::string bucket;
+  std::string key;
+  double per_second = 0;  // at least
+};
+
+// A report names so many.
+inline constexpr size_t kHotKeysShown = 16;
+
+// Adds up the rates of equal keys, and keeps the `most` hottest, in that order.
+void KeepHottest(size_t most, std::vector<HotKey>* keys);
+
+class HotKeys {
+ public:
+  // A key with more than one in so many uses is never missed.
+  static constexpr size_t kCounters = 64;
+  static constexpr Duration kWindow = std::chrono::seconds(2);
+
+  void Note(std::string_view bucket, std::string_view key, MonotonicTime now);
+  // Of the last window that has ended.
+  const std::vector<HotKey>& Read(MonotonicTime now);
+
+ private:
+  std::array<uint64_t, kCounters> hashes_ = {};
+  std::array<uint32_t, kCounters> counts_ = {};  // with those of the keys that had the counter before
+  std::array<uint32_t, kCounters> own_counts_ = {};
+  std::array<HotKey, kCounters> names_;
+  MonotonicTime ends_;
+  std::vector<HotKey> last_;
+};
+
+}  // namespace henge

@@ -1,0 +1,198 @@
+#include "node/frontend/memcached/memcached_call.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "commands/cache/meta_flags.h"
+#include "core/base/text.h"
+#include "core/model/messages/resp_value.h"
+
+namespace henge {
+namespace {
+
+using Form = MemcachedCall::Form;
+using Tokens = std::span<const std::string_view>;
+
+constexpr char kBadLine[] = "CLIENT_ERROR bad command line format";
+
+MemcachedCall Fixed(std::string text) { return {.text = std::move(text)}; }
+std::string Flag(const char* letter, std::string_view token) { return std::string(letter).append(token); }
+
+// The data is skipped after an error, so that none of it runs as a command. As in Memcached, a set whose value is too
+// large deletes the old one.
+MemcachedCall WithData(MemcachedCall call, std::string_view length, bool replaces) {
+  const std::optional<uint32_t> bytes = ParseMetaNumber<uint32_t>(length);
+  if (!bytes.has_value()) return Fixed(kBadLine);
+  if (*bytes > kValueBytesMax && !call.words.empty()) {
+    call = {.words = replaces ? CommandWords{"del", call.words[1]} : CommandWords(),
+            .text = "SERVER_ERROR object too large for cache"};
+  }
+  call.data_bytes = bytes;
+  return call;
+}
+
+MemcachedCall OnKey(Form form, const char* command, std::string_view key, std::initializer_list<std::string> rest) {
+  if (key.empty() || key.size() > kMemcachedKeyBytesMax) return Fixed(kBadLine);
+  MemcachedCall call{form};
+  call.words.reserve(4 + rest.size());
+  call.words.emplace_back(command);
+  call.words.emplace_back(key);
+  call.words.insert(call.words.end(), rest);
+  return call;
+}
+
+MemcachedCall StoreCall(Tokens tokens, const char* mode) {
+  if (tokens.size() < 5) return Fixed("ERROR");
+  const bool compares = tokens[0] == "cas";
+  MemcachedCall call = Fixed("ERROR");
+  if (tokens.size() == (compares ? 6 : 5)) {
+    call = OnKey(Form::kStore, "meta.set", tokens[1],
+                 {"", Flag("F", tokens[2]), Flag("T", tokens[3]), compares ? Flag("C", tokens[5]) : mode});
+  }
+  return WithData(std::move(call), tokens[4], tokens[0] == "set");
+}
+
+MemcachedCall MetaCallOfLine(Tokens tokens, const char* command) {
+  const bool sets = tokens[0] == "ms";
+  const size_t first_flag = sets ? 3 : 2;
+  if (tokens.size() < first_flag) return Fixed(kBadLine);
+  const CommandWords flag_words(tokens.begin() + static_cast<ptrdiff_t>(first_flag), tokens.end());
+  const MetaFlags flags(flag_words);
+  std::string key(tokens[1]);
+  const bool decoded = !flags.Has('b') || absl::Base64Unescape(AbslText(tokens[1]), &key);
+  const bool gets = tokens[0] == "mg";
+  MemcachedCall call =
+      OnKey(gets ? Form::kMetaGet : Form::kMeta, gets && flags.Has('T') ? "meta.touch" : command, key, {});
+  if (!decoded) call = Fixed("CLIENT_ERROR error decoding key");
+  if (!call.words.empty() && tokens[0] == "me") {
+    return {Form::kDebug, {command, key, "p", "u", "t", "l", "c", "h", "s"}, std::string(tokens[1])};
+  }
+  if (!call.words.empty()) {
+    call.words.resize(first_flag);
+    call.words.insert(call.words.end(), flag_words.begin(), flag_words.end());
+    call.quiet = flags.Has('q');
+  }
+  return sets ? WithData(std::move(call), tokens[2], !flags.Has('C') && flags.Token('M').value_or("S") == "S") : call;
+}
+
+// Without noreply.
+MemcachedCall ClassicCall(Tokens tokens) {
+  constexpr std::pair<std::string_view, const char*> kModes[] = {
+      {"set", "MS"}, {"cas", "MS"}, {"add", "ME"}, {"replace", "MR"}, {"append", "MA"}, {"prepend", "MP"}};
+  const std::string_view name = tokens[0];
+  const size_t count = tokens.size();
+  for (const auto& [known, mode] : kModes) {
+    if (name == known) return StoreCall(tokens, mode);
+  }
+  if (name == "delete" && (count == 2 || count == 3)) {
+    return count == 2 || tokens[2] == "0" ? OnKey(Form::kDelete, "meta.delete", tokens[1], {}) : Fixed(kBadLine);
+  }
+  if (name == "touch" && count == 3)
+    return OnKey(Form::kTouch, "meta.touch", tokens[1], {"p", "u", Flag("T", tokens[2])});
+  if ((name == "incr" || name == "decr") && count == 3) {
+    if (!ParseMetaNumber<uint64_t>(tokens[2]).has_value()) return Fixed("CLIENT_ERROR invalid numeric delta argument");
+    return OnKey(Form::kNumber, "meta.incr", tokens[1], {"v", Flag("D", tokens[2]), name == "incr" ? "MI" : "MD"});
+  }
+  if (name == "flush_all" && count <= 2) {
+    if (count == 2 && tokens[1] != "0")
+      return Fixed("CLIENT_ERROR flush_all takes no delay here: send it when it is due");
+    return {.words = CommandWords(1, "flushdb"), .text = "OK"};
+  }
+  if (name == "cache_memlimit")
+    return Fixed("CLIENT_ERROR change the bound with 'henge bucket set NAME --max-memory SIZE'");
+  return Fixed(name == "verbosity" && count == 2 ? "OK" : "ERROR");
+}
+
+std::string LineOfError(const std::string& error) {
+  if (error.starts_with("CLIENT_ERROR") || error.starts_with("SERVER_ERROR")) return error;
+  if (error.starts_with("OOM")) return "SERVER_ERROR out of memory storing object";
+  const bool is_clients = error.starts_with("NOPERM") || error.starts_with("WRONGTYPE");
+  return absl::StrCat(is_clients ? "CLIENT_ERROR " : "SERVER_ERROR ", error.substr(error.find(' ') + 1));
+}
+
+// Empty: there is none.
+std::string ReplyOfMeta(const MemcachedCall& call, const std::string& code, const std::string& flags,
+                        const std::string& value) {
+  const bool done = code == "HD" || code == "VA";
+  switch (call.form) {
+    case Form::kValue:
+      return done ? absl::StrCat("VALUE ", call.text, absl::StrReplaceAll(flags, {{"f", ""}, {"s", ""}, {"c", ""}}),
+                                 "\r\n", value)
+                  : "";
+    case Form::kStore:
+      return done ? "STORED" : code == "NS" ? "NOT_STORED" : code == "EX" ? "EXISTS" : "NOT_FOUND";
+    case Form::kDelete:
+      return done ? "DELETED" : "NOT_FOUND";
+    case Form::kTouch:
+      return done ? "TOUCHED" : "NOT_FOUND";
+    case Form::kNumber:
+      return done ? value : "NOT_FOUND";
+    case Form::kDebug:
+      if (!done) return code;
+      return absl::StrCat(
+          "ME ", call.text,
+          absl::StrReplaceAll(
+              flags,
+              {{"t", "exp="}, {"l", "la="}, {"c", "cas="}, {"h0", "fetch=no"}, {"h1", "fetch=yes"}, {"s", "size="}}));
+    default:
+      if (call.quiet && code == (call.form == Form::kMetaGet ? "EN" : "HD")) return "";
+      return code == "VA" ? absl::StrCat("VA ", value.size(), flags, "\r\n", value) : code + flags;
+  }
+}
+
+}  // namespace
+
+MemcachedCall CallOfLine(Tokens tokens) {
+  constexpr std::pair<std::string_view, const char*> kMetaCommands[] = {
+      {"mg", "meta.get"}, {"ms", "meta.set"}, {"md", "meta.delete"}, {"ma", "meta.incr"}, {"me", "meta.get"}};
+  if (tokens.empty()) return Fixed("ERROR");
+  const std::string_view name = tokens[0];
+  for (const auto& [known, command] : kMetaCommands) {
+    if (name == known) return MetaCallOfLine(tokens, command);
+  }
+  if (name == "mn") return Fixed("MN");
+  if (name == "version") return Fixed(absl::StrCat("VERSION ", kMemcachedVersion));
+  if (name == "quit") return {Form::kQuit};
+  if (name == "stats" && tokens.size() == 1) return {Form::kStats};
+  // There are no slabs.
+  if (name == "stats")
+    return Fixed(tokens[1] == "items" || tokens[1] == "slabs" || tokens[1] == "settings" ? "END" : "ERROR");
+  // A web page could make a browser send commands in the body of a request.
+  if (tokens.size() == 3 && tokens[2].starts_with("HTTP/")) return {Form::kBroken, {}, "ERROR"};
+  const bool quiet = tokens.size() > (name == "delete" ? 2 : 1) && tokens.back() == "noreply";
+  MemcachedCall call = ClassicCall(tokens.first(tokens.size() - (quiet ? 1 : 0)));
+  call.quiet = quiet;
+  return call;
+}
+
+MemcachedCall CallOfGet(std::string_view key, bool with_cas, std::string_view lifetime) {
+  MemcachedCall call = OnKey(Form::kValue, lifetime.empty() ? "meta.get" : "meta.touch", key, {"p", "v", "f", "s"});
+  if (call.words.empty()) return call;
+  call.text = key;
+  if (with_cas) call.words.emplace_back("c");
+  if (!lifetime.empty()) call.words.push_back(Flag("T", lifetime));
+  return call;
+}
+
+bool WriteMemcachedReply(const MemcachedCall& call, std::string_view reply, std::string* out) {
+  std::string line = call.text;
+  if (!reply.empty()) {
+    RespValue value = ParseRespValue(reply).value_or(
+        RespValue{.kind = RespValue::Kind::kError, .text = "ERR the reply can't be read"});
+    value.elements.resize(3);
+    if (value.kind == RespValue::Kind::kError) {
+      line = LineOfError(value.text);
+    } else if (call.form != Form::kFixed) {
+      line = ReplyOfMeta(call, value.elements[0].text, value.elements[1].text, value.elements[2].text);
+    }
+  }
+  // After noreply, a client would take even an error for the reply to its next command.
+  const bool silent = call.quiet && call.form != Form::kMeta && call.form != Form::kMetaGet;
+  if (!line.empty() && !silent) absl::StrAppend(out, line, "\r\n");
+  return line != "ERROR" && !line.starts_with("CLIENT_ERROR") && !line.starts_with("SERVER_ERROR");
+}
+
+}  // namespace henge

@@ -1,0 +1,106 @@
+#include "node/frontend/memcached/memcached_parser.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace henge {
+namespace {
+
+// Empty at the end of the line.
+std::string_view TakeToken(std::string_view line, size_t* at) {
+  const size_t begin = std::min(line.find_first_not_of(' ', *at), line.size());
+  *at = std::min(line.find(' ', begin), line.size());
+  return line.substr(begin, *at - begin);
+}
+
+bool IsGet(std::string_view name) { return name == "get" || name == "gets" || name == "gat" || name == "gats"; }
+
+MemcachedCall Broken(const char* text) { return {.form = MemcachedCall::Form::kBroken, .text = text}; }
+
+}  // namespace
+
+void MemcachedParser::Append(std::string_view bytes) {
+  if (at_ >= unparsed_bytes()) buffer_.erase(0, std::exchange(at_, 0));
+  if (!ended_) buffer_.append(bytes);
+}
+
+void MemcachedParser::Shrink(size_t kept_bytes) {
+  if (line_.empty() && line_.capacity() > kept_bytes) line_.shrink_to_fit();
+  if (buffer_.capacity() <= std::max(kept_bytes, 4 * unparsed_bytes())) return;
+  buffer_.erase(0, std::exchange(at_, 0));
+  buffer_.shrink_to_fit();
+}
+
+std::optional<MemcachedCall> MemcachedParser::Next(bool stranger) {
+  if (ended_) return std::nullopt;
+  if (get_.has_value()) return NextKey();
+  std::optional<MemcachedCall> call = storing_.has_value() ? ReadData() : ReadLine(stranger);
+  ended_ = call.has_value() && call->form >= MemcachedCall::Form::kQuit;
+  return call;
+}
+
+std::optional<MemcachedCall> MemcachedParser::ReadLine(bool stranger) {
+  const size_t end = std::min(buffer_.find('\n', at_), buffer_.size());
+  const bool is_whole = end < buffer_.size();
+  line_.append(buffer_, at_, end - at_);
+  at_ = end + (is_whole ? 1 : 0);
+  if (line_.starts_with('\x80'))
+    return Broken("CLIENT_ERROR this port has no binary protocol: use the text or meta protocol");
+  size_t at = 0;
+  const bool may_be_long = !stranger && IsGet(TakeToken(line_, &at)) && at <= kMemcachedKeyBytesMax;
+  if (line_.size() > (may_be_long ? kMemcachedGetBytesMax : kMemcachedLineBytesMax))
+    return Broken("CLIENT_ERROR line too long");
+  if (!is_whole) return std::nullopt;
+  if (line_.ends_with('\r')) line_.pop_back();
+  std::vector<std::string_view> tokens;
+  at = 0;
+  for (std::string_view token = TakeToken(line_, &at); !token.empty(); token = TakeToken(line_, &at)) {
+    if (tokens.empty() && IsGet(token)) return BeginGet(token, at);
+    tokens.push_back(token);
+  }
+  MemcachedCall call = CallOfLine(tokens);
+  line_.clear();
+  if (!call.data_bytes.has_value()) return call;
+  if (stranger && *call.data_bytes > kMemcachedLineBytesMax) return Broken("CLIENT_ERROR unauthenticated");
+  storing_ = std::move(call);
+  return ReadData();
+}
+
+MemcachedCall MemcachedParser::BeginGet(std::string_view name, size_t at) {
+  Get get{.with_cas = name.ends_with('s')};
+  if (name.starts_with("gat")) get.lifetime = TakeToken(line_, &at);
+  get.at = at;
+  size_t longest = 0;
+  while (at < line_.size()) longest = std::max(longest, TakeToken(line_, &at).size());
+  if (longest == 0 || std::max(longest, get.lifetime.size()) > kMemcachedKeyBytesMax) {
+    line_.clear();
+    return {.text = longest == 0 ? "ERROR" : "CLIENT_ERROR bad command line format"};
+  }
+  get_ = std::move(get);
+  return NextKey();
+}
+
+MemcachedCall MemcachedParser::NextKey() {
+  const std::string_view key = TakeToken(line_, &get_->at);
+  if (!key.empty()) return CallOfGet(key, get_->with_cas, get_->lifetime);
+  get_.reset();
+  line_.clear();
+  return {.form = MemcachedCall::Form::kEnd, .text = "END"};
+}
+
+// After a wrong length nobody can tell where the next command begins.
+std::optional<MemcachedCall> MemcachedParser::ReadData() {
+  const bool has_value = storing_->words.size() > 2;
+  const size_t piece = std::min(*storing_->data_bytes, unparsed_bytes());
+  if (has_value) data_.append(buffer_, at_, piece);
+  at_ += piece;
+  *storing_->data_bytes -= piece;
+  if (unparsed_bytes() < 2) return std::nullopt;
+  if (buffer_.compare(at_, 2, "\r\n") != 0) return Broken("CLIENT_ERROR bad data chunk");
+  at_ += 2;
+  if (has_value) storing_->words[2] = std::exchange(data_, {});
+  return std::exchange(storing_, std::nullopt);
+}
+
+}  // namespace henge

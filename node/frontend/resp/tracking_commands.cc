@@ -1,0 +1,267 @@
+// CLIENT TRACKING: clients keep keys, and hear when these change. The node's KeyTracker finds that out.
+//
+// An invalidation is written only while no command runs. Otherwise it could overtake a reply with the old value.
+#include <algorithm>
+#include <map>
+#include <memory>
+
+#include "commands/arguments.h"
+#include "coordinator/watch/key_tracker.h"
+#include "node/frontend/resp/resp_session.h"
+
+namespace henge {
+namespace {
+
+constexpr size_t kTrackingPrefixesMax = 256;
+// Of the keys that wait for a command to end. Beyond it, the client drops all.
+constexpr size_t kInvalidKeyBytesMax = size_t{1} << 20;
+
+template <class Use>
+void WithTracker(RespSession& session, Use use) {
+  Node& node = session.port().node;
+  node.executor(0).Post([&node, id = session.facts().id, use = std::move(use)]() mutable { use(node.tracker(), id); });
+}
+
+// Runs `use` on the session `id`. Then `done` gets whether there is one, on any thread.
+void VisitClient(RespSession& session, uint64_t id, std::function<void(RespSession&)> use,
+                 absl::AnyInvocable<void(bool)> done) {
+  std::shared_ptr<bool> found(new bool(false),
+                              [done = std::move(done)](bool* result) mutable { done(*std::unique_ptr<bool>(result)); });
+  session.host().Visit(id, StepOf<RespSession>([found = std::move(found), use = std::move(use)](RespSession& other) {
+                         *found = true;
+                         use(other);
+                       }));
+}
+
+void AddInvalid(const std::vector<std::string>& keys, InvalidKeys* invalid) {
+  for (const std::string& key : keys)
+    invalid->bytes += invalid->keys.insert(key).second ? 2 * sizeof(std::string) + key.size() : 0;
+  if (keys.empty() || invalid->all || invalid->bytes > kInvalidKeyBytesMax) *invalid = {.all = true};
+}
+
+TrackingClient TrackingClientOf(RespSession& session) {
+  const auto invalidate = [&host = session.host(), id = session.facts().id](int database,
+                                                                            std::vector<std::string> keys) {
+    host.Resume(id, StepOf<RespSession>([database, keys = std::move(keys)](RespSession& own) mutable {
+                  if (!own.MayRead(database)) keys.clear();
+                  if (own.state().tracking.has_value()) AddInvalid(keys, &own.state().tracking->invalid);
+                }));
+  };
+  return {session.state().tracking->prefixes, invalidate};
+}
+
+std::string AddPrefix(const std::string& prefix, std::vector<std::string>* prefixes) {
+  if (prefixes->size() == kTrackingPrefixesMax || prefix.size() > kKeyBytesMax) {
+    return absl::StrCat("ERR a client may track ", kTrackingPrefixesMax, " prefixes of ", kKeyBytesMax, " bytes");
+  }
+  for (const std::string& other : *prefixes) {
+    if (!other.starts_with(prefix) && !prefix.starts_with(other)) continue;
+    return absl::StrCat("ERR Prefix '", Echoed(prefix), "' overlaps with an existing prefix '", Echoed(other),
+                        "'. Prefixes for a single client must not overlap.");
+  }
+  prefixes->push_back(prefix);
+  return "";
+}
+
+// The text of the error reply, or nothing.
+std::string ReadTracking(const CommandWords& words, const std::optional<ClientTracking>& before,
+                         ClientTracking* wanted) {
+  bool broadcasts = false;
+  if (before.has_value()) wanted->prefixes = before->prefixes;
+  for (size_t at = 3; at < words.size(); ++at) {
+    const std::string& word = words[at];
+    if (TakeFlag(word, "bcast", &broadcasts) || TakeFlag(word, "optin", &wanted->opts_in) ||
+        TakeFlag(word, "optout", &wanted->opts_out) || TakeFlag(word, "noloop", &wanted->no_loop)) {
+      continue;
+    }
+    if (++at == words.size() || !(IsWord(word, "prefix") || IsWord(word, "redirect"))) return std::string(kSyntaxError);
+    if (IsWord(word, "prefix")) {
+      if (std::string error = AddPrefix(words[at], &wanted->prefixes); !error.empty()) return error;
+    } else if (wanted->redirect.has_value()) {
+      return "ERR A client can only redirect to a single other client";
+    } else if (wanted->redirect = ParseRedisInteger(words[at]); !wanted->redirect.has_value()) {
+      return std::string(kNotAnInteger);
+    }
+  }
+  if (before.has_value() && (before->prefixes.empty() == broadcasts || (before->opts_in && wanted->opts_out) ||
+                             (before->opts_out && wanted->opts_in))) {
+    return "ERR You can't switch BCAST, OPTIN or OPTOUT while tracking is on: send CLIENT TRACKING OFF first";
+  }
+  if (!broadcasts && !wanted->prefixes.empty()) return "ERR PREFIX option requires BCAST mode to be enabled";
+  if (broadcasts && (wanted->opts_in || wanted->opts_out)) return "ERR OPTIN and OPTOUT are not compatible with BCAST";
+  if (wanted->opts_in && wanted->opts_out) return "ERR You can't use both OPTIN and OPTOUT";
+  if (broadcasts && wanted->prefixes.empty()) wanted->prefixes.emplace_back();
+  return "";
+}
+
+// TIME creates the database, whose creation would later invalidate all keys.
+void BeginTracking(RespSession& session, ClientTracking wanted) {
+  const auto begin = [wanted = std::move(wanted)](RespSession& caller, const CommandReply&) {
+    std::optional<ClientTracking>& tracking = caller.state().tracking;
+    InvalidKeys invalid = tracking.has_value() ? std::move(tracking->invalid) : InvalidKeys();
+    tracking.emplace(wanted).invalid = std::move(invalid);
+    WithTracker(caller, [client = TrackingClientOf(caller), database = caller.state().database,
+                         ready = caller.Await([](RespSession& own) { own.reply().Ok(); })](KeyTracker& tracker,
+                                                                                           uint64_t id) mutable {
+      tracker.Begin(id, std::move(client), database, std::move(ready));
+    });
+  };
+  session.AwaitReply({.database = session.state().database, .commands = {CommandWords(1, "time")}}, begin);
+}
+
+void AnswerTracking(RespSession& session, CommandWords& words) {
+  if (IsWord(words[2], "off")) {
+    EndTracking(session);
+    return session.reply().Ok();
+  }
+  ClientTracking wanted;
+  const std::string error =
+      IsWord(words[2], "on") ? ReadTracking(words, session.state().tracking, &wanted) : std::string(kSyntaxError);
+  if (!error.empty()) return session.reply().Error(error);
+  if (!wanted.redirect.has_value()) return BeginTracking(session, std::move(wanted));
+  // Another user's client must get neither the names of keys nor their load.
+  const auto user = std::make_shared<std::string>();
+  VisitClient(
+      session, static_cast<uint64_t>(*wanted.redirect), [user](RespSession& other) { *user = other.user(); },
+      session.Await<bool>([wanted, user](RespSession& caller, bool found) {
+        if (found && *user == caller.user()) return BeginTracking(caller, wanted);
+        caller.reply().Error("ERR The client ID you want redirect to does not exist");
+      }));
+}
+
+void AnswerCaching(RespSession& session, CommandWords& words) {
+  std::optional<ClientTracking>& tracking = session.state().tracking;
+  const bool yes = IsWord(words[2], "yes");
+  if (!yes && !IsWord(words[2], "no")) return session.reply().Error(kSyntaxError);
+  if (!tracking.has_value() || !(yes ? tracking->opts_in : tracking->opts_out)) {
+    return session.reply().Error(absl::StrCat("ERR CLIENT CACHING ", yes ? "YES" : "NO",
+                                              " is only valid when tracking is enabled in ", yes ? "OPTIN" : "OPTOUT",
+                                              " mode."));
+  }
+  tracking->opted = true;
+  session.reply().Ok();
+}
+
+void AnswerGetRedirect(RespSession& session, CommandWords&) {
+  const std::optional<ClientTracking>& tracking = session.state().tracking;
+  session.reply().Integer(tracking.has_value() ? tracking->redirect.value_or(0) : -1);
+}
+
+void AnswerTrackingInfo(RespSession& session, CommandWords& words) {
+  const bool on = session.state().tracking.has_value();
+  const ClientTracking tracking = session.state().tracking.value_or(ClientTracking());
+  std::vector<std::pair<bool, std::string_view>> flags = {
+      {true, on ? "on" : "off"},
+      {!tracking.prefixes.empty(), "bcast"},
+      {tracking.opts_in, "optin"},
+      {tracking.opts_out, "optout"},
+      {tracking.opted, tracking.opts_in ? "caching-yes" : "caching-no"},
+      {tracking.no_loop, "noloop"},
+      {tracking.broken, "broken_redirect"}};
+  std::erase_if(flags, [](const auto& flag) { return !flag.first; });
+  ReplyWriter out = session.reply();
+  out.Map(3);
+  out.Bulk("flags");
+  out.Set(flags.size());
+  for (const auto& [holds, name] : flags) out.Bulk(name);
+  out.Bulk("redirect");
+  AnswerGetRedirect(session, words);
+  out.Bulk("prefixes");
+  out.Array(tracking.prefixes.size());
+  for (const std::string& prefix : tracking.prefixes) out.Bulk(prefix);
+}
+
+void PushInvalid(RespSession& session, const InvalidKeys& invalid) {
+  ReplyWriter out = session.push();
+  if (out.protocol() == RespVersion::kThree) {
+    out.Push(2);
+    out.Bulk("invalidate");
+  } else if (session.state().only_listens()) {
+    out.Push(3);
+    out.Bulk("message");
+    out.Bulk("__redis__:invalidate");
+  } else {
+    return;
+  }
+  invalid.all ? out.Null() : out.Array(invalid.keys.size());
+  for (const std::string& key : invalid.keys) out.Bulk(key);
+}
+
+void Redirect(RespSession& session, int64_t to, const InvalidKeys& invalid) {
+  const auto take = [keys = std::vector(invalid.keys.begin(), invalid.keys.end())](RespSession& other) {
+    AddInvalid(keys, &other.state().redirected);
+  };
+  const auto note_broken = [to](RespSession& own) {
+    std::optional<ClientTracking>& tracking = own.state().tracking;
+    if (tracking.has_value() && tracking->redirect == to) tracking->broken = tracking->tells_broken = true;
+  };
+  VisitClient(session, static_cast<uint64_t>(to), take,
+              [&host = session.host(), id = session.facts().id, note_broken](bool found) {
+                if (!found) host.Resume(id, StepOf<RespSession>(note_broken));
+              });
+}
+
+// clang-format off
+constexpr PortCommand kTrackingRows[] = {
+    {{"client|tracking", -3, "noscript no_multi", {}, Role::kRead,
+      "ON|OFF [REDIRECT id] [BCAST] [PREFIX prefix ...] [OPTIN|OPTOUT] [NOLOOP]",
+      "Tells this connection when keys that it has read change on any node. NOLOOP has no effect."}, AnswerTracking},
+    {{"client|caching", 3, "noscript loading no_multi", {}, Role::kNone, "YES|NO",
+      "Whether the keys of the next command or transaction are tracked."}, AnswerCaching},
+    {{"client|getredir", 2, "noscript loading", {}, Role::kNone, "", "The connection that gets the invalidations."},
+     AnswerGetRedirect},
+    {{"client|trackinginfo", 2, "noscript loading", {}, Role::kNone, "", "The settings of CLIENT TRACKING."},
+     AnswerTrackingInfo},
+};
+// clang-format on
+
+}  // namespace
+
+void EndTracking(RespSession& session) {
+  if (!std::exchange(session.state().tracking, std::nullopt).has_value()) return;
+  WithTracker(session, [](KeyTracker& tracker, uint64_t id) { tracker.End(id); });
+}
+
+// A script counts as a read of the keys that it names.
+void TrackKeys(RespSession& session, const CommandRequest& request) {
+  ClientTracking& tracking = *session.state().tracking;
+  std::map<int, std::pair<std::vector<std::string>, std::vector<std::string>>> used;  // read and written
+  int database = request.database;
+  for (const CommandWords& words : request.commands) {
+    const CommandSpec* const spec = FindKeyCommand(words[0]);
+    if (CheckWords(spec, words).has_value() || spec->name == "watch") continue;
+    if (spec->name == "select") database = ParseDatabase(words[1]).value_or(database);
+    const bool opted = request.transaction ? tracking.opted : std::exchange(tracking.opted, false);
+    const bool reads = spec->role < Role::kWrite || spec->name.starts_with("eval");
+    std::vector<std::string_view> keys;
+    if (!reads || opted == tracking.opts_in) AppendKeys(*spec, words, &keys);
+    for (const std::string_view key : keys) {
+      if (key.size() <= kKeyBytesMax) (reads ? used[database].first : used[database].second).emplace_back(key);
+    }
+  }
+  if (request.transaction) tracking.opted = false;
+  std::erase_if(used, [&session](const auto& one) { return !session.MayRead(one.first); });
+  if (used.empty()) return;
+  WithTracker(session, [used = std::move(used)](KeyTracker& tracker, uint64_t id) {
+    for (const auto& [number, keys] : used) tracker.Track(id, number, keys.first, keys.second);
+  });
+}
+
+void WriteInvalidations(RespSession& session) {
+  ClientState& state = session.state();
+  if (state.redirected.any()) PushInvalid(session, std::exchange(state.redirected, {}));
+  if (!state.tracking.has_value()) return;
+  ClientTracking& tracking = *state.tracking;
+  if (std::exchange(tracking.tells_broken, false) && state.protocol == RespVersion::kThree) {
+    session.push().Push(2);
+    session.push().Bulk("tracking-redir-broken");
+    session.push().Integer(*tracking.redirect);
+  }
+  if (!tracking.invalid.any()) return;
+  const InvalidKeys invalid = std::exchange(tracking.invalid, {});
+  tracking.redirect.has_value() ? Redirect(session, *tracking.redirect, invalid) : PushInvalid(session, invalid);
+}
+
+std::span<const PortCommand> TrackingPortCommands() { return kTrackingRows; }
+
+}  // namespace henge

@@ -1,0 +1,38 @@
+// A port of a node with a protocol over plain sockets: a thread for each shard, among which it deals the connections of
+// a Listener.
+//
+// Owned by the process's set-up code, whose thread calls all methods. It is made before the node's loops start, closed
+// while they run, and destroyed after they have stopped.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "node/frontend/sockets/port_session.h"
+#include "node/server/listeners/listener.h"
+
+namespace henge {
+
+class PortWorker;
+
+class PortServer {
+ public:
+  PortServer(SocketPort port, std::unique_ptr<Listener> listener);
+  ~PortServer();
+  PortServer(const PortServer&) = delete;
+  PortServer& operator=(const PortServer&) = delete;
+
+  absl::Status Start();
+  // For after Node::Drain(): sends the replies that wait, for a moment, and closes all connections. Idempotent.
+  void Close();
+  // Any thread.
+  void AddFigures(FigureList* sum) const;
+
+ private:
+  SocketPort port_;
+  std::vector<std::unique_ptr<PortWorker>> workers_;
+  const std::unique_ptr<Listener> listener_;
+};
+
+}  // namespace henge

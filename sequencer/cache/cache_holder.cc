@@ -1,0 +1,144 @@
+#include "sequencer/cache/cache_holder.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "core/model/ring/bucket_changes.h"
+
+namespace henge {
+namespace {
+
+constexpr Duration kCacheTidyPause = std::chrono::milliseconds(100);
+constexpr Duration kBusyCacheTidyPause = std::chrono::milliseconds(1);
+
+}  // namespace
+
+void CacheHolder::Start(std::shared_ptr<CacheMemory> memory, ChangeFn on_change) {
+  memory_ = std::move(memory);
+  on_change_ = std::move(on_change);
+  UpdateRing(ring_);
+}
+
+void CacheHolder::UpdateRing(RingPtr ring) {
+  const RingPtr before = std::exchange(ring_, std::move(ring));
+  if (memory_ == nullptr) return;
+  if (!caches_.empty()) EmptyMovedPartitions(*before);
+  const auto wanted = static_cast<double>(CacheBytesOf(ring_->state()));
+  for (const Bucket& bucket : ring_->state().buckets) {
+    if (!bucket.cache.has_value()) continue;
+    if (!caches_.contains(bucket.id)) Add(bucket);
+    const double share = std::min(static_cast<double>(memory_->bytes_max) / wanted, 1.0);
+    caches_.at(bucket.id).table.Configure(
+        {static_cast<uint64_t>(share * static_cast<double>(bucket.cache->bytes_max)), bucket.cache->eviction});
+  }
+  for (auto& [bucket, cache] : caches_) {
+    if (ring_->state().FindBucket(bucket) != nullptr || std::exchange(cache.dropped, true)) continue;
+    for (uint16_t p = 0; p < kPartitionCount; ++p) cache.table.Empty(PartitionId(p));
+  }
+  if (!caches_.empty() && !std::exchange(tidies_, true)) env_.executor.Post([this] { Tidy(); });
+}
+
+void CacheHolder::Add(const Bucket& bucket) {
+  if (process_ == 0) process_ = memory_->Process(env_.random.Next64());
+  const auto on_loss = [this, id = bucket.id](CacheTable::Loss loss, PartitionId partition, std::string_view key) {
+    CacheMetrics& metrics = caches_.at(id).metrics;
+    ++(loss == CacheTable::Loss::kEvicted ? metrics.evictions : metrics.expired);
+    on_change_(partition, id, key);
+  };
+  caches_.emplace(bucket.id, HeldCache{CacheMetrics(bucket.name),
+                                       {bucket.id, memory_->UsageOf(bucket.id), memory_->shards, now().tick, on_loss}});
+}
+
+// Stale copies must stay a minority of the owners (T25). So a new owner starts empty, and so do all of a shorter list.
+// In a state that this node has missed, either may have happened.
+void CacheHolder::EmptyMovedPartitions(const Ring& before) {
+  const bool skipped = ring_->version().value() > before.version().value() + 1;
+  for (uint16_t p = 0; p < kPartitionCount; ++p) {
+    const PartitionId partition(p);
+    if (ring_->Epoch(partition) == before.Epoch(partition)) continue;
+    const bool shorter = ring_->Owners(partition).size() < before.Owners(partition).size();
+    if (!skipped && !shorter && ring_->IsOwner(partition, self_)) continue;
+    for (auto& [bucket, cache] : caches_) cache.table.Empty(partition);
+  }
+}
+
+// The timer's closure is dropped with its loop, which ends before this object does.
+void CacheHolder::Tidy() {
+  bool busy = false;
+  for (auto& [bucket, cache] : caches_) busy = cache.table.Tidy(now()) || busy;
+  std::erase_if(caches_, [](const auto& one) { return one.second.dropped && one.second.table.size() == 0; });
+  tidies_ = !caches_.empty();
+  if (tidies_)
+    env_.executor.RunAt(env_.clock.Now() + (busy ? kBusyCacheTidyPause : kCacheTidyPause), [this] { Tidy(); });
+}
+
+HeldCache* CacheHolder::Of(BucketId bucket) {
+  const auto found = caches_.find(bucket);
+  return found == caches_.end() || found->second.dropped ? nullptr : &found->second;
+}
+
+CacheTime CacheHolder::now() const {
+  constexpr Duration kTick = Duration(std::chrono::seconds(1)) / kCacheTicksPerSecond;
+  return {static_cast<CacheTick>(env_.clock.Now().time_since_epoch() / kTick),
+          env_.clock.WallNow().time_since_epoch().count()};
+}
+
+absl::Status CacheHolder::CheckKnows(const CacheBatch& batch) const {
+  for (const CacheWrites& writes : batch.writes) {
+    if (writes.bucket >= ring_->state().next_bucket_id) return absl::AbortedError("it has yet to learn of the cache");
+  }
+  return absl::OkStatus();
+}
+
+void CacheHolder::Take(PartitionId partition, const CacheBatch& batch, bool trusted) {
+  for (const CacheWrites& writes : batch.writes) {
+    HeldCache* const cache = Of(writes.bucket);
+    if (cache == nullptr) continue;
+    const bool stores =
+        trusted && ring_->IsOwner(partition, self_) && std::ranges::count(batch.processes, process_) > 0;
+    cache->table.Take(partition, batch.ballot, writes, stores, now());
+    if (writes.flushes) on_change_(partition, writes.bucket, "");
+    for (const CacheChange& change : writes.changes) {
+      if (change.is_new) on_change_(partition, writes.bucket, change.key);
+    }
+  }
+}
+
+CacheCopy CacheHolder::CopyOf(const CacheKeys::Key& key, Term term) {
+  HeldCache* const cache = Of(key.name.bucket);
+  if (cache == nullptr) return {};
+  CacheCopy copy{.has_older = cache->table.HasOlderThan(key.name.partition, term)};
+  if (const CacheEntry* const entry = cache->table.Find(key.name.partition, key.name.key); entry != nullptr) {
+    copy.ballot = entry->ballot;
+    copy.expires_at_ms = entry->expires_at_ms;
+    if (entry->ballot > key.number) copy.item = entry->item();
+  }
+  return copy;
+}
+
+void CacheHolder::Touch(const CacheKeys& used) {
+  for (const auto& [name, frequency] : used.keys) {
+    HeldCache* const cache = Of(name.bucket);
+    CacheEntry* const entry = cache == nullptr ? nullptr : cache->table.Find(name.partition, name.key);
+    if (entry != nullptr) entry->Touch(now().tick, static_cast<uint8_t>(frequency));
+  }
+}
+
+CacheContents CacheHolder::Answer(const CacheQuestion& question) {
+  const HeldCache* const cache = Of(question.bucket);
+  CacheContents contents = cache == nullptr ? CacheContents() : cache->table.Answer(question);
+  contents.version = ring_->version();
+  return contents;
+}
+
+void CacheHolder::AddMetrics(FigureList* sum) {
+  for (auto& [bucket, cache] : caches_) {
+    if (cache.dropped) continue;
+    cache.metrics.keys = cache.table.size();
+    cache.metrics.bytes = cache.table.bytes();
+    cache.metrics.bytes_max = cache.table.settings().bytes_max / memory_->shards;
+    sum->Add(cache.metrics);
+  }
+}
+
+}  // namespace henge

@@ -1,0 +1,86 @@
+// A holder's side of caches: one shard's table of each, kept in line with the cluster state
+// (docs/design/0080-caches.md).
+//
+// Owned by the Voter, which checks the terms; runs on the shard's loop. It does nothing while there is no cache.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "core/base/figures.h"
+#include "core/model/ring/ring.h"
+#include "core/runtime/environment.h"
+#include "sequencer/cache/cache_memory.h"
+
+namespace henge {
+
+struct CacheMetrics : FigureSet {
+  explicit CacheMetrics(const std::string& name) : bucket{"bucket", name} {}
+
+  FigureLabel bucket;
+  Counter hits{this, "henge_cache_hits_total", "Reads of a cache that this node has answered with a value.", bucket};
+  Counter misses{this, "henge_cache_misses_total", "Reads of a cache that this node has answered without one.", bucket};
+  Counter evictions{this, "henge_cache_evictions_total", "Copies that this node has dropped for lack of room.", bucket};
+  Counter expired{this, "henge_cache_expired_total", "Copies that this node has freed after their expiry.", bucket};
+  Counter refusals{this, "henge_cache_refusals_total", "Commands that this node has refused with OOM.", bucket};
+  Gauge keys{this, "henge_cache_keys", "Keys of a cache that this node holds.", bucket};
+  Gauge bytes{this, "henge_cache_bytes", "Memory of a cache on this node.", bucket};
+  Gauge bytes_max{this, "henge_cache_limit_bytes",
+                  "The bound of a cache on this node: less than its max-memory if limits.cache_memory is.", bucket};
+};
+
+struct HeldCache {
+  CacheMetrics metrics;
+  CacheTable table;
+  bool dropped = false;  // its memory is being freed
+};
+
+class CacheHolder {
+ public:
+  // Hears of each key that has changed or gone. An empty one stands for all of its partition.
+  using ChangeFn = std::function<void(PartitionId, BucketId, std::string_view key)>;
+
+  CacheHolder(MemberId self, ShardEnvironment environment, RingPtr ring)
+      : self_(self), env_(environment), ring_(std::move(ring)) {}
+
+  // Before the first request. Without this call it holds no cache.
+  void Start(std::shared_ptr<CacheMemory> memory, ChangeFn on_change);
+  void UpdateRing(RingPtr ring);
+
+  // Null unless the cluster state has such a cache. Valid until the next wait.
+  HeldCache* Of(BucketId bucket);
+  // As CacheMemory::Process; 0 until there is a cache.
+  uint64_t process() const { return process_; }
+  CacheTime now() const;
+
+  // ABORTED if this node has yet to learn of one of its caches.
+  absl::Status CheckKnows(const CacheBatch& batch) const;
+  // `trusted`: it has this node's layout, and this node has lost no promise.
+  void Take(PartitionId partition, const CacheBatch& batch, bool trusted);
+  CacheCopy CopyOf(const CacheKeys::Key& key, Term term);
+  void Touch(const CacheKeys& used);
+
+  CacheContents Answer(const CacheQuestion& question);
+  void AddMetrics(FigureList* sum);
+
+ private:
+  void Add(const Bucket& bucket);
+  void EmptyMovedPartitions(const Ring& before);
+  void Tidy();
+
+  const MemberId self_;
+  ShardEnvironment env_;
+  RingPtr ring_;
+  std::shared_ptr<CacheMemory> memory_;
+  ChangeFn on_change_;
+  uint64_t process_ = 0;
+  std::map<BucketId, HeldCache> caches_;
+  bool tidies_ = false;
+};
+
+}  // namespace henge

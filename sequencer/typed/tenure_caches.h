@@ -1,0 +1,71 @@
+// The part of a tenure that serves caches (docs/design/0080-caches.md): it decides which copy is a hit (T25), and
+// turns loaded keys into the changes of a batch.
+//
+// Owned by its Tenure, which has a term; on the sequencer's loop.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "absl/container/inlined_vector.h"
+#include "core/model/cache/cache_message.h"
+#include "sequencer/terms/vote_round.h"
+#include "sequencer/typed/loaded_keys.h"
+
+namespace henge {
+
+class Tenure;
+
+class TenureCaches {
+ public:
+  explicit TenureCaches(Tenure& tenure) : tenure_(tenure) {}
+
+  // Before a run uses the key. Makes it ready, unless the other holders have to be asked.
+  void Open(const LoadedKeyPtr& key);
+  // Asks them, about at most kLoadKeysMax opened keys. `witnesses` have taken a batch that may lack a majority: a key
+  // that one of them lacks is deleted (T8). The caller keeps the tenure.
+  Task<absl::Status> Fetch(std::vector<LoadedKeyPtr> keys, std::vector<MemberId> witnesses);
+
+  // After a run that counts.
+  struct Usage {
+    bool read = false;
+    bool written = false;
+    bool by_mutation = false;
+  };
+  void Close(const LoadedKeyPtr& key, Usage usage);
+  // Deletes all keys of a cache in this partition, with the open batch (T27).
+  void Flush(BucketId bucket);
+  // Above all earlier ones of the partition.
+  uint64_t NextBallot();
+
+  // Of the open batch, which has these keys among others.
+  CacheBatch TakeBatch(std::span<const LoadedKeyPtr> keys);
+  // The body of a kTouch, if the next confirmation should be one.
+  std::optional<std::string> TakeTouches();
+
+ private:
+  struct OfCache {
+    BucketId bucket;
+    bool fetches = true;      // the other holders alone may be a majority that holds a key of an earlier term
+    bool flushes = false;     // in the open batch
+    uint64_t flushed_at = 0;  // the ballot below which all copies are void
+  };
+
+  OfCache& StateOf(BucketId bucket);
+  void Fill(LoadedKey& key, std::string_view item, int64_t expires_at_ms);
+  // `copies` are those of the votes' answers.
+  void Install(const LoadedKeyPtr& key, const Votes& votes, std::span<const CacheCopy* const> copies,
+               std::span<const MemberId> witnesses);
+  void NoteNewProcesses();
+
+  Tenure& tenure_;
+  absl::InlinedVector<OfCache, 1> caches_;
+  CacheKeys touches_;
+  uint64_t processes_seen_ = 0;
+  uint64_t restarted_at_ = 0;  // a holder has lost the copies below this ballot
+};
+
+}  // namespace henge

@@ -1,0 +1,160 @@
+// Caches on whole nodes: in the situations that their rules are made for, and under drawn faults (I35).
+
+#include "absl/strings/str_cat.h"
+#include "tests/scenario/typed/dispatcher_scene.h"
+#include "tests/sim/world.h"
+
+namespace henge::sim {
+namespace caches_test {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+using ::testing::StartsWith;
+
+constexpr char kMiss[] = "$-1\r\n";
+constexpr int kKeys = 60;
+
+class CacheScenario : public DispatcherScene {
+ protected:
+  void SetUp() override {
+    DispatcherScene::SetUp();
+    Order({.name = "cache", .kind = "cache", .redis_db = 0, .max_memory_bytes = 1 << 20});
+  }
+
+  void Fill() {
+    for (int i = 0; i < kKeys; ++i) ASSERT_EQ(Do(other_, {"SET", absl::StrCat(i), "v"}), "+OK\r\n");
+    scene_.Run(milliseconds(100));
+  }
+  int Hits(int node) {
+    int hits = 0;
+    for (int i = 0; i < kKeys; ++i) hits += Do(node, {"GET", absl::StrCat(i)}) == "$1\r\nv\r\n" ? 1 : 0;
+    return hits;
+  }
+  void Restart(int node) {
+    if (scene_.node(node).running()) scene_.node(node).Kill();
+    scene_.Start(node);
+    scene_.Run(seconds(12));
+  }
+
+  const std::string key_ = tag_ + "k";
+};
+
+TEST_F(CacheScenario, StaysWarmWhileOneNodeAfterTheOtherRestarts) {
+  Fill();
+  for (int node = 1; node <= scene_.size(); ++node) {
+    scene_.node(node).Kill();
+    EXPECT_EQ(Hits(node % scene_.size() + 1), kKeys) << "without node " << node;
+    Restart(node);
+    for (int round = 0; round < 6; ++round) EXPECT_EQ(Hits(node), kKeys) << "after the start of node " << node;
+  }
+}
+
+TEST_F(CacheScenario, T25TheOnlyCopyThatIsLeftIsNoHit) {
+  Do(other_, {"SET", key_, "old"});
+  scene_.Run(milliseconds(100));
+  scene_.Isolate(owners_[2]);
+  ASSERT_EQ(Do(other_, {"SET", key_, "new"}), "+OK\r\n");
+  scene_.node(owners_[0]).Kill();
+  scene_.node(owners_[1]).Kill();
+  scene_.Run(seconds(15));
+  scene_.Heal();
+  Restart(owners_[0]);
+  Restart(owners_[1]);
+  const CommandReply read = Call(owners_[2], {.commands = {{"GET", key_}}});
+  EXPECT_TRUE(read.exclusive);
+  EXPECT_EQ(read.replies[0], kMiss);
+}
+
+TEST_F(CacheScenario, T27AKeyThatLooksAbsentIsDeletedAllTheSame) {
+  Do(other_, {"SET", key_, "old"});
+  scene_.Run(seconds(12));
+  Do(other_, {"SET", tag_ + "last batch", "v"});
+  scene_.Run(milliseconds(100));
+  Restart(owners_[0]);
+  scene_.Isolate(owners_[2]);
+  ASSERT_EQ(Do(owners_[0], {"DEL", key_}), ":0\r\n");
+  scene_.node(owners_[0]).Kill();
+  scene_.Heal();
+  scene_.Run(seconds(12));
+  const CommandReply read = Call(other_, {.commands = {{"GET", key_}}});
+  EXPECT_TRUE(read.exclusive);
+  EXPECT_EQ(read.replies[0], kMiss);
+}
+
+TEST_F(CacheScenario, WithoutAMajorityReadsMissAndWritesAreRefused) {
+  Do(other_, {"SET", key_, "old"});
+  for (const int inside : {owners_[0], other_}) {
+    for (const int outside : {owners_[1], owners_[2], scene_.Others(tag_)[1]}) scene_.CutBoth(inside, outside);
+  }
+  EXPECT_EQ(Do(owners_[1], {"SET", key_, "new"}), "+OK\r\n");
+  for (const int inside : {owners_[0], other_}) {
+    EXPECT_EQ(Do(inside, {"GET", key_}), kMiss);
+    EXPECT_THAT(Do(inside, {"SET", key_, "lost"}), StartsWith("-"));
+  }
+  scene_.Heal();
+  scene_.Run(seconds(12));
+  EXPECT_EQ(Do(owners_[0], {"GET", key_}), "$3\r\nnew\r\n");
+}
+
+TEST_F(CacheScenario, T8AnIncrementCountsOnceWhenItsSequencerDies) {
+  for (int delay_us = 0; delay_us < 3000; delay_us += 500) {
+    Do(other_, {"SET", key_, "10"});
+    scene_.Run(milliseconds(100));
+    const Pending sum = Send(other_, {.commands = {{"INCR", key_}}});
+    scene_.Run(std::chrono::microseconds(delay_us));
+    scene_.node(owners_[0]).Kill();
+    EXPECT_EQ(Await(sum).replies[0], ":11\r\n") << delay_us;
+    EXPECT_EQ(Do(other_, {"GET", key_}), "$2\r\n11\r\n") << delay_us;
+    Restart(owners_[0]);
+  }
+}
+
+TEST_F(CacheScenario, ListsAndFlushesKeysThatItsSequencerLacks) {
+  Fill();
+  Restart(owners_[0]);
+  EXPECT_THAT(Do(other_, {"KEYS", "*"}), StartsWith(absl::StrCat("*", kKeys, "\r\n")));
+  EXPECT_EQ(Do(other_, {"DBSIZE"}), absl::StrCat(":", kKeys, "\r\n"));
+  Restart(owners_[1]);
+  EXPECT_EQ(Do(other_, {"FLUSHDB"}), "+OK\r\n");
+  scene_.node(owners_[1]).Kill();
+  EXPECT_EQ(Hits(other_), 0);
+}
+
+TEST_F(CacheScenario, EqualReadsOfOneTurnShareOneThatSeesAllEarlierWrites) {
+  for (const char* value : {"a", "b"}) {
+    Do(owners_[1], {"SET", key_, value});
+    Do(other_, {"GET", key_});
+    std::vector<Pending> reads(20);
+    for (Pending& read : reads) read = Send(other_, {.commands = {{"GET", key_}}});
+    for (const Pending& read : reads) EXPECT_EQ(Await(read).replies[0], absl::StrCat("$1\r\n", value, "\r\n"));
+  }
+  Node& node = scene_.node(other_).node();
+  EXPECT_GE(node.shard(node.ShardOfPartition(PartitionOf(key_))).coordinator().figures().shared_reads, 20U);
+}
+
+TEST(CacheSeedsTest, CorrectClustersAreClean) {
+  TypedCounts all;
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    const RunResult result = RunWorld(WorldOptions::FromSeed(seed, Profile::kCaches));
+    for (const Violation& v : result.violations) ADD_FAILURE() << seed << ": " << v.invariant << ": " << v.what;
+    all.Add(result.typed);
+  }
+  EXPECT_GT(10 * all.hits, all.exclusive) << "a cache that always misses would pass";
+}
+
+TEST(CacheSeedsTest, ABugInEachRuleIsFound) {
+  using enum PlantedBug;
+  for (const PlantedBug bug : {kUnconfirmedReads, kMinorityHits, kLateBatches, kLocalDeletes, kLocalFlushes}) {
+    bool found = false;
+    for (uint64_t seed = 1; seed <= 300 && !found; ++seed) {
+      WorldOptions options = WorldOptions::FromSeed(seed, Profile::kCaches);
+      options.bug = bug;
+      found =
+          options.replicas > 2 && std::ranges::count(RunWorld(options).violations, "I35", &Violation::invariant) > 0;
+    }
+    EXPECT_TRUE(found) << static_cast<int>(bug);
+  }
+}
+
+}  // namespace caches_test
+}  // namespace henge::sim

@@ -1,0 +1,41 @@
+// Some keys of one partition of a cache that all clients share. No hit may show a replaced value (I35).
+//
+// Owned by the TypedWorkload. Time is the count of the beginnings and ends of its commands.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "tests/sim/workloads/typed_ledger.h"
+
+namespace henge::sim {
+
+class CacheLedger {
+ public:
+  static constexpr size_t kKeys = 8;
+
+  // `hits` and `violations` outlive it.
+  CacheLedger(std::string tag, uint64_t* hits, Violations* violations)
+      : tag_(std::move(tag)), hits_(hits), violations_(violations) {}
+
+  TypedStep Change(SimRandom& random);
+  TypedStep Flush();
+  TypedStep Read(size_t key);
+
+ private:
+  std::string NameOf(size_t key) const { return tag_ + std::to_string(key); }
+
+  const std::string tag_;
+  uint64_t* const hits_;
+  Violations* const violations_;
+  int64_t now_ = 0;
+  // For each value that was not refused: when it was acknowledged or first shown.
+  std::map<std::string, int64_t> known_at_;
+  // For each key: the latest beginning of an acknowledged write or delete.
+  std::array<int64_t, kKeys> replaced_at_ = {};
+};
+
+}  // namespace henge::sim

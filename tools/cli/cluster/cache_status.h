@@ -1,0 +1,16 @@
+// The caches in `henge status`, from the metrics of the members that answer. Pure.
+#pragma once
+
+#include <ostream>
+#include <vector>
+
+#include "tools/cli/common/cluster_view.h"
+#include "tools/cli/output/json.h"
+
+namespace henge::cli {
+
+Json CachesJson(const ClusterState& state, const std::vector<MemberAnswer>& answers);
+// Nothing if there is none.
+void PrintCaches(const ClusterState& state, const std::vector<MemberAnswer>& answers, std::ostream& out);
+
+}  // namespace henge::cli
