@@ -9,7 +9,7 @@ from pathlib import Path
 from fixture import BUILD, ChaosCase, processes
 
 PROMISES = {"no-loss", "no-return", "no-phantom", "siblings", "agreement", "expiry", "counters", "sets", "queues",
-            "linearizable", "locks", "watches"}
+            "linearizable", "locks", "watches", "caches"}
 
 
 class DrillCase(ChaosCase):
@@ -62,7 +62,8 @@ class DrillTest(DrillCase):
         self.holds("wiped-disk", "n1", "Listening", times=2)
 
     def test_old_disk(self):
-        self.holds("old-disk", "n1", "Listening", times=3, without={"queues", "linearizable", "locks", "watches"})
+        self.holds("old-disk", "n1", "Listening", times=3,
+                   without={"queues", "linearizable", "locks", "watches", "caches"})
 
     def test_clock_jump(self):
         self.holds("clock-jump", "n1", "ClockOff")

@@ -82,7 +82,8 @@ std::vector<std::string_view> LastingValues(const KeyHistory& key, const Operati
 }
 
 void CheckAgreement(const KeyHistory& key, Tally& tally) {
-  if (key.final_read == nullptr) return;
+  // A cache may evict between two reads.
+  if (key.final_read == nullptr || key.final_read->model == Model::kCache) return;
   const std::vector<std::string_view> first = LastingValues(key, *key.final_read);
   for (const Operation* read : key.operations) {
     if (!read->is_final || !read->ok() || read->verb != Verb::kGet || read == key.final_read) continue;
@@ -107,6 +108,8 @@ void CheckModel(const KeyHistory& key, const ClockJumps& clocks, SearchBudget& b
       return CheckRegister(key, budget, verdict.promises[Promise::kLinearizable]);
     case Model::kLock:
       return CheckLock(key, clocks, verdict.promises[Promise::kLocks]);
+    case Model::kCache:
+      return CheckCache(key, verdict.promises[Promise::kCaches]);
     case Model::kWatch:
       return CheckWatch(key, verdict.promises[Promise::kWatches]);
   }

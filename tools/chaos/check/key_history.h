@@ -53,6 +53,7 @@ void CheckCounter(const KeyHistory& key, Tally& tally);
 void CheckSet(const KeyHistory& key, Tally& tally);
 void CheckQueue(const KeyHistory& key, Tally& tally);
 void CheckLock(const KeyHistory& key, const ClockJumps& clocks, Tally& tally);
+void CheckCache(const KeyHistory& key, Tally& tally);
 void CheckWatch(const KeyHistory& key, Tally& tally);
 
 }  // namespace henge::chaos

@@ -95,4 +95,27 @@ void CheckQueue(const KeyHistory& key, Tally& tally) {
   }
 }
 
+// A miss is always right. A delete that has found nothing counts, too.
+void CheckCache(const KeyHistory& key, Tally& tally) {
+  Operations writes;
+  std::ranges::copy_if(key.operations, std::back_inserter(writes), [](const Operation* one) {
+    return one->verb == Verb::kDelete ? one->served() : one->verb == Verb::kPut && one->ok();
+  });
+  std::ranges::stable_sort(writes, {}, &Operation::end);
+  auto next = writes.begin();
+  const Operation* latest = nullptr;  // to begin, of those that have ended
+  for (const Operation* read : key.operations) {
+    if (!read->reads() || !read->ok()) continue;
+    for (; next != writes.end() && (*next)->end < read->start; ++next) {
+      if (latest == nullptr || (*next)->start > latest->start) latest = *next;
+    }
+    for (const std::string& value : read->values) {
+      tally.Checked();
+      const Operation* const write = Find(key.writers, value);
+      if (write == nullptr || latest == nullptr || !write->ok() || write->end >= latest->start) continue;
+      tally.Violated(Quote(value) + " was a hit after it had been replaced or deleted", {write, latest, read});
+    }
+  }
+}
+
 }  // namespace henge::chaos

@@ -22,8 +22,9 @@ constexpr std::pair<const char*, const char*> kPromiseTexts[] = {
     {"linearizable", "Registers are linearizable"},
     {"locks", "A lock has one holder, and its tokens grow"},
     {"watches", "A watcher ends with the final state"},
+    {"caches", "No hit of a cache shows a replaced value"},
 };
-static_assert(std::size(kPromiseTexts) == static_cast<size_t>(Promise::kWatches) + 1);
+static_assert(std::size(kPromiseTexts) == static_cast<size_t>(Promise::kCaches) + 1);
 
 }  // namespace
 

@@ -24,6 +24,7 @@ enum class Promise : uint8_t {
   kLinearizable,
   kLocks,
   kWatches,
+  kCaches,
 };
 // For programs, and for people.
 const char* NameOf(Promise promise);

@@ -23,9 +23,9 @@ using Micros = std::chrono::microseconds;
 inline double InSeconds(Micros time) { return std::chrono::duration<double>(time).count(); }
 
 // The promises by which a key is judged.
-enum class Model : uint8_t { kValues, kCounter, kSet, kQueue, kRegister, kLock, kWatch };
-inline constexpr std::array<std::string_view, 7> kModelNames = {"values",   "counter", "set",  "queue",
-                                                                "register", "lock",    "watch"};
+enum class Model : uint8_t { kValues, kCounter, kSet, kQueue, kRegister, kLock, kWatch, kCache };
+inline constexpr std::array<std::string_view, 8> kModelNames = {"values",   "counter", "set",   "queue",
+                                                                "register", "lock",    "watch", "cache"};
 
 enum class Verb : uint8_t { kGet, kPut, kDelete, kTouch, kAdd, kRemove, kPush, kPop, kCas, kAcquire, kSee };
 inline constexpr std::array<std::string_view, 11> kVerbNames = {"get",  "put", "delete", "touch",   "add", "remove",

@@ -38,6 +38,9 @@ inline constexpr Signature kSignatures[] = {
     {Model::kWatch, Verb::kPut, "write", "value"},
     {Model::kWatch, Verb::kDelete, "write"},
     {Model::kWatch, Verb::kSee, "see", nullptr, "values"},
+    {Model::kCache, Verb::kGet, "read", nullptr, "values"},
+    {Model::kCache, Verb::kPut, "write", "value"},
+    {Model::kCache, Verb::kDelete, "delete"},
 };
 
 // Null if the model has no such operation.

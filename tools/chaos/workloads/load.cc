@@ -29,6 +29,7 @@ absl::Status Load::CreateBuckets(const std::string& prefix) {
     if (buckets_.contains(use)) continue;
     BucketOptions bucket{.name = prefix + NameOf(use), .kind = use == BucketUse::kStrict ? "typed" : NameOf(use)};
     if (use == BucketUse::kStrict) bucket.mode = "strict";
+    if (use == BucketUse::kCached) bucket.max_memory_bytes = uint64_t{1} << 20;
     if (bucket.kind == "typed") bucket.placement = "spread";
     if (use != BucketUse::kVersioned) {
       while (std::ranges::count(present, std::optional(database), &BucketView::redis_db) > 0) --database;

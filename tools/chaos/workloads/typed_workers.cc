@@ -84,6 +84,29 @@ class QueueWorker final : public Worker {
   bool Read(const std::string& key) override { return session_.Run(Verb::kGet, {"LRANGE", key, "0", "-1"}).ok(); }
 };
 
+class CacheWorker final : public Worker {
+ public:
+  using Worker::Worker;
+
+  void Step() override {
+    const std::string key = AnyKey();
+    const uint64_t dice = session_.Below(8);
+    if (dice == 0) {
+      session_.Run(Verb::kDelete, {"DEL", key});
+    } else if (dice == 1) {
+      // Nobody reads these. They make the cache evict.
+      Operation unrecorded = session_.Begin(Verb::kPut, key);
+      session_.Send(unrecorded, {"SET", session_.UniqueValue(), std::string(kBallastBytes, '.')});
+    } else if (dice == 2 || session_.Get(key).values.empty()) {
+      const std::string value = session_.UniqueValue();
+      session_.Run(Verb::kPut, {"SET", key, value}, value);
+    }
+  }
+
+ private:
+  static constexpr size_t kBallastBytes = size_t{100} << 10;
+};
+
 }  // namespace
 
 std::unique_ptr<Worker> MakeCounterWorker(Session& session, int keys) {
@@ -100,6 +123,10 @@ std::unique_ptr<Worker> MakeHashCartWorker(Session& session, int keys) {
 
 std::unique_ptr<Worker> MakeQueueWorker(Session& session, int keys) {
   return std::make_unique<QueueWorker>(session, "queue:", keys);
+}
+
+std::unique_ptr<Worker> MakeCacheWorker(Session& session, int keys) {
+  return std::make_unique<CacheWorker>(session, "cache:", keys);
 }
 
 }  // namespace henge::chaos

@@ -3,7 +3,7 @@
 namespace henge::chaos {
 
 const char* NameOf(BucketUse use) {
-  static constexpr const char* kNames[] = {"versioned", "typed", "strict", "linearizable"};
+  static constexpr const char* kNames[] = {"versioned", "typed", "strict", "linearizable", "cache"};
   return kNames[static_cast<size_t>(use)];
 }
 
@@ -24,6 +24,8 @@ std::span<const Workload> AllWorkloads() {
       {"sets", kResp, kTyped, kSet, MakeSetWorker, 8, "SADD and SREM"},
       {"queues", kGrpc, kStrict, kQueue, MakeQueueWorker, 8, "LPUSH and RPOP"},
       {"queues", kResp, kStrict, kQueue, MakeQueueWorker, 8, "LPUSH and RPOP"},
+      {"caches", kGrpc, kCached, kCache, MakeCacheWorker, 32, "get, SET and DEL in a cache that evicts"},
+      {"caches", kResp, kCached, kCache, MakeCacheWorker, 32, "GET, SET and DEL in a cache that evicts"},
       {"registers", kGrpc, kLinearizable, kRegister, MakeRegisterWorker, 8, "get, put, compare-and-set"},
       {"registers", kResp, kLinearizable, kRegister, MakeRegisterWorker, 8, "GET, SET, a script that swaps"},
       {"locks", kGrpc, kLinearizable, kLock, MakeLockWorker, 4, "acquire, renew and release, with tokens"},

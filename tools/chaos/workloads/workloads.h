@@ -13,7 +13,7 @@ enum class Protocol : uint8_t { kGrpc, kResp };
 inline const char* NameOf(Protocol protocol) { return protocol == Protocol::kGrpc ? "gRPC" : "RESP"; }
 
 // The typed buckets are spread, so that each node has keys to lose.
-enum class BucketUse : uint8_t { kVersioned, kTyped, kStrict, kLinearizable };
+enum class BucketUse : uint8_t { kVersioned, kTyped, kStrict, kLinearizable, kCached };
 const char* NameOf(BucketUse use);
 
 struct Workload {

@@ -67,7 +67,7 @@ std::string WhyUnfit(const chaos::Workload& workload, const DrillFlags& flags, c
   const std::string protocol = workload.protocol == chaos::Protocol::kGrpc ? "grpc" : "resp";
   if (flags.on_redis() && protocol == "grpc") return "needs gRPC, which Redis doesn't speak";
   if (flags.protocol != "both" && flags.protocol != protocol) return "doesn't run with --protocol " + flags.protocol;
-  const bool votes = workload.bucket == chaos::BucketUse::kStrict || workload.bucket == chaos::BucketUse::kLinearizable;
+  const bool votes = workload.bucket != chaos::BucketUse::kVersioned && workload.bucket != chaos::BucketUse::kTyped;
   return votes && !drill.keeps_votes ? "has no promise after an old disk, whose node has forgotten its votes" : "";
 }
 

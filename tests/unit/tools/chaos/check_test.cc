@@ -206,6 +206,18 @@ TEST_F(HistoryCheckTest, I29OnlyTheLastViewOfEachWatcherMustBeCurrent) {
   EXPECT_EQ(Found(), "watches 3 5");
 }
 
+TEST_F(HistoryCheckTest, I35ACacheMayMissButNotShowAReplacedValue) {
+  model_ = Model::kCache;
+  Add(kPut, "a");
+  Add(kGet);
+  Operation& removal = Add(kDelete);
+  Add(kGet, "", {"a"});
+  removal.ending = Ending::kDeclined;
+  EXPECT_EQ(Found(), "caches 1 3 4");
+  removal.ending = Ending::kUnknown;
+  EXPECT_EQ(Found(), "");
+}
+
 TEST_F(HistoryCheckTest, RefusesWhatItCouldMisjudge) {
   Add(kPut, "a");
   Operation& second = Add(kPut, "a");
