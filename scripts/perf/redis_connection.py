@@ -1,18 +1,21 @@
 """A plain connection to a Redis port on loopback."""
 
-import contextlib
 import socket
 from collections.abc import Sequence
+from typing import Self
 
 TIMEOUT_S = 60
 
 
-class Connection(contextlib.AbstractContextManager["Connection"]):
+class Connection:
     """Sends commands, and returns the bytes of their replies."""
 
     def __init__(self, port: int) -> None:
         self._socket = socket.create_connection(("127.0.0.1", port), TIMEOUT_S)
         self._input = self._socket.makefile("rb")
+
+    def __enter__(self) -> Self:
+        return self
 
     def __exit__(self, *_: object) -> None:
         self._input.close()
