@@ -7,6 +7,7 @@
 
 namespace henge {
 
+Need NeedOf(const v1::RingRequest&) { return {"GetRing"}; }
 Need NeedOf(const v1::ClusterStateRequest&) { return {"GetClusterState"}; }
 Need NeedOf(const v1::PlanRequest&) { return {"GetPlan"}; }
 

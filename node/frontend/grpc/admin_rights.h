@@ -12,6 +12,7 @@
 
 namespace henge {
 
+Need NeedOf(const v1::RingRequest& request);
 Need NeedOf(const v1::ClusterStateRequest& request);
 Need NeedOf(const v1::CompareReplicasRequest& request);
 Need NeedOf(const v1::ExplainRequest& request);

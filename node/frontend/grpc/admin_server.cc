@@ -13,6 +13,7 @@
 #include "node/frontend/grpc/explain_proto.h"
 #include "node/frontend/grpc/hot_key_report.h"
 #include "node/frontend/grpc/recovery_calls.h"
+#include "node/frontend/grpc/ring_proto.h"
 #include "node/frontend/grpc/status_proto.h"
 #include "node/frontend/grpc/topology_calls.h"
 #include "node/frontend/grpc/upgrade_calls.h"
@@ -99,16 +100,25 @@ void RecoveryToProto(const RecoverResult& result, v1::RecoverReply* out) {
 }  // namespace
 
 class AdminServer::Service
-    : public v1::Admin::WithCallbackMethod_GetClusterState<
-          v1::Admin::WithCallbackMethod_GetNodeStatus<v1::Admin::WithCallbackMethod_Explain<
-              v1::Admin::WithCallbackMethod_ChangeBucket<v1::Admin::WithCallbackMethod_CompareReplicas<
-                  v1::Admin::WithCallbackMethod_Bootstrap<v1::Admin::WithCallbackMethod_Recover<
-                      v1::Admin::WithCallbackMethod_GetPlan<v1::Admin::WithCallbackMethod_ChangeTopology<
-                          v1::Admin::WithCallbackMethod_OrderBackup<v1::Admin::WithCallbackMethod_GetBackups<
-                              v1::Admin::WithCallbackMethod_Diagnose<v1::Admin::WithCallbackMethod_OrderUpgrade<
-                                  v1::Admin::WithCallbackMethod_AcknowledgeLoss<v1::Admin::Service>>>>>>>>>>>>>> {
+    : public v1::Admin::WithCallbackMethod_GetClusterState<v1::Admin::WithCallbackMethod_GetNodeStatus<
+          v1::Admin::WithCallbackMethod_Explain<v1::Admin::WithCallbackMethod_ChangeBucket<
+              v1::Admin::WithCallbackMethod_CompareReplicas<v1::Admin::WithCallbackMethod_Bootstrap<
+                  v1::Admin::WithCallbackMethod_Recover<v1::Admin::WithCallbackMethod_GetPlan<
+                      v1::Admin::WithCallbackMethod_ChangeTopology<v1::Admin::WithCallbackMethod_OrderBackup<
+                          v1::Admin::WithCallbackMethod_GetBackups<v1::Admin::WithCallbackMethod_Diagnose<
+                              v1::Admin::WithCallbackMethod_OrderUpgrade<v1::Admin::WithCallbackMethod_AcknowledgeLoss<
+                                  v1::Admin::WithCallbackMethod_GetRing<v1::Admin::Service>>>>>>>>>>>>>>> {
  public:
   explicit Service(AdminServer& server) : server_(server) {}
+
+  grpc::ServerUnaryReactor* GetRing(grpc::CallbackServerContext* context, const v1::RingRequest* request,
+                                    v1::RingReply* reply) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    FillRing(*server_.node_.ring(), reply);
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    reactor->Finish(grpc::Status::OK);
+    return reactor;
+  }
 
   grpc::ServerUnaryReactor* GetClusterState(grpc::CallbackServerContext* context,
                                             const v1::ClusterStateRequest* request,

@@ -1,0 +1,11 @@
+// The ring as clients need it for routing, in plain fields. A pure function.
+#pragma once
+
+#include "core/model/ring/ring.h"
+#include "henge/v1/admin.pb.h"
+
+namespace henge {
+
+void FillRing(const Ring& ring, v1::RingReply* reply);
+
+}  // namespace henge
