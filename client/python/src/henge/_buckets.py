@@ -1,0 +1,119 @@
+"""The calls on buckets and on the ring."""
+
+from time import monotonic
+from typing import Literal, TypedDict, Unpack
+
+from . import _checks
+from ._cluster import FETCH_S
+from ._errors import TRANSIENT, AlreadyExists, Code
+from ._results import Bucket, Member
+from ._retry import Attempts, Cause, Failure
+from ._ring import Ring
+from ._scope import Options, Scope
+from ._steps import Steps
+from .v1 import admin_pb2 as pb
+
+CHANGE_S = 15.0  # at least: a change needs the votes of the members
+
+
+class BucketSettings(TypedDict, total=False):
+    """As the options of `henge bucket set`."""
+
+    mode: Literal["sloppy", "strict"]
+    read_quorum: int
+    write_quorum: int
+    ttl: _checks.Seconds
+    redis_db: int
+    max_memory: int  # bytes
+    eviction: str
+
+
+def _fresh_ring(scope: Scope) -> Steps[Ring]:
+    cluster, attempts = scope.cluster, Attempts((yield from scope.begin()))
+    while True:
+        choice, time = cluster.choose((), attempts.tried), min(attempts.deadline - monotonic(), FETCH_S)
+        answer = (yield from choice[0].fetch_ring(choice[1], time)) if choice else cluster.why_none()
+        if not isinstance(answer, Failure):
+            return cluster.ring
+        yield from attempts.retry(answer)
+
+
+def connect(scope: Scope) -> Steps[str]:
+    """Connects now rather than at the first call. Returns the cluster's id."""
+    yield from scope.begin()
+    return scope.cluster.ring.cluster
+
+
+def members(scope: Scope) -> Steps[list[Member]]:
+    """The nodes of the cluster."""
+    return list((yield from _fresh_ring(scope)).members.values())
+
+
+def owners(scope: Scope, key: _checks.Key, **options: Unpack[Options]) -> Steps[list[Member]]:
+    """The nodes that this client asks for the key, in that order."""
+    scope = scope.using(options)
+    yield from scope.begin()
+    return list(scope.cluster.ring.owners(scope.bucket, _checks.key(key)))
+
+
+def buckets(scope: Scope) -> Steps[dict[str, Bucket]]:
+    """All buckets, by name."""
+    return dict((yield from _fresh_ring(scope)).buckets)
+
+
+def _request(action: pb.BucketAction, name: str, given: BucketSettings) -> pb.ChangeBucketRequest:
+    if unknown := given.keys() - BucketSettings.__optional_keys__:
+        raise TypeError(f"unexpected keyword argument {min(unknown)!r}")
+    memory = _checks.integer(given["max_memory"], "max_memory", 0, 2**63) if "max_memory" in given else None
+    return pb.ChangeBucketRequest(
+        action=action, name=_checks.bucket(name), mode=given.get("mode"), read_quorum=given.get("read_quorum"),
+        write_quorum=given.get("write_quorum"), ttl_ms=_checks.ttl_ms(given.get("ttl")),
+        redis_db=given.get("redis_db"), max_memory_bytes=memory, eviction=given.get("eviction"))
+
+
+def _change(scope: Scope, request: pb.ChangeBucketRequest, exist_ok: bool = False) -> Steps[None]:
+    """Only with `exist_ok` is it harmless to repeat a change that may have been made."""
+    cluster, attempts = scope.cluster, Attempts(max((yield from scope.begin()), monotonic() + CHANGE_S))
+    while True:
+        if not (choice := cluster.choose((), attempts.tried)):
+            yield from attempts.retry(cluster.why_none())
+            continue
+        node, link = choice
+        end = yield from link.ask("Admin/ChangeBucket", request, pb.ChangeBucketReply, attempts.deadline - monotonic())
+        if not end.code or (exist_ok and end.code == Code.ALREADY_EXISTS):
+            yield from node.fetch_ring(link, FETCH_S)  # if this fails, the next reply asks again
+            return
+        failure = end if isinstance(end, Failure) else Failure(Cause.FAILED, end.code, end.message)
+        if failure.may_have_run and failure.code in (*TRANSIENT, Code.UNKNOWN):
+            attempts.doubt = failure.message
+            if not exist_ok:
+                raise attempts.error(failure)
+        yield from attempts.retry(failure)
+
+
+def create_bucket(scope: Scope, name: str, *,
+                  kind: Literal["versioned", "linearizable", "typed", "cache"] = "versioned",
+                  conflict: Literal["siblings", "lww"] | None = None,
+                  placement: Literal["together", "spread"] | None = None, exist_ok: bool = False,
+                  **settings: Unpack[BucketSettings]) -> Steps[None]:
+    """Creates a bucket. With `exist_ok`, one of that name, kind and conflict policy stays as it is."""
+    request = _request(pb.BUCKET_ACTION_CREATE, name, settings)
+    request.kind, request.placement = kind, placement or ""
+    request.conflict = conflict or ("siblings" if kind == "versioned" else "none")
+    yield from scope.begin()
+    if not exist_ok or name not in (yield from buckets(scope)):
+        yield from _change(scope, request, exist_ok)
+    there = scope.cluster.ring.buckets.get(name)
+    if there and (there.kind != kind or (kind == "versioned" and there.conflict != request.conflict)):
+        raise AlreadyExists(f"the bucket {name} exists, but is {there.kind} with the conflict policy {there.conflict}: "
+                            "choose another name", Code.ALREADY_EXISTS)
+
+
+def set_bucket(scope: Scope, name: str, **settings: Unpack[BucketSettings]) -> Steps[None]:
+    """Changes the settings that are given."""
+    return _change(scope, _request(pb.BUCKET_ACTION_SET, name, settings))
+
+
+def drop_bucket(scope: Scope, name: str) -> Steps[None]:
+    """Drops a bucket with all its keys."""
+    return _change(scope, _request(pb.BUCKET_ACTION_DROP, name, {}))

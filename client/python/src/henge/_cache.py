@@ -1,0 +1,168 @@
+"""Values in a cache bucket that only one caller computes at a time (docs/caches.md)."""
+
+import contextlib
+import functools
+import inspect
+import logging
+import math
+from collections.abc import Awaitable, Callable, Coroutine
+from dataclasses import dataclass
+from time import monotonic
+from typing import Any, ParamSpec, Protocol, TypeVar, Unpack, cast
+
+from . import _checks
+from ._checks import Key, Seconds
+from ._commands import execute
+from ._errors import TRANSIENT, Code, Error, InvalidArgument, Unavailable
+from ._scope import Options, Scope
+from ._steps import Steps, Waker, run, sleep
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+TIME_MAX_S = 30 * 86_400  # the meta commands take a greater number for a Unix time
+PAUSE_FIRST_S, PAUSE_MAX_S = 0.005, 0.2
+
+
+class Codec(Protocol):
+    """Such as the module json."""
+
+    def dumps(self, value: Any, /) -> str | bytes: ...
+    def loads(self, data: bytes, /) -> Any: ...
+
+
+def _whole_seconds(given: Seconds, name: str, least: int = 0) -> int:
+    return _checks.integer(math.ceil(_checks.seconds(given, name)), f"{name} in seconds", least, TIME_MAX_S)
+
+
+@dataclass(frozen=True)
+class _Found:
+    key: bytes
+    value: bytes | None = None
+    claim: bytes | None = None  # this caller computes the value, and stores it with this flag
+
+
+class _Cached:
+    def __init__(self, scope: Scope, key: str | Callable[..., Key], *, ttl: Seconds = 0, refresh_before: Seconds = 0,
+                 compute_timeout: Seconds = 5, wait: Seconds = 30, codec: Codec | None = None,
+                 **options: Unpack[Options]) -> None:
+        self._scope, self._codec, self._wait = scope.using(options), codec, _checks.seconds(wait, "wait")
+        self._key = key if callable(key) else _checks.text(key, "the pattern of the key")
+        self._ttl, refresh = _whole_seconds(ttl, "ttl"), _whole_seconds(refresh_before, "refresh_before")
+        if 0 < self._ttl <= refresh:
+            raise InvalidArgument("give a refresh_before below the ttl")
+        self._flags = ("v", "c", "e", f"N{_whole_seconds(compute_timeout, 'compute_timeout', 1)}", f"R{refresh}")
+
+    def _key_maker(self, function: Callable[..., object]) -> Callable[..., Key]:
+        if not callable(function):
+            raise TypeError("get_or_compute needs a key: write @client.get_or_compute('page:{path}')")
+        pattern, signature = self._key, inspect.signature(function)
+        if callable(pattern):
+            return pattern
+
+        def key(*arguments: object, **keywords: object) -> str:
+            bound = signature.bind(*arguments, **keywords)
+            bound.apply_defaults()
+            return pattern.format(*bound.args, **bound.arguments)
+
+        return key
+
+    def _find(self, name: Key) -> Steps[_Found]:
+        key, deadline, pause = _checks.key(name), monotonic() + self._wait, PAUSE_FIRST_S
+        while True:
+            try:
+                reply = [*(yield from execute(self._scope, "META.GET", key, *self._flags)), b"", b""]
+            except Error as error:
+                if error.code not in (*TRANSIENT, Code.UNKNOWN) and not str(error).startswith("OOM"):
+                    raise
+                logging.getLogger("henge").warning("computing %r without the cache: %s", key, error)
+                return _Found(key)
+            flags = {flag[:1]: flag[1:] for flag in reply[1].split()}
+            value = reply[2] if flags.get(b"e") == b"0" else None
+            if value is not None or b"Z" not in flags:
+                return _Found(key, value, b"C" + flags[b"c"] if b"W" in flags else None)
+            if monotonic() >= deadline:
+                raise Unavailable(f"others are still computing {key!r}: give a longer wait", Code.DEADLINE_EXCEEDED)
+            yield sleep(min(pause, deadline - monotonic()))
+            pause = min(2 * pause, PAUSE_MAX_S)
+
+    def _encode(self, result: Any) -> bytes:
+        if self._codec is not None:
+            result = self._codec.dumps(result)
+        elif not isinstance(result, _checks.Bytes):
+            raise TypeError(f"a cached function must return bytes, not {type(result).__name__}: or give codec=json")
+        return result.encode() if isinstance(result, str) else bytes(result)
+
+    def _decode(self, value: bytes) -> Any:
+        return value if self._codec is None else self._codec.loads(value)
+
+    def _settle(self, found: _Found, result: bytes | BaseException) -> Steps[Any]:
+        """Stores the result, or lets the next caller compute it. An earlier value stands in for an exception."""
+        if found.claim and isinstance(result, bytes):
+            try:
+                yield from execute(self._scope, "META.SET", found.key, result, found.claim, f"T{self._ttl}")
+                return self._decode(result)
+            except Error as error:
+                logging.getLogger("henge").warning("%r is not cached: %s", found.key, error)
+        if found.claim and found.value is None:
+            with contextlib.suppress(Error):  # the claim ends by its timeout
+                yield from execute(self._scope, "META.DELETE", found.key, found.claim)
+        if isinstance(result, bytes):
+            return self._decode(result)
+        if found.value is None or not isinstance(result, Exception):
+            raise result
+        logging.getLogger("henge").warning("returning the earlier value of %r", found.key, exc_info=result)
+        return self._decode(found.value)
+
+
+class Cached(_Cached):
+    """A decorator that keeps a function's results in a cache bucket. One caller computes each, and the others wait.
+
+    `key`: a format string over the arguments, or a function of them. `ttl`: 0 for that of the bucket. In the last
+    `refresh_before` seconds, one caller computes the next value. After `compute_timeout`, another caller takes over.
+    `codec` is for results that are not bytes. Without the cache in reach, each caller computes its own.
+    """
+
+    def __call__(self, function: Callable[P, T]) -> Callable[P, T]:
+        key = self._key_maker(function)
+        if inspect.iscoroutinefunction(function):
+            raise TypeError("an async function needs the get_or_compute of an AsyncClient")
+
+        @functools.wraps(function)
+        def cached(*arguments: P.args, **keywords: P.kwargs) -> T:
+            found = run(self._find(key(*arguments, **keywords)))
+            if found.value is not None and not found.claim:
+                return cast(T, self._decode(found.value))
+            try:
+                result: bytes | BaseException = self._encode(function(*arguments, **keywords))
+            except BaseException as error:
+                result = error
+            return cast(T, run(self._settle(found, result)))
+
+        return cached
+
+
+class AsyncCached(_Cached):
+    """As Client.get_or_compute(), for an async function."""
+
+    def __call__(self, function: Callable[P, Awaitable[T]]) -> Callable[P, Coroutine[Any, Any, T]]:
+        key = self._key_maker(function)
+
+        @functools.wraps(function)
+        async def cached(*arguments: P.args, **keywords: P.kwargs) -> T:
+            found = await Waker().run(self._find(key(*arguments, **keywords)))
+            if found.value is not None and not found.claim:
+                return cast(T, self._decode(found.value))
+            try:
+                result: bytes | BaseException = self._encode(await function(*arguments, **keywords))
+            except BaseException as error:
+                result = error
+            return cast(T, await Waker().run(self._settle(found, result)))
+
+        return cached
+
+
+def invalidate(scope: Scope, key: Key, stale_for: Seconds = 0, **options: Unpack[Options]) -> Steps[None]:
+    """Has the next caller compute a cached value again. The others get the old one for at most `stale_for`."""
+    seconds = _whole_seconds(stale_for, "stale_for")
+    yield from execute(scope, "META.DELETE", _checks.key(key), *(("I", f"T{seconds}") if seconds else ()), **options)

@@ -1,0 +1,74 @@
+"""The client for threads."""
+
+from collections.abc import Callable, Iterator
+from typing import Concatenate, Self, Unpack
+
+from . import _buckets, _cache, _commands, _keys, _locks, _update, _watches
+from ._checks import Bytes, Key
+from ._handle import Handle, P, T, describe, factory
+from ._results import Item
+from ._scan import Scan
+from ._scope import Options, Scope
+from ._steps import Steps, run
+
+
+def _blocking(call: Callable[Concatenate[Scope, P], Steps[T]]) -> Callable[Concatenate["Client", P], T]:
+    def method(self: "Client", /, *arguments: P.args, **keywords: P.kwargs) -> T:
+        return run(call(self._scope, *arguments, **keywords))
+
+    describe(method, call)
+    return method
+
+
+class Client(Handle):
+    """A client of one cluster. Make one for a process, and share it among its threads.
+
+    It sends each request to an owner of its key, and retries what is safe to retry until the timeout.
+    """
+
+    get = _blocking(_keys.get)
+    put = _blocking(_keys.put)
+    delete = _blocking(_keys.delete)
+    touch = _blocking(_keys.touch)
+    persist = _blocking(_keys.persist)
+    put_if = _blocking(_keys.put_if)
+    delete_if = _blocking(_keys.delete_if)
+    increment = _blocking(_keys.increment)
+    get_many = _blocking(_keys.get_many)
+    put_many = _blocking(_keys.put_many)
+    delete_many = _blocking(_keys.delete_many)
+    update = _blocking(_update.update)
+    execute = _blocking(_commands.execute)
+    pipeline = _blocking(_commands.pipeline)
+    transaction = _blocking(_commands.transaction)
+    leader = _blocking(_locks.leader)
+    live_map = _blocking(_watches.live_map)
+    invalidate = _blocking(_cache.invalidate)
+    buckets = _blocking(_buckets.buckets)
+    create_bucket = _blocking(_buckets.create_bucket)
+    set_bucket = _blocking(_buckets.set_bucket)
+    drop_bucket = _blocking(_buckets.drop_bucket)
+    members = _blocking(_buckets.members)
+    owners = _blocking(_buckets.owners)
+    connect = _blocking(_buckets.connect)
+
+    lock = factory(_locks.Lock)
+    campaign = lock  # an election is a lock whose value names the candidate
+    watch = factory(_watches.Watch)
+    get_or_compute = factory(_cache.Cached)
+
+    def scan(self, prefix: Key = "", *, cursor: Bytes = b"", **options: Unpack[Options]) -> Iterator[Item]:
+        """The keys of a bucket, in ring order. The timeout is for each page."""
+        scan = Scan(self._scope.using(options), prefix, cursor)
+        while not scan.done:
+            yield from run(scan.next_page())
+
+    def close(self) -> None:
+        """Ends all calls and watches. Locks are no longer renewed."""
+        self._scope.cluster.close()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()

@@ -1,0 +1,185 @@
+"""The connections of one client and its views, and the choice among them. Thread-safe."""
+
+import atexit
+import os
+import queue
+import random
+import threading
+from collections.abc import Sequence
+from dataclasses import dataclass
+from time import monotonic
+
+from ._channel import Dialer
+from ._errors import TRANSIENT, Closed, Code, Forked, WrongCluster, refusal
+from ._link import Link
+from ._node import TRIAL_INTERVAL_S, Node
+from ._results import Member
+from ._retry import Cause, Failure
+from ._ring import Ring
+from ._steps import Steps, run, sleep
+from .v1 import admin_pb2
+
+SETTLE_S = 0.25  # for the other nodes, once the first is connected
+CONNECT_POLL_S = 0.005
+FETCH_S = 2.0
+CLOSED = "the client is closed: make a new one"
+
+# gRPC's state belongs to the process, so one connected client spoils a fork for all.
+_connected: set["Cluster"] = set()
+
+
+@dataclass(frozen=True)
+class Settings:
+    endpoints: list[str]
+    endpoints_only: bool
+    cluster: str | None
+    connect_timeout: float
+    failover_timeout: float
+
+
+class Cluster:
+    def __init__(self, settings: Settings, dialer: Dialer) -> None:
+        self.settings = settings
+        self.ring = Ring(admin_pb2.RingReply(cluster=settings.cluster))
+        self.newest_version = 0  # that any node has named
+        self.closed = False
+        self.random = random.Random()  # os.urandom() would release the GIL, so that frames leave half full
+        self._dialer = dialer
+        self._pid = 0  # of the process that has connected
+        self._settled = False
+        self._lock = threading.Lock()
+        self._nodes: dict[str, Node] = {}  # replaced as a whole, under the lock
+        self._to_ask: queue.SimpleQueue[Node | None] = queue.SimpleQueue()  # for the ring; None closes the client
+        self._asking: set[Node] = set()
+
+    def connect(self, deadline: float) -> Steps[None]:
+        """The first call connects, so that a server can fork its workers before."""
+        if self.closed or self._pid != os.getpid():
+            self._start()
+        if self._settled:
+            return
+        until = min(deadline, monotonic() + self.settings.connect_timeout)
+        while True:
+            nodes, now = self._nodes.values(), monotonic()
+            ready = any(node.link for node in nodes)
+            if ready:
+                until = min(until, now + min(SETTLE_S, (deadline - now) / 2))
+            pending = any(not node.link and (not node.failure or (not ready and node.failure.code in TRANSIENT))
+                          for node in nodes)
+            if not pending or now >= until or self.closed:
+                break
+            yield sleep(CONNECT_POLL_S)
+        for node in nodes if not (ready and self.settings.cluster) else ():
+            if node.foreign and node.failure and node.address in self.settings.endpoints:
+                raise WrongCluster(f"{node.failure.message}: check the endpoints")
+        if not ready:
+            failure = self.why_none()
+            lasting = (node.failure.code for node in nodes if node.failure and node.failure.code not in TRANSIENT)
+            raise refusal(next(lasting, failure.code), failure.message)
+        self._settled = True
+
+    def check_process(self) -> None:
+        if any(cluster._pid != os.getpid() for cluster in _connected.copy()):
+            raise Forked("this process was forked while a henge client was connected, which gRPC doesn't survive: make "
+                         "the first call after the fork, or start processes with 'spawn' or 'forkserver'")
+
+    def _start(self) -> None:
+        self.check_process()
+        with self._lock:
+            if self.closed:
+                raise Closed(CLOSED)
+            if self._pid == 0:
+                self.random.seed()  # or all workers of a server would draw the same op ids
+                self._keep(self.settings.endpoints)
+                self._pid = os.getpid()
+                _connected.add(self)
+                atexit.register(self.close)
+                threading.Thread(target=self._follow_ring, name="henge ring", daemon=True).start()
+
+    def close(self) -> None:
+        if self._pid not in (0, os.getpid()):
+            return  # the connections are the parent's
+        with self._lock:
+            self.closed = True
+        self.abandon()
+        for node in self._nodes.values():
+            node.close()
+        for node in self._nodes.values():
+            node.thread.join()
+        atexit.unregister(self.close)
+        _connected.discard(self)
+
+    def abandon(self) -> None:
+        """Closes it soon. It takes no lock, so the garbage collector may call it."""
+        self._to_ask.put(None)
+
+    def note_version(self, node: Node, version: int) -> None:
+        if version > self.ring.version and node not in self._asking:
+            self.newest_version = max(self.newest_version, version)
+            self._asking.add(node)
+            self._to_ask.put(node)
+
+    def _follow_ring(self) -> None:
+        while node := self._to_ask.get():
+            if self.newest_version > self.ring.version and (link := node.link):
+                run(node.fetch_ring(link, FETCH_S))  # if this fails, the next reply asks again
+            self._asking.discard(node)
+        if not self.closed:
+            self.close()
+
+    def _install(self, reply: admin_pb2.RingReply) -> str:
+        with self._lock:
+            if self.ring.cluster in ("", reply.cluster) and reply.version > self.ring.version and not self.closed:
+                self.ring = Ring(reply)
+                self.newest_version = max(self.newest_version, reply.version)
+                if not self.settings.endpoints_only:
+                    self._keep([*(node.address for node in reply.nodes), *self.settings.endpoints])
+            return self.ring.cluster
+
+    def _keep(self, addresses: list[str]) -> None:
+        before = self._nodes
+        self._nodes = {address: before.get(address) or Node(address, self._dialer, self.settings.connect_timeout,
+                                                            self._install, self.note_version) for address in addresses}
+        for address in self._nodes.keys() - before.keys():
+            self._nodes[address].thread.start()
+        for address in before.keys() - self._nodes.keys():
+            before[address].close()
+
+    def choose(self, owners: Sequence[Member], tried: list[str]) -> tuple[Node, Link] | None:
+        """The first healthy owner that the call has not tried, or else the next best node. It is added to `tried`."""
+        nodes, now = self._nodes, monotonic()
+        best = nodes.get(owners[0].address) if owners and not tried else None
+        link = best.link if best else None
+        if not best or not link or best.health.avoid_until > now:
+            places = {owner.address: place for place, owner in enumerate(owners)}
+            turns = {address: turn for turn, address in enumerate(tried)}
+
+            def rank(choice: tuple[Node, Link]) -> tuple[float, ...]:
+                address, health = choice[0].address, choice[0].health
+                return (tried[-1:] == [address], health.avoid_until > now, turns.get(address, -1),
+                        places.get(address, len(owners) + self.random.random()))
+
+            ready = [(node, link) for node in nodes.values() if (link := node.link)]
+            if not ready:
+                return None
+            best, link = min(ready, key=rank)
+        if best.health.suspect:
+            best.health.avoid_until = now + TRIAL_INTERVAL_S
+        tried.append(best.address)
+        del tried[:-len(nodes)]
+        return best, link
+
+    def has_other(self, than: Node) -> bool:
+        return any(node.link and node is not than for node in self._nodes.values())
+
+    def why_none(self) -> Failure:
+        if self.closed:
+            return Failure(Cause.UNSENT, Code.CANCELLED, CLOSED)
+        reasons = (failure.message if (failure := node.failure) else f"{node.address}: no answer yet"
+                   for node in self._nodes.values())
+        return Failure(Cause.UNSENT, Code.UNAVAILABLE, f"no node is connected: {'; '.join(reasons)}")
+
+    def code_of_refusal(self, code: int, version: int) -> int:
+        """A node with an older cluster state may refuse what another one serves, such as a call to a new bucket."""
+        by_state = code in (Code.NOT_FOUND, Code.INVALID_ARGUMENT, Code.FAILED_PRECONDITION)
+        return Code.UNAVAILABLE if by_state and 0 < version < self.newest_version else code

@@ -1,0 +1,216 @@
+"""Redis commands, through Kv.Execute.
+
+The client can't tell reads from writes. So while an attempt is unanswered it marks the next one as a retry, which a
+node runs only if it reads.
+"""
+
+import contextlib
+from collections.abc import Iterable, Mapping, Sequence
+from time import monotonic
+from typing import Any, TypeVar, Unpack
+
+from . import _checks
+from ._errors import Code, CommandError, ConditionFailed, InvalidArgument, NotApplied, OutcomeUnknown
+from ._link import Link
+from ._node import Node
+from ._results import Replies
+from ._retry import Attempts, Failure, budget_us, refused
+from ._scope import Options, Scope
+from ._steps import Slot, Steps, any_of
+from .v1 import client_pb2 as pb
+
+Word = _checks.Key | int | float
+K = TypeVar("K", bound=_checks.Key)
+
+REQUEST_BYTES_MAX = (8 << 20) - 1024
+ENDLESS_S = 365 * 86_400.0
+PROBE_S = 0.1
+_TIMEOUT_PLACES = {b"blpop": -1, b"brpop": -1, b"blmove": -1, b"brpoplpush": -1, b"bzpopmin": -1, b"bzpopmax": -1,
+                   b"blmpop": 1, b"bzmpop": 1}
+
+
+def _word(word: Word) -> bytes:
+    if isinstance(word, bool) or not isinstance(word, Word):
+        raise TypeError(f"a word of a command must be str, bytes or a number, not {type(word).__name__}")
+    return word.encode() if isinstance(word, str) else bytes(word) if isinstance(word, _checks.Bytes) else (
+        b"%d" % word if isinstance(word, int) else repr(float(word)).encode())
+
+
+def _value(of: pb.CommandValue) -> Any:
+    elements = [_value(element) for element in of.elements]
+    match of.kind:
+        case of.KIND_STRING:
+            return of.text
+        case of.KIND_STATUS:
+            return of.text.decode(errors="replace")
+        case of.KIND_ERROR:
+            return CommandError(of.text.decode(errors="replace"))
+        case of.KIND_INTEGER:
+            return of.integer
+        case of.KIND_BOOLEAN:
+            return bool(of.integer)
+        case of.KIND_NUMBER:
+            return int(of.text) if of.text.lstrip(b"-").isdigit() and abs(int(of.text)) > 2**53 else float(of.text)
+        case of.KIND_ARRAY:
+            return elements
+        case of.KIND_MAP:
+            return dict(zip(elements[::2], elements[1::2], strict=True))
+    return None
+
+
+def wait_of(words: Sequence[bytes]) -> float:
+    """The seconds for which a command may block."""
+    name = words[0].lower()
+    place, unit, at = _TIMEOUT_PLACES.get(name), 1.0, 1
+    while name in (b"xread", b"xreadgroup") and at < len(words) and (option := words[at].lower()) != b"streams":
+        if option == b"block":
+            place, unit = at + 1, 0.001
+        at += {b"noack": 1, b"group": 3}.get(option, 2)
+    try:
+        seconds = 0 if place is None else float(words[place]) * unit or ENDLESS_S
+    except (IndexError, ValueError):
+        return 0  # the node says what is wrong
+    return min(seconds, ENDLESS_S) if seconds > 0 else 0
+
+
+class _Round:
+    """The attempts for the commands that have no result yet. Only the first of them can block."""
+
+    def __init__(self, scope: Scope, request: pb.ExecuteRequest, calls: contextlib.ExitStack) -> None:
+        self._cluster, self._request, self._calls = scope.cluster, request, calls
+        words, ring = request.commands[0].words, scope.cluster.ring
+        # Most commands name their key first. A wrong guess costs one hop.
+        self._owners = ring.owners(scope.bucket or ring.databases.get(scope.redis_db, ""), b"".join(words[1:2]))
+        self._wait = 0 if request.transaction else wait_of(words)
+        self._attempts = Attempts(monotonic() + scope.timeout)
+        self._open: dict[Slot[pb.ExecuteReply | Failure], Node] = {}
+        self._lost: Failure | None = None
+        self._writes = False
+
+    def run(self) -> Steps[pb.ExecuteReply]:
+        while True:
+            choice = yield from self._choose()
+            if choice:
+                self._send(*choice)
+            answer = (yield from self._collect()) if self._open else self._cluster.why_none()
+            if isinstance(answer, pb.ExecuteReply):
+                return answer
+            if answer and self._writes and self._lost:
+                raise self._attempts.error(self._lost)
+            if answer:
+                yield from self._attempts.retry(answer)
+
+    def _choose(self) -> Steps[tuple[Node, Link] | None]:
+        """A suspect node gets a probe first, because a write would be left in doubt."""
+        choice = self._cluster.choose(self._owners, self._attempts.tried)
+        if choice and choice[0].health.suspect:
+            answer = yield from choice[1].ask("Kv/Execute", pb.ExecuteRequest(), pb.ExecuteReply, PROBE_S)
+            if isinstance(answer, Failure):
+                return self._cluster.choose(self._owners, self._attempts.tried)
+            choice[0].health.note_served()
+        return choice
+
+    def _send(self, node: Node, link: Link) -> None:
+        time = self._attempts.deadline - monotonic() + self._wait
+        self._request.retry, self._request.budget_us = bool(self._open or self._lost), budget_us(time)
+        self._open[self._calls.enter_context(link.begin("Kv/Execute", self._request, pb.ExecuteReply, time))] = node
+
+    def _collect(self) -> Steps[pb.ExecuteReply | Failure | None]:
+        """A reply, or the last failure once no attempt is open. None: ask another node meanwhile."""
+        timeout = self._attempts.stretched(self._cluster.settings.failover_timeout)
+        while True:
+            begun = monotonic()
+            yield any_of(self._open), begun + timeout
+            waited = min(monotonic() - begun, self._wait)
+            self._wait -= waited
+            self._attempts.deadline += waited
+            ended = [(slot, slot.value) for slot in self._open if slot.value is not None]
+            for slot, value in ended:
+                answer = self._judge(self._open.pop(slot), value)
+                if isinstance(answer, pb.ExecuteReply) or not self._open:
+                    return answer
+            if not (ended or waited or self._writes):
+                silent = next(reversed(self._open.values()))
+                silent.health.note_silence(timeout)
+                if self._cluster.has_other(silent):
+                    self._attempts.slow += 1
+                    return None
+
+    def _judge(self, node: Node, answer: pb.ExecuteReply | Failure) -> pb.ExecuteReply | Failure:
+        if isinstance(answer, Failure):
+            if answer.may_have_run:
+                self._lost, self._attempts.doubt = answer, answer.message
+            return answer
+        node.health.note_served()
+        self._cluster.note_version(node, answer.state_version)
+        if not answer.code:
+            return answer
+        if answer.outcome != pb.OUTCOME_NOT_APPLIED:
+            raise OutcomeUnknown(answer.message, answer.code)
+        self._writes |= answer.code == Code.ABORTED
+        code = Code.UNAVAILABLE if answer.code == Code.ABORTED else answer.code
+        return refused(self._cluster.code_of_refusal(code, answer.state_version), answer.message)
+
+
+def _run(scope: Scope, commands: Iterable[Sequence[Word]], request: pb.ExecuteRequest) -> Steps[Replies]:
+    request.bucket, request.redis_db = scope.bucket, 0 if scope.bucket else scope.redis_db
+    for command in commands:
+        _checks.several(command, "each command")
+        if not request.commands.add(words=[_word(word) for word in command]).words:
+            raise InvalidArgument("a command is empty: give its name and its arguments")
+    if request.ByteSize() > REQUEST_BYTES_MAX:
+        raise InvalidArgument(f"the commands have {request.ByteSize():,} bytes: send less than 8 MiB at once")
+    yield from scope.begin()
+    replies = Replies()
+    while request.commands:
+        try:
+            with contextlib.ExitStack() as calls:
+                reply = yield from _Round(scope, request, calls).run()
+        except NotApplied as error:
+            if replies:
+                raise OutcomeUnknown(f"only the first {len(replies)} commands have run: {error}", error.code) from None
+            raise
+        if not reply.results:
+            raise OutcomeUnknown("the node has answered without a result", Code.INTERNAL)
+        replies.extend(map(_value, reply.results))
+        replies.exclusive &= reply.exclusive
+        del request.commands[:None if request.transaction else len(reply.results)]
+    return replies
+
+
+def execute(scope: Scope, *words: Word, **options: Unpack[Options]) -> Steps[Any]:
+    """Runs one Redis command, and returns its RESP3 result. The wait of a blocking one is added to the timeout."""
+    result = (yield from _run(scope.using(options), [words], pb.ExecuteRequest()))[0]
+    if isinstance(result, CommandError):
+        raise result
+    return result
+
+
+def _checked(replies: Replies, check: bool) -> Replies:
+    for place, reply in enumerate(replies if check else (), 1):
+        if isinstance(reply, CommandError):
+            raise CommandError(f"{reply} (command {place} of {len(replies)}; the others have run)")
+    return replies
+
+
+def pipeline(scope: Scope, commands: Iterable[Sequence[Word]], *, check: bool = True,
+             **options: Unpack[Options]) -> Steps[Replies]:
+    """Runs Redis commands in one round trip. Without `check`, a command's error is its result."""
+    return _checked((yield from _run(scope.using(options), commands, pb.ExecuteRequest())), check)
+
+
+def transaction(scope: Scope, commands: Iterable[Sequence[Word]], *, watched: Mapping[K, int] | None = None,
+                check: bool = True, **options: Unpack[Options]) -> Steps[Replies]:
+    """As pipeline(), between MULTI and EXEC. `watched` has the result of execute("WATCH", key) for some keys: if one
+    has changed since, it raises ConditionFailed."""
+    request = pb.ExecuteRequest(transaction=True)
+    for key, version in (watched or {}).items():
+        request.watched.add(key=_checks.key(key, may_be_empty=True), version=version)
+    replies = yield from _run(scope.using(options), commands, request)
+    results = replies.pop() if replies else []
+    if results is None:
+        raise ConditionFailed("a watched key has changed: read it again")
+    if isinstance(results, CommandError):
+        raise results
+    replies.extend(results)
+    return _checked(replies, check)

@@ -1,0 +1,119 @@
+"""The changes of watched keys, across reconnections. One reader at a time; any thread may close it."""
+
+import collections
+import queue
+import weakref
+from time import monotonic
+
+from . import _checks
+from ._errors import TRANSIENT, Code, Error, refusal
+from ._link import Link
+from ._results import Change
+from ._retry import Cause, Failure
+from ._scope import Scope
+from ._steps import Slot, Steps, any_of
+from .v1 import client_pb2 as pb
+
+SILENCE_MAX_S = 6.0
+PAUSE_S, PAUSE_MAX_S = 0.05, 1.0
+Answer = Slot[pb.WatchReply | Failure]
+
+
+class _Stream:
+    """The watch at one node, which ends with this object."""
+
+    def __init__(self, link: Link, request: pb.WatchRequest) -> None:
+        self._address = link.address
+        self._wanted: queue.SimpleQueue[Answer | None] = queue.SimpleQueue()
+        self._next: Answer | None = None  # it outlasts a reader that is cancelled
+        self._silent_at = 0.0
+        self.cancel = weakref.finalize(self, link.watch(request, self._wanted))
+
+    def read(self, until: float, closed: Slot[bool]) -> Steps[pb.WatchReply | Failure]:
+        if self._next is None:
+            self._next, self._silent_at = Slot(), monotonic() + SILENCE_MAX_S
+            self._wanted.put(self._next)
+        yield any_of([self._next, closed]), min(self._silent_at, until)
+        answer, self._next = self._next.value, None
+        return answer or Failure(Cause.SILENT, Code.UNAVAILABLE, f"{self._address}: no answer in time")
+
+
+class Feed:
+    def __init__(self, scope: Scope, key: _checks.Key | None, prefix: _checks.Key | None) -> None:
+        watched = key if prefix is None else prefix
+        if watched is None or (key is not None and prefix is not None):
+            raise TypeError("give either a key or prefix=")
+        self.scope = scope
+        self.present: dict[bytes, Change] = {}
+        self.changes: collections.deque[Change] = collections.deque()
+        self.error: Error | None = None  # why it is not current
+        self._request = pb.WatchRequest(bucket=scope.bucket, key=_checks.key(watched, key is None), prefix=key is None)
+        self._unnamed: set[bytes] = set()  # by the snapshot so far
+        self._has_snapshot = False
+        self._stream: _Stream | None = None
+        self._tried: list[str] = []
+        self._failures = 0
+        self._closed: Slot[bool] = Slot()
+
+    def close(self) -> None:
+        self._closed.fill(True)
+        self._hang_up()
+
+    def _hang_up(self) -> None:
+        stream, self._stream = self._stream, None
+        if stream:
+            stream.cancel()
+
+    def open(self) -> Steps[None]:
+        """Waits for the first snapshot. The timeout is for each of its parts."""
+        deadline = yield from self.scope.begin()
+        while not self._has_snapshot and not self._closed.value:
+            known = len(self.present)
+            yield from self._advance(deadline)
+            if len(self.present) > known:
+                deadline = monotonic() + self.scope.timeout
+            elif self.error and monotonic() >= deadline:
+                raise self.error
+
+    def next_change(self) -> Steps[Change | None]:
+        """None after close()."""
+        if not self._closed.value:
+            yield from self.open()
+        while not self.changes and not self._closed.value:
+            yield from self._advance(float("inf"))
+        return None if self._closed.value else self.changes.popleft()
+
+    def _advance(self, deadline: float) -> Steps[None]:
+        cluster, stream = self.scope.cluster, self._stream
+        if not stream and (choice := cluster.choose((), self._tried)):
+            self._stream = stream = _Stream(choice[1], self._request)
+        answer = (yield from stream.read(deadline, self._closed)) if stream else cluster.why_none()
+        if not isinstance(answer, Failure):
+            self._take(answer)
+            return
+        self._hang_up()
+        self._failures += 1
+        self.error = refusal(self.scope.code_without_version(answer.code, self._failures), answer.message)
+        if self.error.code not in TRANSIENT and not self._closed.value:
+            raise self.error
+        yield any_of([self._closed]), min(monotonic() + min((self._failures - 1) * PAUSE_S, PAUSE_MAX_S), deadline)
+
+    def _take(self, reply: pb.WatchReply) -> None:
+        if reply.begins_snapshot:
+            self._unnamed = set(self.present)
+        for one in reply.changes:
+            self._unnamed.discard(one.key)
+            self._apply(Change(one.key, one.values[:], one.version))
+        if reply.ends_snapshot:
+            while self._unnamed:
+                self._apply(Change(self._unnamed.pop(), [], 0))
+            self._has_snapshot, self._failures, self.error = True, 0, None
+
+    def _apply(self, change: Change) -> None:
+        if self.present.get(change.key) == (change or None):
+            return
+        if change:
+            self.present[change.key] = change
+        else:
+            del self.present[change.key]
+        self.changes.append(change)

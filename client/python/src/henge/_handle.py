@@ -1,0 +1,74 @@
+"""The part that Client and AsyncClient share: their settings and their views."""
+
+import copy
+import functools
+import inspect
+import weakref
+from collections.abc import Callable, Iterable
+from typing import Concatenate, ParamSpec, Self, TypeVar, Unpack
+
+from . import _checks
+from ._channel import Dialer, File, Tls
+from ._checks import Seconds
+from ._cluster import Cluster, Settings
+from ._scope import Options, Scope
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+
+class _Keepalive:
+    pass
+
+
+class Handle:
+    def __init__(self, endpoints: str | Iterable[str] = "127.0.0.1:7400", *, tls: Tls | None = None,
+                 token: str | None = None, token_file: File | None = None, connect_timeout: Seconds = 3,
+                 failover_timeout: Seconds = 0.5, cluster: str | None = None, endpoints_only: bool = False,
+                 use_proxy: bool = False, **options: Unpack[Options]) -> None:
+        """`endpoints`: host:port of any nodes, separated by commas. The first call connects.
+
+        `failover_timeout`: calls go to another node if theirs has served none for so long. `cluster`: its id; by
+        default the client stays with the first that answers. `endpoints_only`: dial no other node. `use_proxy`: heed
+        http_proxy and its kin. `options` are the defaults of all calls.
+        """
+        settings = Settings(_checks.endpoints(endpoints), endpoints_only,
+                            None if cluster is None else _checks.text(cluster, "cluster"),
+                            _checks.seconds(connect_timeout, "connect_timeout", may_be_zero=False),
+                            _checks.seconds(failover_timeout, "failover_timeout", may_be_zero=False))
+        self._scope = Scope(Cluster(settings, Dialer(tls, token, token_file, use_proxy)), _Keepalive()).using(options)
+        weakref.finalize(self._scope.keepalive, self._scope.cluster.abandon).atexit = False
+
+    def with_options(self, **options: Unpack[Options]) -> Self:
+        """A view with other defaults. It shares the connections, so closing one closes all."""
+        view = copy.copy(self)
+        view._scope = self._scope.using(options)
+        return view
+
+    def bucket(self, name: str) -> Self:
+        """A view whose calls go to this bucket."""
+        return self.with_options(bucket=name)
+
+    def __repr__(self) -> str:
+        bucket = f", bucket={self._scope.bucket!r}" if self._scope.bucket else ""
+        return f"henge.{type(self).__name__}({','.join(self._scope.cluster.settings.endpoints)!r}{bucket})"
+
+
+def describe(method: Callable[..., object], like: Callable[..., object]) -> None:
+    """Lets help() show the method's real parameters and result."""
+    functools.update_wrapper(method, like, assigned=("__name__", "__doc__"), updated=())
+    signature = inspect.signature(like)
+    first, *rest = signature.parameters.values()
+    result = like if isinstance(like, type) else signature.return_annotation.__args__[-1]
+    vars(method)["__signature__"] = inspect.Signature([inspect.Parameter("self", first.kind), *rest],
+                                                      return_annotation=result)
+
+
+def factory(kind: Callable[Concatenate[Scope, P], T]) -> Callable[Concatenate[Handle, P], T]:
+    """A method that makes an object for the client's scope."""
+
+    def method(self: Handle, /, *arguments: P.args, **keywords: P.kwargs) -> T:
+        return kind(self._scope, *arguments, **keywords)
+
+    describe(method, kind)
+    return method

@@ -1,0 +1,172 @@
+"""The calls on single keys, and their batches. Both clients offer them as methods."""
+
+import dataclasses
+from collections.abc import Iterable, Mapping
+from time import monotonic
+from typing import Any, TypeVar, Unpack
+
+from . import _checks
+from ._checks import Bytes, Key, Seconds
+from ._errors import BatchError, Code, Error, InvalidArgument, NotApplied, Unavailable
+from ._request import Request, read_of
+from ._results import Read, Receipt
+from ._retry import Attempts, refused
+from ._scope import Options, Scope
+from ._steps import Steps, gather
+from .v1 import client_pb2 as pb
+
+T = TypeVar("T")
+K = TypeVar("K", bound=Key)
+
+
+def get(scope: Scope, key: Key, **options: Unpack[Options]) -> Steps[Read]:
+    """Reads a key. An absent one has no values, but a context."""
+    scope, raw = scope.using(options), _checks.key(key)
+    deadline = yield from scope.begin()
+    return read_of(raw, (yield from Request(scope, deadline, pb.OP_GET, raw).send()))
+
+
+def put(scope: Scope, key: Key, value: Bytes, *, context: Bytes | None = None, ttl: Seconds | None = None,
+        blind: bool = False, **options: Unpack[Options]) -> Steps[Receipt]:
+    """Replaces the values that `context` covers, or without one those that the key has now.
+
+    `ttl`: None for that of the bucket, 0 for never. `blind` saves the read, and adds the value as a sibling.
+    """
+    return _mutate(scope.using(options), pb.OP_PUT, _checks.key(key), context, blind, value=_checks.data(value),
+                   ttl_ms=_checks.ttl_ms(ttl))
+
+
+def delete(scope: Scope, key: Key, *, context: Bytes | None = None, **options: Unpack[Options]) -> Steps[Receipt]:
+    """Deletes the values that `context` covers, or without one those that the key has now."""
+    return _mutate(scope.using(options), pb.OP_DELETE, _checks.key(key), context, blind=False)
+
+
+def _mutate(scope: Scope, op: pb.Op, key: bytes, context: Bytes | None, blind: bool, **fields: Any) -> Steps[Receipt]:
+    given = b"" if context is None else _checks.data(context, "context")
+    deadline = yield from scope.begin()
+    if given or blind:
+        return (yield from Request(scope, deadline, op, key, context=given, **fields).write())
+    bucket, rounds = scope.known_bucket(), Attempts(deadline)
+    while bucket is None or bucket.kind == "versioned":
+        seen = yield from _read_before(scope, deadline, key, may_be_blind=op == pb.OP_PUT)
+        if seen is not None and (seen.facts.linearizable or seen.facts.typed):
+            break
+        try:
+            receipt = yield from Request(scope, deadline, op, key, context=seen and seen.context, **fields).write()
+        except NotApplied as error:
+            if error.code != Code.FAILED_PRECONDITION or op != pb.OP_PUT:
+                raise
+            # Other writers have filled the record with versions since the read.
+            yield from rounds.retry(refused(Code.UNAVAILABLE, str(error)))
+        else:
+            receipt.blind = seen is None
+            return receipt
+    # With a context, it would be a compare-and-set.
+    return (yield from Request(scope, deadline, pb.OP_SET if op == pb.OP_PUT else op, key, **fields).write())
+
+
+def _read_before(scope: Scope, deadline: float, key: bytes, may_be_blind: bool) -> Steps[pb.Reply | None]:
+    """None if a put should go on without it: a sloppy one is always taken (P14)."""
+    sloppy = not scope.is_strict()
+    may_be_blind &= sloppy
+    quorums = [None, 1] if sloppy and scope.quorum == 1 else [None]
+    for quorum in quorums:
+        left, last = deadline - monotonic(), quorum == quorums[-1]
+        time = min(left / 2, scope.cluster.settings.failover_timeout) if not last else left / (1 + may_be_blind)
+        reader = scope if scope.quorum == quorum else dataclasses.replace(scope, quorum=quorum)
+        request = Request(reader, monotonic() + time, pb.OP_GET, key)
+        request.gives_way = may_be_blind
+        try:
+            return (yield from request.send())
+        except Unavailable as error:
+            if error.code == Code.RESOURCE_EXHAUSTED or (last and not may_be_blind):
+                raise
+    return None
+
+
+def _write(scope: Scope, op: pb.Op, key: Key, **fields: Any) -> Steps[Receipt]:
+    raw = _checks.key(key)
+    deadline = yield from scope.begin()
+    return (yield from Request(scope, deadline, op, raw, **fields).write())
+
+
+def touch(scope: Scope, key: Key, ttl: Seconds | None = None, **options: Unpack[Options]) -> Steps[Receipt]:
+    """Lets the values last for `ttl` from now, or for the bucket's TTL. Raises NotFound if there is none."""
+    return _write(scope.using(options), pb.OP_TOUCH, key, ttl_ms=_checks.ttl_ms(ttl))
+
+
+def persist(scope: Scope, key: Key, **options: Unpack[Options]) -> Steps[Receipt]:
+    """Lets the values last forever. Raises NotFound if there is none."""
+    return _write(scope.using(options), pb.OP_PERSIST, key)
+
+
+def _condition(version: int | None, equals: Bytes | None) -> dict[str, Any]:
+    if version is None and equals is not None:
+        return {"condition": pb.CONDITION_VALUE, "expected": _checks.data(equals)}
+    if version is None or equals is not None:
+        raise InvalidArgument("give either version= or equals=; an absent key has version 0")
+    return {"condition": pb.CONDITION_VERSION if version else pb.CONDITION_ABSENT,
+            "version": _checks.integer(version, "version", 0, 2**64 - 1)}
+
+
+def put_if(scope: Scope, key: Key, value: Bytes, *, version: int | None = None, equals: Bytes | None = None,
+           ttl: Seconds | None = None, **options: Unpack[Options]) -> Steps[Receipt]:
+    """Compare-and-set in a linearizable bucket. An absent key has version 0. Raises ConditionFailed."""
+    return _write(scope.using(options), pb.OP_SET, key, value=_checks.data(value), ttl_ms=_checks.ttl_ms(ttl),
+                  **_condition(version, equals))
+
+
+def delete_if(scope: Scope, key: Key, *, version: int | None = None, equals: Bytes | None = None,
+              **options: Unpack[Options]) -> Steps[Receipt]:
+    """As put_if(), for a delete."""
+    return _write(scope.using(options), pb.OP_DELETE_IF, key, **_condition(version, equals))
+
+
+def increment(scope: Scope, key: Key, by: int = 1, *, ttl: Seconds | None = None,
+              **options: Unpack[Options]) -> Steps[int]:
+    """Adds to a counter in a typed or linearizable bucket, and returns the sum. Only a new counter gets `ttl`."""
+    scope, raw = scope.using(options), _checks.key(key)
+    fields = {"delta": _checks.integer(by, "the increment", -2**63, 2**63 - 1), "ttl_ms": _checks.ttl_ms(ttl)}
+    deadline = yield from scope.begin()
+    return (yield from Request(scope, deadline, pb.OP_INCREMENT, raw, **fields).send()).number
+
+
+def _batch(scope: Scope, calls: dict[K, Steps[T]]) -> Steps[dict[K, T]]:
+    failures: list[Error] = []
+
+    def unless_failed(call: Steps[T]) -> Steps[T]:
+        if failures:  # or each window would wait for a whole timeout
+            raise Unavailable(f"not sent, because an earlier key of the batch has failed: {failures[0]}")
+        try:
+            return (yield from call)
+        except Error as error:
+            failures.append(error)
+            raise
+
+    yield from scope.begin()
+    results = dict(zip(calls, (yield from gather([unless_failed(call) for call in calls.values()])), strict=True))
+    if failures:
+        raise BatchError(f"the batch has failed in whole or in part, see .results: {failures[0]}", failures[0].code,
+                         results)
+    return {key: result for key, result in results.items() if not isinstance(result, Error)}
+
+
+def get_many(scope: Scope, keys: Iterable[K], **options: Unpack[Options]) -> Steps[dict[K, Read]]:
+    """Reads many keys at once. The timeout is for each. Raises BatchError."""
+    _checks.several(keys, "keys")
+    scope = scope.using(options)
+    return _batch(scope, {key: get(scope, _checks.key(key)) for key in keys})
+
+
+def put_many(scope: Scope, items: Mapping[K, Bytes], *, ttl: Seconds | None = None, blind: bool = False,
+             **options: Unpack[Options]) -> Steps[dict[K, Receipt]]:
+    """Writes many keys at once, each by itself. The timeout is for each. Raises BatchError."""
+    scope = scope.using(options)
+    return _batch(scope, {key: put(scope, key, value, ttl=ttl, blind=blind) for key, value in dict(items).items()})
+
+
+def delete_many(scope: Scope, keys: Iterable[K], **options: Unpack[Options]) -> Steps[dict[K, Receipt]]:
+    """As put_many(), for deletes."""
+    _checks.several(keys, "keys")
+    scope = scope.using(options)
+    return _batch(scope, {key: delete(scope, key) for key in keys})

@@ -1,0 +1,182 @@
+"""One gRPC channel to a node, with its pipelined stream. Owned by the Node's thread; any thread may send.
+
+Callers' threads never enter gRPC: a KeyboardInterrupt in there leaves the channel stuck.
+"""
+
+import contextlib
+import dataclasses
+import itertools
+import queue
+import threading
+from collections.abc import Callable, Iterator
+from time import monotonic
+from typing import Any, TypeVar
+
+import grpc
+from google.protobuf.message import Message
+
+from ._channel import Dialer, failure_of
+from ._errors import Code
+from ._retry import Cause, Failure
+from ._steps import Slot, Steps, filled
+from .v1 import client_pb2 as pb
+
+M = TypeVar("M", bound=Message)
+
+FRAME_REQUESTS_MAX = 1024
+FRAME_BYTES = 1 << 20  # a frame ends with the request that passes this
+CLOCK_DRIFT_MAX = 1 / 2000
+
+
+class Link:
+    def __init__(self, address: str, dialer: Dialer) -> None:
+        self.address = address
+        self._channel = dialer.dial(address)
+        self._metadata = dialer.metadata()
+        self._gone = Failure(Cause.UNSENT, Code.UNAVAILABLE, f"{address}: the connection has ended")
+        self._ids = itertools.count(1)
+        self._outbox: queue.SimpleQueue[int] = queue.SimpleQueue()  # ids; 0 ends the stream
+        self._unsent: dict[int, bytes] = {}
+        self._waiting: dict[int, Slot[pb.Reply | Failure]] = {}
+        self._ended = False
+        self._clock = (float("-inf"), 0.0)  # the lead of the node's clock, and when that was heard
+        self._starting = threading.Lock()  # gRPC can't start a call while its channel closes
+        self._closed = False
+        self._tasks: queue.SimpleQueue[Callable[[], object] | None] = queue.SimpleQueue()
+        self.worker = threading.Thread(target=self._work, name=f"henge calls {address}", daemon=True)
+        self.worker.start()
+
+    def _work(self) -> None:
+        while task := self._tasks.get():
+            task()
+        with self._starting:
+            self._channel.close()
+
+    def close(self) -> None:
+        self._closed = True
+        self._tasks.put(None)
+
+    def _stub(self, kind: Callable[..., Any], method: str, reply: type[Message]) -> Any:
+        return kind(f"/henge.v1.{method}", response_deserializer=reply.FromString)
+
+    def _open(self, start: Callable[[], Any]) -> Callable[[], None]:
+        """Has the worker start a call, unless the link closes first. Returns a function that cancels it."""
+        calls = []
+        self._tasks.put(lambda: calls.append(start()))
+        return lambda: self._tasks.put(lambda: calls and calls.pop().cancel())
+
+    @contextlib.contextmanager
+    def begin(self, method: str, request: Message, reply: type[M], timeout: float) -> Iterator[Slot[M | Failure]]:
+        """A single call, which is cancelled at the end of the block."""
+        slot: Slot[M | Failure] = Slot()
+        data, was_closed = request.SerializeToString(), self._closed
+
+        def start() -> Any:
+            call = self._stub(self._channel.unary_unary, method, reply).future(data, timeout, self._metadata)
+            call.add_done_callback(lambda end: slot.fill(
+                end.result() if end.code() == grpc.StatusCode.OK else failure_of(self.address, end)))
+            return call
+
+        cancel = None if was_closed else self._open(start)
+        try:
+            if self._closed:
+                slot.fill(self._gone if was_closed else dataclasses.replace(self._gone, cause=Cause.LOST))
+            yield slot
+        finally:
+            if cancel:
+                cancel()
+
+    def ask(self, method: str, request: Message, reply: type[M], timeout: float) -> Steps[M | Failure]:
+        with self.begin(method, request, reply, timeout) as slot:
+            return (yield from filled(slot))
+
+    def watch(self, request: pb.WatchRequest,
+              wanted: queue.SimpleQueue[Slot[pb.WatchReply | Failure] | None]) -> Callable[[], None]:
+        """Reads one reply for each slot in `wanted`, so that the node sees a slow reader. Returns a function that ends
+        the watch, and takes no lock."""
+
+        def read(stream: Any) -> None:
+            while slot := wanted.get():
+                try:
+                    slot.fill(next(stream, self._gone))
+                except grpc.RpcError as error:
+                    slot.fill(failure_of(self.address, error))
+
+        def start() -> Any:
+            stub = self._stub(self._channel.unary_stream, "Kv/Watch", pb.WatchReply)
+            stream = stub(request.SerializeToString(), metadata=self._metadata)
+            threading.Thread(target=read, args=(stream,), name="henge watch", daemon=True).start()
+            return stream
+
+        def end() -> None:
+            cancel()
+            wanted.put(None)
+
+        cancel = self._open(start)
+        return end
+
+    def send(self, frame: pb.ClientFrame) -> Slot[pb.Reply | Failure]:
+        """Gives the frame's only request an id, and queues it."""
+        frame.requests[0].id = number = next(self._ids)
+        slot: Slot[pb.Reply | Failure] = Slot()
+        self._unsent[number] = frame.SerializeToString()
+        self._waiting[number] = slot
+        if self._ended:
+            slot.fill(self._gone)
+        else:
+            self._outbox.put(number)
+        return slot
+
+    def forget(self, number: int) -> None:
+        self._unsent.pop(number, None)
+        self._waiting.pop(number, None)
+
+    def node_time(self, ours: float) -> float:
+        """The node's clock shows at least this when monotonic() shows `ours`."""
+        lead, heard = self._clock
+        return ours + lead - (ours - heard) * CLOCK_DRIFT_MAX
+
+    def _hear(self, time_us: int) -> None:
+        now = monotonic()
+        self._clock = (max(time_us / 1e6, self.node_time(now)) - now, now)
+
+    def _frames(self) -> Iterator[bytes]:
+        """Protobuf reads frames that follow each other as one."""
+        parts, size = [], 0
+        while number := self._outbox.get():
+            parts.append(self._unsent.pop(number, b""))
+            size += len(parts[-1])
+            if size and (self._outbox.empty() or size >= FRAME_BYTES or len(parts) >= FRAME_REQUESTS_MAX):
+                yield b"".join(parts)
+                parts, size = [], 0
+
+    def serve(self, cluster: str, on_ready: Callable[[], None], on_version: Callable[[int], None]) -> Failure:
+        """Hands out replies until the stream ends."""
+        self._metadata += (("henge-cluster", cluster),)
+        message = self._gone.message
+        try:
+            with self._starting:
+                if self._closed:
+                    return self._gone
+                stub = self._stub(self._channel.stream_stream, "Kv/Session", pb.ServerFrame)
+                stream = stub(self._frames(), metadata=self._metadata)
+            greeting = dict(stream.initial_metadata() or ())
+            if greeting.get("henge-cluster") == cluster:
+                self._hear(int(greeting["henge-time-us"]))
+                on_ready()
+            for frame in stream:
+                self._hear(frame.time_us)
+                on_version(frame.state_version)
+                for reply in frame.replies:
+                    if slot := self._waiting.pop(reply.id, None):
+                        slot.fill(reply)
+        except grpc.RpcError as error:
+            message = failure_of(self.address, error).message
+        return Failure(Cause.LOST, Code.UNAVAILABLE, message)
+
+    def end(self, failure: Failure) -> None:
+        """Fails the requests of the stream, which has ended."""
+        self._ended = True
+        self._outbox.put(0)
+        for number, slot in self._waiting.copy().items():
+            slot.fill(self._gone if self._unsent.pop(number, None) else failure)

@@ -1,0 +1,105 @@
+"""Locks with fencing tokens, and elections. Both need a linearizable bucket."""
+
+import math
+import threading
+from collections.abc import Callable
+from typing import Self, Unpack
+
+from . import _checks, _keys
+from ._checks import Bytes, Key, Seconds
+from ._errors import InvalidArgument, LockLost
+from ._results import Leader
+from ._scope import Options, Scope
+from ._steps import Steps, Waker, run
+from ._tenure import LockSettings, Tenure
+
+
+class _Lock:
+    def __init__(self, scope: Scope, name: Key, *, ttl: Seconds = 10, wait: Seconds | None = None, value: Bytes = b"",
+                 on_lost: Callable[[LockLost], object] | None = None, **options: Unpack[Options]) -> None:
+        self._settings = LockSettings(scope.using(options), _checks.key(name), _checks.data(value),
+                                      _checks.seconds(ttl, "ttl", may_be_zero=False),
+                                      math.inf if wait is None else _checks.seconds(wait, "wait"), on_lost)
+        self._tenure = Tenure(self._settings)
+        self._in_use = threading.Lock()
+
+    @property
+    def token(self) -> int:
+        """Greater than that of each earlier holder. The resource should refuse one below the greatest it has seen."""
+        return self._tenure.token
+
+    @property
+    def held(self) -> bool:
+        """It turns false a tenth of the TTL before another client can get the lock."""
+        return self._tenure.held()
+
+    def _begin(self) -> Tenure:
+        if not self._in_use.acquire(blocking=False):
+            raise RuntimeError("this lock object is in use: call client.lock() for each holder")
+        self._tenure = Tenure(self._settings)
+        return self._tenure
+
+    def _end(self, failed: bool) -> Steps[None]:
+        """After a failure it raises nothing, so that the first exception stays."""
+        if self._in_use.locked():
+            tenure = self._tenure
+            self._in_use.release()
+            yield from tenure.leave() if failed else tenure.release()
+
+
+class Lock(_Lock):
+    """A lock that `with` acquires, renews and releases.
+
+    `ttl`: how long it outlives a holder that has died. `wait`: None for as long as it takes, 0 to take only a free
+    lock. `value`: what reads and watches of the key show. `on_lost` runs in another thread.
+    """
+
+    def acquire(self) -> Self:
+        """Raises LockHeld once the wait is over."""
+        tenure = self._begin()
+        try:
+            run(tenure.acquire())
+        except BaseException:
+            run(self._end(failed=True))
+            raise
+        return self
+
+    def release(self) -> None:
+        """Raises LockLost if it has ended before."""
+        run(self._end(failed=False))
+
+    def __enter__(self) -> Self:
+        return self.acquire()
+
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        run(self._end(failed=kind is not None))
+
+
+class AsyncLock(_Lock):
+    """As Lock, for `async with`."""
+
+    async def acquire(self) -> Self:
+        tenure = self._begin()
+        try:
+            await Waker().run(tenure.acquire())
+        except BaseException:
+            await Waker().run(self._end(failed=True))
+            raise
+        return self
+
+    async def release(self) -> None:
+        await Waker().run(self._end(failed=False))
+
+    async def __aenter__(self) -> Self:
+        return await self.acquire()
+
+    async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        await Waker().run(self._end(failed=kind is not None))
+
+
+def leader(scope: Scope, name: Key, **options: Unpack[Options]) -> Steps[Leader | None]:
+    """The winner of an election, or the holder of a lock. watch(name) shows each change."""
+    read = yield from _keys.get(scope, name, **options)
+    if not read.facts.linearizable:
+        raise InvalidArgument("an election needs a linearizable bucket: name one with bucket=")
+    return Leader(read.values[0], read.version) if read else None

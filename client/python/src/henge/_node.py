@@ -1,0 +1,103 @@
+"""One node as the client sees it: a thread that keeps it connected, and its health. Owned by the Cluster."""
+
+import random
+import threading
+from collections.abc import Callable
+from time import monotonic
+
+from ._channel import Dialer
+from ._errors import Code
+from ._link import Link
+from ._retry import Cause, Failure
+from ._steps import Steps, run
+from .v1 import admin_pb2
+
+RECONNECT_FIRST_S, RECONNECT_MAX_S = 0.05, 1.0
+AVOID_S = 0.1
+TRIAL_INTERVAL_S = 1.0
+FAILURES_TO_SUSPECT = 3
+
+
+class Health:
+    """Threads share it without a lock: a lost update only sends a call to another node."""
+
+    def __init__(self) -> None:
+        self.served_at = float("-inf")
+        self.avoid_until = 0.0
+        self.suspect = False  # it gets one trial call in each interval
+        self._failures = 0
+
+    def note_served(self) -> None:
+        self.served_at, self._failures = monotonic(), 0
+        if self.suspect:
+            self.suspect, self.avoid_until = False, 0
+
+    def note_refusal(self) -> None:
+        self.avoid_until = max(self.avoid_until, monotonic() + AVOID_S)
+
+    def note_failure(self, timeout: float) -> None:
+        """One call may fail because of its own key."""
+        self._failures += 1
+        if self._failures >= FAILURES_TO_SUSPECT:
+            self.note_silence(timeout)
+
+    def note_silence(self, timeout: float) -> None:
+        if self.served_at + timeout <= monotonic():
+            self.suspect, self.avoid_until = True, monotonic() + TRIAL_INTERVAL_S
+
+
+class Node:
+    def __init__(self, address: str, dialer: Dialer, connect_timeout: float,
+                 on_ring: Callable[[admin_pb2.RingReply], str], on_version: Callable[["Node", int], None]) -> None:
+        """`on_ring` returns the id of the client's cluster."""
+        self.address = address
+        self.health = Health()
+        self.link: Link | None = None  # while it takes requests
+        self.failure: Failure | None = None  # why it doesn't
+        self.foreign = False
+        self._dialer, self._connect_timeout = dialer, connect_timeout
+        self._on_ring, self._on_version = on_ring, on_version
+        self._dialed: Link | None = None
+        self._closed = threading.Event()
+        self._pause = RECONNECT_FIRST_S
+        self.thread = threading.Thread(target=self._stay_connected, name=f"henge {address}", daemon=True)
+
+    def close(self) -> None:
+        self._closed.set()
+        self.link = None
+        if self._dialed is not None:
+            self._dialed.close()
+
+    def fetch_ring(self, link: Link, timeout: float) -> Steps[str | Failure]:
+        """Returns the cluster's id."""
+        reply = yield from link.ask("Admin/GetRing", admin_pb2.RingRequest(), admin_pb2.RingReply, timeout)
+        if isinstance(reply, Failure):
+            return reply
+        ours = self._on_ring(reply)
+        self.foreign = reply.cluster != ours
+        if self.foreign:
+            return Failure(Cause.UNSENT, Code.FAILED_PRECONDITION,
+                           f"{self.address} belongs to cluster {reply.cluster}, and this client works with {ours}")
+        return ours
+
+    def _stay_connected(self) -> None:
+        # A new channel looks the name up again, has the present certificates, and none of gRPC's backoff.
+        while not self._closed.is_set():
+            self._dialed = link = Link(self.address, self._dialer)
+            if not self._closed.is_set():
+                self.failure = failure = self._serve(link)
+                self.link = None
+                link.end(failure)
+            self._closed.wait(self._pause * random.SystemRandom().uniform(0.5, 1))
+            self._pause = min(2 * self._pause, RECONNECT_MAX_S)
+            link.close()
+            link.worker.join()
+
+    def _serve(self, link: Link) -> Failure:
+        def on_ready() -> None:
+            self.health, self.link, self.failure, self._pause = Health(), link, None, RECONNECT_FIRST_S
+
+        cluster = run(self.fetch_ring(link, self._connect_timeout))
+        if isinstance(cluster, Failure):
+            return cluster
+        return link.serve(cluster, on_ready, lambda version: self._on_version(self, version))

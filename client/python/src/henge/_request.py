@@ -1,0 +1,122 @@
+"""One request for one key, through all its attempts."""
+
+import dataclasses
+from time import monotonic
+from typing import Any
+
+from ._errors import TRANSIENT, Code, ConditionFailed, Error, OutcomeUnknown, refusal
+from ._link import Link
+from ._node import Node
+from ._results import Read, Receipt
+from ._retry import Attempts, Cause, Failure, budget_us
+from ._scope import Scope
+from ._steps import Steps
+from .v1 import client_pb2 as pb
+
+TRIAL_S = 0.1  # for the answer of a suspect node
+
+
+def read_of(key: bytes, reply: pb.Reply) -> Read:
+    return Read(key, reply.values[:], reply.version, reply.context, reply.expires_at_ms[:], reply.now_ms, reply.facts)
+
+
+def _verdict(reply: pb.Reply) -> Error:
+    if reply.outcome != pb.OUTCOME_NOT_APPLIED:
+        return OutcomeUnknown(reply.message, reply.code)
+    error = refusal(reply.code, reply.message)
+    if isinstance(error, ConditionFailed):
+        error.value, error.version = next(iter(reply.values), None), reply.version
+    return error
+
+
+class Request:
+    gives_way = False  # a read that ends at once if no owner is in reach
+
+    def __init__(self, scope: Scope, deadline: float, op: pb.Op, key: bytes, **fields: Any) -> None:
+        self._scope, self._key, self._writes = scope, key, op != pb.OP_GET
+        self._begun = monotonic()
+        self._frame = pb.ClientFrame()
+        self.attempts = Attempts(deadline)
+        self.message = self._frame.requests.add(op=op, key=key, bucket=scope.bucket, quorum=scope.quorum,
+                                                mode=int(scope.strict), **fields)
+        if self._writes:
+            self.message.op_id_high, self.message.op_id_low = divmod(scope.cluster.random.getrandbits(128), 1 << 64)
+
+    def write(self) -> Steps[Receipt]:
+        reply = yield from self.send()
+        return Receipt(reply.context, reply.siblings, reply.version, reply.facts, self.attempts.count)
+
+    def send(self) -> Steps[pb.Reply]:
+        cluster, attempts = self._scope.cluster, self.attempts
+        while True:
+            choice = cluster.choose(cluster.ring.owners(self._scope.bucket, self._key), attempts.tried)
+            answer = (yield from self._ask(*choice)) if choice else cluster.why_none()
+            if not isinstance(answer, Failure):
+                return answer
+            if self._writes and answer.may_have_run:
+                attempts.doubt = answer.message
+            yield from attempts.retry(answer)
+
+    def _ask(self, node: Node, link: Link) -> Steps[pb.Reply | Failure]:
+        cluster, message, deadline, now = self._scope.cluster, self.message, self.attempts.deadline, monotonic()
+        if now >= deadline:
+            return Failure(Cause.UNSENT, Code.DEADLINE_EXCEEDED, "no time is left for the call: give a longer timeout")
+        timeout = cluster.settings.failover_timeout
+        timeout = self.attempts.stretched(min(timeout, TRIAL_S) if node.health.suspect else timeout)
+        due = until = min(now + timeout, deadline)
+        message.budget_us, message.asks_others = budget_us(deadline - now), cluster.has_other(node)
+        if self._writes:
+            message.valid_until_us = max(int(link.node_time(due) * 1e6), 1)
+            if self.attempts.doubt is not None:
+                message.retry, message.retry_age_us = True, int((due - self._begun) * 1e6) + 1
+        slot = link.send(self._frame)
+        try:
+            while slot.value is None and now < until:
+                yield slot, until
+                if slot.value is None and (now := monotonic()) >= until:
+                    # While other calls succeed there, this one is slow, not the node.
+                    until = min((node.health.served_at if cluster.has_other(node) else now) + timeout, deadline)
+        finally:
+            link.forget(message.id)
+        answer = slot.value
+        if answer is None:
+            node.health.note_silence(timeout)
+            return Failure(Cause.SILENT, Code.DEADLINE_EXCEEDED, f"no answer from {node.address} in time")
+        if not isinstance(answer, Failure):
+            return self._judge(node, answer)
+        if answer.may_have_run and self._may_undo_later_writes():
+            return dataclasses.replace(answer, valid_for=max(due - monotonic(), 0))
+        return answer
+
+    def _may_undo_later_writes(self) -> bool:
+        op, bucket = self.message.op, self._scope.known_bucket()
+        if op in (pb.OP_GET, pb.OP_RENEW, pb.OP_UNLOCK):
+            return False
+        return op in (pb.OP_TOUCH, pb.OP_PERSIST) or bucket is None or bucket.conflict != "siblings"
+
+    def _judge(self, node: Node, reply: pb.Reply) -> pb.Reply | Failure:
+        code, not_applied = reply.code, reply.outcome == pb.OUTCOME_NOT_APPLIED
+        if not code or (code == Code.NOT_FOUND and not self._writes and not not_applied):
+            node.health.note_served()
+            return reply
+        cluster, facts = self._scope.cluster, reply.facts
+        if self._writes and facts.needed and (facts.linearizable or facts.typed):
+            node.health.note_served()
+            raise _verdict(reply)  # a sequencer speaks for all attempts
+        if code == Code.ABORTED and not_applied:
+            raise _verdict(reply)  # so does a node that finds the key changed
+        if self.gives_way and facts.without_owner:
+            raise refusal(code, reply.message)
+        # A node that has sought no quorum calls a retry unknown only because of the earlier attempt.
+        refused = (not_applied or (self.message.retry and not facts.needed)) if self._writes else not facts.needed
+        if refused:
+            code = cluster.code_of_refusal(code, facts.state_version)
+        if refused and reply.busy_key:
+            self.attempts.tried.clear()  # another node would wait for the same lease (P43)
+        elif refused and code in TRANSIENT:
+            node.health.note_refusal()
+        elif code in TRANSIENT:
+            node.health.note_failure(cluster.settings.failover_timeout)
+        if refused and code == Code.DATA_LOSS:
+            code = Code.UNAVAILABLE  # only this node's copy is damaged
+        return Failure(Cause.REFUSED if refused else Cause.FAILED, code, reply.message, reply.retry_after_ms / 1000)

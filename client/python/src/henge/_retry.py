@@ -1,0 +1,97 @@
+"""Whether and when a call tries again. The rules are those of docs/other-languages.md."""
+
+import enum
+import random
+from dataclasses import dataclass
+from time import monotonic
+
+from ._errors import TRANSIENT, Code, Error, OutcomeUnknown, refusal
+from ._steps import Steps, sleep
+
+BACKOFF_FIRST_S = 0.025
+ATTEMPT_MIN_S = 0.02  # with less time, an attempt would only leave a write in doubt
+RETURN_MAX_S = 0.05
+BUSY_PAUSE_S = 0.02
+REFUSALS_BEFORE_PAUSE = 3
+FULL_DISKS_MAX = 3
+DOUBLINGS_MAX = 10
+
+
+class Cause(enum.Enum):
+    UNSENT = enum.auto()  # no node is connected
+    REFUSED = enum.auto()  # the node did nothing
+    FAILED = enum.auto()  # the node tried
+    LOST = enum.auto()  # the connection broke
+    SILENT = enum.auto()  # no answer came in time
+
+
+@dataclass(frozen=True)
+class Failure:
+    """The end of one attempt."""
+
+    cause: Cause
+    code: int
+    message: str
+    retry_after: float = 0
+    valid_for: float = 0  # so long the node may still begin the write, and undo later ones (P8)
+
+    @property
+    def may_have_run(self) -> bool:
+        return self.cause not in (Cause.UNSENT, Cause.REFUSED)
+
+
+def refused(code: int, message: str) -> Failure:
+    """Of a reply that has no retry_after_ms."""
+    return Failure(Cause.REFUSED, code, message, BUSY_PAUSE_S if code == Code.RESOURCE_EXHAUSTED else 0)
+
+
+def budget_us(left: float) -> int:
+    """The node's part of the time. The rest is for the way back."""
+    return max(int((left - min(left / 10, RETURN_MAX_S)) * 1e6), 1)
+
+
+def pause_after(failure: Failure, attempts: int, left: float, jitter: float) -> float | None:
+    """None ends the call. `jitter` is uniform from 0 to 1."""
+    disk_full = failure.code == Code.RESOURCE_EXHAUSTED and not failure.retry_after
+    if failure.code not in TRANSIENT or (disk_full and attempts >= FULL_DISKS_MAX):
+        return None
+    if failure.code == Code.DEADLINE_EXCEEDED and left < RETURN_MAX_S:
+        return None
+    longest = {Cause.UNSENT: 0.1, Cause.REFUSED: 0 if attempts < REFUSALS_BEFORE_PAUSE else 0.25, Cause.FAILED: 1,
+               Cause.LOST: 0 if attempts == 1 else 1, Cause.SILENT: 0}[failure.cause]
+    backoff = jitter * min(BACKOFF_FIRST_S * (1 << min(attempts - 1, DOUBLINGS_MAX)), longest)
+    pause = max(min(max(backoff, failure.retry_after), left / 2), failure.valid_for)
+    return pause if left - pause >= ATTEMPT_MIN_S else None
+
+
+class Attempts:
+    """The history of one call."""
+
+    count = 1
+    slow = 0  # attempts that took too long
+    doubt: str | None = None  # why a write may have been applied
+
+    def __init__(self, deadline: float) -> None:
+        self.deadline = deadline
+        self.tried: list[str] = []  # addresses, in order
+
+    def stretched(self, timeout: float) -> float:
+        return timeout * (1 << min(self.slow, DOUBLINGS_MAX))
+
+    def retry(self, failure: Failure) -> Steps[None]:
+        """Pauses before the next attempt, or raises the error of the call."""
+        # The application may have seeded the common generator, in all its processes alike.
+        pause = pause_after(failure, self.count, self.deadline - monotonic(), random.SystemRandom().random())
+        if pause is None:
+            raise self.error(failure)
+        self.count += 1
+        self.slow += failure.code == Code.DEADLINE_EXCEEDED
+        if pause > 0:
+            yield sleep(pause)
+
+    def error(self, failure: Failure) -> Error:
+        message = failure.message + (f" (tried {self.count} times)" if self.count > 1 else "")
+        if self.doubt is None:
+            return refusal(failure.code, message)
+        before = "" if self.doubt == failure.message else f"{self.doubt}; then: "
+        return OutcomeUnknown(f"the write may have been applied: {before}{message}", failure.code)

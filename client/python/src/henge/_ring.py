@@ -1,0 +1,33 @@
+"""One version of the ring, made for look-ups. Immutable, so threads share it."""
+
+import binascii
+import bisect
+
+from ._results import Bucket, Member
+from .v1 import admin_pb2
+
+PARTITIONS = 16384
+
+
+def _bucket(of: admin_pb2.RingBucket) -> Bucket:
+    return Bucket(of.name, of.kind, of.conflict, of.mode, of.read_quorum, of.write_quorum, of.ttl_ms / 1000 or None,
+                  "together" if of.HasField("home") else "spread", of.redis_db if of.HasField("redis_db") else None,
+                  of.max_memory_bytes or None, of.eviction or None)
+
+
+class Ring:
+    def __init__(self, reply: admin_pb2.RingReply) -> None:
+        self.cluster, self.version, self.leases = reply.cluster, reply.version, reply.leases
+        self.members = {node.id: Member(node.id, node.name, node.address, node.zone) for node in reply.nodes}
+        self.buckets = {bucket.name: _bucket(bucket) for bucket in reply.buckets}
+        self.databases = {bucket.redis_db: bucket.name for bucket in reply.buckets if bucket.HasField("redis_db")}
+        self._homes = {bucket.name: bucket.home for bucket in reply.buckets if bucket.HasField("home")}
+        self._lasts = [part.last for part in reply.ranges]
+        self._owners = [[self.members[owner] for owner in part.owners] for part in reply.ranges]
+
+    def owners(self, bucket: str, key: bytes) -> list[Member]:
+        partition = self._homes.get(bucket)
+        if partition is None:
+            tag, closed, _ = key.partition(b"{")[2].partition(b"}")
+            partition = binascii.crc_hqx(tag if tag and closed else key, 0) % PARTITIONS
+        return self._owners[bisect.bisect_left(self._lasts, partition)]

@@ -1,0 +1,67 @@
+"""The cluster, bucket, quorum and timeout of a call. Immutable."""
+
+import dataclasses
+from time import monotonic
+from typing import TypedDict
+
+from . import _checks
+from ._cluster import Cluster
+from ._errors import Code
+from ._results import Bucket
+from ._steps import Steps
+
+REPLICAS_MAX = 255
+DATABASES = 16
+NEW_BUCKET_ATTEMPTS = 6
+
+
+class Options(TypedDict, total=False):
+    """The keywords that each call takes."""
+
+    bucket: str
+    timeout: _checks.Seconds  # with all retries
+    quorum: int | None  # replicas that must take part; None: as the bucket sets
+    strict: bool  # only owners of the key count
+    redis_db: int  # for Redis commands without a bucket
+
+
+@dataclasses.dataclass(frozen=True)
+class Scope:
+    cluster: Cluster
+    keepalive: object  # the connections close once no scope refers to it
+    timeout: float = 5
+    bucket: str = ""
+    quorum: int | None = None
+    strict: bool = False
+    redis_db: int = 0
+
+    def using(self, options: Options) -> "Scope":
+        if not options:
+            return self
+        if unknown := options.keys() - Options.__optional_keys__:
+            raise TypeError(f"unexpected keyword argument {min(unknown)!r}")
+        quorum = options.get("quorum", self.quorum)
+        return Scope(self.cluster, self.keepalive,
+                     _checks.seconds(options.get("timeout", self.timeout), "timeout", may_be_zero=False),
+                     _checks.bucket(options["bucket"]) if "bucket" in options else self.bucket,
+                     None if quorum is None else _checks.integer(quorum, "quorum", 1, REPLICAS_MAX),
+                     bool(options.get("strict", self.strict)),
+                     _checks.integer(options.get("redis_db", self.redis_db), "redis_db", 0, DATABASES - 1))
+
+    def begin(self) -> Steps[float]:
+        """Returns the deadline."""
+        deadline = monotonic() + self.timeout
+        yield from self.cluster.connect(deadline)
+        return deadline
+
+    def known_bucket(self) -> Bucket | None:
+        return self.cluster.ring.buckets.get(self.bucket or "default")
+
+    def is_strict(self) -> bool:
+        bucket = self.known_bucket()
+        return self.strict or (bucket is not None and bucket.mode == "strict")
+
+    def code_without_version(self, code: int, attempts: int) -> int:
+        """As Cluster.code_of_refusal(), for replies that don't tell whether their node is behind."""
+        may_be_new = code == Code.NOT_FOUND and self.known_bucket() is not None
+        return Code.UNAVAILABLE if may_be_new and attempts < NEW_BUCKET_ATTEMPTS else code

@@ -1,0 +1,155 @@
+"""The seam between the two clients and their common core.
+
+Each call is a generator that never blocks. It yields a slot and a time, and is resumed once the slot is filled or the
+time has come. run() waits in the calling thread, and Waker.run() in an event loop. Both close the generator if the
+caller is interrupted.
+"""
+
+import asyncio
+import collections
+import contextlib
+import functools
+import math
+import queue
+from collections.abc import Callable, Generator, Iterable, Sequence
+from time import monotonic
+from typing import Any, Generic, TypeVar, cast
+
+from ._errors import Error
+
+T = TypeVar("T")
+BATCH_WINDOW = 256
+TICK_S = 0.004  # waits that end within one tick share a timer of the event loop
+
+
+class Slot(Generic[T]):
+    """A value that any thread hands to one waiter. The waiter sets `wake`, and only then looks at `value`."""
+
+    __slots__ = ("value", "wake")
+
+    def __init__(self) -> None:
+        self.value: T | None = None
+        self.wake: Callable[[bool], object] | None = None
+
+    def fill(self, value: T) -> None:
+        self.value = value
+        if self.wake is not None:
+            self.wake(True)
+
+
+Wait = tuple[Slot[Any], float]
+Steps = Generator[Wait, None, T]
+
+
+def sleep(seconds: float) -> Wait:
+    return Slot(), monotonic() + seconds
+
+
+def filled(slot: Slot[T]) -> Steps[T]:
+    """For a slot whose filler has a deadline of its own."""
+    while slot.value is None:
+        yield slot, monotonic() + 3600
+    return slot.value
+
+
+def any_of(slots: Iterable[Slot[Any]]) -> Slot[bool]:
+    first: Slot[bool] = Slot()
+    for slot in slots:
+        slot.wake = first.fill
+        if slot.value is not None:
+            first.fill(True)
+    return first
+
+
+def gather(calls: Sequence[Steps[T]]) -> Steps[list[T | Error]]:
+    """Runs BATCH_WINDOW of the calls at a time."""
+    results: dict[int, T | Error] = {}
+    waits: dict[int, Wait] = {}
+    try:
+        while len(results) < len(calls):
+            now = monotonic()
+            due = [i for i, (slot, until) in waits.items() if slot.value is not None or until <= now]
+            due += range(len(results) + len(waits), min(len(results) + BATCH_WINDOW, len(calls)))
+            for i in due:
+                try:
+                    waits[i] = next(calls[i])
+                except (StopIteration, Error) as end:
+                    results[i] = end if isinstance(end, Error) else end.value
+                    waits.pop(i, None)
+            if waits:
+                yield any_of(slot for slot, _ in waits.values()), min(until for _, until in waits.values())
+    finally:
+        for i in waits:
+            calls[i].close()
+    return [results[i] for i in range(len(calls))]
+
+
+def run(steps: Steps[T]) -> T:
+    try:
+        while True:
+            slot, until = next(steps)
+            woken: queue.SimpleQueue[bool] = queue.SimpleQueue()
+            slot.wake = woken.put
+            if slot.value is None:
+                with contextlib.suppress(queue.Empty):
+                    woken.get(timeout=max(until - monotonic(), 0))
+    except StopIteration as end:
+        return cast(T, end.value)
+    finally:
+        steps.close()
+
+
+def _resume(waiter: asyncio.Future[None]) -> None:
+    if not waiter.done():
+        waiter.set_result(None)
+
+
+class Waker:
+    """Runs calls in the present event loop. All replies of one frame wake the loop once."""
+
+    def __init__(self) -> None:
+        self.loop = asyncio.get_running_loop()
+        self._due: collections.deque[asyncio.Future[None]] = collections.deque()
+        self._posted = False
+        self._timers: dict[int, tuple[asyncio.TimerHandle, set[asyncio.Future[None]]]] = {}
+
+    async def run(self, steps: Steps[T]) -> T:
+        try:
+            while True:
+                slot, until = next(steps)
+                waiter = self.loop.create_future()
+                slot.wake = functools.partial(self._wake, waiter)
+                if slot.value is None:
+                    tick = math.ceil(until / TICK_S)
+                    if tick not in self._timers:
+                        self._timers[tick] = self.loop.call_later(tick * TICK_S - monotonic(), self._end_tick, tick), set()
+                    timer, waiters = self._timers[tick]
+                    waiters.add(waiter)
+                    try:
+                        await waiter
+                    finally:
+                        waiters.discard(waiter)
+                        if not waiters and not timer.cancelled():
+                            self._end_tick(tick)
+        except StopIteration as end:
+            return cast(T, end.value)
+        finally:
+            steps.close()
+
+    def _end_tick(self, tick: int) -> None:
+        timer, waiters = self._timers.pop(tick)
+        timer.cancel()
+        for waiter in waiters:
+            _resume(waiter)
+
+    def _wake(self, waiter: asyncio.Future[None], _: bool) -> None:
+        self._due.append(waiter)
+        if not self._posted:
+            self._posted = True
+            with contextlib.suppress(RuntimeError):  # the loop is closed, so nobody waits
+                self.loop.call_soon_threadsafe(self._resume_due)
+
+    def _resume_due(self) -> None:
+        self._posted = False
+        while self._due:
+            _resume(self._due.popleft())

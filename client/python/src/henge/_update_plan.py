@@ -1,0 +1,126 @@
+"""The decisions of update(), without I/O. client/src/calls/update_plan.h explains the rules, which all SDKs share:
+writers of one key settle their concurrent versions by them."""
+
+import dataclasses
+import enum
+from collections.abc import Callable
+from typing import Final
+
+from . import _checks
+from ._errors import Code, Error, NotApplied, OutcomeUnknown
+from ._results import Read, Receipt
+
+RIVAL_WAIT_S = 0.25  # the writer of the newer version waits for that of the older one
+BYSTANDER_WAIT_S = 1.0  # a third one waits for both
+
+
+class Action(enum.Enum):
+    """The results of an update's function, besides a new value."""
+
+    DELETE = enum.auto()
+    KEEP = enum.auto()
+
+
+DELETE: Final = Action.DELETE
+KEEP: Final = Action.KEEP
+Function = Callable[[Read], _checks.Bytes | Action]
+Resolver = Callable[[list[bytes]], _checks.Bytes]
+OpId = tuple[int, int]
+NO_OP = (0, 0)
+
+
+@dataclasses.dataclass(frozen=True)
+class Write:
+    value: bytes | None  # None deletes
+    context: bytes
+    ttl_ms: int | None = None
+    expires_at_ms: int = 0
+
+
+def _only(read: Read, index: int) -> Read:
+    return dataclasses.replace(read, values=[read.values[index]], expires_at_ms=read.expires_at_ms[index:index + 1])
+
+
+class UpdatePlan:
+    """Each step returns the receipt if the update is over, and None if the key must be read again."""
+
+    def __init__(self, function: Function, resolver: Resolver | None, ttl_ms: int | None, strict: bool,
+                 leased: bool) -> None:
+        self._function, self._resolver, self._ttl_ms = function, resolver, ttl_ms
+        self._strict, self._leased = strict, leased
+        self.sought = NO_OP  # the write of `_written`, or a refused one that may still come to light
+        self._written: Receipt | None = None  # a write that stood beside other versions
+        self._awaited: bytes | None = None  # the context of versions that their writers may resolve
+        self._settled_by = self._left_out_after = self._unseen_at = self._last_step_at = 0.0
+
+    def on_read(self, read: Read, own: int, now: float) -> Write | Receipt | None:
+        """`own` is the place of the sought write's value, from 1."""
+        if not own:
+            self._unseen_at = self._last_step_at
+        elif not self._written:
+            self._note_written(Receipt(b"", 0, 0, read.facts), self._unseen_at, now)
+        self._last_step_at = now
+        conflict = len(read.values) > 1
+        replaced = self._written is not None and not self._resolver and not own
+        if replaced and now >= self._left_out_after:
+            raise OutcomeUnknown("others have replaced the concurrent versions of the key, maybe without the change: "
+                                 "read the key", Code.ABORTED)
+        if self._written and (replaced or not conflict):
+            return dataclasses.replace(self._written, context=read.context, siblings=len(read.values))
+        if conflict and self._resolver:
+            merged = _checks.data(self._resolver(list(read.values)), "resolver's result")
+            return self._decide(dataclasses.replace(read, values=[merged], expires_at_ms=[read.last_expiry_ms]),
+                                has_change=self._written is not None)
+        if conflict and self._awaits(read, own, now):
+            return None
+        if not self._written:
+            return self._decide(read, has_change=False)
+        if self._leased and own == 1:
+            return self._decide(_only(read, 0), has_change=True)
+        if len(read.values) > 2:
+            raise OutcomeUnknown(f"the change is in one of {len(read.values)} concurrent versions: read the key and "
+                                 "write what replaces them, or pass a resolver", Code.ABORTED)
+        return self._decide(_only(read, 2 - own), has_change=False)
+
+    def _awaits(self, read: Read, own: int, now: float) -> bool:
+        if self._written and (own != 1 or not self._leased):
+            return own == 1 and now < self._settled_by
+        if read.context != self._awaited:
+            self._awaited, self._settled_by = read.context, now + BYSTANDER_WAIT_S
+        return self._strict and now < self._settled_by
+
+    def _decide(self, read: Read, has_change: bool) -> Write | Receipt:
+        change = read.values[0] if has_change else self._function(read)
+        if change is Action.KEEP:
+            return self._written or Receipt(read.context, len(read.values), read.version, read.facts, written=False)
+        if change is Action.DELETE:
+            return Write(None, read.context)
+        value = _checks.data(change, "result of an update's function")
+        if not read.values or (self._ttl_ms is not None and not has_change):
+            return Write(value, read.context, self._ttl_ms)
+        return Write(value, read.context, None if read.last_expiry_ms else 0, read.last_expiry_ms)
+
+    def _note_written(self, receipt: Receipt, since: float, now: float) -> None:
+        self._written, self._awaited = receipt, None
+        self._settled_by, self._left_out_after = now + RIVAL_WAIT_S, since + BYSTANDER_WAIT_S
+
+    def on_written(self, write: Write, op: OpId, result: Receipt | Error, retried: bool, now: float) -> Receipt | None:
+        begun, self._last_step_at = self._last_step_at, now
+        if isinstance(result, Receipt):
+            if result.siblings <= (write.value is not None):
+                return result
+            self.sought = op
+            self._note_written(result, begun, now)
+        elif isinstance(result, NotApplied) and result.code == Code.ABORTED:
+            if retried and not self._written:
+                self.sought, self._unseen_at = op, begun
+        elif not (isinstance(result, NotApplied) and result.code == Code.OUT_OF_RANGE and write.expires_at_ms):
+            return self.on_error(result)
+        return None
+
+    def on_error(self, error: Error) -> Receipt:
+        if self._written and self._resolver:
+            return self._written  # the next reader merges the versions
+        if self.sought != NO_OP and isinstance(error, NotApplied):
+            raise OutcomeUnknown(f"the change may have been made: {error}", error.code)
+        raise error

@@ -1,0 +1,342 @@
+from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
+from google.protobuf import descriptor as _descriptor
+from google.protobuf import message as _message
+from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+
+CONDITION_ABSENT: Condition
+CONDITION_NONE: Condition
+CONDITION_VALUE: Condition
+CONDITION_VERSION: Condition
+DESCRIPTOR: _descriptor.FileDescriptor
+OP_COMMAND: Op
+OP_DELETE: Op
+OP_DELETE_IF: Op
+OP_GET: Op
+OP_INCREMENT: Op
+OP_LOCK: Op
+OP_PERSIST: Op
+OP_PUT: Op
+OP_QUERY: Op
+OP_RENEW: Op
+OP_SET: Op
+OP_TOUCH: Op
+OP_UNLOCK: Op
+OP_UNSPECIFIED: Op
+OUTCOME_APPLIED: Outcome
+OUTCOME_NOT_APPLIED: Outcome
+OUTCOME_UNKNOWN: Outcome
+OUTCOME_UNSPECIFIED: Outcome
+QUORUM_MODE_SLOPPY: QuorumMode
+QUORUM_MODE_STRICT: QuorumMode
+
+class ClientFrame(_message.Message):
+    __slots__ = ["requests"]
+    REQUESTS_FIELD_NUMBER: _ClassVar[int]
+    requests: _containers.RepeatedCompositeFieldContainer[Request]
+    def __init__(self, requests: _Optional[_Iterable[_Union[Request, _Mapping]]] = ...) -> None: ...
+
+class CommandValue(_message.Message):
+    __slots__ = ["elements", "integer", "kind", "text"]
+    class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    ELEMENTS_FIELD_NUMBER: _ClassVar[int]
+    INTEGER_FIELD_NUMBER: _ClassVar[int]
+    KIND_ARRAY: CommandValue.Kind
+    KIND_BOOLEAN: CommandValue.Kind
+    KIND_ERROR: CommandValue.Kind
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    KIND_INTEGER: CommandValue.Kind
+    KIND_MAP: CommandValue.Kind
+    KIND_NULL: CommandValue.Kind
+    KIND_NUMBER: CommandValue.Kind
+    KIND_STATUS: CommandValue.Kind
+    KIND_STRING: CommandValue.Kind
+    TEXT_FIELD_NUMBER: _ClassVar[int]
+    elements: _containers.RepeatedCompositeFieldContainer[CommandValue]
+    integer: int
+    kind: CommandValue.Kind
+    text: bytes
+    def __init__(self, kind: _Optional[_Union[CommandValue.Kind, str]] = ..., text: _Optional[bytes] = ..., integer: _Optional[int] = ..., elements: _Optional[_Iterable[_Union[CommandValue, _Mapping]]] = ...) -> None: ...
+
+class ExecuteReply(_message.Message):
+    __slots__ = ["code", "exclusive", "message", "outcome", "results", "state_version"]
+    CODE_FIELD_NUMBER: _ClassVar[int]
+    EXCLUSIVE_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    OUTCOME_FIELD_NUMBER: _ClassVar[int]
+    RESULTS_FIELD_NUMBER: _ClassVar[int]
+    STATE_VERSION_FIELD_NUMBER: _ClassVar[int]
+    code: int
+    exclusive: bool
+    message: str
+    outcome: Outcome
+    results: _containers.RepeatedCompositeFieldContainer[CommandValue]
+    state_version: int
+    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., outcome: _Optional[_Union[Outcome, str]] = ..., results: _Optional[_Iterable[_Union[CommandValue, _Mapping]]] = ..., exclusive: bool = ..., state_version: _Optional[int] = ...) -> None: ...
+
+class ExecuteRequest(_message.Message):
+    __slots__ = ["bucket", "budget_us", "commands", "redis_db", "retry", "transaction", "watched"]
+    class Command(_message.Message):
+        __slots__ = ["words"]
+        WORDS_FIELD_NUMBER: _ClassVar[int]
+        words: _containers.RepeatedScalarFieldContainer[bytes]
+        def __init__(self, words: _Optional[_Iterable[bytes]] = ...) -> None: ...
+    class Watched(_message.Message):
+        __slots__ = ["key", "version"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VERSION_FIELD_NUMBER: _ClassVar[int]
+        key: bytes
+        version: int
+        def __init__(self, key: _Optional[bytes] = ..., version: _Optional[int] = ...) -> None: ...
+    BUCKET_FIELD_NUMBER: _ClassVar[int]
+    BUDGET_US_FIELD_NUMBER: _ClassVar[int]
+    COMMANDS_FIELD_NUMBER: _ClassVar[int]
+    REDIS_DB_FIELD_NUMBER: _ClassVar[int]
+    RETRY_FIELD_NUMBER: _ClassVar[int]
+    TRANSACTION_FIELD_NUMBER: _ClassVar[int]
+    WATCHED_FIELD_NUMBER: _ClassVar[int]
+    bucket: str
+    budget_us: int
+    commands: _containers.RepeatedCompositeFieldContainer[ExecuteRequest.Command]
+    redis_db: int
+    retry: bool
+    transaction: bool
+    watched: _containers.RepeatedCompositeFieldContainer[ExecuteRequest.Watched]
+    def __init__(self, bucket: _Optional[str] = ..., redis_db: _Optional[int] = ..., commands: _Optional[_Iterable[_Union[ExecuteRequest.Command, _Mapping]]] = ..., transaction: bool = ..., watched: _Optional[_Iterable[_Union[ExecuteRequest.Watched, _Mapping]]] = ..., budget_us: _Optional[int] = ..., retry: bool = ...) -> None: ...
+
+class Facts(_message.Message):
+    __slots__ = ["answered", "coordinator", "durable", "fallback_available", "fallbacks", "linearizable", "needed", "primaries", "stale", "state_version", "typed", "without_owner"]
+    ANSWERED_FIELD_NUMBER: _ClassVar[int]
+    COORDINATOR_FIELD_NUMBER: _ClassVar[int]
+    DURABLE_FIELD_NUMBER: _ClassVar[int]
+    FALLBACKS_FIELD_NUMBER: _ClassVar[int]
+    FALLBACK_AVAILABLE_FIELD_NUMBER: _ClassVar[int]
+    LINEARIZABLE_FIELD_NUMBER: _ClassVar[int]
+    NEEDED_FIELD_NUMBER: _ClassVar[int]
+    PRIMARIES_FIELD_NUMBER: _ClassVar[int]
+    STALE_FIELD_NUMBER: _ClassVar[int]
+    STATE_VERSION_FIELD_NUMBER: _ClassVar[int]
+    TYPED_FIELD_NUMBER: _ClassVar[int]
+    WITHOUT_OWNER_FIELD_NUMBER: _ClassVar[int]
+    answered: int
+    coordinator: int
+    durable: int
+    fallback_available: bool
+    fallbacks: int
+    linearizable: bool
+    needed: int
+    primaries: int
+    stale: int
+    state_version: int
+    typed: bool
+    without_owner: bool
+    def __init__(self, state_version: _Optional[int] = ..., needed: _Optional[int] = ..., answered: _Optional[int] = ..., stale: _Optional[int] = ..., primaries: _Optional[int] = ..., fallbacks: _Optional[int] = ..., durable: _Optional[int] = ..., fallback_available: bool = ..., coordinator: _Optional[int] = ..., without_owner: bool = ..., linearizable: bool = ..., typed: bool = ...) -> None: ...
+
+class HashField(_message.Message):
+    __slots__ = ["name", "value"]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    name: bytes
+    value: bytes
+    def __init__(self, name: _Optional[bytes] = ..., value: _Optional[bytes] = ...) -> None: ...
+
+class Reply(_message.Message):
+    __slots__ = ["busy_key", "code", "context", "expires_at_ms", "facts", "id", "message", "now_ms", "number", "outcome", "own", "retry_after_ms", "siblings", "values", "version"]
+    BUSY_KEY_FIELD_NUMBER: _ClassVar[int]
+    CODE_FIELD_NUMBER: _ClassVar[int]
+    CONTEXT_FIELD_NUMBER: _ClassVar[int]
+    EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    FACTS_FIELD_NUMBER: _ClassVar[int]
+    ID_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    NOW_MS_FIELD_NUMBER: _ClassVar[int]
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    OUTCOME_FIELD_NUMBER: _ClassVar[int]
+    OWN_FIELD_NUMBER: _ClassVar[int]
+    RETRY_AFTER_MS_FIELD_NUMBER: _ClassVar[int]
+    SIBLINGS_FIELD_NUMBER: _ClassVar[int]
+    VALUES_FIELD_NUMBER: _ClassVar[int]
+    VERSION_FIELD_NUMBER: _ClassVar[int]
+    busy_key: bool
+    code: int
+    context: bytes
+    expires_at_ms: _containers.RepeatedScalarFieldContainer[int]
+    facts: Facts
+    id: int
+    message: str
+    now_ms: int
+    number: int
+    outcome: Outcome
+    own: int
+    retry_after_ms: int
+    siblings: int
+    values: _containers.RepeatedScalarFieldContainer[bytes]
+    version: int
+    def __init__(self, id: _Optional[int] = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., outcome: _Optional[_Union[Outcome, str]] = ..., values: _Optional[_Iterable[bytes]] = ..., context: _Optional[bytes] = ..., siblings: _Optional[int] = ..., retry_after_ms: _Optional[int] = ..., facts: _Optional[_Union[Facts, _Mapping]] = ..., expires_at_ms: _Optional[_Iterable[int]] = ..., own: _Optional[int] = ..., now_ms: _Optional[int] = ..., busy_key: bool = ..., version: _Optional[int] = ..., number: _Optional[int] = ...) -> None: ...
+
+class Request(_message.Message):
+    __slots__ = ["asks_others", "bucket", "budget_us", "condition", "context", "delta", "expected", "expires_at_ms", "holder", "id", "if_unchanged", "key", "mode", "op", "op_id_high", "op_id_low", "quorum", "retry", "retry_age_us", "ttl_ms", "valid_until_us", "value", "version", "wait"]
+    ASKS_OTHERS_FIELD_NUMBER: _ClassVar[int]
+    BUCKET_FIELD_NUMBER: _ClassVar[int]
+    BUDGET_US_FIELD_NUMBER: _ClassVar[int]
+    CONDITION_FIELD_NUMBER: _ClassVar[int]
+    CONTEXT_FIELD_NUMBER: _ClassVar[int]
+    DELTA_FIELD_NUMBER: _ClassVar[int]
+    EXPECTED_FIELD_NUMBER: _ClassVar[int]
+    EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    HOLDER_FIELD_NUMBER: _ClassVar[int]
+    ID_FIELD_NUMBER: _ClassVar[int]
+    IF_UNCHANGED_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    MODE_FIELD_NUMBER: _ClassVar[int]
+    OP_FIELD_NUMBER: _ClassVar[int]
+    OP_ID_HIGH_FIELD_NUMBER: _ClassVar[int]
+    OP_ID_LOW_FIELD_NUMBER: _ClassVar[int]
+    QUORUM_FIELD_NUMBER: _ClassVar[int]
+    RETRY_AGE_US_FIELD_NUMBER: _ClassVar[int]
+    RETRY_FIELD_NUMBER: _ClassVar[int]
+    TTL_MS_FIELD_NUMBER: _ClassVar[int]
+    VALID_UNTIL_US_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    VERSION_FIELD_NUMBER: _ClassVar[int]
+    WAIT_FIELD_NUMBER: _ClassVar[int]
+    asks_others: bool
+    bucket: str
+    budget_us: int
+    condition: Condition
+    context: bytes
+    delta: int
+    expected: bytes
+    expires_at_ms: int
+    holder: int
+    id: int
+    if_unchanged: bool
+    key: bytes
+    mode: QuorumMode
+    op: Op
+    op_id_high: int
+    op_id_low: int
+    quorum: int
+    retry: bool
+    retry_age_us: int
+    ttl_ms: int
+    valid_until_us: int
+    value: bytes
+    version: int
+    wait: bool
+    def __init__(self, id: _Optional[int] = ..., op: _Optional[_Union[Op, str]] = ..., bucket: _Optional[str] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., context: _Optional[bytes] = ..., op_id_high: _Optional[int] = ..., op_id_low: _Optional[int] = ..., retry: bool = ..., expires_at_ms: _Optional[int] = ..., ttl_ms: _Optional[int] = ..., quorum: _Optional[int] = ..., mode: _Optional[_Union[QuorumMode, str]] = ..., budget_us: _Optional[int] = ..., if_unchanged: bool = ..., asks_others: bool = ..., valid_until_us: _Optional[int] = ..., condition: _Optional[_Union[Condition, str]] = ..., version: _Optional[int] = ..., expected: _Optional[bytes] = ..., delta: _Optional[int] = ..., holder: _Optional[int] = ..., wait: bool = ..., retry_age_us: _Optional[int] = ...) -> None: ...
+
+class ScanEntry(_message.Message):
+    __slots__ = ["context", "expires_at_ms", "fields", "key", "members_omitted", "type", "values", "version"]
+    CONTEXT_FIELD_NUMBER: _ClassVar[int]
+    EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    FIELDS_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    MEMBERS_OMITTED_FIELD_NUMBER: _ClassVar[int]
+    TYPE_FIELD_NUMBER: _ClassVar[int]
+    VALUES_FIELD_NUMBER: _ClassVar[int]
+    VERSION_FIELD_NUMBER: _ClassVar[int]
+    context: bytes
+    expires_at_ms: _containers.RepeatedScalarFieldContainer[int]
+    fields: _containers.RepeatedCompositeFieldContainer[HashField]
+    key: bytes
+    members_omitted: bool
+    type: str
+    values: _containers.RepeatedScalarFieldContainer[bytes]
+    version: int
+    def __init__(self, key: _Optional[bytes] = ..., values: _Optional[_Iterable[bytes]] = ..., context: _Optional[bytes] = ..., expires_at_ms: _Optional[_Iterable[int]] = ..., version: _Optional[int] = ..., type: _Optional[str] = ..., fields: _Optional[_Iterable[_Union[HashField, _Mapping]]] = ..., members_omitted: bool = ...) -> None: ...
+
+class ScanPageReply(_message.Message):
+    __slots__ = ["code", "cursor", "done", "entries", "message", "now_ms", "partitions_done"]
+    CODE_FIELD_NUMBER: _ClassVar[int]
+    CURSOR_FIELD_NUMBER: _ClassVar[int]
+    DONE_FIELD_NUMBER: _ClassVar[int]
+    ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    NOW_MS_FIELD_NUMBER: _ClassVar[int]
+    PARTITIONS_DONE_FIELD_NUMBER: _ClassVar[int]
+    code: int
+    cursor: bytes
+    done: bool
+    entries: _containers.RepeatedCompositeFieldContainer[ScanEntry]
+    message: str
+    now_ms: int
+    partitions_done: int
+    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., entries: _Optional[_Iterable[_Union[ScanEntry, _Mapping]]] = ..., cursor: _Optional[bytes] = ..., done: bool = ..., partitions_done: _Optional[int] = ..., now_ms: _Optional[int] = ...) -> None: ...
+
+class ScanPageRequest(_message.Message):
+    __slots__ = ["asks_others", "bucket", "budget_us", "bytes_max", "cursor", "knows_collections", "knows_types", "prefix", "quorum", "strict"]
+    ASKS_OTHERS_FIELD_NUMBER: _ClassVar[int]
+    BUCKET_FIELD_NUMBER: _ClassVar[int]
+    BUDGET_US_FIELD_NUMBER: _ClassVar[int]
+    BYTES_MAX_FIELD_NUMBER: _ClassVar[int]
+    CURSOR_FIELD_NUMBER: _ClassVar[int]
+    KNOWS_COLLECTIONS_FIELD_NUMBER: _ClassVar[int]
+    KNOWS_TYPES_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    QUORUM_FIELD_NUMBER: _ClassVar[int]
+    STRICT_FIELD_NUMBER: _ClassVar[int]
+    asks_others: bool
+    bucket: str
+    budget_us: int
+    bytes_max: int
+    cursor: bytes
+    knows_collections: bool
+    knows_types: bool
+    prefix: bytes
+    quorum: int
+    strict: bool
+    def __init__(self, bucket: _Optional[str] = ..., cursor: _Optional[bytes] = ..., bytes_max: _Optional[int] = ..., quorum: _Optional[int] = ..., budget_us: _Optional[int] = ..., prefix: _Optional[bytes] = ..., asks_others: bool = ..., strict: bool = ..., knows_types: bool = ..., knows_collections: bool = ...) -> None: ...
+
+class ServerFrame(_message.Message):
+    __slots__ = ["replies", "state_version", "time_us"]
+    REPLIES_FIELD_NUMBER: _ClassVar[int]
+    STATE_VERSION_FIELD_NUMBER: _ClassVar[int]
+    TIME_US_FIELD_NUMBER: _ClassVar[int]
+    replies: _containers.RepeatedCompositeFieldContainer[Reply]
+    state_version: int
+    time_us: int
+    def __init__(self, replies: _Optional[_Iterable[_Union[Reply, _Mapping]]] = ..., state_version: _Optional[int] = ..., time_us: _Optional[int] = ...) -> None: ...
+
+class WatchChange(_message.Message):
+    __slots__ = ["key", "values", "version"]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    VALUES_FIELD_NUMBER: _ClassVar[int]
+    VERSION_FIELD_NUMBER: _ClassVar[int]
+    key: bytes
+    values: _containers.RepeatedScalarFieldContainer[bytes]
+    version: int
+    def __init__(self, key: _Optional[bytes] = ..., values: _Optional[_Iterable[bytes]] = ..., version: _Optional[int] = ...) -> None: ...
+
+class WatchReply(_message.Message):
+    __slots__ = ["begins_snapshot", "changes", "ends_snapshot"]
+    BEGINS_SNAPSHOT_FIELD_NUMBER: _ClassVar[int]
+    CHANGES_FIELD_NUMBER: _ClassVar[int]
+    ENDS_SNAPSHOT_FIELD_NUMBER: _ClassVar[int]
+    begins_snapshot: bool
+    changes: _containers.RepeatedCompositeFieldContainer[WatchChange]
+    ends_snapshot: bool
+    def __init__(self, begins_snapshot: bool = ..., changes: _Optional[_Iterable[_Union[WatchChange, _Mapping]]] = ..., ends_snapshot: bool = ...) -> None: ...
+
+class WatchRequest(_message.Message):
+    __slots__ = ["bucket", "key", "prefix"]
+    BUCKET_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    bucket: str
+    key: bytes
+    prefix: bool
+    def __init__(self, bucket: _Optional[str] = ..., key: _Optional[bytes] = ..., prefix: bool = ...) -> None: ...
+
+class Op(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class Condition(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class QuorumMode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class Outcome(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
