@@ -1,0 +1,151 @@
+"""Locks, elections, watches and cached functions, also when their caller is interrupted."""
+
+import asyncio
+import json
+import queue
+import signal
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from fixture import TIMEOUT_S, SdkTest, henge
+
+
+class CoordinationTest(SdkTest):
+    def setUp(self):
+        self.locks = self.client.bucket("linearizable")
+
+    def tearDown(self):
+        self.until("the end of the threads", lambda: not {thread.name for thread in threading.enumerate()}
+                   & {"henge lock", "henge watch", "henge live map"})
+
+    def test_a_lock_excludes_and_its_tokens_grow(self):
+        def work(_):
+            with self.locks.lock("job") as lock:
+                before = self.locks.get("tokens").value or b""
+                self.locks.put("tokens", before + b" %d" % lock.token)
+
+        with ThreadPoolExecutor(4) as pool:
+            list(pool.map(work, range(20)))
+        tokens = [int(word) for word in self.locks.get("tokens").value.split()]
+        self.assertEqual((len(tokens), tokens), (20, sorted(set(tokens))))
+
+    def test_a_lock_is_renewed_until_it_is_lost(self):
+        losses = queue.SimpleQueue()
+        with self.assertRaises(henge.LockLost), self.locks.lock("long", ttl=3, on_lost=losses.put) as lock:
+            self.assertRaises(RuntimeError, lock.acquire)
+            for wait in 0, 3.5:
+                self.assertRaises(henge.LockHeld, self.locks.lock("long", wait=wait).acquire)
+            self.assertTrue(lock.held)
+            self.locks.delete("long")
+            self.assertIsInstance(losses.get(timeout=TIMEOUT_S), henge.LockLost)
+            self.assertFalse(lock.held)
+
+    def test_a_closed_client_renews_no_lock(self):
+        with self.new_client() as client:
+            lock = client.lock("closed", ttl=2, bucket="linearizable").acquire()
+        with self.locks.lock("closed", wait=TIMEOUT_S):
+            self.assertFalse(lock.held)
+
+    def test_ctrl_c_ends_a_wait_and_releases_a_lock(self):
+        with self.locks.lock("second"):
+            process = self.program("""
+                import signal
+                signal.signal(signal.SIGINT, signal.default_int_handler)
+                with client.lock("first", ttl=900, bucket="linearizable"), client.lock("second", bucket="linearizable"):
+                    print("both")""")
+            self.until("the first lock", lambda: self.locks.leader("first"))
+            process.send_signal(signal.SIGINT)
+            printed, errors = process.communicate(timeout=TIMEOUT_S)
+        self.assertEqual((printed, errors.split()[-1]), ("", "KeyboardInterrupt"))
+        self.assertIsNone(self.locks.leader("first"))
+
+    def test_a_client_outlasts_interrupts_at_any_point(self):
+        process = self.program("""
+            import contextlib, signal
+            def interrupt(*_):
+                global due
+                due = False
+                raise KeyboardInterrupt
+            signal.signal(signal.SIGALRM, interrupt)
+            client.connect()
+            for i in range(1, 400):
+                due = True
+                with contextlib.suppress(KeyboardInterrupt):
+                    signal.setitimer(signal.ITIMER_REAL, i / 1e5)
+                    while due:
+                        client.execute("GET", "none", bucket="typed"), client.get("none")
+            print(client.execute("INCR", "interrupts", bucket="typed"))""")
+        self.assertEqual(process.communicate(timeout=TIMEOUT_S)[0], "1\n")
+
+    def test_a_cancelled_task_leaves_the_queue_and_the_lock(self):
+        async def hold(inside):
+            async with client.lock("task", ttl=900):
+                inside.set()
+                await client.execute("BLPOP", "never", 0, bucket="typed")
+
+        async def main():
+            holder = asyncio.create_task(hold(inside := asyncio.Event()))
+            await inside.wait()
+            for task in hold(inside), holder:
+                with self.assertRaises(TimeoutError):
+                    await asyncio.wait_for(task, 0.5)
+
+        client = self.new_client(henge.AsyncClient, bucket="linearizable")
+        asyncio.run(main())
+        self.locks.lock("task", wait=2).acquire().release()
+        self.until("no waiter", lambda: not any(self.nodes.figure(i, "henge_typed_blocked_commands") for i in range(3)))
+
+    def test_a_watch_follows_an_election(self):
+        async def main():
+            async with client.watch("chair") as changes:
+                with self.assertRaises(TimeoutError):
+                    await asyncio.wait_for(anext(changes), 0.1)
+                async with client.campaign("chair", value=b"ada") as lead:
+                    self.assertEqual(await anext(changes), henge.Change(b"chair", [b"ada"], lead.token))
+                    self.assertEqual(await client.leader("chair"), henge.Leader(b"ada", lead.token))
+                self.assertIsNone((await anext(changes)).value)
+            self.assertEqual([change async for change in changes], [])
+
+        client = self.new_client(henge.AsyncClient, bucket="linearizable")
+        asyncio.run(main())
+
+    def test_a_live_map_stays_current_and_a_forgotten_watch_ends(self):
+        self.client.put("flag:a", b"on")
+        self.assertEqual(next(self.client.watch(prefix="flag:")).value, b"on")
+        with self.client.live_map("flag:") as flags:
+            self.assertEqual((flags["flag:a"], flags.error), (b"on", None))
+            self.client.put("flag:b", b"off")
+            self.client.delete("flag:a")
+            self.until("both changes", lambda: flags == {b"flag:b": b"off"})
+
+    def test_many_callers_compute_once(self):
+        client, calls = self.new_client(henge.AsyncClient, bucket="cache"), []
+
+        @client.get_or_compute("page:{path}:{language}", compute_timeout=TIMEOUT_S, codec=json)
+        async def page(path, language="en"):
+            calls.append(path)
+            return {"version": len(calls)}
+
+        async def crowd():
+            return await asyncio.gather(*(page("/") for _ in range(100)))
+
+        for version in 1, 2:
+            self.assertEqual(asyncio.run(crowd()), [{"version": version}] * 100)
+            self.client.invalidate("page:/:en", bucket="cache")
+
+    def test_a_function_that_fails_frees_its_claim_or_gives_the_old_value(self):
+        results = {}
+        value = self.client.get_or_compute("{0}", compute_timeout=900, wait=0, bucket="cache")(lambda k: results.pop(k))
+        self.assertRaises(KeyError, value, "k")
+        results["k"] = b""
+        self.assertEqual([value("k"), value("k")], [b"", b""])
+        self.client.invalidate("k", stale_for=900, bucket="cache")
+        with self.assertLogs("henge", "WARNING"):
+            self.assertEqual(value("k"), b"")
+            results["large"] = bytes(2 << 20)
+            self.assertEqual(len(value("large")), 2 << 20)
+
+
+if __name__ == "__main__":
+    unittest.main()

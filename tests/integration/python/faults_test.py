@@ -1,0 +1,80 @@
+"""One client while nodes die, freeze and join, or another cluster takes their address."""
+
+import signal
+import unittest
+
+from fixture import TIMEOUT_S, RedisNodes, SdkTest, henge
+
+
+class FaultTest(SdkTest):
+    def restart(self, node):
+        self.nodes.start(node)
+        self.nodes.await_serving(node, TIMEOUT_S)
+
+    def test_calls_and_locks_outlast_each_node(self):
+        client = self.new_client(endpoints=self.nodes.endpoints.split(",")[0])
+        with client.lock("lock", ttl=20, bucket="linearizable"), client.watch("0") as watch:
+            for node in range(3):
+                self.nodes.kill(node)
+                client.put_many({str(key): b"%d" % node for key in range(30)})
+                self.assertEqual(next(watch).value, b"%d" % node)
+                self.restart(node)
+
+    def test_a_frozen_node_is_avoided_until_it_is_back(self):
+        typed = self.client.bucket("typed")
+        typed.put("k", b"v")
+        first = typed.owners("k")[0]
+        key = next(str(i) for i in range(100, 1000) if self.client.owners(str(i))[0] == first)
+        process = self.nodes.nodes[first.id - 1]
+        process.send_signal(signal.SIGSTOP)
+        self.addCleanup(process.send_signal, signal.SIGCONT)
+        self.assertEqual(typed.execute("GET", "k"), b"v")
+        self.assertEqual([typed.execute("INCR", "n") for _ in range(3)], [1, 2, 3])
+        self.assertNotEqual(self.client.put(key, b"v").facts.coordinator, first.id)
+        process.send_signal(signal.SIGCONT)
+        self.until("its return", lambda: self.client.get(key).facts.coordinator == first.id)
+
+    def test_a_watch_tells_what_has_changed_while_it_was_away(self):
+        self.client.put_many({"w:stays": b"1", "w:goes": b"1"})
+        client = self.new_client(endpoints=self.nodes.endpoints.split(",")[0], endpoints_only=True)
+        with client.watch(prefix="w:") as watch:
+            self.assertEqual({next(watch).key, next(watch).key}, {b"w:stays", b"w:goes"})
+            self.nodes.kill(0)
+            self.client.delete("w:goes")
+            self.restart(0)
+            self.assertEqual(next(watch), henge.Change(b"w:goes", [], 0))
+
+    def test_another_cluster_at_the_same_address_gets_no_request(self):
+        other = self.enterContext(RedisNodes(self.folder / "other", size=1))
+        client = self.new_client(endpoints=other.endpoints)
+        client.connect()
+        other.peer_ports, other.admin_ports = other.admin_ports, other.peer_ports  # they make the cluster's id
+        other.replace_disk(0)
+        other.await_serving(0, TIMEOUT_S)
+
+        def refuses():
+            with self.assertRaises(henge.Unavailable) as caught:
+                client.put("k", b"v", timeout=0.2)
+            return "belongs to cluster" in str(caught.exception)
+
+        self.until("the reason", refuses)
+        with self.assertLogs("henge", "WARNING"):
+            self.assertEqual(client.get_or_compute("k", timeout=0.1)(lambda: b"computed")(), b"computed")
+
+
+class GrowthTest(SdkTest):
+    def test_requests_go_to_a_new_owner(self):
+        def commits():
+            plan = self.nodes.run(["cluster", "plan"], TIMEOUT_S)
+            return plan["copies_planned"] and self.nodes.run(["cluster", "commit", str(plan["plan"])], TIMEOUT_S)
+
+        def is_routed(key):
+            return self.client.get(key).facts.coordinator == self.client.owners(key)[0].id == 4
+
+        self.nodes.join()
+        self.until("a plan", commits)
+        self.until("the new node", lambda: any(is_routed(str(key)) for key in range(50)))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,51 @@
+"""An update whose write has met a concurrent one, step by step."""
+
+import unittest
+
+from fixture import henge
+from henge._update_plan import UpdatePlan
+
+OP = (1, 2)
+
+
+def read(*values):
+    return henge.Read(b"k", list(values), 0, b"|".join(values), [], 0, None)
+
+
+def after_write(result=None, resolver=None, leased=False):
+    plan = UpdatePlan(lambda now: now.value + b"+", resolver, None, strict=leased, leased=leased)
+    write = plan.on_read(read(b"a"), 0, now=10)
+    assert plan.on_written(write, OP, result or henge.Receipt(b"", 2, 0, None), retried=True, now=10) is None
+    assert plan.sought == OP
+    return plan
+
+
+class UpdatePlanTest(unittest.TestCase):
+    def test_a_resolver_merges_without_making_the_change_again(self):
+        plan = after_write(resolver=b",".join)
+        self.assertEqual(plan.on_read(read(b"ab", b"a+"), 2, now=10).value, b"ab,a+")
+        self.assertTrue(plan.on_error(henge.Unavailable("late")).written)
+
+    def test_the_older_version_is_taken_back_at_once_and_the_newer_one_after_a_wait(self):
+        self.assertEqual(after_write().on_read(read(b"ab", b"a+"), 2, now=10).value, b"ab+")
+        self.assertIsNone(after_write().on_read(read(b"a+", b"ab"), 1, now=10.2))
+        self.assertEqual(after_write().on_read(read(b"a+", b"ab"), 1, now=10.3).value, b"ab+")
+
+    def test_under_a_lease_the_newer_version_stays(self):
+        plan = after_write(leased=True)
+        self.assertIsNone(plan.on_read(read(b"a+", b"ab"), 1, now=10.5))
+        self.assertEqual(plan.on_read(read(b"a+", b"ab"), 1, now=11.6).value, b"a+")
+
+    def test_a_replaced_version_counts_unless_that_took_long(self):
+        self.assertTrue(after_write().on_read(read(b"a+b"), 0, now=10.5).written)
+        self.assertRaises(henge.OutcomeUnknown, after_write().on_read, read(b"abc"), 0, now=11.5)
+        self.assertRaises(henge.OutcomeUnknown, after_write().on_read, read(b"ab", b"a+", b"ac"), 2, now=10)
+
+    def test_a_refused_retry_may_come_to_light(self):
+        refusal = henge.ConditionFailed("changed")
+        self.assertTrue(after_write(refusal).on_read(read(b"a+"), 1, now=10).written)
+        self.assertRaises(henge.OutcomeUnknown, after_write(refusal).on_error, henge.Unavailable("late"))
+
+
+if __name__ == "__main__":
+    unittest.main()
