@@ -122,7 +122,8 @@ class Waker:
                 if slot.value is None:
                     tick = math.ceil(until / TICK_S)
                     if tick not in self._timers:
-                        self._timers[tick] = self.loop.call_later(tick * TICK_S - monotonic(), self._end_tick, tick), set()
+                        timer = self.loop.call_later(tick * TICK_S - monotonic(), self._end_tick, tick)
+                        self._timers[tick] = timer, set()
                     timer, waiters = self._timers[tick]
                     waiters.add(waiter)
                     try:
