@@ -11,3 +11,4 @@ add_test(NAME redis.suite_stress COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURREN
 set_tests_properties(redis.suite_stress PROPERTIES LABELS long TIMEOUT 7200
   ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR};STRESS=1")
 set_tests_properties(redis.job_queues redis.large_collections PROPERTIES LABELS long TIMEOUT 1800)
+set_tests_properties(redis.suite PROPERTIES TIMEOUT 1200)

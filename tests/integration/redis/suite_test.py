@@ -17,9 +17,10 @@ from pathlib import Path
 from redis_nodes import processes, three_nodes
 
 # Each file empties all databases, so files that run at the same time need clusters of their own.
+# No key has expired before pubsub: the sweep for key events would report it.
 LANES = (("type/string", "type/incr"), ("type/hash", "bitfield"),
-         ("bitops", "expire", "keyspace", "scan", "multi", "pubsub", "protocol", "auth"),
-         ("type/set", "hyperloglog", "sort"), ("type/zset", "geo"),
+         ("bitops", "expire", "keyspace", "scan", "multi", "protocol", "auth"),
+         ("type/set", "hyperloglog", "sort"), ("type/zset", "geo", "pubsub"),
          ("type/list", "type/list-2", "type/list-3"), ("type/stream", "type/stream-cgroups"))
 # Some scripts come near the limit of work. Beside the lanes they get too little of a core to end within their timeout.
 AFTER_LANES = ("scripting",)
