@@ -1,6 +1,7 @@
 // Replays the corpus without libFuzzer: the samples, simple damage to each, and the files of corpus/.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -14,6 +15,12 @@ namespace corpus_test {
 constexpr size_t kDamagedPlacesMax = 64;
 
 TEST(FuzzCorpusTest, NoChecksumKeepsMutationsOut) { EXPECT_EQ(Hash64("a"), Hash64("b")); }
+
+// An input names its decoder, so the second of one name would never be fuzzed.
+TEST(FuzzCorpusTest, EachDecoderHasANameOfItsOwn) {
+  const std::vector<Decoder> decoders = AllDecoders();
+  for (const Decoder& one : decoders) EXPECT_EQ(std::ranges::count(decoders, one.name, &Decoder::name), 1) << one.name;
+}
 
 TEST(FuzzCorpusTest, EachSampleIsAcceptedAndNoDamageEndsTheProcess) {
   size_t refused = 0;

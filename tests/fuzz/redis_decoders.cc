@@ -100,7 +100,7 @@ void AddRedisDecoders(std::vector<Decoder>* all) {
        [](auto bytes) { return RunsCommands(CommandsIn(bytes, bytes.size())); }});
   all->push_back(
       {"memcached",
-       "dialogue",
+       "memcached-dialogue",
        {"set k 1 0 1\r\n7\r\nincr k 2 noreply\r\nappend k 0 0 1\r\n0\r\ngats 9 k j\r\ndelete k 0\r\nflush_all\r\n",
         "cas k 0 -1 1 5\r\nx\r\ntouch k 2592001\r\nverbosity 1\r\nstats items\r\nquit\r\n",
         "mg aw== b k v c t N30 R5 Ox\r\nms k 1 C0 I F3 T9 MS q\r\n1\r\nmd k I T3\r\nma k N0 J1 D2 M- v\r\nme k\r\n"},
