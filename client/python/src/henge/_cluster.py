@@ -105,7 +105,8 @@ class Cluster:
         for node in self._nodes.values():
             node.close()
         for node in self._nodes.values():
-            node.thread.join()
+            if node.thread.is_alive():  # an interrupt may have kept it from starting
+                node.thread.join()
         atexit.unregister(self.close)
         _connected.discard(self)
 
@@ -140,8 +141,9 @@ class Cluster:
         before = self._nodes
         self._nodes = {address: before.get(address) or Node(address, self._dialer, self.settings.connect_timeout,
                                                             self._install, self.note_version) for address in addresses}
-        for address in self._nodes.keys() - before.keys():
-            self._nodes[address].thread.start()
+        for node in self._nodes.values():
+            if node.thread.ident is None:
+                node.thread.start()
         for address in before.keys() - self._nodes.keys():
             before[address].close()
 
