@@ -13,9 +13,19 @@ from pathlib import Path
 TOP = Path(__file__).resolve().parents[3]
 SOURCES = str(TOP / "client/python/src")
 sys.path[1:1] = [SOURCES, str(TOP / "tests/integration/redis")]
-os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"  # nodes are started with a preexec_fn (docs/python.md)
+os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"  # as docs/python.md advises
 import henge  # noqa: E402
 from redis_nodes import BUILD, TIMEOUT_S, RedisNodes, processes, run  # noqa: E402, F401
+
+
+def spawn(command, yields=False, **settings):
+    """Without a preexec_fn, whose fork may hang beside gRPC's threads."""
+    assert not yields
+    return subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], stdin=subprocess.DEVNULL,
+                            start_new_session=True, env=processes.environment(), **settings)
+
+
+processes._spawn = spawn
 
 
 class Awaited:
