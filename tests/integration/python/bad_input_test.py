@@ -5,11 +5,13 @@ import hashlib
 import json
 import pickle
 import socket
+import sys
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import grpc
 from fixture import BUILD, TIMEOUT_S, Awaited, RedisNodes, SdkTest, henge, processes, run
 
 
@@ -84,20 +86,28 @@ class BadInputTest(SdkTest):
         del view
         self.until("the end of its threads", lambda: set(threading.enumerate()) <= before)
 
-    def test_a_fork_works_before_the_first_call_and_says_why_not_after_it(self):
-        process = self.program("""
-            for i in range(3):
+    def printed_by_two_forks(self, before):
+        process = self.program(f"""
+            {before}
+            for _ in range(2):
                 if os.fork() == 0:
                     try:
                         print(client.increment("forks", bucket="linearizable"))
                     except henge.Forked:
                         print("forked")
                     raise SystemExit
-                assert os.wait()[1] == 0
-                if i == 1:
-                    client.connect()""")
+                assert os.wait()[1] == 0""")
         printed, errors = process.communicate(timeout=TIMEOUT_S)
-        self.assertEqual((printed.split(), process.returncode), (["1", "2", "forked"], 0), errors)
+        self.assertEqual(process.returncode, 0, errors)
+        return printed.split()
+
+    def test_a_fork_before_the_first_call_works(self):
+        self.assertEqual(self.printed_by_two_forks("pass"), ["1", "2"])
+
+    @unittest.skipIf(sys.version_info >= (3, 13) and grpc.__version__ == "1.51.1",
+                     "Debian 13's grpcio hangs in each fork with an open channel; python.packages runs this test")
+    def test_a_fork_after_it_says_why_not(self):
+        self.assertEqual(self.printed_by_two_forks("client.connect()"), ["forked", "forked"])
 
     def test_a_proxy_counts_only_on_request(self):
         with socket.create_server(("127.0.0.1", 0)) as proxy:
