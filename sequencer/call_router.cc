@@ -229,11 +229,11 @@ Task<ClientReply> CallRouter::Forward(SequencedCallPtr call, MemberId owner, int
   const uint64_t number = ++forwards_;
   if (WaitsAtSequencer(call->request)) forwarded_waits_.emplace(number, answered);
   core_.env.transport.Call(owner, std::move(forward), std::min(sent + wait + timeout, call->deadline),
-                           [answered](absl::StatusOr<PeerReply> reply) mutable { answered.Set(std::move(reply)); });
+                           [answered](absl::StatusOr<PeerReply>&& reply) mutable { answered.Set(std::move(reply)); });
   absl::StatusOr<PeerReply> answer = co_await answered;
   forwarded_waits_.erase(number);
-  const absl::Status failure = absl::UnavailableError(absl::StrCat(name, ": ", answer.status().message()));
-  ClientReply reply = answer.ok() ? std::move(std::get<ForwardReply>(*answer).reply) : NotRun(failure);
+  ClientReply reply = answer.ok() ? std::move(std::get<ForwardReply>(*answer).reply)
+                                  : NotRun(absl::UnavailableError(absl::StrCat(name, ": ", answer.status().message())));
   answer.ok() ? core_.reach.NoteAnswer(owner) : core_.reach.NoteLate(owner, sent, core_.env.clock.Now());
   if (IsMutation(call->request.op) && (!answer.ok() || reply.outcome == MutationOutcome::kUnknown)) {
     call->in_doubt = true;

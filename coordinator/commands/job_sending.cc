@@ -133,7 +133,7 @@ Task<ClientReply> SendJob(DispatchCore* core, const ClientRequest* envelope, con
     if (request.retry_age != Duration{0}) request.retry_age += now - begun;
     Completion<ClientReply> answered;
     core->cluster.SendJob(std::move(request), std::exchange(waited, Duration{0}),
-                          [answered](ClientReply answer) mutable { answered.Set(std::move(answer)); });
+                          [answered](ClientReply&& answer) mutable { answered.Set(std::move(answer)); });
     reply = co_await answered;
     if (reply.status.ok() || core->draining) break;
     const bool did_nothing = reply.outcome == MutationOutcome::kNotApplied || envelope->op == ClientOp::kQuery;

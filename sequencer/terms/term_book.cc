@@ -17,9 +17,9 @@ constexpr uint32_t kBallotNumberMax = UINT32_MAX - (1U << 24);
 }  // namespace
 
 TermBook::Held* TermBook::Of(PartitionId partition) {
-  const auto known = partitions_.find(partition);
-  if (known == partitions_.end() || known->second.held.term == Term()) return nullptr;
-  Held& held = known->second.held;
+  Partition* const known = partitions_.Find(partition);
+  if (known == nullptr || known->held.term == Term()) return nullptr;
+  Held& held = known->held;
   if (held.epoch == core_.ring->Epoch(partition) && core_.voter.Promised(partition) <= held.term &&
       held.last_ballot < BallotOf(held.term, kBallotNumberMax) && CheckMayStand(partition).ok()) {
     return &held;

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "absl/container/node_hash_map.h"
+#include "core/base/partition_table.h"
 #include "core/runtime/task.h"
 #include "core/runtime/task_scope.h"
 #include "sequencer/terms/sequencer_core.h"
@@ -27,7 +27,7 @@ class TermBook {
   // Null if this node holds no term, as far as it knows. Valid until the next wait.
   Held* Of(PartitionId partition);
   // Of a term that Of() has returned since the last wait.
-  uint64_t NextBallot(PartitionId partition) { return ++partitions_.at(partition).held.last_ballot; }
+  uint64_t NextBallot(PartitionId partition) { return ++partitions_[partition].held.last_ballot; }
   // Begins an election, or joins the one under way. UNAVAILABLE says why it has failed.
   Completion<absl::Status> Stand(PartitionId partition);
   // Gives `term` up, if this node still holds it. Its next one will be above `seen`.
@@ -45,7 +45,7 @@ class TermBook {
   Task<absl::Status> AskForTerm(PartitionId partition);
 
   SequencerCore& core_;
-  absl::node_hash_map<PartitionId, Partition> partitions_;
+  PartitionTable<Partition> partitions_;
   TaskScope elections_;
 };
 

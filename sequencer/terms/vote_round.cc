@@ -30,7 +30,7 @@ Completion<Votes> VoteRound::Start(SequencerCore& core, VoteRequest request, Rou
   return round->done_;
 }
 
-VoteRound::VoteRound(SequencerCore& core, VoteRequest request, RoundWishes wishes)
+VoteRound::VoteRound(SequencerCore& core, VoteRequest&& request, RoundWishes&& wishes)
     : core_(core),
       request_(std::move(request)),
       wishes_(std::move(wishes)),
@@ -82,19 +82,19 @@ void VoteRound::Ask(size_t index) {
   const MemberId member = holders_[index].member;
   const MonotonicTime deadline = begun_ + wishes_.timeout;
   if (index == 0) {
-    return core_.voter.Handle(member, request_, deadline, [self = shared_from_this()](absl::StatusOr<VoteReply> reply) {
-      self->OnAnswer(0, std::move(reply));
-    });
+    return core_.voter.Handle(
+        member, request_, deadline,
+        [self = shared_from_this()](absl::StatusOr<VoteReply>&& reply) { self->OnAnswer(0, std::move(reply)); });
   }
   core_.env.transport.Call(member, request_, deadline,
-                           [self = shared_from_this(), index](absl::StatusOr<PeerReply> reply) {
+                           [self = shared_from_this(), index](absl::StatusOr<PeerReply>&& reply) {
                              if (!reply.ok()) return self->OnAnswer(index, std::move(reply).status());
                              self->core_.reach.NoteAnswer(self->holders_[index].member);
                              self->OnAnswer(index, std::get<VoteReply>(*std::move(reply)));
                            });
 }
 
-void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply> reply) {
+void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply>&& reply) {
   Holder& holder = holders_[index];
   if (index != 0 && reply.ok()) core_.processes.Note(holder.member, reply->process);
   if (index == 0 && wishes_.own_answer) std::exchange(wishes_.own_answer, nullptr)(reply.ok() && reply->granted);

@@ -48,7 +48,7 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
   // Asks under the core's present ring, and fills in the request's epoch.
   static Completion<Votes> Start(SequencerCore& core, VoteRequest request, RoundWishes wishes = {});
 
-  VoteRound(SequencerCore& core, VoteRequest request, RoundWishes wishes);
+  VoteRound(SequencerCore& core, VoteRequest&& request, RoundWishes&& wishes);
 
  private:
   struct Holder {
@@ -64,7 +64,7 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
   void Begin();
   void Ask(size_t index);
   void AskTheRest();
-  void OnAnswer(size_t index, absl::StatusOr<VoteReply> reply);
+  void OnAnswer(size_t index, absl::StatusOr<VoteReply>&& reply);
   void OnOwnAgreement();
   void OnBatchTaken(size_t index);
   bool AwaitsMore() const;

@@ -40,9 +40,7 @@ void Voter::UpdateRing(RingPtr ring) {
 }
 
 void Voter::OnPromiseChanged(PartitionId partition) {
-  if (const auto known = partitions_.find(partition); known != partitions_.end()) {
-    known->second.load = Partition::Load::kNeeded;
-  }
+  if (Partition* const known = partitions_.Find(partition)) known->load = Partition::Load::kNeeded;
 }
 
 bool Voter::IsWhole(PartitionId partition) const {
@@ -53,8 +51,8 @@ bool Voter::IsWhole(PartitionId partition) const {
 }
 
 Term Voter::Promised(PartitionId partition) const {
-  const auto known = partitions_.find(partition);
-  return known == partitions_.end() ? Term() : TermOf(known->second.promised);
+  const Partition* const known = partitions_.Find(partition);
+  return known == nullptr ? Term() : TermOf(known->promised);
 }
 
 absl::Status Voter::CheckPlace(const VoteRequest& request) const {
@@ -80,7 +78,7 @@ void Voter::Handle(MemberId from, VoteRequest request, MonotonicTime deadline, D
   LoadPromise({from, std::move(request), deadline, std::move(done), whole}, &Voter::Decide);
 }
 
-void Voter::LoadPromise(Vote vote, Step next) {
+void Voter::LoadPromise(Vote&& vote, Step next) {
   const PartitionId partition = vote.request.key.partition;
   Partition& known = partitions_[partition];
   if (known.load == Partition::Load::kDone) return (this->*next)(std::move(vote));
@@ -102,7 +100,7 @@ void Voter::LoadPromise(Vote vote, Step next) {
   place_.local.ReadStored(PromiseKey(partition), std::move(loaded));
 }
 
-void Voter::StorePromise(Vote vote, Step next) {
+void Voter::StorePromise(Vote&& vote, Step next) {
   const PartitionId partition = vote.request.key.partition;
   const Partition& known = partitions_[partition];
   if (known.load == Partition::Load::kDone && known.stored >= vote.request.term) return (this->*next)(std::move(vote));
@@ -134,7 +132,7 @@ bool Voter::HearsAnother(MemberId candidate, PartitionId partition) {
   return std::ranges::find(owners, known.sequencer) < std::ranges::find(owners, candidate);
 }
 
-void Voter::Decide(Vote vote) {
+void Voter::Decide(Vote&& vote) {
   const VoteRequest& request = vote.request;
   if (request.kind == VoteKind::kAsk) return vote.done(ReplyTo(vote, !HearsAnother(vote.from, request.key.partition)));
   if (request.term == Term()) return request.kind == VoteKind::kLoad ? Load(std::move(vote)) : Take(std::move(vote));
@@ -159,9 +157,11 @@ void Voter::Decide(Vote vote) {
   request.kind == VoteKind::kConfirm ? Confirm(std::move(vote)) : Write(std::move(vote));
 }
 
-void Voter::Confirm(Vote vote) { vote.done(ReplyTo(vote, Promised(vote.request.key.partition) <= vote.request.term)); }
+void Voter::Confirm(Vote&& vote) {
+  vote.done(ReplyTo(vote, Promised(vote.request.key.partition) <= vote.request.term));
+}
 
-void Voter::Read(Vote vote) {
+void Voter::Read(Vote&& vote) {
   ReadRequest read{.key = vote.request.key, .epoch = vote.request.epoch, .for_exchange = true, .era = vote.request.era};
   const MonotonicTime deadline = vote.deadline;
   place_.ask_replica(
@@ -185,7 +185,7 @@ void Voter::Read(Vote vote) {
 }
 
 // A record that is refused in the end stays, as one that a repair has brought.
-void Voter::Write(Vote vote) {
+void Voter::Write(Vote&& vote) {
   VoteRequest& request = vote.request;
   const absl::StatusOr<KeyState> state = KeyState::FromBytes(request.object);
   if (!state.ok()) return vote.done(state.status());

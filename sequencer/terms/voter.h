@@ -7,9 +7,9 @@
 
 #include <cstdint>
 
-#include "absl/container/node_hash_map.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
+#include "core/base/partition_table.h"
 #include "core/model/ring/ring.h"
 #include "core/model/terms/write_log.h"
 #include "core/model/types/batch_log.h"
@@ -59,28 +59,28 @@ class Voter {
     Done done;
     bool whole = false;  // when it came
   };
-  using Step = void (Voter::*)(Vote);
+  using Step = void (Voter::*)(Vote&&);
 
   absl::Status CheckPlace(const VoteRequest& request) const;
   // Both go on with `next`, or answer with an error.
-  void LoadPromise(Vote vote, Step next);
-  void StorePromise(Vote vote, Step next);
+  void LoadPromise(Vote&& vote, Step next);
+  void StorePromise(Vote&& vote, Step next);
 
-  void Decide(Vote vote);
+  void Decide(Vote&& vote);
   bool HearsAnother(MemberId candidate, PartitionId partition);
-  void Read(Vote vote);
-  void Write(Vote vote);
-  void Confirm(Vote vote);
+  void Read(Vote&& vote);
+  void Write(Vote&& vote);
+  void Confirm(Vote&& vote);
   VoteReply ReplyTo(const Vote& vote, bool granted) const;
 
   // For typed keys. A vote without a term needs no promise (T7).
-  void Load(Vote vote);
-  void Take(Vote vote);
-  void Recall(Vote vote);
-  void Fetch(Vote vote);
-  void Touch(Vote vote);
+  void Load(Vote&& vote);
+  void Take(Vote&& vote);
+  void Recall(Vote&& vote);
+  void Fetch(Vote&& vote);
+  void Touch(Vote&& vote);
   bool Follows(const Vote& vote) const;
-  void AnswerWith(Vote vote, std::string body);
+  void AnswerWith(Vote&& vote, std::string body);
 
   const VoterPlace place_;
   ShardEnvironment env_;
@@ -88,7 +88,7 @@ class Voter {
   WriteLog writes_;
   BatchLog batches_{env_.clock.Now()};
   CacheHolder caches_{place_.self, env_, ring_};
-  absl::node_hash_map<PartitionId, Partition> partitions_;
+  PartitionTable<Partition> partitions_;
 };
 
 }  // namespace henge

@@ -23,7 +23,7 @@ bool Voter::Follows(const Vote& vote) const {
   return vote.request.term == Term() || Promised(vote.request.key.partition) <= vote.request.term;
 }
 
-void Voter::AnswerWith(Vote vote, std::string body) {
+void Voter::AnswerWith(Vote&& vote, std::string body) {
   VoteReply reply = ReplyTo(vote, Follows(vote));
   reply.object = std::move(body);
   reply.remembers =
@@ -31,7 +31,7 @@ void Voter::AnswerWith(Vote vote, std::string body) {
   vote.done(std::move(reply));
 }
 
-void Voter::Load(Vote vote) {
+void Voter::Load(Vote&& vote) {
   const BatchReplica::Place place = PlaceOfVote(vote.request);
   absl::StatusOr<LoadRequest> load = LoadRequest::Decode(vote.request.object, place.partition);
   if (!load.ok()) return vote.done(load.status());
@@ -49,7 +49,7 @@ void Voter::Load(Vote vote) {
   place_.batches.ReadAll(place, std::move(load->keys), std::move(answer));
 }
 
-void Voter::Take(Vote vote) {
+void Voter::Take(Vote&& vote) {
   const BatchReplica::Place place = PlaceOfVote(vote.request);
   absl::StatusOr<RecordBatch> batch = RecordBatch::Decode(std::exchange(vote.request.object, {}), place.partition);
   if (!batch.ok()) return vote.done(batch.status());
@@ -86,7 +86,7 @@ void Voter::Take(Vote vote) {
   answer(fits.ok() ? merges.admit() : fits);
 }
 
-void Voter::Fetch(Vote vote) {
+void Voter::Fetch(Vote&& vote) {
   absl::StatusOr<CacheKeys> asked = CacheKeys::Decode(vote.request.object, vote.request.key.partition);
   if (!asked.ok()) return vote.done(asked.status());
   CacheCopies reply;
@@ -97,7 +97,7 @@ void Voter::Fetch(Vote vote) {
   AnswerWith(std::move(vote), reply.Encode());
 }
 
-void Voter::Touch(Vote vote) {
+void Voter::Touch(Vote&& vote) {
   if (vote.from != place_.self) {
     const absl::StatusOr<CacheKeys> used = CacheKeys::Decode(vote.request.object, vote.request.key.partition);
     if (!used.ok()) return vote.done(used.status());
@@ -106,7 +106,7 @@ void Voter::Touch(Vote vote) {
   Confirm(std::move(vote));
 }
 
-void Voter::Recall(Vote vote) {
+void Voter::Recall(Vote&& vote) {
   const BatchReplica::Place place = PlaceOfVote(vote.request);
   Partition& known = partitions_[place.partition];
   if (vote.request.term > known.recalled) known.recalled_before = std::exchange(known.recalled, vote.request.term);

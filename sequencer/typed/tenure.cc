@@ -163,12 +163,15 @@ Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
   VoteRequest request = Vote(VoteKind::kConfirm);
   RoundWishes wishes;
   std::shared_ptr<MissedBatch> missed;
-  if (!batch->keys.empty() || !batch->message.results.empty() || !batch->message.caches.writes.empty()) {
+  if (batch != nullptr &&
+      (!batch->keys.empty() || !batch->message.results.empty() || !batch->message.caches.writes.empty())) {
     request.kind = VoteKind::kBatch;
     request.era = batch->era;
     request.object = batch->message.Encode();
-    missed = std::make_shared<MissedBatch>(core, request, std::exchange(batch->message, {}).records);
-    wishes.missed = [missed](MemberId holder) { missed->NoteMissed(holder); };
+    if (std::vector<ScannedRecord> records = std::exchange(batch->message, {}).records; !records.empty()) {
+      missed = std::make_shared<MissedBatch>(core, request, std::move(records));
+      wishes.missed = [missed](MemberId holder) { missed->NoteMissed(holder); };
+    }
     ++core.metrics.batches;
     ++own_writes_;
     // The keys stay loaded until this node's replica has them (T30).
@@ -202,7 +205,7 @@ void Tenure::ConfirmSoon() {
 
 Task<void> Tenure::ConfirmFor([[maybe_unused]] std::shared_ptr<Tenure> self, std::vector<Ending> waiting) {
   absl::Status status = Check();
-  if (status.ok()) status = co_await AskMajority(std::make_shared<Batch>());
+  if (status.ok()) status = co_await AskMajority(nullptr);
   TellAll(&waiting, status);
 }
 

@@ -89,6 +89,7 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   std::vector<ScannedRecord> MintRecords(const std::vector<LoadedKeyPtr>& changed);
   // `self` keeps this object.
   Task<void> Replicate(std::shared_ptr<Tenure> self, std::shared_ptr<Batch> batch);
+  // Without a batch it only confirms the term.
   Task<absl::Status> AskMajority(std::shared_ptr<Batch> batch);
   Task<void> ConfirmFor(std::shared_ptr<Tenure> self, std::vector<Ending> waiting);
 

@@ -30,11 +30,11 @@ bool SeemsToReachMajority(const SequencerCore& core, PartitionId partition) {
 }
 
 KeyLoaderPtr TenureBook::Of(PartitionId partition) {
-  const auto known = partitions_.find(partition);
-  if (known == partitions_.end() || !known->second.serves) return nullptr;
-  if (known->second.loader->tenure().Check().ok()) return known->second.loader;
-  known->second.serves = false;
-  return known->second.loader = nullptr;
+  Partition* const known = partitions_.Find(partition);
+  if (known == nullptr || !known->serves) return nullptr;
+  if (known->loader->tenure().Check().ok()) return known->loader;
+  known->serves = false;
+  return known->loader = nullptr;
 }
 
 Ending TenureBook::Open(PartitionId partition) {
@@ -118,11 +118,10 @@ Task<void> TenureBook::AwaitMajority(KeyLoaderPtr loader) {
 }
 
 void TenureBook::OnWrite(const RecordKey& key, const Object& record) {
-  if (partitions_.empty()) return;
-  const auto known = partitions_.find(key.partition);
-  if (known == partitions_.end() || known->second.loader == nullptr) return;
+  Partition* const known = partitions_.Find(key.partition);
+  if (known == nullptr || known->loader == nullptr) return;
   const Bucket* const bucket = parts_.core.ring->state().FindBucket(ListedBucketOf(key.bucket));
-  if (bucket != nullptr && bucket->typed && parts_.keys.OnWrite(key, record)) known->second.loader->DoubtOwnCopy();
+  if (bucket != nullptr && bucket->typed && parts_.keys.OnWrite(key, record)) known->loader->DoubtOwnCopy();
 }
 
 }  // namespace henge

@@ -6,7 +6,7 @@
 #include <map>
 #include <vector>
 
-#include "absl/container/node_hash_map.h"
+#include "core/base/partition_table.h"
 #include "sequencer/typed/key_loader.h"
 
 namespace henge {
@@ -44,7 +44,7 @@ class TenureBook {
   Task<void> AwaitMajority(KeyLoaderPtr loader);
 
   const TenureParts parts_;
-  absl::node_hash_map<PartitionId, Partition> partitions_;
+  PartitionTable<Partition> partitions_;
   std::map<std::vector<MemberId>, Outage> outages_;  // by the holders, ascending
   MonotonicTime next_fallback_probe_;
 };

@@ -30,6 +30,12 @@ bool IsExpiredEntry(const CacheEntry& entry, CacheTime now) {
   return entry.expires_at_ms != 0 && entry.expires_at_ms <= now.wall_ms;
 }
 
+// Whether no tree and no count has to change.
+bool TakesPlaceOf(const CacheEntry& entry, const CacheEntry& old) {
+  return entry.memory() == old.memory() && (entry.expires_at_ms == 0) == (old.expires_at_ms == 0) &&
+         TermOf(entry.ballot) == TermOf(old.ballot);
+}
+
 }  // namespace
 
 uint64_t CacheTable::NumberOf(PartitionId partition, std::string_view key) const {
@@ -101,6 +107,10 @@ void CacheTable::Take(PartitionId partition, uint64_t ballot, const CacheWrites&
     CacheEntry::Ptr entry;
     if (may_store && is_newest && !change.item.empty()) entry = CacheEntry::Make(change, ballot, now.tick);
     if (old.tree != nullptr && entry != nullptr) entry->Touch(now.tick, old.at->second->FrequencyAt(now.tick));
+    if (old.tree != nullptr && entry != nullptr && TakesPlaceOf(*entry, *old.at->second)) {
+      old.at->second = std::move(entry);
+      continue;
+    }
     const size_t before = bytes_;
     if (old.tree != nullptr) Erase(old);
     if (entry != nullptr) Put(number, std::move(entry), before - bytes_, now);

@@ -42,10 +42,12 @@ void BatchLog::NoteTaken(PartitionId partition, Term term, RecordBatch batch, st
     job.trace = JobTrace::kTaken;
     job.term = term;
   }
-  LastBatch& last = last_[{partition, term}];
+  auto& of_terms = last_[partition];
+  auto* const place = std::ranges::lower_bound(of_terms, term, {}, &LastBatch::term);
+  LastBatch& last = place != of_terms.end() && place->term == term ? *place : *of_terms.insert(place, LastBatch());
   if (batch.number < last.number) return;
   key_bytes_ -= last.bytes;
-  last = {.number = batch.number, .keys = std::move(keys), .noted = now};
+  last = {.term = term, .number = batch.number, .keys = std::move(keys), .noted = now};
   for (const RecordKey& key : last.keys) last.bytes += sizeof(key) + key.key.size();
   key_bytes_ += last.bytes;
 }
@@ -64,10 +66,14 @@ void BatchLog::Trim(MonotonicTime now) {
   }
   if (swept_ > over) return;
   swept_ = now;
-  for (auto last = last_.begin(); last != last_.end();) {
-    const bool goes = last->second.noted <= over;
-    if (goes) key_bytes_ -= last->second.bytes;
-    last = goes ? last_.erase(last) : std::next(last);
+  for (uint16_t partition = 0; partition < kPartitionCount; ++partition) {
+    auto* const of_terms = last_.Find(PartitionId(partition));
+    if (of_terms == nullptr) continue;
+    for (auto* last = of_terms->begin(); last != of_terms->end();) {
+      const bool goes = last->noted <= over;
+      if (goes) key_bytes_ -= last->bytes;
+      last = goes ? of_terms->erase(last) : std::next(last);
+    }
   }
 }
 
@@ -78,9 +84,10 @@ const BatchLog::Job* BatchLog::Find(OpId id) const {
 
 std::vector<RecordKey> BatchLog::InDoubt(PartitionId partition, Term term) const {
   std::vector<RecordKey> keys;
-  const auto end = last_.lower_bound({partition, term});
-  for (auto last = last_.lower_bound({partition, Term()}); last != end; ++last) {
-    keys.insert(keys.end(), last->second.keys.begin(), last->second.keys.end());
+  const auto* const of_terms = last_.Find(partition);
+  if (of_terms == nullptr) return keys;
+  for (const LastBatch& last : *of_terms) {
+    if (last.term < term) keys.insert(keys.end(), last.keys.begin(), last.keys.end());
   }
   return keys;
 }

@@ -7,13 +7,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
+#include "core/base/partition_table.h"
 #include "core/base/time.h"
 #include "core/model/types/batch_message.h"
 
@@ -51,6 +52,7 @@ class BatchLog {
 
  private:
   struct LastBatch {
+    Term term;
     uint64_t number = 0;
     std::vector<RecordKey> keys;
     size_t bytes = 0;
@@ -66,8 +68,8 @@ class BatchLog {
   MonotonicTime since_;
   MonotonicTime swept_;
   absl::flat_hash_map<OpId, Job> jobs_;
-  std::deque<std::pair<OpId, MonotonicTime>> order_;  // the oldest first
-  std::map<std::pair<PartitionId, Term>, LastBatch> last_;
+  std::deque<std::pair<OpId, MonotonicTime>> order_;        // the oldest first
+  PartitionTable<absl::InlinedVector<LastBatch, 1>> last_;  // ascending by term
 };
 
 // Whether a job that no witness has taken can never take effect, so that its retry may run. The witnesses are the
