@@ -1,6 +1,6 @@
 #include "storage/records/leaf_table.h"
 
-#include <algorithm>
+#include <cstring>
 #include <utility>
 
 namespace henge {
@@ -27,8 +27,8 @@ class LeafTable::Slots {
 
   // The index of `segment` among the first `used` leaves, or `used` if it is not there.
   uint32_t Find(uint8_t segment, uint32_t used) const {
-    const uint8_t* begin = segments_.get();
-    return static_cast<uint32_t>(std::find(begin, begin + used, segment) - begin);
+    const auto* found = static_cast<const uint8_t*>(std::memchr(segments_.get(), segment, used));
+    return found == nullptr ? used : static_cast<uint32_t>(found - segments_.get());
   }
 
   void Set(uint32_t i, uint64_t hash) { hashes_[i].store(hash, std::memory_order_relaxed); }

@@ -4,6 +4,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -20,6 +21,8 @@ namespace {
 constexpr char kStoreIdName[] = "store_id";
 // So many reads of records may wait for the disk at the same time.
 constexpr size_t kReadWorkers = 8;
+// And so many pages. A move reads what no cache holds.
+constexpr size_t kScanWorkers = 4;
 
 }  // namespace
 
@@ -37,7 +40,8 @@ absl::Status RocksEngine::Start(rocksdb::Env& env, WorkerFactory& workers) {
   parts_.read_worker =
       std::make_unique<WorkerPool>(workers, "read", read_workers(), [this](auto work) { RunReads(std::move(work)); });
   // Clients wait for single records, and a node that gives data away scans hundreds of pages at once.
-  parts_.scan_worker = workers.MakeWorker("scan", [this](auto work) { RunReads(std::move(work)); });
+  parts_.scan_worker = std::make_unique<WorkerPool>(workers, "scan", std::min(read_workers(), kScanWorkers),
+                                                    [this](auto work) { RunReads(std::move(work)); });
   parts_.space->Start(parts_, workers);
   return absl::OkStatus();
 }

@@ -335,7 +335,7 @@ absl::StatusOr<StoreEngine::Page> RocksEngine::ReadPage(const ScanJob& job) {
     if (!at->Valid() || (bytes >= job.bytes_max && !page.items.empty())) break;
     std::string_view storage_key = at->key().ToStringView();
     bytes += storage_key.size() + at->value().size();
-    page.cursor = std::string(storage_key);
+    page.cursor = storage_key;
     absl::StatusOr<RecordKey> key = ParseStorageKey(storage_key);
     absl::StatusOr<StoredRecord> record = DecodeStoredRecord(storage_key, at->value().ToStringView());
     if (key.ok() && record.ok()) {

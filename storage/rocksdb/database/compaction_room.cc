@@ -24,6 +24,10 @@ constexpr int kLevelsTogether = 2;
 constexpr uint64_t kDeletedAtOnceBytes = uint64_t{4} << 20;
 // If such files hold more than this share of all files, others go at once.
 constexpr double kWaitingShareMax = 0.5;
+// One part in so many of the blob files.
+constexpr uint64_t kDeadShareToMove = 5;
+constexpr uint64_t kDeadShareToRest = 10;
+constexpr uint64_t kBlobBytesToRestMin = uint64_t{16} << 20;
 
 uint64_t SumOf(rocksdb::DB& db, const rocksdb::Slice& property) {
   uint64_t sum = 0;
@@ -97,6 +101,8 @@ uint64_t CompactionRoom::Fit(uint64_t free_bytes, uint64_t enough) {
     moved = LimitMoves(records.blob_files, lent ? 0 : most);
     next += moved;
     left = std::min(usable - std::min(usable, next), enough);
+  } else if (!lent) {
+    MoveIfWorthIt();
   }
   files_->SetCompactionBufferSize(kBeyondAnyDisk + limits_.free_bytes_kept + moved);
   if (lent) return left_.load();
@@ -117,12 +123,22 @@ uint64_t CompactionRoom::LimitMoves(const std::vector<rocksdb::BlobMetaData>& fi
     break;
   }
   const double present = blob_files_moved_.load();
-  // Each change costs a few syncs.
-  if (BytesMoved(present, files) > 2 * most || (most > 0 && present * 2 <= wanted)) {
-    const rocksdb::Status changed = db_.SetOptions({{"blob_garbage_collection_age_cutoff", absl::StrCat(wanted)}});
-    if (changed.ok()) blob_files_moved_.store(wanted);
-  }
+  if (BytesMoved(present, files) > 2 * most || (most > 0 && present * 2 <= wanted)) SetFilesMoved(wanted);
   return BytesMoved(blob_files_moved_.load(), files);
+}
+
+void CompactionRoom::MoveIfWorthIt() {
+  const uint64_t all = SumOf(db_, rocksdb::DB::Properties::kLiveBlobFileSize);
+  const uint64_t dead = SumOf(db_, rocksdb::DB::Properties::kLiveBlobFileGarbageSize);
+  if (dead > all / kDeadShareToMove) SetFilesMoved(kBlobFilesMovedMax);
+  if (dead < all / kDeadShareToRest && all >= kBlobBytesToRestMin) SetFilesMoved(0);
+}
+
+// Each change costs a few syncs.
+void CompactionRoom::SetFilesMoved(double share) {
+  if (share == blob_files_moved_.load()) return;
+  if (db_.SetOptions({{"blob_garbage_collection_age_cutoff", absl::StrCat(share)}}).ok())
+    blob_files_moved_.store(share);
 }
 
 }  // namespace henge

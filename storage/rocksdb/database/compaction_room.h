@@ -65,6 +65,10 @@ class CompactionRoom {
   // Keeps the moves below twice `most`. Returns how much the next compactions move, at most.
   uint64_t LimitMoves(const std::vector<rocksdb::BlobMetaData>& files, uint64_t most);
 
+  // On a disk with room, compactions leave large values where they are while few of them are dead.
+  void MoveIfWorthIt();
+  void SetFilesMoved(double share);
+
   rocksdb::DB& db_;
   const std::shared_ptr<rocksdb::SstFileManager> files_;
   const int64_t delete_rate_;

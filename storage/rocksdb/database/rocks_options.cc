@@ -27,6 +27,7 @@ namespace {
 
 constexpr int kBloomBitsPerKey = 10;
 constexpr size_t kBlockBytes = 8192;
+constexpr uint32_t kTableFormat = 5;
 constexpr int kRecordsPerRestart = 2;
 // One flush and one compaction. With two compactions at once, RocksDB 7.8 may stall writes for good.
 constexpr int kBackgroundJobs = 2;
@@ -197,7 +198,7 @@ void SetTables(const StoreOptions& wanted, std::shared_ptr<rocksdb::Cache> cache
   table.checksum = rocksdb::kXXH3;
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kBloomBitsPerKey));
   table.cache_index_and_filter_blocks = false;  // a read that may not block always finds them
-  table.format_version = 5;
+  table.format_version = kTableFormat;
   // Each step from one record of a block to the next misses the processor's caches. Keys begin with hashes, so they
   // share little that longer runs could save.
   table.block_restart_interval = kRecordsPerRestart;
@@ -303,6 +304,13 @@ rocksdb::ColumnFamilyOptions MakeLeavesOptions(const rocksdb::Options& store) {
   // Leaves are read once, at the open: sorting them can wait for the flush.
   leaves.memtable_insert_with_hint_prefix_extractor = nullptr;
   leaves.memtable_factory = std::make_shared<rocksdb::VectorRepFactory>();
+  // Their tables need no filter, and no index within a block.
+  rocksdb::BlockBasedTableOptions table;
+  table.no_block_cache = true;
+  table.block_size = kBlockBytes;
+  table.checksum = rocksdb::kXXH3;
+  table.format_version = kTableFormat;
+  leaves.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   leaves.compression = rocksdb::kNoCompression;  // hashes don't shrink
   leaves.bottommost_compression = rocksdb::kNoCompression;
   return leaves;

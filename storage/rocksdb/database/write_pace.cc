@@ -66,6 +66,12 @@ class Limiter final : public rocksdb::RateLimiter {
   std::atomic<int64_t> free_at_micros_{0};  // when all requests so far are through
 };
 
+// At the start of a flush: more than its own buffer is full.
+bool AreFlushesBehind(rocksdb::DB& db) {
+  uint64_t buffers = 0;
+  return db.GetIntProperty(rocksdb::DB::Properties::kNumImmutableMemTable, &buffers) && buffers > 1;
+}
+
 bool AreCompactionsBehind(rocksdb::DB& db) {
   std::string text;
   int tables = 0;
@@ -93,7 +99,8 @@ void WritePace::OnFlushBegin(rocksdb::DB* db, const rocksdb::FlushJobInfo& job) 
   if (job.cf_name != rocksdb::kDefaultColumnFamilyName) return;
   flushing_.store(true);
   // Somebody waits for a flush that was asked for, or the store has nothing else to do.
-  hurries_->store(job.flush_reason == rocksdb::FlushReason::kManualFlush || AreCompactionsBehind(*db));
+  hurries_->store(job.flush_reason == rocksdb::FlushReason::kManualFlush || AreFlushesBehind(*db) ||
+                  AreCompactionsBehind(*db));
 }
 
 void WritePace::OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& job) {

@@ -40,6 +40,7 @@ class ToldDb final : public rocksdb::StackableDB {
     *value = 0;
     const bool blobs = property == rocksdb::Slice(rocksdb::DB::Properties::kLiveBlobFileSize);
     for (const uint64_t bytes : blobs ? blob_files_ : levels_) *value += bytes;
+    if (property == rocksdb::Slice(rocksdb::DB::Properties::kLiveBlobFileGarbageSize)) *value = dead_bytes;
     return true;
   }
   void GetColumnFamilyMetaData(rocksdb::ColumnFamilyHandle*, rocksdb::ColumnFamilyMetaData* out) override {
@@ -50,6 +51,8 @@ class ToldDb final : public rocksdb::StackableDB {
   }
 
   double files_moved() const { return moved_share_ * static_cast<double>(blob_files_.size()); }
+
+  uint64_t dead_bytes = 0;
 
  private:
   const std::vector<uint64_t> levels_;
@@ -86,6 +89,18 @@ TEST_F(CompactionRoomTest, AStoreWithDeepLevelsMovesWhatTheDiskHasRoomFor) {
   EXPECT_NEAR(db.files_moved(), 77, 1) << "half of what is left";
   EXPECT_EQ(room.Fit(2 * kGibibyte, kEnough), 768 * kMebibyte);
   EXPECT_NEAR(db.files_moved(), 4, 1) << "a gigabyte";
+}
+
+TEST_F(CompactionRoomTest, LargeValuesStayInPlaceUntilManyAreDeadOrSpaceIsShort) {
+  ToldDb db({0, kMebibyte}, std::vector<uint64_t>(100, 10 * kMebibyte));
+  CompactionRoom room = RoomOf(db);
+  for (const auto& [dead_mebibytes, moved] : {std::pair(0, 0), {150, 0}, {250, 25}, {150, 25}, {50, 0}}) {
+    db.dead_bytes = dead_mebibytes * kMebibyte;
+    room.Fit(100 * kGibibyte, kEnough);
+    EXPECT_EQ(db.files_moved(), moved) << dead_mebibytes;
+  }
+  room.Fit(kGibibyte, kEnough);
+  EXPECT_EQ(db.files_moved(), 25);
 }
 
 // Syncs may wait while the disk frees blocks. Where space is short, that matters less.

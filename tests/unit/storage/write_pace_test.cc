@@ -33,14 +33,15 @@ class BusyDb final : public rocksdb::StackableDB {
     *value = std::to_string(new_tables);
     return property == rocksdb::Slice("rocksdb.num-files-at-level0");
   }
-  bool GetIntProperty(rocksdb::ColumnFamilyHandle*, const rocksdb::Slice&, uint64_t* value) override {
-    *value = bytes;
+  bool GetIntProperty(rocksdb::ColumnFamilyHandle*, const rocksdb::Slice& property, uint64_t* value) override {
+    *value = property == rocksdb::Slice(rocksdb::DB::Properties::kNumImmutableMemTable) ? full_buffers : bytes;
     return true;
   }
   rocksdb::ColumnFamilyHandle* DefaultColumnFamily() const override { return nullptr; }
 
   int new_tables = 0;
   uint64_t bytes = 0;
+  uint64_t full_buffers = 1;
 };
 
 class WritePaceTest : public ::testing::Test {
@@ -85,6 +86,13 @@ TEST_F(WritePaceTest, AFlushHurriesOnceTheNextBufferIsFull) {
   Flush();
   Fill();
   EXPECT_FALSE(pace_.hurries()) << "the flush of this buffer has yet to begin";
+}
+
+TEST_F(WritePaceTest, AFlushHurriesIfFurtherBuffersAreFullAtItsStart) {
+  Flush();
+  db_.full_buffers = 2;
+  BeginFlushing();
+  EXPECT_TRUE(pace_.hurries());
 }
 
 TEST_F(WritePaceTest, OnlyAFlushThatSomebodyWaitsForHurries) {
