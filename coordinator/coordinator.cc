@@ -31,7 +31,7 @@ size_t BytesOf(const ClientRequest& request) {
 Task<ClientReply> AtOnce(ClientReply reply) { co_return reply; }
 
 // Run() and RunHere() only choose the next task. As coroutines they would allocate a frame for each request.
-Task<ClientReply> RunHere(CorePtr core, ClientRequest request, CheckedRequest checked) {
+Task<ClientReply> RunHere(CorePtr core, ClientRequest&& request, CheckedRequest checked) {
   if (checked.as_fallback) ++core->figures.as_fallback;
   if (IsMutation(request.op)) return RunMutation(std::move(core), std::move(request), std::move(checked));
   return RunGet(std::move(core), std::move(checked));
@@ -66,7 +66,7 @@ absl::Status NoOwnerError(const CoordinatorCore& core) {
                    core.ring->version().value(), "; refresh the ring and ask an owner"));
 }
 
-Task<ClientReply> Run(CorePtr core, ClientRequest request, Via via, MonotonicTime now, ReplyOutlet* outlet) {
+Task<ClientReply> Run(CorePtr core, ClientRequest&& request, Via via, MonotonicTime now, ReplyOutlet* outlet) {
   absl::StatusOr<CheckedRequest> checked = CheckRequest(request, *core->ring, core->options, now);
   if (!checked.ok()) return AtOnce(MakeReply(*core, checked.status(), MutationOutcome::kNotApplied));
   if (IsMutation(request.op) && request.op_id.IsNone()) {
@@ -137,7 +137,7 @@ class Coordinator::Impl {
     core_->reads_of_turn.clear();  // they hold the core
   }
 
-  void Handle(ClientRequest request, Via via, ReplyFn reply, Duration waited, ReplyOutlet* outlet) {
+  void Handle(ClientRequest&& request, Via via, ReplyFn reply, Duration waited, ReplyOutlet* outlet) {
     reply = ForWholeCall(request, via, std::move(reply));
     if (draining_) {
       return reply(NotBegun(absl::UnavailableError("this node is shutting down: ask another one")));

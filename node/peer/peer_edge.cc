@@ -37,7 +37,7 @@ PeerEdge::PeerEdge(int shard, Executor& loop, const Clock& clock, PeerHandler& h
 void PeerEdge::Serve(std::shared_ptr<ReplyStream> stream, MemberId from, std::vector<Call> calls) {
   for (Call& call : calls) {
     const uint32_t place = waiting_.Add({stream, call.id, call.bytes});
-    const auto answer = [this, place](absl::StatusOr<PeerReply> reply) { Answer(place, std::move(reply)); };
+    const auto answer = [this, place](absl::StatusOr<PeerReply>&& reply) { Answer(place, std::move(reply)); };
     if (shard_ != nullptr) {
       shard_->HandlePeer(from, std::move(call.request), call.deadline, answer, stream.get());
     } else {
@@ -46,7 +46,7 @@ void PeerEdge::Serve(std::shared_ptr<ReplyStream> stream, MemberId from, std::ve
   }
 }
 
-void PeerEdge::Answer(uint32_t place, absl::StatusOr<PeerReply> reply) {
+void PeerEdge::Answer(uint32_t place, absl::StatusOr<PeerReply>&& reply) {
   const Waiting call = waiting_.Take(place);
   const bool refusable = reply.ok() && BringsRecords(*reply);
   const bool forward = refusable && std::holds_alternative<ForwardReply>(*reply);
@@ -61,7 +61,7 @@ void PeerEdge::Answer(uint32_t place, absl::StatusOr<PeerReply> reply) {
   AppendField(v1::PeerFrame::kAnswersFieldNumber, *message, size, &fragment);
 }
 
-v1::PeerAnswer& PeerEdge::Encode(absl::StatusOr<PeerReply> reply, uint64_t id) {
+v1::PeerAnswer& PeerEdge::Encode(absl::StatusOr<PeerReply>&& reply, uint64_t id) {
   v1::PeerAnswer& message = scratch_[reply.ok() ? reply->index() : scratch_.size() - 1];
   PeerReplyToProto(std::move(reply), &message);
   message.set_id(id);

@@ -38,9 +38,9 @@ class PeerEdge {
     int64_t bytes = 0;
   };
 
-  void Answer(uint32_t place, absl::StatusOr<PeerReply> reply);
+  void Answer(uint32_t place, absl::StatusOr<PeerReply>&& reply);
   // Returns a message that holds until the next call.
-  v1::PeerAnswer& Encode(absl::StatusOr<PeerReply> reply, uint64_t id);
+  v1::PeerAnswer& Encode(absl::StatusOr<PeerReply>&& reply, uint64_t id);
 
   ReplyGatherer gatherer_;
   const Clock& clock_;

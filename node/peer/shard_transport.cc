@@ -82,7 +82,7 @@ void ShardTransport::FailLater(Callback done, absl::Status why) {
   failing_.emplace_back(std::move(done), std::move(why));
 }
 
-void ShardTransport::Encode(int peer, uint64_t id, PeerRequest request, Duration budget) {
+void ShardTransport::Encode(int peer, uint64_t id, PeerRequest&& request, Duration budget) {
   Outgoing& out = peers_[peer].out;
   if (auto* forward = std::get_if<ForwardRequest>(&request); forward != nullptr && forward->request.valid_until) {
     forward->request.valid_until = peers_[peer].link->PeerTimeAt(*forward->request.valid_until);

@@ -62,7 +62,7 @@ class ShardTransport : public Transport {
   int IndexOf(MemberId member) const;
   // Fails a call that was not sent. `done` runs later, never inside Call().
   void FailLater(Callback done, absl::Status why);
-  void Encode(int peer, uint64_t id, PeerRequest request, Duration budget);
+  void Encode(int peer, uint64_t id, PeerRequest&& request, Duration budget);
   void Flush();
   void SendTo(int peer);
   Callback Take(PendingCalls::Call* call, bool ok);

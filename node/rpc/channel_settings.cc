@@ -23,7 +23,6 @@ void ShareArguments(Arguments&& set) {
   set(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveTimeMs);
   set(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kUnansweredMaxMs);
   set(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
-  set(GRPC_ARG_HTTP2_BDP_PROBE, 0);  // the window is fixed
   set(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kStreamWindowBytes);
   set(GRPC_ARG_MAX_METADATA_SIZE, kMetadataBytesMax);
 }
@@ -35,6 +34,8 @@ std::shared_ptr<grpc::Channel> MakePeerChannel(const std::string& address, const
   grpc::ChannelArguments arguments;
   if (!name.empty()) arguments.SetSslTargetNameOverride(name);
   ShareArguments([&arguments](const char* name, int value) { arguments.SetInt(name, value); });
+  // Without it the window of the connection stays at 64 KiB, and each page of a copy waits for a round trip.
+  arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 1);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, kDialPauseMinMs);
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kDialTimeMinMs);
@@ -48,6 +49,7 @@ std::shared_ptr<grpc::Channel> MakePeerChannel(const std::string& address, const
 
 void ConfigureServer(grpc::ServerBuilder* builder, size_t frame_bytes_max, int streams_max) {
   ShareArguments([builder](const char* name, int value) { builder->AddChannelArgument(name, value); });
+  builder->AddChannelArgument(GRPC_ARG_HTTP2_BDP_PROBE, 0);  // the window is fixed
   // Otherwise a second process could listen on the same port and take half of the connections.
   builder->AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   builder->AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, kPingIntervalMinMs);

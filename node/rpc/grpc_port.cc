@@ -82,7 +82,7 @@ class GrpcPort final : public PortProtocol {
       : acceptor_(std::move(acceptor)), calls_(CountsOfNewestServer()) {
     if (calls_ == nullptr) return;
     resets_.emplace(*calls_, clock, kUnfinishedCallsPerSecond);
-    const auto bytes = [this](int64_t least) { return BytesReceived(descriptor_max_, least); };
+    const auto bytes = [this](int64_t least) { return BytesReceived(descriptors_, least); };
     oversize_.emplace(*calls_, bytes, clock, OversizeLimits{kBytesWithoutMessageMax, message_bytes});
   }
 
@@ -90,7 +90,7 @@ class GrpcPort final : public PortProtocol {
     grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters parameters;
     parameters.listener_fd = accepted.socket;
     parameters.fd = accepted.connection.Release();
-    descriptor_max_ = std::max(descriptor_max_, parameters.fd);
+    descriptors_.insert(parameters.fd);
     acceptor_->HandleNewConnection(&parameters);
   }
 
@@ -117,7 +117,7 @@ class GrpcPort final : public PortProtocol {
  private:
   const std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
   const std::unique_ptr<CallCounts> calls_;  // null: this gRPC gives none, and nothing is watched
-  int descriptor_max_ = -1;                  // the highest that gRPC was given
+  std::set<int> descriptors_;                // all that gRPC was ever given
   std::optional<ResetWatch> resets_;
   std::optional<OversizeWatch> oversize_;
 };

@@ -76,9 +76,9 @@ std::optional<std::map<TcpEnds, int>> OpenConnections() {
   return connections;
 }
 
-std::map<TcpEnds, int64_t> BytesReceived(int descriptor_max, int64_t least) {
+std::map<TcpEnds, int64_t> BytesReceived(const std::set<int>& descriptors, int64_t least) {
   std::map<TcpEnds, int64_t> received;
-  for (int descriptor = 0; descriptor <= descriptor_max; ++descriptor) {
+  for (const int descriptor : descriptors) {
     const auto bytes_now = [descriptor] {
       tcp_info info{};
       socklen_t size = sizeof(info);

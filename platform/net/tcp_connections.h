@@ -35,9 +35,8 @@ std::optional<TcpEnd> EndOfUri(const std::string& uri);
 // the descriptors.
 std::optional<std::map<TcpEnds, int>> OpenConnections();
 
-// The bytes that have come over each connection with a descriptor up to `descriptor_max`, if they are more than
-// `least`.
-std::map<TcpEnds, int64_t> BytesReceived(int descriptor_max, int64_t least);
+// The bytes that have come over each connection among `descriptors`, if they are more than `least`.
+std::map<TcpEnds, int64_t> BytesReceived(const std::set<int>& descriptors, int64_t least);
 
 // Resets these connections, and drops what they have received. The owner's next read fails, and the owner closes the
 // descriptor. Returns the remote host of each connection that a descriptor up to `descriptor_max` still had, as

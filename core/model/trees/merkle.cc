@@ -49,8 +49,12 @@ uint64_t RecordHash(ClusterId cluster, BucketId bucket, std::string_view key, st
   return hash != 0 ? hash : 1;  // 0 says "absent"
 }
 
-PartitionTree::PartitionTree(const std::array<uint64_t, kTreeLeaves>& leaves) {
-  for (int segment = 0; segment < kTreeLeaves; ++segment) Apply(static_cast<uint8_t>(segment), leaves[segment]);
+PartitionTree::PartitionTree(const std::array<uint64_t, kTreeLeaves>& leaves) : leaves_(leaves) {
+  for (int branch = 0; branch < kTreeBranches; ++branch) {
+    uint64_t hash = 0;
+    for (int leaf = 0; leaf < kLeavesOfBranch; ++leaf) hash ^= leaves[branch * kLeavesOfBranch + leaf];
+    root_ ^= branches_[branch] = hash;
+  }
 }
 
 void PartitionTree::Apply(uint8_t segment, uint64_t delta) {

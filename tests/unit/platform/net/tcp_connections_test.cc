@@ -37,8 +37,8 @@ Link Connect() {
 
 TEST(TcpConnectionsTest, TellsTheBytesOfThoseThatHaveGotEnough) {
   const Link link = Connect();
-  EXPECT_THAT(BytesReceived(link.server.get(), 0), testing::Contains(testing::Pair(EndsOf(link.server.get()), 1)));
-  EXPECT_THAT(BytesReceived(link.server.get(), 1), testing::IsEmpty());
+  EXPECT_THAT(BytesReceived({link.server.get()}, 0), testing::Contains(testing::Pair(EndsOf(link.server.get()), 1)));
+  EXPECT_THAT(BytesReceived({link.server.get()}, 1), testing::IsEmpty());
 }
 
 TEST(TcpConnectionsTest, TheOwnerReadsNothingMoreAndOtherConnectionsStay) {
