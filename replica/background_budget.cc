@@ -41,22 +41,39 @@ BackgroundBudgetOptions PatientBudget(BackgroundBudgetOptions all) {
 }
 
 BackgroundBudgetOptions MoveBudget(BackgroundBudgetOptions all) {
+  all.floor_share = static_cast<double>(all.move_floor_bytes_per_second) /
+                    std::max<double>(1, static_cast<double>(all.bytes_per_second_max));
+  return all;
+}
+
+BackgroundBudgetOptions BudgetOfShard(BackgroundBudgetOptions node, uint64_t shards) {
+  node.bytes_per_second_max = std::max<uint64_t>(1, node.bytes_per_second_max / shards);
+  node.move_floor_bytes_per_second /= shards;
+  return node;
+}
+
+BackgroundBudgetOptions DropBudget(BackgroundBudgetOptions all) {
   all.floor_share *= 0.2;
   all.slowdown_max = 1.3;
   all.latency_goal_min = std::chrono::microseconds(500);
-  // A sync or a flush delays a few requests at once, however slow the copies are.
+  // A sync or a flush delays a few requests at once, however slow the work is.
   all.slow_share = 0.02;
   all.slow_min = 3;
   all.window = std::chrono::seconds(1);
   return all;
 }
 
-BackgroundBudget::BackgroundBudget(BackgroundBudgetOptions options)
-    : options_(options),
-      rate_max_(std::max<double>(1, static_cast<double>(options.bytes_per_second_max))),
-      rate_floor_(std::max<double>(1, rate_max_ * std::clamp(options.floor_share, 0.0, 1.0))),
-      rate_(rate_max_),
-      credit_bytes_(rate_ * Seconds(options.burst)) {}
+BackgroundBudget::BackgroundBudget(BackgroundBudgetOptions options) : options_(options) {
+  SetRates(options);
+  credit_bytes_ = rate_ * Seconds(options.burst);
+}
+
+void BackgroundBudget::SetRates(const BackgroundBudgetOptions& options) {
+  const bool yielded = yielding();
+  rate_max_ = std::max<double>(1, static_cast<double>(options.bytes_per_second_max));
+  rate_floor_ = std::max<double>(1, rate_max_ * std::clamp(options.floor_share, 0.0, 1.0));
+  rate_ = yielded ? std::clamp(rate_, rate_floor_, rate_max_) : rate_max_;
+}
 
 Duration BackgroundBudget::Take(uint64_t bytes, MonotonicTime now, Duration wait_max) {
   Refill(now);

@@ -6,8 +6,8 @@
 // were slow. It never falls below a fixed share of the maximum, so a cluster under load still delivers its hints (P39).
 //
 // Nobody waits for rounds of reaping, so they have a budget of their own with a stricter goal (PatientBudget). It is
-// smaller while clients send requests, but keeps up with what they delete. Nobody waits for the copies of a move
-// either: they have a lower floor (MoveBudget).
+// smaller while clients send requests, but keeps up with what they delete. A cluster grows because of its load,
+// so moves have a high floor (MoveBudget).
 //
 // A request is slow if it took `slowdown_max` times as long as nearly all such requests take without background work.
 // Writes wait for the disk, so reads have a time of their own. To learn these times, the budget pauses the background
@@ -25,7 +25,8 @@
 namespace henge {
 
 struct BackgroundBudgetOptions {
-  uint64_t bytes_per_second_max = uint64_t{64} << 20;
+  uint64_t bytes_per_second_max = uint64_t{96} << 20;
+  uint64_t move_floor_bytes_per_second = uint64_t{32} << 20;
   double floor_share = 0.05;                              // of the maximum, under any load
   double busy_share = 1;                                  // of the maximum, while clients send requests
   double slowdown_max = 1.5;                              // of the 99th percentile of clients' requests
@@ -40,10 +41,12 @@ struct BackgroundBudgetOptions {
 
 // For work that may take hours: a small part of the rate of `all`, and hardly a request of a client gets slower.
 BackgroundBudgetOptions PatientBudget(BackgroundBudgetOptions all);
-// For the data that a node gets or gives up by a move. Until the end of the move, its former owners have that data too.
-// So clients come first, and the floor only keeps the move from standing still. Also for the records of dropped
-// buckets.
+// For the partitions that a node gets or gives up, by a move or after the loss of a disk.
 BackgroundBudgetOptions MoveBudget(BackgroundBudgetOptions all);
+// For the records of dropped buckets. Clients come first, and the floor only keeps the work from standing still.
+BackgroundBudgetOptions DropBudget(BackgroundBudgetOptions all);
+// The part of one shard in the rates of a node.
+BackgroundBudgetOptions BudgetOfShard(BackgroundBudgetOptions node, uint64_t shards);
 
 // The price of a deletion in the budget, which counts bytes of copies. To list a record, read it from the disk and
 // delete it disturbs clients about as much as to copy a record of this size.
@@ -54,6 +57,9 @@ enum class ForegroundKind { kRead, kWrite };
 class BackgroundBudget {
  public:
   explicit BackgroundBudget(BackgroundBudgetOptions options = {});
+
+  // Takes the maximum and the floor of `options`. Waits that have begun keep their length.
+  void SetRates(const BackgroundBudgetOptions& options);
 
   // Takes `bytes` from the credit, and returns how long the caller must wait before it sends them. The wait is zero
   // while there is credit. An item may exceed the credit. Later items then wait until the debt is paid. No wait is
@@ -100,10 +106,10 @@ class BackgroundBudget {
   Duration Goal(const UsualLatency& usual) const;
 
   const BackgroundBudgetOptions options_;
-  const double rate_max_;
-  const double rate_floor_;
-  double rate_;
-  double credit_bytes_;  // negative: debt
+  double rate_max_ = 0;
+  double rate_floor_ = 0;
+  double rate_ = 0;
+  double credit_bytes_ = 0;  // negative: debt
   double inflow_ = 0;
   bool started_ = false;
   bool taken_ = false;

@@ -126,7 +126,7 @@ void Replica::Impl::Merge(MergeRequest request, MergeFn done, bool given_up, Rea
       });
 }
 
-void Replica::Impl::MergeInto(BaseRecord base, MergeRequest request, Object incoming, MergeFn done) {
+void Replica::Impl::MergeInto(BaseRecord&& base, MergeRequest&& request, Object&& incoming, MergeFn done) {
   ++figures_.merges;
   CheckOwnHistory(request.key.partition, base.object, incoming);
   const ConflictPolicy conflict = ring_->ConflictOf(request.key.bucket);
@@ -172,11 +172,13 @@ void Replica::Impl::MergeInto(BaseRecord base, MergeRequest request, Object inco
   std::optional<ReapPlaces::Place> place = ReapPlaces::PlaceOf(request.key, merged);
   // A value has replaced a collection. Its sequencer may die before it has swept the pages (T15).
   if (HoldsEmptyPages(merged)) place = {request.key.partition, SegmentOf(request.key.bucket, request.key.key)};
-  store_.Write(std::move(request.key), std::move(merged), std::move(encoded), base.mark, WallMs(),
-               [this, place, reply, done = std::move(done)](absl::Status status) mutable {
-                 if (reaping_ != nullptr) reaping_->places.Note(place);
-                 done(status.ok() ? absl::StatusOr<MergeReply>(reply) : absl::StatusOr<MergeReply>(std::move(status)));
-               });
+  store_.Write(
+      std::move(request.key), std::move(merged), std::move(encoded), base.mark, WallMs(),
+      [this, place, reply, done = std::move(done)](absl::Status status) mutable {
+        if (reaping_ != nullptr) reaping_->places.Note(place);
+        done(status.ok() ? absl::StatusOr<MergeReply>(reply) : absl::StatusOr<MergeReply>(std::move(status)));
+      },
+      request.cause == MergeCause::kExchange ? Caching::kIfCached : Caching::kAlways);
 }
 
 LeaseReply Replica::Impl::Lease(const LeaseRequest& request) {
@@ -211,6 +213,10 @@ void Replica::HeedReaping(ReapBooks* books, std::function<void(PartitionId)> beh
 
 void Replica::Erase(RecordKey key, uint64_t hash, Sync sync, ReapedFn done) {
   impl_->Erase(std::move(key), hash, sync, std::move(done));
+}
+
+void Replica::EraseListed(std::vector<ListedRecord> records, uint64_t root, ReapedFn done) {
+  impl_->EraseListed(std::move(records), root, std::move(done));
 }
 
 void Replica::DropLeaf(LeafId leaf, uint64_t hash, ReapedFn done) { impl_->DropLeaf(leaf, hash, std::move(done)); }

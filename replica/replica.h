@@ -69,6 +69,8 @@ class Replica : public LocalReplica {
   // changed: its RecordHash is not `hash`.
   using ReapedFn = absl::AnyInvocable<void(absl::StatusOr<bool>)>;
   void Erase(RecordKey key, uint64_t hash, Sync sync, ReapedFn done);
+  // As ReplicaStore::EraseListed.
+  void EraseListed(std::vector<ListedRecord> records, uint64_t root, ReapedFn done);
   // Deletes a whole leaf that can't be read (StoreEngine::DropLeaf).
   void DropLeaf(LeafId leaf, uint64_t hash, ReapedFn done);
   // Removes the entries that the version vector doesn't need any more (P40).

@@ -57,6 +57,7 @@ class Replica::Impl final : public BatchReplica {
   }
   Era EraOf(PartitionId partition) const { return reaping_ == nullptr ? Era() : reaping_->eras.Now(partition); }
   void Erase(RecordKey key, uint64_t hash, Sync sync, ReapedFn done);
+  void EraseListed(std::vector<ListedRecord> records, uint64_t root, ReapedFn done);
   void DropLeaf(LeafId leaf, uint64_t hash, ReapedFn done);
   void FoldVector(RecordKey key, uint64_t hash, ReapedFn done);
   void KeepOwnPart(RecordKey key, ReapedFn done);
@@ -108,7 +109,7 @@ class Replica::Impl final : public BatchReplica {
   void AwaitRoom(MergeRequest request, size_t bytes, MergeFn done, bool given_up);
   void MintOn(MintCommand command, BaseRecord base, MintedFn minted, DurableFn durable);
 
-  void MergeInto(BaseRecord base, MergeRequest request, Object incoming, MergeFn done);
+  void MergeInto(BaseRecord&& base, MergeRequest&& request, Object&& incoming, MergeFn done);
   void CheckOwnHistory(PartitionId partition, const Object& base, const Object& incoming);
   bool IsCondemned(const MergeRequest& request) const;
   // Whether records of the partition may lack versions that this process has minted: they were reaped, or given up.

@@ -44,6 +44,11 @@ void Replica::Impl::Erase(RecordKey key, uint64_t hash, Sync sync, ReapedFn done
   store_.Erase(std::move(key), hash, sync, std::move(done));
 }
 
+void Replica::Impl::EraseListed(std::vector<ListedRecord> records, uint64_t root, ReapedFn done) {
+  erased_.set(records.front().key.partition.value());
+  store_.EraseListed(std::move(records), root, std::move(done));
+}
+
 void Replica::Impl::DropLeaf(LeafId leaf, uint64_t hash, ReapedFn done) {
   erased_.set(leaf.partition.value());
   store_.DropLeaf(leaf, hash, std::move(done));

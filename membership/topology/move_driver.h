@@ -36,7 +36,7 @@ struct MoveDriverOptions {
   // if their copies are small and soon there.
   size_t under_way_max = 2048;
   size_t under_way_small_max = 8192;
-  uint64_t under_way_bytes = uint64_t{128} << 20;
+  uint64_t under_way_bytes = uint64_t{1} << 30;
   // Ready moves wait so long for others, unless two thirds are ready. Fewer than a fifth wait four times as long. Each
   // change of the cluster state costs every member a new ring, and clients' requests wait meanwhile.
   Duration gather_time = std::chrono::seconds(5);

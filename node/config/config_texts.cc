@@ -106,7 +106,7 @@ std::string ReferencePage() {
       "In the file, `no` and `yes` may be `false` and `true`, and a list with commas may be an array.\n\n"
       "A path with `~`, `$NAME` or other notation of a shell is refused, unless it exists under that very name. These\n"
       "differ between a service and a login, and a node that looks elsewhere finds no data.\n\n"
-      "Reload: whether a running node takes a new value. The others need a restart.\n";
+      "Reload: whether a running node takes a new value from its file after SIGHUP. The others need a restart.\n";
   std::string section = "none yet";
   for (const ConfigKey& key : ConfigSchema()) {
     if (SectionOf(key) != section) {

@@ -122,6 +122,8 @@ constexpr EventRow kEventRows[] = {
      "Nothing: clients repeat it elsewhere."},
     {"RestFailed", Severity::kError,
      "An idle node could not write its buffers into tables. The log on disk still has all.", kCheckDisk},
+    {"SettingsNotReloaded", Severity::kError, "After SIGHUP the settings had a mistake. The node keeps its old ones.",
+     "Correct what `why` names, and send SIGHUP again."},
     {"SpaceNotReclaimed", Severity::kError,
      "A compaction that was to free the space of dead records failed. The node serves on, and tries again in an hour.",
      kCheckDisk},

@@ -125,9 +125,7 @@ void Node::MakeShards(const RingPtr& ring, uint64_t stamp_floor) {
     ShardHints hints{.store = environment_.hints,
                      .bytes_max = options_.hint_bytes_max / environment_.shards.size(),
                      .shards = shard_count(),
-                     .budget = options_.background};
-    hints.budget.bytes_per_second_max =
-        std::max<uint64_t>(1, hints.budget.bytes_per_second_max / environment_.shards.size());
+                     .budget = BudgetOfShard(options_.background, environment_.shards.size())};
     EntropyStart entropy = EntropyOfShard(stamps.shard);
     shards_.push_back(std::make_unique<Shard>(options_.coordinator, shard, environment_.engine, ring, stamps,
                                               options_.record_cache_bytes / environment_.shards.size(), hints,
@@ -250,6 +248,12 @@ size_t Node::CountRecovering() const {
 }
 
 void Node::TellRecovering() { gossip_->SetRecovering(CountRecovering()); }
+
+void Node::SetRates(const BackgroundBudgetOptions& rates) {
+  for (int i = 0; i < shard_count(); ++i) {
+    executor(i).Post([this, i, rates] { shards_[i]->SetRates(BudgetOfShard(rates, shards_.size())); });
+  }
+}
 
 void Node::CompareReplicas() {
   for (int i = 0; i < shard_count(); ++i) {

@@ -182,6 +182,8 @@ class Node {
 
   // Compares this node's records with those of all live peers now. Any thread.
   void CompareReplicas();
+  // Changes the rates of NodeOptions::background. Any thread.
+  void SetRates(const BackgroundBudgetOptions& rates);
 
   // Runs `changed` on the control loop with each change of this node's service: OK, or why it serves no clients
   // (ServiceWatch). The first run comes at once. Any thread, once.

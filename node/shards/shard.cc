@@ -36,6 +36,7 @@ Shard::Shard(CoordinatorOptions options, ShardEnvironment environment, StoreEngi
       background_(hints.budget),
       reaping_budget_(PatientBudget(hints.budget)),
       moving_budget_(MoveBudget(hints.budget)),
+      dropping_budget_(DropBudget(hints.budget)),
       shards_(entropy.shards),
       shard_(entropy.shard),
       lost_(std::move(entropy.lost)),
@@ -51,7 +52,7 @@ Shard::Shard(CoordinatorOptions options, ShardEnvironment environment, StoreEngi
                                               environment, engine, *replica_, moving_budget_, ring)),
       dropped_(std::make_unique<DroppedRecords>(DroppedRecordsOptions(),
                                                 AntiEntropyPlace{options.self, shards_, shard_}, environment, engine,
-                                                *replica_, moving_budget_, ring)),
+                                                *replica_, dropping_budget_, ring)),
       coordinator_(std::make_unique<Coordinator>(options, environment, *replica_, ring, keeper_.get())),
       early_(environment.clock, environment.executor, *this) {
   ResumeRecovery(entropy.recovery);
@@ -75,6 +76,13 @@ Shard::Shard(CoordinatorOptions options, ShardEnvironment environment, StoreEngi
 }
 
 Shard::~Shard() = default;
+
+void Shard::SetRates(const BackgroundBudgetOptions& rates) {
+  background_.SetRates(rates);
+  reaping_budget_.SetRates(PatientBudget(rates));
+  moving_budget_.SetRates(MoveBudget(rates));
+  dropping_budget_.SetRates(DropBudget(rates));
+}
 
 void Shard::ResumeRecovery(const RecoveryRecord& record) {
   for (const auto& [partition, heard] : record.unconfirmed) {
@@ -190,7 +198,7 @@ void Shard::Coordinate(ClientRequest&& request, MonotonicTime entered_at, Coordi
                        ReplyOutlet* outlet) {
   const MonotonicTime now = clock_.Now();
   bool sampled = false;
-  for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_}) {
+  for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_, &dropping_budget_}) {
     sampled |= budget->WantsSample(now);
   }
   // The wait for a lock or a key says nothing about the load.
@@ -204,7 +212,7 @@ void Shard::Coordinate(ClientRequest&& request, MonotonicTime entered_at, Coordi
 Coordinator::ReplyFn Shard::Sampled(Coordinator::ReplyFn reply, ForegroundKind kind) {
   return [this, kind, start = clock_.Now(), reply = std::move(reply)](ClientReply answer) mutable {
     const MonotonicTime now = clock_.Now();
-    for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_}) {
+    for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_, &dropping_budget_}) {
       budget->ObserveForeground(now - start, now, kind);
     }
     const bool yielded = std::exchange(background_yields_, background_.yielding());
@@ -216,8 +224,8 @@ Coordinator::ReplyFn Shard::Sampled(Coordinator::ReplyFn reply, ForegroundKind k
   };
 }
 
-// Copies that a peer takes from here are background work of this node, too. An owner needs them soon. A member that
-// becomes one can wait, but not beyond its deadline, or no page would ever arrive.
+// Copies that a peer takes from here are background work of this node, too. A page doesn't wait beyond its
+// deadline, or none would ever arrive.
 PeerHandler::ReplyFn Shard::Paced(BackgroundBudget& budget, MonotonicTime deadline, ReplyFn reply) {
   return [this, &budget, deadline, reply = std::move(reply)](absl::StatusOr<PeerReply> answer) mutable {
     const auto* page = answer.ok() ? std::get_if<ScanReply>(&*answer) : nullptr;
@@ -267,7 +275,7 @@ void Shard::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadlin
   }
   const auto* scan = std::get_if<ScanRequest>(&request);
   if (scan != nullptr && scan->for_exchange) {
-    reply = Paced(ring_->IsOwner(scan->partition, from) ? background_ : moving_budget_, deadline, std::move(reply));
+    reply = Paced(moving_budget_, deadline, std::move(reply));
   }
   auto* forward = std::get_if<ForwardRequest>(&request);
   if (forward == nullptr) {

@@ -22,7 +22,7 @@ namespace henge {
 
 struct EntropyBudgets {
   BackgroundBudget& repairs;
-  BackgroundBudget& moves;  // of the copies that a new owner makes
+  BackgroundBudget& moves;  // of the copies of recovering partitions
 };
 
 struct EntropyCore {

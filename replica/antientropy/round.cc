@@ -32,6 +32,12 @@ absl::Status Misfit() {
       "the peer's answer does not fit what it was asked about its trees: run versions that fit together");
 }
 
+// A new owner takes writes before its copy begins, so that its tree is seldom quite empty.
+bool LacksMostBranches(const PartitionTree& ours, std::span<const uint64_t, kTreeBranches> theirs) {
+  const auto empty = std::ranges::count(ours.branches(), uint64_t{0});
+  return empty == kTreeBranches || empty - std::ranges::count(theirs, uint64_t{0}) >= kTreeBranches / 2;
+}
+
 uint64_t XorOf(const std::vector<uint64_t>& hashes) {
   uint64_t all = 0;
   for (uint64_t hash : hashes) all ^= hash;
@@ -202,8 +208,8 @@ Task<absl::Status> Round::CompareBranches(std::vector<PartitionId> partitions) {
     const PartitionTree tree = core_->engine.ReadTree(partitions[i]);
     const std::vector<uint8_t> differing = DifferingBranches(tree, hashes);
     const bool left = !differing.empty() && IsLeft(partitions[i], theirs->recovering);
-    const bool all_missing = tree == PartitionTree() && core_->recovery.IsRecovering(partitions[i]);
-    if (!differing.empty() && (left || all_missing)) {
+    const bool most_missing = core_->recovery.IsRecovering(partitions[i]) && LacksMostBranches(tree, hashes);
+    if (!differing.empty() && (left || most_missing)) {
       differ_.insert(partitions[i]);
       all_noted_ = false;
       if (left) {
@@ -226,9 +232,10 @@ Task<absl::Status> Round::CompareBranches(std::vector<PartitionId> partitions) {
 Task<absl::Status> Round::CompareLeaves(std::vector<uint32_t> branches) {
   absl::StatusOr<TreeReply> theirs = co_await Ask(TreeLevel::kLeaves, branches, branches.size() * kLeavesOfBranch);
   if (!theirs.ok()) co_return std::move(theirs).status();
+  PartitionTree tree;
   for (size_t i = 0; i < branches.size(); ++i) {
     const PartitionId partition(static_cast<uint16_t>(branches[i] / kTreeBranches));
-    const PartitionTree tree = core_->engine.ReadTree(partition);
+    if (i == 0 || branches[i - 1] / kTreeBranches != partition.value()) tree = core_->engine.ReadTree(partition);
     const auto first = static_cast<uint8_t>(branches[i] % kTreeBranches * kLeavesOfBranch);
     for (int leaf = 0; leaf < kLeavesOfBranch; ++leaf) {
       const auto segment = static_cast<uint8_t>(first + leaf);

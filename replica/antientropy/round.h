@@ -11,6 +11,7 @@
 // it was (P29).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -23,6 +24,7 @@
 #include "absl/status/statusor.h"
 #include "core/model/trees/recovery_record.h"
 #include "core/runtime/task.h"
+#include "replica/antientropy/copy_window.h"
 #include "replica/antientropy/entropy_core.h"
 
 namespace henge {
@@ -83,8 +85,10 @@ class Round : public std::enable_shared_from_this<Round> {
   };
   // Merges all records of the partition that the peer has and this node lacks.
   Task<CopyEnd> CopyPartition(PartitionId partition);
-  // The hashes of this node's records in the page after `cursor`, ascending.
-  Task<absl::StatusOr<Hashes>> KnownAfter(PartitionId partition, std::string cursor);
+  struct Copy;
+  Task<CopyEnd> CopyPage(Copy* copy, size_t bytes_max);
+  // Lists this node's records in the next page. False if they can't be read.
+  Task<bool> ListKnown(Copy* copy, size_t bytes_max);
   Task<CopyEnd> MergePage(ScanReply page);
   Task<void> CopyNext();
 
@@ -120,7 +124,7 @@ class Round : public std::enable_shared_from_this<Round> {
   Task<bool> Push(RecordKey key);
   // Deletes the records of dropped buckets, which nobody reads any more (P34).
   Task<void> DeleteDropped(LeafId leaf, std::vector<LeafRecord> records);
-  Task<void> Pay(PartitionId partition, size_t bytes);
+  Task<void> Pay(PartitionId partition, size_t bytes, size_t price_min = 0);
 
   EntropyCore* const core_;
   const MemberId peer_;
@@ -134,6 +138,8 @@ class Round : public std::enable_shared_from_this<Round> {
   std::set<PartitionId> large_;            // a list of one segment costs more than some looks at its leaf
   std::deque<LeafId> to_repair_;           // ascending, until the repairs begin
   std::deque<PartitionId> to_copy_;
+  CopyWindow window_{std::max<size_t>(1, core_->options.copy_page_bytes / core_->place.shards),
+                     static_cast<size_t>(core_->options.copy_lanes)};
   MonotonicTime repair_until_;
   bool look_again_ = false;
   bool all_noted_ = true;

@@ -1,6 +1,7 @@
 // The copy of partitions of which this node may lack much. A page of records costs one call and one sync, where the
 // repair of a segment costs several for each record.
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "replica/antientropy/round.h"
@@ -15,6 +16,17 @@ constexpr size_t kUsedForEach = 8;
 // brought fewer than one for each kKnownForEach, leaves the rest to the repair of segments (T31).
 constexpr size_t kKnownOfLargeCopy = 8192;
 constexpr size_t kKnownForEach = 64;
+
+// The budget spreads a page over several turns, with clients' requests between them.
+constexpr size_t kMergesAtOnce = 128;
+// A smaller record takes hardly less of the loop's time.
+constexpr size_t kCopyPriceBytesMin = 256;
+
+size_t BytesOfCopies(std::span<const ScannedRecord> records) {
+  size_t bytes = 0;
+  for (const ScannedRecord& record : records) bytes += record.key.key.size() + record.object.size();
+  return bytes;
+}
 
 struct Merging {
   size_t missing = 1;  // one for the caller, until it has begun them all
@@ -90,60 +102,83 @@ Task<void> Round::CopyNext() {
   if (!compared.ok()) open_.insert(partition);
 }
 
-Task<Round::CopyEnd> Round::CopyPartition(PartitionId partition) {
-  CopyEnd end = CopyEnd::kWhole;
-  std::string cursor;
+struct Round::Copy {
+  PartitionId partition;
+  bool all_known = false;  // this node had no records beyond `known`
+  Hashes known = {};       // ascending
+  std::string cursor = {};
+  bool done = false;
   size_t passed = 0;
   size_t brought = 0;
-  for (bool done = false; !done && end == CopyEnd::kWhole;) {
-    if (core_->engine.disk_class() != DiskClass::kPlenty || IsLeft(partition)) co_return CopyEnd::kLater;
-    if (passed >= kKnownOfLargeCopy && brought * kKnownForEach < passed && !core_->recovery.IsRecovering(partition)) {
+};
+
+Task<Round::CopyEnd> Round::CopyPartition(PartitionId partition) {
+  Copy copy{.partition = partition, .all_known = core_->engine.ReadRoot(partition) == 0};
+  CopyEnd end = CopyEnd::kWhole;
+  while (!copy.done && end == CopyEnd::kWhole) {
+    const bool brings_little = copy.passed >= kKnownOfLargeCopy && copy.brought * kKnownForEach < copy.passed;
+    if (brings_little && !core_->recovery.IsRecovering(partition)) {
       large_.insert(partition);
       co_return CopyEnd::kPartly;
     }
-    absl::StatusOr<Hashes> known = co_await KnownAfter(partition, cursor);
-    if (!known.ok()) co_return CopyEnd::kPartly;
-    ScanRequest request{.partition = partition, .epoch = core_->ring->Epoch(partition), .cursor = cursor};
-    request.bytes_max = static_cast<uint32_t>(core_->options.copy_page_bytes);
-    request.for_exchange = true;
-    request.era = core_->replica.EraOf(partition);
-    passed += known->size();
-    request.known = *std::move(known);
-    absl::StatusOr<PeerReply> reply = co_await Call(std::move(request), core_->options.copy_time_max);
-    auto* page = reply.ok() ? std::get_if<ScanReply>(&*reply) : nullptr;
-    if (page == nullptr) co_return CopyEnd::kPartly;
-    done = page->done;
-    if (!done && page->cursor <= cursor) co_return CopyEnd::kPartly;
-    cursor = page->cursor;
-    brought += page->items.size();
-    end = co_await MergePage(std::move(*page));
+    const Completion<size_t> room = window_.Take(partition);
+    const size_t bytes = co_await room;
+    end = co_await CopyPage(&copy, bytes);
+    window_.Return(bytes);
   }
   co_return end;
 }
 
-Task<absl::StatusOr<Round::Hashes>> Round::KnownAfter(PartitionId partition, std::string cursor) {
-  Hashes known;
-  if (core_->engine.ReadTree(partition) == PartitionTree()) co_return known;
+Task<Round::CopyEnd> Round::CopyPage(Copy* copy, size_t bytes_max) {
+  const PartitionId partition = copy->partition;
+  if (core_->engine.disk_class() != DiskClass::kPlenty || IsLeft(partition)) co_return CopyEnd::kLater;
+  const bool listed = co_await ListKnown(copy, bytes_max);
+  if (!listed) co_return CopyEnd::kPartly;
+  ScanRequest request{.partition = partition, .epoch = core_->ring->Epoch(partition), .cursor = copy->cursor};
+  request.bytes_max = static_cast<uint32_t>(bytes_max);
+  request.for_exchange = true;
+  request.era = core_->replica.EraOf(partition);
+  request.known = copy->known;
+  absl::StatusOr<PeerReply> reply = co_await Call(std::move(request), core_->options.copy_time_max);
+  auto* page = reply.ok() ? std::get_if<ScanReply>(&*reply) : nullptr;
+  if (page == nullptr || (!page->done && page->cursor <= copy->cursor)) co_return CopyEnd::kPartly;
+  if (!page->done) window_.NoteFullPage(bytes_max);
+  if (page->done && copy->cursor.empty()) window_.NoteOnlyPage(BytesOfCopies(page->items));
+  copy->done = page->done;
+  copy->cursor = page->cursor;
+  copy->brought += page->items.size();
+  co_return co_await MergePage(std::move(*page));
+}
+
+Task<bool> Round::ListKnown(Copy* copy, size_t bytes_max) {
+  if (copy->all_known) co_return true;
   Completion<absl::StatusOr<StoreEngine::Page>> scanned;
-  core_->engine.Scan(partition, std::move(cursor), core_->options.copy_page_bytes, core_->env.executor,
+  core_->engine.Scan(copy->partition, copy->cursor, bytes_max, core_->env.executor,
                      [scanned](absl::StatusOr<StoreEngine::Page> page) mutable { scanned.Set(std::move(page)); });
-  absl::StatusOr<StoreEngine::Page> page = co_await scanned;
-  if (!page.ok()) co_return std::move(page).status();
+  const absl::StatusOr<StoreEngine::Page> page = co_await scanned;
+  if (!page.ok()) co_return false;
+  Hashes& known = copy->known;
+  known.clear();
   for (const auto& [key, record] : page->items) {
     known.push_back(RecordHash(core_->engine.tree_key(), key.bucket, key.key, record.object));
   }
   std::sort(known.begin(), known.end());
   known.resize(std::min(known.size(), kScanKnownMax));
-  co_return known;
+  copy->all_known = page->done;
+  copy->passed += known.size();
+  co_return true;
 }
 
-// Merges all records of the page in one turn, so that they share a batch and its sync.
+// No merge waits for the one before it, so that they share batches and syncs.
 Task<Round::CopyEnd> Round::MergePage(ScanReply page) {
-  size_t bytes = 0;
-  for (const ScannedRecord& item : page.items) bytes += item.key.key.size() + item.object.size();
-  if (bytes > 0) co_await Pay(page.items.front().key.partition, bytes);
   auto merging = std::make_shared<Merging>();
-  for (ScannedRecord& item : page.items) {
+  for (size_t i = 0; i < page.items.size(); ++i) {
+    ScannedRecord& item = page.items[i];
+    if (i % kMergesAtOnce == 0) {
+      const size_t count = std::min(kMergesAtOnce, page.items.size() - i);
+      const size_t bytes = BytesOfCopies({&item, count});
+      co_await Pay(item.key.partition, bytes, count * kCopyPriceBytesMin);
+    }
     const Bucket bucket = BucketOf(item.key.bucket);
     if (bucket == Bucket::kUnknown) merging->whole = false;
     if (bucket != Bucket::kKnown) continue;

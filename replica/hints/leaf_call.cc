@@ -16,7 +16,9 @@ Task<absl::StatusOr<std::vector<uint64_t>>> AskLeaves(ShardEnvironment environme
   if (control == nullptr) co_return absl::InternalError("the peer answered with another kind of reply");
   absl::StatusOr<LeafAnswer> leaves = LeafAnswer::Decode(control->body);
   if (!leaves.ok()) co_return std::move(leaves).status();
-  if (leaves->hashes.size() != ask.segments.count()) co_return absl::InternalError("the peer told of other leaves");
+  if (!ask.lists_records && leaves->hashes.size() != ask.segments.count()) {
+    co_return absl::InternalError("the peer told of other leaves");
+  }
   co_return std::move(leaves->hashes);
 }
 

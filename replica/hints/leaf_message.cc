@@ -8,6 +8,8 @@
 namespace henge {
 namespace {
 
+constexpr uint8_t kListsRecords = 1;
+
 absl::Status Corrupt() { return absl::InvalidArgumentError("a message about leaves that is truncated or corrupt"); }
 
 }  // namespace
@@ -26,6 +28,7 @@ std::string LeafAsk::Encode() const {
   for (size_t i = 0; i < segments.size(); ++i) {
     if (segments[i]) out.Byte(static_cast<uint8_t>(i));
   }
+  if (lists_records) out.Byte(kListsRecords);
   return bytes;
 }
 
@@ -47,7 +50,8 @@ absl::StatusOr<LeafAsk> LeafAsk::Decode(std::string_view bytes) {
     last = segment;
     ask.segments.set(static_cast<size_t>(segment));
   }
-  if (!in.AtEnd()) return Corrupt();
+  ask.lists_records = count == 1 && in.remaining() > 0;
+  if ((ask.lists_records && in.Byte() != kListsRecords) || !in.AtEnd()) return Corrupt();
   return ask;
 }
 
@@ -64,7 +68,7 @@ absl::StatusOr<LeafAnswer> LeafAnswer::Decode(std::string_view bytes) {
   ByteReader in(bytes);
   HENGE_RETURN_IF_ERROR(ReadMessageVersion(in, kLeafMessageVersion, "a message about leaves"));
   LeafAnswer answer;
-  const uint64_t count = in.VarintUpTo(kTreeLeaves);
+  const uint64_t count = in.VarintUpTo(kListedHashesMax);
   for (uint64_t i = 0; i < count && in.ok(); ++i) answer.hashes.push_back(in.Fixed64());
   if (!in.AtEnd()) return Corrupt();
   return answer;

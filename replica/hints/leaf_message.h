@@ -17,11 +17,14 @@
 namespace henge {
 
 inline constexpr uint8_t kLeafMessageVersion = 1;
+// A longer list of records is cut.
+inline constexpr size_t kListedHashesMax = size_t{1} << 16;
 
 struct LeafAsk {
   TreeParameters parameters;
   PartitionId partition;
   SegmentSet segments;
+  bool lists_records = false;  // asks for the hashes of the records of one segment
 
   bool operator==(const LeafAsk&) const = default;
   std::string Encode() const;
@@ -29,7 +32,7 @@ struct LeafAsk {
   static absl::StatusOr<LeafAsk> Decode(std::string_view bytes);
 };
 
-// The hashes of the requested segments, in ascending order of segment.
+// The hashes of the requested segments, in ascending order of segment; or those of the records.
 struct LeafAnswer {
   std::vector<uint64_t> hashes;
 

@@ -3,6 +3,7 @@
 // Owned by the node; control loop only. The trees are in the engine's memory, as of the last batch (P11).
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "core/base/figures.h"
@@ -10,6 +11,7 @@
 #include "core/runtime/control_plane.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/repeat_guard.h"
+#include "replica/hints/leaf_message.h"
 #include "storage/records/store_engine.h"
 
 namespace henge {
@@ -31,7 +33,8 @@ class LeafService : public ControlService {
   const LeafFigures& figures() const { return figures_; }
 
  private:
-  absl::StatusOr<std::string> Answer(const std::string& body) const;
+  absl::StatusOr<LeafAsk> Check(const std::string& body) const;
+  void ListRecords(const LeafAsk& ask, ReplyFn reply);
 
   const MemberId self_;
   const ShardEnvironment env_;
@@ -39,6 +42,7 @@ class LeafService : public ControlService {
   RingPtr ring_;
   LeafFigures figures_;
   RepeatGuard said_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // late answers find it expired
 };
 
 }  // namespace henge

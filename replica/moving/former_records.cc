@@ -2,10 +2,8 @@
 
 #include <algorithm>
 #include <iterator>
-#include <map>
 #include <utility>
 
-#include "core/model/ring/slot.h"
 #include "core/model/trees/merkle.h"
 #include "core/runtime/timer_await.h"
 #include "replica/antientropy/taken_leaves.h"
@@ -13,10 +11,6 @@
 
 namespace henge {
 namespace {
-
-constexpr size_t kPassPageBytes = size_t{64} << 10;
-// Of the records that a pass lists before it deletes them. All keys with one hash tag are in one partition.
-constexpr size_t kPassListBytesMax = size_t{1} << 20;
 
 SegmentSet SegmentsWithRecords(const PartitionTree& tree) {
   SegmentSet segments;
@@ -27,14 +21,6 @@ SegmentSet SegmentsWithRecords(const PartitionTree& tree) {
 }
 
 }  // namespace
-
-// The segments of one partition that are still to be given up, each with its hash at all holders.
-struct FormerRecords::Segments {
-  std::deque<std::pair<LeafId, std::optional<uint64_t>>> left;
-  LayoutEpoch epoch;         // in another one, the hashes are not those of all holders
-  Sync sync = Sync::kLater;  // of the deletions
-  bool whole = true;
-};
 
 // The answers of the holders about some segments, in ascending order.
 struct FormerRecords::Told {
@@ -169,55 +155,18 @@ Task<bool> FormerRecords::GiveUp(PartitionId partition) {
   co_return whole && !stopped_;
 }
 
-Task<void> FormerRecords::DeleteEqual(PartitionId partition, std::shared_ptr<Segments> segments) {
-  const PartitionTree tree = engine_.ReadTree(partition);
-  SegmentSet wanted;
-  for (const auto& [leaf, hash] : segments->left) {
-    wanted[leaf.segment] = hash == tree.leaf(leaf.segment);
-  }
-  std::string cursor;
-  for (bool done = wanted.none(); !done && !stopped_ && ring_->Epoch(partition) == segments->epoch;) {
-    std::map<uint8_t, Records> found;  // by segment
-    for (size_t bytes = 0; !done && bytes < kPassListBytesMax;) {
-      Completion<absl::StatusOr<StoreEngine::Page>> read;
-      engine_.Scan(partition, std::move(cursor), kPassPageBytes, env_.executor,
-                   [read](absl::StatusOr<StoreEngine::Page> page) mutable { read.Set(std::move(page)); });
-      absl::StatusOr<StoreEngine::Page> page = co_await read;
-      if (!page.ok() || stopped_) co_return;
-      for (const auto& [key, stored] : page->items) {
-        const uint8_t segment = SegmentOf(key.bucket, key.key);
-        if (!wanted[segment]) continue;
-        const uint64_t hash = RecordHash(engine_.tree_key(), key.bucket, key.key, stored.object);
-        found[segment].push_back({key.bucket, key.key, hash});
-        bytes += sizeof(LeafRecord) + key.key.size();
-      }
-      cursor = std::move(page->cursor);
-      done = page->done;
-    }
-    Records equal;
-    // A segment that has changed, or is only partly in this list, has another hash and stays.
-    std::erase_if(segments->left, [&](const auto& one) {
-      const auto at = found.find(one.first.segment);
-      if (at == found.end()) return false;
-      uint64_t hash = 0;
-      for (const LeafRecord& record : at->second) hash ^= record.hash;
-      if (one.second != hash) return false;
-      std::move(at->second.begin(), at->second.end(), std::back_inserter(equal));
-      return true;
-    });
-    const bool gone =
-        co_await GiveUpRecords(partition, segments->epoch, std::move(equal), /*all_have_them=*/true, segments->sync);
-    segments->whole = segments->whole && gone;
-  }
-}
-
 Task<bool> FormerRecords::GiveUpRecords(PartitionId partition, LayoutEpoch epoch, Records records, bool all_have_them,
                                         Sync sync) {
   bool whole = true;
   for (size_t begin = 0; begin < records.size() && !stopped_; begin += options_.records_at_once) {
     const size_t end = std::min(begin + options_.records_at_once, records.size());
-    co_await Pay(end - begin);
-    if (ring_->Epoch(partition) != epoch) co_return false;
+    co_await Pay((end - begin) * kDeletionPriceBytes);
+    if (records_in_flight_ >= options_.records_in_flight_max) {
+      const Completion<bool> room = awaiting_room_.emplace_back();
+      co_await room;
+    }
+    if (stopped_ || ring_->Epoch(partition) != epoch) co_return false;
+    records_in_flight_ += end - begin;
     auto batch = std::make_shared<Batch>();
     batch->sync = sync;
     for (size_t i = begin; i < end; ++i) {
@@ -233,13 +182,23 @@ Task<bool> FormerRecords::GiveUpRecords(PartitionId partition, LayoutEpoch epoch
     }
     batch->End(true);
     const bool gone = co_await batch->done;
+    EndFlight(end - begin);
     whole = whole && gone;
   }
   co_return whole && !stopped_;
 }
 
-Task<void> FormerRecords::Pay(size_t deletions) {
-  const Duration wait = budget_.Take(deletions * kDeletionPriceBytes, env_.clock.Now());
+void FormerRecords::EndFlight(size_t records) {
+  records_in_flight_ -= records;
+  while (!awaiting_room_.empty() && records_in_flight_ < options_.records_in_flight_max) {
+    Completion<bool> next = std::move(awaiting_room_.front());
+    awaiting_room_.pop_front();
+    next.Set(true);
+  }
+}
+
+Task<void> FormerRecords::Pay(uint64_t bytes) {
+  const Duration wait = budget_.Take(bytes, env_.clock.Now());
   if (wait > Duration{0}) co_await SleepUntil(env_.executor, env_.clock.Now() + wait);
 }
 
@@ -358,7 +317,7 @@ Task<FormerRecords::Told> FormerRecords::AskHolders(PartitionId partition, Segme
     }
     first = false;
   }
-  if (ring_ != ring) told.hashes = unknown;
+  if (ring_->Epoch(partition) != ask.parameters.epoch) told.hashes = unknown;
   co_return told;
 }
 

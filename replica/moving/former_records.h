@@ -2,7 +2,7 @@
 // then deletes them (P28).
 //
 // Loop-affine, owned by the shard. It looks for such records at the start and after each change of the ring. If all
-// holders have the same records in a segment, the segment is deleted without sending anything. Otherwise each record is
+// holders have a record, as their leaves or their lists show, it is deleted without being sent. Each other record is
 // first merged into all holders. A record that changed meanwhile stays for the next pass. If the partition gets another
 // epoch, all records that are left stay, since its new holders may lack them. While a holder can't be reached, the
 // others don't get again what they have: equal segments, and the records that they have acknowledged. One sync makes
@@ -36,11 +36,13 @@ struct FormerRecordsOptions {
   Duration backoff_max = std::chrono::seconds(30);
   // While a holder is away, the others get acknowledged records again after this time: a disk may be lost since.
   Duration repeat_time = std::chrono::minutes(10);
-  // Clients' reads from the disk wait behind those of all lanes.
-  size_t partitions_at_once = 4;
-  size_t segments_at_once = 4;  // of each partition
+  // Most of the time of a small partition is spent waiting for answers and syncs.
+  size_t partitions_at_once = 32;
+  size_t segments_at_once = 8;  // of each partition
   // Of each segment. Clients' requests wait while they are read and deleted.
   size_t records_at_once = 16;
+  // Of all segments. They take memory, and clients' reads from the disk wait behind them.
+  size_t records_in_flight_max = 256;
 };
 
 struct FormerRecordsFigures : FigureSet {
@@ -65,7 +67,14 @@ class FormerRecords {
  private:
   using Records = std::vector<LeafRecord>;
   struct Batch;
-  struct Segments;
+  struct EqualPass;
+  // The segments of one partition that are still to be given up, each with its hash at all holders.
+  struct Segments {
+    std::deque<std::pair<LeafId, std::optional<uint64_t>>> left;
+    LayoutEpoch epoch;         // in another one, the hashes are not those of all holders
+    Sync sync = Sync::kLater;  // of the deletions
+    bool whole = true;
+  };
   struct Told;
   // The last time that the records of a partition were sent.
   struct Sent {
@@ -80,9 +89,12 @@ class FormerRecords {
   Task<void> Pass();
   Task<void> GiveUpPartitions(std::shared_ptr<std::deque<PartitionId>> partitions, Completion<bool> done);
   Task<bool> GiveUp(PartitionId partition);
-  // Deletes the segments of which all holders have the same records. It finds them in one pass over the partition,
-  // since a look at each segment would cost a seek on the disk. The other segments stay in `segments`.
+  // Deletes the records that all holders have. It finds them in one pass over the partition,
+  // since a look at each segment would cost a seek on the disk. Segments with other records stay in `segments`.
   Task<void> DeleteEqual(PartitionId partition, std::shared_ptr<Segments> segments);
+  Task<void> ProveSegment(EqualPass* pass);
+  // False if the partition has changed since the pass began.
+  Task<bool> EraseProved(EqualPass* pass);
   Task<void> GiveUpAll(std::shared_ptr<Segments> segments);
   Task<void> GiveUpSegments(std::shared_ptr<Segments> segments, Completion<bool> done);
   Task<bool> GiveUpSegment(LeafId leaf, std::optional<uint64_t> hash_of_holders, Sync sync);
@@ -97,8 +109,9 @@ class FormerRecords {
   bool OthersHaveAll(PartitionId partition, uint64_t root, const std::set<MemberId>& away) const;
   void Send(RecordKey key, uint64_t hash, std::shared_ptr<Batch> batch);
   void Delete(RecordKey key, uint64_t hash, std::shared_ptr<Batch> batch);
-  // Waits until the budget allows so many deletions.
-  Task<void> Pay(size_t deletions);
+  // Waits until the budget allows so many bytes.
+  Task<void> Pay(uint64_t bytes);
+  void EndFlight(size_t records);
   // None if this node holds the partition again.
   std::vector<MemberId> Holders(PartitionId partition) const;
 
@@ -111,6 +124,8 @@ class FormerRecords {
   RingPtr ring_;
   FormerRecordsFigures figures_;
   std::map<PartitionId, Sent> sent_;  // of partitions that are not given up yet
+  size_t records_in_flight_ = 0;
+  std::deque<Completion<bool>> awaiting_room_;
   bool running_ = false;
   bool stopped_ = false;
   Duration backoff_{0};

@@ -1,5 +1,6 @@
 #include "storage/records/replica_store.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
@@ -14,6 +15,12 @@ namespace {
 constexpr size_t kRecordsPerSlice = 512;
 
 }  // namespace
+
+ListedRecord ListedRecord::Of(ClusterId tree_key, RecordKey key, const StoredRecord& stored) {
+  const uint64_t hash = RecordHash(tree_key, key.bucket, key.key, stored.object);
+  const absl::StatusOr<Object> object = Object::Decode(stored.object);
+  return {std::move(key), hash, object.ok() ? KeyKind::Of(*object) : KeyKind::Dead(), stored.object.size()};
+}
 
 void ReplicaStore::Impl::Refuse(Request& request, const absl::Status& status) {
   if (request.read) {
@@ -57,6 +64,7 @@ void ReplicaStore::Impl::Prefetch(const std::vector<Request>& requests) const {
 // The cache takes new records only after all answers are delivered, because these point into the cache.
 void ReplicaStore::Impl::FlushReads() {
   std::vector<Request> requests = std::exchange(requests_, {});
+  requests_.reserve(std::min(2 * requests.size(), kRecordsPerSlice));
   if (absl::Status health = engine_.health(); !health.ok()) {
     for (Request& request : requests) Refuse(request, health);
     return;
@@ -188,9 +196,9 @@ ReplicaStore::Impl::Batch& ReplicaStore::Impl::OpenBatch() {
   return *batch_;
 }
 
-void ReplicaStore::Impl::Write(Object object, CommitItem item, DurableCallback durable) {
+void ReplicaStore::Impl::Write(Object object, CommitItem item, DurableCallback durable, Caching caching) {
   Batch& batch = OpenBatch();
-  batch.waiting.push_back(std::move(durable));
+  if (durable) batch.waiting.push_back(std::move(durable));
   const RecordKey& key = item.key;
   written_(key, object);
   const bool delivered = delivery_.key != nullptr && *delivery_.key == key;
@@ -233,7 +241,8 @@ void ReplicaStore::Impl::Write(Object object, CommitItem item, DurableCallback d
   entry.batch = batch_;
   entry.index = batch.items.size();
   entry.sequence = ++last_sequence_;
-  batch.written.push_back({&*found, hashed.hash, entry.sequence, delivered ? delivery_.place : RecordCache::kNoPlace});
+  batch.written.push_back(
+      {&*found, hashed.hash, entry.sequence, delivered ? delivery_.place : RecordCache::kNoPlace, caching});
   batch.items.push_back(std::move(item));
 }
 
@@ -248,6 +257,22 @@ void ReplicaStore::Impl::Erase(RecordKey key, uint64_t hash, Sync sync, EraseCal
         [done = std::move(done)](const absl::Status& status) mutable {
           done(status.ok() ? absl::StatusOr<bool>(true) : absl::StatusOr<bool>(status));
         });
+}
+
+// A write that the root doesn't show yet is still in the overlay.
+void ReplicaStore::Impl::EraseListed(std::vector<ListedRecord> records, uint64_t root, EraseCallback done) {
+  const auto in_use = [this](const ListedRecord& record) {
+    const HashedKey key(record.key);
+    return IsOverlaid(key) || IsOnDisk(key);
+  };
+  if (engine_.ReadRoot(records.front().key.partition) != root || std::ranges::any_of(records, in_use))
+    return done(false);
+  for (ListedRecord& record : records) {
+    overlay_.emplace(record.key, Entry{.hash = record.hash, .kind = record.kind, .bytes = record.bytes});
+    Write(Object(), {.key = std::move(record.key), .erase = true, .sync = Sync::kLater}, nullptr);
+  }
+  OpenBatch().waiting.emplace_back(
+      [done = std::move(done)](const absl::Status& status) mutable { status.ok() ? done(true) : done(status); });
 }
 
 void ReplicaStore::Impl::DropLeaf(LeafId leaf, uint64_t hash, EraseCallback done) {
@@ -279,7 +304,7 @@ void ReplicaStore::Impl::OnCommitted(Batch& batch, const absl::Status& status, s
         continue;
       }
       entry.batch = nullptr;
-      if (items[i].erase) {
+      if (items[i].erase || (written.caching == Caching::kIfCached && written.last_seen == RecordCache::kNoPlace)) {
         cache_.Erase(key);
       } else {
         cache_.Put(key, std::move(items[i].record), written.last_seen);
@@ -329,9 +354,9 @@ void ReplicaStore::ReadBase(RecordKey key, BaseCallback done) {
 }
 
 void ReplicaStore::Write(RecordKey key, Object object, std::string encoded, std::optional<Mark> mark, int64_t now_ms,
-                         DurableCallback durable) {
+                         DurableCallback durable, Caching caching) {
   impl_->Write(std::move(object), {.key = std::move(key), .record = {std::move(encoded), mark, now_ms}},
-               std::move(durable));
+               std::move(durable), caching);
 }
 
 void ReplicaStore::Erase(RecordKey key, uint64_t hash, Sync sync, EraseCallback done) {
@@ -344,6 +369,10 @@ void ReplicaStore::Erase(RecordKey key, uint64_t hash, Sync sync, EraseCallback 
       done(base.status());
     }
   });
+}
+
+void ReplicaStore::EraseListed(std::vector<ListedRecord> records, uint64_t root, EraseCallback done) {
+  impl_->EraseListed(std::move(records), root, std::move(done));
 }
 
 void ReplicaStore::DropLeaf(LeafId leaf, uint64_t hash, EraseCallback done) {

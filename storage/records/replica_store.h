@@ -41,6 +41,19 @@ struct BaseRecord {
   bool durable = true;
 };
 
+// What it takes to erase a record that a scan has read, without reading it again.
+struct ListedRecord {
+  static ListedRecord Of(ClusterId tree_key, RecordKey key, const StoredRecord& stored);
+
+  RecordKey key;
+  uint64_t hash = 0;
+  KeyKind kind;
+  size_t bytes = 0;
+};
+
+// Whether a written record goes into the cache. Copies of whole partitions would push out what clients use.
+enum class Caching : uint8_t { kAlways, kIfCached };
+
 class ReplicaStore {
  public:
   // Keeps up to `cache_bytes` of durable records in memory (record_cache.h).
@@ -84,7 +97,7 @@ class ReplicaStore {
   // when the record is synced, or with the engine's sticky error.
   using DurableCallback = absl::AnyInvocable<void(absl::Status)>;
   void Write(RecordKey key, Object object, std::string encoded, std::optional<Mark> mark, int64_t now_ms,
-             DurableCallback durable);
+             DurableCallback durable, Caching caching = Caching::kAlways);
 
   // Erases the record of `key` if its RecordHash is still `hash` (P23). The calls for one key take effect in order.
   // After an earlier write the record stays. A later write finds no record, and begins a new epoch. `done` gets true
@@ -92,6 +105,10 @@ class ReplicaStore {
   // trees.
   using EraseCallback = absl::AnyInvocable<void(absl::StatusOr<bool>)>;
   void Erase(RecordKey key, uint64_t hash, Sync sync, EraseCallback done);
+
+  // Erases one or more records that their partition held while it had the Merkle root `root`, with Sync::kLater. If it
+  // has another root now, or one of them is being changed, all stay, and `done` gets false inside this call.
+  void EraseListed(std::vector<ListedRecord> records, uint64_t root, EraseCallback done);
 
   // Has the engine drop a leaf (StoreEngine::DropLeaf). The engine then deletes records that may be in the cache. So
   // records of this leaf are never read from the cache again.

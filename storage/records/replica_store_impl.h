@@ -44,6 +44,7 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
       size_t key_hash;
       uint64_t sequence;
       RecordCache::Place last_seen;  // of the record that it replaces
+      Caching caching;
     };
     Batch() {
       items.reserve(kItemsUsual);
@@ -76,7 +77,8 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
 
   void Enqueue(Request request);
   // Makes `object` the newest record of the item's key. The item's part in the leaf is filled in here.
-  void Write(Object object, CommitItem item, DurableCallback durable);
+  void Write(Object object, CommitItem item, DurableCallback durable, Caching caching = Caching::kAlways);
+  void EraseListed(std::vector<ListedRecord> records, uint64_t root, EraseCallback done);
   void Erase(RecordKey key, uint64_t hash, Sync sync, EraseCallback done);
   void DropLeaf(LeafId leaf, uint64_t hash, EraseCallback done);
   void AwaitDurable(const RecordKey& key, DurableCallback durable);

@@ -83,6 +83,7 @@ class NodeProcess::Impl {
 
   const NodeConfig& config() const { return config_; }
   NodeView View();
+  Node& node() { return *node_; }
 
  private:
   // Takes the ports, before the store is opened. Nobody is served yet.
@@ -489,6 +490,7 @@ std::string NodeProcess::client_address() const { return ReachableAddress(client
 std::string NodeProcess::peer_address() const { return ReachableAddress(peer_listen()); }
 
 NodeView NodeProcess::View() { return impl_->View(); }
+void NodeProcess::SetRates(const BackgroundBudgetOptions& rates) { impl_->node().SetRates(rates); }
 bool NodeProcess::Shutdown(Duration patience) { return impl_->Shutdown(patience); }
 
 }  // namespace henge

@@ -42,6 +42,8 @@ class NodeProcess {
 
   // For the port of metrics and health. Valid until the destructor runs.
   NodeView View();
+  // Any thread, before Shutdown().
+  void SetRates(const BackgroundBudgetOptions& rates);
 
   // Refuses new requests, waits at most `patience` for those in flight, then closes everything. Call it once. False if
   // the time was too short: callbacks may be stuck, or even the store, so the process must end without destroying this

@@ -17,6 +17,7 @@
 #include "node/frontend/http/supervision.h"
 #include "node/grpc_compat/library_log.h"
 #include "node/server/process/node_process.h"
+#include "node/server/startup/live_settings.h"
 #include "node/server/startup/own_name.h"
 #include "node/server/startup/path_checks.h"
 #include "node/server/startup/security_files.h"
@@ -111,9 +112,11 @@ int Stopped(int status, SpdlogTracer& log) {
 // Waits for a reason to stop, then stops the node. Returns the exit status of the process, or none if a new node must
 // start on the same data.
 std::optional<int> RunToTheEnd(std::unique_ptr<NodeProcess> process, const NodeConfig& config, StopEvent& stop,
-                               AdminHttp& http, SpdlogTracer& log) {
+                               AdminHttp& http, LiveSettings& live, SpdlogTracer& log) {
   http.Attach(process->View());
+  live.Follow(std::bind_front(&NodeProcess::SetRates, process.get()));
   const StopEvent::Reason reason = stop.Wait();
+  live.Follow(nullptr);
   log.Event(reason.failed ? Severity::kAlarm : Severity::kInfo, "Stopping", {{"why", reason.text}});
   Duration patience = reason.failed ? std::min(config.drain_timeout, kFailedDrainTime) : config.drain_timeout;
   // Only a drained node can start again in this process, and requests that wait for other nodes may take their whole
@@ -190,9 +193,11 @@ int RunNode(const NodeConfig& config, ReadyFile& ready, const SettingsReader& re
   SpdlogTracer& log = **tracer;
   const absl::StatusOr<std::unique_ptr<SecurityFiles>> security = SecurityFiles::Open(config, clock, log);
   if (!security.ok()) return Fail(config, security.status(), &log);
-  StopSignals signals(stop, [&log, &files = **security] {
+  LiveSettings live(config, read_settings, log);
+  StopSignals signals(stop, [&log, &live, &files = **security] {
     log.Reopen();
     files.Reload();
+    live.Reload();
   });
   LibraryLog libraries(clock, log);
 
@@ -236,10 +241,8 @@ int RunNode(const NodeConfig& config, ReadyFile& ready, const SettingsReader& re
                {"memcached_address", now.memcached_listen},
                {"release", std::string(kHengeVersion)}});
     supervision.Started();
-    if (const std::optional<int> status = RunToTheEnd(*std::move(process), config, stop, **http, log);
-        status.has_value()) {
-      return *status;
-    }
+    const std::optional<int> status = RunToTheEnd(*std::move(process), config, stop, **http, live, log);
+    if (status.has_value()) return *status;
   }
 }
 

@@ -122,6 +122,24 @@ TEST(HengedFiles, HangupOpensTheLogFileAgain) {
   EXPECT_THAT(FileText(scratch / "log"), HasSubstr("Stopped"));
 }
 
+TEST(HengedFiles, HangupTakesNewRatesUnlessTheFileHasAMistake) {
+  TempDir scratch;
+  std::vector<std::string> flags = SingleFlags(scratch);
+  std::ofstream(scratch / "henge.toml") << "";
+  flags.push_back("--config=" + (scratch / "henge.toml"));
+  HengedProcess henged(scratch, flags);
+  ASSERT_TRUE(henged.AwaitReady()) << henged.Stderr();
+  const auto logs = [&](const std::string& floor, const std::string& text) {
+    std::ofstream(scratch / "henge.toml") << "[background]\nmove_floor = '" << floor << "'\n";
+    henged.Signal(SIGHUP);
+    return HengedCluster::AwaitTrue([&] { return henged.Stderr().find(text) != std::string::npos; });
+  };
+  EXPECT_TRUE(logs("fast", "SettingsNotReloaded"));
+  EXPECT_THAT(henged.Stderr(), HasSubstr("background.move_floor"));
+  EXPECT_TRUE(logs("7MiB", "7340032"));
+  EXPECT_TRUE(RawClient(henged.client_address()).Put("k", "v").ok());
+}
+
 TEST(HengedFiles, OtherSignalsDoNotKeepItFromDraining) {
   TempDir scratch;
   HengedProcess henged(scratch, SingleFlags(scratch));

@@ -228,16 +228,31 @@ TEST(BackgroundBudgetTest, ComparesReadsOnlyWithReads) {
   EXPECT_TRUE(yields(milliseconds(20)));
 }
 
-TEST(BackgroundBudgetTest, AMoveYieldsSoonerAndFurtherThanHints) {
-  BackgroundBudget budget(kOptions), moves(MoveBudget(kOptions));
-  EXPECT_EQ(moves.rate(), budget.rate()) << "without clients";
-  for (BackgroundBudget* one : {&budget, &moves}) {
+TEST(BackgroundBudgetTest, ADropYieldsSoonerAndFurtherThanHints) {
+  BackgroundBudget budget(kOptions), drops(DropBudget(kOptions));
+  EXPECT_EQ(drops.rate(), budget.rate()) << "without clients";
+  for (BackgroundBudget* one : {&budget, &drops}) {
     MonotonicTime now{seconds(1)};
     for (int i = 0; i < 500; ++i) one->ObserveForeground(milliseconds(10), now += milliseconds(1));
     Send(one, &now, seconds(20), 100, milliseconds(14));
   }
   EXPECT_FALSE(budget.yielding());
-  EXPECT_DOUBLE_EQ(moves.rate(), kFloor * 0.2);
+  EXPECT_DOUBLE_EQ(drops.rate(), kFloor * 0.2);
+}
+
+TEST(BackgroundBudgetTest, AMoveKeepsItsFloorUnderAnyLoadAndFollowsNewRates) {
+  BackgroundBudgetOptions node{.bytes_per_second_max = 1'600'000, .move_floor_bytes_per_second = 400'000};
+  BackgroundBudget moves(MoveBudget(BudgetOfShard(node, 2)));
+  MonotonicTime now{seconds(1)};
+  for (int i = 0; i < 500; ++i) moves.ObserveForeground(milliseconds(1), now += milliseconds(1));
+  Send(&moves, &now, seconds(2), 1000, milliseconds(900));
+  EXPECT_NEAR(Send(&moves, &now, seconds(10), 1000, milliseconds(900)), 2'000'000, 100'000);
+  node.move_floor_bytes_per_second = 800'000;
+  moves.SetRates(MoveBudget(BudgetOfShard(node, 2)));
+  EXPECT_NEAR(Send(&moves, &now, seconds(10), 1000, milliseconds(900)), 4'000'000, 200'000);
+  node.bytes_per_second_max = 200'000;
+  moves.SetRates(MoveBudget(BudgetOfShard(node, 2)));
+  EXPECT_DOUBLE_EQ(moves.rate(), 100'000) << "the maximum is below the floor";
 }
 
 TEST(BackgroundBudgetTest, APatientBudgetIsSmallAndYieldsToASlightDelay) {

@@ -120,6 +120,32 @@ TEST_F(FormerRecordsTest, P28OneSyncMakesAllDeletionsOfAPartitionDurable) {
   EXPECT_EQ(engine.leaf_scans, 1) << "one pass finds all records but those of the last segment";
 }
 
+// One holder lacks some records of segments that are large enough to be listed.
+TEST_F(FormerRecordsTest, P28ARecordThatOneListLacksIsSent) {
+  Fill(2000);
+  for (int i = 0; i < 20; ++i) cluster_.node(new_).engine.records.erase(Key("{k}" + std::to_string(i)));
+  const int before = cluster_.merges;
+  Move();
+  ServeLeaves();
+  cluster_.loop.Pass(seconds(2));
+  EXPECT_TRUE(cluster_.node(former_).engine.records.empty());
+  EXPECT_EQ(cluster_.node(new_).engine.records.size(), 2000u);
+  EXPECT_LT(cluster_.merges - before, 3 * 40);
+}
+
+TEST_F(FormerRecordsTest, SendsWholeSegmentsIfAHolderGivesNoList) {
+  Fill(2000);
+  const RecordKey missed = Key("{k}0");
+  cluster_.node(new_).engine.records.erase(missed);
+  cluster_.node(coordinator_).engine.unreadable_leaves.insert({missed.partition, SegmentOf(missed.bucket, missed.key)});
+  const int before = cluster_.merges;
+  Move();
+  ServeLeaves();
+  cluster_.loop.Pass(seconds(2));
+  EXPECT_TRUE(cluster_.node(new_).engine.records.contains(missed));
+  EXPECT_GT(cluster_.merges - before, 3 * 2);
+}
+
 class SlowFormerRecordsTest : public FormerRecordsTest {
  protected:
   SlowFormerRecordsTest() : FormerRecordsTest({.bytes_per_second_max = 10 << 10}) {}
@@ -127,27 +153,27 @@ class SlowFormerRecordsTest : public FormerRecordsTest {
 
 // Deletions keep a node as busy as copies do.
 TEST_F(SlowFormerRecordsTest, DeletionsKeepToTheBudget) {
-  Fill(100);
+  Fill(1000);
   const auto& left = cluster_.node(former_).engine.records;
   Move();
   ServeLeaves();
   cluster_.loop.Pass(seconds(1));
-  EXPECT_LT(left.size(), 100u);
-  EXPECT_GT(left.size(), 50u);
+  EXPECT_LT(left.size(), 1000u);
+  EXPECT_GT(left.size(), 500u);
   cluster_.loop.Pass(seconds(20));
   EXPECT_TRUE(left.empty());
 }
 
 // Those who hold the partition then may lack the records.
 TEST_F(SlowFormerRecordsTest, P28AnotherEpochEndsTheDeletionsOfEqualRecords) {
-  Fill(100);
+  Fill(1000);
   const auto& records = cluster_.node(former_).engine.records;
   Move();
   ServeLeaves();
   cluster_.loop.Pass(seconds(1));
   const size_t left = records.size();
   ASSERT_GT(left, 0u);
-  ASSERT_LT(left, 100u);
+  ASSERT_LT(left, 1000u);
   ClusterState state = cluster_.ring->state();
   state.version = StateVersion(3);
   state.epochs[PartitionOf(kKey).value()] = LayoutEpoch(3);

@@ -28,6 +28,14 @@ TEST(LeafMessageTest, RoundTrips) {
   EXPECT_EQ(*LeafAnswer::Decode(answer.Encode()), answer);
 }
 
+TEST(LeafMessageTest, AListIsOfOneSegment) {
+  LeafAsk ask{.lists_records = true};
+  for (size_t segments = 0; segments < 3; ask.segments.set(segments++)) {
+    const absl::StatusOr<LeafAsk> read = LeafAsk::Decode(ask.Encode());
+    EXPECT_TRUE(segments == 1 ? read.ok() && *read == ask : absl::IsInvalidArgument(read.status())) << segments;
+  }
+}
+
 TEST(LeafMessageTest, WhatIsCutShortOrOfALaterVersionIsRefused) {
   const std::string ask = SampleAsk().Encode();
   for (size_t size = 0; size < ask.size(); ++size) EXPECT_FALSE(LeafAsk::Decode(ask.substr(0, size)).ok()) << size;

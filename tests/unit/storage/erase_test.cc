@@ -110,6 +110,26 @@ TEST_P(EraseTest, TheRecordIsGoneForWritersAtOnceAndForReadersOnceThatIsDurable)
   EXPECT_EQ(Drift(), 0u);
 }
 
+TEST_P(EraseTest, AListedRecordGoesOnlyIfNothingWasWrittenSince) {
+  const auto erase_listed = [this](uint64_t hash) {
+    store->EraseListed({{Key("k"), hash, KeyKind::Lasting(), 1}}, /*root=*/hash,
+                       [this](absl::StatusOr<bool> erased) { answer = *erased ? "erased" : "changed"; });
+    sim.loop.RunTurn();
+    sim.Settle();
+    return answer + ", " + Durable();
+  };
+  MintDurably("old");
+  Mint("new");
+  sim.loop.RunTurn();
+  ASSERT_EQ(Root(), hashes[0]);
+  EXPECT_EQ(erase_listed(hashes[0]), "changed, new") << "before the write is durable";
+  EXPECT_EQ(erase_listed(hashes[0]), "changed, new") << "afterwards";
+  EXPECT_EQ(erase_listed(hashes[1]), "erased, (absent)");
+  EXPECT_EQ(store->overlay_size(), 0);
+  EXPECT_EQ(Root(), 0u);
+  EXPECT_EQ(Drift(), 0u);
+}
+
 TEST_P(EraseTest, AChangedRecordStays) {
   MintDurably("old");
   MintDurably("new");

@@ -1,0 +1,116 @@
+// Erases the records of a former partition that all holders have, in one pass and without sending any (P28).
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "core/model/ring/slot.h"
+#include "replica/hints/leaf_call.h"
+#include "replica/moving/former_records.h"
+
+namespace henge {
+namespace {
+
+constexpr size_t kPassPageBytes = size_t{256} << 10;
+// Of the list of one segment. A larger one is given up record by record.
+constexpr size_t kPassListBytesMax = size_t{4} << 20;
+// Fewer records are sent sooner than the holders list theirs.
+constexpr size_t kRecordsWorthListing = 3;
+// Clients' requests wait for so many.
+constexpr size_t kErasuresAtOnce = 256;
+// In the budget, which counts bytes of copies: for each erasure, and a share of the bytes that were read for it.
+constexpr uint64_t kErasurePriceBytes = 128;
+constexpr uint64_t kReadBytesForEach = 4;
+
+}  // namespace
+
+struct FormerRecords::EqualPass {
+  PartitionId partition;
+  Segments& segments;
+  PartitionTree tree;           // at the start
+  uint64_t root = tree.root();  // without the records that were erased since
+  bool holders_list = true;     // an earlier release doesn't
+  uint8_t segment = 0;          // that is being read
+  size_t listed_bytes = 0;
+  std::vector<ListedRecord> listed = {};  // of that segment
+  std::vector<ListedRecord> proved = {};  // all holders have them
+};
+
+Task<void> FormerRecords::DeleteEqual(PartitionId partition, std::shared_ptr<Segments> segments) {
+  EqualPass pass{partition, *segments, engine_.ReadTree(partition)};
+  std::string cursor;
+  for (bool goes_on = !segments->left.empty(); goes_on;) {
+    Completion<absl::StatusOr<StoreEngine::Page>> read;
+    engine_.Scan(partition, std::move(cursor), kPassPageBytes, env_.executor,
+                 [read](absl::StatusOr<StoreEngine::Page> page) mutable { read.Set(std::move(page)); });
+    absl::StatusOr<StoreEngine::Page> page = co_await read;
+    if (!page.ok() || stopped_) break;
+    for (auto& [key, stored] : page->items) {
+      const uint8_t segment = SegmentOf(key.bucket, key.key);
+      if (segment != pass.segment) co_await ProveSegment(&pass);
+      pass.segment = segment;
+      pass.listed_bytes += sizeof(ListedRecord) + key.key.size();
+      if (pass.listed_bytes > kPassListBytesMax) continue;
+      pass.listed.push_back(ListedRecord::Of(engine_.tree_key(), std::move(key), stored));
+    }
+    if (page->done) co_await ProveSegment(&pass);
+    const bool erased = co_await EraseProved(&pass);
+    goes_on = erased && !page->done;
+    cursor = std::move(page->cursor);
+  }
+  const PartitionTree rest = engine_.ReadTree(partition);
+  std::erase_if(segments->left, [&rest](const auto& one) { return rest.leaf(one.first.segment) == 0; });
+}
+
+Task<void> FormerRecords::ProveSegment(EqualPass* pass) {
+  std::vector<ListedRecord> records = std::exchange(pass->listed, {});
+  pass->listed_bytes = 0;
+  uint64_t hash = 0;
+  for (const ListedRecord& record : records) hash ^= record.hash;
+  const auto& left = pass->segments.left;
+  const auto told =
+      std::ranges::lower_bound(left, pass->segment, {}, [](const auto& one) { return one.first.segment; });
+  // A segment that has changed, or is only partly in the list, has another hash.
+  if (told == left.end() || told->first.segment != pass->segment || hash != pass->tree.leaf(pass->segment)) co_return;
+  if (told->second != hash) {
+    // Under load the holders soon have later writes in every segment, but most of its records are still the same.
+    if (records.size() < kRecordsWorthListing || !pass->holders_list) co_return;
+    LeafAsk ask{.partition = pass->partition, .lists_records = true};
+    ask.parameters.cluster = ring_->cluster();
+    ask.parameters.epoch = pass->segments.epoch;
+    ask.segments.set(pass->segment);
+    for (const MemberId holder : Holders(pass->partition)) {
+      absl::StatusOr<std::vector<uint64_t>> held = co_await AskLeaves(env_, holder, ask, options_.call_timeout);
+      pass->holders_list = held.ok();
+      if (!held.ok()) co_return;
+      std::ranges::sort(*held);
+      std::erase_if(records, [&held](const ListedRecord& one) { return !std::ranges::binary_search(*held, one.hash); });
+    }
+  }
+  std::ranges::move(records, std::back_inserter(pass->proved));
+}
+
+Task<bool> FormerRecords::EraseProved(EqualPass* pass) {
+  std::vector<ListedRecord> proved = std::exchange(pass->proved, {});
+  for (size_t next = 0; next < proved.size();) {
+    std::vector<ListedRecord> slice;
+    const uint64_t root = pass->root;
+    uint64_t price = 0;
+    for (; next < proved.size() && slice.size() < kErasuresAtOnce; ++next) {
+      price += kErasurePriceBytes + proved[next].bytes / kReadBytesForEach;
+      pass->root ^= slice.emplace_back(std::move(proved[next])).hash;
+    }
+    co_await Pay(price);
+    const PartitionId partition = pass->partition;
+    if (stopped_ || ring_->Epoch(partition) != pass->segments.epoch || Holders(partition).empty()) co_return false;
+    const size_t count = slice.size();
+    Completion<bool> done;
+    replica_.EraseListed(std::move(slice), root,
+                         [done](absl::StatusOr<bool> erased) mutable { done.Set(erased.ok() && *erased); });
+    const bool erased = co_await done;
+    if (!erased) co_return false;
+    figures_.deleted += count;
+  }
+  co_return true;
+}
+
+}  // namespace henge
