@@ -107,3 +107,7 @@ class CassandraCluster(clusters.Cluster):
     def bench_command(self, *arguments):
         return [self._java, "-Xmx512m", "-cp", self._load_path, os.path.join(HERE, "Load.java"), "--endpoints",
                 self.endpoints, "--watch-pid", ",".join(map(str, self.pids)), *arguments]
+
+    def version(self) -> str:
+        with open(os.path.join(HERE, "node.xml"), encoding="utf-8") as file:
+            return file.read().split("cassandra-all")[-1].split("<version>")[1].split("<")[0]

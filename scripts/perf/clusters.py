@@ -3,18 +3,19 @@
 import contextlib
 import json
 import os
-import random
 import re
 import shutil
 import subprocess
 import sys
 import urllib.request
+from typing import Any
 
 from . import proc, processes
 
 NODES = 3
 FILL_PREFIX = "key"  # of the keys of HengeCluster.fill()
-HOT_KEYS = 100_000  # of them, for the clients of HengeCluster.latencies_us()
+FILL_RATE_MIN = 100  # keys a second
+HOT_KEYS = 100_000  # of those keys, for HengeCluster.mixed_load()
 REST_CORE_SHARE = 0.2  # of all nodes together, once the compactions after a load have ended
 REST_BYTES = 1 << 20  # by so much the files of all nodes may grow or shrink in one look
 REST_LOOK_S = 3
@@ -123,7 +124,7 @@ class Cluster:
 
 
 class EtcdCluster(Cluster):
-    """Debian's etcd with its defaults: fsync before ack. Only the quota is higher, so that a long run fits."""
+    """The etcd in PATH with its defaults: fsync before ack. Only the quota is higher, so that a long run fits."""
 
     name = "etcd"
 
@@ -132,6 +133,9 @@ class EtcdCluster(Cluster):
         self._etcd = processes.need_program("etcd", "etcd-server")
         self._etcdctl = processes.need_program("etcdctl", "etcd-client")
         self._bench = processes.need_binary("henge-etcd-bench", build)
+
+    def version(self) -> str:
+        return subprocess.check_output([self._etcd, "--version"], text=True).split()[2]
 
     def _command(self, i):
         scheme = "https" if self._tls else "http"
@@ -176,6 +180,9 @@ class HengeCluster(Cluster):
         self.size = size or self.size
         self._first_members = self.size
         self._settings = settings
+
+    def version(self) -> str:
+        return subprocess.check_output([self._henged, "--version"], text=True).split()[1]
 
     def join(self):
         """Starts one more node, which becomes a member without data. It is the last one from then on."""
@@ -224,27 +231,27 @@ class HengeCluster(Cluster):
 
     def fill(self, keys, value_size):
         """Writes the keys. Their values don't compress."""
-        command = self.henge_command("import", "--blind", "--format", "tsv", "--concurrency", "1024")
-        noise = random.Random(1).randbytes(1 << 20).hex()
-        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
-                              env=processes.environment()) as to:
-            for k in range(keys):
-                at = k * 7919 % (len(noise) - value_size)
-                to.stdin.write(f"{FILL_PREFIX}{k:012}\t{noise[at:at + value_size]}\n".encode())
-            to.stdin.close()
-            if to.wait() != 0:
-                raise processes.Failure("the import failed")
+        self.bench(["--in-place", f"--key-prefix={FILL_PREFIX}", f"--keys={keys}", f"--value-size={value_size}",
+                    "--prefill-clients=1024", "--timeout=60s", "--read-share=1", "--ops=1", "--warm-up=0"],
+                   60 + keys / FILL_RATE_MIN)
 
-    def latencies_us(self, rate, seconds, keys, value_size=256):
-        """The latencies of puts and of gets, of which clients send `rate` a second for some of the keys of fill().
+    def mixed_load(self, seconds: float, keys: int, value_size: int, *pace: str) -> Any:
+        """The figures of half puts and half gets, for some of the keys of fill().
 
         The first put of a key begins with a read.
         """
-        report = self.bench(["--in-place", "--no-prefill", "--key-prefix", FILL_PREFIX, "--keys", str(min(keys, HOT_KEYS)),
-                             "--value-size", str(value_size), "--rate", str(rate), "--read-share", "0.5",
-                             "--warm-up", "1", "--seconds", str(seconds)],
-                            60 + seconds)
-        return {kind: report["stages"][0][kind]["latency_us"] for kind in ("put", "get")}
+        return self.bench(["--in-place", "--no-prefill", "--key-prefix", FILL_PREFIX, "--keys", str(min(keys, HOT_KEYS)),
+                           "--value-size", str(value_size), *pace, "--read-share", "0.5",
+                           "--warm-up", "1", "--seconds", str(seconds)], 60 + seconds)["stages"][0]
+
+    def capacity(self, seconds: float, keys: int, value_size: int) -> float:
+        """The requests a second of that load, if each of 64 clients waits for its answers."""
+        return float(self.mixed_load(seconds, keys, value_size, "--clients=64")["ops_per_s"])
+
+    def latencies_us(self, rate, seconds, keys, value_size=256):
+        """The latencies of puts and of gets in that load, at `rate` requests a second."""
+        stage = self.mixed_load(seconds, keys, value_size, f"--rate={rate}")
+        return {kind: stage[kind]["latency_us"] for kind in ("put", "get")}
 
     def await_that(self, what, ready, timeout_s, pause_s=0.05):
         """Waits until `ready()`, while all nodes run."""

@@ -26,11 +26,6 @@ def percentile_of_all(latencies, percent):
     return samples[math.ceil(len(samples) * percent / 100) - 1]
 
 
-def rise(before, during):
-    """By which share the median of `during` exceeds that of `before`. So a single slow measurement doesn't count."""
-    return statistics.median(during) / statistics.median(before) - 1
-
-
 def _latency_at(latency, percent):
     (low, below), (high, above) = next(pair for pair in zip(_PERCENTILES, _PERCENTILES[1:]) if percent <= pair[1][1])
     return latency[low] + (latency[high] - latency[low]) * (percent - below) / (above - below)

@@ -56,9 +56,6 @@ class HengeRedisCluster(clusters.HengeCluster):
             redis_cli(port, "DEL", "any")
         return int(self.run(["--bucket", "redis-0", "explain", "any"], COMMAND_S)["sequencer"].removeprefix("n")) - 1
 
-    def version(self) -> str:
-        return subprocess.check_output([self._henged, "--version"], text=True).split()[1]
-
 
 class PrimaryWithReplicas(clusters.Cluster):
     """All three sync each write. The primary answers after its own sync, and doesn't wait for the replicas."""

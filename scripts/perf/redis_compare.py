@@ -118,15 +118,10 @@ def port_of(cluster: Store, arguments: argparse.Namespace) -> int:
     return int(cluster.client_ports[0])
 
 
-def measure_once(name: str, folder: str, arguments: argparse.Namespace) -> tuple[str, dict[Stage, Sample]]:
-    """The version of the store, and its samples."""
-    with new_store(name, folder, arguments) as cluster:
-        load = Load(port_of(cluster, arguments), arguments)
-        load.fill()
-        samples = {stage: load.measure(stage) for stage in STAGES}
-        version = cluster.version()
-        end_at_once(cluster)
-    return version, samples
+def measure_strings(port: int, arguments: argparse.Namespace) -> dict[Stage, Sample]:
+    load = Load(port, arguments)
+    load.fill()
+    return {stage: load.measure(stage) for stage in STAGES}
 
 
 def median_rate(samples: list[Sample]) -> float:
@@ -165,17 +160,26 @@ def print_tables(samples: Samples, ratios: Ratios, versions: dict[str, str], arg
     print(f"\n{REMARK}\nThe clients talk to a peer's primary, and in Henge to {node}.")
 
 
-def compare(arguments: argparse.Namespace, folder: str, probe_us: float) -> int:
-    """The exit status. The systems take turns at going first."""
+def in_turns(arguments: argparse.Namespace, folder: str,
+             measure: Callable[[int, argparse.Namespace], dict[Stage, Sample]]) -> tuple[Samples, dict[str, str]]:
+    """The samples of all rounds, and the versions of the systems. They take turns at going first."""
     names = arguments.systems
-    samples: Samples = {name: {stage: [] for stage in STAGES} for name in names}
+    samples: Samples = {name: {} for name in names}
     versions = {}
     for number in range(arguments.rounds):
         for name in names[number % len(names):] + names[:number % len(names)]:
             print(f"round {number + 1} of {arguments.rounds}: {name}", file=sys.stderr)
-            versions[name], found = measure_once(name, folder, arguments)
-            for stage, sample in found.items():
-                samples[name][stage].append(sample)
+            with new_store(name, folder, arguments) as cluster:
+                for stage, sample in measure(port_of(cluster, arguments), arguments).items():
+                    samples[name].setdefault(stage, []).append(sample)
+                versions[name] = cluster.version()
+                end_at_once(cluster)
+    return samples, versions
+
+
+def compare(arguments: argparse.Namespace, folder: str, probe_us: float) -> int:
+    """The exit status."""
+    samples, versions = in_turns(arguments, folder, measure_strings)
     return report(samples, ratios_of(samples), versions, arguments, probe_us, {})
 
 

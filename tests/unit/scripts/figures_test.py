@@ -1,12 +1,13 @@
 """What the measurements in scripts/ compute from the reports of henge bench."""
 
+import json
 import sys
 import unittest
 
 from support import SCRIPTS
 
 sys.path.insert(0, SCRIPTS)
-from perf import figures  # noqa: E402
+from perf import figures, processes, ycsb  # noqa: E402
 
 
 def latencies(usual, slowest):
@@ -31,10 +32,18 @@ class PercentileOfAllTest(unittest.TestCase):
         self.assertAlmostEqual(figures.percentile_of_all([calm] * 9 + [rough], 99), 1)
 
 
-class RiseTest(unittest.TestCase):
-    def test_a_single_slow_measurement_does_not_count(self):
-        self.assertAlmostEqual(figures.rise([2, 2, 9], [3, 3, 90]), 0.5)
-        self.assertAlmostEqual(figures.rise([4, 4, 4], [3, 3]), -0.25)
+class YcsbTest(unittest.TestCase):
+    def report(self, **counts):
+        return json.dumps([{"Operation": name, "Count": str(count), "OPS": str(count / 2), "50th(us)": "1500",
+                            "99th(us)": "9000"} for name, count in counts.items()])
+
+    def test_a_read_with_its_update_counts_once_in_the_last_report(self):
+        sample = ycsb.sample_of(f"{self.report(TOTAL=5)}\nfinished\n{self.report(TOTAL=150, READ_MODIFY_WRITE=50)}")
+        self.assertEqual((round(sample.ops_per_s), sample.p50_ms, sample.p99_ms), (50, 1.5, 9))
+
+    def test_failed_operations_are_no_result(self):
+        for output, why in (self.report(TOTAL=9, READ_ERROR=1), "1 times READ_ERROR"), ("refused", "no result"):
+            self.assertRaisesRegex(processes.Failure, why, ycsb.sample_of, output)
 
 
 if __name__ == "__main__":
