@@ -41,7 +41,7 @@ struct BackgroundBudgetOptions {
 
 // For work that may take hours: a small part of the rate of `all`, and hardly a request of a client gets slower.
 BackgroundBudgetOptions PatientBudget(BackgroundBudgetOptions all);
-// For the partitions that a node gets or gives up, by a move or after the loss of a disk.
+// For the partitions that a node gets or gives up by a move.
 BackgroundBudgetOptions MoveBudget(BackgroundBudgetOptions all);
 // For the records of dropped buckets. Clients come first, and the floor only keeps the work from standing still.
 BackgroundBudgetOptions DropBudget(BackgroundBudgetOptions all);

@@ -279,14 +279,14 @@ constexpr ConfigKey kSchema[] = {
      [](NodeConfig& c) { return &c.node.background.bytes_per_second_max; },
      {1 << 16, int64_t{1} << 40},
      "How many bytes per second this node moves at most for hints, repairs and backups. The rate falls while requests "
-     "of clients are slow, at most to 5 %. Moves and rebuilds may take as much again.",
+     "of clients are slow, at most to 5 %. Moves of partitions may take as much again.",
      nullptr,
      /*reloadable=*/true},
     {"background.move_floor",
      ConfigKind::kBytes,
      [](NodeConfig& c) { return &c.node.background.move_floor_bytes_per_second; },
      {1 << 16, int64_t{1} << 40},
-     "The bytes per second that moves and rebuilds keep on this node, however slow the requests of clients get. They "
+     "The bytes per second that moves of partitions keep on this node, however slow the requests of clients get. They "
      "never exceed background.rate.",
      nullptr,
      /*reloadable=*/true},

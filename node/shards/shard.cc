@@ -224,8 +224,8 @@ Coordinator::ReplyFn Shard::Sampled(Coordinator::ReplyFn reply, ForegroundKind k
   };
 }
 
-// Copies that a peer takes from here are background work of this node, too. A page doesn't wait beyond its
-// deadline, or none would ever arrive.
+// Copies that a peer takes from here are background work of this node, too. An owner needs them soon. A member that
+// becomes one can wait, but not beyond its deadline, or no page would ever arrive.
 PeerHandler::ReplyFn Shard::Paced(BackgroundBudget& budget, MonotonicTime deadline, ReplyFn reply) {
   return [this, &budget, deadline, reply = std::move(reply)](absl::StatusOr<PeerReply> answer) mutable {
     const auto* page = answer.ok() ? std::get_if<ScanReply>(&*answer) : nullptr;
@@ -275,7 +275,7 @@ void Shard::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadlin
   }
   const auto* scan = std::get_if<ScanRequest>(&request);
   if (scan != nullptr && scan->for_exchange) {
-    reply = Paced(moving_budget_, deadline, std::move(reply));
+    reply = Paced(ring_->IsOwner(scan->partition, from) ? background_ : moving_budget_, deadline, std::move(reply));
   }
   auto* forward = std::get_if<ForwardRequest>(&request);
   if (forward == nullptr) {

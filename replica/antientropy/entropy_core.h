@@ -22,7 +22,7 @@ namespace henge {
 
 struct EntropyBudgets {
   BackgroundBudget& repairs;
-  BackgroundBudget& moves;  // of the copies of recovering partitions
+  BackgroundBudget& moves;  // of the copies that a new owner makes
 };
 
 struct EntropyCore {

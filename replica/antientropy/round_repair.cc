@@ -337,8 +337,9 @@ Task<void> Round::DeleteDropped(LeafId leaf, std::vector<LeafRecord> records) {
 
 Task<void> Round::Pay(PartitionId partition, size_t bytes, size_t price_min) {
   core_->figures.bytes_moved += bytes;
-  const bool repairs = core_->ring->IsOwner(partition, core_->place.self) && !core_->recovery.IsRecovering(partition);
-  BackgroundBudget& budget = repairs ? core_->budgets.repairs : core_->budgets.moves;
+  // An owner needs its data soon, even if the partition is about to move: reads wait for its recovery (P15).
+  const bool owns = core_->ring->IsOwner(partition, core_->place.self);
+  BackgroundBudget& budget = owns ? core_->budgets.repairs : core_->budgets.moves;
   const Duration wait = budget.Take(std::max(bytes, price_min), core_->env.clock.Now());
   if (wait > Duration(0)) co_await SleepUntil(core_->env.executor, core_->env.clock.Now() + wait);
 }

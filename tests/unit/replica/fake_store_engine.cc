@@ -4,6 +4,7 @@
 
 #include "core/base/limits.h"
 #include "core/model/ring/bucket.h"
+#include "storage/records/key_format.h"
 
 namespace henge::node_test {
 
@@ -60,15 +61,19 @@ void FakeStoreEngine::Scan(PartitionId partition, std::string cursor, size_t byt
     return;
   }
   Page page{.cursor = cursor, .done = true};
-  size_t bytes = 0;
+  std::map<std::string, const RecordKey*> in_order;
   for (const auto& [key, record] : records) {
-    if (key.partition != partition || key.key <= cursor) continue;
+    if (key.partition == partition) in_order.emplace(StorageKey(key), &key);
+  }
+  size_t bytes = 0;
+  for (auto at = in_order.upper_bound(cursor); at != in_order.end(); ++at) {
+    const auto& [key, record] = *records.find(*at->second);
     if (bytes >= bytes_max) {
       page.done = false;
       break;
     }
     bytes += record.object.size();
-    page.cursor = key.key;
+    page.cursor = at->first;
     page.items.emplace_back(key, record);
   }
   loop.Post([page = std::move(page), done = std::move(done)]() mutable { done(std::move(page)); });

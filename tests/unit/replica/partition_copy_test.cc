@@ -274,7 +274,7 @@ TEST(PartitionCopy, APauseStopsACopyThatIsUnderWay) {
   EXPECT_EQ(cluster.node(1).engine.records.size(), copied);
   EXPECT_LT(copied, kRecords);
   set_paused(false);
-  cluster.loop.Pass(seconds(15));
+  cluster.loop.Pass(seconds(30));  // each record counts as 256 bytes
   EXPECT_EQ(cluster.node(1).engine.records.size(), kRecords);
   EXPECT_THAT(cluster.node(1).whole, ElementsAre(partition));
 }
