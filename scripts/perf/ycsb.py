@@ -9,7 +9,7 @@ import subprocess
 from . import processes, redis_compare
 from .redis_compare import Sample, Stage
 
-# The shares of reads, of updates, and of reads with an update of the same record.
+SHARES = ("readproportion", "updateproportion", "readmodifywriteproportion")
 WORKLOADS = {"YCSB A": (0.5, 0.5, 0), "YCSB B": (0.95, 0.05, 0), "YCSB C": (1, 0, 0), "YCSB F": (0.5, 0, 0.5)}
 STAGES: list[Stage] = [(name, 1) for name in WORKLOADS]
 FIELDS = 10
@@ -50,7 +50,7 @@ def measure(port: int, arguments: argparse.Namespace) -> dict[Stage, Sample]:
     run("load", common | {"recordcount": records + clients}, records)
     samples = {}
     for stage in STAGES:
-        shares = zip(("readproportion", "updateproportion", "readmodifywriteproportion"), WORKLOADS[stage[0]], strict=True)
+        shares = zip(SHARES, WORKLOADS[stage[0]], strict=True)
         workload = functools.partial(run, "run", common | dict(shares))
         samples[stage] = redis_compare.timed(workload, clients, 20 * clients, arguments)
     return samples

@@ -313,7 +313,7 @@ TEST(ReplicaPeer, AScanPagesByBytes) {
     if (page.done) break;
     scan.cursor = page.cursor;
   }
-  EXPECT_THAT(keys, ElementsAre("{t}a", "{t}b", "{t}c"));
+  EXPECT_THAT(keys, ElementsAre("{t}c", "{t}a", "{t}b")) << "by their segments";
 }
 
 TEST(ReplicaPeer, AScanThatEndsAfterTheReplicaTouchesNothing) {
