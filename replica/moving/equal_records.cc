@@ -13,7 +13,7 @@ namespace {
 constexpr size_t kPassPageBytes = size_t{256} << 10;
 // Of the list of one segment. A larger one is given up record by record.
 constexpr size_t kPassListBytesMax = size_t{4} << 20;
-// Fewer records are sent sooner than the holders list theirs.
+// With fewer records, sending them is cheaper than asking for lists.
 constexpr size_t kRecordsWorthListing = 3;
 // Clients' requests wait for so many.
 constexpr size_t kErasuresAtOnce = 256;

@@ -41,7 +41,7 @@ struct BaseRecord {
   bool durable = true;
 };
 
-// What it takes to erase a record that a scan has read, without reading it again.
+// A summary of a scanned record. With it, the store erases the record without a second read.
 struct ListedRecord {
   static ListedRecord Of(ClusterId tree_key, RecordKey key, const StoredRecord& stored);
 
