@@ -171,7 +171,11 @@ void PortWorker::CloseEvicted() {
     evicted.swap(evicted_);
     has_evicted_ = false;
   }
-  for (const uint64_t id : evicted) figures_.evicted += slots_.erase(id);
+  for (const uint64_t id : evicted) {
+    // Counted before the close, since the client may ask another thread for the reason at once.
+    if (slots_.contains(id)) ++figures_.evicted;
+    slots_.erase(id);
+  }
   figures_.connections = slots_.size();
 }
 
