@@ -1,28 +1,34 @@
 // Bounds the bytes that the copies of one round have in flight, and sizes their pages.
 //
 // Each page costs the peer a seek in every level of its store. So large partitions come in a few large pages at a
-// time. Small ones mostly wait for a sync, so many of them come at once.
+// time. Small ones mostly wait for a sync, so many of them come at once. The window begins small and grows while
+// pages come quickly, so that none times out behind the others on a slow link. Clients' requests wait in
+// the same queues as the pages. So the window shrinks for them, but only to a quarter: load must not stop a copy.
 //
 // Owned by a Round, on its loop.
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <map>
 
 #include "core/base/ids.h"
+#include "core/base/time.h"
 #include "core/runtime/task.h"
 
 namespace henge {
 
 class CopyWindow {
  public:
-  // It has room for `pages` of the least size.
-  CopyWindow(size_t page_bytes_min, size_t pages)
-      : page_bytes_min_(page_bytes_min),
-        page_bytes_max_(page_bytes_min * std::max<size_t>(1, pages / kLargePages)),
+  // It grows to `pages` of the least size. `timeout` is that of one page.
+  CopyWindow(size_t page_bytes_min, size_t pages, Duration timeout)
+      : timeout_(timeout),
+        page_bytes_min_(page_bytes_min),
+        window_bytes_min_(page_bytes_min * std::min(pages, kFirstPages)),
+        window_bytes_max_(page_bytes_min * pages),
         page_bytes_(page_bytes_min),
-        free_bytes_(page_bytes_min * pages) {}
+        window_bytes_(window_bytes_min_) {}
 
   // The size of the partition's next page, once there is room. The lowest partition goes first, so that the store
   // gets its records nearly in order.
@@ -33,29 +39,49 @@ class CopyWindow {
   }
 
   void Return(size_t bytes) {
-    free_bytes_ += bytes;
+    taken_bytes_ -= bytes;
     Grant();
   }
 
-  void NoteFullPage(size_t bytes) { page_bytes_ = std::clamp(2 * bytes, page_bytes_, page_bytes_max_); }
+  // `bytes` is what Take() has granted, and `took` the time until the page came or its call failed.
+  void NoteTime(size_t bytes, Duration took, bool clients_are_slow) {
+    fastest_ = std::min(fastest_, took);
+    size_t goal = window_bytes_max_;
+    if (clients_are_slow && took > fastest_ + kQueueTimeMax) goal /= kShareBesideClients;
+    if (took * kQuickPagesPerTimeout > timeout_) goal = 0;
+    const size_t step = std::clamp(goal, window_bytes_ - std::min(bytes, window_bytes_), window_bytes_ + bytes);
+    window_bytes_ = std::max(step, window_bytes_min_);
+    page_bytes_ = std::min(page_bytes_, PageBytesMax());
+  }
+  void NoteFullPage(size_t bytes) { page_bytes_ = std::clamp(2 * bytes, page_bytes_, PageBytesMax()); }
   void NoteOnlyPage(size_t bytes) {
     if (bytes < page_bytes_ / 4) page_bytes_ = std::max(page_bytes_min_, page_bytes_ / 2);
   }
 
  private:
   static constexpr size_t kLargePages = 8;
+  static constexpr size_t kFirstPages = 4;
+  static constexpr int kQuickPagesPerTimeout = 8;
+  static constexpr Duration kQueueTimeMax = std::chrono::milliseconds(10);
+  static constexpr size_t kShareBesideClients = 4;
+
+  size_t PageBytesMax() const { return std::max(page_bytes_min_, window_bytes_ / kLargePages); }
 
   void Grant() {
-    while (!waiting_.empty() && free_bytes_ >= page_bytes_) {
-      free_bytes_ -= page_bytes_;
+    while (!waiting_.empty() && taken_bytes_ + page_bytes_ <= window_bytes_) {
+      taken_bytes_ += page_bytes_;
       waiting_.extract(waiting_.begin()).mapped().Set(page_bytes_);
     }
   }
 
+  const Duration timeout_;
   const size_t page_bytes_min_;
-  const size_t page_bytes_max_;
+  const size_t window_bytes_min_;
+  const size_t window_bytes_max_;
   size_t page_bytes_;
-  size_t free_bytes_;
+  size_t window_bytes_;
+  size_t taken_bytes_ = 0;
+  Duration fastest_ = Duration::max();
   std::multimap<PartitionId, Completion<size_t>> waiting_;
 };
 

@@ -125,6 +125,7 @@ class Round : public std::enable_shared_from_this<Round> {
   // Deletes the records of dropped buckets, which nobody reads any more (P34).
   Task<void> DeleteDropped(LeafId leaf, std::vector<LeafRecord> records);
   Task<void> Pay(PartitionId partition, size_t bytes, size_t price_min = 0);
+  BackgroundBudget& BudgetOf(PartitionId partition) const;
 
   EntropyCore* const core_;
   const MemberId peer_;
@@ -139,7 +140,7 @@ class Round : public std::enable_shared_from_this<Round> {
   std::deque<LeafId> to_repair_;           // ascending, until the repairs begin
   std::deque<PartitionId> to_copy_;
   CopyWindow window_{std::max<size_t>(1, core_->options.copy_page_bytes / core_->place.shards),
-                     static_cast<size_t>(core_->options.copy_lanes)};
+                     static_cast<size_t>(core_->options.copy_lanes), core_->options.copy_time_max};
   MonotonicTime repair_until_;
   bool look_again_ = false;
   bool all_noted_ = true;

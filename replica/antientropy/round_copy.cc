@@ -139,7 +139,9 @@ Task<Round::CopyEnd> Round::CopyPage(Copy* copy, size_t bytes_max) {
   request.for_exchange = true;
   request.era = core_->replica.EraOf(partition);
   request.known = copy->known;
+  const MonotonicTime asked_at = core_->env.clock.Now();
   absl::StatusOr<PeerReply> reply = co_await Call(std::move(request), core_->options.copy_time_max);
+  window_.NoteTime(bytes_max, core_->env.clock.Now() - asked_at, BudgetOf(partition).yielding());
   auto* page = reply.ok() ? std::get_if<ScanReply>(&*reply) : nullptr;
   if (page == nullptr || (!page->done && page->cursor <= copy->cursor)) co_return CopyEnd::kPartly;
   if (!page->done) window_.NoteFullPage(bytes_max);

@@ -335,12 +335,15 @@ Task<void> Round::DeleteDropped(LeafId leaf, std::vector<LeafRecord> records) {
   }
 }
 
-Task<void> Round::Pay(PartitionId partition, size_t bytes, size_t price_min) {
-  core_->figures.bytes_moved += bytes;
+BackgroundBudget& Round::BudgetOf(PartitionId partition) const {
   // An owner needs its data soon, even if the partition is about to move: reads wait for its recovery (P15).
   const bool owns = core_->ring->IsOwner(partition, core_->place.self);
-  BackgroundBudget& budget = owns ? core_->budgets.repairs : core_->budgets.moves;
-  const Duration wait = budget.Take(std::max(bytes, price_min), core_->env.clock.Now());
+  return owns ? core_->budgets.repairs : core_->budgets.moves;
+}
+
+Task<void> Round::Pay(PartitionId partition, size_t bytes, size_t price_min) {
+  core_->figures.bytes_moved += bytes;
+  const Duration wait = BudgetOf(partition).Take(std::max(bytes, price_min), core_->env.clock.Now());
   if (wait > Duration(0)) co_await SleepUntil(core_->env.executor, core_->env.clock.Now() + wait);
 }
 
