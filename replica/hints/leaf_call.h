@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -12,9 +13,15 @@
 
 namespace henge {
 
+using ToldLeaves = Completion<absl::StatusOr<std::vector<uint64_t>>>;
+
 // The hashes of the segments in `ask` at `holder`, in ascending order of segment. UNAVAILABLE or DEADLINE_EXCEEDED if
 // it can't be reached, other errors if it gives no valid answer.
-Task<absl::StatusOr<std::vector<uint64_t>>> AskLeaves(ShardEnvironment environment, MemberId holder, LeafAsk ask,
-                                                      Duration patience);
+ToldLeaves AskLeaves(const ShardEnvironment& environment, MemberId holder, const LeafAsk& ask, Duration patience);
+
+// Asks all at once.
+std::vector<std::pair<MemberId, ToldLeaves>> AskLeavesOfAll(const ShardEnvironment& environment,
+                                                            const std::vector<MemberId>& holders, const LeafAsk& ask,
+                                                            Duration timeout);
 
 }  // namespace henge

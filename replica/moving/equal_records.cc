@@ -78,8 +78,9 @@ Task<void> FormerRecords::ProveSegment(EqualPass* pass) {
     ask.parameters.cluster = ring_->cluster();
     ask.parameters.epoch = pass->segments.epoch;
     ask.segments.set(pass->segment);
-    for (const MemberId holder : Holders(pass->partition)) {
-      absl::StatusOr<std::vector<uint64_t>> held = co_await AskLeaves(env_, holder, ask, options_.call_timeout);
+    const auto answers = AskLeavesOfAll(env_, Holders(pass->partition), ask, options_.call_timeout);
+    for (const auto& [holder, answer] : answers) {
+      absl::StatusOr<std::vector<uint64_t>> held = co_await answer;
       pass->holders_list = held.ok();
       if (!held.ok()) co_return;
       std::ranges::sort(*held);

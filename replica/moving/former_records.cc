@@ -300,8 +300,9 @@ Task<FormerRecords::Told> FormerRecords::AskHolders(PartitionId partition, Segme
   const std::vector<std::optional<uint64_t>> unknown(segments.count());
   Told told{.hashes = unknown};
   bool first = true;
-  for (MemberId holder : Holders(partition)) {
-    const absl::StatusOr<std::vector<uint64_t>> hashes = co_await AskLeaves(env_, holder, ask, options_.call_timeout);
+  const auto answers = AskLeavesOfAll(env_, Holders(partition), ask, options_.call_timeout);
+  for (const auto& [holder, answer] : answers) {
+    const absl::StatusOr<std::vector<uint64_t>> hashes = co_await answer;
     if (absl::IsUnavailable(hashes.status()) || absl::IsDeadlineExceeded(hashes.status())) {
       told.away.insert(holder);
       continue;
