@@ -28,7 +28,10 @@ void HotKeys::Note(std::string_view bucket, std::string_view key, MonotonicTime 
   const uint64_t hash = Hash64(key, Hash64(bucket));
   auto at = static_cast<size_t>(std::ranges::find(hashes_, hash) - hashes_.begin());
   if (at == kCounters) {
-    at = static_cast<size_t>(std::ranges::min_element(counts_) - counts_.begin());
+    // Unlike min_element(), this loop compiles to vector instructions.
+    uint32_t least = counts_[0];
+    for (const uint32_t count : counts_) least = count < least ? count : least;
+    at = static_cast<size_t>(std::ranges::find(counts_, least) - counts_.begin());
     hashes_[at] = hash;
     own_counts_[at] = 0;
   }
