@@ -35,10 +35,13 @@ class ReplicaStoreTest : public ::testing::TestWithParam<size_t> {
       mutation.version = NewValue{value};
       Minted minted = MintVersion(base->object, base->mark, base->object.vv(), mutation, 0, &minter);
       std::string encoded = minted.object.Encode();
-      store->Write(Key(key), minted.object, encoded, minted.mark, 5, [durable](absl::Status status) {
-        EXPECT_TRUE(status.ok()) << status;
-        if (durable != nullptr) *durable = true;
-      });
+      store->Write(
+          Key(key), minted.object, encoded, minted.mark, 5,
+          [durable](absl::Status status) {
+            EXPECT_TRUE(status.ok()) << status;
+            if (durable != nullptr) *durable = true;
+          },
+          caching);
     });
   }
 
@@ -87,6 +90,7 @@ class ReplicaStoreTest : public ::testing::TestWithParam<size_t> {
   std::unique_ptr<ReplicaStore> store;
   Minter minter{StoreId(1), Lifetime(2), 0};
   std::vector<std::string> bases;
+  Caching caching = Caching::kAlways;  // of Mint()
 };
 
 TEST_P(ReplicaStoreTest, AWriteIsTheBaseAtOnceAndReadWhenDurable) {
@@ -304,6 +308,24 @@ TEST_P(ReplicaStoreTest, TheCacheSparesReadsOfTheDisk) {
   EXPECT_EQ(Durable("k"), "old");
   EXPECT_EQ(Base("k"), "old");
   EXPECT_EQ(reads(), before);
+}
+
+TEST_P(ReplicaStoreTest, ACopyReplacesACachedRecordAndAddsNone) {
+  Mint("used", "old");
+  sim.loop.RunTurn();
+  sim.Settle();
+  caching = Caching::kIfCached;
+  Mint("used", "new");
+  Mint("copied", "new");
+  for (int i = 0; i < 4000; ++i) Mint(absl::StrCat("k", i), "v");  // enough for a flush
+  sim.loop.RunTurn();
+  sim.Settle();
+  for (int i = 0; i < 3; ++i) {  // the engine flushes, and empties its own cache
+    sim.engine->RestIfIdle();
+    sim.Settle();
+  }
+  EXPECT_EQ(Durable("used"), GetParam() == 0 ? "not answered" : "new");
+  EXPECT_EQ(Durable("copied"), "not answered");
 }
 
 TEST_P(ReplicaStoreTest, AtRestTheCacheIsEmpty) {
