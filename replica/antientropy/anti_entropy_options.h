@@ -26,8 +26,8 @@ struct AntiEntropyOptions {
   int lanes = 16;  // segments that are repaired at the same time
   // Partitions that are copied at the same time. Most of the time of a small one is spent waiting for a sync.
   int copy_lanes = 64;
-  // The least size (copy_window.h), divided among the shards. The pages of all lanes must arrive in time, also on a
-  // slow link.
+  // The least size (copy_window.h), divided among the shards. The few pages of the smallest window must arrive in time,
+  // also on a slow link.
   size_t copy_page_bytes = size_t{64} << 10;
   Duration copy_time_max = std::chrono::seconds(5);  // for one page, including the peer's pauses for its clients
   // After this time a round leaves the remaining repairs to its peer's next turn.
