@@ -34,6 +34,12 @@ Task<void> RecallInto(KeyLoaderPtr loader, SequencedCallPtr call, std::shared_pt
   done.Set(recalled.status());
 }
 
+// A write's messages go with its batch. Its attempt may time out before that, and a retry finds only the result.
+Task<void> PublishOnCommit(SequencerCore* core, Ending committed, std::vector<ChannelMessage> messages) {
+  const absl::Status status = co_await committed;
+  if (status.ok()) core->publish(std::move(messages));
+}
+
 }  // namespace
 
 Task<ClientReply> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until) {
@@ -234,6 +240,9 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
   (result.exclusive ? core_.metrics.replies_exclusive : core_.metrics.replies_alone) += result.replies.size();
   job->result = result.Encode();
   job->wrote ? tenure.AddResult(call.write_id, *job->result) : NoteIdleRun(*job);
+  if (waits && (job->wrote || keys.wrote()) && !job->messages.empty()) {
+    tasks_.Spawn(PublishOnCommit(&core_, tenure.Commit(), std::exchange(job->messages, {})));
+  }
   job->committed = asks_nobody ? Ending() : waits ? tenure.Commit() : tenure.Confirm();
   if (asks_nobody) job->committed->Set(absl::OkStatus());
   return absl::OkStatus();

@@ -47,8 +47,8 @@ class TypedSequencer {
     int64_t now_ms = 0;
     uint64_t seed = 0;
     std::vector<LoadedKeyPtr> held;
-    std::optional<std::string> result;  // encoded; empty: it was not kept
-    std::vector<ChannelMessage> messages;
+    std::optional<std::string> result;     // encoded; empty: it was not kept
+    std::vector<ChannelMessage> messages;  // of a read: they go with its reply
     std::optional<Ending> committed;
     bool wrote = false;
     std::shared_ptr<void> cache_room;  // that its writes will take
