@@ -6,6 +6,7 @@ SEEDS="7 8 9" tries other commands.
 import itertools
 import os
 import re
+import time
 import unittest
 
 import random_commands
@@ -17,6 +18,9 @@ from redis_nodes import Connection, redis_server, three_nodes
 SEEDS = [int(seed) for seed in os.environ.get("SEEDS", "1 2 3").split()]
 ROUNDS = 50
 ROUNDS_OF_A_SPILL = 5
+# No command goes to a second sequencer sooner. From then on its events are not promised (docs/redis.md).
+FAILOVER_S = 0.3
+ATTEMPTS = 3
 
 
 def events_until_the_mark(subscriber):
@@ -47,16 +51,26 @@ class DifferentialTest(unittest.TestCase):
             if comparable(commands[i], got) != comparable(commands[i], wanted):
                 self.fail(f"{commands[i]}\n  Redis: {wanted}\n  Henge: {got}\n  after: {commands[max(0, i - 8):i]}")
 
-    def compare_commands(self, family, seed, protocol, spilled):
+    def compare_commands(self, family, seed, protocol, spilled, attempts=ATTEMPTS):
+        """Replies must always be the same. Events that differ after a stall must be the same in another attempt."""
         chance = RandomCommands(f"{seed} {protocol} {spilled}", family)
         pair, subscribers = self.connect(seed, protocol), self.connect(seed + 1, protocol)
         self.compare(pair, [["FLUSHALL"], ["CONFIG", "SET", "notify-keyspace-events", "KAnm"]])
         self.compare(subscribers, [["PSUBSCRIBE", "*"]])
+        slowest_s = 0
         for number in range(ROUNDS // 2):
             spill = family.SPILL if spilled and number % ROUNDS_OF_A_SPILL == 0 else []
             commands = [command for _ in range(15) for command in chance.commands()]
-            self.compare(pair, [*spill, *commands, ["GET", "mark"]], family)
-            self.assertEqual(*map(events_until_the_mark, subscribers), commands)
+            began = time.monotonic()
+            self.compare(pair, [*spill, *commands], family)
+            self.compare(pair, [["GET", "mark"]])  # alone, so that it can't be lost with the events of a write
+            slowest_s = max(slowest_s, time.monotonic() - began)
+            wanted, got = map(events_until_the_mark, subscribers)
+            if got != wanted and slowest_s >= FAILOVER_S and attempts > 1:
+                print(f"seed {seed}: other events after a stall of {slowest_s:.1f} s, starting again", flush=True)
+                self.compare_commands(family, seed, protocol, spilled, attempts - 1)
+                return
+            self.assertEqual(wanted, got, commands)
         self.compare(subscribers, [["PUNSUBSCRIBE"]])
 
     def compare_family(self, family, *categories):
