@@ -24,25 +24,12 @@ std::string Popped(const absl::AlphaNum& item) {
 
 class BlockingScenario : public DispatcherScene {
  protected:
-  struct Client {
-    Pending reply;
-    std::shared_ptr<ClientWait> wait;
-  };
-
   void SetUp() override {
     DispatcherScene::SetUp();
     ASSERT_EQ(Do(owners_[0], {"LLEN", "q"}), ":0\r\n");
     scene_.Run(seconds(1));
   }
 
-  // Returns once the command has its place.
-  Client Block(int node, CommandWords words = {"BLPOP", "q", "0"}) {
-    const auto waits = std::make_shared<bool>(false);
-    const auto wait = std::make_shared<ClientWait>([waits] { *waits = true; });
-    const Pending reply = Send(node, {.commands = {std::move(words)}, .wait = wait});
-    EXPECT_TRUE(scene_.Until([&] { return *waits; }, seconds(5)));
-    return {reply, wait};
-  }
   std::vector<Client> BlockInTurn(const std::vector<int>& nodes, size_t count, Duration pause = Duration{0}) {
     std::vector<Client> clients;
     for (size_t i = 0; i < count; ++i, scene_.Run(pause)) clients.push_back(Block(nodes[i % nodes.size()]));

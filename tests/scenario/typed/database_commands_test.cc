@@ -3,7 +3,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "coordinator/commands/database_commands.h"
-#include "core/model/messages/key_events.h"
 #include "tests/scenario/typed/dispatcher_scene.h"
 
 namespace henge::sim {
@@ -103,15 +102,7 @@ TEST_F(DatabaseScenario, T7OnlyASloppyDatabaseIsListedWithoutAMajority) {
 }
 
 TEST_F(DatabaseScenario, T18AKeyThatNoSequencerHoldsHasOneExpiredEvent) {
-  const auto events = std::make_shared<std::vector<std::string>>();
-  for (int i = 0; i < 2 * scene_.size(); ++i) {
-    scene_.node(1 + i / 2).node().shard(i % 2).OnPublish([events](const std::vector<ChannelMessage>& messages) {
-      for (const ChannelMessage& message : messages) events->push_back(message.channel + " " + message.payload);
-    });
-  }
-  scene_.node(1).node().SetKeyEvents(*ParseKeyEvents("Exg"),
-                                     [](const absl::Status& set) { EXPECT_TRUE(set.ok()) << set; });
-  scene_.Run(seconds(1));
+  const auto events = RecordKeyEvents("Exg");
   Fill(0, 3);
   ASSERT_EQ(Do(other_, {"SET", "session", "v", "EX", "2"}), "+OK\r\n");
   scene_.node(owners_[0]).Kill();

@@ -7,12 +7,15 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include "core/model/messages/key_events.h"
 #include "core/model/messages/resp_value.h"
 #include "core/model/ring/databases.h"
 #include "core/model/types/stored_key.h"
+#include "core/runtime/client_wait.h"
 #include "tests/sim/cluster/scene.h"
 
 namespace henge::sim {
@@ -21,6 +24,11 @@ class DispatcherScene : public ::testing::Test {
  protected:
   using Pending = std::shared_ptr<std::optional<CommandReply>>;
   static constexpr std::chrono::seconds kPatience{60};
+
+  struct Client {
+    Pending reply;
+    std::shared_ptr<ClientWait> wait;
+  };
 
   explicit DispatcherScene(const SceneOptions& options = {.shards = 2}) : scene_(options) {}
 
@@ -55,6 +63,28 @@ class DispatcherScene : public ::testing::Test {
   CommandReply Call(int node, CommandRequest request) { return Await(Send(node, std::move(request))); }
   std::string Do(int node, CommandWords words, int database = 0) {
     return Call(node, {.database = database, .commands = {std::move(words)}}).replies.at(0);
+  }
+  // Returns once the command has its place.
+  Client Block(int node, CommandWords words = {"BLPOP", "q", "0"}) {
+    const auto waits = std::make_shared<bool>(false);
+    const auto wait = std::make_shared<ClientWait>([waits] { *waits = true; });
+    const Pending reply = Send(node, {.commands = {std::move(words)}, .wait = wait});
+    EXPECT_TRUE(scene_.Until([&] { return *waits; }, std::chrono::seconds(5)));
+    return {reply, wait};
+  }
+
+  // Switches these events on. The list gets "CHANNEL PAYLOAD" for each that a sequencer publishes.
+  std::shared_ptr<std::vector<std::string>> RecordKeyEvents(std::string_view letters) {
+    auto events = std::make_shared<std::vector<std::string>>();
+    for (int i = 0; i < 2 * scene_.size(); ++i) {
+      scene_.node(1 + i / 2).node().shard(i % 2).OnPublish([events](const std::vector<ChannelMessage>& messages) {
+        for (const ChannelMessage& message : messages) events->push_back(message.channel + " " + message.payload);
+      });
+    }
+    scene_.node(1).node().SetKeyEvents(*ParseKeyEvents(letters),
+                                       [](const absl::Status& set) { EXPECT_TRUE(set.ok()) << set; });
+    scene_.Run(std::chrono::seconds(1));
+    return events;
   }
 
   std::string planned_alarm_;

@@ -5,8 +5,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/model/messages/key_events.h"
-#include "core/runtime/client_wait.h"
 #include "tests/scenario/typed/dispatcher_scene.h"
 
 namespace henge::sim {
@@ -21,18 +19,12 @@ class KeyEventsScenario : public DispatcherScene {
  protected:
   void SetUp() override {
     DispatcherScene::SetUp();
-    const auto note = [events = events_](const std::vector<ChannelMessage>& messages) {
-      for (const ChannelMessage& message : messages) events->push_back(message.payload);
-    };
-    for (int i = 0; i < 2 * scene_.size(); ++i) scene_.node(1 + i / 2).node().shard(i % 2).OnPublish(note);
-    scene_.node(1).node().SetKeyEvents(*ParseKeyEvents("KA"),
-                                       [](const absl::Status& set) { EXPECT_TRUE(set.ok()) << set; });
-    scene_.Run(seconds(1));
+    events_ = RecordKeyEvents("KA");
     ASSERT_EQ(Do(owners_[0], {"EXISTS", "k"}), ":0\r\n");
     scene_.Run(seconds(1));
   }
 
-  const std::shared_ptr<std::vector<std::string>> events_ = std::make_shared<std::vector<std::string>>();
+  std::shared_ptr<std::vector<std::string>> events_;
 };
 
 TEST_F(KeyEventsScenario, AWriteThatIsReplicatedAfterItsAttemptTimedOutHasOneEvent) {
@@ -48,7 +40,7 @@ TEST_F(KeyEventsScenario, AWriteThatIsReplicatedAfterItsAttemptTimedOutHasOneEve
   }
   EXPECT_THAT(Await(reply).replies, ElementsAre(":1\r\n"));
   scene_.Run(seconds(3));
-  EXPECT_THAT(*events_, ElementsAre("incrby"));
+  EXPECT_THAT(*events_, ElementsAre("__keyspace@0__:k incrby"));
 }
 
 TEST_F(KeyEventsScenario, AWriteThatRunsAgainAtTheNextSequencerHasOneEvent) {
@@ -57,22 +49,20 @@ TEST_F(KeyEventsScenario, AWriteThatRunsAgainAtTheNextSequencerHasOneEvent) {
   EXPECT_EQ(scene_.Count("JobLost"), 1);
   scene_.Heal();
   scene_.Run(seconds(5));
-  EXPECT_THAT(*events_, ElementsAre("incrby"));
+  EXPECT_THAT(*events_, ElementsAre("__keyspace@0__:k incrby"));
 }
 
 TEST_F(KeyEventsScenario, APushComesBeforeThePopsOfItsWaiters) {
   constexpr size_t kWaiters = 40;
   CommandWords push = {"RPUSH", "k", "rest"};
   for (size_t i = 0; i < kWaiters; ++i) {
-    const auto waits = std::make_shared<bool>(false);
-    Send(other_, {.commands = {{"BLPOP", "k", "0"}}, .wait = std::make_shared<ClientWait>([waits] { *waits = true; })});
-    ASSERT_TRUE(scene_.Until([&] { return *waits; }, seconds(5)));
+    Block(other_, {"BLPOP", "k", "0"});
     push.push_back(absl::StrCat(i));
   }
   Do(other_, push);
   scene_.Run(seconds(1));
-  std::vector<std::string> wanted(1 + kWaiters, "lpop");
-  wanted.front() = "rpush";
+  std::vector<std::string> wanted(1 + kWaiters, "__keyspace@0__:k lpop");
+  wanted.front() = "__keyspace@0__:k rpush";
   EXPECT_EQ(*events_, wanted);
 }
 
