@@ -29,12 +29,15 @@ struct LevelRange {
 };
 
 // Those of this release. docs/upgrade.md says what it brings.
-inline constexpr LevelRange kKnownLevels{ReleaseLevel(1), ReleaseLevel(3)};
+inline constexpr LevelRange kKnownLevels{ReleaseLevel(1), ReleaseLevel(4)};
 
 // From this level on, nodes take a lease on a key before they make a conditional version in a strict bucket (P43).
 inline constexpr ReleaseLevel kLevelOfLeases{2};
 // From this level on, there may be linearizable buckets and watches, and stores note where small buckets lie.
 inline constexpr ReleaseLevel kLevelOfTerms{3};
+// From this level on, holders keep a batch as a pending entry until a majority has it (T41). The other formats and
+// messages of typed buckets that 0.3 can't read wait for it, too.
+inline constexpr ReleaseLevel kLevelOfWholeBatches{4};
 
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();

@@ -39,6 +39,10 @@ enum class VoteKind : uint8_t {
   // For caches. Each `object` is a message of core/model/cache/cache_message.h.
   kFetch = 11,  // promise this term, then send your copies of these keys (T25)
   kTouch = 12,  // note that these keys were read, then confirm
+  // For typed buckets, from kLevelOfWholeBatches on. Each `object` is a message of core/model/entries.
+  kReport = 13,  // promise this term, then send the last entry that you have taken (T42)
+  kEntry = 14,   // store this entry as pending, unless you have promised a later term (T41)
+  kSettle = 15,  // a majority has this entry: apply it
 };
 
 // The most commands that run on one key at once.
