@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/terms/ballots.h"
+#include "core/model/terms/job_failures.h"
 #include "core/model/versions/read_edge.h"
 #include "core/runtime/timer_await.h"
 #include "sequencer/cache/missed_job.h"
@@ -91,10 +92,12 @@ Task<ClientReply> CallRouter::Serve(SequencedRequest request) {
   const Bucket* const bucket = core_.ring->state().FindBucket(call->key.bucket);
   call->typed = bucket != nullptr && bucket->typed;
   call->maybe_alone = call->request.retry && MayRunAlone(*call);
+  if (call->typed && IsMutation(call->request.op)) EndTermIfCutOff(call->key.partition);
   if (locks) core_.metrics.lock_waiters = ++lock_calls_;
   ClientReply reply = co_await TryOwners(call);
   if (locks) core_.metrics.lock_waiters = --lock_calls_;
   if (reply.facts.needed == 0 && call->in_doubt) reply.outcome = MutationOutcome::kUnknown;
+  if (call->typed && call->in_doubt && !call->maybe_alone && call->hops == 0) MarkNeverAlone(&reply.status);
   if (absl::IsUnavailable(reply.status) && MayMiss(*call)) {
     CacheHolder& caches = core_.voter.caches();
     std::optional<std::string> misses =
@@ -116,6 +119,7 @@ Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
   MonotonicTime wait_until = WaitUntil(*call, begun);
   const bool patient = call->request.patient && call->hops == 0;
   absl::Status why;  // of the attempt that tells most
+  bool loads = false;
   for (int pass = 0;; ++pass) {
     const PreferenceList owners = OwnersToTry(*call);
     for (const MemberId owner : owners) {
@@ -135,6 +139,7 @@ Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
         if (MayRunAlone(*call)) reply = co_await Forward(call, owner, pass, wait_until, /*alone=*/true);
       }
       if (IsFinal(reply)) co_return reply;
+      loads = loads || reply.status == StillLoadingError();
       const bool tells_more = owner == core_.self || absl::IsResourceExhausted(reply.status);
       if (why.ok() || (tells_more && !absl::IsDeadlineExceeded(reply.status))) why = std::move(reply.status);
     }
@@ -146,11 +151,32 @@ Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
     if (gives_way || absl::IsResourceExhausted(why) || again >= call->deadline || !CheckGoesOn(*call).ok()) break;
     co_await SleepUntil(core_.env.executor, again);
   }
+  if (loads && SeemsToReachMajority(core_, call->key.partition)) why = StillLoadingError();
   if (call->hops > 0 || absl::IsResourceExhausted(why)) co_return NotRun(std::move(why));
   ++core_.metrics.refused;
-  co_return NotRun(absl::UnavailableError(absl::StrCat(
-      call->typed ? "the" : "a linearizable", " key needs a majority of its owners, and this node reaches none: ",
-      why.message(), ". Start the missing owners, or ask a node that reaches them")));
+  co_return NotRun(Refusal(*call, why));
+}
+
+absl::Status CallRouter::Refusal(const SequencedCall& call, const absl::Status& why) const {
+  if (why == StillLoadingError()) return absl::UnavailableError(why.message());
+  const PartitionId partition = call.key.partition;
+  const bool is_slow = call.typed && absl::IsDeadlineExceeded(why) && SeemsToReachMajority(core_, partition);
+  if (is_slow || (core_.ring->Owners(partition).size() == 1 && core_.ring->IsOwner(partition, core_.self))) {
+    return absl::UnavailableError(absl::StrCat("the key's owners are in reach, but have not served it: ", why.message(),
+                                               ". Try again, and check their load and their disks"));
+  }
+  return absl::UnavailableError(absl::StrCat(
+      call.typed ? "the" : "a linearizable", " key needs a majority of its owners, and this node reaches none: ",
+      why.message(), ". Start the missing owners, or ask a node that reaches them"));
+}
+
+void CallRouter::EndTermIfCutOff(PartitionId partition) {
+  const TermBook::Held* const held = terms_.Of(partition);
+  if (held == nullptr) return;
+  const std::span<const MemberId> owners = core_.ring->Owners(partition);
+  const auto connected = std::ranges::count_if(
+      owners, [this](MemberId owner) { return owner == core_.self || core_.env.transport.IsConnected(owner); });
+  if (std::cmp_less(connected, QuorumOf(*core_.ring, owners))) terms_.End(partition, held->term);
 }
 
 absl::Status CallRouter::CheckGoesOn(const SequencedCall& call) const {

@@ -27,6 +27,10 @@ class CallRouter {
   using Answer = Completion<absl::StatusOr<PeerReply>>;
 
   Task<ClientReply> TryOwners(SequencedCallPtr call);
+  // The error for a client whose call no owner has run. `why`: of the attempt that tells most.
+  absl::Status Refusal(const SequencedCall& call, const absl::Status& why) const;
+  // A write would run in such a term, find no majority, and stay in doubt.
+  void EndTermIfCutOff(PartitionId partition);
   // Whether the call reads a cache for a client of this node, so that it may end as a miss.
   bool MayMiss(const SequencedCall& call);
   PreferenceList OwnersToTry(const SequencedCall& call);

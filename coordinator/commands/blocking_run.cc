@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "commands/reply_writer.h"
+#include "coordinator/commands/give_back.h"
+#include "coordinator/commands/held_job.h"
 #include "core/model/messages/blocking_words.h"
 #include "core/runtime/timer_await.h"
 
@@ -15,6 +17,9 @@ namespace {
 constexpr Duration kListenBudget = std::chrono::seconds(15);
 // The place lapses by itself soon after.
 constexpr Duration kLeaveBudget = std::chrono::seconds(1);
+// A client that has closed only its side, as netcat does, still gets a reply that takes no longer.
+constexpr Duration kPromptReplyTime = std::chrono::seconds(1);
+constexpr Duration kGiveBackBudget = std::chrono::seconds(60);
 
 Task<void> SendJobInto(DispatchCore* core, ClientRequest envelope, CommandJob job, MonotonicTime deadline,
                        Completion<std::optional<ClientReply>> answer) {
@@ -28,6 +33,20 @@ Duration TimeToWait(const BlockedCommand& command) {
 }
 
 JobResult NotCalledYet() { return {.wait = WaitResult()}; }
+
+absl::Status ClientGoneError() { return absl::CancelledError("the client has stopped waiting"); }
+
+// `job` and `envelope` are those of the blocking command, and `reply` is what its client has missed.
+Task<void> GiveBackElements(DispatchCore* core, ClientRequest envelope, CommandJob job, std::string reply) {
+  job.commands = CommandsToGiveBack(job.commands.front(), reply);
+  if (job.commands.empty()) co_return;
+  job.wait.reset();
+  job.transaction = true;
+  const ClientReply answer =
+      co_await SendJob(core, &envelope, &job, core->env.clock.Now() + kGiveBackBudget, Duration{0});
+  if (answer.status.ok()) co_return;
+  core->env.tracer.Event(Severity::kInfo, "GiveBackFailed", {{"why", std::string(answer.status.message())}});
+}
 
 }  // namespace
 
@@ -59,13 +78,17 @@ Task<std::string> BlockingRun::Run() {
   const MonotonicTime begun = core_.env.clock.Now();
   JobResult result = co_await Try(WaitStep::kFirst);
   std::string first_reply = std::move(result.replies.front());
-  if (!result.wait.has_value()) co_return first_reply;
+  if (!result.wait.has_value()) {
+    const bool at_once = core_.env.clock.Now() < begun + kPromptReplyTime;
+    co_return co_await Deliver(std::move(first_reply), at_once);
+  }
   BlockedCommand& blocked = result.wait->command;
   const MonotonicTime until = begun + TimeToWait(blocked);
   routed_.job.wait->ticket = result.wait->ticket;
   routed_.job.wait->keys = std::move(blocked.keys);
   if (!blocked.again.empty()) routed_.job.commands.front() = std::move(blocked.again);
   while (result.wait.has_value()) {
+    if (wait_->IsGone()) wait_->Stop(ClientWait::Reason::kGone);
     if (std::optional<std::string> reply = ReplyIfStopped(first_reply); reply.has_value()) {
       SendAside(WaitStep::kLeave);
       co_return *std::move(reply);
@@ -76,7 +99,21 @@ Task<std::string> BlockingRun::Run() {
     result = co_await step;
   }
   if (!call_.reply().status.ok()) SendAside(WaitStep::kLeave);
-  co_return std::move(result.replies.front());
+  co_return co_await Deliver(std::move(result.replies.front()), /*at_once=*/false);
+}
+
+Task<std::string> BlockingRun::Deliver(std::string reply, bool at_once) {
+  if (!routed_.writes || reply.starts_with('-')) co_return reply;
+  ClientRequest envelope = Prepare(WaitStep::kLast);
+  const bool may_still_read = at_once && call_.for_redis_port();
+  if (!may_still_read && wait_->IsGone()) {
+    co_await GiveBackElements(&core_, std::move(envelope), routed_.job, std::move(reply));
+    co_return call_.Fail(ClientGoneError());
+  }
+  wait_->OnReplyLost(&core_.env.executor, [core = &core_, envelope = std::move(envelope), job = routed_.job, reply] {
+    core->jobs.Spawn(GiveBackElements(core, envelope, job, reply));
+  });
+  co_return reply;
 }
 
 std::optional<std::string> BlockingRun::ReplyIfStopped(const std::string& timed_out) {
@@ -84,7 +121,7 @@ std::optional<std::string> BlockingRun::ReplyIfStopped(const std::string& timed_
     case ClientWait::Reason::kNone:
       break;
     case ClientWait::Reason::kGone:
-      return call_.Fail(absl::CancelledError("the client has stopped waiting"));
+      return call_.Fail(ClientGoneError());
     case ClientWait::Reason::kTimeout:
       return timed_out;
     case ClientWait::Reason::kError:
@@ -100,10 +137,17 @@ std::optional<std::string> BlockingRun::ReplyIfStopped(const std::string& timed_
 
 Task<JobResult> BlockingRun::Try(WaitStep step) {
   call_.RenewDeadline();
-  const ClientRequest envelope = Prepare(step);
+  ClientRequest envelope = Prepare(step);
+  NameJob(core_, &envelope);
   const CommandJob job = routed_.job;  // a leave may be prepared meanwhile
-  const ClientReply reply = co_await SendJob(&core_, &envelope, &job, call_.deadline(), call_.TakeWaited());
-  co_return ResultOf(reply, routed_.writes && reply.outcome != MutationOutcome::kNotApplied);
+  const MonotonicTime sent = core_.env.clock.Now();
+  ClientReply reply = co_await SendJob(&core_, &envelope, &job, call_.deadline(), call_.TakeWaited());
+  if (!reply.status.ok()) reply = co_await HoldJob(&call_, envelope, &job, sent, std::move(reply));
+  const bool may_have_written = routed_.writes && reply.outcome != MutationOutcome::kNotApplied;
+  // The reason for the stop decides the reply.
+  const bool stopped = step != WaitStep::kFirst && wait_->reason() != ClientWait::Reason::kNone;
+  if (stopped && !reply.status.ok() && !may_have_written) co_return NotCalledYet();
+  co_return ResultOf(reply, may_have_written);
 }
 
 Task<JobResult> BlockingRun::Listen(MonotonicTime until) {
@@ -112,7 +156,10 @@ Task<JobResult> BlockingRun::Listen(MonotonicTime until) {
   const CompleteAt<std::optional<ClientReply>> over(core_.env.executor, answer, until, std::nullopt);
   const std::optional<ClientReply> reply = co_await answer;
   listening_.reset();
-  co_return reply.has_value() ? ResultOf(*reply, /*may_have_written=*/false) : NotCalledYet();
+  if (!reply.has_value()) co_return NotCalledYet();
+  if (reply->status.ok()) call_.RenewDeadline();
+  const bool repeats = co_await call_.PauseToRepeat(reply->status);
+  co_return repeats ? NotCalledYet() : ResultOf(*reply, /*may_have_written=*/false);
 }
 
 JobResult BlockingRun::ResultOf(const ClientReply& reply, bool may_have_written) {

@@ -31,6 +31,8 @@ class BlockingRun {
   Task<JobResult> Try(WaitStep step);
   Task<JobResult> Listen(MonotonicTime until);
   JobResult ResultOf(const ClientReply& reply, bool may_have_written);
+  // Passes the command's reply on, or gives back what it has taken. `at_once`: it has not kept its client waiting.
+  Task<std::string> Deliver(std::string reply, bool at_once);
 
   // Sets the step of the job, and returns its envelope.
   ClientRequest Prepare(WaitStep step);

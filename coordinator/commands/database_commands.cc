@@ -124,10 +124,14 @@ Task<std::string> PickRandomKey(DispatchCall* call, const Bucket* bucket, const 
 
 Task<absl::StatusOr<KeyTotals>> EstimateDatabase(DispatchCall* call, const Bucket* bucket) {
   if (bucket->cache.has_value()) co_return co_await CountCache(call, bucket);
-  Completion<absl::StatusOr<KeyTotals>> counted;
-  call->core().cluster.CountKeys(
-      bucket->id, [counted](absl::StatusOr<KeyTotals> totals) mutable { counted.Set(std::move(totals)); });
-  co_return co_await counted;
+  while (true) {
+    Completion<absl::StatusOr<KeyTotals>> counted;
+    call->core().cluster.CountKeys(
+        bucket->id, [counted](absl::StatusOr<KeyTotals> totals) mutable { counted.Set(std::move(totals)); });
+    absl::StatusOr<KeyTotals> totals = co_await counted;
+    const bool repeats = co_await call->PauseToRepeat(totals.status());
+    if (!repeats) co_return totals;
+  }
 }
 
 Task<std::string> CountDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* /*words*/) {

@@ -8,6 +8,8 @@
 #include "core/base/text.h"
 #include "core/model/messages/blocking_words.h"
 #include "core/model/ring/databases.h"
+#include "core/model/terms/job_failures.h"
+#include "core/runtime/client_wait.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {
@@ -38,7 +40,9 @@ DispatchCall::DispatchCall(DispatchCore& core, const CommandRights& rights, cons
       one_deadline_(request.budget != Duration{0}),
       ends_at_(core.env.clock.Now() + (one_deadline_ ? std::min(request.budget, kEndlessWait) - waited : kEndlessWait)),
       waited_(waited),
-      deadline_(CommandDeadline(core, request.budget, waited)) {}
+      deadline_(CommandDeadline(core, request.budget, waited)),
+      wait_(request.wait),
+      step_began_(core.env.clock.Now()) {}
 
 void DispatchCall::NoteProgress(bool exclusive) {
   reply_.exclusive = reply_.exclusive && exclusive;
@@ -47,7 +51,26 @@ void DispatchCall::NoteProgress(bool exclusive) {
 
 void DispatchCall::RenewDeadline() {
   one_deadline_ = false;
-  deadline_ = std::min(core_.env.clock.Now() + core_.options.budget_default, ends_at_);
+  step_began_ = core_.env.clock.Now();
+  deadline_ = std::min(step_began_ + core_.options.budget_default, ends_at_);
+}
+
+bool DispatchCall::for_redis_port() const { return wait_ != nullptr && wait_->connection().has_value(); }
+
+bool DispatchCall::MayWait() const {
+  return for_redis_port() && !core_.draining && core_.env.clock.Now() < step_began_ + wait_->connection()->outage_wait;
+}
+
+bool DispatchCall::ClientWaits() const {
+  return wait_ == nullptr || (wait_->reason() == ClientWait::Reason::kNone && !wait_->IsGone());
+}
+
+Task<bool> DispatchCall::PauseToRepeat(absl::Status why) {
+  if (!IsPassing(why) || !MayWait() || !ClientWaits()) co_return false;
+  co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + kOutageLookPause);
+  if (core_.draining) co_return false;
+  deadline_ = core_.env.clock.Now() + core_.options.budget_default;
+  co_return true;
 }
 
 std::string DispatchCall::Fail(const absl::Status& why, bool in_doubt) {
@@ -55,12 +78,15 @@ std::string DispatchCall::Fail(const absl::Status& why, bool in_doubt) {
   reply_.in_doubt = reply_.in_doubt || in_doubt;
   if (in_doubt) return ErrorReply(absl::StrCat(kInDoubtError, why.message()));
   if (absl::IsPermissionDenied(why)) return ErrorReply(absl::StrCat("NOPERM ", why.message()));
+  if (IsPassing(why) && for_redis_port()) return ErrorReply(absl::StrCat(kTryAgainError, why.message()));
   return ErrorReply(absl::StrCat(kNoEffectError, why.message()));
 }
 
 std::string DispatchCall::FailInPart(std::string_view error) {
   absl::string_view why = absl::StripSuffix(absl::StripPrefix(AbslText(error), "-"), "\r\n");
-  for (const char* verdict : {kNoEffectError, kInDoubtError, kInPartError, "ERR "}) absl::ConsumePrefix(&why, verdict);
+  for (const char* verdict : {kNoEffectError, kTryAgainError, kInDoubtError, kInPartError, "ERR "}) {
+    absl::ConsumePrefix(&why, verdict);
+  }
   reply_.status.Update(absl::AbortedError(why));
   reply_.in_doubt = true;
   return ErrorReply(absl::StrCat(kInPartError, why));
@@ -75,6 +101,7 @@ CommandJob DispatchCall::JobIn(const Bucket& bucket) const {
 }
 
 Task<absl::Status> DispatchCall::OpenDatabase(int number) {
+  bool repeats = false;
   while (FindDatabase(core_.ring->state(), number) == nullptr) {
     const absl::Status too_late = absl::UnavailableError(absl::StrCat(
         "database ", number, " is new, and was not created in time: that needs a majority of the members"));
@@ -83,9 +110,14 @@ Task<absl::Status> DispatchCall::OpenDatabase(int number) {
     const CompleteAt late(core_.env.executor, created, deadline_, too_late);
     core_.cluster.CreateDatabase(number, [created](absl::Status status) mutable { created.Set(std::move(status)); });
     absl::Status status = co_await created;
-    if (!status.ok()) co_return status;
-    NoteProgress(/*exclusive=*/true);
+    if (status.ok()) {
+      NoteProgress(/*exclusive=*/true);
+      continue;
+    }
+    repeats = co_await PauseToRepeat(status);
+    if (!repeats) co_return status;
   }
+  if (repeats && !ClientWaits()) co_return absl::UnavailableError("the client has stopped waiting");
   co_return absl::OkStatus();
 }
 

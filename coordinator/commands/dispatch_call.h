@@ -3,7 +3,9 @@
 // Lives in the request's coroutine, on the dispatcher's loop.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,6 +18,10 @@ namespace henge {
 
 // Of a reply that the dispatcher puts together: that of KEYS, SCAN, or an MGET of several partitions.
 inline constexpr size_t kJoinedReplyBytesMax = size_t{64} << 20;
+// Between two looks at a client that waits through an outage.
+inline constexpr Duration kOutageLookPause = std::chrono::milliseconds(50);
+// Begins the Redis port's error for a command that a passing condition has kept from running.
+inline constexpr char kTryAgainError[] = "TRYAGAIN the command had no effect: ";
 
 class DispatchCall {
  public:
@@ -37,8 +43,16 @@ class DispatchCall {
   // Only the first job has waited in a queue.
   Duration TakeWaited() { return std::exchange(waited_, Duration{0}); }
 
-  // Notes the failure, and returns it as an error reply. Its code is never one after which Redis clients repeat a
-  // command by themselves (T40).
+  bool for_redis_port() const;
+  // Whether the present step may go on waiting for the end of an outage, and whether its client still does.
+  bool MayWait() const;
+  bool ClientWaits() const;
+  // For a step that has failed without an effect. True, after a pause and with a new deadline, if it should be
+  // repeated.
+  Task<bool> PauseToRepeat(absl::Status why);
+
+  // Notes the failure, and returns it as an error reply. In doubt, its code is never one after which Redis clients
+  // repeat a command by themselves (T40).
   std::string Fail(const absl::Status& why, bool in_doubt = false);
   // The reply to a write in several steps, of which one has ended with the reply `error`.
   std::string FailInPart(std::string_view error);
@@ -57,6 +71,8 @@ class DispatchCall {
   const MonotonicTime ends_at_;
   Duration waited_;
   MonotonicTime deadline_;
+  const std::shared_ptr<ClientWait> wait_;  // may be null
+  MonotonicTime step_began_;
   CommandReply reply_;
 };
 

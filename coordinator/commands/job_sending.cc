@@ -9,6 +9,7 @@
 #include "commands/cache/meta_flags.h"
 #include "commands/reply_writer.h"
 #include "coordinator/commands/command_routes.h"
+#include "coordinator/commands/held_job.h"
 #include "coordinator/commands/key_walk.h"
 #include "coordinator/pacing/patience.h"
 #include "core/base/status_macros.h"
@@ -161,14 +162,17 @@ void RoutedJob::Add(const CommandSpec& spec, CommandWords words) {
 
 Task<void> AdvanceJob(DispatchCall* call, const Bucket* bucket, RoutedJob* routed) {
   CommandJob& job = routed->job;
-  const ClientRequest envelope{.op = routed->writes ? ClientOp::kCommand : ClientOp::kQuery,
-                               .bucket = bucket->name,
-                               .key = routed->route,
-                               .patient = true,
-                               .repeatable = !routed->writes && std::ranges::all_of(job.commands, IsRepeatable)};
+  ClientRequest envelope{.op = routed->writes ? ClientOp::kCommand : ClientOp::kQuery,
+                         .bucket = bucket->name,
+                         .key = routed->route,
+                         .patient = true,
+                         .repeatable = !routed->writes && std::ranges::all_of(job.commands, IsRepeatable)};
   std::vector<CommandWords> held_back;
   for (const size_t before = routed->replies.size(); routed->replies.size() == before;) {
-    const ClientReply reply = co_await SendJob(&call->core(), &envelope, &job, call->deadline(), call->TakeWaited());
+    NameJob(call->core(), &envelope);
+    const MonotonicTime sent = call->core().env.clock.Now();
+    ClientReply reply = co_await SendJob(&call->core(), &envelope, &job, call->deadline(), call->TakeWaited());
+    if (!reply.status.ok()) reply = co_await HoldJob(call, envelope, &job, sent, std::move(reply));
     absl::StatusOr<JobResult> result = reply.status.ok() ? ResultOfJob(job, reply) : reply.status;
     if (!result.ok()) {
       FailJob(*call, result.status(), routed->writes && reply.outcome != MutationOutcome::kNotApplied, routed);

@@ -19,6 +19,19 @@ KeyWalk::KeyWalk(DispatchCall* call, const Bucket* bucket, uint32_t from, uint32
       segment_(from) {}
 
 Task<KeyWalk::Page> KeyWalk::Next() {
+  while (true) {
+    Page page = co_await ReadPage();
+    if (page.ok() || bucket_.cache.has_value()) co_return page;
+    // The node has too many scans under way.
+    if (absl::IsResourceExhausted(page.status()) && call_.for_redis_port()) {
+      page = absl::UnavailableError(page.status().message());
+    }
+    const bool repeats = co_await call_.PauseToRepeat(page.status());
+    if (!repeats) co_return page;
+  }
+}
+
+Task<KeyWalk::Page> KeyWalk::ReadPage() {
   DispatchCore& core = call_.core();
   query_.budget = call_.deadline() - core.env.clock.Now();
   if (query_.budget <= Duration{0}) co_return absl::DeadlineExceededError("the time ran out before all keys were read");

@@ -29,6 +29,8 @@ class KeyWalk {
   bool done() const { return segment_ >= kRingSegments; }
 
  private:
+  Task<Page> ReadPage();
+
   DispatchCall& call_;
   const Bucket& bucket_;
   ScanQuery query_;

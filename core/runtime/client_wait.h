@@ -1,11 +1,15 @@
-// Connects a blocking command with its front end, which learns that it waits, and may stop it.
+// Connects commands that may wait, for a key or through an outage, with their front end. That learns when a blocking
+// command waits, and may stop it.
 //
-// Shared by both, for one request. Stop() and reason() are for any thread, the rest for the dispatcher's loop.
+// Shared by both. A blocking command has one of its own. Stop(), NoteReplyLost() and the constant methods are for any
+// thread, the rest for the dispatcher's loop.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "core/runtime/executor.h"
@@ -23,8 +27,20 @@ class ClientWait : public std::enable_shared_from_this<ClientWait> {
     kDraining,
   };
 
+  // A client of the Redis port.
+  struct Connection {
+    Duration outage_wait{0};
+    // Whether either side is closing it, which its session may not have seen yet. The client may still read. Any
+    // thread.
+    std::function<bool()> is_ending;
+  };
+
   // `waits` runs once the command has its place in line, then about each second, and never after the reply.
-  explicit ClientWait(Closure waits = nullptr) : waits_(std::move(waits)) {}
+  explicit ClientWait(Closure waits = nullptr, std::optional<Connection> connection = std::nullopt)
+      : connection_(std::move(connection)), waits_(std::move(waits)) {}
+
+  const std::optional<Connection>& connection() const { return connection_; }
+  bool IsGone() const { return reason() == Reason::kGone || (connection_.has_value() && connection_->is_ending()); }
 
   // No claim is sent from now on; one that is on its way may still succeed. False if it was stopped before.
   bool Stop(Reason why) {
@@ -48,11 +64,33 @@ class ClientWait : public std::enable_shared_from_this<ClientWait> {
     if (waits_) waits_();
   }
 
+  // The client can't have read the reply, or never will if that has yet to come.
+  void NoteReplyLost() {
+    reply_lost_.store(true);
+    if (Executor* const loop = giver_.load(); loop != nullptr)
+      loop->Post([self = shared_from_this()] { self->GiveBack(); });
+  }
+  // `give_back` runs once on `loop` if the reply is lost, also after the request's end.
+  void OnReplyLost(Executor* loop, Closure give_back) {
+    give_back_ = std::move(give_back);
+    giver_.store(loop);
+    if (reply_lost_.load()) GiveBack();
+  }
+  bool can_give_back() const { return giver_.load() != nullptr; }
+
  private:
+  void GiveBack() {
+    if (give_back_) std::exchange(give_back_, nullptr)();
+  }
+
+  const std::optional<Connection> connection_;
   std::atomic<Reason> reason_ = Reason::kNone;
   std::atomic<Executor*> loop_ = nullptr;
   Closure waits_;
   Closure stopped_;
+  std::atomic<bool> reply_lost_ = false;
+  std::atomic<Executor*> giver_ = nullptr;
+  Closure give_back_;
 };
 
 }  // namespace henge

@@ -143,6 +143,12 @@ constexpr ConfigKey kSchema[] = {
      {},
      "HOST:PORT where clients of Redis Cluster reach this node. Empty: resp_listen or, if that means all interfaces, "
      "its port on the host where other clients reach this node."},
+    {"resp_outage_wait",
+     ConfigKind::kDuration,
+     [](NodeConfig& c) { return &c.resp_outage_wait; },
+     {0, 3'600'000},
+     "How long a command of the Redis port waits while its keys can't be served, as without a majority. Its first "
+     "attempt takes up to 5 s in any case."},
     {"peer_advertise",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.peer_advertise; },

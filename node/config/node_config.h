@@ -46,6 +46,7 @@ struct NodeConfig {
   std::string memcached_listen;  // empty: no Memcached port
   std::string memcached_bucket = "memcached";
   std::string resp_advertise;
+  Duration resp_outage_wait = std::chrono::seconds(60);
   bool all_defaults = false;             // no setting was given
   std::string admin_hosts_text;          // as it was given
   std::vector<std::string> admin_hosts;  // names of this node at the admin port that the cluster doesn't know

@@ -8,6 +8,7 @@
 #include "commands/reply_writer.h"
 #include "core/base/status_macros.h"
 #include "core/model/terms/ballots.h"
+#include "core/model/terms/job_failures.h"
 #include "core/model/types/stored_key.h"
 #include "core/model/versions/read_edge.h"
 #include "core/runtime/timer_await.h"
@@ -154,7 +155,8 @@ Task<absl::Status> TypedSequencer::LoadKeys(Job* job) {
   for (size_t i = 0; i < job->held.size() && bytes <= bytes_max; ++i) {
     const LoadedKeyPtr& key = job->held[i];
     if (key->ready && !keys_.IsLoaded(*key)) {
-      if (absl::Status loaded = co_await Await(job->loader->LoadPages(key), job); !loaded.ok()) co_return loaded;
+      const absl::Status loaded = co_await Await(job->loader->LoadPages(key), job);
+      if (!loaded.ok()) co_return loaded == OwnersLate() ? StillLoadingError() : loaded;
     }
     if (key->head.pages > 0) bytes += key->member_bytes();
   }

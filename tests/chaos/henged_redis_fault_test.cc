@@ -66,7 +66,7 @@ class HengedRedisFault : public ::testing::Test {
     while (connection.open() && !stop.stop_requested()) {
       const RespValue sum = connection.Call({"INCR", "count"});
       if (sum.kind != RespValue::Kind::kInteger) {
-        EXPECT_THAT(sum.text, ::testing::ContainsRegex("^ERR the (outcome is unknown|command had no effect)"));
+        EXPECT_THAT(sum.text, ::testing::ContainsRegex("^(ERR the outcome is unknown|LOADING .*no effect)"));
         worker->unknown += sum.text.starts_with("ERR the outcome is unknown") ? 1 : 0;
       } else if (const uint64_t added = ++worker->added; added % kFieldEvery == 0) {
         const size_t hash = (number + added / kFieldEvery) % kHashes;

@@ -70,6 +70,8 @@ void MemcachedSession::Submit() {
   const Bucket* const bucket = ring->state().FindBucket(port_.bucket);
   absl::StatusOr<Pass<CommandRequest>> pass =
       port_.node.door().Admit(caller(), CommandRequest{.bucket = port_.bucket, .commands = std::exchange(unsent_, {})});
+  // Clients turn to another server when a connection ends, and pass an error on to their application.
+  if (absl::IsUnavailable(pass.status())) return End();
   if (pass.ok() && (bucket == nullptr || !bucket->cache.has_value())) {
     pass = absl::NotFoundError(absl::StrCat("there is no cache '", port_.bucket,
                                             "': set memcached_bucket, or run 'henge bucket create ", port_.bucket,

@@ -25,6 +25,7 @@ struct SlotMap {
   std::map<MemberId, SlotMaster> masters;  // never empty
   MemberId self;
   uint64_t epoch = 0;
+  bool serves = true;
 };
 
 // 40 hex digits. Tools shorten it, so the member comes first.
@@ -106,23 +107,29 @@ void WriteClusterNodes(ReplyWriter& out, const SlotMap& map) {
 void WriteClusterInfo(ReplyWriter& out, const SlotMap& map) {
   const auto with_slots =
       std::ranges::count_if(map.masters, [](const auto& one) { return !one.second.ranges.empty(); });
-  out.Verbatim(absl::StrCat(
-      "cluster_state:ok\r\ncluster_slots_assigned:", kPartitionCount, "\r\ncluster_slots_ok:", kPartitionCount,
-      "\r\ncluster_slots_pfail:0\r\ncluster_slots_fail:0\r\ncluster_known_nodes:", map.masters.size(),
-      "\r\ncluster_size:", with_slots, "\r\ncluster_current_epoch:", map.epoch, "\r\ncluster_my_epoch:", map.epoch,
-      "\r\n"));
+  const int served = map.serves ? kPartitionCount : 0;
+  out.Verbatim(absl::StrCat("cluster_state:", map.serves ? "ok" : "fail",
+                            "\r\ncluster_slots_assigned:", kPartitionCount, "\r\ncluster_slots_ok:", served,
+                            "\r\ncluster_slots_pfail:0\r\ncluster_slots_fail:", kPartitionCount - served,
+                            "\r\ncluster_known_nodes:", map.masters.size(), "\r\ncluster_size:", with_slots,
+                            "\r\ncluster_current_epoch:", map.epoch, "\r\ncluster_my_epoch:", map.epoch, "\r\n"));
 }
 
 template <void (*kWrite)(ReplyWriter&, const SlotMap&)>
 void AnswerFromSlotMap(RespSession& session, CommandWords&) {
-  auto done = session.Await<RespAddresses>([](RespSession& caller, RespAddresses addresses) {
+  auto done = session.Await<RespAddresses, bool>([](RespSession& caller, RespAddresses addresses, bool serves) {
     const Node& node = caller.port().node;
     addresses.emplace(node.self(), caller.port().options.address);
     ReplyWriter out = caller.reply();
-    kWrite(out, MakeSlotMap(*node.ring(), node.self(), addresses));
+    SlotMap map = MakeSlotMap(*node.ring(), node.self(), addresses);
+    map.serves = serves;
+    kWrite(out, map);
   });
-  session.port().WithChannels(
-      [done = std::move(done)](ChannelHub& hub) mutable { hub.FindAddresses(std::move(done)); });
+  session.port().WithChannels([&service = session.port().service, done = std::move(done)](ChannelHub& hub) mutable {
+    hub.FindAddresses([&service, done = std::move(done)](RespAddresses addresses) mutable {
+      done(std::move(addresses), service.Check().ok());
+    });
+  });
 }
 
 void AnswerClusterMyId(RespSession& session, CommandWords&) {
@@ -145,7 +152,7 @@ constexpr PortCommand kClusterRows[] = {
      AnswerFromSlotMap<WriteClusterShards>},
     {{"cluster|nodes", 2, "", {}, Role::kNone, "", "A line for each node in reach, with its hash slots."},
      AnswerFromSlotMap<WriteClusterNodes>},
-    {{"cluster|info", 2, "", {}, Role::kNone, "", "Counts the nodes in reach. For their health use `henge status`."},
+    {{"cluster|info", 2, "loading", {}, Role::kNone, "", "Counts the nodes in reach, and says if a key can be served."},
      AnswerFromSlotMap<WriteClusterInfo>},
     {{"cluster|myid", 2, "loading", {}, Role::kNone, "", "The id of this node in CLUSTER NODES."}, AnswerClusterMyId},
     {{"cluster|keyslot", 3, "loading", {}, Role::kNone, "key",

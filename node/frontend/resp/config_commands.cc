@@ -8,6 +8,7 @@
 #include "core/base/text.h"
 #include "core/model/messages/key_events.h"
 #include "core/model/ring/bucket_changes.h"
+#include "core/model/terms/job_failures.h"
 #include "node/frontend/resp/resp_session.h"
 #include "platform/net/host_port.h"
 
@@ -104,6 +105,7 @@ void AnswerConfigSet(RespSession& session, CommandWords& words) {
     if (!objection.empty()) return out.Error(ConfigSetFailure(at->first, objection));
   }
   const auto finish = [changes](RespSession& caller, const absl::Status& stored) {
+    if (IsPassing(stored)) return caller.RefuseForNow(stored);
     if (!stored.ok()) return caller.reply().Error(ConfigSetFailure(kKeyEventsSetting, StdText(stored.message())));
     for (const auto& [name, value] : changes) {
       if (IsInertSetting(name)) caller.port().settings.Set(name, value);

@@ -67,13 +67,26 @@ void AnswerSelect(RespSession& session, CommandWords& words) {
   session.reply().Ok();
 }
 
-void AnswerPing(RespSession& session, CommandWords& words) {
+void WritePong(RespSession& session, const CommandWords& words) {
   ReplyWriter out = session.reply();
-  if (words.size() > 2) return out.Error(WrongArity("ping"));
   if (!session.state().only_listens()) return words.size() == 2 ? out.Bulk(words[1]) : out.Simple("PONG");
   out.Array(2);
   out.Bulk("pong");
   out.Bulk(words.size() == 2 ? words[1] : "");
+}
+
+void AnswerPing(RespSession& session, CommandWords& words) {
+  if (words.size() > 2) return session.reply().Error(WrongArity("ping"));
+  KeyService& service = session.port().service;
+  // A subscriber asks about its connection, and needs no key.
+  if (session.in_exec() || session.state().subscriptions.any() || service.WasServingLately()) {
+    return WritePong(session, words);
+  }
+  auto done = session.Await<absl::Status>([words = std::move(words)](RespSession& caller, const absl::Status& serves) {
+    if (!serves.ok()) return caller.RefuseForNow(serves);
+    WritePong(caller, words);
+  });
+  session.port().node.executor(0).Post([&service, done = std::move(done)]() mutable { done(service.Check()); });
 }
 
 void AnswerEcho(RespSession& session, CommandWords& words) { session.reply().Bulk(words[1]); }
@@ -97,7 +110,7 @@ constexpr PortCommand kConnectionRows[] = {
     {{"hello", -1, "noscript loading fast no_auth no_multi", {}, Role::kNone, "[2|3 [AUTH name token] [SETNAME name]]",
       "Chooses RESP2 or RESP3, and describes the server."}, AnswerHello},
     {{"select", 2, "loading fast", {}, Role::kNone, "database", "Chooses a database, from 0 to 15."}, AnswerSelect},
-    {{"ping", -1, "fast", {}, Role::kNone, "[text]", "Answers PONG, or the text. Fails while the node shuts down."},
+    {{"ping", -1, "fast", {}, Role::kNone, "[text]", "Answers PONG, or the text. Fails if no key can be served."},
      AnswerPing, PortCommand::kForSubscribers},
     {{"echo", 2, "loading fast", {}, Role::kNone, "text", "Answers with the text."}, AnswerEcho},
     {{"quit", -1, "noscript loading fast no_auth", {}, Role::kNone, "", "Ends the connection after its replies."},

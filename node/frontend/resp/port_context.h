@@ -3,6 +3,7 @@
 // Owned by the RespServer. Each member is constant or thread-safe.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -11,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "node/frontend/resp/key_service.h"
 #include "node/frontend/resp/port_command.h"
 #include "node/frontend/resp/port_stats.h"
 #include "node/frontend/resp/script_cache.h"
@@ -26,6 +28,8 @@ struct RespOptions {
   int connections_max = 0;
   size_t input_bytes_max = 0;      // of the commands that all connections have sent, and that don't run yet
   const TlsServer* tls = nullptr;  // null: no encryption
+  Duration outage_wait{0};
+  NodeSigns signs = {};
 };
 
 // The values that CONFIG SET has given to settings without an effect.
@@ -57,6 +61,9 @@ struct PortContext {
   PortStats stats{static_cast<size_t>(node.shard_count()), table.all().size()};
   ScriptCache scripts = {};
   InertSettings settings = {};
+  KeyService service{node, clock, options.signs};
+  std::atomic<bool> has_workers = false;  // a blocking command has come
+  std::atomic<bool> winds_down = false;   // blocking commands get nothing more
 
   // Runs `use(hub)` on the control loop.
   template <class Use>

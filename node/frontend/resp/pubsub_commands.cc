@@ -24,8 +24,12 @@ bool HasChannels(RespSession& session, CommandWords& words) {
   const absl::Status known = CheckFeature("pub/sub", kLevelOfTerms, ring->state().level);
   if (known.ok()) return true;
   const MonotonicTime now = session.port().clock.Now();
-  if (ring->version() > StateVersion(1) || now > session.active_at() + kFoundingWaitMax) {
+  if (ring->version() > StateVersion(1)) {
     session.reply().Error(absl::StrCat("ERR ", known.message()));
+    return false;
+  }
+  if (now > session.active_at() + kFoundingWaitMax) {
+    session.RefuseForNow(known);
     return false;
   }
   Closure again = session.Await(

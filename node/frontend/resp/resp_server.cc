@@ -1,11 +1,16 @@
 #include "node/frontend/resp/resp_server.h"
 
+#include <algorithm>
+#include <chrono>
+#include <thread>
 #include <utility>
 
 #include "node/frontend/resp/resp_session.h"
 
 namespace henge {
 namespace {
+
+constexpr Duration kWindDownTime = std::chrono::milliseconds(500);
 
 SocketPort SocketsOfResp(PortContext& port) {
   return {.name = "resp",
@@ -29,6 +34,14 @@ RespServer::RespServer(RespOptions options, std::unique_ptr<Listener> listener, 
                        UnreadReplies& unread)
     : port_{std::move(options), node, clock, unread}, sockets_(SocketsOfResp(port_), std::move(listener)) {
   node.channels().Advertise(port_.options.address);
+}
+
+Duration RespServer::WindDown(Duration patience) {
+  port_.winds_down = true;
+  if (!port_.has_workers) return Duration{0};
+  const Duration time = std::min(kWindDownTime, patience / 2);
+  std::this_thread::sleep_for(time);
+  return time;
 }
 
 void RespServer::AddFigures(FigureList* sum) const {

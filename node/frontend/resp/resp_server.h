@@ -15,6 +15,9 @@ class RespServer {
   RespServer(RespOptions options, std::unique_ptr<Listener> listener, Node& node, Clock& clock, UnreadReplies& unread);
 
   absl::Status Start() { return sockets_.Start(); }
+  // For before Node::Drain(): hands no more elements to blocking commands, and serves all others for a moment. So a
+  // worker can record the job that it has just taken. Returns how long that took, at most half of `patience`.
+  Duration WindDown(Duration patience);
   void Close() { sockets_.Close(); }
   // Any thread.
   void AddFigures(FigureList* sum) const;

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <chrono>
 
+#include "coordinator/commands/dispatch_call.h"
 #include "core/base/text.h"
 #include "core/model/messages/blocking_words.h"
 #include "core/model/ring/databases.h"
+#include "node/frontend/sockets/reply_receipts.h"
 
 namespace henge {
 namespace {
@@ -18,8 +20,12 @@ size_t MemoryOfCall(const PortCall& call) {
 
 std::string TextOfRefusal(const absl::Status& refusal) {
   if (absl::IsUnauthenticated(refusal)) return "NOAUTH Authentication required.";
-  // Nothing has run, and this code makes cluster clients ask another node.
-  return absl::StrCat(absl::IsPermissionDenied(refusal) ? "NOPERM " : "CLUSTERDOWN ", refusal.message());
+  // Nothing has run, and this code makes clients try again.
+  return absl::StrCat(absl::IsPermissionDenied(refusal) ? "NOPERM " : "LOADING ", refusal.message());
+}
+
+bool SaysTryAgain(std::string_view reply) {
+  return reply.starts_with('-') && reply.substr(1).starts_with(kTryAgainError);
 }
 
 }  // namespace
@@ -28,12 +34,23 @@ RespSession::RespSession(PortContext& port, SessionHost& host, PortTally& tally,
     : PortSession("resp", port.node.door(), host, std::move(facts), tally.figures.evicted),
       port_(port),
       tally_(tally),
+      presence_(std::make_shared<ClientWait>(nullptr, ConnectionOfWaits(/*blocking=*/false))),
       began_at_(facts_.opened_at) {}
 
 RespSession::~RespSession() {
   LeaveChannels();
   StopWait(ClientWait::Reason::kGone);
+  presence_->Stop(ClientWait::Reason::kGone);
+  if (wait_ != nullptr) wait_->NoteReplyLost();
+  if (delivery_ != nullptr) delivery_->NoteReplyLost();
   SetBlocked(false);
+}
+
+// The session stops its waits before the socket closes, so it doesn't matter who gets the descriptor next.
+ClientWait::Connection RespSession::ConnectionOfWaits(bool blocking) const {
+  return {port_.options.outage_wait, [&port = port_, socket = facts_.descriptor, blocking] {
+            return (blocking && port.winds_down) || HasHungUp(socket);
+          }};
 }
 
 void RespSession::LeaveChannels() {
@@ -110,6 +127,7 @@ bool RespSession::Advance(size_t room) {
     } else if (Peek()) {
       Dispatch();
     } else if (parser_.error().empty()) {
+      if (parser_.unparsed_bytes() == 0) pipeline_has_run_ = false;
       break;
     } else {
       ++tally_.figures.broken;
@@ -195,8 +213,11 @@ void RespSession::Run(PortCall call) {
     return Emit(*call.answer);
   }
   if (!command.HasFlag("no_auth")) call.error = CheckRole(command, state_.database);
-  if (call.error.empty() && !command.HasFlag("loading")) {
+  // A transaction passes the door as a whole.
+  if (call.error.empty() && !in_exec_ && (!command.HasFlag("loading") || command.spec.name == "exec")) {
     const absl::Status open = port_.node.door().Enter(caller()).status();
+    // All clients retry after a closed connection. PING tells the reason to whoever asks.
+    if (!open.ok() && (command.spec.name != "ping" || state_.subscriptions.any())) return End();
     if (!open.ok()) call.error = TextOfRefusal(open);
   }
   if (!call.error.empty()) return Reject(&command, call.error);
@@ -206,6 +227,11 @@ void RespSession::Run(PortCall call) {
   running_bytes_ = MemoryOfWords(call.words);
   command.handler(*this, call.words);
   CompleteUnlessWaiting();
+}
+
+// Some clients repeat a whole pipeline or transaction after LOADING, but only the one command after TRYAGAIN.
+void RespSession::RefuseForNow(const absl::Status& why) {
+  reply().Error(absl::StrCat(in_exec_ || pipeline_has_run_ ? "TRYAGAIN " : "LOADING ", why.message()));
 }
 
 void RespSession::CompleteUnlessWaiting() {
@@ -253,9 +279,12 @@ void RespSession::BeginBatch(PortCall first) {
   };
   add(std::move(first));
   if (WaitTimeOf(request.commands.front()).has_value()) {
-    request.wait = wait_ = std::make_shared<ClientWait>([&host = host_, id = facts_.id] {
+    if (!port_.has_workers) port_.has_workers = true;
+    if (port_.winds_down) return End();
+    Closure waits = [&host = host_, id = facts_.id] {
       host.Resume(id, StepOf<RespSession>([](RespSession& session) { session.NoteBlocked(); }));
-    });
+    };
+    wait_ = std::make_shared<ClientWait>(std::move(waits), ConnectionOfWaits(/*blocking=*/true));
     return Submit(std::move(request));
   }
   const bool skipped = muted_ && reply_mode_ == ReplyMode::kOn;
@@ -273,13 +302,16 @@ void RespSession::AwaitReply(CommandRequest request, ReplyStep then) {
 }
 
 void RespSession::Submit(CommandRequest request) {
-  request.protocol = state_.protocol;
   if (state_.tracking.has_value()) TrackKeys(*this, request);
+  const absl::StatusOr<Visit> visit = port_.node.door().Enter(caller());
+  if (!visit.ok()) return End();
+  request.protocol = state_.protocol;
+  request.wait = wait_ != nullptr ? wait_ : presence_;
   const size_t replies = request.transaction ? 1 : request.commands.size();
   began_at_ = port_.clock.Now();
   running_bytes_ = 0;
   waiting_ = true;
-  absl::StatusOr<Pass<CommandRequest>> pass = port_.node.door().Admit(caller(), std::move(request));
+  absl::StatusOr<Pass<CommandRequest>> pass = visit->Admit(std::move(request));
   if (pass.ok()) return host_.Submit(facts_.id, *std::move(pass));
   host_.Resume(facts_.id, [replies, error = ErrorReply(TextOfRefusal(pass.status()))](PortSession& session) {
     session.OnReply({.replies = std::vector(replies, error)});
@@ -297,16 +329,41 @@ void RespSession::SetBlocked(bool blocked) {
   tally_.figures.blocked = blocked ? before + 1 : before - 1;
 }
 
+void RespSession::RecastRefusals(CommandReply& reply) {
+  std::vector<std::string>& replies = reply.replies;
+  // The client must not take the command with the unknown outcome for one to repeat (T40).
+  if (reply.in_doubt || !SaysTryAgain(replies.back())) return;
+  if (!port_.node.door().Check().ok()) {
+    while (!replies.empty() && SaysTryAgain(replies.back())) replies.pop_back();
+    return End();
+  }
+  if (pipeline_has_run_ || !std::ranges::all_of(replies, SaysTryAgain)) return;
+  for (std::string& error : replies) error.replace(0, error.find(' '), "-LOADING");
+  // The client may repeat the whole pipeline, so its rest must not run.
+  if (!reply.rest.empty() || Peek()) End();
+}
+
 void RespSession::OnReply(CommandReply reply) {
   waiting_ = false;
   const bool has_waited = blocked_;
   SetBlocked(false);
-  // The client has closed its side. As in Redis, the commands behind the wait never run.
-  if (std::exchange(wait_, nullptr) != nullptr && absl::IsCancelled(reply.status)) {
+  const std::shared_ptr<ClientWait> wait = std::exchange(wait_, nullptr);
+  if (wait != nullptr && wait->can_give_back() && !muted_) delivery_ = wait;
+  // The client could no longer tell which reply belongs to which command.
+  if (reply.replies.empty() || (!on_reply_ && reply.replies.size() + reply.rest.size() != batch_.size()))
+    return Abort();
+  // The client has closed its side, or should wait at another node. As in Redis, the commands behind the wait never
+  // run.
+  if (wait != nullptr && (absl::IsCancelled(reply.status) || reply.in_doubt || SaysTryAgain(reply.replies.front()))) {
     if (phase_ == Phase::kOpen) End();
     return;
   }
-  const Duration time = has_waited ? Duration{0} : port_.clock.Now() - began_at_;
+  if (!reply.status.ok() && phase_ == Phase::kOpen) RecastRefusals(reply);
+  if (reply.replies.empty() || (on_reply_ && phase_ == Phase::kEnding)) return;
+  pipeline_has_run_ = true;
+  const MonotonicTime now = port_.clock.Now();
+  if (reply.exclusive && !reply.replies.back().starts_with('-')) port_.service.NoteServed(now);
+  const Duration time = has_waited ? Duration{0} : now - began_at_;
   const size_t count = reply.replies.size();
   if (!has_waited) tally_.figures.batch_time.Observe(time);
   if (!reply.exclusive) tally_.figures.not_exclusive += count;
@@ -314,8 +371,6 @@ void RespSession::OnReply(CommandReply reply) {
     std::exchange(on_reply_, nullptr)(*this, std::move(reply));
     return CompleteUnlessWaiting();
   }
-  // The client could no longer tell which reply belongs to which command.
-  if (count == 0 || count + reply.rest.size() != batch_.size()) return Abort();
   const Duration share = time / static_cast<int64_t>(count);
   for (size_t i = 0; i < count; ++i) {
     Count(*batch_[i], 1, share, reply.replies[i]);

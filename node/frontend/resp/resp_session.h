@@ -44,6 +44,7 @@ class RespSession final : public PortSession {
   void OnReply(CommandReply reply) override;
   bool blocked() const override { return blocked_; }
   bool StopWait(ClientWait::Reason why) override { return wait_ != nullptr && wait_->Stop(why); }
+  std::shared_ptr<ClientWait> TakeDelivery() override { return std::exchange(delivery_, nullptr); }
   size_t unsent_bytes_max() const override { return state_.subscriptions.any() ? kSubscriberLagBytesMax : SIZE_MAX; }
 
   // ---- For handlers ----
@@ -53,10 +54,13 @@ class RespSession final : public PortSession {
   MonotonicTime active_at() const { return began_at_; }
   // The running command, or else the last one. Null if that was unknown.
   const KnownCommand* command() const { return command_; }
+  bool in_exec() const { return in_exec_; }
 
   ReplyWriter reply() { return {state_.protocol, &reply_}; }
   // For what a subscriber gets even after CLIENT REPLY OFF.
   ReplyWriter push() { return {state_.protocol, &output_}; }
+  // Answers the running command, which a passing condition keeps from its work, with an error that clients retry.
+  void RefuseForNow(const absl::Status& why);
   void SetReplyMode(ReplyMode mode);
   void Reset();
 
@@ -104,6 +108,9 @@ class RespSession final : public PortSession {
   void CompleteUnlessWaiting();
   void BeginBatch(PortCall first);
   void Submit(CommandRequest request);
+  ClientWait::Connection ConnectionOfWaits(bool blocking) const;
+  // Gives the refusals for a passing condition a form that the client retries. Those that it removes get no reply.
+  void RecastRefusals(CommandReply& reply);
   void NoteBlocked();
   void SetBlocked(bool blocked);
   void Count(const KnownCommand& command, size_t calls, Duration time, std::string_view reply);
@@ -116,6 +123,9 @@ class RespSession final : public PortSession {
   RequestParser parser_;
   std::optional<PortCall> next_;
   ReplyMode reply_mode_ = ReplyMode::kOn;
+  const std::shared_ptr<ClientWait> presence_;  // for all requests but blocking commands
+  std::shared_ptr<ClientWait> delivery_;
+  bool pipeline_has_run_ = false;  // some key command may have, since the input was last empty
 
   // Of what runs:
   const KnownCommand* command_ = nullptr;

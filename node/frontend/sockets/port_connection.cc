@@ -93,6 +93,7 @@ bool PortConnection::Read(std::span<char> buffer) {
   const ssize_t got = recv(socket_.get(), buffer.data(), buffer.size(), 0);
   if (got <= 0) {
     if (got == 0) input_over_ = true;
+    if (got < 0) receipts_.NoteError(errno);
     if (got == 0 ? lingers_until_.has_value() : errno != EAGAIN && errno != EINTR) session_->Abort();
     return false;
   }
@@ -120,6 +121,10 @@ void PortConnection::Decrypt(std::string_view bytes) {
 
 bool PortConnection::Turn() {
   if (is_over() || lingers_until_.has_value()) return false;
+  if (std::shared_ptr<ClientWait> delivery = session_->TakeDelivery(); delivery != nullptr) {
+    Write();
+    receipts_.Expect(std::move(delivery), unsent_bytes_);
+  }
   const bool more = session_->Advance(Room());
   if (is_over()) return false;
   if (input_over_ || session_->phase() != PortSession::Phase::kOpen) session_->StopWait(ClientWait::Reason::kGone);
@@ -169,9 +174,11 @@ void PortConnection::Send(std::string_view bytes) {
 
 size_t PortConnection::SendSome(std::string_view bytes) {
   const ssize_t result = send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
+  if (result < 0) receipts_.NoteError(errno);
   if (result < 0 && errno != EAGAIN && errno != EINTR) session_->Abort();
   const auto sent = static_cast<size_t>(std::max<ssize_t>(result, 0));
   figures_.sent += sent;
+  receipts_.NoteSent(sent);
   blocked_ = sent < bytes.size();
   return sent;
 }
@@ -187,6 +194,12 @@ void PortConnection::KeepBounds() {
 
 // A socket that is closed with unread bytes resets the connection, and the client may lose the last replies.
 void PortConnection::Close() {
+  receipts_.DropAcknowledged();
+  // Only an acknowledgement or a reset tells whether a client that has closed its side still reads.
+  if (!receipts_.empty() && HasHungUp(socket_.get())) {
+    if (!awaits_receipts_until_.has_value()) awaits_receipts_until_ = port_.clock.Now() + kPortLingerTime;
+    if (port_.clock.Now() < *awaits_receipts_until_) return;
+  }
   if (tls_.has_value()) {
     tls_->Close();
     SendSome(tls_->TakeOutput());
@@ -206,6 +219,8 @@ void PortConnection::Sweep(MonotonicTime now) {
       (session_->is_stranger() && age > kStrangerTimeMax) || now > lingers_until_.value_or(now)) {
     session_->Abort();
   }
+  receipts_.DropAcknowledged();
+  if (awaits_receipts_until_.has_value() && !lingers_until_.has_value() && !is_over()) Close();
   session_->ShrinkInput(0);
   session_->output().shrink_to_fit();
 }

@@ -15,6 +15,7 @@
 #include <string>
 
 #include "node/frontend/sockets/port_session.h"
+#include "node/frontend/sockets/reply_receipts.h"
 #include "platform/os/file_descriptor.h"
 
 namespace henge {
@@ -58,6 +59,7 @@ class PortConnection {
   SocketPort& port_;
   const SocketMetrics figures_;
   const FileDescriptor socket_;
+  ReplyReceipts receipts_{socket_.get()};
   std::optional<TlsSession> tls_;
   const std::unique_ptr<PortSession> session_;
   bool introduced_ = false;  // the session knows the result of the handshake
@@ -67,6 +69,7 @@ class PortConnection {
   bool blocked_ = false;  // the socket is full
   bool input_over_ = false;
   std::optional<MonotonicTime> lingers_until_;
+  std::optional<MonotonicTime> awaits_receipts_until_;
   UnreadReplies::Call replies_held_;
   UnreadReplies::Call input_held_;
 };

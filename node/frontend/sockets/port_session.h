@@ -107,6 +107,8 @@ class PortSession {
   virtual bool blocked() const { return false; }
   // False if no blocking command runs, or it was stopped before.
   virtual bool StopWait(ClientWait::Reason /*why*/) { return false; }
+  // The blocking command whose reply ends the output, if that may carry popped elements. The caller follows it up.
+  virtual std::shared_ptr<ClientWait> TakeDelivery() { return nullptr; }
   // For a session that writes without being asked.
   virtual size_t unsent_bytes_max() const { return SIZE_MAX; }
 

@@ -318,6 +318,8 @@ void NodeProcess::Impl::MakeServers() {
   clients_ = std::make_unique<ClientServer>(*node_, SessionLimits{}, unread_);
   if (resp_port_ != nullptr) {
     RespOptions options = RespOptionsOf(config_, resp_port_->descriptor_bound(), security_.client_tls_server());
+    options.signs = {.connected = [this](MemberId member) { return hub_->IsConnected(member); },
+                     .service = [this] { return signals_.service(); }};
     resp_ = std::make_unique<RespServer>(std::move(options), std::move(resp_port_), *node_, clock_, unread_);
   }
   if (memcached_port_ != nullptr) {
@@ -412,6 +414,7 @@ bool NodeProcess::Impl::Shutdown(Duration patience) {
   signals_.End();
   admin_->SetDraining();
   backups_->Close();
+  if (resp_ != nullptr) patience -= resp_->WindDown(patience);
   auto idle = std::make_shared<std::promise<void>>();
   std::future<void> drained = idle->get_future();
   node_->Drain([idle] { idle->set_value(); });

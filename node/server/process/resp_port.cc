@@ -45,7 +45,8 @@ RespOptions RespOptionsOf(const NodeConfig& config, int connections_max, const T
           .run_id = std::move(run_id),
           .connections_max = connections_max,
           .input_bytes_max = config.network_memory_bytes_max,
-          .tls = tls};
+          .tls = tls,
+          .outage_wait = config.resp_outage_wait};
 }
 
 }  // namespace henge

@@ -1,6 +1,8 @@
 """Blocking commands on three nodes, through the Redis port and through `henge redis`."""
 
+import itertools
 import socket
+import struct
 import subprocess
 import unittest
 
@@ -68,6 +70,57 @@ class BlockingTest(PortTest):
         for node in range(3):
             self.await_blocked(node, 0)
         self.assertEqual(self.connect().lines("RPUSH ended a", "LRANGE ended 0 -1"), [1, ["a"]])
+
+    def test_a_push_right_behind_the_close_of_a_waiter_stays(self):
+        writer = self.connect(0)
+        for i in range(30):
+            client = self.connect(i % 3)
+            client.send(encode("BRPOP", f"raced{i}", 0))
+            client.close()
+            writer("LPUSH", f"raced{i}", "job")
+        self.await_places(0)
+        self.until("all jobs", lambda: writer.lines(*(f"LLEN raced{i}" for i in range(30))) == [1] * 30)
+
+    def test_what_a_closed_connection_has_taken_goes_back_to_its_place(self):
+        writer = self.connect(0)
+        writer.lines("RPUSH l a b c", "RPUSH l2 a x c", "ZADD z 0.1 a 2 b inf c", *(f"XADD s {i} f v" for i in (1, 2, 3)),
+                     "XGROUP CREATE s g 0", "XREADGROUP GROUP g c COUNT 1 STREAMS s >")
+        reads = ("LRANGE l 0 -1", "LRANGE l2 0 -1", "ZRANGE z 0 -1 WITHSCORES", "XINFO GROUPS s")
+        before = writer.lines(*reads)
+        lines = ("BLPOP none l 0", "BRPOP l 0", "BLMPOP 0 1 l LEFT COUNT 2", "BLMPOP 0 1 l RIGHT", "BRPOPLPUSH l l2 0",
+                 "BLMOVE l l2 LEFT RIGHT 0", "BLMOVE l l LEFT RIGHT 0", "BZPOPMIN z 0", "BZPOPMAX z 0",
+                 "BZMPOP 0 1 z MAX COUNT 9", "XREADGROUP GROUP g c BLOCK 0 STREAMS s >",
+                 "XREADGROUP NOACK GROUP g c BLOCK 0 STREAMS s >")
+        observer = self.connect(1)
+        for protocol, line in itertools.product((2, 3), lines):
+            client = self.connect(1)
+            number, _ = client.lines("CLIENT ID", f"HELLO {protocol}")
+            # The command leaves together with the end of the connection.
+            client.send(encode(*line.split()), socket.MSG_MORE)
+            client.close()
+            self.until("the end", lambda number=number: not observer("CLIENT", "LIST", "ID", number))
+            self.until(f"the elements of {line}", lambda: writer.lines(*reads) == before)
+
+    def test_a_reply_that_was_sent_only_in_part_goes_back(self):
+        writer, client = self.connect(0), self.connect(1)
+        for _ in range(2):
+            writer("RPUSH", "large", "x" * 500_000)
+        client.send(encode("BLMPOP", 0, 1, "large", "LEFT", "COUNT", 2))
+        self.assertEqual(client.socket.recv(1), b"*")
+        client.close()
+        self.until("the items", lambda: writer("LLEN", "large") == 2)
+
+    def test_an_element_that_was_read_stays_away_however_the_connection_ends(self):
+        writer, half_closed, reset, closed = (self.connect(1) for _ in range(4))
+        writer("RPUSH", "read", "a", "b", "c")
+        half_closed.send(b"BLPOP read 0\r\n", socket.MSG_MORE)
+        half_closed.socket.shutdown(socket.SHUT_WR)
+        self.assertEqual([half_closed.read(), half_closed.rest()], [["read", "a"], b""])
+        reset.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        for client, item in ((reset, "b"), (closed, "c")):
+            self.assertEqual(client("BLPOP", "read", 0), ["read", item])
+            client.close()
+        self.assertIsNone(writer("BLPOP", "read", 0.3))
 
     def test_client_unblock(self):
         operator = self.connect(1)

@@ -124,10 +124,7 @@ class DrainTest(PortTest):
         self.assertEqual(idle.rest(), b"")
         self.assertEqual(self.nodes.nodes[2].wait(TIMEOUT_S), 0)
         self.nodes.kill(2)
-        counted = [reply for reply in replies if isinstance(reply, int)]
-        self.assertEqual(counted, list(range(1, int(staying("GET", "n")) + 1)))
-        for refusal in set(replies[len(counted):]):
-            self.assertRegex(refusal, "^-.*shutting down")
+        self.assertEqual(replies, list(range(1, int(staying("GET", "n")) + 1)))
         self.assertEqual(self.ports_with_slots(staying), set(ports[:2]))
 
 

@@ -20,7 +20,7 @@ constexpr int kDetoursMax = 3;  // for one command
 
 // Henge's and Redis's errors for a command that has not run.
 constexpr std::string_view kRefusals[] = {
-    "ERR the command had no effect", "CLUSTERDOWN", "LOADING", "READONLY", "NOREPLICAS", "MASTERDOWN"};
+    "ERR the command had no effect", "CLUSTERDOWN", "LOADING", "TRYAGAIN", "READONLY", "NOREPLICAS", "MASTERDOWN"};
 
 Ending EndingOf(Outcome outcome) { return outcome == Outcome::kNotApplied ? Ending::kFailed : Ending::kUnknown; }
 

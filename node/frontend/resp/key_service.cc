@@ -1,0 +1,78 @@
+#include "node/frontend/resp/key_service.h"
+
+#include <algorithm>
+#include <chrono>
+#include <span>
+
+#include "core/base/status_macros.h"
+
+namespace henge {
+namespace {
+
+// A sign of service counts for at least half of this time.
+constexpr Duration kServiceSignLife = std::chrono::milliseconds(500);
+
+KeyReach ReachOfOwners(std::span<const MemberId> owners, const Bucket& bucket, const std::set<MemberId>& up) {
+  const auto reached =
+      static_cast<size_t>(std::ranges::count_if(owners, [&](MemberId one) { return up.contains(one); }));
+  const size_t majority = owners.size() / 2 + 1;
+  if (reached >= majority) return KeyReach::kMajority;
+  if (reached == 0 || !bucket.typed || bucket.mode == BucketMode::kStrict) return KeyReach::kNone;
+  return up.size() >= (bucket.write_quorum == 0 ? majority : bucket.write_quorum) ? KeyReach::kAlone : KeyReach::kNone;
+}
+
+KeyReach ReachOfBucket(const Ring& ring, const Bucket& bucket, const std::set<MemberId>& up) {
+  if (bucket.home.has_value()) return ReachOfOwners(ring.Owners(*bucket.home), bucket, up);
+  KeyReach best = KeyReach::kNone;
+  for (int slot = 0; slot < kPartitionCount && best != KeyReach::kMajority; ++slot) {
+    best = std::max(best, ReachOfOwners(ring.Owners(PartitionId(static_cast<uint16_t>(slot))), bucket, up));
+  }
+  return best;
+}
+
+}  // namespace
+
+KeyReach ReachOfDatabases(const Ring& ring, const std::set<MemberId>& up) {
+  const ClusterState& state = ring.state();
+  KeyReach best = KeyReach::kNone;
+  bool has_database = false;
+  for (const Bucket& bucket : state.buckets) {
+    if (!bucket.redis_db.has_value()) continue;
+    has_database = true;
+    best = std::max(best, ReachOfBucket(ring, bucket, up));
+  }
+  // The first command has to create its database.
+  return !has_database && 2 * up.size() > state.members.size() ? KeyReach::kMajority : best;
+}
+
+absl::Status KeyService::Check() {
+  HENGE_RETURN_IF_ERROR(node_.door().Check());
+  if (WasServingLately()) return absl::OkStatus();
+  RingPtr ring = node_.ring();
+  const LivenessPtr liveness = node_.gossip().liveness();
+  std::set<MemberId> up = {node_.self()};
+  for (const Member& member : ring->state().members) {
+    if (member.id == node_.self() || liveness->Of(member.id) == Liveness::kDead) continue;
+    if (signs_.connected(member.id)) up.insert(member.id);
+  }
+  if (ring != ring_ || up != up_) {
+    reach_ = ReachOfDatabases(*ring, up);
+    ring_ = std::move(ring);
+    up_ = std::move(up);
+  }
+  if (reach_ == KeyReach::kNone) {
+    return absl::UnavailableError("this node reaches too few others to serve a key: start them, or ask another node");
+  }
+  // The members may be there, and still lack their data or a working disk.
+  if (reach_ == KeyReach::kMajority) HENGE_RETURN_IF_ERROR(signs_.service());
+  NoteServed(clock_.Now());
+  return absl::OkStatus();
+}
+
+// All threads of the port share the value, so it is written seldom.
+void KeyService::NoteServed(MonotonicTime now) {
+  if (good_until_.load(std::memory_order_relaxed) > now + kServiceSignLife / 2) return;
+  good_until_.store(now + kServiceSignLife, std::memory_order_relaxed);
+}
+
+}  // namespace henge
