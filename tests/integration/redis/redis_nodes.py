@@ -32,6 +32,21 @@ class RedisNodes(clusters.HengeCluster):
     def resp_port(self, i):
         return self.port(i, "resp")
 
+    def stop(self, *nodes):
+        """Ends the nodes by SIGTERM, all at once. start() brings each back."""
+        for i in nodes:
+            self.nodes[i].terminate()
+        for i in nodes:
+            status = self.nodes[i].wait(TIMEOUT_S)
+            assert status == 0, processes.tail(self._log(i))
+            self.kill(i)
+
+    def bring_back(self, *nodes):
+        for i in nodes:
+            self.start(i)
+        for i in nodes:
+            self.await_serving(i, TIMEOUT_S)
+
     def await_state(self):
         """Until all have the same cluster state, and it is past the first."""
         def agree():
@@ -56,6 +71,22 @@ class RedisNodes(clusters.HengeCluster):
     @property
     def resp_ports(self):
         return [self.resp_port(i) for i in range(self.size)]
+
+
+class FixedPortNodes(RedisNodes):
+    """Each node keeps its Redis port through restarts."""
+
+    def __enter__(self):
+        self._resp_ports = processes.free_ports(4 * self.size)[-self.size:]
+        return super().__enter__()
+
+    def resp_port(self, i):
+        return self._resp_ports[i]
+
+    def _command(self, i):
+        command = super()._command(i)
+        command[command.index("--resp-listen") + 1] = f"127.0.0.1:{self.resp_port(i)}"
+        return command
 
 
 @contextlib.contextmanager

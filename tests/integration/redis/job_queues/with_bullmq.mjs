@@ -1,6 +1,7 @@
-// Arguments: `work PORT`, or `add PORT JOBS`.
+// Arguments: `work PORT`, `feed PORT`, or `add PORT JOBS`.
 import assert from "node:assert/strict";
-import { appendFileSync } from "node:fs";
+import { appendFileSync, existsSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
 
 import { Queue, QueueEvents, Worker } from "bullmq";
 
@@ -15,8 +16,16 @@ async function double({ data }) {
 if (role === "work") {
   new Worker("jobs", double, { connection, concurrency: 4 }).on("error", (error) => {
     console.error(error);
-    process.exit(1);
+    // An outage breaks connections, and may outlast the lock of a job, which BullMQ then runs again.
+    if (!/ECONN|EPIPE|Connection is closed|lock for job/.test(error.message)) process.exit(1);
   });
+} else if (role === "feed") {
+  const queue = new Queue("jobs", { connection }).on("error", console.error);
+  for (let number = 0; !existsSync("enough"); number++) {
+    await setTimeout(50);
+    await queue.add("double", { number }).then(() => appendFileSync("acknowledged", `${number}\n`), console.error);
+  }
+  await queue.close();
 } else {
   const queue = new Queue("jobs", { connection });
   const events = new QueueEvents("jobs", { connection });

@@ -1,15 +1,18 @@
-"""Arguments: `work PORT`, or `add PORT JOBS`."""
+"""Arguments: `work PORT`, `feed PORT`, or `add PORT JOBS`."""
 
 import sys
 
 import celery
-from job import double
+import redis
+from job import double, feed
 
 URL = f"redis://127.0.0.1:{sys.argv[2]}"
 app = celery.Celery(broker=URL, backend=URL)
 task = app.task(double)
 if sys.argv[1] == "work":
     app.worker_main(["worker", "--pool=solo", f"--hostname=worker@{sys.argv[2]}"])
+elif sys.argv[1] == "feed":
+    feed(task.delay, (celery.exceptions.OperationalError, redis.RedisError, RuntimeError))
 else:
     results = [task.delay(number) for number in range(int(sys.argv[3]))]
     for number, result in enumerate(results):
