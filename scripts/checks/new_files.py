@@ -9,6 +9,7 @@ from collections.abc import Iterable
 
 OLDER_FILES = "scripts/checks/older_files.txt"
 _BY_PROTOC = re.compile(r"_pb2(_grpc)?\.pyi?$")
+_OF_A_RELEASE = re.compile(r"tests/golden/\d+\.\d+/")  # copies that never change
 _QUOTED_INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 
 
@@ -40,7 +41,7 @@ def find(top: str) -> NewFiles:
     older = {line for line in _read(os.path.join(top, OLDER_FILES)).splitlines() if line and line[0] != "#"}
     found = NewFiles(gone=sorted(older - files))
     for path in sorted(files - older):
-        if os.path.islink(os.path.join(top, path)) or _BY_PROTOC.search(path):
+        if os.path.islink(os.path.join(top, path)) or _BY_PROTOC.search(path) or _OF_A_RELEASE.match(path):
             continue
         suffix = os.path.splitext(path)[1]
         first_line = "" if suffix else _read(os.path.join(top, path)).partition("\n")[0]

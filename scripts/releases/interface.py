@@ -3,6 +3,7 @@
 import glob
 import os
 import re
+import socket
 import subprocess
 import urllib.request
 from collections.abc import Iterator
@@ -13,10 +14,16 @@ from checks.tree import match_brace, strip_comments_and_literals
 from .nodes import Nodes
 
 SCOPE = re.compile(r"(?:inline )?(namespace|struct|class|enum class|enum|message|service|oneof) (\w+)[^(=]*$")
-ROUTES = ("/", "/metrics", "/livez", "/readyz", "/api/v1/cluster", "/api/v1/ring")
+ROUTES = ("/", "/metrics", "/livez", "/readyz", "/readyz?serving", "/api/v1/cluster", "/api/v1/ring")
 # Commands whose documents have the same fields on each idle cluster.
 DOCUMENTS = ("get key", "put key value", "ring", "ring key", "explain key", "status", "health", "entropy", "bucket list",
              "cluster status", "cluster plan", "wait-converged")
+MEMCACHED_COMMANDS = (*(f"{verb} k 0 0 1\r\n1" for verb in ("set", "add", "replace", "append", "prepend")),
+                      "cas k 0 0 1 1\r\n1", "get k", "gets k", "gat 0 k", "gats 0 k", "touch k 0",
+                      "incr k 1", "decr k 1", "delete k", "ms k 1\r\n1", "mg k v", "ma k", "me k", "md k", "mn",
+                      "flush_all", "stats", "version", "verbosity 1")
+# Only this interpreter has Debian's packages.
+PYTHON = "/usr/bin/python3"
 
 
 def output_of(*command: str) -> str:
@@ -61,6 +68,20 @@ def of_sources(tree: str) -> Iterator[str]:
         with open(path, encoding="utf-8") as file:
             code = re.sub(r"(?m)^#.*$", "", strip_comments_and_literals(file.read()))
         yield from declarations(code, os.path.basename(path), with_values=path in protocols)
+
+
+def of_python_sdk(tree: str) -> Iterator[str]:
+    text = output_of("env", f"PYTHONPATH={tree}/client/python/src", PYTHON, "-B",
+                     os.path.join(os.path.dirname(__file__), "python_sdk.py"))
+    yield from (f"python {line}" for line in text.splitlines())
+
+
+def of_redis_commands(programs: str) -> Iterator[str]:
+    """Each command, and each keyword or subcommand of it."""
+    page = output_of(os.path.join(programs, "henged"), "--print-commands")
+    for name, syntax in re.findall(r"(?m)^\| `([^ `]+)([^`]*)` \|", page):
+        yield f"redis {name}"
+        yield from (f"redis {name} {word}" for word in re.findall(r"\b[A-Z][-A-Z_]+\b", syntax))
 
 
 def of_help(words: str, text: str) -> Iterator[str]:
@@ -118,11 +139,31 @@ def of_cluster(nodes: Nodes) -> Iterator[str]:
         yield from fields(nodes.json(*words.split()), f"json of {words}: ")
 
 
+def of_ports(nodes: Nodes) -> Iterator[str]:
+    """The fields and settings of the Redis port, and the commands and figures of the Memcached port."""
+    nodes.henge("bucket", "create", "memcached", "--kind", "cache", "--max-memory", "1MiB")
+    nodes.converge()
+    with nodes.redis() as connection:
+        for words in ("INFO", "CLUSTER INFO"):
+            text = connection.call(*words.split()).decode()
+            yield from (f"redis {words}: {name}" for name in re.findall(r"(?m)^(\w+):", text))
+        settings = connection.call("CONFIG", "GET", "*").decode().splitlines()[2::4]
+        yield from (f"redis CONFIG GET: {name}" for name in settings)
+    for command in MEMCACHED_COMMANDS:
+        with socket.create_connection(("127.0.0.1", nodes.memcached_port), 30) as link, link.makefile() as replies:
+            link.sendall(f"{command}\r\nquit\r\n".encode())
+            reply = replies.read()
+        if reply and not reply.startswith(("ERROR", "CLIENT_ERROR")):
+            yield f"memcached {command.split()[0]}"
+        yield from (f"memcached stats: {name}" for name in re.findall(r"(?m)^STAT (\S+)", reply))
+
+
 def describe(tree: str, programs: str, folder: str) -> set[str]:
     """Of the sources in `tree` and the programs built from them. A cluster runs in the empty `folder` meanwhile."""
-    with Nodes(programs, folder, 2) as nodes:
+    with Nodes(programs, folder, 2, all_ports=True) as nodes:
         nodes.start()
         nodes.converge()
         nodes.henge("put", "key", "value")
         nodes.converge()
-        return {*of_sources(tree), *of_programs(programs), *of_cluster(nodes)}
+        return {*of_sources(tree), *of_python_sdk(tree), *of_programs(programs), *of_redis_commands(programs),
+                *of_cluster(nodes), *of_ports(nodes)}

@@ -9,20 +9,27 @@ import subprocess
 from typing import Any
 
 from perf import processes
+from perf.redis_connection import Connection
 
 WAIT_S = 60
 COMMAND_S = 120
 
 
 class Nodes:
-    """A context manager that ends the nodes. They are n1, n2 and so on, and share the backup_dir `backups`."""
+    """A context manager that ends the nodes. They are n1, n2 and so on, and share the backup_dir `backups`.
 
-    def __init__(self, programs: str, folder: str, size: int, host: str = "127.0.0.1", token: str = "releases") -> None:
+    With `all_ports`, which needs release 0.3, n1 also serves Redis and Memcached clients on 127.0.0.1.
+    """
+
+    def __init__(self, programs: str, folder: str, size: int, host: str = "127.0.0.1", token: str = "releases",
+                 all_ports: bool = False) -> None:
         self.programs = programs
         self.folder = folder
         self.names = [f"n{i + 1}" for i in range(size)]
         self.token = token
-        addresses = [f"{host}:{port}" for port in processes.free_ports(3 * size)]
+        self.all_ports = all_ports
+        self.redis_port, self.memcached_port, *ports = processes.free_ports(2 + 3 * size)
+        addresses = [f"{host}:{port}" for port in ports]
         self.client, self.peer, self.admin = (dict(zip(self.names, addresses[i::3], strict=True))
                                               for i in range(3))
         self._processes = processes.Processes()
@@ -44,10 +51,14 @@ class Nodes:
         members = ",".join(f"{name}={self.client[name]}/{self.peer[name]}" for name in self.names)
         for name in names or self.names:
             others = ",".join(f"{other}={address}" for other, address in self.peer.items() if other != name)
+            flags = ["--peer-dial", others] if others else []
+            if self.all_ports and name == "n1":
+                flags += [f"--resp-listen=127.0.0.1:{self.redis_port}",
+                          f"--memcached-listen=127.0.0.1:{self.memcached_port}"]
             self._running[name] = self._processes.start(
                 [os.path.join(self.programs, "henged"), "--name", name, "--data-dir", name, "--initial-cluster", members,
                  "--cluster-token", self.token, "--admin-listen", self.admin[name], "--ready-file", f"{name}.ready",
-                 "--backup-dir", os.path.join(self.folder, "backups"), *(["--peer-dial", others] if others else [])],
+                 "--backup-dir", os.path.join(self.folder, "backups"), *flags],
                 os.path.join(self.folder, f"{name}.log"), cwd=self.folder)
         ready = [os.path.join(self.folder, f"{name}.ready") for name in self._running]
         processes.wait_until(lambda: all(map(os.path.exists, ready)), self._processes, "the cluster", WAIT_S)
@@ -64,6 +75,9 @@ class Nodes:
         """Waits until all members answer at their present addresses, and hold the same records."""
         processes.wait_until(lambda: self.attempt("wait-converged").returncode == 0, self._processes,
                              "the convergence", WAIT_S)
+
+    def redis(self) -> Connection:
+        return Connection(self.redis_port)
 
     def command(self, *arguments: str) -> list[str]:
         return [os.path.join(self.programs, "henge"), "--endpoints", self.endpoints, *arguments]

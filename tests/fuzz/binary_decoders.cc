@@ -2,13 +2,9 @@
 #include <utility>
 
 #include "commands/queues/stream_format.h"
-#include "coordinator/channels/channel_call.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
-#include "core/model/messages/command_message.h"
 #include "core/model/reaping/reap_wait.h"
-#include "core/model/ring/slot.h"
-#include "core/model/types/batch_message.h"
 #include "core/model/types/head.h"
 #include "core/model/types/hyperloglog.h"
 #include "core/model/types/stored_key.h"
@@ -82,54 +78,16 @@ bool ReadsStreamMember(std::string_view bytes) {
   return !DecodeEntryFields(bytes).empty();
 }
 
-template <class Message>
-absl::StatusOr<std::string> VoteAgain(const std::string& bytes) {
-  HENGE_ASSIGN_OR_RETURN(const Message message, Message::Decode(bytes, PartitionOf("key")));
-  return message.Encode();
-}
-
-void AddTypedMessages(std::vector<Decoder>* all) {
-  const auto add = [all](const char* name, const auto& sample, Again again) {
-    all->push_back({"peer-frames", name, {sample.Encode()}, RoundTrip(again)});
-  };
-  const RecordKey key{PartitionOf("key"), BucketId(2), "key"};
-  const std::string object = golden::DiskFormats().front().sample();
-  add("batch", RecordBatch{1, true, {{key, object}}, {{{1, 2}, "result"}}}, VoteAgain<RecordBatch>);
-  add("load-call", LoadRequest{{key}, {7}}, VoteAgain<LoadRequest>);
-  add("cache-batch", RecordBatch{.number = 1, .caches = {7, {9}, {{key.bucket, true, {{key.key, "item", 5}}}}}},
-      VoteAgain<RecordBatch>);
-  add("cache-keys", CacheKeys{{{key, 7}}}, VoteAgain<CacheKeys>);
-  add("cache-copies", CacheCopies{{{7, 5, "item", true}}}, golden::DecodeAndEncode<CacheCopies>);
-  add("cache-question", CacheQuestion{key.bucket, 3, 10}, golden::DecodeAndEncode<CacheQuestion>);
-  add("cache-contents", CacheContents{1, 9, {"k"}, {key.partition}}, golden::DecodeAndEncode<CacheContents>);
-  add("load-answer", LoadReply{1, Era(2), {object, std::nullopt}}, golden::DecodeAndEncode<LoadReply>);
-  add("recall-answer", RecallReply{1, JobTrace::kTaken, Term(3), Term(2), "result", {key}}, VoteAgain<RecallReply>);
-  add("job",
-      CommandJob{.databases = {{0, BucketId(2), Role::kWrite}},
-                 .commands = {{"BLPOP", "key", "0"}},
-                 .wait = JobWait{WaitStep::kClaim, 1, 2, 3, {"key"}}},
-      golden::DecodeAndEncode<CommandJob>);
-  add("job-result", JobResult{.replies = {"+OK\r\n"}, .wait = WaitResult{false, 1, {{"key"}}}},
-      golden::DecodeAndEncode<JobResult>);
-  const ChannelCall publish{.messages = {std::make_shared<ChannelMessage>(ChannelMessage{"channel", "text"})}};
-  all->push_back({"peer-frames", "channel-call", {publish.Encode().body}, [](auto bytes) {
-                    return ChannelCall::Decode(bytes).ok();
-                  }});
-  all->push_back(
-      {"peer-frames", "channel-answer", {ChannelAnswer{.counts = {1}, .names = {"channel"}}.Encode()}, [](auto bytes) {
-         return ChannelAnswer::Decode(PeerReply(ControlReply{std::string(bytes)})).ok();
-       }});
-  all->push_back({"peer-frames", "reap-outlook", {EncodeReapOutlook({})}, [](auto bytes) {
-                    return DecodeReapOutlook(bytes).ok();
-                  }});
-}
-
 }  // namespace
 
 void AddBinaryDecoders(std::vector<Decoder>* all) {
   for (const golden::GoldenFormat& format : golden::DiskFormats()) AddGolden(format, "records", all);
   for (const golden::GoldenFormat& format : golden::MessageFormats()) AddGolden(format, "peer-frames", all);
-  AddTypedMessages(all);
+  for (const golden::GoldenFormat& format : golden::TypedDiskFormats()) AddGolden(format, "typed-records", all);
+  for (const golden::GoldenFormat& format : golden::TypedMessageFormats()) AddGolden(format, "peer-frames", all);
+  all->push_back({"peer-frames", "reap-outlook", {EncodeReapOutlook({})}, [](auto bytes) {
+                    return DecodeReapOutlook(bytes).ok();
+                  }});
   Decoder& heads = all->emplace_back(Decoder{"typed-records", "head", {}, RoundTrip(JoinedHead)});
   for (const KeyType type : {KeyType::kString, KeyType::kHash, KeyType::kSortedSet})
     heads.samples.push_back(SampleHead(type).Encode());

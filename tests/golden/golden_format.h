@@ -23,6 +23,9 @@ struct GoldenFormat {
 std::span<const GoldenFormat> DiskFormats();
 // What members send to each other, and clients to nodes and back.
 std::span<const GoldenFormat> MessageFormats();
+// The same for typed buckets and caches.
+std::span<const GoldenFormat> TypedDiskFormats();
+std::span<const GoldenFormat> TypedMessageFormats();
 
 // For a type with Encode() and Decode().
 template <class T>

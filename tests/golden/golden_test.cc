@@ -2,7 +2,7 @@
 //
 // Usage: golden_test [--write]     --write: write the golden files of the present release
 //
-// tests/golden/RELEASE has two files, `disk` and `messages`, with a line for each format: its name and its bytes in
+// tests/golden/RELEASE has the files of kFiles, with a line for each format: its name and its bytes in
 // hexadecimal digits. The folders of earlier releases never change.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -31,8 +31,12 @@ namespace fs = std::filesystem;
 struct GoldenFile {
   const char* name;
   std::span<const GoldenFormat> (*formats)();
+  bool typed = false;  // releases before 0.3 have no such file
 };
-constexpr GoldenFile kFiles[] = {{"disk", DiskFormats}, {"messages", MessageFormats}};
+constexpr GoldenFile kFiles[] = {{"disk", DiskFormats},
+                                 {"messages", MessageFormats},
+                                 {"typed-disk", TypedDiskFormats, true},
+                                 {"typed-messages", TypedMessageFormats, true}};
 
 // Formats that the present release reads from a release, and writes in another form: "0.1/disk/object".
 const std::set<std::string> kWrittenAnew = {};
@@ -96,9 +100,12 @@ TEST(GoldenTest, EachReleaseIsReadAndWrittenAlike) {
   for (const auto& entry : fs::directory_iterator(GOLDEN_FOLDER)) {
     if (entry.is_directory()) releases.insert(entry.path().filename());
   }
-  EXPECT_THAT(releases, testing::IsSupersetOf({"0.1", "0.2"}));
+  EXPECT_THAT(releases, testing::IsSupersetOf({"0.1", "0.2", "0.3"}));
   for (const std::string& release : releases) {
-    for (const GoldenFile& file : kFiles) ReadAgain(release, file);
+    const bool has_types = release != "0.1" && release != "0.2";
+    for (const GoldenFile& file : kFiles) {
+      if (has_types || !file.typed) ReadAgain(release, file);
+    }
   }
 }
 

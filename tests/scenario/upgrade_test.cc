@@ -97,11 +97,11 @@ TEST_F(UpgradeScenario, I24TheNewReleaseWaitsForAllAndThenNobodyGoesBack) {
   EXPECT_GT(scene_.Count("UpgradeReady"), 0) << "the announcement";
   EXPECT_EQ(scene_.Count("ReleaseRaised"), 0);
   ASSERT_TRUE(scene_.Until([this] { return AllWorkBy(kKnownLevels.newest); }, 2 * kDelay));
-  EXPECT_EQ(scene_.Count("ReleaseRaised"), 4 * 2) << "each node, at each level";
+  EXPECT_EQ(scene_.Count("ReleaseRaised"), 4 * (std::ssize(AllLevels()) - 1)) << "each node, at each level";
 
   const absl::Status refused = Restart(3, kFirstRelease);
   EXPECT_TRUE(absl::IsFailedPrecondition(refused)) << refused;
-  EXPECT_THAT(std::string(refused.message()), HasSubstr("Install henged 0.3 again"));
+  EXPECT_THAT(std::string(refused.message()), HasSubstr("Install henged " + ReleaseOf(kKnownLevels.newest) + " again"));
   scene_.node(3).Install(kKnownLevels);
   EXPECT_TRUE(scene_.node(3).Start().ok());
   Write(3);
@@ -117,7 +117,7 @@ TEST_F(UpgradeScenario, I24LinearizableBucketsWaitForTheLastNodeOfTheFormerRelea
   EXPECT_TRUE(absl::IsFailedPrecondition(refused)) << refused;
   EXPECT_THAT(std::string(refused.message()), HasSubstr("henge cluster upgrade"));
   ASSERT_TRUE(Restart(4, kKnownLevels).ok());
-  ASSERT_TRUE(scene_.Until([this] { return AllWorkBy(kLevelOfTerms); }, 2 * kDelay));
+  ASSERT_TRUE(scene_.Until([this] { return AllWorkBy(kKnownLevels.newest); }, 2 * kDelay));
   EXPECT_EQ(scene_.Change(1, create), absl::OkStatus());
 }
 

@@ -10,3 +10,5 @@ endfunction()
 henge_releases_test(stored cluster)
 henge_releases_test(interface cluster)
 henge_releases_test(examples consumer)
+# It fetches Flask.
+henge_releases_test(shop long)

@@ -29,12 +29,13 @@ class InterfaceTest(unittest.TestCase):
 
 class VersionTest(unittest.TestCase):
     def test_the_release_before_is_the_last_one_that_is_pinned(self):
-        self.assertEqual(EARLIER[:2], ["0.1", "0.2"])
+        self.assertEqual(EARLIER[:3], ["0.1", "0.2", "0.3"])
         self.assertEqual(read(GOLDEN, "previous_release").split()[0], EARLIER[-1])
 
     def test_all_places_name_the_present_release(self):
         for path, pattern in (("deploy/Dockerfile", r"ARG VERSION=(\d+\.\d+)"),
                               ("deploy/kubernetes/henge.yaml", r"image: henge:(\d+\.\d+)"),
+                              ("client/python/src/henge/__init__.py", r'__version__ = "(\d+\.\d+)'),
                               ("client/examples/quickstart/CMakeLists.txt", r"find_package\(henge (\S+)"),
                               ("client/examples/sessions/CMakeLists.txt", r"find_package\(henge (\S+)")):
             self.assertEqual(set(re.findall(pattern, read(TOP, path))), {PRESENT}, path)

@@ -8,19 +8,24 @@ import tempfile
 import unittest
 
 from pinned import EARLIER, GOLDEN, PROGRAMS, read
+from releases import redis_data
 from releases.nodes import Nodes
 
 # Of each of two rounds: 59 keys in each bucket, and four more in `default`. One further key was deleted.
 RECORDS = 2 * (3 * 59 + 4) - 1
+VERSIONED = ("default", "carts", "ledger")
+WITHOUT_REDIS = ("0.1", "0.2")
 
 
 def contents(export):
-    """The settings of the buckets and their records, whatever their order."""
+    """The settings of the buckets and their records, whatever their order. The members of collections are left out."""
     found = {}
     for line in map(json.loads, export.splitlines()):
         if "bucket" in line:
             bucket = line["bucket"]
             found[bucket] = line
+        elif "type" in line:
+            found.setdefault((bucket, line["key"]), (line["type"], line.get("expires_at_ms")))
         else:
             values = [(one.get("value"), one.get("value_b64"), one["expires_at_ms"]) for one in line.get("siblings", [line])]
             found[bucket, line.get("key", line.get("key_b64"))] = sorted(values)
@@ -31,7 +36,7 @@ def new_cluster(folder):
     """In place of the stored one, and with enough nodes for the quorums of its buckets."""
     for name in ("n1", "n2"):
         shutil.rmtree(os.path.join(folder, name))
-    return Nodes(PROGRAMS, folder, 2, token="new")
+    return Nodes(PROGRAMS, folder, 2, token="new", all_ports=True)
 
 
 class StoredTest(unittest.TestCase):
@@ -40,16 +45,37 @@ class StoredTest(unittest.TestCase):
             with self.subTest(release), tempfile.TemporaryDirectory() as folder:
                 with tarfile.open(os.path.join(GOLDEN, release, "stored.tar.xz")) as archive:
                     archive.extractall(folder)
+                self.has_redis = release not in WITHOUT_REDIS
                 check(folder)
 
     def assert_whole(self, nodes):
         wanted = contents(read(nodes.folder, "export.jsonl"))
-        self.assertEqual(len(wanted), RECORDS + 3)
+        self.assertEqual(sum(name[0] in VERSIONED for name in wanted), RECORDS)
         self.assertEqual(contents(nodes.henge("export", "--all-buckets", "-c", "all", "-t", "30s")), wanted)
+        if self.has_redis:
+            self.assert_same_replies(nodes)
+
+    def assert_same_replies(self, nodes):
+        commands, replies = zip(*json.loads(read(nodes.folder, "replies.json")), strict=True)
+        self.assertLessEqual({f"+{kind}\r\n" for kind in ("string", "hash", "set", "zset", "list", "stream")},
+                             set(replies))
+        for command, reply, wanted in zip(commands, redis_data.run(nodes, commands), replies, strict=True):
+            self.assertEqual(reply.decode("latin-1"), wanted, command)
+
+    def assert_redis_keys_go_on(self, nodes):
+        with nodes.redis() as redis:
+            self.assertIn(b"\r\nxE\r\n", redis.call("CONFIG", "GET", "notify-keyspace-events"))
+            for database in (*redis_data.TYPED, redis_data.LINEARIZABLE):
+                redis.call("SELECT", database)
+                self.assertEqual(redis.call("INCR", "counter"), b":43\r\n")
+                if database in redis_data.TYPED:
+                    self.assertEqual(redis.call("HINCRBY", "early:paged:hash", "m149", 1), b":155\r\n")
+                    self.assertEqual(redis.call("RPUSH", "late:paged:list", "new"), b":151\r\n")
+                    self.assertEqual(redis.call("RPOP", "late:paged:list", 2), b"*2\r\n$3\r\nnew\r\n$4\r\nm149\r\n")
 
     def test_a_stopped_cluster_starts(self):
         def check(folder):
-            with Nodes(PROGRAMS, folder, 4) as nodes:
+            with Nodes(PROGRAMS, folder, 4, all_ports=True) as nodes:
                 nodes.start()
                 nodes.converge()
                 self.assert_whole(nodes)
@@ -60,6 +86,9 @@ class StoredTest(unittest.TestCase):
                 self.assertEqual(nodes.henge("get", "-c", "all", "-o", "raw", "late:siblings"), "merged")
                 for _ in range(2):
                     self.assertEqual(nodes.json("cluster", "upgrade", "finish", "-t", "30s")["next"], "")
+                if self.has_redis:
+                    self.assert_same_replies(nodes)
+                    self.assert_redis_keys_go_on(nodes)
         self.each_release(check)
 
     def test_an_incremental_backup_is_restored(self):

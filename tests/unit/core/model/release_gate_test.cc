@@ -43,7 +43,7 @@ TEST(ReleaseLevelTest, ItsNumberIsThatOfTheRelease) {
 TEST(ReleaseLevelTest, WhatAProgramCannotFollowNamesTheReleaseToInstall) {
   EXPECT_TRUE(CheckLevel("x", kLevelFirst, kKnownLevels).ok());
   EXPECT_TRUE(CheckLevel("x", kNext, kKnownLevels).ok());
-  const absl::Status newer = CheckLevel("the store", ReleaseLevel(5), kKnownLevels);
+  const absl::Status newer = CheckLevel("the store", ReleaseLevel(5), {kLevelFirst, ReleaseLevel(3)});
   EXPECT_TRUE(absl::IsFailedPrecondition(newer));
   EXPECT_THAT(std::string(newer.message()), AllOf(HasSubstr("the store is at cluster version 0.5"),
                                                   HasSubstr("up to 0.3"), HasSubstr("Install henged 0.5")));

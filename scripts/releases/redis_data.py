@@ -1,0 +1,128 @@
+"""The Redis databases of a pinned release: the commands that fill them, and the reads that show all they hold.
+
+The reads are stored with the replies of that release, so a later one may add to both.
+"""
+
+from collections.abc import Iterator
+
+from perf import processes
+
+from .nodes import Nodes
+
+Command = tuple[object, ...]
+
+# Database 0 is made by its first use.
+BUCKETS = ("stock --kind typed --mode strict --placement spread --redis-db 1",
+           "control --kind linearizable --redis-db 2",
+           "pages --kind cache --max-memory 1MiB --eviction allkeys-lfu --redis-db 3")
+TYPED, LINEARIZABLE = (0, 1), 2
+SIZES = {"small": 8, "paged": 150}
+PARTED_SIZE = 1100  # an export gives such a collection several lines
+EXPIRES_AT_MS = 4_300_000_000_000
+READS: dict[bytes, list[Command]] = {
+    b"+none\r\n": [],
+    b"+string\r\n": [("GET",)],
+    b"+hash\r\n": [("HGETALL",)],
+    b"+set\r\n": [("SORT", "ALPHA")],
+    b"+zset\r\n": [("ZRANGE", 0, -1, "WITHSCORES")],
+    b"+list\r\n": [("LRANGE", 0, -1)],
+    b"+stream\r\n": [("XRANGE", "-", "+"), ("XPENDING", "workers")],
+}
+
+
+def strings(name: str) -> Iterator[Command]:
+    yield "SET", f"{name}:text", b"\x00\xfe\r\n"
+    yield "SET", f"{name}:expiring", "lasts", "PXAT", EXPIRES_AT_MS
+    yield "SET", f"{name}:expired", "gone", "PX", 1
+    yield "SET", f"{name}:deleted", "gone"
+    yield "DEL", f"{name}:deleted"
+    yield "INCRBY", "counter", 21
+
+
+def collections(prefix: str, size: int) -> Iterator[Command]:
+    members = [f"m{i}" for i in range(size)]
+    yield "HSET", f"{prefix}:hash", *(word for i, member in enumerate(members) for word in (member, i))
+    yield "SADD", f"{prefix}:set", b"\xff", *members
+    yield "ZADD", f"{prefix}:zset", *(word for i, member in enumerate(members) for word in (i / 2, member))
+    yield "RPUSH", f"{prefix}:list", *members
+    yield from (("XADD", f"{prefix}:stream", f"{i + 1}-1", "job", member) for i, member in enumerate(members))
+    yield "XGROUP", "CREATE", f"{prefix}:stream", "workers", 0
+    yield "XREADGROUP", "GROUP", "workers", "ada", "COUNT", 3, "STREAMS", f"{prefix}:stream", ">"
+    for fate in ("expiring", "expired", "deleted", "replaced"):
+        yield "SADD", f"{prefix}:{fate}", *members
+    yield "PEXPIREAT", f"{prefix}:expiring", EXPIRES_AT_MS
+    yield "PEXPIRE", f"{prefix}:expired", 1
+
+
+def changes(prefix: str, size: int) -> Iterator[Command]:
+    """To the last members, which lie in a page if there is any."""
+    last, before = f"m{size - 1}", f"m{size - 2}"
+    yield "HINCRBY", f"{prefix}:hash", last, 5
+    yield "HDEL", f"{prefix}:hash", before
+    yield "SREM", f"{prefix}:set", before
+    yield "ZINCRBY", f"{prefix}:zset", 5, last
+    yield "ZREM", f"{prefix}:zset", before
+    yield "LPUSH", f"{prefix}:list", "first"
+    yield "LINSERT", f"{prefix}:list", "BEFORE", before, "between"
+    yield "RPOP", f"{prefix}:list"
+    yield "XACK", f"{prefix}:stream", "workers", "1-1"
+    yield "XDEL", f"{prefix}:stream", f"{size}-1"
+    yield "DEL", f"{prefix}:deleted"
+    yield "SET", f"{prefix}:replaced", "text"
+
+
+def typed_keys(name: str) -> Iterator[Command]:
+    yield from strings(name)
+    yield "SETBIT", f"{name}:bitmap", 77, 1
+    yield "PFADD", f"{name}:sparse", "a", "b"
+    for label, size in SIZES.items():
+        yield from collections(f"{name}:{label}", size)
+        # In the second round another sequencer changes these keys.
+        yield from changes(f"early:{label}", size if name == "early" else size - 2)
+    if name == "late":
+        yield "PFADD", "dense", *range(3000)
+        yield "RPUSH", "parted", *range(PARTED_SIZE)
+        yield "SET", "large", "01234567" * 32768
+
+
+def run(nodes: Nodes, commands: list[Command]) -> list[bytes]:
+    """The replies, of which none may be an error."""
+    with nodes.redis() as connection:
+        replies = connection.pipeline(commands)
+    for command, reply in zip(commands, replies, strict=True):
+        if reply.startswith(b"-"):
+            raise processes.Failure(f"{command[:3]} has failed: {reply!r}")
+    return replies
+
+
+def create_buckets(nodes: Nodes) -> None:
+    for words in BUCKETS:
+        nodes.henge("bucket", "create", *words.split())
+    run(nodes, [("SET", "counter", 0), ("CONFIG", "SET", "notify-keyspace-events", "Ex")])
+
+
+def write_round(nodes: Nodes, name: str) -> None:
+    """`name` is "early", and after a restart "late"."""
+    for database in TYPED:
+        run(nodes, [("SELECT", database), *typed_keys(name)])
+    run(nodes, [("SELECT", LINEARIZABLE), *strings(name)])
+    nodes.henge("put", "-b", "control", f"{name}:schema", "v1", "--if-absent")
+    nodes.henge("put", "-b", "control", f"{name}:schema", "v2", "--if-value", "v1")
+
+
+def read_all(nodes: Nodes) -> list[tuple[Command, str]]:
+    """Reads of each key that was ever written, and their replies in Latin-1."""
+    written = [*typed_keys("early"), *typed_keys("late")]
+    keys = sorted({str(command[1]) for command in written if command[0] not in ("XGROUP", "XREADGROUP")})
+    reads: list[Command] = []
+    for database in TYPED:
+        reads.append(("SELECT", database))
+        kinds = run(nodes, [("SELECT", database), *(("TYPE", key) for key in keys)])[1:]
+        for key, kind in zip(keys, kinds, strict=True):
+            reads += [(verb, key, *rest) for verb, *rest in [("TYPE",), ("PEXPIRETIME",), *READS[kind]]]
+            if kind == b"+stream\r\n":
+                reads.append(("XINFO", "GROUPS", key))
+    reads.append(("SELECT", LINEARIZABLE))
+    for name in ("early", "late"):
+        reads += [("GET", f"{name}:schema"), *(("GET", command[1]) for command in strings(name))]
+    return [(read, reply.decode("latin-1")) for read, reply in zip(reads, run(nodes, reads), strict=True)]

@@ -1,0 +1,238 @@
+// What members send to each other about typed buckets, caches and channels.
+#include <memory>
+#include <utility>
+
+#include "coordinator/channels/channel_call.h"
+#include "core/base/status_macros.h"
+#include "core/model/messages/command_message.h"
+#include "core/model/ring/slot.h"
+#include "core/model/terms/key_state.h"
+#include "core/model/types/batch_message.h"
+#include "core/model/types/cache_item.h"
+#include "core/model/types/stored_key.h"
+#include "tests/golden/golden_format.h"
+#include "tests/unit/node/wire_bytes.h"
+
+namespace henge::golden {
+namespace typed_message_formats {
+
+constexpr int64_t kNowMs = 1'700'000'000'000;
+constexpr Duration kBudget = std::chrono::milliseconds(250);
+constexpr HeadWrite kItemWrite{.writer = {Era(4), 77}, .now_ms = kNowMs};
+
+RecordKey Key() { return {PartitionOf("key"), BucketId(2), "key"}; }
+std::string Record() { return DiskFormats().front().sample(); }
+
+template <class Message>
+absl::StatusOr<std::string> BodyAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const Message message, Message::Decode(bytes, Key().partition));
+  return message.Encode();
+}
+
+// ---- jobs and their results
+
+std::string Transaction() {
+  return CommandJob{.databases = {{.number = 0, .bucket = BucketId(2), .role = Role::kWrite, .key_events = 5},
+                                  {.number = 15,
+                                   .bucket = BucketId(300),
+                                   .role = Role::kRead,
+                                   .listing = std::vector<std::string>{"a", "b"}}},
+                    .commands = {{"SET", "key", ""}, {"INCR", "count"}},
+                    .transaction = true,
+                    .watched = {{.database = 15, .key = "a", .version = -7}},
+                    .protocol = RespVersion::kThree}
+      .Encode();
+}
+
+std::string BlockingJob() {
+  return CommandJob{.databases = {{.bucket = BucketId(2), .role = Role::kAdmin}},
+                    .commands = {{"BLPOP", "key", "0"}},
+                    .wait = JobWait{.step = WaitStep::kClaim, .sender = 1, .number = 2, .ticket = 300, .keys = {"key"}}}
+      .Encode();
+}
+
+std::string Result() { return JobResult{.replies = {"+OK\r\n", ":1\r\n"}}.Encode(); }
+std::string LackingResult() {
+  return JobResult{.need = JobResult::Need::kListing, .database = 15, .exclusive = false}.Encode();
+}
+
+std::string WaitingResult() {
+  const BlockedCommand command{.keys = {"key"}, .timeout_ms = 5000, .again = {"XREAD", "STREAMS", "key", "5-1"}};
+  return JobResult{.replies = {"*-1\r\n"}, .wait = WaitResult{.called = true, .ticket = 300, .command = command}}
+      .Encode();
+}
+
+// ---- the bodies of votes
+
+std::string Batch() {
+  return RecordBatch{.number = 300,
+                     .stores = true,
+                     .records = {{Key(), Record()}, {PageKey(Key(), 1), Record()}},
+                     .results = {{{1, 2}, Result()}, {{3, 4}, ""}}}
+      .Encode();
+}
+
+std::string LoadCall() { return LoadRequest{.keys = {Key(), PageKey(Key(), 1)}, .digests = {7, 0}}.Encode(); }
+std::string LoadAnswer() {
+  return LoadReply{.root = 9, .floor = Era(2), .objects = {Record(), std::nullopt, ""}}.Encode();
+}
+
+std::string RecallAnswer() {
+  return RecallReply{
+      .root = 9, .trace = JobTrace::kTaken, .term = Term(3), .former = Term(2), .result = Result(), .in_doubt = {Key()}}
+      .Encode();
+}
+
+std::string RecordOf(const KeyState& state) { return state.ToRecord(Key(), kNowMs).Encode(); }
+
+// A linearizable key after a Redis command: version 16 says that its reply was the number.
+std::string CommandState() {
+  constexpr uint64_t kBallot = (uint64_t{3} << 32) + 8;
+  return RecordOf({.ballot = kBallot,
+                   .written_ms = 1000,
+                   .version = kBallot,
+                   .value = "41",
+                   .writes = {{.id = {1, 2}, .version = 16, .number = 41}}});
+}
+
+absl::StatusOr<std::string> KeyStateAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const KeyState state, KeyState::FromBytes(bytes));
+  return RecordOf(state);
+}
+
+// ---- caches
+
+std::string TextItem() {
+  TypedKey key;
+  key.Create(kItemWrite, KeyType::kString, 0);
+  key.head.SetText(kItemWrite, "text");
+  return PackItem(key, {.cas = 300, .claimed_until_ms = kNowMs, .flags = 7, .stale = true, .placeholder = true});
+}
+
+std::string HashItem() {
+  TypedKey key;
+  key.Create(kItemWrite, KeyType::kHash, 0);
+  for (const char* name : {"b", "a"}) key.collection->Set(kItemWrite, name, PartKind::kValue, "value");
+  key.head.newest = uint64_t{kNowMs + 1} << 16;
+  return PackItem(key, {.cas = 300});
+}
+
+absl::StatusOr<std::string> ItemAgain(const std::string& bytes) {
+  TypedKey key;
+  CacheMarks marks;
+  UnpackItem(bytes, kItemWrite, 0, &key, &marks);
+  if (key.type() == KeyType::kNone) return absl::DataLossError("no item");
+  return PackItem(key, marks);
+}
+
+std::string BatchOfCaches() {
+  const CacheChange kept{.key = "key", .item = TextItem(), .expires_at_ms = kNowMs, .frequency = 5, .is_new = false};
+  const CacheWrites writes{.bucket = BucketId(2), .flushes = true, .changes = {kept, {.key = "{key}deleted"}}};
+  return RecordBatch{.number = 1, .caches = {.ballot = 7, .processes = {8, 9}, .writes = {writes}}}.Encode();
+}
+
+std::string Keys() { return CacheKeys{.keys = {{Key(), 7}}}.Encode(); }
+std::string Copies() {
+  return CacheCopies{.copies = {{.ballot = 7, .expires_at_ms = kNowMs, .item = TextItem(), .has_older = true}, {}}}
+      .Encode();
+}
+std::string Question() {
+  return CacheQuestion{.bucket = BucketId(2), .from = 300, .keys = 10, .asks_partitions = true}.Encode();
+}
+std::string Contents() {
+  return CacheContents{
+      .count = 2, .end = 900, .keys = {"key"}, .partitions = {Key().partition}, .version = StateVersion(9)}
+      .Encode();
+}
+
+// ---- channels
+
+std::string Publication() {
+  const ChannelMessage message{.channel = "channel", .payload = "text", .sharded = true, .database = 3};
+  return ChannelCall{.session = 9, .sequence = 300, .messages = {std::make_shared<ChannelMessage>(message)}}
+      .Encode()
+      .body;
+}
+std::string ChannelList() {
+  return ChannelCall{.op = ChannelCall::Op::kList, .kind = ChannelKind::kSharded, .names = {"c*"}}.Encode().body;
+}
+std::string Subscribers() { return ChannelAnswer{.quiet = true, .counts = {300}, .names = {"channel"}}.Encode(); }
+
+absl::StatusOr<std::string> ChannelCallAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const ChannelCall call, ChannelCall::Decode(bytes));
+  return call.Encode().body;
+}
+
+absl::StatusOr<std::string> ChannelAnswerAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const ChannelAnswer answer, ChannelAnswer::Decode(PeerReply(ControlReply{bytes})));
+  return answer.Encode();
+}
+
+// ---- whole calls and answers
+
+std::string NoBody() { return ""; }
+
+template <VoteKind kind, std::string (*body)() = NoBody>
+std::string Vote() {
+  VoteRequest vote{
+      .key = Key(), .epoch = LayoutEpoch(3), .era = Era(4), .kind = kind, .term = Term(5), .object = body()};
+  if (kind == VoteKind::kRecall) vote.recall = {{6, 7}};
+  if (kind == VoteKind::kAsk || kind == VoteKind::kAlone) vote.term = Term();
+  return EncodePeerRequest(vote, kBudget);
+}
+
+absl::StatusOr<std::string> CallAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const DecodedPeerRequest decoded, DecodePeerRequest(bytes));
+  return EncodePeerRequest(decoded.request, decoded.budget);
+}
+
+std::string FetchAnswer() {
+  return EncodePeerReply(
+      PeerReply(VoteReply{.granted = true, .whole = true, .promised = Term(5), .object = Copies(), .process = 9}));
+}
+
+absl::StatusOr<std::string> AnswerAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const PeerReply reply, DecodePeerReply(bytes));
+  return EncodePeerReply(reply);
+}
+
+constexpr GoldenFormat kFormats[] = {
+    {"job", Transaction, DecodeAndEncode<CommandJob>},
+    {"job-blocking", BlockingJob, DecodeAndEncode<CommandJob>},
+    {"job-result", Result, DecodeAndEncode<JobResult>},
+    {"job-result-lacking", LackingResult, DecodeAndEncode<JobResult>},
+    {"job-result-waiting", WaitingResult, DecodeAndEncode<JobResult>},
+    {"batch", Batch, BodyAgain<RecordBatch>},
+    {"load-call", LoadCall, BodyAgain<LoadRequest>},
+    {"load-answer", LoadAnswer, DecodeAndEncode<LoadReply>},
+    {"recall-answer", RecallAnswer, BodyAgain<RecallReply>},
+    {"key-state", CommandState, KeyStateAgain},
+    {"cache-item", TextItem, ItemAgain},
+    {"cache-item-hash", HashItem, ItemAgain},
+    {"cache-batch", BatchOfCaches, BodyAgain<RecordBatch>},
+    {"cache-keys", Keys, BodyAgain<CacheKeys>},
+    {"cache-copies", Copies, DecodeAndEncode<CacheCopies>},
+    {"cache-question", Question, DecodeAndEncode<CacheQuestion>},
+    {"cache-contents", Contents, DecodeAndEncode<CacheContents>},
+    {"channel-call", Publication, ChannelCallAgain},
+    {"channel-list", ChannelList, ChannelCallAgain},
+    {"channel-answer", Subscribers, ChannelAnswerAgain},
+    {"vote-ask", Vote<VoteKind::kAsk>, CallAgain},
+    {"vote-promise", Vote<VoteKind::kPromise>, CallAgain},
+    {"vote-confirm", Vote<VoteKind::kConfirm>, CallAgain},
+    {"vote-write", Vote<VoteKind::kWrite, CommandState>, CallAgain},
+    {"vote-rewrite", Vote<VoteKind::kRewrite, CommandState>, CallAgain},
+    {"vote-load", Vote<VoteKind::kLoad, LoadCall>, CallAgain},
+    {"vote-batch", Vote<VoteKind::kBatch, Batch>, CallAgain},
+    {"vote-recall", Vote<VoteKind::kRecall>, CallAgain},
+    {"vote-alone", Vote<VoteKind::kAlone, Batch>, CallAgain},
+    {"vote-fetch", Vote<VoteKind::kFetch, Keys>, CallAgain},
+    {"vote-touch", Vote<VoteKind::kTouch, Keys>, CallAgain},
+    {"vote-answer-fetch", FetchAnswer, AnswerAgain},
+};
+
+}  // namespace typed_message_formats
+
+std::span<const GoldenFormat> TypedMessageFormats() { return typed_message_formats::kFormats; }
+
+}  // namespace henge::golden
