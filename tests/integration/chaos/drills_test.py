@@ -8,14 +8,15 @@ from pathlib import Path
 
 from fixture import BUILD, ChaosCase, processes
 
+BANK = {"sums", "whole-transfers", "transfers"}
 PROMISES = {"no-loss", "no-return", "no-phantom", "siblings", "agreement", "expiry", "counters", "sets", "queues",
-            "linearizable", "locks", "watches", "caches"}
+            "linearizable", "locks", "watches", "caches", *BANK}
 
 
 class DrillCase(ChaosCase):
-    def drill(self, name, *options, status=0):
+    def drill(self, name, *options, status=0, seconds=10):
         """The promises. The history alone must give the same verdict."""
-        verdict = self.document("run", name, "--seconds", "10", "--rate", "300", "--history", "h.jsonl",
+        verdict = self.document("run", name, "--seconds", str(seconds), "--rate", "300", "--history", "h.jsonl",
                                 "--logs", "logs", *options, status=status)
         self.assertEqual(self.document("check", "h.jsonl", status=status), verdict)
         self.assertEqual(list(self.scratch.iterdir()), [])
@@ -38,6 +39,13 @@ class DrillTest(DrillCase):
 
     def test_kill_all(self):
         self.holds("kill-all", "n5", "Listening", "--tls", times=2)
+
+    def test_blackouts(self):
+        promises = self.drill("blackouts", "--nodes", "3", "--workload", "bank", "--clients", "12", seconds=20)
+        self.assertEqual(set(promises), {"agreement", *BANK})
+        self.assertGreater(len(self.faults), 1)
+        for node in "n1", "n2", "n3":
+            self.assertEqual(self.events(node, "Listening"), len(self.faults) + 1)
 
     def test_pause(self):
         self.holds("pause", "n2", "PeerDisqualified peer=n1")
@@ -63,7 +71,7 @@ class DrillTest(DrillCase):
 
     def test_old_disk(self):
         self.holds("old-disk", "n1", "Listening", times=3,
-                   without={"queues", "linearizable", "locks", "watches", "caches"})
+                   without={"queues", "linearizable", "locks", "watches", "caches", *BANK})
 
     def test_clock_jump(self):
         self.holds("clock-jump", "n1", "ClockOff")
@@ -139,7 +147,7 @@ class ForgetfulNodesTest(DrillCase):
             '''(until grep -qrs cart: "$disk"; do kill -0 $$ || exit; sleep 0.05; done
                 kill -STOP $$; cp -a "$disk" "$disk.copy"; kill -CONT $$) &''',
             'rm -r "$disk"; mv "$disk.copy" "$disk"')
-        for name in "no-loss", "counters", "sets", "linearizable":
+        for name in "no-loss", "counters", "sets", "linearizable", "transfers":
             self.assertEqual(promises[name]["result"], "violated", name)
 
 

@@ -26,6 +26,18 @@ class CheckTest(ChaosCase):
         self.assertEqual(self.check(history, "--edn", "h.edn", status=1).stdout, printed)
         self.assertIn(edn, (self.folder / "h.edn").read_text())
 
+    def test_half_a_transfer_is_in_the_verdict_and_the_report(self):
+        history = text_of(operation(1, "transfer", "bank", accounts=[0, 2], number=1),
+                          operation(2, "get", "bank", values=["-5 0 0 1", "", "5 1 0 0"], final=True))
+        self.check(history, "--edn", "h.edn", status=0)
+        self.assertIn(':f :transfer, :value ["k" ["0" "2"]], :model :bank, :number 1',
+                      (self.folder / "h.edn").read_text())
+        said = self.check(history.replace("5 1 0 0", ""), "--report", "r.html", status=1).stdout
+        for words in ("add up to -5", "with account 2, which counts 0",
+                      "transfer 1 between the accounts 0 and 2 is missing"):
+            self.assertIn(words, said)
+            self.assertIn(words, (self.folder / "r.html").read_text())
+
     def test_it_reads_what_other_tools_save(self):
         windows = GOOD.replace("\n", "\r\n\r\n")
         for data in gzip.compress(GOOD.encode()), windows.encode("utf-8-sig"), windows.encode("utf-16"):
@@ -48,6 +60,9 @@ class CheckTest(ChaosCase):
                 (text_of({**PUT, "replace": []}), '"replace" is no field'),
                 (text_of({**PUT, "outcome": "fine"}), "must be one of ok, declined, failed, unknown"),
                 (text_of(operation(1, "pop")), '"pop" is no operation of the model values'),
+                (text_of(operation(1, "transfer", "bank", accounts=[0, 1])), '"number" is missing'),
+                (text_of(operation(1, "transfer", "bank", accounts=[0, 16], number=1)), "two different numbers"),
+                (text_of(operation(1, "get", "bank", values=[""] * 17)), "16 accounts at most"),
                 (text_of(operation(1, "get", "counter")), '"number" is missing')):
             with self.subTest(words):
                 done = self.check(text, "--report", "r.html", status=2)

@@ -56,6 +56,8 @@ absl::Status FindFinalRead(KeyHistory& key) {
 }
 
 void CheckPhantoms(const KeyHistory& key, Tally& tally) {
+  // The server computes the values of accounts.
+  if (key.operations.front()->model == Model::kBank) return;
   for (const Operation* read : key.operations) {
     if (!read->ok() || !read->shows_values()) continue;
     for (const std::string& value : read->values) {
@@ -77,7 +79,7 @@ std::vector<std::string_view> LastingValues(const KeyHistory& key, const Operati
     const Operation* write = Find(key.writers, value);
     if (write == nullptr || write->duration == Micros(0)) values.emplace_back(value);
   }
-  if (read.model != Model::kQueue) std::ranges::sort(values);
+  if (read.model != Model::kQueue && read.model != Model::kBank) std::ranges::sort(values);
   return values;
 }
 
@@ -110,6 +112,8 @@ void CheckModel(const KeyHistory& key, const ClockJumps& clocks, SearchBudget& b
       return CheckLock(key, clocks, verdict.promises[Promise::kLocks]);
     case Model::kCache:
       return CheckCache(key, verdict.promises[Promise::kCaches]);
+    case Model::kBank:
+      return CheckBank(key, verdict);
     case Model::kWatch:
       return CheckWatch(key, verdict.promises[Promise::kWatches]);
   }

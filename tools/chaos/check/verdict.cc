@@ -23,8 +23,11 @@ constexpr std::pair<const char*, const char*> kPromiseTexts[] = {
     {"locks", "A lock has one holder, and its tokens grow"},
     {"watches", "A watcher ends with the final state"},
     {"caches", "No hit of a cache shows a replaced value"},
+    {"sums", "The accounts of a bank keep their sum"},
+    {"whole-transfers", "No audit shows half of a transfer"},
+    {"transfers", "Each acknowledged transfer counts once"},
 };
-static_assert(std::size(kPromiseTexts) == static_cast<size_t>(Promise::kCaches) + 1);
+static_assert(std::size(kPromiseTexts) == static_cast<size_t>(Promise::kTransfers) + 1);
 
 }  // namespace
 

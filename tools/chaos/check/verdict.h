@@ -25,6 +25,9 @@ enum class Promise : uint8_t {
   kLocks,
   kWatches,
   kCaches,
+  kSums,
+  kWholeTransfers,
+  kTransfers,
 };
 // For programs, and for people.
 const char* NameOf(Promise promise);

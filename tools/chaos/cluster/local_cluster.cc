@@ -152,9 +152,9 @@ absl::StatusOr<FileDescriptor> LocalCluster::Launch(int number) {
   return reads;
 }
 
-absl::Status LocalCluster::StartMissing() {
+absl::Status LocalCluster::Revive(const Nodes& nodes) {
   std::vector<std::pair<std::string, FileDescriptor>> started;
-  for (const int number : members_) {
+  for (const int number : nodes) {
     if (sandbox_.pid(NodeName(number)) >= 0) continue;
     HENGE_ASSIGN_OR_RETURN(FileDescriptor ready, Launch(number));
     started.emplace_back(NodeName(number), std::move(ready));

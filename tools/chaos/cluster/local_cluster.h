@@ -45,6 +45,8 @@ class LocalCluster final : public Cluster {
   absl::Status SetLinks(const Nodes& from, const Nodes& to, const LinkRule& rule) override;
   absl::Status Heal() override;
 
+  // Starts these nodes unless they run, and waits until each serves clients.
+  absl::Status Revive(const Nodes& nodes);
   // Until the heal.
   absl::Status SetMachineFaults(int node, MachineFaults faults);
   // These kill the node first. RestoreDisk goes back to the copy.
@@ -68,8 +70,7 @@ class LocalCluster final : public Cluster {
   std::vector<std::string> ArgumentsOf(int number, int ready_fd) const;
   // Returns a pipe that says when the node serves.
   absl::StatusOr<FileDescriptor> Launch(int number);
-  // Starts the nodes that don't run, and waits until each serves clients.
-  absl::Status StartMissing();
+  absl::Status StartMissing() { return Revive(members_); }
 
   LocalClusterOptions options_;
   std::optional<ProxyMesh> mesh_;

@@ -21,6 +21,8 @@ constexpr std::chrono::minutes kClockJump{10};
 constexpr seconds kNoticeTime{60};
 // A wipe waits for the cluster twice, so only a long run draws it.
 constexpr seconds kTimeLeftForWipe{60};
+// One of so many blackouts cuts no link, and starts all nodes together.
+constexpr int kRoundsOfPlainKill = 3;
 
 Nodes Victim(const Stage& stage) { return {stage.order[0]}; }
 Nodes Others(const Stage& stage) { return Without(stage.order, Victim(stage)); }
@@ -120,6 +122,36 @@ absl::Status RestartInTurn(Stage& stage) {
   return absl::OkStatus();
 }
 
+// A kill seldom falls between the first copy of a write and the second. Here that gap is held open: for a moment only
+// `late` get messages. The others then start first, and go on without the writes that only `late` have.
+absl::Status KillBetweenCopies(Stage& stage, const Nodes& late) {
+  const Nodes early = Without(stage.order, late);
+  HENGE_RETURN_IF_ERROR(stage.cluster.SetLinks(stage.order, early, kCut));
+  std::this_thread::sleep_for(Between(stage, milliseconds(100), milliseconds(300)));
+  HENGE_RETURN_IF_ERROR(stage.cluster.Strike(stage.order, Blow::kKill));
+  HENGE_RETURN_IF_ERROR(stage.cluster.SetLinks(stage.order, early, {}));
+  // Clients turn to other keys meanwhile. Otherwise they would overwrite all that was in flight.
+  std::this_thread::sleep_for(Between(stage, milliseconds(500), milliseconds(1500)));
+  return stage.local().Revive(early);
+}
+
+absl::Status KillAllAgainAndAgain(Stage& stage) {
+  const Micros end = stage.recorder.Now() + stage.length;
+  for (int round = 1; stage.recorder.Now() < end; ++round) {
+    if (round % kRoundsOfPlainKill == 0) {
+      HENGE_RETURN_IF_ERROR(StrikeNodes(stage, "kill", stage.order, Blow::kKill, Micros(0)));
+    } else {
+      const Nodes late(stage.order.begin(), stage.order.begin() + (std::ssize(stage.order) - 1) / 2);
+      HENGE_RETURN_IF_ERROR(stage.Inflict(absl::StrCat("kill all, and start ", NodeNames(late), " late"),
+                                          Between(stage, seconds(1), seconds(3)),
+                                          [&] { return KillBetweenCopies(stage, late); }));
+    }
+    std::ranges::rotate(stage.order, stage.order.begin() + static_cast<int>(stage.random.Below(stage.order.size())));
+    std::this_thread::sleep_for(Between(stage, milliseconds(200), seconds(3)));
+  }
+  return absl::OkStatus();
+}
+
 // The last node is never the victim: a leak shows only in a process that lives through the whole run.
 absl::Status DrawFaults(Stage& stage) {
   const Micros end = stage.recorder.Now() + stage.length;
@@ -139,6 +171,11 @@ absl::Status DrawFaults(Stage& stage) {
 constexpr Drill kDrills[] = {
     {"kill", "kill -9 of one node", KillOne, Needs::kNodes, /*is_drawn=*/true},
     {.name = "kill-all", .description = "kill -9 of all nodes at once", .strike = KillAll, .keeps_quorum = false},
+    {.name = "blackouts",
+     .description = "kill -9 of all nodes again and again; some return late",
+     .strike = KillAllAgainAndAgain,
+     .needs = Needs::kLocal,
+     .keeps_quorum = false},
     {"pause", "one node freezes, and its connections stay open", PauseOne, Needs::kNodes, /*is_drawn=*/true},
     {"isolate", "one node reaches no other", Isolate, Needs::kNodes, /*is_drawn=*/true},
     {"split", "the network splits into two halves", Split, Needs::kNodes, /*is_drawn=*/true},

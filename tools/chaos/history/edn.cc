@@ -26,6 +26,7 @@ std::string EdnList(const std::vector<std::string>& texts) {
 std::string EdnValue(const Operation& operation, bool answered) {
   const bool is_result = operation.reads() || operation.verb == Verb::kPop || operation.verb == Verb::kAcquire;
   if (is_result && !answered) return "nil";
+  if (operation.verb == Verb::kTransfer) return EdnList(operation.values);
   if (operation.number.has_value()) return absl::StrCat(*operation.number);
   const std::string first = operation.values.empty() ? "nil" : EdnText(operation.values[0]);
   if (operation.verb == Verb::kCas) return absl::StrCat("[", first, " ", EdnText(operation.value), "]");
@@ -43,6 +44,9 @@ std::string EdnFields(const Operation& operation, bool ends) {
       absl::StrFormat(":type :%s, :f :%s, :value [%s %s], :model :%s", ends ? ending : "invoke", names.jepsen,
                       EdnText(operation.key), EdnValue(operation, ends && operation.ok()), NameOf(operation.model));
   if (operation.model == Model::kValues && !operation.reads()) fields += ", :replaces " + EdnList(operation.values);
+  if (operation.verb == Verb::kTransfer && ends && operation.number.has_value()) {
+    absl::StrAppend(&fields, ", :number ", *operation.number);
+  }
   if (operation.duration > Micros(0)) {
     absl::StrAppend(&fields, ", :", names.duration, " ", std::chrono::nanoseconds(operation.duration).count());
   }

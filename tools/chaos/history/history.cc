@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 
 namespace henge::chaos {
@@ -20,6 +21,15 @@ std::string ListOf(const std::vector<std::string>& values) {
 
 }  // namespace
 
+std::optional<AccountPair> AccountsOf(const Operation& operation) {
+  if (operation.verb != Verb::kTransfer || operation.values.size() != 2) return std::nullopt;
+  size_t from = 0;
+  size_t to = 0;
+  if (!absl::SimpleAtoi(operation.values[0], &from) || !absl::SimpleAtoi(operation.values[1], &to)) return std::nullopt;
+  if (from == to || std::max(from, to) >= kBankAccountsMax) return std::nullopt;
+  return AccountPair(std::min(from, to), std::max(from, to));
+}
+
 std::string Quote(std::string_view text) {
   size_t kept = std::min(text.size(), kQuotedBytesMax);
   while (kept > 0 && kept < text.size() && (text[kept] & 0xc0) == 0x80) --kept;  // not within a character
@@ -31,6 +41,8 @@ std::string Describe(const Operation& operation) {
   if (!operation.value.empty()) absl::StrAppend(&text, " ", Quote(operation.value));
   if (operation.shows_values()) {
     if (operation.ok()) absl::StrAppend(&text, " shows ", ListOf(operation.values));
+  } else if (operation.verb == Verb::kTransfer) {
+    absl::StrAppend(&text, " between ", ListOf(operation.values), operation.number.has_value() ? " as number" : "");
   } else if (operation.verb == Verb::kCas || !operation.values.empty()) {
     absl::StrAppend(&text, operation.verb == Verb::kDelete ? " " : " in place of ", ListOf(operation.values));
   }

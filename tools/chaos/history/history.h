@@ -23,13 +23,13 @@ using Micros = std::chrono::microseconds;
 inline double InSeconds(Micros time) { return std::chrono::duration<double>(time).count(); }
 
 // The promises by which a key is judged.
-enum class Model : uint8_t { kValues, kCounter, kSet, kQueue, kRegister, kLock, kWatch, kCache };
-inline constexpr std::array<std::string_view, 8> kModelNames = {"values",   "counter", "set",   "queue",
-                                                                "register", "lock",    "watch", "cache"};
+enum class Model : uint8_t { kValues, kCounter, kSet, kQueue, kRegister, kLock, kWatch, kCache, kBank };
+inline constexpr std::array<std::string_view, 9> kModelNames = {"values", "counter", "set",   "queue", "register",
+                                                                "lock",   "watch",   "cache", "bank"};
 
-enum class Verb : uint8_t { kGet, kPut, kDelete, kTouch, kAdd, kRemove, kPush, kPop, kCas, kAcquire, kSee };
-inline constexpr std::array<std::string_view, 11> kVerbNames = {"get",  "put", "delete", "touch",   "add", "remove",
-                                                                "push", "pop", "cas",    "acquire", "see"};
+enum class Verb : uint8_t { kGet, kPut, kDelete, kTouch, kAdd, kRemove, kPush, kPop, kCas, kAcquire, kSee, kTransfer };
+inline constexpr std::array<std::string_view, 12> kVerbNames = {"get",  "put", "delete", "touch",   "add", "remove",
+                                                                "push", "pop", "cas",    "acquire", "see", "transfer"};
 
 // kDeclined: served, but without effect, as a compare-and-set that finds another value. kFailed: an error, and surely
 // no effect. kUnknown: it may take effect at any time after its start, or never.
@@ -51,8 +51,8 @@ struct Operation {
   bool retried = false;   // so a put may have made two versions (P8)
   std::string key;
   std::string value;
-  std::vector<std::string> values;  // that a read or a pop has shown, or that a write replaces
-  std::optional<int64_t> number;    // added to a counter, or read; the token of a lock
+  std::vector<std::string> values;  // that a read or a pop has shown, or that a write replaces; two accounts
+  std::optional<int64_t> number;    // added to a counter, or read; the token of a lock; of a transfer
   Micros duration{0};               // the TTL of a put; how long after `end` the client relied on a lock
   std::string note;                 // for people: the node, the error
   uint64_t line = 0;                // of the file
@@ -63,6 +63,13 @@ struct Operation {
   bool reads() const { return verb == Verb::kGet || verb == Verb::kSee; }
   bool shows_values() const { return (reads() || verb == Verb::kPop) && model != Model::kCounter; }
 };
+
+inline constexpr size_t kBankAccountsMax = 16;
+
+// The lower one comes first.
+using AccountPair = std::pair<size_t, size_t>;
+// Nothing unless it is a transfer between two different accounts.
+std::optional<AccountPair> AccountsOf(const Operation& operation);
 
 struct FaultSpan {
   std::string text;

@@ -114,7 +114,13 @@ void TakeArguments(const Signature& names, LineFields& fields, Operation* out) {
   if (out->values.size() > 1 && (out->model == Model::kRegister || out->verb == Verb::kPop)) {
     fields.Wrong(names.values, "may have one value at most here");
   }
-  const bool needs_number = out->model == Model::kCounter && (out->ok() || !out->reads());
+  const bool transfers = out->verb == Verb::kTransfer;
+  if (transfers && !AccountsOf(*out).has_value()) {
+    fields.Wrong(names.values, absl::StrCat("must be two different numbers from 0 to ", kBankAccountsMax - 1));
+  } else if (out->model == Model::kBank && out->values.size() > kBankAccountsMax) {
+    fields.Wrong(names.values, absl::StrCat("may have ", kBankAccountsMax, " accounts at most"));
+  }
+  const bool needs_number = (out->model == Model::kCounter && (out->ok() || !out->reads())) || (transfers && out->ok());
   if (needs_number || fields.Has(names.number)) out->number = fields.Number(names.number);
   const bool needs_duration = out->model == Model::kLock && out->ok();
   if (needs_duration || fields.Has(names.duration)) out->duration = fields.Time(names.duration);

@@ -41,6 +41,8 @@ inline constexpr Signature kSignatures[] = {
     {Model::kCache, Verb::kGet, "read", nullptr, "values"},
     {Model::kCache, Verb::kPut, "write", "value"},
     {Model::kCache, Verb::kDelete, "delete"},
+    {Model::kBank, Verb::kGet, "read", nullptr, "values"},
+    {Model::kBank, Verb::kTransfer, "transfer", nullptr, "accounts", "number"},
 };
 
 // Null if the model has no such operation.

@@ -26,6 +26,7 @@ struct LoadOptions {
   Millis pause{0};  // of a client after each step
   uint64_t seed = 1;
   Millis patience = RetryPolicy().patience;
+  int64_t first_client = 0;  // so that several loads can share a history
 };
 
 class Load {
@@ -67,7 +68,7 @@ class Load {
   const Servers& servers_;
   Recorder& recorder_;
   std::map<BucketUse, Bucket> buckets_;
-  int64_t sessions_ = 0;
+  int64_t sessions_ = options_.first_client;
   std::deque<Member> members_;
   StopEvent stop_;
   std::vector<std::jthread> threads_;

@@ -33,7 +33,7 @@ class Worker {
 
 using WorkerMaker = std::unique_ptr<Worker>(Session& session, int keys);
 WorkerMaker MakeCartWorker, MakeDeleteWorker, MakeExpiryWorker;
-WorkerMaker MakeCounterWorker, MakeSetWorker, MakeHashCartWorker, MakeQueueWorker, MakeCacheWorker;
+WorkerMaker MakeCounterWorker, MakeSetWorker, MakeHashCartWorker, MakeQueueWorker, MakeCacheWorker, MakeBankWorker;
 WorkerMaker MakeRegisterWorker, MakeLockWorker, MakeWatchWorker;
 
 }  // namespace henge::chaos

@@ -262,6 +262,77 @@ TEST_F(HistoryCheckTest, I27IsUndecidedBeyondItsBounds) {
   EXPECT_EQ(Found(), "linearizable? 65");
 }
 
+class BankCheckTest : public HistoryCheckTest {
+ protected:
+  BankCheckTest() { model_ = Model::kBank; }
+
+  Operation& Transfer(const char* from, const char* to, int64_t number) {
+    Operation& transfer = Add(kTransfer, "", {from, to});
+    transfer.number = number;
+    return transfer;
+  }
+};
+
+TEST_F(BankCheckTest, AnUnansweredTransferIsWholeOrAbsent) {
+  Transfer("0", "1", 1).ending = Ending::kUnknown;
+  Transfer("1", "2", 1);
+  Operation& audit = Final({"-100 0 1 0", "99 1 0 1", "1 0 1 0"});
+  EXPECT_EQ(Found(), "");
+  audit.values = {"", "-1 0 0 1", "1 0 1 0"};
+  EXPECT_EQ(Found(), "");
+  audit.values[0] = "-100 0 1 0";
+  EXPECT_EQ(Found(), "sums 3; whole-transfers 3");
+}
+
+TEST_F(BankCheckTest, HalvesThatCancelOutAreFound) {
+  Transfer("0", "1", 1).ending = Ending::kUnknown;
+  Transfer("1", "2", 1).ending = Ending::kUnknown;
+  Final({"-5 0 1 0", "", "5 0 1 0"});
+  EXPECT_EQ(Found(), "whole-transfers 3");
+}
+
+TEST_F(BankCheckTest, EachAuditMustHaveTheSum) {
+  Transfer("0", "1", 1);
+  Operation& audit = Add(kGet, "", {"-5 0 1", "5 1 0"});
+  Final(audit.values);
+  EXPECT_EQ(Found(), "");
+  for (const char* wrong : {"6 1 0", "5 1", "five 1 0"}) {
+    audit.values[1] = wrong;
+    EXPECT_EQ(Found(), "sums 2") << wrong;
+  }
+}
+
+TEST_F(BankCheckTest, AnAcknowledgedTransferIsNeverLost) {
+  Transfer("0", "1", 1);
+  EXPECT_EQ(Found(), "transfers? 1");
+  Operation& second = Transfer("1", "0", 2);
+  Final({"-5 0 1", "5 1 0"});
+  EXPECT_EQ(Found(), "transfers 2 3");
+  second.number = 1;
+  EXPECT_EQ(Found(), "transfers 1 2");
+  second.start = seconds(10);
+  EXPECT_EQ(Found(), "transfers 1 2") << "concurrent transfers have different numbers, too";
+}
+
+TEST_F(BankCheckTest, WhatAnAuditHasShownStays) {
+  Transfer("0", "1", 1).ending = Ending::kUnknown;
+  const Operation& first = Add(kGet, "", {"-5 0 1", "5 1 0"});
+  Operation& second = Add(kGet, "", {"", ""});
+  Final(first.values);
+  EXPECT_EQ(Found(), "transfers 2 3");
+  second.start = first.end;
+  EXPECT_EQ(Found(), "");
+}
+
+TEST_F(BankCheckTest, NoTransferCountsTwiceOrAfterItsRefusal) {
+  Operation& transfer = Transfer("0", "1", 1);
+  Operation& audit = Final({"-10 0 2", "10 2 0"});
+  EXPECT_EQ(Found(), "transfers 2");
+  audit.values = {"-5 0 1", "5 1 0"};
+  transfer.ending = Ending::kFailed;
+  EXPECT_EQ(Found(), "transfers 2");
+}
+
 // Tries every order.
 bool HasOrder(const std::deque<Operation>& left, const std::vector<std::string>& state) {
   if (std::ranges::none_of(left, &Operation::ok)) return true;
