@@ -88,11 +88,12 @@ void Collection::DropReplacedSubtotals(std::string_view name) {
 void Collection::Remove(const HeadWrite& write, std::string_view name) {
   for (const Element* const copy : life_.shown.CopiesOf(name)) {
     head_.head.NextStamp(write);
-    Write(copy->page(), name, copy, [](Head&, Cell* cell) { cell->parts.clear(); });
+    Write(copy->page(), name, copy, [&write](Head& page, Cell* cell) { page.Empty(write, cell); });
   }
 }
 
-void Collection::Clear() {
+void Collection::Clear(const HeadWrite& write) {
+  cleared_by_ = write;
   if (life_.pages == 1 && pages_[0].elements.empty()) return;
   journal_.emplace_back(std::make_unique<Life>(std::exchange(life_, {.shown = ShownMembers(members().type())})));
   journal_.emplace_back(Grow());
@@ -187,8 +188,24 @@ Collection::Grown Collection::Grow() {
   }
   Grown step{ExchangeAll(number, {}), created, std::exchange(pages_[number].early, false), unswept_.contains(number)};
   if (number != 0 && !step.hidden.empty()) unswept_.insert(number);
+  step.resets = HeadOf(number).resets;
+  NoteResets(number, step.hidden);
   NoteRoom(number);
   return step;
+}
+
+void Collection::GrowTo(PageNumber last) {
+  while (life_.pages <= last) Grow();
+}
+
+// The clear's stamp hides a subtotal only until its writer adds to it (T12).
+void Collection::NoteResets(PageNumber number, std::span<const Element::Ptr> hidden) {
+  Cell cell;
+  for (const Element::Ptr& element : hidden) {
+    if (element->type() != KeyType::kHash && element->type() != KeyType::kSortedSet) continue;
+    element->Unpack(&cell);
+    RecordOf(number).head.Empty(cleared_by_, &cell);
+  }
 }
 
 void Collection::UndoTo(size_t steps) {
@@ -215,6 +232,7 @@ void Collection::Undo(Grown& step) {
   const PageNumber number = --life_.pages;
   NoteRoom(number);
   ExchangeAll(number, std::move(step.hidden));
+  RecordOf(number).head.resets = std::move(step.resets);
   pages_[number].early = step.early;
   if (!step.unswept) unswept_.erase(number);
   if (step.created) pages_.pop_back();

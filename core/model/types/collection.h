@@ -43,7 +43,7 @@ class Collection {
   void Add(const HeadWrite& write, std::string_view name, int64_t delta);
   void Remove(const HeadWrite& write, std::string_view name);
   // The head's clear stamp was raised above all members. This changes no further page (T12).
-  void Clear();
+  void Clear(const HeadWrite& write);
 
   // Writes can be undone until Keep, and replaced elements stay valid for as long. The caller restores the HeadCore.
   size_t steps() const { return journal_.size(); }
@@ -76,6 +76,8 @@ class Collection {
   bool NeedsSweep() const { return life_.pages < pages_.size() || !unswept_.empty(); }
   // Changes up to `count` pages whose records have hidden members. Returns how many.
   size_t Sweep(size_t count);
+  // The same for those in which a clear has hidden the subtotals of other writers. Ends the time for undoing.
+  size_t SweepSubtotals(size_t count);
   bool IsEmpty(PageNumber number) const { return pages_[number].elements.empty(); }
   // Whether this page is empty, and has no change that waits.
   bool IsSpare(PageNumber number) const;
@@ -116,6 +118,7 @@ class Collection {
     bool created = false;
     bool early = false;
     bool unswept = false;
+    std::vector<SubtotalReset> resets = {};  // of the page before
   };
   using Step = std::variant<Written, Grown, std::unique_ptr<Life>, KeyType>;
 
@@ -132,6 +135,9 @@ class Collection {
   PageNumber PageFor(size_t bytes);
   // Takes the next page into this life, without its hidden members.
   Grown Grow();
+  // The same for all pages up to this one, for good.
+  void GrowTo(PageNumber last);
+  void NoteResets(PageNumber number, std::span<const Element::Ptr> hidden);
   void Undo(Written& step);
   void Undo(Grown& step);
   bool MustMove(const Element& old, size_t value_bytes) const;
@@ -145,6 +151,7 @@ class Collection {
   TypedRecord& head_;
   std::vector<Page> pages_;
   Life life_;
+  HeadWrite cleared_by_;  // has hidden the elements beyond this life
   size_t element_bytes_ = 0;
   std::vector<Step> journal_;
   std::vector<Element::Ptr> outdated_;  // joins

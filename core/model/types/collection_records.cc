@@ -50,7 +50,7 @@ void Collection::Pack(PageNumber number) {
     elements.push_back(Element::Make(type, MemberOfField(field), cell, number));
   }
   page.fields.clear();
-  while (!elements.empty() && life_.pages <= number) Grow();
+  if (!elements.empty()) GrowTo(number);
   pages_[number].early = false;
   for (const Element::Ptr& element : elements) {
     if (element->type() == members().type()) {
@@ -64,7 +64,11 @@ void Collection::Pack(PageNumber number) {
   outdated_.clear();
 }
 
-void Collection::LendFields() { Unpack(0); }
+// Before any join, the pages note the subtotals that a clear has seen. The join may replace these by later ones.
+void Collection::LendFields() {
+  GrowTo(static_cast<PageNumber>(pages_.size() - 1));
+  Unpack(0);
+}
 
 // The new head may hide members. It may also come with a version of a page that was begun here without a read.
 void Collection::TakeFields() {
@@ -91,6 +95,7 @@ absl::StatusOr<bool> Collection::Absorb(PageNumber number, const Object& record,
   if (page.vv.Covers(record.vv()) && !unread_.contains(number)) return false;
   const bool joins = page.Joins(record);
   unread_.insert(number);
+  GrowTo(number);
   Unpack(number);
   const absl::Status absorbed = page.Absorb(record, /*now_ms=*/0);
   Pack(number);
@@ -103,6 +108,18 @@ size_t Collection::Sweep(size_t count) {
   while (life_.pages < pages_.size() && unswept_.size() < count) Grow();
   size_t swept = 0;
   for (; swept < count && !unswept_.empty(); ++swept) Rewrite(unswept_.extract(unswept_.begin()).value());
+  return swept;
+}
+
+size_t Collection::SweepSubtotals(size_t count) {
+  Keep();
+  GrowTo(head_.head.pages);
+  size_t swept = 0;
+  for (auto at = unswept_.begin(); at != unswept_.end() && swept < count; ++at) {
+    if (!IsEmpty(*at) || pages_[*at].changed || HeadOf(*at).resets.empty()) continue;
+    Rewrite(*at);
+    ++swept;
+  }
   return swept;
 }
 

@@ -1,6 +1,7 @@
 #include "core/model/types/head.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "core/model/versions/hlc.h"
 
@@ -8,6 +9,7 @@ namespace henge {
 namespace {
 
 constexpr size_t kUnfoldedWritersMax = 8;
+constexpr size_t kUnfoldedResetsMax = 128;
 
 uint64_t StampAt(int64_t unix_ms) {
   return static_cast<uint64_t>(std::max<int64_t>(unix_ms, 0)) << HybridClock::kLogicalBits;
@@ -86,6 +88,7 @@ void Head::Empty(const HeadWrite& write, Cell* cell) {
 
 void Head::Clear(const HeadWrite& write, uint64_t up_to) {
   Empty(write, &string);
+  for (auto& [name, cell] : fields) Empty(write, &cell);
   fields.clear();
   seen.clear();
   cleared = up_to;
@@ -100,6 +103,7 @@ void Head::Create(const HeadWrite& write, KeyType new_type, int64_t expires_at) 
   }
   created = {NextStamp(write), new_type};
   expiry = {newest, expires_at};
+  lapsed = false;
 }
 
 void Head::SetText(const HeadWrite& write, std::string text) {
@@ -143,9 +147,17 @@ void Head::NotePaged(const HeadWrite& write, KeyType of, const CellPart& part) {
   NoteSeen(part.writer, part.stamp);
 }
 
-void Head::SetExpiry(const HeadWrite& write, int64_t expires_at) { expiry = {NextStamp(write), expires_at}; }
+void Head::SetExpiry(const HeadWrite& write, int64_t expires_at) {
+  expiry = {NextStamp(write), expires_at};
+  lapsed = false;
+}
 
 void Head::Delete(const HeadWrite& write) { Clear(write, NextStamp(write)); }
+
+void Head::Lapse(const HeadWrite& write) {
+  written = std::max(written, write.writer.era);
+  lapsed = true;
+}
 
 void Head::Expire(const HeadWrite& write) {
   written = std::max(written, write.writer.era);
@@ -177,7 +189,10 @@ void Head::Join(const Head& other) {
   newest = std::max(newest, other.newest);
   cleared = std::max(cleared, other.cleared);
   created = std::max(created, other.created);
-  expiry = std::max(expiry, other.expiry);
+  if (std::tie(expiry, lapsed) < std::tie(other.expiry, other.lapsed)) {
+    expiry = other.expiry;
+    lapsed = other.lapsed;
+  }
   settled = std::max(settled, other.settled);
   written = std::max(written, other.written);
   born = std::max(born, other.born);
@@ -208,7 +223,7 @@ bool Head::DropHiddenType() {
 bool Head::IsCrowded() const {
   size_t reset_writers = 0;
   for (size_t i = 0; i < resets.size(); ++i) reset_writers += i == 0 || resets[i].writer != resets[i - 1].writer;
-  return std::max(seen.size(), reset_writers) > kUnfoldedWritersMax;
+  return std::max(seen.size(), reset_writers) > kUnfoldedWritersMax || resets.size() > kUnfoldedResetsMax;
 }
 
 void Head::Fold(Era era) {

@@ -36,6 +36,8 @@ struct HeadCore {
   // Registers: the greater stamp wins.
   std::pair<uint64_t, KeyType> created = {};  // T19
   std::pair<uint64_t, int64_t> expiry = {};   // Unix time; 0 = never (T18)
+  // A sequencer has seen this expiry pass. The key is then absent by every clock, but a newer expiry shows it again.
+  bool lapsed = false;
   // The newest stamp of each writer, ascending by writer. A part that was seen and is missing was removed (T34).
   absl::InlinedVector<std::pair<CellWriter, uint64_t>, 1> seen;
   // All writers before this era were seen to their end, which lies at or below this stamp (T13).
@@ -71,7 +73,7 @@ struct Head : HeadCore {
   KeyType PagedType() const { return filled.first > cleared ? filled.second : KeyType::kNone; }
   std::vector<std::pair<std::string_view, std::string_view>> FieldsInOrder() const;
   int64_t expires_at_ms() const { return expiry.second; }
-  bool HasExpired(int64_t now_ms) const { return expiry.second != 0 && expiry.second <= now_ms; }
+  bool HasExpired(int64_t now_ms) const { return lapsed || (expiry.second != 0 && expiry.second <= now_ms); }
   // Whether it includes the write of `part`, or a clear above it.
   bool HasSeen(const CellPart& part) const;
 
@@ -83,13 +85,15 @@ struct Head : HeadCore {
   void Add(const HeadWrite& write, int64_t delta);
   void SetExpiry(const HeadWrite& write, int64_t expires_at);
   void Delete(const HeadWrite& write);
+  // Hides a key whose time is over. It stays whole, since another side may have renewed it.
+  void Lapse(const HeadWrite& write);
   // Deletes a key whose time is over. A later write elsewhere, with a new expiry, survives this.
   void Expire(const HeadWrite& write);
 
   // Writes to one of its cells, which the caller keeps. A removal needs only a stamp, and clears nothing (T17).
   void Assign(const HeadWrite& write, PartKind kind, std::string value, uint64_t place, Cell* cell);
   void AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* cell);
-  // For a value that goes elsewhere.
+  // For a value that is removed or goes elsewhere. Notes the subtotals that other writers may continue (T12).
   void Empty(const HeadWrite& write, Cell* cell);
   uint64_t NextStamp(const HeadWrite& write);
   uint64_t PeekStamp(int64_t now_ms) const;

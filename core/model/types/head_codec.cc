@@ -14,6 +14,8 @@ namespace {
 constexpr char kHashHeadFormat = 1;
 constexpr char kTypedHeadFormat = 2;
 constexpr char kPagedHeadFormat = 3;
+// Added to the format of a head that has lapsed.
+constexpr char kLapsedHeadFlag = 4;
 constexpr size_t kHeadCoreBytes = 64;
 
 // Stamps are written as their distance from the newest one, and each writer once.
@@ -50,13 +52,16 @@ class HeadEncoder : public ByteWriter {
 class HeadDecoder : public ByteReader {
  public:
   explicit HeadDecoder(std::string_view bytes) : ByteReader(bytes) {
-    format_ = static_cast<char>(VarintUpTo(kPagedHeadFormat));
+    const uint64_t version = VarintUpTo(kPagedHeadFormat + kLapsedHeadFlag);
+    format_ = static_cast<char>(version % kLapsedHeadFlag);
+    lapsed_ = version >= kLapsedHeadFlag;
     if (format_ == 0) Fail();
     newest_ = Fixed64();
     if (newest_ > INT64_MAX) Fail();
   }
 
   char format() const { return format_; }
+  bool lapsed() const { return lapsed_; }
   KeyType Type() { return static_cast<KeyType>(VarintUpTo(static_cast<uint64_t>(KeyType::kStream))); }
   uint64_t newest() const { return newest_; }
   uint64_t Stamp() {
@@ -88,6 +93,7 @@ class HeadDecoder : public ByteReader {
 
  private:
   char format_ = 0;
+  bool lapsed_ = false;
   uint64_t newest_ = 0;
   absl::InlinedVector<CellWriter, 4> writers_;
 };
@@ -102,16 +108,17 @@ char FormatOf(const Head& head, std::span<const Element::Ptr> elements) {
   return needs_types ? kTypedHeadFormat : kHashHeadFormat;
 }
 
+bool CountsPages(const Sibling& head) {
+  return !head.value.empty() && (head.value[0] & ~kLapsedHeadFlag) == kPagedHeadFormat;
+}
+
 }  // namespace
 
-bool HoldsPages(const Object& head) {
-  return std::ranges::any_of(head.siblings(),
-                             [](const Sibling& one) { return one.value.starts_with(kPagedHeadFormat); });
-}
+bool HoldsPages(const Object& head) { return std::ranges::any_of(head.siblings(), CountsPages); }
 
 bool HoldsEmptyPages(const Object& head) {
   return std::ranges::any_of(head.siblings(), [](const Sibling& one) {
-    if (!one.value.starts_with(kPagedHeadFormat)) return false;
+    if (!CountsPages(one)) return false;
     HeadDecoder in(one.value);
     const uint64_t pages = in.VarintUpTo(kPagesMax);
     const std::pair<uint64_t, KeyType> filled = {in.Stamp(), in.Type()};
@@ -127,7 +134,7 @@ std::string Head::Encode(std::span<const Element::Ptr> elements) const {
   encoded.reserve(bytes);
   const char format = FormatOf(*this, elements);
   HeadEncoder out(&encoded, newest);
-  out.Byte(format);
+  out.Byte(static_cast<uint8_t>(lapsed ? format + kLapsedHeadFlag : format));
   out.Fixed64(newest);
   if (format == kPagedHeadFormat) {
     out.Varint(pages);
@@ -183,6 +190,7 @@ absl::StatusOr<Head> Head::Decode(std::string_view bytes) {
   head.cleared = in.Stamp();
   head.created = {in.Stamp(), in.Type()};
   head.expiry = {in.Stamp(), static_cast<int64_t>(in.Varint())};
+  head.lapsed = in.lapsed();
   head.settled = {in.AnEra(), in.Stamp()};
   head.written = in.AnEra();
   head.born = in.AnEra();

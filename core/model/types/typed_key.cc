@@ -10,7 +10,7 @@ constexpr size_t kBareRecordBytes = 64;
 
 }  // namespace
 
-KeyType TypedKey::type() const {
+KeyType TypedKey::HeldType() const {
   if (!head.string.empty()) return KeyType::kString;
   if (collection == nullptr) return KeyType::kNone;
   if (!collection->members().empty()) return collection->members().type();
@@ -31,12 +31,12 @@ void TypedKey::Create(const HeadWrite& write, KeyType new_type, int64_t expires_
 
 void TypedKey::Delete(const HeadWrite& write) {
   head.Delete(write);
-  if (collection != nullptr) collection->Clear();
+  if (collection != nullptr) collection->Clear(write);
 }
 
 void TypedKey::Expire(const HeadWrite& write) {
   head.Expire(write);
-  if (collection != nullptr) collection->Clear();
+  if (collection != nullptr) collection->Clear(write);
 }
 
 bool TypedKey::Fold(PageNumber number, Era era) {

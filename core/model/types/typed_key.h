@@ -19,8 +19,10 @@ struct TypedKey : TypedRecord {
 
   std::unique_ptr<Collection> collection;
 
-  // Ignores the expiry.
-  KeyType type() const;
+  // Ignores the expiry, until the key has lapsed.
+  KeyType type() const { return head.lapsed ? KeyType::kNone : HeldType(); }
+  // Also of a key that has lapsed, until a clear.
+  KeyType HeldType() const;
   bool complete() const { return collection == nullptr || collection->complete(); }
   // About the size of the head's record, and of all that TakeChanges would give if keys have `key_bytes`.
   size_t head_bytes() const { return head.string.bytes() + (collection == nullptr ? 0 : collection->head_bytes()); }

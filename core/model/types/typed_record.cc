@@ -35,7 +35,7 @@ absl::Status TypedRecord::Absorb(const Object& record, int64_t now_ms) {
 }
 
 Object TypedRecord::Mint(const Dot& dot, std::span<const Element::Ptr> elements) {
-  const bool absent = elements.empty() && head.type() == KeyType::kNone;
+  const bool absent = head.lapsed || (elements.empty() && head.type() == KeyType::kNone);
   const bool expires = !absent && head.expires_at_ms() <= kExpiresAtMsMax;
   vv.Raise(dot.actor, dot.counter);
   Object record;
@@ -52,7 +52,7 @@ absl::StatusOr<TypedValue> ReadTypedValue(const Object& record, int64_t now_ms) 
   TypedRecord joined;
   HENGE_RETURN_IF_ERROR(joined.Absorb(record, now_ms));
   Head& head = joined.head;
-  if (head.type() == KeyType::kNone) return TypedValue{.pages = head.pages};
+  if (head.lapsed || head.type() == KeyType::kNone) return TypedValue{.pages = head.pages};
   head.DropHiddenType();
   TypedValue value{.type = head.type(), .text = std::string(head.string.text()), .expires_at_ms = head.expires_at_ms()};
   value.pages = head.pages;

@@ -267,6 +267,66 @@ TEST(CollectionTest, RecordsInAnyOrderGroupingAndNumberGiveOneCollection) {
   }
 }
 
+// Replaces or removes all members in one of five ways. Returns what they then count from.
+int64_t ResetAll(uint32_t way, Side& side) {
+  const Members before = side.Shown();
+  if (way == 0) side.key.Expire(side.write);
+  if (way == 1 || way == 2) side.key.Delete(side.write);
+  for (const auto& [name, value] : before) {
+    if (way == 2) side.Add(name, 7);
+    if (way == 3) side.Set(name, "7");
+    if (way == 4) side.Remove(name);
+  }
+  return way == 2 || way == 3 ? 7 : 0;
+}
+
+TEST(CollectionTest, T12WhatAResetHasSeenNeverReturnsAndLaterIncrementsCount) {
+  for (uint32_t seed = 0; seed < 100; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    Side a(1);
+    Side b(2);
+    a.type = b.type = seed % 2 == 0 ? KeyType::kHash : KeyType::kSortedSet;
+    const auto count = static_cast<int>(1 + random() % 200);
+    for (int i = 0; i < count; ++i) a.Add(absl::StrCat(i), 1000);
+    b.Pull(a);
+    b.write.now_ms += 1;
+    const int64_t base = ResetAll(seed % 5, b);
+    if (random() % 2 == 0) b.key.collection->SweepSubtotals(random() % 6);
+    b.Commit();
+    Members expected = b.Shown();
+    std::map<std::string, int64_t> later;
+    a.write.now_ms += 2;
+    for (int step = 0; step < 30; ++step) {
+      const std::string name = absl::StrCat(random() % count);
+      a.Add(name, 1);
+      expected[name] = absl::StrCat(base + ++later[name]);
+      const Records batch = a.Commit();
+      if (random() % 8 == 0) b.Receive(SomeOf(random, batch));
+    }
+    b.Pull(a);
+    ASSERT_EQ(b.Shown(), expected);
+    b.key.collection->Sweep(SIZE_MAX);
+    a.Pull(b);
+    ASSERT_EQ(a.Shown(), expected);
+    ASSERT_EQ(Side(3, a.disk).Shown(), expected);
+  }
+}
+
+TEST(CollectionTest, T12AClearThatIsUndoneResetsNothing) {
+  Side a(1);
+  Side b(2);
+  for (int i = 0; i < 100; ++i) a.Add(absl::StrCat(i), 5);
+  b.Pull(a);
+  const Head head = b.key.head;
+  b.key.Delete(b.write);
+  b.Fill(100);
+  b.key.collection->UndoTo(0);
+  b.key.head = head;
+  b.Add("99", 1);
+  EXPECT_EQ(b.Shown()["99"], "6");
+}
+
 // These bytes are on users' disks.
 TEST(CollectionTest, TheFormatStays) {
   Side a(1);

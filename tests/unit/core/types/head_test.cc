@@ -41,7 +41,10 @@ void AddToField(Head& head, const HeadWrite& write, std::string_view name, int64
 }
 
 void DeleteField(Head& head, const HeadWrite& write, std::string_view name, KeyType type = KeyType::kHash) {
-  if (head.fields.erase(FieldName(type, name)) > 0) head.NextStamp(write);
+  auto field = head.fields.extract(FieldName(type, name));
+  if (field.empty()) return;
+  head.NextStamp(write);
+  head.Empty(write, &field.mapped());
 }
 
 Head Joined(Head one, const Head& other) {
@@ -115,6 +118,21 @@ TEST(HeadTest, T18AnExpiryEndsNoSessionThatWasWrittenAgainElsewhere) {
   EXPECT_EQ(Joined(a, b).expires_at_ms(), 500);
 }
 
+TEST(HeadTest, T18ALapsedKeyIsAbsentByEveryClockUntilARenewalArrives) {
+  TypedRecord a;
+  a.head.Create(A(1), KeyType::kString, 100);
+  a.head.SetText(A(1), "v");
+  Head b = a.head;
+  a.head.Lapse(A(100));
+  EXPECT_EQ(a.head.Encode(), "\x05" + b.Encode().substr(1));
+  const Object record = a.Mint({{StoreId(1), Lifetime(1), 1}, 1});
+  EXPECT_FALSE(record.HasLiveValue(2));
+  EXPECT_EQ(ReadTypedValue(record, 2)->type, KeyType::kNone);
+  EXPECT_TRUE(Joined(b, a.head).HasExpired(2));
+  b.SetExpiry(B(50), 0);
+  EXPECT_EQ(Joined(a.head, b), b);
+}
+
 TEST(HeadTest, T18TheNextWindowOfARateLimitLacksTheIncrementsOfTheLast) {
   Head a;
   a.Create(A(1), KeyType::kString, 100);
@@ -177,7 +195,10 @@ void WriteAtRandom(std::mt19937& random, const HeadWrite& write, Head* head) {
   head->DropHiddenType();
   const uint32_t dice = random() % 10;
   const std::string name = absl::StrCat(random() % 3);
-  if (head->type() != KeyType::kNone && head->HasExpired(write.now_ms)) return head->Expire(write);
+  if (head->type() != KeyType::kNone && head->HasExpired(write.now_ms)) {
+    if (dice < 5) return head->Lapse(write);
+    return head->Expire(write);
+  }
   if (dice == 0) return head->Delete(write);
   if (dice == 1) return head->SetExpiry(write, write.now_ms + 5);
   const KeyType type =
@@ -215,6 +236,13 @@ TEST(HeadTest, TheJoinIsALatticeOnRandomHistories) {
       ASSERT_TRUE(Joined(before, x) == x && Joined(x, x) == x) << seed << " " << step;
       ASSERT_TRUE(Joined(x, y) == Joined(y, x)) << seed << " " << step;
       ASSERT_TRUE(Joined(Joined(x, y), z) == Joined(x, Joined(y, z))) << seed << " " << step;
+      // Whatever follows, a read of an expired key changes no more than the mark.
+      Head read = x;
+      read.Lapse({});
+      read.Join(y);
+      ASSERT_EQ(read.lapsed, y.lapsed || y.expiry <= x.expiry) << seed << " " << step;
+      read.lapsed = Joined(x, y).lapsed;
+      ASSERT_TRUE(read == Joined(x, y)) << seed << " " << step;
       ASSERT_TRUE(*Head::Decode(x.Encode()) == x) << seed << " " << step;
     }
   }
