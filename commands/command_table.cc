@@ -72,6 +72,7 @@ std::string UnknownCommand(const CommandWords& words) {
 
 void CommandRow::Run(CommandCall call) const {
   const size_t before = call.reply.size();
+  call.keys.BeginCall(spec.name);
   if (call.Permitted()) handler(call);
   call.Spend(kStepsOfElement * call.words.size() + StepsToCopy(call.reply.size() - before));
 }

@@ -7,6 +7,7 @@ namespace {
 void RunDbSize(CommandCall& call) { call.reply.Integer(std::ssize(call.AllKeys())); }
 
 void DeleteAllKeys(CommandCall& call) {
+  if (call.keys.Flush()) return;
   for (const std::string& key : call.AllKeys()) {
     if (call.keys.TypeOf(key) != KeyType::kNone) call.keys.Delete(key);
   }

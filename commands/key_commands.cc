@@ -19,7 +19,10 @@ constexpr int64_t kMemorySamplesMin = 1024;
 void RunDel(CommandCall& call) {
   int64_t deleted = 0;
   for (const std::string& key : std::span(call.words).subspan(1)) {
-    if (call.keys.TypeOf(key) == KeyType::kNone) continue;
+    if (call.keys.TypeOf(key) == KeyType::kNone) {
+      call.keys.DeleteExpired(key);
+      continue;
+    }
     call.Remove(key);
     ++deleted;
   }

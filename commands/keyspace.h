@@ -33,8 +33,15 @@ class Keyspace {
   // False if this command can't reach that database. `number` is below kRedisDatabases, or one that database() has had.
   virtual bool Select(int number) = 0;
 
+  // The calls from here on are those of this command. `name` is that of its row.
+  virtual void BeginCall(std::string_view /*name*/) {}
+
   virtual KeyType TypeOf(std::string_view key) = 0;
   virtual void Delete(std::string_view key) = 0;
+  // The key is absent. If it has only expired, it now stays away even if another side has renewed it (T18).
+  virtual void DeleteExpired(std::string_view /*key*/) {}
+  // Deletes all keys of the selected database. False if the caller has to delete them one by one.
+  virtual bool Flush() { return false; }
   // Of a key that exists; 0 = never. A new key has the expiry that its bucket gives it.
   virtual int64_t ExpiresAt(std::string_view key) = 0;
   virtual void SetExpiry(std::string_view key, int64_t expires_at_ms) = 0;

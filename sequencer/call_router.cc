@@ -133,6 +133,9 @@ Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
                                                       : RunHere(call, wait_until);
       ClientReply reply = co_await attempt;
       if (owner == core_.self) reply.facts.coordinator = owner;
+      // A disk that is as full as the sequencer's is no reason to wait for the term.
+      const bool lost_election = owner == core_.self && absl::IsUnavailable(reply.status) && !IsFinal(reply);
+      if (lost_election && !why.ok() && why == core_.local.AdmitWrite(/*tombstone=*/false)) continue;
       // The owner serves alone. It needs permission, since no other could tell afterwards whether the job ran (T8).
       if (call->typed && absl::IsFailedPrecondition(reply.status)) {
         if (!MayRunAlone(*call) && call->hops > 0) co_return reply;
@@ -146,7 +149,9 @@ Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
     const MonotonicTime now = core_.env.clock.Now();
     const Duration pause = kFirstPause * (1 << std::min(pass, kTimeoutDoublingsMax));
     const MonotonicTime again = now + pause + Duration(core_.env.random.Below(static_cast<uint64_t>(pause.count())));
-    const bool gives_way = !patient && again > begun + kPassesForImpatient;
+    // An owner without space has asked this one to take over, and waits. If this one has none either, that is no gain.
+    const bool is_no_help = call->hops > 1 && !core_.local.AdmitWrite(/*tombstone=*/false).ok();
+    const bool gives_way = is_no_help || (!patient && again > begun + kPassesForImpatient);
     if (MayMiss(*call) && !SeemsToReachMajority(core_, call->key.partition)) break;
     if (gives_way || absl::IsResourceExhausted(why) || again >= call->deadline || !CheckGoesOn(*call).ok()) break;
     co_await SleepUntil(core_.env.executor, again);

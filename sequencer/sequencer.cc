@@ -8,7 +8,9 @@ namespace henge {
 
 struct Sequencer::Parts {
   Parts(const VoterPlace& place, ShardEnvironment environment, RingPtr ring, size_t loaded_bytes_max)
-      : core(place, environment, std::move(ring)), typed(core, terms, loaded_bytes_max) {}
+      : core(place, environment, std::move(ring)), typed(core, terms, loaded_bytes_max) {
+    typed.UseRoute([this](SequencedRequest request) { return router.Serve(std::move(request)); });
+  }
 
   SequencerCore core;
   TermBook terms{core};

@@ -2,12 +2,16 @@
 
 #include <utility>
 
+#include "core/model/messages/expired_events.h"
+
 namespace henge {
 namespace {
 
 constexpr size_t kChannelBatchBytes = size_t{1} << 20;
 // Longer than publishers wait, so that a pause of the member loses nothing.
 constexpr Duration kChannelBatchTime = std::chrono::seconds(5);
+// A member that has missed so many batches in a row has failed, and is not merely slow.
+constexpr int kChannelTimeoutsMax = 24;
 
 }  // namespace
 
@@ -34,10 +38,25 @@ void ChannelLink::Wake() {
 
 void ChannelLink::SendBatch() {
   if (in_flight_ > 0 || queue_.empty()) return;
-  ChannelCall call{.session = session_, .sequence = ++sequence_};
+  ++sequence_;
   for (size_t bytes = 0; in_flight_ < queue_.size() && bytes < kChannelBatchBytes; ++in_flight_) {
-    bytes += QueuedBytes(*call.messages.emplace_back(queue_[in_flight_].message));
+    bytes += QueuedBytes(*queue_[in_flight_].message);
   }
+  Transmit();
+}
+
+// The member knows a repeated batch by its sequence.
+bool ChannelLink::MustRepeat() const {
+  if (!silent_ || timeouts_ >= kChannelTimeoutsMax) return false;
+  for (size_t i = 0; i < in_flight_; ++i) {
+    if (IsExpiredEvent(*queue_[i].message)) return true;
+  }
+  return false;
+}
+
+void ChannelLink::Transmit() {
+  ChannelCall call{.session = session_, .sequence = sequence_};
+  for (size_t i = 0; i < in_flight_; ++i) call.messages.push_back(queue_[i].message);
   woken_ = false;
   const MonotonicTime now = env_.clock.Now();
   const TimerId patience =
@@ -51,6 +70,8 @@ void ChannelLink::SendBatch() {
 
 void ChannelLink::OnAnswer(const absl::StatusOr<ChannelAnswer>& answer, MonotonicTime sent_at) {
   silent_ = absl::IsDeadlineExceeded(answer.status());
+  timeouts_ = silent_ ? timeouts_ + 1 : 0;
+  if (MustRepeat()) return Transmit();
   if (!answer.ok()) dropped_ += in_flight_;
   if (answer.ok() && answer->quiet && !woken_) quiet_until_ = sent_at + kQuietTime;
   for (size_t i = 0; i < in_flight_; ++i) {

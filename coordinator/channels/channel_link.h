@@ -56,6 +56,9 @@ class ChannelLink : public std::enable_shared_from_this<ChannelLink> {
   };
 
   void SendBatch();
+  // Sends the batch in flight, perhaps once more.
+  void Transmit();
+  bool MustRepeat() const;
   void OnAnswer(const absl::StatusOr<ChannelAnswer>& answer, MonotonicTime sent_at);
   void ReleasePublishers();
 
@@ -67,6 +70,7 @@ class ChannelLink : public std::enable_shared_from_this<ChannelLink> {
   std::deque<Queued> queue_;
   size_t bytes_ = 0;
   size_t in_flight_ = 0;  // at the front of the queue
+  int timeouts_ = 0;      // in a row
   MonotonicTime quiet_until_{};
   bool woken_ = false;   // since the batch left, so its answer may be older than the subscriber
   bool silent_ = false;  // publishers don't wait until it answers again

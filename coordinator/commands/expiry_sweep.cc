@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "coordinator/commands/own_commands.h"
-#include "core/model/messages/key_events.h"
+#include "core/model/messages/expired_events.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {
@@ -17,11 +17,6 @@ constexpr Duration kSweepPause = std::chrono::seconds(1);
 // A sweep rests so many times as long as it has worked, but no longer than kSweepRestMax.
 constexpr int kSweepRestFactor = 9;
 constexpr Duration kSweepRestMax = std::chrono::seconds(5);
-
-bool PublishesExpired(const Bucket& bucket) {
-  return bucket.typed && !bucket.cache.has_value() && (bucket.key_events & KeyEventBit('x')) != 0 &&
-         (bucket.key_events & (KeyEventBit('K') | KeyEventBit('E'))) != 0;
-}
 
 }  // namespace
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "commands/arguments.h"
 #include "commands/cache/meta_flags.h"
+#include "commands/disk_need.h"
 #include "commands/reply_writer.h"
 #include "coordinator/commands/command_routes.h"
 #include "coordinator/commands/held_job.h"
@@ -65,6 +66,20 @@ void FailJob(DispatchCall& call, const absl::Status& why, bool in_doubt, RoutedJ
         call.Fail(why, in_doubt && (job.transaction || FindKeyCommand(job.commands[i][0])->role >= Role::kWrite));
   }
   TakeReplies(std::move(errors), routed);
+}
+
+// A nearly full disk refuses a whole job for one command that stores data, but the others must go on. Leaves the first
+// command in the job, and those behind it that would be refused with it. False if that is all of them.
+bool SplitForFullDisk(const ClientReply& reply, CommandJob* job, std::vector<CommandWords>* held_back) {
+  const bool is_full = absl::IsResourceExhausted(reply.status) && reply.retry_after_ms == 0;
+  if (!is_full || reply.outcome != MutationOutcome::kNotApplied || job->transaction) return false;
+  std::vector<CommandWords>& commands = job->commands;
+  const auto stores = [](const CommandWords& words) { return StoresData(*FindKeyCommand(words[0])); };
+  const auto rest = std::max(std::ranges::find_if_not(commands, stores), commands.begin() + 1);
+  if (rest == commands.end()) return false;
+  held_back->insert(held_back->begin(), std::make_move_iterator(rest), std::make_move_iterator(commands.end()));
+  commands.erase(rest, commands.end());
+  return true;
 }
 
 Task<absl::Status> AddDatabase(DispatchCall* call, const Bucket* selected, int number, CommandJob* job) {
@@ -173,6 +188,7 @@ Task<void> AdvanceJob(DispatchCall* call, const Bucket* bucket, RoutedJob* route
     const MonotonicTime sent = call->core().env.clock.Now();
     ClientReply reply = co_await SendJob(&call->core(), &envelope, &job, call->deadline(), call->TakeWaited());
     if (!reply.status.ok()) reply = co_await HoldJob(call, envelope, &job, sent, std::move(reply));
+    if (SplitForFullDisk(reply, &job, &held_back)) continue;
     absl::StatusOr<JobResult> result = reply.status.ok() ? ResultOfJob(job, reply) : reply.status;
     if (!result.ok()) {
       FailJob(*call, result.status(), routed->writes && reply.outcome != MutationOutcome::kNotApplied, routed);
@@ -193,7 +209,7 @@ Task<void> AdvanceJob(DispatchCall* call, const Bucket* bucket, RoutedJob* route
     const absl::Status met = co_await MeetNeed(call, bucket, &*result, &job);
     if (!met.ok()) TakeReplies({call->Fail(met)}, routed);
   }
-  if (!held_back.empty()) job.commands = std::move(held_back);
+  std::ranges::move(held_back, std::back_inserter(job.commands));
   for (JobDatabase& database : job.databases) database.listing.reset();
 }
 

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "core/base/hash.h"
+#include "core/model/messages/expired_events.h"
 #include "core/model/reaping/reapable.h"
 #include "core/model/ring/slot.h"
 #include "core/model/trees/merkle.h"
@@ -183,7 +184,11 @@ void ReapMember::Adopt(PartitionId partition, const PartitionEras& eras) {
 
 bool ReapMember::IsHeld(BucketId bucket, const Object& object) const {
   const Bucket* const listed = ring_->state().FindBucket(bucket);
-  return listed != nullptr && listed->typed && HoldsPages(object);
+  if (listed == nullptr || !listed->typed) return false;
+  if (HoldsPages(object)) return true;
+  // An expired key is held, too, until its sequencer has published the event and left a tombstone (T18).
+  return PublishesExpired(*listed) && !std::ranges::all_of(object.siblings(), &Sibling::tombstone) &&
+         IsReapable(object, env_.clock.WallNow().time_since_epoch().count());
 }
 
 bool ReapMember::HoldsSame(const ReapRequest& request, const ReapRecord& record,

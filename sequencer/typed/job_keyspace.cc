@@ -19,6 +19,8 @@ constexpr size_t kJobKeysMax = 131'072;
 constexpr size_t kUndoBytesMax = size_t{128} << 20;
 // No further command of a job begins once it has changed or holds so much.
 constexpr size_t kJobBytesUsual = size_t{1} << 20;
+// A key that lapses is written whole. Beyond so many changes a read leaves that to the next one, or to the sweep.
+constexpr size_t kLapseBytesMax = size_t{4} << 20;
 constexpr size_t kChangeHeaderBytes = 64;
 
 std::string CollectionTooLarge(size_t bytes_max, const char* remedy) {
@@ -59,6 +61,7 @@ void JobKeyspace::BeginCommand() {
   bucket_ = first_bucket_;
   last_ = nullptr;
   command_ = tenure_.keys.NewMark();
+  disk_need_ = DiskNeed();
   first_undo_ = undo_.size();
   first_message_ = messages_.size();
 }
@@ -68,7 +71,8 @@ bool JobKeyspace::EndCommand(std::string reply, JobResult* result) {
   is_cache() ? CheckCacheRoom() : CheckGrowth();
   if (!aborted()) {
     held_bytes_ += result->replies.emplace_back(std::move(reply)).size();
-    return std::cmp_less(changed_bytes_, kJobBytesUsual) && held_bytes_ < kJobBytesUsual &&
+    stores_ = stores_ || disk_need_.stores();
+    return !flushes_ && std::cmp_less(changed_bytes_, kJobBytesUsual) && held_bytes_ < kJobBytesUsual &&
            used_.size() < kJobKeysMax / 16;
   }
   UndoTo(first_undo_);
@@ -80,6 +84,7 @@ bool JobKeyspace::EndCommand(std::string reply, JobResult* result) {
 }
 
 void JobKeyspace::UndoTo(size_t length) {
+  flushes_ = false;
   for (; undo_.size() > length; undo_.pop_back()) {
     Undo& undo = undo_.back();
     undo.key->saved_in = undo.saved_in;
@@ -134,6 +139,7 @@ LoadedKey& JobKeyspace::Find(std::string_view key) {
     if (std::exchange(loaded->used_in, run_) != run_) {
       if (is_cache()) tenure_.caches.Open(loaded);
       used_.push_back({loaded, database_});
+      if (flushes_) DeleteFlushed(*loaded);
     }
     if (tenure_.keys.IsLoaded(*loaded)) return *loaded;
     lacks_keys_ = true;
@@ -161,13 +167,35 @@ void JobKeyspace::Write(LoadedKey& key, Change change) {
   changed_bytes_ += static_cast<int64_t>(key.BatchBytes());
 }
 
-LoadedKey& JobKeyspace::Read(std::string_view key) {
+LoadedKey& JobKeyspace::Held(std::string_view key) {
   if (last_ == nullptr || ClientKey(*bucket_, name_.key) != key) last_ = &Find(key);
-  LoadedKey& found = *last_;
-  // By a write, so that no sequencer with a slower clock shows it again (T18).
-  if (found.head.HasExpired(now_ms()) && found.type() != KeyType::kNone) {
-    Write(found, [&] { found.Expire(write_); });
+  return *last_;
+}
+
+bool JobKeyspace::MayLapse() const {
+  const ClusterState& state = tenure_.core.ring->state();
+  return !is_cache() && bucket_->mode != BucketMode::kStrict && state.members.size() > 1 &&
+         state.level >= kLevelOfWholeBatches;
+}
+
+// A key expires by a write, so that no sequencer with a slower clock shows it again (T18).
+LoadedKey& JobKeyspace::Read(std::string_view key) {
+  LoadedKey& found = Held(key);
+  if (!found.head.HasExpired(now_ms()) || found.HeldType() == KeyType::kNone) return found;
+  if (!found.head.lapsed && !MayLapse()) return Open(key);
+  if (!found.head.lapsed && std::cmp_less(changed_bytes_, kLapseBytesMax)) {
+    Write(found, [&] { found.head.Lapse(write_); });
+    found.paged_before = std::max(found.paged_before, Era(write_.writer.era.value() + 1));
     NotifyExpired(key, *this);
+  }
+  return stand_ins_[RecordKey()];
+}
+
+LoadedKey& JobKeyspace::Open(std::string_view key) {
+  LoadedKey& found = Held(key);
+  if (found.head.HasExpired(now_ms()) && found.HeldType() != KeyType::kNone) {
+    Write(found, [&] { found.Expire(write_); });
+    if (!found.head.lapsed) NotifyExpired(key, *this);
   }
   return found;
 }
@@ -196,7 +224,7 @@ void JobKeyspace::CheckSize() {
 template <class Change>
 void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, Change change) {
   if (bytes > kValueBytesMax) Abort(absl::StrCat("ERR the value has ", bytes, " bytes, the limit is ", kValueBytesMax));
-  LoadedKey& found = Read(key);
+  LoadedKey& found = Open(key);
   if (IsCollection(type) && CheckComplete(found) && found.head.pages == kPagesMax) {
     Abort(absl::StrCat("ERR a collection may have at most ", kPagesMax, " pages: remove members"));
   }
@@ -210,7 +238,7 @@ void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, Change
     change(found);
     if (is_cache()) found.marks = {.cas = tenure_.caches.NextBallot()};
   });
-  stores_ = true;
+  disk_need_.NoteStored(call_, bytes);
   if (IsCollection(type)) held_bytes_ += 2 * kChangeHeaderBytes + bytes;
   CheckSize();
 }
@@ -253,7 +281,9 @@ void JobKeyspace::AddToMember(std::string_view key, KeyType type, std::string_vi
 
 // The size counts at the end of the command, since further removals may empty the page.
 void JobKeyspace::DeleteMember(std::string_view key, std::string_view name) {
-  if (Members(key).Find(name) == nullptr || aborted()) return;
+  const Element* const member = Members(key).Find(name);
+  if (member == nullptr || aborted()) return;
+  disk_need_.NoteRemoved(call_, std::max(name.size(), member->value().size()));
   LoadedKey& found = Read(key);
   Write(found, [&] {
     found.collection->Remove(write_, name);
@@ -263,15 +293,31 @@ void JobKeyspace::DeleteMember(std::string_view key, std::string_view name) {
 }
 
 Keyspace::Origin JobKeyspace::OriginOfNextWrite(std::string_view key) {
-  Origin origin{Read(key).head.PeekStamp(now_ms()), tenure_.id(), std::nullopt};
+  Origin origin{Held(key).head.PeekStamp(now_ms()), tenure_.id(), std::nullopt};
   if (tenure_.alone()) origin.alone = tenure_.core.self;
   return origin;
 }
 
 void JobKeyspace::Delete(std::string_view key) {
-  LoadedKey& found = Read(key);
-  if (found.type() != KeyType::kNone) Write(found, [&] { found.Delete(write_); });
+  if (Held(key).HeldType() == KeyType::kNone) return;
+  LoadedKey& found = Open(key);
+  Write(found, [&] { found.Delete(write_); });
   CheckSize();
+}
+
+// No list has all keys of a cache: the other owners may hold one that this node has evicted (T27). The flush itself
+// waits for CloseCache, since the run may be undone. Until then, each key is deleted as the run meets it.
+bool JobKeyspace::Flush() {
+  if (!is_cache() || !bucket_->home.has_value()) return false;
+  flushes_ = true;
+  for (const Use& use : used_) DeleteFlushed(*use.key);
+  held_bytes_ += used_.size() * sizeof(Use);  // so that a script can't repeat this for long
+  CheckSize();
+  return true;
+}
+
+void JobKeyspace::DeleteFlushed(LoadedKey& key) {
+  if (key.ready && key.type() != KeyType::kNone) Write(key, [&] { key.Delete(write_); });
 }
 
 int64_t JobKeyspace::ExpiresAt(std::string_view key) {
@@ -287,7 +333,7 @@ void JobKeyspace::SetExpiry(std::string_view key, int64_t expires_at_ms) {
 // Odd for a key that exists. A merge may bring a write with an older stamp, so all writers count.
 int64_t JobKeyspace::VersionOf(std::string_view key) {
   const LoadedKey& found = Read(key);
-  const Head& head = found.head;
+  const Head& head = Held(key).head;
   if (is_cache()) {
     const uint64_t hash = Hash64(absl::StrCat(head.expires_at_ms()), found.marks.cas);
     return found.type() == KeyType::kNone ? 0 : static_cast<int64_t>(hash >> 1 | 1);
@@ -307,12 +353,13 @@ bool JobKeyspace::HasChanged(std::string_view key, int64_t version) {
 
 // The keys that were created since the listing are still loaded.
 std::vector<std::string> JobKeyspace::AllKeys() {
-  if (!database_->listing.has_value()) Need(JobResult::Need::kListing, database_->number);
+  if (!flushes_ && !database_->listing.has_value()) Need(JobResult::Need::kListing, database_->number);
   if (aborted()) return {};
-  std::vector<std::string> names = *database_->listing;
+  std::vector<std::string> names = database_->listing.value_or(std::vector<std::string>());
   tenure_.keys.ForEach([&](const LoadedKey& loaded) {
     held_bytes_ += sizeof(std::string);  // so that a script can't repeat this for long
-    if (loaded.tenure != tenure_.id() || loaded.key.bucket != bucket_->id) return;
+    if (loaded.tenure != tenure_.id() || loaded.key.bucket != bucket_->id || (flushes_ && loaded.used_in != run_))
+      return;
     if (loaded.type() != KeyType::kNone) names.emplace_back(ClientKey(*bucket_, loaded.key.key));
   });
   CheckSize();
@@ -349,6 +396,14 @@ void JobKeyspace::NoteRead(std::string_view key, bool hit) {
   Read(key).read_in = run_;
 }
 
+bool JobKeyspace::CacheHasRoomFor(int64_t growth) const {
+  const CacheTable& table = cache_->table;
+  if (!flushes_) return table.HasRoomFor(static_cast<size_t>(std::max<int64_t>(unevictable_growth_ + growth, 0)));
+  size_t bytes = 0;
+  for (const Use& use : used_) bytes += HeldCacheBytes(*use.key);
+  return bytes <= table.settings().bytes_max;
+}
+
 void JobKeyspace::CheckCacheRoom() {
   const CacheTable& table = cache_->table;
   int64_t growth = 0;
@@ -367,8 +422,7 @@ void JobKeyspace::CheckCacheRoom() {
                          table.settings().bytes_max, ": store less, or raise --max-memory"));
     }
   }
-  if (growth > 0 && !table.MayEvict(/*expires=*/false) &&
-      !table.HasRoomFor(static_cast<size_t>(std::max<int64_t>(unevictable_growth_ + growth, 0)))) {
+  if (growth > 0 && !table.MayEvict(/*expires=*/false) && !CacheHasRoomFor(growth)) {
     Abort(CacheIsFull(table.settings().eviction));
   }
   refused_ = aborted() && !was_aborted;
@@ -377,6 +431,10 @@ void JobKeyspace::CheckCacheRoom() {
 
 std::shared_ptr<void> JobKeyspace::CloseCache(const ClientRequest& request) {
   const bool mutates = IsMutation(request.op);
+  if (flushes_) {
+    const uint64_t flushed_at = tenure_.caches.Flush(first_bucket_->id);
+    for (const Use& use : used_) use.key->flushed_at = flushed_at;
+  }
   for (const Use& use : used_) tenure_.caches.Close(use.key, {use.key->read_in == run_, HasWritten(*use.key), mutates});
   cache_->metrics.hits += hits_ * ReadersOf(request);
   cache_->metrics.misses += misses_ * ReadersOf(request);

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "commands/disk_need.h"
 #include "commands/keyspace.h"
 #include "sequencer/typed/tenure.h"
 
@@ -35,7 +36,10 @@ class JobKeyspace final : public Keyspace {
   const std::vector<Use>& used() const { return used_; }
   bool lacks_keys() const { return lacks_keys_; }
   bool HasWritten(const LoadedKey& key) const { return key.saved_in > run_; }
-  bool wrote() const { return !undo_.empty(); }
+  bool wrote() const { return !undo_.empty() || flushes_; }
+  // Whether it has emptied a cache.
+  bool flushes() const { return flushes_; }
+  // Whether a nearly full disk refuses it.
   bool stores() const { return stores_; }
   std::vector<ChannelMessage> TakeMessages() { return std::move(messages_); }
   // For a run on a cache that counts: puts its changes into the open batch, and counts its reads. The result reserves
@@ -46,8 +50,11 @@ class JobKeyspace final : public Keyspace {
   uint64_t Random() override;
   const JobDatabase& database() const override { return *database_; }
   bool Select(int number) override;
+  void BeginCall(std::string_view name) override { call_ = name; }
   KeyType TypeOf(std::string_view key) override { return Read(key).type(); }
   void Delete(std::string_view key) override;
+  void DeleteExpired(std::string_view key) override { Delete(key); }
+  bool Flush() override;
   int64_t ExpiresAt(std::string_view key) override;
   void SetExpiry(std::string_view key, int64_t expires_at_ms) override;
   int64_t VersionOf(std::string_view key) override;
@@ -85,8 +92,14 @@ class JobKeyspace final : public Keyspace {
     size_t cache_bytes = 0;
   };
 
-  // Deletes it first if it has expired.
+  // An empty stand-in if it has expired.
   LoadedKey& Read(std::string_view key);
+  // For a write that creates or deletes the key. Clears it first if it has expired.
+  LoadedKey& Open(std::string_view key);
+  // As it is.
+  LoadedKey& Held(std::string_view key);
+  // Whether another sequencer may renew a key of the selected database, and its head can wait for that.
+  bool MayLapse() const;
   LoadedKey& Find(std::string_view key);
   void Need(JobResult::Need need, int database);
   // Aborts unless all its members are in memory.
@@ -100,6 +113,8 @@ class JobKeyspace final : public Keyspace {
   void CheckSize();
   void CheckGrowth();
   void CheckCacheRoom();
+  bool CacheHasRoomFor(int64_t growth) const;
+  void DeleteFlushed(LoadedKey& key);
   void UndoTo(size_t length);
 
   Tenure& tenure_;
@@ -127,6 +142,9 @@ class JobKeyspace final : public Keyspace {
   size_t held_bytes_ = 0;      // of the log and the replies
   // Of the present command:
   uint64_t command_ = 0;
+  std::string_view call_;
+  DiskNeed disk_need_;
+  bool flushes_ = false;  // the job ends with such a command
   size_t first_undo_ = 0;
   size_t first_message_ = 0;
   std::optional<std::string> error_;

@@ -19,7 +19,13 @@ constexpr Duration kUpkeepPause = std::chrono::seconds(1);
 // After an owner has not answered.
 constexpr Duration kSettlePause = std::chrono::seconds(5);
 
+// Reaping erases a lapsed key only if it has no pages.
+bool AwaitsClear(const LoadedKey& key) {
+  return key.ready && key.head.lapsed && key.head.pages > 0 && key.HeldType() != KeyType::kNone;
+}
+
 bool NeedsUpkeep(const LoadedKey& key) {
+  if (AwaitsClear(key)) return true;
   if (!key.ready || !key.complete()) return false;
   if (key.head.pages == 0) return key.head.IsCrowded();
   const Collection& collection = *key.collection;
@@ -66,7 +72,7 @@ Task<void> KeyUpkeep::Step() {
     if (key != nullptr) key->in_upkeep = false;
     if (key == nullptr || !may_write || !NeedsUpkeep(*key)) continue;
     const size_t room = kLoadKeysMax - 1 - records.size() - pages;
-    if (key->head.pages > 0 && key->collection->NeedsSweep()) {
+    if (key->head.pages > 0 && key->complete() && key->collection->NeedsSweep()) {
       const size_t count = key->collection->Sweep(room);
       if (count > 0) tenure.AddKey(key, /*stores=*/false);
       core.metrics.pages_swept += count;
@@ -83,8 +89,10 @@ Task<void> KeyUpkeep::Step() {
 
 void KeyUpkeep::ChooseRecords(const LoadedKeyPtr& key, size_t pages, std::vector<RecordLoad>* records) {
   const Era floor = loader_.tenure().core.reaping.eras.Of(key->key.partition).floor;
+  if (AwaitsClear(*key) && floor < key->paged_before) return AskForRound(key->key.bucket);
   const size_t first = records->size();
   records->push_back({key});
+  if (AwaitsClear(*key)) return;
   bool needs_round = key->head.IsCrowded() && floor <= key->head.settled.first;
   const bool folds_head = key->head.IsCrowded() && !needs_round;
   if (key->head.pages > 0) {
@@ -126,6 +134,13 @@ Task<absl::Status> KeyUpkeep::Settle(std::span<RecordLoad> records) {
 bool KeyUpkeep::SettleRecord(const RecordLoad& record, Era floor) {
   Tenure& tenure = loader_.tenure();
   LoadedKey& key = *record.key;
+  // No owner has a renewal, and none is on its way.
+  if (record.page == 0 && AwaitsClear(key) && floor >= key.paged_before) {
+    key.Expire({.writer = tenure.writer()});
+    key.collection->Keep();
+    Consider(record.key);
+    return true;
+  }
   if (!key.ready || !key.complete() || record.page > key.head.pages) return false;
   if (record.page != 0 && record.page == key.head.pages && !record.has_value && floor >= key.paged_before &&
       key.collection->IsSpare(record.page)) {

@@ -1,5 +1,5 @@
 // What a tenure does for its keys in the background. It empties the pages that a clear has hidden, gives up pages that
-// are no longer needed (T15), and folds records that have many writers (T13).
+// are no longer needed (T15), clears paged keys that have lapsed (T18), and folds records that have many writers (T13).
 //
 // Owned by the tenure's KeyLoader, on the sequencer's loop. Work that can't be done now is left to the key's next use.
 #pragma once

@@ -137,8 +137,9 @@ void TenureCaches::Close(const LoadedKeyPtr& key, Usage usage) {
   tenure_.ConfirmSoon();
 }
 
-void TenureCaches::Flush(BucketId bucket) {
+uint64_t TenureCaches::Flush(BucketId bucket) {
   StateOf(bucket) = {.bucket = bucket, .fetches = false, .flushes = true, .flushed_at = NextBallot()};
+  return StateOf(bucket).flushed_at;
 }
 
 CacheBatch TenureCaches::TakeBatch(std::span<const LoadedKeyPtr> keys) {

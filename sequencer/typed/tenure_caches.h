@@ -36,8 +36,9 @@ class TenureCaches {
     bool by_mutation = false;
   };
   void Close(const LoadedKeyPtr& key, Usage usage);
-  // Deletes all keys of a cache in this partition, with the open batch (T27).
-  void Flush(BucketId bucket);
+  // Deletes all keys of a cache in this partition, with the open batch (T27). Returns the `flushed_at` of the keys that
+  // are written after it.
+  uint64_t Flush(BucketId bucket);
   // Above all earlier ones of the partition.
   uint64_t NextBallot();
 

@@ -24,6 +24,8 @@ constexpr size_t kJobLoadedBytesMax = size_t{128} << 20;
 // The sweep finds keys that expire later.
 constexpr int64_t kTimedExpiryMsMax = 86'400'000;
 constexpr Duration kExpiryTimeout = std::chrono::seconds(5);
+// Of one job. The upkeep sweeps further pages.
+constexpr size_t kSubtotalPagesMax = 1024;
 
 absl::Status OwnersLate() { return absl::DeadlineExceededError("the owners did not answer in time"); }
 
@@ -35,10 +37,13 @@ Task<void> RecallInto(KeyLoaderPtr loader, SequencedCallPtr call, std::shared_pt
   done.Set(recalled.status());
 }
 
-// A write's messages go with its batch. Its attempt may time out before that, and a retry finds only the result.
-Task<void> PublishOnCommit(SequencerCore* core, Ending committed, std::vector<ChannelMessage> messages) {
-  const absl::Status status = co_await committed;
-  if (status.ok()) core->publish(std::move(messages));
+// The majority goes on with its subtotals, so it must get a clear together with what that has seen of them (T12).
+void SweepSubtotals(const JobKeyspace& keys) {
+  size_t left = kSubtotalPagesMax;
+  for (const JobKeyspace::Use& use : keys.used()) {
+    const LoadedKey& key = *use.key;
+    if (keys.HasWritten(key) && key.head.pages > 0 && key.complete()) left -= key.collection->SweepSubtotals(left);
+  }
 }
 
 }  // namespace
@@ -241,9 +246,16 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
   result.exclusive = !tenure.alone() && !asks_nobody;
   (result.exclusive ? core_.metrics.replies_exclusive : core_.metrics.replies_alone) += result.replies.size();
   job->result = result.Encode();
-  job->wrote ? tenure.AddResult(call.write_id, *job->result) : NoteIdleRun(*job);
+  if (keys.flushes()) {
+    // A later term completes only the keys of a batch in doubt, so a retry must not hear that the flush has succeeded.
+    tenure.AddResult(call.write_id, "");
+  } else if (job->wrote) {
+    tenure.AddResult(call.write_id, *job->result);
+  } else {
+    NoteIdleRun(*job);
+  }
   if (waits && (job->wrote || keys.wrote()) && !job->messages.empty()) {
-    tasks_.Spawn(PublishOnCommit(&core_, tenure.Commit(), std::exchange(job->messages, {})));
+    events_.Add(tenure, keys, std::exchange(job->messages, {}));
   }
   job->committed = asks_nobody ? Ending() : waits ? tenure.Commit() : tenure.Confirm();
   if (asks_nobody) job->committed->Set(absl::OkStatus());
@@ -264,6 +276,7 @@ bool TypedSequencer::FlushesCache(Job* job) {
 bool TypedSequencer::KeepRun(Job* job, JobKeyspace& keys) {
   Tenure& tenure = job->loader->tenure();
   if (keys.is_cache()) job->cache_room = keys.CloseCache(job->call->request);
+  if (tenure.alone()) SweepSubtotals(keys);
   bool waits = false;
   for (const JobKeyspace::Use& use : keys.used()) {
     if (!keys.is_cache()) {
@@ -310,7 +323,7 @@ void TypedSequencer::TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms) {
   });
 }
 
-// Any use of a key deletes it once it has expired. If this one fails, the sweep makes another.
+// Any use of a key ends it once it has expired. If this one fails, the sweep makes another.
 Task<void> TypedSequencer::Expire(RecordKey key, JobDatabase database) {
   const Bucket* const bucket = core_.ring->state().FindBucket(key.bucket);
   if (bucket == nullptr) co_return;
@@ -330,7 +343,7 @@ ClientReply TypedSequencer::ReplyTo(Job* job, const absl::Status& status) {
   if (!status.ok() && !absl::IsUnknown(status)) return NotRun(absl::UnavailableError(status.message()));
   ClientReply reply{.status = status};
   if (status.ok() && job->result->empty()) {
-    reply.status = absl::UnknownError("an earlier attempt has run, but its reply was lost and is too large to be kept");
+    reply.status = absl::UnknownError("an earlier attempt has run, but its reply was lost and could not be kept");
   }
   reply.facts.needed = static_cast<uint32_t>(QuorumOf(*core_.ring, core_.ring->Owners(job->call->key.partition)));
   if (!reply.status.ok()) {

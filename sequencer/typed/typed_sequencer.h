@@ -14,6 +14,7 @@
 
 #include "commands/command_spec.h"
 #include "core/model/types/batch_log.h"
+#include "sequencer/typed/batch_events.h"
 #include "sequencer/typed/job_keyspace.h"
 #include "sequencer/typed/tenure_book.h"
 #include "sequencer/waiters/waiting_lines.h"
@@ -33,6 +34,7 @@ class TypedSequencer {
 
   void OnWrite(const RecordKey& key, const Object& record);
   void UseMemory(std::shared_ptr<CollectionMemory> memory) { keys_.UseMemory(std::move(memory)); }
+  void UseRoute(BatchEvents::Route route) { events_.UseRoute(std::move(route)); }
   size_t loaded_bytes() const { return keys_.bytes(); }
   size_t waiters() const { return lines_.size(); }
 
@@ -128,7 +130,8 @@ class TypedSequencer {
   WaitingLines lines_{core_.env.executor, core_.env.clock,
                       [this](PartitionId partition, const CommandJob& job) { return MightEnd(partition, job); }};
   std::set<PartitionId> awaited_;  // ConfirmWhileAwaited runs for these
-  TaskScope tasks_;                // last: its frames go before what they refer to
+  BatchEvents events_{core_};
+  TaskScope tasks_;  // last: its frames go before what they refer to
 };
 
 }  // namespace henge

@@ -120,6 +120,34 @@ TEST_F(CacheScenario, ListsAndFlushesKeysThatItsSequencerLacks) {
   EXPECT_EQ(Hits(other_), 0);
 }
 
+// The sequencer can't tell that the two other owners hold the key, so no list has it.
+TEST_F(CacheScenario, T27AFlushInATransactionOrScriptReachesKeysThatLookAbsent) {
+  Order({.name = "one", .kind = "cache", .placement = "together", .redis_db = 1, .max_memory_bytes = 1 << 20});
+  const std::vector<int> owners = scene_.Owners(std::string(PartitionTag(*FindDatabase(State(1), 1)->home)));
+  for (const CommandWords& flush : {CommandWords{"FLUSHDB"}, {"EVAL", "return redis.call('flushdb')", "0"}}) {
+    Do(owners[0], {"SET", "hidden", "old"}, 1);
+    scene_.Run(seconds(12));
+    Do(owners[0], {"SET", "last batch", "v"}, 1);
+    scene_.Run(milliseconds(100));
+    Restart(owners[0]);
+    scene_.Isolate(owners[2]);
+    Do(owners[0], {"MSET", "a", "1", "b", "2", "c", "3"}, 1);
+    CommandRequest request{.database = 1, .transaction = true};
+    request.commands = {flush, {"SET", "long", std::string(kValueBytesMax, 'v')}};
+    EXPECT_THAT(Call(owners[0], request).replies[0], StartsWith("-OOM"));
+    request.commands = {{"INCR", "a"}, flush, {"INCR", "b"}, {"DBSIZE"}};
+    EXPECT_EQ(Call(owners[0], request).replies[0], "*4\r\n:2\r\n+OK\r\n:1\r\n:1\r\n");
+    EXPECT_EQ(Do(owners[0], {"KEYS", "*"}, 1), "*1\r\n$1\r\nb\r\n");
+    scene_.node(owners[0]).Kill();
+    scene_.Heal();
+    scene_.Run(seconds(12));
+    const CommandReply read = Call(owners[1], {.database = 1, .commands = {{"GET", "hidden"}}});
+    EXPECT_TRUE(read.exclusive);
+    EXPECT_EQ(read.replies[0], kMiss);
+    Restart(owners[0]);
+  }
+}
+
 TEST_F(CacheScenario, EqualReadsOfOneTurnShareOneThatSeesAllEarlierWrites) {
   for (const char* value : {"a", "b"}) {
     Do(owners_[1], {"SET", key_, value});

@@ -66,5 +66,72 @@ TEST_F(KeyEventsScenario, APushComesBeforeThePopsOfItsWaiters) {
   EXPECT_EQ(*events_, wanted);
 }
 
+TEST_F(KeyEventsScenario, AnExpiryWhoseBatchCountsThoughItWasGivenUpHasOneEvent) {
+  Do(owners_[0], {"SET", "k", "v", "PX", "100"});
+  scene_.Run(milliseconds(50));
+  events_->clear();
+  for (const int owner : {owners_[1], owners_[2]}) scene_.Cut(owner, owners_[0]);
+  scene_.Run(seconds(4));
+  scene_.Heal();
+  scene_.Run(seconds(30));
+  EXPECT_THAT(*events_, ElementsAre("__keyspace@0__:k expired"));
+}
+
+TEST_F(KeyEventsScenario, AnExpiryWhoseBatchIsLostHasOneEventHoweverLateItsSequencerLearnsThat) {
+  Do(owners_[0], {"SET", "k", "v", "PX", "100"});
+  scene_.Run(milliseconds(50));
+  events_->clear();
+  scene_.Isolate(owners_[0]);
+  for (int i = 0; i < 30; ++i) {
+    scene_.Run(seconds(1));
+    Do(owners_[1], {"DEL", "k"});
+  }
+  scene_.Heal();
+  scene_.Run(seconds(30));
+  EXPECT_THAT(*events_, ElementsAre("__keyspace@0__:k expired"));
+}
+
+TEST_F(KeyEventsScenario, ASequencerThatWakesUpHasNoEventForAKeyThatWasRenewed) {
+  Do(owners_[0], {"SET", "k", "v", "EX", "5"});
+  scene_.Run(milliseconds(50));
+  scene_.node(owners_[0]).Pause();
+  EXPECT_EQ(Do(owners_[1], {"PERSIST", "k"}), ":1\r\n");
+  scene_.Run(seconds(6));
+  events_->clear();
+  scene_.node(owners_[0]).Resume();
+  scene_.Run(seconds(30));
+  EXPECT_THAT(*events_, IsEmpty());
+}
+
+class ReapedEventsScenario : public DispatcherScene {
+ protected:
+  ReapedEventsScenario() : DispatcherScene({.shards = 2, .reaping = {.interval = milliseconds(100)}}) {}
+};
+
+// After the jump, reaping finds the keys before any timer or the sweep does.
+TEST_F(ReapedEventsScenario, NoKeyIsErasedBeforeItsEvent) {
+  const auto events = RecordKeyEvents("Ex");
+  for (size_t key = 1; key <= 5; ++key) {
+    Do(other_, {"SET", absl::StrCat(key), "v", "EX", "100"});
+    scene_.Run(milliseconds(300));
+    for (int node = 1; node <= scene_.size(); ++node) scene_.node(node).JumpClock(seconds(200));
+    scene_.Run(seconds(5));
+    EXPECT_EQ(events->size(), key);
+    EXPECT_TRUE(scene_.node(owners_[0]).ReadRecord(StoredKey(*FindDatabase(State(1), 0), absl::StrCat(key))).empty());
+  }
+}
+
+TEST_F(ReapedEventsScenario, OneReadMayMeetMoreExpiredBytesThanAJobMayChange) {
+  const auto events = RecordKeyEvents("Ex");
+  CommandWords exists = {"EXISTS"};
+  for (int i = 0; i < 18; ++i) {
+    Do(owners_[0], {"SET", exists.emplace_back(absl::StrCat(i)), std::string(1'000'000, 'v'), "EX", "100"});
+  }
+  for (int node = 1; node <= scene_.size(); ++node) scene_.node(node).JumpClock(seconds(100));
+  EXPECT_EQ(Do(owners_[0], exists), ":0\r\n");
+  scene_.Run(seconds(10));
+  EXPECT_EQ(events->size(), 18U);
+}
+
 }  // namespace key_events_test
 }  // namespace henge::sim

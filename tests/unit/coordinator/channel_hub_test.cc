@@ -130,6 +130,19 @@ TEST_F(ChannelHubTest, ASilentMemberDelaysPublishersOnceAndItsQueueIsBounded) {
   EXPECT_EQ(inbox_->payloads.size(), 5U);
 }
 
+TEST_F(ChannelHubTest, ExpiredEventsGoAgainToASlowMemberAndArriveOnce) {
+  const std::string channel = "__keyevent@0__:expired";
+  two_.Subscribe(inbox_, ChannelKind::kPlain, {channel}, [](const auto&) {});
+  one_.Publish({{.channel = channel, .payload = "k", .database = 0}});
+  wire_.Answer(0, absl::DeadlineExceededError("late"));
+  ASSERT_EQ(wire_.sent.size(), 2U);
+  Arrive(1);
+  wire_.Answer(1, absl::DeadlineExceededError("late"));
+  Carry(2);
+  EXPECT_THAT(inbox_->payloads, ElementsAre("k"));
+  EXPECT_EQ(one_.figures().dropped, 0U);
+}
+
 TEST_F(ChannelHubTest, ACallThatIsCutShortIsRefused) {
   Publish("a");
   const std::string body = std::get<ControlRequest>(wire_.sent.at(0).request).body;

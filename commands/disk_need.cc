@@ -1,0 +1,49 @@
+#include "commands/disk_need.h"
+
+#include <algorithm>
+
+namespace henge {
+namespace {
+
+// So that empty values count, too.
+constexpr size_t kStoredCellBytes = 24;
+
+// They store only what they have taken elsewhere, or the state of a consumer group.
+constexpr std::string_view kConsumerCommands[] = {
+    "blmove",          "blmpop",          "blpop", "brpop", "brpoplpush", "bzmpop",     "bzpopmax", "bzpopmin",
+    "lmove",           "lmpop",           "lpop",  "lrem",  "ltrim",      "rename",     "renamenx", "rpop",
+    "rpoplpush",       "smove",           "spop",  "srem",  "xack",       "xautoclaim", "xclaim",   "xdel",
+    "xgroup",          "xreadgroup",      "xtrim", "zmpop", "zpopmax",    "zpopmin",    "zrem",     "zremrangebylex",
+    "zremrangebyrank", "zremrangebyscore"};
+static_assert(std::ranges::is_sorted(kConsumerCommands));
+
+bool IsOfConsumer(std::string_view command) { return std::ranges::binary_search(kConsumerCommands, command); }
+
+}  // namespace
+
+bool StoresData(const CommandSpec& spec) {
+  return spec.flags.find("denyoom") != std::string_view::npos && !IsOfConsumer(spec.name);
+}
+
+void DiskNeed::NoteStored(std::string_view command, size_t bytes) {
+  if (IsOfConsumer(command)) {
+    consumes_ = true;
+    moved_bytes_ += kStoredCellBytes + bytes;
+  } else {
+    added_bytes_ += kStoredCellBytes + bytes;
+  }
+}
+
+void DiskNeed::NoteRemoved(std::string_view command, size_t bytes) {
+  if (!IsOfConsumer(command)) return;
+  consumes_ = true;
+  removed_bytes_ += kStoredCellBytes + bytes;
+}
+
+bool DiskNeed::stores() const {
+  if (!consumes_) return added_bytes_ > 0;
+  const size_t freed_bytes = removed_bytes_ - std::min(removed_bytes_, moved_bytes_);
+  return added_bytes_ > freed_bytes + kConsumerNoteBytesMax;
+}
+
+}  // namespace henge

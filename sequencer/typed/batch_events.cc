@@ -1,0 +1,91 @@
+#include "sequencer/typed/batch_events.h"
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "core/model/messages/expired_events.h"
+#include "core/model/types/stored_key.h"
+#include "core/runtime/timer_await.h"
+
+namespace henge {
+namespace {
+
+constexpr Duration kReceiptTimeout = std::chrono::seconds(5);
+constexpr Duration kReceiptPause = std::chrono::milliseconds(200);
+// Owners that are silent for so long have failed.
+constexpr Duration kReceiptPatience = std::chrono::minutes(2);
+
+// Adds a receipt to the open batch, and returns the query for its version. That is 0 only if it has no record.
+SequencedRequest AddReceipt(Tenure& tenure, const Bucket& bucket) {
+  SequencedRequest question;
+  question.key = {tenure.partition(), bucket.id, std::string(PartitionTag(tenure.partition()))};
+  absl::StrAppend(&question.key.key, tenure.core.env.random.Next64());
+  const LoadedKeyPtr receipt = tenure.keys.Of(question.key, tenure.id());
+  receipt->head.Create({.writer = tenure.writer()}, KeyType::kString, /*expires_at=*/0);
+  tenure.AddKey(receipt, /*stores=*/false);
+
+  CommandJob job;
+  job.databases.push_back({bucket.redis_db.value_or(-1), bucket.id, Role::kRead});
+  job.commands.emplace_back(1, "watch").emplace_back(ClientKey(bucket, question.key.key));
+  question.request = {
+      .op = ClientOp::kQuery, .bucket = bucket.name, .key = question.key.key, .value = job.Encode(), .patient = true};
+  question.request.consistency.mode = QuorumMode::kStrict;
+  return question;
+}
+
+}  // namespace
+
+void BatchEvents::Add(Tenure& tenure, const JobKeyspace& run, std::vector<ChannelMessage> messages) {
+  const auto written =
+      std::ranges::find_if(run.used(), [&run](const JobKeyspace::Use& use) { return run.HasWritten(*use.key); });
+  if (!run.is_cache() && written != run.used().end() && std::ranges::any_of(messages, IsExpiredEvent)) {
+    std::ranges::copy_if(messages, std::back_inserter(ExpiriesOf(tenure, *written->key).events), IsExpiredEvent);
+  }
+  tasks_.Spawn(PublishOnCommit(tenure.Commit(), std::move(messages)));
+}
+
+BatchEvents::Expiries& BatchEvents::ExpiriesOf(Tenure& tenure, const LoadedKey& written) {
+  const auto [place, is_new] = expiries_.try_emplace({tenure.id(), written.batch});
+  Expiries& expiries = place->second;
+  if (!is_new) return expiries;
+  const Bucket& bucket = *core_.ring->state().FindBucket(written.key.bucket);
+  expiries = {AddReceipt(tenure, bucket), core_.reaping.requests.Begin(), tenure.alone()};
+  tasks_.Spawn(PublishIfGivenUp(tenure.Commit(), place->first));
+  return expiries;
+}
+
+// The job's attempt may time out before that, and a retry finds only the result.
+Task<void> BatchEvents::PublishOnCommit(Ending committed, std::vector<ChannelMessage> messages) {
+  const absl::Status status = co_await committed;
+  if (status.ok()) core_.publish(std::move(messages));
+}
+
+Task<void> BatchEvents::PublishIfGivenUp(Ending committed, BatchName name) {
+  const absl::Status status = co_await committed;
+  Expiries expiries = std::move(expiries_.extract(name).mapped());
+  if (status.ok() || absl::IsCancelled(status)) co_return;
+  // An owner that is alone stores its own copy at once.
+  bool counts = expiries.alone;
+  if (!counts) counts = co_await FindReceipt(expiries.question);
+  if (counts) core_.publish(std::move(expiries.events));
+}
+
+Task<bool> BatchEvents::FindReceipt(SequencedRequest question) {
+  Clock& clock = core_.env.clock;
+  for (const MonotonicTime until = clock.Now() + kReceiptPatience; clock.Now() < until && !core_.draining;) {
+    co_await SleepUntil(core_.env.executor, clock.Now() + kReceiptPause);
+    question.deadline = clock.Now() + kReceiptTimeout;
+    Task<ClientReply> asking = route_(question);
+    const ClientReply reply = co_await asking;
+    if (absl::IsNotFound(reply.status)) break;
+    if (!reply.status.ok() || reply.values.empty()) continue;
+    const absl::StatusOr<JobResult> result = JobResult::Decode(reply.values.front());
+    if (result.ok() && !result->replies.empty()) co_return result->replies.front() != ":0\r\n";
+  }
+  co_return false;
+}
+
+}  // namespace henge
