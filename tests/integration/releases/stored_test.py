@@ -51,7 +51,12 @@ class StoredTest(unittest.TestCase):
     def assert_whole(self, nodes):
         wanted = contents(read(nodes.folder, "export.jsonl"))
         self.assertEqual(sum(name[0] in VERSIONED for name in wanted), RECORDS)
-        self.assertEqual(contents(nodes.henge("export", "--all-buckets", "-c", "all", "-t", "30s")), wanted)
+        found = contents(nodes.henge("export", "--all-buckets", "-c", "all", "-t", "30s"))
+        self.assertEqual(set(found), set(wanted))
+        for name, content in wanted.items():
+            # A later release may export further settings of a bucket.
+            kept = {key: found[name].get(key) for key in content} if isinstance(content, dict) else found[name]
+            self.assertEqual(kept, content, name)
         if self.has_redis:
             self.assert_same_replies(nodes)
 
