@@ -17,6 +17,10 @@ namespace {
 // The default of Redis's set-max-intset-entries.
 constexpr size_t kSortedIntegersOfSet = 512;
 
+// A page of a scan ends before this size, unless its first member is larger. Each member counts with some more bytes.
+constexpr size_t kMemberScanBytesMax = size_t{2} << 20;
+constexpr size_t kScannedMemberBytes = 16;
+
 // By a number that is computed once for each, then by name.
 template <typename Number>
 void SortMembersBy(Number (*number_of)(const Element&), ElementList* members) {
@@ -64,6 +68,15 @@ ElementList SampleWithRepeats(CommandCall& call, const MemberIndex& index, uint6
   ElementList members(count);
   for (const Element*& member : members) member = &index.At(call.keys.Random() % index.size());
   return members;
+}
+
+size_t CountWithinScanPage(const ElementList& members) {
+  size_t bytes = 0;
+  for (size_t i = 0; i < members.size(); ++i) {
+    bytes += members[i]->name().size() + members[i]->value().size() + kScannedMemberBytes;
+    if (i > 0 && bytes > kMemberScanBytesMax) return i;
+  }
+  return members.size();
 }
 
 }  // namespace
@@ -199,10 +212,16 @@ void RunMemberScan(CommandCall& call, KeyType type) {
   if (index->empty()) return BeginScanReply(0, 0, call.reply);
   const absl::StatusOr<ScanArguments> scan = ParseScanArguments(call.words, 2);
   if (!scan.ok()) return call.reply.Error(StdText(scan.status().message()));
-  const size_t count = index->size() <= std::max<size_t>(kNamesOfOnePage, scan->count) ? index->size() : scan->count;
+  size_t count = index->size() <= std::max<size_t>(kNamesOfOnePage, scan->count) ? index->size() : scan->count;
+  count = std::min(count, kMemberScanBytesMax / kScannedMemberBytes);
   if (!call.Spend(kStepsOfElement * count)) return;
   ElementList members;
-  const uint64_t cursor = index->Scan(scan->cursor, count, &members);
+  uint64_t cursor = index->Scan(scan->cursor, count, &members);
+  if (const size_t fitting = CountWithinScanPage(members); fitting < members.size()) {
+    count = fitting;
+    members.clear();
+    cursor = index->Scan(scan->cursor, count, &members);
+  }
   Glob glob(scan->pattern);
   std::erase_if(members, [&](const Element* member) {
     const int64_t before = glob.steps();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "commands/member_access.h"
 #include "commands/queues/ranked_members.h"
 #include "core/base/byte_codec.h"
 #include "core/base/text.h"
@@ -39,16 +40,22 @@ void ConsumerGroup::Destroy() const {
   EraseRanks(stream_.call(), stream_.key(), {ConsumerRanks(), stream_.Ranks(pending_prefix_), OwnedRanks()});
 }
 
-std::map<std::string_view, ConsumerFacts> ConsumerGroup::Consumers() const {
+std::map<std::string_view, ConsumerFacts> ConsumerGroup::ConsumersFrom(uint64_t offset, uint64_t count) const {
   std::map<std::string_view, ConsumerFacts> consumers;
-  size_t owned = 0;
-  VisitRanks(stream_.call(), stream_.key(), ConsumerRanks(), /*backwards=*/false, [&](const Element& member) {
+  const RankSpan page = LimitRanks(ConsumerRanks(), offset, count, /*backwards=*/false);
+  VisitRanks(stream_.call(), stream_.key(), page, /*backwards=*/false, [&](const Element& member) {
     const std::string_view name = member.name().substr(pending_prefix_.size());
     const RankSpan ranks = stream_.Ranks(OwnedPrefix(name));
     consumers[name] = {DecodeSeenTime(member.value()), std::ssize(ranks)};
-    owned += ranks.size();
     return true;
   });
+  return consumers;
+}
+
+std::map<std::string_view, ConsumerFacts> ConsumerGroup::Consumers() const {
+  std::map<std::string_view, ConsumerFacts> consumers = ConsumersFrom(0, UINT64_MAX);
+  size_t owned = 0;
+  for (const auto& [name, facts] : consumers) owned += facts.pending;
   if (owned == CountPending() && IsIndexed()) return consumers;
   for (auto& [name, facts] : consumers) facts.pending = 0;
   for (const PendingEntry& entry : Pending({})) {

@@ -49,6 +49,8 @@ class ConsumerGroup {
   size_t CountConsumers() const { return ConsumerRanks().size(); }
   // With those that only a pending entry names.
   std::map<std::string_view, ConsumerFacts> Consumers() const;
+  // A page of those that were created, by their names.
+  std::map<std::string_view, ConsumerFacts> ConsumersFrom(uint64_t offset, uint64_t count) const;
   bool HasConsumer(std::string_view consumer) const { return stream_.Find(NameOfConsumer(consumer)) != nullptr; }
   // Creates it, with the event, or notes the time.
   void SeeConsumer(std::string_view consumer, bool idle = false) const;

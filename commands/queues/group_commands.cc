@@ -3,6 +3,7 @@
 
 #include "absl/strings/ascii.h"
 #include "commands/command_table.h"
+#include "commands/member_access.h"
 #include "commands/queues/consumer_group.h"
 #include "commands/queues/ranked_members.h"
 
@@ -152,8 +153,28 @@ void DescribeCursor(CommandCall& call, const ConsumerGroup& group) {
   InfoNumber(call, "lag", group.stream().Extent().Lag(cursor));
 }
 
-void DescribeGroups(const StreamKey& stream, absl::FunctionRef<void(const ConsumerGroup&)> describe) {
-  const RankSpan ranks = stream.Ranks(StreamPrefix(StreamMember::kGroup));
+// Redis has no such option, and no bound on a reply either.
+struct InfoLimit {
+  bool given = false;
+  int64_t offset = 0;
+  int64_t count = INT64_MAX;
+};
+
+// Nothing after an error reply. Other words from `at` on get the error of Redis.
+std::optional<InfoLimit> ReadInfoLimit(CommandCall& call, size_t at) {
+  InfoLimit limit{.given = call.words.size() > at};
+  if (!limit.given) return limit;
+  if (call.words.size() != at + 3 || !IsWord(call.words[at], "limit")) {
+    call.reply.Error(WrongArity(absl::AsciiStrToLower("xinfo|" + call.words[1])));
+    return std::nullopt;
+  }
+  if (!ReadLimit(call, at + 1, &limit.offset, &limit.count)) return std::nullopt;
+  return limit;
+}
+
+void DescribeGroups(const StreamKey& stream, InfoLimit limit, absl::FunctionRef<void(const ConsumerGroup&)> describe) {
+  const RankSpan all = stream.Ranks(StreamPrefix(StreamMember::kGroup));
+  const RankSpan ranks = LimitRanks(all, limit.offset, limit.count, /*backwards=*/false);
   stream.call().reply.Array(ranks.size());
   VisitRanks(stream.call(), stream.key(), ranks, /*backwards=*/false, [&](const Element& member) {
     describe({stream, member.name().substr(1)});
@@ -162,8 +183,9 @@ void DescribeGroups(const StreamKey& stream, absl::FunctionRef<void(const Consum
 }
 
 void RunXInfoGroups(CommandCall& call) {
-  if (!CheckStreamOfInfo(call)) return;
-  DescribeGroups({call, call.words[2]}, [&](const ConsumerGroup& group) {
+  const std::optional<InfoLimit> limit = ReadInfoLimit(call, 3);
+  if (!limit || !CheckStreamOfInfo(call)) return;
+  DescribeGroups({call, call.words[2]}, *limit, [&](const ConsumerGroup& group) {
     call.reply.Map(6);
     InfoText(call, "name", group.name());
     InfoNumber(call, "consumers", group.CountConsumers());
@@ -174,8 +196,10 @@ void RunXInfoGroups(CommandCall& call) {
 
 void RunXInfoConsumers(CommandCall& call) {
   const ConsumerGroup group = GroupOfSubcommand(call);
-  if (!CheckStreamOfInfo(call) || !CheckGroupExists(call, group)) return;
-  const std::map<std::string_view, ConsumerFacts> consumers = group.Consumers();
+  const std::optional<InfoLimit> limit = ReadInfoLimit(call, 4);
+  if (!limit || !CheckStreamOfInfo(call) || !CheckGroupExists(call, group)) return;
+  const std::map<std::string_view, ConsumerFacts> consumers =
+      limit->given ? group.ConsumersFrom(limit->offset, limit->count) : group.Consumers();
   call.reply.Array(consumers.size());
   for (const auto& [name, facts] : consumers) {
     if (!call.Spend(kStepsOfElement)) return;
@@ -244,7 +268,7 @@ void DescribeStreamInFull(CommandCall& call, const StreamKey& stream) {
   call.reply.Bulk("entries");
   ReplyWithEntries(call, stream.Entries({}, most));
   call.reply.Bulk("groups");
-  DescribeGroups(stream, [&](const ConsumerGroup& group) { DescribeGroupInFull(call, group, most); });
+  DescribeGroups(stream, {}, [&](const ConsumerGroup& group) { DescribeGroupInFull(call, group, most); });
 }
 
 void RunXInfoStream(CommandCall& call) {
@@ -262,8 +286,8 @@ void RunXInfoStream(CommandCall& call) {
 }
 
 constexpr StreamSubcommand kXInfoSubcommands[] = {
-    {"CONSUMERS", 4, RunXInfoConsumers, "key group"},
-    {"GROUPS", 3, RunXInfoGroups, "key"},
+    {"CONSUMERS", -4, RunXInfoConsumers, "key group [LIMIT offset count]"},
+    {"GROUPS", -3, RunXInfoGroups, "key [LIMIT offset count]"},
     {"STREAM", -3, RunXInfoStream, "key [FULL [COUNT count]]"},
 };
 
