@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "coordinator/scan/scan_parts.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/scan_position.h"
@@ -26,6 +28,11 @@ size_t ScannedBytesOf(const TypedValue& hash) {
   size_t bytes = 0;
   for (const auto& [name, value] : hash.fields) bytes += name.size() + value.size() + kScannedFieldBytes;
   return bytes;
+}
+
+absl::Status FailureOfHash(const std::string& key, const absl::Status& why) {
+  constexpr size_t kShownBytesMax = 200;
+  return {why.code(), absl::StrCat("key '", absl::CHexEscape(key.substr(0, kShownBytesMax)), "': ", why.message())};
 }
 
 }  // namespace
@@ -95,7 +102,7 @@ Task<absl::Status> ScanCoordinator::FillHashes(const Scan* scan, ScanResultPage*
       RecordKey key{PartitionOf(stored), scan->bucket, stored};
       if (bytes < scan->bytes_max) whole = co_await ReadWhole(scan, std::move(key));
       ends = !whole.ok();
-      if (ends && last.empty()) co_return whole.status();
+      if (ends && last.empty()) co_return FailureOfHash(shown->key, whole.status());
       if (!ends && whole->has_value() && ScannedBytesOf(**whole) <= kScannedHashBytesMax) {
         const int64_t now_ms = clock_.WallNow().time_since_epoch().count();
         if ((*whole)->expires_at_ms != 0) page->now_ms = now_ms;

@@ -8,7 +8,8 @@ import tempfile
 import unittest
 import urllib.parse
 
-from redis_nodes import BUILD, processes, redis_server
+import busy_keys
+from redis_nodes import BUILD, Connection, processes, redis_server
 
 # redis_nodes has put the scripts on the path.
 from perf import redis_clusters
@@ -92,6 +93,26 @@ class ImportTest(unittest.TestCase):
                                      f"redis://reader:@127.0.0.1:{self.port}/0")
         subprocess.run(command, env={**processes.environment(), "REDISCLI_AUTH": PASSWORD}, check=True)
         self.assertEqual(len(self.nodes.henge(*PATIENCE, "-b", "spread", "scan").splitlines()), KEYS + 8)
+
+    def test_keys_that_change_are_copied_at_one_instant(self):
+        # Small keys take one command. The large ones are first tried in pages, if the user may watch them.
+        for user, pad_bytes in (("default", 0), ("default", 4000), ("reader", 0)):
+            bucket = f"{user}-{pad_bytes}"
+            with self.subTest(bucket), redis_server("--user", "reader", "on", "nopass", "~*", "+@read") as port:
+                self.nodes.henge("bucket", "create", bucket, "--kind", "typed")
+                with busy_keys.sliding(port, busy_keys.TYPES, 1200, pad_bytes):
+                    self.nodes.henge(*PATIENCE, "-b", bucket, "import", "--from", f"redis://{user}:x@127.0.0.1:{port}/0")
+                lines = self.nodes.henge(*PATIENCE, "-b", bucket, "export").splitlines()
+                self.assertEqual(busy_keys.torn([json.loads(line) for line in lines], 1200), [])
+
+    def test_a_key_that_fails_late_leaves_the_old_value(self):
+        self.nodes.henge("bucket", "create", "old", "--kind", "typed")
+        self.nodes.henge("-b", "old", "redis", "RPUSH", "k", "old")
+        with redis_server() as port, Connection(port) as client:
+            client.call("RPUSH", "k", *range(2500), "x" * 1048577)
+            done = self.nodes.attempt("-b", "old", "import", "--from", f"redis://127.0.0.1:{port}")
+        self.assertEqual((done.returncode, "key 'k'" in done.stderr), (1, True), done.stderr)
+        self.assertEqual(self.nodes.henge("-b", "old", "redis", "LRANGE", "k", "0", "1"), "old\n")
 
     def test_failures_give_the_reason_and_never_the_password(self):
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0))).getsockname()[1]

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <span>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -14,8 +15,7 @@ namespace {
 
 using CommandOfPage = std::function<std::vector<std::string>()>;
 
-// The replies about a list overlap by one item.
-constexpr size_t kMembersOfReplyMin = 2;
+constexpr size_t kMembersOfReplyMin = 1;
 
 std::vector<std::string> ScanOfMembers(const CollectionRead& read, const std::string& cursor) {
   const char* name = read.type == "hash" ? "HSCAN" : read.type == "set" ? "SSCAN" : "ZSCAN";
@@ -42,6 +42,17 @@ std::string InfoField(const RedisValue& map, std::string_view name, const char* 
   return absent;
 }
 
+std::span<RedisValue> InfoList(RedisValue& map, std::string_view name) {
+  for (size_t i = 1; i < map.elements.size(); i += 2) {
+    if (map.elements[i - 1].text == name) return map.elements[i].elements;
+  }
+  return {};
+}
+
+bool MayBeTooLarge(const absl::Status& status) {
+  return absl::IsFailedPrecondition(status) || absl::IsOutOfRange(status) || absl::IsResourceExhausted(status);
+}
+
 // Empty after the greatest id. Redis before 6.2 has no "(id".
 std::string EntryIdAfter(const std::string& text) {
   auto [ms, sequence] = ParseEntryId(text).value_or(EntryId(UINT64_MAX, UINT64_MAX));
@@ -50,15 +61,118 @@ std::string EntryIdAfter(const std::string& text) {
 
 absl::Status StrangeReply() { return absl::FailedPreconditionError("the server's reply is not that of Redis"); }
 
+// Gathers rows into parts.
+class PartBuilder {
+ public:
+  PartBuilder(const std::string& key, const std::string& type, const PartSink& sink)
+      : key_bytes_(key.size()), sink_(sink), part_{.type = type} {}
+
+  absl::Status Add(Section section, MemberRow row) {
+    if (!NormalizeRow(section, &row).ok()) return StrangeReply();
+    size_t bytes = 0;
+    for (const std::string& word : row) bytes += word.size() + 1;
+    // An import names the key in a command for each row of a stream.
+    if (section >= kStreamEntries) bytes += key_bytes_;
+    const bool fits = rows_ < kPartRowsMax && bytes_ + bytes <= kPartBytesMax;
+    if (rows_ > 0 && !fits) {
+      part_.more = true;
+      HENGE_RETURN_IF_ERROR(sink_(std::exchange(part_, {.type = part_.type, .number = part_.number + 1})));
+      rows_ = bytes_ = 0;
+    }
+    ++rows_;
+    bytes_ += bytes;
+    part_.sections[section].push_back(std::move(row));
+    return absl::OkStatus();
+  }
+
+  // Of any type but a stream. RESP3 has a member and its score in a list of their own.
+  absl::Status AddMembers(std::span<RedisValue> words) {
+    const SectionForm* form = std::ranges::find(kSectionForms, part_.type, &SectionForm::type);
+    MemberRow row;
+    for (RedisValue& word : words) {
+      if (word.elements.empty()) row.push_back(std::move(word.text));
+      for (RedisValue& inner : word.elements) row.push_back(std::move(inner.text));
+      if (row.size() < form->columns.size()) continue;
+      HENGE_RETURN_IF_ERROR(Add(static_cast<Section>(form - kSectionForms), std::exchange(row, {})));
+    }
+    return row.empty() ? absl::OkStatus() : StrangeReply();
+  }
+
+  // Leaves their ids in `entries`.
+  absl::Status AddEntries(std::span<RedisValue> entries) {
+    for (RedisValue& entry : entries) {
+      if (entry.elements.size() != 2) return StrangeReply();
+      MemberRow row = {entry.elements[0].text};
+      for (RedisValue& word : entry.elements[1].elements) row.push_back(std::move(word.text));
+      HENGE_RETURN_IF_ERROR(Add(kStreamEntries, std::move(row)));
+    }
+    entries_ += entries.size();
+    return absl::OkStatus();
+  }
+
+  // After all entries. `info` is the reply of XINFO STREAM.
+  absl::Status AddState(const RedisValue& info) {
+    const std::string last = InfoField(info, "last-generated-id");
+    const uint64_t added = std::strtoull(InfoField(info, "entries-added").c_str(), nullptr, 10);
+    std::string deleted = InfoField(info, "max-deleted-entry-id", "0-0");
+    if (ParseEntryId(deleted) > ParseEntryId(last)) deleted = last;
+    return Add(kStreamState, {last, absl::StrCat(std::max(added, entries_)), deleted});
+  }
+
+  absl::Status AddGroup(const RedisValue& group, std::span<const RedisValue> consumers) {
+    const std::string name = InfoField(group, "name");
+    HENGE_RETURN_IF_ERROR(
+        Add(kStreamGroups, {name, InfoField(group, "last-delivered-id"), InfoField(group, "entries-read", "-1")}));
+    for (const RedisValue& consumer : consumers) {
+      HENGE_RETURN_IF_ERROR(Add(kStreamConsumers, {name, InfoField(consumer, "name")}));
+    }
+    return absl::OkStatus();
+  }
+
+  // False if there was no row.
+  absl::StatusOr<bool> End() {
+    if (rows_ > 0) HENGE_RETURN_IF_ERROR(sink_(std::move(part_)));
+    return rows_ > 0;
+  }
+
+ private:
+  const size_t key_bytes_;
+  const PartSink& sink_;
+  CollectionPart part_;  // leaves only when a further row comes, so it is never empty at the end
+  size_t rows_ = 0;
+  size_t bytes_ = 0;
+  uint64_t entries_ = 0;  // of all parts
+};
+
+// Without the pending ids whose entry is trimmed or deleted: XCLAIM can't bring them back.
+absl::Status AddWholeStream(RedisValue& info, PartBuilder& parts) {
+  const std::span<RedisValue> entries = InfoList(info, "entries");
+  HENGE_RETURN_IF_ERROR(parts.AddEntries(entries));
+  HENGE_RETURN_IF_ERROR(parts.AddState(info));
+  const auto id_of = [](const RedisValue& row) { return ParseEntryId(row.elements[0].text); };
+  for (RedisValue& group : InfoList(info, "groups")) {
+    HENGE_RETURN_IF_ERROR(parts.AddGroup(group, InfoList(group, "consumers")));
+    const std::string name = InfoField(group, "name");
+    for (const RedisValue& pending : InfoList(group, "pending")) {
+      const std::vector<RedisValue>& facts = pending.elements;
+      if (facts.size() != 4) return StrangeReply();
+      if (!std::ranges::binary_search(entries, id_of(pending), {}, id_of)) continue;
+      HENGE_RETURN_IF_ERROR(parts.Add(
+          kStreamPending,
+          {name, facts[1].text, facts[0].text, absl::StrCat(facts[2].integer), absl::StrCat(facts[3].integer)}));
+    }
+  }
+  return absl::OkStatus();
+}
+
 class CollectionReader {
  public:
   CollectionReader(CollectionRead read, const CommandCaller& call, const PartSink& sink)
-      : read_(std::move(read)), call_(call), sink_(sink), part_{.type = read_.type} {}
+      : read_(std::move(read)), call_(call), parts_(read_.key, read_.type, sink) {}
 
-  absl::StatusOr<CollectionReadEnd> Run() {
+  absl::StatusOr<bool> Run() {
     HENGE_RETURN_IF_ERROR(read_.type == "stream" ? ReadStream() : read_.type == "list" ? ReadList() : ReadByScan());
-    if (end_.found) HENGE_RETURN_IF_ERROR(sink_(std::move(part_)));
-    return end_;
+    return parts_.End();
   }
 
  private:
@@ -81,10 +195,7 @@ class CollectionReader {
   // `command` asks for read_.count members.
   absl::StatusOr<Page> AskForPage(const CommandOfPage& command) {
     absl::StatusOr<RedisValue> reply = Ask(command());
-    const absl::Status& status = reply.status();
-    const bool perhaps_too_large =
-        absl::IsFailedPrecondition(status) || absl::IsOutOfRange(status) || absl::IsResourceExhausted(status);
-    if (perhaps_too_large && read_.count > kMembersOfReplyMin) {
+    if (MayBeTooLarge(reply.status()) && read_.count > kMembersOfReplyMin) {
       read_.count = kMembersOfReplyMin;
       reply = Ask(command());
     }
@@ -96,37 +207,32 @@ class CollectionReader {
     return Page{std::move(reply->elements), full};
   }
 
-  absl::Status Add(Section section, MemberRow row) {
-    if (!NormalizeRow(section, &row).ok()) return StrangeReply();
-    size_t bytes = 0;
-    for (const std::string& word : row) bytes += word.size() + 1;
-    // An import names the key in a command for each row of a stream.
-    if (section >= kStreamEntries) bytes += read_.key.size();
-    if (rows_ == kPartRowsMax || (rows_ > 0 && bytes_ + bytes > kPartBytesMax)) {
-      part_.more = true;
-      HENGE_RETURN_IF_ERROR(sink_(std::exchange(part_, {.type = read_.type, .number = part_.number + 1})));
-      rows_ = bytes_ = 0;
+  // The groups or the consumers of a stream. Only Henge bounds a reply, and only Henge knows LIMIT.
+  absl::StatusOr<std::vector<RedisValue>> AskForInfos(const MemberRow& command) {
+    absl::StatusOr<RedisValue> whole = Ask(command);
+    if (whole.ok()) return std::move(whole->elements);
+    if (!MayBeTooLarge(whole.status())) return whole.status();
+    std::vector<RedisValue> infos;
+    const CommandOfPage limited = [&] {
+      MemberRow words = command;
+      words.insert(words.end(), {"LIMIT", absl::StrCat(infos.size()), absl::StrCat(read_.count)});
+      return words;
+    };
+    for (;;) {
+      absl::StatusOr<Page> page = AskForPage(limited);
+      if (!page.ok()) return MayBeTooLarge(page.status()) ? whole.status() : page.status();
+      for (RedisValue& info : page->elements) infos.push_back(std::move(info));
+      if (!page->full) return infos;
     }
-    ++rows_;
-    bytes_ += bytes;
-    end_.found = true;
-    part_.sections[section].push_back(std::move(row));
-    return absl::OkStatus();
   }
 
   absl::Status ReadByScan() {
-    const Section section = read_.type == "hash" ? kHashFields : read_.type == "set" ? kSetMembers : kMemberScores;
     std::string cursor = "0";
     do {
       HENGE_ASSIGN_OR_RETURN(Page page, AskForPage([&] { return ScanOfMembers(read_, cursor); }));
       if (page.elements.size() != 2) return page.elements.empty() ? absl::OkStatus() : StrangeReply();
       cursor = page.elements[0].text;
-      MemberRow row;
-      for (RedisValue& word : page.elements[1].elements) {
-        row.push_back(std::move(word.text));
-        if (row.size() == kSectionForms[section].columns.size())
-          HENGE_RETURN_IF_ERROR(Add(section, std::exchange(row, {})));
-      }
+      HENGE_RETURN_IF_ERROR(parts_.AddMembers(page.elements[1].elements));
     } while (cursor != "0");
     return absl::OkStatus();
   }
@@ -134,58 +240,42 @@ class CollectionReader {
   absl::Status ReadList() {
     for (size_t first = 0;;) {
       HENGE_ASSIGN_OR_RETURN(Page page, AskForPage([&] { return RangeOfItems(read_, first); }));
-      std::vector<RedisValue>& items = page.elements;
-      if (first > 0 && (items.empty() || items[0].text != part_.sections[kListItems].back()[0])) end_.shifted = true;
-      for (size_t i = first > 0 ? 1 : 0; i < items.size(); ++i)
-        HENGE_RETURN_IF_ERROR(Add(kListItems, {std::move(items[i].text)}));
+      HENGE_RETURN_IF_ERROR(parts_.AddMembers(page.elements));
       if (!page.full) return absl::OkStatus();
-      first += items.size() - 1;
+      first += page.elements.size();
     }
   }
 
   // The cursors are read before the last id, and the pending entries last. So an entry that is delivered meanwhile may
   // be delivered again, but isn't skipped.
   absl::Status ReadStream() {
-    HENGE_ASSIGN_OR_RETURN(const RedisValue groups, Ask(read_.FirstCommand()));
+    HENGE_ASSIGN_OR_RETURN(const std::vector<RedisValue> groups, AskForInfos(read_.FirstCommand()));
     HENGE_ASSIGN_OR_RETURN(const RedisValue info, Ask({"XINFO", "STREAM", read_.key}));
     if (info.is_null()) return absl::OkStatus();
     const std::string last = InfoField(info, "last-generated-id");
-    HENGE_ASSIGN_OR_RETURN(const uint64_t length, ReadEntries(last));
-    const uint64_t added = std::strtoull(InfoField(info, "entries-added").c_str(), nullptr, 10);
-    std::string deleted = InfoField(info, "max-deleted-entry-id", "0-0");
-    if (ParseEntryId(deleted) > ParseEntryId(last)) deleted = last;
-    HENGE_RETURN_IF_ERROR(Add(kStreamState, {last, absl::StrCat(std::max(added, length)), deleted}));
-    for (const RedisValue& group : groups.elements) {
+    HENGE_RETURN_IF_ERROR(ReadEntries(last));
+    HENGE_RETURN_IF_ERROR(parts_.AddState(info));
+    for (const RedisValue& group : groups) {
       const std::string name = InfoField(group, "name");
-      HENGE_RETURN_IF_ERROR(
-          Add(kStreamGroups, {name, InfoField(group, "last-delivered-id"), InfoField(group, "entries-read", "-1")}));
-      HENGE_ASSIGN_OR_RETURN(const RedisValue consumers, Ask({"XINFO", "CONSUMERS", read_.key, name}));
-      for (const RedisValue& consumer : consumers.elements) {
-        HENGE_RETURN_IF_ERROR(Add(kStreamConsumers, {name, InfoField(consumer, "name")}));
-      }
-      HENGE_RETURN_IF_ERROR(ReadPending(name, last, deleted));
+      HENGE_ASSIGN_OR_RETURN(const auto consumers, AskForInfos({"XINFO", "CONSUMERS", read_.key, name}));
+      HENGE_RETURN_IF_ERROR(parts_.AddGroup(group, consumers));
+      HENGE_RETURN_IF_ERROR(ReadPending(name, last, InfoField(info, "max-deleted-entry-id", "0-0")));
     }
     return absl::OkStatus();
   }
 
-  absl::StatusOr<uint64_t> ReadEntries(const std::string& last) {
-    uint64_t length = 0;
+  absl::Status ReadEntries(const std::string& last) {
     std::string next = "-";
     const CommandOfPage range = [&] {
       return MemberRow{"XRANGE", read_.key, next, last, "COUNT", absl::StrCat(read_.count)};
     };
     while (!next.empty()) {
       HENGE_ASSIGN_OR_RETURN(Page page, AskForPage(range));
-      for (RedisValue& entry : page.elements) {
-        if (entry.elements.size() != 2) return StrangeReply();
-        MemberRow row = {entry.elements[0].text};
-        if (length++ == 0) first_entry_ = row[0];
-        for (RedisValue& word : entry.elements[1].elements) row.push_back(std::move(word.text));
-        HENGE_RETURN_IF_ERROR(Add(kStreamEntries, std::move(row)));
-      }
+      HENGE_RETURN_IF_ERROR(parts_.AddEntries(page.elements));
+      if (first_entry_.empty() && !page.elements.empty()) first_entry_ = page.elements[0].elements[0].text;
       next = page.full ? EntryIdAfter(page.elements.back().elements[0].text) : "";
     }
-    return length;
+    return absl::OkStatus();
   }
 
   // Without those whose entry is trimmed or deleted: XCLAIM can't bring them back.
@@ -206,8 +296,8 @@ class CollectionReader {
           if (entry.elements.empty()) continue;
         }
         const int64_t at_ms = now_ms - std::clamp<int64_t>(facts[2].integer, 0, now_ms);
-        HENGE_RETURN_IF_ERROR(
-            Add(kStreamPending, {group, facts[1].text, id, absl::StrCat(at_ms), absl::StrCat(facts[3].integer)}));
+        HENGE_RETURN_IF_ERROR(parts_.Add(
+            kStreamPending, {group, facts[1].text, id, absl::StrCat(at_ms), absl::StrCat(facts[3].integer)}));
       }
       next = page.full ? EntryIdAfter(page.elements.back().elements[0].text) : "";
     }
@@ -216,12 +306,8 @@ class CollectionReader {
 
   CollectionRead read_;
   const CommandCaller& call_;
-  const PartSink& sink_;
-  CollectionPart part_;  // leaves only when a further row comes, so it is never empty at the end
-  size_t rows_ = 0;
-  size_t bytes_ = 0;
+  PartBuilder parts_;
   std::string first_entry_;
-  CollectionReadEnd end_;
 };
 
 }  // namespace
@@ -239,8 +325,23 @@ std::vector<std::string> CollectionRead::FirstCommand() const {
   return type == "list" ? RangeOfItems(*this, 0) : ScanOfMembers(*this, "0");
 }
 
-absl::StatusOr<CollectionReadEnd> ReadCollection(CollectionRead read, const CommandCaller& call, const PartSink& sink) {
+absl::StatusOr<bool> ReadCollection(CollectionRead read, const CommandCaller& call, const PartSink& sink) {
   return CollectionReader(std::move(read), call, sink).Run();
+}
+
+std::vector<std::string> WholeReadCommand(const std::string& key, const std::string& type) {
+  if (type == "hash") return {"HGETALL", key};
+  if (type == "set") return {"SMEMBERS", key};
+  if (type == "zset") return {"ZRANGE", key, "0", "-1", "WITHSCORES"};
+  if (type == "list") return {"LRANGE", key, "0", "-1"};
+  if (type == "stream") return {"XINFO", "STREAM", key, "FULL", "COUNT", "0"};
+  return {"GET", key};
+}
+
+absl::Status SplitWholeReply(const std::string& key, const std::string& type, RedisValue reply, const PartSink& sink) {
+  PartBuilder parts(key, type, sink);
+  HENGE_RETURN_IF_ERROR(type == "stream" ? AddWholeStream(reply, parts) : parts.AddMembers(reply.elements));
+  return parts.End().status();
 }
 
 }  // namespace henge::cli

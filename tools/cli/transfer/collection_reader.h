@@ -1,6 +1,7 @@
-// Reads a collection from Henge or from Redis with short commands, and hands it on in parts. One thread uses it.
+// Turns the replies of Henge or Redis about a collection into parts. One thread uses it.
 //
-// It holds one reply and one part at a time. That is no snapshot: a key that goes away meanwhile simply ends.
+// One command gives a collection at one instant, but needs memory for all of it. Short commands need one reply and one
+// part at a time, and their caller must notice if the key changes between them.
 #pragma once
 
 #include <cstddef>
@@ -33,14 +34,14 @@ struct CollectionRead {
   std::vector<std::string> FirstCommand() const;
 };
 
-struct CollectionReadEnd {
-  bool found = false;
-  bool shifted = false;  // the items of a list have moved between two replies
-};
-
-inline constexpr char kListShifted[] = "the list changed while it was read, so items may be missing or come twice";
-
 using PartSink = std::function<absl::Status(CollectionPart)>;
-absl::StatusOr<CollectionReadEnd> ReadCollection(CollectionRead read, const CommandCaller& call, const PartSink& sink);
+
+// By short commands. False if there was nothing to read. A key that goes away meanwhile simply ends.
+absl::StatusOr<bool> ReadCollection(CollectionRead read, const CommandCaller& call, const PartSink& sink);
+
+// The one command that reads all of a key, which may be a string.
+std::vector<std::string> WholeReadCommand(const std::string& key, const std::string& type);
+// `reply` is that of this command for a collection, and no error.
+absl::Status SplitWholeReply(const std::string& key, const std::string& type, RedisValue reply, const PartSink& sink);
 
 }  // namespace henge::cli

@@ -185,6 +185,7 @@ void DeclareExportCommand(CLI::App& app, Action& chosen) {
       ->type_name("FILE");
   command->add_flag("--with-context", flags->with_context, "Add the causal contexts, for 'import --merge'");
   command->add_flag("--all-buckets", flags->all_buckets, "Write the records and the settings of all buckets");
+  command->add_flag("--incomplete", flags->walk.incomplete, "Name and leave out collections that can't be read");
   command->callback([&chosen, flags] {
     flags->walk.to_csv = flags->form().csv;
     chosen = [flags](Context& context) { return Export(context, *flags); };

@@ -15,6 +15,8 @@ namespace {
 
 // Enough to keep a cluster busy. With more, a record could spend all its time behind the others.
 constexpr uint64_t kBytesInFlightMax = uint64_t{16} << 20;
+// A sequencer takes about as long for a member, however short, as for so many bytes.
+constexpr uint64_t kWeightOfMemberBytes = 512;
 
 // A read that may be done without gets this part of the timeout. Once owners are known to be missing, it gets less:
 // each such read lasts until its deadline, and holds a place of the window meanwhile.
@@ -75,10 +77,14 @@ bool ImportRun::Add(uint64_t line, ImportRecord record) {
   }
   auto item = std::make_shared<Item>(Item{.line = line, .record = std::move(record)});
   item->bytes = item->record.key.size() + ValueBytes(item->record);
+  item->weight = item->bytes;
+  if (item->record.collection.has_value()) {
+    for (const auto& rows : item->record.collection->sections) item->weight += kWeightOfMemberBytes * rows.size();
+  }
   {
     std::unique_lock lock(mutex_);
     ended_.wait(lock, [&] {
-      const bool room = in_flight_ == 0 || bytes_in_flight_ + item->bytes <= kBytesInFlightMax;
+      const bool room = in_flight_ == 0 || bytes_in_flight_ + item->weight <= kBytesInFlightMax;
       const bool free = in_flight_ < health_.window() && keys_.count(item->record.key) == 0;
       return (room && free) || !health_.verdict().ok();
     });
@@ -86,7 +92,7 @@ bool ImportRun::Add(uint64_t line, ImportRecord record) {
     if (!item->record.begins_key() && !Continues(item)) return true;
     if (!item->record.ends_key()) last_part_ = item;
     ++in_flight_;
-    bytes_in_flight_ += item->bytes;
+    bytes_in_flight_ += item->weight;
     keys_.insert(item->record.key);
     open_lines_.insert(item->line);
   }
@@ -227,7 +233,7 @@ void ImportRun::OnWritten(const ItemPtr& item, const WriteResult& result) {
 void ImportRun::End(const ItemPtr& item, const absl::Status& status) {
   std::lock_guard lock(mutex_);
   --in_flight_;
-  bytes_in_flight_ -= item->bytes;
+  bytes_in_flight_ -= item->weight;
   keys_.erase(item->record.key);
   const bool expired = absl::IsOutOfRange(status);
   const bool settled = status.ok() || expired || absl::IsInvalidArgument(status);
@@ -248,7 +254,7 @@ void ImportRun::End(const ItemPtr& item, const absl::Status& status) {
       const std::string why = absl::StrCat("part ", item->record.collection->number,
                                            " failed, so the key is incomplete: ", status.message());
       on_error_(item->line, &item->record.key, absl::Status(status.code(), why));
-    } else if (at_fault) {
+    } else if (at_fault || typed_.has_value()) {
       on_error_(item->line, &item->record.key, status);
     }
   }

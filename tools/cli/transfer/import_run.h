@@ -44,8 +44,8 @@ enum class ImportMode : uint8_t {
 
 class ImportRun {
  public:
-  // `on_error` is called for records that are at fault; `key` is null if there is none. It runs under the lock: it must
-  // be short, and must not call this object.
+  // `on_error` is called for records that are at fault, and for all that fail in a typed bucket; `key` is null if
+  // there is none. It runs under the lock: it must be short, and must not call this object.
   using OnError = std::function<void(uint64_t line, const std::string* key, const absl::Status& why)>;
 
   ImportRun(Client client, CallOptions options, ImportMode mode, size_t in_flight_max, OnError on_error);
@@ -65,7 +65,7 @@ class ImportRun {
   // Waits for every record. Returns why there was no use in going on, or OK.
   absl::Status Wait();
 
-  // The failures that were the cluster's; `on_error` didn't hear of them.
+  // The failures that were the cluster's.
   RunHealth::Trouble trouble() const;
   ImportFigures figures() const;
   // All lines before this one are finished: they are written, or can't be.
@@ -81,6 +81,7 @@ class ImportRun {
     bool kept = false;  // the values of its key
     bool unread = false;
     uint64_t bytes = 0;
+    uint64_t weight = 0;   // its share of the bytes in flight
     bool goes_on = false;  // it is written, and the key's next part may follow
   };
   using ItemPtr = std::shared_ptr<Item>;

@@ -2,7 +2,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <deque>
+#include <chrono>
 #include <span>
 
 #include "absl/strings/escaping.h"
@@ -18,7 +18,7 @@
 #include "tools/cli/formats/export_line.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
-#include "tools/cli/transfer/collection_reader.h"
+#include "tools/cli/transfer/omitted_members.h"
 #include "tools/cli/transfer/part_order.h"
 
 namespace henge::cli {
@@ -54,48 +54,43 @@ size_t FirstNew(const ScanPage& page, const Bucket& bucket, const std::optional<
   return static_cast<size_t>(at - page.items.begin());
 }
 
-// Exports the collections of one page whose members the scan omits. Most are small, so it asks about many at once.
-class OmittedMembers {
- public:
-  OmittedMembers(Context& context, const Client& client)
-      : context_(context), redis_(client, {.bucket = context.flags().bucket, .timeout = context.flags().timeout}) {}
+// `scanned` may be older than `copy`.
+absl::Status ExportCopy(const ScanItem& scanned, KeyCopy copy, ExportWriter& writer, WalkResult* result) {
+  if (!copy.text.has_value() && copy.parts.empty()) return absl::OkStatus();
+  ScanItem item{.key = scanned.key, .context = scanned.context, .read_at = scanned.read_at};
+  if (copy.expires_at_ms != 0) item.expiries = {std::chrono::system_clock::time_point(Millis(copy.expires_at_ms))};
+  if (copy.text.has_value()) {
+    item.values = {*std::move(copy.text)};
+    writer.Add(item);
+  }
+  const PartSink write = [&](const CollectionPart& part) {
+    writer.Add(item, part);
+    result->bytes += part.Bytes();
+    result->within_key = part.more;
+    return absl::OkStatus();
+  };
+  HENGE_RETURN_IF_ERROR(copy.parts.Replay(write));
+  ++result->records;
+  result->bytes += item.key.size() + ValueBytes(item);
+  return absl::OkStatus();
+}
 
-  // The first of `items`, which are the rest of the page.
-  absl::Status Export(std::span<const ScanItem> items, ExportWriter& writer, WalkResult* result) {
-    if (ahead_.empty()) ReadAhead(items);
-    CollectionRead read = std::move(ahead_.front());
-    ahead_.pop_front();
-    const PartSink write = [&](const CollectionPart& part) {
-      writer.Add(items[0], part);
-      result->bytes += part.Bytes() + (part.more ? 0 : items[0].key.size());
-      result->within_key = part.more;
-      return absl::OkStatus();
-    };
-    HENGE_ASSIGN_OR_RETURN(const CollectionReadEnd end, ReadCollection(std::move(read), CallerOf(redis_), write));
-    if (end.found) ++result->records;
-    if (end.shifted) context_.Say(KeyInMessage(items[0].key) + kListShifted);
+absl::Status ExportOmitted(Context& context, const WalkFlags& flags, const ScanItem& item, absl::StatusOr<KeyCopy> copy,
+                           ExportWriter& writer, WalkResult* result) {
+  const std::string named = KeyInMessage(item.key);
+  if (absl::IsFailedPrecondition(copy.status())) {
+    const std::string why = absl::StrCat(named, copy.status().message());
+    if (!flags.incomplete) return absl::FailedPreconditionError(why + ". --incomplete exports the other keys");
+    context.Say("left out " + why);
+    ++result->left_out;
     return absl::OkStatus();
   }
-
- private:
-  static constexpr size_t kKeysAheadMax = 32;
-
-  void ReadAhead(std::span<const ScanItem> items) {
-    RedisBatch batch;
-    for (size_t i = 0; i < items.size() && ahead_.size() < kKeysAheadMax; ++i) {
-      if (!items[i].members_omitted) continue;
-      ahead_.push_back({items[i].key, items[i].type});
-      batch.commands.push_back(ahead_.back().FirstCommand());
-    }
-    // After a failure, each key asks for itself.
-    RedisResult first = redis_.ExecuteBatch(std::move(batch));
-    for (size_t i = 0; first.ok() && i < ahead_.size(); ++i) ahead_[i].first_reply = std::move(first.values[i]);
+  if (copy.ok() && !copy->of_one_instant) {
+    context.Say(named + "it keeps changing, and can't be read in one reply, so its members are of different instants");
   }
-
-  Context& context_;
-  const Redis redis_;
-  std::deque<CollectionRead> ahead_;
-};
+  const absl::Status status = copy.ok() ? ExportCopy(item, *std::move(copy), writer, result) : copy.status();
+  return {status.code(), absl::StrCat(named, status.message())};
+}
 
 }  // namespace
 
@@ -158,11 +153,12 @@ WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags,
     size_t next = FirstNew(*page, *bucket, position.last_key);
     // Pages may be shorter than they were, so the key may lie on a later one.
     const bool passed = next < page->items.size();
-    OmittedMembers omitted(context, client);
+    OmittedMembers omitted(Redis(client, {.bucket = options.bucket, .timeout = options.timeout}));
     for (; next < page->items.size() && (flags.limit == 0 || result.records < flags.limit); ++next) {
       const ScanItem& item = page->items[next];
       if (item.members_omitted && parts != nullptr) {
-        result.status = omitted.Export(std::span(page->items).subspan(next), *parts, &result);
+        result.status =
+            ExportOmitted(context, flags, item, omitted.Read(std::span(page->items).subspan(next)), *parts, &result);
         if (!result.status.ok()) break;
       } else {
         handle(item);
@@ -191,7 +187,8 @@ absl::Status FlushStandardOutput(Context& context) {
 
 void SayExported(Context& context, const WalkResult& result, double seconds) {
   context.Say(absl::StrCat("exported ", result.records, result.records == 1 ? " key, " : " keys, ",
-                           HumanBytes(result.bytes), ", in ", HumanDuration(seconds)));
+                           HumanBytes(result.bytes), ", in ", HumanDuration(seconds),
+                           result.left_out == 0 ? "" : absl::StrCat("; ", result.left_out, " left out")));
 }
 
 void ReportExport(Context& context, const std::string& file, const WalkResult& result, double seconds) {
@@ -199,6 +196,7 @@ void ReportExport(Context& context, const std::string& file, const WalkResult& r
     Json json = {{"ok", true}};
     SetBytes(json, "file", file);
     json["records"] = result.records;
+    if (result.left_out > 0) json["left_out"] = result.left_out;
     json["bytes"] = result.bytes;
     json["seconds"] = seconds;
     json["done"] = result.done;

@@ -30,7 +30,8 @@ struct WalkFlags {
   uint64_t limit = 0;  // 0 = none
   std::string cursor;  // token
   uint32_t page_bytes = 1 << 20;
-  bool to_csv = false;  // a collection ends the walk
+  bool to_csv = false;      // a collection ends the walk
+  bool incomplete = false;  // a collection that can't be read is left out
 };
 void AddWalkOptions(CLI::App& command, WalkFlags& flags);
 
@@ -40,6 +41,7 @@ absl::StatusOr<WalkPosition> StartOf(const WalkFlags& flags);
 struct WalkResult {
   uint64_t records = 0;
   uint64_t bytes = 0;       // of keys and values
+  uint64_t left_out = 0;    // collections, by WalkFlags::incomplete
   bool done = false;        // nothing follows
   std::string next;         // token of the position to continue from
   absl::Status status;      // why the walk ended early

@@ -13,8 +13,8 @@
 namespace henge::cli {
 namespace {
 
-// The reply to XRANGE is the deepest that the import asks for.
-constexpr int kLinkReplyDepthMax = 3;
+// The reply to XINFO STREAM FULL in a transaction is the deepest; the import needs so many levels of it.
+constexpr int kLinkReplyDepthMax = 6;
 
 RedisValue ValueOfReply(const redisReply& reply, int depth) {
   using Kind = RedisValue::Kind;

@@ -1,7 +1,7 @@
 // The keys of a running Redis, with their TTLs, as the records of an import. It only reads.
 //
-// It goes by SCAN, so it finds each key that is there all the time, and is no snapshot. Each key that it can't copy is
-// a failed record. Before the keys of each database comes a record that names it as a bucket, with its number.
+// It goes by SCAN, so it finds each key that is there all the time. Each key is of one instant, or a failed record.
+// Before the keys of each database comes a record that names it as a bucket, with its number.
 #pragma once
 
 #include <atomic>
@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "tools/cli/transfer/collection_reader.h"
 #include "tools/cli/transfer/import_source.h"
+#include "tools/cli/transfer/redis_key_reader.h"
 #include "tools/cli/transfer/redis_link.h"
 
 namespace henge::cli {
@@ -41,11 +41,7 @@ class RedisSource final : public ImportSource {
 
   void ReadInfo(const std::string& info, const std::optional<int>& only);
   absl::Status ReadDatabase(const RecordSink& sink);
-  // Learns the types and sizes first, so that neither side holds more than a few large values at once.
-  absl::Status ReadPage(std::vector<RedisValue> names, const RecordSink& sink);
-  absl::Status ReadValues(std::vector<CollectionRead> keys, const RecordSink& sink);
-  // `record` has the key and its expiry.
-  absl::Status ReadParts(CollectionRead read, const ImportRecord& record, const RecordSink& sink);
+  absl::Status Pass(const std::string& key, absl::StatusOr<KeyCopy> copy, const RecordSink& sink);
   absl::Status Reject(const std::string& key, const std::string& why, const RecordSink& sink);
 
   RedisLink link_;

@@ -80,15 +80,15 @@ void VerifyRun::AddPart(uint64_t line, const ImportRecord& record) {
   if (!record.ends_key()) return;
   const Redis redis(client_, {.bucket = options_.bucket, .timeout = options_.timeout});
   CollectionDigest held;
-  const absl::StatusOr<CollectionReadEnd> end =
+  const absl::StatusOr<bool> found =
       ReadCollection({record.key, record.collection->type}, CallerOf(redis), [&held](const CollectionPart& part) {
         held.Add(part);
         return absl::OkStatus();
       });
-  const bool missing = end.ok() && !end->found && redis.Execute({"TYPE", record.key}).value().text == "none";
+  const bool missing = found.ok() && !*found && redis.Execute({"TYPE", record.key}).value().text == "none";
   std::lock_guard lock(mutex_);
-  if (health_.Note(line, end.status())) on_complaint_(line, std::string(end.status().message()));
-  if (!end.ok()) {
+  if (health_.Note(line, found.status())) on_complaint_(line, std::string(found.status().message()));
+  if (!found.ok()) {
     ++figures_.failed;
   } else if (held.Matches(wanted_)) {
     ++figures_.equal;
