@@ -1,12 +1,19 @@
 #include "membership/state/bucket_order.h"
 
 #include <algorithm>
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/model/messages/key_events.h"
 #include "core/model/ring/bucket_changes.h"
+#include "core/model/ring/databases.h"
 
 namespace henge {
 namespace {
+
+// One may have the name, and another the number.
+constexpr size_t kDisplacedBucketsMax = 2;
 
 absl::StatusOr<ClusterState> IfCachesFit(const ClusterState& before, absl::StatusOr<ClusterState> after,
                                          uint64_t limit) {
@@ -16,9 +23,30 @@ absl::StatusOr<ClusterState> IfCachesFit(const ClusterState& before, absl::Statu
       limit >> 20, " MiB for them: give a lower --max-memory, or raise limits.cache_memory on the nodes"));
 }
 
-}  // namespace
+absl::Status DisplaceDatabase(BucketId id, ClusterState* state) {
+  const auto bucket = std::ranges::find(state->buckets, id, &Bucket::id);
+  if (bucket == state->buckets.end() || !bucket->redis_db.has_value()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("no Redis database has the bucket id ", id.value(), ": list the buckets, and try again"));
+  }
+  std::string name = absl::StrCat("displaced-", id.value());
+  if (state->FindBucket(name) != nullptr) {
+    return absl::AlreadyExistsError(
+        absl::StrCat("the name \"", name, "\" is in use, so \"", bucket->name, "\" can't give way: drop one of them"));
+  }
+  bucket->name = std::move(name);
+  bucket->redis_db.reset();
+  bucket->key_events = 0;
+  return absl::OkStatus();
+}
 
-absl::StatusOr<StateChange> ChangeOf(const BucketOrder& order, uint64_t cache_bytes_max) {
+absl::StatusOr<StateChange> AdditionOfKeyEvents(const std::string& letters) {
+  const std::optional<uint32_t> events = ParseKeyEvents(letters);
+  if (!events.has_value()) return absl::InvalidArgumentError("unknown key events: give letters of Ag$lshzxeKEtmdn");
+  return StateChange([events](const ClusterState& state) { return WithKeyEvents(state, state.key_events | *events); });
+}
+
+absl::StatusOr<StateChange> ChangeOfAction(const BucketOrder& order, uint64_t cache_bytes_max) {
   if (order.action != BucketOrder::Action::kCreate &&
       !(order.conflict.empty() && order.kind.empty() && order.placement.empty())) {
     const char* fixed = !order.kind.empty() ? "kind" : !order.conflict.empty() ? "conflict policy" : "placement";
@@ -61,8 +89,25 @@ absl::StatusOr<StateChange> ChangeOf(const BucketOrder& order, uint64_t cache_by
       });
     case BucketOrder::Action::kDrop:
       return StateChange([name = order.name](const ClusterState& state) { return DropBucket(state, name); });
+    case BucketOrder::Action::kAddKeyEvents:
+      return AdditionOfKeyEvents(order.key_events);
   }
   return absl::InvalidArgumentError("unknown action: a bucket can be created, set or dropped");
+}
+
+}  // namespace
+
+absl::StatusOr<StateChange> ChangeOf(const BucketOrder& order, uint64_t cache_bytes_max) {
+  HENGE_ASSIGN_OR_RETURN(StateChange change, ChangeOfAction(order, cache_bytes_max));
+  if (order.displaced.empty()) return change;
+  if (order.displaced.size() > kDisplacedBucketsMax) {
+    return absl::InvalidArgumentError("a bucket displaces at most two others: name those with its name and its number");
+  }
+  return StateChange(
+      [change = std::move(change), ids = order.displaced](ClusterState state) -> absl::StatusOr<ClusterState> {
+        for (const BucketId id : ids) HENGE_RETURN_IF_ERROR(DisplaceDatabase(id, &state));
+        return change(state);
+      });
 }
 
 }  // namespace henge

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "membership/state/state_change.h"
@@ -14,7 +15,7 @@
 namespace henge {
 
 struct BucketOrder {
-  enum class Action : uint8_t { kCreate, kSet, kDrop };
+  enum class Action : uint8_t { kCreate, kSet, kDrop, kAddKeyEvents };
   Action action = Action::kCreate;
   std::string name;
   std::string conflict;  // kCreate; empty = siblings
@@ -28,6 +29,10 @@ struct BucketOrder {
   std::optional<int> redis_db = {};               // -1 takes the number away
   std::optional<uint64_t> max_memory_bytes = {};  // of a cache
   std::string eviction = {};                      // of a cache; empty = unchanged
+  // Redis databases that give up their names and numbers in the same step. Between two steps, a client's first use
+  // would take the number again. Each keeps its keys, as "displaced-ID".
+  std::vector<BucketId> displaced = {};
+  std::string key_events = {};  // kAddKeyEvents: letters of notify-keyspace-events
 };
 
 // INVALID_ARGUMENT for an unknown word, or for a new kind, placement or conflict policy of an existing bucket.

@@ -83,5 +83,16 @@ struct BackupsView {
 absl::StatusOr<BackupsView> GetBackups(std::string_view endpoint, const std::optional<std::string>& name,
                                        const AdminOptions& options);
 
+// As CreateBucket and SetBucket. In the same step, the Redis databases with the ids `displaced` give up their names and
+// numbers. Each keeps its keys, as the bucket "displaced-ID". To displace any needs an administrator of all buckets.
+absl::StatusOr<uint64_t> CreateBucketInPlaceOf(std::string_view endpoints, const BucketOptions& bucket,
+                                               const std::vector<uint32_t>& displaced, const AdminOptions& options);
+absl::StatusOr<uint64_t> SetBucketInPlaceOf(std::string_view endpoints, const BucketOptions& bucket,
+                                            const std::vector<uint32_t>& displaced, const AdminOptions& options);
+
+// Adds `letters` to the cluster's notify-keyspace-events. Returns the version of the cluster state that has them.
+absl::StatusOr<uint64_t> AddKeyEvents(std::string_view endpoints, std::string_view letters,
+                                      const AdminOptions& options);
+
 }  // namespace v0
 }  // namespace henge

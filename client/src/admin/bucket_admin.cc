@@ -1,4 +1,4 @@
-// The bucket functions of henge/admin.h.
+// The bucket functions of henge/admin.h and henge/backups.h.
 
 #include "absl/strings/str_cat.h"
 #include "client/src/admin/admin_call.h"
@@ -7,6 +7,7 @@
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/cluster_state.h"
 #include "henge/admin.h"
+#include "henge/backups.h"
 
 namespace henge {
 inline namespace v0 {
@@ -14,9 +15,15 @@ namespace {
 
 using std::chrono::milliseconds;
 
-absl::StatusOr<uint64_t> Propose(std::string_view endpoints, v1::BucketAction action, const BucketOptions& bucket,
-                                 const AdminOptions& options) {
+v1::ChangeBucketRequest RequestThatDisplaces(const std::vector<uint32_t>& ids) {
   v1::ChangeBucketRequest request;
+  for (const uint32_t id : ids) request.add_displaced(id);
+  return request;
+}
+
+// `request` has the fields that are no settings of the bucket.
+absl::StatusOr<uint64_t> Propose(std::string_view endpoints, v1::BucketAction action, const BucketOptions& bucket,
+                                 const AdminOptions& options, v1::ChangeBucketRequest request = {}) {
   request.set_action(action);
   request.set_name(bucket.name);
   request.set_kind(bucket.kind);
@@ -91,6 +98,23 @@ absl::StatusOr<uint64_t> SetBucket(std::string_view endpoints, const BucketOptio
 
 absl::StatusOr<uint64_t> DropBucket(std::string_view endpoints, std::string_view name, const AdminOptions& options) {
   return Propose(endpoints, v1::BUCKET_ACTION_DROP, {.name = std::string(name)}, options);
+}
+
+absl::StatusOr<uint64_t> CreateBucketInPlaceOf(std::string_view endpoints, const BucketOptions& bucket,
+                                               const std::vector<uint32_t>& displaced, const AdminOptions& options) {
+  return Propose(endpoints, v1::BUCKET_ACTION_CREATE, bucket, options, RequestThatDisplaces(displaced));
+}
+
+absl::StatusOr<uint64_t> SetBucketInPlaceOf(std::string_view endpoints, const BucketOptions& bucket,
+                                            const std::vector<uint32_t>& displaced, const AdminOptions& options) {
+  return Propose(endpoints, v1::BUCKET_ACTION_SET, bucket, options, RequestThatDisplaces(displaced));
+}
+
+absl::StatusOr<uint64_t> AddKeyEvents(std::string_view endpoints, std::string_view letters,
+                                      const AdminOptions& options) {
+  v1::ChangeBucketRequest request;
+  request.set_key_events(std::string(letters));
+  return Propose(endpoints, v1::BUCKET_ACTION_ADD_KEY_EVENTS, {}, options, std::move(request));
 }
 
 }  // namespace v0

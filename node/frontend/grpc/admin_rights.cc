@@ -15,6 +15,10 @@ Need NeedOf(const v1::CompareReplicasRequest&) { return {"CompareReplicas", Role
 Need NeedOf(const v1::ExplainRequest& request) { return {"Explain", Role::kRead, BucketMeant(request.bucket())}; }
 
 Need NeedOf(const v1::ChangeBucketRequest& request) {
+  if (request.action() == v1::BUCKET_ACTION_ADD_KEY_EVENTS || !request.displaced().empty()) {
+    return {"ChangeBucket", Role::kAdmin, kAllBuckets,
+            absl::StrCat(v1::BucketAction_Name(request.action()), " ", request.name())};
+  }
   return {"ChangeBucket", Role::kAdmin, request.name(), v1::BucketAction_Name(request.action())};
 }
 Need NeedOf(const v1::BootstrapRequest& request) {

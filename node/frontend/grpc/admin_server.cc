@@ -34,6 +34,8 @@ absl::StatusOr<BucketOrder> OrderFromProto(const v1::ChangeBucketRequest& in) {
   if (in.has_redis_db()) order.redis_db = in.redis_db();
   if (in.has_max_memory_bytes()) order.max_memory_bytes = in.max_memory_bytes();
   order.eviction = in.eviction();
+  for (const uint32_t id : in.displaced()) order.displaced.emplace_back(id);
+  order.key_events = in.key_events();
   // It is there for nodes that know no kinds.
   if ((order.kind == "typed" || order.kind == "cache") && order.conflict == "none") order.conflict.clear();
   switch (in.action()) {
@@ -45,6 +47,9 @@ absl::StatusOr<BucketOrder> OrderFromProto(const v1::ChangeBucketRequest& in) {
       break;
     case v1::BUCKET_ACTION_DROP:
       order.action = BucketOrder::Action::kDrop;
+      break;
+    case v1::BUCKET_ACTION_ADD_KEY_EVENTS:
+      order.action = BucketOrder::Action::kAddKeyEvents;
       break;
     default:
       return absl::InvalidArgumentError("the request names no action: create, set or drop");

@@ -76,7 +76,7 @@ class TypedTest(unittest.TestCase):
                                      ("bucket set spread --placement together", USAGE, "bucket create"),
                                      ("bucket show nosuch", NOT_FOUND, "nosuch"),
                                      ("export -b together --format csv out.csv", USAGE, "is a hash"),
-                                     ("import", ERROR, "line 4: it is a hash")):
+                                     ("import", ERROR, "line 4: key 'user': it is a hash")):
             with self.subTest(line):
                 done = self.nodes.attempt(*line.split(), text=lines_of(RECORDS))
                 self.assertIn(reason, done.stderr)

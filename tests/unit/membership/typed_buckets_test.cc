@@ -29,6 +29,18 @@ class TypedBucketsTest : public ::testing::Test {
   ClusterState state_ = Successor(*MakeInitialState("token", 1, {{"n1", "h:1", "h:2"}, {"n2", "h:3", "h:4"}}), 1);
 };
 
+TEST_F(TypedBucketsTest, ADisplacedDatabaseStaysUnderAnotherName) {
+  state_ = *CreateDatabase(state_, 0);
+  const BucketId first = FindDatabase(state_, 0)->id;
+  EXPECT_THAT(Order({.name = "a", .displaced = {state_.FindBucket("default")->id}}), HasSubstr("no Redis database"));
+  EXPECT_THAT(Order({.name = "a", .displaced = {first, first, first}}), HasSubstr("at most two"));
+  ASSERT_EQ(Order({.name = "redis-0", .kind = "linearizable", .redis_db = 0, .displaced = {first}}), "OK");
+  EXPECT_TRUE(FindDatabase(state_, 0)->linearizable());
+  EXPECT_EQ(state_.FindBucket(first)->name, "displaced-" + std::to_string(first.value()));
+  EXPECT_THAT(Order({.name = "a", .displaced = {first}}), HasSubstr("no Redis database"));
+  EXPECT_TRUE(ClusterState::Decode(state_.Encode()).ok());
+}
+
 TEST_F(TypedBucketsTest, OrdersThatCannotWorkSayWhy) {
   ASSERT_EQ(Order({.name = "a", .kind = "typed", .redis_db = 0}), "OK");
   EXPECT_THAT(Order({.name = "a"}), HasSubstr("kind = typed"));

@@ -14,7 +14,9 @@
 #include "core/model/ring/bucket_changes.h"
 #include "tools/cli/backup/backup_nodes.h"
 #include "tools/cli/backup/backup_steps.h"
+#include "tools/cli/backup/restored_settings.h"
 #include "tools/cli/common/cluster_view.h"
+#include "tools/cli/common/giving_way.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/transfer/all_buckets.h"
 
@@ -24,35 +26,6 @@ namespace {
 constexpr std::chrono::seconds kNewBucketTime{10};  // until all nodes know a new bucket
 constexpr std::chrono::milliseconds kNewBucketPause{100};
 constexpr size_t kDamagedPartitionsShown = 20;
-
-struct KeysOfBucket {
-  uint64_t live = 0;
-  uint64_t records = 0;
-};
-
-// The most that any node holds. All must answer: a silent one could hold the only copies. A removed member keeps none.
-absl::StatusOr<std::map<uint32_t, KeysOfBucket>> CountKeys(Context& context, const ClusterState& state) {
-  std::map<uint32_t, KeysOfBucket> keys;
-  for (const MemberAnswer& answer : AskMembers(state, context.ForAdmin())) {
-    if (answer.member->status == MemberStatus::kRemoved) continue;
-    if (!answer.status.ok()) {
-      return absl::UnavailableError(absl::StrCat(
-          answer.member->name, " doesn't answer, so that nobody knows whether the ",
-          "cluster holds data: start it, or remove it from the cluster (", answer.status.status().message(), ")"));
-    }
-    for (const BucketKeysView& bucket : answer.status->keys) {
-      KeysOfBucket& most = keys[bucket.bucket];
-      most.live = std::max(most.live, bucket.live);
-      most.records = std::max(most.records, bucket.records);
-    }
-  }
-  return keys;
-}
-
-struct WantedBucket {
-  const Bucket* from;
-  std::string to;
-};
 
 // Whether it matters what the bucket holds now. If not, a member may be down.
 bool DependsOnKeys(const WantedBucket& wanted, const Bucket* there, bool same_cluster, bool merge) {
@@ -80,6 +53,8 @@ absl::StatusOr<std::vector<WantedBucket>> WantedBuckets(const ClusterState& then
     return absl::InvalidArgumentError(absl::StrCat("--into ", bucket.from->name, "=", bucket.to,
                                                    ": each bucket can be named once only. Restore again for a copy"));
   }
+  // Databases come first: a client's first use gives a free number to the bucket redis-N.
+  std::ranges::stable_partition(wanted, [](const WantedBucket& bucket) { return bucket.number().has_value(); });
   return wanted;
 }
 
@@ -115,6 +90,7 @@ absl::StatusOr<RestoreInto> ChooseInto(const WantedBucket& wanted, const Bucket*
                                                  ". --merge restores over them: what was ",
                                                  "written or deleted since the backup stays so. ", elsewhere));
   }
+  if (IsAsOfFirstUse(*there) && keys.none_live()) return RestoreInto::kNew;
   const auto shape = [](const Bucket& bucket) {
     return bucket.typed ? absl::StrCat("typed and ", PlacementOf(bucket)) : "not typed";
   };
@@ -146,32 +122,10 @@ absl::StatusOr<std::vector<BackupStep::OfBucket>> ChooseRoutes(Context& context,
       if (const auto counted = keys->find(there->id.value()); counted != keys->end()) held = counted->second;
     }
     HENGE_ASSIGN_OR_RETURN(const RestoreInto into, ChooseInto(bucket, there, same_cluster, held, merge));
+    if (into != RestoreInto::kSame) HENGE_RETURN_IF_ERROR(CheckNumberIsFree(context, state, bucket));
     routes.push_back({bucket.from->name, bucket.to, static_cast<uint32_t>(into)});
   }
   return routes;
-}
-
-// Gives a bucket that is new or empty the settings that it had. An empty one with a new name keeps its own: the
-// operator has made it for this. A cluster that keeps fewer copies can't have the quorums of one that keeps more.
-absl::Status BringSettings(Context& context, const Bucket& from, const std::string& to, RestoreInto into,
-                           uint32_t replicas) {
-  BucketOptions options{.name = to,
-                        .conflict = std::string(NameOf(from.conflict)),
-                        .read_quorum = std::min(from.read_quorum, replicas),
-                        .write_quorum = std::min(from.write_quorum, replicas),
-                        .mode = std::string(NameOf(from.mode)),
-                        .durability = std::string(NameOf(from.durability)),
-                        .ttl = std::chrono::milliseconds(static_cast<int64_t>(from.ttl_ms))};
-  if (from.typed) {
-    options.kind = KindOf(from);
-    options.placement = PlacementOf(from);
-  }
-  if (to == from.name) options.redis_db = from.redis_db;
-  if (into == RestoreInto::kNew) {
-    HENGE_RETURN_IF_ERROR(LeaveOutTakenNumber(context, &options));
-    return CreateBucket(context.flags().endpoints, options, context.ForAdmin()).status();
-  }
-  return into == RestoreInto::kEmpty && to == from.name ? BringBucket(context, options) : absl::OkStatus();
 }
 
 // The nodes that see all parts.
@@ -387,20 +341,14 @@ ExitCode RestoreBackup(Context& context, const BackupFlags& flags) {
   if (!parts.ok()) return context.Fail(parts.status());
   const auto manifests = ManifestsOf(*parts, flags.name);
   if (!manifests.ok()) return context.Fail(manifests.status());
-  for (const Bucket& bucket : manifests->front().state.buckets) {
-    if (!bucket.cache.has_value() || state.FindBucket(bucket.name) != nullptr) continue;
-    context.Say(absl::StrCat("a backup has no caches. To have this one again: henge bucket create ", bucket.name,
-                             " --kind cache --placement ", PlacementOf(bucket), " --max-memory ",
-                             bucket.cache->bytes_max, " --eviction ", NameOf(bucket.cache->eviction),
-                             bucket.redis_db.has_value() ? absl::StrCat(" --redis-db ", *bucket.redis_db) : ""));
-  }
+  const ClusterState& then = manifests->front().state;
   if (const std::string thin = TextOfRanges(ThinRanges(*manifests)); !thin.empty() && !flags.incomplete) {
     return context.Fail(absl::FailedPreconditionError(
-        absl::StrCat("the backup lacks the parts of ", manifests->front().state.NamesOf(MissingMembers(*manifests)),
+        absl::StrCat("the backup lacks the parts of ", then.NamesOf(MissingMembers(*manifests)),
                      ", so that acknowledged writes may be missing (", thin,
                      "). Bring the parts, or restore what there is with --incomplete")));
   }
-  auto wanted = WantedBuckets(manifests->front().state, flags);
+  auto wanted = WantedBuckets(then, flags);
   if (!wanted.ok()) return context.Fail(wanted.status());
   const bool same_cluster = IsSameCluster(*manifests, state);
   BucketNews buckets;
@@ -421,9 +369,16 @@ ExitCode RestoreBackup(Context& context, const BackupFlags& flags) {
                              : "";
     return context.Fail(absl::Status(sound.code(), absl::StrCat(sound.message(), advice)));
   }
+  // The cluster of the backup still has its key events, or later ones.
+  const bool has_database =
+      std::ranges::any_of(*wanted, [](const auto& one) { return one.from->redis_db.has_value(); });
+  if (!same_cluster && (flags.buckets.empty() || has_database)) {
+    if (const absl::Status set = BringKeyEvents(context, then.key_events); !set.ok()) return context.Fail(set);
+  }
+  if (flags.buckets.empty() && !(same_cluster && flags.merge)) BringCaches(context, then, state);
   for (size_t i = 0; i < step.buckets.size(); ++i) {
     const auto into = static_cast<RestoreInto>(step.buckets[i].into);
-    const absl::Status made = BringSettings(context, *(*wanted)[i].from, step.buckets[i].to, into, state.replicas);
+    const absl::Status made = BringSettings(context, state, (*wanted)[i], into);
     if (!made.ok()) return context.Fail(made);
     if (into == RestoreInto::kNew) buckets.created.push_back(step.buckets[i].to);
     buckets.all_same = buckets.all_same && into == RestoreInto::kSame;

@@ -13,6 +13,7 @@
 #include "core/base/nearest_name.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/command_message.h"
+#include "core/model/messages/key_events.h"
 #include "tools/cli/formats/reading.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
@@ -218,13 +219,21 @@ absl::Status AddTypeSettings(const Json& json, BucketOptions* bucket) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<uint32_t> KeyEventsIn(const Json& json) {
+  const Json letters = json.value("key_events", Json());
+  if (letters.is_null()) return 0;
+  const auto events = letters.is_string() ? ParseKeyEvents(letters.get<std::string>()) : std::nullopt;
+  if (events.has_value()) return *events;
+  return Wrong(R"("key_events" must be letters of notify-keyspace-events, such as "Ex")");
+}
+
 absl::StatusOr<ImportRecord> ParseBucket(const Json& json) {
   const std::vector<std::string> texts = {"bucket", "conflict", "mode", "durability"};
   for (const std::string& name : texts) {
     if (!json.contains(name) || !json[name].is_string()) return Wrong(absl::StrCat("\"", name, "\" must be a string"));
   }
   HENGE_RETURN_IF_ERROR(CheckFields(json, {"bucket", "conflict", "mode", "durability", "read_quorum", "write_quorum",
-                                           "ttl_ms", "kind", "placement", "redis_db"}));
+                                           "ttl_ms", "kind", "placement", "redis_db", "key_events"}));
   BucketOptions bucket{.name = json["bucket"].get<std::string>(),
                        .conflict = json["conflict"].get<std::string>(),
                        .mode = json["mode"].get<std::string>(),
@@ -237,6 +246,7 @@ absl::StatusOr<ImportRecord> ParseBucket(const Json& json) {
   HENGE_RETURN_IF_ERROR(AddTypeSettings(json, &bucket));
   ImportRecord record;
   record.bucket = std::move(bucket);
+  HENGE_ASSIGN_OR_RETURN(record.key_events, KeyEventsIn(json));
   return record;
 }
 
@@ -319,7 +329,7 @@ std::string ExportLine(const ScanItem& item, const CollectionPart& part) {
   return OneLineJson(std::move(json));
 }
 
-std::string BucketLine(const BucketView& bucket) {
+std::string BucketLine(const BucketView& bucket, uint32_t key_events) {
   Json json = {{"bucket", bucket.name},
                {"conflict", bucket.conflict},
                {"read_quorum", bucket.read_quorum},
@@ -329,6 +339,7 @@ std::string BucketLine(const BucketView& bucket) {
                {"ttl_ms", static_cast<uint64_t>(bucket.ttl.count())}};
   if (!bucket.placement.empty()) json.update({{"kind", bucket.kind}, {"placement", bucket.placement}});
   if (bucket.redis_db.has_value()) json["redis_db"] = *bucket.redis_db;
+  if (key_events != 0) json["key_events"] = FormatKeyEvents(key_events);
   return OneLineJson(json);
 }
 

@@ -17,7 +17,7 @@
 //   {"bucket": NAME, "conflict": ..., "read_quorum": N, "write_quorum": N, "mode": ..., "durability": ..., "ttl_ms":
 //   MS}
 //
-// A typed bucket also has "kind" and "placement", and a Redis database has "redis_db".
+// A typed bucket also has "kind" and "placement", and a Redis database has "redis_db" and perhaps "key_events".
 //
 // MS is Unix time in milliseconds, 0 for never. Without it a value that is imported expires as the bucket sets.
 #pragma once
@@ -38,7 +38,7 @@ namespace henge::cli {
 
 std::string ExportLine(const ScanItem& item, bool with_context);
 std::string ExportLine(const ScanItem& item, const CollectionPart& part);
-std::string BucketLine(const BucketView& bucket);
+std::string BucketLine(const BucketView& bucket, uint32_t key_events = 0);
 
 using HashPairs = std::vector<std::pair<std::string, std::string>>;
 
@@ -53,6 +53,7 @@ struct ImportRecord {
   // Set: the line is no record, but says to which bucket those after it belong.
   std::optional<BucketOptions> bucket = std::nullopt;
   std::optional<CollectionPart> collection = std::nullopt;
+  uint32_t key_events = 0;  // of `bucket`, as in core/model/messages/key_events.h
 
   bool begins_key() const { return !collection.has_value() || collection->number == 1; }
   bool ends_key() const { return !collection.has_value() || !collection->more; }

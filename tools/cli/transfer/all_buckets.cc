@@ -10,15 +10,18 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/model/messages/key_events.h"
 #include "core/model/ring/cluster_state.h"
-#include "core/model/ring/databases.h"
+#include "henge/backups.h"
 #include "tools/cli/common/cluster_view.h"
+#include "tools/cli/common/giving_way.h"
 #include "tools/cli/output/output_file.h"
 
 namespace henge::cli {
 namespace {
 
 constexpr std::chrono::milliseconds kAskAgain{20};
+constexpr int kPlacingAttemptsMax = 3;
 
 // Whether every member that answers has this version of the cluster state.
 bool AllKnow(Context& context, uint64_t version) {
@@ -32,9 +35,22 @@ bool AllKnow(Context& context, uint64_t version) {
   });
 }
 
+// While the cluster can go back to 0.3, that release must be able to import the file. Earlier ones have no key events.
+absl::StatusOr<uint32_t> KeyEventsToExport(Context& context) {
+  HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
+  const uint32_t events = ring.state().key_events;
+  if (events == 0) return 0;
+  HENGE_ASSIGN_OR_RETURN(const UpgradeView upgrade,
+                         OrderUpgrade(context.flags().endpoints, UpgradeOrder::kLook, context.ForAdmin()));
+  if (upgrade.release != ReleaseOf(kLevelOfTerms)) return events;
+  context.Say(
+      absl::StrCat("at cluster version 0.3 the file lacks notify-keyspace-events, which is ", FormatKeyEvents(events)));
+  return 0;
+}
+
 // A walk over one bucket after the other. Adds up the results.
 WalkResult WalkBuckets(Context& context, Client& client, const WalkFlags& flags, const std::vector<BucketView>& buckets,
-                       ExportWriter& writer, const std::function<absl::Status()>& on_page) {
+                       uint32_t key_events, ExportWriter& writer, const std::function<absl::Status()>& on_page) {
   Progress progress(context.terminal(), !context.terminal().out_is_terminal, "keys");
   WalkResult sum;
   for (const BucketView& bucket : buckets) {
@@ -42,7 +58,7 @@ WalkResult WalkBuckets(Context& context, Client& client, const WalkFlags& flags,
       context.Say(absl::StrCat("the bucket '", bucket.name, "' is a cache, and is left out"));
       continue;
     }
-    writer.Add(bucket);
+    writer.Add(bucket, bucket.redis_db.has_value() ? key_events : 0);
     CommonFlags of_bucket = context.flags();
     of_bucket.bucket = bucket.name;
     Context inner(context.terminal(), std::move(of_bucket));
@@ -51,11 +67,55 @@ WalkResult WalkBuckets(Context& context, Client& client, const WalkFlags& flags,
         [&](const WalkResult&) { return on_page(); }, &writer);
     sum.records += result.records;
     sum.bytes += result.bytes;
-    sum.status = result.status;
-    if (!sum.status.ok()) break;
+    sum.left_out += result.left_out;
+    if (result.status.ok()) continue;
+    sum.status = {result.status.code(), absl::StrCat("bucket '", bucket.name, "': ", result.status.message())};
+    break;
   }
   sum.done = sum.status.ok();
   return sum;
+}
+
+// A client may have written to one of them after its keys were counted. That one stays.
+absl::Status DropDisplaced(Context& context, const ClusterState& before, const std::vector<uint32_t>& ids) {
+  if (ids.empty()) return absl::OkStatus();
+  HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
+  HENGE_ASSIGN_OR_RETURN(auto keys, CountKeys(context, ring.state()));
+  for (const uint32_t id : ids) {
+    const std::string& name = before.FindBucket(BucketId(id))->name;
+    const Bucket* displaced = ring.state().FindBucket(BucketId(id));
+    if (displaced == nullptr || displaced->name == name) continue;
+    if (keys[id].none_live()) {
+      HENGE_RETURN_IF_ERROR(DropBucket(context.flags().endpoints, displaced->name, context.ForAdmin()).status());
+      context.Say(absl::StrCat("the empty bucket '", name, "', which a client's first use had made, has given way"));
+    } else {
+      context.Say(absl::StrCat("clients wrote to '", name, "' as it gave way: those keys are in the bucket '",
+                               displaced->name, "'"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Creates or changes `bucket`, in the place of those that give way.
+absl::Status PlaceBucket(Context& context, const BucketOptions& bucket, bool is_new) {
+  const auto propose = is_new ? CreateBucketInPlaceOf : SetBucketInPlaceOf;
+  for (int attempt = 1;; ++attempt) {
+    HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
+    const ClusterState& state = ring.state();
+    std::vector<uint32_t> displaced;
+    if (is_new || KeeperOfNumber(state, bucket.name, bucket.redis_db, {}) != nullptr) {
+      HENGE_ASSIGN_OR_RETURN(displaced, BucketsGivingWay(context, state, is_new ? bucket.name : "", bucket.redis_db));
+    }
+    const absl::StatusOr<uint64_t> version = propose(context.flags().endpoints, bucket, displaced, context.ForAdmin());
+    if (version.ok()) {
+      // A member that doesn't know the bucket refuses its records.
+      AwaitStateVersion(context, *version);
+      return DropDisplaced(context, state, displaced);
+    }
+    // A client's first use may have come in between.
+    const bool taken = absl::IsAlreadyExists(version.status()) || absl::IsFailedPrecondition(version.status());
+    if (!taken || attempt == kPlacingAttemptsMax) return version.status();
+  }
 }
 
 }  // namespace
@@ -67,6 +127,8 @@ ExitCode ExportAllBuckets(Context& context, const std::string& file, const WalkF
   const auto begun = std::chrono::steady_clock::now();
   const auto buckets = ListBuckets(context.flags().endpoints, context.ForAdmin());
   if (!buckets.ok()) return context.Fail(buckets.status());
+  const absl::StatusOr<uint32_t> key_events = KeyEventsToExport(context);
+  if (!key_events.ok()) return context.Fail(key_events.status());
   auto client = context.Connect();
   if (!client.ok()) return context.Fail(client.status());
   std::optional<OutputFile> output;
@@ -87,7 +149,7 @@ ExitCode ExportAllBuckets(Context& context, const std::string& file, const WalkF
     if (output.has_value()) return output->error();
     return FlushStandardOutput(context);
   };
-  WalkResult result = WalkBuckets(context, *client, flags, *buckets, writer, on_page);
+  WalkResult result = WalkBuckets(context, *client, flags, *buckets, *key_events, writer, on_page);
   writer.Seal();
   if (output.has_value() && result.status.ok()) result.status = output->Publish();
   if (!result.status.ok()) {
@@ -115,10 +177,13 @@ void AwaitStateVersion(Context& context, uint64_t version) {
 absl::Status LeaveOutTakenNumber(Context& context, BucketOptions* bucket) {
   if (!bucket->redis_db.has_value()) return absl::OkStatus();
   HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
-  const Bucket* other = FindDatabase(ring.state(), *bucket->redis_db);
-  if (other == nullptr || other->name == bucket->name) return absl::OkStatus();
-  context.Say(absl::StrCat("bucket '", bucket->name, "' was Redis database ", *bucket->redis_db, ", which is '",
-                           other->name, "' here: give it a number with 'henge bucket set --redis-db'"));
+  if (KeeperOfNumber(ring.state(), bucket->name, bucket->redis_db, {}) == nullptr) return absl::OkStatus();
+  HENGE_ASSIGN_OR_RETURN(const auto giving_way, BucketsGivingWay(context, ring.state(), "", bucket->redis_db));
+  const Bucket* other = KeeperOfNumber(ring.state(), bucket->name, bucket->redis_db, giving_way);
+  if (other == nullptr) return absl::OkStatus();
+  context.Say(
+      absl::StrCat("bucket '", bucket->name, "' was Redis database ", *bucket->redis_db, ", which is '", other->name,
+                   "' here, so clients don't see its keys: give it a number with 'henge bucket set --redis-db'"));
   bucket->redis_db.reset();
   return absl::OkStatus();
 }
@@ -133,14 +198,13 @@ absl::Status BringBucket(Context& context, BucketOptions bucket) {
                              replicas, replicas == 1 ? " copy" : " copies", " of a key: its quorum is ", replicas));
     *quorum = replicas;
   }
-  HENGE_RETURN_IF_ERROR(LeaveOutTakenNumber(context, &bucket));
   HENGE_ASSIGN_OR_RETURN(const std::vector<BucketView> buckets, ListBuckets(endpoints, context.ForAdmin()));
   const auto present = std::find_if(buckets.begin(), buckets.end(),
                                     [&bucket](const BucketView& view) { return view.name == bucket.name; });
-  uint64_t version = 0;
-  if (present == buckets.end()) {
-    HENGE_ASSIGN_OR_RETURN(version, CreateBucket(endpoints, bucket, context.ForAdmin()));
-  } else if (present->placement != bucket.placement) {
+  if (present == buckets.end()) return BringNewBucket(context, bucket);
+  if (present->placement != bucket.placement) {
+    HENGE_ASSIGN_OR_RETURN(const auto giving_way, BucketsGivingWay(context, ring.state(), bucket.name, std::nullopt));
+    if (!giving_way.empty()) return BringNewBucket(context, bucket);
     const auto shape = [](const std::string& placement) {
       return placement.empty() ? "not typed" : "typed and " + placement;
     };
@@ -158,12 +222,29 @@ absl::Status BringBucket(Context& context, BucketOptions bucket) {
     changed.conflict.clear();
     changed.kind.clear();
     changed.placement.clear();
-    HENGE_ASSIGN_OR_RETURN(version, SetBucket(endpoints, changed, context.ForAdmin()));
-  } else {
-    return absl::OkStatus();
+    return PlaceBucket(context, changed, /*is_new=*/false);
   }
-  // A member that doesn't know the bucket refuses its records.
-  AwaitStateVersion(context, version);
+  return absl::OkStatus();
+}
+
+absl::Status BringNewBucket(Context& context, const BucketOptions& bucket) {
+  return PlaceBucket(context, bucket, /*is_new=*/true);
+}
+
+absl::Status BringKeyEvents(Context& context, uint32_t events) {
+  if (events == 0) return absl::OkStatus();
+  HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
+  const uint32_t all = ring.state().key_events | events;
+  if (all == ring.state().key_events) return absl::OkStatus();
+  const std::string letters = FormatKeyEvents(all);
+  const absl::StatusOr<uint64_t> version = AddKeyEvents(context.flags().endpoints, letters, context.ForAdmin());
+  if (!version.ok()) {
+    return absl::FailedPreconditionError(absl::StrCat("the key events can't be set (", version.status().message(),
+                                                      "): send CONFIG SET notify-keyspace-events '", letters,
+                                                      "' to the Redis port, and repeat the command"));
+  }
+  AwaitStateVersion(context, *version);
+  context.Say(absl::StrCat("notify-keyspace-events is now ", letters));
   return absl::OkStatus();
 }
 

@@ -16,11 +16,16 @@ ExitCode ExportAllBuckets(Context& context, const std::string& file, const WalkF
 
 // Makes the bucket, or gives one that is there these settings. Returns once all members that answer know them. Lowers
 // quorums that a cluster with fewer replicas can't have, and says so.
-// FAILED_PRECONDITION if a bucket of this name has another conflict policy, kind or placement, which never change.
+// FAILED_PRECONDITION if a bucket of this name has another conflict policy, kind or placement, which never change,
+// or if another one keeps its number on the Redis port. Empty databases give way (giving_way.h).
 absl::Status BringBucket(Context& context, BucketOptions bucket);
+// The same, but ALREADY_EXISTS if a bucket of this name is there and doesn't give way.
+absl::Status BringNewBucket(Context& context, const BucketOptions& bucket);
+// Adds `events` to the cluster's notify-keyspace-events. Those that it has stay, since its clients may need them.
+absl::Status BringKeyEvents(Context& context, uint32_t events);
 // Waits until each member that answers has this version of the cluster state, at most for the timeout.
 void AwaitStateVersion(Context& context, uint64_t version);
-// Takes its number on the Redis port from `bucket` if another bucket has that number, and says so.
+// Takes its number on the Redis port from `bucket` if another bucket keeps that number, and says so.
 absl::Status LeaveOutTakenNumber(Context& context, BucketOptions* bucket);
 
 }  // namespace henge::cli

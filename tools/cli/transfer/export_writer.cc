@@ -36,7 +36,7 @@ void ExportWriter::Add(const ScanItem& item) {
 
 void ExportWriter::Add(const ScanItem& item, const CollectionPart& part) { Write(ExportLine(item, part) + '\n'); }
 
-void ExportWriter::Add(const BucketView& bucket) { Write(BucketLine(bucket) + '\n'); }
+void ExportWriter::Add(const BucketView& bucket, uint32_t key_events) { Write(BucketLine(bucket, key_events) + '\n'); }
 
 // A file of gzip may have several members.
 void ExportWriter::Seal() {

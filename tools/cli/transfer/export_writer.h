@@ -33,7 +33,7 @@ class ExportWriter {
 
   void Add(const ScanItem& item);
   void Add(const ScanItem& item, const CollectionPart& part);
-  void Add(const BucketView& bucket);
+  void Add(const BucketView& bucket, uint32_t key_events);
   // After it the bytes so far are a whole file, and more may follow.
   void Seal();
   // Ends the bytes so that import and other readers can tell that they are incomplete. `cursor` may be empty.

@@ -94,13 +94,14 @@ struct ImportEnd {
   uint64_t skipped = 0;
   std::vector<std::string> notes;
   std::string trouble_place;
+  bool lacks_number = false;  // a bucket of the file is no longer a Redis database
   double seconds = 0;
   absl::Status status;  // why it ended early
 };
 
 ExitCode Summarise(Context& context, const ImportEnd& end) {
   const ImportFigures& figures = end.figures;
-  const bool ok = end.status.ok() && figures.failed == 0;
+  const bool ok = end.status.ok() && figures.failed == 0 && !end.lacks_number;
   if (context.output() == Output::kJson) {
     Json json = end.status.ok() ? Json{{"ok", ok}} : FailureJson(end.status);
     json["written"] = figures.written;
@@ -139,7 +140,7 @@ ExitCode Summarise(Context& context, const ImportEnd& end) {
 // Reads all lines, and waits for their writes. `enter` begins a bucket that the source names. An error says why
 // it ended early.
 absl::Status Pump(ImportSource& source, uint64_t skip, const ResumeFile& resume, ImportRun& run, std::mutex& err_mutex,
-                  Progress& progress, const std::function<absl::Status(const BucketOptions&)>& enter) {
+                  Progress& progress, const std::function<absl::Status(const ImportRecord&)>& enter) {
   uint64_t saved_at = skip;
   auto save = [&](uint64_t open_line) { return resume.Write({.at = absl::StrCat(open_line - 1)}); };
   HENGE_RETURN_IF_ERROR(save(skip + 1));  // so that the next run knows of this one, however soon it ends
@@ -147,7 +148,7 @@ absl::Status Pump(ImportSource& source, uint64_t skip, const ResumeFile& resume,
   const absl::Status read = source.Read([&](uint64_t line, absl::StatusOr<ImportRecord> record) -> absl::Status {
     if (record.ok() && record->bucket.has_value()) {
       HENGE_RETURN_IF_ERROR(run.Wait());
-      return enter(*record->bucket);
+      return enter(*record);
     }
     if (line <= skip) return absl::OkStatus();
     if (!record.ok()) {
@@ -192,11 +193,15 @@ absl::Status EnterBucket(Context& context, ImportRun& run) {
   return UseKnownBucket(run, bucket == nullptr ? Bucket{.name = context.flags().bucket} : *bucket);
 }
 
-absl::Status EnterBucketOfFile(Context& context, ImportRun& run, const BucketOptions& bucket) {
+absl::Status EnterBucketOfFile(Context& context, ImportRun& run, const ImportRecord& start, ImportEnd* end) {
   if (context.flags().bucket != CommonFlags().bucket) {
     return absl::InvalidArgumentError("the file says into which buckets its records go: leave out --bucket");
   }
+  BucketOptions bucket = *start.bucket;
+  HENGE_RETURN_IF_ERROR(LeaveOutTakenNumber(context, &bucket));
+  end->lacks_number |= bucket.redis_db != start.bucket->redis_db;
   HENGE_RETURN_IF_ERROR(BringBucket(context, bucket));
+  HENGE_RETURN_IF_ERROR(BringKeyEvents(context, start.key_events));
   return run.UseBucket(bucket);
 }
 
@@ -265,7 +270,7 @@ ExitCode Import(Context& context, const ImportFlags& flags) {
   Progress progress(context.terminal(), true, "records");
   uint64_t errors = 0;
   auto on_error = [&](uint64_t line, const std::string* key, const absl::Status& why) {
-    const std::string named = key == nullptr || flags.from.empty() ? "" : KeyInMessage(*key);
+    const std::string named = key == nullptr || (key->empty() && flags.from.empty()) ? "" : KeyInMessage(*key);
     std::lock_guard lock(err_mutex);
     progress.Clear();
     if (++errors <= kErrorsShownMax) context.Say(absl::StrCat(source->Place(line), ": ", named, why.message()));
@@ -275,10 +280,11 @@ ExitCode Import(Context& context, const ImportFlags& flags) {
                 flags.concurrency, on_error);
   if (const absl::Status entered = EnterBucket(context, run); !entered.ok()) return context.Fail(entered);
   ImportEnd end;
-  const auto enter = [&](const BucketOptions& bucket) {
+  const auto enter = [&](const ImportRecord& record) {
     progress.Clear();
-    if (flags.from.empty()) return EnterBucketOfFile(context, run, bucket);
-    return context.flags().bucket_given ? absl::OkStatus() : EnterDatabase(context, *client, run, *bucket.redis_db);
+    if (flags.from.empty()) return EnterBucketOfFile(context, run, record, &end);
+    return context.flags().bucket_given ? absl::OkStatus()
+                                        : EnterDatabase(context, *client, run, *record.bucket->redis_db);
   };
   end.status = Pump(*source, start->skip, resume, run, err_mutex, progress, enter);
   const absl::Status verdict = run.Wait();

@@ -12,6 +12,7 @@ BACKUP_ACTION_STOP: BackupAction
 BACKUP_ACTION_TAKE: BackupAction
 BACKUP_ACTION_UNSPECIFIED: BackupAction
 BACKUP_ACTION_VERIFY: BackupAction
+BUCKET_ACTION_ADD_KEY_EVENTS: BucketAction
 BUCKET_ACTION_CREATE: BucketAction
 BUCKET_ACTION_DROP: BucketAction
 BUCKET_ACTION_SET: BucketAction
@@ -212,11 +213,13 @@ class ChangeBucketReply(_message.Message):
     def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., state_version: _Optional[int] = ...) -> None: ...
 
 class ChangeBucketRequest(_message.Message):
-    __slots__ = ["action", "conflict", "durability", "eviction", "kind", "max_memory_bytes", "mode", "name", "placement", "read_quorum", "redis_db", "ttl_ms", "write_quorum"]
+    __slots__ = ["action", "conflict", "displaced", "durability", "eviction", "key_events", "kind", "max_memory_bytes", "mode", "name", "placement", "read_quorum", "redis_db", "ttl_ms", "write_quorum"]
     ACTION_FIELD_NUMBER: _ClassVar[int]
     CONFLICT_FIELD_NUMBER: _ClassVar[int]
+    DISPLACED_FIELD_NUMBER: _ClassVar[int]
     DURABILITY_FIELD_NUMBER: _ClassVar[int]
     EVICTION_FIELD_NUMBER: _ClassVar[int]
+    KEY_EVENTS_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
     MAX_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
     MODE_FIELD_NUMBER: _ClassVar[int]
@@ -228,8 +231,10 @@ class ChangeBucketRequest(_message.Message):
     WRITE_QUORUM_FIELD_NUMBER: _ClassVar[int]
     action: BucketAction
     conflict: str
+    displaced: _containers.RepeatedScalarFieldContainer[int]
     durability: str
     eviction: str
+    key_events: str
     kind: str
     max_memory_bytes: int
     mode: str
@@ -239,7 +244,7 @@ class ChangeBucketRequest(_message.Message):
     redis_db: int
     ttl_ms: int
     write_quorum: int
-    def __init__(self, action: _Optional[_Union[BucketAction, str]] = ..., name: _Optional[str] = ..., conflict: _Optional[str] = ..., read_quorum: _Optional[int] = ..., write_quorum: _Optional[int] = ..., mode: _Optional[str] = ..., durability: _Optional[str] = ..., ttl_ms: _Optional[int] = ..., kind: _Optional[str] = ..., placement: _Optional[str] = ..., redis_db: _Optional[int] = ..., max_memory_bytes: _Optional[int] = ..., eviction: _Optional[str] = ...) -> None: ...
+    def __init__(self, action: _Optional[_Union[BucketAction, str]] = ..., name: _Optional[str] = ..., conflict: _Optional[str] = ..., read_quorum: _Optional[int] = ..., write_quorum: _Optional[int] = ..., mode: _Optional[str] = ..., durability: _Optional[str] = ..., ttl_ms: _Optional[int] = ..., kind: _Optional[str] = ..., placement: _Optional[str] = ..., redis_db: _Optional[int] = ..., max_memory_bytes: _Optional[int] = ..., eviction: _Optional[str] = ..., displaced: _Optional[_Iterable[int]] = ..., key_events: _Optional[str] = ...) -> None: ...
 
 class ChangeTopologyReply(_message.Message):
     __slots__ = ["code", "message", "state_version"]
