@@ -8,6 +8,7 @@
 #include "coordinator/commands/give_back.h"
 #include "coordinator/commands/held_job.h"
 #include "core/model/messages/blocking_words.h"
+#include "core/model/ring/databases.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {
@@ -74,7 +75,7 @@ BlockingRun::~BlockingRun() {
   core_.waits.erase(routed_.job.wait->number);
 }
 
-Task<std::string> BlockingRun::Run() {
+Task<std::optional<std::string>> BlockingRun::Run() {
   const MonotonicTime begun = core_.env.clock.Now();
   JobResult result = co_await Try(WaitStep::kFirst);
   std::string first_reply = std::move(result.replies.front());
@@ -93,6 +94,7 @@ Task<std::string> BlockingRun::Run() {
       SendAside(WaitStep::kLeave);
       co_return *std::move(reply);
     }
+    if (IsDisplaced()) co_return std::nullopt;
     Task<JobResult> step = result.wait->called              ? Try(WaitStep::kClaim)
                            : core_.env.clock.Now() >= until ? Try(WaitStep::kLast)
                                                             : Listen(std::min(until, call_.ends_at()));
@@ -135,6 +137,12 @@ std::optional<std::string> BlockingRun::ReplyIfStopped(const std::string& timed_
   return call_.Fail(absl::DeadlineExceededError("the call's time ran out while the command waited"));
 }
 
+bool BlockingRun::IsDisplaced() const {
+  const JobDatabase& database = routed_.job.databases.front();
+  const Bucket* const present = FindDatabase(core_.ring->state(), database.number);
+  return present != nullptr && present->id != database.bucket;
+}
+
 Task<JobResult> BlockingRun::Try(WaitStep step) {
   call_.RenewDeadline();
   ClientRequest envelope = Prepare(step);
@@ -145,7 +153,7 @@ Task<JobResult> BlockingRun::Try(WaitStep step) {
   if (!reply.status.ok()) reply = co_await HoldJob(&call_, envelope, &job, sent, std::move(reply));
   const bool may_have_written = routed_.writes && reply.outcome != MutationOutcome::kNotApplied;
   // The reason for the stop decides the reply.
-  const bool stopped = step != WaitStep::kFirst && wait_->reason() != ClientWait::Reason::kNone;
+  const bool stopped = step != WaitStep::kFirst && (wait_->reason() != ClientWait::Reason::kNone || IsDisplaced());
   if (stopped && !reply.status.ok() && !may_have_written) co_return NotCalledYet();
   co_return ResultOf(reply, may_have_written);
 }
@@ -156,7 +164,7 @@ Task<JobResult> BlockingRun::Listen(MonotonicTime until) {
   const CompleteAt<std::optional<ClientReply>> over(core_.env.executor, answer, until, std::nullopt);
   const std::optional<ClientReply> reply = co_await answer;
   listening_.reset();
-  if (!reply.has_value()) co_return NotCalledYet();
+  if (!reply.has_value() || IsDisplaced()) co_return NotCalledYet();
   if (reply->status.ok()) call_.RenewDeadline();
   const bool repeats = co_await call_.PauseToRepeat(reply->status);
   co_return repeats ? NotCalledYet() : ResultOf(*reply, /*may_have_written=*/false);

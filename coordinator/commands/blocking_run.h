@@ -21,8 +21,8 @@ class BlockingRun {
   BlockingRun(const BlockingRun&) = delete;
   BlockingRun& operator=(const BlockingRun&) = delete;
 
-  // The command's reply. Once.
-  Task<std::string> Run();
+  // The command's reply. Once. None if it has had no effect, and must begin again in its database's new bucket.
+  Task<std::optional<std::string>> Run();
 
  private:
   using Answer = Completion<std::optional<ClientReply>>;
@@ -40,6 +40,8 @@ class BlockingRun {
   Answer SendAside(WaitStep step);
   // None while the command may go on waiting.
   std::optional<std::string> ReplyIfStopped(const std::string& timed_out);
+  // Another bucket has taken the number of the database, as in a restore.
+  bool IsDisplaced() const;
 
   DispatchCall& call_;
   DispatchCore& core_;

@@ -157,9 +157,11 @@ Task<void> CommandRun::RunInWave(std::vector<Routed> commands) {
 Task<void> CommandRun::RunBlocking(Routed command) {
   if (!bucket_->typed) co_return Answer(ErrorReply("ERR a linearizable bucket holds only strings: use a typed bucket"));
   RoutedJob routed{std::string(command.route), call_.JobIn(*bucket_)};
-  routed.Add(*command.spec, std::move(request_.commands[next()]));
+  routed.Add(*command.spec, CommandWords(request_.commands[next()]));
   BlockingRun run(call_, *bucket_, std::move(routed), request_.wait);
-  Answer(co_await run.Run());
+  std::optional<std::string> reply = co_await run.Run();
+  if (!reply.has_value()) co_return;  // it is still the next command
+  Answer(*std::move(reply));
   wait_failed_ = !call_.reply().status.ok();
 }
 

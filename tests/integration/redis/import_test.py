@@ -101,7 +101,8 @@ class ImportTest(unittest.TestCase):
             with self.subTest(bucket), redis_server("--user", "reader", "on", "nopass", "~*", "+@read") as port:
                 self.nodes.henge("bucket", "create", bucket, "--kind", "typed")
                 with busy_keys.sliding(port, busy_keys.TYPES, 1200, pad_bytes):
-                    self.nodes.henge(*PATIENCE, "-b", bucket, "import", "--from", f"redis://{user}:x@127.0.0.1:{port}/0")
+                    self.nodes.henge(*PATIENCE, "-b", bucket, "import", "--from",
+                                     f"redis://{user}:x@127.0.0.1:{port}/0")
                 lines = self.nodes.henge(*PATIENCE, "-b", bucket, "export").splitlines()
                 self.assertEqual(busy_keys.torn([json.loads(line) for line in lines], 1200), [])
 

@@ -71,7 +71,8 @@ class LongExportTest(ExportCase):
             done = self.henge("export", "--incomplete")
         self.assertIn("left out key 'list'", done.stderr)
         self.assertRegex(done.stderr, "key 'hash': .* different instants")
-        self.assertEqual({json.loads(line)["key"] for line in done.stdout.splitlines()}, {"hash", "last-hash", "last-list"})
+        self.assertEqual({json.loads(line)["key"] for line in done.stdout.splitlines()},
+                         {"hash", "last-hash", "last-list"})
 
 
 if __name__ == "__main__":

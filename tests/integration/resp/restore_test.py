@@ -4,7 +4,7 @@ import subprocess
 import tempfile
 import unittest
 
-from wire import Client, RedisNodes
+from wire import Client, RedisNodes, encode
 
 # isort: split
 import busy_keys
@@ -45,11 +45,15 @@ class RestoreTest(unittest.TestCase):
     def assert_brings_all(self, line):
         self.assertEqual(self.values(), [None] * len(STORED))
         self.client.lines("SET k probe", "DEL k", "SELECT 4", "GET k")
+        worker = Client(self.nodes.resp_ports[-1])
+        self.addCleanup(worker.close)
+        worker.send(encode("BRPOP", "jobs", 0))
         with busy_keys.repeated(self.nodes.resp_ports[-1], "GET", "k"):
             done = henge(self.nodes, line, self.exported)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(self.values(), [f"v{number}" for number in STORED])
         self.assertEqual(self.client("CONFIG", "GET", "notify-keyspace-events")[1], "xE")
+        self.assertEqual(worker.read(), ["jobs", "first"])
         self.assertNotRegex(henge(self.nodes, "bucket list").stdout, "displaced|redis-0")
 
     def test_empty_databases_give_way_to_a_restore(self):
