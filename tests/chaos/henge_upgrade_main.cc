@@ -6,6 +6,8 @@
 // with that release. One node after the other gets the present one, one goes back and gets it again. If the present
 // release has new formats, the upgrade is then finished, and the former henged has to refuse a store without changing
 // it. If it has none, all nodes go back. Exit status: 0 if all holds, 1 if not, 2 if the run could not be made.
+//
+// If the former release has typed and linearizable buckets, their workloads run too, among them the bank's transfers.
 #include <signal.h>
 
 #include <algorithm>
@@ -15,6 +17,7 @@
 #include <fstream>
 #include <iterator>
 #include <map>
+#include <memory>
 #include <string>
 #include <thread>
 #include <vector>
@@ -42,6 +45,7 @@ using std::chrono::steady_clock;
 constexpr seconds kWarmUp{3};
 constexpr seconds kConvergence{120};  // under load, the trees are equal only now and then
 constexpr seconds kAnswer{5};
+constexpr uint64_t kWritesPerDoubtLeast = 200;
 
 struct UpgradeRunOptions {
   std::string former;
@@ -49,6 +53,17 @@ struct UpgradeRunOptions {
   int keys = 2048;
   LoadOptions load{.clients = 16, .pause = Millis(5)};
 };
+
+// It grows with the clients of the versioned bucket, whose numbers come first.
+LoadOptions SequencedLoad(int clients) {
+  LoadOptions load{.clients = std::max(2, clients / 4), .rate = 10 * clients, .first_client = 1'000'000};
+  for (const Workload& workload : AllWorkloads()) {
+    if (workload.protocol == Protocol::kGrpc && workload.bucket != BucketUse::kVersioned) {
+      load.workloads.push_back(workload);
+    }
+  }
+  return load;
+}
 
 // The former release may have no Redis port.
 class GrpcServers final : public Servers {
@@ -109,16 +124,33 @@ class UpgradeRun {
     std::printf(
         "%lu calls ended well, the slowest took %.0f ms; %lu reads and %lu writes failed; %lu writes were acked\n", ok,
         slowest, failed_reads, failed_writes, acked);
+    const int64_t transfers = std::ranges::count_if(
+        history_.operations, [](const Operation& o) { return o.ok() && o.verb == Verb::kTransfer; });
+    std::printf("%ld of these were transfers between accounts\n", transfers);
     for (const FailedCall& call : FailuresOf(history_, warm_)) {
       std::printf("  failed at %.1f s after %.1f s: %s\n", call.at_s, call.took_s, call.why.c_str());
     }
     for (const std::string& violation : violations_) std::printf("  %s\n", violation.c_str());
-    const bool good = violations_.empty() && failed_reads + failed_writes == 0 && acked > 0;
-    std::printf("verdict: %s\n", good ? "no acked write was lost, and no request failed" : "FAILED");
+    const uint64_t in_doubt = ExcusedDoubts();
+    std::printf("%lu unknown outcomes outside the versioned bucket are within the limit\n", in_doubt);
+    const bool good = violations_.empty() && failed_reads + failed_writes == in_doubt && acked > 0;
+    std::printf("verdict: %s\n", good ? "no acked write was lost, and no other request failed" : "FAILED");
     return good;
   }
 
  private:
+  // A write may get an unknown outcome when its sequencer stops (T30). Returns their number, or 0 if they are too many.
+  uint64_t ExcusedDoubts() const {
+    uint64_t writes = 0;
+    uint64_t unknown = 0;
+    for (const Operation& call : history_.operations) {
+      if (call.model == Model::kValues || call.reads() || call.end < warm_) continue;
+      ++writes;
+      if (call.ending == Ending::kUnknown) ++unknown;
+    }
+    return unknown * kWritesPerDoubtLeast <= writes ? unknown : 0;
+  }
+
   std::string Former() const { return options_.former + "/henged"; }
   std::vector<std::string> Addresses() const { return servers_.ClientAddresses(); }
   std::string Endpoints() const { return absl::StrJoin(Addresses(), ","); }
@@ -135,6 +167,11 @@ class UpgradeRun {
     }
     HENGE_ASSIGN_OR_RETURN(const NodeStatus first, FetchNodeStatus(cluster_.client_address(0), kAnswer));
     new_formats_ = first.upgrade.release != ReleaseOf(kKnownLevels.newest);
+    if (!first.upgrade.release.empty() && first.upgrade.release != ReleaseOf(kLevelOfLeases)) {
+      sequenced_ = std::make_unique<Load>(SequencedLoad(options_.load.clients), servers_, recorder_);
+      HENGE_RETURN_IF_ERROR(sequenced_->CreateBuckets("upgrade-"));
+      HENGE_RETURN_IF_ERROR(sequenced_->Start());
+    }
     HENGE_RETURN_IF_ERROR(load_.Start());
     std::this_thread::sleep_for(kWarmUp);
     warm_ = recorder_.Now();
@@ -186,6 +223,8 @@ class UpgradeRun {
       if (!raised) return absl::InternalError(absl::StrCat("the node at ", address, " keeps the former release"));
     }
     Say("cluster version " + newest);
+    // The running terms change over to the new formats under load, before the next restart ends any.
+    std::this_thread::sleep_for(kWarmUp);
     return absl::OkStatus();
   }
 
@@ -225,9 +264,11 @@ class UpgradeRun {
 
   absl::Status End() {
     load_.Stop();
+    if (sequenced_ != nullptr) sequenced_->Stop();
     const auto now = steady_clock::now();
     HENGE_RETURN_IF_ERROR(AwaitConverged(Addresses(), now, now + kConvergence));
     load_.ReadAll();
+    if (sequenced_ != nullptr) sequenced_->ReadAll();
     HENGE_RETURN_IF_ERROR(recorder_.Finish());
     HENGE_ASSIGN_OR_RETURN(history_, ReadHistory(recorder_.path()));
     HENGE_ASSIGN_OR_RETURN(violations_, ProblemsOf(history_));
@@ -241,6 +282,7 @@ class UpgradeRun {
   GrpcServers servers_{cluster_};
   Recorder recorder_{cluster_.scratch() / "history.jsonl", "upgrade", {}};
   Load load_;
+  std::unique_ptr<Load> sequenced_;  // null for 0.2, and for 0.1, which names no cluster version
   Micros warm_{0};
   History history_;
   std::vector<std::string> violations_;
