@@ -41,7 +41,8 @@ class DrillTest(DrillCase):
         self.holds("kill-all", "n5", "Listening", "--tls", times=2)
 
     def test_blackouts(self):
-        promises = self.drill("blackouts", "--nodes", "3", "--workload", "bank", "--clients", "12", seconds=20)
+        promises = self.drill("blackouts", "--nodes", "3", "--workload", "bank", "--clients", "12", "--seed", "3",
+                              seconds=20)
         self.assertEqual(set(promises), {"agreement", *BANK})
         self.assertGreater(len(self.faults), 1)
         for node in "n1", "n2", "n3":

@@ -12,7 +12,7 @@ namespace henge::chaos {
 namespace {
 
 constexpr std::chrono::seconds kRespConnectTime{1};
-// Longer than a node takes to say that a command had no effect.
+// Longer than a node's deadline. A command that it holds through a longer outage has an unknown outcome.
 constexpr std::chrono::seconds kRespReplyTime{6};
 // Then a client tries its own node again. Otherwise all would gather on the nodes that no fault has struck.
 constexpr std::chrono::seconds kDetourTime{5};
