@@ -92,7 +92,6 @@ Task<ClientReply> CallRouter::Serve(SequencedRequest request) {
   const Bucket* const bucket = core_.ring->state().FindBucket(call->key.bucket);
   call->typed = bucket != nullptr && bucket->typed;
   call->maybe_alone = call->request.retry && MayRunAlone(*call);
-  if (call->typed && IsMutation(call->request.op)) EndTermIfCutOff(call->key.partition);
   if (locks) core_.metrics.lock_waiters = ++lock_calls_;
   ClientReply reply = co_await TryOwners(call);
   if (locks) core_.metrics.lock_waiters = --lock_calls_;
@@ -127,6 +126,13 @@ Task<ClientReply> CallRouter::TryOwners(SequencedCallPtr call) {
       absl::Status goes_on = CheckGoesOn(*call);
       if (absl::IsDeadlineExceeded(goes_on) && !why.ok()) break;
       if (!goes_on.ok()) co_return NotRun(std::move(goes_on));
+      if (call->typed && IsMutation(call->request.op) && !call->first_sent.has_value()) {
+        if (stopping_.MajorityIsGoing(call->key.partition)) {
+          why = absl::UnavailableError("the other owners are shutting down");
+          break;
+        }
+        EndTermIfCutOff(call->key.partition);
+      }
       if (call->typed && call->request.wait) wait_until = WaitUntil(*call, core_.env.clock.Now());
       Task<ClientReply> attempt = owner != core_.self ? Forward(call, owner, pass, wait_until, call->maybe_alone)
                                   : call->typed       ? typed_.Run(call, wait_until)

@@ -10,6 +10,7 @@
 
 #include "core/model/ring/preference_list.h"
 #include "sequencer/linearizable/key_queues.h"
+#include "sequencer/stopping_peers.h"
 #include "sequencer/typed/typed_sequencer.h"
 
 namespace henge {
@@ -22,6 +23,7 @@ class CallRouter {
   Task<ClientReply> Serve(SequencedRequest request);
   // Stops waiting for locks and keys at other owners.
   void EndWaits();
+  StoppingPeers& stopping() { return stopping_; }
 
  private:
   using Answer = Completion<absl::StatusOr<PeerReply>>;
@@ -48,6 +50,7 @@ class CallRouter {
   TermBook& terms_;
   KeyQueues& queues_;
   TypedSequencer& typed_;
+  StoppingPeers stopping_{core_};
   uint64_t lock_calls_ = 0;
   std::map<uint64_t, Answer> forwarded_waits_;  // by the number of the attempt
   uint64_t forwards_ = 0;

@@ -27,6 +27,7 @@ Sequencer::~Sequencer() = default;
 Task<ClientReply> Sequencer::Serve(SequencedRequest request) { return parts_->router.Serve(std::move(request)); }
 
 void Sequencer::Vote(MemberId from, VoteRequest request, MonotonicTime deadline, PeerHandler::ReplyFn reply) {
+  if (parts_->router.stopping().TakeNotice(from, request)) return reply(PeerReply(VoteReply()));
   parts_->core.reach.NoteAnswer(from);
   parts_->core.voter.Handle(from, std::move(request), deadline,
                             [reply = std::move(reply)](absl::StatusOr<VoteReply> vote) mutable {
@@ -67,6 +68,7 @@ void Sequencer::Drain() {
   parts_->queues.WakeAll();
   parts_->typed.CheckWaiters();
   parts_->router.EndWaits();
+  parts_->router.stopping().AnnounceOwnStop();
 }
 
 CacheHolder& Sequencer::caches() { return parts_->core.voter.caches(); }

@@ -1,7 +1,7 @@
 """RQ, Celery, BullMQ and Sidekiq through a rolling restart, a restart of all nodes, and 30 s without a majority.
 
-Each node has a worker, and a producer adds jobs all the time. No worker may exit, each must come back, and each job that
-was acknowledged must run.
+Each node has a worker, and a producer adds jobs all the time. No worker may exit, each must come back, and each job
+that was acknowledged must run.
 """
 
 import tempfile

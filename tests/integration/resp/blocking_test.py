@@ -83,7 +83,8 @@ class BlockingTest(PortTest):
 
     def test_what_a_closed_connection_has_taken_goes_back_to_its_place(self):
         writer = self.connect(0)
-        writer.lines("RPUSH l a b c", "RPUSH l2 a x c", "ZADD z 0.1 a 2 b inf c", *(f"XADD s {i} f v" for i in (1, 2, 3)),
+        writer.lines("RPUSH l a b c", "RPUSH l2 a x c", "ZADD z 0.1 a 2 b inf c",
+                     *(f"XADD s {i} f v" for i in (1, 2, 3)),
                      "XGROUP CREATE s g 0", "XREADGROUP GROUP g c COUNT 1 STREAMS s >")
         reads = ("LRANGE l 0 -1", "LRANGE l2 0 -1", "ZRANGE z 0 -1 WITHSCORES", "XINFO GROUPS s")
         before = writer.lines(*reads)

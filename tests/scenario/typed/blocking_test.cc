@@ -145,6 +145,60 @@ TEST_F(BlockingScenario, NothingIsPoppedForAClientThatHasGoneOrWhoseNodeHas) {
   EXPECT_EQ(Figure(owners_[0], "henge_typed_blocked_commands"), 0U);
 }
 
+TEST_F(BlockingScenario, AnElementGoesBackIfItsClientLeavesDuringTheClaim) {
+  for (int delay = 0; delay < 12'000; delay += 500) {
+    const Client client = Block(other_);
+    const Pending push = Send(owners_[0], {.commands = {PushOf(2)}});
+    scene_.Run(microseconds(delay));
+    if (client.reply->has_value()) client.wait->NoteReplyLost();
+    client.wait->Stop(ClientWait::Reason::kGone);
+    scene_.Run(seconds(1));
+    ASSERT_EQ(Do(other_, {"LPOP", "q", "9"}), "*2\r\n$1\r\n0\r\n$1\r\n1\r\n") << delay;
+  }
+}
+
+TEST_F(BlockingScenario, AHeldTransactionRunsAtMostOnceWheneverItsNodeIsCutOff) {
+  const ClientWait::Connection connection{seconds(60), [] { return false; }};
+  int answered_late = 0;
+  for (int delay = 0; delay < 6000; delay += 500) {
+    SCOPED_TRACE(delay);
+    const auto wait = std::make_shared<ClientWait>(nullptr, connection);
+    const int node = owners_[delay / 500 % 2];
+    const std::string key = absl::StrCat("n", delay);
+    const Pending held = Send(node, {.commands = {{"INCR", key}}, .transaction = true, .wait = wait});
+    scene_.Run(microseconds(delay));
+    scene_.Isolate(node);
+    scene_.Run(seconds(30));
+    const bool was_held = !held->has_value();
+    scene_.Heal();
+    const CommandReply reply = Await(held);
+    scene_.Run(seconds(15));
+    const std::string count = Do(other_, {"INCRBY", key, "0"});
+    // The holders may have forgotten the job by now (T30).
+    if (reply.in_doubt) {
+      ASSERT_THAT(count, ::testing::AnyOf(":0\r\n", ":1\r\n"));
+      continue;
+    }
+    ASSERT_THAT(reply.replies, ElementsAre("*1\r\n:1\r\n"));
+    ASSERT_EQ(count, ":1\r\n");
+    if (was_held) ++answered_late;
+  }
+  EXPECT_GT(answered_late, 0);
+}
+
+TEST_F(BlockingScenario, NoWriteBeginsWhileTheMajorityShutsDown) {
+  for (const int node : {owners_[1], owners_[2]}) scene_.node(node).node().Drain([] {});
+  scene_.Run(milliseconds(200));
+  const Pending write = Send(owners_[0], {.commands = {{"INCR", "n"}}});
+  scene_.Run(milliseconds(200));
+  EXPECT_FALSE(write->has_value());
+  for (const int node : {owners_[1], owners_[2]}) {
+    scene_.node(node).Kill();
+    scene_.Start(node);
+  }
+  EXPECT_THAT(Await(write).replies, ElementsAre(":1\r\n"));
+}
+
 TEST_F(BlockingScenario, EachElementIsPoppedOnceWheneverTheSequencerDies) {
   for (int delay = 0; delay < 12'000; delay += 500) {
     SCOPED_TRACE(delay);
