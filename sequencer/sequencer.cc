@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "sequencer/call_router.h"
+#include "sequencer/entries/entry_settler.h"
 
 namespace henge {
 
@@ -16,6 +17,7 @@ struct Sequencer::Parts {
   TermBook terms{core};
   KeyQueues queues{core, terms};
   TypedSequencer typed;
+  EntrySettler settler{core, typed.tenures()};
   CallRouter router{core, terms, queues, typed};
 };
 
@@ -38,6 +40,7 @@ void Sequencer::Vote(MemberId from, VoteRequest request, MonotonicTime deadline,
 void Sequencer::UpdateRing(RingPtr ring) {
   parts_->core.voter.UpdateRing(ring);
   parts_->core.ring = std::move(ring);
+  parts_->settler.UpdateRing();
   parts_->queues.WakeAll();
   parts_->typed.CheckWaiters();
 }
@@ -50,6 +53,7 @@ void Sequencer::AfterRounds(Closure settled) {
 void Sequencer::UpdateLiveness(LivenessPtr liveness) { parts_->core.reach.UpdateLiveness(std::move(liveness)); }
 
 void Sequencer::OnChanged(const RecordKey& key, bool erased) {
+  if (IsSlot(key.bucket, key.key)) return;
   if (key.bucket == kPromiseBucket) return parts_->core.voter.OnPromiseChanged(key.partition);
   if (!erased) return parts_->queues.OnChanged(key);
   if (parts_->core.ring->ConflictOf(key.bucket) == ConflictPolicy::kNone) parts_->core.voter.OnErased(key);
@@ -57,7 +61,24 @@ void Sequencer::OnChanged(const RecordKey& key, bool erased) {
 
 void Sequencer::UseMemory(std::shared_ptr<CollectionMemory> memory) { parts_->typed.UseMemory(std::move(memory)); }
 
-void Sequencer::OnWrite(const RecordKey& key, const Object& record) { parts_->typed.OnWrite(key, record); }
+void Sequencer::OnWrite(const RecordKey& key, const Object& record) {
+  if (IsSlot(key.bucket, key.key)) return parts_->core.voter.entries().OnWrite(key, record);
+  parts_->typed.OnWrite(key, record);
+}
+
+void Sequencer::StartSettling(uint32_t shard, uint32_t shards) { parts_->settler.Start(shard, shards); }
+
+void Sequencer::AwaitApplied(PartitionId partition, MonotonicTime deadline, absl::AnyInvocable<void(bool)> done) {
+  parts_->settler.AwaitApplied(partition, deadline, std::move(done));
+}
+
+void Sequencer::AwaitAllApplied(MonotonicTime deadline, absl::AnyInvocable<void(std::vector<PartitionId>)> done) {
+  parts_->settler.AwaitAllApplied(deadline, std::move(done));
+}
+
+int Sequencer::FirstPending(PartitionId from) const { return parts_->settler.FirstPending(from); }
+
+bool Sequencer::DrainEntries(PartitionId partition, Era era) { return parts_->settler.Drain(partition, era); }
 
 void Sequencer::OnPublish(std::function<void(std::vector<ChannelMessage>)> publish) {
   parts_->core.publish = std::move(publish);

@@ -49,6 +49,13 @@ class Sequencer final : public LocalSequencer {
   // Ends the waits for locks, and begins no further attempt.
   void Drain();
 
+  // For those who read the store directly. sequencer/entries/entry_settler.h describes these.
+  void StartSettling(uint32_t shard, uint32_t shards);
+  void AwaitApplied(PartitionId partition, MonotonicTime deadline, absl::AnyInvocable<void(bool)> done);
+  void AwaitAllApplied(MonotonicTime deadline, absl::AnyInvocable<void(std::vector<PartitionId>)> done);
+  int FirstPending(PartitionId from) const;
+  bool DrainEntries(PartitionId partition, Era era);
+
   CacheHolder& caches();
   const SequencerMetrics& metrics() const;
 

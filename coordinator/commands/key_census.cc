@@ -81,7 +81,11 @@ void KeyCensus::Serve(MemberId /*from*/, std::string body, MonotonicTime /*deadl
   if (!version.ok()) return reply(std::move(version));
   const BucketId bucket(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)));
   if (!in.AtEnd()) return reply(absl::InvalidArgumentError("cannot parse the message as a question for key counts"));
-  const KeyTotals totals = count_here_(bucket);
+  tasks_.Spawn(Answer(bucket, std::move(reply)));
+}
+
+Task<void> KeyCensus::Answer(BucketId bucket, ReplyFn reply) {
+  const KeyTotals totals = co_await count_here_(bucket, clock_.Now() + kCensusTimeout / 2);
   std::string answer;
   ByteWriter out(&answer);
   out.Byte(kCensusVersion);

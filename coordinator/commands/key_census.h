@@ -34,7 +34,8 @@ absl::StatusOr<KeyTotals> EstimateKeys(const Ring& ring, const Bucket& bucket,
 
 class KeyCensus : public ControlService {
  public:
-  using CountHere = std::function<KeyTotals(BucketId)>;
+  // It may wait for writes that are under way, until the deadline.
+  using CountHere = std::function<Task<KeyTotals>(BucketId, MonotonicTime deadline)>;
   KeyCensus(Clock& clock, ReplicaCaller& members, CountHere count_here);
 
   // `done` runs once, on the loop.
@@ -45,6 +46,7 @@ class KeyCensus : public ControlService {
 
  private:
   Task<void> AskMembers(RingPtr ring, LivenessPtr liveness, const Bucket* bucket, Done done);
+  Task<void> Answer(BucketId bucket, ReplyFn reply);
 
   Clock& clock_;
   ReplicaCaller& members_;

@@ -16,6 +16,8 @@ constexpr Duration kPatience = std::chrono::seconds(30);
 constexpr size_t kSliceBytes = size_t{4} << 20;
 // More wait only if the folder hangs.
 constexpr size_t kCallsMax = 32;
+// A restore reads only applied records. This is time enough for a new term to settle a pending batch (T43).
+constexpr Duration kPendingBatchesWait = std::chrono::seconds(4);
 
 }  // namespace
 
@@ -187,6 +189,8 @@ Task<absl::Status> BackupService::Hold(BackupOrder order) {
   Completion<bool> held;
   parts_.node.HoldReaping(held_until_, [held]() mutable { held.Set(true); });
   co_await held;
+  const MonotonicTime applied_by = parts_.home.clock.Now() + kPendingBatchesWait;
+  held_pending_ = co_await parts_.node.pending_batches().AwaitApplied(std::nullopt, applied_by);
   // Not together with the links, because the folder may hang.
   Completion<absl::Status> checked = Do<absl::Status>([archive = archive_.get()] { return archive->Check(); });
   absl::Status status = co_await checked;
@@ -233,6 +237,7 @@ BackupManifest BackupService::HeadOf(const BackupOrder& order) const {
   head.eras.resize(kPartitionCount);
   head.behind.resize(kPartitionCount);
   for (PartitionId partition : parts_.node.unsure()) head.behind[partition.value()] = true;
+  for (PartitionId partition : held_pending_) head.behind[partition.value()] = true;
   return head;
 }
 

@@ -141,6 +141,7 @@ class BackupService {
   std::string held_name_;
   StateVersion held_in_;
   MonotonicTime held_until_;
+  std::vector<PartitionId> held_pending_;  // may lack acknowledged batches, which no majority was there to settle
   TaskScope tasks_;
 };
 

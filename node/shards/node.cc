@@ -87,7 +87,8 @@ absl::Status Node::Start() {
   leaves_ = std::make_unique<LeafService>(self(), home, environment_.engine, ring);
   control_plane_.Register(ControlKind::kLeaves, *leaves_);
   seeks_ = std::make_unique<SeekService>(home.executor, environment_.engine, recovery_note_->unsure(), ring);
-  control_plane_.Register(ControlKind::kSeek, *seeks_);
+  pending_batches_ = std::make_unique<PendingBatches>(*this, *seeks_);
+  control_plane_.Register(ControlKind::kSeek, *pending_batches_);
   control_plane_.Register(ControlKind::kReap, *reaping_);
   shards_[0]->ServeControl(&control_plane_);
   router_ = std::make_unique<Router>(*this);

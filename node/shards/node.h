@@ -33,6 +33,7 @@
 #include "membership/upgrade/upgrade_driver.h"
 #include "node/shards/door.h"
 #include "node/shards/node_figures.h"
+#include "node/shards/pending_batches.h"
 #include "node/shards/service_check.h"
 #include "node/shards/shard.h"
 #include "replica/antientropy/loss_service.h"
@@ -170,6 +171,7 @@ class Node {
   void HoldReaping(MonotonicTime until, Closure held);
   // Reaches the replicas of all members, this one included. Control loop only, as the next ones.
   ReplicaCaller& replicas();
+  PendingBatches& pending_batches() { return *pending_batches_; }
   const std::vector<PartitionEras>& eras() const { return era_note_->eras(); }
   const std::set<PartitionId>& recovering() const { return recovery_note_->recovering(); }
   const std::set<PartitionId>& unsure() const { return recovery_note_->unsure(); }
@@ -258,6 +260,7 @@ class Node {
   std::unique_ptr<LossService> losses_;
   std::unique_ptr<LeafService> leaves_;
   std::unique_ptr<SeekService> seeks_;
+  std::unique_ptr<PendingBatches> pending_batches_;
   std::unique_ptr<EraNote> era_note_;
   std::unique_ptr<ReapService> reaping_;
   int shards_compared_ = 0;  // that know the result of the first comparison. Control loop only

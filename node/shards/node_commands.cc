@@ -1,4 +1,5 @@
 // Connects the command dispatchers of a node with its shards and the cluster state.
+#include <functional>
 #include <memory>
 #include <utility>
 
@@ -17,16 +18,25 @@ absl::Status UnlessMadeAlready(const absl::Status& status) {
   return absl::IsAlreadyExists(status) ? absl::OkStatus() : status;
 }
 
+// A count is an estimate anyway while owners are away, so it is given even if batches stay pending.
+Task<KeyTotals> CountKeysHere(Node* node, const NodeEnvironment* environment, BucketId id, MonotonicTime deadline) {
+  const RingPtr ring = node->ring();
+  if (const Bucket* const bucket = ring->state().FindBucket(id); bucket != nullptr && bucket->typed) {
+    [[maybe_unused]] const std::vector<PartitionId> pending =
+        co_await node->pending_batches().AwaitApplied(bucket->home, deadline);
+  }
+  const int64_t now_ms = environment->shards[0].clock.WallNow().time_since_epoch().count();
+  for (const BucketKeys& keys : environment->engine.CountKeys(now_ms)) {
+    if (keys.bucket == id) co_return KeyTotals{keys.live, keys.records};
+  }
+  co_return KeyTotals();
+}
+
 }  // namespace
 
 void Node::StartCommands() {
   const ShardEnvironment& home = environment_.shards[0];
-  census_ = std::make_unique<KeyCensus>(home.clock, replicas(), [this, &clock = home.clock](BucketId bucket) {
-    for (const BucketKeys& keys : environment_.engine.CountKeys(clock.WallNow().time_since_epoch().count())) {
-      if (keys.bucket == bucket) return KeyTotals{keys.live, keys.records};
-    }
-    return KeyTotals();
-  });
+  census_ = std::make_unique<KeyCensus>(home.clock, replicas(), std::bind_front(&CountKeysHere, this, &environment_));
   control_plane_.Register(ControlKind::kKeyCounts, *census_);
   for (int i = 0; i < shard_count(); ++i) {
     command_links_.push_back(std::make_unique<CommandLink>(*this, i));

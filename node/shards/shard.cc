@@ -37,6 +37,7 @@ Shard::Shard(CoordinatorOptions options, ShardEnvironment environment, StoreEngi
       reaping_budget_(PatientBudget(hints.budget)),
       moving_budget_(MoveBudget(hints.budget)),
       dropping_budget_(DropBudget(hints.budget)),
+      self_(options.self),
       shards_(entropy.shards),
       shard_(entropy.shard),
       lost_(std::move(entropy.lost)),
@@ -133,6 +134,7 @@ void Shard::MakeSequencer(MemberId self, ShardEnvironment environment, StoreId s
       VoterPlace{self, store, *replica_, replica_->batches(), ask_replica, recovery_, books_}, environment, ring_,
       loaded_bytes_max);
   coordinator_->UseSequencer(sequencer_.get());
+  reap_member_->DrainEntriesWith(std::bind_front(&Sequencer::DrainEntries, sequencer_.get()));
   replica_->OnChanged([this](const RecordKey& key, bool erased) { OnChanged(key, erased); });
   replica_->OnWrite([this](const RecordKey& key, const Object& record) { sequencer_->OnWrite(key, record); });
 }
@@ -168,6 +170,7 @@ void Shard::StartAntiEntropy() {
   scrub_->Start();
   former_->Start();
   dropped_->Start();
+  sequencer_->StartSettling(shard_, shards_);
 }
 
 void Shard::MarkRecovering(const std::vector<PartitionId>& partitions, RecoveryCause cause) {
@@ -239,6 +242,23 @@ PeerHandler::ReplyFn Shard::Paced(BackgroundBudget& budget, MonotonicTime deadli
   };
 }
 
+// A store that may lack an acknowledged batch answers as an unconfirmed copy does, which no strict scan counts (T43).
+void Shard::ScanWhenApplied(MemberId from, ScanRequest scan, MonotonicTime deadline, ReplyFn reply) {
+  const PartitionId partition = scan.partition;
+  auto serve = [this, from, deadline, scan = std::move(scan), reply = std::move(reply)](bool applied) mutable {
+    MemberId awaited;
+    for (const MemberId owner : ring_->Owners(scan.partition)) {
+      if (!applied && owner != self_) awaited = owner;
+    }
+    replica_->HandlePeer(from, std::move(scan), deadline,
+                         [awaited, reply = std::move(reply)](absl::StatusOr<PeerReply> page) mutable {
+                           if (page.ok() && awaited != MemberId()) std::get<ScanReply>(*page).awaits = awaited;
+                           reply(std::move(page));
+                         });
+  };
+  sequencer_->AwaitApplied(partition, deadline, std::move(serve));
+}
+
 absl::Status Shard::CheckMember(MemberId from) {
   if (ring_->state().FindMember(from) != nullptr) return absl::OkStatus();
   if (!std::exchange(stranger_said_, true)) {
@@ -274,6 +294,9 @@ void Shard::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadlin
     return;
   }
   const auto* scan = std::get_if<ScanRequest>(&request);
+  if (scan != nullptr && !scan->for_exchange && scan->partition.value() < kPartitionCount) {
+    return ScanWhenApplied(from, *scan, deadline, std::move(reply));
+  }
   if (scan != nullptr && scan->for_exchange) {
     reply = Paced(ring_->IsOwner(scan->partition, from) ? background_ : moving_budget_, deadline, std::move(reply));
   }

@@ -111,6 +111,7 @@ class Shard : public PeerHandler {
   const Coordinator& coordinator() const { return *coordinator_; }
   void OnVerdict(Coordinator::VerdictFn tell) { coordinator_->OnVerdict(std::move(tell)); }
   void HearVerdict(MemberId member, bool disqualified) { coordinator_->HearVerdict(member, disqualified); }
+  Sequencer& sequencer() { return *sequencer_; }
   Replica& replica() { return *replica_; }
   // Null if this shard keeps no hints.
   LocalHints* hints() { return keeper_.get(); }
@@ -146,6 +147,7 @@ class Shard : public PeerHandler {
   // Whether `from` is a member: a member that a recovery has removed is refused, whatever its messages say (P32).
   absl::Status CheckMember(MemberId from);
   Coordinator::ReplyFn Sampled(Coordinator::ReplyFn reply, ForegroundKind kind);
+  void ScanWhenApplied(MemberId from, ScanRequest scan, MonotonicTime deadline, ReplyFn reply);
   ReplyFn Paced(BackgroundBudget& budget, MonotonicTime deadline, ReplyFn reply);
 
   Clock& clock_;
@@ -160,6 +162,7 @@ class Shard : public PeerHandler {
   BackgroundBudget moving_budget_;
   BackgroundBudget dropping_budget_;
   bool background_yields_ = false;  // as of the last sample
+  const MemberId self_;
   const uint32_t shards_;
   const uint32_t shard_;
   std::function<void(std::vector<PartitionId>, RecoveryCause)> lost_;

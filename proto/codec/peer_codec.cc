@@ -182,7 +182,7 @@ absl::StatusOr<PeerRequest> FromProto(v1::LeaseCall* in) {
 }
 
 absl::StatusOr<PeerRequest> FromProto(v1::VoteCall* in) {
-  if (in->kind() < static_cast<uint32_t>(VoteKind::kAsk) || in->kind() > static_cast<uint32_t>(VoteKind::kTouch)) {
+  if (in->kind() < static_cast<uint32_t>(VoteKind::kAsk) || in->kind() > static_cast<uint32_t>(VoteKind::kSettle)) {
     return Invalid(absl::StrCat("a vote of kind ", in->kind()));
   }
   VoteRequest request{.kind = static_cast<VoteKind>(in->kind()), .term = Term(in->term())};

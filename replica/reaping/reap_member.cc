@@ -94,6 +94,10 @@ ReapFacts ReapMember::FactsOf(const ReapRequest& request) {
   facts.hints = parts_.hints != nullptr && parts_.hints->shelf().HoldsAny(partition);
   const auto age = ages_.find(partition);
   facts.drained = age == ages_.end() || parts_.books.requests.HaveEnded(age->second);
+  const Era round = request.call.round;
+  if (request.call.phase == ReapPhase::kDrain && parts_.books.eras.Now(partition) == round) {
+    facts.drained = facts.drained && drain_entries_(partition, round);
+  }
   return facts;
 }
 

@@ -48,6 +48,8 @@ class ReapMember {
              std::function<void(std::vector<PartitionId>)> recover);
 
   void UpdateRing(RingPtr ring) { ring_ = std::move(ring); }
+  // `drain` tells whether all pending batches of a partition from before an era are settled (T44).
+  void DrainEntriesWith(std::function<bool(PartitionId, Era)> drain) { drain_entries_ = std::move(drain); }
 
   // Takes no step of any round until then. A round needs every member, so nothing is erased anywhere meanwhile. A
   // removed member has no such effect.
@@ -107,6 +109,7 @@ class ReapMember {
   RingPtr ring_;
   std::function<void(std::vector<PartitionId>)> recover_;
   std::function<void(PartitionId)> behind_;
+  std::function<bool(PartitionId, Era)> drain_entries_ = [](PartitionId, Era) { return true; };
   MonotonicTime held_until_;
   MonotonicTime slot_end_;
   size_t slot_records_ = 0;

@@ -21,6 +21,8 @@ constexpr Duration kRecallLinger = std::chrono::milliseconds(100);
 // disk by then. No disk is replaced and rebuilt in this time. Acknowledgements that have waited longer don't count
 // (T9).
 constexpr Duration kEarlyAckLife = std::chrono::milliseconds(250);
+// A second copy of a larger batch could overflow the queue in which the first one waits.
+constexpr size_t kRepeatedBytesMax = 2 * kValueBytesMax;
 
 }  // namespace
 
@@ -52,7 +54,7 @@ VoteRound::VoteRound(SequencerCore& core, VoteRequest&& request, RoundWishes&& w
 }
 
 void VoteRound::Begin() {
-  if (request_.kind != VoteKind::kBatch || holders_.size() == 1) Ask(0);
+  if (!CarriesBatch() || holders_.size() == 1) Ask(0);
   if (finished_) return;
   // The candidate's own promise is durable first, so that a holder that loses its disk gets the promise back (T9).
   const bool own_first = request_.kind == VoteKind::kPromise;
@@ -79,14 +81,26 @@ void VoteRound::AskTheRest() {
 
 void VoteRound::Ask(size_t index) {
   holders_[index].state = State::kAsked;
+  Send(index, request_);
+}
+
+// Also after the round's end, so that a holder that has missed one entry lacks no records.
+void VoteRound::SendPrevious(size_t index) {
+  if (holders_[index].gets_large_batch) return;
+  VoteRequest settle{request_.key, request_.epoch, request_.era, VoteKind::kSettle, request_.term, wishes_.previous()};
+  holders_[index].gets_large_batch = settle.object.size() > kRepeatedBytesMax;
+  Send(index, std::move(settle));
+}
+
+void VoteRound::Send(size_t index, VoteRequest request) {
   const MemberId member = holders_[index].member;
   const MonotonicTime deadline = begun_ + wishes_.timeout;
   if (index == 0) {
     return core_.voter.Handle(
-        member, request_, deadline,
+        member, std::move(request), deadline,
         [self = shared_from_this()](absl::StatusOr<VoteReply>&& reply) { self->OnAnswer(0, std::move(reply)); });
   }
-  core_.env.transport.Call(member, request_, deadline,
+  core_.env.transport.Call(member, std::move(request), deadline,
                            [self = shared_from_this(), index](absl::StatusOr<PeerReply>&& reply) {
                              if (!reply.ok()) return self->OnAnswer(index, std::move(reply).status());
                              self->core_.reach.NoteAnswer(self->holders_[index].member);
@@ -97,6 +111,7 @@ void VoteRound::Ask(size_t index) {
 void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply>&& reply) {
   Holder& holder = holders_[index];
   if (index != 0 && reply.ok()) core_.processes.Note(holder.member, reply->process);
+  if (wishes_.previous && reply.ok() && reply->granted && reply->object == kLacksPrevious) return SendPrevious(index);
   if (index == 0 && wishes_.own_answer) std::exchange(wishes_.own_answer, nullptr)(reply.ok() && reply->granted);
   if (index != 0 && !reply.ok() && holder.state != State::kAgreed && wishes_.missed) wishes_.missed(holder.member);
   if (finished_ || holder.state == State::kAgreed) return;
@@ -108,11 +123,12 @@ void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply>&& reply) {
     holder.state = State::kAgreed;
     holder.whole = reply->whole;
     const VoteKind kind = request_.kind;
-    if (kind == VoteKind::kRead || kind == VoteKind::kLoad || kind == VoteKind::kRecall || kind == VoteKind::kFetch) {
+    if (kind == VoteKind::kRead || kind == VoteKind::kLoad || kind == VoteKind::kRecall || kind == VoteKind::kReport ||
+        kind == VoteKind::kFetch) {
       votes_.answers.push_back({holder.member, *std::move(reply)});
     }
     if (index == 0) OnOwnAgreement();
-    if (kind == VoteKind::kBatch) OnBatchTaken(index);
+    if (CarriesBatch()) OnBatchTaken(index);
   } else {
     votes_.refused = votes_.refused || reply.ok();
     holder.state = State::kFailed;
@@ -158,7 +174,7 @@ bool VoteRound::HasQuorum(bool hopeful) const {
     if (open || (holder.state == State::kAgreed && holder.whole)) whole.push_back(holder.member);
   }
   const auto has_agreed = [&all](MemberId member) { return std::ranges::count(all, member) > 0; };
-  const bool has_self = request_.kind == VoteKind::kBatch || (!whole.empty() && whole.front() == core_.self);
+  const bool has_self = CarriesBatch() || (!whole.empty() && whole.front() == core_.self);
   return has_self && std::ranges::all_of(wishes_.required, has_agreed) &&
          IsQuorum(*votes_.ring, request_.key.partition, whole, all);
 }
@@ -192,8 +208,7 @@ void VoteRound::OnDue() {
   const bool waits_for_own = request_.kind == VoteKind::kPromise && holders_[0].state != State::kAgreed;
   for (size_t i = 1; i < holders_.size() && !waits_for_own; ++i) {
     const State state = holders_[i].state;
-    // A second copy of a large batch could overflow the queue in which the first one waits.
-    if (state == State::kAsked && request_.object.size() > 2 * kValueBytesMax) continue;
+    if (state == State::kAsked && request_.object.size() > kRepeatedBytesMax) continue;
     if (state == State::kNotAsked || (state != State::kAgreed && pause_ >= kAskAgainDelay)) Ask(i);
   }
   WakeAfter(std::max(2 * pause_, kAskAgainDelay));

@@ -28,7 +28,7 @@ struct Votes {
   RingPtr ring;         // by which they were counted
   uint32_t agreed = 0;
   Term promised;                // the newest that any holder has named
-  std::vector<Answer> answers;  // to a kRead, kLoad, kRecall or kFetch, of those that agreed
+  std::vector<Answer> answers;  // to a kRead, kLoad, kRecall, kReport or kFetch, of those that agreed
   bool refused = false;         // a holder follows another sequencer
   std::vector<MemberId> heard;  // that have answered a kAsk
 };
@@ -41,6 +41,8 @@ struct RoundWishes {
   absl::AnyInvocable<void(bool agreed)> own_answer = {};
   // Runs for each call to another holder that fails, also after the round's end.
   absl::AnyInvocable<void(MemberId holder)> missed = {};
+  // For a kEntry: the body of a kSettle, for a holder that lacks the batch before. It agrees once it has applied that.
+  absl::AnyInvocable<std::string()> previous = {};
 };
 
 class VoteRound : public std::enable_shared_from_this<VoteRound> {
@@ -58,12 +60,16 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
     absl::Status why = absl::OkStatus();  // it has failed
     MonotonicTime agreed_at = {};         // to a batch, for the first time
     bool asked_twice = false;
+    bool gets_large_batch = false;  // by a kSettle that is on its way
   };
   using State = Holder::State;
 
   void Begin();
   void Ask(size_t index);
   void AskTheRest();
+  void Send(size_t index, VoteRequest request);
+  void SendPrevious(size_t index);
+  bool CarriesBatch() const { return request_.kind == VoteKind::kBatch || request_.kind == VoteKind::kEntry; }
   void OnAnswer(size_t index, absl::StatusOr<VoteReply>&& reply);
   void OnOwnAgreement();
   void OnBatchTaken(size_t index);

@@ -58,6 +58,7 @@ Term Voter::Promised(PartitionId partition) const {
 absl::Status Voter::CheckPlace(const VoteRequest& request) const {
   HENGE_RETURN_IF_ERROR(CheckEpoch(*ring_, request.key.partition, request.epoch));
   HENGE_RETURN_IF_ERROR(CheckRecordKey(*ring_, request.key));
+  HENGE_RETURN_IF_ERROR(CheckLevelOf(request.kind));
   const bool about_term = request.key.bucket == kPromiseBucket;
   const bool names_term =
       request.kind != VoteKind::kRead && request.kind != VoteKind::kWrite && request.kind != VoteKind::kRewrite;
@@ -136,6 +137,7 @@ void Voter::Decide(Vote&& vote) {
   const VoteRequest& request = vote.request;
   if (request.kind == VoteKind::kAsk) return vote.done(ReplyTo(vote, !HearsAnother(vote.from, request.key.partition)));
   if (request.term == Term()) return request.kind == VoteKind::kLoad ? Load(std::move(vote)) : Take(std::move(vote));
+  if (request.kind == VoteKind::kSettle) return Settle(std::move(vote));
   Partition& known = partitions_[request.key.partition];
   const uint64_t ballot = BallotOf(request.term, vote.from.value());
   const Term promised = TermOf(known.promised);
@@ -149,6 +151,8 @@ void Voter::Decide(Vote&& vote) {
   if (request.kind == VoteKind::kRead) return StorePromise(std::move(vote), &Voter::Read);
   if (request.kind == VoteKind::kLoad) return StorePromise(std::move(vote), &Voter::Load);
   if (request.kind == VoteKind::kRecall) return StorePromise(std::move(vote), &Voter::Recall);
+  if (request.kind == VoteKind::kReport) return StorePromise(std::move(vote), &Voter::Report);
+  if (request.kind == VoteKind::kEntry) return StorePromise(std::move(vote), &Voter::TakeEntry);
   if (request.kind == VoteKind::kFetch) return StorePromise(std::move(vote), &Voter::Fetch);
   if (request.kind == VoteKind::kTouch) return Touch(std::move(vote));
   // After a restart, only the promise keeps an earlier term from filling a cache (T26).

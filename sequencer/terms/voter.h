@@ -15,6 +15,7 @@
 #include "core/model/types/batch_log.h"
 #include "core/runtime/environment.h"
 #include "sequencer/cache/cache_holder.h"
+#include "sequencer/terms/entry_holder.h"
 #include "sequencer/terms/voter_place.h"
 
 namespace henge {
@@ -39,6 +40,7 @@ class Voter {
   const WriteLog& writes() const { return writes_; }
   BatchLog& batches() { return batches_; }
   CacheHolder& caches() { return caches_; }
+  EntryHolder& entries() { return entries_; }
 
  private:
   struct Partition {
@@ -58,6 +60,8 @@ class Voter {
     MonotonicTime deadline;
     Done done;
     bool whole = false;  // when it came
+
+    BatchReplica::Place place() const { return {request.key.partition, request.epoch, request.era}; }
   };
   using Step = void (Voter::*)(Vote&&);
 
@@ -81,6 +85,17 @@ class Voter {
   void Touch(Vote&& vote);
   bool Follows(const Vote& vote) const;
   void AnswerWith(Vote&& vote, std::string body);
+  void AnswerWrite(Vote&& vote, const absl::Status& stored);
+  // The step that writes a batch runs this. It checks the promise, and takes the parts that stay in memory. `keys` are
+  // those of the records that are merged at once.
+  using Admission = absl::AnyInvocable<absl::Status()>;
+  absl::StatusOr<Admission> AdmissionOf(const Vote& vote, RecordBatch batch, std::vector<RecordKey> keys);
+
+  // For entries.
+  absl::Status CheckLevelOf(VoteKind kind) const;
+  void Report(Vote&& vote);
+  void TakeEntry(Vote&& vote);
+  void Settle(Vote&& vote);
 
   const VoterPlace place_;
   ShardEnvironment env_;
@@ -88,6 +103,7 @@ class Voter {
   WriteLog writes_;
   BatchLog batches_{env_.clock.Now()};
   CacheHolder caches_{place_.self, env_, ring_};
+  EntryHolder entries_{place_, env_.clock, batches_};
   PartitionTable<Partition> partitions_;
 };
 

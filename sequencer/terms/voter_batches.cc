@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/status_macros.h"
 #include "core/model/ring/fence.h"
 #include "core/model/terms/ballots.h"
 #include "sequencer/terms/voter.h"
@@ -12,10 +13,6 @@ namespace {
 
 // The answer to a load ends with the record that passes this.
 constexpr size_t kLoadReplyBytesMax = size_t{4} << 20;
-
-BatchReplica::Place PlaceOfVote(const VoteRequest& request) {
-  return {request.key.partition, request.epoch, request.era};
-}
 
 }  // namespace
 
@@ -32,7 +29,7 @@ void Voter::AnswerWith(Vote&& vote, std::string body) {
 }
 
 void Voter::Load(Vote&& vote) {
-  const BatchReplica::Place place = PlaceOfVote(vote.request);
+  const BatchReplica::Place place = vote.place();
   absl::StatusOr<LoadRequest> load = LoadRequest::Decode(vote.request.object, place.partition);
   if (!load.ok()) return vote.done(load.status());
   const Era floor = place_.reaping.eras.Of(place.partition).floor;
@@ -49,36 +46,48 @@ void Voter::Load(Vote&& vote) {
   place_.batches.ReadAll(place, std::move(load->keys), std::move(answer));
 }
 
-void Voter::Take(Vote&& vote) {
-  const BatchReplica::Place place = PlaceOfVote(vote.request);
-  absl::StatusOr<RecordBatch> batch = RecordBatch::Decode(std::exchange(vote.request.object, {}), place.partition);
-  if (!batch.ok()) return vote.done(batch.status());
-  const bool has_caches = !batch->caches.writes.empty();
-  if (has_caches && TermOf(batch->caches.ballot) != vote.request.term) {
-    return vote.done(absl::InvalidArgumentError("a batch with the ballot of another term"));
+void Voter::AnswerWrite(Vote&& vote, const absl::Status& stored) {
+  if (!stored.ok() && Follows(vote)) return vote.done(stored);
+  vote.done(ReplyTo(vote, Follows(vote)));
+}
+
+absl::StatusOr<Voter::Admission> Voter::AdmissionOf(const Vote& vote, RecordBatch batch, std::vector<RecordKey> keys) {
+  const PartitionId partition = vote.request.key.partition;
+  if (!batch.caches.writes.empty() && TermOf(batch.caches.ballot) != vote.request.term) {
+    return absl::InvalidArgumentError("a batch with the ballot of another term");
   }
-  if (absl::Status knows = caches_.CheckKnows(batch->caches); !knows.ok()) return vote.done(std::move(knows));
-  BatchReplica::Merges merges{
-      .records = std::move(batch->records), .stores = batch->stores, .own = vote.from == place_.self};
-  std::vector<RecordKey> keys;
-  keys.reserve(merges.records.size());
-  for (const ScannedRecord& record : merges.records) keys.push_back(record.key);
-  for (const CacheWrites& writes : batch->caches.writes) {
+  HENGE_RETURN_IF_ERROR(caches_.CheckKnows(batch.caches));
+  for (const CacheWrites& writes : batch.caches.writes) {
     for (const CacheChange& change : writes.changes) {
-      if (change.is_new) keys.push_back({place.partition, writes.bucket, change.key});
+      if (change.is_new) keys.push_back({partition, writes.bucket, change.key});
     }
   }
   // A later term may have heard that no holder has this batch, and run its jobs again (T1).
-  merges.admit = [this, partition = place.partition, epoch = place.epoch, whole = vote.whole, term = vote.request.term,
-                  rest = *std::move(batch), keys = std::move(keys)]() mutable {
+  return Admission([this, partition, epoch = vote.request.epoch, whole = vote.whole, term = vote.request.term,
+                    rest = std::move(batch), keys = std::move(keys)]() mutable {
     if (term == Term()) return absl::OkStatus();
     if (Promised(partition) > term) return absl::AbortedError("it follows another sequencer");
     caches_.Take(partition, rest.caches, whole && epoch == ring_->Epoch(partition));
     batches_.NoteTaken(partition, term, std::move(rest), std::move(keys), env_.clock.Now());
     return absl::OkStatus();
-  };
+  });
+}
+
+void Voter::Take(Vote&& vote) {
+  const BatchReplica::Place place = vote.place();
+  absl::StatusOr<RecordBatch> batch = RecordBatch::Decode(std::exchange(vote.request.object, {}), place.partition);
+  if (!batch.ok()) return vote.done(batch.status());
+  const bool has_caches = !batch->caches.writes.empty();
+  BatchReplica::Merges merges{
+      .records = std::move(batch->records), .stores = batch->stores, .own = vote.from == place_.self};
+  std::vector<RecordKey> keys;
+  keys.reserve(merges.records.size());
+  for (const ScannedRecord& record : merges.records) keys.push_back(record.key);
+  absl::StatusOr<Admission> admit = AdmissionOf(vote, *std::move(batch), std::move(keys));
+  if (!admit.ok()) return vote.done(admit.status());
+  merges.admit = *std::move(admit);
   auto answer = [this, vote = std::move(vote)](const absl::Status& stored) mutable {
-    stored.ok() || !Follows(vote) ? vote.done(ReplyTo(vote, Follows(vote))) : vote.done(stored);
+    AnswerWrite(std::move(vote), stored);
   };
   if (!has_caches || !merges.records.empty())
     return place_.batches.MergeAll(place, std::move(merges), std::move(answer));
@@ -107,11 +116,12 @@ void Voter::Touch(Vote&& vote) {
 }
 
 void Voter::Recall(Vote&& vote) {
-  const BatchReplica::Place place = PlaceOfVote(vote.request);
+  const BatchReplica::Place place = vote.place();
   Partition& known = partitions_[place.partition];
   if (vote.request.term > known.recalled) known.recalled_before = std::exchange(known.recalled, vote.request.term);
   RecallReply reply{.former = known.recalled_before, .in_doubt = batches_.InDoubt(place.partition, vote.request.term)};
-  if (const BatchLog::Job* job = vote.request.recall.empty() ? nullptr : batches_.Find(vote.request.recall[0])) {
+  const BatchLog::Job* const job = vote.request.recall.empty() ? nullptr : batches_.Find(vote.request.recall[0]);
+  if (job != nullptr && job->trace != JobTrace::kRunPending) {
     reply.trace = job->trace;
     reply.term = job->term;
     reply.result = job->result;
@@ -124,8 +134,11 @@ void Voter::Recall(Vote&& vote) {
   auto answer = [this, reply = std::move(reply),
                  vote = std::move(vote)](const absl::StatusOr<std::vector<std::string>>& read) mutable {
     if (!read.ok()) return vote.done(read.status());
-    reply.root = place_.batches.Root(vote.request.key.partition);
-    AnswerWith(std::move(vote), reply.Encode());
+    const PartitionId partition = vote.request.key.partition;
+    reply.root = place_.batches.Root(partition);
+    if (vote.request.kind == VoteKind::kRecall) return AnswerWith(std::move(vote), reply.Encode());
+    const EntryReport report{entries_.Slots(partition), entries_.Closed(partition), reply.Encode()};
+    AnswerWith(std::move(vote), report.Encode());
   };
   place_.batches.ReadAll(place, std::move(last), std::move(answer));
 }

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/status_macros.h"
 #include "core/model/terms/ballots.h"
 
 namespace henge {
@@ -14,6 +15,7 @@ struct Recalled {
   size_t answers = 0;
   std::vector<JobTrace> traces;  // of those that remember back far enough
   bool ran_alone = false;
+  bool committed = false;  // `result` is that of an entry that counts
   std::optional<std::string> result;
   Term term;    // of the job's batch
   Term former;  // the last term before this one that may have served
@@ -22,12 +24,22 @@ struct Recalled {
   RingPtr ring;
   std::vector<RecordKey> in_doubt;
   KeyLoader::Witnesses witnesses;
+  EntryReports entries;
 };
+
+absl::StatusOr<RecallReply> ReadRecallAnswer(const Tenure& tenure, const Votes::Answer& answer, EntryReports* entries) {
+  if (!tenure.uses_entries()) return RecallReply::Decode(answer.reply.object, tenure.partition());
+  HENGE_ASSIGN_OR_RETURN(const EntryReport report, EntryReport::Decode(answer.reply.object));
+  entries->members.push_back(answer.member);
+  entries->slots.push_back(report.slots);
+  entries->closed = std::max(entries->closed, report.closed);
+  return RecallReply::Decode(report.recall, tenure.partition());
+}
 
 Task<absl::StatusOr<Recalled>> Recall(KeyLoaderPtr loader, OpId job, MonotonicTime first_sent) {
   Tenure& tenure = loader->tenure();
   if (absl::Status holds = tenure.Check(); !holds.ok()) co_return holds;
-  VoteRequest request = tenure.Vote(VoteKind::kRecall);
+  VoteRequest request = tenure.Vote(tenure.uses_entries() ? VoteKind::kReport : VoteKind::kRecall);
   if (!job.IsNone()) request.recall.push_back(job);
   const Completion<Votes> round = VoteRound::Start(tenure.core, std::move(request), {.lingers = true});
   const Votes votes = co_await round;
@@ -40,8 +52,9 @@ Task<absl::StatusOr<Recalled>> Recall(KeyLoaderPtr loader, OpId job, MonotonicTi
   recalled.ring = votes.ring;
   recalled.witnesses.since = now;
   std::vector<uint64_t> roots;
-  for (const auto& [member, vote] : votes.answers) {
-    absl::StatusOr<RecallReply> reply = RecallReply::Decode(vote.object, tenure.partition());
+  for (const Votes::Answer& answer : votes.answers) {
+    const auto& [member, vote] = answer;
+    absl::StatusOr<RecallReply> reply = ReadRecallAnswer(tenure, answer, &recalled.entries);
     if (!reply.ok()) co_return reply.status();
     roots.push_back(reply->root);
     if (now - vote.remembers < first_sent) {
@@ -50,8 +63,12 @@ Task<absl::StatusOr<Recalled>> Recall(KeyLoaderPtr loader, OpId job, MonotonicTi
     }
     recalled.former = std::max(recalled.former, reply->former);
     recalled.ran_alone = recalled.ran_alone || reply->trace == JobTrace::kRunAlone;
-    if (reply->trace == JobTrace::kTaken) {
+    recalled.committed = recalled.committed || reply->trace == JobTrace::kCommitted;
+    // A holder may have given up a long result that another one still has.
+    if (reply->trace >= JobTrace::kTaken && (!recalled.result.has_value() || !reply->result.empty())) {
       recalled.result = std::move(reply->result);
+    }
+    if (reply->trace == JobTrace::kTaken) {
       recalled.term = reply->term;
       recalled.takers.push_back(member);
     }
@@ -81,17 +98,24 @@ bool HaveAllTermsSeen(const Recalled& recalled, const Tenure& tenure) {
 Task<absl::Status> SettleEarlierTerms(KeyLoaderPtr loader) {
   absl::StatusOr<Recalled> recalled = co_await Recall(loader, OpId(), MonotonicTime::min());
   if (!recalled.ok()) co_return recalled.status();
+  if (loader->tenure().uses_entries()) {
+    Task<absl::Status> opening = loader->tenure().entries.Open(std::move(recalled->entries));
+    if (absl::Status opened = co_await opening; !opened.ok()) co_return opened;
+  }
   loader->tenure().settled_with = recalled->witnesses.members;
   co_return co_await loader->Share(std::move(recalled->in_doubt), std::move(recalled->witnesses));
 }
 
 Task<absl::StatusOr<std::optional<std::string>>> RecallJob(KeyLoaderPtr loader, SequencedCallPtr call) {
+  const BatchLog::Job* const known = loader->tenure().core.voter.batches().Find(call->write_id);
+  if (known != nullptr && known->trace == JobTrace::kCommitted && !known->result.empty()) co_return known->result;
   if (loader->tenure().alone()) {
     co_return absl::UnknownError("an earlier attempt got no answer, and the owners that know of it are out of reach");
   }
   absl::StatusOr<Recalled> recalled =
       co_await Recall(loader, call->write_id, call->first_sent.value_or(MonotonicTime::min()));
   if (!recalled.ok()) co_return recalled.status();
+  if (recalled->committed) co_return std::move(recalled->result);
   if (recalled->result.has_value()) {
     absl::Status shared = co_await loader->Share(std::move(recalled->in_doubt), std::move(recalled->witnesses));
     if (!shared.ok()) co_return shared;

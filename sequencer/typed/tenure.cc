@@ -1,6 +1,7 @@
 #include "sequencer/typed/tenure.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -21,6 +22,18 @@ constexpr size_t kOpenBatchBytesMax = size_t{2} << 20;
 constexpr int kOwnWritesMax = 8;
 // Anti-entropy brings the others.
 constexpr size_t kUnsharedKeysMax = 16'384;
+// A result is kept for retries only while its batch stays below this size, and so fits the queue of a peer.
+constexpr size_t kBatchWithResultBytesMax = size_t{24} << 20;
+// The holders learn that a batch counts from the next entry. A client's next write may bring that within this time.
+constexpr Duration kApplyDelay = std::chrono::milliseconds(2);
+// One more entry frees the slot of that batch. Only reaping waits for it, and asks.
+constexpr Duration kRestDelay = std::chrono::seconds(10);
+
+bool HasContent(const RecordBatch& batch) {
+  return !batch.records.empty() || !batch.results.empty() || !batch.caches.writes.empty();
+}
+
+bool KeepsEntries(const Ring& ring) { return ring.state().level >= kLevelOfWholeBatches; }
 
 }  // namespace
 
@@ -34,7 +47,8 @@ Tenure::Tenure(const TenureParts& parts, PartitionId partition, Term term)
       partition_(partition),
       term_(term),
       epoch_(core.ring->Epoch(partition)),
-      actor_{core.store, Lifetime(core.env.random.Next64() | 1), 1} {}
+      actor_{core.store, Lifetime(core.env.random.Next64() | 1), 1},
+      uses_entries_(!alone() && KeepsEntries(*core.ring)) {}
 
 VoteRequest Tenure::Vote(VoteKind kind, std::string body) const {
   return {PromiseKey(partition_), epoch_, core.reaping.eras.Now(partition_), kind, term_, std::move(body)};
@@ -43,7 +57,7 @@ VoteRequest Tenure::Vote(VoteKind kind, std::string body) const {
 absl::Status Tenure::Check() {
   const TermBook::Held* const held = alone() ? nullptr : terms.Of(partition_);
   const bool holds = alone() ? epoch_ == core.ring->Epoch(partition_) && core.voter.IsWhole(partition_)
-                             : held != nullptr && held->term == term_;
+                             : held != nullptr && held->term == term_ && uses_entries_ == KeepsEntries(*core.ring);
   if (holds && !ended_) return absl::OkStatus();
   End();
   return absl::UnavailableError(absl::StrCat("the term of ", core.ring->state().NameOf(core.self), " has ended"));
@@ -53,6 +67,8 @@ void Tenure::End(Term seen) {
   if (!alone()) terms.End(partition_, term_, seen);
   if (std::exchange(ended_, true)) return;
   for (const auto& [id, result] : open_.message.results) core.voter.batches().NoteUnsent(id);
+  for (const auto& [id, result] : open_.pending.results) core.voter.batches().NoteUnsent(id);
+  entries.End();
   // Later, so that the caller finds everything as it has left it.
   core.env.executor.Post([waiting = std::exchange(open_, {}).waiting]() mutable {
     TellAll(&waiting, absl::CancelledError("the sequencer's term has ended"));
@@ -70,7 +86,8 @@ Task<absl::Status> Tenure::AwaitRoom() {
 }
 
 CellWriter Tenure::writer() const {
-  return {open_.age == nullptr ? core.reaping.eras.Now(partition_) : open_.era, id()};
+  if (open_.age != nullptr) return {open_.era, id()};
+  return {std::max(core.reaping.eras.Now(partition_), entries.closed()), id()};
 }
 
 void Tenure::AddKey(const LoadedKeyPtr& key, bool stores) {
@@ -80,7 +97,8 @@ void Tenure::AddKey(const LoadedKeyPtr& key, bool stores) {
     open_.age = core.reaping.requests.Begin();
   }
   keys.Recount(*key);
-  open_.message.stores = open_.message.stores || stores;
+  RecordBatch& stored = uses_entries_ ? open_.pending : open_.message;
+  stored.stores = stored.stores || stores;
   if (std::exchange(key->batch, open_.message.number) == open_.message.number) {
     open_.bytes -= key->batch_bytes;
   } else {
@@ -90,11 +108,17 @@ void Tenure::AddKey(const LoadedKeyPtr& key, bool stores) {
   SendSoon();
 }
 
-void Tenure::AddResult(OpId id, const std::string& result) {
-  const auto& kept = open_.message.results.emplace_back(id, result.size() <= BatchLog::kResultBytesMax ? result : "");
-  open_.bytes += sizeof(id) + kept.second.size();
-  core.voter.batches().NoteRun(id, alone() ? JobTrace::kRunAlone : JobTrace::kRun, this->id(), kept.second,
-                               core.env.clock.Now());
+void Tenure::AddResult(OpId id, const std::string& result, bool of_cache) {
+  const bool is_pending = uses_entries_ && !of_cache;
+  const bool is_kept = result.size() <= BatchLog::kResultBytesMax ||
+                       (KeepsEntries(*core.ring) && open_.bytes + result.size() <= kBatchWithResultBytesMax);
+  RecordBatch& batch = is_pending ? open_.pending : open_.message;
+  const std::string& kept = batch.results.emplace_back(id, is_kept ? result : "").second;
+  open_.bytes += sizeof(id) + kept.size();
+  JobTrace trace = JobTrace::kRun;
+  if (is_pending) trace = JobTrace::kRunPending;
+  if (alone()) trace = JobTrace::kRunAlone;
+  core.voter.batches().NoteRun(id, trace, this->id(), kept, core.env.clock.Now());
 }
 
 Ending Tenure::Commit() {
@@ -105,7 +129,8 @@ Ending Tenure::Commit() {
 }
 
 void Tenure::SendSoon() {
-  if (sending_ || own_writes_ >= kOwnWritesMax || (open_.keys.empty() && open_.waiting.empty())) return;
+  const bool has_work = !open_.keys.empty() || !open_.waiting.empty() || open_.needs_entry;
+  if (sending_ || own_writes_ >= kOwnWritesMax || !has_work) return;
   sending_ = true;
   core.env.executor.AtTurnEnd(TurnPhase::kCommit, [self = shared_from_this()] { self->SendOpen(); });
 }
@@ -115,7 +140,9 @@ void Tenure::SendOpen() {
   const uint64_t number = open_.message.number;
   open_.era = writer().era;
   const auto batch = std::make_shared<Batch>(std::exchange(open_, {.message = {.number = number + 1}}));
-  batch->message.records = MintRecords(batch->keys);
+  RecordBatch& stored = uses_entries_ ? batch->pending : batch->message;
+  stored.records = MintRecords(batch->keys);
+  batch->needs_entry = batch->needs_entry || HasContent(batch->pending);
   batch->message.caches = caches.TakeBatch(batch->keys);
   tasks.Spawn(Replicate(shared_from_this(), batch));
 }
@@ -144,11 +171,18 @@ std::vector<ScannedRecord> Tenure::MintRecords(const std::vector<LoadedKeyPtr>& 
 
 Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std::shared_ptr<Batch> batch) {
   const uint64_t number = batch->message.number;
-  VoteRequest request = Vote(VoteKind::kAlone);
-  request.era = batch->era;
-  Task<absl::Status> writing =
-      alone() ? WriteAlone(&core, std::move(request), std::move(batch->message), rejoined) : AskMajority(batch);
-  const absl::Status status = co_await writing;
+  absl::Status status;
+  if (alone()) {
+    VoteRequest request = Vote(VoteKind::kAlone);
+    request.era = batch->era;
+    Task<absl::Status> writing = WriteAlone(&core, std::move(request), std::move(batch->message), rejoined);
+    status = co_await writing;
+  } else if (batch->needs_entry) {
+    status = co_await SendEntry(batch);
+    RestLater();
+  } else {
+    status = co_await AskMajority(batch);
+  }
   if (status.ok()) {
     committed_ = number;
     sending_ = false;
@@ -157,6 +191,43 @@ Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std:
     End();
   }
   TellAll(&batch->waiting, status);
+}
+
+absl::AnyInvocable<void(bool)> Tenure::AwaitOwnWrite(std::shared_ptr<Batch> batch) {
+  ++own_writes_;
+  return [self = shared_from_this(), batch = std::move(batch)](bool agreed) {
+    --self->own_writes_;
+    if (!agreed) return self->End();
+    self->SendSoon();
+  };
+}
+
+Task<absl::Status> Tenure::SendEntry(const std::shared_ptr<Batch>& batch) {
+  HENGE_CHECK(uses_entries_ && batch->message.records.empty());
+  if (HasContent(batch->pending) || HasContent(batch->message)) ++core.metrics.batches;
+  CancelRest();
+  TenureEntries::Addition addition{.stored = std::move(batch->pending), .era = batch->era, .keys = batch};
+  if (HasContent(batch->message)) addition.caches = std::exchange(batch->message, {}).Encode();
+  return entries.Append(std::move(addition), {.own_answer = AwaitOwnWrite(batch)});
+}
+
+void Tenure::CancelRest() {
+  if (rest_timer_.has_value()) core.env.executor.Cancel(*std::exchange(rest_timer_, std::nullopt));
+}
+
+void Tenure::RestLater() {
+  if (ended_ || entries.last().IsAtRest()) return;
+  const Duration delay = entries.last().batch.empty() ? kRestDelay : kApplyDelay;
+  rest_timer_ = core.env.executor.RunAt(core.env.clock.Now() + delay, [self = shared_from_this()] {
+    self->rest_timer_.reset();
+    self->ComeToRest();
+  });
+}
+
+void Tenure::ComeToRest() {
+  if (!Check().ok() || entries.last().IsAtRest()) return;
+  open_.needs_entry = true;
+  SendSoon();
 }
 
 Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
@@ -173,12 +244,7 @@ Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
       wishes.missed = [missed](MemberId holder) { missed->NoteMissed(holder); };
     }
     ++core.metrics.batches;
-    ++own_writes_;
-    // The keys stay loaded until this node's replica has them (T30).
-    wishes.own_answer = [self = shared_from_this(), batch](bool agreed) {
-      --self->own_writes_;
-      agreed ? self->SendSoon() : self->End();
-    };
+    wishes.own_answer = AwaitOwnWrite(batch);
   } else if (std::optional<std::string> touches = caches.TakeTouches(); touches.has_value()) {
     request = Vote(VoteKind::kTouch, *std::move(touches));
   }

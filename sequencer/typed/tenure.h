@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -16,6 +17,7 @@
 #include "sequencer/terms/term_book.h"
 #include "sequencer/typed/loaded_keys.h"
 #include "sequencer/typed/tenure_caches.h"
+#include "sequencer/typed/tenure_entries.h"
 
 namespace henge {
 
@@ -40,6 +42,8 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   uint64_t id() const { return actor_.lifetime.value(); }
   Term term() const { return term_; }
   bool alone() const { return term_ == Term(); }
+  // Whether its batches travel as entries (T41). Those of caches never do.
+  bool uses_entries() const { return uses_entries_; }
   // A vote in its name.
   VoteRequest Vote(VoteKind kind, std::string body = {}) const;
 
@@ -54,7 +58,7 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   Task<absl::Status> AwaitRoom();
   CellWriter writer() const;
   void AddKey(const LoadedKeyPtr& key, bool stores);
-  void AddResult(OpId id, const std::string& result);
+  void AddResult(OpId id, const std::string& result, bool of_cache);
   // OK once a majority has it and all earlier ones. CANCELLED: it will never be sent.
   Ending Commit();
 
@@ -64,7 +68,11 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   // Makes a confirmation leave in this turn, with the reads of caches.
   void ConfirmSoon();
 
+  // Sends an entry now unless the chain is at rest, without a batch if there is none.
+  void ComeToRest();
+
   TenureCaches caches{*this};
+  TenureEntries entries{*this};
 
   // The holders whose last batches it has settled before its first job.
   std::vector<MemberId> settled_with;
@@ -76,7 +84,9 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
 
  private:
   struct Batch {
-    RecordBatch message;
+    RecordBatch message;  // all that the holders take at once
+    RecordBatch pending;  // all that they keep as an entry first
+    bool needs_entry = false;
     std::vector<LoadedKeyPtr> keys;
     size_t bytes = 0;
     Era era;
@@ -91,12 +101,20 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   Task<void> Replicate(std::shared_ptr<Tenure> self, std::shared_ptr<Batch> batch);
   // Without a batch it only confirms the term.
   Task<absl::Status> AskMajority(std::shared_ptr<Batch> batch);
+  Task<absl::Status> SendEntry(const std::shared_ptr<Batch>& batch);
+  // Keeps the batch's keys loaded until this node's replica has taken it (T30).
+  absl::AnyInvocable<void(bool)> AwaitOwnWrite(std::shared_ptr<Batch> batch);
+  // Has an entry follow the last one, unless a batch does so first.
+  void RestLater();
+  void CancelRest();
   Task<void> ConfirmFor(std::shared_ptr<Tenure> self, std::vector<Ending> waiting);
 
   const PartitionId partition_;
   const Term term_;
   const LayoutEpoch epoch_;
   const Actor actor_;
+  const bool uses_entries_;
+  std::optional<TimerId> rest_timer_;
   uint64_t mints_ = 0;
   bool ended_ = false;
   Batch open_{.message = {.number = 1}};

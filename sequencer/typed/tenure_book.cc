@@ -6,17 +6,11 @@
 
 #include "core/model/terms/ballots.h"
 #include "core/runtime/timer_await.h"
-#include "sequencer/typed/alone_round.h"
 #include "sequencer/typed/recall.h"
 
 namespace henge {
 namespace {
 
-constexpr Duration kAloneAfter = std::chrono::seconds(1);
-// Two failures that lie further apart belong to two outages.
-constexpr Duration kOutageLife = std::chrono::seconds(3);
-// During an outage, each further partition waits so long for its holders.
-constexpr Duration kProbeTimeoutInOutage = std::chrono::milliseconds(100);
 constexpr Duration kMajorityProbePause = std::chrono::milliseconds(200);
 
 }  // namespace
@@ -65,25 +59,9 @@ Task<absl::Status> TenureBook::WinTerm(PartitionId partition) {
   SequencerCore& core = parts_.core;
   const Ending election = parts_.terms.Stand(partition);
   if (!core.ring->IsOwner(partition, core.self) || !core.voter.IsWhole(partition)) co_return co_await election;
-  std::vector<MemberId> holders = HoldersOf(*core.ring, partition);
-  std::ranges::sort(holders);
-  const MonotonicTime begun = core.env.clock.Now();
-  std::erase_if(outages_, [begun](const auto& one) { return begun - one.second.last > kOutageLife; });
-  const Completion<Votes> probing =
-      VoteRound::Start(core, {.key = PromiseKey(partition), .kind = VoteKind::kAsk},
-                       {.timeout = outages_.contains(holders) ? kProbeTimeoutInOutage : PeerReach::kSilence});
-  const Votes probe = co_await probing;
-  if (probe.status.ok() || probe.refused) outages_.erase(holders);
-  if (probe.status.ok()) co_return co_await election;
-  if (probe.refused) co_return probe.status;
-  Outage& outage = outages_.try_emplace(holders, Outage{begun, begun}).first->second;
-  outage.last = core.env.clock.Now();
-  if (outage.last >= next_fallback_probe_) {
-    next_fallback_probe_ = outage.last + kAloneAfter;
-    ProbeFallbacks(&core, partition);
-  }
-  if (outage.last - outage.first < kAloneAfter) co_return probe.status;
-  co_return absl::FailedPreconditionError(probe.status.message());
+  const absl::Status reached = co_await outages_.Probe(partition);
+  if (!reached.ok()) co_return reached;
+  co_return co_await election;
 }
 
 KeyLoaderPtr TenureBook::BeginAlone(PartitionId partition) {
@@ -114,7 +92,7 @@ Task<void> TenureBook::AwaitMajority(KeyLoaderPtr loader) {
   core.env.tracer.Event(Severity::kDebug, "MajorityRejoined", {{"shared", shared.ToString()}});
   tenure.unshared.clear();
   tenure.End();
-  outages_.clear();
+  outages_.ForgetAll();
 }
 
 void TenureBook::OnWrite(const RecordKey& key, const Object& record) {

@@ -3,11 +3,11 @@
 // Owned by the TypedSequencer, on its loop.
 #pragma once
 
-#include <map>
 #include <vector>
 
 #include "core/base/partition_table.h"
 #include "sequencer/typed/key_loader.h"
+#include "sequencer/typed/outage_watch.h"
 
 namespace henge {
 
@@ -33,11 +33,6 @@ class TenureBook {
     bool serves = false;
     std::vector<Ending> waiting;  // for the tenure that is being opened
   };
-  // The failed attempts to reach a majority of some holders.
-  struct Outage {
-    MonotonicTime first;
-    MonotonicTime last;
-  };
 
   Task<void> RunOpening(PartitionId partition);
   Task<absl::Status> WinTerm(PartitionId partition);
@@ -45,8 +40,7 @@ class TenureBook {
 
   const TenureParts parts_;
   PartitionTable<Partition> partitions_;
-  std::map<std::vector<MemberId>, Outage> outages_;  // by the holders, ascending
-  MonotonicTime next_fallback_probe_;
+  OutageWatch outages_{parts_.core, parts_.tasks};
 };
 
 }  // namespace henge

@@ -248,9 +248,9 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
   job->result = result.Encode();
   if (keys.flushes()) {
     // A later term completes only the keys of a batch in doubt, so a retry must not hear that the flush has succeeded.
-    tenure.AddResult(call.write_id, "");
+    tenure.AddResult(call.write_id, "", keys.is_cache());
   } else if (job->wrote) {
-    tenure.AddResult(call.write_id, *job->result);
+    tenure.AddResult(call.write_id, *job->result, keys.is_cache());
   } else {
     NoteIdleRun(*job);
   }

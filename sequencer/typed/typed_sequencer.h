@@ -35,6 +35,7 @@ class TypedSequencer {
   void OnWrite(const RecordKey& key, const Object& record);
   void UseMemory(std::shared_ptr<CollectionMemory> memory) { keys_.UseMemory(std::move(memory)); }
   void UseRoute(BatchEvents::Route route) { events_.UseRoute(std::move(route)); }
+  TenureBook& tenures() { return tenures_; }
   size_t loaded_bytes() const { return keys_.bytes(); }
   size_t waiters() const { return lines_.size(); }
 

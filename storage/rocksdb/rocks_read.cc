@@ -9,6 +9,7 @@
 #include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "core/base/text.h"
+#include "core/model/entries/entry.h"
 #include "core/model/ring/bucket.h"
 #include "storage/records/key_format.h"
 #include "storage/records/stored_record.h"
@@ -87,10 +88,14 @@ class PageAnswers {
   size_t bytes_ = 0;
 };
 
-// In each segment the pages of collections follow all keys, and only a promise may follow them.
+// In each segment the pages of collections follow all keys, and only a promise and entries may follow them.
 void SeekPastPages(const RangeReader& at) {
   while (at->Valid() && at->key().size() >= kStorageKeyHeaderBytes) {
     const std::string_view key = at->key().ToStringView();
+    if (IsSlot(BucketOfKey(key), key.substr(kStorageKeyHeaderBytes))) {
+      at->Next();
+      continue;
+    }
     if (!IsPageBucket(BucketOfKey(key))) return;
     at->Seek(LeafKey(LeafOfKey(key)).append(kStorageKeyHeaderBytes - kLeafKeyBytes, '\xff'));
   }

@@ -8,3 +8,5 @@ henge_test(scenario_test SOURCES ${SCENARIO_SOURCES} DEPS henge_sim_search henge
          LinearizableSeedsTest.* Rules/LinearizablePlantedTest.* TypedSeedsTest.* Rules/TypedPlantedTest.*)
 henge_test(cache_scenario_test SOURCES caches/caches_test.cc DEPS henge_sim_search Henge::allocator LABELS sim TIMEOUT 240
   SWEEPS CacheSeedsTest.*)
+henge_test(entries_scenario_test SOURCES entries/whole_batches_test.cc DEPS henge_sim_search Henge::allocator LABELS sim
+  TIMEOUT 240)

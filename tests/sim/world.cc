@@ -161,7 +161,7 @@ void World::AddNode(SimNodeOptions n) {
   // Each node has another bound, so that they evict different keys.
   if (options_.typed.cache_bytes > 0) n.cache_bytes_max = options_.typed.cache_bytes * (2 + nodes_.size() % 3) / 2;
   n.moves = options_.topology.moves;
-  if (options_.faults.releases) n.upgrade = QuickUpgrades();
+  if (options_.faults.releases || options_.typed.upgrades) n.upgrade = QuickUpgrades();
   n.planted = options_.bug;
   n.hint_bytes_max = options_.hint_bytes_max;
   n.open_files_max = options_.open_files_max;
@@ -172,8 +172,10 @@ void World::AddNode(SimNodeOptions n) {
   nodes_.back()->ShowLines([this](const std::string& line) {
     result_.deaths += line.find(" MemberDead ") != std::string::npos ? 1 : 0;
     result_.typed.folds += line.find(" SubtotalsFolded") != std::string::npos ? 1 : 0;
+    result_.typed.lone_tenures += line.find(" ServingAlone") != std::string::npos ? 1 : 0;
     if (show_) show_(line);
   });
+  if (options_.typed.upgrades) nodes_.back()->Install({kLevelFirst, kLevelOfTerms});
   const Duration apart = options_.clocks_apart / 2;
   if (apart > Duration(0)) nodes_.back()->JumpClock(random_.Split("clock", nodes_.size()).Between(-apart, apart));
 }

@@ -236,6 +236,8 @@ void UseTypes(SimRandom random, Profile profile, WorldOptions* o) {
   if (profile == Profile::kCaches) o->typed.cache_bytes = 300 + random.Below(2000);
   // Its only copy would go with a lost disk.
   if (!o->typed.strict && !o->faults.wipe && o->topology.joins == 0 && random.OneIn(2)) o->typed.write_quorum = 1;
+  if (random.OneIn(2)) o->typed.blackouts = static_cast<int>(1 + random.Below(3));
+  o->typed.upgrades = !o->Moves() && random.OneIn(5);
 }
 
 }  // namespace
@@ -344,10 +346,10 @@ std::string WorldOptions::Describe() const {
                                           " changes=", updates.changes_of_each, " elsewhere=", updates.elsewhere,
                                           " timeout_ms=", us(updates.timeout) / 1000,
                                           " clocks_apart_ms=", us(clocks_apart) / 1000, " |"),
-      typed.clients == 0
-          ? ""
-          : absl::StrCat(" | typed: clients=", typed.clients, " spread=", typed.spread, " strict=", typed.strict,
-                         " w=", typed.write_quorum, " splits=", typed.splits, " |"),
+      typed.clients == 0 ? ""
+                         : absl::StrCat(" | typed: clients=", typed.clients, " spread=", typed.spread,
+                                        " strict=", typed.strict, " w=", typed.write_quorum, " splits=", typed.splits,
+                                        " blackouts=", typed.blackouts, " upgrades=", typed.upgrades, " |"),
       sequenced.clients == 0 ? ""
                              : absl::StrCat(" | linearizable: clients=", sequenced.clients, " keys=", sequenced.keys,
                                             " lockers=", sequenced.lockers, " watchers=", sequenced.watchers,

@@ -10,11 +10,26 @@ constexpr size_t kLoggedJobBytes = 128;
 
 }  // namespace
 
+void BatchLog::SetResult(Job& job, std::string result) {
+  const auto count_of = [this](const std::string& one) {
+    return one.size() > kResultBytesMax ? &long_bytes_ : &job_bytes_;
+  };
+  *count_of(job.result) -= job.result.size();
+  *count_of(result) += result.size();
+  job.result.swap(result);
+}
+
+BatchLog::Job& BatchLog::NoteUnlessKnown(OpId id, std::string result, MonotonicTime now) {
+  const auto known = jobs_.find(id);
+  if (known != jobs_.end() && known->second.result == result) return known->second;
+  return Note(id, std::move(result), now);
+}
+
 BatchLog::Job& BatchLog::Note(OpId id, std::string result, MonotonicTime now) {
   Job& job = jobs_[id];
-  job_bytes_ += kLoggedJobBytes + result.size();
-  job_bytes_ -= job.result.size();
-  job.result = std::move(result);
+  job_bytes_ += kLoggedJobBytes;
+  if (result.size() > kResultBytesMax) with_long_results_.push_back(id);
+  SetResult(job, std::move(result));
   ++job.notes;
   order_.emplace_back(id, now);
   return job;
@@ -29,16 +44,21 @@ void BatchLog::NoteRun(OpId id, JobTrace trace, uint64_t tenure, std::string res
 
 void BatchLog::NoteUnsent(OpId id) {
   const auto found = jobs_.find(id);
-  if (found != jobs_.end() && found->second.trace != JobTrace::kTaken) found->second.trace = JobTrace::kNone;
+  if (found == jobs_.end()) return;
+  JobTrace& trace = found->second.trace;
+  if (trace != JobTrace::kTaken && trace != JobTrace::kCommitted) trace = JobTrace::kNone;
+}
+
+void BatchLog::NoteCommitted(std::vector<std::pair<OpId, std::string>> results, MonotonicTime now) {
+  Trim(now);
+  for (auto& [id, result] : results) NoteUnlessKnown(id, std::move(result), now).trace = JobTrace::kCommitted;
 }
 
 void BatchLog::NoteTaken(PartitionId partition, Term term, RecordBatch batch, std::vector<RecordKey> keys,
                          MonotonicTime now) {
   Trim(now);
   for (auto& [id, result] : batch.results) {
-    const auto known = jobs_.find(id);
-    const bool has_result = known != jobs_.end() && known->second.result == result;
-    Job& job = has_result ? known->second : Note(id, std::move(result), now);
+    Job& job = NoteUnlessKnown(id, std::move(result), now);
     job.trace = JobTrace::kTaken;
     job.term = term;
   }
@@ -61,8 +81,14 @@ void BatchLog::Trim(MonotonicTime now) {
     order_.pop_front();
     job_bytes_ -= kLoggedJobBytes;
     if (--oldest->second.notes > 0) continue;
-    job_bytes_ -= oldest->second.result.size();
+    SetResult(oldest->second, "");
     jobs_.erase(oldest);
+  }
+  for (; !with_long_results_.empty(); with_long_results_.pop_front()) {
+    const auto oldest = jobs_.find(with_long_results_.front());
+    if (oldest == jobs_.end()) continue;
+    if (long_bytes_ <= kLongResultsBytesMax) break;
+    SetResult(oldest->second, "");
   }
   if (swept_ > over) return;
   swept_ = now;

@@ -24,8 +24,10 @@ class BatchLog {
  public:
   static constexpr size_t kBytesMax = size_t{24} << 20;
   static constexpr Duration kLife = std::chrono::seconds(10);
-  // A longer result is not kept. A retry then learns only that its job has run.
+  // Longer results have a bound of their own, so that they push no job out. If one has had to go, a retry learns only
+  // that its job has run.
   static constexpr size_t kResultBytesMax = size_t{64} << 10;
+  static constexpr size_t kLongResultsBytesMax = size_t{64} << 20;
 
   struct Job {
     std::string result;
@@ -42,6 +44,8 @@ class BatchLog {
   void NoteUnsent(OpId id);
   // `keys` are those of the batch's records.
   void NoteTaken(PartitionId partition, Term term, RecordBatch batch, std::vector<RecordKey> keys, MonotonicTime now);
+  // The results of a batch that a majority has.
+  void NoteCommitted(std::vector<std::pair<OpId, std::string>> results, MonotonicTime now);
 
   // Null if nothing is known. Valid until the next change.
   const Job* Find(OpId id) const;
@@ -60,15 +64,19 @@ class BatchLog {
   };
 
   Job& Note(OpId id, std::string result, MonotonicTime now);
+  Job& NoteUnlessKnown(OpId id, std::string result, MonotonicTime now);
+  void SetResult(Job& job, std::string result);
   void Trim(MonotonicTime now);
 
   const size_t bytes_max_;
   size_t job_bytes_ = 0;
   size_t key_bytes_ = 0;
+  size_t long_bytes_ = 0;
   MonotonicTime since_;
   MonotonicTime swept_;
   absl::flat_hash_map<OpId, Job> jobs_;
   std::deque<std::pair<OpId, MonotonicTime>> order_;        // the oldest first
+  std::deque<OpId> with_long_results_;                      // likewise
   PartitionTable<absl::InlinedVector<LastBatch, 1>> last_;  // ascending by term
 };
 

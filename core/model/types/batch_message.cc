@@ -127,7 +127,7 @@ std::string RecallReply::Encode() const {
 absl::StatusOr<RecallReply> RecallReply::Decode(std::string_view bytes, PartitionId partition) {
   ByteReader in(bytes);
   RecallReply reply{.root = in.Fixed64(),
-                    .trace = static_cast<JobTrace>(in.VarintUpTo(static_cast<uint64_t>(JobTrace::kTaken))),
+                    .trace = static_cast<JobTrace>(in.VarintUpTo(static_cast<uint64_t>(JobTrace::kCommitted))),
                     .term = Term(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX))),
                     .former = Term(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX))),
                     .result = std::string(in.String())};

@@ -19,7 +19,7 @@ namespace henge {
 // The keys of one kLoad.
 inline constexpr size_t kLoadKeysMax = 128;
 
-// kBatch and kAlone.
+// kBatch and kAlone, and the body of an entry.
 struct RecordBatch {
   uint64_t number = 0;  // within its term
   bool stores = false;  // a new value, so that the disk needs room
@@ -52,9 +52,12 @@ struct LoadReply {
 // What a holder knows of a job. The numbers are those on the wire.
 enum class JobTrace : uint8_t {
   kNone = 0,
-  kRun = 1,       // as sequencer of a term; another holder may have taken the batch
-  kRunAlone = 2,  // without a term
-  kTaken = 3,     // it has stored the batch
+  kRun = 1,        // as sequencer of a term; another holder may have taken the batch
+  kRunAlone = 2,   // without a term
+  kTaken = 3,      // it has stored the batch
+  kCommitted = 4,  // it has applied the batch of an entry, so the job counts (T41)
+  // Never sent: it has run the job for an entry. Once a later term is open, that is applied on a majority or nowhere.
+  kRunPending = 5,
 };
 
 struct RecallReply {
@@ -62,7 +65,7 @@ struct RecallReply {
   JobTrace trace = JobTrace::kNone;
   Term term = {};                        // with kTaken: of the batch
   Term former = {};                      // the last one before the caller's that has recalled anything here
-  std::string result = {};               // with kTaken, as in RecordBatch
+  std::string result = {};               // with kTaken or kCommitted, as in RecordBatch
   std::vector<RecordKey> in_doubt = {};  // were written by batches that may lack a majority
 
   std::string Encode() const;

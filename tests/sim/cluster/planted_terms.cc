@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/model/entries/entry_message.h"
 #include "core/model/types/batch_message.h"
 #include "core/model/types/head.h"
 #include "core/model/types/stored_key.h"
@@ -44,6 +45,8 @@ bool PlantedTermsTransport::Skips(MemberId to, const VoteRequest& vote) const {
     case PlantedBug::kNoRewrite:
       return vote.kind == VoteKind::kRewrite ||
              (vote.kind == VoteKind::kBatch && RecordBatch::Decode(vote.object, vote.key.partition)->results.empty());
+    case PlantedBug::kNoOpening:
+      return vote.kind == VoteKind::kEntry && EntryMessage::Decode(vote.object)->entry.header.opens;
     case PlantedBug::kOneListVotes:
       return !ring_()->IsOwner(vote.key.partition, to);
     default:
@@ -52,9 +55,19 @@ bool PlantedTermsTransport::Skips(MemberId to, const VoteRequest& vote) const {
 }
 
 void PlantedTermsTransport::Spoil(VoteRequest* vote) const {
-  if (bug_ == PlantedBug::kForgottenJobs && vote->kind == VoteKind::kRecall) vote->recall.clear();
-  if (vote->kind != VoteKind::kBatch) return;
-  RecordBatch batch = *RecordBatch::Decode(vote->object, vote->key.partition);
+  const bool recalls = vote->kind == VoteKind::kRecall || vote->kind == VoteKind::kReport;
+  if (bug_ == PlantedBug::kForgottenJobs && recalls) vote->recall.clear();
+  if (vote->kind == VoteKind::kBatch) SpoilBatch(vote->key.partition, &vote->object);
+  if (vote->kind != VoteKind::kEntry && vote->kind != VoteKind::kSettle) return;
+  EntryMessage message = *EntryMessage::Decode(vote->object);
+  SpoilBatch(vote->key.partition, &message.entry.body);
+  SpoilBatch(vote->key.partition, &message.caches);
+  vote->object = message.Encode();
+}
+
+void PlantedTermsTransport::SpoilBatch(PartitionId partition, std::string* bytes) const {
+  if (bytes->empty()) return;
+  RecordBatch batch = *RecordBatch::Decode(*bytes, partition);
   if (bug_ == PlantedBug::kTornBatches && batch.records.size() > 1) batch.records.pop_back();
   if (bug_ == PlantedBug::kHeadlessPages) {
     std::erase_if(batch.records,
@@ -68,7 +81,7 @@ void PlantedTermsTransport::Spoil(VoteRequest* vote) const {
     if (bug_ == PlantedBug::kLocalDeletes)
       std::erase_if(writes.changes, [](const CacheChange& one) { return one.item.empty(); });
   }
-  vote->object = batch.Encode();
+  *bytes = batch.Encode();
 }
 
 void PlantedTermsTransport::RepeatEarlierBatch(MemberId to, const VoteRequest& vote, MonotonicTime deadline) {
@@ -101,6 +114,12 @@ void PlantedTermsTransport::Spoil(const VoteRequest& vote, VoteReply* reply) con
     for (CacheCopy& copy : fetched.copies) copy.ballot = std::max<uint64_t>(copy.ballot, 1), copy.has_older = true;
     reply->object = fetched.Encode();
   }
+  if (bug_ == PlantedBug::kAdoptOwn && kind == VoteKind::kReport && reply->granted) {
+    EntryReport report = *EntryReport::Decode(reply->object);
+    report.slots = {};
+    reply->object = report.Encode();
+  }
+  if (bug_ == PlantedBug::kUnappliedBatches && kind == VoteKind::kEntry) reply->object.clear();
   if (bug_ == PlantedBug::kIgnoredPromises && kind >= VoteKind::kWrite) reply->granted = true;
   if (bug_ == PlantedBug::kAmnesiacVotes) reply->whole = true;
 }
@@ -109,6 +128,14 @@ void PlantedTermsTransport::Call(MemberId to, PeerRequest request, MonotonicTime
   if (auto* vote = std::get_if<VoteRequest>(&request); vote != nullptr) {
     Spoil(vote);
     if (bug_ == PlantedBug::kLateBatches && vote->kind == VoteKind::kBatch) RepeatEarlierBatch(to, *vote, deadline);
+    if (bug_ == PlantedBug::kAppliedAtOnce && vote->kind == VoteKind::kEntry) {
+      VoteRequest settle = *vote;
+      settle.kind = VoteKind::kSettle;
+      inner_.Call(to, std::move(settle), deadline, [](const absl::StatusOr<PeerReply>&) {});
+    }
+    if (bug_ == PlantedBug::kHastyAlone && vote->kind == VoteKind::kAsk) {
+      return loop_.Post([done = std::move(done)]() mutable { done(absl::UnavailableError("no answer")); });
+    }
     if (Skips(to, *vote)) {
       return loop_.Post(
           [done = std::move(done)]() mutable { done(PeerReply(VoteReply{.granted = true, .whole = true})); });

@@ -28,6 +28,7 @@ class PlantedTermsTransport final : public Transport {
   // Whether the peer's agreement is made up, and the request never sent.
   bool Skips(MemberId to, const VoteRequest& vote) const;
   void Spoil(VoteRequest* vote) const;
+  void SpoilBatch(PartitionId partition, std::string* bytes) const;
   void RepeatEarlierBatch(MemberId to, const VoteRequest& vote, MonotonicTime deadline);
   void Spoil(const VoteRequest& vote, VoteReply* reply) const;
 

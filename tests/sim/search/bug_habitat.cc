@@ -26,6 +26,11 @@ Profile ProfileFor(PlantedBug bug) {
     case kNoFirstRead:
     case kForgottenJobs:
     case kTornBatches:
+    case kAppliedAtOnce:
+    case kUnappliedBatches:
+    case kAdoptOwn:
+    case kNoOpening:
+    case kHastyAlone:
     case kUnjoinedHeads:
       return Profile::kTyped;
     case kStalePages:

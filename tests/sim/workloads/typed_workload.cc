@@ -1,5 +1,6 @@
 #include "tests/sim/workloads/typed_workload.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <vector>
@@ -30,7 +31,10 @@ TypedWorkload::TypedWorkload(TypedOptions options, uint64_t seed, TopologyPlace 
       random_(SimRandom(seed).Split("typed")),
       tracer_(world_.scheduler, "world", world_.serious),
       counts_(counts),
-      violations_(violations) {
+      violations_(violations),
+      bank_(
+          TagOfLedger(0), [this] { return options_.strict || counts_->lone_tenures == 0; }, violations),
+      blackouts_left_(options.blackouts) {
   tracer_.ShowLines(world_.show);
   for (int i = 0; i < options.ledgers; ++i) ledgers_.emplace_back(TagOfLedger(i), violations);
   for (int i = 0; options.cache_bytes > 0 && i < options.ledgers; ++i)
@@ -59,6 +63,48 @@ void TypedWorkload::Start(Duration duration) {
   until_ = world_.scheduler.now() + duration;
   for (User& user : users_) Act(user);
   if (options_.splits) SplitLater();
+  if (options_.upgrades) UpgradeLater(duration / 2);
+  std::vector<PartitionId> partitions;
+  partitions.reserve(options_.ledgers);
+  for (int ledger = 0; ledger < options_.ledgers; ++ledger) partitions.push_back(PartitionOfLedger(ledger));
+  alone_.Start(std::move(partitions), until_ + options_.timeout);
+}
+
+void TypedWorkload::UpgradeLater(Duration within) {
+  for (size_t i = 0; i < world_.nodes.size(); ++i) {
+    world_.scheduler.After(random_.Between(Duration{0}, within), [this, i] {
+      SimNode& node = *world_.nodes[i];
+      node.Install(kKnownLevels);
+      if (!node.running()) return;
+      node.Kill();
+      world_.start_later(i);
+    });
+  }
+}
+
+void TypedWorkload::CrashAll() {
+  if (world_.scheduler.now() >= until_) return;
+  for (size_t i = 0; i < world_.nodes.size(); ++i) {
+    SimNode& node = *world_.nodes[i];
+    if (!node.running()) continue;
+    // A process that is killed leaves what it has written, so the holders differ more often.
+    if (random_.OneIn(2)) {
+      node.Kill();
+    } else {
+      node.PowerLoss();
+    }
+    world_.start_later(i);
+  }
+}
+
+TypedStep TypedWorkload::UseBank(User& user) {
+  if (&user == &users_.front() || user.random.OneIn(3)) return bank_.Audit();
+  const bool all_run = std::ranges::all_of(world_.nodes, &SimNode::running);
+  if (blackouts_left_ > 0 && all_run && random_.OneIn(8)) {
+    --blackouts_left_;
+    world_.scheduler.After(random_.Exponential(milliseconds(2)), [this] { CrashAll(); });
+  }
+  return bank_.Transfer(user.random);
 }
 
 PartitionId TypedWorkload::PartitionOfLedger(int ledger) const {
@@ -113,6 +159,12 @@ TypedStep TypedWorkload::NextStep(User& user) {
     CollectionLedger& collection = collections_[user.random.Below(collections_.size())];
     return dice == 0 ? collection.Read(/*at_rest=*/false) : collection.Change(user.random);
   }
+  // Release 0.3 may leave half of a transfer.
+  const auto keeps_entries = [](const std::unique_ptr<SimNode>& node) {
+    return node->running() && node->node().ring()->state().level >= kLevelOfWholeBatches;
+  };
+  bank_is_open_ = bank_is_open_ || std::ranges::all_of(world_.nodes, keeps_entries);
+  if (bank_is_open_ && user.random.OneIn(3)) return UseBank(user);
   return dice < 2   ? ledger.Read(/*at_rest=*/false)
            : dice < 5 ? ledger.Enter(/*by_script=*/dice == 2)
            : dice < 7 ? ledger.AddOrRemove(user.random)
@@ -150,7 +202,8 @@ void TypedWorkload::Run(TypedStep step, SimNode& node, std::function<void(const 
   const std::string what =
       absl::StrCat(node.name(), " ", absl::StrJoin(step.request.commands.back(), " ")).substr(0, kLoggedBytes);
   tracer_.Event(Severity::kDebug, "CommandSent", {{"command", what}});
-  auto ended = [this, what, judge = std::move(step.ended), next = std::move(next)](const CommandEnd& end) {
+  auto ended = [this, what, sent = world_.scheduler.now(), judge = std::move(step.ended),
+                next = std::move(next)](const CommandEnd& end) {
     const bool answered = end.kind == CommandEnd::Kind::kAnswered;
     uint64_t& failures = end.kind == CommandEnd::Kind::kRefused ? counts_->refused : counts_->unknown;
     ++(end.exclusive ? counts_->exclusive : answered ? counts_->alone : failures);
@@ -165,6 +218,9 @@ void TypedWorkload::Run(TypedStep step, SimNode& node, std::function<void(const 
       violations_->push_back({"I31", absl::StrCat(what, " got an error, or no majority: ", first.text)});
     } else {
       judge(end);
+    }
+    if (answered && !end.exclusive && caches_.empty() && !alone_.Allows(sent)) {
+      violations_->push_back({"I37", absl::StrCat(what, " was served alone, although each owner reached a majority")});
     }
     next(end);
   };
@@ -210,6 +266,7 @@ void TypedWorkload::Finish() {
     for (size_t key = 0; key < CacheLedger::kKeys; ++key) RunAtRest(cache.Read(key));
   }
   for (TypedLedger& ledger : ledgers_) RunAtRest(ledger.Read(/*at_rest=*/true));
+  if (caches_.empty()) RunAtRest(bank_.Audit());
   for (User& user : users_) {
     if (!user.key.empty()) RunAtRest(ReadOwnKey(user));
   }

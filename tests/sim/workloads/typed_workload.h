@@ -1,5 +1,5 @@
 // The clients of a typed bucket in one run. They share ledgers, and each has a key of its own, which it sets,
-// increments, deletes and lets expire (I30 to I35).
+// increments, deletes and lets expire (I30 to I37).
 //
 // Owned by the world; acts in events of the scheduler.
 #pragma once
@@ -10,6 +10,8 @@
 #include <string>
 
 #include "tests/sim/seams/sim_tracer.h"
+#include "tests/sim/workloads/alone_check.h"
+#include "tests/sim/workloads/bank_ledger.h"
 #include "tests/sim/workloads/cache_ledger.h"
 #include "tests/sim/workloads/collection_ledger.h"
 #include "tests/sim/workloads/topology_place.h"
@@ -28,14 +30,18 @@ struct TypedOptions {
   bool splits = false;  // network partitions that are long enough for an owner to serve alone
   Duration timeout = std::chrono::seconds(2);
   Duration think_time_mean = std::chrono::milliseconds(10);
+  int blackouts = 0;      // all nodes crash so often, each time in the middle of a transfer
+  bool upgrades = false;  // the nodes begin as release 0.3, and get this one in turn
 };
 
 struct TypedCounts {
   uint64_t exclusive = 0, alone = 0, refused = 0, unknown = 0, folds = 0, hits = 0;
+  uint64_t lone_tenures = 0;  // the world counts them
 
   void Add(const TypedCounts& other) {
     exclusive += other.exclusive, alone += other.alone, refused += other.refused, unknown += other.unknown;
     folds += other.folds, hits += other.hits;
+    lone_tenures += other.lone_tenures;
   }
 };
 
@@ -65,6 +71,9 @@ class TypedWorkload {
   TypedStep ReadOwnKey(User& user);
   void Run(TypedStep step, SimNode& node, std::function<void(const CommandEnd&)> next);
   void RunAtRest(const TypedStep& step);
+  TypedStep UseBank(User& user);
+  void CrashAll();
+  void UpgradeLater(Duration within);
   void SplitLater();
   PartitionId PartitionOfLedger(int ledger) const;
   bool AreOwnersEqual() const;
@@ -81,7 +90,11 @@ class TypedWorkload {
   std::deque<TypedLedger> ledgers_;
   std::deque<CollectionLedger> collections_;
   std::deque<CacheLedger> caches_;
+  BankLedger bank_;
+  AloneCheck alone_{world_};
   std::deque<User> users_;
+  bool bank_is_open_ = !options_.upgrades;
+  int blackouts_left_ = 0;
   int64_t names_ = 0;
   SimTime until_{};
 };

@@ -1,0 +1,36 @@
+// The bodies of the votes on entries (core/model/messages/vote_message.h), as plain values. docs/FORMAT.md, "Entries",
+// has the bytes.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "core/model/entries/entry.h"
+
+namespace henge {
+
+// kEntry and kSettle.
+struct EntryMessage {
+  Entry entry;
+  bool stores = false;      // its batch has a new value, so that the disk needs room
+  std::string caches = {};  // kEntry: a RecordBatch for caches, which is not stored; may be empty
+
+  std::string Encode() const;
+  static absl::StatusOr<EntryMessage> Decode(std::string_view bytes);
+};
+
+// The answer to a kEntry of a holder that has stored it, but needs a kSettle with the batch before.
+inline constexpr std::string_view kLacksPrevious = "\x01";
+
+// The answer to a kReport.
+struct EntryReport {
+  EntrySlots slots;
+  Era closed;          // the holder takes no new batch of an earlier era (T44)
+  std::string recall;  // a RecallReply
+
+  std::string Encode() const;
+  static absl::StatusOr<EntryReport> Decode(std::string_view bytes);
+};
+
+}  // namespace henge

@@ -1,0 +1,76 @@
+#include "node/shards/pending_batches.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/model/messages/seek_message.h"
+#include "node/shards/node.h"
+
+namespace henge {
+namespace {
+
+// Runs `ask` on a shard's loop, with its sequencer and a function that takes the answer to the control loop.
+template <class Answer, class Ask>
+Completion<Answer> AskSequencer(Node& node, int shard, Ask ask) {
+  Completion<Answer> answered;
+  auto answer = [&node, answered](Answer value) {
+    node.executor(0).Post([into = answered, value = std::move(value)]() mutable { into.Set(std::move(value)); });
+  };
+  node.executor(shard).Post([&node, shard, ask, answer] { ask(node.shard(shard).sequencer(), answer); });
+  return answered;
+}
+
+}  // namespace
+
+Task<std::vector<PartitionId>> PendingBatches::AwaitApplied(std::optional<PartitionId> partition,
+                                                            MonotonicTime deadline) {
+  std::vector<PartitionId> pending;
+  if (partition.has_value()) {
+    const Completion<bool> waiting = AskSequencer<bool>(
+        node_, ShardOf(*partition, node_.shard_count()),
+        [=](Sequencer& sequencer, auto answer) { sequencer.AwaitApplied(*partition, deadline, std::move(answer)); });
+    const bool applied = co_await waiting;
+    if (!applied) pending.push_back(*partition);
+    co_return pending;
+  }
+  std::vector<Completion<std::vector<PartitionId>>> waits;
+  waits.reserve(node_.shard_count());
+  for (int shard = 0; shard < node_.shard_count(); ++shard) {
+    waits.push_back(AskSequencer<std::vector<PartitionId>>(node_, shard, [deadline](Sequencer& sequencer, auto answer) {
+      sequencer.AwaitAllApplied(deadline, std::move(answer));
+    }));
+  }
+  for (const Completion<std::vector<PartitionId>>& waiting : waits) {
+    const std::vector<PartitionId> of_shard = co_await waiting;
+    pending.insert(pending.end(), of_shard.begin(), of_shard.end());
+  }
+  co_return pending;
+}
+
+void PendingBatches::Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) {
+  const absl::StatusOr<SeekAsk> ask = SeekAsk::Decode(body);
+  const RingPtr ring = node_.ring();
+  const Bucket* const bucket = ask.ok() ? ring->state().FindBucket(ask->bucket) : nullptr;
+  if (bucket == nullptr || !bucket->typed) return seeks_.Serve(from, std::move(body), deadline, std::move(reply));
+  tasks_.Spawn(Seek(from, std::move(body), ask->from, deadline, std::move(reply)));
+}
+
+// The shards are asked first. A batch that they have applied by then is in the store when the search begins.
+Task<void> PendingBatches::Seek(MemberId from, std::string body, PartitionId first, MonotonicTime deadline,
+                                ReplyFn reply) {
+  int pending = kPartitionCount;
+  for (int shard = 0; shard < node_.shard_count(); ++shard) {
+    const Completion<int> asking = AskSequencer<int>(
+        node_, shard, [first](Sequencer& sequencer, auto answer) { answer(sequencer.FirstPending(first)); });
+    const int of_shard = co_await asking;
+    pending = std::min(pending, of_shard);
+  }
+  seeks_.Serve(from, std::move(body), deadline,
+               [pending, reply = std::move(reply)](const absl::StatusOr<std::string>& found) mutable {
+                 const absl::StatusOr<SeekAnswer> answer = found.ok() ? SeekAnswer::Decode(*found) : found.status();
+                 if (!answer.ok()) return reply(answer.status());
+                 reply(SeekAnswer{.until = std::min(answer->until, pending)}.Encode());
+               });
+}
+
+}  // namespace henge

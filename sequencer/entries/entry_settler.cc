@@ -1,0 +1,240 @@
+#include "sequencer/entries/entry_settler.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "core/model/terms/ballots.h"
+#include "core/runtime/timer_await.h"
+#include "sequencer/terms/slot_reads.h"
+
+namespace henge {
+namespace {
+
+constexpr Duration kPatrolPause = std::chrono::milliseconds(50);
+// An entry that nobody waits for is left to its sequencer for longer than a round takes.
+constexpr Duration kOrphanAfter = std::chrono::seconds(3);
+// Each owner gives those before it in the list this much time, so that they don't stand against each other.
+constexpr Duration kOwnerHeadStart = std::chrono::milliseconds(100);
+constexpr int kSettleAttemptsMax = 256;
+constexpr size_t kSlotLoadsMax = 128;
+
+Ending LoadSlots(EntryHolder& holder, PartitionId partition) {
+  Ending loaded;
+  holder.Load(partition, [loaded](absl::Status status) mutable { loaded.Set(std::move(status)); });
+  return loaded;
+}
+
+}  // namespace
+
+EntrySettler::EntrySettler(SequencerCore& core, TenureBook& tenures) : core_(core), tenures_(tenures) {
+  holder().OnChange([this](PartitionId partition) { OnChange(partition); });
+  UpdateRing();
+}
+
+void EntrySettler::Start(uint32_t shard, uint32_t shards) {
+  next_unread_ = shard;
+  shards_ = shards;
+  UpdateRing();
+}
+
+void EntrySettler::UpdateRing() {
+  const ClusterState& state = core_.ring->state();
+  const auto stores_typed_keys = [](const Bucket& bucket) { return bucket.typed && !bucket.cache.has_value(); };
+  active_ = state.level >= kLevelOfWholeBatches && std::ranges::any_of(state.buckets, stores_typed_keys);
+  if (active_ && shards_ > 0 && !std::exchange(loads_, true)) tasks_.Spawn(LoadAll());
+}
+
+Task<void> EntrySettler::LoadAll() {
+  while (next_unread_ < kPartitionCount) {
+    std::vector<std::pair<PartitionId, Ending>> loads;
+    uint32_t next = next_unread_;
+    for (; next < kPartitionCount && loads.size() < kSlotLoadsMax; next += shards_) {
+      const PartitionId partition(static_cast<uint16_t>(next));
+      if (core_.batches.Root(partition) != 0) loads.emplace_back(partition, LoadSlots(holder(), partition));
+    }
+    for (const auto& [partition, loading] : loads) {
+      const absl::Status loaded = co_await loading;
+      if (!loaded.ok()) Track(partition);
+      // The sequencer of an entry from before the start has had its time.
+      if (unsettled_.contains(partition)) Track(partition).since -= kOrphanAfter;
+    }
+    next_unread_ = next;
+  }
+}
+
+EntrySettler::Unsettled& EntrySettler::Track(PartitionId partition) {
+  const auto [place, is_new] = unsettled_.try_emplace(partition);
+  Unsettled& unsettled = place->second;
+  const uint64_t ballot = holder().Slots(partition).newest().ballot;
+  if (is_new || unsettled.ballot != ballot) {
+    unsettled.ballot = ballot;
+    unsettled.since = core_.env.clock.Now();
+    unsettled.holds_reaping = false;
+    unsettled.lacks_majority = false;
+  }
+  if (!std::exchange(patrols_, true)) tasks_.Spawn(Patrol());
+  return unsettled;
+}
+
+void EntrySettler::OnChange(PartitionId partition) {
+  if (holder().OldestPending(partition) != 0 || unsettled_.contains(partition)) {
+    TellWaiters(partition, Track(partition));
+  }
+}
+
+// They go on in a later step, because this may run inside a write.
+void EntrySettler::TellWaiters(PartitionId partition, Unsettled& unsettled) {
+  if (unsettled.waiters.empty()) return;
+  const uint64_t oldest = holder().OldestPending(partition);
+  const MonotonicTime now = core_.env.clock.Now();
+  for (Waiter& waiter : std::exchange(unsettled.waiters, {})) {
+    const bool applied = oldest == 0 || oldest > waiter.ballot;
+    if (applied || unsettled.lacks_majority || now >= waiter.deadline) {
+      core_.env.executor.Post([applied, done = std::move(waiter.done)]() mutable { done(applied); });
+    } else {
+      unsettled.waiters.push_back(std::move(waiter));
+    }
+  }
+}
+
+void EntrySettler::AwaitApplied(PartitionId partition, MonotonicTime deadline, absl::AnyInvocable<void(bool)> done) {
+  if (!active_ || !core_.ring->IsOwner(partition, core_.self)) return done(true);
+  holder().Load(partition, [this, partition, deadline, done = std::move(done)](const absl::Status& loaded) mutable {
+    if (!loaded.ok() || holder().OldestPending(partition) == 0) return done(loaded.ok());
+    Unsettled& unsettled = Track(partition);
+    if (SeemsToReachMajority(core_, partition)) unsettled.lacks_majority = false;
+    unsettled.waiters.push_back({unsettled.ballot, deadline, std::move(done)});
+    TellWaiters(partition, unsettled);
+  });
+}
+
+void EntrySettler::AwaitAllApplied(MonotonicTime deadline, absl::AnyInvocable<void(std::vector<PartitionId>)> done) {
+  if (!active_) return done({});
+  tasks_.Spawn(ApplyAll(deadline, std::move(done)));
+}
+
+Task<void> EntrySettler::ApplyAll(MonotonicTime deadline, absl::AnyInvocable<void(std::vector<PartitionId>)> done) {
+  while (next_unread_ < kPartitionCount && core_.env.clock.Now() < deadline) {
+    co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + kPatrolPause);
+  }
+  std::vector<PartitionId> pending;
+  for (uint32_t next = next_unread_; next < kPartitionCount; next += std::max(shards_, 1U)) {
+    pending.emplace_back(static_cast<uint16_t>(next));
+  }
+  std::vector<std::pair<PartitionId, Completion<bool>>> waits;
+  for (const auto& [partition, unsettled] : unsettled_) {
+    Completion<bool> wait = waits.emplace_back(partition, Completion<bool>()).second;
+    AwaitApplied(partition, deadline, [wait](bool applied) mutable { wait.Set(applied); });
+  }
+  for (const auto& [partition, wait] : waits) {
+    const bool applied = co_await wait;
+    if (!applied) pending.push_back(partition);
+  }
+  done(std::move(pending));
+}
+
+int EntrySettler::FirstPending(PartitionId from) const {
+  if (!active_) return kPartitionCount;
+  const int unread = std::clamp<int>(static_cast<int>(next_unread_), from.value(), kPartitionCount);
+  for (auto at = unsettled_.lower_bound(from); at != unsettled_.end() && at->first.value() < unread; ++at) {
+    if (!holder().IsLoaded(at->first) || holder().OldestPending(at->first) != 0) return at->first.value();
+  }
+  return unread;
+}
+
+bool EntrySettler::Drain(PartitionId partition, Era era) {
+  if (!active_ || !core_.ring->IsOwner(partition, core_.self)) return true;
+  // The leader of the round asks again.
+  LoadSlots(holder(), partition);
+  if (holder().Close(partition, era)) return true;
+  Track(partition).holds_reaping = true;
+  if (const KeyLoaderPtr loader = tenures_.Of(partition); loader != nullptr) loader->tenure().ComeToRest();
+  return false;
+}
+
+Task<void> EntrySettler::Patrol() {
+  do {
+    co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + kPatrolPause);
+    for (auto at = unsettled_.begin(); at != unsettled_.end();) {
+      auto& [partition, unsettled] = *at;
+      TellWaiters(partition, unsettled);
+      if (!holder().IsLoaded(partition)) LoadSlots(holder(), partition);
+      const bool holds_reaping = unsettled.holds_reaping && !holder().Slots(partition).newest().IsAtRest();
+      const bool is_open = !holder().IsLoaded(partition) || holder().OldestPending(partition) != 0 || holds_reaping;
+      if (!is_open && !unsettled.in_attempt) {
+        at = unsettled_.erase(at);
+        continue;
+      }
+      if (IsDue(partition, unsettled)) tasks_.Spawn(Attempt(partition));
+      ++at;
+    }
+  } while (!unsettled_.empty());
+  patrols_ = false;
+}
+
+bool EntrySettler::IsDue(PartitionId partition, const Unsettled& unsettled) const {
+  if (unsettled.in_attempt || attempts_ >= kSettleAttemptsMax || core_.draining) return false;
+  const std::span<const MemberId> owners = core_.ring->Owners(partition);
+  const auto self = std::ranges::find(owners, core_.self);
+  if (self == owners.end() || !holder().IsLoaded(partition)) return false;
+  const Duration patience = unsettled.waiters.empty() ? kOrphanAfter : PeerReach::kSilence;
+  return core_.env.clock.Now() >= unsettled.since + patience + kOwnerHeadStart * (self - owners.begin());
+}
+
+// A takeover unloads the keys of a sequencer that may be alive, so it comes last.
+Task<void> EntrySettler::Attempt(PartitionId partition) {
+  Unsettled& unsettled = unsettled_.at(partition);
+  unsettled.in_attempt = true;
+  ++attempts_;
+  const auto is_stuck = [&, ballot = unsettled.ballot] {
+    return unsettled.ballot == ballot && (unsettled.holds_reaping || holder().OldestPending(partition) != 0);
+  };
+  co_await ApplyPrevious(partition);
+  if (is_stuck()) {
+    co_await RepairSlots(&core_, partition);
+    co_await ApplyPrevious(partition);
+  }
+  if (is_stuck()) {
+    const bool has_majority = co_await TakeOver(partition);
+    unsettled.lacks_majority = !has_majority && is_stuck();
+  }
+  --attempts_;
+  unsettled.in_attempt = false;
+  unsettled.holds_reaping = false;
+  unsettled.since = core_.env.clock.Now();
+  TellWaiters(partition, unsettled);
+}
+
+Task<void> EntrySettler::ApplyPrevious(PartitionId partition) {
+  const EntrySlots slots = holder().Slots(partition);
+  const EntryHeader* const previous = slots.Find(slots.newest().previous);
+  if (previous == nullptr || holder().OldestPending(partition) != previous->batch.id) co_return;
+  absl::StatusOr<Entry> entry = co_await FetchEntry(&core_, core_.self, partition, previous->slot());
+  if (!entry.ok() || entry->header.batch != previous->batch) co_return;
+  Ending applying;
+  holder().Settle({partition, core_.ring->Epoch(partition), core_.reaping.eras.Now(partition)},
+                  {.entry = *std::move(entry)},
+                  [applying](absl::Status status) mutable { applying.Set(std::move(status)); });
+  const absl::Status applied = co_await applying;
+  core_.env.tracer.Event(Severity::kDebug, "StoredBatchApplied", {{"result", applied.ToString()}});
+}
+
+Task<bool> EntrySettler::TakeOver(PartitionId partition) {
+  if (!core_.ring->IsOwner(partition, core_.self)) co_return false;
+  const Completion<Votes> probing = ProbeHolders(core_, partition, PeerReach::kSilence);
+  const Votes probe = co_await probing;
+  if (!probe.status.ok()) co_return probe.refused;
+  if (const KeyLoaderPtr loader = tenures_.Of(partition); loader != nullptr) {
+    // A tenure that serves alone ends by itself now, and the one that has sent the entry is only slow.
+    Tenure& tenure = loader->tenure();
+    if (tenure.alone() || tenure.term() == TermOf(holder().Slots(partition).newest().ballot)) co_return true;
+    tenure.End();
+  }
+  const Ending opening = tenures_.Open(partition);
+  const absl::Status opened = co_await opening;
+  core_.env.tracer.Event(Severity::kDebug, "OrphanedEntryTaken", {{"result", opened.ToString()}});
+  co_return true;
+}
+
+}  // namespace henge

@@ -1,0 +1,178 @@
+#include "sequencer/terms/entry_holder.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "core/base/status_macros.h"
+
+namespace henge {
+
+void EntryHolder::OnWrite(const RecordKey& key, const Object& record) {
+  Partition& known = partitions_[key.partition];
+  if (record.empty()) {
+    // The partition is being given up or discarded, with all that was applied.
+    known.slots.headers[key == SlotKey(key.partition, 0) ? 0 : 1] = {};
+    known.applied = 0;
+    known.held.clear();
+    ++known.erasures;
+  } else {
+    known.slots.Merge(EntryHeader::Of(record));
+    DropUnneeded(key.partition);
+  }
+  changed_(key.partition);
+}
+
+void EntryHolder::Load(PartitionId partition, Done done) {
+  if (partitions_[partition].loaded) return done(absl::OkStatus());
+  const bool has_records = place_.batches.Root(partition) != 0;
+  LoadFrom(partition, has_records ? 0 : kEntrySlots, std::move(done));
+}
+
+void EntryHolder::LoadFrom(PartitionId partition, size_t slot, Done done) {
+  Partition& known = partitions_[partition];
+  if (slot == kEntrySlots) {
+    known.loaded = true;
+    changed_(partition);
+    return done(absl::OkStatus());
+  }
+  auto loaded = [this, &known, partition, slot, erasures = known.erasures,
+                 done = std::move(done)](const absl::StatusOr<ReadReply>& read) mutable {
+    if (!read.ok()) return done(read.status());
+    if (known.erasures != erasures) return LoadFrom(partition, slot, std::move(done));
+    if (read->found) {
+      const absl::StatusOr<Entry> entry = Entry::FromRecord(read->object);
+      if (!entry.ok()) return done(entry.status());
+      known.slots.Merge(entry->header);
+    }
+    LoadFrom(partition, slot + 1, std::move(done));
+  };
+  place_.local.ReadStored(SlotKey(partition, slot), std::move(loaded));
+}
+
+// A batch is applied only after a majority has applied all earlier ones, and a floor rises only above settled ones.
+bool EntryHolder::IsSettled(PartitionId partition, const BatchName& batch) {
+  return batch.id <= partitions_[partition].applied || batch.era < place_.reaping.eras.Of(partition).floor;
+}
+
+uint64_t EntryHolder::OldestPending(PartitionId partition) {
+  const Partition& known = partitions_[partition];
+  uint64_t oldest = 0;
+  const auto consider = [&](const BatchName& batch) {
+    if (!IsSettled(partition, batch) && (oldest == 0 || batch.id < oldest)) oldest = batch.id;
+  };
+  const EntryHeader& newest = known.slots.newest();
+  consider(newest.batch);
+  if (known.slots.Find(newest.previous) != nullptr) consider(newest.previous);
+  for (const std::shared_ptr<Held>& held : known.held) {
+    if (held->writes > 0) consider(held->name);
+  }
+  return oldest;
+}
+
+// An earlier process may have closed any era up to the present one.
+Era EntryHolder::Closed(PartitionId partition) {
+  std::optional<Era>& closed = partitions_[partition].closed;
+  if (!closed.has_value()) closed = place_.reaping.eras.Now(partition);
+  return *closed;
+}
+
+bool EntryHolder::Close(PartitionId partition, Era era) {
+  Partition& known = partitions_[partition];
+  if (!known.loaded || !known.slots.newest().IsSettledBefore(era)) return false;
+  known.closed = std::max(Closed(partition), era);
+  return true;
+}
+
+std::shared_ptr<EntryHolder::Held> EntryHolder::FindHeld(PartitionId partition, const BatchName& batch) {
+  const std::vector<std::shared_ptr<Held>>& held = partitions_[partition].held;
+  const auto found = std::ranges::find(held, batch, &Held::name);
+  return found == held.end() ? nullptr : *found;
+}
+
+std::shared_ptr<EntryHolder::Held> EntryHolder::Hold(PartitionId partition, Entry entry) {
+  if (IsSettled(partition, entry.header.batch)) return nullptr;
+  if (std::shared_ptr<Held> held = FindHeld(partition, entry.header.batch); held != nullptr) return held;
+  return partitions_[partition].held.emplace_back(
+      std::make_shared<Held>(Held{.name = entry.header.batch, .body = std::move(entry.body)}));
+}
+
+void EntryHolder::DropUnneeded(PartitionId partition) {
+  Partition& known = partitions_[partition];
+  const EntryHeader& newest = known.slots.newest();
+  std::erase_if(known.held, [&](const std::shared_ptr<Held>& held) {
+    const bool replaced = held->name.id < newest.ballot && held->name != newest.batch && held->name != newest.previous;
+    return held->writes == 0 && (replaced || IsSettled(partition, held->name));
+  });
+}
+
+void EntryHolder::Take(const Place& place, Offer offer, absl::AnyInvocable<void(absl::StatusOr<bool>)> done) {
+  const PartitionId partition = place.partition;
+  const EntryHeader header = offer.message.entry.header;
+  const bool needs_previous = !IsSettled(partition, header.previous);
+  std::shared_ptr<Held> previous = needs_previous ? FindHeld(partition, header.previous) : nullptr;
+  const bool complete = !needs_previous || previous != nullptr;
+
+  BatchReplica::Merges merges{.stores = offer.message.stores, .own = offer.own};
+  merges.records.push_back({SlotKey(partition, header.slot()), offer.message.entry.ToRecord(partition)});
+  merges.admit = [this, partition, header, admit = std::move(offer.admit)]() mutable {
+    if (!header.opens && !header.batch.empty() && header.batch.era < Closed(partition)) {
+      return absl::OutOfRangeError("stale era: a round of reaping has begun since the batch was made");
+    }
+    HENGE_RETURN_IF_ERROR(admit());
+    partitions_[partition].slots.Merge(header);
+    changed_(partition);
+    return absl::OkStatus();
+  };
+  // The next entry may come before this one is written, if the other holders are faster.
+  const std::shared_ptr<Held> held = Hold(partition, std::move(offer.message.entry));
+  Write(place, std::move(merges), std::move(previous),
+        [this, partition, held, complete, done = std::move(done)](absl::Status stored) mutable {
+          if (stored.ok()) return done(complete);
+          // A batch that the disk has refused must not get in with the next entry.
+          if (held != nullptr && held->writes == 0) std::erase(partitions_[partition].held, held);
+          done(std::move(stored));
+        });
+}
+
+void EntryHolder::Settle(const Place& place, EntryMessage message, Done done) {
+  // The disk has admitted a batch that lies in a slot.
+  const bool stores = message.stores && Slots(place.partition).Find(message.entry.header.batch) == nullptr;
+  if (absl::Status room = place_.local.AdmitWrite(/*tombstone=*/!stores); !room.ok()) return done(std::move(room));
+  std::shared_ptr<Held> held = Hold(place.partition, std::move(message.entry));
+  if (held == nullptr) return done(absl::OkStatus());
+  Write(place, {.stores = stores, .admit = [] { return absl::OkStatus(); }}, std::move(held), std::move(done));
+}
+
+void EntryHolder::Write(const Place& place, BatchReplica::Merges merges, std::shared_ptr<Held> committed, Done done) {
+  const PartitionId partition = place.partition;
+  if (committed != nullptr) {
+    absl::StatusOr<RecordBatch> batch = RecordBatch::Decode(committed->body, partition);
+    if (!batch.ok()) return done(batch.status());
+    std::ranges::move(merges.records, std::back_inserter(batch->records));
+    merges.records = std::move(batch->records);
+    merges.admit = [this, partition, era = committed->name.era, results = std::move(batch->results),
+                    admit = std::move(merges.admit)]() mutable {
+      if (era < place_.reaping.eras.Of(partition).floor) {
+        return absl::OutOfRangeError("stale era: deleted records may have been erased since the batch was made");
+      }
+      HENGE_RETURN_IF_ERROR(admit());
+      log_.NoteCommitted(std::move(results), clock_.Now());
+      return absl::OkStatus();
+    };
+    ++committed->writes;
+  }
+  auto written = [this, partition, committed, erasures = partitions_[partition].erasures,
+                  done = std::move(done)](absl::Status stored) mutable {
+    Partition& known = partitions_[partition];
+    if (committed != nullptr) {
+      --committed->writes;
+      if (stored.ok() && known.erasures == erasures) known.applied = std::max(known.applied, committed->name.id);
+    }
+    DropUnneeded(partition);
+    changed_(partition);
+    done(std::move(stored));
+  };
+  place_.batches.MergeAll(place, std::move(merges), std::move(written));
+}
+
+}  // namespace henge

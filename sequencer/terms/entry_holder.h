@@ -1,0 +1,92 @@
+// A holder's side of entries: it stores them as pending, and applies a batch once it hears that a majority has it
+// (T41).
+//
+// Owned by the Voter, on its loop. It mirrors the headers in its slots, whoever writes them. Each `done` runs once,
+// perhaps inside the call.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "core/base/partition_table.h"
+#include "core/model/entries/entry_message.h"
+#include "core/model/types/batch_log.h"
+#include "core/runtime/clock.h"
+#include "sequencer/terms/voter_place.h"
+
+namespace henge {
+
+class EntryHolder {
+ public:
+  using Place = BatchReplica::Place;
+  using Done = absl::AnyInvocable<void(absl::Status)>;
+
+  // All outlive it. `log` gets the results of the batches that it applies.
+  EntryHolder(const VoterPlace& place, const Clock& clock, BatchLog& log) : place_(place), clock_(clock), log_(log) {}
+
+  // `changed` runs when a partition's slots or its applied batches change. It must not call the store.
+  void OnChange(std::function<void(PartitionId)> changed) { changed_ = std::move(changed); }
+  // Somebody else writes a slot. `record` is empty for an erasure.
+  void OnWrite(const RecordKey& key, const Object& record);
+
+  // Reads the slots, once in each process. The two questions below need it.
+  void Load(PartitionId partition, Done done);
+  bool IsLoaded(PartitionId partition) { return partitions_[partition].loaded; }
+  const EntrySlots& Slots(PartitionId partition) { return partitions_[partition].slots; }
+  // The id of the oldest batch that may be acknowledged and that this store holds only as an entry; 0 if there is none.
+  uint64_t OldestPending(PartitionId partition);
+
+  // No new batch from before this era is taken (T44).
+  Era Closed(PartitionId partition);
+  // Raises that era, unless an older batch may yet be applied. Returns whether it has.
+  bool Close(PartitionId partition, Era era);
+
+  struct Offer {
+    EntryMessage message;
+    bool own = false;                          // of this shard's sequencer
+    absl::AnyInvocable<absl::Status()> admit;  // as in BatchReplica::Merges
+  };
+  // Stores the entry, and applies the batch before it in the same write. `done` gets false if it lacks that batch.
+  void Take(const Place& place, Offer offer, absl::AnyInvocable<void(absl::StatusOr<bool>)> done);
+  // Applies the batch of an entry that a majority has taken.
+  void Settle(const Place& place, EntryMessage message, Done done);
+
+ private:
+  // The body of an entry, so that the next one needs no read.
+  struct Held {
+    BatchName name;
+    std::string body;
+    int writes = 0;  // that are applying it
+  };
+  struct Partition {
+    EntrySlots slots;
+    bool loaded = false;
+    uint32_t erasures = 0;
+    uint64_t applied = 0;  // the newest batch that this process has applied, durably
+    std::optional<Era> closed;
+    std::vector<std::shared_ptr<Held>> held;
+  };
+
+  void LoadFrom(PartitionId partition, size_t slot, Done done);
+  // Whether this store needs nothing more of the batch: it has applied it, or a majority has, or nobody ever will.
+  bool IsSettled(PartitionId partition, const BatchName& batch);
+  std::shared_ptr<Held> FindHeld(PartitionId partition, const BatchName& batch);
+  std::shared_ptr<Held> Hold(PartitionId partition, Entry entry);
+  void DropUnneeded(PartitionId partition);
+  // Writes `merges` together with the records of `committed`, which may be null.
+  void Write(const Place& place, BatchReplica::Merges merges, std::shared_ptr<Held> committed, Done done);
+
+  const VoterPlace& place_;
+  const Clock& clock_;
+  BatchLog& log_;
+  std::function<void(PartitionId)> changed_ = [](PartitionId) {};
+  PartitionTable<Partition> partitions_;
+};
+
+}  // namespace henge

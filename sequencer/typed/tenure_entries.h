@@ -1,0 +1,68 @@
+// The part of a tenure that replicates its batches as entries (docs/design/0073-whole-batches.md).
+//
+// Owned by its Tenure, which has a term; on the sequencer's loop. The caller of a task keeps the tenure, and runs one
+// task at a time (T5).
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/model/entries/entry_message.h"
+#include "core/model/types/batch_message.h"
+#include "sequencer/terms/vote_round.h"
+
+namespace henge {
+
+class Tenure;
+
+// The slots of the holders that have promised a new term.
+struct EntryReports {
+  std::vector<MemberId> members;
+  std::vector<EntrySlots> slots;  // of each
+  Era closed;                     // the newest that any has named
+};
+
+class TenureEntries {
+ public:
+  explicit TenureEntries(Tenure& tenure) : tenure_(tenure) {}
+
+  // Decides on the batches that earlier terms have left pending (T42). Afterwards a majority and this node have applied
+  // those that count.
+  Task<absl::Status> Open(EntryReports reports);
+
+  struct Addition {
+    RecordBatch stored;  // its records and results; both may be empty
+    Era era;
+    std::string caches;          // as in EntryMessage
+    std::shared_ptr<void> keys;  // is kept until a majority and this node have applied the batch
+  };
+  // Ends once a majority has the next entry, and has applied the batch before.
+  Task<absl::Status> Append(Addition addition, RoundWishes wishes);
+
+  // Tells the holders that the last batch counts, since no entry will follow.
+  void End();
+
+  // The last entry that a majority has taken.
+  const EntryHeader& last() const { return last_; }
+  // Holders take no batch of an earlier era.
+  Era closed() const { return closed_; }
+
+ private:
+  struct Sent {
+    EntryMessage message;
+    std::vector<ScannedRecord> records = {};  // for hints
+    std::shared_ptr<void> keys = {};
+  };
+
+  // The entry with `batch`, from a holder that has reported it; null if `batch` is empty.
+  Task<absl::StatusOr<std::shared_ptr<Sent>>> Fetch(const EntryReports* reports, BatchName batch);
+  Task<absl::Status> Send(std::shared_ptr<Sent> sent, RoundWishes wishes);
+
+  Tenure& tenure_;
+  EntryHeader last_;
+  std::shared_ptr<Sent> unapplied_;  // the batch that the next entry names as the previous one
+  Era closed_;
+};
+
+}  // namespace henge

@@ -1,0 +1,235 @@
+// T41 to T44 on whole nodes: a batch takes effect whole or never, and one that was acknowledged is seen by all readers.
+#include <algorithm>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "core/model/entries/entry.h"
+#include "tests/scenario/backup_command.h"
+#include "tests/scenario/typed/dispatcher_scene.h"
+#include "tests/sim/cluster/command_client.h"
+
+namespace henge::sim {
+namespace whole_batches_test {
+
+using std::chrono::microseconds;
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+using ::testing::ElementsAre;
+
+constexpr char kTransfer[] =
+    "local from, to = redis.call('get', KEYS[1]), redis.call('get', KEYS[2]) "
+    "redis.call('set', KEYS[1], from - ARGV[1]) return redis.call('set', KEYS[2], to + ARGV[1])";
+
+// A base, so that it outlives the scene.
+struct WithBackups {
+  SimBackupFolder folder;
+};
+
+class WholeBatchesScenario : protected WithBackups, public DispatcherScene {
+ protected:
+  explicit WholeBatchesScenario(LevelRange levels = kKnownLevels)
+      : DispatcherScene({.shards = 2,
+                         .reaping = {.interval = seconds(1)},
+                         .upgrade = {.levels = levels, .delay = seconds(1)},
+                         .backups = &folder}) {}
+
+  void SetUp() override {
+    DispatcherScene::SetUp();
+    Order({.name = "redis-0", .kind = "typed", .redis_db = 0});
+    ASSERT_EQ(Do(owners_[0], {"MSET", "a", "1000", "b", "1000", "c", "1000"}), "+OK\r\n");
+    scene_.Run(milliseconds(100));
+  }
+
+  CommandEnd Run(int node, CommandWords words, const char* bucket = "redis-0") {
+    return AwaitCommands(scene_.scheduler(), scene_.node(node),
+                         {.bucket = bucket, .commands = {std::move(words)}, .budget = seconds(5)});
+  }
+  std::string Accounts(int node) {
+    const CommandEnd read = Run(node, {"MGET", "a", "b", "c"});
+    std::string all = read.value.text;
+    for (const RespValue& one : read.value.elements) absl::StrAppend(&all, all.empty() ? "" : " ", one.text);
+    return all;
+  }
+  RecordKey KeyOf(const std::string& key, const char* bucket = "redis-0") {
+    return StoredKey(*State(other_).FindBucket(bucket), key);
+  }
+  int Copies(const RecordKey& key) {
+    return std::ranges::count_if(owners_, [&](int owner) { return !scene_.node(owner).ReadRecord(key).empty(); });
+  }
+  void CutPower() {
+    for (int node = 1; node <= scene_.size(); ++node) scene_.node(node).PowerLoss();
+    scene_.Heal();
+  }
+  void StartAllBut(int absent) {
+    for (int node = 1; node <= scene_.size(); ++node) {
+      if (node != absent) scene_.Start(node);
+    }
+  }
+  // The write is acknowledged, and no holder has applied it.
+  void SetAndCutPower(const std::string& key, const char* bucket = "redis-0") {
+    ASSERT_TRUE(Run(owners_[0], {"SET", key, "v"}, bucket).exclusive);
+    CutPower();
+    StartAllBut(0);
+    ASSERT_EQ(Copies(KeyOf(key, bucket)), 0);
+  }
+
+  // Only the last owner has a transfer when all nodes lose power. The next transfer runs before `absent` is back.
+  std::string TransferTwiceAroundAPowerCut(int absent) {
+    scene_.Cut(owners_[0], owners_[1]);
+    scene_.Cut(owners_[2], owners_[0]);
+    Send(owners_[0], {.commands = {{"EVAL", kTransfer, "2", "a", "b", "100"}}});
+    scene_.Run(milliseconds(50));
+    CutPower();
+    StartAllBut(absent);
+    EXPECT_TRUE(Run(owners_[0], {"EVAL", kTransfer, "2", "b", "c", "1"}).exclusive);
+    scene_.Start(absent);
+    scene_.Run(seconds(60));
+    scene_.node(owners_[0]).Kill();
+    return Accounts(owners_[2]);
+  }
+};
+
+TEST_F(WholeBatchesScenario, T41ABatchThatATermHasMissedNeverTurnsUp) {
+  EXPECT_EQ(TransferTwiceAroundAPowerCut(owners_[2]), "1000 999 1001");
+}
+
+TEST_F(WholeBatchesScenario, T42ABatchThatATermFindsCountsWhole) {
+  EXPECT_EQ(TransferTwiceAroundAPowerCut(owners_[1]), "900 1099 1001");
+}
+
+class FormerLevelScenario : public WholeBatchesScenario {
+ protected:
+  FormerLevelScenario() : WholeBatchesScenario({kLevelFirst, kLevelOfTerms}) {}
+};
+
+TEST_F(FormerLevelScenario, WithoutEntriesHalfOfATransferStays) {
+  EXPECT_EQ(TransferTwiceAroundAPowerCut(owners_[2]), "900 999 1001");
+}
+
+TEST_F(FormerLevelScenario, EntriesBeginWithTheLevelAndNoCommandFailsForIt) {
+  const RecordKey slot = SlotKey(KeyOf("a").partition, 1);
+  for (int node = 1; node <= scene_.size(); ++node) {
+    ASSERT_TRUE(Run(other_, {"INCR", "a"}).exclusive);
+    ASSERT_EQ(Copies(slot), 0);
+    scene_.node(node).Kill();
+    scene_.node(node).Install(kKnownLevels);
+    scene_.Start(node);
+    scene_.Run(milliseconds(500));
+  }
+  int64_t count = 0;
+  for (int after = 0; after < 20 && count < 5000; after += State(other_).level == kLevelOfWholeBatches ? 1 : 0) {
+    const CommandEnd end = Run(other_, {"INCR", "n"});
+    ASSERT_EQ(end.value.integer, ++count) << end.value.text;
+    scene_.Run(milliseconds(5));
+  }
+  EXPECT_EQ(Copies(slot), 3);
+}
+
+TEST_F(WholeBatchesScenario, T43APendingBatchIsAppliedAlthoughNoClientComes) {
+  SetAndCutPower("pending");
+  scene_.Run(seconds(5));
+  EXPECT_EQ(Copies(KeyOf("pending")), 3);
+}
+
+TEST_F(WholeBatchesScenario, T43AScanWaitsForAPendingBatch) {
+  SetAndCutPower("pending");
+  const absl::StatusOr<std::vector<std::string>> keys = scene_.Scan(other_, {.bucket = "redis-0", .prefix = "p"});
+  ASSERT_TRUE(keys.ok()) << keys.status();
+  EXPECT_THAT(*keys, ElementsAre("pending"));
+}
+
+TEST_F(WholeBatchesScenario, T43AScanOfASpreadBucketPassesOverNoPendingBatch) {
+  Order({.name = "spread", .kind = "typed", .placement = "spread"});
+  ASSERT_TRUE(Run(owners_[0], {"SET", tag_, "v"}, "spread").exclusive);
+  scene_.node(owners_[0]).Kill();
+  const absl::StatusOr<std::vector<std::string>> keys = scene_.Scan(other_, {.bucket = "spread"});
+  ASSERT_TRUE(keys.ok()) << keys.status();
+  EXPECT_THAT(*keys, ElementsAre(tag_));
+}
+
+TEST_F(WholeBatchesScenario, T43ABackupHasAPendingBatch) {
+  using Action = BackupOrder::Action;
+  SetAndCutPower("pending");
+  for (const Action step : {Action::kHold, Action::kTake}) {
+    for (int node = 1; node <= scene_.size(); ++node) {
+      const BackupOrder order{.action = step, .name = "b", .number = 1, .state = State(node).version};
+      ASSERT_EQ(BackupCommand(scene_, node).Order(order), absl::OkStatus());
+    }
+  }
+  scene_.Run(seconds(10));
+  Order({.name = "copy", .kind = "typed"});
+  BackupCommand command(scene_, other_);
+  ASSERT_EQ(
+      command.Order({.action = Action::kRestore, .name = "b", .buckets = {{"redis-0", "copy", RestoreInto::kNew}}}),
+      absl::OkStatus());
+  ASSERT_EQ(command.EndOfWork(std::nullopt), absl::OkStatus());
+  EXPECT_EQ(Run(other_, {"GET", "pending"}, "copy").value.text, "v");
+}
+
+TEST_F(WholeBatchesScenario, T9APendingBatchOutlastsTheLossOfOneOfItsTwoDisks) {
+  planned_alarm_ = "StoreReplaced";
+  scene_.Isolate(owners_[2]);
+  ASSERT_TRUE(Run(owners_[0], {"EVAL", kTransfer, "2", "a", "b", "100"}).exclusive);
+  CutPower();
+  scene_.node(owners_[0]).Wipe();
+  StartAllBut(0);
+  scene_.Run(seconds(5));
+  ASSERT_TRUE(scene_.Until([this] { return scene_.Settled(); }, seconds(120)));
+  scene_.node(owners_[1]).Kill();
+  EXPECT_EQ(Accounts(owners_[2]), "900 1100 1000");
+}
+
+// The slots keep the write, since its sequencer dies before it frees them. The delete goes through no entry.
+TEST_F(WholeBatchesScenario, T44AnEntryBringsNoErasedKeyBack) {
+  const RecordKey key = KeyOf("a");
+  scene_.node(owners_[0]).Kill();
+  scene_.node(owners_[1]).Kill();
+  const CommandEnd deleted = Run(owners_[2], {"DEL", "a"});
+  ASSERT_EQ(deleted.value.integer, 1) << deleted.value.text;
+  ASSERT_FALSE(deleted.exclusive);
+  scene_.Start(owners_[0]);
+  scene_.Start(owners_[1]);
+  for (int waited = 0; Copies(key) > 0; scene_.Run(seconds(1))) ASSERT_LT(++waited, 120) << "it is not erased";
+  CutPower();
+  StartAllBut(0);
+  scene_.Run(seconds(10));
+  EXPECT_EQ(Do(other_, {"EXISTS", "a"}), ":0\r\n");
+}
+
+TEST_F(WholeBatchesScenario, T30ALongItemIsPoppedOnceWheneverTheSequencerDies) {
+  const std::string item(100'000, 'x');
+  for (int delay = 0; delay < 6'000; delay += 400) {
+    ASSERT_EQ(Run(owners_[0], {"RPUSH", "q", item}).value.integer, 1);
+    scene_.Run(milliseconds(100));
+    const Pending pop = Send(other_, {.commands = {{"LPOP", "q"}}});
+    scene_.Run(microseconds(delay));
+    scene_.node(owners_[0]).Kill();
+    const std::string reply = Await(pop).replies.at(0);
+    ASSERT_GT(reply.size(), item.size()) << delay << ": " << reply;
+    scene_.Start(owners_[0]);
+    scene_.Run(seconds(12));
+  }
+  EXPECT_GT(scene_.Count("JobFound"), 0);
+}
+
+TEST_F(WholeBatchesScenario, T7ANodeThatWakesFromAPauseDoesNotServeAlone) {
+  Order({.name = "spread", .kind = "typed", .placement = "spread"});
+  for (int delay = 0; delay < 400; delay += 40) {
+    // Each key is the first of its partition, so the pause falls into an election.
+    const std::string key = absl::StrCat("n", delay);
+    const std::vector<int> owners = scene_.Owners(key);
+    const Pending first = Send(owners[0], {.bucket = "spread", .commands = {{"INCR", key}}});
+    scene_.Run(microseconds(delay));
+    scene_.node(owners[0]).Pause();
+    const Pending second = Send(owners[1], {.bucket = "spread", .commands = {{"INCR", key}}});
+    scene_.Run(milliseconds(1500));
+    scene_.node(owners[0]).Resume();
+    const std::set<std::string> replies = {Await(first).replies.at(0), Await(second).replies.at(0)};
+    EXPECT_THAT(replies, ElementsAre(":1\r\n", ":2\r\n")) << delay;
+    scene_.Run(seconds(12));
+  }
+  EXPECT_EQ(scene_.Count("ServingAlone"), 0);
+}
+
+}  // namespace whole_batches_test
+}  // namespace henge::sim

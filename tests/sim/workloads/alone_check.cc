@@ -1,0 +1,63 @@
+#include "tests/sim/workloads/alone_check.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "core/model/terms/ballots.h"
+
+namespace henge::sim {
+namespace {
+
+constexpr Duration kReachStep = std::chrono::milliseconds(10);
+// A node waits for a second. Lost messages and slow links may hide a majority for a part of that.
+constexpr Duration kLostAtLeast = std::chrono::milliseconds(500);
+// A probe that was sent during the outage has to time out, and the writes have to be shared.
+constexpr Duration kTimeToRejoin = std::chrono::seconds(3);
+
+bool HasVote(SimNode& holder, PartitionId partition) {
+  Node& node = holder.node();
+  const Member* const member = node.ring()->state().FindMember(holder.member());
+  return member != nullptr && member->store == holder.store_id() && !node.unsure().contains(partition);
+}
+
+}  // namespace
+
+void AloneCheck::Start(std::vector<PartitionId> partitions, SimTime until) {
+  partitions_ = std::move(partitions);
+  until_ = until;
+  Look();
+}
+
+bool AloneCheck::ReachesMajority(SimNode& owner, PartitionId partition) const {
+  const RingPtr ring = owner.node().ring();
+  const HostId host = HostOf(owner.member());
+  std::vector<MemberId> whole;
+  std::vector<MemberId> all;
+  for (const MemberId holder : HoldersOf(*ring, partition)) {
+    if (holder.value() > world_.nodes.size()) continue;
+    SimNode& node = *world_.nodes[holder.value() - 1];
+    const bool is_cut = world_.network.IsCut(host, HostOf(holder)) || world_.network.IsCut(HostOf(holder), host);
+    if (!node.running() || node.paused() || is_cut) continue;
+    all.push_back(holder);
+    if (HasVote(node, partition)) whole.push_back(holder);
+  }
+  return IsQuorum(*ring, partition, whole, all);
+}
+
+void AloneCheck::Look() {
+  for (const std::unique_ptr<SimNode>& node : world_.nodes) {
+    if (!node->running() || node->paused()) continue;
+    for (const PartitionId partition : partitions_) {
+      if (!node->node().ring()->IsOwner(partition, node->member())) continue;
+      Reach& reach = reach_[{node->member(), partition}];
+      // A link that flaps may be up only between the probes, so time with a majority counts for less.
+      reach.lost += ReachesMajority(*node, partition) ? -kReachStep / 2 : kReachStep;
+      reach.lost = std::clamp(reach.lost, Duration{0}, kLostAtLeast);
+      reach.excused = reach.lost == kLostAtLeast ? kTimeToRejoin : reach.excused - kReachStep;
+      if (reach.excused > Duration{0}) excused_at_ = world_.scheduler.now() + kReachStep;
+    }
+  }
+  if (world_.scheduler.now() < until_) world_.scheduler.After(kReachStep, [this] { Look(); });
+}
+
+}  // namespace henge::sim
