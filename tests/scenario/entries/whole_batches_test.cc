@@ -81,7 +81,8 @@ class WholeBatchesScenario : protected WithBackups, public DispatcherScene {
     scene_.Run(milliseconds(50));
     CutPower();
     StartAllBut(absent);
-    EXPECT_TRUE(Run(owners_[0], {"EVAL", kTransfer, "2", "b", "c", "1"}).exclusive);
+    EXPECT_TRUE(Run(owners_[0], {"GET", "c"}).exclusive);
+    EXPECT_EQ(Run(owners_[0], {"EVAL", kTransfer, "2", "b", "c", "1"}).value.text, "OK");
     scene_.Start(absent);
     scene_.Run(seconds(60));
     scene_.node(owners_[0]).Kill();
@@ -184,6 +185,7 @@ TEST_F(WholeBatchesScenario, T44AnEntryBringsNoErasedKeyBack) {
   const RecordKey key = KeyOf("a");
   scene_.node(owners_[0]).Kill();
   scene_.node(owners_[1]).Kill();
+  ASSERT_EQ(Run(owners_[2], {"GET", "a"}).value.text, "1000");
   const CommandEnd deleted = Run(owners_[2], {"DEL", "a"});
   ASSERT_EQ(deleted.value.integer, 1) << deleted.value.text;
   ASSERT_FALSE(deleted.exclusive);
