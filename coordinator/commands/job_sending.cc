@@ -20,6 +20,9 @@
 namespace henge {
 namespace {
 
+// FLUSHALL needs one for each database, and a takeover makes all of them useless.
+constexpr int kListingsOfJobMax = 4 * kRedisDatabases;
+
 size_t RepliesOwed(const CommandJob& job) { return job.transaction ? 1 : job.commands.size(); }
 
 bool KnowsBucketsOf(const CommandJob& job, const ClusterState& state) {
@@ -116,14 +119,16 @@ Task<absl::Status> AddListing(DispatchCall* call, JobDatabase* database) {
   co_return absl::OkStatus();
 }
 
-// Each need is met once at most, so a job can't ask forever.
+// Each need is met once at most, so a job can't ask forever. Only a listing may have to be renewed.
 Task<absl::Status> MeetNeed(DispatchCall* call, const Bucket* selected, const JobResult* result, CommandJob* job) {
   const auto known = std::ranges::find(job->databases, result->database, &JobDatabase::number);
   const bool is_known = known != job->databases.end();
   if (result->need == JobResult::Need::kDatabase && !is_known && result->database >= 0) {
     co_return co_await AddDatabase(call, selected, result->database, job);
   }
-  if (result->need == JobResult::Need::kListing && is_known && !known->listing.has_value()) {
+  if (result->need == JobResult::Need::kListing && is_known &&
+      (!known->listing.has_value() || result->listing_mark != 0)) {
+    known->listing_mark = result->listing_mark;
     co_return co_await AddListing(call, &*known);
   }
   co_return absl::InternalError("the sequencer has neither run the command nor asked for anything new");
@@ -183,6 +188,7 @@ Task<void> AdvanceJob(DispatchCall* call, const Bucket* bucket, RoutedJob* route
                          .patient = true,
                          .repeatable = !routed->writes && std::ranges::all_of(job.commands, IsRepeatable)};
   std::vector<CommandWords> held_back;
+  int listings = 0;
   for (const size_t before = routed->replies.size(); routed->replies.size() == before;) {
     NameJob(call->core(), &envelope);
     const MonotonicTime sent = call->core().env.clock.Now();
@@ -205,6 +211,12 @@ Task<void> AdvanceJob(DispatchCall* call, const Bucket* bucket, RoutedJob* route
     if (result->need == JobResult::Need::kListing && RepliesOwed(job) > 1) {
       std::move(job.commands.begin() + 1, job.commands.end(), std::back_inserter(held_back));
       job.commands.resize(1);
+    }
+    if (result->need == JobResult::Need::kListing && ++listings > kListingsOfJobMax) {
+      TakeReplies(
+          {call->Fail(absl::AbortedError("keys are written faster than they can be listed: send the command alone"))},
+          routed);
+      break;
     }
     const absl::Status met = co_await MeetNeed(call, bucket, &*result, &job);
     if (!met.ok()) TakeReplies({call->Fail(met)}, routed);

@@ -13,6 +13,8 @@ void EntryHolder::OnWrite(const RecordKey& key, const Object& record) {
     // The partition is being given up or discarded, with all that was applied.
     known.slots.headers[key == SlotKey(key.partition, 0) ? 0 : 1] = {};
     known.applied = 0;
+    known.unbroken_until = 0;
+    known.unbroken_since.reset();
     known.held.clear();
     ++known.erasures;
   } else {
@@ -69,6 +71,19 @@ uint64_t EntryHolder::OldestPending(PartitionId partition) {
   return oldest;
 }
 
+EntryReport EntryHolder::Report(PartitionId partition, std::string recall) {
+  const Partition& known = partitions_[partition];
+  const MonotonicTime now = clock_.Now();
+  return {known.slots, Closed(partition), std::move(recall), known.unbroken_until,
+          now - known.unbroken_since.value_or(now)};
+}
+
+void EntryHolder::NoteKnown(PartitionId partition, uint64_t index) {
+  Partition& known = partitions_[partition];
+  if (index > known.unbroken_until || !known.unbroken_since.has_value()) known.unbroken_since = clock_.Now();
+  known.unbroken_until = std::max(known.unbroken_until, index + 1);
+}
+
 // An earlier process may have closed any era up to the present one.
 Era EntryHolder::Closed(PartitionId partition) {
   std::optional<Era>& closed = partitions_[partition].closed;
@@ -92,8 +107,8 @@ std::shared_ptr<EntryHolder::Held> EntryHolder::FindHeld(PartitionId partition, 
 std::shared_ptr<EntryHolder::Held> EntryHolder::Hold(PartitionId partition, Entry entry) {
   if (IsSettled(partition, entry.header.batch)) return nullptr;
   if (std::shared_ptr<Held> held = FindHeld(partition, entry.header.batch); held != nullptr) return held;
-  return partitions_[partition].held.emplace_back(
-      std::make_shared<Held>(Held{.name = entry.header.batch, .body = std::move(entry.body)}));
+  return partitions_[partition].held.emplace_back(std::make_shared<Held>(
+      Held{.name = entry.header.batch, .index = entry.header.index, .body = std::move(entry.body)}));
 }
 
 void EntryHolder::DropUnneeded(PartitionId partition) {
@@ -120,6 +135,8 @@ void EntryHolder::Take(const Place& place, Offer offer, absl::AnyInvocable<void(
     }
     HENGE_RETURN_IF_ERROR(admit());
     partitions_[partition].slots.Merge(header);
+    // An opening also leaves out a batch that a majority has applied.
+    if (!header.opens && header.previous.empty() && header.index > 0) NoteKnown(partition, header.index - 1);
     changed_(partition);
     return absl::OkStatus();
   };
@@ -150,13 +167,14 @@ void EntryHolder::Write(const Place& place, BatchReplica::Merges merges, std::sh
     if (!batch.ok()) return done(batch.status());
     std::ranges::move(merges.records, std::back_inserter(batch->records));
     merges.records = std::move(batch->records);
-    merges.admit = [this, partition, era = committed->name.era, results = std::move(batch->results),
-                    admit = std::move(merges.admit)]() mutable {
+    merges.admit = [this, partition, era = committed->name.era, index = committed->index,
+                    results = std::move(batch->results), admit = std::move(merges.admit)]() mutable {
       if (era < place_.reaping.eras.Of(partition).floor) {
         return absl::OutOfRangeError("stale era: deleted records may have been erased since the batch was made");
       }
       HENGE_RETURN_IF_ERROR(admit());
       log_.NoteCommitted(std::move(results), clock_.Now());
+      NoteKnown(partition, index);
       return absl::OkStatus();
     };
     ++committed->writes;

@@ -35,16 +35,16 @@ class EntryHolder {
   // Somebody else writes a slot. `record` is empty for an erasure.
   void OnWrite(const RecordKey& key, const Object& record);
 
-  // Reads the slots, once in each process. The two questions below need it.
+  // Reads the slots, once in each process. The questions below need it.
   void Load(PartitionId partition, Done done);
   bool IsLoaded(PartitionId partition) { return partitions_[partition].loaded; }
   const EntrySlots& Slots(PartitionId partition) { return partitions_[partition].slots; }
   // The id of the oldest batch that may be acknowledged and that this store holds only as an entry; 0 if there is none.
   uint64_t OldestPending(PartitionId partition);
+  EntryReport Report(PartitionId partition, std::string recall);
 
-  // No new batch from before this era is taken (T44).
-  Era Closed(PartitionId partition);
-  // Raises that era, unless an older batch may yet be applied. Returns whether it has.
+  // Takes no new batch from before `era` any more, unless an older one may yet be applied (T44). Returns whether it
+  // does.
   bool Close(PartitionId partition, Era era);
 
   struct Offer {
@@ -61,6 +61,7 @@ class EntryHolder {
   // The body of an entry, so that the next one needs no read.
   struct Held {
     BatchName name;
+    uint64_t index = 0;
     std::string body;
     int writes = 0;  // that are applying it
   };
@@ -70,9 +71,14 @@ class EntryHolder {
     uint32_t erasures = 0;
     uint64_t applied = 0;  // the newest batch that this process has applied, durably
     std::optional<Era> closed;
+    uint64_t unbroken_until = 0;  // as in EntryReport
+    std::optional<MonotonicTime> unbroken_since;
     std::vector<std::shared_ptr<Held>> held;
   };
 
+  Era Closed(PartitionId partition);
+  // The log has all results of the committed entry with this index.
+  void NoteKnown(PartitionId partition, uint64_t index);
   void LoadFrom(PartitionId partition, size_t slot, Done done);
   // Whether this store needs nothing more of the batch: it has applied it, or a majority has, or nobody ever will.
   bool IsSettled(PartitionId partition, const BatchName& batch);

@@ -137,8 +137,7 @@ void Voter::Recall(Vote&& vote) {
     const PartitionId partition = vote.request.key.partition;
     reply.root = place_.batches.Root(partition);
     if (vote.request.kind == VoteKind::kRecall) return AnswerWith(std::move(vote), reply.Encode());
-    const EntryReport report{entries_.Slots(partition), entries_.Closed(partition), reply.Encode()};
-    AnswerWith(std::move(vote), report.Encode());
+    AnswerWith(std::move(vote), entries_.Report(partition, reply.Encode()).Encode());
   };
   place_.batches.ReadAll(place, std::move(last), std::move(answer));
 }

@@ -79,6 +79,9 @@ bool JobKeyspace::EndCommand(std::string reply, JobResult* result) {
   messages_.resize(first_message_);
   result->need = need_.need;
   result->database = need_.database;
+  if (need_.need == JobResult::Need::kListing && tenure_.uses_entries() && !is_cache()) {
+    result->listing_mark = tenure_.id() + command_;
+  }
   if (need_.need == JobResult::Need::kNothing) result->replies.push_back(ErrorReply(*error_));
   return false;
 }
@@ -351,9 +354,16 @@ bool JobKeyspace::HasChanged(std::string_view key, int64_t version) {
   return present != version && !(present == 0 && version % 2 == 0);
 }
 
+// The id of a tenure is random, so the mark of another one falls outside the range.
+bool JobKeyspace::HasUsableListing() const {
+  if (!database_->listing.has_value() || database_->listing_mark == 0) return database_->listing.has_value();
+  const uint64_t asked_in = database_->listing_mark - tenure_.id();
+  return tenure_.keys.last_unloaded_write() < asked_in && asked_in < command_;
+}
+
 // The keys that were created since the listing are still loaded.
 std::vector<std::string> JobKeyspace::AllKeys() {
-  if (!flushes_ && !database_->listing.has_value()) Need(JobResult::Need::kListing, database_->number);
+  if (!flushes_ && !HasUsableListing()) Need(JobResult::Need::kListing, database_->number);
   if (aborted()) return {};
   std::vector<std::string> names = database_->listing.value_or(std::vector<std::string>());
   tenure_.keys.ForEach([&](const LoadedKey& loaded) {

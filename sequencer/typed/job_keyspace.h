@@ -101,6 +101,7 @@ class JobKeyspace final : public Keyspace {
   // Whether another sequencer may renew a key of the selected database, and its head can wait for that.
   bool MayLapse() const;
   LoadedKey& Find(std::string_view key);
+  bool HasUsableListing() const;
   void Need(JobResult::Need need, int database);
   // Aborts unless all its members are in memory.
   bool CheckComplete(const LoadedKey& key);

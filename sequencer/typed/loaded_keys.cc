@@ -1,5 +1,7 @@
 #include "sequencer/typed/loaded_keys.h"
 
+#include <algorithm>
+
 #include "core/model/types/stored_key.h"
 
 namespace henge {
@@ -102,6 +104,7 @@ void LoadedKeys::ForEach(absl::FunctionRef<void(const LoadedKey&)> visit) const 
 void LoadedKeys::Drop(Place place) {
   LoadedKey& key = **place;
   if (key.expiry_timer.has_value()) loop_.Cancel(*key.expiry_timer);
+  if (!key.in_cache) last_unloaded_write_ = std::max(last_unloaded_write_, key.saved_in);
   Count(key, 0);
   places_.erase({key.key.bucket, key.key.key});
   GroupOf(key).order.erase(place);

@@ -87,6 +87,8 @@ class LoadedKeys {
   size_t bytes() const { return whole_.bytes + paged_.bytes + cached_.bytes; }
   // Above all earlier ones.
   uint64_t NewMark() { return ++marks_; }
+  // The newest mark with which a stored key was written that is no longer loaded.
+  uint64_t last_unloaded_write() const { return last_unloaded_write_; }
 
  private:
   using Place = std::list<LoadedKeyPtr>::iterator;
@@ -108,6 +110,7 @@ class LoadedKeys {
   const size_t bytes_max_;
   std::shared_ptr<CollectionMemory> memory_ = std::make_shared<CollectionMemory>(SIZE_MAX / 4, 1);
   uint64_t marks_ = 0;
+  uint64_t last_unloaded_write_ = 0;
   Group whole_;  // each is one record
   Group paged_;
   Group cached_;

@@ -25,11 +25,18 @@ struct Recalled {
   std::vector<RecordKey> in_doubt;
   KeyLoader::Witnesses witnesses;
   EntryReports entries;
+  Duration witnessed_for{0};  // one holder alone knows all jobs that were committed for so long
 };
 
-absl::StatusOr<RecallReply> ReadRecallAnswer(const Tenure& tenure, const Votes::Answer& answer, EntryReports* entries) {
+// `last_index` is that of the tenure's last entry before it asked.
+absl::StatusOr<RecallReply> ReadRecallAnswer(const Tenure& tenure, const Votes::Answer& answer, uint64_t last_index,
+                                             Recalled* recalled) {
   if (!tenure.uses_entries()) return RecallReply::Decode(answer.reply.object, tenure.partition());
   HENGE_ASSIGN_OR_RETURN(const EntryReport report, EntryReport::Decode(answer.reply.object));
+  if (report.unbroken_until >= last_index) {
+    recalled->witnessed_for = std::max(recalled->witnessed_for, std::min(report.unbroken_for, answer.reply.remembers));
+  }
+  EntryReports* const entries = &recalled->entries;
   entries->members.push_back(answer.member);
   entries->slots.push_back(report.slots);
   entries->closed = std::max(entries->closed, report.closed);
@@ -41,6 +48,7 @@ Task<absl::StatusOr<Recalled>> Recall(KeyLoaderPtr loader, OpId job, MonotonicTi
   if (absl::Status holds = tenure.Check(); !holds.ok()) co_return holds;
   VoteRequest request = tenure.Vote(tenure.uses_entries() ? VoteKind::kReport : VoteKind::kRecall);
   if (!job.IsNone()) request.recall.push_back(job);
+  const uint64_t last_index = tenure.entries.last().index;
   const Completion<Votes> round = VoteRound::Start(tenure.core, std::move(request), {.lingers = true});
   const Votes votes = co_await round;
   if (!votes.status.ok()) {
@@ -54,7 +62,7 @@ Task<absl::StatusOr<Recalled>> Recall(KeyLoaderPtr loader, OpId job, MonotonicTi
   std::vector<uint64_t> roots;
   for (const Votes::Answer& answer : votes.answers) {
     const auto& [member, vote] = answer;
-    absl::StatusOr<RecallReply> reply = ReadRecallAnswer(tenure, answer, &recalled.entries);
+    absl::StatusOr<RecallReply> reply = ReadRecallAnswer(tenure, answer, last_index, &recalled);
     if (!reply.ok()) co_return reply.status();
     roots.push_back(reply->root);
     if (now - vote.remembers < first_sent) {
@@ -125,6 +133,10 @@ Task<absl::StatusOr<std::optional<std::string>>> RecallJob(KeyLoaderPtr loader, 
   std::vector<JobTrace>& traces = recalled->traces;
   const bool maybe_alone = call->maybe_alone || recalled->ran_alone;
   if (ShowsJobLost(traces, recalled->holders, maybe_alone)) co_return std::nullopt;
+  // Caches and owners that serve alone use no entries.
+  const bool needed_entry = !maybe_alone && loader->tenure().core.voter.caches().Of(call->key.bucket) == nullptr;
+  const MonotonicTime witnessed_since = loader->tenure().core.env.clock.Now() - recalled->witnessed_for;
+  if (needed_entry && witnessed_since < call->first_sent.value_or(MonotonicTime::min())) co_return std::nullopt;
   traces.resize(traces.size() + recalled->holders - recalled->answers, JobTrace::kNone);
   // A slow owner is worth the wait. So is one that is gone, unless the job needs it only to rule out a run alone.
   const SequencerCore& core = loader->tenure().core;

@@ -236,7 +236,8 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
   TellLines(job, keys, result);
   job->messages = keys.TakeMessages();
   job->wrote = mutates && (keys.wrote() || !job->messages.empty());
-  const bool waits = KeepRun(job, keys) || job->wrote;
+  // The scan for a listing finds only the writes that are committed.
+  const bool waits = KeepRun(job, keys) || job->wrote || result.listing_mark != 0;
   // The client learns nothing from this run, so it needs no majority. The id for which `$` stands does.
   if (result.wait.has_value() && !job->wrote && (mutates || result.wait->command.again.empty())) {
     EndWithoutEffect(job, result);

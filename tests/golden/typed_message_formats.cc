@@ -4,6 +4,7 @@
 
 #include "coordinator/channels/channel_call.h"
 #include "core/base/status_macros.h"
+#include "core/model/entries/entry_message.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/ring/slot.h"
 #include "core/model/terms/key_state.h"
@@ -196,6 +197,31 @@ absl::StatusOr<std::string> AnswerAgain(const std::string& bytes) {
   return EncodePeerReply(reply);
 }
 
+constexpr EntryHeader kOpening{0x300000001, 7, true, {0x200000009, Era(4)}, {0x200000008, Era(3)}};
+
+std::string EntryCall() { return EntryMessage{{kOpening, Batch()}, true, BatchOfCaches()}.Encode(); }
+std::string EntryInSlot() { return Entry{kOpening, Batch()}.ToRecord(Key().partition); }
+
+absl::StatusOr<std::string> SlotAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const Entry entry, Entry::FromRecord(bytes));
+  return entry.ToRecord(Key().partition);
+}
+
+std::string ReportAnswer() {
+  EntryReport report{.closed = Era(4), .recall = RecallAnswer(), .unbroken_until = 6, .unbroken_for = kBudget};
+  report.slots.Merge(kOpening);
+  return report.Encode();
+}
+
+std::string MarkedResult() { return JobResult{.need = JobResult::Need::kListing, .listing_mark = 77}.Encode(); }
+
+std::string MarkedJob() {
+  CommandJob job;
+  job.databases.push_back({0, BucketId(2), Role::kRead, 0, std::vector<std::string>(1, "key"), 77});
+  job.commands.emplace_back(1, "dbsize");
+  return job.Encode();
+}
+
 constexpr GoldenFormat kFormats[] = {
     {"job", Transaction, DecodeAndEncode<CommandJob>},
     {"job-blocking", BlockingJob, DecodeAndEncode<CommandJob>},
@@ -229,6 +255,14 @@ constexpr GoldenFormat kFormats[] = {
     {"vote-fetch", Vote<VoteKind::kFetch, Keys>, CallAgain},
     {"vote-touch", Vote<VoteKind::kTouch, Keys>, CallAgain},
     {"vote-answer-fetch", FetchAnswer, AnswerAgain},
+    {"entry", EntryCall, DecodeAndEncode<EntryMessage>},
+    {"entry-slot", EntryInSlot, SlotAgain},
+    {"entry-report", ReportAnswer, DecodeAndEncode<EntryReport>},
+    {"job-marked-listing", MarkedJob, DecodeAndEncode<CommandJob>},
+    {"job-result-marked-listing", MarkedResult, DecodeAndEncode<JobResult>},
+    {"vote-report", Vote<VoteKind::kReport>, CallAgain},
+    {"vote-entry", Vote<VoteKind::kEntry, EntryCall>, CallAgain},
+    {"vote-settle", Vote<VoteKind::kSettle, EntryCall>, CallAgain},
 };
 
 }  // namespace typed_message_formats

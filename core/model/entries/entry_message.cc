@@ -1,5 +1,8 @@
 #include "core/model/entries/entry_message.h"
 
+#include <algorithm>
+#include <chrono>
+
 namespace henge {
 
 std::string EntryMessage::Encode() const {
@@ -29,6 +32,8 @@ std::string EntryReport::Encode() const {
   for (const EntryHeader& header : slots.headers) header.Write(&out);
   out.Varint(closed.value());
   out.String(recall);
+  out.Varint(unbroken_until);
+  out.Varint(std::min<uint64_t>(std::chrono::floor<std::chrono::milliseconds>(unbroken_for).count(), UINT32_MAX));
   return bytes;
 }
 
@@ -38,6 +43,8 @@ absl::StatusOr<EntryReport> EntryReport::Decode(std::string_view bytes) {
   for (EntryHeader& header : report.slots.headers) header = EntryHeader::Read(&in);
   report.closed = Era(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)));
   report.recall = in.String();
+  report.unbroken_until = in.Varint();
+  report.unbroken_for = std::chrono::milliseconds(in.VarintUpTo(UINT32_MAX));
   if (in.AtEnd()) return report;
   return absl::InvalidArgumentError("cannot parse the message as a report on entries");
 }

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "core/base/time.h"
 #include "core/model/entries/entry.h"
 
 namespace henge {
@@ -28,6 +29,9 @@ struct EntryReport {
   EntrySlots slots;
   Era closed;          // the holder takes no new batch of an earlier era (T44)
   std::string recall;  // a RecallReply
+  // It has applied each batch before this index that was committed within the last `unbroken_for` (T30).
+  uint64_t unbroken_until = 0;
+  Duration unbroken_for{0};
 
   std::string Encode() const;
   static absl::StatusOr<EntryReport> Decode(std::string_view bytes);

@@ -7,6 +7,10 @@ namespace {
 
 constexpr uint8_t kJobFormat = 1;
 
+// In place of the bytes for a listing, and for the need of one, if a mark follows.
+constexpr uint8_t kMarkedListing = 2;
+constexpr uint8_t kNeedsMarkedListing = 3;
+
 void WriteStrings(const std::vector<std::string>& strings, ByteWriter* out) {
   out->Varint(strings.size());
   for (const std::string& one : strings) out->String(one);
@@ -80,7 +84,12 @@ std::string CommandJob::Encode() const {
     out.Varint(database.bucket.value());
     out.Byte(static_cast<uint8_t>(database.role));
     out.Varint(database.key_events);
-    out.Byte(database.listing.has_value() ? 1 : 0);
+    if (database.listing.has_value() && database.listing_mark != 0) {
+      out.Byte(kMarkedListing);
+      out.Fixed64(database.listing_mark);
+    } else {
+      out.Byte(database.listing.has_value() ? 1 : 0);
+    }
     if (database.listing.has_value()) WriteStrings(*database.listing, &out);
   }
   out.Varint(watched.size());
@@ -107,7 +116,9 @@ absl::StatusOr<CommandJob> CommandJob::Decode(std::string_view bytes) {
     database.bucket = BucketId(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)));
     database.role = static_cast<Role>(in.VarintUpTo(static_cast<uint64_t>(Role::kAdmin)));
     database.key_events = static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX));
-    if (in.VarintUpTo(1) == 1) database.listing = ReadStrings(&in);
+    const uint64_t listing = in.VarintUpTo(kMarkedListing);
+    if (listing == kMarkedListing) database.listing_mark = in.Fixed64();
+    if (listing != 0) database.listing = ReadStrings(&in);
   }
   job.watched.resize(in.Count(sizeof(uint64_t)));
   for (KeyVersion& key : job.watched) {
@@ -130,8 +141,9 @@ std::string JobResult::Encode() const {
   bytes.reserve(3 + EncodedSizeOf(replies));
   ByteWriter out(&bytes);
   out.Byte(exclusive ? 1 : 0);
-  out.Byte(static_cast<uint8_t>(need));
+  out.Byte(listing_mark != 0 ? kNeedsMarkedListing : static_cast<uint8_t>(need));
   WriteDatabaseNumber(database, &out);
+  if (listing_mark != 0) out.Fixed64(listing_mark);
   WriteStrings(replies, &out);
   if (wait.has_value()) WriteWaitResult(*wait, &out);
   return bytes;
@@ -141,8 +153,10 @@ absl::StatusOr<JobResult> JobResult::Decode(std::string_view bytes) {
   ByteReader in(bytes);
   JobResult result;
   result.exclusive = in.VarintUpTo(1) == 1;
-  result.need = static_cast<Need>(in.VarintUpTo(static_cast<uint64_t>(Need::kListing)));
+  const uint64_t need = in.VarintUpTo(kNeedsMarkedListing);
+  result.need = need == kNeedsMarkedListing ? Need::kListing : static_cast<Need>(need);
   result.database = ReadDatabaseNumber(&in);
+  if (need == kNeedsMarkedListing) result.listing_mark = in.Fixed64();
   result.replies = ReadStrings(&in);
   if (!in.AtEnd()) result.wait = ReadWaitResult(&in);
   if (!in.AtEnd()) return absl::DataLossError("cannot parse the message as replies to commands");

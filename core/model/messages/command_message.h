@@ -70,6 +70,7 @@ struct JobDatabase {
   uint32_t key_events = 0;
   // All its keys in the job's partition, once the job has asked for them.
   std::optional<std::vector<std::string>> listing = {};
+  uint64_t listing_mark = 0;  // of the result that has asked
 
   bool operator==(const JobDatabase&) const = default;
 };
@@ -135,6 +136,8 @@ struct JobResult {
   int database = 0;
   bool exclusive = true;
   std::optional<WaitResult> wait = {};  // the command has to wait
+  // With kListing: lets the sequencer tell which keys the listing may lack. 0: it takes any listing.
+  uint64_t listing_mark = 0;
 
   bool operator==(const JobResult&) const = default;
   std::string Encode() const;

@@ -23,7 +23,8 @@ namespace henge {
 class BatchLog {
  public:
   static constexpr size_t kBytesMax = size_t{24} << 20;
-  static constexpr Duration kLife = std::chrono::seconds(10);
+  // Longer than the Redis port holds a job in an outage, by default.
+  static constexpr Duration kLife = std::chrono::seconds(90);
   // Longer results have a bound of their own, so that they push no job out. If one has had to go, a retry learns only
   // that its job has run.
   static constexpr size_t kResultBytesMax = size_t{64} << 10;

@@ -214,6 +214,41 @@ TEST_F(WholeBatchesScenario, T30ALongItemIsPoppedOnceWheneverTheSequencerDies) {
   EXPECT_GT(scene_.Count("JobFound"), 0);
 }
 
+TEST_F(WholeBatchesScenario, T30AHeldTransactionRunsOnceWheneverTheOtherOwnersLosePower) {
+  const ClientWait::Connection connection{seconds(60), [] { return false; }};
+  int64_t count = 0;
+  for (int delay = 0; delay < 4'000; delay += 400) {
+    ASSERT_EQ(Run(owners_[0], {"INCR", "n"}).value.integer, ++count);
+    scene_.Run(milliseconds(100));
+    const auto wait = std::make_shared<ClientWait>(nullptr, connection);
+    const Pending held = Send(owners_[0], {.commands = {{"INCR", "n"}}, .transaction = true, .wait = wait});
+    scene_.Run(microseconds(delay));
+    for (const int node : {owners_[1], owners_[2], other_, scene_.Others(tag_)[1]}) scene_.node(node).PowerLoss();
+    scene_.Run(seconds(30));
+    StartAllBut(owners_[0]);
+    ASSERT_THAT(Await(held).replies, ElementsAre(absl::StrCat("*1\r\n:", ++count, "\r\n"))) << delay;
+    scene_.Run(seconds(15));
+  }
+}
+
+// The client's node stands still between its scan and the job, while a key is created and the sequencer changes.
+TEST_F(WholeBatchesScenario, AScriptThatCountsAllKeysMissesNone) {
+  constexpr char kUncounted[] = "return redis.call('get', 'a') - 997 - redis.call('dbsize')";
+  constexpr char kCreate[] = "return redis.call('set', 'k' .. redis.call('incr', 'a'), 'v')";
+  for (int delay = 0; delay < 4'000; delay += 200) {
+    ASSERT_TRUE(Run(owners_[0], {"GET", "a"}).exclusive);
+    const Pending counted = Send(other_, {.commands = {{"EVAL_RO", kUncounted, "0"}}});
+    scene_.Run(microseconds(delay));
+    scene_.node(other_).Pause();
+    ASSERT_EQ(Run(owners_[0], {"EVAL", kCreate, "0"}).value.text, "OK");
+    scene_.node(owners_[0]).Kill();
+    scene_.node(other_).Resume();
+    EXPECT_THAT(Await(counted).replies, ElementsAre(":0\r\n")) << delay;
+    scene_.Start(owners_[0]);
+    scene_.Run(seconds(12));
+  }
+}
+
 TEST_F(WholeBatchesScenario, T7ANodeThatWakesFromAPauseDoesNotServeAlone) {
   Order({.name = "spread", .kind = "typed", .placement = "spread"});
   for (int delay = 0; delay < 400; delay += 40) {

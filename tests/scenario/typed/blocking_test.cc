@@ -157,7 +157,7 @@ TEST_F(BlockingScenario, AnElementGoesBackIfItsClientLeavesDuringTheClaim) {
   }
 }
 
-TEST_F(BlockingScenario, AHeldTransactionRunsAtMostOnceWheneverItsNodeIsCutOff) {
+TEST_F(BlockingScenario, AHeldTransactionRunsOnceWheneverItsNodeIsCutOff) {
   const ClientWait::Connection connection{seconds(60), [] { return false; }};
   int answered_late = 0;
   for (int delay = 0; delay < 6000; delay += 500) {
@@ -174,11 +174,6 @@ TEST_F(BlockingScenario, AHeldTransactionRunsAtMostOnceWheneverItsNodeIsCutOff) 
     const CommandReply reply = Await(held);
     scene_.Run(seconds(15));
     const std::string count = Do(other_, {"INCRBY", key, "0"});
-    // The holders may have forgotten the job by now (T30).
-    if (reply.in_doubt) {
-      ASSERT_THAT(count, ::testing::AnyOf(":0\r\n", ":1\r\n"));
-      continue;
-    }
     ASSERT_THAT(reply.replies, ElementsAre("*1\r\n:1\r\n"));
     ASSERT_EQ(count, ":1\r\n");
     if (was_held) ++answered_late;
