@@ -22,8 +22,8 @@ using Kind = CommandEnd::Kind;
 
 class TypedScenario : public ::testing::Test {
  protected:
-  explicit TypedScenario(PlantedBug planted = PlantedBug::kNone)
-      : scene_({.planted = planted, .reaping = {.interval = milliseconds(500)}}) {}
+  explicit TypedScenario(PlantedBug planted = PlantedBug::kNone, LevelRange levels = kKnownLevels)
+      : scene_({.planted = planted, .reaping = {.interval = milliseconds(500)}, .upgrade = {.levels = levels}}) {}
 
   void SetUp() override {
     ASSERT_TRUE(scene_.Until([this] { return scene_.Settled(); }, seconds(60)));
@@ -89,9 +89,18 @@ class TypedScenario : public ::testing::Test {
 
 TEST_F(TypedScenario, T2AValueThatWasShownStays) { EXPECT_EQ(ReadAgainWhatOneOwnerHad(), "new"); }
 
-class NoRewriteScenario : public TypedScenario {
+// Only without entries can a minority hold the records of a batch.
+class NoEntriesScenario : public TypedScenario {
  protected:
-  NoRewriteScenario() : TypedScenario(PlantedBug::kNoRewrite) {}
+  explicit NoEntriesScenario(PlantedBug planted = PlantedBug::kNone)
+      : TypedScenario(planted, {kLevelFirst, kLevelOfTerms}) {}
+};
+
+TEST_F(NoEntriesScenario, T2AValueThatWasShownStays) { EXPECT_EQ(ReadAgainWhatOneOwnerHad(), "new"); }
+
+class NoRewriteScenario : public NoEntriesScenario {
+ protected:
+  NoRewriteScenario() : NoEntriesScenario(PlantedBug::kNoRewrite) {}
 };
 
 TEST_F(NoRewriteScenario, T2WithoutTheRuleItGoesBack) { EXPECT_EQ(ReadAgainWhatOneOwnerHad(), "old"); }
@@ -111,7 +120,7 @@ TEST_F(TypedScenario, T30EachJobRunsOnceAndWithinASecondWheneverTheSequencerDies
   EXPECT_GT(scene_.Count("JobLost"), 0);
 }
 
-TEST_F(TypedScenario, T30AReplyThatATermHasMissedIsNotGiven) {
+TEST_F(NoEntriesScenario, T30AReplyThatATermHasMissedIsNotGiven) {
   ASSERT_EQ(Run(owners_[0], {"INCR", "{k}n"}).value.integer, 1);
   scene_.Run(milliseconds(100));
   // Only the last owner gets the batch, and nobody hears it. The second one takes over with the first.
