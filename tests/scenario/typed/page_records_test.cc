@@ -173,8 +173,11 @@ TEST_F(PageRecordsScenario, AScanOfOneOwnerNeedsNoSequencerAndHidesDeletedFields
   scene_.Run(seconds(1));
   const RecordKey last = PageKey(HeadOf("h"), kPages);
   Send(other_, {.commands = {{"DEL", "h"}, Hset("h", kHeadMembersMax + 1)}, .transaction = true});
-  const uint64_t root = scene_.node(owners_[1]).ReadRoot(last.partition);
-  ASSERT_TRUE(scene_.Until([&] { return scene_.node(owners_[1]).ReadRoot(last.partition) != root; }, kPatience));
+  // The first write stores the entry, and the second one applies it.
+  for (int write = 0; write < 2; ++write) {
+    const uint64_t root = scene_.node(owners_[1]).ReadRoot(last.partition);
+    ASSERT_TRUE(scene_.Until([&] { return scene_.node(owners_[1]).ReadRoot(last.partition) != root; }, kPatience));
+  }
   scene_.node(owners_[0]).Kill();
   scene_.node(owners_[2]).Kill();
   auto all = Scan({.bucket = "redis-0", .quorum = 1, .has_quorum = true});
