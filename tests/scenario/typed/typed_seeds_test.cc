@@ -1,4 +1,4 @@
-// I30 to I34 under drawn faults: the checkers find a bug that is planted in each rule.
+// I30 to I37 under drawn faults: the checkers find a bug that is planted in each rule.
 // `henge-sim --profile typed --seed N --plant BUG` shows the log of a seed.
 #include <gtest/gtest.h>
 
@@ -56,6 +56,8 @@ constexpr Planted kPlanted[] = {
     {"NoFirstRead", PlantedBug::kNoFirstRead, "I31", 2},
     {"ForgottenJobs", PlantedBug::kForgottenJobs, "I30", 24},
     {"TornBatches", PlantedBug::kTornBatches, "I31", 2},
+    {"AppliedAtOnce", PlantedBug::kAppliedAtOnce, "I36", 1},
+    {"HastyAlone", PlantedBug::kHastyAlone, "I37", 2},
     {"UnjoinedCounters", PlantedBug::kUnjoinedHeads, "I30", 2},
     {"UnjoinedHashes", PlantedBug::kUnjoinedHeads, "I32", 2},
     {"UnjoinedSets", PlantedBug::kUnjoinedHeads, "I33", 5, "}set"},

@@ -71,6 +71,9 @@ bool CanShow(PlantedBug bug, Profile profile, const WorldOptions& options) {
       return options.faults.releases;
     case PlantedBug::kForgetStates:
       return options.state.changes > 0;
+    case PlantedBug::kAppliedAtOnce:
+    case PlantedBug::kAdoptOwn:
+      return options.replicas > 2 && options.typed.blackouts > 0 && !options.Moves();
     case PlantedBug::kOneListVotes:
       return options.Moves();
     case PlantedBug::kUnaskedPromises:

@@ -82,7 +82,25 @@ void TypedWorkload::UpgradeLater(Duration within) {
   }
 }
 
-void TypedWorkload::CrashAll() {
+// In two blackouts of three, only the last owner gets the next batch, and the next term begins without it.
+void TypedWorkload::BeginBlackout() {
+  Duration delay = random_.Exponential(milliseconds(2));
+  MemberId late;
+  if (!random_.OneIn(3)) {
+    const RingPtr ring = world_.Newest();
+    const std::span<const MemberId> owners = ring->Owners(PartitionOfLedger(0));
+    late = owners.back();
+    delay = milliseconds(30);
+    const SimTime until = world_.scheduler.now() + 2 * delay;
+    world_.network.Clog(HostOf(late), HostOf(owners.front()), until);
+    for (const MemberId owner : owners) {
+      if (owner != late) world_.network.Clog(HostOf(owners.front()), HostOf(owner), until);
+    }
+  }
+  world_.scheduler.After(delay, [this, late] { CrashAll(late); });
+}
+
+void TypedWorkload::CrashAll(MemberId late) {
   if (world_.scheduler.now() >= until_) return;
   for (size_t i = 0; i < world_.nodes.size(); ++i) {
     SimNode& node = *world_.nodes[i];
@@ -93,7 +111,9 @@ void TypedWorkload::CrashAll() {
     } else {
       node.PowerLoss();
     }
-    world_.start_later(i);
+    const Duration absence = node.member() == late ? seconds(2) : seconds(0);
+    world_.scheduler.After(std::min<Duration>(absence, until_ - world_.scheduler.now()),
+                           [this, i] { world_.start_later(i); });
   }
 }
 
@@ -102,7 +122,7 @@ TypedStep TypedWorkload::UseBank(User& user) {
   const bool all_run = std::ranges::all_of(world_.nodes, &SimNode::running);
   if (blackouts_left_ > 0 && all_run && random_.OneIn(8)) {
     --blackouts_left_;
-    world_.scheduler.After(random_.Exponential(milliseconds(2)), [this] { CrashAll(); });
+    BeginBlackout();
   }
   return bank_.Transfer(user.random);
 }

@@ -72,7 +72,9 @@ class TypedWorkload {
   void Run(TypedStep step, SimNode& node, std::function<void(const CommandEnd&)> next);
   void RunAtRest(const TypedStep& step);
   TypedStep UseBank(User& user);
-  void CrashAll();
+  void BeginBlackout();
+  // `late` comes back after the others; it may be none.
+  void CrashAll(MemberId late);
   void UpgradeLater(Duration within);
   void SplitLater();
   PartitionId PartitionOfLedger(int ledger) const;
