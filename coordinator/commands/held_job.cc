@@ -32,15 +32,22 @@ bool MayAwaitOutcome(const CommandJob& job, const ClientReply& reply) {
   return WasNeverAlone(reply.status) && (job.transaction || std::ranges::none_of(job.commands, AddsEachTime));
 }
 
-Task<void> ProbePartition(DispatchCore* core, ClientRequest envelope, CommandJob job, Completion<bool> served) {
+enum class PartitionService : uint8_t { kNone, kAlone, kMajority };
+
+Task<void> ProbePartition(DispatchCore* core, ClientRequest envelope, CommandJob job,
+                          Completion<PartitionService> served) {
   const MonotonicTime deadline = core->env.clock.Now() + core->options.budget_default;
   const ClientReply reply = co_await SendJob(core, &envelope, &job, deadline, Duration{0});
-  served.Set(!IsPassingReply(reply));
+  if (IsPassingReply(reply)) {
+    served.Set(PartitionService::kNone);
+  } else {
+    served.Set(reply.facts.answered < reply.facts.needed ? PartitionService::kAlone : PartitionService::kMajority);
+  }
 }
 
 // A probe has no effect, so it may outlast the client.
-Completion<bool> BeginProbe(DispatchCore& core, const ClientRequest& envelope, const CommandJob& job) {
-  Completion<bool> served;
+Completion<PartitionService> BeginProbe(DispatchCore& core, const ClientRequest& envelope, const CommandJob& job) {
+  Completion<PartitionService> served;
   ClientRequest query{.op = ClientOp::kQuery, .bucket = envelope.bucket, .key = envelope.key, .patient = true};
   const JobDatabase& database = job.databases.front();
   CommandJob ping{.databases = {{database.number, database.bucket, database.role}}, .commands = {{"ping"}}};
@@ -55,13 +62,15 @@ Task<bool> AwaitPartition(DispatchCall* call, const ClientRequest* envelope, con
   const bool needs_client = !envelope->retry || !job->wait.has_value();
   const auto may_wait = [call, needs_client] { return call->MayWait() && (!needs_client || call->ClientWaits()); };
   while (may_wait()) {
-    const Completion<bool> probe = BeginProbe(core, *envelope, *job);
+    const Completion<PartitionService> probe = BeginProbe(core, *envelope, *job);
     do {
       co_await SleepUntil(core.env.executor, core.env.clock.Now() + kOutageLookPause);
       if (!may_wait()) co_return false;
     } while (!probe.is_set());
-    const bool served = co_await probe;
-    if (served) co_return true;
+    const PartitionService served = co_await probe;
+    // Only a majority can end a doubt. The client's next commands need not wait for that, unless it blocks anyway.
+    if (served == PartitionService::kAlone && envelope->retry && !job->wait.has_value()) co_return false;
+    if (served != PartitionService::kNone) co_return true;
   }
   co_return false;
 }

@@ -63,7 +63,8 @@ class LongOutageTest(OutageCase):
 
     def test_an_increment_in_doubt_gets_an_error_that_nobody_retries(self):
         self.begin()
-        self.connect()("SET", "k", "v")
+        # KEYS ends once the write is applied, so the increment waits neither for a load nor behind an entry.
+        self.assertEqual(self.connect().lines("SET n 0", "KEYS *"), ["+OK", ["n"]])
         for node in self.nodes.nodes[1:]:
             node.send_signal(signal.SIGSTOP)
             self.addCleanup(node.send_signal, signal.SIGCONT)
