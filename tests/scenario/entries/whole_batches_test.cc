@@ -258,6 +258,9 @@ TEST_F(WholeBatchesScenario, T7ANodeThatWakesFromAPauseDoesNotServeAlone) {
     const Pending first = Send(owners[0], {.bucket = "spread", .commands = {{"INCR", key}}});
     scene_.Run(microseconds(delay));
     scene_.node(owners[0]).Pause();
+    // A process that wakes runs its timers before it has read its sockets.
+    const SimTime readable = scene_.scheduler().now() + milliseconds(1520);
+    for (int node = 1; node <= scene_.size(); ++node) scene_.network().Clog(node, owners[0], readable);
     const Pending second = Send(owners[1], {.bucket = "spread", .commands = {{"INCR", key}}});
     scene_.Run(milliseconds(1500));
     scene_.node(owners[0]).Resume();
