@@ -234,8 +234,7 @@ Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
   VoteRequest request = Vote(VoteKind::kConfirm);
   RoundWishes wishes;
   std::shared_ptr<MissedBatch> missed;
-  if (batch != nullptr &&
-      (!batch->keys.empty() || !batch->message.results.empty() || !batch->message.caches.writes.empty())) {
+  if (batch != nullptr && (!batch->keys.empty() || HasContent(batch->message))) {
     request.kind = VoteKind::kBatch;
     request.era = batch->era;
     request.object = batch->message.Encode();
