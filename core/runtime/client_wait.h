@@ -1,5 +1,5 @@
-// Connects commands that may wait, for a key or through an outage, with their front end. That learns when a blocking
-// command waits, and may stop it.
+// Connects commands that may wait, for a key or through an outage, with their front end. The front end learns when a
+// blocking command waits, and may stop it.
 //
 // Shared by both. A blocking command has one of its own. Stop(), NoteReplyLost() and the constant methods are for any
 // thread, the rest for the dispatcher's loop.

@@ -1,4 +1,4 @@
-// What members send to each other about typed buckets, caches and channels.
+// The messages between members about typed buckets, caches and channels.
 #include <memory>
 #include <utility>
 

@@ -1,4 +1,4 @@
-// What the failure of a job tells about a later attempt. Pure.
+// Tells from the failure of a job whether a later attempt may succeed. Pure.
 #pragma once
 
 #include "absl/status/status.h"

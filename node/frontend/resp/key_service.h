@@ -33,7 +33,7 @@ class KeyService {
   absl::Status Check();
   // Whether there is no need for a Check() now. Any thread, as the next one.
   bool WasServingLately() const { return clock_.Now() < good_until_.load(std::memory_order_relaxed); }
-  // A majority has answered. That may come before gossip has heard of its return.
+  // A majority has answered, perhaps before gossip has heard of its return.
   void NoteServed(MonotonicTime now);
 
  private:

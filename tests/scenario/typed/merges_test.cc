@@ -1,4 +1,4 @@
-// What becomes of expiries and resets when the two sides of a network partition meet (T12, T18).
+// The merge of expiries and resets when the two sides of a network partition meet (T12, T18).
 #include <chrono>
 #include <string>
 #include <tuple>

@@ -1,4 +1,4 @@
-// Which buckets give way to one that a restore or an import brings. The calls block.
+// Decides which buckets give way to one that a restore or an import brings. The calls block.
 //
 // Any command of a client, also a health check, makes the Redis database that it uses. While such a bucket holds no
 // key, it must not keep the name or the number from the bucket that has the data.

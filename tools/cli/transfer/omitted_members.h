@@ -25,7 +25,7 @@ class OmittedMembers {
   absl::StatusOr<KeyCopy> Read(std::span<const ScanItem> items);
 
  private:
-  // What a key was at `version`, as long as it still has that version.
+  // The content of a key at `version`. It is valid while the key has that version.
   struct Glance {
     CollectionRead read;
     int64_t version = 0;

@@ -1,7 +1,7 @@
 // Reads keys of a running Redis, each with its TTL at one instant. One thread uses it, and its calls block.
 //
-// A small key takes one command. A large one would hold the server up, so it is read in pages under WATCH, and by one
-// command only if it changes meanwhile or the user may not watch. A key that is too large for that fails.
+// A small key takes one command. A large one would hold the server up, so it is read in pages under WATCH. If it
+// changes meanwhile, or the user may not watch, one command reads it after all. A key that is too large for that fails.
 #pragma once
 
 #include <cstdint>
