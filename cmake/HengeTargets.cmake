@@ -35,6 +35,14 @@ function(henge_program name)
   henge_compile_as(${name} "${ARG_PCH}" ${ARG_COLD})
 endfunction()
 
+# henge_benchmark(NAME ...): as henge_program, for a program that no test runs. Only the target `benchmarks` builds it.
+add_custom_target(benchmarks)
+function(henge_benchmark name)
+  henge_program(${name} ${ARGN})
+  set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
+  add_dependencies(benchmarks ${name})
+endfunction()
+
 # henge_test_library(NAME SOURCES ... DEPS ...): a library for several test binaries.
 function(henge_test_library name)
   henge_library(${name} PCH henge_test_pch ${ARGN})

@@ -2,17 +2,17 @@
 henge_test(henged_fault_test SOURCES henged_fault_test.cc henged_lock_fault_test.cc henged_update_fault_test.cc
   henged_redis_fault_test.cc
   DEPS henge_fault_run henge_chaos LABELS chaos TIMEOUT 180)
-henge_program(henge-upgrade PCH henge_test_pch SOURCES henge_upgrade_main.cc
+henge_benchmark(henge-upgrade PCH henge_test_pch SOURCES henge_upgrade_main.cc
   DEPS henge_fault_run henge_chaos)
-henge_program(henge-reap PCH henge_test_pch SOURCES henge_reap_main.cc paced_load.cc second_recorder.cc
+henge_benchmark(henge-reap PCH henge_test_pch SOURCES henge_reap_main.cc paced_load.cc second_recorder.cc
   DEPS henge_chaos absl::str_format)
-henge_program(henge-coordination COLD PCH henge_grpc_pch SOURCES henge_coordination_main.cc
+henge_benchmark(henge-coordination COLD PCH henge_grpc_pch SOURCES henge_coordination_main.cc
   DEPS henge_chaos henge_bench absl::str_format)
 
 # The loads of scripts/measure/overload.
-henge_program(henge-flood COLD PCH henge_grpc_pch SOURCES henge_flood_main.cc flood.cc
+henge_benchmark(henge-flood COLD PCH henge_grpc_pch SOURCES henge_flood_main.cc flood.cc
   DEPS henge_chaos henge_bench absl::str_format)
-henge_program(henge-crowd COLD PCH henge_grpc_pch SOURCES henge_crowd_main.cc
+henge_benchmark(henge-crowd COLD PCH henge_grpc_pch SOURCES henge_crowd_main.cc
   DEPS henge_chaos henge_client henge_process henge_model CLI11::CLI11 OpenSSL::SSL absl::str_format)
 
 # Kill -9 of a writer on a real data directory, in a loop.

@@ -18,12 +18,13 @@ add_custom_command(
           --plugin=protoc-gen-grpc=${HENGE_GRPC_CPP_PLUGIN} ${proto}
   DEPENDS ${proto}
   COMMENT "protoc etcd_kv.proto")
-add_library(henge_etcd_proto STATIC ${gen}/tools/bench/etcd_kv.pb.cc ${gen}/tools/bench/etcd_kv.grpc.pb.cc)
+add_library(henge_etcd_proto STATIC EXCLUDE_FROM_ALL
+  ${gen}/tools/bench/etcd_kv.pb.cc ${gen}/tools/bench/etcd_kv.grpc.pb.cc)
 target_include_directories(henge_etcd_proto SYSTEM PUBLIC ${gen})
 target_link_libraries(henge_etcd_proto PUBLIC gRPC::grpc++ protobuf::libprotobuf)
 target_compile_options(henge_etcd_proto PRIVATE -w)
 target_precompile_headers(henge_etcd_proto REUSE_FROM henge_grpc_pch)
 set_target_properties(henge_etcd_proto PROPERTIES UNITY_BUILD OFF)
 
-henge_program(henge-etcd-bench PCH henge_grpc_pch SOURCES etcd_bench_main.cc etcd_target.cc
+henge_benchmark(henge-etcd-bench PCH henge_grpc_pch SOURCES etcd_bench_main.cc etcd_target.cc
   DEPS henge_bench henge_etcd_proto absl::synchronization Henge::allocator)

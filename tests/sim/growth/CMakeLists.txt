@@ -1,3 +1,3 @@
 # The assignment solver only: what the growth of a cluster costs.
-henge_program(henge-growth-sim COLD SOURCES growth_sim_main.cc
+henge_benchmark(henge-growth-sim COLD SOURCES growth_sim_main.cc
   DEPS henge_membership)
