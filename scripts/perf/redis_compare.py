@@ -8,7 +8,7 @@ import os
 import statistics
 import subprocess
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 from . import clusters, processes, redis_clusters, tables
 from .redis_clusters import redis_cli
@@ -21,7 +21,7 @@ WORKLOADS = ("SET", "GET", "INCR", "INCR one key")
 FLOORS = {"valkey": {"SET": 0.5, "GET": 0.5, "INCR": 0.5}, "kvrocks": {"SET": 4.0, "INCR": 4.0}}
 KEYS_OF_ONE_FILL = 500
 LOAD_S_MAX = 600
-REMARK = "Henge answers a write when two nodes have it on disk. The peers answer after one disk."
+REMARK = "Henge answers a write when two nodes have it: on disk, or in a cache in memory. The peers answer after one."
 
 
 @dataclasses.dataclass
@@ -72,11 +72,12 @@ class Load:
         self._arguments = arguments
         self._value = os.urandom(arguments.value_size).hex()[:arguments.value_size]
 
-    def fill(self) -> None:
+    def fill(self, counters: bool = True) -> None:
         """Writes all keys, under the names that redis-benchmark makes."""
         keys = range(self._arguments.keys)
         commands = []
-        for prefix, value in (("key", self._value), ("counter", "0")):
+        values = {"key": self._value, "counter": "0"} if counters else {"key": self._value}
+        for prefix, value in values.items():
             for first in keys[::KEYS_OF_ONE_FILL]:
                 words = ["MSET", *(word for k in keys[first:first + KEYS_OF_ONE_FILL]
                                    for word in (f"{prefix}:{k:012}", value))]
@@ -160,20 +161,25 @@ def print_tables(samples: Samples, ratios: Ratios, versions: dict[str, str], arg
     print(f"\n{REMARK}\nThe clients talk to a peer's primary, and in Henge to {node}.")
 
 
+def turns(names: list[str], rounds: int) -> Iterator[str]:
+    """Each system once in each round. They take turns at going first."""
+    for number in range(rounds):
+        for name in names[number % len(names):] + names[:number % len(names)]:
+            print(f"round {number + 1} of {rounds}: {name}", file=sys.stderr)
+            yield name
+
+
 def in_turns(arguments: argparse.Namespace, folder: str,
              measure: Callable[[int, argparse.Namespace], dict[Stage, Sample]]) -> tuple[Samples, dict[str, str]]:
-    """The samples of all rounds, and the versions of the systems. They take turns at going first."""
-    names = arguments.systems
-    samples: Samples = {name: {} for name in names}
+    """The samples of all rounds, and the versions of the systems."""
+    samples: Samples = {name: {} for name in arguments.systems}
     versions = {}
-    for number in range(arguments.rounds):
-        for name in names[number % len(names):] + names[:number % len(names)]:
-            print(f"round {number + 1} of {arguments.rounds}: {name}", file=sys.stderr)
-            with new_store(name, folder, arguments) as cluster:
-                for stage, sample in measure(port_of(cluster, arguments), arguments).items():
-                    samples[name].setdefault(stage, []).append(sample)
-                versions[name] = cluster.version()
-                end_at_once(cluster)
+    for name in turns(arguments.systems, arguments.rounds):
+        with new_store(name, folder, arguments) as cluster:
+            for stage, sample in measure(port_of(cluster, arguments), arguments).items():
+                samples[name].setdefault(stage, []).append(sample)
+            versions[name] = cluster.version()
+            end_at_once(cluster)
     return samples, versions
 
 

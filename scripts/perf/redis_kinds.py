@@ -1,0 +1,77 @@
+"""The suite "kinds" of scripts/measure/compare: databases and caches, together and spread, beside the peers in one run."""
+
+import argparse
+import contextlib
+from collections.abc import Iterator
+
+from . import cache_stores, processes, redis_compare
+from .redis_clusters import COMMAND_S, HengeRedisCluster, redis_cli
+from .redis_compare import Ratios, Samples, Stage, Store, median_rate
+
+STAGES: list[Stage] = [(workload, pipeline) for workload in ("SET", "GET") for pipeline in redis_compare.PIPELINES]
+CACHE_MEBIBYTES = 256
+CACHE_POLICY = "allkeys-lru"
+VALKEY_CACHE = "valkey cache"
+# The options of `henge bucket create`.
+CACHE = ["--kind", "cache", "--max-memory", f"{CACHE_MEBIBYTES}MiB", "--eviction", CACHE_POLICY]
+BUCKETS = {"henge database": ["--kind", "typed", "--placement", "together"],
+           "henge spread database": ["--kind", "typed", "--placement", "spread"],
+           "henge cache": [*CACHE, "--placement", "together"],
+           "henge spread cache": [*CACHE, "--placement", "spread"]}
+
+
+def is_cache(name: str) -> bool:
+    return name.endswith("cache")
+
+
+def port_of_cache(cluster: HengeRedisCluster, forwarded: bool) -> int:
+    """`henge explain` refuses caches. But only the sequencer of a key counts its miss."""
+    redis_cli(cluster.redis_ports[0], "GET", "any")
+    for i, port in enumerate(cluster.redis_ports):
+        if "keyspace_misses:1" in redis_cli(port, "INFO", "stats").split():
+            return cluster.redis_ports[(i + int(forwarded)) % cluster.size]
+    raise processes.Failure("no node has counted the miss of a key")
+
+
+@contextlib.contextmanager
+def started(name: str, folder: str, arguments: argparse.Namespace) -> Iterator[tuple[Store, int]]:
+    """The running store, and the port that its clients talk to."""
+    if name in BUCKETS:
+        with HengeRedisCluster(folder, arguments.build) as henge:
+            henge.run(["bucket", "create", "redis-0", "--redis-db", "0", *BUCKETS[name]], COMMAND_S)
+            if is_cache(name):
+                yield henge, port_of_cache(henge, arguments.forwarded)
+            else:
+                yield henge, redis_compare.port_of(henge, arguments)
+    elif name == VALKEY_CACHE:
+        with cache_stores.ValkeyCache(folder, arguments.build, CACHE_MEBIBYTES, CACHE_POLICY) as cache:
+            yield cache, cache.port
+    else:
+        with redis_compare.new_store(name, folder, arguments) as peer:
+            yield peer, redis_compare.port_of(peer, arguments)
+
+
+def ratios_of(samples: Samples) -> Ratios:
+    """A database is compared with the peers that sync, and a cache with the one that doesn't."""
+    return [(f"{peer}, as {name.removeprefix('henge ')}", stage,
+             median_rate(samples[name][stage]) / median_rate(samples[peer][stage]), None)
+            for name in samples if name in BUCKETS
+            for peer in samples if peer not in BUCKETS and is_cache(peer) == is_cache(name)
+            for stage in STAGES]
+
+
+def compare(arguments: argparse.Namespace, folder: str, probe_us: float) -> int:
+    """The exit status."""
+    variants = {"henge": list(BUCKETS), "valkey": ["valkey", VALKEY_CACHE]}
+    names = [name for system in arguments.systems for name in variants.get(system, [system])]
+    samples: Samples = {name: {stage: [] for stage in STAGES} for name in names}
+    versions = {}
+    for name in redis_compare.turns(names, arguments.rounds):
+        with started(name, folder, arguments) as (store, port):
+            load = redis_compare.Load(port, arguments)
+            load.fill(counters=False)
+            for stage in STAGES:
+                samples[name][stage].append(load.measure(stage))
+            versions[name] = store.version()
+            redis_compare.end_at_once(store)
+    return redis_compare.report(samples, ratios_of(samples), versions, arguments, probe_us, {})
