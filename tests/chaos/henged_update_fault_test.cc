@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "henge/admin.h"
 #include "henge/client.h"
@@ -100,7 +101,8 @@ TEST_F(HengedUpdateFault, AStrictBucketCountsEachAcknowledgedChangeOnce) {
   const int count = CountIn(clients[0], kKey, options);
   EXPECT_GE(count, load.applied());
   EXPECT_LE(count, load.applied() + load.unknown());
-  EXPECT_LE(load.unknown(), 2 * kFaults) << "only the last writes of a node can be in doubt";
+  EXPECT_LE(load.unknown(), 2 * kFaults) << "only the last writes of a node can be in doubt:\n"
+                                         << absl::StrJoin(load.doubts(), "\n");
 }
 
 // A cut leaves two nodes on each side, and both sides take writes. The fourth node keeps hints for the owners.

@@ -34,7 +34,7 @@ void UpdateLoad::Run(Client& client, int thread) {
     EXPECT_TRUE(result.ok() || result.outcome == Outcome::kUnknown) << result.status;
     std::lock_guard lock(mutex_);
     if (result.ok()) ++applied_;
-    if (!result.ok() && result.outcome == Outcome::kUnknown) ++unknown_;
+    if (!result.ok() && result.outcome == Outcome::kUnknown) doubts_.push_back(result.status.ToString());
     ++ended_;
     moved_on_.notify_all();
   }

@@ -37,7 +37,9 @@ class UpdateLoad {
 
   // After Finish().
   int applied() const { return applied_; }
-  int unknown() const { return unknown_; }
+  int unknown() const { return static_cast<int>(doubts_.size()); }
+  // The error of each change with an unknown outcome.
+  const std::vector<std::string>& doubts() const { return doubts_; }
 
  private:
   void Run(Client& client, int thread);
@@ -50,7 +52,7 @@ class UpdateLoad {
   int allowed_ = 0;  // of each thread
   int ended_ = 0;    // of all threads
   int applied_ = 0;
-  int unknown_ = 0;
+  std::vector<std::string> doubts_;
   bool stopped_ = false;
   std::vector<std::thread> threads_;
 };
