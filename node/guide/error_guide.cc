@@ -35,7 +35,10 @@ until their deadline. [commands.md](commands.md#errors) has the exit statuses of
 constexpr ErrorRow kErrorRows[] = {
     {Code::kCancelled, "The caller gave up, or the client object was destroyed.",
      "Nothing. Of a write the outcome is unknown."},
-    {Code::kUnknown, "The connection broke in an unusual way, and no reply came.", "Again, as after `UNAVAILABLE`."},
+    {Code::kUnknown,
+     "A node can't tell whether an earlier attempt of this write has run, or has lost that attempt's reply. gRPC also "
+     "uses the code, without a reply, if a connection broke in an unusual way.",
+     "After a node's reply, read the key before you repeat the write. Otherwise again, as after `UNAVAILABLE`."},
     {Code::kInvalidArgument, "The request can't be right: a key, value, context, TTL or quorum that no node takes.",
      "Change the request as the message says."},
     {Code::kDeadlineExceeded, "The time ran out before enough replicas had answered. The message names each of them.",
