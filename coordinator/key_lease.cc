@@ -58,6 +58,16 @@ struct Question {
   Completion<Answers> done;
 };
 
+// After a refusal the other owners get about as long as the peer that has just answered, whatever their usual time is.
+// The rival may hold its part while it waits for the same stalled owner, and neither could win meanwhile.
+void GiveWaySoon(const std::shared_ptr<Question>& question, MonotonicTime asked_at) {
+  if (question->core->stopped() || question->done.is_set() || !question->answers.refused) return;
+  const MonotonicTime now = question->core->env.clock.Now();
+  question->core->env.executor.RunAt(now + PatienceWith(now - asked_at), [question] {
+    if (!question->core->stopped()) question->done.Set(question->answers);
+  });
+}
+
 absl::InlinedVector<MemberId, 6> OwnersOf(const Ring& ring, PartitionId partition) {
   const std::span<const MemberId> owners = ring.Owners(partition), others = ring.Others(partition);
   absl::InlinedVector<MemberId, 6> all(owners.begin(), owners.end());
@@ -89,10 +99,13 @@ Completion<Answers> Ask(const CorePtr& core, LeaseRequest request, MonotonicTime
     }
     const Duration usual = PatienceWith(core->health.HedgeDelay(member));
     const MonotonicTime due = patience == 0 ? deadline : std::min(deadline, now + patience * usual);
-    core->env.transport.Call(member, request, due, [question, member](const absl::StatusOr<PeerReply>& reply) {
-      if (!question->core->stopped()) question->core->OnReply(member, reply.status());
-      question->Count(member, AsLeaseReply(reply));
-    });
+    const bool takes = request.wish == LeaseWish::kTake;
+    core->env.transport.Call(member, request, due,
+                             [question, member, takes, now](const absl::StatusOr<PeerReply>& reply) {
+                               if (!question->core->stopped()) question->core->OnReply(member, reply.status());
+                               question->Count(member, AsLeaseReply(reply));
+                               if (takes && reply.ok()) GiveWaySoon(question, now);
+                             });
   }
   return question->done;
 }
@@ -133,7 +146,10 @@ Task<absl::StatusOr<KeyLease>> TakeLease(CorePtr core, CheckedRequest request) {
     }
     EndLease(core, request.key, lease);
     lease.holder = core->env.random.Next64();
-    if (!answers.refused) {
+    if (answers.refused) {
+      // The rival may wait as long, and a shorter pause would only meet it again.
+      pause_max = std::max(pause_max, core->env.clock.Now() - now);
+    } else {
       absl::Status reach = co_await CheckReach(core, request);
       if (!reach.ok()) co_return reach;
     }
