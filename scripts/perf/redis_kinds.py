@@ -1,4 +1,4 @@
-"""The suite "kinds" of scripts/measure/compare: databases and caches, together and spread, beside the peers in one run."""
+"""The suite "kinds" of scripts/measure/compare: databases and caches, together and spread, beside the peers."""
 
 import argparse
 import contextlib
