@@ -16,6 +16,8 @@ constexpr Duration kTimeToRejoin = std::chrono::seconds(3);
 
 bool HasVote(SimNode& holder, PartitionId partition) {
   Node& node = holder.node();
+  // After a start, its disk may be an old one until it has asked its peers (P24). Slow links make that take long.
+  if (!node.eras_compared()) return false;
   const Member* const member = node.ring()->state().FindMember(holder.member());
   return member != nullptr && member->store == holder.store_id() && !node.unsure().contains(partition);
 }
