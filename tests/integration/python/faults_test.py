@@ -2,6 +2,7 @@
 
 import signal
 import unittest
+import unittest.mock
 
 from fixture import TIMEOUT_S, RedisNodes, SdkTest, henge
 
@@ -33,6 +34,21 @@ class FaultTest(SdkTest):
         self.assertNotEqual(self.client.put(key, b"v").facts.coordinator, first.id)
         process.send_signal(signal.SIGCONT)
         self.until("its return", lambda: self.client.get(key).facts.coordinator == first.id)
+
+    def test_a_write_passes_each_suspect_node_that_misses_its_probe(self):
+        client = self.new_client()
+        typed = client.bucket("typed")
+        typed.execute("SET", "passed", 0)
+        slow, frozen, _ = typed.owners("passed")
+        nodes = client._scope.cluster._nodes
+        self.until("all links", lambda: all(node.link for node in nodes.values()))
+        for member in slow, frozen:
+            nodes[member.address].health.suspect = True
+        process = self.nodes.nodes[frozen.id - 1]
+        process.send_signal(signal.SIGSTOP)
+        self.addCleanup(process.send_signal, signal.SIGCONT)
+        with unittest.mock.patch("henge._commands.PROBE_S", 0):
+            self.assertEqual(typed.execute("INCR", "passed"), 1)
 
     def test_a_watch_tells_what_has_changed_while_it_was_away(self):
         self.client.put_many({"w:stays": b"1", "w:goes": b"1"})

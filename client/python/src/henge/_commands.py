@@ -101,14 +101,17 @@ class _Round:
                 yield from self._attempts.retry(answer)
 
     def _choose(self) -> Steps[tuple[Node, Link] | None]:
-        """A suspect node gets a probe first, because a write would be left in doubt."""
-        choice = self._cluster.choose(self._owners, self._attempts.tried)
-        if choice and choice[0].health.suspect:
+        """Each suspect node gets a probe first, because a write would be left in doubt."""
+        probed: list[Node] = []
+        while True:
+            choice = self._cluster.choose(self._owners, self._attempts.tried)
+            if not choice or not choice[0].health.suspect or choice[0] in probed:
+                return choice
             answer = yield from choice[1].ask("Kv/Execute", pb.ExecuteRequest(), pb.ExecuteReply, PROBE_S)
-            if isinstance(answer, Failure):
-                return self._cluster.choose(self._owners, self._attempts.tried)
-            choice[0].health.note_served()
-        return choice
+            if not isinstance(answer, Failure):
+                choice[0].health.note_served()
+                return choice
+            probed.append(choice[0])
 
     def _send(self, node: Node, link: Link) -> None:
         time = self._attempts.deadline - monotonic() + self._wait
