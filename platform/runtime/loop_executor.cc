@@ -13,6 +13,8 @@ namespace {
 constexpr Duration kSleepMax = std::chrono::hours(1);
 // Limit of PostAndHelp, because the borrowing thread has work of its own.
 constexpr int kLentTurnsMax = 4;
+// A loop with work of its own asks for its sockets no more often, since each question is a system call.
+constexpr Duration kBusyPollInterval = std::chrono::microseconds(100);
 
 }  // namespace
 
@@ -35,7 +37,7 @@ void LoopExecutor::Stop() {
     std::lock_guard lock(mutex_);
     stopping_ = true;
   }
-  wake_.notify_one();
+  poller_.Wake();
 }
 
 void LoopExecutor::Join() {
@@ -59,7 +61,7 @@ void LoopExecutor::Post(Closure closure) {
     inbox_.push_back(std::move(closure));
     wake = std::exchange(sleeping_, false);
   }
-  if (wake) wake_.notify_one();
+  if (wake) poller_.Wake();
 }
 
 void LoopExecutor::PostAndHelp(size_t items, Closure closure) {
@@ -91,15 +93,17 @@ void LoopExecutor::RunLent() {
     loop_.RunTurn(clock_, options_.turn_closures_max);
     std::lock_guard lock(mutex_);
     const bool more = !inbox_.empty() || loop_.HasWork();
-    if (more && turn < kLentTurnsMax && !stopping_) {
+    if (more && turn < kLentTurnsMax && !stopping_ && !awaits_return_) {
       if (loop_.NeedsRefill()) loop_.Refill(&inbox_);
       continue;
     }
     lent_ = false;
     home_.store(thread_.get_id(), std::memory_order_relaxed);
     const std::optional<MonotonicTime> next = loop_.NextTimer();
-    if (more || stopping_ || awaits_return_ || (next && *next < sleeps_until_)) {
-      wake_.notify_one();
+    if (awaits_return_) {
+      returned_.notify_one();
+    } else if (more || stopping_ || (next && *next < sleeps_until_)) {
+      poller_.Wake();
     } else {
       sleeping_ = true;
     }
@@ -125,40 +129,43 @@ void LoopExecutor::AtTurnEnd(TurnPhase phase, Closure closure) {
 void LoopExecutor::Run() {
   home_.store(std::this_thread::get_id(), std::memory_order_relaxed);
   NameThisThread(options_.name);
-  while (AwaitWork()) loop_.RunTurn(clock_, options_.turn_closures_max);
+  while (AwaitWork()) {
+    poller_.Dispatch();
+    loop_.RunTurn(clock_, options_.turn_closures_max);
+  }
   DestroyPending();
 }
 
 bool LoopExecutor::AwaitWork() {
-  // Where threads compete for the cores, another thread may post work now, and this one needn't sleep and be woken. On
-  // idle cores yield() returns at once.
-  if (loop_.NeedsRefill() && !loop_.HasWork()) std::this_thread::yield();
+  const MonotonicTime now = clock_.Now();
   std::unique_lock lock(mutex_);
-  while (lent_ || (!stopping_ && inbox_.empty() && !loop_.HasWork())) {
-    if (lent_) {
-      awaits_return_ = true;
-      wake_.wait(lock);
-      awaits_return_ = false;
-      continue;
-    }
-    const std::optional<MonotonicTime> next = loop_.NextTimer();
-    if (next && *next <= clock_.Now()) break;
-    sleeps_until_ = next.value_or(MonotonicTime::max());
-    Sleep(lock);
+  if (stopping_) return false;
+  sleeps_until_ = loop_.NextTimer().value_or(MonotonicTime::max());
+  if (inbox_.empty() && !loop_.HasWork() && sleeps_until_ > now) {
+    Sleep(lock, now);
+    polled_at_ = clock_.Now();
+  } else if (now - polled_at_ >= kBusyPollInterval) {
+    lock.unlock();
+    poller_.Wait(Duration::zero());
+    polled_at_ = now;
+    lock.lock();
   }
   if (stopping_) return false;
   if (loop_.NeedsRefill()) loop_.Refill(&inbox_);
   return true;
 }
 
-void LoopExecutor::Sleep(std::unique_lock<std::mutex>& lock) {
+void LoopExecutor::Sleep(std::unique_lock<std::mutex>& lock, MonotonicTime now) {
+  sleeps_until_ = std::min(sleeps_until_, now + kSleepMax);
+  const Duration timeout = sleeps_until_ - now;
   sleeping_ = true;
-  if (sleeps_until_ == MonotonicTime::max()) {
-    wake_.wait(lock);
-  } else {
-    wake_.wait_for(lock, std::min<Duration>(sleeps_until_ - clock_.Now(), kSleepMax));
-  }
+  lock.unlock();
+  poller_.Wait(timeout);
+  lock.lock();
   sleeping_ = false;
+  awaits_return_ = lent_;
+  returned_.wait(lock, [this] { return !lent_; });
+  awaits_return_ = false;
 }
 
 void LoopExecutor::DestroyPending() {

@@ -1,12 +1,13 @@
 // A loop on a thread of its own: the real Executor.
 //
-// Owned by the process's set-up code, which outlives the loop's users. A turn first runs closures from other threads,
-// up to a bound, so that timers run under any load. Then it runs the closures that the loop posted to itself, the
-// timers that are due, and the phases. Only the first post to a sleeping loop wakes its thread.
+// Owned by the process's set-up code, which outlives the loop's users. A turn first serves the sockets that are ready.
+// It then runs closures from other threads, up to a bound, so that timers run under any load. The closures that the
+// loop posted to itself follow, then the timers that are due, and the phases. Only the first post to a sleeping loop
+// wakes its thread.
 //
 // PostAndHelp lends a sleeping loop to the caller. While `lent_` is set, the caller's thread is the loop, and the
-// loop's own thread stays asleep. The loan saves two context switches for each incoming frame. Large frames show a high
-// load, and suspend the loans. The caller then goes on to read further frames, so that one turn serves them all.
+// sockets wait. The loan saves two context switches for each frame that gRPC brings. Large frames show a high load, and
+// suspend the loans. The caller then goes on to read further frames, so that one turn serves them all.
 //
 // Before Start(), the thread that made the loop counts as the loop; after Join(), the thread that joined it. That
 // thread may create and destroy the objects that live on the loop.
@@ -22,6 +23,7 @@
 #include "core/runtime/clock.h"
 #include "core/runtime/executor.h"
 #include "core/runtime/turn_loop.h"
+#include "platform/runtime/socket_poller.h"
 
 namespace henge {
 
@@ -52,6 +54,8 @@ class LoopExecutor final : public Executor {
 
   // Whether the caller is on this loop.
   bool OnLoop() const { return std::this_thread::get_id() == home_.load(std::memory_order_relaxed); }
+  // For the watches of the sockets that this loop owns. Loop only.
+  SocketPoller& poller() { return poller_; }
 
   void Post(Closure closure) override;
   void PostAndHelp(size_t items, Closure closure) override;
@@ -63,7 +67,7 @@ class LoopExecutor final : public Executor {
   void Run();
   // Sleeps until there is something to do, then takes the inbox; false once Stop() was called.
   bool AwaitWork();
-  void Sleep(std::unique_lock<std::mutex>& lock);
+  void Sleep(std::unique_lock<std::mutex>& lock, MonotonicTime now);
   // Runs the lent loop on this thread until it has nothing to do, but for a few turns at most. Then gives it back.
   void RunLent();
   void DestroyPending();
@@ -71,10 +75,12 @@ class LoopExecutor final : public Executor {
   const Clock& clock_;
   const LoopOptions options_;
 
-  TurnLoop loop_;  // used on the loop only
+  SocketPoller poller_;
+  MonotonicTime polled_at_;  // of the loop's own thread
+  TurnLoop loop_;            // used on the loop only
 
   std::mutex mutex_;
-  std::condition_variable wake_;
+  std::condition_variable returned_;
   // Protected by mutex_:
   std::vector<Closure> inbox_;
   bool sleeping_ = false;
