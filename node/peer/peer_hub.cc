@@ -25,10 +25,11 @@ std::string HelloFragment(const PeerIdentity& identity, MemberId to) {
   return fragment;
 }
 
-PeerHub::PeerHub(PeerHubOptions options, std::vector<Executor*> loops, const Clock& clock, Tracer& tracer)
-    : options_(std::move(options)), timer_loop_(*loops[0]), clock_(clock), tracer_(tracer) {
-  for (size_t i = 0; i < loops.size(); ++i) {
-    transports_.push_back(std::make_unique<ShardTransport>(static_cast<int>(i), *loops[i], clock, options_.calls_max));
+PeerHub::PeerHub(PeerHubOptions options, SocketThreads threads, const Clock& clock, Tracer& tracer)
+    : options_(std::move(options)), threads_(std::move(threads)), clock_(clock), tracer_(tracer) {
+  for (LoopExecutor* loop : threads_.shards) {
+    const auto shard = static_cast<int>(transports_.size());
+    transports_.push_back(std::make_unique<ShardTransport>(shard, *loop, clock, options_.calls_max));
   }
   SetPeers(options_.peers);
 }
@@ -61,6 +62,12 @@ void PeerHub::SetPeers(std::vector<PeerAddress> peers) {
   }
 }
 
+void PeerHub::SetLevel(ReleaseLevel level) {
+  std::lock_guard lock(mutex_);
+  if (level < kLevelOfSockets || std::exchange(uses_sockets_, true)) return;
+  for (const auto& [number, peer] : peers_) peer.link->UseSockets();
+}
+
 void PeerHub::Add(PeerAddress peer, std::vector<std::shared_ptr<ShardTransport::PeerFigures>> figures) {
   const int number = FreeNumber();
   PeerLinkOptions link;
@@ -69,6 +76,8 @@ void PeerHub::Add(PeerAddress peer, std::vector<std::shared_ptr<ShardTransport::
   link.address = std::move(peer.address);
   link.other_addresses = std::move(peer.others);
   link.credentials = options_.credentials;
+  link.threads = threads_;
+  link.tls = options_.tls;
   link.check_certificate = options_.check_certificate;
   link.hello = HelloFragment(options_.identity, peer.member);
   link.cluster = options_.identity.cluster;
@@ -79,9 +88,10 @@ void PeerHub::Add(PeerAddress peer, std::vector<std::shared_ptr<ShardTransport::
   }
   Peer& added = peers_[number];
   added.figures = std::move(figures);
-  added.link = std::make_shared<PeerLink>(number, std::move(link), static_cast<PeerLinkEvents&>(*this), timer_loop_,
-                                          clock_, tracer_);
+  added.link = std::make_shared<PeerLink>(number, std::move(link), static_cast<PeerLinkEvents&>(*this),
+                                          *threads_.shards[0], clock_, tracer_);
   for (size_t i = 0; i < transports_.size(); ++i) transports_[i]->PostPeer(number, added.link, added.figures[i]);
+  if (uses_sockets_) added.link->UseSockets();
   if (connecting_) added.link->Connect();
 }
 

@@ -27,6 +27,9 @@ namespace henge {
 // to connect.
 inline constexpr Duration kRefusalHolds = std::chrono::seconds(5);
 
+// From this level on, each shard has a socket to each peer. Before it, a member may run 0.3, which knows only gRPC.
+inline constexpr ReleaseLevel kLevelOfSockets{4};
+
 // The identity that this process shows to its peers.
 struct PeerIdentity {
   MemberId self;
@@ -53,6 +56,7 @@ struct PeerHubOptions {
   PeerIdentity identity;
   std::vector<PeerAddress> peers;  // without this node
   std::shared_ptr<grpc::ChannelCredentials> credentials = grpc::InsecureChannelCredentials();
+  const TlsServer* tls = nullptr;  // for sockets, from the same files as `credentials`; null: no encryption
   CertificateCheck check_certificate = nullptr;
   size_t waiting_bytes_max = kPeerQueueBytesDefault;  // per peer
   size_t calls_max = 65536;                           // unanswered, per peer and shard
@@ -60,8 +64,8 @@ struct PeerHubOptions {
 
 class PeerHub : private PeerLinkEvents {
  public:
-  // One transport per loop. The loops outlive the hub, or have ended when it is destroyed.
-  PeerHub(PeerHubOptions options, std::vector<Executor*> loops, const Clock& clock, Tracer& tracer);
+  // One transport per shard. The threads outlive the hub, and run from Connect() to Stop().
+  PeerHub(PeerHubOptions options, SocketThreads threads, const Clock& clock, Tracer& tracer);
   ~PeerHub() override;
 
   Transport& transport(int shard) { return *transports_[shard]; }
@@ -71,6 +75,8 @@ class PeerHub : private PeerLinkEvents {
   // Takes the peers of a new cluster state. Dials new ones, and those that have another address, and ends the
   // connections to all that are gone. Any thread.
   void SetPeers(std::vector<PeerAddress> peers);
+  // Takes the release level of a new cluster state. It tells whether all members know sockets. Any thread.
+  void SetLevel(ReleaseLevel level);
   // `listener` runs, on any thread, when a peer's cluster shuts this member out (ShutsOut). Set it before Connect().
   void OnShutOut(std::function<void(MemberId by, const absl::Status& refusal)> listener) {
     shut_out_ = std::move(listener);
@@ -106,6 +112,7 @@ class PeerHub : private PeerLinkEvents {
 
  private:
   void OnAnswers(int peer, v1::PeerFrame* frame) override;
+  void OnAnswersOfShard(int shard, v1::PeerFrame* frame) override { transports_[shard]->TakeAnswers(frame); }
   void OnBroken(int peer, uint64_t stream, const absl::Status& why) override;
   void OnRefusedAsSecond(const std::string& peer) override;
   void OnShutOut(MemberId peer, const absl::Status& refusal) override;
@@ -122,7 +129,7 @@ class PeerHub : private PeerLinkEvents {
   std::vector<std::shared_ptr<PeerLink>> Links() const;  // takes mutex_
 
   const PeerHubOptions options_;
-  Executor& timer_loop_;
+  const SocketThreads threads_;
   const Clock& clock_;
   Tracer& tracer_;
   std::atomic<MonotonicTime> refused_until_{};
@@ -134,6 +141,7 @@ class PeerHub : private PeerLinkEvents {
   std::string refused_by_;                           // the peer that reported a second process last
   std::map<int, Peer> peers_;                        // by number
   std::map<int, std::shared_ptr<PeerLink>> ending_;  // links whose last callback may still run; their numbers are taken
+  bool uses_sockets_ = false;
   bool connecting_ = false;
   bool stopped_ = false;
 };

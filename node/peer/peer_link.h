@@ -1,11 +1,11 @@
-// The connection to one peer: one long-lived stream that all shards share. A broken one is dialled again, forever.
+// The link to one peer: where it is, and the connection that leads there. A broken one is dialled again, forever.
 //
-// Thread-safe; owned by the hub. A connection is up when the peer has answered our hello with its own.
+// Thread-safe; owned by the hub. A connection is up when the peer has answered our hello with its own. It is a gRPC
+// stream until UseSockets().
 #pragma once
 
 #include <atomic>
 #include <condition_variable>
-#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -23,11 +23,10 @@
 #include "core/runtime/tracer.h"
 #include "core/runtime/xoshiro.h"
 #include "henge/v1/peer.pb.h"
+#include "node/peer/peer_connection.h"
+#include "node/server/listeners/handshaker.h"
 
 namespace henge {
-
-// Hears of the certificate that the other end of a connection has shown, as CertificateWatch::Check(). Any thread.
-using CertificateCheck = std::function<absl::Status(const std::string& remote, const std::string& chain)>;
 
 struct PeerLinkOptions {
   MemberId member;  // the peer
@@ -35,6 +34,8 @@ struct PeerLinkOptions {
   std::string address;
   std::vector<std::string> other_addresses;  // tried in turn while this node is lost (PeerLinkEvents)
   std::shared_ptr<grpc::ChannelCredentials> credentials = grpc::InsecureChannelCredentials();
+  SocketThreads threads;               // for sockets
+  const TlsServer* tls = nullptr;      // likewise; null: no encryption
   CertificateCheck check_certificate;  // may be null
   std::string hello;                   // the first fragment of every connection
   ClusterId cluster;
@@ -44,11 +45,13 @@ struct PeerLinkOptions {
   uint64_t seed = 0;  // of the pauses' jitter
 };
 
-// The events that a link reports to its hub, on gRPC's threads.
+// The events that a link reports to its hub, on any thread.
 class PeerLinkEvents {
  public:
   virtual ~PeerLinkEvents() = default;
   virtual void OnAnswers(int peer, v1::PeerFrame* frame) = 0;
+  // The same on the loop of `shard`, whose socket has brought them.
+  virtual void OnAnswersOfShard(int shard, v1::PeerFrame* frame) = 0;
   // Connection `stream` has ended. Its unanswered calls get no answer.
   virtual void OnBroken(int peer, uint64_t stream, const absl::Status& why) = 0;
   // The peer knows another live process of this member (H5).
@@ -59,29 +62,32 @@ class PeerLinkEvents {
   virtual bool IsLost() const = 0;
 };
 
-class PeerLink {
+class PeerLink : private PeerConnection::Owner {
  public:
   // `index` is the hub's number of this peer. `timer_loop` runs the pauses; it outlives the link or has ended.
   PeerLink(int index, PeerLinkOptions options, PeerLinkEvents& events, Executor& timer_loop, const Clock& clock,
            Tracer& tracer);
-  ~PeerLink();
+  ~PeerLink() override;
   PeerLink(const PeerLink&) = delete;
   PeerLink& operator=(const PeerLink&) = delete;
 
   void Connect();
+  // From now on it dials sockets. A gRPC stream serves until they are up, and then ends without failing a call. Any
+  // thread.
+  void UseSockets();
   // Breaks the connection, if there is one; it is dialled again. Any thread.
   void Drop();
   // Ends the connection soon and dials no more. Any thread.
   void End();
   // Whether no callback runs any more after End().
   bool ended();
-  // As End(), but blocks until no callback runs and none will follow.
+  // As End(), but blocks until no callback runs and none will follow. With sockets, their loops must run.
   void Stop();
 
   const PeerLinkOptions& options() const { return options_; }
   // For calls beside the stream. Another member may answer there if the peer has moved. Any thread.
   std::shared_ptr<grpc::Channel> channel();
-  bool connected() const { return connected_.load(std::memory_order_acquire); }
+  bool connected() const { return current_number_.load(std::memory_order_acquire) != 0; }
   // Bytes that wait behind the write in flight; 0 without a connection.
   size_t waiting_bytes() const { return waiting_bytes_.load(std::memory_order_relaxed); }
   // Why there is no connection, for people.
@@ -90,13 +96,11 @@ class PeerLink {
   std::optional<MonotonicTime> PeerTimeAt(MonotonicTime ours);
   StoreId peer_store() const { return StoreId(peer_store_.load(std::memory_order_relaxed)); }
 
-  // Sends a fragment of calls. `*stream` gets the number of the connection. UNAVAILABLE: there is none.
-  // RESOURCE_EXHAUSTED: too many bytes wait.
-  absl::Status Send(std::string_view fragment, uint64_t* stream);
+  // Sends a fragment of calls, on the loop of `shard`. `*stream` gets the number of the connection. UNAVAILABLE: there
+  // is none. RESOURCE_EXHAUSTED: too many bytes wait.
+  absl::Status Send(int shard, std::string_view fragment, uint64_t* stream);
 
  private:
-  class Stream;
-
   // Leads what waits on the timer loop back to the link. Stop() clears it, because the loop may run the timer after the
   // link's end.
   struct TimerTarget {
@@ -108,19 +112,29 @@ class PeerLink {
   const std::string& Place() const { return place_ == 0 ? options_.address : options_.other_addresses[place_ - 1]; }
   // Whether the peer may be elsewhere, so that its other addresses are to be tried.
   bool Seeks() const { return !options_.other_addresses.empty() && events_.IsLost(); }
-  // Makes the next dial use a new channel, to the next address if it `seeks`. With mutex_ held.
+  // Makes the next dial begin anew, to the next address if it `seeks`. With mutex_ held.
   void Renew(bool seeks);
+  // With mutex_ held:
+  const std::shared_ptr<grpc::Channel>& Channel();
+  std::shared_ptr<PeerConnection> NewConnection();
+  bool IsOutdated(const std::shared_ptr<PeerConnection>& connection) const;
+
+  std::shared_ptr<PeerConnection> Current();
   void Dial();
   void DialAfterPause();
   // Until there is a connection, dials again and again by a new channel, which asks at once where the peer's name
   // leads.
   void Insist();
   void After(Duration pause, void (PeerLink::*then)());
-  // `time_us`: of the same frame.
-  absl::Status OnHello(const v1::PeerHello& hello, uint64_t time_us);
   void HearClock(uint64_t time_us);
-  void OnStreamDone(std::shared_ptr<Stream> stream, const absl::Status& why);
   void Report(const absl::Status& why);
+
+  absl::Status CheckHello(const v1::PeerHello& hello) const override;
+  void OnUp(PeerConnection& connection, const v1::PeerFrame& frame) override;
+  void OnAnswers(v1::PeerFrame* frame) override;
+  void OnAnswersOfShard(int shard, v1::PeerFrame* frame) override;
+  void OnWaitingBytes(const PeerConnection& connection, size_t bytes) override;
+  void OnEnded(std::shared_ptr<PeerConnection> connection, const absl::Status& why) override;
 
   const int index_;
   const PeerLinkOptions options_;
@@ -128,7 +142,7 @@ class PeerLink {
   Executor& timer_loop_;
   const Clock& clock_;
   Tracer& tracer_;
-  std::atomic<bool> connected_ = false;
+  std::atomic<uint64_t> current_number_ = 0;  // of current_; 0: there is none
   std::atomic<size_t> waiting_bytes_ = 0;
   std::atomic<uint64_t> peer_store_ = 0;
   const std::shared_ptr<TimerTarget> timer_target_;
@@ -137,12 +151,16 @@ class PeerLink {
   std::condition_variable idle_;
   // Protected by mutex_:
   std::shared_ptr<grpc::Channel> channel_;
+  bool channel_is_stale_ = true;
   RemoteClock peer_clock_;
-  bool renews_ = false;  // the next dial makes a new channel
+  bool renews_ = false;  // the attempt under way was given up for a new one
   size_t place_ = 0;     // 0: `address`, else the number of another address
-  std::shared_ptr<Stream> stream_;
-  MonotonicTime dialled_;  // when stream_ began
-  uint64_t streams_ = 0;   // the number of the newest stream
+  bool uses_sockets_ = false;
+  std::shared_ptr<PeerConnection> dialling_;
+  std::shared_ptr<PeerConnection> current_;
+  std::vector<std::shared_ptr<PeerConnection>> open_;  // these two, and streams that have retired
+  MonotonicTime dialled_;                              // when dialling_ began
+  uint64_t connections_ = 0;                           // the number of the newest one
   bool stopping_ = false;
   bool insisting_ = false;  // Insist() waits on the timer loop
   Duration pause_;

@@ -1,5 +1,6 @@
 #include "node/peer/peer_server.h"
 
+#include <algorithm>
 #include <mutex>
 #include <optional>
 #include <set>
@@ -10,18 +11,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/release_level.h"
-#include "core/base/remote_clock.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/fence.h"
 #include "henge/v1/peer.grpc.pb.h"
 #include "node/peer/join_cluster.h"
 #include "node/rpc/channel_settings.h"
 #include "node/rpc/frame_codec.h"
+#include "node/rpc/grpc_reply_stream.h"
 #include "node/rpc/shown_chain.h"
 #include "node/rpc/status_convert.h"
-#include "node/server/listeners/connection_limits.h"
-#include "proto/codec/peer_codec.h"
-#include "proto/codec/wire_util.h"
 
 namespace henge {
 namespace {
@@ -45,11 +43,6 @@ LevelRange LevelsOf(const v1::JoinRequest& request) {
   return {ReleaseLevel(request.oldest_level()), ReleaseLevel(request.newest_level())};
 }
 
-bool IsAboutState(const PeerRequest& request) {
-  const auto* control = std::get_if<ControlRequest>(&request);
-  return control != nullptr && control->kind == ControlKind::kState;
-}
-
 // Answers a member that has left, or that checks its seeds. UNAVAILABLE if this node has yet to learn that it ever
 // came.
 absl::Status TellWhetherListed(const ClusterState& state, const v1::PeerHello& leaver, v1::JoinReply* reply) {
@@ -69,19 +62,14 @@ absl::Status TellWhetherListed(const ClusterState& state, const v1::PeerHello& l
 
 }  // namespace
 
-class PeerServer::Stream : public ReplyStream {
+class PeerServer::Stream : public GrpcReplyStream {
  public:
   Stream(PeerServer& server, const grpc::CallbackServerContext& context)
-      : ReplyStream(static_cast<int>(server.shards_.size()), {},
-                    std::make_unique<UnreadReplies::Call>(server.unread_, nullptr)),
+      : GrpcReplyStream(static_cast<int>(server.shards_.size()), {}, server.NewUnreadAnswers()),
         server_(server),
-        address_(context.peer()),
-        certified_(CertifiedNames(context)),
-        certificate_(server.CheckCertificate(context)) {}
-
-  const std::string& address() const { return address_; }
-  // Whether the caller may say that it is `member`. With encryption its certificate must name it.
-  bool MayBe(const std::string& member) const { return !certified_.has_value() || certified_->count(member) > 0; }
+        session_(server,
+                 {context.peer(), PeerCaller::kAllShards, CertifiedNames(context), server.CheckCertificate(context)},
+                 std::nullopt) {}
 
   void Begin(std::shared_ptr<Stream> self) {
     weak_self_ = self;
@@ -90,79 +78,14 @@ class PeerServer::Stream : public ReplyStream {
 
  private:
   absl::Status OnFrame(FrameParser& parser, const grpc::ByteBuffer& bytes) override {
-    HENGE_RETURN_IF_ERROR(certificate_);
-    auto* frame = parser.Parse<v1::PeerFrame>(bytes);
-    if (frame == nullptr) {
-      return Refuse(
-          absl::InvalidArgumentError("cannot parse the message as a frame of henge.v1.Peer: the stream is closed"));
-    }
-    std::shared_ptr<Stream> self = weak_self_.lock();
-    const bool first = member_ == MemberId();
-    if (first && !frame->has_hello()) {
-      return Refuse(absl::InvalidArgumentError("the first frame of a peer must say who it is"));
-    }
-    if (first) hello_ = frame->hello();
-    if (first || !admission_.ok()) {
-      admission_ = server_.Admit(hello_, self);
-      if (!SaysNotKnownYet(admission_)) HENGE_RETURN_IF_ERROR(admission_);
-    }
-    if (first) {
-      member_ = MemberId(hello_.member());
-      // The caller may forward a touch at once, and needs this node's clock for it.
-      std::string hello = server_.hello_;
-      AppendVarintField(v1::PeerFrame::kTimeUsFieldNumber, TimeToWire(server_.clock_.Now()), &hello);
-      Append(hello);
-    }
-    if (static_cast<size_t>(frame->calls_size()) > kCallsPerFrameMax) {
-      return Refuse(absl::InvalidArgumentError("too many calls in one frame"));
-    }
-    if (frame->calls_size() > 0) TakeCalls(frame, self);
-    return absl::OkStatus();
+    return session_.OnFrame(parser.Parse<v1::PeerFrame>(bytes), weak_self_.lock());
   }
 
-  // Perhaps while another thread handles the first frame, which sets member_.
   void OnEnded() override { server_.Forget(this); }
 
-  absl::Status Refuse(absl::Status why) {
-    server_.NoteBadCall(member_ != MemberId() ? server_.NameOf(member_) : address_, why);
-    return why;
-  }
-
-  void TakeCalls(v1::PeerFrame* frame, const std::shared_ptr<Stream>& self) {
-    const MonotonicTime now = server_.clock_.Now();
-    std::vector<std::vector<PeerEdge::Call>> by_shard(server_.shards_.size());
-    std::string refusals;
-    int64_t calls = 0;
-    int64_t bytes = 0;
-    for (v1::PeerCall& call : *frame->mutable_calls()) {
-      const auto size = static_cast<int64_t>(call.ByteSizeLong());
-      absl::StatusOr<PeerRequest> request = PeerRequestFromProto(&call);
-      if (!request.ok() || !(admission_.ok() || IsAboutState(*request))) {
-        v1::PeerAnswer answer;
-        answer.set_id(call.id());
-        PeerReplyToProto(request.ok() ? admission_ : Refuse(request.status()), &answer);
-        Gather(v1::PeerFrame::kAnswersFieldNumber, answer, &refusals);
-        continue;
-      }
-      auto& list = by_shard[PartitionOfRequest(*request).value() % by_shard.size()];
-      if (list.empty()) list.reserve(frame->calls_size());
-      list.push_back({call.id(), now + BudgetFromWire(call.budget_us()), size, *std::move(request)});
-      ++calls;
-      bytes += size;
-    }
-    AddInFlight(calls, bytes);
-    if (!refusals.empty()) Append(refusals);
-    server_.Dispatch(self, member_, std::move(by_shard));
-  }
-
   PeerServer& server_;
-  const std::string address_;
-  const std::optional<std::set<std::string>> certified_;
-  const absl::Status certificate_;  // when the stream began
+  PeerSession session_;
   std::weak_ptr<Stream> weak_self_;
-  MemberId member_;  // none until the hello
-  v1::PeerHello hello_;
-  absl::Status admission_;  // an error while the cluster state doesn't list the caller yet
 };
 
 class PeerServer::Service
@@ -244,8 +167,12 @@ PeerServer::~PeerServer() = default;
 void PeerServer::Register(grpc::ServerBuilder* builder) { builder->RegisterService(service_.get()); }
 
 absl::Status PeerServer::CheckCertificate(const grpc::CallbackServerContext& context) const {
+  return CheckCertificate(context.peer(), ChainOf(context.auth_context().get()));
+}
+
+absl::Status PeerServer::CheckCertificate(const std::string& remote, const std::string& chain) const {
   if (check_certificate_ == nullptr) return absl::OkStatus();
-  return check_certificate_(context.peer(), ChainOf(context.auth_context().get()));
+  return check_certificate_(remote, chain);
 }
 
 void PeerServer::Close() {
@@ -256,7 +183,9 @@ void PeerServer::Close() {
     processes.swap(processes_);
   }
   for (auto& [member, live] : processes) {
-    if (auto stream = live.stream.lock()) stream->Finish(absl::UnavailableError("this node is shutting down"));
+    for (auto& [shard, weak] : live.streams) {
+      if (auto stream = weak.lock()) stream->Finish(absl::UnavailableError("this node is shutting down"));
+    }
   }
 }
 
@@ -353,54 +282,77 @@ std::vector<std::string> PeerServer::SecondProcesses() {
 bool PeerServer::IsConnected(MemberId member) {
   std::lock_guard lock(mutex_);
   const auto live = processes_.find(member);
-  return live != processes_.end() && !live->second.stream.expired();
+  return live != processes_.end() && live->second.IsConnected();
 }
 
-absl::Status PeerServer::Admit(const v1::PeerHello& hello, const std::shared_ptr<Stream>& stream) {
-  HENGE_RETURN_IF_ERROR(CheckCaller(hello, stream->address()));
+bool PeerServer::LiveProcess::IsConnected() const {
+  return std::ranges::any_of(streams, [](const auto& entry) {
+    const std::shared_ptr<ReplyStream> stream = entry.second.lock();
+    return (entry.first == 0 || entry.first == PeerCaller::kAllShards) && stream != nullptr && !stream->ended();
+  });
+}
+
+absl::Status PeerServer::Admit(const v1::PeerHello& hello, const PeerCaller& caller,
+                               const std::shared_ptr<ReplyStream>& stream) {
+  HENGE_RETURN_IF_ERROR(CheckCaller(hello, caller.address));
   const MemberId member(hello.member());
-  if (!stream->MayBe(NameOf(member))) {
-    return RefuseForeign(hello, stream->address(),
+  if (!caller.MayBe(NameOf(member))) {
+    return RefuseForeign(hello, caller.address,
                          absl::UnauthenticatedError(absl::StrCat("the caller's certificate does not name ",
                                                                  NameOf(member), ": issue one for that member")));
   }
-  std::shared_ptr<Stream> older;
+  std::map<int, std::weak_ptr<ReplyStream>> replaced;
   std::optional<uint64_t> connected;  // another process of this member
   {
     std::lock_guard lock(mutex_);
     if (closed_) return absl::UnavailableError("this node is shutting down");
     LiveProcess& live = processes_[member];
-    older = live.stream.lock();
-    if (older != nullptr && !older->ended() && live.process != hello.process()) {
+    if (live.process != hello.process() && live.IsConnected()) {
       connected = live.process;
     } else {
-      live = {hello.process(), stream};
+      if (std::exchange(live.process, hello.process()) != hello.process()) replaced.swap(live.streams);
+      // A process that connects again no longer uses the older connection.
+      replaced.insert(live.streams.extract(caller.shard));
+      live.streams[caller.shard] = stream;
     }
   }
-  if (connected.has_value()) return RefuseSecond(NameOf(member), hello.process(), *connected, stream->address());
-  // The same process has connected again, so it no longer uses the older connection.
-  if (older != nullptr) older->Abort(absl::CancelledError("replaced by a newer connection of the same process"));
+  if (connected.has_value()) return RefuseSecond(NameOf(member), hello.process(), *connected, caller.address);
+  for (const auto& [shard, weak] : replaced) {
+    if (const auto older = weak.lock()) older->Abort(absl::CancelledError("replaced by a newer connection"));
+  }
   return absl::OkStatus();
 }
 
-void PeerServer::Forget(const Stream* stream) {
+void PeerServer::Forget(const ReplyStream* stream) {
   std::lock_guard lock(mutex_);
   // A newer stream of the same member stays.
-  std::erase_if(processes_, [stream](const auto& entry) {
-    const auto current = entry.second.stream.lock();
-    return current == nullptr || current.get() == stream;
-  });
+  for (auto& [member, live] : processes_) {
+    std::erase_if(live.streams, [stream](const auto& entry) {
+      const auto current = entry.second.lock();
+      return current == nullptr || current.get() == stream;
+    });
+  }
+  std::erase_if(processes_, [](const auto& entry) { return entry.second.streams.empty(); });
 }
 
-void PeerServer::Dispatch(const std::shared_ptr<Stream>& stream, MemberId from,
+void PeerServer::Dispatch(const std::shared_ptr<ReplyStream>& stream, MemberId from, std::optional<int> home,
                           std::vector<std::vector<PeerEdge::Call>> by_shard) {
   for (size_t i = 0; i < by_shard.size(); ++i) {
     if (by_shard[i].empty()) continue;
+    if (home == static_cast<int>(i)) {
+      edges_[i]->Serve(stream, from, std::move(by_shard[i]));
+      continue;
+    }
     const size_t count = by_shard[i].size();
-    shards_[i].loop->PostAndHelp(
-        count, [edge = edges_[i].get(), stream = stream, from, calls = std::move(by_shard[i])]() mutable {
-          edge->Serve(std::move(stream), from, std::move(calls));
-        });
+    Closure serve = [edge = edges_[i].get(), stream = stream, from, calls = std::move(by_shard[i])]() mutable {
+      edge->Serve(std::move(stream), from, std::move(calls));
+    };
+    // A loop has more urgent work than another loop's.
+    if (home.has_value()) {
+      shards_[i].loop->Post(std::move(serve));
+    } else {
+      shards_[i].loop->PostAndHelp(count, std::move(serve));
+    }
   }
 }
 

@@ -1,9 +1,9 @@
-// The peers' side of this node: serves henge.v1.Peer and hands the calls to the shards.
+// The peers' side of this node: serves henge.v1.Peer, admits callers, and hands their calls to the shards.
 //
-// Thread-safe; owned by the process's set-up code, outlives the grpc::Server that serves it. The hello in its first
-// frame identifies a caller. The server refuses another cluster or protocol, a node that is no member, this node
-// itself, and a second live process of a member. It also refuses a cluster state of the same version with another
-// content.
+// Thread-safe; owned by the process's set-up code, outlives the grpc::Server and the SocketCallers that serve it. The
+// hello in its first frame identifies a caller. The server refuses another cluster or protocol, a node that is no
+// member, this node itself, and a second live process of a member. It also refuses a cluster state of the same version
+// with another content.
 //
 // A caller may have joined in a version that this node has missed. Until this node's state lists it, it may only call
 // the StateKeeper, to bring that version. Then the server checks its certificate and its process, as for any member.
@@ -28,6 +28,7 @@
 #include "membership/state/state_keeper.h"
 #include "node/peer/peer_edge.h"
 #include "node/peer/peer_hub.h"
+#include "node/peer/peer_session.h"
 
 namespace henge {
 
@@ -66,6 +67,14 @@ class PeerServer {
   void OnCertificate(CertificateCheck check) { check_certificate_ = std::move(check); }
   // UNAVAILABLE if the certificate of this call no longer counts: the caller has to connect again. Any thread.
   absl::Status CheckCertificate(const grpc::CallbackServerContext& context) const;
+  absl::Status CheckCertificate(const std::string& remote, const std::string& chain) const;
+
+  // For the stream of a caller: counts its answers among those that all peers have not read. Any thread.
+  std::unique_ptr<UnreadReplies::Call> NewUnreadAnswers() {
+    return std::make_unique<UnreadReplies::Call>(unread_, nullptr);
+  }
+  // That stream has ended. Any thread.
+  void Forget(const ReplyStream* stream);
 
   // Any thread.
   const PeerServerFigures& figures() const { return figures_; }
@@ -79,15 +88,20 @@ class PeerServer {
   void Close();
 
  private:
+  friend class PeerSession;
   class Service;
   class Stream;
 
   struct LiveProcess {
     uint64_t process = 0;
-    std::weak_ptr<Stream> stream;
+    std::map<int, std::weak_ptr<ReplyStream>> streams;  // by the caller's shard
+
+    // A caller ends all its sockets when one ends, so that of shard 0 stands for all. One loop thus sees both the end
+    // of a process and the hello of the next one, in their order.
+    bool IsConnected() const;
   };
 
-  absl::Status Admit(const v1::PeerHello& hello, const std::shared_ptr<Stream>& stream);
+  absl::Status Admit(const v1::PeerHello& hello, const PeerCaller& caller, const std::shared_ptr<ReplyStream>& stream);
   // OK if the caller at `address` is a member of this cluster, of a compatible version. Else the errors of
   // CheckPeerCluster, among others.
   absl::Status CheckCaller(const v1::PeerHello& hello, const std::string& address);
@@ -98,8 +112,8 @@ class PeerServer {
   // With mutex_ not held.
   bool MaySay(RepeatGuard* guard, const std::string& thing);
   std::string NameOf(MemberId member) const;
-  void Forget(const Stream* stream);
-  void Dispatch(const std::shared_ptr<Stream>& stream, MemberId from,
+  // `home` is the shard whose loop calls, if one does.
+  void Dispatch(const std::shared_ptr<ReplyStream>& stream, MemberId from, std::optional<int> home,
                 std::vector<std::vector<PeerEdge::Call>> by_shard);
 
   const PeerIdentity identity_;

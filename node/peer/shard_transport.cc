@@ -19,7 +19,11 @@ constexpr size_t kOutFragmentBytesKept = size_t{1} << 20;
 }  // namespace
 
 ShardTransport::ShardTransport(int shard, Executor& loop, const Clock& clock, size_t calls_max)
-    : loop_(loop), clock_(clock), calls_max_(std::min(calls_max, PendingCalls::kCallsMax)), pending_(shard) {
+    : shard_(shard),
+      loop_(loop),
+      clock_(clock),
+      calls_max_(std::min(calls_max, PendingCalls::kCallsMax)),
+      pending_(shard) {
   HENGE_CHECK(shard >= 0 && shard < PendingCalls::kShardsMax);
 }
 
@@ -112,7 +116,7 @@ void ShardTransport::Flush() {
 void ShardTransport::SendTo(int peer) {
   Outgoing& out = peers_[peer].out;
   uint64_t stream = 0;
-  const absl::Status sent = peers_[peer].link->Send(out.fragment, &stream);
+  const absl::Status sent = peers_[peer].link->Send(shard_, out.fragment, &stream);
   for (uint64_t id : out.ids) {
     PendingCalls::Call* call = pending_.Find(id);
     if (call == nullptr) continue;
@@ -130,16 +134,24 @@ void ShardTransport::SendTo(int peer) {
 void ShardTransport::PostAnswers(std::vector<Answer> answers) {
   const size_t count = answers.size();
   loop_.PostAndHelp(count, [this, answers = std::move(answers)]() mutable {
-    for (Answer& answer : answers) {
-      PendingCalls::Call* call = pending_.Find(answer.id);
-      if (call == nullptr) continue;  // it has failed already
-      if (answer.reply.ok() && answer.reply->index() != call->kind) {
-        answer.reply = absl::InternalError("a peer's answer is of another kind than the call");
-      }
-      Transport::Callback done = Take(call, answer.reply.ok());
-      done(std::move(answer.reply));
-    }
+    for (Answer& answer : answers) Complete(answer.id, std::move(answer.reply));
   });
+}
+
+void ShardTransport::TakeAnswers(v1::PeerFrame* frame) {
+  for (v1::PeerAnswer& answer : *frame->mutable_answers()) {
+    if (PendingCalls::ShardOfId(answer.id()) == shard_) Complete(answer.id(), PeerReplyFromProto(&answer));
+  }
+}
+
+void ShardTransport::Complete(uint64_t id, absl::StatusOr<PeerReply>&& reply) {
+  PendingCalls::Call* call = pending_.Find(id);
+  if (call == nullptr) return;  // it has failed already
+  if (reply.ok() && reply->index() != call->kind) {
+    reply = absl::InternalError("a peer's answer is of another kind than the call");
+  }
+  Transport::Callback done = Take(call, reply.ok());
+  done(std::move(reply));
 }
 
 void ShardTransport::PostBroken(int peer, uint64_t stream, absl::Status why) {

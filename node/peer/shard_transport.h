@@ -42,6 +42,8 @@ class ShardTransport : public Transport {
   void Call(MemberId to, PeerRequest request, MonotonicTime deadline, Callback done) override;
   bool IsConnected(MemberId to) const override;
 
+  // Those that this shard's own socket has brought.
+  void TakeAnswers(v1::PeerFrame* frame);
   void PostAnswers(std::vector<Answer> answers);
   void PostBroken(int peer, uint64_t stream, absl::Status why);
 
@@ -63,6 +65,7 @@ class ShardTransport : public Transport {
   // Fails a call that was not sent. `done` runs later, never inside Call().
   void FailLater(Callback done, absl::Status why);
   void Encode(int peer, uint64_t id, PeerRequest&& request, Duration budget);
+  void Complete(uint64_t id, absl::StatusOr<PeerReply>&& reply);
   void Flush();
   void SendTo(int peer);
   Callback Take(PendingCalls::Call* call, bool ok);
@@ -71,6 +74,7 @@ class ShardTransport : public Transport {
   void ArmSweep(MonotonicTime deadline);
   void Sweep();
 
+  const int shard_;
   Executor& loop_;
   const Clock& clock_;
   const size_t calls_max_;

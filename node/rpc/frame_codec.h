@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <string>
+#include <string_view>
 
 #include <google/protobuf/arena.h>
 #include <google/protobuf/message_lite.h>
@@ -27,6 +28,12 @@ class FrameParser {
     arena_.Reset();
     auto* frame = google::protobuf::Arena::CreateMessage<Frame>(&arena_);
     return ParseInto(bytes, frame) ? frame : nullptr;
+  }
+  template <class Frame>
+  Frame* Parse(std::string_view bytes) {
+    arena_.Reset();
+    auto* frame = google::protobuf::Arena::CreateMessage<Frame>(&arena_);
+    return frame->ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) ? frame : nullptr;
   }
   void Clear() { arena_.Reset(); }
 

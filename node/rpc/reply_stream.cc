@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "core/model/messages/frame_size.h"
-#include "node/rpc/status_convert.h"
 
 namespace henge {
 namespace {
@@ -15,34 +14,10 @@ constexpr size_t kBuffersKept = 32;
 }  // namespace
 
 ReplyStream::ReplyStream(int shards, ReplyStreamLimits limits, std::unique_ptr<UnreadReplies::Call> unread)
-    : limits_(limits),
-      shards_(shards),
-      unread_(std::move(unread)),
-      sender_(*this, limits.waiting_bytes_max, unread_.get()) {}
-
-void ReplyStream::Start(std::shared_ptr<ReplyStream> self) {
-  self_ = std::move(self);
-  MaybeRead();
-}
-
-void ReplyStream::Abort(const absl::Status& status) {
-  SetStatus(status);
-  sender_.Close();
-}
-
-void ReplyStream::Finish(const absl::Status& status) {
-  SetStatus(status);
-  sender_.CloseWhenWritten();
-}
-
-void ReplyStream::SetStatus(const absl::Status& status) {
-  std::lock_guard lock(mutex_);
-  if (std::exchange(has_status_, true)) return;
-  status_ = ToGrpc(status);
-}
+    : limits_(limits), unread_(std::move(unread)), shards_(shards) {}
 
 void ReplyStream::Append(std::string_view fragment) {
-  if (sender_.Append(fragment) == FrameSender::Result::kFull) {
+  if (!Send(fragment)) {
     Abort(absl::ResourceExhaustedError("the replies of this stream are not being read: it is closed"));
   }
   unread_->KeepBound();
@@ -53,7 +28,7 @@ ReplyOutlet::Room ReplyStream::Reserve(size_t bytes, MonotonicTime now) {
   UnreadReplies& all = unread_->all();
   const size_t held = unread_->bytes() + reserved_.load(std::memory_order_relaxed);
   // While the stream is paused, it also takes no small requests.
-  const bool paused = sender_.waiting_bytes() > limits_.waiting_bytes_to_pause;
+  const bool paused = waiting_bytes() > limits_.waiting_bytes_to_pause;
   if (held > 0 &&
       (paused || held + bytes > std::min({all.reservable(), all.share_max(), limits_.records_bytes_max / 2}))) {
     return Room::kLater;
@@ -93,81 +68,14 @@ void ReplyStream::SendFragment(int shard) {
 void ReplyStream::Flush(int shard, int64_t calls, int64_t bytes, std::string* buffer) {
   SendFragment(shard);
   shards_[shard].fragment.swap(*buffer);
-  calls_in_flight_.fetch_sub(calls, std::memory_order_acq_rel);
+  const int64_t calls_before = calls_in_flight_.fetch_sub(calls, std::memory_order_acq_rel);
   bytes_in_flight_.fetch_sub(bytes, std::memory_order_relaxed);
-  if (idle_.load(std::memory_order_acquire)) MaybeRead();
+  OnAnswered(calls_before);
 }
 
 bool ReplyStream::HasRoom() const {
-  return sender_.waiting_bytes() <= limits_.waiting_bytes_to_pause &&
+  return waiting_bytes() <= limits_.waiting_bytes_to_pause &&
          calls_in_flight_.load(std::memory_order_acquire) <= limits_.calls_to_pause;
-}
-
-void ReplyStream::MaybeRead() {
-  bool all_answered = false;
-  {
-    std::lock_guard lock(mutex_);
-    if (reading_ || ended_.load(std::memory_order_relaxed)) return;
-    if (read_ended_) {
-      if (calls_in_flight_.load(std::memory_order_acquire) > 0) return;
-      all_answered = true;
-    } else {
-      if (!HasRoom()) return;
-      reading_ = starting_read_ = true;
-      idle_.store(false, std::memory_order_release);
-    }
-  }
-  if (all_answered) return Finish(absl::OkStatus());
-  StartRead(&incoming_);
-  bool finish;
-  {
-    std::lock_guard lock(mutex_);
-    starting_read_ = false;
-    finish = std::exchange(finish_waits_, false);
-  }
-  if (finish) Reactor::Finish(status_);
-}
-
-void ReplyStream::OnReadDone(bool ok) {
-  absl::Status status;
-  if (ok && !ended()) status = OnFrame(parser_, incoming_);
-  parser_.Clear();
-  incoming_.Clear();  // an idle stream would keep its last frame
-  if (!status.ok()) Finish(status);
-  {
-    std::lock_guard lock(mutex_);
-    reading_ = false;
-    if (!ok) read_ended_ = true;
-    idle_.store(true, std::memory_order_release);
-  }
-  MaybeRead();
-}
-
-void ReplyStream::OnWriteDone(bool ok) {
-  sender_.OnWritten(ok);
-  if (idle_.load(std::memory_order_acquire)) MaybeRead();
-}
-
-void ReplyStream::OnCancel() { Abort(absl::CancelledError("the stream was cancelled")); }
-
-void ReplyStream::End() {
-  ended_.store(true, std::memory_order_release);
-  OnEnded();
-  {
-    std::lock_guard lock(mutex_);
-    if (!has_status_) status_ = grpc::Status(grpc::StatusCode::UNAVAILABLE, "the stream broke");
-    has_status_ = true;
-    if (starting_read_) {
-      finish_waits_ = true;
-      return;
-    }
-  }
-  Reactor::Finish(status_);
-}
-
-void ReplyStream::OnDone() {
-  unread_->Over();  // what it could end is gone after this
-  std::shared_ptr<ReplyStream> self = std::move(self_);
 }
 
 std::string& ReplyGatherer::Add(const std::shared_ptr<ReplyStream>& stream, int64_t call_bytes, size_t reply_bytes) {

@@ -1,25 +1,21 @@
-// The server's half of a stream whose calls the shards serve. The base of the peers' and the clients' streams.
+// The server's half of a stream whose calls the shards serve. The base of the peers' and the clients' streams, of gRPC
+// or on a socket.
 //
-// gRPC's threads read and decode the frames. Each shard gathers its replies over a turn (ReplyGatherer), and appends
-// them as fragments of a bounded size. The stream lives until gRPC is done with it and no shard has a call of it in
-// flight.
+// Each shard gathers its replies over a turn (ReplyGatherer), and appends them as fragments of a bounded size. The
+// stream lives until its connection has ended and no shard has a call of it in flight.
 #pragma once
 
 #include <algorithm>
 #include <atomic>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
-
-#include <grpcpp/support/server_callback.h>
 
 #include "absl/status/status.h"
 #include "core/runtime/executor.h"
 #include "core/runtime/read_budget.h"
 #include "node/rpc/frame_codec.h"
-#include "node/rpc/frame_sender.h"
 #include "node/server/listeners/unread_replies.h"
 
 namespace henge {
@@ -37,27 +33,20 @@ struct ReplyStreamLimits {
   int64_t calls_to_pause = 65536;                   // in flight; beyond it, no further frame is read
 };
 
-class ReplyStream : public grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>,
-                    public FrameSender::Stream,
-                    public ReplyOutlet {
+class ReplyStream : public ReplyOutlet {
  public:
-  using Reactor = grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>;
-
   ReplyStream(int shards, ReplyStreamLimits limits, std::unique_ptr<UnreadReplies::Call> unread);
 
-  // Starts reading; `self` is kept until gRPC is done.
-  void Start(std::shared_ptr<ReplyStream> self);
-
   // End the stream with `status`. Abort() drops the waiting replies, Finish() sends them first.
-  void Abort(const absl::Status& status);
-  void Finish(const absl::Status& status);
+  virtual void Abort(const absl::Status& status) = 0;
+  virtual void Finish(const absl::Status& status) = 0;
   bool ended() const { return ended_.load(std::memory_order_acquire); }
 
   // Whether a reply of `bytes` bytes with records may wait for its reader. If not, the call has to be refused: else a
   // reader that asks for much at once would be cut off. No stream takes more than half of what the others leave. A
   // reply whose room was `reserved` may go further: other records may have filled the stream since. Any thread.
   bool HasRoomFor(size_t bytes, bool reserved = false) const {
-    const size_t waiting = sender_.waiting_bytes();
+    const size_t waiting = waiting_bytes();
     if (waiting == 0) return true;  // without a look at the counter that all streams change
     const size_t most = limits_.records_bytes_max + (reserved ? limits_.records_bytes_max / 2 : 0);
     return waiting + bytes <= std::min(unread_->room(), most);
@@ -79,13 +68,7 @@ class ReplyStream : public grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteB
   // shard's buffer back.
   void Flush(int shard, int64_t calls, int64_t bytes, std::string* buffer);
 
- protected:
-  // Handles one frame; what `parser` made of it lives until the return. An error ends the stream. One frame at a time,
-  // on gRPC's threads.
-  virtual absl::Status OnFrame(FrameParser& parser, const grpc::ByteBuffer& frame) = 0;
-  // The stream has ended, and no frame will follow. Called once, on any thread.
-  virtual void OnEnded() {}
-
+  // ---- For the reader of its frames ----
   // Counts the calls of a frame that go to the shards, and their bytes.
   void AddInFlight(int64_t calls, int64_t bytes) {
     calls_in_flight_.fetch_add(calls, std::memory_order_relaxed);
@@ -98,45 +81,32 @@ class ReplyStream : public grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteB
   // The same for many: adds `reply` to `gathered`, and sends what is full. The caller appends the rest.
   void Gather(int field, const google::protobuf::MessageLite& reply, std::string* gathered);
 
+ protected:
+  // The bytes behind the write in flight. Any thread.
+  virtual size_t waiting_bytes() const = 0;
+  // False if too many wait. After the stream's end it drops the fragment. Any thread.
+  virtual bool Send(std::string_view fragment) = 0;
+  // A shard has answered some of the `calls_before` calls that were in flight. On that shard's loop.
+  virtual void OnAnswered(int64_t calls_before) = 0;
+
+  // Whether a further frame may be read.
+  bool HasRoom() const;
+
+  const ReplyStreamLimits limits_;
+  const std::unique_ptr<UnreadReplies::Call> unread_;
+  std::atomic<int64_t> calls_in_flight_ = 0;
+  std::atomic<bool> ended_ = false;
+
  private:
   struct alignas(64) PerShard {
     std::string fragment;  // only the shard's loop uses it; it has a buffer only while a turn has replies
   };
 
-  void OnReadDone(bool ok) final;
-  void OnWriteDone(bool ok) final;
-  void OnCancel() final;
-  void OnDone() final;
-  void BeginWrite(const grpc::ByteBuffer* frame) final { StartWrite(frame); }
-  void End() final;
-
-  bool HasRoom() const;
-  // Reads the next frame if there is room for it; ends the stream if none will follow and all is answered.
-  void MaybeRead();
-  void SetStatus(const absl::Status& status);
   void SendFragment(int shard);
 
-  const ReplyStreamLimits limits_;
   std::vector<PerShard> shards_;
-  const std::unique_ptr<UnreadReplies::Call> unread_;
-  FrameSender sender_;
-  grpc::ByteBuffer incoming_;
-  FrameParser parser_;
-  std::atomic<int64_t> calls_in_flight_ = 0;
   std::atomic<int64_t> bytes_in_flight_ = 0;
   std::atomic<size_t> reserved_ = 0;
-  std::atomic<bool> ended_ = false;
-  std::atomic<bool> idle_ = true;  // no read is in flight
-
-  std::mutex mutex_;
-  // Protected by mutex_:
-  bool reading_ = false;
-  bool starting_read_ = false;  // StartRead has been called and not returned: Finish must wait
-  bool finish_waits_ = false;   // Finish waits for that
-  bool read_ended_ = false;     // no frame will follow
-  bool has_status_ = false;
-  grpc::Status status_;
-  std::shared_ptr<ReplyStream> self_;
 };
 
 // The replies of one shard's loop, gathered over a turn. Loop-affine.

@@ -2,14 +2,18 @@
 
 # What every front end needs. It links no gRPC but that of henge_tls, which a front end without gRPC never calls.
 file(GLOB FRONTEND_SOURCES CONFIGURE_DEPENDS listeners/*.cc access/*.cc)
-henge_library(henge_frontend SOURCES ${FRONTEND_SOURCES} DEPS henge_node henge_process henge_tls Threads::Threads)
+henge_library(henge_frontend SOURCES ${FRONTEND_SOURCES} DEPS henge_node henge_real henge_tls Threads::Threads)
 
-# The gRPC streams of clients and peers: the path of every request.
+# Apart, so that the fuzzer needs no gRPC for it.
+henge_library(henge_peer_framing SOURCES ../peer/peer_framing.cc DEPS henge_wire)
+
+# The streams of clients and peers: the path of every request.
 file(GLOB STREAM_SOURCES CONFIGURE_DEPENDS ../rpc/*.cc ../peer/*.cc ../frontend/grpc/client_*.cc
      ../frontend/grpc/call_identity.cc)
+list(FILTER STREAM_SOURCES EXCLUDE REGEX "/peer_framing[.]cc$")
 file(GLOB COMPAT_SOURCES CONFIGURE_DEPENDS ../grpc_compat/*.cc)
 henge_library(henge_node_streams PCH henge_grpc_pch SOURCES ${COMPAT_SOURCES} ${STREAM_SOURCES}
-  DEPS henge_frontend henge_wire henge_proto_grpc gRPC::grpc++ PRIVATE_DEPS nlohmann_json::nlohmann_json)
+  DEPS henge_frontend henge_peer_framing henge_proto_grpc gRPC::grpc++ PRIVATE_DEPS nlohmann_json::nlohmann_json)
 
 # The calls of operators, and the process that puts all together.
 file(GLOB PROCESS_SOURCES CONFIGURE_DEPENDS ../frontend/grpc/*.cc startup/*.cc health/*.cc process/*.cc)

@@ -6,6 +6,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include <array>
 #include <filesystem>
 #include <system_error>
 
@@ -45,6 +46,16 @@ std::optional<TcpEnds> EndsOf(int descriptor) {
   const std::optional<TcpEnd> local = EndOf(AddressOf(descriptor, getsockname));
   if (!local.has_value()) return std::nullopt;
   return TcpEnds{*local, *remote};
+}
+
+std::string TextOfEnd(const TcpEnd& end) {
+  std::array<char, INET6_ADDRSTRLEN> host{};
+  inet_ntop(end.ip.size() == sizeof(in_addr) ? AF_INET : AF_INET6, end.ip.data(), host.data(), host.size());
+  return JoinHostPort(host.data(), std::to_string(end.port));
+}
+
+std::string UriOfEnd(const TcpEnd& end) {
+  return (end.ip.size() == sizeof(in_addr) ? "ipv4:" : "ipv6:") + TextOfEnd(end);
 }
 
 std::optional<TcpEnd> EndOfUri(const std::string& uri) {

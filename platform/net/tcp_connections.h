@@ -28,6 +28,11 @@ struct TcpEnds {
 // Those of a descriptor; none if it is no connected TCP socket.
 std::optional<TcpEnds> EndsOf(int descriptor);
 
+// HOST:PORT.
+std::string TextOfEnd(const TcpEnd& end);
+// As gRPC names it, and as EndOfUri() reads it.
+std::string UriOfEnd(const TcpEnd& end);
+
 // The end that gRPC calls "ipv4:10.0.0.1:7400" or "ipv6:%5B::1%5D:7400"; none for any other text.
 std::optional<TcpEnd> EndOfUri(const std::string& uri);
 

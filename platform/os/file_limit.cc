@@ -15,7 +15,7 @@ namespace {
 
 // Logs, manifests, new tables, directories, the sockets of the event loops and those of the port for metrics.
 constexpr uint64_t kOwnFiles = 96;
-// Connections of peers beside the usual one of each, such as those that are about to be replaced.
+// Connections of peers beside the usual ones, such as those that are about to be replaced.
 constexpr uint64_t kSparePeerConnections = 32;
 constexpr uint64_t kFilesMin = 512;
 // More is of no use, and a hard limit may be a thousand times as high.
@@ -41,10 +41,11 @@ uint64_t CountOpenFiles() {
   return static_cast<uint64_t>(std::distance(begin(files), end(files))) - 1;  // without the iterator's own
 }
 
-absl::StatusOr<FileShares> ShareFiles(uint64_t limit, size_t members) {
+absl::StatusOr<FileShares> ShareFiles(uint64_t limit, size_t members, int shards) {
   // The settings name the first members at most. The cluster may grow.
-  const uint64_t later = std::min<uint64_t>(kMembersMax, limit / 64);
-  const uint64_t peers = std::max<uint64_t>(members > 0 ? members - 1 : 0, later);
+  const auto of_each = static_cast<uint64_t>(shards);
+  const uint64_t later = std::min<uint64_t>(kMembersMax * of_each, limit / 64);
+  const uint64_t peers = std::max<uint64_t>(members > 0 ? (members - 1) * of_each : 0, later);
   const uint64_t own = kOwnFiles + 2 * peers;  // a dial may need a second socket for a moment
   const uint64_t from_peers = kSparePeerConnections + peers;
   // A quarter of the limit, at least, is then left to clients.

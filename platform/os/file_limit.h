@@ -24,7 +24,8 @@ struct FileShares {
   int peer_bound = 0;     // and those of peers' connections below this
 };
 
-// RESOURCE_EXHAUSTED if `limit` is too low for a node of a cluster that begins with `members`.
-absl::StatusOr<FileShares> ShareFiles(uint64_t limit, size_t members);
+// RESOURCE_EXHAUSTED if `limit` is too low for a node of a cluster that begins with `members`. Each of its
+// `shards` has a connection to each of them.
+absl::StatusOr<FileShares> ShareFiles(uint64_t limit, size_t members, int shards = 1);
 
 }  // namespace henge

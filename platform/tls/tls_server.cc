@@ -1,6 +1,8 @@
 #include "platform/tls/tls_server.h"
 
+#include <arpa/inet.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 #include <array>
 #include <utility>
@@ -51,9 +53,30 @@ absl::Status TrustClientsOf(SSL_CTX* context, const std::string& authorities, Cl
   }
   if (count == 0) return Unusable("authorities");
   ERR_clear_error();  // the end of the bundle
+  // As for gRPC, an intermediate in the bundle needs no root.
+  X509_STORE_set_flags(SSL_CTX_get_cert_store(context), X509_V_FLAG_PARTIAL_CHAIN);
   const int required = certificate == ClientCertificate::kRequired ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | required, nullptr);
   return absl::OkStatus();
+}
+
+std::string WhyTlsFailed(const SSL* ssl) {
+  const long verdict = SSL_get_verify_result(ssl);
+  if (verdict == X509_V_OK) return OpensslError();
+  return absl::StrCat(OpensslError(), " (", X509_verify_cert_error_string(verdict), ")");
+}
+
+// Empty for a kind of name that can't be a member's.
+std::string TextOfAlternativeName(const GENERAL_NAME* name) {
+  int kind = 0;
+  const auto* value = static_cast<const ASN1_STRING*>(GENERAL_NAME_get0_value(name, &kind));
+  if (kind != GEN_DNS && kind != GEN_IPADD) return "";
+  std::string bytes(reinterpret_cast<const char*>(ASN1_STRING_get0_data(value)), ASN1_STRING_length(value));
+  if (kind == GEN_DNS) return bytes;
+  if (bytes.size() != sizeof(in_addr) && bytes.size() != sizeof(in6_addr)) return "";
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  inet_ntop(bytes.size() == sizeof(in_addr) ? AF_INET : AF_INET6, bytes.data(), text.data(), text.size());
+  return text.data();
 }
 
 }  // namespace
@@ -70,10 +93,11 @@ absl::Status TlsSession::Receive(std::string_view bytes, std::string* plain) {
     case SSL_ERROR_WANT_READ:
       return absl::OkStatus();
     case SSL_ERROR_ZERO_RETURN:
-      return absl::CancelledError("the client has closed its TLS session");
+      return absl::CancelledError("the other side has closed its TLS session");
     default:
-      return absl::UnauthenticatedError(absl::StrCat("TLS has failed: ", OpensslError(),
-                                                     ". Check that the client speaks TLS 1.3, and its certificate"));
+      return absl::UnauthenticatedError(
+          absl::StrCat("TLS has failed: ", WhyTlsFailed(ssl_.get()),
+                       ". Check that the other side speaks TLS 1.3, and the certificates of both"));
   }
 }
 
@@ -119,9 +143,21 @@ std::string TlsSession::ClientChain() const {
   return TakeAllOf(pem.get());
 }
 
+std::set<std::string> TlsSession::AlternativeNames() const {
+  const X509* shown = established() ? SSL_get0_peer_certificate(ssl_.get()) : nullptr;
+  if (shown == nullptr) return {};
+  auto* list = static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(shown, NID_subject_alt_name, nullptr, nullptr));
+  std::set<std::string> names;
+  for (int i = 0; i < sk_GENERAL_NAME_num(list); ++i)
+    names.insert(TextOfAlternativeName(sk_GENERAL_NAME_value(list, i)));
+  GENERAL_NAMES_free(list);
+  names.erase("");
+  return names;
+}
+
 absl::Status TlsServer::Use(const TlsTexts& texts) {
   ERR_clear_error();
-  std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
+  std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
   if (context == nullptr || SSL_CTX_set_min_proto_version(context.get(), TLS1_3_VERSION) != 1) {
     return absl::InternalError(absl::StrCat("OpenSSL can't serve TLS 1.3: ", OpensslError()));
   }
@@ -136,6 +172,25 @@ absl::Status TlsServer::Use(const TlsTexts& texts) {
 }
 
 absl::StatusOr<TlsSession> TlsServer::Accept() const {
+  HENGE_ASSIGN_OR_RETURN(TlsSession session, NewSession());
+  SSL_set_accept_state(session.ssl_.get());
+  return session;
+}
+
+absl::StatusOr<TlsSession> TlsServer::Connect(const std::string& name, std::string_view protocol) const {
+  HENGE_ASSIGN_OR_RETURN(TlsSession session, NewSession());
+  SSL* const ssl = session.ssl_.get();
+  SSL_set_verify(ssl, SSL_VERIFY_PEER, nullptr);
+  const std::string protocols = static_cast<char>(protocol.size()) + std::string(protocol);
+  if (name.empty() || SSL_set1_host(ssl, name.c_str()) != 1 || SSL_set_tlsext_host_name(ssl, name.c_str()) != 1 ||
+      SSL_set_alpn_protos(ssl, reinterpret_cast<const unsigned char*>(protocols.data()), protocols.size()) != 0) {
+    return Unusable("name of the other side");
+  }
+  SSL_set_connect_state(ssl);
+  return session;
+}
+
+absl::StatusOr<TlsSession> TlsServer::NewSession() const {
   const std::lock_guard lock(mutex_);
   if (context_ == nullptr) return absl::FailedPreconditionError("this port has no certificate yet");
   TlsSession::SslPtr ssl(SSL_new(context_.get()), SSL_free);
@@ -145,7 +200,6 @@ absl::StatusOr<TlsSession> TlsServer::Accept() const {
     return absl::ResourceExhaustedError(absl::StrCat("OpenSSL can't begin a session: ", OpensslError()));
   }
   SSL_set_bio(ssl.get(), input.release(), output.release());
-  SSL_set_accept_state(ssl.get());
   return TlsSession(std::move(ssl));
 }
 

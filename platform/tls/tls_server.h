@@ -1,10 +1,11 @@
-// TLS for a server that owns its sockets. It has the same rules as a gRPC port with the same files (credentials.h).
+// TLS for a node that owns its sockets. It has the same rules as gRPC with the same files (credentials.h).
 //
 // It does no input or output on connections: the owner brings the bytes that have come, and sends those that it gets.
 #pragma once
 
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -18,25 +19,27 @@ struct ssl_st;
 
 namespace henge {
 
-// The server's side of one connection. Owned by that connection; one thread at a time. After an error the owner sends
+// One side of one connection. Owned by that connection; one thread at a time. After an error the owner sends
 // TakeOutput(), which may hold an alert, and closes the connection.
 class TlsSession {
  public:
-  // Takes bytes from the socket, and appends what they decrypt to. CANCELLED: the client has ended the session.
+  // Takes bytes from the socket, and appends what they decrypt to. CANCELLED: the other side has ended the session.
   absl::Status Receive(std::string_view bytes, std::string* plain);
   // Encrypts. FAILED_PRECONDITION before the session is established.
   absl::Status Send(std::string_view plain);
-  // Tells the client that nothing follows.
+  // Tells the other side that nothing follows.
   void Close();
   // The bytes for the socket. Each of the calls above may bring some.
   std::string TakeOutput();
 
   // Whether the handshake is over. The owner limits the time for it.
   bool established() const;
-  // The common name of the client's certificate, and that certificate with its chain in PEM. Empty if it has shown
+  // The common name of the other side's certificate, and that certificate with its chain in PEM. Empty if it has shown
   // none.
   std::string ClientName() const;
   std::string ClientChain() const;
+  // The alternative names in that certificate: host names, and addresses as text.
+  std::set<std::string> AlternativeNames() const;
 
  private:
   friend class TlsServer;
@@ -55,8 +58,13 @@ class TlsServer {
   absl::Status Use(const TlsTexts& texts);
   // FAILED_PRECONDITION before the first Use().
   absl::StatusOr<TlsSession> Accept() const;
+  // A session as the client of a port with the same authorities, whose certificate must be valid for `name`. It shows
+  // this port's certificate, and announces `protocol` (ALPN). The first Receive() begins the handshake.
+  absl::StatusOr<TlsSession> Connect(const std::string& name, std::string_view protocol) const;
 
  private:
+  absl::StatusOr<TlsSession> NewSession() const;
+
   const ClientCertificate certificate_;
   mutable std::mutex mutex_;
   std::shared_ptr<ssl_ctx_st> context_;  // protected by mutex_

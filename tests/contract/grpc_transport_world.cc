@@ -76,7 +76,7 @@ class GrpcTransportWorld final : public TransportWorld {
     options.identity = IdentityOf(*ring_, "caller", 1);
     options.peers = {{callee(), "n-callee", address_}};
     options.calls_max = limits.calls_max;
-    hub_ = std::make_unique<PeerHub>(std::move(options), std::vector<Executor*>{&caller_loop_}, clock_, tracer_);
+    hub_ = std::make_unique<PeerHub>(std::move(options), SocketThreads{{&caller_loop_}}, clock_, tracer_);
     hub_->Connect();
   }
 

@@ -63,6 +63,7 @@ class SilentTracer final : public Tracer {
 class NoEvents final : public PeerLinkEvents {
  public:
   void OnAnswers(int, v1::PeerFrame*) override {}
+  void OnAnswersOfShard(int, v1::PeerFrame*) override {}
   void OnBroken(int, uint64_t, const absl::Status&) override {}
   void OnRefusedAsSecond(const std::string&) override {}
   void OnShutOut(MemberId, const absl::Status&) override { given_up = true; }

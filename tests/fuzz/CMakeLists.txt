@@ -1,5 +1,6 @@
-henge_test_library(henge_decoders SOURCES binary_decoders.cc decoders.cc redis_decoders.cc text_decoders.cc
-  DEPS henge_golden_formats henge_cli_base henge_config henge_histories henge_resp henge_memcached)
+henge_test_library(henge_decoders
+  SOURCES binary_decoders.cc decoders.cc peer_socket_decoders.cc redis_decoders.cc text_decoders.cc
+  DEPS henge_peer_framing henge_golden_formats henge_cli_base henge_config henge_histories henge_resp henge_memcached)
 # Hash64; decoders.cc says why.
 target_link_options(henge_decoders INTERFACE LINKER:--wrap=_ZN5henge6Hash64ESt17basic_string_viewIcSt11char_traitsIcEEm)
 

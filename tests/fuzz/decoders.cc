@@ -14,6 +14,7 @@ uint64_t ConstantHash(std::string_view /*bytes*/, uint64_t /*seed*/) { return 1;
 std::vector<Decoder> AllDecoders() {
   std::vector<Decoder> all;
   AddBinaryDecoders(&all);
+  AddPeerSocketDecoders(&all);
   AddRedisDecoders(&all);
   AddTextDecoders(&all);
   return all;

@@ -22,6 +22,7 @@ std::vector<Decoder> AllDecoders();
 bool Feed(const std::vector<Decoder>& decoders, std::string_view input);
 
 void AddBinaryDecoders(std::vector<Decoder>* all);
+void AddPeerSocketDecoders(std::vector<Decoder>* all);
 void AddRedisDecoders(std::vector<Decoder>* all);
 void AddTextDecoders(std::vector<Decoder>* all);
 

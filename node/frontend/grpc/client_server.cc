@@ -15,6 +15,7 @@
 #include "node/frontend/grpc/client_commands.h"
 #include "node/frontend/grpc/client_watch.h"
 #include "node/grpc_compat/cancel_call.h"
+#include "node/rpc/grpc_reply_stream.h"
 #include "node/rpc/single_call.h"
 #include "node/server/listeners/connection_limits.h"
 #include "proto/codec/client_codec.h"
@@ -97,12 +98,12 @@ void ScanToProto(absl::StatusOr<ScanResultPage> page, const v1::ScanPageRequest&
 
 }  // namespace
 
-class ClientServer::Session : public ReplyStream {
+class ClientServer::Session : public GrpcReplyStream {
  public:
   Session(ClientServer& server, grpc::CallbackServerContext* context)
-      : ReplyStream(server.node_.shard_count(), server.limits_.stream,
-                    std::make_unique<UnreadReplies::Call>(
-                        server.unread_, [context](const absl::Status& why) { CancelCall(context, why); })),
+      : GrpcReplyStream(server.node_.shard_count(), server.limits_.stream,
+                        std::make_unique<UnreadReplies::Call>(
+                            server.unread_, [context](const absl::Status& why) { CancelCall(context, why); })),
         server_(server),
         client_(ProofOf(*context), "stream") {}
 

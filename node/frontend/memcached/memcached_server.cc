@@ -5,12 +5,10 @@
 namespace henge {
 
 MemcachedServer::MemcachedServer(const MemcachedOptions& options, std::unique_ptr<Listener> listener, Node& node,
-                                 Clock& clock, UnreadReplies& unread)
+                                 Clock& clock, UnreadReplies& unread, const SocketThreads& threads)
     : port_{options.bucket, node, clock},
       input_(options.input_bytes_max),
-      sockets_({.name = "memc",
-                .address = options.address,
-                .tls = options.tls,
+      sockets_({.tls = options.tls,
                 .refusal = "ERROR Too many open connections\r\n",
                 .node = node,
                 .clock = clock,
@@ -21,7 +19,7 @@ MemcachedServer::MemcachedServer(const MemcachedOptions& options, std::unique_pt
                     [this](size_t thread, SessionHost& host, ConnectionFacts facts) {
                       return std::make_unique<MemcachedSession>(port_, thread, host, std::move(facts));
                     }},
-               std::move(listener)) {}
+               std::move(listener), threads) {}
 
 void MemcachedServer::AddFigures(FigureList* sum) const {
   sockets_.AddFigures(sum);

@@ -13,7 +13,6 @@
 namespace henge {
 
 struct MemcachedOptions {
-  std::string address;
   std::string bucket;
   size_t input_bytes_max = 0;      // of the commands that all connections have sent, and that have no reply yet
   const TlsServer* tls = nullptr;  // null: no encryption
@@ -22,7 +21,7 @@ struct MemcachedOptions {
 class MemcachedServer {
  public:
   MemcachedServer(const MemcachedOptions& options, std::unique_ptr<Listener> listener, Node& node, Clock& clock,
-                  UnreadReplies& unread);
+                  UnreadReplies& unread, const SocketThreads& threads);
 
   absl::Status Start() { return sockets_.Start(); }
   void Close() { sockets_.Close(); }

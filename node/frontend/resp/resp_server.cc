@@ -13,9 +13,7 @@ namespace {
 constexpr Duration kWindDownTime = std::chrono::milliseconds(500);
 
 SocketPort SocketsOfResp(PortContext& port) {
-  return {.name = "resp",
-          .address = port.options.address,
-          .tls = port.options.tls,
+  return {.tls = port.options.tls,
           .refusal = ErrorReply("ERR max number of clients reached"),
           .node = port.node,
           .clock = port.clock,
@@ -31,8 +29,8 @@ SocketPort SocketsOfResp(PortContext& port) {
 }  // namespace
 
 RespServer::RespServer(RespOptions options, std::unique_ptr<Listener> listener, Node& node, Clock& clock,
-                       UnreadReplies& unread)
-    : port_{std::move(options), node, clock, unread}, sockets_(SocketsOfResp(port_), std::move(listener)) {
+                       UnreadReplies& unread, const SocketThreads& threads)
+    : port_{std::move(options), node, clock, unread}, sockets_(SocketsOfResp(port_), std::move(listener), threads) {
   node.channels().Advertise(port_.options.address);
 }
 

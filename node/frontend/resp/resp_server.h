@@ -12,7 +12,8 @@ namespace henge {
 
 class RespServer {
  public:
-  RespServer(RespOptions options, std::unique_ptr<Listener> listener, Node& node, Clock& clock, UnreadReplies& unread);
+  RespServer(RespOptions options, std::unique_ptr<Listener> listener, Node& node, Clock& clock, UnreadReplies& unread,
+             const SocketThreads& threads);
 
   absl::Status Start() { return sockets_.Start(); }
   // For before Node::Drain(): hands no more elements to blocking commands, and serves all others for a moment. So a

@@ -1,17 +1,13 @@
 #include "node/frontend/sockets/port_connection.h"
 
-#include <arpa/inet.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <utility>
 
-#include "node/server/listeners/connection_limits.h"
-#include "platform/net/host_port.h"
 #include "platform/net/tcp_connections.h"
 
 namespace henge {
@@ -25,12 +21,6 @@ constexpr size_t kUnsentPieceBytes = size_t{64} << 10;
 constexpr Duration kPortLingerTime = std::chrono::seconds(1);
 constexpr int kKeepAliveIdleS = 60;
 constexpr int kKeepAliveIntervalS = 10;
-
-std::string TextOfEnd(const TcpEnd& end) {
-  std::array<char, INET6_ADDRSTRLEN> host{};
-  inet_ntop(end.ip.size() == sizeof(in_addr) ? AF_INET : AF_INET6, end.ip.data(), host.data(), host.size());
-  return JoinHostPort(host.data(), std::to_string(end.port));
-}
 
 ConnectionFacts FactsOfSocket(uint64_t id, int socket, MonotonicTime now) {
   const std::optional<TcpEnds> ends = EndsOf(socket);
@@ -60,21 +50,20 @@ void ReportHeld(UnreadReplies::Call& held, size_t bytes) {
 
 }  // namespace
 
-PortConnection::PortConnection(SocketPort& port, SessionHost& host, size_t thread, uint64_t id, FileDescriptor socket)
+PortConnection::PortConnection(SocketPort& port, SessionHost& host, size_t thread, uint64_t id, OpenSocket socket)
     : port_(port),
       figures_(port.metrics(thread)),
-      socket_(std::move(socket)),
+      socket_(std::move(socket.socket)),
+      tls_(std::move(socket.tls)),
       session_(port.open(thread, host, FactsOfSocket(id, socket_.get(), port.clock.Now()))),
       replies_held_(port.unread, Evicting(host, id)),
       input_held_(port.input, Evicting(host, id)) {
   UseKeepAlive(socket_.get());
-  if (port.tls == nullptr) return;
-  absl::StatusOr<TlsSession> tls = port.tls->Accept();
-  if (tls.ok()) {
-    tls_.emplace(*std::move(tls));
-  } else {
-    session_->Abort();
-  }
+  if (!tls_.has_value()) return;
+  session_->ShowCertificate(tls_->ClientName(), tls_->ClientChain());
+  figures_.received += socket.received.size();
+  session_->Receive(socket.received);
+  Decrypt({});  // The client's end may have come with its handshake.
 }
 
 bool PortConnection::wants_input() const {
@@ -112,9 +101,6 @@ void PortConnection::Decrypt(std::string_view bytes) {
   } else if (!status.ok()) {
     ++figures_.broken;
     return session_->End();
-  }
-  if (tls_->established() && !std::exchange(introduced_, true)) {
-    session_->ShowCertificate(tls_->ClientName(), tls_->ClientChain());
   }
   session_->Receive(plain);
 }
@@ -215,10 +201,7 @@ void PortConnection::Close() {
 
 void PortConnection::Sweep(MonotonicTime now) {
   const Duration age = now - session_->facts().opened_at;
-  if ((tls_.has_value() && !introduced_ && age > std::chrono::milliseconds(kHandshakeTimeoutMs)) ||
-      (session_->is_stranger() && age > kStrangerTimeMax) || now > lingers_until_.value_or(now)) {
-    session_->Abort();
-  }
+  if ((session_->is_stranger() && age > kStrangerTimeMax) || now > lingers_until_.value_or(now)) session_->Abort();
   receipts_.DropAcknowledged();
   if (awaits_receipts_until_.has_value() && !lingers_until_.has_value() && !is_over()) Close();
   session_->ShrinkInput(0);

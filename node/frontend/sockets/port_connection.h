@@ -4,7 +4,7 @@
 // would hang. Instead the smaller one of its two backlogs, commands and replies, may always grow. The node's bounds end
 // a client that never reads.
 //
-// Owned by a PortWorker; only on its thread.
+// Owned by a PortWorker; only on its loop.
 #pragma once
 
 #include <chrono>
@@ -27,7 +27,8 @@ inline constexpr Duration kStrangerTimeMax = std::chrono::seconds(60);
 
 class PortConnection {
  public:
-  PortConnection(SocketPort& port, SessionHost& host, size_t thread, uint64_t id, FileDescriptor socket);
+  // The TLS handshake of `socket` is over.
+  PortConnection(SocketPort& port, SessionHost& host, size_t thread, uint64_t id, OpenSocket socket);
 
   PortSession& session() { return *session_; }
   int descriptor() const { return socket_.get(); }
@@ -62,7 +63,6 @@ class PortConnection {
   ReplyReceipts receipts_{socket_.get()};
   std::optional<TlsSession> tls_;
   const std::unique_ptr<PortSession> session_;
-  bool introduced_ = false;  // the session knows the result of the handshake
   std::list<std::string> unsent_;
   size_t sent_of_first_ = 0;
   size_t unsent_bytes_ = 0;

@@ -1,8 +1,8 @@
-// A port of a node with a protocol over plain sockets: a thread for each shard, among which it deals the connections of
-// a Listener.
+// A port of a node with a protocol over plain sockets: it deals the connections of a Listener among the loops of the
+// shards.
 //
 // Owned by the process's set-up code, whose thread calls all methods. It is made before the node's loops start, closed
-// while they run, and destroyed after they have stopped.
+// while they run, and destroyed after they and the Handshaker have stopped.
 #pragma once
 
 #include <memory>
@@ -18,7 +18,7 @@ class PortWorker;
 
 class PortServer {
  public:
-  PortServer(SocketPort port, std::unique_ptr<Listener> listener);
+  PortServer(SocketPort port, std::unique_ptr<Listener> listener, const SocketThreads& threads);
   ~PortServer();
   PortServer(const PortServer&) = delete;
   PortServer& operator=(const PortServer&) = delete;
@@ -31,6 +31,8 @@ class PortServer {
 
  private:
   SocketPort port_;
+  Handshaker& handshaker_;
+  bool open_ = false;
   std::vector<std::unique_ptr<PortWorker>> workers_;
   const std::unique_ptr<Listener> listener_;
 };

@@ -1,7 +1,7 @@
 // The seam between the sockets of a port and its protocol, which answers commands in order: Redis's or Memcached's.
 //
-// A session is owned by its connection, and runs only on that connection's thread. Other threads name it by its id,
-// through the SessionHost.
+// A session is owned by its connection, and runs only on the loop of that connection's shard. Other threads name it by
+// its id, through the SessionHost.
 #pragma once
 
 #include <cstddef>
@@ -15,6 +15,7 @@
 #include "absl/functional/any_invocable.h"
 #include "core/runtime/client_wait.h"
 #include "node/server/access/client_identity.h"
+#include "node/server/listeners/handshaker.h"
 #include "node/server/listeners/unread_replies.h"
 #include "node/shards/node.h"
 #include "platform/tls/tls_server.h"
@@ -23,7 +24,7 @@ namespace henge {
 
 class PortSession;
 
-// The thread of a session. It outlives the loops of the node.
+// The loop of a session. The object outlives the loops of the node.
 class SessionHost {
  public:
   using Step = absl::AnyInvocable<void(PortSession&)>;
@@ -65,10 +66,8 @@ struct SocketMetrics {
   }
 };
 
-// A port, as its threads see it. There is one for each shard. Each member is constant or thread-safe.
+// A port, as its workers see it. There is one for each shard. Each member is constant or thread-safe.
 struct SocketPort {
-  std::string name;
-  std::string address;
   const TlsServer* tls;  // null: no encryption
   std::string refusal;   // the reply to a connection beyond the limit
   Node& node;

@@ -1,127 +1,83 @@
 #include "node/frontend/sockets/port_worker.h"
 
-#include <sys/epoll.h>
-#include <sys/eventfd.h>
-
-#include <algorithm>
-#include <array>
-#include <cerrno>
 #include <chrono>
-
-#include "absl/strings/str_cat.h"
-#include "platform/net/listen_address.h"
-#include "platform/os/thread_name.h"
 
 namespace henge {
 namespace {
 
-// No connection has this id.
-constexpr uint64_t kWakeId = 0;
-constexpr size_t kEventsOfTurnMax = 256;
 constexpr size_t kReadBytes = size_t{128} << 10;
 // Enough for the largest value, so that many large commands don't all lie half read in memory.
 constexpr int kReadsOfTurnMax = 10;
 constexpr Duration kPortSweepInterval = std::chrono::seconds(1);
 
-bool SetEvents(const FileDescriptor& epoll, int operation, int descriptor, uint64_t id, uint32_t events) {
-  epoll_event event{.events = events, .data = {.u64 = id}};
-  return epoll_ctl(epoll.get(), operation, descriptor, &event) == 0;
-}
-
 }  // namespace
 
-PortWorker::PortWorker(SocketPort& port, const Team& team, size_t index)
+PortWorker::PortWorker(SocketPort& port, const Team& team, size_t index, LoopExecutor& loop)
     : port_(port),
       team_(team),
       index_(index),
       figures_(port.metrics(index)),
+      loop_(loop),
       requests_(static_cast<size_t>(port.node.shard_count())),
       buffer_(kReadBytes),
       replies_(requests_.size()) {}
 
-absl::Status PortWorker::Start() {
-  epoll_ = FileDescriptor(epoll_create1(EPOLL_CLOEXEC));
-  wake_ = FileDescriptor(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
-  // Each write is an edge, so the counter is never read.
-  if (!epoll_.valid() || !wake_.valid() || !SetEvents(epoll_, EPOLL_CTL_ADD, wake_.get(), kWakeId, EPOLLIN | EPOLLET)) {
-    return ListenFailure(port_.address, errno);
-  }
-  thread_ = std::thread([this] { Run(); });
-  return absl::OkStatus();
-}
-
-void PortWorker::Finish(MonotonicTime deadline) {
-  Post([this, deadline] {
-    ends_at_ = deadline;
+std::future<void> PortWorker::Finish(MonotonicTime deadline) {
+  std::future<void> finished = finished_.get_future();
+  loop_.Post([this, deadline] {
+    state_ = State::kFinishing;
+    if (slots_.empty()) return EndAll();
     for (auto& [id, slot] : slots_) {
       slot.connection->Finish();
       ServeSoon(id, slot);
     }
+    loop_.RunAt(deadline, [this] { EndAll(); });
   });
+  return finished;
 }
 
-void PortWorker::Join() {
-  if (thread_.joinable()) thread_.join();
-}
-
-void PortWorker::Post(Closure closure) {
-  std::unique_lock lock(mutex_);
-  inbox_.push_back(std::move(closure));
-  if (!std::exchange(sleeping_, false)) return;
-  lock.unlock();
-  eventfd_write(wake_.get(), 1);
-}
-
-void PortWorker::Adopt(uint64_t id, FileDescriptor socket) {
-  Post([this, id, socket = std::move(socket)]() mutable {
-    if (!SetEvents(epoll_, EPOLL_CTL_ADD, socket.get(), id, EPOLLIN)) return;
-    Slot& slot = slots_[id] = {std::make_unique<PortConnection>(port_, *this, index_, id, std::move(socket)), EPOLLIN};
-    ++figures_.accepted;
-    figures_.connections = slots_.size();
-    Serve(id, slot);
-  });
-}
-
-void PortWorker::Run() {
-  NameThisThread(absl::StrCat("henge-", port_.name, "-", index_));
-  while (!ends_at_.has_value() || (!slots_.empty() && port_.clock.Now() < *ends_at_)) {
-    Poll();
-    if (const MonotonicTime now = port_.clock.Now(); now >= sweeps_at_) {
-      sweeps_at_ = now + kPortSweepInterval;
-      for (auto& [id, slot] : slots_) {
-        slot.connection->Sweep(now);
-        if (slot.connection->is_over()) ServeSoon(id, slot);
-      }
-    }
-    for (const uint64_t id : std::exchange(due_, {})) {
-      Slot* slot = Find(id);
-      if (slot == nullptr) continue;
-      slot->due = false;
-      Serve(id, *slot);
-    }
-    HandOver();
-  }
+void PortWorker::EndAll() {
+  if (std::exchange(state_, State::kFinished) == State::kFinished) return;
   slots_.clear();
+  finished_.set_value();
 }
 
-void PortWorker::Poll() {
-  const Duration rest = std::max<Duration>(ends_at_.value_or(sweeps_at_) - port_.clock.Now(), Duration{0});
-  int wait_ms = slots_.empty() ? -1 : static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(rest).count());
-  {
-    const std::lock_guard lock(mutex_);
-    sleeping_ = inbox_.empty() && due_.empty();
-    if (!sleeping_) wait_ms = 0;
-  }
-  std::array<epoll_event, kEventsOfTurnMax> events;
-  const int count = epoll_wait(epoll_.get(), events.data(), events.size(), wait_ms);
-  std::vector<Closure> posted;
-  {
-    const std::lock_guard lock(mutex_);
-    sleeping_ = false;
-    posted.swap(inbox_);
-  }
-  for (Closure& closure : posted) std::exchange(closure, nullptr)();
-  for (int i = 0; i < count; ++i) OnEvent(events[i].data.u64, events[i].events);
+void PortWorker::Adopt(uint64_t id, absl::StatusOr<OpenSocket> socket) {
+  loop_.Post([this, id, socket = std::move(socket)]() mutable {
+    if (state_ != State::kOpen) return;
+    ++figures_.accepted;
+    if (absl::IsUnauthenticated(socket.status())) ++figures_.broken;
+    if (socket.ok()) Add(id, *std::move(socket));
+  });
+}
+
+void PortWorker::Add(uint64_t id, OpenSocket socket) {
+  Slot& slot = slots_[id];
+  slot.connection = std::make_unique<PortConnection>(port_, *this, index_, id, std::move(socket));
+  SocketWatcher& watcher = *this;
+  slot.watch = std::make_unique<SocketWatch>(loop_.poller(), slot.connection->descriptor(), watcher, id);
+  figures_.connections = slots_.size();
+  SweepLater();
+  Serve(id, slot);
+}
+
+void PortWorker::Remove(uint64_t id) {
+  slots_.erase(id);
+  figures_.connections = slots_.size();
+  if (state_ == State::kFinishing && slots_.empty()) EndAll();
+}
+
+void PortWorker::SweepLater() {
+  if (slots_.empty() || std::exchange(sweep_armed_, true)) return;
+  loop_.RunAt(port_.clock.Now() + kPortSweepInterval, [this] {
+    sweep_armed_ = false;
+    const MonotonicTime now = port_.clock.Now();
+    for (auto& [id, slot] : slots_) {
+      slot.connection->Sweep(now);
+      if (slot.connection->is_over()) ServeSoon(id, slot);
+    }
+    SweepLater();
+  });
 }
 
 PortWorker::Slot* PortWorker::Find(uint64_t id) {
@@ -129,7 +85,7 @@ PortWorker::Slot* PortWorker::Find(uint64_t id) {
   return at == slots_.end() ? nullptr : &at->second;
 }
 
-void PortWorker::OnEvent(uint64_t id, uint32_t events) {
+void PortWorker::OnReady(uint64_t id, uint32_t events) {
   Slot* slot = Find(id);
   if (slot == nullptr) return;
   PortConnection& connection = *slot->connection;
@@ -147,11 +103,7 @@ void PortWorker::Serve(uint64_t id, Slot& slot) {
   PortConnection& connection = *slot.connection;
   if (connection.Turn()) ServeSoon(id, slot);
   const uint32_t events = (connection.wants_input() ? EPOLLIN : 0U) | (connection.is_blocked() ? EPOLLOUT : 0U);
-  const bool changed = std::exchange(slot.events, events) != events;
-  if (connection.is_over() || (changed && !SetEvents(epoll_, EPOLL_CTL_MOD, connection.descriptor(), id, events))) {
-    slots_.erase(id);
-    figures_.connections = slots_.size();
-  }
+  if (connection.is_over() || !slot.watch->Want(events)) Remove(id);
   if (has_evicted_.load(std::memory_order_relaxed)) CloseEvicted();
 }
 
@@ -161,7 +113,7 @@ void PortWorker::Evict(uint64_t session) {
     evicted_.push_back(session);
     has_evicted_ = true;
   }
-  Post([this] { CloseEvicted(); });
+  loop_.Post([this] { CloseEvicted(); });
 }
 
 void PortWorker::CloseEvicted() {
@@ -174,17 +126,28 @@ void PortWorker::CloseEvicted() {
   for (const uint64_t id : evicted) {
     // Counted before the close, since the client may ask another thread for the reason at once.
     if (slots_.contains(id)) ++figures_.evicted;
-    slots_.erase(id);
+    Remove(id);
   }
-  figures_.connections = slots_.size();
 }
 
+// A timer runs once in a turn, so that a long pipeline leaves the loop to others in between.
 void PortWorker::ServeSoon(uint64_t id, Slot& slot) {
-  if (!std::exchange(slot.due, true)) due_.push_back(id);
+  if (std::exchange(slot.due, true)) return;
+  if (due_.empty()) loop_.RunAt(port_.clock.Now(), [this] { ServeDue(); });
+  due_.push_back(id);
+}
+
+void PortWorker::ServeDue() {
+  for (const uint64_t id : std::exchange(due_, {})) {
+    Slot* slot = Find(id);
+    if (slot == nullptr) continue;
+    slot->due = false;
+    Serve(id, *slot);
+  }
 }
 
 void PortWorker::Resume(uint64_t session, Step step) {
-  Post([this, session, step = std::move(step)]() mutable {
+  loop_.Post([this, session, step = std::move(step)]() mutable {
     Slot* slot = Find(session);
     if (slot == nullptr) return;
     step(slot->connection->session());
@@ -194,36 +157,40 @@ void PortWorker::Resume(uint64_t session, Step step) {
 
 void PortWorker::Submit(uint64_t session, Pass<CommandRequest> pass) {
   const int shard = port_.node.ShardFor(pass.request());
+  if (requests_[shard].empty()) loop_.Post([this, shard] { HandOver(shard); });
   requests_[shard].emplace_back(session, std::move(pass));
 }
 
-void PortWorker::HandOver() {
-  for (int shard = 0; shard < port_.node.shard_count(); ++shard) {
-    const size_t count = requests_[shard].size();
-    if (count == 0) continue;
-    port_.node.executor(shard).PostAndHelp(count, [this, shard, batch = std::exchange(requests_[shard], {})]() mutable {
-      for (auto& [id, pass] : batch) {
-        port_.node.shard(shard).HandleCommands(
-            std::move(pass), [this, shard, id = id](CommandReply reply) { Return(shard, id, std::move(reply)); });
-      }
-    });
-    requests_[shard].reserve(count);
-  }
+void PortWorker::HandOver(int shard) {
+  const size_t count = requests_[shard].size();
+  auto serve = [this, shard, batch = std::exchange(requests_[shard], {})]() mutable {
+    for (auto& [id, pass] : batch) {
+      port_.node.shard(shard).HandleCommands(
+          std::move(pass), [this, shard, id = id](CommandReply reply) { Return(shard, id, std::move(reply)); });
+    }
+  };
+  requests_[shard].reserve(count);
+  if (static_cast<size_t>(shard) == index_) return serve();
+  port_.node.executor(shard).Post(std::move(serve));
 }
 
 void PortWorker::Return(int shard, uint64_t id, CommandReply reply) {
   replies_[shard].emplace_back(id, std::move(reply));
   if (replies_[shard].size() > 1) return;
   port_.node.executor(shard).AtTurnEnd(TurnPhase::kSend, [this, shard] {
-    Post([this, batch = std::exchange(replies_[shard], {})]() mutable {
-      for (auto& [session, answer] : batch) {
-        Slot* slot = Find(session);
-        if (slot == nullptr) continue;
-        slot->connection->session().OnReply(std::move(answer));
-        Serve(session, *slot);
-      }
-    });
+    OfSessions<CommandReply> batch = std::exchange(replies_[shard], {});
+    if (static_cast<size_t>(shard) == index_) return Deliver(std::move(batch));
+    loop_.Post([this, batch = std::move(batch)]() mutable { Deliver(std::move(batch)); });
   });
+}
+
+void PortWorker::Deliver(OfSessions<CommandReply> replies) {
+  for (auto& [session, answer] : replies) {
+    Slot* slot = Find(session);
+    if (slot == nullptr) continue;
+    slot->connection->session().OnReply(std::move(answer));
+    Serve(session, *slot);
+  }
 }
 
 void PortWorker::VisitAll(std::function<void(PortSession&)> visit, Closure done) {
@@ -231,7 +198,7 @@ void PortWorker::VisitAll(std::function<void(PortSession&)> visit, Closure done)
 }
 
 void PortWorker::VisitFromHere(std::function<void(PortSession&)> visit, Closure done) {
-  Post([this, visit = std::move(visit), done = std::move(done)]() mutable {
+  loop_.Post([this, visit = std::move(visit), done = std::move(done)]() mutable {
     for (auto& [id, slot] : slots_) {
       if (!slot.connection->is_over()) visit(slot.connection->session());
       if (slot.connection->is_over()) ServeSoon(id, slot);

@@ -1,7 +1,5 @@
 #include "node/server/listeners/listener.h"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
@@ -13,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "node/server/listeners/connection_limits.h"
+#include "node/server/listeners/handshaker.h"
 #include "platform/net/tcp_connections.h"
 #include "platform/os/thread_name.h"
 #include "platform/os/usable_cpu.h"
@@ -36,13 +35,6 @@ constexpr ProbationRules kProbationRules{.length = std::chrono::milliseconds(kPr
 int MillisecondsUntil(std::optional<MonotonicTime> then, MonotonicTime now) {
   if (!then.has_value()) return -1;
   return static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(std::max(*then, now) - now).count());
-}
-
-void ConfigureConnection(int socket) {
-  const int on = 1;
-  setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-  const int timeout_ms = kUnansweredMaxMs;
-  setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof(timeout_ms));
 }
 
 }  // namespace

@@ -3,8 +3,8 @@
 // It refuses connections before the process runs out of file descriptors (platform/os/file_limit.h), says so, and goes
 // on. gRPC's own listener would end for good.
 //
-// A TLS handshake runs on a thread that serves open connections as well. So this listener hands the connections over at
-// a pace. Those that come faster wait here, and the newest goes first.
+// TLS handshakes take the cores from open connections, and in gRPC their threads. So this listener hands the
+// connections over at a pace. Those that come faster wait here, and the newest goes first.
 //
 // It closes the connections in which the protocol finds misuse, and slows their hosts down (platform/net/probation.h).
 //

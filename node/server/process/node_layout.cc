@@ -1,23 +1,10 @@
 #include "node/server/process/node_layout.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "node/server/startup/start_point.h"
-#include "platform/os/usable_cpu.h"
 
 namespace henge {
-namespace {
-
-constexpr int kShardsDefaultMax = 8;
-
-}  // namespace
-
-int ShardCount(const NodeConfig& config) {
-  if (config.shards > 0) return config.shards;
-  // The other half of the cores is for the connections, the commits and RocksDB; more loops make smaller batches.
-  return std::clamp(static_cast<int>(UsableCores()) / 2, 1, kShardsDefaultMax);
-}
 
 MemberNames NamesOf(const ClusterState& state) {
   MemberNames names;

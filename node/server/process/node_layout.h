@@ -1,4 +1,4 @@
-// What the process of a node derives from its settings, its machine and the cluster state.
+// What the process of a node derives from its settings and the cluster state.
 #pragma once
 
 #include <vector>
@@ -10,8 +10,6 @@
 #include "platform/runtime/log_line.h"
 
 namespace henge {
-
-int ShardCount(const NodeConfig& config);
 
 MemberNames NamesOf(const ClusterState& state);
 

@@ -27,18 +27,20 @@
 #include "node/grpc_compat/poller_limit.h"
 #include "node/peer/peer_hub.h"
 #include "node/peer/peer_server.h"
+#include "node/peer/socket_callers.h"
 #include "node/rpc/channel_settings.h"
 #include "node/rpc/grpc_port.h"
 #include "node/server/health/diagnosis.h"
 #include "node/server/health/service_signals.h"
 #include "node/server/health/vitals.h"
 #include "node/server/listeners/connection_limits.h"
-#include "node/server/listeners/listener.h"
 #include "node/server/process/node_layout.h"
+#include "node/server/process/node_ports.h"
 #include "node/server/process/process_figures.h"
 #include "node/server/process/resp_port.h"
 #include "node/server/startup/exposure.h"
 #include "node/server/startup/own_name.h"
+#include "node/server/startup/shard_count.h"
 #include "node/server/startup/start_point.h"
 #include "node/shards/identity.h"
 #include "node/shards/node.h"
@@ -117,20 +119,20 @@ class NodeProcess::Impl {
   PollerLimit poller_limit_;
   ThreadWorkerFactory workers_;
   UnreadReplies unread_{config_.reply_bytes_max};
-  std::unique_ptr<Listener> peer_port_;
-  std::unique_ptr<Listener> client_port_;
-  std::unique_ptr<Listener> resp_port_;       // until resp_ has it
-  std::unique_ptr<Listener> memcached_port_;  // likewise
+  Handshaker handshaker_{clock_};
+  NodePorts ports_;  // resp_ and memcached_ take theirs
   std::unique_ptr<StoreEngine> engine_;
   std::unique_ptr<HintStore> hints_;
   std::unique_ptr<DiskWatchdog> disk_;
   std::vector<std::unique_ptr<OsRandom>> randoms_;
   std::vector<std::unique_ptr<LoopExecutor>> loops_;
+  SocketThreads threads_{.shards = {}, .handshaker = &handshaker_};
   PeerIdentity identity_;
   std::unique_ptr<PeerHub> hub_;
   std::unique_ptr<Node> node_;
   std::unique_ptr<BackupService> backups_;
   std::unique_ptr<PeerServer> peers_;
+  std::unique_ptr<SocketCallers> callers_;
   std::unique_ptr<ClientServer> clients_;
   std::unique_ptr<RespServer> resp_;            // null without a Redis port
   std::unique_ptr<MemcachedServer> memcached_;  // likewise
@@ -197,34 +199,7 @@ absl::Status NodeProcess::Impl::CheckNotStopped() const {
 absl::Status NodeProcess::Impl::BindPorts() {
   HENGE_ASSIGN_OR_RETURN(insecure_, IsExposed(config_, tracer_));
   files_max_ = RaiseFileLimit();
-  HENGE_ASSIGN_OR_RETURN(const FileShares files, ShareFiles(files_max_, config_.members.size()));
-  config_.store.open_files_max = files.record_tables;
-  config_.store.hint_open_files_max = files.hint_tables;
-  config_.backups.open_files_max = files.backup_tables;
-  const auto on_broken = [&stop = stop_](const absl::Status& why) { stop.Set({true, std::string(why.message())}); };
-  HENGE_ASSIGN_OR_RETURN(BoundAddress clients, own_name_.Listen(config_.client_listen, BindAddress));
-  HENGE_ASSIGN_OR_RETURN(BoundAddress peers, own_name_.Listen(config_.peer_listen, BindAddress));
-  config_.client_listen = clients.address;
-  config_.peer_listen = peers.address;
-  const ListenerLimits limits =
-      LimitsForClients(files.client_bound, config_.connections_per_host_max, /*encrypted=*/!config_.tls.empty());
-  client_port_ = std::make_unique<Listener>(std::move(clients), limits, clock_, tracer_, on_broken);
-  HENGE_ASSIGN_OR_RETURN(std::optional<BoundAddress> resp, BindRespPort(config_, own_name_));
-  if (resp.has_value()) {
-    config_.resp_listen = resp->address;
-    resp_port_ = std::make_unique<Listener>(*std::move(resp), limits, clock_, tracer_, on_broken);
-  }
-  if (!config_.memcached_listen.empty()) {
-    HENGE_ASSIGN_OR_RETURN(BoundAddress memcached, own_name_.Listen(config_.memcached_listen, BindAddress));
-    config_.memcached_listen = memcached.address;
-    memcached_port_ = std::make_unique<Listener>(std::move(memcached), limits, clock_, tracer_, on_broken);
-  }
-  const ListenerLimits for_peers = LimitsForPeers(files.peer_bound, /*encrypted=*/!config_.peer_tls.empty());
-  peer_port_ = std::make_unique<Listener>(std::move(peers), for_peers, clock_, tracer_, on_broken);
-  tracer_.Event(Severity::kInfo, "OpenFiles",
-                {{"most", files_max_},
-                 {"for_clients", static_cast<uint64_t>(files.client_bound)},
-                 {"for_tables", static_cast<uint64_t>(files.record_tables + files.hint_tables)}});
+  HENGE_ASSIGN_OR_RETURN(ports_, BindNodePorts({files_max_, own_name_, stop_, clock_, tracer_}, &config_));
   return absl::OkStatus();
 }
 
@@ -244,6 +219,7 @@ PeerHubOptions NodeProcess::Impl::HubOptions(const ClusterState& state, MemberId
   identity_.state_digest = state.Digest();
   return {.identity = identity_,
           .peers = PeersOf(config_, state, self),
+          .tls = security_.peer_tls_server(),
           .check_certificate = security_.peer_check(),
           .waiting_bytes_max = config_.peer_queue_bytes_max};
 }
@@ -257,15 +233,15 @@ absl::Status NodeProcess::Impl::MakeNode(StartPoint start) {
   HENGE_ASSIGN_OR_RETURN(StoredState stored, LoadState(*engine_, start.state, self));
   ClusterState state = std::move(stored.state);
   tracer_.SetMembers(NamesOf(state));
-  std::vector<Executor*> loops;
   for (int i = 0; i < ShardCount(config_); ++i) {
     randoms_.push_back(std::make_unique<OsRandom>());
     loops_.push_back(std::make_unique<LoopExecutor>(clock_, LoopOptions{.name = absl::StrCat("henge-shard-", i)}));
-    loops.push_back(loops_.back().get());
+    threads_.shards.push_back(loops_.back().get());
   }
   PeerHubOptions hub = HubOptions(state, self);
   HENGE_ASSIGN_OR_RETURN(hub.credentials, MakeChannelCredentials(security_.peer_tls()));
-  hub_ = std::make_unique<PeerHub>(std::move(hub), loops, clock_, tracer_);
+  hub_ = std::make_unique<PeerHub>(std::move(hub), threads_, clock_, tracer_);
+  hub_->SetLevel(state.level);
   NodeOptions options = config_.node;
   options.watches.bytes_max = std::max(options.record_cache_bytes, kWatchBytesMin);
   options.access = security_.access();
@@ -285,6 +261,7 @@ absl::Status NodeProcess::Impl::MakeNode(StartPoint start) {
     tracer_.SetMembers(NamesOf(ring->state()));
     std::vector<PeerAddress> peers = PeersOf(config_, ring->state(), self);
     security_.SetMembers(config_.name, ToProbe(peers));
+    hub_->SetLevel(ring->state().level);
     hub_->SetPeers(std::move(peers));
   };
   options.only_process = [this] { return hub_->CheckOnlyProcess(); };
@@ -314,18 +291,21 @@ void NodeProcess::Impl::MakeServers() {
   peers_->OnJoin([this](JoinOrder order, Duration budget, StateKeeper::AdmitDone done) {
     node_->Admit(std::move(order), budget, std::move(done));
   });
+  callers_ = std::make_unique<SocketCallers>(
+      SocketCallers::Options{security_.peer_tls_server(), config_.network_memory_bytes_max}, *peers_, threads_, clock_);
   hub_->OnShutOut([this](MemberId by, const absl::Status& refusal) { node_->NoteShutOut(by, refusal); });
   clients_ = std::make_unique<ClientServer>(*node_, SessionLimits{}, unread_);
-  if (resp_port_ != nullptr) {
-    RespOptions options = RespOptionsOf(config_, resp_port_->descriptor_bound(), security_.client_tls_server());
+  if (ports_.resp != nullptr) {
+    RespOptions options = RespOptionsOf(config_, ports_.resp->descriptor_bound(), security_.client_tls_server());
     options.signs = {.connected = [this](MemberId member) { return hub_->IsConnected(member); },
                      .service = [this] { return signals_.service(); }};
-    resp_ = std::make_unique<RespServer>(std::move(options), std::move(resp_port_), *node_, clock_, unread_);
+    resp_ = std::make_unique<RespServer>(std::move(options), std::move(ports_.resp), *node_, clock_, unread_, threads_);
   }
-  if (memcached_port_ != nullptr) {
-    const MemcachedOptions options{config_.memcached_listen, config_.memcached_bucket, config_.network_memory_bytes_max,
+  if (ports_.memcached != nullptr) {
+    const MemcachedOptions options{config_.memcached_bucket, config_.network_memory_bytes_max,
                                    security_.client_tls_server()};
-    memcached_ = std::make_unique<MemcachedServer>(options, std::move(memcached_port_), *node_, clock_, unread_);
+    memcached_ =
+        std::make_unique<MemcachedServer>(options, std::move(ports_.memcached), *node_, clock_, unread_, threads_);
   }
   diagnosis_ = std::make_unique<Diagnosis>(
       config_, clock_, [this](size_t bytes_max) { return tracer_.Tail(bytes_max); },
@@ -338,8 +318,8 @@ void NodeProcess::Impl::MakeServers() {
                                              BackupService::Parts{*node_, *engine_, *hints_, home, workers_});
   admin_->ServeBackups(backups_.get());
   const auto add_ports = [this](FigureList* sum) {
-    sum->Add(client_port_->figures());
-    sum->Add(peer_port_->figures());
+    sum->Add(ports_.client->figures());
+    sum->Add(ports_.peer->figures());
     clients_->AddFigures(sum);
     if (resp_ != nullptr) resp_->AddFigures(sum);
     if (memcached_ != nullptr) memcached_->AddFigures(sum);
@@ -368,7 +348,7 @@ absl::Status NodeProcess::Impl::Listen() {
   LimitMemory(&peers, config_.network_memory_bytes_max);
   peers_->Register(&peers);
   reports_->Register(&peers);
-  HENGE_ASSIGN_OR_RETURN(peer_listener_, StartServer(&peers, *peer_port_, kPeerFrameBytesMax, security_.peer_tls()));
+  HENGE_ASSIGN_OR_RETURN(peer_listener_, StartServer(&peers, *ports_.peer, kPeerFrameBytesMax, security_.peer_tls()));
 
   grpc::ServerBuilder clients;
   ConfigureServer(&clients, kClientFrameBytesMax, kClientStreamsMax);
@@ -379,7 +359,7 @@ absl::Status NodeProcess::Impl::Listen() {
   // With an access file a client may bring a token instead. The door refuses those that have neither.
   const bool tokens = node_->door().rules() != nullptr;
   HENGE_ASSIGN_OR_RETURN(client_listener_,
-                         StartServer(&clients, *client_port_, kClientFrameBytesMax, security_.client_tls(),
+                         StartServer(&clients, *ports_.client, kClientFrameBytesMax, security_.client_tls(),
                                      tokens ? ClientCertificate::kOptional : ClientCertificate::kRequired));
   signals_.Attach(*client_listener_, *peer_listener_);
   if (memcached_ != nullptr) HENGE_RETURN_IF_ERROR(memcached_->Start());
@@ -396,7 +376,9 @@ absl::StatusOr<std::unique_ptr<grpc::Server>> NodeProcess::Impl::StartServer(grp
   auto acceptor = builder->experimental().AddExternalConnectionAcceptor(External::FROM_FD, credentials);
   std::unique_ptr<grpc::Server> server = builder->BuildAndStart();
   if (server == nullptr) return absl::InternalError(absl::StrCat("gRPC can't serve ", port.address()));
-  HENGE_RETURN_IF_ERROR(port.Start(MakeGrpcPort(std::move(acceptor), message_bytes, clock_)));
+  std::unique_ptr<PortProtocol> protocol = MakeGrpcPort(std::move(acceptor), message_bytes, clock_);
+  if (&port == ports_.peer.get()) protocol = callers_->MakePort(std::move(protocol));
+  HENGE_RETURN_IF_ERROR(port.Start(std::move(protocol)));
   return server;
 }
 
@@ -449,7 +431,7 @@ void NodeProcess::Impl::CloseStores() {
 }
 
 void NodeProcess::Impl::StopServers() {
-  if (client_port_ != nullptr) client_port_->Stop();
+  if (ports_.client != nullptr) ports_.client->Stop();
   if (clients_ != nullptr) clients_->Close();
   if (resp_ != nullptr) resp_->Close();
   if (memcached_ != nullptr) memcached_->Close();
@@ -458,8 +440,10 @@ void NodeProcess::Impl::StopServers() {
     client_listener_.reset();
   }
   if (hub_ != nullptr) hub_->Stop();
-  if (peer_port_ != nullptr) peer_port_->Stop();
+  if (ports_.peer != nullptr) ports_.peer->Stop();
+  handshaker_.Stop();
   if (peers_ != nullptr) peers_->Close();
+  if (callers_ != nullptr) callers_->Close();
   if (peer_listener_ != nullptr) {
     peer_listener_->Shutdown(std::chrono::system_clock::now() + kServerShutdownTime);
     peer_listener_.reset();

@@ -82,6 +82,7 @@ absl::StatusOr<std::unique_ptr<SecurityFiles>> SecurityFiles::Open(const NodeCon
   if (!config.peer_tls.empty()) {
     const std::string name = ConfiguredName(config);
     HENGE_ASSIGN_OR_RETURN(files->member_texts_, ReadForMembers(config.peer_tls, name));
+    files->members_.server = std::make_unique<TlsServer>(ClientCertificate::kRequired);
     HENGE_RETURN_IF_ERROR(files->OpenPort(config.peer_tls, files->member_texts_, &files->members_));
     files->groups_.push_back({"certificates between members", [raw, name](bool) { return raw->RefreshMembers(name); }});
   }
@@ -103,7 +104,7 @@ SecurityFiles::~SecurityFiles() {
 
 absl::Status SecurityFiles::OpenPort(const TlsFiles& source, const TlsTexts& texts, Port* port) {
   port->source = source;
-  if (port->server != nullptr) HENGE_RETURN_IF_ERROR(port->server->Use(texts));
+  HENGE_RETURN_IF_ERROR(port->server->Use(texts));
   HENGE_ASSIGN_OR_RETURN(port->copy, TlsCopy::Of(texts));
   if (!texts.authorities.empty()) port->watch = std::make_unique<CertificateWatch>(texts.authorities, clock_, tracer_);
   return absl::OkStatus();
@@ -111,7 +112,7 @@ absl::Status SecurityFiles::OpenPort(const TlsFiles& source, const TlsTexts& tex
 
 absl::StatusOr<bool> SecurityFiles::Take(const TlsTexts& texts, Port* port) {
   if (texts == port->copy->texts()) return false;
-  if (port->server != nullptr) HENGE_RETURN_IF_ERROR(port->server->Use(texts));
+  HENGE_RETURN_IF_ERROR(port->server->Use(texts));
   if (port->watch != nullptr) port->watch->Trust(texts.authorities);
   HENGE_RETURN_IF_ERROR(port->copy->Take(texts));
   return true;

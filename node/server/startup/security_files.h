@@ -51,6 +51,8 @@ class SecurityFiles {
   TlsFiles peer_tls() const { return FilesOf(members_); }
   // For front ends that own their sockets; it follows the same files as client_tls(). Null: no encryption.
   const TlsServer* client_tls_server() const { return clients_.server.get(); }
+  // The same for the sockets between members, in both directions; it follows peer_tls().
+  const TlsServer* peer_tls_server() const { return members_.server.get(); }
   CertificateExpiries Expiries() const;
   // Works as long as this object. Without an access file, everybody may do everything.
   DoorAccess access();
@@ -85,7 +87,7 @@ class SecurityFiles {
     TlsFiles source;
     std::unique_ptr<TlsCopy> copy;            // null: no encryption
     std::unique_ptr<CertificateWatch> watch;  // null: the other side shows no certificate
-    std::unique_ptr<TlsServer> server;        // of the clients' port only
+    std::unique_ptr<TlsServer> server;        // null: no encryption
   };
 
   SecurityFiles(const Clock& clock, Tracer& tracer) : clock_(clock), tracer_(tracer), audit_(clock, tracer) {}

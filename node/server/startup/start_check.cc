@@ -14,6 +14,7 @@
 #include "node/server/startup/own_name.h"
 #include "node/server/startup/path_checks.h"
 #include "node/server/startup/security_files.h"
+#include "node/server/startup/shard_count.h"
 #include "node/server/startup/start_point.h"
 #include "node/shards/identity.h"
 #include "platform/net/host_port.h"
@@ -68,7 +69,7 @@ std::vector<absl::Status> CheckSurroundings(const NodeConfig& config, const Hold
   errors.insert(errors.begin(), CheckLogFile(config.log_file));
   errors.push_back(CheckOthersCanReach(config.members, config.name, config.client_listen, config.peer_listen));
   errors.push_back(IsExposed(config, log).status());
-  errors.push_back(ShareFiles(RaiseFileLimit(), config.members.size()).status());
+  errors.push_back(ShareFiles(RaiseFileLimit(), config.members.size(), ShardCount(config)).status());
   for (const std::string* address : {&config.admin_listen, &config.client_listen, &config.peer_listen,
                                      &config.resp_listen, &config.memcached_listen}) {
     if (!address->empty()) errors.push_back(CheckPort(*address, holds_port, log));

@@ -1,0 +1,114 @@
+#include "node/peer/peer_framing.h"
+
+#include "absl/strings/str_cat.h"
+#include "core/base/byte_codec.h"
+#include "core/base/check.h"
+#include "core/base/limits.h"
+#include "proto/codec/wire_util.h"
+
+namespace henge {
+namespace {
+
+constexpr uint32_t kLastFrameBit = uint32_t{1} << 31;
+constexpr size_t kReaderBytesKept = size_t{256} << 10;
+
+// RFC 8446: a record is its type, a version (2 bytes), a length (2 bytes, big-endian) and the content.
+constexpr char kTlsHandshakeRecord = 0x16;
+constexpr size_t kTlsRecordHeaderBytes = 5;
+
+// RFC 7301: the extension's type, its length and that of its list, with 2 bytes each, then one name behind its length.
+std::string OurAlpnExtension() {
+  const auto size = static_cast<char>(kSocketProtocol.size());
+  const std::string head = {0, 16, 0, static_cast<char>(size + 3), 0, static_cast<char>(size + 1), size};
+  return head + std::string(kSocketProtocol);
+}
+
+// This only chooses who gets the connection. The handshake then checks the record.
+CallerProtocol ProtocolInTls(std::string_view bytes) {
+  if (!bytes.empty() && bytes[0] != kTlsHandshakeRecord) return CallerProtocol::kOther;
+  if (bytes.size() < kTlsRecordHeaderBytes) return CallerProtocol::kUndecided;
+  const size_t size = kTlsRecordHeaderBytes + (static_cast<uint8_t>(bytes[3]) << 8 | static_cast<uint8_t>(bytes[4]));
+  if (size > kFirstBytesMax) return CallerProtocol::kOther;
+  if (bytes.size() < size) return CallerProtocol::kUndecided;
+  if (bytes.substr(0, size).find(OurAlpnExtension()) == std::string_view::npos) return CallerProtocol::kOther;
+  return CallerProtocol::kSockets;
+}
+
+absl::Status StatusOfLastFrame(std::string_view body) {
+  if (body.empty() || body[0] == 0) return absl::UnavailableError("the peer has ended the connection");
+  return StatusFromWire(static_cast<uint8_t>(body[0]), std::string(body.substr(1)));
+}
+
+}  // namespace
+
+CallerProtocol ProtocolOf(std::string_view first_bytes, bool encrypted) {
+  if (encrypted) return ProtocolInTls(first_bytes);
+  if (first_bytes.starts_with(kSocketProtocol)) return CallerProtocol::kSockets;
+  return kSocketProtocol.starts_with(first_bytes) ? CallerProtocol::kUndecided : CallerProtocol::kOther;
+}
+
+std::string SocketGreeting(int shard) {
+  HENGE_CHECK(shard >= 0 && shard <= UINT8_MAX);
+  return std::string(kSocketProtocol) + static_cast<char>(shard);
+}
+
+std::optional<int> TakeSocketGreeting(std::string* received) {
+  if (received->size() < kSocketGreetingBytes || !received->starts_with(kSocketProtocol)) return std::nullopt;
+  const int shard = static_cast<uint8_t>((*received)[kSocketProtocol.size()]);
+  received->erase(0, kSocketGreetingBytes);
+  return shard;
+}
+
+std::array<char, kFrameHeaderBytes> FrameHeader(size_t body_bytes) {
+  HENGE_CHECK(body_bytes < kLastFrameBit);
+  std::array<char, kFrameHeaderBytes> header{};
+  PutFixed32(header.data(), static_cast<uint32_t>(body_bytes));
+  return header;
+}
+
+std::string LastFrame(const absl::Status& why) {
+  const std::string text = MessageToWire(why).substr(0, kHelloBytesMax - 1);
+  std::string frame;
+  ByteWriter out(&frame);
+  out.Fixed32(kLastFrameBit | static_cast<uint32_t>(1 + text.size()));
+  out.Byte(static_cast<uint8_t>(why.code()));
+  out.Raw(text);
+  return frame;
+}
+
+void FrameReader::Append(std::string_view bytes) {
+  DropTaken();
+  buffer_.append(bytes);
+}
+
+void FrameReader::DropTaken() {
+  if (taken_ == 0) return;
+  buffer_.erase(0, taken_);
+  taken_ = 0;
+  if (buffer_.empty() && buffer_.capacity() > kReaderBytesKept) buffer_.shrink_to_fit();
+}
+
+absl::StatusOr<std::optional<std::string_view>> FrameReader::Next() {
+  while (held_bytes() >= kFrameHeaderBytes) {
+    ByteReader in(std::string_view(buffer_).substr(taken_));
+    const uint32_t header = in.Fixed32();
+    const bool is_last = (header & kLastFrameBit) != 0;
+    const size_t size = header & ~kLastFrameBit;
+    const size_t size_max = has_hello_ && !is_last ? kPeerFrameBytesMax : kHelloBytesMax;
+    if (size > size_max) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("a frame of ", size, " bytes, the limit is ", size_max, ": the connection is closed"));
+    }
+    if (in.remaining() < size) break;
+    const std::string_view body = in.Raw(size);
+    if (is_last) return StatusOfLastFrame(body);
+    taken_ += kFrameHeaderBytes + size;
+    if (body.empty()) continue;
+    has_hello_ = true;
+    return std::optional(body);
+  }
+  DropTaken();
+  return std::optional<std::string_view>();
+}
+
+}  // namespace henge
