@@ -70,6 +70,8 @@ MonotonicTime Gossip::Now() {
 }
 
 void Gossip::Arm() {
+  // After a stall a new ring may come before the timer runs. Moving the timer would hide that stall.
+  if (timer_.has_value() && env_.clock.Now() - wake_at_ > settings_.probe_timeout) Now();
   const bool wanted = running_ && swim_.table().entries().size() > 1;
   // Work that is due already, such as fresh news, must not look like a stall.
   const MonotonicTime wake = wanted ? std::max(swim_.NextWake() + stood_still_, env_.clock.Now()) : wake_at_;

@@ -133,6 +133,15 @@ TEST(Gossip, TimeStandsStillWithTheProcess) {
   }
 }
 
+TEST(Gossip, ARingThatComesFirstAfterAStallDoesNotHideIt) {
+  GossipRig rig(3);
+  rig.loop.Pass(seconds(5));
+  rig.clock.now += seconds(60);
+  rig.gossip(1).UpdateRing(rig.ring);
+  rig.loop.Pass(seconds(3));
+  EXPECT_EQ(rig.gossip(1).figures().stalls, 1u);
+}
+
 TEST(Gossip, AMemberOfALaterStateIsWatchedAndARemovedOneIsNot) {
   GossipRig rig(2);
   rig.Kill(2);
