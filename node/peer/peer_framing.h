@@ -28,7 +28,7 @@ inline constexpr size_t kHelloBytesMax = 4096;
 inline constexpr size_t kFirstBytesMax = (size_t{16} << 10) + 5;
 
 enum class CallerProtocol : uint8_t { kUndecided, kSockets, kOther };
-// What a connection to the peer port speaks, by its first bytes. `encrypted` is of the port.
+// Tells the protocol of a connection to the peer port by its first bytes. `encrypted` is of the port.
 CallerProtocol ProtocolOf(std::string_view first_bytes, bool encrypted);
 
 std::string SocketGreeting(int shard);

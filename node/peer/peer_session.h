@@ -1,4 +1,4 @@
-// What a peer says on one connection to this node: its hello, and then calls for the shards.
+// Handles the frames of one connection from a peer: its hello, and then calls for the shards.
 //
 // Owned by that connection's stream, of gRPC or on a socket. One frame at a time.
 #pragma once
@@ -17,7 +17,7 @@ namespace henge {
 
 class PeerServer;
 
-// What a connection itself tells about its caller.
+// The facts about a caller that are known before its hello.
 struct PeerCaller {
   // The `shard` of the gRPC stream, which all shards of the caller share.
   static constexpr int kAllShards = -1;

@@ -3,7 +3,7 @@
 // The socket of shard 0 goes first. The others follow to the same address once the peer has accepted its hello. The
 // connection is up when all are, and ends with the first of them. So a node has one view of a peer, as with one socket.
 //
-// Thread-safe. It dials on the Handshaker's loop. That loop and the shards' run until it has ended.
+// Thread-safe. It dials on the Handshaker's loop. All loops must run until the connection has ended.
 #pragma once
 
 #include <atomic>

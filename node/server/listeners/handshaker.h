@@ -29,7 +29,7 @@ void ConfigureConnection(int socket);
 
 class Handshaker {
  public:
-  // What follows the TLS handshake, if there is one.
+  // The first bytes of both sides. They follow the TLS handshake, if there is one.
   struct Greeting {
     std::string to_send = {};
     size_t bytes_wanted = 0;
