@@ -163,7 +163,8 @@ void WriteRound::Transmit(size_t index) {
   PeerRequest request;
   MonotonicTime deadline = deadline_;
   if (attempt.IsOwner()) {
-    request = MergeRequest{.key = key_, .epoch = epoch_, .object = *object_, .minter = minter_, .era = era_};
+    const std::optional<RecordBase> base = minted_.has_value() ? minted_->base : std::nullopt;
+    request = MergeRequest{.key = key_, .epoch = epoch_, .object = *object_, .minter = minter_, .era = era_, .base = base};
   } else {
     request = HintRequest{.key = key_,
                           .epoch = epoch_,
@@ -187,6 +188,7 @@ void WriteRound::TransmitAnew(size_t index) {
     if (round->core_->stopped() || round->object_ == nullptr) return;
     if (record.ok() && record->found && record->era > round->era_ && round->IsIncludedIn(record->object)) {
       round->object_ = std::make_shared<const std::string>(std::move(record->object));
+      if (round->minted_.has_value()) round->minted_->base.reset();
       round->era_ = record->era;
     }
     round->Transmit(index);

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/model/ring/slot.h"
-#include "core/model/types/typed_record.h"
+#include "core/base/status_macros.h"
+#include "core/model/reaping/record_traits.h"
 #include "replica/merge_marks.h"
 #include "replica/replica_impl.h"
 
@@ -92,6 +92,9 @@ void Replica::Impl::Merge(MergeRequest request, MergeFn done, bool given_up, Rea
     done(std::move(disk));
     return;
   }
+  if (disk.ok() && HasBaseOf(request, *incoming)) {
+    return WriteOverBase(std::move(request), *std::move(incoming), std::move(done));
+  }
   RecordKey key = request.key;
   store_.ReadBase(
       std::move(key), [this, disk, given_up, request = std::move(request), incoming = *std::move(incoming),
@@ -101,10 +104,7 @@ void Replica::Impl::Merge(MergeRequest request, MergeFn done, bool given_up, Rea
           done(base.status());
           return;
         }
-        absl::Status fence = CheckKey(request.key);
-        if (fence.ok()) fence = Fence(request.key.partition, request.epoch);
-        if (fence.ok()) fence = CheckAge(request.key.partition, request.era);
-        if (!fence.ok()) {
+        if (absl::Status fence = CheckPlaceOf(request); !fence.ok()) {
           done(std::move(fence));
           return;
         }
@@ -126,16 +126,58 @@ void Replica::Impl::Merge(MergeRequest request, MergeFn done, bool given_up, Rea
       });
 }
 
-void Replica::Impl::MergeInto(BaseRecord&& base, MergeRequest&& request, Object&& incoming, MergeFn done) {
+absl::Status Replica::Impl::CheckPlaceOf(const MergeRequest& request) {
+  HENGE_RETURN_IF_ERROR(CheckKey(request.key));
+  HENGE_RETURN_IF_ERROR(Fence(request.key.partition, request.epoch));
+  return CheckAge(request.key.partition, request.era);
+}
+
+// Only a mint of this process leaves a mark that counts (P4), and the sender's record then has its actor, too.
+bool Replica::Impl::HasBaseOf(const MergeRequest& request, const Object& incoming) const {
+  if (!request.base.has_value() || store_.NewestRoot(request.key.partition) != request.base->root) return false;
+  const auto is_own = [this](const VersionVector::Entry& entry) {
+    return entry.actor.store == minter_.store && std::ranges::count(lifetimes_, entry.actor.lifetime) > 0;
+  };
+  return std::ranges::none_of(incoming.vv().entries(), is_own) && !IsCondemned(request);
+}
+
+void Replica::Impl::WriteOverBase(MergeRequest&& request, Object&& incoming, MergeFn done) {
+  absl::Status may = engine_.health();
+  if (may.ok()) may = CheckPlaceOf(request);
+  if (!may.ok()) return done(std::move(may));
+  ++figures_.merges;
+  ++figures_.merges_unread;
+  ObserveStamp(ring_->ConflictOf(request.key.bucket), incoming);
+  ReplicaStore::DurableCallback durable = AfterMerge(request.key, incoming, request.minter, std::move(done));
+  store_.WriteOver(request.base->record, std::move(request.key), std::move(incoming), std::move(request.object),
+                   WallMs(), std::move(durable));
+}
+
+// A stamp that is too far ahead is merged, but moves no clock (P9).
+void Replica::Impl::ObserveStamp(ConflictPolicy conflict, const Object& incoming) {
+  if (conflict == ConflictPolicy::kLastWriterWins && !stamps_.Observe(incoming.MaxHlc(), WallMs())) {
+    CountStampAhead(incoming.MaxHlc());
+  }
+}
+
+ReplicaStore::DurableCallback Replica::Impl::AfterMerge(const RecordKey& key, const Object& merged,
+                                                        const std::optional<Actor>& minter, MergeFn done) {
+  const MergeReply reply{.minter_counter = minter.has_value() ? merged.vv().Get(*minter) : 0};
+  return [this, place = ReapPlaces::PlaceOf(key, TraitsOfRecord(merged)), reply,
+          done = std::move(done)](absl::Status status) mutable {
+    if (reaping_ != nullptr) reaping_->places.Note(place);
+    done(status.ok() ? absl::StatusOr<MergeReply>(reply) : absl::StatusOr<MergeReply>(std::move(status)));
+  };
+}
+
+std::optional<RecordSummary> Replica::Impl::MergeInto(BaseRecord&& base, MergeRequest&& request, Object&& incoming,
+                                                      MergeFn done) {
   ++figures_.merges;
   CheckOwnHistory(request.key.partition, base.object, incoming);
   const ConflictPolicy conflict = ring_->ConflictOf(request.key.bucket);
   MarkMerge(env_.tracer, {request.cause, conflict, WallMs()}, base.object, incoming);
   bool collided = base.object.HasDotCollision();
-  // A stamp that is too far ahead is merged, but moves no clock (P9).
-  if (conflict == ConflictPolicy::kLastWriterWins && !stamps_.Observe(incoming.MaxHlc(), WallMs())) {
-    CountStampAhead(incoming.MaxHlc());
-  }
+  ObserveStamp(conflict, incoming);
   if (conflict != ConflictPolicy::kSiblings) {
     if (DotsCollide(base.object, incoming)) CountCollision();
     collided = true;
@@ -151,34 +193,28 @@ void Replica::Impl::MergeInto(BaseRecord&& base, MergeRequest&& request, Object&
     if (changed && conflict != ConflictPolicy::kNone)
       ++(decides ? figures_.conflicts_decided : figures_.conflicts_kept);
   }
-  MergeReply reply;
   if (!changed) {
+    MergeReply reply;
     ++figures_.merges_without_change;
     if (request.minter.has_value()) reply.minter_counter = base.object.vv().Get(*request.minter);
     if (base.durable) {
       done(reply);
-      return;
+      return std::nullopt;
     }
     // The equal record may still be lost, so the answer waits until it is durable (P11).
     store_.AwaitDurable(request.key, [reply, done = std::move(done)](absl::Status status) mutable {
       done(status.ok() ? absl::StatusOr<MergeReply>(reply) : absl::StatusOr<MergeReply>(std::move(status)));
     });
-    return;
+    return std::nullopt;
   }
   Object merged = std::move(base.object);
   std::string encoded = incoming_wins ? std::move(request.object) : merged.Encode();
-  if (request.minter.has_value()) reply.minter_counter = merged.vv().Get(*request.minter);
   if (!collided && merged.HasDotCollision()) CountCollision();
-  std::optional<ReapPlaces::Place> place = ReapPlaces::PlaceOf(request.key, merged);
-  // A value has replaced a collection. Its sequencer may die before it has swept the pages (T15).
-  if (HoldsEmptyPages(merged)) place = {request.key.partition, SegmentOf(request.key.bucket, request.key.key)};
-  store_.Write(
-      std::move(request.key), std::move(merged), std::move(encoded), base.mark, WallMs(),
-      [this, place, reply, done = std::move(done)](absl::Status status) mutable {
-        if (reaping_ != nullptr) reaping_->places.Note(place);
-        done(status.ok() ? absl::StatusOr<MergeReply>(reply) : absl::StatusOr<MergeReply>(std::move(status)));
-      },
-      request.cause == MergeCause::kExchange ? Caching::kIfCached : Caching::kAlways);
+  ReplicaStore::DurableCallback durable = AfterMerge(request.key, merged, request.minter, std::move(done));
+  const Caching caching = request.cause == MergeCause::kExchange ? Caching::kIfCached : Caching::kAlways;
+  const RecordChange change = store_.Write(std::move(request.key), std::move(merged), std::move(encoded), base.mark,
+                                           WallMs(), std::move(durable), caching);
+  return incoming_wins ? std::optional(change.after) : std::nullopt;
 }
 
 LeaseReply Replica::Impl::Lease(const LeaseRequest& request) {

@@ -24,6 +24,7 @@ namespace henge {
 struct ReplicaFigures : FigureSet {
   Counter mints{this, "henge_mints_total", "Versions created by this node."};
   Counter merges{this, "henge_merges_total", "Records merged into this node's replicas."};
+  Counter merges_unread{this, "henge_merges_unread_total", "Merges for which an equal replica read no record (P44)."};
   Counter merges_without_change{this, "henge_merges_unchanged_total", "Merges that brought nothing new."};
   Counter conflicts_kept{
       this, "henge_conflicts_total", "Writes and merges that met a concurrent version.", {"resolution", "siblings"}};

@@ -1,6 +1,7 @@
 // The part of a replica that reads and writes the records of typed buckets, several at a time.
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "replica/replica_impl.h"
 
@@ -23,6 +24,12 @@ class Gathering {
   absl::Status status_;
   size_t open_ = 1;
 };
+
+const Overwrite* OverwriteAt(const BatchReplica::Merges& merges, size_t index) {
+  if (merges.overwrites.empty()) return nullptr;
+  const std::optional<Overwrite>& known = merges.overwrites[index];
+  return known.has_value() ? &*known : nullptr;
+}
 
 }  // namespace
 
@@ -64,36 +71,84 @@ absl::StatusOr<std::vector<Object>> Replica::Impl::CheckMerges(const Place& plac
   HENGE_RETURN_IF_ERROR(Fence(place.partition, place.epoch));
   HENGE_RETURN_IF_ERROR(CheckAge(place.partition, place.era));
   std::vector<Object> objects;
-  objects.reserve(merges.records.size());
-  for (const ScannedRecord& record : merges.records) {
+  if (merges.overwrites.empty()) objects.reserve(merges.records.size());
+  for (size_t i = 0; i < merges.records.size(); ++i) {
+    const ScannedRecord& record = merges.records[i];
     if (!ring_->state().IsDropped(record.key.bucket)) HENGE_RETURN_IF_ERROR(CheckKey(record.key));
+    if (OverwriteAt(merges, i) != nullptr && !record.object.empty()) continue;
     HENGE_ASSIGN_OR_RETURN(objects.emplace_back(), Object::Decode(record.object));
   }
   return objects;
 }
 
 void Replica::Impl::MergeAll(const Place& place, Merges merges, absl::AnyInvocable<void(absl::Status)> done) {
-  std::vector<RecordKey> keys;
-  keys.reserve(merges.records.size());
-  for (const ScannedRecord& record : merges.records) keys.push_back(record.key);
-  store_.HoldBases(std::move(keys), [this, place, merges = std::move(merges), done = std::move(done)](
-                                        const absl::Status& held, ReplicaStore::BaseAt base_at) mutable {
-    absl::StatusOr<std::vector<Object>> incoming = held.ok() ? CheckMerges(place, merges) : held;
-    if (absl::Status may = incoming.ok() ? merges.admit() : incoming.status(); !may.ok()) return done(std::move(may));
-    const auto all = std::make_shared<Gathering>(std::move(done));
-    writes_own_batch_ = merges.own;
-    for (size_t i = 0; i < merges.records.size(); ++i) {
-      ScannedRecord& record = merges.records[i];
-      if (ring_->state().IsDropped(record.key.bucket)) continue;
-      // Reaping may go as fast as clients give it work.
-      if (merges.own && reaping_ != nullptr && !(*incoming)[i].HasLiveValue(kExpiresAtMsMax)) ++reaping_->deletes;
-      all->Expect();
-      MergeInto(base_at(i), {.key = std::move(record.key), .object = std::move(record.object)},
-                std::move((*incoming)[i]), [all](const absl::StatusOr<MergeReply>& one) { all->Take(one.status()); });
+  HENGE_CHECK(merges.overwrites.empty() || merges.overwrites.size() == merges.records.size());
+  const std::optional<uint64_t> root = store_.NewestRoot(place.partition);
+  if (!root.has_value()) merges.overwrites.clear();
+  std::vector<RecordKey> to_read;
+  if (merges.overwrites.empty()) to_read.reserve(merges.records.size());
+  for (size_t i = 0; i < merges.records.size(); ++i) {
+    if (OverwriteAt(merges, i) == nullptr) to_read.push_back(merges.records[i].key);
+  }
+  if (to_read.size() == merges.records.size()) merges.overwrites.clear();
+  store_.HoldBases(std::move(to_read), [this, place, root, merges = std::move(merges), done = std::move(done)](
+                                           const absl::Status& held, ReplicaStore::BaseAt base_at) mutable {
+    if (!held.ok()) return done(held);
+    // Somebody has written while the other records were read.
+    if (!merges.overwrites.empty() && store_.NewestRoot(place.partition) != root) {
+      merges.overwrites.clear();
+      return MergeAll(place, std::move(merges), std::move(done));
     }
-    writes_own_batch_ = false;
-    all->Take(absl::OkStatus());
+    absl::StatusOr<std::vector<Object>> incoming = CheckMerges(place, merges);
+    if (absl::Status may = incoming.ok() ? merges.admit() : incoming.status(); !may.ok()) return done(std::move(may));
+    WriteAll(std::move(merges), base_at, *std::move(incoming), std::move(done));
   });
+}
+
+void Replica::Impl::WriteAll(Merges merges, ReplicaStore::BaseAt base_at, std::vector<Object> incoming,
+                             absl::AnyInvocable<void(absl::Status)> done) {
+  const auto all = std::make_shared<Gathering>(std::move(done));
+  const int64_t now_ms = WallMs();
+  std::vector<ReapPlaces::Place> places;  // of the records that are not merged
+  const RecordKey* overwritten = nullptr;
+  size_t merged = 0;
+  writes_own_batch_ = merges.own;
+  for (size_t i = 0; i < merges.records.size(); ++i) {
+    auto& [key, bytes] = merges.records[i];
+    const Overwrite* const overwrite = OverwriteAt(merges, i);
+    const size_t base = overwrite == nullptr ? merged++ : 0;
+    if (ring_->state().IsDropped(key.bucket)) continue;
+    const KeyKind kind = overwrite == nullptr ? KeyKind::Of(incoming[base]) : overwrite->after.kind;
+    // Reaping may go as fast as clients give it work.
+    if (merges.own && reaping_ != nullptr && !kind.lasting()) ++reaping_->deletes;
+    std::optional<RecordSummary> stored;
+    if (overwrite == nullptr) {
+      all->Expect();
+      stored = MergeInto(base_at(base), {.key = key, .object = std::move(bytes)}, std::move(incoming[base]),
+                         [all](const absl::StatusOr<MergeReply>& one) { all->Take(one.status()); });
+    } else {
+      ++figures_.merges;
+      ++figures_.merges_unread;
+      if (const auto place = ReapPlaces::PlaceOf(key, overwrite->after); place.has_value()) places.push_back(*place);
+      stored = store_.WriteOver(overwrite->before, key, kind, std::move(bytes), now_ms, nullptr);
+      overwritten = &key;
+    }
+    if (merges.written) merges.written(key, stored);
+  }
+  writes_own_batch_ = false;
+  if (overwritten == nullptr) return all->Take(absl::OkStatus());
+  store_.AwaitDurable(*overwritten, [this, all, places = std::move(places)](const absl::Status& status) {
+    for (size_t i = 0; reaping_ != nullptr && i < places.size(); ++i) reaping_->places.Note(places[i]);
+    all->Take(status);
+  });
+}
+
+std::optional<RecordSummary> Replica::Impl::Summarize(const RecordKey& key, std::string_view object) const {
+  if (object.empty()) return RecordSummary();
+  const absl::StatusOr<Object> record = Object::Decode(object);
+  if (!record.ok()) return std::nullopt;
+  return RecordSummary{RecordHash(engine_.tree_key(), key.bucket, key.key, object), KeyKind::Of(*record),
+                       static_cast<uint32_t>(object.size())};
 }
 
 BatchReplica& Replica::batches() { return *impl_; }

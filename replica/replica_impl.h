@@ -86,10 +86,15 @@ class Replica::Impl final : public BatchReplica {
   void ReadAll(const Place& place, std::vector<RecordKey> keys, ReadAllFn done) override;
   void MergeAll(const Place& place, Merges merges, absl::AnyInvocable<void(absl::Status)> done) override;
   uint64_t Root(PartitionId partition) const override { return engine_.ReadRoot(partition); }
+  std::optional<uint64_t> NewestRoot(PartitionId partition) const override { return store_.NewestRoot(partition); }
+  std::optional<RecordSummary> Summarize(const RecordKey& key, std::string_view object) const override;
 
  private:
-  // The objects of the records, if all may be written now.
+  // The objects of the records that have to be merged, if all may be written now.
   absl::StatusOr<std::vector<Object>> CheckMerges(const Place& place, const Merges& merges);
+  // `base_at` and `incoming` are those of the records that have to be merged.
+  void WriteAll(Merges merges, ReplicaStore::BaseAt base_at, std::vector<Object> incoming,
+                absl::AnyInvocable<void(absl::Status)> done);
   int64_t WallMs() const { return env_.clock.WallNow().time_since_epoch().count(); }
   bool IsOwner(PartitionId partition) const { return ring_->IsOwner(partition, self_); }
 
@@ -109,7 +114,16 @@ class Replica::Impl final : public BatchReplica {
   void AwaitRoom(MergeRequest request, size_t bytes, MergeFn done, bool given_up);
   void MintOn(MintCommand command, BaseRecord base, MintedFn minted, DurableFn durable);
 
-  void MergeInto(BaseRecord&& base, MergeRequest&& request, Object&& incoming, MergeFn done);
+  absl::Status CheckPlaceOf(const MergeRequest& request);
+  // Whether this replica has the record on which the sender has minted `incoming`, and no mark in it (P44).
+  bool HasBaseOf(const MergeRequest& request, const Object& incoming) const;
+  void WriteOverBase(MergeRequest&& request, Object&& incoming, MergeFn done);
+  // Returns the summary of `incoming` if that has become the newest record.
+  std::optional<RecordSummary> MergeInto(BaseRecord&& base, MergeRequest&& request, Object&& incoming, MergeFn done);
+  void ObserveStamp(ConflictPolicy conflict, const Object& incoming);
+  // Tells reaping of the record once that is durable, and answers.
+  ReplicaStore::DurableCallback AfterMerge(const RecordKey& key, const Object& merged,
+                                           const std::optional<Actor>& minter, MergeFn done);
   void CheckOwnHistory(PartitionId partition, const Object& base, const Object& incoming);
   bool IsCondemned(const MergeRequest& request) const;
   // Whether records of the partition may lack versions that this process has minted: they were reaped, or given up.

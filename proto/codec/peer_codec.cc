@@ -58,11 +58,27 @@ void ActorToProto(const Actor& actor, v1::WireActor* out) {
 
 Actor ActorFromProto(const v1::WireActor& in) { return {StoreId(in.store()), Lifetime(in.lifetime()), in.epoch()}; }
 
+void BaseToProto(const RecordBase& base, v1::WireBase* out) {
+  out->set_root(base.root);
+  out->set_hash(base.record.hash);
+  out->set_kind(base.record.kind.code());
+  out->set_bytes(base.record.bytes);
+}
+
+RecordBase BaseFromProto(const v1::WireBase& in) {
+  return {in.root(), {in.hash(), KeyKind::FromCode(in.kind()), in.bytes()}};
+}
+
 void ToProto(MergeRequest request, v1::PeerCall* out) {
   v1::MergeCall* call = out->mutable_merge();
   KeyToProto(std::move(request.key), request.epoch, request.era, call->mutable_key());
   call->set_object(std::move(request.object));
   call->set_cause(static_cast<uint32_t>(request.cause));
+  if (request.base.has_value()) {
+    BaseToProto(*request.base, call->mutable_base());
+  } else {
+    call->clear_base();
+  }
   if (!request.minter.has_value()) return call->clear_minter();
   ActorToProto(*request.minter, call->mutable_minter());
 }
@@ -137,6 +153,7 @@ absl::StatusOr<PeerRequest> FromProto(v1::MergeCall* in) {
   HENGE_ASSIGN_OR_RETURN(request.key, KeyFromProto(in->mutable_key()));
   request.object = std::move(*in->mutable_object());
   if (in->has_minter()) request.minter = ActorFromProto(in->minter());
+  if (in->has_base()) request.base = BaseFromProto(in->base());
   if (in->cause() <= static_cast<uint32_t>(MergeCause::kExchange)) request.cause = static_cast<MergeCause>(in->cause());
   return request;
 }

@@ -3,15 +3,23 @@
 #include <algorithm>
 #include <iterator>
 
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
+#include "core/model/terms/ballots.h"
 
 namespace henge {
+namespace {
+
+size_t SlotNumberOf(const RecordKey& slot) { return slot.key.back() == '0' ? 0 : 1; }
+
+}  // namespace
 
 void EntryHolder::OnWrite(const RecordKey& key, const Object& record) {
   Partition& known = partitions_[key.partition];
+  known.stored[SlotNumberOf(key)].reset();
   if (record.empty()) {
     // The partition is being given up or discarded, with all that was applied.
-    known.slots.headers[key == SlotKey(key.partition, 0) ? 0 : 1] = {};
+    known.slots.headers[SlotNumberOf(key)] = {};
     known.applied = 0;
     known.unbroken_until = 0;
     known.unbroken_since.reset();
@@ -120,6 +128,21 @@ void EntryHolder::DropUnneeded(PartitionId partition) {
   });
 }
 
+// The greater ballot wins, and an entry is a value that lasts.
+std::optional<Overwrite> EntryHolder::OverwriteOfSlot(PartitionId partition, const EntryHeader& header) {
+  const Partition& known = partitions_[partition];
+  const std::optional<RecordSummary>& stored = known.stored[header.slot()];
+  if (!stored.has_value() || header.ballot <= known.slots.headers[header.slot()].ballot) return std::nullopt;
+  return Overwrite{*stored, {.kind = KeyKind::Lasting()}};
+}
+
+std::vector<std::optional<Overwrite>> EntryHolder::OverwritesOfPrevious(PartitionId partition, Offer* offer) const {
+  std::optional<BatchBase>& base = offer->message.previous_base;
+  if (!base.has_value() || place_.batches.NewestRoot(partition) != base->root) return {};
+  if (!offer->own && loaded_keys_.has_keys(partition)) return {};
+  return std::move(base->records);
+}
+
 void EntryHolder::Take(const Place& place, Offer offer, absl::AnyInvocable<void(absl::StatusOr<bool>)> done) {
   const PartitionId partition = place.partition;
   const EntryHeader header = offer.message.entry.header;
@@ -129,6 +152,15 @@ void EntryHolder::Take(const Place& place, Offer offer, absl::AnyInvocable<void(
 
   BatchReplica::Merges merges{.stores = offer.message.stores, .own = offer.own};
   merges.records.push_back({SlotKey(partition, header.slot()), offer.message.entry.ToRecord(partition)});
+  merges.overwrites.push_back(OverwriteOfSlot(partition, header));
+  merges.written = [this, own = offer.own, term = TermOf(header.previous.id)](
+                       const RecordKey& key, const std::optional<RecordSummary>& stored) {
+    if (IsSlot(key.bucket, key.key)) {
+      partitions_[key.partition].stored[SlotNumberOf(key)] = stored;
+    } else if (own) {
+      loaded_keys_.written(term, key, stored);
+    }
+  };
   merges.admit = [this, partition, header, admit = std::move(offer.admit)]() mutable {
     if (!header.opens && !header.batch.empty() && header.batch.era < Closed(partition)) {
       return absl::OutOfRangeError("stale era: a round of reaping has begun since the batch was made");
@@ -140,6 +172,10 @@ void EntryHolder::Take(const Place& place, Offer offer, absl::AnyInvocable<void(
     changed_(partition);
     return absl::OkStatus();
   };
+  if (previous != nullptr) {
+    absl::Status added = AddBatch(partition, *previous, OverwritesOfPrevious(partition, &offer), &merges);
+    if (!added.ok()) return done(std::move(added));
+  }
   // The next entry may come before this one is written, if the other holders are faster.
   const std::shared_ptr<Held> held = Hold(partition, std::move(offer.message.entry));
   Write(place, std::move(merges), std::move(previous),
@@ -157,28 +193,36 @@ void EntryHolder::Settle(const Place& place, EntryMessage message, Done done) {
   if (absl::Status room = place_.local.AdmitWrite(/*tombstone=*/!stores); !room.ok()) return done(std::move(room));
   std::shared_ptr<Held> held = Hold(place.partition, std::move(message.entry));
   if (held == nullptr) return done(absl::OkStatus());
-  Write(place, {.stores = stores, .admit = [] { return absl::OkStatus(); }}, std::move(held), std::move(done));
+  BatchReplica::Merges merges{.stores = stores, .admit = [] { return absl::OkStatus(); }};
+  if (absl::Status added = AddBatch(place.partition, *held, {}, &merges); !added.ok()) return done(std::move(added));
+  Write(place, std::move(merges), std::move(held), std::move(done));
+}
+
+absl::Status EntryHolder::AddBatch(PartitionId partition, const Held& committed,
+                                   std::vector<std::optional<Overwrite>> overwrites, BatchReplica::Merges* merges) {
+  HENGE_CHECK(!IsSettled(partition, committed.name));  // T44: an old batch could bring an erased key back
+  HENGE_ASSIGN_OR_RETURN(RecordBatch batch, RecordBatch::Decode(committed.body, partition));
+  if (overwrites.size() != batch.records.size()) overwrites.assign(batch.records.size(), std::nullopt);
+  std::ranges::move(merges->records, std::back_inserter(batch.records));
+  std::ranges::move(merges->overwrites, std::back_inserter(overwrites));
+  merges->records = std::move(batch.records);
+  merges->overwrites = std::move(overwrites);
+  merges->admit = [this, partition, era = committed.name.era, index = committed.index,
+                   results = std::move(batch.results), admit = std::move(merges->admit)]() mutable {
+    if (era < place_.reaping.eras.Of(partition).floor) {
+      return absl::OutOfRangeError("stale era: deleted records may have been erased since the batch was made");
+    }
+    HENGE_RETURN_IF_ERROR(admit());
+    log_.NoteCommitted(std::move(results), clock_.Now());
+    NoteKnown(partition, index);
+    return absl::OkStatus();
+  };
+  return absl::OkStatus();
 }
 
 void EntryHolder::Write(const Place& place, BatchReplica::Merges merges, std::shared_ptr<Held> committed, Done done) {
   const PartitionId partition = place.partition;
-  if (committed != nullptr) {
-    absl::StatusOr<RecordBatch> batch = RecordBatch::Decode(committed->body, partition);
-    if (!batch.ok()) return done(batch.status());
-    std::ranges::move(merges.records, std::back_inserter(batch->records));
-    merges.records = std::move(batch->records);
-    merges.admit = [this, partition, era = committed->name.era, index = committed->index,
-                    results = std::move(batch->results), admit = std::move(merges.admit)]() mutable {
-      if (era < place_.reaping.eras.Of(partition).floor) {
-        return absl::OutOfRangeError("stale era: deleted records may have been erased since the batch was made");
-      }
-      HENGE_RETURN_IF_ERROR(admit());
-      log_.NoteCommitted(std::move(results), clock_.Now());
-      NoteKnown(partition, index);
-      return absl::OkStatus();
-    };
-    ++committed->writes;
-  }
+  if (committed != nullptr) ++committed->writes;
   auto written = [this, partition, committed, erasures = partitions_[partition].erasures,
                   done = std::move(done)](absl::Status stored) mutable {
     Partition& known = partitions_[partition];

@@ -5,6 +5,7 @@
 // perhaps inside the call.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -32,6 +33,16 @@ class EntryHolder {
 
   // `changed` runs when a partition's slots or its applied batches change. It must not call the store.
   void OnChange(std::function<void(PartitionId)> changed) { changed_ = std::move(changed); }
+  // The sequencer of this shard, for the keys that it has in memory. No function may call the store.
+  struct LoadedKeysLink {
+    // Whether it has to hear of each record that others write in the partition.
+    std::function<bool(PartitionId)> has_keys = [](PartitionId) { return false; };
+    // As BatchReplica::Merges::written, for a record that it has minted in this term, or without one.
+    std::function<void(Term, const RecordKey&, const std::optional<RecordSummary>&)> written = [](auto&&...) {};
+  };
+  void LinkLoadedKeys(LoadedKeysLink link) { loaded_keys_ = std::move(link); }
+  const LoadedKeysLink& loaded_keys() const { return loaded_keys_; }
+
   // Somebody else writes a slot. `record` is empty for an erasure.
   void OnWrite(const RecordKey& key, const Object& record);
 
@@ -67,6 +78,7 @@ class EntryHolder {
   };
   struct Partition {
     EntrySlots slots;
+    std::array<std::optional<RecordSummary>, kEntrySlots> stored;  // of a slot's record, if this object wrote it last
     bool loaded = false;
     uint32_t erasures = 0;
     uint64_t applied = 0;  // the newest batch that this process has applied, durably
@@ -85,13 +97,21 @@ class EntryHolder {
   std::shared_ptr<Held> FindHeld(PartitionId partition, const BatchName& batch);
   std::shared_ptr<Held> Hold(PartitionId partition, Entry entry);
   void DropUnneeded(PartitionId partition);
-  // Writes `merges` together with the records of `committed`, which may be null.
+  // What the entry replaces in its slot, if that is known.
+  std::optional<Overwrite> OverwriteOfSlot(PartitionId partition, const EntryHeader& header);
+  // What the records of the previous batch replace. Empty unless this replica is as the sequencer's was (P44).
+  std::vector<std::optional<Overwrite>> OverwritesOfPrevious(PartitionId partition, Offer* offer) const;
+  // Puts the records of `committed` before those of `merges`. `overwrites` is empty, or should have one for each.
+  absl::Status AddBatch(PartitionId partition, const Held& committed, std::vector<std::optional<Overwrite>> overwrites,
+                        BatchReplica::Merges* merges);
+  // `merges` has the records of `committed`, which may be null.
   void Write(const Place& place, BatchReplica::Merges merges, std::shared_ptr<Held> committed, Done done);
 
   const VoterPlace& place_;
   const Clock& clock_;
   BatchLog& log_;
   std::function<void(PartitionId)> changed_ = [](PartitionId) {};
+  LoadedKeysLink loaded_keys_;
   PartitionTable<Partition> partitions_;
 };
 

@@ -1,5 +1,6 @@
 // The votes of a holder on typed keys and caches: loads, batches, and what earlier terms have left in doubt.
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <utility>
 
@@ -86,6 +87,7 @@ void Voter::Take(Vote&& vote) {
   absl::StatusOr<Admission> admit = AdmissionOf(vote, *std::move(batch), std::move(keys));
   if (!admit.ok()) return vote.done(admit.status());
   merges.admit = *std::move(admit);
+  if (merges.own) merges.written = std::bind_front(std::cref(entries_.loaded_keys().written), Term());
   auto answer = [this, vote = std::move(vote)](const absl::Status& stored) mutable {
     AnswerWrite(std::move(vote), stored);
   };

@@ -177,6 +177,8 @@ absl::Status KeyLoader::Install(RecordLoad* load) {
   LoadedKey& key = *load->key;
   if (load->page > key.head.pages) return absl::OkStatus();
   const bool differs = load->objects.size() > 1;
+  const bool is_first = load->page == 0 && !key.rewritten && key.batch == 0 && tenure_->uses_entries();
+  if (is_first) key.stored = tenure_->core.batches.Summarize(key.key, load->objects[0]);
   const absl::StatusOr<Object> record = MergeCopies(load);
   const absl::StatusOr<bool> is_new = !record.ok()      ? record.status()
                                       : load->page == 0 ? InstallHead(*load, *record)

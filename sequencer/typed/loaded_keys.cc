@@ -35,17 +35,37 @@ bool LoadedKeys::WasUsedIn(uint64_t run, const RecordKey& key) const {
   return found != places_.end() && (*found->second)->used_in == run;
 }
 
+std::optional<LoadedKeys::Found> LoadedKeys::FindOfRecord(const RecordKey& key) {
+  std::optional<PageName> page;
+  if (IsPageBucket(key.bucket)) page = ParsePageKey(key);
+  const RecordKey& head = page.has_value() ? page->head : key;
+  const auto found = places_.find({head.bucket, head.key});
+  if (found == places_.end()) return std::nullopt;
+  return Found{found->second, page.has_value() ? page->page : 0};
+}
+
+void LoadedKeys::OnOwnWrite(const RecordKey& key, uint64_t minter, const std::optional<RecordSummary>& stored) {
+  const std::optional<Found> found = FindOfRecord(key);
+  if (!found.has_value()) return;
+  LoadedKey& loaded = **found->place;
+  loaded.rewritten = true;
+  if (TypedRecord* const record = loaded.FindRecord(found->page); record != nullptr) {
+    record->stored = loaded.tenure == minter ? stored : std::nullopt;
+  }
+}
+
 bool LoadedKeys::OnWrite(const RecordKey& key, const Object& record) {
-  const std::optional<PageName> name = ParsePageKey(key);
-  const auto found = name.has_value() ? places_.find({name->head.bucket, name->head.key}) : places_.end();
-  if (found == places_.end()) return !record.empty();
-  LoadedKey& loaded = **found->second;
-  if (name->page != 0) {
-    return loaded.collection == nullptr ? !record.empty() : loaded.collection->NoteWrite(name->page, record.vv());
+  const std::optional<Found> found = FindOfRecord(key);
+  if (!found.has_value()) return !record.empty();
+  LoadedKey& loaded = **found->place;
+  loaded.rewritten = true;
+  if (TypedRecord* const known = loaded.FindRecord(found->page); known != nullptr) known->stored.reset();
+  if (found->page != 0) {
+    return loaded.collection == nullptr ? !record.empty() : loaded.collection->NoteWrite(found->page, record.vv());
   }
   const bool is_news = !loaded.vv.Covers(record.vv());
-  if (found->second->use_count() == 1 && record.vv() != loaded.vv && loaded.head.pages == 0) {
-    Drop(found->second);
+  if (found->place->use_count() == 1 && record.vv() != loaded.vv && loaded.head.pages == 0) {
+    Drop(found->place);
   } else if (is_news) {
     loaded.ready = false;
     ++loaded.changes;

@@ -28,6 +28,7 @@ struct LoadedKey : TypedKey {
   RecordKey key;
   uint64_t tenure = 0;
   bool ready = false;      // the head includes this node's record, and a majority has it or gets it with `batch`
+  bool rewritten = false;  // this node's record has been written since the key came into memory
   uint32_t changes = 0;    // of this node's record, by others
   uint64_t batch = 0;      // the number of the last one with this key
   size_t batch_bytes = 0;  // that it has in that one
@@ -73,6 +74,8 @@ class LoadedKeys {
   bool WasUsedIn(uint64_t run, const RecordKey& key) const;
   // Somebody else writes `record` here. Returns false if that is no news.
   bool OnWrite(const RecordKey& key, const Object& record);
+  // This node's replica writes one of the sequencer's records. With `stored`, the tenure `minter` has minted just that.
+  void OnOwnWrite(const RecordKey& key, uint64_t minter, const std::optional<RecordSummary>& stored);
   // A key of the present tenure has changed.
   void Recount(LoadedKey& key);
   void Trim();
@@ -97,6 +100,13 @@ class LoadedKeys {
     size_t bytes = 0;
   };
 
+  struct Found {
+    Place place;
+    PageNumber page = 0;
+  };
+
+  // The loaded key that the record belongs to.
+  std::optional<Found> FindOfRecord(const RecordKey& key);
   Group& GroupOf(const LoadedKey& key) {
     return key.counted_as == LoadedKey::Kind::kWhole   ? whole_
            : key.counted_as == LoadedKey::Kind::kPaged ? paged_

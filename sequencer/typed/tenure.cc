@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/model/reaping/record_traits.h"
 #include "core/model/ring/slot.h"
 #include "core/model/terms/ballots.h"
 #include "core/model/types/stored_key.h"
@@ -140,33 +141,42 @@ void Tenure::SendOpen() {
   const uint64_t number = open_.message.number;
   open_.era = writer().era;
   const auto batch = std::make_shared<Batch>(std::exchange(open_, {.message = {.number = number + 1}}));
-  RecordBatch& stored = uses_entries_ ? batch->pending : batch->message;
-  stored.records = MintRecords(batch->keys);
+  MintRecords(batch.get());
   batch->needs_entry = batch->needs_entry || HasContent(batch->pending);
   batch->message.caches = caches.TakeBatch(batch->keys);
   tasks.Spawn(Replicate(shared_from_this(), batch));
 }
 
-std::vector<ScannedRecord> Tenure::MintRecords(const std::vector<LoadedKeyPtr>& changed) {
-  std::vector<ScannedRecord> minted;
-  // A partition is one list of the memtable. Inserts in its order find most of their way in the processor's cache.
-  std::vector<std::pair<uint8_t, size_t>> order;
-  minted.reserve(changed.size());
-  order.reserve(changed.size());
-  for (const LoadedKeyPtr& key : changed) {
+void Tenure::MintRecords(Batch* batch) {
+  struct Minted {
+    uint8_t segment;
+    ScannedRecord record;
+    MintedRecord place;
+  };
+  std::vector<Minted> all;
+  for (const LoadedKeyPtr& key : batch->keys) {
     if (key->in_cache) continue;
+    if (all.empty()) all.reserve(batch->keys.size());
     key->TakeChanges([&](PageNumber page, TypedRecord& record, std::span<const Element::Ptr> elements) {
       RecordKey name = PageKey(key->key, page);
       if (alone() && rejoined.empty() && unshared.size() < kUnsharedKeysMax) unshared.insert(name);
-      order.emplace_back(SegmentOf(name.bucket, name.key), minted.size());
-      minted.push_back({std::move(name), record.Mint({actor_, ++mints_}, elements).Encode()});
+      const uint8_t segment = SegmentOf(name.bucket, name.key);
+      const Object minted = record.Mint({actor_, ++mints_}, elements);
+      all.push_back({segment, {std::move(name), minted.Encode()}, {key.get(), page, TraitsOfRecord(minted)}});
     });
   }
+  // A partition is one list of the memtable. Inserts in its order find most of their way in the processor's cache.
+  absl::InlinedVector<std::pair<uint8_t, uint32_t>, 2> order;
+  order.reserve(all.size());
+  for (const Minted& one : all) order.emplace_back(one.segment, order.size());
   std::ranges::sort(order);
-  std::vector<ScannedRecord> sorted;
-  sorted.reserve(minted.size());
-  for (const auto& [segment, index] : order) sorted.push_back(std::move(minted[index]));
-  return sorted;
+  std::vector<ScannedRecord>& records = uses_entries_ ? batch->pending.records : batch->message.records;
+  records.reserve(all.size());
+  batch->minted.reserve(all.size());
+  for (const auto& [segment, index] : order) {
+    records.push_back(std::move(all[index].record));
+    batch->minted.push_back(all[index].place);
+  }
 }
 
 Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std::shared_ptr<Batch> batch) {
@@ -206,7 +216,7 @@ Task<absl::Status> Tenure::SendEntry(const std::shared_ptr<Batch>& batch) {
   HENGE_CHECK(uses_entries_ && batch->message.records.empty());
   if (HasContent(batch->pending) || HasContent(batch->message)) ++core.metrics.batches;
   CancelRest();
-  TenureEntries::Addition addition{.stored = std::move(batch->pending), .era = batch->era, .keys = batch};
+  TenureEntries::Addition addition{.stored = std::move(batch->pending), .minted = std::move(batch->minted), .era = batch->era, .keys = batch};
   if (HasContent(batch->message)) addition.caches = std::exchange(batch->message, {}).Encode();
   return entries.Append(std::move(addition), {.own_answer = AwaitOwnWrite(batch)});
 }

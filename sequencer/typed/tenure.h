@@ -88,6 +88,7 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
     RecordBatch pending;  // all that they keep as an entry first
     bool needs_entry = false;
     std::vector<LoadedKeyPtr> keys;
+    std::vector<MintedRecord> minted;
     size_t bytes = 0;
     Era era;
     RequestAges::Token age;  // from its first key on (P21)
@@ -96,7 +97,8 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
 
   void SendSoon();
   void SendOpen();
-  std::vector<ScannedRecord> MintRecords(const std::vector<LoadedKeyPtr>& changed);
+  // Fills in the records of the batch from its keys.
+  void MintRecords(Batch* batch);
   // `self` keeps this object.
   Task<void> Replicate(std::shared_ptr<Tenure> self, std::shared_ptr<Batch> batch);
   // Without a batch it only confirms the term.

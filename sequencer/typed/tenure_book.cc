@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <utility>
 
 #include "core/model/terms/ballots.h"
@@ -21,6 +22,25 @@ bool SeemsToReachMajority(const SequencerCore& core, PartitionId partition) {
     return holder != core.self && core.reach.IsSilent(holder, PeerReach::kSilence, core.env.clock.Now());
   });
   return IsQuorum(*core.ring, partition, holders, holders);
+}
+
+TenureBook::TenureBook(const TenureParts& parts) : parts_(parts) {
+  parts_.core.voter.entries().LinkLoadedKeys(
+      {std::bind_front(&TenureBook::HasKeys, this), std::bind_front(&TenureBook::OnOwnWrite, this)});
+}
+
+// A tenure that is being opened loads keys, too.
+bool TenureBook::HasKeys(PartitionId partition) {
+  const Partition* const known = partitions_.Find(partition);
+  return known != nullptr && known->loader != nullptr && (!known->serves || Of(partition) != nullptr);
+}
+
+void TenureBook::OnOwnWrite(Term term, const RecordKey& key, const std::optional<RecordSummary>& stored) {
+  const Partition* const known = partitions_.Find(key.partition);
+  if (known == nullptr || known->loader == nullptr) return;
+  const Tenure& tenure = known->loader->tenure();
+  const bool is_minter = tenure.uses_entries() && tenure.term() == term;
+  parts_.keys.OnOwnWrite(key, tenure.id(), is_minter ? stored : std::nullopt);
 }
 
 KeyLoaderPtr TenureBook::Of(PartitionId partition) {

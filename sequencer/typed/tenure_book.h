@@ -16,7 +16,7 @@ bool SeemsToReachMajority(const SequencerCore& core, PartitionId partition);
 
 class TenureBook {
  public:
-  explicit TenureBook(const TenureParts& parts) : parts_(parts) {}
+  explicit TenureBook(const TenureParts& parts);
 
   // Null unless a tenure serves jobs.
   KeyLoaderPtr Of(PartitionId partition);
@@ -34,6 +34,8 @@ class TenureBook {
     std::vector<Ending> waiting;  // for the tenure that is being opened
   };
 
+  bool HasKeys(PartitionId partition);
+  void OnOwnWrite(Term term, const RecordKey& key, const std::optional<RecordSummary>& stored);
   Task<void> RunOpening(PartitionId partition);
   Task<absl::Status> WinTerm(PartitionId partition);
   Task<void> AwaitMajority(KeyLoaderPtr loader);

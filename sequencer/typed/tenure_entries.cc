@@ -86,8 +86,22 @@ Task<absl::Status> TenureEntries::Append(Addition addition, RoundWishes wishes) 
   sent->message.stores = addition.stored.stores;
   sent->message.caches = std::move(addition.caches);
   sent->records = std::move(addition.stored.records);
+  sent->minted = std::move(addition.minted);
   sent->keys = std::move(addition.keys);
   return Send(sent, std::move(wishes));
+}
+
+std::optional<BatchBase> TenureEntries::BaseOf(const Sent& batch) const {
+  const std::optional<uint64_t> root = tenure_.core.batches.NewestRoot(tenure_.partition());
+  if (batch.minted.empty() || batch.keys == nullptr || !root.has_value()) return std::nullopt;
+  BatchBase base{.root = *root};
+  base.records.reserve(batch.minted.size());
+  for (const MintedRecord& minted : batch.minted) {
+    const TypedRecord* const record = minted.key->FindRecord(minted.page);
+    std::optional<Overwrite>& overwrite = base.records.emplace_back();
+    if (record != nullptr && record->stored.has_value()) overwrite = {*record->stored, minted.traits};
+  }
+  return base;
 }
 
 Task<absl::Status> TenureEntries::Send(std::shared_ptr<Sent> sent, RoundWishes wishes) {
@@ -95,7 +109,9 @@ Task<absl::Status> TenureEntries::Send(std::shared_ptr<Sent> sent, RoundWishes w
   const std::shared_ptr<Sent> previous = unapplied_;
   HENGE_CHECK(header.ballot > last_.ballot);
   HENGE_CHECK(header.previous == (previous == nullptr ? BatchName() : previous->message.entry.header.batch));
+  if (previous != nullptr && tenure_.Check().ok()) sent->message.previous_base = BaseOf(*previous);
   VoteRequest request = tenure_.Vote(VoteKind::kEntry, sent->message.Encode());
+  sent->message.previous_base.reset();
   sent->message.caches = std::string();
   size_t bytes = request.object.size();
   if (previous != nullptr) {

@@ -5,12 +5,14 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/model/entries/entry_message.h"
 #include "core/model/types/batch_message.h"
 #include "sequencer/terms/vote_round.h"
+#include "sequencer/typed/loaded_keys.h"
 
 namespace henge {
 
@@ -23,6 +25,13 @@ struct EntryReports {
   Era closed;                     // the newest that any has named
 };
 
+// A record of a batch, by its place in memory.
+struct MintedRecord {
+  LoadedKey* key = nullptr;  // its batch keeps it
+  PageNumber page = 0;
+  RecordTraits traits;
+};
+
 class TenureEntries {
  public:
   explicit TenureEntries(Tenure& tenure) : tenure_(tenure) {}
@@ -33,6 +42,7 @@ class TenureEntries {
 
   struct Addition {
     RecordBatch stored;  // its records and results; both may be empty
+    std::vector<MintedRecord> minted = {};  // one for each of its records
     Era era;
     std::string caches;          // as in EntryMessage
     std::shared_ptr<void> keys;  // is kept until a majority and this node have applied the batch
@@ -52,11 +62,14 @@ class TenureEntries {
   struct Sent {
     EntryMessage message;
     std::vector<ScannedRecord> records = {};  // for hints
+    std::vector<MintedRecord> minted = {};    // for as long as `keys`; empty for the batch of an earlier term
     std::shared_ptr<void> keys = {};
   };
 
   // The entry with `batch`, from a holder that has reported it; null if `batch` is empty.
   Task<absl::StatusOr<std::shared_ptr<Sent>>> Fetch(const EntryReports* reports, BatchName batch);
+  // What the batch replaces in this node's replica now, and so in each equal one (P44).
+  std::optional<BatchBase> BaseOf(const Sent& batch) const;
   Task<absl::Status> Send(std::shared_ptr<Sent> sent, RoundWishes wishes);
 
   Tenure& tenure_;

@@ -1,47 +1,18 @@
 #include "storage/records/key_counts.h"
 
 #include <algorithm>
-#include <bit>
 #include <cmath>
 
 #include "core/base/byte_codec.h"
-#include "core/model/versions/hlc.h"
 
 namespace henge {
 namespace {
 
 constexpr uint8_t kCountsVersion = 1;
-constexpr int kSlotsOfTtlLog2 = 4;
-// About a second.
-constexpr int kWidthLog2Min = 10;
-// No clock gets there, and the end of a slot needs some bits less than a time.
-constexpr int64_t kExpiryMaxMs = int64_t{1} << 56;
 // Passed slots are forgotten once there are so many slots. Until then a clock that jumps ahead and back does no harm.
 constexpr size_t kSlotsKept = 48;
 
 }  // namespace
-
-KeyKind KeyKind::Expiring(int64_t stamped_ms, int64_t expires_at_ms) {
-  const int64_t expiry = std::clamp<int64_t>(expires_at_ms, 0, kExpiryMaxMs);
-  const auto ttl = static_cast<uint64_t>(std::max<int64_t>(expiry - std::clamp<int64_t>(stamped_ms, 0, expiry), 1));
-  const int width_log2 = std::max(kWidthLog2Min, static_cast<int>(std::bit_width(ttl)) - 1 - kSlotsOfTtlLog2);
-  const int64_t end = ((expiry >> width_log2) + 1) << width_log2;
-  return KeyKind(static_cast<uint64_t>(end) << kWidthBits | static_cast<uint64_t>(width_log2));
-}
-
-// Of several values the one that lives longest counts.
-KeyKind KeyKind::Of(const Object& object) {
-  if (object.empty()) return KeyKind();
-  const Sibling* last = nullptr;
-  for (const Sibling& sibling : object.siblings()) {
-    if (sibling.tombstone) continue;
-    if (sibling.expires_at_ms == 0) return Lasting();
-    if (last == nullptr || sibling.expires_at_ms > last->expires_at_ms) last = &sibling;
-  }
-  if (last == nullptr) return Dead();
-  const uint64_t stamp = std::max(last->hlc, last->touched);
-  return Expiring(static_cast<int64_t>(stamp >> HybridClock::kLogicalBits), last->expires_at_ms);
-}
 
 void KeyCounts::Add(KeyKind kind, int64_t now_ms, OfBucket* counts) {
   if (!kind.exists()) return;

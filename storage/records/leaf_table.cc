@@ -77,6 +77,11 @@ PartitionTree LeafTable::Tree(PartitionId partition) const {
 }
 
 void LeafTable::Set(LeafId leaf, uint64_t hash) {
+  Announce(leaf.partition, Leaf(leaf) ^ hash);
+  SetAnnounced(leaf, hash);
+}
+
+void LeafTable::SetAnnounced(LeafId leaf, uint64_t hash) {
   std::atomic<Slots*>& owned = partitions_[leaf.partition.value()];
   Slots* slots = owned.load(std::memory_order_relaxed);
   const uint32_t used = slots == nullptr ? 0 : slots->used();
@@ -99,6 +104,7 @@ void LeafTable::Set(LeafId leaf, uint64_t hash) {
 void LeafTable::Clear() {
   for (int partition = 0; partition < kPartitionCount; ++partition) {
     roots_[partition].store(0, std::memory_order_relaxed);
+    newest_roots_[partition].store(0, std::memory_order_relaxed);
     Slots* slots = partitions_[partition].load(std::memory_order_relaxed);
     if (slots == nullptr) continue;
     for (uint32_t i = 0; i < slots->used(); ++i) slots->Set(i, 0);

@@ -23,13 +23,24 @@ class LeafTable {
   ~LeafTable();
 
   uint64_t Root(PartitionId partition) const { return roots_[partition.value()].load(std::memory_order_relaxed); }
+  // The root with all deltas that are announced.
+  uint64_t NewestRoot(PartitionId partition) const {
+    return newest_roots_[partition.value()].load(std::memory_order_relaxed);
+  }
   uint64_t Leaf(LeafId leaf) const;
   // Whether any leaf of the partition was ever set.
   bool Has(PartitionId partition) const { return SlotsOf(partition) != nullptr; }
   PartitionTree Tree(PartitionId partition) const;
 
+  // A batch with this delta is on its way to the writer. Any thread.
+  void Announce(PartitionId partition, uint64_t delta) {
+    newest_roots_[partition.value()].fetch_xor(delta, std::memory_order_relaxed);
+  }
+
   // For the writer only.
   void Set(LeafId leaf, uint64_t hash);
+  // The same for a change whose delta was announced.
+  void SetAnnounced(LeafId leaf, uint64_t hash);
   void Clear();
 
  private:
@@ -40,6 +51,7 @@ class LeafTable {
   }
 
   std::array<std::atomic<uint64_t>, kPartitionCount> roots_{};
+  std::array<std::atomic<uint64_t>, kPartitionCount> newest_roots_{};
   std::array<std::atomic<Slots*>, kPartitionCount> partitions_{};  // owned; null: no leaf was ever set
 };
 

@@ -118,8 +118,7 @@ void ReplicaStore::Impl::Deliver(Request* request, const Seen& seen, std::vector
 void ReplicaStore::Impl::DeliverBase(HashedKey key, BaseCallback done, const Seen& seen) {
   delivery_ = {&key.key, key.hash};
   if (auto found = overlay_.find(key.key, key.hash); found != overlay_.end()) {
-    const Entry& entry = found->second;
-    done(BaseRecord{entry.object, entry.mark, entry.batch == nullptr});
+    done(found->second.AsBase());
   } else if (!seen.status.ok()) {
     NoteBroken(key.key, seen.status);
     delivery_.broken = absl::IsDataLoss(seen.status);
@@ -143,15 +142,21 @@ void ReplicaStore::Impl::DeliverBase(HashedKey key, BaseCallback done, const See
   delivery_ = {};
 }
 
-uint64_t ReplicaStore::Impl::HashOfBase(const RecordKey& key, Overlay::const_iterator overlaid) const {
-  if (overlaid != overlay_.end()) return overlaid->second.hash;
-  HENGE_CHECK(delivery_.key != nullptr && *delivery_.key == key);
-  if (delivery_.object == nullptr) return 0;
-  return RecordHash(engine_.tree_key(), key.bucket, key.key, *delivery_.object);
+RecordSummary ReplicaStore::Impl::SummaryOfBase(const RecordKey& key, Overlay::const_iterator overlaid) const {
+  if (overlaid != overlay_.end()) return overlaid->second.summary;
+  const bool delivered = delivery_.key != nullptr && *delivery_.key == key;
+  const ClusterId tree_key = engine_.tree_key();
+  HENGE_CHECK(delivered || tree_key == ClusterId{});
+  if (!delivered || delivery_.object == nullptr) return {};
+  const auto bytes = static_cast<uint32_t>(delivery_.object->size());
+  if (tree_key == ClusterId{}) return {.bytes = bytes};
+  return {RecordHash(tree_key, key.bucket, key.key, *delivery_.object), delivery_.kind, bytes};
 }
 
 void ReplicaStore::Impl::NoteBroken(const RecordKey& key, const absl::Status& status) {
-  if (broken_ && absl::IsDataLoss(status)) broken_(key);
+  if (!absl::IsDataLoss(status)) return;
+  damaged_.set(key.partition.value());
+  if (broken_) broken_(key);
 }
 
 void ReplicaStore::Impl::StartDiskReads(std::vector<Request> misses) {
@@ -187,145 +192,6 @@ void ReplicaStore::Impl::OnDiskRead(Request request, StoreEngine::ReadResult res
   if (entry != overlay_.end() && entry->second.batch == nullptr && entry->second.holds == 0) overlay_.erase(entry);
 }
 
-ReplicaStore::Impl::Batch& ReplicaStore::Impl::OpenBatch() {
-  if (batch_ != nullptr) return *batch_;
-  batch_ = std::make_shared<Batch>();
-  loop_.AtTurnEnd(TurnPhase::kCommit, [self = weak_from_this()] {
-    if (auto alive = self.lock()) alive->FlushCommit();
-  });
-  return *batch_;
-}
-
-void ReplicaStore::Impl::Write(Object object, CommitItem item, DurableCallback durable, Caching caching) {
-  Batch& batch = OpenBatch();
-  if (durable) batch.waiting.push_back(std::move(durable));
-  const RecordKey& key = item.key;
-  written_(key, object);
-  const bool delivered = delivery_.key != nullptr && *delivery_.key == key;
-  const HashedKey hashed = delivered ? HashedKey(key, delivery_.key_hash) : HashedKey(key);
-  auto found = overlay_.find(key, hashed.hash);
-  uint64_t hash = 0;
-  if (const ClusterId tree_key = engine_.tree_key(); tree_key != ClusterId{}) {
-    if (!item.erase) hash = RecordHash(tree_key, key.bucket, key.key, item.record.object);
-    item.leaf_delta = LeafDelta(HashOfBase(key, found), hash);
-    item.leaf_from_scan = delivery_.broken && found == overlay_.end();
-    item.keys.after = KeyKind::Of(object);
-    // The copy that replaces an unreadable record most likely equals it.
-    item.keys.before = item.leaf_from_scan       ? item.keys.after
-                       : found == overlay_.end() ? delivery_.kind
-                                                 : found->second.kind;
-  }
-  if (found == overlay_.end()) {
-    if (delivered && delivery_.object != nullptr) item.replaced_bytes = key.key.size() + delivery_.object->size();
-    found = overlay_.try_emplace(key).first;
-  } else {
-    item.replaced_bytes = found->second.bytes == 0 ? 0 : key.key.size() + found->second.bytes;
-  }
-  Entry& entry = found->second;
-  entry.hash = hash;
-  entry.bytes = item.record.object.size();
-  entry.kind = item.keys.after;
-  entry.object = std::move(object);
-  entry.mark = item.record.mark;
-  if (entry.batch == batch_) {
-    // This write is based on the open batch's record of the key, so it replaces that record.
-    CommitItem& replaced = batch.items[entry.index];
-    replaced.record = std::move(item.record);
-    replaced.follows_erase = replaced.follows_erase || replaced.erase;
-    replaced.erase = item.erase;
-    if (item.sync == Sync::kNow) replaced.sync = Sync::kNow;
-    replaced.leaf_delta ^= item.leaf_delta;
-    replaced.keys.after = item.keys.after;
-    return;
-  }
-  entry.batch = batch_;
-  entry.index = batch.items.size();
-  entry.sequence = ++last_sequence_;
-  batch.written.push_back(
-      {&*found, hashed.hash, entry.sequence, delivered ? delivery_.place : RecordCache::kNoPlace, caching});
-  batch.items.push_back(std::move(item));
-}
-
-// This store makes all writes of the key, in order, so none comes between the comparison and the commit.
-void ReplicaStore::Impl::Erase(RecordKey key, uint64_t hash, Sync sync, EraseCallback done) {
-  HENGE_CHECK(engine_.tree_key() != ClusterId{});
-  if (HashOfBase(key, overlay_.find(key)) != hash) {
-    done(false);
-    return;
-  }
-  Write(Object(), {.key = std::move(key), .erase = true, .sync = sync},
-        [done = std::move(done)](const absl::Status& status) mutable {
-          done(status.ok() ? absl::StatusOr<bool>(true) : absl::StatusOr<bool>(status));
-        });
-}
-
-// A write that the root doesn't show yet is still in the overlay.
-void ReplicaStore::Impl::EraseListed(std::vector<ListedRecord> records, uint64_t root, EraseCallback done) {
-  const auto in_use = [this](const ListedRecord& record) {
-    const HashedKey key(record.key);
-    return IsOverlaid(key) || IsOnDisk(key);
-  };
-  if (engine_.ReadRoot(records.front().key.partition) != root || std::ranges::any_of(records, in_use))
-    return done(false);
-  for (ListedRecord& record : records) {
-    overlay_.emplace(record.key, Entry{.hash = record.hash, .kind = record.kind, .bytes = record.bytes});
-    Write(Object(), {.key = std::move(record.key), .erase = true, .sync = Sync::kLater}, nullptr);
-  }
-  OpenBatch().waiting.emplace_back(
-      [done = std::move(done)](const absl::Status& status) mutable { status.ok() ? done(true) : done(status); });
-}
-
-void ReplicaStore::Impl::DropLeaf(LeafId leaf, uint64_t hash, EraseCallback done) {
-  dropped_.insert(leaf);
-  engine_.DropLeaf(leaf, hash, loop_,
-                   [self = weak_from_this(), done = std::move(done)](absl::StatusOr<bool> dropped) mutable {
-                     if (auto alive = self.lock()) done(std::move(dropped));
-                   });
-}
-
-void ReplicaStore::Impl::FlushCommit() {
-  std::shared_ptr<Batch> batch = std::exchange(batch_, nullptr);
-  std::vector<CommitItem> items = std::exchange(batch->items, {});
-  engine_.Commit(std::move(items), loop_,
-                 [self = weak_from_this(), batch](const absl::Status& status, std::vector<CommitItem> written) {
-                   if (auto alive = self.lock()) alive->OnCommitted(*batch, status, std::move(written));
-                 });
-}
-
-void ReplicaStore::Impl::OnCommitted(Batch& batch, const absl::Status& status, std::vector<CommitItem> items) {
-  if (status.ok()) {
-    HENGE_CHECK(items.size() == batch.written.size());
-    for (size_t i = 0; i < items.size(); ++i) {
-      const Batch::Written& written = batch.written[i];
-      Entry& entry = written.entry->second;
-      const HashedKey key(written.entry->first, written.key_hash);
-      if (entry.sequence != written.sequence) {
-        cache_.Erase(key);  // the cached record is out of date, and this one is about to be
-        continue;
-      }
-      entry.batch = nullptr;
-      if (items[i].erase || (written.caching == Caching::kIfCached && written.last_seen == RecordCache::kNoPlace)) {
-        cache_.Erase(key);
-      } else {
-        cache_.Put(key, std::move(items[i].record), written.last_seen);
-      }
-      if (entry.holds == 0 && !IsOnDisk(key)) overlay_.erase(overlay_.find(key.key, key.hash));
-    }
-    for (const CommitItem& item : items) changed_(item.key, item.erase);
-  }
-  for (DurableCallback& durable : batch.waiting) durable(status);
-}
-
-void ReplicaStore::Impl::AwaitDurable(const RecordKey& key, DurableCallback durable) {
-  absl::Status health = engine_.health();
-  auto found = overlay_.find(key);
-  if (!health.ok() || found == overlay_.end() || found->second.batch == nullptr) {
-    durable(std::move(health));
-    return;
-  }
-  found->second.batch->waiting.push_back(std::move(durable));
-}
-
 void ReplicaStore::Impl::RestIfIdle() {
   if (!std::exchange(used_, false)) EmptyCache();
 }
@@ -351,36 +217,6 @@ void ReplicaStore::Read(RecordKey key, ReadCallback done) {
 void ReplicaStore::ReadBase(RecordKey key, BaseCallback done) {
   const size_t hash = HashedKey(key).hash;
   impl_->Enqueue({std::move(key), hash, nullptr, std::move(done)});
-}
-
-void ReplicaStore::Write(RecordKey key, Object object, std::string encoded, std::optional<Mark> mark, int64_t now_ms,
-                         DurableCallback durable, Caching caching) {
-  impl_->Write(std::move(object), {.key = std::move(key), .record = {std::move(encoded), mark, now_ms}},
-               std::move(durable), caching);
-}
-
-void ReplicaStore::Erase(RecordKey key, uint64_t hash, Sync sync, EraseCallback done) {
-  RecordKey wanted = key;
-  ReadBase(std::move(wanted), [impl = impl_.get(), key = std::move(key), hash, sync,
-                               done = std::move(done)](const absl::StatusOr<BaseRecord>& base) mutable {
-    if (base.ok()) {
-      impl->Erase(std::move(key), hash, sync, std::move(done));
-    } else {
-      done(base.status());
-    }
-  });
-}
-
-void ReplicaStore::EraseListed(std::vector<ListedRecord> records, uint64_t root, EraseCallback done) {
-  impl_->EraseListed(std::move(records), root, std::move(done));
-}
-
-void ReplicaStore::DropLeaf(LeafId leaf, uint64_t hash, EraseCallback done) {
-  impl_->DropLeaf(leaf, hash, std::move(done));
-}
-
-void ReplicaStore::AwaitDurable(const RecordKey& key, DurableCallback durable) {
-  impl_->AwaitDurable(key, std::move(durable));
 }
 
 void ReplicaStore::RestIfIdle() { impl_->RestIfIdle(); }

@@ -29,6 +29,7 @@
 #include "core/model/messages/messages.h"
 #include "core/model/trees/merkle.h"
 #include "core/model/versions/object.h"
+#include "core/model/versions/record_summary.h"
 #include "core/runtime/executor.h"
 #include "storage/records/store_engine.h"
 
@@ -49,6 +50,12 @@ struct ListedRecord {
   uint64_t hash = 0;
   KeyKind kind;
   size_t bytes = 0;
+};
+
+// The records of a key before and after a write. Only an engine that maintains trees fills in hashes and kinds.
+struct RecordChange {
+  RecordSummary before;
+  RecordSummary after;
 };
 
 // Whether a written record goes into the cache. Copies of whole partitions would push out what clients use.
@@ -96,8 +103,20 @@ class ReplicaStore {
   // Makes `object` with `mark` the newest record of `key`. `encoded` are the object's canonical bytes. `durable` runs
   // when the record is synced, or with the engine's sticky error.
   using DurableCallback = absl::AnyInvocable<void(absl::Status)>;
-  void Write(RecordKey key, Object object, std::string encoded, std::optional<Mark> mark, int64_t now_ms,
-             DurableCallback durable, Caching caching = Caching::kAlways);
+  RecordChange Write(RecordKey key, Object object, std::string encoded, std::optional<Mark> mark, int64_t now_ms,
+                     DurableCallback durable, Caching caching = Caching::kAlways);
+
+  // The partition's Merkle root with all writes so far, durable or not. None if it may not stand for the records, since
+  // some were damaged.
+  std::optional<uint64_t> NewestRoot(PartitionId partition) const;
+
+  // As Write, but at any time and without a read (P44). The caller knows that `before` describes the newest record of
+  // `key`, and that no mark of it must stay. The partition has a NewestRoot. `durable` may be null.
+  RecordSummary WriteOver(const RecordSummary& before, RecordKey key, Object object, std::string encoded,
+                          int64_t now_ms, DurableCallback durable);
+  // The same for a record that the caller has not decoded. It is not cached, and the WriteCallback doesn't run.
+  RecordSummary WriteOver(const RecordSummary& before, RecordKey key, KeyKind kind, std::string encoded, int64_t now_ms,
+                          DurableCallback durable);
 
   // Erases the record of `key` if its RecordHash is still `hash` (P23). The calls for one key take effect in order.
   // After an earlier write the record stays. A later write finds no record, and begins a new epoch. `done` gets true

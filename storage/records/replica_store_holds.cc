@@ -13,9 +13,7 @@ ReplicaStore::Impl::Overlay::value_type* ReplicaStore::Impl::Hold(BaseRecord bas
   if (is_new) {
     entry.object = std::move(base.object);
     entry.mark = base.mark;
-    entry.hash = HashOfBase(key, overlay_.end());
-    entry.kind = delivery_.kind;
-    entry.bytes = delivery_.object == nullptr ? 0 : delivery_.object->size();
+    entry.summary = SummaryOfBase(key, overlay_.end());
   }
   ++entry.holds;
   return &*held;
@@ -47,10 +45,7 @@ void ReplicaStore::Impl::HoldBases(std::vector<RecordKey> keys, BasesCallback do
       status.Update(base.status());
       if (base.ok()) held[index] = store.Hold(*std::move(base));
       if (--missing > 0) return;
-      done(status, [this](size_t at) {
-        const Entry& entry = held[at]->second;
-        return BaseRecord{entry.object, entry.mark, entry.batch == nullptr};
-      });
+      done(status, [this](size_t at) { return held[at]->second.AsBase(); });
       for (Overlay::value_type* one : held) {
         if (one != nullptr) store.Release(one);
       }

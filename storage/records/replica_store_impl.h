@@ -1,6 +1,7 @@
 // The implementation of ReplicaStore. Internal to storage/records/replica_store*.cc.
 #pragma once
 
+#include <bitset>
 #include <memory>
 #include <set>
 #include <utility>
@@ -8,6 +9,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/node_hash_map.h"
+#include "core/base/partition_table.h"
 #include "core/model/ring/slot.h"
 #include "storage/records/disk_reads.h"
 #include "storage/records/record_cache.h"
@@ -24,14 +26,15 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   // erased record is an empty object.
   struct Entry {
     Object object;
+    std::string undecoded;  // stands for `object` until somebody needs that
     std::optional<Mark> mark;
     std::shared_ptr<Batch> batch;  // the batch that makes it durable; null once it is
     size_t index = 0;              // of its item in `batch`, while that is open
     uint64_t sequence = 0;
-    uint64_t hash = 0;   // RecordHash, if the engine keeps trees; 0 if erased
-    KeyKind kind;        // of `object`, for the key counts
-    size_t bytes = 0;    // of `object`, encoded
+    RecordSummary summary;
     uint32_t holds = 0;  // by HoldBases
+
+    BaseRecord AsBase();
   };
 
   // A node map, because batches point at its entries.
@@ -77,7 +80,11 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
 
   void Enqueue(Request request);
   // Makes `object` the newest record of the item's key. The item's part in the leaf is filled in here.
-  void Write(Object object, CommitItem item, DurableCallback durable, Caching caching = Caching::kAlways);
+  RecordChange Write(Object object, CommitItem item, DurableCallback durable, Caching caching = Caching::kAlways);
+  std::optional<uint64_t> NewestRoot(PartitionId partition) const;
+  // Without `object`, the overlay keeps the item's bytes.
+  RecordSummary WriteOver(const RecordSummary& before, std::optional<Object> object, KeyKind kind, CommitItem item,
+                          DurableCallback durable);
   void EraseListed(std::vector<ListedRecord> records, uint64_t root, EraseCallback done);
   void Erase(RecordKey key, uint64_t hash, Sync sync, EraseCallback done);
   void DropLeaf(LeafId leaf, uint64_t hash, EraseCallback done);
@@ -113,9 +120,10 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   void StartDiskReads(std::vector<Request> misses);
   void OnDiskRead(Request request, StoreEngine::ReadResult result);
 
-  // RecordHash of the newest record of `key`, whose base is being delivered; 0 if there is none. `overlaid` is its
-  // place in the overlay.
-  uint64_t HashOfBase(const RecordKey& key, Overlay::const_iterator overlaid) const;
+  // Of the newest record of `key`, which is in the overlay at `overlaid`, or whose base is being delivered.
+  RecordSummary SummaryOfBase(const RecordKey& key, Overlay::const_iterator overlaid) const;
+  // Puts the item into the open batch, in place of the record that the entry describes. The entry gets its summary.
+  void AddItem(Batch::Written written, KeyKind kind, CommitItem item, DurableCallback durable);
 
   // Keeps the base that is being delivered in the overlay.
   Overlay::value_type* Hold(BaseRecord base);
@@ -132,6 +140,8 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
                                   OnDiskRead(std::move(request), std::move(result));
                                 }};
   std::set<LeafId> dropped_;  // the cache may hold records of them that are gone
+  std::bitset<kPartitionCount> damaged_;  // the partitions whose trees may not match their records
+  PartitionTable<uint64_t> open_deltas_;  // what the open batch adds to each root
   bool used_ = false;         // since the last RestIfIdle()
   Overlay overlay_;
   // Keys whose base is being read from the disk, with the waiting callbacks in order. While a key is here, its entry

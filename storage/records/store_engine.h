@@ -113,6 +113,7 @@ struct CommitItem {
   bool erase = false;
   Sync sync = Sync::kNow;     // of the batch: kNow if one item needs it
   size_t replaced_bytes = 0;  // of the stored record that this one replaces; the engine frees them later
+  bool unread = false;        // all that this item says of that record is the word of another replica (P44)
 };
 
 class StoreEngine : public MetaStore {
@@ -163,6 +164,9 @@ class StoreEngine : public MetaStore {
   virtual ClusterId tree_key() const = 0;
   // From memory. Any thread.
   virtual uint64_t ReadRoot(PartitionId partition) const = 0;
+  // The root once all batches that Commit() has got are written. None if the engine doesn't keep it. It may be wrong
+  // after an item with `leaf_from_scan`, and until a DropLeaf has ended. On the loop that writes the partition.
+  virtual std::optional<uint64_t> ReadNewestRoot(PartitionId /*partition*/) const { return std::nullopt; }
   virtual PartitionTree ReadTree(PartitionId partition) const = 0;
 
   // Reads one page of the records of a leaf, in storage order, after `after` (empty: from the start), on the scan

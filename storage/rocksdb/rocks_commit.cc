@@ -182,6 +182,7 @@ CommitJob::CommitJob(std::vector<CommitItem> items_in, Executor* loop_in, StoreE
 
 void RocksEngine::Commit(std::vector<CommitItem> items, Executor& loop, CommitDone done) {
   uses_.fetch_add(1, std::memory_order_relaxed);
+  for (const CommitItem& item : items) leaves_.Announce(item.key.partition, item.leaf_delta);
   parts_.commit_worker->Submit(std::make_unique<CommitJob>(std::move(items), &loop, std::move(done)));
 }
 
@@ -325,7 +326,7 @@ absl::Status RocksEngine::WriteJobs(std::span<CommitJob* const> jobs, size_t byt
     if (filled.ok()) filled = PutMeta(name, note, &batch);
   }
   HENGE_RETURN_IF_ERROR(WriteGroup(parts_, filled, &batch, bytes, SyncOf(jobs)));
-  for (const LeafChange& change : leaves) leaves_.Set(change.leaf, change.hash);
+  for (const LeafChange& change : leaves) leaves_.SetAnnounced(change.leaf, change.hash);
   if (!recounted.empty()) shown_counts_.store(std::make_shared<const KeyCounts>(counts_));
   ++figures_.commits;
   figures_.records += records.records().size();

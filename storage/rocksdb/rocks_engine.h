@@ -44,6 +44,7 @@ class RocksEngine final : public StoreEngine {
   absl::Status OpenTrees(ClusterId cluster) override;
   ClusterId tree_key() const override { return tree_key_; }
   uint64_t ReadRoot(PartitionId partition) const override { return leaves_.Root(partition); }
+  std::optional<uint64_t> ReadNewestRoot(PartitionId partition) const override { return leaves_.NewestRoot(partition); }
   PartitionTree ReadTree(PartitionId partition) const override { return leaves_.Tree(partition); }
   void ScanLeaf(LeafId leaf, std::optional<RecordKey> after, size_t bytes_max, Executor& loop, LeafDone done) override;
   void RewriteLeaf(LeafId leaf, Executor& loop, RewriteDone done) override;

@@ -12,6 +12,7 @@ namespace henge {
 namespace {
 
 constexpr uint8_t kEntryVersion = 1;
+constexpr size_t kSlotHeaderBytesMax = 64;
 
 void WriteBatchName(const BatchName& name, ByteWriter* out) {
   out->Varint(name.id);
@@ -81,6 +82,7 @@ void EntrySlots::Merge(const EntryHeader& header) {
 
 std::string Entry::ToRecord(PartitionId partition) const {
   Sibling version;
+  version.value.reserve(kSlotHeaderBytesMax + body.size());
   ByteWriter out(&version.value);
   out.Byte(kEntryVersion);
   header.Write(&out);

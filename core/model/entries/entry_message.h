@@ -2,20 +2,30 @@
 // has the bytes.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/base/time.h"
 #include "core/model/entries/entry.h"
+#include "core/model/versions/record_summary.h"
 
 namespace henge {
+
+// What the records of a batch replace in each replica whose partition has the Merkle root `root` (P44).
+struct BatchBase {
+  uint64_t root = 0;
+  std::vector<std::optional<Overwrite>> records = {};  // none: the sequencer doesn't know
+};
 
 // kEntry and kSettle.
 struct EntryMessage {
   Entry entry;
   bool stores = false;      // its batch has a new value, so that the disk needs room
   std::string caches = {};  // kEntry: a RecordBatch for caches, which is not stored; may be empty
+  std::optional<BatchBase> previous_base = {};  // kEntry: of the batch before, which the holder applies with it
 
   std::string Encode() const;
   static absl::StatusOr<EntryMessage> Decode(std::string_view bytes);

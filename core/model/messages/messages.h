@@ -19,6 +19,7 @@
 #include "core/model/trees/merkle.h"
 #include "core/model/versions/dot.h"
 #include "core/model/versions/mint.h"
+#include "core/model/versions/record_summary.h"
 
 namespace henge {
 
@@ -132,6 +133,7 @@ struct MergeRequest {
   std::optional<Actor> minter;  // the coordinator's actor, for the belt (P7)
   MergeCause cause = MergeCause::kWrite;
   Era era;  // of the partition when the object was read or minted; a merged one has the oldest era of its parts (P21)
+  std::optional<RecordBase> base = {};  // of a record that the sender has just minted (P44)
 };
 struct MergeReply {
   uint64_t minter_counter = 0;  // this replica's vv entry for `minter` after the merge

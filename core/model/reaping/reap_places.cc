@@ -7,16 +7,25 @@
 
 namespace henge {
 
-std::optional<ReapPlaces::Place> ReapPlaces::PlaceOf(const RecordKey& key, const Object& object) {
+std::optional<int64_t> ReapPlaces::DueOf(const Object& object) {
   const std::vector<Sibling>& siblings = object.siblings();
-  Place place{.partition = key.partition, .segment = SegmentOf(key.bucket, key.key)};
-  if (object.vv().size() >= siblings.size() + kFoldEntriesMin) return place;
+  int64_t due_ms = 0;
+  if (object.vv().size() >= siblings.size() + kFoldEntriesMin) return due_ms;
   for (const Sibling& sibling : siblings) {
     if (sibling.tombstone) continue;
     if (sibling.expires_at_ms == 0) return std::nullopt;
-    place.due_ms = std::max(place.due_ms, sibling.expires_at_ms + kExpiryMarginMs);
+    due_ms = std::max(due_ms, sibling.expires_at_ms + kExpiryMarginMs);
   }
-  return place;
+  return due_ms;
+}
+
+std::optional<ReapPlaces::Place> ReapPlaces::PlaceOf(const RecordKey& key, const RecordTraits& traits) {
+  if (!traits.reap_at_ms.has_value()) return std::nullopt;
+  return Place{key.partition, SegmentOf(key.bucket, key.key), *traits.reap_at_ms};
+}
+
+std::optional<ReapPlaces::Place> ReapPlaces::PlaceOf(const RecordKey& key, const Object& object) {
+  return PlaceOf(key, RecordTraits{.reap_at_ms = DueOf(object)});
 }
 
 void ReapPlaces::Note(const std::optional<Place>& place) {

@@ -14,6 +14,7 @@
 #include "core/model/ring/record_key.h"
 #include "core/model/trees/merkle.h"
 #include "core/model/versions/object.h"
+#include "core/model/versions/record_summary.h"
 
 namespace henge {
 
@@ -32,6 +33,9 @@ class ReapPlaces {
   };
   // None if the record has nothing to reap.
   static std::optional<Place> PlaceOf(const RecordKey& key, const Object& object);
+  static std::optional<Place> PlaceOf(const RecordKey& key, const RecordTraits& traits);
+  // Place::due_ms of such a record.
+  static std::optional<int64_t> DueOf(const Object& object);
   // Called for each record that was written, once it is durable: a look at the store before that would miss it.
   void Note(const std::optional<Place>& place);
   void NoteAll(PartitionId partition) { places_[partition].now.set(); }

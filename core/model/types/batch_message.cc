@@ -55,7 +55,10 @@ std::string RecordBatch::Encode() const {
 absl::StatusOr<RecordBatch> RecordBatch::Decode(std::string_view bytes, PartitionId partition) {
   ByteReader in(bytes);
   RecordBatch batch{.number = in.Varint(), .stores = in.VarintUpTo(1) == 1};
-  batch.records.resize(in.Count(kBatchItemHeaderBytes));
+  const size_t records = in.Count(kBatchItemHeaderBytes);
+  // A holder adds the record of an entry.
+  if (records > 0) batch.records.reserve(records + 1);
+  batch.records.resize(records);
   for (ScannedRecord& record : batch.records) record = {ReadBatchKey(partition, &in), std::string(in.String())};
   batch.results.resize(in.Count(sizeof(OpId)));
   for (auto& [id, result] : batch.results) {

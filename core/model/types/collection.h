@@ -88,6 +88,8 @@ class Collection {
   std::vector<PageNumber> TakeCrowdedPages(size_t count);
   // As Head::Fold.
   void Fold(PageNumber number, Era era);
+  // Null if the page is not in memory. `number` is from 1.
+  TypedRecord* FindPage(PageNumber number) { return number < pages_.size() ? pages_[number].record.get() : nullptr; }
   const Head& HeadOf(PageNumber number) const { return number == 0 ? head_.head : pages_[number].record->head; }
 
  private:

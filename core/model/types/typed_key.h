@@ -42,6 +42,11 @@ struct TypedKey : TypedRecord {
   };
   // Joins the versions of the head's record that are new.
   absl::StatusOr<Absorbed> AbsorbHead(const Object& record, int64_t now_ms);
+  // Null if the page is not in memory.
+  TypedRecord* FindRecord(PageNumber page) {
+    if (page == 0) return this;
+    return collection == nullptr ? nullptr : collection->FindPage(page);
+  }
   // The head always goes with its pages (T16).
   void TakeChanges(Collection::Taker take) {
     collection == nullptr ? take(0, *this, {}) : collection->TakeChanges(take);

@@ -4,17 +4,21 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include "absl/status/status.h"
 #include "core/model/types/head.h"
 #include "core/model/versions/object.h"
+#include "core/model/versions/record_summary.h"
 
 namespace henge {
 
 struct TypedRecord {
   Head head;
   VersionVector vv;  // the head includes all versions that this covers
+  // Of the newest record in the sequencer's own replica, if each record that is minted from now on includes it (P44).
+  std::optional<RecordSummary> stored = {};
 
   // Joins the versions of `record` that are new. After an error nothing has changed.
   absl::Status Absorb(const Object& record, int64_t now_ms);

@@ -48,13 +48,12 @@ bool BucketedSkipList::Insert(char* entry) {
   int levels = 0;
   std::memcpy(&levels, entry - sizeof(char*), sizeof(levels));
   const size_t bucket = BucketOf(entry);
-  if (!FollowsLastInsert(bucket, entry)) {
-    Path path;
-    const char* next = Search(bucket, entry, &path);
-    if (next != nullptr && order_.Compare(next, entry) == 0) return false;
-    last_bucket_ = bucket;
-    last_path_ = path;
-  }
+  Path path = last_path_;
+  const bool is_behind_last = path[0] != nullptr && bucket == last_bucket_ && order_.Compare(path[0], entry) < 0;
+  const char* next = is_behind_last ? SearchOnwards(entry, &path) : Search(bucket, entry, &path);
+  if (next != nullptr && order_.Compare(next, entry) == 0) return false;
+  last_bucket_ = bucket;
+  last_path_ = path;
   // From the lowest level up, so that a reader who finds the entry can go on below it.
   for (int level = 0; level < levels; ++level) {
     Link(entry, level).store(Follow(last_path_[level], level), std::memory_order_relaxed);
@@ -73,18 +72,25 @@ void BucketedSkipList::MarkUsed(size_t bucket) {
   used_count_.fetch_add(1, std::memory_order_relaxed);
 }
 
-// A move or a rebuild brings whole partitions in order. Their inserts need no search.
-bool BucketedSkipList::FollowsLastInsert(size_t bucket, const char* entry) const {
-  const char* last = last_path_[0];
-  if (last == nullptr || bucket != last_bucket_ || order_.Compare(last, entry) >= 0) return false;
-  const char* next = Follow(last, 0);
-  return next == nullptr || order_.Compare(entry, next) < 0;
+// The records of a batch come in order, and so do the partitions of a move. Such a search climbs only as high as the
+// distance from the last insert needs, however long the list is.
+char* BucketedSkipList::SearchOnwards(const char* bound, Path* path) const {
+  int level = 0;
+  for (; level < kLevels - 1; ++level) {
+    char* const next = Follow((*path)[level], level);
+    if (next != nullptr && order_.Compare(next, bound) < 0) continue;
+    if (level == 0) return next;
+    return Descend((*path)[level - 1], level - 1, next, bound, path);
+  }
+  return Descend((*path)[level], level, nullptr, bound, path);
 }
 
 char* BucketedSkipList::Search(size_t bucket, const char* bound, Path* path) const {
-  char* at = HeadOf(bucket);
-  char* beyond = nullptr;
-  for (int level = kLevels - 1; level >= 0; --level) {
+  return Descend(HeadOf(bucket), kLevels - 1, nullptr, bound, path);
+}
+
+char* BucketedSkipList::Descend(char* at, int top, char* beyond, const char* bound, Path* path) const {
+  for (int level = top; level >= 0; --level) {
     char* next = Follow(at, level);
     while (next != nullptr && next != beyond && (bound == nullptr || order_.Compare(next, bound) < 0)) {
       at = next;

@@ -67,7 +67,10 @@ class BucketedSkipList {
   char* HeadOf(size_t bucket) const { return heads_ + (bucket + 1) * kBucketBytes; }
   // Fills `path`, and returns the bucket's first entry that is not less than `bound`. A null bound is beyond all.
   char* Search(size_t bucket, const char* bound, Path* path) const;
-  bool FollowsLastInsert(size_t bucket, const char* entry) const;
+  // The same for a `path` that leads to a place before `bound` in its bucket.
+  char* SearchOnwards(const char* bound, Path* path) const;
+  // From level `top` of `at`, which is less than `bound`. `beyond` is null, or an entry that is not.
+  char* Descend(char* at, int top, char* beyond, const char* bound, Path* path) const;
   void MarkUsed(size_t bucket);
   const char* FirstFrom(size_t bucket) const;
   const char* LastBefore(size_t bucket) const;

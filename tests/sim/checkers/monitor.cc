@@ -47,6 +47,10 @@ void Monitor::NoteVersions(const std::string& key, const Object& object) {
   }
 }
 
+void Monitor::OnWrongOverwrite(int node, const std::string& key, const std::string& fault) {
+  violations_.push_back({"P44", absl::StrCat("node ", node, " wrote ", key, " without a read, and ", fault)});
+}
+
 void Monitor::OnHint(const std::string& key, const Object& object) { NoteVersions(key, object); }
 
 void Monitor::OnHintDurable(int node, const std::string& key, const VersionVector& vv) {
@@ -336,7 +340,12 @@ void MonitoredEngine::Plant(CommitItem* item) {
 
 void MonitoredEngine::Commit(std::vector<CommitItem> items, Executor& loop, CommitDone done) {
   std::vector<std::pair<std::string, VersionVector>> written;
+  // The other bugs of the engine store what the replica has not written.
+  const bool is_honest = bug_ == EngineBug::kNone || bug_ == EngineBug::kIgnoredRoots;
   for (CommitItem& item : items) {
+    if (const auto fault = unread_writes_.OnCommit(item, *engine_, *ring_()); fault.has_value() && is_honest) {
+      monitor_.OnWrongOverwrite(node_, item.key.key, *fault);
+    }
     if (item.erase || item.follows_erase) monitor_.OnErase(node_, item.key, *ring_());
     if (item.erase) continue;
     if (auto other = overwrites_.extract(item.key.key)) item.record.object = std::move(other.mapped());

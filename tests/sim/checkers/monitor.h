@@ -23,6 +23,7 @@
 #include "tests/sim/checkers/checkers.h"
 #include "tests/sim/checkers/hint_ledger.h"
 #include "tests/sim/checkers/history.h"
+#include "tests/sim/checkers/overwrite_check.h"
 
 namespace henge::sim {
 
@@ -50,6 +51,9 @@ class Monitor {
   void OnHintMarkEnd(int node, const HintKey& key, bool marked, uint32_t needed);
   // A client got an ack for `mutation`, with the counts that `mutation` holds.
   void OnAck(const MutationRecord& mutation);
+
+  // A replica has written over a record without a read, and got it wrong (P44).
+  void OnWrongOverwrite(int node, const std::string& key, const std::string& fault);
 
   const Violations& violations() const { return violations_; }
   // The dots under which a mutation was minted. There are several if a retry minted it again (P8).
@@ -131,6 +135,7 @@ enum class EngineBug : uint8_t {
   kForgetTombstones,   // a record of nothing but tombstones is stored as empty
   kForgetLevels,       // the store's mark for a release is told, but not written
   kForgetExpiries,     // values are stored as if they lasted forever
+  kIgnoredRoots,       // all partitions seem to have one root, so each replica takes itself for an equal one
 };
 
 // The ring of a running node.
@@ -158,6 +163,9 @@ class MonitoredEngine : public StoreEngine {
   absl::Status OpenTrees(ClusterId cluster) override { return engine_->OpenTrees(cluster); }
   ClusterId tree_key() const override { return engine_->tree_key(); }
   uint64_t ReadRoot(PartitionId partition) const override { return engine_->ReadRoot(partition); }
+  std::optional<uint64_t> ReadNewestRoot(PartitionId partition) const override {
+    return bug_ == EngineBug::kIgnoredRoots ? 0 : engine_->ReadNewestRoot(partition);
+  }
   PartitionTree ReadTree(PartitionId partition) const override { return engine_->ReadTree(partition); }
   void ScanLeaf(LeafId leaf, std::optional<RecordKey> after, size_t bytes_max, Executor& loop, LeafDone done) override {
     engine_->ScanLeaf(leaf, std::move(after), bytes_max, loop, std::move(done));
@@ -199,6 +207,7 @@ class MonitoredEngine : public StoreEngine {
   const EngineBug bug_;
   const RingFn ring_;
   std::map<std::string, std::string> overwrites_;
+  OverwriteCheck unread_writes_;
   uint64_t commits_ = 0;
   ReleaseLevel told_level_;  // kForgetLevels
 };

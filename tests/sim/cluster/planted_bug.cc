@@ -40,6 +40,7 @@ constexpr std::pair<const char*, PlantedBug> kBugs[] = {
     {"hasty-moves", PlantedBug::kHastyMoves},
     {"drop-unsent", PlantedBug::kDropUnsent},
     {"shared-leases", PlantedBug::kSharedLeases},
+    {"ignored-roots", PlantedBug::kIgnoredRoots},
     {"ignored-promises", PlantedBug::kIgnoredPromises},
     {"unasked-promises", PlantedBug::kUnaskedPromises},
     {"no-takeover", PlantedBug::kNoTakeover},
@@ -93,6 +94,8 @@ EngineBug EngineBugOf(PlantedBug bug) {
       return EngineBug::kForgetLevels;
     case PlantedBug::kForgetExpiries:
       return EngineBug::kForgetExpiries;
+    case PlantedBug::kIgnoredRoots:
+      return EngineBug::kIgnoredRoots;
     default:
       return EngineBug::kNone;
   }

@@ -40,6 +40,7 @@ enum class PlantedBug : uint8_t {
   kPassHintsOver,       // for a minute the delivery finds no hints, as if it had not restarted (H20)
   kForgetExpiries,      // values are stored as if they lasted forever (H23)
   kSharedLeases,        // owners give a lease to all who ask for it (P43 absent)
+  kIgnoredRoots,        // a replica stores a record unread, whatever its own Merkle root is (P44 absent)
   kIgnoredPromises,     // a write counts although the owner has promised a later term (T1 absent)
   kUnaskedPromises,     // a candidate takes a term by itself, so two may have the same (T1, T23 absent)
   kNoTakeover,          // owners follow only the first one of the list, also when it is silent (T6 absent)
