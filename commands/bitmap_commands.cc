@@ -260,7 +260,7 @@ constexpr CommandRow kBitmapRows[] = {
      RunBitCount},
     {{"bitfield", -2, "write denyoom", kOneKey, Role::kWrite,
       "key [GET type offset | SET type offset value | INCRBY type offset increment | OVERFLOW mode ...]",
-      "Reads and changes integers within a string."},
+      "Reads and changes integers within a string.", CommandSpec::kAddsEachTime},
      RunBitField},
     {{"bitfield_ro", -2, "readonly fast", kOneKey, Role::kRead, "key [GET type offset ...]",
       "Reads integers within a string."},

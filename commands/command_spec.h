@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/model/messages/blocking_words.h"
 #include "core/model/messages/command_message.h"
 
 namespace henge {
@@ -25,6 +26,14 @@ struct KeyPlaces {
 };
 
 struct CommandSpec {
+  // The traits.
+  static constexpr uint8_t kBlocks = 1;        // it may wait; WaitTimeOf (blocking_words.h) tells for how long
+  static constexpr uint8_t kSplits = 2;        // into a command for each partition, if its keys lie apart
+  static constexpr uint8_t kSharesRead = 4;    // two runs at one instant have equal replies, and no other effect
+  static constexpr uint8_t kAddsEachTime = 8;  // a second run would add to the first (T40)
+  // It stores only what it has taken elsewhere, or the state of a consumer group. So it works on a nearly full disk.
+  static constexpr uint8_t kConsumes = 16;
+
   std::string_view name;   // in lower case
   int arity = 0;           // the number of words; negative: at least so many
   std::string_view flags;  // as COMMAND shows them, with spaces between
@@ -32,6 +41,16 @@ struct CommandSpec {
   Role role = Role::kNone;  // that the client needs in the database; from kWrite on, the command may write
   std::string_view arguments;
   std::string_view summary;
+  uint8_t traits = 0;
+  // If it is set, kSharesRead holds only for the words that it accepts.
+  bool (*shares_read_if)(const CommandWords& words) = nullptr;
+
+  bool Has(uint8_t trait) const { return (traits & trait) != 0; }
+  bool SharesRead(const CommandWords& words) const {
+    return Has(kSharesRead) && (shares_read_if == nullptr || shares_read_if(words));
+  }
+  // Whether it waits with these words, outside a transaction.
+  bool Blocks(const CommandWords& words) const { return Has(kBlocks) && WaitTimeOf(words).has_value(); }
 };
 
 struct CommandGroup {

@@ -39,6 +39,8 @@ struct CommandIndex {
     Add("transactions", WatchRows());
     Add("pubsub", PublishRows());
     Add("connection", ConnectionRows());
+    // Without a group, since no client of the Redis port is to find them.
+    for (const CommandRow& row : SdkRows()) by_name.emplace(row.spec.name, &row);
   }
 
   void Add(std::string_view group, std::span<const CommandRow> rows) {

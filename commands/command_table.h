@@ -48,6 +48,7 @@ std::span<const CommandRow> ScriptRows();
 std::span<const CommandRow> WatchRows();
 std::span<const CommandRow> PublishRows();
 std::span<const CommandRow> ConnectionRows();
+std::span<const CommandRow> SdkRows();
 
 // In any case of letters. Null if there is none.
 const CommandRow* FindCommandRow(std::string_view name);

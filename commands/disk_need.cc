@@ -8,21 +8,15 @@ namespace {
 // So that empty values count, too.
 constexpr size_t kStoredCellBytes = 24;
 
-// They store only what they have taken elsewhere, or the state of a consumer group.
-constexpr std::string_view kConsumerCommands[] = {
-    "blmove",          "blmpop",          "blpop", "brpop", "brpoplpush", "bzmpop",     "bzpopmax", "bzpopmin",
-    "lmove",           "lmpop",           "lpop",  "lrem",  "ltrim",      "rename",     "renamenx", "rpop",
-    "rpoplpush",       "smove",           "spop",  "srem",  "xack",       "xautoclaim", "xclaim",   "xdel",
-    "xgroup",          "xreadgroup",      "xtrim", "zmpop", "zpopmax",    "zpopmin",    "zrem",     "zremrangebylex",
-    "zremrangebyrank", "zremrangebyscore"};
-static_assert(std::ranges::is_sorted(kConsumerCommands));
-
-bool IsOfConsumer(std::string_view command) { return std::ranges::binary_search(kConsumerCommands, command); }
+bool IsOfConsumer(std::string_view command) {
+  const CommandSpec* const spec = FindKeyCommand(command);
+  return spec != nullptr && spec->Has(CommandSpec::kConsumes);
+}
 
 }  // namespace
 
 bool StoresData(const CommandSpec& spec) {
-  return spec.flags.find("denyoom") != std::string_view::npos && !IsOfConsumer(spec.name);
+  return spec.flags.find("denyoom") != std::string_view::npos && !spec.Has(CommandSpec::kConsumes);
 }
 
 void DiskNeed::NoteStored(std::string_view command, size_t bytes) {

@@ -26,7 +26,7 @@ class ReplyWriter {
   void Integer(int64_t number) { absl::StrAppend(out_, ":", number, "\r\n"); }
   void Bulk(std::string_view bytes) {
     Counted("$", bytes.size());
-    out_->reserve(out_->size() + bytes.size() + 2);
+    if (const size_t size = out_->size() + bytes.size() + 2; size > out_->capacity()) out_->reserve(size);
     out_->append(bytes).append("\r\n");
   }
   void Double(std::string_view digits) { three_ ? Line(',', digits) : Bulk(digits); }

@@ -18,6 +18,7 @@
 #include "coordinator/request_checks.h"
 #include "coordinator/sequenced_operation.h"
 #include "core/base/check.h"
+#include "core/model/terms/list_items.h"
 #include "core/runtime/task.h"
 #include "core/runtime/task_scope.h"
 
@@ -72,7 +73,7 @@ Task<ClientReply> Run(CorePtr core, ClientRequest&& request, Via via, MonotonicT
   if (IsMutation(request.op) && request.op_id.IsNone()) {
     request.op_id = {core->env.random.Next64(), core->env.random.Next64()};
   }
-  if (checked->linearizable || checked->typed) {
+  if (checked->linearizable) {
     HENGE_CHECK(core->sequencer != nullptr);
     return RunSequenced(std::move(core), std::move(request), *std::move(checked), via);
   }
@@ -113,8 +114,17 @@ void Count(const ClientReply& reply, CoordinatorFigures* figures) {
 
 // The answer to the client is true of its whole call, not only of the attempt that came here. A peer that forwards a
 // request judges by itself.
+bool FollowsEarlierAttempt(const ClientRequest& request, Via via) {
+  return via == Via::kClient && request.retry && IsMutation(request.op);
+}
+
+void EndJob(SequencedCall& call, Via via, JobDone& done) {
+  if (FollowsEarlierAttempt(call.request, via)) NoteEarlierAttempt(&call.reply);
+  done(call);
+}
+
 Coordinator::ReplyFn ForWholeCall(const ClientRequest& request, Via via, Coordinator::ReplyFn reply) {
-  if (via != Via::kClient || !request.retry || !IsMutation(request.op)) return reply;
+  if (!FollowsEarlierAttempt(request, via)) return reply;
   return [reply = std::move(reply)](ClientReply answer) mutable {
     NoteEarlierAttempt(&answer);
     reply(std::move(answer));
@@ -138,30 +148,37 @@ class Coordinator::Impl {
   }
 
   void Handle(ClientRequest&& request, Via via, ReplyFn reply, Duration waited, ReplyOutlet* outlet) {
+    if (IsJobOp(request.op)) return HandleEncodedJob(std::move(request), via, std::move(reply));
     reply = ForWholeCall(request, via, std::move(reply));
-    if (draining_) {
-      return reply(NotBegun(absl::UnavailableError("this node is shutting down: ask another one")));
-    }
-    if (via == Via::kClient && !Shorten(request, waited)) {
-      ++core_->figures.deadline_exceeded;
-      return reply(NotBegun(absl::DeadlineExceededError("the request's time was over before this node began it")));
-    }
+    if (absl::Status begins = CheckBegins(request, via, waited); !begins.ok())
+      return reply(NotBegun(std::move(begins)));
     const MonotonicTime now = core_->env.clock.Now();
-    // A blocked command was admitted and counted with its first job, and a key may be reserved for it.
-    if (request.wait && IsJobOp(request.op)) {
-      scope_.Spawn(ServeWaiter(std::move(request), via, std::move(reply), now));
-      return;
-    }
-    if (via == Via::kClient && !MayCome(request, waited, now)) return Refuse(std::move(reply));
-    Admission::Ticket ticket = core_->admission.Enter(BytesOf(request), WaitingForMemory());
-    if (!ticket.admitted()) return Refuse(std::move(reply));
-    core_->figures.requests.Count(request.op);
-    core_->hedge_budget.OnRequest();
-    core_->retry_budget.OnRequest();
+    Admission::Ticket ticket = Admit(request, BytesOf(request), via, waited, now);
+    if (!ticket.admitted()) return reply(Overloaded());
     Task<void> serving = request.op == ClientOp::kLock ? ServeLock(std::move(request), via, std::move(reply), now)
                                                        : Serve(std::move(request), via, std::move(reply),
                                                                std::move(ticket), begun_.Begin(), now, outlet);
     if (!scope_.Spawn(std::move(serving))) core_->env.tracer.Event(Severity::kError, "RequestDropped", {});
+  }
+
+  void HandleJob(SequencedCallPtr call, Via via, JobDone done, MonotonicTime now, Duration waited) {
+    HENGE_CHECK(core_->sequencer != nullptr);
+    ClientRequest& request = call->request;
+    if (absl::Status begins = CheckBegins(request, via, waited); !begins.ok()) {
+      call->reply = {NotBegun(std::move(begins))};
+      return EndJob(*call, via, done);
+    }
+    // A blocked command was admitted and counted with its first job, and a key may be reserved for it.
+    if (request.wait) {
+      scope_.Spawn(ServeWaiter(std::move(call), via, std::move(done), now));
+      return;
+    }
+    Admission::Ticket ticket = Admit(request, BytesOf(request) + call->job.Bytes(), via, waited, now);
+    if (!ticket.admitted()) {
+      call->reply = {Overloaded()};
+      return EndJob(*call, via, done);
+    }
+    scope_.Spawn(ServeJob(std::move(call), via, std::move(done), std::move(ticket), now));
   }
 
   void Drain(Closure idle) {
@@ -204,6 +221,36 @@ class Coordinator::Impl {
     return request.budget > Duration{0};
   }
 
+  // A peer sends a job in this form below kLevelOfLists.
+  void HandleEncodedJob(ClientRequest&& request, Via via, ReplyFn reply) {
+    auto call = std::make_shared<SequencedCall>();
+    if (absl::Status read = ReadForwardedJob(std::move(request), call.get()); !read.ok()) {
+      return reply(NotBegun(std::move(read)));
+    }
+    auto done = [reply = std::move(reply)](SequencedCall& ended) mutable {
+      reply(ReplyToForwardedJob(std::move(ended.reply)));
+    };
+    HandleJob(std::move(call), via, std::move(done), core_->env.clock.Now(), Duration{0});
+  }
+
+  absl::Status CheckBegins(ClientRequest& request, Via via, Duration waited) {
+    if (draining_) return absl::UnavailableError("this node is shutting down: ask another one");
+    if (via != Via::kClient || Shorten(request, waited)) return absl::OkStatus();
+    ++core_->figures.deadline_exceeded;
+    return absl::DeadlineExceededError("the request's time was over before this node began it");
+  }
+
+  // Counts the request if it is admitted.
+  Admission::Ticket Admit(const ClientRequest& request, size_t bytes, Via via, Duration waited, MonotonicTime now) {
+    if (via == Via::kClient && !MayCome(request, waited, now)) return Admission::Ticket::Refused();
+    Admission::Ticket ticket = core_->admission.Enter(bytes, WaitingForMemory());
+    if (!ticket.admitted()) return ticket;
+    core_->figures.requests.Count(request.op);
+    core_->hedge_budget.OnRequest();
+    core_->retry_budget.OnRequest();
+    return ticket;
+  }
+
   // These requests take no place from others: one client that doesn't read its replies could take all.
   int WaitingForMemory() const { return static_cast<int>(core_->reading.waiting() + core_->forwarding.waiting()); }
 
@@ -219,31 +266,34 @@ class Coordinator::Impl {
     return MakeReply(*core_, std::move(why), MutationOutcome::kNotApplied);
   }
 
-  void Refuse(ReplyFn reply) {
+  ClientReply Overloaded() {
     ++core_->figures.refused;
     ClientReply refused =
         NotBegun(absl::ResourceExhaustedError("this node has too many requests to do: retry after the delay"));
     const Duration pause = queue_limit_.Refuse(core_->env.random.Next64());
     refused.retry_after_ms = std::chrono::ceil<std::chrono::milliseconds>(pause).count();
-    reply(std::move(refused));
+    return refused;
+  }
+
+  std::optional<Completion<SharedReads::Share>> JoinEqualReads(uint64_t hash, SharedReads::Read read,
+                                                               MonotonicTime now) {
+    if (hash == 0) return std::nullopt;
+    const Duration budget = read.request->budget == Duration{0} ? core_->options.budget_default : read.request->budget;
+    return shared_.Join(hash, read, now, now + std::min(budget, core_->options.budget_max));
   }
 
   // Owns the place in the bounds for as long as the request is in flight. This object outlives it.
   Task<void> Serve(ClientRequest request, Via via, ReplyFn reply, [[maybe_unused]] Admission::Ticket ticket,
                    RequestAges::Token begun, MonotonicTime began_at, ReplyOutlet* outlet) {
     [[maybe_unused]] const RequestAges::Token age = core_->BeginAge();
-    const uint64_t read = via == Via::kClient ? SharedReads::HashOf(request) : 0;
-    const Duration budget = request.budget == Duration{0} ? core_->options.budget_default : request.budget;
-    const auto joined =
-        read == 0 ? std::nullopt
-                  : shared_.Join(read, request, began_at, began_at + std::min(budget, core_->options.budget_max));
+    const SharedReads::Read question{&request};
+    const uint64_t read = via == Via::kClient ? SharedReads::HashOf(question) : 0;
+    const auto joined = JoinEqualReads(read, question, began_at);
     SharedReads::Share share;
     if (joined.has_value()) share = co_await *joined;
     if (share.reply != nullptr) ++core_->figures.shared_reads;
-    // A cache counts their hits and misses, too.
-    if (request.op == ClientOp::kQuery && !share.followers.empty()) request.delta = std::ssize(share.followers);
     // Its followers must not wait for a client that reads nothing.
-    Task<ClientReply> running = share.reply != nullptr ? AtOnce(std::move(*share.reply))
+    Task<ClientReply> running = share.reply != nullptr ? AtOnce(std::move(static_cast<ClientReply&>(*share.reply)))
                                                        : Run(core_, std::move(request), via, began_at,
                                                              share.followers.empty() ? outlet : nullptr);
     ClientReply result = co_await std::move(running);
@@ -263,10 +313,40 @@ class Coordinator::Impl {
     reply(std::move(result));
   }
 
+  // As Serve.
+  Task<void> ServeJob(SequencedCallPtr call, Via via, JobDone done, [[maybe_unused]] Admission::Ticket ticket,
+                      MonotonicTime began_at) {
+    RequestAges::Token begun = begun_.Begin();
+    [[maybe_unused]] const RequestAges::Token age = core_->BeginAge();
+    const SharedReads::Read question{&call->request, &call->job};
+    const uint64_t read = via == Via::kClient ? SharedReads::HashOf(question) : 0;
+    const auto joined = JoinEqualReads(read, question, began_at);
+    SharedReads::Share share;
+    if (joined.has_value()) share = co_await *joined;
+    if (share.reply != nullptr) {
+      ++core_->figures.shared_reads;
+      call->reply = std::move(*share.reply);
+    } else if (PrepareJob(*core_, via, began_at, call.get())) {
+      // A cache counts their hits and misses, too.
+      call->readers += static_cast<uint32_t>(share.followers.size());
+      co_await core_->sequencer->Serve(call);
+      NoteFactsOfJob(*core_, call.get());
+    }
+    if (read != 0) shared_.End(read, std::move(share), call->reply, &call->reply.result);
+    core_->figures.durations.Observe(core_->env.clock.Now() - began_at);
+    Count(call->reply, &core_->figures);
+    EndJob(*call, via, done);
+    begun.reset();
+    TellSettled();
+  }
+
   // As ServeLock. Most of these jobs are renewals, which no client has asked for, so none is counted.
-  Task<void> ServeWaiter(ClientRequest request, Via via, ReplyFn reply, MonotonicTime began_at) {
-    ClientReply result = co_await Run(core_, std::move(request), via, began_at, nullptr);
-    reply(std::move(result));
+  Task<void> ServeWaiter(SequencedCallPtr call, Via via, JobDone done, MonotonicTime began_at) {
+    if (PrepareJob(*core_, via, began_at, call.get())) {
+      co_await core_->sequencer->Serve(call);
+      NoteFactsOfJob(*core_, call.get());
+    }
+    EndJob(*call, via, done);
   }
 
   void TellSettled() {
@@ -315,6 +395,10 @@ void Coordinator::HearVerdict(MemberId member, bool disqualified) {
 
 void Coordinator::Handle(ClientRequest request, Via via, ReplyFn reply, Duration waited, ReplyOutlet* outlet) {
   impl_->Handle(std::move(request), via, std::move(reply), waited, outlet);
+}
+
+void Coordinator::HandleJob(SequencedCallPtr call, Via via, JobDone done, MonotonicTime now, Duration waited) {
+  impl_->HandleJob(std::move(call), via, std::move(done), now, waited);
 }
 
 void Coordinator::Drain(Closure idle) { impl_->Drain(std::move(idle)); }

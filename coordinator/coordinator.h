@@ -156,6 +156,8 @@ class Coordinator {
   using ReplyFn = absl::AnyInvocable<void(ClientReply)>;
   void Handle(ClientRequest request, Via via, ReplyFn reply, Duration waited = Duration{0},
               ReplyOutlet* outlet = nullptr);
+  // The same for a kCommand or a kQuery, whose reply goes into the call. `now` is that of the caller's last look.
+  void HandleJob(SequencedCallPtr call, Via via, JobDone done, MonotonicTime now, Duration waited = Duration{0});
 
   // Refuses new requests (UNAVAILABLE). `idle` runs when the last request has been answered.
   void Drain(Closure idle);

@@ -1,5 +1,6 @@
 #include "coordinator/sequenced_operation.h"
 
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -7,6 +8,14 @@
 #include "core/model/terms/key_commands.h"
 
 namespace henge {
+namespace {
+
+int HopsOf(Via via) {
+  if (via == Via::kClient) return 0;
+  return via == Via::kForwarded ? 1 : 2;
+}
+
+}  // namespace
 
 absl::Status MakeCommand(const CheckedRequest& checked, ClientRequest* request) {
   if (checked.typed) {
@@ -43,17 +52,44 @@ Task<ClientReply> RunSequenced(CorePtr core, ClientRequest request, CheckedReque
     co_return MakeReply(*core, std::move(made), MutationOutcome::kNotApplied);
   }
   const ClientOp op = request.op;
-  const int hops = via == Via::kClient ? 0 : via == Via::kForwarded ? 1 : 2;
-  SequencedRequest command{std::move(request), checked.key, checked.deadline, hops};
-  ClientReply reply = co_await core->sequencer->Serve(std::move(command));
+  const auto call = std::make_shared<SequencedCall>();
+  call->request = std::move(request);
+  call->key = checked.key;
+  call->deadline = checked.deadline;
+  call->hops = HopsOf(via);
+  co_await core->sequencer->Serve(call);
+  ClientReply reply = std::move(static_cast<ClientReply&>(call->reply));
   reply.facts.state_version = core->ring->version();
-  reply.facts.linearizable = checked.linearizable;
-  reply.facts.typed = checked.typed;
-  if (via != Via::kClient || reply.facts.needed == 0 || IsLockOp(op) || IsJobOp(op)) co_return reply;
+  reply.facts.linearizable = true;
+  if (via != Via::kClient || reply.facts.needed == 0 || IsLockOp(op)) co_return reply;
   const uint64_t version = op == ClientOp::kDeleteIf && reply.status.ok() ? 0 : reply.version;
   reply.siblings = version == 0 ? 0 : 1;
   reply.context = SealContext({.hlc_max = version}, core->ring->cluster(), checked.key.bucket, checked.key.key);
   co_return reply;
+}
+
+bool PrepareJob(CoordinatorCore& core, Via via, MonotonicTime now, SequencedCall* call) {
+  ClientRequest& request = call->request;
+  absl::StatusOr<CheckedRequest> checked = CheckRequest(request, *core.ring, core.options, now);
+  if (absl::Status made = checked.ok() ? MakeCommand(*checked, &request) : checked.status(); !made.ok()) {
+    call->reply = {MakeReply(core, std::move(made), MutationOutcome::kNotApplied)};
+    return false;
+  }
+  if (IsMutation(request.op) && request.op_id.IsNone()) {
+    request.op_id = {core.env.random.Next64(), core.env.random.Next64()};
+  }
+  call->key = std::move(checked->key);
+  call->deadline = checked->deadline;
+  call->hops = HopsOf(via);
+  call->typed = checked->typed;
+  return true;
+}
+
+void NoteFactsOfJob(const CoordinatorCore& core, SequencedCall* call) {
+  ReplyFacts& facts = call->reply.facts;
+  facts.state_version = core.ring->version();
+  facts.typed = call->typed;
+  facts.linearizable = !call->typed;
 }
 
 }  // namespace henge

@@ -1,5 +1,5 @@
-// The coordinator's part in a request for a linearizable bucket: it makes a command of it, and hands that to the
-// sequencer. Runs on the shard's loop.
+// The coordinator's part in a request for a sequencer: it makes a command of it, and hands that over.
+// Runs on the shard's loop.
 #pragma once
 
 #include "coordinator/coordinator_core.h"
@@ -12,6 +12,12 @@ namespace henge {
 // for a put without one, and for a quorum of the request's own.
 absl::Status MakeCommand(const CheckedRequest& checked, ClientRequest* request);
 
+// For an operation on a linearizable key.
 Task<ClientReply> RunSequenced(CorePtr core, ClientRequest request, CheckedRequest checked, Via via);
+
+// Checks a job, and makes it ready for LocalSequencer::Serve. False if it has its reply instead.
+bool PrepareJob(CoordinatorCore& core, Via via, MonotonicTime now, SequencedCall* call);
+// After that.
+void NoteFactsOfJob(const CoordinatorCore& core, SequencedCall* call);
 
 }  // namespace henge

@@ -164,7 +164,8 @@ void WriteRound::Transmit(size_t index) {
   MonotonicTime deadline = deadline_;
   if (attempt.IsOwner()) {
     const std::optional<RecordBase> base = minted_.has_value() ? minted_->base : std::nullopt;
-    request = MergeRequest{.key = key_, .epoch = epoch_, .object = *object_, .minter = minter_, .era = era_, .base = base};
+    request =
+        MergeRequest{.key = key_, .epoch = epoch_, .object = *object_, .minter = minter_, .era = era_, .base = base};
   } else {
     request = HintRequest{.key = key_,
                           .epoch = epoch_,

@@ -6,9 +6,10 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
+#include <optional>
 
 #include "core/model/ring/preference_list.h"
+#include "sequencer/forwarder.h"
 #include "sequencer/linearizable/key_queues.h"
 #include "sequencer/stopping_peers.h"
 #include "sequencer/typed/typed_sequencer.h"
@@ -20,15 +21,32 @@ class CallRouter {
   CallRouter(SequencerCore& core, TermBook& terms, KeyQueues& queues, TypedSequencer& typed)
       : core_(core), terms_(terms), queues_(queues), typed_(typed) {}
 
-  Task<ClientReply> Serve(SequencedRequest request);
+  // As LocalSequencer::Serve.
+  Task<void> Serve(SequencedCallPtr call);
   // Stops waiting for locks and keys at other owners.
-  void EndWaits();
+  void EndWaits() { forwarder_.EndWaits(); }
   StoppingPeers& stopping() { return stopping_; }
 
  private:
-  using Answer = Completion<absl::StatusOr<PeerReply>>;
+  // How far the search for one call's sequencer has come.
+  struct Search {
+    MonotonicTime begun;
+    MonotonicTime wait_until;  // of a call that waits at its sequencer
+    int pass = 0;              // over the owners
+    absl::Status why = {};     // of the attempt that tells most
+    bool loads = false;        // an owner is still loading its keys
+  };
+  enum class Next : uint8_t { kTryOwner, kNextOwner, kNextPass, kReply };
 
-  Task<ClientReply> TryOwners(SequencedCallPtr call);
+  // False if the call has its reply.
+  bool Begin(SequencedCall& call);
+  void End(SequencedCall& call);
+  Next BeforeAttempt(SequencedCall& call, MemberId owner, Search* search);
+  // Each attempt finds the call's reply new, and fills it in.
+  Task<void> Attempt(const SequencedCallPtr& call, MemberId owner, const Search& search);
+  Next AfterAttempt(SequencedCall& call, MemberId owner, Search* search);
+  // When the next pass begins. None if the call is refused instead.
+  std::optional<MonotonicTime> AfterPass(SequencedCall& call, Search* search);
   // The error for a client whose call no owner has run. `why`: of the attempt that tells most.
   absl::Status Refusal(const SequencedCall& call, const absl::Status& why) const;
   // A write would run in such a term, find no majority, and stay in doubt.
@@ -42,18 +60,15 @@ class CallRouter {
   bool Spares(const SequencedCall& call, MemberId owner, MonotonicTime begun) const;
   // Why no further attempt may begin; OK if one may.
   absl::Status CheckGoesOn(const SequencedCall& call) const;
-  Task<ClientReply> RunHere(SequencedCallPtr call, MonotonicTime wait_until);
-  // `alone`: the owner may run a write without a term.
-  Task<ClientReply> Forward(SequencedCallPtr call, MemberId owner, int pass, MonotonicTime wait_until, bool alone);
+  Task<void> RunLinearizable(SequencedCallPtr call, MonotonicTime wait_until);
 
   SequencerCore& core_;
   TermBook& terms_;
   KeyQueues& queues_;
   TypedSequencer& typed_;
   StoppingPeers stopping_{core_};
+  Forwarder forwarder_{core_};
   uint64_t lock_calls_ = 0;
-  std::map<uint64_t, Answer> forwarded_waits_;  // by the number of the attempt
-  uint64_t forwards_ = 0;
 };
 
 }  // namespace henge

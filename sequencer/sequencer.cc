@@ -10,7 +10,7 @@ namespace henge {
 struct Sequencer::Parts {
   Parts(const VoterPlace& place, ShardEnvironment environment, RingPtr ring, size_t loaded_bytes_max)
       : core(place, environment, std::move(ring)), typed(core, terms, loaded_bytes_max) {
-    typed.UseRoute([this](SequencedRequest request) { return router.Serve(std::move(request)); });
+    typed.UseRoute([this](SequencedCallPtr call) { return router.Serve(std::move(call)); });
   }
 
   SequencerCore core;
@@ -26,15 +26,13 @@ Sequencer::Sequencer(const VoterPlace& place, ShardEnvironment environment, Ring
 
 Sequencer::~Sequencer() = default;
 
-Task<ClientReply> Sequencer::Serve(SequencedRequest request) { return parts_->router.Serve(std::move(request)); }
+Task<void> Sequencer::Serve(SequencedCallPtr call) { return parts_->router.Serve(std::move(call)); }
 
-void Sequencer::Vote(MemberId from, VoteRequest request, MonotonicTime deadline, PeerHandler::ReplyFn reply) {
-  if (parts_->router.stopping().TakeNotice(from, request)) return reply(PeerReply(VoteReply()));
+void Sequencer::Vote(MemberId from, VoteRequest&& request, MonotonicTime deadline,
+                     absl::AnyInvocable<void(absl::StatusOr<VoteReply>)> done) {
+  if (parts_->router.stopping().TakeNotice(from, request)) return done(VoteReply());
   parts_->core.reach.NoteAnswer(from);
-  parts_->core.voter.Handle(from, std::move(request), deadline,
-                            [reply = std::move(reply)](absl::StatusOr<VoteReply> vote) mutable {
-                              vote.ok() ? reply(PeerReply(*std::move(vote))) : reply(std::move(vote).status());
-                            });
+  parts_->core.voter.Handle(from, std::move(request), deadline, std::move(done));
 }
 
 void Sequencer::UpdateRing(RingPtr ring) {

@@ -32,9 +32,10 @@ class Sequencer final : public LocalSequencer {
   // Before the first request. Without this call, collections have no limit.
   void UseMemory(std::shared_ptr<CollectionMemory> memory);
 
-  Task<ClientReply> Serve(SequencedRequest request) override;
-  // Serves the call of a peer.
-  void Vote(MemberId from, VoteRequest request, MonotonicTime deadline, PeerHandler::ReplyFn reply);
+  Task<void> Serve(SequencedCallPtr call) override;
+  // Serves the vote of a peer. `done` runs once, perhaps inside this call.
+  void Vote(MemberId from, VoteRequest&& request, MonotonicTime deadline,
+            absl::AnyInvocable<void(absl::StatusOr<VoteReply>)> done);
 
   void UpdateRing(RingPtr ring);
   // Runs `settled` once all rounds that have begun by now have ended (P25), perhaps inside this call.

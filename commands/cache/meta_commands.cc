@@ -199,11 +199,17 @@ void RunMetaIncr(CommandCall& call) {
   meta.ExpireAndAnswer();
 }
 
+// Other reads may tell one caller to compute a value.
+bool IsPlainPeek(const CommandWords& words) {
+  return words.size() > 2 && words[2] == "p" && !MetaFlags(std::span(words).subspan(2)).Has('N');
+}
+
 constexpr CommandRow kMetaRows[] = {
     {{"meta.delete", -2, "write fast", kOneKey, Role::kWrite, "key [flag ...]", "In a cache: Memcached's md."},
      RunMetaDelete},
     {{"meta.get", -2, "readonly noscript fast", kOneKey, Role::kRead, "key [flag ...]",
-      "In a cache: Memcached's mg without the flag T. Tells one writer to compute a missing value."},
+      "In a cache: Memcached's mg without the flag T. Tells one writer to compute a missing value.",
+      CommandSpec::kSharesRead, IsPlainPeek},
      RunMetaGet},
     {{"meta.incr", -2, "write denyoom fast", kOneKey, Role::kWrite, "key [flag ...]", "In a cache: Memcached's ma."},
      RunMetaIncr},

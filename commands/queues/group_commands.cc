@@ -295,7 +295,7 @@ void RunXInfo(CommandCall& call) { RunStreamSubcommand(call, kXInfoSubcommands);
 
 constexpr CommandRow kGroupRows[] = {
     {{"xgroup", -2, "write denyoom", kKeyOfSubcommand, Role::kWrite, "subcommand key group [argument ...]",
-      "Manages a consumer group: CREATE, SETID, DESTROY, CREATECONSUMER or DELCONSUMER."},
+      "Manages a consumer group: CREATE, SETID, DESTROY, CREATECONSUMER or DELCONSUMER.", CommandSpec::kConsumes},
      RunXGroup},
     {{"xinfo", -2, "readonly", kKeyOfSubcommand, Role::kRead, "subcommand key [argument ...]",
       "Describes a STREAM, its GROUPS, or the CONSUMERS of one."},

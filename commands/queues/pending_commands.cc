@@ -222,16 +222,17 @@ void RunXAutoClaim(CommandCall& call) {
 }
 
 constexpr CommandRow kPendingRows[] = {
-    {{"xack", -4, "write fast", kOneKey, Role::kWrite, "key group id [id ...]", "Acknowledges pending entries."},
+    {{"xack", -4, "write fast", kOneKey, Role::kWrite, "key group id [id ...]", "Acknowledges pending entries.",
+      CommandSpec::kConsumes},
      RunXAck},
     {{"xautoclaim", -6, "write fast", kOneKey, Role::kWrite,
       "key group consumer min-idle-time start [COUNT count] [JUSTID]",
-      "Gives a consumer the entries that have been pending for long."},
+      "Gives a consumer the entries that have been pending for long.", CommandSpec::kConsumes},
      RunXAutoClaim},
     {{"xclaim", -6, "write fast", kOneKey, Role::kWrite,
       "key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-ms] [RETRYCOUNT count] [FORCE] [JUSTID] "
       "[LASTID id]",
-      "Gives a consumer these pending entries."},
+      "Gives a consumer these pending entries.", CommandSpec::kConsumes},
      RunXClaim},
     {{"xpending", -3, "readonly", kOneKey, Role::kRead, "key group [[IDLE min-idle-time] start end count [consumer]]",
       "Counts or lists the pending entries of a group."},

@@ -214,9 +214,10 @@ void RunXSetId(CommandCall& call) {
 constexpr CommandRow kStreamRows[] = {
     {{"xadd", -5, "write denyoom fast", kOneKey, Role::kWrite,
       "key [NOMKSTREAM] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> field value [field value ...]",
-      "Appends an entry."},
+      "Appends an entry.", CommandSpec::kAddsEachTime},
      RunXAdd},
-    {{"xdel", -3, "write fast", kOneKey, Role::kWrite, "key id [id ...]", "Deletes entries."}, RunXDel},
+    {{"xdel", -3, "write fast", kOneKey, Role::kWrite, "key id [id ...]", "Deletes entries.", CommandSpec::kConsumes},
+     RunXDel},
     {{"xlen", 2, "readonly fast", kOneKey, Role::kRead, "key", "Counts the entries."}, RunXLen},
     {{"xrange", -4, "readonly", kOneKey, Role::kRead, "key start end [COUNT count]",
       "Returns the entries between two ids."},
@@ -228,7 +229,7 @@ constexpr CommandRow kStreamRows[] = {
       "Sets the last id of a stream."},
      RunXSetId},
     {{"xtrim", -4, "write", kOneKey, Role::kWrite, "key <MAXLEN | MINID> [= | ~] threshold [LIMIT count]",
-      "Deletes the oldest entries."},
+      "Deletes the oldest entries.", CommandSpec::kConsumes},
      RunXTrim},
 };
 

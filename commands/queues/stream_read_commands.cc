@@ -183,11 +183,11 @@ constexpr KeyPlaces kKeysAfterStreams{.find = FindStreamKeys};
 constexpr CommandRow kStreamReadRows[] = {
     {{"xread", -4, "readonly blocking movablekeys", kKeysAfterStreams, Role::kRead,
       "[COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]",
-      "Returns the entries after an id, or waits for some."},
+      "Returns the entries after an id, or waits for some.", CommandSpec::kBlocks},
      RunXRead<false>},
     {{"xreadgroup", -7, "write blocking movablekeys", kKeysAfterStreams, Role::kWrite,
       "GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key ...] id [id ...]",
-      "Gives a consumer new entries, or its pending ones."},
+      "Gives a consumer new entries, or its pending ones.", CommandSpec::kBlocks | CommandSpec::kConsumes},
      RunXRead<true>},
 };
 

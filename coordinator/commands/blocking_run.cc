@@ -7,6 +7,7 @@
 #include "commands/reply_writer.h"
 #include "coordinator/commands/give_back.h"
 #include "coordinator/commands/held_job.h"
+#include "coordinator/commands/job_sending.h"
 #include "core/model/messages/blocking_words.h"
 #include "core/model/ring/databases.h"
 #include "core/runtime/timer_await.h"
@@ -23,8 +24,8 @@ constexpr Duration kPromptReplyTime = std::chrono::seconds(1);
 constexpr Duration kGiveBackBudget = std::chrono::seconds(60);
 
 Task<void> SendJobInto(DispatchCore* core, ClientRequest envelope, CommandJob job, MonotonicTime deadline,
-                       Completion<std::optional<ClientReply>> answer) {
-  ClientReply reply = co_await SendJob(core, &envelope, &job, deadline, Duration{0});
+                       Completion<std::optional<SequencedReply>> answer) {
+  SequencedReply reply = co_await SendJob(core, &envelope, &job, deadline, Duration{0});
   answer.Set(std::move(reply));
 }
 
@@ -43,7 +44,7 @@ Task<void> GiveBackElements(DispatchCore* core, ClientRequest envelope, CommandJ
   if (job.commands.empty()) co_return;
   job.wait.reset();
   job.transaction = true;
-  const ClientReply answer =
+  const SequencedReply answer =
       co_await SendJob(core, &envelope, &job, core->env.clock.Now() + kGiveBackBudget, Duration{0});
   if (answer.status.ok()) co_return;
   core->env.tracer.Event(Severity::kInfo, "GiveBackFailed", {{"why", std::string(answer.status.message())}});
@@ -149,29 +150,29 @@ Task<JobResult> BlockingRun::Try(WaitStep step) {
   NameJob(core_, &envelope);
   const CommandJob job = routed_.job;  // a leave may be prepared meanwhile
   const MonotonicTime sent = core_.env.clock.Now();
-  ClientReply reply = co_await SendJob(&core_, &envelope, &job, call_.deadline(), call_.TakeWaited());
+  SequencedReply reply = co_await SendJob(&core_, &envelope, &job, call_.deadline(), call_.TakeWaited());
   if (!reply.status.ok()) reply = co_await HoldJob(&call_, envelope, &job, sent, std::move(reply));
   const bool may_have_written = routed_.writes && reply.outcome != MutationOutcome::kNotApplied;
   // The reason for the stop decides the reply.
   const bool stopped = step != WaitStep::kFirst && (wait_->reason() != ClientWait::Reason::kNone || IsDisplaced());
   if (stopped && !reply.status.ok() && !may_have_written) co_return NotCalledYet();
-  co_return ResultOf(reply, may_have_written);
+  co_return ResultOf(std::move(reply), may_have_written);
 }
 
 Task<JobResult> BlockingRun::Listen(MonotonicTime until) {
   wait_->NoteWaiting();
   const Answer answer = listening_.emplace(SendAside(WaitStep::kListen));
-  const CompleteAt<std::optional<ClientReply>> over(core_.env.executor, answer, until, std::nullopt);
-  const std::optional<ClientReply> reply = co_await answer;
+  const CompleteAt<std::optional<SequencedReply>> over(core_.env.executor, answer, until, std::nullopt);
+  std::optional<SequencedReply> reply = co_await answer;
   listening_.reset();
   if (!reply.has_value() || IsDisplaced()) co_return NotCalledYet();
   if (reply->status.ok()) call_.RenewDeadline();
   const bool repeats = co_await call_.PauseToRepeat(reply->status);
-  co_return repeats ? NotCalledYet() : ResultOf(*reply, /*may_have_written=*/false);
+  co_return repeats ? NotCalledYet() : ResultOf(*std::move(reply), /*may_have_written=*/false);
 }
 
-JobResult BlockingRun::ResultOf(const ClientReply& reply, bool may_have_written) {
-  absl::StatusOr<JobResult> result = reply.status.ok() ? ResultOfJob(routed_.job, reply) : reply.status;
+JobResult BlockingRun::ResultOf(SequencedReply reply, bool may_have_written) {
+  absl::StatusOr<JobResult> result = ResultOfJob(routed_.job, &reply);
   if (result.ok() && result->replies.empty()) result = absl::DataLossError("the sequencer has sent no reply");
   if (!result.ok()) return {.replies = {call_.Fail(result.status(), may_have_written)}};
   if (!result->wait.has_value()) call_.NoteProgress(result->exclusive);

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "coordinator/commands/job_sending.h"
+#include "coordinator/commands/job_waves.h"
 #include "core/runtime/client_wait.h"
 
 namespace henge {
@@ -25,12 +25,12 @@ class BlockingRun {
   Task<std::optional<std::string>> Run();
 
  private:
-  using Answer = Completion<std::optional<ClientReply>>;
+  using Answer = Completion<std::optional<SequencedReply>>;
 
   // Each result has `wait`, or else the command's reply.
   Task<JobResult> Try(WaitStep step);
   Task<JobResult> Listen(MonotonicTime until);
-  JobResult ResultOf(const ClientReply& reply, bool may_have_written);
+  JobResult ResultOf(SequencedReply reply, bool may_have_written);
   // Passes the command's reply on, or gives back what it has taken. `at_once`: it has not kept its client waiting.
   Task<std::string> Deliver(std::string reply, bool at_once);
 

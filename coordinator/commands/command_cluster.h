@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <string_view>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
@@ -24,8 +26,8 @@ class CommandCluster {
  public:
   virtual ~CommandCluster() = default;
 
-  // As Coordinator::Handle, at the shard of the request's key.
-  virtual void SendJob(ClientRequest request, Duration waited, Coordinator::ReplyFn reply) = 0;
+  // As Coordinator::HandleJob, at the shard of the call's key. Its request has been in this node since `entered_at`.
+  virtual void SendJob(SequencedCallPtr call, MonotonicTime entered_at, JobDone done) = 0;
   virtual void Scan(ScanQuery query, ScanCoordinator::Done done) = 0;
   virtual void CountKeys(BucketId bucket, KeyCensus::Done done) = 0;
   virtual void AskCaches(CacheQuestion question, CacheCensus::Done done) = 0;
@@ -41,6 +43,7 @@ struct DispatchCore {
   RingPtr ring;
   bool draining = false;
   HotKeys hot_keys = {};
+  std::vector<std::string_view> keys = {};  // of some commands, within one step; kept for its memory
   // Of the blocking commands, as in JobWait:
   uint64_t wait_sender = 0;
   uint64_t last_wait = 0;

@@ -98,17 +98,18 @@ ClientReply CommandDispatcher::Refused(const ClientRequest& request, absl::Statu
 Task<void> CommandDispatcher::ServeOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply) {
   const RingPtr ring = core_.ring;
   const auto wall_ms = [this] { return core_.env.clock.WallNow().time_since_epoch().count(); };
-  OperationPlace place{*ring->state().FindBucket(request.bucket), ring->cluster(), wall_ms(), ring->state().replicas};
+  OperationPlace place{*ring->state().FindBucket(request.bucket), ring->cluster(), wall_ms(), ring->state().replicas,
+                       ring->state().level};
   absl::StatusOr<CommandJob> job = JobOfOperation(request, place);
   if (!job.ok()) co_return reply(Refused(request, job.status()));
   const ClientRequest envelope = EnvelopeOfOperation(request, place.bucket);
   const MonotonicTime deadline = CommandDeadline(core_, request.budget, waited);
   std::vector<std::string> replies;
-  ClientReply answer;
+  SequencedReply answer;
   // A sequencer may answer the commands of a get in several steps.
   for (bool more = true; more;) {
     answer = co_await SendJob(&core_, &envelope, &*job, deadline, std::exchange(waited, Duration{0}));
-    absl::StatusOr<JobResult> result = answer.status.ok() ? ResultOfJob(*job, answer) : answer.status;
+    absl::StatusOr<JobResult> result = ResultOfJob(*job, &answer);
     if (!result.ok() || result->replies.empty()) break;
     job->commands.erase(job->commands.begin(), job->commands.begin() + std::ssize(result->replies));
     std::ranges::move(result->replies, std::back_inserter(replies));
@@ -121,7 +122,7 @@ Task<void> CommandDispatcher::ServeOperation(ClientRequest request, Duration wai
     NoteEarlierAttempt(&answer);
   }
   answer.facts.typed = true;
-  reply(std::move(answer));
+  reply(std::move(static_cast<ClientReply&>(answer)));
 }
 
 }  // namespace henge

@@ -38,11 +38,6 @@ size_t BytesOfWords(const CommandWords& words) {
   return bytes;
 }
 
-bool MaySplit(const CommandSpec& spec) {
-  constexpr std::string_view kNames[] = {"mget", "mset", "del", "unlink", "exists", "touch"};
-  return std::ranges::count(kNames, spec.name) > 0;
-}
-
 std::vector<CommandPart> SplitCommand(const Bucket& bucket, const CommandSpec& spec, CommandWords words) {
   const auto step = static_cast<size_t>(spec.keys.step);
   std::vector<CommandPart> parts;
@@ -79,8 +74,18 @@ std::string JoinReplies(const CommandSpec& spec, std::span<const CommandPart> pa
   }
   std::string joined;
   ReplyWriter out(protocol, &joined);
-  lists ? out.Array(values.size()) : out.Integer(static_cast<int64_t>(sum));
-  for (const std::optional<std::string>& value : values) value.has_value() ? out.Bulk(*value) : out.Null();
+  if (!lists) {
+    out.Integer(static_cast<int64_t>(sum));
+    return joined;
+  }
+  out.Array(values.size());
+  for (const std::optional<std::string>& value : values) {
+    if (value.has_value()) {
+      out.Bulk(*value);
+    } else {
+      out.Null();
+    }
+  }
   return joined;
 }
 

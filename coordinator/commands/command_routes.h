@@ -31,9 +31,7 @@ struct CommandPart {
   std::vector<size_t> places = {};  // of its keys among all keys
 };
 
-// MGET, MSET, DEL, UNLINK, EXISTS and TOUCH.
-bool MaySplit(const CommandSpec& spec);
-// `words` have passed CheckWords. Empty if a key lacks its value.
+// For a command with the trait kSplits. `words` have passed CheckWords. Empty if a key lacks its value.
 std::vector<CommandPart> SplitCommand(const Bucket& bucket, const CommandSpec& spec, CommandWords words);
 // The reply of the whole command, from those of its parts. None of them is an error.
 std::string JoinReplies(const CommandSpec& spec, std::span<const CommandPart> parts,

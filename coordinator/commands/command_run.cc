@@ -9,8 +9,7 @@
 #include "coordinator/commands/blocking_run.h"
 #include "coordinator/commands/command_routes.h"
 #include "coordinator/commands/database_commands.h"
-#include "coordinator/commands/job_sending.h"
-#include "core/model/messages/blocking_words.h"
+#include "coordinator/commands/job_waves.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 
@@ -19,6 +18,11 @@ namespace {
 
 const CommandSpec* SpecOfWords(const CommandWords& words) {
   return words.empty() ? nullptr : FindKeyCommand(words.front());
+}
+
+bool Blocks(const CommandWords& words) {
+  const CommandSpec* const spec = SpecOfWords(words);
+  return spec != nullptr && spec->Blocks(words);
 }
 
 bool IsDatabaseNumber(int number) { return number >= 0 && number < kRedisDatabases; }
@@ -44,10 +48,9 @@ Task<CommandReply> CommandRun::Run() {
     co_return std::move(call_.reply());
   }
   if (commands.empty()) commands.emplace_back();
-  call_.reply().replies.reserve(commands.size());
   while (next() < commands.size() && reply_bytes_ < kRequestReplyBytesMax && !wait_failed_) {
     // A wait must not hold back the replies before it.
-    if (next() > 0 && WaitTimeOf(commands[next()]).has_value()) break;
+    if (next() > 0 && Blocks(commands[next()])) break;
     FindBucket();
     std::vector<Routed> plain = PlainCommands();
     if (plain.empty()) {
@@ -65,6 +68,15 @@ Task<CommandReply> CommandRun::Run() {
 void CommandRun::Answer(std::string reply) {
   reply_bytes_ += reply.size();
   call_.reply().replies.push_back(std::move(reply));
+}
+
+void CommandRun::AnswerAll(std::vector<std::string> replies) {
+  if (next() > 0) {
+    for (std::string& reply : replies) Answer(std::move(reply));
+    return;
+  }
+  for (const std::string& reply : replies) reply_bytes_ += reply.size();
+  call_.reply().replies = std::move(replies);
 }
 
 void CommandRun::FindBucket() {
@@ -107,7 +119,8 @@ std::vector<CommandRun::Routed> CommandRun::PlainCommands() {
   // A command for administrators goes to the audit log.
   const Role role = std::min(call_.rights().RoleIn(bucket_->name), Role::kWrite);
   plain.reserve(std::min(request_.commands.size() - next(), kWaveCommandsMax));
-  std::vector<std::string_view> keys;
+  std::vector<std::string_view>& keys = call_.core().keys;
+  keys.clear();
   size_t bytes = 0;
   bool one_route = true;
   for (size_t i = next(); i < request_.commands.size(); ++i) {
@@ -115,7 +128,7 @@ std::vector<CommandRun::Routed> CommandRun::PlainCommands() {
     const CommandSpec* spec = SpecOfWords(words);
     if (spec == nullptr || std::max(spec->role, Role::kRead) > role || CheckWords(spec, words).has_value()) break;
     bytes += BytesOfWords(words);
-    if (bytes > kSharedJobBytesMax || FindDatabaseCommand(*spec) != nullptr || WaitTimeOf(words).has_value()) break;
+    if (bytes > kSharedJobBytesMax || FindDatabaseCommand(*spec) != nullptr || spec->Blocks(words)) break;
     if (!bucket_->home.has_value()) {
       keys.clear();
       AppendKeys(*spec, words, &keys);
@@ -134,8 +147,10 @@ Task<void> CommandRun::RunInOneJob(std::vector<Routed> commands) {
   RoutedJob routed{std::string(commands.front().route), call_.JobIn(*bucket_)};
   routed.job.commands.reserve(commands.size());
   for (size_t i = 0; i < commands.size(); ++i) routed.Add(*commands[i].spec, std::move(request_.commands[next() + i]));
-  co_await AdvanceJob(&call_, bucket_, &routed);
-  for (std::string& reply : routed.replies) Answer(std::move(reply));
+  JobWave wave(call_, *bucket_, {&routed, 1}, JobWave::Goal::kFirstReplies);
+  const Completion<bool> ended = wave.Run();
+  co_await ended;
+  AnswerAll(std::move(routed.replies));
   std::ranges::move(routed.job.commands, request_.commands.begin() + static_cast<std::ptrdiff_t>(next()));
 }
 
@@ -151,6 +166,7 @@ Task<void> CommandRun::RunInWave(std::vector<Routed> commands) {
     job->Add(*commands[i].spec, std::move(request_.commands[next() + i]));
   }
   co_await RunWave(&call_, bucket_, &jobs);
+  call_.reply().replies.reserve(request_.commands.size());
   for (const auto& [job, place] : places) Answer(std::move(jobs[job].replies[place]));
 }
 
@@ -181,13 +197,13 @@ Task<void> CommandRun::RunAlone() {
   const std::optional<std::string_view> route = SharedRoute(*bucket_, keys);
   if (const DatabaseCommand command = FindDatabaseCommand(*spec); command != nullptr) {
     Answer(co_await command(&call_, bucket_, &words));
-  } else if (route.has_value() && WaitTimeOf(words).has_value()) {
+  } else if (route.has_value() && spec->Blocks(words)) {
     const Routed blocking{spec, *route};
     co_await RunBlocking(blocking);
   } else if (route.has_value()) {
     std::vector<Routed> only(1, {spec, *route});
     co_await RunInOneJob(std::move(only));
-  } else if (MaySplit(*spec)) {
+  } else if (spec->Has(CommandSpec::kSplits)) {
     Answer(co_await RunInParts(&call_, bucket_, spec, std::move(words)));
   } else {
     Answer(CrossSlotReply(*bucket_));
@@ -224,10 +240,13 @@ Task<void> CommandRun::RunTransaction() {
   const std::optional<std::string_view> route = SharedRoute(*bucket_, keys);
   if (!route.has_value()) co_return Answer(CrossSlotReply(*bucket_));
   routed.route = *route;
+  routed.shares_read = false;
   routed.job.commands = std::move(request_.commands);
   routed.job.transaction = true;
   routed.job.watched = std::move(request_.watched);
-  co_await AdvanceJob(&call_, bucket_, &routed);
+  JobWave wave(call_, *bucket_, {&routed, 1}, JobWave::Goal::kFirstReplies);
+  const Completion<bool> ended = wave.Run();
+  co_await ended;
   Answer(std::move(routed.replies.front()));
 }
 

@@ -38,6 +38,7 @@ class CommandRun {
 
   size_t next() { return call_.reply().replies.size(); }
   void Answer(std::string reply);
+  void AnswerAll(std::vector<std::string> replies);
   void FindBucket();
   // Why there is no bucket for commands, unless it is a database that can be created.
   Task<absl::Status> OpenBucket();

@@ -9,7 +9,7 @@
 #include "commands/arguments.h"
 #include "commands/glob.h"
 #include "commands/reply_writer.h"
-#include "coordinator/commands/job_sending.h"
+#include "coordinator/commands/job_waves.h"
 #include "coordinator/commands/key_walk.h"
 #include "coordinator/commands/whole_cache.h"
 #include "core/model/types/stored_key.h"

@@ -2,10 +2,9 @@
 
 #include <algorithm>
 #include <chrono>
-#include <string_view>
 #include <utility>
 
-#include "commands/arguments.h"
+#include "commands/command_spec.h"
 #include "coordinator/commands/job_sending.h"
 #include "core/model/terms/job_failures.h"
 #include "core/runtime/timer_await.h"
@@ -19,12 +18,7 @@ constexpr Duration kHeldJobBeginTime = std::chrono::milliseconds(300);
 
 bool IsPassingReply(const ClientReply& reply) { return IsPassing(reply.status) || reply.retry_after_ms > 0; }
 
-bool AddsEachTime(const CommandWords& words) {
-  constexpr std::string_view kNames[] = {"incr",         "incrby",  "incrbyfloat", "decr",    "decrby", "hincrby",
-                                         "hincrbyfloat", "zincrby", "append",      "lpush",   "rpush",  "lpushx",
-                                         "rpushx",       "linsert", "xadd",        "bitfield"};
-  return std::ranges::any_of(kNames, [&words](std::string_view name) { return IsWord(words[0], name); });
-}
+bool AddsEachTime(const CommandWords& words) { return FindKeyCommand(words[0])->Has(CommandSpec::kAddsEachTime); }
 
 // Many clients repeat a command after a timeout of their own. So one that would add twice tells its doubt at once
 // (T40).
@@ -37,7 +31,7 @@ enum class PartitionService : uint8_t { kNone, kAlone, kMajority };
 Task<void> ProbePartition(DispatchCore* core, ClientRequest envelope, CommandJob job,
                           Completion<PartitionService> served) {
   const MonotonicTime deadline = core->env.clock.Now() + core->options.budget_default;
-  const ClientReply reply = co_await SendJob(core, &envelope, &job, deadline, Duration{0});
+  const SequencedReply reply = co_await SendJob(core, &envelope, &job, deadline, Duration{0});
   if (IsPassingReply(reply)) {
     served.Set(PartitionService::kNone);
   } else {
@@ -81,10 +75,10 @@ void NameJob(DispatchCore& core, ClientRequest* envelope) {
   if (IsMutation(envelope->op)) envelope->op_id = {core.env.random.Next64(), core.env.random.Next64()};
 }
 
-Task<ClientReply> HoldJob(DispatchCall* call, ClientRequest envelope, const CommandJob* job, MonotonicTime first_sent,
-                          ClientReply failure) {
+Task<SequencedReply> HoldJob(DispatchCall* call, ClientRequest envelope, const CommandJob* job,
+                             MonotonicTime first_sent, SequencedReply failure) {
   DispatchCore& core = call->core();
-  ClientReply reply = std::move(failure);
+  SequencedReply reply = std::move(failure);
   // The client of a cache has a better way than to wait.
   const Bucket* const bucket = core.ring->state().FindBucket(envelope.bucket);
   const bool holds = bucket != nullptr && !bucket->cache.has_value();

@@ -13,7 +13,7 @@ void NameJob(DispatchCore& core, ClientRequest* envelope);
 
 // `failure` is the reply to the job's first sending. Sends the job again whenever its partition answers, for as long as
 // the call may wait, and returns the last reply. The job takes effect at most once.
-Task<ClientReply> HoldJob(DispatchCall* call, ClientRequest envelope, const CommandJob* job, MonotonicTime first_sent,
-                          ClientReply failure);
+Task<SequencedReply> HoldJob(DispatchCall* call, ClientRequest envelope, const CommandJob* job,
+                             MonotonicTime first_sent, SequencedReply failure);
 
 }  // namespace henge

@@ -1,13 +1,13 @@
 #include "coordinator/commands/typed_operation.h"
 
 #include <algorithm>
-#include <iterator>
 #include <optional>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "commands/arguments.h"
+#include "commands/sdk_commands.h"
+#include "coordinator/commands/release_3_jobs.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/resp_value.h"
 #include "core/model/terms/key_commands.h"
@@ -15,23 +15,6 @@
 
 namespace henge {
 namespace {
-
-// ARGV: whether the key must have a value, that value, whether to persist it, and the command. Returns 1 if the command
-// ran, or else the value that is there.
-constexpr char kCompareScript[] =
-    "local value = redis.pcall('get', KEYS[1]) "
-    "if value ~= (ARGV[1] == '1' and ARGV[2]) then return value end "
-    "redis.call(unpack(ARGV, 4)) "
-    "if ARGV[3] == '1' then redis.call('persist', KEYS[1]) end "
-    "return 1";
-// ARGV: the delta, and the command for a new key. Returns the sum as text, since Lua's numbers have 53 bits.
-constexpr char kIncrementScript[] =
-    "local is_new = redis.call('exists', KEYS[1]) == 0 "
-    "local sum = redis.pcall('incrby', KEYS[1], ARGV[1]) "
-    "if type(sum) == 'table' then return sum end "
-    "sum = redis.call('get', KEYS[1]) "
-    "if is_new then redis.call(unpack(ARGV, 2)) end "
-    "return sum";
 
 bool SetsString(ClientOp op) { return op == ClientOp::kPut || op == ClientOp::kSet; }
 bool DeletesKey(ClientOp op) { return op == ClientOp::kDelete || op == ClientOp::kDeleteIf; }
@@ -89,32 +72,33 @@ CommandWords ExpiryCommand(const ClientRequest& request, const Bucket& bucket) {
   return {"pexpire", request.key, absl::StrCat(ttl_ms)};
 }
 
-CommandWords WithCommand(CommandWords script, CommandWords command) {
-  std::ranges::move(command, std::back_inserter(script));
-  return script;
+// The expiry of a new value, as the last words of its command. Without any, the bucket's TTL holds.
+CommandWords WithExpiry(CommandWords words, const ClientRequest& request, const Bucket& bucket) {
+  const uint64_t ttl_ms = request.ttl_ms.value_or(bucket.ttl_ms);
+  if (request.expires_at_ms != 0) {
+    words.insert(words.end(), {"pxat", absl::StrCat(request.expires_at_ms)});
+  } else if (ttl_ms != 0) {
+    words.insert(words.end(), {"px", absl::StrCat(ttl_ms)});
+  } else if (bucket.ttl_ms != 0) {
+    words.emplace_back("persist");
+  }
+  return words;
 }
 
 std::vector<CommandWords> WriteCommands(const ClientRequest& request, const Bucket& bucket) {
-  std::vector<CommandWords> commands = {{SetsString(request.op) ? "set" : "del", request.key}};
-  CommandWords& write = commands.front();
-  bool persists = false;
-  if (SetsString(request.op)) {
-    write.push_back(request.value);
-    const uint64_t ttl_ms = request.ttl_ms.value_or(bucket.ttl_ms);
-    if (request.expires_at_ms != 0) {
-      write.insert(write.end(), {"pxat", absl::StrCat(request.expires_at_ms)});
-    } else if (ttl_ms != 0) {
-      write.insert(write.end(), {"px", absl::StrCat(ttl_ms)});
-    } else {
-      persists = bucket.ttl_ms != 0;
-    }
-  }
+  const std::string& key = request.key;
   if (const KeyCondition condition = ConditionOfOperation(request); condition != KeyCondition::kNone) {
-    write = WithCommand({"eval", kCompareScript, "1", request.key, condition == KeyCondition::kValue ? "1" : "0",
-                         request.expected, persists ? "1" : "0"},
-                        std::move(write));
-  } else if (persists) {
-    commands.push_back({"persist", request.key});
+    const char* const test = condition == KeyCondition::kValue ? kSdkIfEqual : kSdkIfAbsent;
+    if (!SetsString(request.op)) return {{kSdkDeleteIf, key, test, request.expected}};
+    return {WithExpiry({kSdkSetIf, key, test, request.expected, request.value}, request, bucket)};
+  }
+  if (!SetsString(request.op)) return {{"del", key}};
+  std::vector<CommandWords> commands;
+  commands.push_back(WithExpiry({"set", key, request.value}, request, bucket));
+  // SET has no word for a value that is to outlast its bucket's TTL.
+  if (commands.front().size() == 4) {
+    commands.front().pop_back();
+    commands.push_back({"persist", key});
   }
   return commands;
 }
@@ -126,23 +110,24 @@ std::vector<CommandWords> CommandsOfOperation(const ClientRequest& request, cons
   if (request.op == ClientOp::kPersist) return {{"exists", key}, {"persist", key}};
   if (request.op == ClientOp::kTouch) return {ExpiryCommand(request, bucket)};
   if (request.op != ClientOp::kIncrement) return WriteCommands(request, bucket);
-  const std::string delta = absl::StrCat(request.delta);
-  if (request.expires_at_ms == 0 && !request.ttl_ms.has_value()) return {{"incrby", key, delta}};
-  return {WithCommand({"eval", kIncrementScript, "1", key, delta}, ExpiryCommand(request, bucket))};
+  CommandWords increment = {kSdkIncrement, key, absl::StrCat(request.delta)};
+  if (request.expires_at_ms == 0 && !request.ttl_ms.has_value()) return {std::move(increment)};
+  return {WithExpiry(std::move(increment), request, bucket)};
 }
 
+// An error reply begins with its code.
 absl::Status StatusOfErrorReply(const std::string& error) {
-  if (error.starts_with("WRONGTYPE")) {
+  const std::string_view code = std::string_view(error).substr(0, error.find(' '));
+  if (code == "WRONGTYPE") {
     return absl::FailedPreconditionError(
         "the key holds no string (WRONGTYPE): use the commands of its type, such as HGETALL");
   }
-  if (error.starts_with("OOM")) return absl::FailedPreconditionError(error);
-  if (error.starts_with(kNotAnInteger)) {
+  if (code == "OOM") return absl::FailedPreconditionError(error);
+  if (code == kSdkNoInteger) {
     return absl::FailedPreconditionError(
         "the key's value is no decimal integer of 64 bits, so nothing was added: put a number, or delete the key");
   }
-  if (absl::StrContains(error, "would overflow"))
-    return absl::OutOfRangeError("the sum doesn't fit 64 bits: nothing was added");
+  if (code == kSdkOverflow) return absl::OutOfRangeError("the sum doesn't fit 64 bits: nothing was added");
   return absl::InvalidArgumentError(error);
 }
 
@@ -162,12 +147,15 @@ void AnswerTypedGet(const ClientRequest& request, const OperationPlace& place, s
 }
 
 // An error means that nothing was written.
-absl::Status AnswerTypedMutation(const ClientRequest& request, RespValue value, ClientReply* reply) {
+absl::Status AnswerTypedMutation(const ClientRequest& request, const OperationPlace& place, RespValue value,
+                                 ClientReply* reply) {
   if (IsWatched(request) && value.kind == RespValue::Kind::kNull) {
     return absl::AbortedError("the key has changed since it was read, so nothing was written: read it again");
   }
   RespValue& first = value.elements.empty() ? value : value.elements.front();
-  if (first.kind == RespValue::Kind::kError) return StatusOfErrorReply(first.text);
+  if (first.kind == RespValue::Kind::kError) {
+    return StatusOfErrorReply(place.level < kLevelOfWholeBatches ? ErrorOfRelease3(first.text) : first.text);
+  }
   const KeyCondition condition = ConditionOfOperation(request);
   if (condition != KeyCondition::kNone && first.kind != RespValue::Kind::kInteger) {
     if (first.kind == RespValue::Kind::kNull) return absl::AbortedError("the key has no value: nothing was changed");
@@ -196,6 +184,7 @@ absl::StatusOr<CommandJob> JobOfOperation(const ClientRequest& request, const Op
   const bool mutates = IsMutation(request.op);
   CommandJob job{.databases = {{number, bucket.id, mutates ? Role::kWrite : Role::kRead, bucket.key_events}},
                  .commands = CommandsOfOperation(request, bucket)};
+  if (place.level < kLevelOfWholeBatches) job.commands.front() = CommandOfRelease3(std::move(job.commands.front()));
   if (IsWatched(request)) job.watched.push_back({number, request.key, static_cast<int64_t>(context.hlc_max)});
   job.transaction = IsWatched(request) || (mutates && job.commands.size() > 1);
   return job;
@@ -212,7 +201,7 @@ void AnswerOperation(const ClientRequest& request, const OperationPlace& place, 
     reply->status = absl::DataLossError("the sequencer's replies don't fit the request");
     reply->outcome = MutationOutcome::kUnknown;
   } else if (IsMutation(request.op)) {
-    reply->status = AnswerTypedMutation(request, std::move(values.front()), reply);
+    reply->status = AnswerTypedMutation(request, place, std::move(values.front()), reply);
     if (!reply->status.ok()) reply->outcome = MutationOutcome::kNotApplied;
   } else if (values.back().kind == RespValue::Kind::kError) {
     reply->status = StatusOfErrorReply(values.back().text);

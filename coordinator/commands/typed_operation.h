@@ -1,6 +1,6 @@
 // Turns a get, put or other operation on a key of a typed bucket into a job, and its replies into a ClientReply. Pure.
 //
-// Each mutation is one command, transaction or script, so that the sequencer runs it once for all attempts (T8). The
+// Each mutation is one command or transaction, so that the sequencer runs it once for all attempts (T8). The
 // context of a get holds the key's version for WATCH. Only a mutation with if_unchanged compares it.
 #pragma once
 
@@ -21,6 +21,7 @@ struct OperationPlace {
   ClusterId cluster;
   int64_t now_ms = 0;
   uint32_t owners = kReplicasDefault;
+  ReleaseLevel level = kKnownLevels.newest;  // of the cluster
 };
 
 // INVALID_ARGUMENT for what a typed bucket doesn't serve; OUT_OF_RANGE for an expiry that has passed.

@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "coordinator/commands/job_sending.h"
+#include "coordinator/commands/job_waves.h"
 #include "core/model/ring/slot.h"
 #include "core/model/terms/ballots.h"
 #include "core/model/types/stored_key.h"

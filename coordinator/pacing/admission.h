@@ -19,6 +19,7 @@ class Admission {
     ~Ticket() {
       if (admission_ != nullptr) admission_->Release(bytes_);
     }
+    static Ticket Refused() { return {nullptr, 0}; }
     // False for a request that was refused.
     bool admitted() const { return admission_ != nullptr; }
 

@@ -13,26 +13,39 @@ namespace {
 constexpr Duration kRepeatedWithin = std::chrono::microseconds(500);
 
 auto QuestionOfRead(const ClientRequest& read) {
-  return std::tie(read.op, read.bucket, read.key, read.value, read.context, read.op_id, read.patient, read.condition,
+  return std::tie(read.op, read.bucket, read.key, read.context, read.op_id, read.patient, read.condition,
                   read.consistency.has_quorum, read.consistency.quorum, read.consistency.mode);
 }
 
+bool AreEqualReads(SharedReads::Read a, SharedReads::Read b) {
+  // The operations are equal then, so both or none have a job.
+  return QuestionOfRead(*a.request) == QuestionOfRead(*b.request) && (a.job == nullptr || *a.job == *b.job);
+}
+
 // Larger replies have to wait for room at their connections, one by one.
-bool MayShareReply(const ClientReply& reply) {
+bool MayShareReply(const ClientReply& reply, const JobResult* result) {
   size_t bytes = 0;
   for (const std::string& value : reply.values) bytes += value.size();
+  for (size_t i = 0; result != nullptr && i < result->replies.size(); ++i) bytes += result->replies[i].size();
   return (reply.status.ok() || absl::IsNotFound(reply.status)) && bytes <= ReadBudget::kSmallRecordBytes;
 }
 
 }  // namespace
 
-uint64_t SharedReads::HashOf(const ClientRequest& request) {
+// Jobs that begin and end alike are nearly always equal, and Join() compares them whole.
+uint64_t SharedReads::HashOf(Read read) {
+  const ClientRequest& request = *read.request;
   if (request.op != ClientOp::kGet && !request.repeatable) return 0;
-  return Hash64(request.value, Hash64(request.key, Hash64(request.bucket)));
+  uint64_t hash = Hash64(request.key, Hash64(request.bucket));
+  if (read.job == nullptr || read.job->commands.empty()) return hash;
+  const std::vector<CommandWords>& commands = read.job->commands;
+  for (const std::string& word : commands.front()) hash = Hash64(word, hash);
+  if (commands.size() > 1) hash = Hash64(commands.back().back(), hash + commands.size());
+  return hash;
 }
 
-std::optional<Completion<SharedReads::Share>> SharedReads::Join(uint64_t hash, const ClientRequest& request,
-                                                                MonotonicTime now, MonotonicTime deadline) {
+std::optional<Completion<SharedReads::Share>> SharedReads::Join(uint64_t hash, Read read, MonotonicTime now,
+                                                                MonotonicTime deadline) {
   Recent& recent = recent_[hash % recent_.size()];
   if (recent.hash != hash) recent = {hash};
   if (now - std::exchange(recent.came, now) >= kRepeatedWithin || !recent.is_small) return std::nullopt;
@@ -43,8 +56,8 @@ std::optional<Completion<SharedReads::Share>> SharedReads::Join(uint64_t hash, c
       }
     });
   }
-  Group& group = waiting_->try_emplace(hash, Group{&request, deadline}).first->second;
-  if (QuestionOfRead(*group.question) != QuestionOfRead(request)) return std::nullopt;
+  Group& group = waiting_->try_emplace(hash, Group{read, deadline}).first->second;
+  if (!AreEqualReads(group.question, read)) return std::nullopt;
   Completion<Share> share = group.reads.emplace_back();
   // The one with the least time runs, so that no other waits beyond its own.
   if (deadline < group.deadline) {
@@ -54,11 +67,15 @@ std::optional<Completion<SharedReads::Share>> SharedReads::Join(uint64_t hash, c
   return share;
 }
 
-void SharedReads::End(uint64_t hash, Share share, const ClientReply& reply) {
-  const bool shares = MayShareReply(reply);
+void SharedReads::End(uint64_t hash, Share share, const ClientReply& reply, const JobResult* result) {
+  const bool shares = MayShareReply(reply, result);
   if (Recent& recent = recent_[hash % recent_.size()]; recent.hash == hash) recent.is_small = shares;
-  for (Completion<Share>& follower : share.followers)
-    follower.Set({shares ? std::make_unique<ClientReply>(reply) : nullptr});
+  for (Completion<Share>& follower : share.followers) {
+    Share copy;
+    if (shares) copy.reply = std::make_unique<SequencedReply>(SequencedReply{reply});
+    if (shares && result != nullptr) copy.reply->result = *result;
+    follower.Set(std::move(copy));
+  }
 }
 
 }  // namespace henge

@@ -13,7 +13,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/model/messages/messages.h"
+#include "core/model/messages/sequenced_request.h"
 #include "core/runtime/executor.h"
 #include "core/runtime/task.h"
 
@@ -23,19 +23,23 @@ class SharedReads {
  public:
   // The part of one read. Without a reply it has to run.
   struct Share {
-    std::unique_ptr<ClientReply> reply;
+    std::unique_ptr<SequencedReply> reply;
     std::vector<Completion<Share>> followers;
   };
 
   explicit SharedReads(Executor& loop) : loop_(loop) {}
 
+  // Both stay until the read's share has come.
+  struct Read {
+    const ClientRequest* request = nullptr;
+    const CommandJob* job = nullptr;  // of a kQuery
+  };
   // 0 for a request that must run by itself.
-  static uint64_t HashOf(const ClientRequest& request);
-  // None if it should run at once. `request` stays until the result has come.
-  std::optional<Completion<Share>> Join(uint64_t hash, const ClientRequest& request, MonotonicTime now,
-                                        MonotonicTime deadline);
-  // A read has run.
-  void End(uint64_t hash, Share share, const ClientReply& reply);
+  static uint64_t HashOf(Read read);
+  // None if it should run at once.
+  std::optional<Completion<Share>> Join(uint64_t hash, Read read, MonotonicTime now, MonotonicTime deadline);
+  // A read has run. `result` is that of a job.
+  void End(uint64_t hash, Share share, const ClientReply& reply, const JobResult* result = nullptr);
 
  private:
   struct Recent {
@@ -44,7 +48,7 @@ class SharedReads {
     bool is_small = false;  // its last reply could be shared
   };
   struct Group {
-    const ClientRequest* question = nullptr;
+    Read question;
     MonotonicTime deadline;                // the earliest
     std::vector<Completion<Share>> reads;  // the first one has that deadline
   };

@@ -38,7 +38,8 @@ inline constexpr ReleaseLevel kLevelOfTerms{3};
 // From this level on, holders keep a batch as a pending entry until a majority has it (T41). The other formats and
 // messages of typed buckets that 0.3 can't read wait for it, too.
 inline constexpr ReleaseLevel kLevelOfWholeBatches{4};
-// From this level on, the votes and jobs of a turn travel in lists, and a write names the record that it replaces (P44).
+// From this level on, the votes and jobs of a turn travel in lists, and a write names the record that it replaces
+// (P44).
 inline constexpr ReleaseLevel kLevelOfLists{4};
 
 // The levels of all releases up to this one, ascending.

@@ -38,7 +38,7 @@ struct MintResult {
   // The client's context joined with the new dot, if it covers no version that the client has not seen.
   std::optional<Context> next_context;
   std::optional<RecordBase> base;  // lets equal replicas store `object` without a read (P44)
-  std::shared_ptr<void> room;  // the share of a large `object` in a memory limit; to be held until the write ends
+  std::shared_ptr<void> room;      // the share of a large `object` in a memory limit; to be held until the write ends
 };
 
 class LocalReplica {

@@ -1,31 +1,44 @@
-// The sequencer on a coordinator's own shard. It serves the requests for linearizable buckets.
+// The sequencer on a coordinator's own shard. It serves the requests for linearizable and typed buckets.
 //
 // Implemented by sequencer/; called on the coordinator's loop.
 #pragma once
 
-#include <cstdint>
+#include <memory>
+#include <optional>
 
-#include "core/base/time.h"
-#include "core/model/messages/messages.h"
-#include "core/model/ring/record_key.h"
+#include "absl/functional/any_invocable.h"
+#include "core/model/messages/sequenced_request.h"
+#include "core/model/terms/key_commands.h"
 #include "core/runtime/task.h"
 
 namespace henge {
 
-// A request that has passed CheckCommand (core/model/terms/key_commands.h).
-struct SequencedRequest {
-  ClientRequest request;
-  RecordKey key;
-  MonotonicTime deadline;
-  int hops = 0;  // how often it has been forwarded
+// One request from its arrival at a node to its reply, over all its attempts. Each layer gets a pointer to it, so a job
+// is neither copied nor encoded within its node. It belongs to the loop of its partition until it has its reply. From
+// then on its sender may take the job and the reply.
+struct SequencedCall : SequencedRequest {
+  SequencedReply reply;
+
+  // The rest is the sequencer's.
+  OpId write_id;
+  // Set if an attempt may have been applied, here or before the request came: none was sent earlier (T8).
+  std::optional<MonotonicTime> first_sent;
+  bool in_doubt = false;     // an attempt of this node may have been applied
+  bool maybe_alone = false;  // an attempt that may have been applied was allowed to run without a term (T7)
+  std::optional<Completion<CommandResult>> turn;  // of the attempt that waits for its linearizable key
 };
+using SequencedCallPtr = std::shared_ptr<SequencedCall>;
+
+// Runs once a job has its reply.
+using JobDone = absl::AnyInvocable<void(SequencedCall&)>;
 
 class LocalSequencer {
  public:
   virtual ~LocalSequencer() = default;
 
-  // Runs the request here, or at the owner that holds the term. Ends by the deadline.
-  virtual Task<ClientReply> Serve(SequencedRequest request) = 0;
+  // Runs the request here, or at the owner that holds the term, and fills in its reply by the deadline. The request has
+  // passed CheckCommand (core/model/terms/key_commands.h), unless its bucket is typed.
+  virtual Task<void> Serve(SequencedCallPtr call) = 0;
 };
 
 }  // namespace henge

@@ -116,6 +116,8 @@ class Completion {
     return true;
   }
   bool is_set() const { return state_->value.has_value() || state_->taken; }
+  // Whether a coroutine waits for it now, so that its frame is alive.
+  bool is_awaited() const { return state_->waiter != nullptr; }
 
   auto operator co_await() const {
     struct Awaiter {

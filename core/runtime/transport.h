@@ -25,7 +25,7 @@ class Transport {
   //   DEADLINE_EXCEEDED: no answer by `deadline` (up to a timer's grain later; the request may have run);
   //   RESOURCE_EXHAUSTED: the bounded queue to this peer is full (not sent). That is a failure of the replica, not
   //   of the client (P39).
-  // Loop only.
+  // Only for a ListRequest it runs before that, too: for each ListReply that is not the last. Loop only.
   virtual void Call(MemberId to, PeerRequest request, MonotonicTime deadline, Callback done) = 0;
 
   // Whether there is a connection to `to`. If not, a call at this instant fails and is never sent. A transport that
@@ -40,7 +40,8 @@ class PeerHandler {
 
   virtual ~PeerHandler() = default;
 
-  // `reply` is called exactly once, on the loop, now or later. `deadline` is the caller's, by this node's clock.
+  // `reply` is called exactly once, on the loop, now or later. `deadline` is the caller's, by this node's clock. The
+  // answer to a ListRequest may have parts before its last one.
   virtual void Handle(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply) = 0;
 };
 

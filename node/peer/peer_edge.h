@@ -36,9 +36,12 @@ class PeerEdge {
     std::shared_ptr<ReplyStream> stream;
     uint64_t id = 0;
     int64_t bytes = 0;
+    int64_t items = 1;  // that have no answer yet
   };
 
   void Answer(uint32_t place, absl::StatusOr<PeerReply>&& reply);
+  // `answered`: the share of the call that this reply ends.
+  void Send(const Waiting& answered, absl::StatusOr<PeerReply>&& reply);
   // Returns a message that holds until the next call.
   v1::PeerAnswer& Encode(absl::StatusOr<PeerReply>&& reply, uint64_t id);
 

@@ -81,8 +81,8 @@ void PeerSession::TakeCalls(v1::PeerFrame* frame, const std::shared_ptr<ReplyStr
     }
     auto& list = by_shard[PartitionOfRequest(*request).value() % by_shard.size()];
     if (list.empty()) list.reserve(frame->calls_size());
+    calls += ItemsOfRequest(*request);
     list.push_back({call.id(), now + BudgetFromWire(call.budget_us()), size, *std::move(request)});
-    ++calls;
     bytes += size;
   }
   stream->AddInFlight(calls, bytes);

@@ -23,6 +23,7 @@ class PendingCalls {
     MonotonicTime deadline;
     uint64_t stream = 0;  // the connection that it was sent on; 0 = not sent yet
     uint32_t generation = 1;
+    uint32_t items = 1;  // that have no answer yet
     uint16_t peer = 0;
     uint8_t kind = 0;  // the alternative of PeerRequest
     bool used = false;
@@ -32,7 +33,7 @@ class PendingCalls {
 
   size_t size() const { return calls_.size() - free_.size(); }
 
-  uint64_t Add(int peer, size_t kind, MonotonicTime deadline, Transport::Callback done) {
+  uint64_t Add(int peer, size_t kind, uint32_t items, MonotonicTime deadline, Transport::Callback done) {
     uint32_t place;
     if (free_.empty()) {
       place = static_cast<uint32_t>(calls_.size());
@@ -45,6 +46,7 @@ class PendingCalls {
     call.done = std::move(done);
     call.deadline = deadline;
     call.stream = 0;
+    call.items = items;
     call.peer = static_cast<uint16_t>(peer);
     call.kind = static_cast<uint8_t>(kind);
     call.used = true;

@@ -59,8 +59,8 @@ void ShardTransport::Call(MemberId to, PeerRequest request, MonotonicTime deadli
     ++peers_[peer].figures->failures;
     return FailLater(std::move(done), std::move(refusal));
   }
-  const uint64_t id = pending_.Add(peer, request.index(), deadline, std::move(done));
-  ++peers_[peer].under_way;
+  const uint64_t id = pending_.Add(peer, request.index(), ItemsOfRequest(request), deadline, std::move(done));
+  peers_[peer].under_way += ItemsOfRequest(request);
   Encode(peer, id, std::move(request), budget);
   ArmSweep(deadline);
 }
@@ -88,8 +88,8 @@ void ShardTransport::FailLater(Callback done, absl::Status why) {
 
 void ShardTransport::Encode(int peer, uint64_t id, PeerRequest&& request, Duration budget) {
   Outgoing& out = peers_[peer].out;
-  if (auto* forward = std::get_if<ForwardRequest>(&request); forward != nullptr && forward->request.valid_until) {
-    forward->request.valid_until = peers_[peer].link->PeerTimeAt(*forward->request.valid_until);
+  if (std::optional<MonotonicTime>* const until = ValidityOfRequest(request); until != nullptr && until->has_value()) {
+    *until = peers_[peer].link->PeerTimeAt(**until);
   }
   v1::PeerCall& message = scratch_[request.index()];
   PeerRequestToProto(std::move(request), budget, &message);
@@ -150,8 +150,21 @@ void ShardTransport::Complete(uint64_t id, absl::StatusOr<PeerReply>&& reply) {
   if (reply.ok() && reply->index() != call->kind) {
     reply = absl::InternalError("a peer's answer is of another kind than the call");
   }
+  if (EarlyPartOf(reply) != nullptr) return TakePart(id, std::move(reply));
   Transport::Callback done = Take(call, reply.ok());
   done(std::move(reply));
+}
+
+// The callback may make further calls, which move this one in the table. It can't end any.
+void ShardTransport::TakePart(uint64_t id, absl::StatusOr<PeerReply>&& part) {
+  PendingCalls::Call& call = *pending_.Find(id);
+  if (call.stream == 0) return;  // the peer can't have got it yet
+  const auto answered = static_cast<uint32_t>(std::min<size_t>(EarlyPartOf(part)->answers.size(), call.items - 1));
+  call.items -= answered;
+  peers_[call.peer].under_way -= answered;
+  Callback done = std::move(call.done);
+  done(std::move(part));
+  pending_.Find(id)->done = std::move(done);
 }
 
 void ShardTransport::PostBroken(int peer, uint64_t stream, absl::Status why) {
@@ -166,7 +179,7 @@ void ShardTransport::PostBroken(int peer, uint64_t stream, absl::Status why) {
 }
 
 Transport::Callback ShardTransport::Take(PendingCalls::Call* call, bool ok) {
-  --peers_[call->peer].under_way;
+  peers_[call->peer].under_way -= call->items;
   if (!ok) ++peers_[call->peer].figures->failures;
   return pending_.Take(call);
 }

@@ -57,7 +57,7 @@ class ShardTransport : public Transport {
     std::shared_ptr<PeerLink> link;  // null: no peer has this number
     std::shared_ptr<PeerFigures> figures;
     Outgoing out;
-    uint64_t under_way = 0;  // calls
+    uint64_t under_way = 0;  // calls, and items of lists
   };
 
   void SetPeer(int index, std::shared_ptr<PeerLink> link, std::shared_ptr<PeerFigures> figures);
@@ -66,6 +66,7 @@ class ShardTransport : public Transport {
   void FailLater(Callback done, absl::Status why);
   void Encode(int peer, uint64_t id, PeerRequest&& request, Duration budget);
   void Complete(uint64_t id, absl::StatusOr<PeerReply>&& reply);
+  void TakePart(uint64_t id, absl::StatusOr<PeerReply>&& part);
   void Flush();
   void SendTo(int peer);
   Callback Take(PendingCalls::Call* call, bool ok);

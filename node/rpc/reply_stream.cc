@@ -78,17 +78,18 @@ bool ReplyStream::HasRoom() const {
          calls_in_flight_.load(std::memory_order_acquire) <= limits_.calls_to_pause;
 }
 
-std::string& ReplyGatherer::Add(const std::shared_ptr<ReplyStream>& stream, int64_t call_bytes, size_t reply_bytes) {
+std::string& ReplyGatherer::Add(const std::shared_ptr<ReplyStream>& stream, int64_t call_bytes, size_t reply_bytes,
+                                int64_t calls) {
   // Nearly always the stream of the last reply, or one of a few.
   for (size_t i = dirty_.size(); i > 0; --i) {
     Dirty& dirty = dirty_[i - 1];
     if (dirty.stream != stream) continue;
-    ++dirty.calls;
+    dirty.calls += calls;
     dirty.bytes += call_bytes;
     return stream->FragmentFor(shard_, reply_bytes);
   }
   if (dirty_.empty()) loop_.AtTurnEnd(TurnPhase::kSend, [this] { Flush(); });
-  dirty_.push_back({stream, 1, call_bytes});
+  dirty_.push_back({stream, calls, call_bytes});
   if (!buffers_.empty()) {
     stream->LendBuffer(shard_, std::move(buffers_.back()));
     buffers_.pop_back();

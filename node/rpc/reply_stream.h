@@ -114,8 +114,10 @@ class ReplyGatherer {
  public:
   ReplyGatherer(Executor& loop, int shard) : loop_(loop), shard_(shard) {}
 
-  // The fragment to which a reply of `reply_bytes` on `stream` must be appended. It answers one call of `call_bytes`.
-  std::string& Add(const std::shared_ptr<ReplyStream>& stream, int64_t call_bytes, size_t reply_bytes);
+  // The fragment to which a reply of `reply_bytes` on `stream` must be appended. It answers `calls` of
+  // `call_bytes`.
+  std::string& Add(const std::shared_ptr<ReplyStream>& stream, int64_t call_bytes, size_t reply_bytes,
+                   int64_t calls = 1);
 
  private:
   struct Dirty {

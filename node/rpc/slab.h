@@ -22,6 +22,8 @@ class Slab {
     return place;
   }
 
+  T& operator[](uint32_t place) { return values_[place]; }
+
   T Take(uint32_t place) {
     T value = std::exchange(values_[place], T{});
     free_.push_back(place);

@@ -10,6 +10,7 @@ namespace henge {
 CommandLink::CommandLink(Node& node, int shard)
     : node_(node),
       shard_(shard),
+      crossings_(static_cast<size_t>(node.shard_count())),
       dispatcher_(node.options_.coordinator, node.environment_.shards[shard], *this, node.ring()) {}
 
 template <class Result>
@@ -19,15 +20,38 @@ absl::AnyInvocable<void(Result)> CommandLink::Back(absl::AnyInvocable<void(Resul
   };
 }
 
-void CommandLink::SendJob(ClientRequest request, Duration waited, Coordinator::ReplyFn reply) {
-  const int index = node_.ShardOfPartition(PartitionOf(request.key));
-  Shard& shard = node_.shard(index);
-  const MonotonicTime entered_at = node_.shard(shard_).now() - waited;
-  if (index == shard_) return shard.Coordinate(std::move(request), entered_at, std::move(reply));
-  node_.executor(index).Post(
-      [&shard, entered_at, request = std::move(request), back = Back(std::move(reply))]() mutable {
-        shard.Coordinate(std::move(request), entered_at, std::move(back));
-      });
+void CommandLink::SendJob(SequencedCallPtr call, MonotonicTime entered_at, JobDone done) {
+  const int index = crossings_.size() == 1 ? shard_ : node_.ShardOfPartition(PartitionOf(call->request.key));
+  if (index == shard_) return node_.shard(index).CoordinateJob(std::move(call), entered_at, std::move(done));
+  std::vector<CrossingJob>& outgoing = crossings_[index].outgoing;
+  outgoing.push_back({std::move(call), entered_at, std::move(done)});
+  if (outgoing.size() > 1) return;
+  node_.executor(shard_).AtTurnEnd(TurnPhase::kRead, [this, index] {
+    node_.executor(index).Post([this, index, jobs = std::exchange(crossings_[index].outgoing, {})]() mutable {
+      ServeCrossed(index, std::move(jobs));
+    });
+  });
+}
+
+void CommandLink::ServeCrossed(int shard, std::vector<CrossingJob> jobs) {
+  for (CrossingJob& job : jobs) {
+    SequencedCallPtr call = job.call;
+    const MonotonicTime entered_at = job.entered_at;
+    node_.shard(shard).CoordinateJob(
+        std::move(call), entered_at,
+        [this, shard, job = std::move(job)](const SequencedCall&) mutable { ReturnSoon(shard, std::move(job)); });
+  }
+}
+
+void CommandLink::ReturnSoon(int shard, CrossingJob job) {
+  std::vector<CrossingJob>& ended = crossings_[shard].ended;
+  ended.push_back(std::move(job));
+  if (ended.size() > 1) return;
+  node_.executor(shard).AtTurnEnd(TurnPhase::kSend, [this, shard] {
+    node_.executor(shard_).Post([jobs = std::exchange(crossings_[shard].ended, {})]() mutable {
+      for (CrossingJob& one : jobs) one.done(*one.call);
+    });
+  });
 }
 
 void CommandLink::Scan(ScanQuery query, ScanCoordinator::Done done) {

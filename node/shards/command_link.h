@@ -3,6 +3,8 @@
 // Owned by the node; used on that shard's loop.
 #pragma once
 
+#include <vector>
+
 #include "coordinator/commands/command_dispatcher.h"
 
 namespace henge {
@@ -15,19 +17,34 @@ class CommandLink : public CommandCluster {
 
   CommandDispatcher& dispatcher() { return dispatcher_; }
 
-  void SendJob(ClientRequest request, Duration waited, Coordinator::ReplyFn reply) override;
+  void SendJob(SequencedCallPtr call, MonotonicTime entered_at, JobDone done) override;
   void Scan(ScanQuery query, ScanCoordinator::Done done) override;
   void CountKeys(BucketId bucket, KeyCensus::Done done) override;
   void AskCaches(CacheQuestion question, CacheCensus::Done done) override;
   void CreateDatabase(int number, absl::AnyInvocable<void(absl::Status)> done) override;
 
  private:
+  struct CrossingJob {
+    SequencedCallPtr call;
+    MonotonicTime entered_at;
+    JobDone done;
+  };
+  // The jobs of one turn cross to another shard together, and those that end in one turn there come back together.
+  struct Crossing {
+    std::vector<CrossingJob> outgoing;  // of this shard's loop
+    std::vector<CrossingJob> ended;     // of the other one's
+  };
+
+  // Both run on the loop of `shard`.
+  void ServeCrossed(int shard, std::vector<CrossingJob> jobs);
+  void ReturnSoon(int shard, CrossingJob job);
   // A callback for another loop, which runs `done` on this one.
   template <class Result>
   absl::AnyInvocable<void(Result)> Back(absl::AnyInvocable<void(Result)> done);
 
   Node& node_;
   const int shard_;
+  std::vector<Crossing> crossings_;  // by shard
   CommandDispatcher dispatcher_;
 };
 

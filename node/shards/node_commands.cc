@@ -32,6 +32,16 @@ Task<KeyTotals> CountKeysHere(Node* node, const NodeEnvironment* environment, Bu
   co_return KeyTotals();
 }
 
+// Each part of the answer goes back to the loop of `home`.
+void ServeListElsewhere(Node* node, int home, MemberId from, ListRequest list, MonotonicTime deadline,
+                        PeerHandler::ReplyFn reply) {
+  auto back = [&loop = node->executor(home),
+               reply = std::make_shared<PeerHandler::ReplyFn>(std::move(reply))](absl::StatusOr<PeerReply> part) {
+    loop.Post([reply, part = std::move(part)]() mutable { (*reply)(std::move(part)); });
+  };
+  node->HandlePeer(from, std::move(list), deadline, std::move(back));
+}
+
 }  // namespace
 
 void Node::StartCommands() {
@@ -41,6 +51,7 @@ void Node::StartCommands() {
   for (int i = 0; i < shard_count(); ++i) {
     command_links_.push_back(std::make_unique<CommandLink>(*this, i));
     shard(i).UseDispatcher(&command_links_.back()->dispatcher());
+    shard(i).UseOtherShards(std::bind_front(&ServeListElsewhere, this, i));
   }
   CommandLink& link = *command_links_.front();
   scans_->ReadBusyHashesWith([&link](std::string bucket, std::string key, Duration budget) {

@@ -200,31 +200,65 @@ void Shard::HandleCommands(Pass<CommandRequest>&& pass, absl::AnyInvocable<void(
 void Shard::Coordinate(ClientRequest&& request, MonotonicTime entered_at, Coordinator::ReplyFn reply,
                        ReplyOutlet* outlet) {
   const MonotonicTime now = clock_.Now();
+  if (WantsSample(request, now)) {
+    reply = [this, op = request.op, now, reply = std::move(reply)](ClientReply answer) mutable {
+      NoteSample(op, now);
+      reply(std::move(answer));
+    };
+  }
+  coordinator_->Handle(std::move(request), Via::kClient, std::move(reply), now - entered_at, outlet);
+}
+
+void Shard::CoordinateJob(SequencedCallPtr call, MonotonicTime entered_at, JobDone done) {
+  const MonotonicTime now = clock_.Now();
+  if (WantsSample(call->request, now)) {
+    done = [this, now, done = std::move(done)](SequencedCall& ended) mutable {
+      NoteSample(ended.request.op, now);
+      done(ended);
+    };
+  }
+  coordinator_->HandleJob(std::move(call), Via::kClient, std::move(done), now, now - entered_at);
+}
+
+bool Shard::WantsSample(const ClientRequest& request, MonotonicTime now) {
   bool sampled = false;
   for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_, &dropping_budget_}) {
     sampled |= budget->WantsSample(now);
   }
   // The wait for a lock or a key says nothing about the load.
-  if (sampled && request.op != ClientOp::kLock && !request.wait) {
-    reply = Sampled(std::move(reply), IsMutation(request.op) ? ForegroundKind::kWrite : ForegroundKind::kRead);
-  }
-  coordinator_->Handle(std::move(request), Via::kClient, std::move(reply), now - entered_at, outlet);
+  return sampled && request.op != ClientOp::kLock && !request.wait;
 }
 
-// Shows the budget of the background work how long clients wait.
-Coordinator::ReplyFn Shard::Sampled(Coordinator::ReplyFn reply, ForegroundKind kind) {
-  return [this, kind, start = clock_.Now(), reply = std::move(reply)](ClientReply answer) mutable {
-    const MonotonicTime now = clock_.Now();
-    for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_, &dropping_budget_}) {
-      budget->ObserveForeground(now - start, now, kind);
-    }
-    const bool yielded = std::exchange(background_yields_, background_.yielding());
-    if (!yielded && background_yields_) {
-      tracer_.Event(Severity::kDebug, "BackgroundYields",
-                    {{"bytes_per_second", static_cast<uint64_t>(background_.rate())}});
-    }
-    reply(std::move(answer));
-  };
+void Shard::NoteSample(ClientOp op, MonotonicTime begun) {
+  const MonotonicTime now = clock_.Now();
+  for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_, &dropping_budget_}) {
+    budget->ObserveForeground(now - begun, now, IsMutation(op) ? ForegroundKind::kWrite : ForegroundKind::kRead);
+  }
+  const bool yielded = std::exchange(background_yields_, background_.yielding());
+  if (!yielded && background_yields_) {
+    tracer_.Event(Severity::kDebug, "BackgroundYields",
+                  {{"bytes_per_second", static_cast<uint64_t>(background_.rate())}});
+  }
+}
+
+ListServer::Parts Shard::PartsForLists() {
+  return {.shard = shard_,
+          .shards = shards_,
+          .vote = std::bind_front(&Shard::ServeVote, this),
+          .job = [this](SequencedCallPtr call, Via via, JobDone done) {
+            coordinator_->HandleJob(std::move(call), via, std::move(done), clock_.Now());
+          }};
+}
+
+// A vote for a layout that this shard has yet to learn waits as a call of its own (P27).
+void Shard::ServeVote(MemberId from, VoteRequest&& vote, MonotonicTime deadline, ListServer::VoteDone done) {
+  if (vote.epoch <= ring_->Epoch(vote.key.partition)) {
+    return sequencer_->Vote(from, std::move(vote), deadline, std::move(done));
+  }
+  Handle(from, std::move(vote), deadline, [done = std::move(done)](absl::StatusOr<PeerReply> reply) mutable {
+    if (!reply.ok()) return done(std::move(reply).status());
+    done(std::get<VoteReply>(*std::move(reply)));
+  });
 }
 
 // Copies that a peer takes from here are background work of this node, too. An owner needs them soon. A member that
@@ -283,8 +317,14 @@ void Shard::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadlin
     return;
   }
   if (auto* vote = std::get_if<VoteRequest>(&request)) {
-    return sequencer_->Vote(from, std::move(*vote), deadline, std::move(reply));
+    return sequencer_->Vote(from, std::move(*vote), deadline,
+                            [reply = std::move(reply)](absl::StatusOr<VoteReply> answer) mutable {
+                              if (!answer.ok()) return reply(std::move(answer).status());
+                              reply(PeerReply(*std::move(answer)));
+                            });
   }
+  if (const auto* list = std::get_if<ListRequest>(&request))
+    return lists_.Serve(from, *list, deadline, std::move(reply));
   if (IsForHints(request)) {
     if (keeper_ == nullptr) {
       reply(absl::UnimplementedError("this node keeps no hints"));

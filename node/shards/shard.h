@@ -20,6 +20,7 @@
 #include "core/runtime/transport.h"
 #include "node/shards/door.h"
 #include "node/shards/early_requests.h"
+#include "node/shards/list_server.h"
 #include "node/shards/node_figures.h"
 #include "replica/antientropy/anti_entropy.h"
 #include "replica/antientropy/scrub.h"
@@ -84,6 +85,7 @@ class Shard : public PeerHandler {
   void UpdateLiveness(LivenessPtr liveness);
   // The handler of ControlRequests that reach this shard. It outlives the shard. Without: UNIMPLEMENTED.
   void ServeControl(PeerHandler* control) { control_ = control; }
+  void UseOtherShards(ListServer::OtherShards others) { lists_.UseOtherShards(std::move(others)); }
   // It serves commands and typed buckets, and lasts as long as the loop runs.
   void UseDispatcher(CommandDispatcher* dispatcher) { dispatcher_ = dispatcher; }
   // `changed` gets the records of `watched` buckets that have changed durably in one turn. `watched` outlives the
@@ -135,9 +137,11 @@ class Shard : public PeerHandler {
   void ReadForWatch(ClientRequest get, Coordinator::ReplyFn reply);
   // A dispatcher has checked the roles for the jobs that come this way.
   friend class CommandLink;
-  void Coordinate(ClientRequest&& request, MonotonicTime entered_at, Coordinator::ReplyFn reply,
-                  ReplyOutlet* outlet = nullptr);
+  void CoordinateJob(SequencedCallPtr call, MonotonicTime entered_at, JobDone done);
 
+  void Coordinate(ClientRequest&& request, MonotonicTime entered_at, Coordinator::ReplyFn reply, ReplyOutlet* outlet);
+  ListServer::Parts PartsForLists();
+  void ServeVote(MemberId from, VoteRequest&& vote, MonotonicTime deadline, ListServer::VoteDone done);
   void MakeSequencer(MemberId self, ShardEnvironment environment, StoreId store, size_t loaded_bytes_max);
   void OnChanged(const RecordKey& key, bool erased);
   void Signal(PartitionId partition, BucketId bucket, std::string_view key);
@@ -146,7 +150,9 @@ class Shard : public PeerHandler {
                    const ReapingStart& start);
   // Whether `from` is a member: a member that a recovery has removed is refused, whatever its messages say (P32).
   absl::Status CheckMember(MemberId from);
-  Coordinator::ReplyFn Sampled(Coordinator::ReplyFn reply, ForegroundKind kind);
+  // Whether the budgets of the background work want to know how long this request takes.
+  bool WantsSample(const ClientRequest& request, MonotonicTime now);
+  void NoteSample(ClientOp op, MonotonicTime begun);
   void ScanWhenApplied(MemberId from, ScanRequest scan, MonotonicTime deadline, ReplyFn reply);
   ReplyFn Paced(BackgroundBudget& budget, MonotonicTime deadline, ReplyFn reply);
 
@@ -183,6 +189,7 @@ class Shard : public PeerHandler {
   std::unique_ptr<HintDelivery> delivery_;
   std::unique_ptr<HintMarks> marks_;
   EarlyRequests early_;
+  ListServer lists_{clock_, executor_, PartsForLists()};
   std::unique_ptr<ReapMember> reap_member_;
   std::unique_ptr<Reaper> reaper_;
 };

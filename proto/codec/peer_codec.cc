@@ -1,7 +1,6 @@
 #include "proto/codec/peer_codec.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -9,7 +8,7 @@
 #include "core/base/status_macros.h"
 #include "core/model/ring/fence.h"
 #include "core/model/ring/slot.h"
-#include "core/model/terms/ballots.h"
+#include "core/model/terms/list_items.h"
 #include "proto/codec/client_codec.h"
 #include "proto/codec/tree_codec.h"
 #include "proto/codec/wire_util.h"
@@ -30,8 +29,6 @@ Overloaded(Ts...) -> Overloaded<Ts...>;
 absl::Status Invalid(const std::string& what) {
   return absl::InvalidArgumentError(absl::StrCat("bad peer call: ", what));
 }
-
-// ---- Requests
 
 void KeyToProto(RecordKey key, LayoutEpoch epoch, Era era, v1::WireKey* out) {
   out->set_partition(key.partition.value());
@@ -129,6 +126,13 @@ void ToProto(ForwardRequest request, v1::PeerCall* out) {
   call->set_as_fallback(request.as_fallback);
 }
 
+void ToProto(ListRequest request, v1::PeerCall* out) {
+  v1::ListCall* call = out->mutable_list();
+  call->set_kind(static_cast<uint32_t>(request.kind));
+  call->set_items(std::move(request.items).TakeBytes());
+  call->set_valid_until_us(request.valid_until.has_value() ? TimeToWire(*request.valid_until) : 0);
+}
+
 void ToProto(ScanRequest request, v1::PeerCall* out) {
   v1::ScanCall* call = out->mutable_scan();
   call->set_partition(request.partition.value());
@@ -199,17 +203,10 @@ absl::StatusOr<PeerRequest> FromProto(v1::LeaseCall* in) {
 }
 
 absl::StatusOr<PeerRequest> FromProto(v1::VoteCall* in) {
-  if (in->kind() < static_cast<uint32_t>(VoteKind::kAsk) || in->kind() > static_cast<uint32_t>(VoteKind::kSettle)) {
-    return Invalid(absl::StrCat("a vote of kind ", in->kind()));
-  }
-  VoteRequest request{.kind = static_cast<VoteKind>(in->kind()), .term = Term(in->term())};
-  const bool has_no_term = request.kind == VoteKind::kAsk || request.kind == VoteKind::kAlone;
-  if (request.term > kTermMax || (request.kind != VoteKind::kLoad && (request.term == Term()) != has_no_term)) {
-    return Invalid(absl::StrCat("a vote of kind ", in->kind(), " on term ", in->term()));
-  }
-  if (in->recall_size() % 2 != 0 || static_cast<size_t>(in->recall_size()) > 2 * kTurnCommandsMax) {
+  if (in->recall_size() % 2 != 0)
     return Invalid(absl::StrCat("a vote that recalls ", in->recall_size(), " halves of ids"));
-  }
+  HENGE_RETURN_IF_ERROR(CheckVote(in->kind(), Term(in->term()), static_cast<size_t>(in->recall_size()) / 2));
+  VoteRequest request{.kind = static_cast<VoteKind>(in->kind()), .term = Term(in->term())};
   request.epoch = LayoutEpoch(in->key().epoch());
   request.era = Era(in->key().era());
   HENGE_ASSIGN_OR_RETURN(request.key, KeyFromProto(in->mutable_key()));
@@ -222,6 +219,17 @@ absl::StatusOr<PeerRequest> FromProto(v1::ForwardCall* in) {
   ForwardRequest request;
   HENGE_ASSIGN_OR_RETURN(request.request, ClientRequestFromProto(in->mutable_request()));
   request.as_fallback = in->as_fallback();
+  return request;
+}
+
+absl::StatusOr<PeerRequest> FromProto(v1::ListCall* in) {
+  if (in->kind() != static_cast<uint32_t>(ListKind::kVotes) && in->kind() != static_cast<uint32_t>(ListKind::kJobs)) {
+    return Invalid(absl::StrCat("a list of kind ", in->kind()));
+  }
+  ListRequest request{.kind = static_cast<ListKind>(in->kind())};
+  HENGE_ASSIGN_OR_RETURN(request.items, ItemList::Parse(std::move(*in->mutable_items())));
+  if (request.items.empty()) return Invalid("a list without items");
+  if (in->valid_until_us() != 0) request.valid_until = TimeFromWire(in->valid_until_us());
   return request;
 }
 
@@ -249,118 +257,6 @@ absl::StatusOr<PeerRequest> FromProto(v1::ControlCall* in) {
   return ControlRequest{static_cast<ControlKind>(in->kind()), std::move(*in->mutable_body())};
 }
 
-// ---- Replies
-
-void ToProto(const MergeReply& reply, v1::PeerAnswer* out) {
-  out->mutable_merge()->set_minter_counter(reply.minter_counter);
-}
-
-void ToProto(const HintReply& reply, v1::PeerAnswer* out) {
-  out->mutable_hint()->set_minter_counter(reply.minter_counter);
-}
-
-void ToProto(const LeaseReply& reply, v1::PeerAnswer* out) {
-  out->mutable_lease()->set_granted(reply.granted);
-  out->mutable_lease()->set_stamp_before(reply.stamp_before);
-}
-
-void ToProto(VoteReply reply, v1::PeerAnswer* out) {
-  v1::VoteAnswer* answer = out->mutable_vote();
-  answer->set_granted(reply.granted);
-  answer->set_whole(reply.whole);
-  answer->set_promised(reply.promised.value());
-  answer->set_object(std::move(reply.object));
-  answer->set_age_ms(reply.age_ms);
-  answer->set_process(reply.process);
-  answer->set_remembers_us(
-      static_cast<uint64_t>(std::chrono::floor<std::chrono::microseconds>(reply.remembers).count()));
-  answer->clear_recalled();
-  for (const RecentWrite& write : reply.recalled) {
-    v1::VoteAnswer::Write* to = answer->add_recalled();
-    to->set_id_high(write.id.high);
-    to->set_id_low(write.id.low);
-    to->set_version(write.version);
-    to->set_number(write.number);
-  }
-}
-
-void ToProto(ReadReply reply, v1::PeerAnswer* out) {
-  v1::ReadAnswer* answer = out->mutable_read();
-  answer->set_found(reply.found);
-  answer->set_same(reply.same);
-  answer->set_object(std::move(reply.object));
-  answer->set_written_at_ms(reply.written_at_ms);
-  answer->set_era(reply.era.value());
-  answer->set_awaits(reply.awaits.value());
-  if (!reply.mark.has_value()) return answer->clear_mark();
-  v1::WireMark* mark = answer->mutable_mark();
-  mark->set_lifetime(reply.mark->lifetime.value());
-  mark->set_epoch(reply.mark->epoch);
-  mark->set_counter(reply.mark->counter);
-}
-
-void ToProto(ForwardReply reply, v1::PeerAnswer* out) {
-  ClientReplyToProto(std::move(reply.reply), out->mutable_forward()->mutable_reply());
-}
-
-void ToProto(ScanReply reply, v1::PeerAnswer* out) {
-  v1::ScanAnswer* answer = out->mutable_scan();
-  answer->clear_items();
-  for (ScannedRecord& item : reply.items) {
-    v1::ScanAnswer::Item* to = answer->add_items();
-    to->set_bucket(item.key.bucket.value());
-    to->set_key(std::move(item.key.key));
-    to->set_object(std::move(item.object));
-  }
-  answer->set_cursor(std::move(reply.cursor));
-  answer->set_done(reply.done);
-  answer->set_era(reply.era.value());
-  answer->set_awaits(reply.awaits.value());
-}
-
-void ToProto(ControlReply reply, v1::PeerAnswer* out) { out->mutable_control()->set_body(std::move(reply.body)); }
-
-ReadReply FromProto(v1::ReadAnswer* in) {
-  ReadReply reply;
-  reply.found = in->found();
-  reply.same = in->same();
-  if (!in->object().empty()) reply.object = std::move(*in->mutable_object());
-  reply.written_at_ms = in->written_at_ms();
-  reply.era = Era(in->era());
-  reply.awaits = MemberId(in->awaits());
-  if (in->has_mark()) {
-    reply.mark = Mark{Lifetime(in->mark().lifetime()), in->mark().epoch(), in->mark().counter()};
-  }
-  return reply;
-}
-
-VoteReply FromProto(v1::VoteAnswer* in) {
-  VoteReply reply{.granted = in->granted(), .whole = in->whole(), .promised = Term(in->promised())};
-  if (!in->object().empty()) reply.object = std::move(*in->mutable_object());
-  reply.age_ms = in->age_ms();
-  reply.process = in->process();
-  reply.remembers = TimeFromWire(in->remembers_us()).time_since_epoch();
-  for (const v1::VoteAnswer::Write& write : in->recalled()) {
-    reply.recalled.push_back({{write.id_high(), write.id_low()}, write.version(), write.number(), /*chosen=*/true});
-  }
-  return reply;
-}
-
-ScanReply FromProto(v1::ScanAnswer* in) {
-  ScanReply reply;
-  reply.items.reserve(in->items_size());
-  for (v1::ScanAnswer::Item& item : *in->mutable_items()) {
-    PartitionId partition = PartitionOf(item.key());
-    reply.items.push_back(ScannedRecord{{partition, BucketId(item.bucket()), std::move(*item.mutable_key())},
-                                        std::move(*item.mutable_object())});
-  }
-  reply.cursor = std::move(*in->mutable_cursor());
-  reply.done = in->done();
-  reply.era = Era(in->era());
-  reply.awaits = MemberId(in->awaits());
-  return reply;
-}
-
 }  // namespace
 
 PartitionId PartitionOfRequest(const PeerRequest& request) {
@@ -371,8 +267,25 @@ PartitionId PartitionOfRequest(const PeerRequest& request) {
           [](const ScanRequest& r) { return r.partition; }, [](const ControlRequest&) { return kControlPartition; },
           [](const HintRequest& r) { return r.key.partition; }, [](const LeaseRequest& r) { return r.key.partition; },
           [](const VoteRequest& r) { return r.key.partition; },
+          [](const ListRequest& r) { return r.items.partition(); },
           [](const TreeRequest& r) { return PartitionId(static_cast<uint16_t>(r.first)); }},
       request);
+}
+
+std::optional<MonotonicTime>* ValidityOfRequest(PeerRequest& request) {
+  if (auto* forward = std::get_if<ForwardRequest>(&request)) return &forward->request.valid_until;
+  if (auto* list = std::get_if<ListRequest>(&request)) return &list->valid_until;
+  return nullptr;
+}
+
+uint32_t ItemsOfRequest(const PeerRequest& request) {
+  const auto* const list = std::get_if<ListRequest>(&request);
+  return list == nullptr ? 1 : static_cast<uint32_t>(list->items.size());
+}
+
+const ListReply* EarlyPartOf(const absl::StatusOr<PeerReply>& reply) {
+  const ListReply* const part = reply.ok() ? std::get_if<ListReply>(&*reply) : nullptr;
+  return part != nullptr && !part->last ? part : nullptr;
 }
 
 void PeerRequestToProto(PeerRequest request, Duration budget, v1::PeerCall* out) {
@@ -400,6 +313,8 @@ absl::StatusOr<PeerRequest> PeerRequestFromProto(v1::PeerCall* in) {
       return FromProto(in->mutable_lease());
     case v1::PeerCall::kVote:
       return FromProto(in->mutable_vote());
+    case v1::PeerCall::kList:
+      return FromProto(in->mutable_list());
     case v1::PeerCall::kTree: {
       HENGE_ASSIGN_OR_RETURN(TreeRequest request, TreeRequestFromProto(in->mutable_tree()));
       return request;
@@ -408,49 +323,6 @@ absl::StatusOr<PeerRequest> PeerRequestFromProto(v1::PeerCall* in) {
       break;
   }
   return Invalid("of a kind that this version doesn't know");
-}
-
-void PeerReplyToProto(absl::StatusOr<PeerReply> reply, v1::PeerAnswer* out) {
-  out->set_code(static_cast<uint32_t>(reply.status().code()));
-  if (!reply.ok()) {
-    out->clear_answer();
-    return out->set_message(MessageToWire(reply.status()));
-  }
-  out->clear_message();
-  std::visit(Overloaded{[out](TreeReply& r) { TreeReplyToProto(std::move(r), out->mutable_tree()); },
-                        [out](auto& r) { ToProto(std::move(r), out); }},
-             *reply);
-}
-
-absl::StatusOr<PeerReply> PeerReplyFromProto(v1::PeerAnswer* in) {
-  if (in->code() != 0) return StatusFromWire(in->code(), in->message());
-  switch (in->answer_case()) {
-    case v1::PeerAnswer::kMerge:
-      return MergeReply{in->merge().minter_counter()};
-    case v1::PeerAnswer::kRead:
-      return FromProto(in->mutable_read());
-    case v1::PeerAnswer::kForward: {
-      HENGE_ASSIGN_OR_RETURN(ClientReply reply, ClientReplyFromProto(in->mutable_forward()->mutable_reply()));
-      return ForwardReply{std::move(reply)};
-    }
-    case v1::PeerAnswer::kScan:
-      return FromProto(in->mutable_scan());
-    case v1::PeerAnswer::kControl:
-      return ControlReply{std::move(*in->mutable_control()->mutable_body())};
-    case v1::PeerAnswer::kHint:
-      return HintReply{in->hint().minter_counter()};
-    case v1::PeerAnswer::kLease:
-      return LeaseReply{in->lease().granted(), in->lease().stamp_before()};
-    case v1::PeerAnswer::kVote:
-      return FromProto(in->mutable_vote());
-    case v1::PeerAnswer::kTree: {
-      HENGE_ASSIGN_OR_RETURN(TreeReply reply, TreeReplyFromProto(in->mutable_tree()));
-      return reply;
-    }
-    case v1::PeerAnswer::ANSWER_NOT_SET:
-      break;
-  }
-  return absl::InternalError("an answer of a peer of a kind that this version doesn't know");
 }
 
 }  // namespace henge

@@ -5,6 +5,9 @@
 // field but the id, and reuse its memory.
 #pragma once
 
+#include <cstdint>
+#include <optional>
+
 #include "absl/status/statusor.h"
 #include "core/model/messages/messages.h"
 #include "henge/v1/peer.pb.h"
@@ -16,6 +19,12 @@ inline constexpr PartitionId kControlPartition{0};
 
 // The partition whose shard serves `request`.
 PartitionId PartitionOfRequest(const PeerRequest& request);
+// Its `valid_until`, which a transport has to turn into the peer's time. Null for a request without that field.
+std::optional<MonotonicTime>* ValidityOfRequest(PeerRequest& request);
+// In the bounds on calls, a list counts as its items.
+uint32_t ItemsOfRequest(const PeerRequest& request);
+// Null unless `reply` leaves its call open.
+const ListReply* EarlyPartOf(const absl::StatusOr<PeerReply>& reply);
 
 void PeerRequestToProto(PeerRequest request, Duration budget, v1::PeerCall* out);
 // Moves the strings out of `in`. INVALID_ARGUMENT, with the reason, for a bad call.

@@ -47,24 +47,24 @@ class EmptyCache final : public Keyspace {
 
 }  // namespace
 
-std::optional<std::string> RunAsMisses(const ClientRequest& job, int64_t now_ms, CommandRunner& runner,
-                                       CacheMetrics& metrics) {
-  const absl::StatusOr<CommandJob> reads = CommandJob::Decode(job.value);
-  if (!reads.ok() || reads->wait.has_value()) return std::nullopt;
+std::optional<JobResult> RunAsMisses(const SequencedRequest& request, int64_t now_ms, CommandRunner& runner,
+                                     CacheMetrics& metrics) {
+  const CommandJob& reads = request.job;
+  if (reads.wait.has_value()) return std::nullopt;
   // A reader is never told to compute a value.
-  const JobDatabase& selected = reads->databases[0];
+  const JobDatabase& selected = reads.databases[0];
   const JobDatabase database{selected.number, selected.bucket, std::min(selected.role, Role::kRead)};
   EmptyCache keys(database, now_ms);
   JobResult result{.exclusive = false};
-  if (reads->transaction) runner.RunTransaction(*reads, keys, &result.replies.emplace_back());
-  for (size_t i = 0; !reads->transaction && i < reads->commands.size(); ++i) {
-    runner.Run(reads->commands[i], keys, reads->protocol, &result.replies.emplace_back());
+  if (reads.transaction) runner.RunTransaction(reads, keys, &result.replies.emplace_back());
+  for (size_t i = 0; !reads.transaction && i < reads.commands.size(); ++i) {
+    runner.Run(reads.commands[i], keys, reads.protocol, &result.replies.emplace_back());
     // A script may take long, and have a large reply.
-    if (absl::StartsWithIgnoreCase(reads->commands[i][0], "eval")) break;
+    if (absl::StartsWithIgnoreCase(reads.commands[i][0], "eval")) break;
   }
   if (keys.aborted()) return std::nullopt;
-  metrics.misses += keys.misses * ReadersOf(job);
-  return result.Encode();
+  metrics.misses += keys.misses * request.readers;
+  return result;
 }
 
 }  // namespace henge

@@ -13,12 +13,12 @@ constexpr int64_t kLargeValuesRetryAfterMs = 20;
 
 }  // namespace
 
-Task<ClientReply> KeyQueues::Run(SequencedCallPtr call, MonotonicTime wait_until) {
+Task<CommandResult> KeyQueues::Run(SequencedCallPtr call, MonotonicTime wait_until) {
   if (call->request.op == ClientOp::kUnlock) return Unlock(std::move(call));
   return RunInTurns(std::move(call), wait_until);
 }
 
-Task<ClientReply> KeyQueues::Unlock(SequencedCallPtr call) {
+Task<CommandResult> KeyQueues::Unlock(SequencedCallPtr call) {
   const auto place = unlocking_.emplace(call->request.holder, call->key);
   std::vector<Completion<bool>> left;
   if (const auto lock = locks_.find(call->key); lock != locks_.end()) {
@@ -27,28 +27,27 @@ Task<ClientReply> KeyQueues::Unlock(SequencedCallPtr call) {
     }
   }
   for (Completion<bool>& one : left) one.Set(false);
-  ClientReply reply = co_await RunInTurns(call, MonotonicTime());
+  CommandResult result = co_await RunInTurns(call, MonotonicTime());
   unlocking_.erase(place);
-  co_return reply;
+  co_return result;
 }
 
-Task<ClientReply> KeyQueues::RunInTurns(SequencedCallPtr call, MonotonicTime wait_until) {
+Task<CommandResult> KeyQueues::RunInTurns(SequencedCallPtr call, MonotonicTime wait_until) {
   for (;;) {
-    call->done = Completion<CommandResult>();
-    const Completion<CommandResult> done = call->done;
+    const Completion<CommandResult> done = call->turn.emplace();
     const TimerId late = core_.env.executor.RunAt(call->deadline, [&call = *call] {
-      Completion<CommandResult>(call.done).Set(
-          {NotRun(absl::DeadlineExceededError("the owners did not answer in time"))});
+      Completion<CommandResult>(*call.turn)
+          .Set({NotRun(absl::DeadlineExceededError("the owners did not answer in time"))});
     });
     const auto [waiting, is_idle] = waiting_.try_emplace(call->key);
     waiting->second.push_back(call);
     if (is_idle) workers_.Spawn(Work(call->key));
     CommandResult result = co_await done;
     core_.env.executor.Cancel(late);
-    if (!result.queued || core_.draining || core_.env.clock.Now() >= wait_until) co_return std::move(result.reply);
-    if (unlocking_.contains({call->request.holder, call->key})) co_return std::move(result.reply);
+    if (!result.queued || core_.draining || core_.env.clock.Now() >= wait_until) co_return result;
+    if (unlocking_.contains({call->request.holder, call->key})) co_return result;
     const bool woken = co_await Sleep(call, wait_until);
-    if (!woken || core_.draining) co_return std::move(result.reply);
+    if (!woken || core_.draining) co_return result;
   }
 }
 
@@ -77,7 +76,7 @@ void KeyQueues::Answer(KeyTurn& turn, const absl::Status& status, std::vector<Se
     CommandResult result = status.ok() ? std::move(turn.results()[i]) : CommandResult{NotRun(status)};
     if (absl::IsResourceExhausted(status)) result.reply.retry_after_ms = kLargeValuesRetryAfterMs;
     // A copy, because the caller goes on inside Set, and may replace its own.
-    Completion<CommandResult>(calls[i]->done).Set(std::move(result));
+    Completion<CommandResult>(*calls[i]->turn).Set(std::move(result));
   }
 }
 

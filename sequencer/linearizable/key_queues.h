@@ -24,7 +24,7 @@ class KeyQueues {
   KeyQueues(SequencerCore& core, TermBook& terms) : core_(core), terms_(terms) {}
 
   // Runs `call` under this node's term. A kLock that is queued waits for its lock, until `wait_until`.
-  Task<ClientReply> Run(SequencedCallPtr call, MonotonicTime wait_until);
+  Task<CommandResult> Run(SequencedCallPtr call, MonotonicTime wait_until);
 
   // The replica has a new record of `key`. If another sequencer wrote it, the lock's waiters have to go there.
   void OnChanged(const RecordKey& key);
@@ -41,9 +41,9 @@ class KeyQueues {
     std::optional<TimerId> timer;  // for the end of the holder's or the first waiter's time
   };
 
-  Task<ClientReply> RunInTurns(SequencedCallPtr call, MonotonicTime wait_until);
+  Task<CommandResult> RunInTurns(SequencedCallPtr call, MonotonicTime wait_until);
   // Also ends the holder's calls that still wait, or they would take the lock for a client that has gone.
-  Task<ClientReply> Unlock(SequencedCallPtr call);
+  Task<CommandResult> Unlock(SequencedCallPtr call);
   Task<void> Work(RecordKey key);
   void Answer(KeyTurn& turn, const absl::Status& status, std::vector<SequencedCallPtr>* waiting);
   Task<bool> Sleep(SequencedCallPtr call, MonotonicTime until);

@@ -30,6 +30,18 @@ MonotonicTime RememberedSince(const Votes& votes, PartitionId partition, Monoton
   return times[quorum - 1];
 }
 
+KeptReply ReplyToKeep(ClientOp op, const CommandResult& result) {
+  if (IsJobOp(op)) return KeptReply::OfCommand(result.job_reply);
+  return KeptReply(KeptReply::OfOperation{result.reply.version, result.reply.number});
+}
+
+CommandResult RecalledResult(ClientOp op, const KeptReply& kept) {
+  if (!IsJobOp(op)) return {.reply = {.version = kept.AsOperation().version, .number = kept.AsOperation().number}};
+  if (std::optional<std::string> reply = kept.AsCommand(); reply.has_value()) return {.job_reply = *std::move(reply)};
+  return {.reply = {.status = absl::UnknownError("an earlier attempt has run, but its reply was lost: read the key"),
+                    .outcome = MutationOutcome::kUnknown}};
+}
+
 }  // namespace
 
 KeyTurn::KeyTurn(SequencerCore& core, TermBook& terms, const RecordKey& key, std::vector<SequencedCallPtr> calls,
@@ -151,6 +163,7 @@ std::optional<VoteRequest> KeyTurn::RunCommands(bool was_read) {
     SequencedCall& call = *calls_[results_.size()];
     context.version = held.last_ballot + 1;
     const CommandResult& result = results_.emplace_back(RunOne(call, context));
+    reply_bytes += result.job_reply.size();
     if (!result.reply.values.empty()) reply_bytes += result.reply.values[0].size();
     if (!result.changed) continue;
     held.last_ballot = context.version;
@@ -170,33 +183,33 @@ std::optional<VoteRequest> KeyTurn::RunCommands(bool was_read) {
                      .object = state_.ToRecord(key_, context.now.wall_ms).Encode()};
 }
 
-CommandResult KeyTurn::Apply(const ClientRequest& request, const CommandContext& context) {
-  if (!IsJobOp(request.op)) return RunCommand(request, context, &state_);
+CommandResult KeyTurn::Apply(const SequencedCall& call, const CommandContext& context) {
+  if (!IsJobOp(call.request.op)) return RunCommand(call.request, context, &state_);
   absl::Status room = core_.local.AdmitWrite(/*tombstone=*/false);
   if (!room.ok()) {
     // Only a run tells whether the job stores a value.
     KeyState trial = state_;
     std::vector<ChannelMessage> unsent;
-    RunRegisterJob(request, context, core_.runner, &trial, &unsent);
+    RunRegisterJob(call, context, core_.runner, &trial, &unsent);
     if (trial.version == context.version) return {NotRun(std::move(room))};
   }
-  return RunRegisterJob(request, context, core_.runner, &state_, &messages_);
+  return RunRegisterJob(call, context, core_.runner, &state_, &messages_);
 }
 
 CommandResult KeyTurn::RunOne(SequencedCall& call, const CommandContext& context) {
   const ClientRequest& request = call.request;
-  if (call.done.is_set()) return {NotRun(absl::DeadlineExceededError("nobody waits for the reply"))};
-  if (!IsMutation(request.op)) return Apply(request, context);
+  if (call.turn->is_set()) return {NotRun(absl::DeadlineExceededError("nobody waits for the reply"))};
+  if (!IsMutation(request.op)) return Apply(call, context);
   if (std::optional<CommandResult> earlier = FindEarlierAttempt(call); earlier.has_value()) return *std::move(earlier);
   const MonotonicTime now = core_.env.clock.Now();
   if (now >= request.valid_until.value_or(MonotonicTime::max())) return {NotRun(TooLateError())};
   if (absl::Status room = core_.local.AdmitWrite(!StoresValue(request.op)); !room.ok())
     return {NotRun(std::move(room))};
-  CommandResult result = Apply(request, context);
+  CommandResult result = Apply(call, context);
   if (!result.changed) return result;
   call.in_doubt = true;
   call.first_sent = call.first_sent.value_or(now);
-  if (MustRunOnce(request.op)) state_.writes.push_back({call.write_id, result.reply.version, result.reply.number});
+  if (MustRunOnce(request.op)) state_.writes.push_back({call.write_id, ReplyToKeep(request.op, result)});
   return result;
 }
 
@@ -211,8 +224,7 @@ std::optional<CommandResult> KeyTurn::FindEarlierAttempt(const SequencedCall& ca
   if (ran.has_value()) {
     ++core_.metrics.retries_found;
     core_.env.tracer.Event(Severity::kDebug, "FirstAttemptFound", {});
-    if (IsJobOp(call.request.op)) return CommandResult{RecalledJobReply(*ran)};
-    return CommandResult{.reply = {.version = ran->version, .number = ran->number}};
+    return RecalledResult(call.request.op, ran->reply);
   }
   if (!call.first_sent.has_value()) return std::nullopt;
   if (remembered_since_ < *call.first_sent || ShowsNotRun(call.request, state_)) {

@@ -40,7 +40,7 @@ class KeyTurn {
   // The request that makes the results hold. None if the quorum that was read does.
   std::optional<VoteRequest> RunCommands(bool was_read);
   CommandResult RunOne(SequencedCall& call, const CommandContext& context);
-  CommandResult Apply(const ClientRequest& request, const CommandContext& context);
+  CommandResult Apply(const SequencedCall& call, const CommandContext& context);
   // The reply to `call` if it must not run: an earlier attempt has, or may have.
   std::optional<CommandResult> FindEarlierAttempt(const SequencedCall& call);
   void NoteQuorum(const Votes& votes);

@@ -8,27 +8,10 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "commands/reply_writer.h"
-#include "core/base/byte_codec.h"
 #include "core/base/hash.h"
 
 namespace henge {
 namespace {
-
-// A kept reply is its length and up to 15 bytes, over version and number. These versions stand for other replies.
-constexpr uint64_t kReplyNotKept = 0;
-constexpr uint64_t kReplyIsNumber = 16;
-
-void KeepReply(const std::string& text, ClientReply* reply) {
-  if (text.starts_with(':') && absl::SimpleAtoi(text.substr(1), &reply->number)) {
-    reply->version = kReplyIsNumber;
-  } else if (text.size() < kReplyIsNumber) {
-    std::string bytes = static_cast<char>(text.size()) + text;
-    bytes.resize(kReplyIsNumber);
-    ByteReader in(bytes);
-    reply->version = in.Fixed64();
-    reply->number = static_cast<int64_t>(in.Fixed64());
-  }
-}
 
 // Writes go to a copy of the state.
 class RegisterKeyspace final : public Keyspace {
@@ -119,42 +102,27 @@ class RegisterKeyspace final : public Keyspace {
 
 }  // namespace
 
-CommandResult RunRegisterJob(const ClientRequest& request, const CommandContext& context, CommandRunner& runner,
+CommandResult RunRegisterJob(const SequencedRequest& request, const CommandContext& context, CommandRunner& runner,
                              KeyState* state, std::vector<ChannelMessage>* messages) {
-  absl::StatusOr<CommandJob> job = CommandJob::Decode(request.value);
-  if (job.ok() && !job->transaction && job->commands.empty()) job = absl::InvalidArgumentError("there is no command");
-  if (!job.ok()) return {{.status = job.status(), .outcome = MutationOutcome::kNotApplied}};
-  RegisterKeyspace keys(request.key, job->databases[0], context, *state);
-  JobResult answer{.replies = {""}};
-  std::string& text = answer.replies[0];
-  job->transaction ? runner.RunTransaction(*job, keys, &text)
-                   : runner.Run(job->commands[0], keys, job->protocol, &text);
-  CommandResult result{.changed = keys.changed.has_value() && !keys.aborted()};
-  if (keys.aborted()) {
-    text = ErrorReply(*keys.error);
+  const CommandJob& job = request.job;
+  if (!job.transaction && job.commands.empty()) {
+    return {{.status = absl::InvalidArgumentError("there is no command"), .outcome = MutationOutcome::kNotApplied}};
+  }
+  RegisterKeyspace keys(request.request.key, job.databases[0], context, *state);
+  CommandResult result;
+  if (job.transaction) {
+    runner.RunTransaction(job, keys, &result.job_reply);
   } else {
-    std::ranges::move(keys.messages, std::back_inserter(*messages));
+    runner.Run(job.commands[0], keys, job.protocol, &result.job_reply);
   }
-  if (result.changed) {
-    *state = *std::move(keys.changed);
-    KeepReply(text, &result.reply);
+  if (keys.aborted()) {
+    result.job_reply = ErrorReply(*keys.error);
+    return result;
   }
-  result.reply.values.push_back(answer.Encode());
+  std::ranges::move(keys.messages, std::back_inserter(*messages));
+  result.changed = keys.changed.has_value();
+  if (result.changed) *state = *std::move(keys.changed);
   return result;
-}
-
-ClientReply RecalledJobReply(const RecentWrite& write) {
-  if (write.version == kReplyNotKept) {
-    return {.status = absl::UnknownError("an earlier attempt has run, but its reply was lost: read the key"),
-            .outcome = MutationOutcome::kUnknown};
-  }
-  std::string bytes;
-  ByteWriter out(&bytes);
-  out.Fixed64(write.version);
-  out.Fixed64(static_cast<uint64_t>(write.number));
-  const std::string text = write.version == kReplyIsNumber ? absl::StrCat(":", write.number, "\r\n")
-                                                           : bytes.substr(1, static_cast<uint8_t>(bytes[0]));
-  return {.values = {JobResult{.replies = {text}}.Encode()}};
 }
 
 }  // namespace henge

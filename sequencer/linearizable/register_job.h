@@ -6,16 +6,13 @@
 #include <vector>
 
 #include "commands/command_runner.h"
+#include "core/model/messages/sequenced_request.h"
 #include "core/model/terms/key_commands.h"
 
 namespace henge {
 
-// As RunCommand, for a request whose value is a job. Appends the messages that may leave once a quorum has the state.
-// The reply's version and number hold what a retry has to be told.
-CommandResult RunRegisterJob(const ClientRequest& request, const CommandContext& context, CommandRunner& runner,
+// As RunCommand, for a job. Appends the messages that may leave once a quorum has the state.
+CommandResult RunRegisterJob(const SequencedRequest& request, const CommandContext& context, CommandRunner& runner,
                              KeyState* state, std::vector<ChannelMessage>* messages);
-
-// The reply to the retry of a job that has run. Only an integer or a short reply is kept (T8).
-ClientReply RecalledJobReply(const RecentWrite& write);
 
 }  // namespace henge

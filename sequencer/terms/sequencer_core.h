@@ -13,6 +13,7 @@
 #include "core/model/terms/key_commands.h"
 #include "core/runtime/local_sequencer.h"
 #include "sequencer/cache/holder_processes.h"
+#include "sequencer/terms/peer_lists.h"
 #include "sequencer/terms/peer_reach.h"
 #include "sequencer/terms/sequencer_metrics.h"
 #include "sequencer/terms/voter.h"
@@ -30,7 +31,10 @@ struct SequencerCore {
         reaping(place.reaping),
         ring(std::move(first_ring)),
         voter(place, environment, ring),
-        reach(environment.transport) {}
+        reach(environment.transport),
+        lists(environment.executor, environment.transport) {}
+
+  bool SendsLists() const { return ring->state().level >= kLevelOfLists; }
 
   // Runs the closures of `settling` whose rounds have ended.
   void TellSettled() {
@@ -51,6 +55,7 @@ struct SequencerCore {
   RingPtr ring;  // read again after every wait
   Voter voter;
   PeerReach reach;
+  PeerLists lists;
   HolderProcesses processes;
   SequencerMetrics metrics;
   RequestAges rounds;                                 // a new age for each ring (P25)
@@ -61,21 +66,11 @@ struct SequencerCore {
   std::function<void(std::vector<ChannelMessage>)> publish = [](const auto&) {};
 };
 
-// One request from its arrival to its reply, over all its attempts.
-struct SequencedCall : SequencedRequest {
-  OpId write_id;
-  // Set if an attempt may have been applied, here or before the request came: none was sent earlier (T8).
-  std::optional<MonotonicTime> first_sent;
-  bool in_doubt = false;           // an attempt of this node may have been applied
-  bool typed = false;              // its bucket is
-  bool maybe_alone = false;        // an attempt that may have been applied was allowed to run without a term (T7)
-  Completion<CommandResult> done;  // of the attempt that waits for its key's turn
-};
-using SequencedCallPtr = std::shared_ptr<SequencedCall>;
-
 // The reply of an attempt that did nothing, and asked no quorum about the key.
 inline ClientReply NotRun(absl::Status why) {
   return {.status = std::move(why), .outcome = MutationOutcome::kNotApplied};
 }
+
+inline void Refuse(SequencedCall& call, absl::Status why) { call.reply = {NotRun(std::move(why))}; }
 
 }  // namespace henge

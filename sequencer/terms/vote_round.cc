@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/model/terms/ballots.h"
+#include "core/model/terms/list_items.h"
 
 namespace henge {
 namespace {
@@ -27,17 +28,23 @@ constexpr size_t kRepeatedBytesMax = 2 * kValueBytesMax;
 }  // namespace
 
 Completion<Votes> VoteRound::Start(SequencerCore& core, VoteRequest request, RoundWishes wishes) {
-  const auto round = std::make_shared<VoteRound>(core, std::move(request), std::move(wishes));
-  round->Begin();
-  return round->done_;
+  Completion<Votes> ended;
+  Start(core, std::move(request), std::move(wishes),
+        [done = ended](Votes&& votes) mutable { done.Set(std::move(votes)); });
+  return ended;
 }
 
-VoteRound::VoteRound(SequencerCore& core, VoteRequest&& request, RoundWishes&& wishes)
+void VoteRound::Start(SequencerCore& core, VoteRequest&& request, RoundWishes&& wishes, Done done) {
+  std::make_shared<VoteRound>(core, std::move(request), std::move(wishes), std::move(done))->Begin();
+}
+
+VoteRound::VoteRound(SequencerCore& core, VoteRequest&& request, RoundWishes&& wishes, Done done)
     : core_(core),
       request_(std::move(request)),
       wishes_(std::move(wishes)),
       begun_(core.env.clock.Now()),
-      age_(core.rounds.Begin()) {
+      age_(core.rounds.Begin()),
+      done_(std::move(done)) {
   const Ring& ring = *(votes_.ring = core.ring);
   const PartitionId partition = request_.key.partition;
   HENGE_CHECK(ring.IsOwner(partition, core.self));
@@ -80,6 +87,9 @@ void VoteRound::AskTheRest() {
 }
 
 void VoteRound::Ask(size_t index) {
+  // T30: a batch is on this node's disk only if another holder knows of it.
+  HENGE_CHECK(index != 0 || !CarriesBatch() || holders_.size() == 1 ||
+              std::ranges::count(holders_, State::kAgreed, &Holder::state) > 0);
   holders_[index].state = State::kAsked;
   Send(index, request_);
 }
@@ -89,23 +99,36 @@ void VoteRound::SendPrevious(size_t index) {
   if (holders_[index].gets_large_batch) return;
   VoteRequest settle{request_.key, request_.epoch, request_.era, VoteKind::kSettle, request_.term, wishes_.previous()};
   holders_[index].gets_large_batch = settle.object.size() > kRepeatedBytesMax;
-  Send(index, std::move(settle));
+  Send(index, settle);
 }
 
-void VoteRound::Send(size_t index, VoteRequest request) {
+void VoteRound::Send(size_t index, const VoteRequest& request) {
   const MemberId member = holders_[index].member;
   const MonotonicTime deadline = begun_ + wishes_.timeout;
   if (index == 0) {
     return core_.voter.Handle(
-        member, std::move(request), deadline,
+        member, request, deadline,
         [self = shared_from_this()](absl::StatusOr<VoteReply>&& reply) { self->OnAnswer(0, std::move(reply)); });
   }
-  core_.env.transport.Call(member, std::move(request), deadline,
-                           [self = shared_from_this(), index](absl::StatusOr<PeerReply>&& reply) {
-                             if (!reply.ok()) return self->OnAnswer(index, std::move(reply).status());
-                             self->core_.reach.NoteAnswer(self->holders_[index].member);
-                             self->OnAnswer(index, std::get<VoteReply>(*std::move(reply)));
-                           });
+  if (!core_.SendsLists()) {
+    return core_.env.transport.Call(member, request, deadline,
+                                    [self = shared_from_this(), member](absl::StatusOr<PeerReply>&& reply) {
+                                      if (!reply.ok()) return self->OnPeerAnswer(member, std::move(reply).status());
+                                      self->OnPeerAnswer(member, std::get<VoteReply>(*std::move(reply)));
+                                    });
+  }
+  core_.lists.Add(
+      {member, ListKind::kVotes, request.key.partition, deadline},
+      [&request](ByteWriter* out) { WriteVoteItem(request, out); },
+      [self = shared_from_this()](MemberId from, const absl::StatusOr<std::string_view>& reply) {
+        self->OnPeerAnswer(from, reply.ok() ? ReadVoteReply(*reply) : reply.status());
+      });
+}
+
+void VoteRound::OnPeerAnswer(MemberId member, absl::StatusOr<VoteReply>&& reply) {
+  if (reply.ok()) core_.reach.NoteAnswer(member);
+  OnAnswer(static_cast<size_t>(std::ranges::find(holders_, member, &Holder::member) - holders_.begin()),
+           std::move(reply));
 }
 
 void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply>&& reply) {
@@ -116,7 +139,8 @@ void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply>&& reply) {
   if (index != 0 && !reply.ok() && holder.state != State::kAgreed && wishes_.missed) wishes_.missed(holder.member);
   if (finished_ || holder.state == State::kAgreed) return;
   // The round's own timer is due, too, and notes all who are late.
-  if (absl::IsDeadlineExceeded(reply.status()) && core_.env.clock.Now() >= begun_ + wishes_.timeout) return;
+  const MonotonicTime due = begun_ + wishes_.timeout - PeerLists::kDeadlineSpread;
+  if (absl::IsDeadlineExceeded(reply.status()) && core_.env.clock.Now() >= due) return;
   if (reply.ok() && request_.kind == VoteKind::kAsk) votes_.heard.push_back(holder.member);
   if (reply.ok()) votes_.promised = std::max(votes_.promised, reply->promised);
   if (reply.ok() && reply->granted) {
@@ -215,6 +239,7 @@ void VoteRound::OnDue() {
 }
 
 void VoteRound::Finish(bool met) {
+  HENGE_CHECK(!finished_);
   finished_ = true;
   if (timer_.has_value()) core_.env.executor.Cancel(*std::exchange(timer_, std::nullopt));
   votes_.agreed = static_cast<uint32_t>(std::ranges::count(holders_, State::kAgreed, &Holder::state));
@@ -223,7 +248,7 @@ void VoteRound::Finish(bool met) {
   request_.object = std::string();
   age_.reset();
   if (!met) wishes_.own_answer = nullptr;
-  done_.Set(std::move(votes_));
+  std::exchange(done_, nullptr)(std::move(votes_));
   core_.TellSettled();
 }
 

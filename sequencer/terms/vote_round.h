@@ -49,8 +49,11 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
  public:
   // Asks under the core's present ring, and fills in the request's epoch.
   static Completion<Votes> Start(SequencerCore& core, VoteRequest request, RoundWishes wishes = {});
+  // The same without a coroutine. `done` may run inside the call.
+  using Done = absl::AnyInvocable<void(Votes&&)>;
+  static void Start(SequencerCore& core, VoteRequest&& request, RoundWishes&& wishes, Done done);
 
-  VoteRound(SequencerCore& core, VoteRequest&& request, RoundWishes&& wishes);
+  VoteRound(SequencerCore& core, VoteRequest&& request, RoundWishes&& wishes, Done done);
 
  private:
   struct Holder {
@@ -67,7 +70,8 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
   void Begin();
   void Ask(size_t index);
   void AskTheRest();
-  void Send(size_t index, VoteRequest request);
+  void Send(size_t index, const VoteRequest& request);
+  void OnPeerAnswer(MemberId member, absl::StatusOr<VoteReply>&& reply);
   void SendPrevious(size_t index);
   bool CarriesBatch() const { return request_.kind == VoteKind::kBatch || request_.kind == VoteKind::kEntry; }
   void OnAnswer(size_t index, absl::StatusOr<VoteReply>&& reply);
@@ -89,7 +93,7 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
   RequestAges::Token age_;
   absl::InlinedVector<Holder, 4> holders_;  // this node first
   Votes votes_;
-  Completion<Votes> done_;
+  Done done_;
   std::optional<TimerId> timer_;
   Duration pause_{0};
   bool lingers_ = false;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/fence.h"
 #include "core/model/terms/ballots.h"
@@ -104,6 +105,7 @@ void Voter::LoadPromise(Vote&& vote, Step next) {
 void Voter::StorePromise(Vote&& vote, Step next) {
   const PartitionId partition = vote.request.key.partition;
   const Partition& known = partitions_[partition];
+  HENGE_CHECK(TermOf(known.promised) >= vote.request.term);  // T1: earlier terms are refused from now on
   if (known.load == Partition::Load::kDone && known.stored >= vote.request.term) return (this->*next)(std::move(vote));
   const RecordKey key = PromiseKey(partition);
   MergeRequest merge{.key = key,

@@ -21,17 +21,17 @@ constexpr Duration kReceiptPatience = std::chrono::minutes(2);
 // Adds a receipt to the open batch, and returns the query for its version. That is 0 only if it has no record.
 SequencedRequest AddReceipt(Tenure& tenure, const Bucket& bucket) {
   SequencedRequest question;
+  question.typed = true;
   question.key = {tenure.partition(), bucket.id, std::string(PartitionTag(tenure.partition()))};
   absl::StrAppend(&question.key.key, tenure.core.env.random.Next64());
   const LoadedKeyPtr receipt = tenure.keys.Of(question.key, tenure.id());
   receipt->head.Create({.writer = tenure.writer()}, KeyType::kString, /*expires_at=*/0);
   tenure.AddKey(receipt, /*stores=*/false);
 
-  CommandJob job;
+  CommandJob& job = question.job;
   job.databases.push_back({bucket.redis_db.value_or(-1), bucket.id, Role::kRead});
   job.commands.emplace_back(1, "watch").emplace_back(ClientKey(bucket, question.key.key));
-  question.request = {
-      .op = ClientOp::kQuery, .bucket = bucket.name, .key = question.key.key, .value = job.Encode(), .patient = true};
+  question.request = {.op = ClientOp::kQuery, .bucket = bucket.name, .key = question.key.key, .patient = true};
   question.request.consistency.mode = QuorumMode::kStrict;
   return question;
 }
@@ -78,12 +78,13 @@ Task<bool> BatchEvents::FindReceipt(SequencedRequest question) {
   for (const MonotonicTime until = clock.Now() + kReceiptPatience; clock.Now() < until && !core_.draining;) {
     co_await SleepUntil(core_.env.executor, clock.Now() + kReceiptPause);
     question.deadline = clock.Now() + kReceiptTimeout;
-    Task<ClientReply> asking = route_(question);
-    const ClientReply reply = co_await asking;
+    const auto call = std::make_shared<SequencedCall>();
+    static_cast<SequencedRequest&>(*call) = question;
+    Task<void> asking = route_(call);
+    co_await asking;
+    const SequencedReply& reply = call->reply;
     if (absl::IsNotFound(reply.status)) break;
-    if (!reply.status.ok() || reply.values.empty()) continue;
-    const absl::StatusOr<JobResult> result = JobResult::Decode(reply.values.front());
-    if (result.ok() && !result->replies.empty()) co_return result->replies.front() != ":0\r\n";
+    if (reply.status.ok() && !reply.result.replies.empty()) co_return reply.result.replies.front() != ":0\r\n";
   }
   co_return false;
 }

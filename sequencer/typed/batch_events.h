@@ -21,7 +21,7 @@ namespace henge {
 class BatchEvents {
  public:
   // Brings a request to the present sequencer of its partition.
-  using Route = std::function<Task<ClientReply>(SequencedRequest)>;
+  using Route = std::function<Task<void>(SequencedCallPtr)>;
 
   explicit BatchEvents(SequencerCore& core) : core_(core) {}
   // Before the first job.

@@ -10,7 +10,6 @@
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/slot.h"
 #include "core/model/types/stored_key.h"
-#include "sequencer/cache/missed_job.h"
 
 namespace henge {
 namespace {
@@ -68,7 +67,11 @@ void JobKeyspace::BeginCommand() {
 
 bool JobKeyspace::EndCommand(std::string reply, JobResult* result) {
   CheckSize();
-  is_cache() ? CheckCacheRoom() : CheckGrowth();
+  if (is_cache()) {
+    CheckCacheRoom();
+  } else {
+    CheckGrowth();
+  }
   if (!aborted()) {
     held_bytes_ += result->replies.emplace_back(std::move(reply)).size();
     stores_ = stores_ || disk_need_.stores();
@@ -77,12 +80,12 @@ bool JobKeyspace::EndCommand(std::string reply, JobResult* result) {
   }
   UndoTo(first_undo_);
   messages_.resize(first_message_);
-  result->need = need_.need;
-  result->database = need_.database;
-  if (need_.need == JobResult::Need::kListing && tenure_.uses_entries() && !is_cache()) {
+  result->need = need_;
+  result->database = needed_database_;
+  if (need_ == JobResult::Need::kListing && tenure_.uses_entries() && !is_cache()) {
     result->listing_mark = tenure_.id() + command_;
   }
-  if (need_.need == JobResult::Need::kNothing) result->replies.push_back(ErrorReply(*error_));
+  if (need_ == JobResult::Need::kNothing) result->replies.push_back(ErrorReply(*error_));
   return false;
 }
 
@@ -102,14 +105,16 @@ void JobKeyspace::Abort(std::string error) {
 }
 
 void JobKeyspace::Need(JobResult::Need need, int database) {
-  if (!aborted()) need_ = {.need = need, .database = database};
+  if (aborted()) return;
+  need_ = need;
+  needed_database_ = database;
   Abort("ERR the command runs again");
 }
 
 uint64_t JobKeyspace::Random() { return Hash64("random", ++random_); }
 
 bool JobKeyspace::Select(int number) {
-  const auto found = std::ranges::find(job_.databases, number, &JobDatabase::number);
+  const auto* const found = std::ranges::find(job_.databases, number, &JobDatabase::number);
   if (found == job_.databases.end()) {
     if (number >= 0 && number < kRedisDatabases) Need(JobResult::Need::kDatabase, number);
     return false;
@@ -117,7 +122,7 @@ bool JobKeyspace::Select(int number) {
   const Bucket* const bucket = tenure_.core.ring->state().FindBucket(found->bucket);
   if (bucket == nullptr || !bucket->typed || (tenure_.alone() && bucket->mode == BucketMode::kStrict)) return false;
   if (bucket != first_bucket_ && (is_cache() || bucket->cache.has_value())) return false;
-  database_ = &*found;
+  database_ = found;
   bucket_ = bucket;
   last_ = nullptr;
   return true;
@@ -439,15 +444,15 @@ void JobKeyspace::CheckCacheRoom() {
   if (!aborted()) unevictable_growth_ += unevictable;
 }
 
-std::shared_ptr<void> JobKeyspace::CloseCache(const ClientRequest& request) {
-  const bool mutates = IsMutation(request.op);
+std::shared_ptr<void> JobKeyspace::CloseCache(const SequencedRequest& request) {
+  const bool mutates = IsMutation(request.request.op);
   if (flushes_) {
     const uint64_t flushed_at = tenure_.caches.Flush(first_bucket_->id);
     for (const Use& use : used_) use.key->flushed_at = flushed_at;
   }
   for (const Use& use : used_) tenure_.caches.Close(use.key, {use.key->read_in == run_, HasWritten(*use.key), mutates});
-  cache_->metrics.hits += hits_ * ReadersOf(request);
-  cache_->metrics.misses += misses_ * ReadersOf(request);
+  cache_->metrics.hits += hits_ * request.readers;
+  cache_->metrics.misses += misses_ * request.readers;
   if (refused_) ++cache_->metrics.refusals;
   if (unevictable_growth_ <= 0) return nullptr;
   const auto bytes = static_cast<size_t>(unevictable_growth_);

@@ -7,9 +7,11 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "commands/disk_need.h"
 #include "commands/keyspace.h"
 #include "sequencer/typed/tenure.h"
@@ -33,7 +35,7 @@ class JobKeyspace final : public Keyspace {
     const JobDatabase* database = nullptr;
   };
   // If one of them is not loaded, the run has taken it for absent.
-  const std::vector<Use>& used() const { return used_; }
+  std::span<const Use> used() const { return used_; }
   bool lacks_keys() const { return lacks_keys_; }
   bool HasWritten(const LoadedKey& key) const { return key.saved_in > run_; }
   bool wrote() const { return !undo_.empty() || flushes_; }
@@ -44,7 +46,7 @@ class JobKeyspace final : public Keyspace {
   std::vector<ChannelMessage> TakeMessages() { return std::move(messages_); }
   // For a run on a cache that counts: puts its changes into the open batch, and counts its reads. The result reserves
   // their memory, and is to be kept until the batch has ended.
-  std::shared_ptr<void> CloseCache(const ClientRequest& request);
+  std::shared_ptr<void> CloseCache(const SequencedRequest& request);
 
   int64_t now_ms() const override { return write_.now_ms; }
   uint64_t Random() override;
@@ -133,7 +135,7 @@ class JobKeyspace final : public Keyspace {
   const Bucket* bucket_ = nullptr;
   RecordKey name_;             // of the last key
   LoadedKey* last_ = nullptr;  // null after a change of the database
-  std::vector<Use> used_;
+  absl::InlinedVector<Use, 2> used_;
   std::map<RecordKey, LoadedKey> stand_ins_;  // for keys that are not loaded
   bool lacks_keys_ = false;
   bool stores_ = false;
@@ -149,7 +151,8 @@ class JobKeyspace final : public Keyspace {
   size_t first_undo_ = 0;
   size_t first_message_ = 0;
   std::optional<std::string> error_;
-  JobResult need_;
+  JobResult::Need need_ = JobResult::Need::kNothing;
+  int needed_database_ = 0;
 };
 
 }  // namespace henge

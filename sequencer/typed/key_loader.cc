@@ -45,8 +45,7 @@ Ending KeyLoader::Load(std::span<const LoadedKeyPtr> keys) {
   return waiting_.emplace_back();
 }
 
-Task<void> KeyLoader::LoadWanted([[maybe_unused]] KeyLoaderPtr self, std::vector<RecordLoad> heads,
-                                 std::vector<Ending> waiting) {
+Task<void> KeyLoader::LoadWanted([[maybe_unused]] KeyLoaderPtr self, std::vector<RecordLoad> heads, Endings waiting) {
   std::vector<LoadedKeyPtr> cached;
   for (const RecordLoad& head : heads) {
     if (head.key->in_cache && std::ranges::count(cached, head.key) == 0) cached.push_back(head.key);

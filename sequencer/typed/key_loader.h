@@ -60,14 +60,14 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
 
  private:
   struct PageLoad {
-    std::vector<Ending> waiting;
+    Endings waiting;
     PageNumber next = 1;
     int lanes = 0;  // that still run
     absl::Status status;
   };
 
   // `self` keeps this object.
-  Task<void> LoadWanted(std::shared_ptr<KeyLoader> self, std::vector<RecordLoad> heads, std::vector<Ending> waiting);
+  Task<void> LoadWanted(std::shared_ptr<KeyLoader> self, std::vector<RecordLoad> heads, Endings waiting);
   Task<absl::Status> ShareCached(std::vector<RecordKey> keys, std::vector<MemberId> witnesses);
   Task<void> RunLane(std::shared_ptr<KeyLoader> self, LoadedKeyPtr key, PageLoad* load);
   Task<absl::StatusOr<Era>> AskHolders(std::span<RecordLoad> records, Witnesses witnesses);
@@ -80,7 +80,7 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
 
   const TenurePtr tenure_;
   std::vector<RecordLoad> wanted_;  // in this turn
-  std::vector<Ending> waiting_;
+  Endings waiting_;
   bool caught_up_ = false;
   std::vector<uint64_t> own_roots_;  // the last ones
   std::map<RecordKey, PageLoad> page_loads_;

@@ -38,7 +38,7 @@ bool KeepsEntries(const Ring& ring) { return ring.state().level >= kLevelOfWhole
 
 }  // namespace
 
-void TellAll(std::vector<Ending>* waiting, const absl::Status& status) {
+void TellAll(Endings* waiting, const absl::Status& status) {
   for (Ending& one : std::exchange(*waiting, {})) one.Set(status);
 }
 
@@ -139,6 +139,7 @@ void Tenure::SendSoon() {
 void Tenure::SendOpen() {
   if (!Check().ok()) return;
   const uint64_t number = open_.message.number;
+  HENGE_CHECK(sending_ && committed_ + 1 == number);  // T5: a majority has all earlier batches
   open_.era = writer().era;
   const auto batch = std::make_shared<Batch>(std::exchange(open_, {.message = {.number = number + 1}}));
   MintRecords(batch.get());
@@ -216,7 +217,8 @@ Task<absl::Status> Tenure::SendEntry(const std::shared_ptr<Batch>& batch) {
   HENGE_CHECK(uses_entries_ && batch->message.records.empty());
   if (HasContent(batch->pending) || HasContent(batch->message)) ++core.metrics.batches;
   CancelRest();
-  TenureEntries::Addition addition{.stored = std::move(batch->pending), .minted = std::move(batch->minted), .era = batch->era, .keys = batch};
+  TenureEntries::Addition addition{
+      .stored = std::move(batch->pending), .minted = std::move(batch->minted), .era = batch->era, .keys = batch};
   if (HasContent(batch->message)) addition.caches = std::exchange(batch->message, {}).Encode();
   return entries.Append(std::move(addition), {.own_answer = AwaitOwnWrite(batch)});
 }
@@ -244,7 +246,8 @@ Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
   VoteRequest request = Vote(VoteKind::kConfirm);
   RoundWishes wishes;
   std::shared_ptr<MissedBatch> missed;
-  if (batch != nullptr && (!batch->keys.empty() || HasContent(batch->message))) {
+  if (!batch->keys.empty() || HasContent(batch->message)) {
+    HENGE_CHECK(!uses_entries_ || batch->message.records.empty());  // T41: stored records travel only in entries
     request.kind = VoteKind::kBatch;
     request.era = batch->era;
     request.object = batch->message.Encode();
@@ -254,8 +257,8 @@ Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
     }
     ++core.metrics.batches;
     wishes.own_answer = AwaitOwnWrite(batch);
-  } else if (std::optional<std::string> touches = caches.TakeTouches(); touches.has_value()) {
-    request = Vote(VoteKind::kTouch, *std::move(touches));
+  } else {
+    request = Confirmation();
   }
   const Completion<Votes> round = VoteRound::Start(core, std::move(request), std::move(wishes));
   const Votes votes = co_await round;
@@ -272,16 +275,25 @@ Ending Tenure::Confirm() {
 
 void Tenure::ConfirmSoon() {
   if (std::exchange(confirms_, true)) return;
-  core.env.executor.AtTurnEnd(TurnPhase::kCommit, [self = shared_from_this()] {
-    self->confirms_ = false;
-    self->tasks.Spawn(self->ConfirmFor(self, std::exchange(self->confirming_, {})));
-  });
+  core.env.executor.AtTurnEnd(TurnPhase::kCommit, [self = shared_from_this()] { self->SendConfirmation(); });
 }
 
-Task<void> Tenure::ConfirmFor([[maybe_unused]] std::shared_ptr<Tenure> self, std::vector<Ending> waiting) {
-  absl::Status status = Check();
-  if (status.ok()) status = co_await AskMajority(nullptr);
-  TellAll(&waiting, status);
+VoteRequest Tenure::Confirmation() {
+  std::optional<std::string> touches = caches.TakeTouches();
+  if (touches.has_value()) return Vote(VoteKind::kTouch, *std::move(touches));
+  return Vote(VoteKind::kConfirm);
+}
+
+void Tenure::SendConfirmation() {
+  HENGE_CHECK(!alone());  // T7: such a tenure has no term to confirm
+  confirms_ = false;
+  if (const absl::Status holds = Check(); !holds.ok()) return TellAll(&confirming_, holds);
+  // T4: a read that runs from now on waits for the next round.
+  auto done = [self = shared_from_this(), waiting = std::exchange(confirming_, {})](const Votes& votes) mutable {
+    if (!votes.status.ok()) self->End(votes.promised);
+    TellAll(&waiting, votes.status);
+  };
+  VoteRound::Start(core, Confirmation(), {}, std::move(done));
 }
 
 }  // namespace henge

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "core/model/types/batch_message.h"
 #include "sequencer/terms/sequencer_core.h"
 #include "sequencer/terms/term_book.h"
@@ -30,8 +31,10 @@ struct TenureParts {
 };
 
 using Ending = Completion<absl::Status>;
+// In a spread bucket most batches and confirmations have one job.
+using Endings = absl::InlinedVector<Ending, 1>;
 // Empties `waiting` first, because those who wait go on inside this call.
-void TellAll(std::vector<Ending>* waiting, const absl::Status& status);
+void TellAll(Endings* waiting, const absl::Status& status);
 
 class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
  public:
@@ -92,7 +95,7 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
     size_t bytes = 0;
     Era era;
     RequestAges::Token age;  // from its first key on (P21)
-    std::vector<Ending> waiting;
+    Endings waiting;
   };
 
   void SendSoon();
@@ -101,7 +104,7 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   void MintRecords(Batch* batch);
   // `self` keeps this object.
   Task<void> Replicate(std::shared_ptr<Tenure> self, std::shared_ptr<Batch> batch);
-  // Without a batch it only confirms the term.
+  // For a batch without content it only confirms the term.
   Task<absl::Status> AskMajority(std::shared_ptr<Batch> batch);
   Task<absl::Status> SendEntry(const std::shared_ptr<Batch>& batch);
   // Keeps the batch's keys loaded until this node's replica has taken it (T30).
@@ -109,7 +112,8 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   // Has an entry follow the last one, unless a batch does so first.
   void RestLater();
   void CancelRest();
-  Task<void> ConfirmFor(std::shared_ptr<Tenure> self, std::vector<Ending> waiting);
+  VoteRequest Confirmation();
+  void SendConfirmation();
 
   const PartitionId partition_;
   const Term term_;
@@ -124,7 +128,7 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   bool sending_ = false;   // a batch is on its way, or leaves in this turn
   int own_writes_ = 0;     // batches that this node's replica has yet to store
   bool confirms_ = false;  // in this turn
-  std::vector<Ending> confirming_;
+  Endings confirming_;
 };
 using TenurePtr = std::shared_ptr<Tenure>;
 

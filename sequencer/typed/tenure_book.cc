@@ -52,7 +52,7 @@ KeyLoaderPtr TenureBook::Of(PartitionId partition) {
 }
 
 Ending TenureBook::Open(PartitionId partition) {
-  std::vector<Ending>& waiting = partitions_[partition].waiting;
+  Endings& waiting = partitions_[partition].waiting;
   Ending opened = waiting.emplace_back();
   if (waiting.size() == 1) parts_.tasks.Spawn(RunOpening(partition));
   return opened;

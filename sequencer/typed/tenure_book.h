@@ -31,7 +31,7 @@ class TenureBook {
   struct Partition {
     KeyLoaderPtr loader;
     bool serves = false;
-    std::vector<Ending> waiting;  // for the tenure that is being opened
+    Endings waiting;  // for the tenure that is being opened
   };
 
   bool HasKeys(PartitionId partition);

@@ -108,6 +108,7 @@ Task<absl::Status> TenureEntries::Send(std::shared_ptr<Sent> sent, RoundWishes w
   const EntryHeader header = sent->message.entry.header;
   const std::shared_ptr<Sent> previous = unapplied_;
   HENGE_CHECK(header.ballot > last_.ballot);
+  HENGE_CHECK(header.opens ? last_.ballot == 0 : header.index == last_.index + 1);  // T42: one chain, opened once
   HENGE_CHECK(header.previous == (previous == nullptr ? BatchName() : previous->message.entry.header.batch));
   if (previous != nullptr && tenure_.Check().ok()) sent->message.previous_base = BaseOf(*previous);
   VoteRequest request = tenure_.Vote(VoteKind::kEntry, sent->message.Encode());

@@ -41,7 +41,7 @@ class TenureEntries {
   Task<absl::Status> Open(EntryReports reports);
 
   struct Addition {
-    RecordBatch stored;  // its records and results; both may be empty
+    RecordBatch stored;                     // its records and results; both may be empty
     std::vector<MintedRecord> minted = {};  // one for each of its records
     Era era;
     std::string caches;          // as in EntryMessage

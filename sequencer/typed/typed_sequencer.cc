@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "commands/reply_writer.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/terms/ballots.h"
 #include "core/model/terms/job_failures.h"
@@ -48,50 +49,53 @@ void SweepSubtotals(const JobKeyspace& keys) {
 
 }  // namespace
 
-Task<ClientReply> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until) {
-  absl::StatusOr<CommandJob> commands = CommandJob::Decode(call->request.value);
-  if (!commands.ok()) co_return NotRun(commands.status());
-  Job job{.call = call, .commands = *std::move(commands), .loader = tenures_.Of(call->key.partition)};
+Task<void> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until) {
+  Job job{.call = call, .loader = tenures_.Of(call->key.partition)};
   absl::Status status;
   if (job.loader == nullptr) status = co_await FindTenure(&job);
   if (status.ok() && job.loader->tenure().alone()) {
     job.loader->tenure().in_use = true;
     status = CheckAlone(*call);
   }
-  if (!status.ok()) co_return NotRun(std::move(status));
-  Tenure& tenure = job.loader->tenure();
-  const bool mutates = IsMutation(call->request.op);
-  if (mutates && (call->first_sent.has_value() || core_.voter.batches().Find(call->write_id) != nullptr)) {
+  if (!status.ok()) co_return Refuse(*call, std::move(status));
+  if (job.mutates() && (call->first_sent.has_value() || core_.voter.batches().Find(call->write_id) != nullptr)) {
     status = co_await FindEarlierAttempt(&job);
   }
-  if (status.ok() && job.commands.wait.has_value()) status = co_await StandInLine(&job, listen_until);
+  if (status.ok() && call->job.wait.has_value()) status = co_await StandInLine(&job, listen_until);
   job.now_ms = core_.env.clock.WallNow().time_since_epoch().count();
-  while (status.ok() && !job.committed.has_value() && (status = TryToRun(&job)).ok() && !job.committed.has_value()) {
-    Task<absl::Status> wait = job.key_free.has_value() ? AwaitFreeKey(&job)
-                              : tenure.HasRoom()       ? LoadKeys(&job)
-                                                       : Await(tenure.Commit(), &job);
-    status = co_await wait;
+  while (status.ok() && !job.HasRun()) {
+    status = TryToRun(&job);
+    if (status.ok() && !job.HasRun()) status = co_await AwaitNextRun(&job);
   }
-  if (!status.ok()) co_return ReplyTo(&job, status);
+  if (!status.ok()) co_return Reply(&job, status);
   job.held.clear();
   keys_.Trim();
   const MonotonicTime ran = core_.env.clock.Now();
   job.claim.reset();
   lines_.Pump();
-  const TimerId late =
-      core_.env.executor.RunAt(call->deadline, [committed = *job.committed]() mutable { committed.Set(OwnersLate()); });
-  status = co_await *job.committed;
-  core_.env.executor.Cancel(late);
+  if (job.stage == Stage::kAwaitsMajority) {
+    const TimerId late =
+        core_.env.executor.RunAt(call->deadline, [ending = *job.awaited]() mutable { ending.Set(OwnersLate()); });
+    status = co_await *job.awaited;
+    core_.env.executor.Cancel(late);
+  }
   // So that the client finds the destination of a BLMOVE changed, too.
   for (const Ending& served : job.served) {
     [[maybe_unused]] const absl::Status in_time = co_await AwaitUntil(served, job.PauseUntil(ran, kReservationTime));
   }
-  if (job.wrote && !absl::IsCancelled(status)) {
+  if (job.effect == Job::Effect::kWrote && !absl::IsCancelled(status)) {
     call->in_doubt = true;
     call->first_sent = call->first_sent.value_or(ran);
-    call->maybe_alone = call->maybe_alone || tenure.alone();
+    call->maybe_alone = call->maybe_alone || job.loader->tenure().alone();
   }
-  co_return ReplyTo(&job, status);
+  Reply(&job, status);
+}
+
+Task<absl::Status> TypedSequencer::AwaitNextRun(Job* job) {
+  if (job->stage == Stage::kGivesWay) return AwaitFreeKey(job);
+  if (job->stage == Stage::kLacksKeys) return LoadKeys(job);
+  HENGE_CHECK(job->stage == Stage::kLacksRoom);
+  return Await(job->loader->tenure().Commit(), job);
 }
 
 Task<absl::Status> TypedSequencer::Await(Ending ending, const Job* job) {
@@ -136,10 +140,11 @@ Task<absl::Status> TypedSequencer::FindEarlierAttempt(Job* job) {
   tasks_.Spawn(RecallInto(job->loader, job->call, result, recalled));
   const absl::Status status = co_await Await(recalled, job);
   if (!status.ok()) co_return status;
-  job->result = std::move(*result);
-  job->call->in_doubt = job->result.has_value();
-  ++(job->result.has_value() ? core_.metrics.job_retries_found : core_.metrics.job_retries_run);
-  core_.env.tracer.Event(Severity::kDebug, job->result.has_value() ? "JobFound" : "JobLost", {});
+  const bool has_run = result->has_value();
+  if (has_run) job->TakeEarlierResult(**result);
+  job->call->in_doubt = has_run;
+  ++(has_run ? core_.metrics.job_retries_found : core_.metrics.job_retries_run);
+  core_.env.tracer.Event(Severity::kDebug, has_run ? "JobFound" : "JobLost", {});
   co_return status;
 }
 
@@ -166,12 +171,13 @@ Task<absl::Status> TypedSequencer::LoadKeys(Job* job) {
     if (key->head.pages > 0) bytes += key->member_bytes();
   }
   if (bytes <= bytes_max) co_return absl::OkStatus();
-  if (!job->commands.transaction && job->commands.commands.size() > 1) {
-    job->commands.commands.resize(1);
+  if (!job->commands().transaction && std::min(job->commands().commands.size(), job->commands_max) > 1) {
+    job->commands_max = 1;
   } else {
     const std::string error = absl::StrCat("ERR the keys of a command, transaction or script may take at most ",
                                            bytes_max >> 20, " MiB of memory: name fewer");
-    job->result = JobResult{.replies = {ErrorReply(error)}}.Encode();
+    job->result() = {.replies = std::vector(1, ErrorReply(error))};
+    job->stage = Stage::kHasResult;
   }
   co_return absl::OkStatus();
 }
@@ -180,9 +186,9 @@ absl::Status TypedSequencer::CheckMayRun(const Job& job) const {
   if (core_.env.clock.Now() >= job.BeginBy()) return TooLateError();
   const ClusterState& state = core_.ring->state();
   const auto is_unknown = [&state](const JobDatabase& database) { return database.bucket >= state.next_bucket_id; };
-  const BucketId bucket = job.commands.databases[0].bucket;
+  const BucketId bucket = job.commands().databases[0].bucket;
   if (bucket != job.call->key.bucket || state.FindBucket(bucket) == nullptr ||
-      std::ranges::any_of(job.commands.databases, is_unknown)) {
+      std::ranges::any_of(job.commands().databases, is_unknown)) {
     return absl::UnavailableError("the sequencer knows other buckets than the client's node");
   }
   return absl::OkStatus();
@@ -194,89 +200,119 @@ void TypedSequencer::FindRunOfTenure(Job* job) {
   const uint64_t tenure = job->loader->tenure().id();
   const BatchLog::Job* const known = core_.voter.batches().Find(call.write_id);
   if (known != nullptr && known->tenure == tenure) {
-    job->result = known->result;
+    job->TakeEarlierResult(known->result);
     call.in_doubt = true;
     call.first_sent = call.first_sent.value_or(MonotonicTime::min());
   } else if (const BatchLog::Job* idle = idle_runs_.Find(call.write_id); idle != nullptr && idle->tenure == tenure) {
-    if (!job->result.has_value()) job->result = idle->result;
+    if (job->stage != Stage::kHasResult) job->TakeEarlierResult(idle->result);
   }
 }
 
 // The network may bring the job again. If a pop has found nothing, its copy must not take an element for nobody.
 void TypedSequencer::NoteIdleRun(const Job& job) {
   const SequencedCall& call = *job.call;
-  if (call.hops == 0 || !IsMutation(call.request.op) || job.result->size() > BatchLog::kResultBytesMax) return;
-  idle_runs_.NoteRun(call.write_id, JobTrace::kRun, job.loader->tenure().id(), *job.result, core_.env.clock.Now());
+  if (call.hops == 0 || !job.mutates()) return;
+  std::string result = job.result().Encode();
+  if (result.size() > BatchLog::kResultBytesMax) return;
+  idle_runs_.NoteRun(call.write_id, JobTrace::kRun, job.loader->tenure().id(), std::move(result),
+                     core_.env.clock.Now());
 }
 
 absl::Status TypedSequencer::TryToRun(Job* job) {
   Tenure& tenure = job->loader->tenure();
-  SequencedCall& call = *job->call;
   HENGE_RETURN_IF_ERROR(tenure.Check());
-  const bool mutates = IsMutation(call.request.op);
   FindRunOfTenure(job);
-  if (job->result.has_value()) job->committed = tenure.Commit();
-  if (job->result.has_value() || !tenure.HasRoom()) return absl::OkStatus();
+  if (job->stage == Stage::kHasResult) {
+    job->AwaitMajority(tenure.Commit());
+    return absl::OkStatus();
+  }
+  if (!tenure.HasRoom()) {
+    job->stage = Stage::kLacksRoom;
+    return absl::OkStatus();
+  }
   HENGE_RETURN_IF_ERROR(CheckMayRun(*job));
   if (EndsWithoutTurn(job) || FlushesCache(job)) return absl::OkStatus();
+  HENGE_CHECK(!tenure.alone() || job->call->request.consistency.mode == QuorumMode::kSloppy);  // T7
+  HENGE_CHECK(!job->Is(WaitStep::kListen));  // T39: a command does nothing while it waits
 
   if (job->seed == 0) job->seed = core_.env.random.Next64();
-  JobKeyspace keys(tenure, job->commands, job->now_ms, job->seed);
-  JobResult result = job->commands.wait.has_value() ? RunBlocking(*job, keys) : RunCommands(job->commands, keys);
-  absl::Status room = keys.wrote() && !keys.lacks_keys() && !keys.is_cache() ? core_.local.AdmitWrite(!keys.stores())
-                                                                             : absl::OkStatus();
-  if (keys.lacks_keys() || !room.ok() || GivesWay(job, keys)) {
-    keys.UndoAll();
-    if (keys.lacks_keys()) ++core_.metrics.reruns;
-    job->held.clear();
-    for (const JobKeyspace::Use& use : keys.used()) job->held.push_back(use.key);
-    return room;
+  JobKeyspace keys(tenure, job->commands(), job->now_ms, job->seed);
+  if (job->commands().wait.has_value()) {
+    job->result() = RunBlocking(*job, keys);
+  } else {
+    RunCommands(*job, keys, &job->result());
   }
+  const bool needs_disk = keys.wrote() && !keys.lacks_keys() && !keys.is_cache();
+  absl::Status room = needs_disk ? core_.local.AdmitWrite(!keys.stores()) : absl::OkStatus();
+  if (!keys.lacks_keys() && room.ok() && !GivesWay(job, keys)) {
+    EndRun(job, keys);
+    return absl::OkStatus();
+  }
+  keys.UndoAll();
+  job->result() = {};
+  if (keys.lacks_keys()) {
+    ++core_.metrics.reruns;
+    job->stage = Stage::kLacksKeys;
+  }
+  job->held.clear();
+  for (const JobKeyspace::Use& use : keys.used()) job->held.push_back(use.key);
+  return room;
+}
+
+void TypedSequencer::EndRun(Job* job, JobKeyspace& keys) {
+  HENGE_CHECK(!keys.lacks_keys());  // T37: a run that has taken a key for absent never counts
+  Tenure& tenure = job->loader->tenure();
+  const SequencedCall& call = *job->call;
+  JobResult& result = job->result();
   if (job->Is(WaitStep::kFirst) && result.wait.has_value()) TakePlace(*job, keys, &result);
   TellLines(job, keys, result);
   job->messages = keys.TakeMessages();
-  job->wrote = mutates && (keys.wrote() || !job->messages.empty());
+  const bool wrote = job->mutates() && (keys.wrote() || !job->messages.empty());
+  if (wrote) job->effect = Job::Effect::kWrote;
   // The scan for a listing finds only the writes that are committed.
-  const bool waits = KeepRun(job, keys) || job->wrote || result.listing_mark != 0;
+  const bool needs_batch = KeepRun(job, keys) || wrote || result.listing_mark != 0;
   // The client learns nothing from this run, so it needs no majority. The id for which `$` stands does.
-  if (result.wait.has_value() && !job->wrote && (mutates || result.wait->command.again.empty())) {
-    EndWithoutEffect(job, result);
-    return absl::OkStatus();
+  if (result.wait.has_value() && !wrote && (job->mutates() || result.wait->command.again.empty())) {
+    return EndWithoutEffect(job, std::move(result));
   }
-  const bool asks_nobody = !waits && !mutates && core_.ring->state().FindBucket(call.key.bucket)->read_quorum == 1;
+  const bool asks_nobody =
+      !needs_batch && !job->mutates() && core_.ring->state().FindBucket(call.key.bucket)->read_quorum == 1;
   result.exclusive = !tenure.alone() && !asks_nobody;
   (result.exclusive ? core_.metrics.replies_exclusive : core_.metrics.replies_alone) += result.replies.size();
-  job->result = result.Encode();
   if (keys.flushes()) {
     // A later term completes only the keys of a batch in doubt, so a retry must not hear that the flush has succeeded.
     tenure.AddResult(call.write_id, "", keys.is_cache());
-  } else if (job->wrote) {
-    tenure.AddResult(call.write_id, *job->result, keys.is_cache());
+  } else if (wrote) {
+    tenure.AddResult(call.write_id, result.Encode(), keys.is_cache());
   } else {
     NoteIdleRun(*job);
   }
-  if (waits && (job->wrote || keys.wrote()) && !job->messages.empty()) {
+  if (needs_batch && (wrote || keys.wrote()) && !job->messages.empty()) {
     events_.Add(tenure, keys, std::exchange(job->messages, {}));
   }
-  job->committed = asks_nobody ? Ending() : waits ? tenure.Commit() : tenure.Confirm();
-  if (asks_nobody) job->committed->Set(absl::OkStatus());
-  return absl::OkStatus();
+  if (needs_batch) {
+    job->AwaitMajority(tenure.Commit());
+  } else if (asks_nobody) {
+    job->stage = Stage::kEnded;
+  } else {
+    job->AwaitMajority(tenure.Confirm());
+  }
 }
 
 // No result is kept: a retry may flush again.
 bool TypedSequencer::FlushesCache(Job* job) {
-  const CommandJob& commands = job->commands;
+  const CommandJob& commands = job->commands();
   if (commands.transaction || commands.commands.size() != 1 || commands.commands[0][0] != "flushdb") return false;
   if (core_.voter.caches().Of(job->call->key.bucket) == nullptr) return false;
   job->loader->tenure().caches.Flush(job->call->key.bucket);
-  job->result = JobResult{.replies = {"+OK\r\n"}}.Encode();
-  job->committed = job->loader->tenure().Commit();
+  job->result() = {.replies = {"+OK\r\n"}};
+  job->AwaitMajority(job->loader->tenure().Commit());
   return true;
 }
 
 bool TypedSequencer::KeepRun(Job* job, JobKeyspace& keys) {
   Tenure& tenure = job->loader->tenure();
-  if (keys.is_cache()) job->cache_room = keys.CloseCache(job->call->request);
+  if (keys.is_cache()) job->cache_room = keys.CloseCache(*job->call);
   if (tenure.alone()) SweepSubtotals(keys);
   bool waits = false;
   for (const JobKeyspace::Use& use : keys.used()) {
@@ -291,21 +327,23 @@ bool TypedSequencer::KeepRun(Job* job, JobKeyspace& keys) {
   return waits;
 }
 
-JobResult TypedSequencer::RunCommands(const CommandJob& commands, JobKeyspace& keys) {
-  const size_t count = commands.transaction ? 1 : commands.commands.size();
+void TypedSequencer::RunCommands(const Job& job, JobKeyspace& keys, JobResult* result) {
+  const CommandJob& commands = job.commands();
+  const size_t count = commands.transaction ? 1 : std::min(commands.commands.size(), job.commands_max);
   const MonotonicTime until = count > 1 ? core_.env.clock.Now() + kJobSlice : MonotonicTime();
-  JobResult result;
-  result.replies.reserve(count);
+  result->replies.reserve(count);
   AwaitedUses awaited;
   for (size_t i = 0; i < count && (i == 0 || core_.env.clock.Now() < until); ++i) {
     if (i > 0 && WaitersComeFirst(commands, i, keys, &awaited)) break;
     std::string reply;
     keys.BeginCommand();
-    commands.transaction ? core_.runner.RunTransaction(commands, keys, &reply)
-                         : core_.runner.Run(commands.commands[i], keys, commands.protocol, &reply);
-    if (!keys.EndCommand(std::move(reply), &result)) break;
+    if (commands.transaction) {
+      core_.runner.RunTransaction(commands, keys, &reply);
+    } else {
+      core_.runner.Run(commands.commands[i], keys, commands.protocol, &reply);
+    }
+    if (!keys.EndCommand(std::move(reply), result)) break;
   }
-  return result;
 }
 
 void TypedSequencer::TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms) {
@@ -329,38 +367,38 @@ Task<void> TypedSequencer::Expire(RecordKey key, JobDatabase database) {
   const Bucket* const bucket = core_.ring->state().FindBucket(key.bucket);
   if (bucket == nullptr) co_return;
   database.key_events = bucket->key_events;
-  CommandJob job;
-  job.databases.push_back(std::move(database));
-  job.commands.emplace_back(1, "watch").emplace_back(ClientKey(*bucket, key.key));
   const auto call = std::make_shared<SequencedCall>();
-  call->request = {.op = ClientOp::kQuery, .value = job.Encode()};
+  call->request.op = ClientOp::kQuery;
+  call->job.databases.push_back(std::move(database));
+  call->job.commands.emplace_back(1, "watch").emplace_back(ClientKey(*bucket, key.key));
   call->key = std::move(key);
+  call->typed = true;
   call->deadline = core_.env.clock.Now() + kExpiryTimeout;
-  [[maybe_unused]] const ClientReply reply = co_await Run(call);
+  co_await Run(call);
 }
 
-ClientReply TypedSequencer::ReplyTo(Job* job, const absl::Status& status) {
-  if (absl::IsDeadlineExceeded(status) || absl::IsResourceExhausted(status)) return NotRun(status);
-  if (!status.ok() && !absl::IsUnknown(status)) return NotRun(absl::UnavailableError(status.message()));
-  ClientReply reply{.status = status};
-  if (status.ok() && job->result->empty()) {
+void TypedSequencer::Reply(Job* job, const absl::Status& status) {
+  SequencedCall& call = *job->call;
+  if (absl::IsDeadlineExceeded(status) || absl::IsResourceExhausted(status)) return Refuse(call, status);
+  if (!status.ok() && !absl::IsUnknown(status)) return Refuse(call, absl::UnavailableError(status.message()));
+  SequencedReply& reply = call.reply;
+  reply.status = status;
+  if (status.ok() && job->effect == Job::Effect::kLostResult) {
     reply.status = absl::UnknownError("an earlier attempt has run, but its reply was lost and could not be kept");
   }
-  reply.facts.needed = static_cast<uint32_t>(QuorumOf(*core_.ring, core_.ring->Owners(job->call->key.partition)));
+  reply.facts.needed = static_cast<uint32_t>(QuorumOf(*core_.ring, core_.ring->Owners(call.key.partition)));
   if (!reply.status.ok()) {
     ++core_.metrics.job_retries_unknown;
     reply.outcome = MutationOutcome::kUnknown;
-    return reply;
+    return;
   }
   const uint32_t owners = job->loader->tenure().alone() ? 1 : reply.facts.needed;
-  if (IsMutation(job->call->request.op)) {
+  if (job->mutates()) {
     reply.facts.primaries = reply.facts.durable = owners;
   } else {
     reply.facts.answered = owners;
   }
-  reply.values.push_back(*std::move(job->result));
   if (!job->messages.empty()) core_.publish(std::move(job->messages));
-  return reply;
 }
 
 }  // namespace henge

@@ -4,7 +4,6 @@
 // has all that it has read and written. So a job waits for no keys but its own (T37).
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -17,6 +16,7 @@
 #include "sequencer/typed/batch_events.h"
 #include "sequencer/typed/job_keyspace.h"
 #include "sequencer/typed/tenure_book.h"
+#include "sequencer/typed/typed_job.h"
 #include "sequencer/waiters/waiting_lines.h"
 
 namespace henge {
@@ -26,9 +26,9 @@ class TypedSequencer {
   TypedSequencer(SequencerCore& core, TermBook& terms, size_t loaded_bytes_max)
       : core_(core), keys_(core.env.executor, loaded_bytes_max), tenures_({core, terms, keys_, tasks_}) {}
 
-  // Ends by the call's deadline. FAILED_PRECONDITION: it could run alone, but the sender has not allowed that.
-  // The listener of a blocked command waits until `listen_until`.
-  Task<ClientReply> Run(SequencedCallPtr call, MonotonicTime listen_until = {});
+  // Fills in the reply by the call's deadline. FAILED_PRECONDITION: it could run alone, but the sender has not allowed
+  // that. The listener of a blocked command waits until `listen_until`.
+  Task<void> Run(SequencedCallPtr call, MonotonicTime listen_until = {});
   // Sends away the waiters of the partitions that this node has stopped serving.
   void CheckWaiters();
 
@@ -42,40 +42,8 @@ class TypedSequencer {
  private:
   static constexpr size_t kIdleRunBytesMax = size_t{4} << 20;
 
-  struct Job {
-    SequencedCallPtr call;
-    CommandJob commands;
-    KeyLoaderPtr loader;
-    // The same in each run, so that a script asks for the same keys again.
-    int64_t now_ms = 0;
-    uint64_t seed = 0;
-    std::vector<LoadedKeyPtr> held;
-    std::optional<std::string> result;     // encoded; empty: it was not kept
-    std::vector<ChannelMessage> messages;  // of a read: they go with its reply
-    std::optional<Ending> committed;
-    bool wrote = false;
-    std::shared_ptr<void> cache_room;  // that its writes will take
-
-    std::shared_ptr<void> claim;     // until a claim has run
-    std::optional<Ending> key_free;  // it has met a key that is reserved for a waiter
-    std::optional<MonotonicTime> gives_way_until;
-    std::vector<Ending> served;  // the waiters for the keys that it has changed
-
-    MonotonicTime BeginBy() const {
-      return std::min(call->deadline, call->request.valid_until.value_or(call->deadline));
-    }
-    // The end of a pause of at most `most`, after which there is still time to begin.
-    MonotonicTime PauseUntil(MonotonicTime now, Duration most) const {
-      return now + std::min(most, (BeginBy() - now) * 3 / 4);
-    }
-    bool Is(WaitStep step) const { return commands.wait.has_value() && commands.wait->step == step; }
-    WaiterId waiter() const { return {call->key.partition, commands.wait->sender, commands.wait->number}; }
-    std::optional<WaiterId> claimant() const { return Is(WaitStep::kClaim) ? std::optional(waiter()) : std::nullopt; }
-    void EndAtOnce(const JobResult& reply) {
-      result = reply.Encode();
-      committed.emplace().Set(absl::OkStatus());
-    }
-  };
+  using Job = TypedJob;
+  using Stage = TypedJob::Stage;
   // The keys of a run that have waiters.
   struct AwaitedUses {
     size_t checked = 0;
@@ -88,35 +56,38 @@ class TypedSequencer {
   Task<absl::Status> FindTenure(Job* job);
   Task<absl::Status> FindEarlierAttempt(Job* job);
   Task<absl::Status> LoadKeys(Job* job);
+  // Waits for what has kept the job from running.
+  Task<absl::Status> AwaitNextRun(Job* job);
 
   absl::Status CheckAlone(const SequencedCall& call) const;
   absl::Status CheckMayRun(const Job& job) const;
-  // Sets `result` if this tenure has run the job before.
+  // Gives the job its result if this tenure has run it before.
   void FindRunOfTenure(Job* job);
   void NoteIdleRun(const Job& job);
-  // Sets `committed`, unless keys have to be loaded first, or waiters come first.
+  // The job's stage then says whether it has run, or what it lacks.
   absl::Status TryToRun(Job* job);
+  void EndRun(Job* job, JobKeyspace& keys);
   // The dispatcher sends FLUSHDB to each partition of a cache. Returns whether this is such a job.
   bool FlushesCache(Job* job);
   // Puts the changes of a run into the open batch. Returns whether a key of the run has yet to reach a majority.
   bool KeepRun(Job* job, JobKeyspace& keys);
-  JobResult RunCommands(const CommandJob& commands, JobKeyspace& keys);
+  void RunCommands(const Job& job, JobKeyspace& keys, JobResult* result);
   void TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms);
   Task<void> Expire(RecordKey key, JobDatabase database);
-  ClientReply ReplyTo(Job* job, const absl::Status& status);
+  void Reply(Job* job, const absl::Status& status);
 
   // ---- Blocking commands, in typed_waits.cc.
-  // Sets `committed`, unless the job has to run.
+  // Ends the job, unless it has to run.
   Task<absl::Status> StandInLine(Job* job, MonotonicTime listen_until);
   bool EnterLines(const Job& job, const CommandJob& commands);
   Task<void> ConfirmWhileAwaited(PartitionId partition);
   bool MightEnd(PartitionId partition, const CommandJob& job);
   bool EndsWithoutTurn(Job* job);
-  void EndWithoutEffect(Job* job, const JobResult& result);
+  void EndWithoutEffect(Job* job, JobResult result);
   JobResult RunBlocking(const Job& job, JobKeyspace& keys);
   // Undoes the run if there is no room.
   void TakePlace(const Job& job, JobKeyspace& keys, JobResult* result);
-  // Whether the run has used a reserved key. Then it sets `key_free`.
+  // Whether the run has used a reserved key. Then the job gives way.
   bool GivesWay(Job* job, const JobKeyspace& keys);
   Task<absl::Status> AwaitFreeKey(Job* job);
   Task<absl::Status> AwaitUntil(Ending ending, MonotonicTime until);

@@ -80,9 +80,9 @@ Task<absl::Status> TypedSequencer::StandInLine(Job* job, MonotonicTime listen_un
   if (job->Is(WaitStep::kLeave)) job->EndAtOnce(GoesOnWaiting(/*called=*/false));
   FindRunOfTenure(job);
   const bool listens = job->Is(WaitStep::kListen);
-  if (job->result.has_value() || (!listens && !job->Is(WaitStep::kClaim))) co_return absl::OkStatus();
+  if (job->stage != Stage::kNew || (!listens && !job->Is(WaitStep::kClaim))) co_return absl::OkStatus();
   if (absl::Status may = CheckMayRun(*job); !may.ok()) co_return may;
-  if (!EnterLines(*job, job->commands)) {
+  if (!EnterLines(*job, job->commands())) {
     EndWithoutEffect(job, {.replies = {ErrorReply(TooManyWaiters())}});
     co_return absl::OkStatus();
   }
@@ -100,8 +100,8 @@ Task<absl::Status> TypedSequencer::AwaitUntil(Ending ending, MonotonicTime until
   co_return co_await ending;
 }
 
-void TypedSequencer::EndWithoutEffect(Job* job, const JobResult& result) {
-  job->EndAtOnce(result);
+void TypedSequencer::EndWithoutEffect(Job* job, JobResult result) {
+  job->EndAtOnce(std::move(result));
   NoteIdleRun(*job);
 }
 
@@ -112,7 +112,7 @@ bool TypedSequencer::EndsWithoutTurn(Job* job) {
 }
 
 JobResult TypedSequencer::RunBlocking(const Job& job, JobKeyspace& keys) {
-  const CommandJob& commands = job.commands;
+  const CommandJob& commands = job.commands();
   std::string reply;
   std::optional<BlockedCommand> blocked;
   keys.BeginCommand();
@@ -126,7 +126,7 @@ JobResult TypedSequencer::RunBlocking(const Job& job, JobKeyspace& keys) {
 }
 
 void TypedSequencer::TakePlace(const Job& job, JobKeyspace& keys, JobResult* result) {
-  CommandJob waiting = job.commands;
+  CommandJob waiting = job.commands();
   const BlockedCommand& blocked = result->wait->command;
   waiting.wait->ticket = result->wait->ticket;
   waiting.wait->keys = blocked.keys;
@@ -140,19 +140,20 @@ void TypedSequencer::TakePlace(const Job& job, JobKeyspace& keys, JobResult* res
 bool TypedSequencer::GivesWay(Job* job, const JobKeyspace& keys) {
   if (lines_.size() == 0) return false;
   const MonotonicTime now = core_.env.clock.Now();
-  if (job->gives_way_until.has_value() && now >= *job->gives_way_until) return false;
+  if (now >= job->gives_way_until) return false;
   for (const JobKeyspace::Use& use : keys.used()) {
-    job->key_free = lines_.AwaitKey(use.key->key, job->claimant());
-    if (!job->key_free.has_value()) continue;
-    if (!job->gives_way_until.has_value()) job->gives_way_until = job->PauseUntil(now, kReservationTime);
+    job->awaited = lines_.AwaitKey(use.key->key, job->claimant());
+    if (!job->awaited.has_value()) continue;
+    if (job->gives_way_until == MonotonicTime::max()) job->gives_way_until = job->PauseUntil(now, kReservationTime);
+    job->stage = Stage::kGivesWay;
     return true;
   }
   return false;
 }
 
 Task<absl::Status> TypedSequencer::AwaitFreeKey(Job* job) {
-  const Ending key_free = *std::exchange(job->key_free, std::nullopt);
-  [[maybe_unused]] const absl::Status in_time = co_await AwaitUntil(key_free, *job->gives_way_until);
+  const Ending key_free = *std::exchange(job->awaited, std::nullopt);
+  [[maybe_unused]] const absl::Status in_time = co_await AwaitUntil(key_free, job->gives_way_until);
   co_return absl::OkStatus();
 }
 
@@ -163,9 +164,14 @@ void TypedSequencer::TellLines(Job* job, const JobKeyspace& keys, const JobResul
     TimeExpiry(use, job->now_ms);
     if (!keys.HasWritten(*use.key)) continue;
     lines_.OnChange(use.key->key, job->claimant());
-    if (!job->commands.wait.has_value()) job->served.push_back(lines_.AwaitServed(use.key->key));
+    if (!job->commands().wait.has_value()) job->served.push_back(lines_.AwaitServed(use.key->key));
   }
-  if (job->Is(WaitStep::kClaim)) result.wait.has_value() ? lines_.PassTurn(job->waiter()) : lines_.Leave(job->waiter());
+  if (!job->Is(WaitStep::kClaim)) return;
+  if (result.wait.has_value()) {
+    lines_.PassTurn(job->waiter());
+  } else {
+    lines_.Leave(job->waiter());
+  }
 }
 
 // Calls of the same command count as one change. Otherwise a pipeline of pushes would take a batch for each.

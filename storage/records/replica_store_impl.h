@@ -139,10 +139,10 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   DiskReads<Request> from_disk_{engine_, loop_, [this](Request request, StoreEngine::ReadResult result) {
                                   OnDiskRead(std::move(request), std::move(result));
                                 }};
-  std::set<LeafId> dropped_;  // the cache may hold records of them that are gone
+  std::set<LeafId> dropped_;              // the cache may hold records of them that are gone
   std::bitset<kPartitionCount> damaged_;  // the partitions whose trees may not match their records
   PartitionTable<uint64_t> open_deltas_;  // what the open batch adds to each root
-  bool used_ = false;         // since the last RestIfIdle()
+  bool used_ = false;                     // since the last RestIfIdle()
   Overlay overlay_;
   // Keys whose base is being read from the disk, with the waiting callbacks in order. While a key is here, its entry
   // stays in the overlay (invariant 2).

@@ -114,6 +114,10 @@ class Results {
     if (it->second.size() != 1) return absl::InternalError("called back more than once");
     return it->second.front();
   }
+  std::vector<absl::StatusOr<PeerReply>> AllOf(int call) const {
+    std::lock_guard lock(mutex_);
+    return results_.at(call);
+  }
   absl::StatusCode CodeOf(int call) const { return Of(call).status().code(); }
 
  private:
@@ -243,6 +247,34 @@ TEST_F(TransportContractTest, EveryKindOfRequestGetsItsKindOfReply) {
   const PeerReply scan = *results_->Of(3);
   ASSERT_EQ(std::get<ScanReply>(scan).items.size(), 1u);
   EXPECT_EQ(std::get<ScanReply>(scan).items[0].key, KeyNamed("s"));
+}
+
+ItemList ItemsOf(std::initializer_list<uint32_t> numbers) {
+  ItemList items;
+  for (const uint32_t number : numbers) items.Add({number, PartitionId(3), "body"});
+  return items;
+}
+
+TEST_F(TransportContractTest, T45AListIsAnsweredInPartsUntilItsLastOneOrItsDeadline) {
+  ASSERT_TRUE(Connect());
+  handler_->Use([](const PeerRequest& request, PeerHandler::ReplyFn reply) {
+    reply(ListReply{ItemsOf({1}), /*last=*/false});
+    if (std::get<ListRequest>(request).items.size() == 2) reply(ListReply{ItemsOf({0}), /*last=*/true});
+  });
+  Call(0, ListRequest{ListKind::kVotes, ItemsOf({0, 1})}, milliseconds(500));
+  Call(1, ListRequest{ListKind::kVotes, ItemsOf({0, 1, 2})}, milliseconds(500));
+  ASSERT_TRUE(AwaitNew(4));
+  world_->Pass(milliseconds(50));
+  const std::vector<absl::StatusOr<PeerReply>> whole = results_->AllOf(0);
+  ASSERT_EQ(whole.size(), 2U);
+  ASSERT_TRUE(whole[0].ok() && whole[1].ok());
+  EXPECT_FALSE(std::get<ListReply>(*whole[0]).last);
+  EXPECT_TRUE(std::get<ListReply>(*whole[1]).last);
+  const std::vector<absl::StatusOr<PeerReply>> stuck = results_->AllOf(1);
+  ASSERT_EQ(stuck.size(), 2U);
+  ASSERT_TRUE(stuck[0].ok());
+  EXPECT_EQ(std::get<ListReply>(*stuck[0]).answers.bytes(), ItemsOf({1}).bytes());
+  EXPECT_EQ(stuck[1].status().code(), absl::StatusCode::kDeadlineExceeded);
 }
 
 TEST_F(TransportContractTest, AStatusThatThePeerAnswersComesBack) {

@@ -4,3 +4,8 @@ henge_benchmark(henge-request-cost SOURCES request_cost_main.cc
 
 henge_benchmark(henge-store-cost SOURCES store_cost_main.cc
   DEPS henge_storage henge_real)
+
+add_library(allocation_counter MODULE EXCLUDE_FROM_ALL allocation_counter.cc)
+target_compile_features(allocation_counter PRIVATE cxx_std_20)
+target_link_libraries(allocation_counter PRIVATE ${CMAKE_DL_LIBS})
+add_dependencies(benchmarks allocation_counter)

@@ -320,7 +320,7 @@ KeyState HeldLock() {
           .ends_ms = 10'000,
           .expires_at_ms = 1'700'000'009'000,
           .waiters = {{.holder = 78, .ends_ms = 5000}},
-          .writes = {{.id = {1, 2}, .version = 3, .number = -4, .chosen = true}}};
+          .writes = {{.id = {1, 2}, .reply = KeptReply(KeptReply::Stored{3, -4}), .chosen = true}}};
 }
 
 std::string SampleFreeLock() {

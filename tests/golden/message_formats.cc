@@ -324,8 +324,14 @@ absl::StatusOr<PeerReply> VoteAnswer() {
                    .whole = true,
                    .promised = Term(5),
                    .age_ms = 8,
-                   .recalled = {{.id = {6, 7}, .version = 9, .number = -1, .chosen = true}},
+                   .recalled = {{.id = {6, 7}, .reply = KeptReply(KeptReply::Stored{9, -1}), .chosen = true}},
                    .remembers = std::chrono::seconds(2)};
+}
+
+PeerRequest SampleMergeWithBase() {
+  PeerRequest request = SampleMerge();
+  std::get<MergeRequest>(request).base = {.root = 11, .record = {12, KeyKind::Lasting(), 13}};
+  return request;
 }
 
 std::string SamplePoll() { return SignalPoll{1, {BucketId(2), true, "flag/"}, 3, 4, true}.Encode(); }
@@ -335,6 +341,7 @@ constexpr GoldenFormat kFormats[] = {
     {"peer-frame", SampleFrame, ProtoAgain<v1::PeerFrame>},
     {"join-request", SampleJoin, ProtoAgain<v1::JoinRequest>},
     {"merge-call", Call<SampleMerge>, CallAgain},
+    {"merge-call-with-base", Call<SampleMergeWithBase>, CallAgain},
     {"read-call", Call<SampleRead>, CallAgain},
     {"forward-call", Call<SampleForward>, CallAgain},
     {"scan-call", Call<SampleScan>, CallAgain},

@@ -8,6 +8,7 @@
 #include "core/model/messages/command_message.h"
 #include "core/model/ring/slot.h"
 #include "core/model/terms/key_state.h"
+#include "core/model/terms/list_items.h"
 #include "core/model/types/batch_message.h"
 #include "core/model/types/cache_item.h"
 #include "core/model/types/stored_key.h"
@@ -93,7 +94,7 @@ std::string CommandState() {
                    .written_ms = 1000,
                    .version = kBallot,
                    .value = "41",
-                   .writes = {{.id = {1, 2}, .version = 16, .number = 41}}});
+                   .writes = {{.id = {1, 2}, .reply = KeptReply::OfCommand(":41\r\n")}}});
 }
 
 absl::StatusOr<std::string> KeyStateAgain(const std::string& bytes) {
@@ -222,6 +223,94 @@ std::string MarkedJob() {
   return job.Encode();
 }
 
+std::string EntryWithBase() {
+  const Overwrite kept{{12, KeyKind::Dead(), 13}, {KeyKind::Lasting(), std::nullopt}};
+  const Overwrite reaped{{}, {KeyKind::Expiring(kNowMs, kNowMs + 5000), kNowMs + 65'000}};
+  return EntryMessage{.entry = {kOpening, Batch()}, .previous_base = BatchBase{11, {kept, std::nullopt, reaped}}}
+      .Encode();
+}
+
+// ---- lists, and the bodies of their items
+
+template <class Write>
+std::string BytesOfItem(Write write) {
+  std::string bytes;
+  ByteWriter out(&bytes);
+  write(&out);
+  return bytes;
+}
+
+std::string VoteItem() {
+  const VoteRequest vote{Key(), LayoutEpoch(3), Era(4), VoteKind::kReport, Term(5), "body", {{6, 7}}};
+  return BytesOfItem([&vote](ByteWriter* out) { WriteVoteItem(vote, out); });
+}
+
+absl::StatusOr<std::string> VoteItemAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const VoteRequest vote, ReadVoteItem({0, Key().partition, bytes}));
+  return BytesOfItem([&vote](ByteWriter* out) { WriteVoteItem(vote, out); });
+}
+
+std::string VoteItemReply() {
+  VoteReply reply{
+      .granted = true, .promised = Term(5), .object = "body", .age_ms = 8, .remembers = kBudget, .process = 9};
+  reply.recalled.push_back({{6, 7}, KeptReply(KeptReply::Stored{9, -1}), true});
+  return BytesOfItem([&reply](ByteWriter* out) { WriteVoteReply(reply, out); });
+}
+
+absl::StatusOr<std::string> VoteItemReplyAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const VoteReply reply, ReadVoteReply(bytes));
+  return BytesOfItem([&reply](ByteWriter* out) { WriteVoteReply(reply, out); });
+}
+
+template <ClientOp op>
+std::string JobItem() {
+  const SequencedRequest job{
+      .request = {.op = op, .bucket = "redis-0", .key = Key().key, .op_id = {6, 7}, .patient = true},
+      .job = *CommandJob::Decode(MarkedJob()),
+      .readers = 3};
+  const ForwardTerms terms{true, true, QuorumMode::kStrict, kBudget, 2 * kBudget, MonotonicTime()};
+  return BytesOfItem([&](ByteWriter* out) { WriteJobItem(job, terms, out); });
+}
+
+absl::StatusOr<std::string> JobItemAgain(const std::string& bytes) {
+  SequencedRequest job;
+  HENGE_ASSIGN_OR_RETURN(const bool as_fallback, ReadJobItem({0, Key().partition, bytes}, MonotonicTime(), &job));
+  const ClientRequest& got = job.request;
+  const ForwardTerms terms{as_fallback, got.retry, got.consistency.mode, got.budget, got.retry_age, got.valid_until};
+  return BytesOfItem([&](ByteWriter* out) { WriteJobItem(job, terms, out); });
+}
+
+std::string JobItemReply() {
+  const SequencedReply reply{{.facts = {.needed = 2, .durable = 3, .coordinator = MemberId(4)}},
+                             *JobResult::Decode(Result())};
+  return BytesOfItem([&reply](ByteWriter* out) { WriteJobReply(reply, out); });
+}
+
+std::string JobItemRefusal() {
+  const SequencedReply reply{
+      {.status = absl::ResourceExhaustedError("full"), .outcome = MutationOutcome::kNotApplied, .retry_after_ms = 20}};
+  return BytesOfItem([&reply](ByteWriter* out) { WriteJobReply(reply, out); });
+}
+
+absl::StatusOr<std::string> JobItemReplyAgain(const std::string& bytes) {
+  SequencedReply reply;
+  HENGE_RETURN_IF_ERROR(ReadJobReply(bytes, &reply));
+  return BytesOfItem([&reply](ByteWriter* out) { WriteJobReply(reply, out); });
+}
+
+std::string ListCall() {
+  ListRequest list{.kind = ListKind::kJobs, .valid_until = MonotonicTime(kBudget)};
+  list.items.Add({0, Key().partition, JobItem<ClientOp::kCommand>()});
+  list.items.Add({1, Key().partition, JobItem<ClientOp::kQuery>()});
+  return EncodePeerRequest(list, kBudget);
+}
+
+std::string ListAnswer() {
+  ListReply part{.last = false};
+  part.answers.Add(1, Key().partition, [](ByteWriter* out) { WriteStatus(absl::UnavailableError("why"), out); });
+  return EncodePeerReply(PeerReply(part));
+}
+
 constexpr GoldenFormat kFormats[] = {
     {"job", Transaction, DecodeAndEncode<CommandJob>},
     {"job-blocking", BlockingJob, DecodeAndEncode<CommandJob>},
@@ -263,6 +352,15 @@ constexpr GoldenFormat kFormats[] = {
     {"vote-report", Vote<VoteKind::kReport>, CallAgain},
     {"vote-entry", Vote<VoteKind::kEntry, EntryCall>, CallAgain},
     {"vote-settle", Vote<VoteKind::kSettle, EntryCall>, CallAgain},
+    {"entry-with-base", EntryWithBase, DecodeAndEncode<EntryMessage>},
+    {"list-call", ListCall, CallAgain},
+    {"list-answer", ListAnswer, AnswerAgain},
+    {"item-vote", VoteItem, VoteItemAgain},
+    {"item-vote-reply", VoteItemReply, VoteItemReplyAgain},
+    {"item-command", JobItem<ClientOp::kCommand>, JobItemAgain},
+    {"item-query", JobItem<ClientOp::kQuery>, JobItemAgain},
+    {"item-job-reply", JobItemReply, JobItemReplyAgain},
+    {"item-job-refusal", JobItemRefusal, JobItemReplyAgain},
 };
 
 }  // namespace typed_message_formats

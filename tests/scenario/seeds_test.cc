@@ -129,6 +129,10 @@ TEST(PlantedBugTest, I1ADroppedSiblingIsFound) { EXPECT_NE(FirstSeed(PlantedBug:
 
 TEST(PlantedBugTest, I12ForgottenWritesAreFound) { EXPECT_NE(FirstSeed(PlantedBug::kForgetWrites, "I12", 10), 0u); }
 
+TEST(PlantedBugTest, P44APutOverAnUnequalRecordIsFound) {
+  EXPECT_NE(FirstSeed(PlantedBug::kIgnoredRoots, "P44", 15), 0u);
+}
+
 // P3: a process that reuses its last lifetime mints dots again that it had minted and lost.
 TEST(PlantedBugTest, I5AReusedLifetimeIsFound) { EXPECT_NE(FirstSeed(PlantedBug::kReuseLifetime, "I5", 60), 0u); }
 

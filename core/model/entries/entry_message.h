@@ -23,8 +23,8 @@ struct BatchBase {
 // kEntry and kSettle.
 struct EntryMessage {
   Entry entry;
-  bool stores = false;      // its batch has a new value, so that the disk needs room
-  std::string caches = {};  // kEntry: a RecordBatch for caches, which is not stored; may be empty
+  bool stores = false;                          // its batch has a new value, so that the disk needs room
+  std::string caches = {};                      // kEntry: a RecordBatch for caches, which is not stored; may be empty
   std::optional<BatchBase> previous_base = {};  // kEntry: of the batch before, which the holder applies with it
 
   std::string Encode() const;

@@ -22,7 +22,7 @@ enum class ClientOp : uint8_t {
   kLock = 9,
   kRenew = 10,
   kUnlock = 11,
-  // Between nodes only. The value is a CommandJob, and the key is that of any record in the job's partition.
+  // Between nodes only. The request carries a CommandJob, and the key is that of any record in its partition.
   kCommand = 12,
   kQuery = 13,  // a job that only reads
 };

@@ -1,7 +1,5 @@
 #include "core/model/messages/command_message.h"
 
-#include "core/base/byte_codec.h"
-
 namespace henge {
 namespace {
 
@@ -69,96 +67,121 @@ WaitResult ReadWaitResult(ByteReader* in) {
 
 }  // namespace
 
-std::string CommandJob::Encode() const {
-  size_t size = 2 * kVarintBytesMax;
-  for (const CommandWords& words : commands) size += EncodedSizeOf(words);
-  std::string bytes;
-  bytes.reserve(size);
-  ByteWriter out(&bytes);
-  out.Byte(kJobFormat);
-  out.Byte(protocol == RespVersion::kThree ? 1 : 0);
-  out.Byte(transaction ? 1 : 0);
-  out.Varint(databases.size());
+size_t CommandJob::Bytes() const {
+  size_t bytes = 2 * kVarintBytesMax;
+  for (const CommandWords& words : commands) bytes += EncodedSizeOf(words);
+  for (const KeyVersion& key : watched) bytes += 2 * kVarintBytesMax + key.key.size();
   for (const JobDatabase& database : databases) {
-    WriteDatabaseNumber(database.number, &out);
-    out.Varint(database.bucket.value());
-    out.Byte(static_cast<uint8_t>(database.role));
-    out.Varint(database.key_events);
+    if (database.listing.has_value()) bytes += EncodedSizeOf(*database.listing);
+  }
+  return bytes;
+}
+
+void CommandJob::Write(ByteWriter* out) const {
+  out->Byte(kJobFormat);
+  out->Byte(protocol == RespVersion::kThree ? 1 : 0);
+  out->Byte(transaction ? 1 : 0);
+  out->Varint(databases.size());
+  for (const JobDatabase& database : databases) {
+    WriteDatabaseNumber(database.number, out);
+    out->Varint(database.bucket.value());
+    out->Byte(static_cast<uint8_t>(database.role));
+    out->Varint(database.key_events);
     if (database.listing.has_value() && database.listing_mark != 0) {
-      out.Byte(kMarkedListing);
-      out.Fixed64(database.listing_mark);
+      out->Byte(kMarkedListing);
+      out->Fixed64(database.listing_mark);
     } else {
-      out.Byte(database.listing.has_value() ? 1 : 0);
+      out->Byte(database.listing.has_value() ? 1 : 0);
     }
-    if (database.listing.has_value()) WriteStrings(*database.listing, &out);
+    if (database.listing.has_value()) WriteStrings(*database.listing, out);
   }
-  out.Varint(watched.size());
+  out->Varint(watched.size());
   for (const KeyVersion& key : watched) {
-    WriteDatabaseNumber(key.database, &out);
-    out.String(key.key);
-    out.Fixed64(static_cast<uint64_t>(key.version));
+    WriteDatabaseNumber(key.database, out);
+    out->String(key.key);
+    out->Fixed64(static_cast<uint64_t>(key.version));
   }
-  out.Varint(commands.size());
-  for (const CommandWords& words : commands) WriteStrings(words, &out);
-  if (wait.has_value()) WriteJobWait(*wait, &out);
+  out->Varint(commands.size());
+  for (const CommandWords& words : commands) WriteStrings(words, out);
+  if (wait.has_value()) WriteJobWait(*wait, out);
+}
+
+void CommandJob::Read(ByteReader* in) {
+  if (in->Byte() != kJobFormat) in->Fail();
+  protocol = in->VarintUpTo(1) == 1 ? RespVersion::kThree : RespVersion::kTwo;
+  transaction = in->VarintUpTo(1) == 1;
+  databases.resize(in->VarintUpTo(kRedisDatabases + 1));
+  for (JobDatabase& database : databases) {
+    database.number = ReadDatabaseNumber(in);
+    database.bucket = BucketId(static_cast<uint32_t>(in->VarintUpTo(UINT32_MAX)));
+    database.role = static_cast<Role>(in->VarintUpTo(static_cast<uint64_t>(Role::kAdmin)));
+    database.key_events = static_cast<uint32_t>(in->VarintUpTo(UINT32_MAX));
+    const uint64_t listing = in->VarintUpTo(kMarkedListing);
+    if (listing == kMarkedListing) database.listing_mark = in->Fixed64();
+    if (listing != 0) database.listing = ReadStrings(in);
+  }
+  watched.resize(in->Count(sizeof(uint64_t)));
+  for (KeyVersion& key : watched) {
+    key.database = ReadDatabaseNumber(in);
+    key.key = in->String();
+    key.version = static_cast<int64_t>(in->Fixed64());
+  }
+  commands.resize(in->Count(2));
+  for (CommandWords& words : commands) {
+    words = ReadStrings(in);
+    if (words.empty()) in->Fail();
+  }
+  if (!in->AtEnd() && commands.size() == 1 && !transaction) wait = ReadJobWait(in);
+  if (databases.empty()) in->Fail();
+}
+
+std::string CommandJob::Encode() const {
+  std::string bytes;
+  bytes.reserve(Bytes());
+  ByteWriter out(&bytes);
+  Write(&out);
   return bytes;
 }
 
 absl::StatusOr<CommandJob> CommandJob::Decode(std::string_view bytes) {
   ByteReader in(bytes);
-  if (in.Byte() != kJobFormat) in.Fail();
   CommandJob job;
-  job.protocol = in.VarintUpTo(1) == 1 ? RespVersion::kThree : RespVersion::kTwo;
-  job.transaction = in.VarintUpTo(1) == 1;
-  job.databases.resize(in.VarintUpTo(kRedisDatabases + 1));
-  for (JobDatabase& database : job.databases) {
-    database.number = ReadDatabaseNumber(&in);
-    database.bucket = BucketId(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)));
-    database.role = static_cast<Role>(in.VarintUpTo(static_cast<uint64_t>(Role::kAdmin)));
-    database.key_events = static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX));
-    const uint64_t listing = in.VarintUpTo(kMarkedListing);
-    if (listing == kMarkedListing) database.listing_mark = in.Fixed64();
-    if (listing != 0) database.listing = ReadStrings(&in);
-  }
-  job.watched.resize(in.Count(sizeof(uint64_t)));
-  for (KeyVersion& key : job.watched) {
-    key.database = ReadDatabaseNumber(&in);
-    key.key = in.String();
-    key.version = static_cast<int64_t>(in.Fixed64());
-  }
-  job.commands.resize(in.Count(2));
-  for (CommandWords& words : job.commands) {
-    words = ReadStrings(&in);
-    if (words.empty()) in.Fail();
-  }
-  if (!in.AtEnd() && job.commands.size() == 1 && !job.transaction) job.wait = ReadJobWait(&in);
-  if (!in.AtEnd() || job.databases.empty()) return absl::InvalidArgumentError("cannot parse the message as commands");
+  job.Read(&in);
+  if (!in.AtEnd()) return absl::InvalidArgumentError("cannot parse the message as commands");
   return job;
+}
+
+void JobResult::Write(ByteWriter* out) const {
+  out->Byte(exclusive ? 1 : 0);
+  out->Byte(listing_mark != 0 ? kNeedsMarkedListing : static_cast<uint8_t>(need));
+  WriteDatabaseNumber(database, out);
+  if (listing_mark != 0) out->Fixed64(listing_mark);
+  WriteStrings(replies, out);
+  if (wait.has_value()) WriteWaitResult(*wait, out);
+}
+
+void JobResult::Read(ByteReader* in) {
+  exclusive = in->VarintUpTo(1) == 1;
+  const uint64_t needed = in->VarintUpTo(kNeedsMarkedListing);
+  need = needed == kNeedsMarkedListing ? Need::kListing : static_cast<Need>(needed);
+  database = ReadDatabaseNumber(in);
+  if (needed == kNeedsMarkedListing) listing_mark = in->Fixed64();
+  replies = ReadStrings(in);
+  if (!in->AtEnd()) wait = ReadWaitResult(in);
 }
 
 std::string JobResult::Encode() const {
   std::string bytes;
   bytes.reserve(3 + EncodedSizeOf(replies));
   ByteWriter out(&bytes);
-  out.Byte(exclusive ? 1 : 0);
-  out.Byte(listing_mark != 0 ? kNeedsMarkedListing : static_cast<uint8_t>(need));
-  WriteDatabaseNumber(database, &out);
-  if (listing_mark != 0) out.Fixed64(listing_mark);
-  WriteStrings(replies, &out);
-  if (wait.has_value()) WriteWaitResult(*wait, &out);
+  Write(&out);
   return bytes;
 }
 
 absl::StatusOr<JobResult> JobResult::Decode(std::string_view bytes) {
   ByteReader in(bytes);
   JobResult result;
-  result.exclusive = in.VarintUpTo(1) == 1;
-  const uint64_t need = in.VarintUpTo(kNeedsMarkedListing);
-  result.need = need == kNeedsMarkedListing ? Need::kListing : static_cast<Need>(need);
-  result.database = ReadDatabaseNumber(&in);
-  if (need == kNeedsMarkedListing) result.listing_mark = in.Fixed64();
-  result.replies = ReadStrings(&in);
-  if (!in.AtEnd()) result.wait = ReadWaitResult(&in);
+  result.Read(&in);
   if (!in.AtEnd()) return absl::DataLossError("cannot parse the message as replies to commands");
   return result;
 }

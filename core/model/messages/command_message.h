@@ -1,7 +1,8 @@
 // Redis commands on their way from a front end to a sequencer, as plain values (docs/design/0070-typed-buckets.md).
 //
-// A front end sends a CommandRequest. Its node divides that into jobs, one for each partition. A job is the value of a
-// ClientOp::kCommand or kQuery, so it is admitted, forwarded and retried as any request for a sequencer is.
+// A front end sends a CommandRequest. Its node divides that into jobs, one for each partition. A job travels with a
+// ClientOp::kCommand or kQuery, so it is admitted, forwarded and retried as any request for a sequencer is. It becomes
+// bytes only when it leaves its node.
 #pragma once
 
 #include <cstddef>
@@ -12,8 +13,10 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/base/byte_codec.h"
 #include "core/base/ids.h"
 #include "core/base/limits.h"
 #include "core/base/time.h"
@@ -115,7 +118,7 @@ struct WaitResult {
 
 // Commands on one partition; in a linearizable bucket, one command or transaction on one key.
 struct CommandJob {
-  std::vector<JobDatabase> databases = {};  // the first one is selected
+  absl::InlinedVector<JobDatabase, 1> databases = {};  // the first one is selected
   std::vector<CommandWords> commands = {};
   bool transaction = false;
   std::vector<KeyVersion> watched = {};
@@ -123,11 +126,16 @@ struct CommandJob {
   std::optional<JobWait> wait = {};  // only with a single command
 
   bool operator==(const CommandJob&) const = default;
+  // About what Encode() would give.
+  size_t Bytes() const;
+  // Read takes all that is left of `in`, into a new job.
+  void Write(ByteWriter* out) const;
+  void Read(ByteReader* in);
   std::string Encode() const;
   static absl::StatusOr<CommandJob> Decode(std::string_view bytes);
 };
 
-// The only value of the reply to a job.
+// What a sequencer answers to a job.
 struct JobResult {
   // Of the first commands. The others have not run: for the reason in `need`, or because the replies are large.
   std::vector<std::string> replies = {};
@@ -140,6 +148,9 @@ struct JobResult {
   uint64_t listing_mark = 0;
 
   bool operator==(const JobResult&) const = default;
+  // As those of CommandJob.
+  void Write(ByteWriter* out) const;
+  void Read(ByteReader* in);
   std::string Encode() const;
   static absl::StatusOr<JobResult> Decode(std::string_view bytes);
 };

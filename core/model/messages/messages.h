@@ -13,6 +13,7 @@
 #include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/model/messages/client_op.h"
+#include "core/model/messages/list_message.h"
 #include "core/model/messages/vote_message.h"
 #include "core/model/ring/record_key.h"
 #include "core/model/trees/leaf_diff.h"
@@ -293,9 +294,9 @@ struct ControlReply {
 };
 
 using PeerRequest = std::variant<MergeRequest, ReadRequest, ForwardRequest, ScanRequest, ControlRequest, HintRequest,
-                                 TreeRequest, LeaseRequest, VoteRequest>;
+                                 TreeRequest, LeaseRequest, VoteRequest, ListRequest>;
 using PeerReply = std::variant<MergeReply, ReadReply, ForwardReply, ScanReply, ControlReply, HintReply, TreeReply,
-                               LeaseReply, VoteReply>;
+                               LeaseReply, VoteReply, ListReply>;
 
 // 64-bit digest of canonical object bytes.
 uint64_t ObjectDigest(std::string_view canonical_bytes);

@@ -9,6 +9,7 @@
 
 #include "core/base/ids.h"
 #include "core/base/time.h"
+#include "core/model/messages/kept_reply.h"
 #include "core/model/ring/record_key.h"
 
 namespace henge {
@@ -16,8 +17,7 @@ namespace henge {
 // A write to a linearizable key, with what a retry of it has to be told (T8).
 struct RecentWrite {
   OpId id;
-  uint64_t version = 0;
-  int64_t number = 0;   // of an increment
+  KeptReply reply = {};
   bool chosen = false;  // a quorum has held a record with it, so it stays in the key's history
 
   bool operator==(const RecentWrite&) const = default;

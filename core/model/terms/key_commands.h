@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <string>
 
 #include "absl/status/status.h"
 #include "core/base/time.h"
@@ -22,8 +23,9 @@ struct CommandContext {
 
 struct CommandResult {
   ClientReply reply;
-  bool changed = false;  // the state has
-  bool queued = false;   // a kLock that has a place among the waiters
+  bool changed = false;        // the state has
+  bool queued = false;         // a kLock that has a place among the waiters
+  std::string job_reply = {};  // of a job whose status is OK: that of its command or transaction
 };
 
 // INVALID_ARGUMENT for fields that don't fit the operation. `request` is no kPut or kDelete.

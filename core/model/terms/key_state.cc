@@ -43,8 +43,8 @@ Object KeyState::ToRecord(const RecordKey& key, int64_t wall_ms) const {
   for (const RecentWrite& write : writes) {
     out.Fixed64(write.id.high);
     out.Fixed64(write.id.low);
-    out.Varint(write.version);
-    out.Varint(static_cast<uint64_t>(write.number));
+    out.Varint(write.reply.stored().first);
+    out.Varint(static_cast<uint64_t>(write.reply.stored().second));
     out.Byte(write.chosen ? 1 : 0);
   }
   out.Raw(value);
@@ -73,8 +73,7 @@ absl::StatusOr<KeyState> KeyState::FromRecord(const Object& record) {
   state.writes.resize(in.Count(kWriteBytesMin));
   for (RecentWrite& write : state.writes) {
     write = {.id = {in.Fixed64(), in.Fixed64()},
-             .version = in.Varint(),
-             .number = static_cast<int64_t>(in.Varint()),
+             .reply = KeptReply(KeptReply::Stored{in.Varint(), static_cast<int64_t>(in.Varint())}),
              .chosen = in.VarintUpTo(1) == 1};
   }
   state.value = in.Raw(in.remaining());

@@ -22,14 +22,14 @@ void WriteLog::Add(OpId id, const Entry& entry) {
   order_.pop_front();
 }
 
-void WriteLog::Note(const RecentWrite& write, MonotonicTime now) { Add(write.id, {write.version, write.number, now}); }
+void WriteLog::Note(const RecentWrite& write, MonotonicTime now) { Add(write.id, {write.reply, now}); }
 
 void WriteLog::NoteErasure(const RecordKey& key, MonotonicTime now) { Add(IdOfErasure(key), {.noted = now}); }
 
 std::optional<RecentWrite> WriteLog::Find(OpId id) const {
   const auto found = entries_.find(id);
   if (found == entries_.end()) return std::nullopt;
-  return RecentWrite{id, found->second.version, found->second.number, /*chosen=*/true};
+  return RecentWrite{id, found->second.reply, /*chosen=*/true};
 }
 
 MonotonicTime WriteLog::CompleteSince(const RecordKey& key) const {

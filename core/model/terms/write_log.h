@@ -32,8 +32,7 @@ class WriteLog {
 
  private:
   struct Entry {
-    uint64_t version = 0;
-    int64_t number = 0;
+    KeptReply reply = {};
     MonotonicTime noted;
   };
 

@@ -1,4 +1,5 @@
-// The part of a record in the key counts: nothing, a kept record, or one with a live value until some time. A pure value.
+// The part of a record in the key counts: nothing, a kept record, or one with a live value until some time. A pure
+// value.
 #pragma once
 
 #include <compare>

@@ -4,8 +4,8 @@
 #include <chrono>
 
 #include "coordinator/commands/dispatch_call.h"
+#include "core/base/check.h"
 #include "core/base/text.h"
-#include "core/model/messages/blocking_words.h"
 #include "core/model/ring/databases.h"
 #include "node/frontend/sockets/reply_receipts.h"
 
@@ -277,8 +277,11 @@ void RespSession::BeginBatch(PortCall first) {
     batch_.push_back(call.command);
     bytes += MemoryOfWords(request.commands.emplace_back(std::move(call.words)));
   };
+  const bool blocks = first.command->spec.Blocks(first.words);
+  // A client that has sent a pipeline most likely sends such a one again.
+  request.commands.reserve(parser_.unparsed_bytes() == 0 ? 1 : last_batch_size_);
   add(std::move(first));
-  if (WaitTimeOf(request.commands.front()).has_value()) {
+  if (blocks) {
     if (!port_.has_workers) port_.has_workers = true;
     if (port_.winds_down) return End();
     Closure waits = [&host = host_, id = facts_.id] {
@@ -289,10 +292,11 @@ void RespSession::BeginBatch(PortCall first) {
   }
   const bool skipped = muted_ && reply_mode_ == ReplyMode::kOn;
   while (!skipped && batch_.size() < kRespBatchCommandsMax && Peek() && next_->error.empty() &&
-         !WaitTimeOf(next_->words).has_value() && bytes + MemoryOfWords(next_->words) <= kRespBatchBytesMax &&
+         !next_->command->spec.Blocks(next_->words) && bytes + MemoryOfWords(next_->words) <= kRespBatchBytesMax &&
          PrepareForSequencer(*next_, state_.database)) {
     add(Take());
   }
+  last_batch_size_ = request.commands.size();
   Submit(std::move(request));
 }
 
@@ -302,6 +306,7 @@ void RespSession::AwaitReply(CommandRequest request, ReplyStep then) {
 }
 
 void RespSession::Submit(CommandRequest request) {
+  HENGE_CHECK(!waiting_);  // T38: a connection has one request in flight
   if (state_.tracking.has_value()) TrackKeys(*this, request);
   const absl::StatusOr<Visit> visit = port_.node.door().Enter(caller());
   if (!visit.ok()) return End();

@@ -126,6 +126,7 @@ class RespSession final : public PortSession {
   const std::shared_ptr<ClientWait> presence_;  // for all requests but blocking commands
   std::shared_ptr<ClientWait> delivery_;
   bool pipeline_has_run_ = false;  // some key command may have, since the input was last empty
+  size_t last_batch_size_ = 1;
 
   // Of what runs:
   const KnownCommand* command_ = nullptr;

@@ -13,6 +13,8 @@ using ::testing::Pair;
 
 class TypedOperationsScenario : public DispatcherScene {
  protected:
+  explicit TypedOperationsScenario(const SceneOptions& options = {.shards = 2}) : DispatcherScene(options) {}
+
   void SetUp() override {
     DispatcherScene::SetUp();
     Order({.name = "redis-0", .ttl_ms = 500'000, .kind = "typed", .redis_db = 0});
@@ -28,7 +30,35 @@ class TypedOperationsScenario : public DispatcherScene {
   std::string Ttl() { return Do(other_, {"TTL", "k"}); }
 };
 
-TEST_F(TypedOperationsScenario, ValuesAndExpiriesAreThoseOfTheCommands) {
+// A cluster of version 0.3 has scripts for what is a command later.
+class TypedOperationsAtLevel : public TypedOperationsScenario, public ::testing::WithParamInterface<uint32_t> {
+ protected:
+  TypedOperationsAtLevel()
+      : TypedOperationsScenario(
+            SceneOptions{.shards = 2, .upgrade = {.levels = {kLevelFirst, ReleaseLevel(GetParam())}}}) {}
+
+  void SetUp() override {
+    TypedOperationsScenario::SetUp();
+    ASSERT_EQ(State(other_).level.value(), GetParam());
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Levels, TypedOperationsAtLevel, ::testing::Values(3, 4));
+
+TEST_P(TypedOperationsAtLevel, AConditionalWriteHasItsExpiry) {
+  EXPECT_EQ(Code({.op = ClientOp::kSet, .value = "a", .ttl_ms = 40'000, .condition = KeyCondition::kAbsent}),
+            StatusCode::kOk);
+  EXPECT_EQ(Ttl(), ":40\r\n");
+  EXPECT_EQ(Code({.op = ClientOp::kSet, .value = "b", .ttl_ms = 0, .condition = KeyCondition::kValue, .expected = "a"}),
+            StatusCode::kOk);
+  EXPECT_EQ(Ttl(), ":-1\r\n");
+  EXPECT_EQ(Code({.op = ClientOp::kDeleteIf, .condition = KeyCondition::kValue, .expected = "b"}), StatusCode::kOk);
+  EXPECT_EQ(Ttl(), ":-2\r\n");
+  Do(other_, {"HSET", "k", "f", "v"});
+  EXPECT_THAT(Run({.op = ClientOp::kSet, .condition = KeyCondition::kAbsent}).status.ToString(),
+              HasSubstr("WRONGTYPE"));
+}
+
+TEST_P(TypedOperationsAtLevel, ValuesAndExpiriesAreThoseOfTheCommands) {
   for (const ClientOp op : {ClientOp::kGet, ClientOp::kTouch, ClientOp::kPersist})
     EXPECT_EQ(Code({.op = op}), StatusCode::kNotFound);
   EXPECT_EQ(Code({.op = ClientOp::kPut, .value = "v"}), StatusCode::kOk);
@@ -51,7 +81,7 @@ TEST_F(TypedOperationsScenario, ValuesAndExpiriesAreThoseOfTheCommands) {
   EXPECT_EQ(Ttl(), ":-1\r\n");
 }
 
-TEST_F(TypedOperationsScenario, ConditionsHold) {
+TEST_P(TypedOperationsAtLevel, ConditionsHold) {
   const std::string absent = Run({}).context;
   EXPECT_EQ(Code({.op = ClientOp::kPut, .value = "a", .context = absent, .if_unchanged = true}), StatusCode::kOk);
   EXPECT_EQ(Code({.op = ClientOp::kPut, .value = "x", .context = absent, .if_unchanged = true}), StatusCode::kAborted);
@@ -77,7 +107,7 @@ TEST_F(TypedOperationsScenario, ConditionsHold) {
   EXPECT_THAT(Run({}).values, ElementsAre("d"));
 }
 
-TEST_F(TypedOperationsScenario, T8ARetryAtAnotherNodeCountsOnce) {
+TEST_P(TypedOperationsAtLevel, T8ARetryAtAnotherNodeCountsOnce) {
   ClientRequest add{.op = ClientOp::kIncrement, .op_id = {7, 7}, .delta = 5};
   EXPECT_EQ(Run(add).number, 5);
   add.retry = true;

@@ -55,6 +55,7 @@ TEST_P(TypedPlantedTest, IsFound) {
 
 constexpr Planted kPlanted[] = {
     {"IgnoredPromises", PlantedBug::kIgnoredPromises, "I31", 24},
+    {"IgnoredRoots", PlantedBug::kIgnoredRoots, "P44", 1},
     {"UnconfirmedReads", PlantedBug::kUnconfirmedReads, "I31", 11},
     {"NoFirstRead", PlantedBug::kNoFirstRead, "I31", 2},
     {"ForgottenJobs", PlantedBug::kForgottenJobs, "I30", 52},

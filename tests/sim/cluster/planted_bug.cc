@@ -45,6 +45,7 @@ constexpr std::pair<const char*, PlantedBug> kBugs[] = {
     {"unasked-promises", PlantedBug::kUnaskedPromises},
     {"no-takeover", PlantedBug::kNoTakeover},
     {"unconfirmed-reads", PlantedBug::kUnconfirmedReads},
+    {"lists-granted-whole", PlantedBug::kListsGrantedWhole},
     {"no-first-read", PlantedBug::kNoFirstRead},
     {"no-rewrite", PlantedBug::kNoRewrite},
     {"amnesiac-votes", PlantedBug::kAmnesiacVotes},

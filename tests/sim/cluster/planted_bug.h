@@ -45,6 +45,7 @@ enum class PlantedBug : uint8_t {
   kUnaskedPromises,     // a candidate takes a term by itself, so two may have the same (T1, T23 absent)
   kNoTakeover,          // owners follow only the first one of the list, also when it is silent (T6 absent)
   kUnconfirmedReads,    // a sequencer answers reads from its own record alone (T4 absent)
+  kListsGrantedWhole,   // one granted vote of a list counts for all of them (T45 absent)
   kNoFirstRead,         // a new sequencer trusts its own record (T3, T22 absent)
   kNoRewrite,           // what the first use of a key has read is not written to a quorum (T22 absent)
   kAmnesiacVotes,       // an owner that has lost its disk votes (T9 absent)

@@ -1,8 +1,10 @@
 #include "tests/sim/cluster/planted_terms.h"
 
+#include <memory>
 #include <utility>
 
 #include "core/model/entries/entry_message.h"
+#include "core/model/terms/list_items.h"
 #include "core/model/types/batch_message.h"
 #include "core/model/types/head.h"
 #include "core/model/types/stored_key.h"
@@ -22,6 +24,30 @@ Object SpoiledHeads(PlantedBug bug, Object record) {
     sibling.value = head.Encode();
   }
   return record;
+}
+
+absl::StatusOr<VoteReply> VoteInAnswer(const ListItem& answer) {
+  const absl::StatusOr<std::string_view> reply = ReplyInAnswer(answer.body);
+  return reply.ok() ? ReadVoteReply(*reply) : reply.status();
+}
+
+void AddVoteAnswer(const ListItem& item, const absl::StatusOr<VoteReply>& vote, ItemList* answers) {
+  answers->Add(item.number, item.partition, [&vote](ByteWriter* out) {
+    WriteStatus(vote.status(), out);
+    if (vote.ok()) WriteVoteReply(*vote, out);
+  });
+}
+
+ItemList GrantedWhole(const ItemList& answers) {
+  bool granted = false;
+  answers.ForEach([&granted](const ListItem& one) { granted |= VoteInAnswer(one).value_or(VoteReply()).granted; });
+  ItemList spoiled;
+  answers.ForEach([&](const ListItem& one) {
+    absl::StatusOr<VoteReply> vote = VoteInAnswer(one);
+    if (vote.ok()) vote->granted = granted;
+    AddVoteAnswer(one, vote, &spoiled);
+  });
+  return spoiled;
 }
 
 }  // namespace
@@ -124,7 +150,26 @@ void PlantedTermsTransport::Spoil(const VoteRequest& vote, VoteReply* reply) con
   if (bug_ == PlantedBug::kAmnesiacVotes) reply->whole = true;
 }
 
+void PlantedTermsTransport::CallEach(MemberId to, const ItemList& votes, MonotonicTime deadline, Callback done) {
+  const auto list = std::make_shared<std::pair<Callback, size_t>>(std::move(done), votes.size());
+  votes.ForEach([&](const ListItem& item) {
+    Call(to, *ReadVoteItem(item), deadline, [list, item](const absl::StatusOr<PeerReply>& reply) {
+      ListReply part{.last = --list->second == 0};
+      AddVoteAnswer(item, reply.ok() ? absl::StatusOr<VoteReply>(std::get<VoteReply>(*reply)) : reply.status(),
+                    &part.answers);
+      list->first(PeerReply(std::move(part)));
+    });
+  });
+}
+
 void PlantedTermsTransport::Call(MemberId to, PeerRequest request, MonotonicTime deadline, Callback done) {
+  if (const auto* list = std::get_if<ListRequest>(&request); list != nullptr && list->kind == ListKind::kVotes) {
+    if (bug_ != PlantedBug::kListsGrantedWhole) return CallEach(to, list->items, deadline, std::move(done));
+    done = [done = std::move(done)](absl::StatusOr<PeerReply> reply) mutable {
+      if (reply.ok()) std::get<ListReply>(*reply).answers = GrantedWhole(std::get<ListReply>(*reply).answers);
+      done(std::move(reply));
+    };
+  }
   if (auto* vote = std::get_if<VoteRequest>(&request); vote != nullptr) {
     Spoil(vote);
     if (bug_ == PlantedBug::kLateBatches && vote->kind == VoteKind::kBatch) RepeatEarlierBatch(to, *vote, deadline);

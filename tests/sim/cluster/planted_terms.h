@@ -25,6 +25,8 @@ class PlantedTermsTransport final : public Transport {
   bool IsConnected(MemberId to) const override { return inner_.IsConnected(to); }
 
  private:
+  // The bugs are planted in single votes, so each vote of a list becomes a call of its own.
+  void CallEach(MemberId to, const ItemList& votes, MonotonicTime deadline, Callback done);
   // Whether the peer's agreement is made up, and the request never sent.
   bool Skips(MemberId to, const VoteRequest& vote) const;
   void Spoil(VoteRequest* vote) const;

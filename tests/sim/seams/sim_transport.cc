@@ -28,9 +28,12 @@ void SimTransport::Call(MemberId to, PeerRequest request, MonotonicTime deadline
   HENGE_CHECK(to != options_.self);
   ++figures_.calls;
   const PartitionId partition = PartitionOfRequest(request);
-  if (auto* forward = std::get_if<ForwardRequest>(&request); forward != nullptr && forward->request.valid_until) {
-    const RemoteClock& theirs = clocks_[network_.ConnectionBetween(here().host, HostOf(to))];
-    forward->request.valid_until = theirs.At(*forward->request.valid_until);
+  if (std::optional<MonotonicTime>* const until = ValidityOfRequest(request); until != nullptr && until->has_value()) {
+    *until = clocks_[network_.ConnectionBetween(here().host, HostOf(to))].At(**until);
+  }
+  std::set<uint32_t> items;
+  if (const auto* list = std::get_if<ListRequest>(&request)) {
+    list->items.ForEach([&items](const ListItem& item) { items.insert(item.number); });
   }
   v1::PeerCall call;
   PeerRequestToProto(std::move(request), deadline - clock_.Now(), &call);
@@ -50,7 +53,7 @@ void SimTransport::Call(MemberId to, PeerRequest request, MonotonicTime deadline
   load.bytes += bytes;
   const TimerId timer = loop_.RunAt(
       deadline, [this, id, to] { Complete(id, absl::DeadlineExceededError("no answer in time from " + NameOf(to))); });
-  pending_.emplace(id, PendingCall{to, 0, bytes, timer, std::move(done)});
+  pending_.emplace(id, PendingCall{to, 0, bytes, timer, std::move(done), std::move(items)});
   const int shard = options_.shard_of(to, partition);
   calls_out_[SimAddress{HostOf(to), static_cast<uint32_t>(shard)}].push_back(std::move(call));
   FlushLater();
@@ -66,11 +69,18 @@ absl::Status SimTransport::Refusal(MemberId to, size_t bytes) {
 }
 
 void SimTransport::Complete(uint64_t id, absl::StatusOr<PeerReply> reply) {
-  auto call = pending_.extract(id);
-  if (!call) {
+  const auto open = pending_.find(id);
+  if (open == pending_.end()) {
     ++figures_.late_replies;
     return;
   }
+  // This network may reorder or repeat the parts of an answer, which a connection doesn't. So their items count.
+  if (auto* const part = reply.ok() ? std::get_if<ListReply>(&*reply) : nullptr) {
+    part->answers.ForEach([&open](const ListItem& item) { open->second.unanswered.erase(item.number); });
+    part->last = open->second.unanswered.empty();
+    if (!part->last) return open->second.done(std::move(reply));
+  }
+  auto call = pending_.extract(open);
   loop_.Cancel(call.mapped().timer);
   PeerLoad& load = load_[call.mapped().to];
   --load.calls;

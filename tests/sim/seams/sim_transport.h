@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -69,6 +70,7 @@ class SimTransport final : public Transport, public SimPort {
     size_t bytes = 0;
     TimerId timer;
     Callback done;
+    std::set<uint32_t> unanswered;  // the items of a list
   };
   struct PeerLoad {
     size_t calls = 0, bytes = 0;

@@ -23,6 +23,7 @@ Profile ProfileFor(PlantedBug bug) {
       return Profile::kLinearizable;
     case kIgnoredPromises:
     case kUnconfirmedReads:
+    case kListsGrantedWhole:
     case kNoFirstRead:
     case kForgottenJobs:
     case kTornBatches:

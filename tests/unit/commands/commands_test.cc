@@ -150,6 +150,18 @@ TEST_F(RedisCommands, HScanShowsEachFieldOnceWhileOthersGo) {
   EXPECT_GT(pages, 10);
 }
 
+// The SDK has no table, and goes by WaitTimeOf.
+TEST(CommandTable, TheRowsThatBlockAreThoseThatTheSdkKnows) {
+  for (const CommandGroup& group : KeyCommandGroups()) {
+    for (const CommandSpec* spec : group.commands) {
+      const CommandWords words = {std::string(spec->name), "block", "1", "streams"};
+      EXPECT_EQ(spec->Has(CommandSpec::kBlocks), WaitTimeOf(words).has_value()) << spec->name;
+      EXPECT_EQ(spec->Has(CommandSpec::kBlocks), spec->flags.find("blocking") != std::string_view::npos) << spec->name;
+      EXPECT_TRUE(!spec->Has(CommandSpec::kSharesRead) || spec->role == Role::kRead) << spec->name;
+    }
+  }
+}
+
 // The fixture checks that each has exactly one reply, and that a command with the role read writes nothing.
 TEST_F(RedisCommands, AnyWordsGetOneReply) {
   const CommandWords pool = absl::StrSplit(

@@ -6,7 +6,7 @@
 #include <deque>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/commands/job_sending.h"
+#include "coordinator/commands/job_waves.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 #include "tests/unit/coordinator/fakes.h"
@@ -48,8 +48,8 @@ class FixedRights : public CommandRights {
 
 class CommandDispatcherTest : public ::testing::Test, public CommandCluster {
  protected:
-  void SendJob(ClientRequest request, Duration, Coordinator::ReplyFn reply) override {
-    sent_.emplace_back(std::move(request), std::move(reply));
+  void SendJob(SequencedCallPtr call, MonotonicTime, JobDone done) override {
+    sent_.emplace_back(std::move(call), std::move(done));
   }
   void Scan(ScanQuery, ScanCoordinator::Done) override { ADD_FAILURE() << "a scan"; }
   void CountKeys(BucketId, KeyCensus::Done) override { ADD_FAILURE() << "a count"; }
@@ -61,14 +61,15 @@ class CommandDispatcherTest : public ::testing::Test, public CommandCluster {
     dispatcher_.Handle(std::move(request), std::make_unique<FixedRights>(&denied_), Duration{0},
                        [this](CommandReply reply) { reply_ = std::move(reply); });
   }
-  CommandJob FirstJob() const { return *CommandJob::Decode(sent_.at(0).first.value); }
-  void End(ClientReply reply) {
+  CommandJob FirstJob() const { return sent_.at(0).first->job; }
+  void End(ClientReply reply, const JobResult& result = {}) {
     ASSERT_FALSE(sent_.empty());
-    Coordinator::ReplyFn done = std::move(sent_.front().second);
+    auto [call, done] = std::move(sent_.front());
     sent_.pop_front();
-    done(std::move(reply));
+    call->reply = {std::move(reply), result};
+    done(*call);
   }
-  void Answer(const JobResult& result) { End({.values = {result.Encode()}}); }
+  void Answer(const JobResult& result) { End({}, result); }
   void Refuse(int64_t retry_after_ms) {
     End({.status = absl::ResourceExhaustedError("no room"),
          .outcome = MutationOutcome::kNotApplied,
@@ -80,7 +81,7 @@ class CommandDispatcherTest : public ::testing::Test, public CommandCluster {
   CountingRandom random_;
   FakeTransport transport_{loop_};
   RecordingTracer tracer_;
-  std::deque<std::pair<ClientRequest, Coordinator::ReplyFn>> sent_;
+  std::deque<std::pair<SequencedCallPtr, JobDone>> sent_;
   std::vector<std::string> denied_;
   CommandReply reply_;
   CommandDispatcher dispatcher_{{}, {clock_, loop_, random_, transport_, tracer_}, *this, RingWithDatabases()};
@@ -89,10 +90,10 @@ class CommandDispatcherTest : public ::testing::Test, public CommandCluster {
 TEST_F(CommandDispatcherTest, APipelineIsOneJobAndWhatWasAnsweredIsNotSentAgain) {
   Begin({.commands = {{"INCR", "a"}, {"EXISTS", "b"}, {"TTL", "c"}}});
   EXPECT_EQ(FirstJob().commands.size(), 3U);
-  EXPECT_EQ(sent_.at(0).first.op, ClientOp::kCommand);
+  EXPECT_EQ(sent_.at(0).first->request.op, ClientOp::kCommand);
   Answer({.replies = {kOne}, .exclusive = false});
   EXPECT_THAT(FirstJob().commands, ElementsAre(ElementsAre("EXISTS", "b"), ElementsAre("TTL", "c")));
-  EXPECT_EQ(sent_.at(0).first.op, ClientOp::kQuery);
+  EXPECT_EQ(sent_.at(0).first->request.op, ClientOp::kQuery);
   Answer({.replies = {":0\r\n", ":-2\r\n"}});
   EXPECT_THAT(reply_.replies, ElementsAre(kOne, ":0\r\n", ":-2\r\n"));
   EXPECT_FALSE(reply_.exclusive);
@@ -172,6 +173,18 @@ TEST_F(CommandDispatcherTest, ASplitWriteGoesInWavesAndSaysThatAPartHasRun) {
   for (size_t i = 1; i < kWaveCommandsMax; ++i) Answer({.replies = {kOne}});
   EXPECT_THAT(reply_.replies, ElementsAre(HasSubstr("may have taken effect for some keys: no room")));
   EXPECT_TRUE(reply_.in_doubt);
+}
+
+TEST_F(CommandDispatcherTest, ARefusedJobOfAWaveIsRepeatedWhileAnotherIsUnderWay) {
+  Begin({.bucket = "wide", .commands = {{"INCR", "a"}, {"INCR", "b"}}});
+  const OpId id = sent_.at(0).first->request.op_id;
+  Refuse(30);
+  loop_.Pass(milliseconds(100));
+  ASSERT_EQ(sent_.size(), 2U);
+  EXPECT_EQ(sent_.at(1).first->request.op_id, id);
+  Answer({.replies = {":2\r\n"}});
+  Answer({.replies = {kOne}});
+  EXPECT_THAT(reply_.replies, ElementsAre(kOne, ":2\r\n"));
 }
 
 TEST(EstimateKeysTest, CountsEachKeyOnce) {

@@ -31,7 +31,7 @@ KeyState HeldLock() {
           .ends_ms = 10'000,
           .expires_at_ms = kWallMs + 9000,
           .waiters = {{.holder = 78, .ends_ms = 5000}},
-          .writes = {{.id = {1, 2}, .version = 3, .number = -4, .chosen = true}}};
+          .writes = {{.id = {1, 2}, .reply = KeptReply(KeptReply::Stored{3, -4}), .chosen = true}}};
 }
 
 TEST(KeyStateTest, ARecordHoldsTheWholeStateWithAndWithoutAValue) {
@@ -71,9 +71,17 @@ TEST(KeyStateTest, T24ChangesOfTheSequencerDoNotKeepAValueForEver) {
 }
 
 TEST(KeyStateTest, T8AWriteLeavesTheRecordOnlyAfterAQuorumHasSeenItChosen) {
-  KeyState state{.writes = {{.version = 1, .chosen = true}, {.version = 2}, {.version = 3}}};
+  KeyState state{.writes = {{.id = {1, 1}, .chosen = true}, {.id = {1, 2}}, {.id = {1, 3}}}};
   state.SettleWrites(2);
-  EXPECT_THAT(state.writes, ElementsAre(RecentWrite{.version = 2, .chosen = true}, RecentWrite{.version = 3}));
+  EXPECT_THAT(state.writes, ElementsAre(RecentWrite{.id = {1, 2}, .chosen = true}, RecentWrite{.id = {1, 3}}));
+}
+
+TEST(KeptReplyTest, T8ItKeepsIntegersAndShortRepliesOfCommands) {
+  for (const char* reply : {":-9223372036854775808\r\n", ":0\r\n", "+OK\r\n", "$9\r\n123456789\r\n"}) {
+    EXPECT_EQ(KeptReply(KeptReply::OfCommand(reply).stored()).AsCommand(), reply);
+  }
+  EXPECT_EQ(KeptReply::OfCommand("$10\r\n1234567890\r\n").AsCommand(), std::nullopt);
+  EXPECT_EQ(KeptReply::OfCommand(":7\r\n").stored(), (KeptReply::Stored{16, 7})) << "as release 0.3 has stored it";
 }
 
 TEST(BallotsTest, EachPartitionHasAPromiseKeyOfItsOwn) {
@@ -85,11 +93,11 @@ TEST(BallotsTest, EachPartitionHasAPromiseKeyOfItsOwn) {
 TEST(WriteLogTest, T8ItSaysFromWhenOnItHasForgottenNothing) {
   const MonotonicTime start(seconds(100));
   WriteLog log(start, /*writes_max=*/2);
-  log.Note({.id = {1, 1}, .version = 11, .number = 5}, start + seconds(1));
-  log.Note({.id = {1, 2}, .version = 12}, start + seconds(2));
-  EXPECT_EQ(log.Find({1, 1}).value_or(RecentWrite()).number, 5);
+  log.Note({.id = {1, 1}, .reply = KeptReply(KeptReply::OfOperation{11, 5})}, start + seconds(1));
+  log.Note({.id = {1, 2}}, start + seconds(2));
+  EXPECT_EQ(log.Find({1, 1}).value_or(RecentWrite()).reply.AsOperation().number, 5);
   EXPECT_EQ(log.CompleteSince(Key()), start);
-  log.Note({.id = {1, 3}, .version = 13}, start + seconds(3));
+  log.Note({.id = {1, 3}}, start + seconds(3));
   EXPECT_FALSE(log.Find({1, 1}).has_value());
   EXPECT_EQ(log.CompleteSince(Key()), start + seconds(1));
   log.NoteErasure(Key(), start + seconds(4));

@@ -1,0 +1,257 @@
+#include "coordinator/commands/job_waves.h"
+
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "commands/arguments.h"
+#include "commands/disk_need.h"
+#include "commands/reply_writer.h"
+#include "coordinator/commands/command_routes.h"
+#include "coordinator/commands/held_job.h"
+#include "coordinator/commands/job_sending.h"
+#include "coordinator/commands/key_walk.h"
+#include "core/base/check.h"
+#include "core/model/ring/databases.h"
+
+namespace henge {
+namespace {
+
+// FLUSHALL needs one for each database, and a takeover makes all of them useless.
+constexpr int kListingsOfJobMax = 4 * kRedisDatabases;
+
+void TakeReplies(std::vector<std::string> replies, RoutedJob* routed) {
+  std::vector<CommandWords>& commands = routed->job.commands;
+  commands.erase(commands.begin(), routed->job.transaction ? commands.end() : commands.begin() + std::ssize(replies));
+  if (routed->replies.empty()) {
+    routed->replies = std::move(replies);
+  } else {
+    std::ranges::move(replies, std::back_inserter(routed->replies));
+  }
+}
+
+void NoteUsedKeys(DispatchCore& core, const Bucket& bucket, std::span<const CommandWords> commands) {
+  std::vector<std::string_view>& keys = core.keys;
+  keys.clear();
+  for (const CommandWords& words : commands) {
+    const CommandSpec& spec = *FindKeyCommand(words[0]);
+    if (spec.name == "select") break;
+    AppendKeys(spec, words, &keys);
+  }
+  const MonotonicTime now = core.env.clock.Now();
+  for (const std::string_view key : keys) core.hot_keys.Note(bucket.name, key, now);
+}
+
+void FailJob(DispatchCall& call, const absl::Status& why, bool in_doubt, RoutedJob* routed) {
+  const CommandJob& job = routed->job;
+  std::vector<std::string> errors(RepliesOwed(job));
+  for (size_t i = 0; i < errors.size(); ++i) {
+    errors[i] =
+        call.Fail(why, in_doubt && (job.transaction || FindKeyCommand(job.commands[i][0])->role >= Role::kWrite));
+  }
+  TakeReplies(std::move(errors), routed);
+}
+
+// A nearly full disk refuses a whole job for one command that stores data, but the others must go on. Leaves the first
+// command in the job, and those behind it that would be refused with it. False if that is all of them.
+bool SplitForFullDisk(const ClientReply& reply, CommandJob* job, std::vector<CommandWords>* held_back) {
+  const bool is_full = absl::IsResourceExhausted(reply.status) && reply.retry_after_ms == 0;
+  if (!is_full || reply.outcome != MutationOutcome::kNotApplied || job->transaction) return false;
+  std::vector<CommandWords>& commands = job->commands;
+  const auto stores = [](const CommandWords& words) { return StoresData(*FindKeyCommand(words[0])); };
+  const auto rest = std::max(std::ranges::find_if_not(commands, stores), commands.begin() + 1);
+  if (rest == commands.end()) return false;
+  held_back->insert(held_back->begin(), std::make_move_iterator(rest), std::make_move_iterator(commands.end()));
+  commands.erase(rest, commands.end());
+  return true;
+}
+
+Task<absl::Status> AddDatabase(DispatchCall* call, const Bucket* selected, int number, CommandJob* job) {
+  const std::string name = DatabaseName(call->core().ring->state(), number);
+  absl::Status status = call->rights().Check({"select", Role::kRead, name});
+  // A database that the job could not reach anyway is not created for it.
+  if (status.ok() && selected->home == HomeOfBucket(name)) status = co_await call->OpenDatabase(number);
+  if (!status.ok()) co_return status;
+  const Bucket* other = FindDatabase(call->core().ring->state(), number);
+  const bool in_reach = other != nullptr && other->typed && selected->typed && other->home == selected->home;
+  job->databases.push_back(in_reach ? call->DatabaseOf(*other) : JobDatabase{.number = number});
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> AddListing(DispatchCall* call, JobDatabase* database) {
+  const RingPtr ring = call->core().ring;
+  const Bucket* bucket = ring->state().FindBucket(database->bucket);
+  if (bucket == nullptr || !bucket->home.has_value()) {
+    co_return absl::FailedPreconditionError(
+        "a script or a transaction can use all keys of a database only if they lie together: send the command alone");
+  }
+  std::vector<std::string>& keys = database->listing.emplace();
+  size_t bytes = 0;
+  for (KeyWalk walk(call, bucket); !walk.done();) {
+    KeyWalk::Page page = co_await walk.Next();
+    if (!page.ok()) co_return page.status();
+    for (ScanRecord& record : *page) bytes += keys.emplace_back(std::move(record.key)).size();
+    if (keys.size() <= kListingKeysMax && bytes <= kListingBytesMax) continue;
+    co_return absl::FailedPreconditionError(
+        absl::StrCat("a script or a transaction can use all keys of a database only up to ", kListingKeysMax,
+                     " keys and ", kListingBytesMax, " bytes: send the command alone"));
+  }
+  std::ranges::sort(keys);
+  co_return absl::OkStatus();
+}
+
+// Each need is met once at most, so a job can't ask forever. Only a listing may have to be renewed.
+Task<absl::Status> MeetNeed(DispatchCall* call, const Bucket* selected, const JobResult* result, CommandJob* job) {
+  auto* const known = std::ranges::find(job->databases, result->database, &JobDatabase::number);
+  const bool is_known = known != job->databases.end();
+  if (result->need == JobResult::Need::kDatabase && !is_known && result->database >= 0) {
+    co_return co_await AddDatabase(call, selected, result->database, job);
+  }
+  if (result->need == JobResult::Need::kListing && is_known &&
+      (!known->listing.has_value() || result->listing_mark != 0)) {
+    known->listing_mark = result->listing_mark;
+    co_return co_await AddListing(call, known);
+  }
+  co_return absl::InternalError("the sequencer has neither run the command nor asked for anything new");
+}
+
+}  // namespace
+
+void RoutedJob::Add(const CommandSpec& spec, CommandWords words) {
+  writes = writes || spec.role >= Role::kWrite;
+  shares_read = shares_read && spec.SharesRead(words);
+  job.commands.push_back(std::move(words));
+}
+
+Completion<bool> JobWave::Run() {
+  HENGE_CHECK(!jobs_.empty());
+  begun_ = call_.core().env.clock.Now();
+  for (RoutedJob& routed : jobs_) Send(&routed);
+  return ended_;
+}
+
+void JobWave::FillEnvelope(const RoutedJob& routed, ClientRequest* envelope) const {
+  envelope->op = routed.writes ? ClientOp::kCommand : ClientOp::kQuery;
+  envelope->bucket = bucket_.name;
+  envelope->key = routed.route;
+  envelope->patient = true;
+  envelope->repeatable = !routed.writes && routed.shares_read;
+}
+
+void JobWave::Send(RoutedJob* routed) {
+  auto sent = std::make_shared<SequencedCall>();
+  FillEnvelope(*routed, &sent->request);
+  NameJob(call_.core(), &sent->request);
+  sent->job = std::move(routed->job);
+  SendCall(call_.core(), std::move(sent), call_.deadline(), call_.TakeWaited(),
+           [this, routed](SequencedCall& ended) { OnReply(routed, ended); });
+}
+
+void JobWave::OnReply(RoutedJob* routed, SequencedCall& sent) {
+  routed->job = std::move(sent.job);
+  SequencedReply& reply = sent.reply;
+  if (reply.status.ok() && reply.result.replies.size() == RepliesOwed(routed->job)) {
+    TakeResult(routed, std::move(reply.result));
+    return EndJob();
+  }
+  call_.core().jobs.Spawn(Continue(routed, sent.request.op_id, std::move(reply)));
+}
+
+void JobWave::TakeResult(RoutedJob* routed, JobResult result) {
+  const CommandJob& job = routed->job;
+  call_.NoteProgress(result.exclusive);
+  NoteUsedKeys(call_.core(), bucket_,
+               std::span(job.commands).first(job.transaction ? job.commands.size() : result.replies.size()));
+  TakeReplies(std::move(result.replies), routed);
+}
+
+// This object may be gone after the last job has ended.
+void JobWave::EndJob() {
+  if (--open_ == 0) Completion<bool>(ended_).Set(true);
+}
+
+Task<void> JobWave::Continue(RoutedJob* routed, OpId id, SequencedReply first) {
+  ClientRequest envelope{.op_id = id};
+  FillEnvelope(*routed, &envelope);
+  co_await Advance(routed, envelope, std::move(first));
+  while (goal_ == Goal::kAllReplies && !routed->job.commands.empty()) co_await Advance(routed, envelope, std::nullopt);
+  EndJob();
+}
+
+Task<void> JobWave::Advance(RoutedJob* routed, ClientRequest envelope, std::optional<SequencedReply> first) {
+  DispatchCore* const core = &call_.core();
+  CommandJob& job = routed->job;
+  std::vector<CommandWords> held_back;
+  int listings = 0;
+  for (const size_t before = routed->replies.size(); routed->replies.size() == before;) {
+    const MonotonicTime sent = first.has_value() ? begun_ : core->env.clock.Now();
+    SequencedReply reply;
+    if (first.has_value()) {
+      reply = *std::exchange(first, std::nullopt);
+      reply = co_await RepeatWhileRefused(core, &envelope, &job, sent, call_.deadline(), std::move(reply));
+    } else {
+      NameJob(*core, &envelope);
+      reply = co_await SendJob(core, &envelope, &job, call_.deadline(), Duration{0});
+    }
+    if (!reply.status.ok()) reply = co_await HoldJob(&call_, envelope, &job, sent, std::move(reply));
+    if (SplitForFullDisk(reply, &job, &held_back)) continue;
+    absl::StatusOr<JobResult> result = ResultOfJob(job, &reply);
+    if (!result.ok()) {
+      FailJob(call_, result.status(), routed->writes && reply.outcome != MutationOutcome::kNotApplied, routed);
+      break;
+    }
+    if (!result->replies.empty()) {
+      TakeResult(routed, *std::move(result));
+      break;
+    }
+    call_.NoteProgress(result->exclusive);
+    // A listing is true only for the command that has asked for it.
+    if (result->need == JobResult::Need::kListing && RepliesOwed(job) > 1) {
+      std::move(job.commands.begin() + 1, job.commands.end(), std::back_inserter(held_back));
+      job.commands.resize(1);
+    }
+    absl::Status met = absl::AbortedError("keys are written faster than they can be listed: send the command alone");
+    if (result->need != JobResult::Need::kListing || ++listings <= kListingsOfJobMax) {
+      met = co_await MeetNeed(&call_, &bucket_, &*result, &job);
+    }
+    if (!met.ok()) TakeReplies({call_.Fail(met)}, routed);
+  }
+  std::ranges::move(held_back, std::back_inserter(job.commands));
+  for (JobDatabase& database : job.databases) database.listing.reset();
+}
+
+Task<void> RunWave(DispatchCall* call, const Bucket* bucket, std::vector<RoutedJob>* jobs) {
+  JobWave wave(*call, *bucket, *jobs, JobWave::Goal::kAllReplies);
+  const Completion<bool> ended = wave.Run();
+  co_await ended;
+}
+
+Task<std::string> RunInParts(DispatchCall* call, const Bucket* bucket, const CommandSpec* spec, CommandWords words) {
+  std::vector<CommandPart> parts = SplitCommand(*bucket, *spec, std::move(words));
+  if (parts.empty()) co_return ErrorReply(WrongArity(spec->name));
+  std::vector<std::string> replies;
+  std::vector<std::string> errors;
+  size_t bytes = 0;
+  for (size_t next = 0; next < parts.size() && errors.empty();) {
+    std::vector<RoutedJob> jobs;
+    for (; next < parts.size() && jobs.size() < kWaveCommandsMax; ++next) {
+      jobs.push_back({parts[next].route, call->JobIn(*bucket)});
+      jobs.back().Add(*spec, std::move(parts[next].words));
+    }
+    co_await RunWave(call, bucket, &jobs);
+    for (RoutedJob& job : jobs) {
+      std::string& reply = job.replies.front();
+      bytes += reply.size();
+      (reply.starts_with('-') ? errors : replies).push_back(std::move(reply));
+    }
+    if (bytes > kJoinedReplyBytesMax) co_return ReplyTooLarge("ask for fewer keys");
+  }
+  if (errors.empty()) co_return JoinReplies(*spec, parts, replies, call->protocol());
+  const bool may_have_written = spec->role >= Role::kWrite && (!replies.empty() || call->reply().in_doubt);
+  if (may_have_written && parts.size() > 1) co_return call->FailInPart(errors.front());
+  co_return std::move(errors.front());
+}
+
+}  // namespace henge

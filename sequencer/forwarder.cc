@@ -1,0 +1,125 @@
+#include "sequencer/forwarder.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/runtime/timer_await.h"
+
+namespace henge {
+namespace {
+
+// An owner has this share of the time after which it counts as silent to begin a write, and the rest to answer.
+constexpr int kBeginQuarters = 3;
+constexpr int64_t kFullQueueRetryAfterMs = 20;
+
+// The owner must not begin a write from `valid_until` on.
+ForwardTerms TermsOf(const SequencedCall& call, MonotonicTime valid_until, bool alone) {
+  const ClientRequest& request = call.request;
+  ForwardTerms terms{.as_fallback = call.hops > 0,
+                     .retry = request.retry,
+                     .mode = request.consistency.mode,
+                     .retry_age = request.retry_age,
+                     .valid_until = request.valid_until};
+  if (call.typed && IsMutation(request.op) && !alone) terms.mode = QuorumMode::kStrict;
+  if (!MustWaitOut(request)) return terms;
+  terms.valid_until = valid_until;
+  terms.retry = call.first_sent.has_value();
+  const bool age_is_known = terms.retry && *call.first_sent != MonotonicTime::min();
+  terms.retry_age = age_is_known ? valid_until - *call.first_sent : Duration{0};
+  return terms;
+}
+
+absl::Status TakeForwardReply(absl::StatusOr<PeerReply> answer, SequencedCall* call) {
+  if (!answer.ok()) return std::move(answer).status();
+  absl::StatusOr<SequencedReply> reply =
+      ReadReplyToForward(call->request.op, std::move(std::get<ForwardReply>(*answer).reply));
+  if (reply.ok()) call->reply = *std::move(reply);
+  return reply.status();
+}
+
+}  // namespace
+
+bool MustWaitOut(const ClientRequest& request) {
+  return UndoesLaterWrites(request.op, /*has_context=*/false, ConflictPolicy::kNone);
+}
+
+// The claim of a blocked command is as short as any other write.
+bool WaitsAtSequencer(const ClientRequest& request) { return request.wait && request.op != ClientOp::kCommand; }
+
+Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
+  HENGE_CHECK(attempt.owner != core_.self && call->hops < 2);  // T6: a request is forwarded twice at most
+  const ClientRequest& request = call->request;
+  if (!core_.env.transport.IsConnected(attempt.owner)) {
+    co_return Refuse(*call, absl::UnavailableError("no connection to " + core_.ring->state().NameOf(attempt.owner)));
+  }
+  ++core_.metrics.forwarded;
+  const MonotonicTime sent = core_.env.clock.Now();
+  const MonotonicTime latest = std::min(request.valid_until.value_or(call->deadline), call->deadline);
+  // A client that asks other nodes gives each more time than the last.
+  const bool by_client = !request.patient && request.valid_until.has_value();
+  const Duration timeout = std::max(PeerReach::kSilence * (1 << std::min(attempt.pass, kTimeoutDoublingsMax)),
+                                    by_client ? (latest - sent) / 2 : Duration{0});
+  const MonotonicTime valid_until = std::min(sent + timeout * kBeginQuarters / 4, latest);
+  const Duration wait = std::max(attempt.wait_until - sent, Duration{0});
+  ForwardTerms terms = TermsOf(*call, valid_until, attempt.alone);
+  const Answered answered;
+  const uint64_t number = ++attempts_;
+  if (WaitsAtSequencer(request)) {
+    terms.budget = wait + kTimeToGrantMax;
+    waits_.emplace(number, answered);
+  }
+  Send(call, attempt.owner, terms, std::min(sent + wait + timeout, call->deadline), answered);
+  const absl::Status status = co_await answered;
+  if (WaitsAtSequencer(request)) waits_.erase(number);
+  NoteEnd(*call, attempt, sent, status);
+  if (MustWaitOut(request) && !status.ok()) co_await SleepUntil(core_.env.executor, valid_until);
+}
+
+// An attempt that has stopped waiting may have lost its call.
+void Forwarder::Send(SequencedCall* call, MemberId owner, const ForwardTerms& terms, MonotonicTime deadline,
+                     Answered answered) {
+  if (!IsJobOp(call->request.op) || !core_.SendsLists()) {
+    return core_.env.transport.Call(owner, ForwardOf(*call, terms), deadline,
+                                    [call, answered](absl::StatusOr<PeerReply>&& reply) mutable {
+                                      if (answered.is_awaited()) answered.Set(TakeForwardReply(std::move(reply), call));
+                                    });
+  }
+  core_.lists.Add(
+      {owner, ListKind::kJobs, call->key.partition, deadline, terms.valid_until},
+      [&](ByteWriter* out) { WriteJobItem(*call, terms, out); },
+      [call, answered = std::move(answered)](MemberId, const absl::StatusOr<std::string_view>& reply) mutable {
+        if (answered.is_awaited()) answered.Set(reply.ok() ? ReadJobReply(*reply, &call->reply) : reply.status());
+      });
+}
+
+void Forwarder::NoteEnd(SequencedCall& call, const Attempt& attempt, MonotonicTime sent, const absl::Status& answered) {
+  // The owner is there, but a queue between the nodes is full. The reader has to slow down, and no term has to change.
+  if (call.request.op == ClientOp::kQuery && absl::IsResourceExhausted(answered)) {
+    Refuse(call, answered);
+    call.reply.retry_after_ms = kFullQueueRetryAfterMs;
+    return;
+  }
+  if (answered.ok()) {
+    core_.reach.NoteAnswer(attempt.owner);
+  } else {
+    core_.reach.NoteLate(attempt.owner, sent, core_.env.clock.Now());
+    const std::string name = core_.ring->state().NameOf(attempt.owner);
+    Refuse(call, absl::UnavailableError(absl::StrCat(name, ": ", answered.message())));
+  }
+  if (IsMutation(call.request.op) && (!answered.ok() || call.reply.outcome == MutationOutcome::kUnknown)) {
+    call.in_doubt = true;
+    call.first_sent = call.first_sent.value_or(sent);
+    call.maybe_alone = call.maybe_alone || attempt.alone;
+  }
+}
+
+void Forwarder::EndWaits() {
+  for (auto& [number, answered] : std::exchange(waits_, {})) {
+    answered.Set(absl::CancelledError("this node is shutting down"));
+  }
+}
+
+}  // namespace henge

@@ -1,0 +1,78 @@
+#include "sequencer/terms/peer_lists.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace henge {
+namespace {
+
+// After an outage each job may have a deadline of its own, so the search for a list is bounded.
+constexpr size_t kListsSearchedMax = 64;
+constexpr size_t kListItemsUsual = 32;
+
+// A peer may answer an item twice, or one that it has not got.
+void GiveAnswers(MemberId from, const absl::StatusOr<PeerReply>& answer, std::vector<PeerLists::Answered>* waiting) {
+  const ListReply* const part = answer.ok() ? &std::get<ListReply>(*answer) : nullptr;
+  if (part != nullptr) {
+    part->answers.ForEach([&](const ListItem& item) {
+      if (item.number >= waiting->size() || (*waiting)[item.number] == nullptr) return;
+      std::exchange((*waiting)[item.number], nullptr)(from, ReplyInAnswer(item.body));
+    });
+    if (!part->last) return;
+  }
+  for (PeerLists::Answered& answered : *waiting) {
+    if (answered == nullptr) continue;
+    absl::Status why = answer.status();
+    if (why.ok()) why = absl::InternalError("the answer to a list leaves an item out");
+    std::exchange(answered, nullptr)(from, std::move(why));
+  }
+}
+
+}  // namespace
+
+bool PeerLists::TimeSpan::Admits(MonotonicTime time) const {
+  return std::max(latest, time) - std::min(earliest, time) <= kDeadlineSpread;
+}
+
+void PeerLists::TimeSpan::Add(MonotonicTime time) {
+  earliest = std::min(earliest, time);
+  latest = std::max(latest, time);
+}
+
+PeerLists::OpenList& PeerLists::ListFor(const Item& item) {
+  for (size_t i = open_.size(); i > 0 && open_.size() - i < kListsSearchedMax; --i) {
+    OpenList& list = open_[i - 1];
+    if (list.to != item.to || list.kind != item.kind || list.items.full()) continue;
+    if (!list.deadlines.Admits(item.deadline)) continue;
+    if (!item.valid_until.has_value() || list.validities.Admits(*item.valid_until)) return list;
+  }
+  if (open_.empty()) {
+    loop_.AtTurnEnd(TurnPhase::kSend, [this] {
+      // No answer comes inside a call, so nothing is added meanwhile.
+      for (OpenList& list : open_) Send(std::move(list));
+      open_.clear();
+    });
+  }
+  OpenList& list = open_.emplace_back(OpenList{item.to, item.kind});
+  list.waiting.reserve(kListItemsUsual);
+  return list;
+}
+
+void PeerLists::Add(const Item& item, ItemList::BodyWriter write, Answered answered) {
+  OpenList& list = ListFor(item);
+  list.deadlines.Add(item.deadline);
+  if (item.valid_until.has_value()) list.validities.Add(*item.valid_until);
+  list.items.Add(static_cast<uint32_t>(list.waiting.size()), item.partition, write);
+  list.waiting.push_back(std::move(answered));
+}
+
+void PeerLists::Send(OpenList list) {
+  ListRequest request{list.kind, std::move(list.items)};
+  if (list.validities.earliest != MonotonicTime::max()) request.valid_until = list.validities.earliest;
+  transport_.Call(list.to, std::move(request), list.deadlines.earliest,
+                  [from = list.to, waiting = std::move(list.waiting)](const absl::StatusOr<PeerReply>& answer) mutable {
+                    GiveAnswers(from, answer, &waiting);
+                  });
+}
+
+}  // namespace henge

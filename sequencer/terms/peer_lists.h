@@ -1,0 +1,63 @@
+// Gathers the votes and the jobs of one turn into one list for each peer, and gives each item its own answer (T45).
+//
+// Owned by the SequencerCore, on its loop. To its caller an item is as a call of the Transport, but its deadline may
+// come up to kDeadlineSpread early.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "core/model/messages/list_message.h"
+#include "core/runtime/executor.h"
+#include "core/runtime/transport.h"
+
+namespace henge {
+
+class PeerLists {
+ public:
+  // Items share a list if their times lie so close together. The earliest one then holds for all.
+  static constexpr Duration kDeadlineSpread = std::chrono::milliseconds(5);
+
+  PeerLists(Executor& loop, Transport& transport) : loop_(loop), transport_(transport) {}
+
+  struct Item {
+    MemberId to;
+    ListKind kind = ListKind::kVotes;
+    PartitionId partition;
+    MonotonicTime deadline;
+    std::optional<MonotonicTime> valid_until = {};
+  };
+  // Runs once, never inside Add. The reply lasts until it returns.
+  using Answered = absl::AnyInvocable<void(MemberId from, absl::StatusOr<std::string_view> reply)>;
+  void Add(const Item& item, ItemList::BodyWriter write, Answered answered);
+
+ private:
+  // The times that the items of a list have named.
+  struct TimeSpan {
+    MonotonicTime earliest = MonotonicTime::max();
+    MonotonicTime latest = MonotonicTime::min();
+
+    bool Admits(MonotonicTime time) const;
+    void Add(MonotonicTime time);
+  };
+  struct OpenList {
+    MemberId to;
+    ListKind kind = ListKind::kVotes;
+    TimeSpan deadlines = {};
+    TimeSpan validities = {};
+    ItemList items = {};
+    std::vector<Answered> waiting = {};  // by the numbers of the items
+  };
+
+  OpenList& ListFor(const Item& item);
+  void Send(OpenList list);
+
+  Executor& loop_;
+  Transport& transport_;
+  std::vector<OpenList> open_;  // of this turn
+};
+
+}  // namespace henge

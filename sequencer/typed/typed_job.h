@@ -1,0 +1,86 @@
+// One attempt of a job at this node's sequencer.
+//
+// Lives in the coroutine of that attempt, on the sequencer's loop. Its result goes straight into the call's reply.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "sequencer/typed/key_loader.h"
+#include "sequencer/waiters/waiting_lines.h"
+
+namespace henge {
+
+struct TypedJob {
+  enum class Stage : uint8_t {
+    kNew,
+    kLacksRoom,       // in the open batch
+    kLacksKeys,       // those in `held` have to be loaded (T37)
+    kGivesWay,        // until `awaited`: it has met a key that is reserved for a waiter
+    kHasResult,       // it must not run, and may be answered once all earlier batches are committed
+    kAwaitsMajority,  // until `awaited`
+    kEnded,           // it may be answered at once
+  };
+  enum class Effect : uint8_t {
+    kNone,
+    kWrote,       // in this attempt
+    kLostResult,  // an earlier attempt has run, and its result was not kept
+  };
+
+  const SequencedCallPtr& call;  // the coroutine keeps it
+  KeyLoaderPtr loader;
+  Stage stage = Stage::kNew;
+  Effect effect = Effect::kNone;
+  std::optional<Ending> awaited = {};
+  size_t commands_max = SIZE_MAX;  // that a run begins
+  // The same in each run, so that a script asks for the same keys again.
+  int64_t now_ms = 0;
+  uint64_t seed = 0;
+  std::vector<LoadedKeyPtr> held = {};
+  std::vector<ChannelMessage> messages = {};  // of a read: they go with its reply
+  std::shared_ptr<void> cache_room = {};      // that its writes will take
+
+  // For the waiting lines:
+  std::shared_ptr<void> claim = {};                      // until a claim has run
+  MonotonicTime gives_way_until = MonotonicTime::max();  // set when it first does
+  std::vector<Ending> served = {};                       // the waiters for the keys that it has changed
+
+  const CommandJob& commands() const { return call->job; }
+  JobResult& result() const { return call->reply.result; }
+  bool mutates() const { return IsMutation(call->request.op); }
+  bool HasRun() const { return stage == Stage::kAwaitsMajority || stage == Stage::kEnded; }
+
+  MonotonicTime BeginBy() const { return std::min(call->deadline, call->request.valid_until.value_or(call->deadline)); }
+  // The end of a pause of at most `most`, after which there is still time to begin.
+  MonotonicTime PauseUntil(MonotonicTime now, Duration most) const {
+    return now + std::min(most, (BeginBy() - now) * 3 / 4);
+  }
+
+  bool Is(WaitStep step) const { return commands().wait.has_value() && commands().wait->step == step; }
+  WaiterId waiter() const { return {call->key.partition, commands().wait->sender, commands().wait->number}; }
+  std::optional<WaiterId> claimant() const { return Is(WaitStep::kClaim) ? std::optional(waiter()) : std::nullopt; }
+
+  // `kept` is the result of an earlier attempt, as the log of batches has it.
+  void TakeEarlierResult(std::string_view kept) {
+    absl::StatusOr<JobResult> earlier = JobResult::Decode(kept);
+    effect = earlier.ok() ? Effect::kNone : Effect::kLostResult;
+    if (earlier.ok()) result() = *std::move(earlier);
+    stage = Stage::kHasResult;
+  }
+  void AwaitMajority(Ending ending) {
+    awaited = std::move(ending);
+    stage = Stage::kAwaitsMajority;
+  }
+  void EndAtOnce(JobResult reply) {
+    result() = std::move(reply);
+    stage = Stage::kEnded;
+  }
+};
+
+}  // namespace henge

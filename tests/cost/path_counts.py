@@ -1,0 +1,147 @@
+#!/usr/bin/env python3
+"""Counts the allocations, peer calls and record reads of requests on three nodes of one shard, and judges them.
+
+64 clients send values of 256 bytes, those of Redis in pipelines of 16. The counts hardly depend on the machine.
+`scripts/build benchmarks` makes the library that counts the allocations.
+"""
+
+import argparse
+import dataclasses
+import statistics
+import struct
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+TOP = Path(__file__).resolve().parents[2]
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(TOP / "scripts"))
+
+from perf import processes  # noqa: E402
+from perf.redis_clusters import COMMAND_S, HengeRedisCluster  # noqa: E402
+from perf.redis_kinds import BUCKETS  # noqa: E402
+
+COUNTER = Path("tests/cost/liballocation_counter.so")  # in the build folder
+KEYS = 3000
+REQUESTS = 64_000
+ROUNDS = 3
+
+
+@dataclasses.dataclass
+class Counts:
+    """Of each node."""
+
+    allocations: list[float]
+    peer_calls: list[float]
+    record_reads: list[float]
+
+
+@dataclasses.dataclass
+class Finding:
+    what: str
+    count: float
+    most: float
+
+
+class CountedNodes(HengeRedisCluster):
+    def __init__(self, folder: str, build: str) -> None:
+        super().__init__(folder, build)
+        self._counter = (Path(build) / COUNTER).resolve()
+        if not self._counter.exists():
+            raise processes.Failure(f"{self._counter} is missing: run scripts/build benchmarks")
+
+    def _count_file(self, i: int) -> Path:
+        return Path(self.folder) / f"n{i + 1}.allocations"
+
+    def _command(self, i: int) -> list[str]:
+        return ["env", f"LD_PRELOAD={self._counter}", f"ALLOCATION_COUNT_FILE={self._count_file(i)}",
+                *super()._command(i), "--shards", "1"]
+
+    def _metric(self, name: str) -> list[float]:
+        return [self.figure(i, name) or 0.0 for i in range(self.size)]
+
+    def _allocations(self) -> list[float]:
+        return [struct.unpack("=Q", self._count_file(i).read_bytes())[0] for i in range(self.size)]
+
+    def _record_reads(self) -> list[float]:
+        """A merge reads the record, unless it counts as unread."""
+        metrics = (self._metric(f"henge_{name}_total") for name in ("replica_reads", "merges", "merges_unread"))
+        return [reads + merges - unread for reads, merges, unread in zip(*metrics, strict=True)]
+
+    def _count_once(self, load: Callable[[], int]) -> Counts:
+        # A page of metrics takes allocations, too.
+        calls, reads, allocations = self._metric("henge_peer_calls_total"), self._record_reads(), self._allocations()
+        requests = load()
+        pairs = ((allocations, self._allocations()), (calls, self._metric("henge_peer_calls_total")),
+                 (reads, self._record_reads()))
+        return Counts(*([(new - old) / requests for old, new in zip(*pair, strict=True)] for pair in pairs))
+
+    def count(self, load: Callable[[], int]) -> Counts:
+        """The medians for one request. `load` returns its number of requests. Its first run loads the keys."""
+        load()
+        rounds = [dataclasses.astuple(self._count_once(load)) for _ in range(ROUNDS)]
+        return Counts(*([statistics.median(node) for node in zip(*kind, strict=True)]
+                        for kind in zip(*rounds, strict=True)))
+
+
+def pipelines(command: str, port: int) -> Callable[[], int]:
+    def load() -> int:
+        words = [processes.need_program("redis-benchmark", "redis-tools"), "-h", "127.0.0.1", "-p", str(port), "-q",
+                 "-t", command, "-c", "64", "-P", "16", "-n", str(REQUESTS), "-r", str(KEYS), "-d", "256"]
+        done = subprocess.run(words, capture_output=True, text=True, check=False, timeout=COMMAND_S)
+        if done.returncode != 0 or "requests per second" not in done.stdout:
+            raise processes.Failure(f"redis-benchmark has failed:\n{done.stdout}{done.stderr}")
+        return REQUESTS
+
+    return load
+
+
+def sdk_calls(kind: str, nodes: CountedNodes) -> Callable[[], int]:
+    def load() -> int:
+        flags = ["--in-place", "--no-prefill", "--keys", str(KEYS), "--value-size", "256", "--clients", "64",
+                 "--read-share", "1" if kind == "get" else "0", "--warm-up", "0", "--ops", str(REQUESTS // 2)]
+        return int(nodes.bench(flags, COMMAND_S)["stages"][0][kind]["ops"])
+
+    return load
+
+
+def of_default_database(nodes: CountedNodes) -> Iterator[Finding]:
+    sequencer = nodes.sequencer()
+    sets = nodes.count(pipelines("SET", nodes.redis_ports[sequencer]))
+    followers = [i for i in range(nodes.size) if i != sequencer]
+    yield Finding("allocations of a follower for a pipelined SET", max(sets.allocations[i] for i in followers), 6)
+    yield Finding("records that it reads for it", max(sets.record_reads[i] for i in followers), 0)
+    gets = nodes.count(pipelines("GET", nodes.redis_ports[sequencer]))
+    yield Finding("allocations for a pipelined GET", sum(gets.allocations), 4)
+
+
+def of_spread_cache(nodes: CountedNodes) -> Iterator[Finding]:
+    nodes.run(["bucket", "create", "redis-0", "--redis-db", "0", *BUCKETS["henge spread cache"]], COMMAND_S)
+    pipelines("SET", nodes.redis_ports[0])()
+    gets = nodes.count(pipelines("GET", nodes.redis_ports[0]))
+    yield Finding("peer calls for a pipelined GET in a spread cache", sum(gets.peer_calls), 0.2)
+
+
+def of_versioned_bucket(nodes: CountedNodes) -> Iterator[Finding]:
+    yield Finding("allocations for a versioned put", sum(nodes.count(sdk_calls("put", nodes)).allocations), 100)
+    yield Finding("allocations for a versioned get", sum(nodes.count(sdk_calls("get", nodes)).allocations), 100)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--build", default=str(TOP / "build"), help="the build folder")
+    build = parser.parse_args().build
+    too_many = False
+    for suite in (of_default_database, of_spread_cache, of_versioned_bucket):
+        with processes.scratch_folder("henge-counts") as folder, CountedNodes(folder, build) as nodes:
+            for finding in suite(nodes):
+                is_beyond = finding.count > finding.most
+                print(f"{finding.what}: {finding.count:.3f}, {'BEYOND' if is_beyond else 'within'} {finding.most}")
+                too_many |= is_beyond
+            nodes.check()
+    return int(too_many)
+
+
+if __name__ == "__main__":
+    sys.exit(processes.main("tests/cost/path_counts.py", main))
