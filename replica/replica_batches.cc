@@ -47,7 +47,8 @@ void Replica::Impl::ReadAll(const Place& place, std::vector<RecordKey> keys, Rea
   std::string* const first = objects->data();
   const auto all = std::make_shared<Gathering>(
       [objects = std::move(objects), done = std::move(done)](const absl::Status& status) mutable {
-        status.ok() ? done(std::move(*objects)) : done(status);
+        if (!status.ok()) return done(status);
+        done(std::move(*objects));
       });
   for (size_t i = 0; i < keys.size(); ++i) {
     if (ring_->state().IsDropped(keys[i].bucket)) continue;
@@ -121,19 +122,21 @@ void Replica::Impl::WriteAll(Merges merges, ReplicaStore::BaseAt base_at, std::v
     const KeyKind kind = overwrite == nullptr ? KeyKind::Of(incoming[base]) : overwrite->after.kind;
     // Reaping may go as fast as clients give it work.
     if (merges.own && reaping_ != nullptr && !kind.lasting()) ++reaping_->deletes;
-    std::optional<RecordSummary> stored;
     if (overwrite == nullptr) {
       all->Expect();
-      stored = MergeInto(base_at(base), {.key = key, .object = std::move(bytes)}, std::move(incoming[base]),
-                         [all](const absl::StatusOr<MergeReply>& one) { all->Take(one.status()); });
-    } else {
-      ++figures_.merges;
-      ++figures_.merges_unread;
-      if (const auto place = ReapPlaces::PlaceOf(key, overwrite->after); place.has_value()) places.push_back(*place);
-      stored = store_.WriteOver(overwrite->before, key, kind, std::move(bytes), now_ms, nullptr);
-      overwritten = &key;
+      const std::optional<RecordSummary> stored =
+          MergeInto(base_at(base), {.key = key, .object = std::move(bytes)}, std::move(incoming[base]),
+                    [all](const absl::StatusOr<MergeReply>& one) { all->Take(one.status()); });
+      if (merges.written) merges.written(key, stored);
+      continue;
     }
-    if (merges.written) merges.written(key, stored);
+    ++figures_.merges;
+    ++figures_.merges_unread;
+    if (const auto place = ReapPlaces::PlaceOf(key, overwrite->after); place.has_value()) places.push_back(*place);
+    const ReplicaStore::Overwritten stored =
+        store_.WriteOver(overwrite->before, std::move(key), kind, std::move(bytes), now_ms, nullptr);
+    overwritten = stored.key;
+    if (merges.written) merges.written(*stored.key, stored.summary);
   }
   writes_own_batch_ = false;
   if (overwritten == nullptr) return all->Take(absl::OkStatus());

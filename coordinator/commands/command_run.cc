@@ -52,13 +52,13 @@ Task<CommandReply> CommandRun::Run() {
     // A wait must not hold back the replies before it.
     if (next() > 0 && Blocks(commands[next()])) break;
     FindBucket();
-    std::vector<Routed> plain = PlainCommands();
+    const RoutedList plain = PlainCommands();
     if (plain.empty()) {
       co_await RunAlone();
     } else if (std::ranges::count(plain, plain.front().route, &Routed::route) == std::ssize(plain)) {
-      co_await RunInOneJob(std::move(plain));
+      co_await RunInOneJob(plain);
     } else {
-      co_await RunInWave(std::move(plain));
+      co_await RunInWave(plain);
     }
   }
   for (size_t i = next(); i < commands.size(); ++i) call_.reply().rest.push_back(std::move(commands[i]));
@@ -113,8 +113,8 @@ std::optional<std::string> CommandRun::Refusal(const CommandSpec* spec, const Co
   return Denial(spec->name, spec->role);
 }
 
-std::vector<CommandRun::Routed> CommandRun::PlainCommands() {
-  std::vector<Routed> plain;
+CommandRun::RoutedList CommandRun::PlainCommands() {
+  RoutedList plain;
   if (bucket_ == nullptr || bucket_->linearizable()) return plain;
   // A command for administrators goes to the audit log.
   const Role role = std::min(call_.rights().RoleIn(bucket_->name), Role::kWrite);
@@ -143,7 +143,7 @@ std::vector<CommandRun::Routed> CommandRun::PlainCommands() {
   return plain;
 }
 
-Task<void> CommandRun::RunInOneJob(std::vector<Routed> commands) {
+Task<void> CommandRun::RunInOneJob(std::span<const Routed> commands) {
   RoutedJob routed{std::string(commands.front().route), call_.JobIn(*bucket_)};
   routed.job.commands.reserve(commands.size());
   for (size_t i = 0; i < commands.size(); ++i) routed.Add(*commands[i].spec, std::move(request_.commands[next() + i]));
@@ -151,10 +151,11 @@ Task<void> CommandRun::RunInOneJob(std::vector<Routed> commands) {
   const Completion<bool> ended = wave.Run();
   co_await ended;
   AnswerAll(std::move(routed.replies));
+  call_.reply().spent = std::move(routed.spent);
   std::ranges::move(routed.job.commands, request_.commands.begin() + static_cast<std::ptrdiff_t>(next()));
 }
 
-Task<void> CommandRun::RunInWave(std::vector<Routed> commands) {
+Task<void> CommandRun::RunInWave(std::span<const Routed> commands) {
   std::vector<RoutedJob> jobs;
   std::vector<std::pair<size_t, size_t>> places;  // of each command: its job, and its place there
   jobs.reserve(commands.size());
@@ -201,8 +202,8 @@ Task<void> CommandRun::RunAlone() {
     const Routed blocking{spec, *route};
     co_await RunBlocking(blocking);
   } else if (route.has_value()) {
-    std::vector<Routed> only(1, {spec, *route});
-    co_await RunInOneJob(std::move(only));
+    const Routed only{spec, *route};
+    co_await RunInOneJob(std::span(&only, 1));
   } else if (spec->Has(CommandSpec::kSplits)) {
     Answer(co_await RunInParts(&call_, bucket_, spec, std::move(words)));
   } else {

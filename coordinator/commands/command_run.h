@@ -5,10 +5,12 @@
 
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "commands/command_spec.h"
 #include "coordinator/commands/dispatch_call.h"
 
@@ -35,6 +37,7 @@ class CommandRun {
     const CommandSpec* spec;
     std::string_view route;
   };
+  using RoutedList = absl::InlinedVector<Routed, 16>;
 
   size_t next() { return call_.reply().replies.size(); }
   void Answer(std::string reply);
@@ -46,13 +49,13 @@ class CommandRun {
   std::optional<std::string> Refusal(const CommandSpec* spec, const CommandWords& words);
   std::optional<std::string> Denial(std::string_view command, Role role);
   // The commands from the next one on that need no more than a job.
-  std::vector<Routed> PlainCommands();
+  RoutedList PlainCommands();
 
   Task<void> RunTransaction();
   Task<void> RunAlone();
   Task<void> RunBlocking(Routed command);
-  Task<void> RunInOneJob(std::vector<Routed> commands);
-  Task<void> RunInWave(std::vector<Routed> commands);
+  Task<void> RunInOneJob(std::span<const Routed> commands);
+  Task<void> RunInWave(std::span<const Routed> commands);
 
   DispatchCall call_;
   CommandRequest request_;

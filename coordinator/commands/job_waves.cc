@@ -24,7 +24,11 @@ constexpr int kListingsOfJobMax = 4 * kRedisDatabases;
 
 void TakeReplies(std::vector<std::string> replies, RoutedJob* routed) {
   std::vector<CommandWords>& commands = routed->job.commands;
-  commands.erase(commands.begin(), routed->job.transaction ? commands.end() : commands.begin() + std::ssize(replies));
+  if (routed->job.transaction || replies.size() == commands.size()) {
+    routed->spent = std::exchange(commands, {});
+  } else {
+    commands.erase(commands.begin(), commands.begin() + std::ssize(replies));
+  }
   if (routed->replies.empty()) {
     routed->replies = std::move(replies);
   } else {

@@ -28,6 +28,7 @@ struct RoutedJob {
   bool writes = false;
   bool shares_read = true;  // all its commands may
   std::vector<std::string> replies = {};
+  std::vector<CommandWords> spent = {};  // as in CommandReply
 
   void Add(const CommandSpec& spec, CommandWords words);
 };

@@ -116,7 +116,8 @@ void Voter::StorePromise(Vote&& vote, Step next) {
   const MonotonicTime deadline = vote.deadline;
   place_.ask_replica(std::move(merge), deadline,
                      [this, next, vote = std::move(vote)](const absl::StatusOr<PeerReply>& stored) mutable {
-                       stored.ok() ? (this->*next)(std::move(vote)) : vote.done(stored.status());
+                       if (!stored.ok()) return vote.done(stored.status());
+                       (this->*next)(std::move(vote));
                      });
 }
 
@@ -160,7 +161,8 @@ void Voter::Decide(Vote&& vote) {
   // After a restart, only the promise keeps an earlier term from filling a cache (T26).
   if (request.kind == VoteKind::kBatch && caches_.process() != 0) return StorePromise(std::move(vote), &Voter::Take);
   if (request.kind == VoteKind::kBatch) return Take(std::move(vote));
-  request.kind == VoteKind::kConfirm ? Confirm(std::move(vote)) : Write(std::move(vote));
+  if (request.kind == VoteKind::kConfirm) return Confirm(std::move(vote));
+  Write(std::move(vote));
 }
 
 void Voter::Confirm(Vote&& vote) {
@@ -207,7 +209,8 @@ void Voter::Write(Vote&& vote) {
   const MonotonicTime deadline = vote.deadline;
   place_.ask_replica(std::move(merge), deadline,
                      [this, vote = std::move(vote)](const absl::StatusOr<PeerReply>& stored) mutable {
-                       stored.ok() ? Confirm(std::move(vote)) : vote.done(stored.status());
+                       if (!stored.ok()) return vote.done(stored.status());
+                       Confirm(std::move(vote));
                      });
 }
 

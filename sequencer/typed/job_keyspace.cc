@@ -21,6 +21,7 @@ constexpr size_t kJobBytesUsual = size_t{1} << 20;
 // A key that lapses is written whole. Beyond so many changes a read leaves that to the next one, or to the sweep.
 constexpr size_t kLapseBytesMax = size_t{4} << 20;
 constexpr size_t kChangeHeaderBytes = 64;
+constexpr size_t kPrefetchedKeysMax = 32;
 
 std::string CollectionTooLarge(size_t bytes_max, const char* remedy) {
   return absl::StrCat("OOM the collection needs more than its ", bytes_max >> 20, " MiB of memory: ", remedy,
@@ -52,6 +53,20 @@ JobKeyspace::JobKeyspace(Tenure& tenure, const CommandJob& job, int64_t now_ms, 
 JobKeyspace::~JobKeyspace() {
   for (const Use& use : used_) {
     if (use.key->collection != nullptr) use.key->collection->Keep();
+  }
+}
+
+// Most commands have their key in the second word.
+void JobKeyspace::Prefetch(std::span<const CommandWords> commands) {
+  absl::InlinedVector<const LoadedKey*, kPrefetchedKeysMax> found;
+  for (const CommandWords& words : commands.first(std::min(commands.size(), kPrefetchedKeysMax))) {
+    if (words.size() < 2 || words[1].size() > kKeyBytesMax) continue;
+    Name(*first_bucket_, words[1]);
+    if (const LoadedKey* const key = tenure_.keys.Peek(name_); key != nullptr) found.push_back(key);
+  }
+  for (const LoadedKey* const key : found) {
+    __builtin_prefetch(&key->used_in);
+    __builtin_prefetch(key->head.string.text().data());
   }
 }
 
@@ -128,11 +143,15 @@ bool JobKeyspace::Select(int number) {
   return true;
 }
 
+void JobKeyspace::Name(const Bucket& bucket, std::string_view key) {
+  name_.bucket = bucket.id;
+  name_.key.assign(bucket.home.has_value() ? PartitionTag(*bucket.home) : "").append(key);
+}
+
 LoadedKey& JobKeyspace::Find(std::string_view key) {
   const size_t key_bytes_max = kKeyBytesMax - (bucket_->home.has_value() ? kPartitionTagBytes : 0);
   name_.partition = bucket_->home.has_value() ? *bucket_->home : PartitionOf(key);
-  name_.bucket = bucket_->id;
-  name_.key.assign(bucket_->home.has_value() ? PartitionTag(*bucket_->home) : "").append(key);
+  Name(*bucket_, key);
   if (key.size() > key_bytes_max) {
     Abort(absl::StrCat("ERR the key has ", key.size(), " bytes, the limit is ", key_bytes_max));
   } else if (name_.key.empty()) {

@@ -25,6 +25,8 @@ class JobKeyspace final : public Keyspace {
   // What was not undone stays.
   ~JobKeyspace() override;
 
+  // Each key misses the processor's caches several times. In one tight loop these misses overlap.
+  void Prefetch(std::span<const CommandWords> commands);
   void BeginCommand();
   // Adds the reply, or the error of a command that was aborted. False if the job has to end here.
   bool EndCommand(std::string reply, JobResult* result);
@@ -103,6 +105,8 @@ class JobKeyspace final : public Keyspace {
   // Whether another sequencer may renew a key of the selected database, and its head can wait for that.
   bool MayLapse() const;
   LoadedKey& Find(std::string_view key);
+  // Sets `name_` to a key of `bucket`, but for the partition.
+  void Name(const Bucket& bucket, std::string_view key);
   bool HasUsableListing() const;
   void Need(JobResult::Need need, int database);
   // Aborts unless all its members are in memory.
@@ -135,7 +139,7 @@ class JobKeyspace final : public Keyspace {
   const Bucket* bucket_ = nullptr;
   RecordKey name_;             // of the last key
   LoadedKey* last_ = nullptr;  // null after a change of the database
-  absl::InlinedVector<Use, 2> used_;
+  absl::InlinedVector<Use, 16> used_;
   std::map<RecordKey, LoadedKey> stand_ins_;  // for keys that are not loaded
   bool lacks_keys_ = false;
   bool stores_ = false;

@@ -30,9 +30,14 @@ const LoadedKeyPtr& LoadedKeys::Of(const RecordKey& key, uint64_t tenure) {
   return loaded;
 }
 
-bool LoadedKeys::WasUsedIn(uint64_t run, const RecordKey& key) const {
+const LoadedKey* LoadedKeys::Peek(const RecordKey& key) const {
   const auto found = places_.find({key.bucket, key.key});
-  return found != places_.end() && (*found->second)->used_in == run;
+  return found == places_.end() ? nullptr : found->second->get();
+}
+
+bool LoadedKeys::WasUsedIn(uint64_t run, const RecordKey& key) const {
+  const LoadedKey* const loaded = Peek(key);
+  return loaded != nullptr && loaded->used_in == run;
 }
 
 std::optional<LoadedKeys::Found> LoadedKeys::FindOfRecord(const RecordKey& key) {

@@ -71,6 +71,8 @@ class LoadedKeys {
 
   // Not ready if it is new, or was loaded in another tenure.
   const LoadedKeyPtr& Of(const RecordKey& key, uint64_t tenure);
+  // Null if it is not in memory. This counts as no use.
+  const LoadedKey* Peek(const RecordKey& key) const;
   bool WasUsedIn(uint64_t run, const RecordKey& key) const;
   // Somebody else writes `record` here. Returns false if that is no news.
   bool OnWrite(const RecordKey& key, const Object& record);

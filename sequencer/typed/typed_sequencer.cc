@@ -332,6 +332,7 @@ void TypedSequencer::RunCommands(const Job& job, JobKeyspace& keys, JobResult* r
   const size_t count = commands.transaction ? 1 : std::min(commands.commands.size(), job.commands_max);
   const MonotonicTime until = count > 1 ? core_.env.clock.Now() + kJobSlice : MonotonicTime();
   result->replies.reserve(count);
+  if (count > 1) keys.Prefetch(commands.commands);
   AwaitedUses awaited;
   for (size_t i = 0; i < count && (i == 0 || core_.env.clock.Now() < until); ++i) {
     if (i > 0 && WaitersComeFirst(commands, i, keys, &awaited)) break;

@@ -197,6 +197,7 @@ void ReplicaStore::Impl::RestIfIdle() {
 }
 
 void ReplicaStore::Impl::EmptyCache() {
+  if (!used_) spare_entries_.clear();
   if (used_ || !cache_.Shrink(kRecordsPerSlice)) return;
   // A timer that is due runs in the next turn. Posts would run in this one, a thousand of them.
   loop_.RunAt(MonotonicTime(), [self = weak_from_this()] {

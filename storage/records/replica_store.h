@@ -110,13 +110,17 @@ class ReplicaStore {
   // some were damaged.
   std::optional<uint64_t> NewestRoot(PartitionId partition) const;
 
+  struct Overwritten {
+    const RecordKey* key;  // valid until the end of this step
+    RecordSummary summary;
+  };
   // As Write, but at any time and without a read (P44). The caller knows that `before` describes the newest record of
   // `key`, and that no mark of it must stay. The partition has a NewestRoot. `durable` may be null.
-  RecordSummary WriteOver(const RecordSummary& before, RecordKey key, Object object, std::string encoded,
-                          int64_t now_ms, DurableCallback durable);
+  Overwritten WriteOver(const RecordSummary& before, RecordKey key, Object object, std::string encoded, int64_t now_ms,
+                        DurableCallback durable);
   // The same for a record that the caller has not decoded. It is not cached, and the WriteCallback doesn't run.
-  RecordSummary WriteOver(const RecordSummary& before, RecordKey key, KeyKind kind, std::string encoded, int64_t now_ms,
-                          DurableCallback durable);
+  Overwritten WriteOver(const RecordSummary& before, RecordKey key, KeyKind kind, std::string encoded, int64_t now_ms,
+                        DurableCallback durable);
 
   // Erases the record of `key` if its RecordHash is still `hash` (P23). The calls for one key take effect in order.
   // After an earlier write the record stays. A later write finds no record, and begins a new epoch. `done` gets true

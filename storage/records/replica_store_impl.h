@@ -83,8 +83,8 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   RecordChange Write(Object object, CommitItem item, DurableCallback durable, Caching caching = Caching::kAlways);
   std::optional<uint64_t> NewestRoot(PartitionId partition) const;
   // Without `object`, the overlay keeps the item's bytes.
-  RecordSummary WriteOver(const RecordSummary& before, std::optional<Object> object, KeyKind kind, CommitItem item,
-                          DurableCallback durable);
+  Overwritten WriteOver(const RecordSummary& before, std::optional<Object> object, KeyKind kind, CommitItem item,
+                        DurableCallback durable);
   void EraseListed(std::vector<ListedRecord> records, uint64_t root, EraseCallback done);
   void Erase(RecordKey key, uint64_t hash, Sync sync, EraseCallback done);
   void DropLeaf(LeafId leaf, uint64_t hash, EraseCallback done);
@@ -120,6 +120,10 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   void StartDiskReads(std::vector<Request> misses);
   void OnDiskRead(Request request, StoreEngine::ReadResult result);
 
+  // The key's entry in the overlay, and whether it is new.
+  std::pair<Overlay::iterator, bool> EnterOverlay(HashedKey key);
+  void LeaveOverlay(HashedKey key);
+
   // Of the newest record of `key`, which is in the overlay at `overlaid`, or whose base is being delivered.
   RecordSummary SummaryOfBase(const RecordKey& key, Overlay::const_iterator overlaid) const;
   // Puts the item into the open batch, in place of the record that the entry describes. The entry gets its summary.
@@ -144,6 +148,7 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   PartitionTable<uint64_t> open_deltas_;  // what the open batch adds to each root
   bool used_ = false;                     // since the last RestIfIdle()
   Overlay overlay_;
+  std::vector<Overlay::node_type> spare_entries_;  // with the memory of their strings
   // Keys whose base is being read from the disk, with the waiting callbacks in order. While a key is here, its entry
   // stays in the overlay (invariant 2).
   absl::flat_hash_map<RecordKey, std::vector<BaseCallback>> disk_reads_;

@@ -7,6 +7,13 @@
 #include "storage/records/replica_store_impl.h"
 
 namespace henge {
+namespace {
+
+// About 2 MiB for a shard that writes.
+constexpr size_t kSpareEntriesMax = 2048;
+constexpr size_t kSpareEntryBytesMax = 768;
+
+}  // namespace
 
 // Bytes that are no record hold no version that a merge could lose.
 BaseRecord ReplicaStore::Impl::Entry::AsBase() {
@@ -23,6 +30,25 @@ ReplicaStore::Impl::Batch& ReplicaStore::Impl::OpenBatch() {
   return *batch_;
 }
 
+std::pair<ReplicaStore::Impl::Overlay::iterator, bool> ReplicaStore::Impl::EnterOverlay(HashedKey key) {
+  if (spare_entries_.empty()) return overlay_.try_emplace(key.key);
+  if (const auto found = overlay_.find(key.key, key.hash); found != overlay_.end()) return {found, false};
+  Overlay::node_type spare = std::move(spare_entries_.back());
+  spare_entries_.pop_back();
+  spare.key() = key.key;
+  return {overlay_.insert(std::move(spare)).position, true};
+}
+
+void ReplicaStore::Impl::LeaveOverlay(HashedKey key) {
+  Overlay::node_type spare = overlay_.extract(overlay_.find(key.key, key.hash));
+  std::string bytes = std::move(spare.mapped().undecoded);
+  const bool is_small = spare.key().key.capacity() + bytes.capacity() <= kSpareEntryBytesMax;
+  if (!is_small || spare_entries_.size() == kSpareEntriesMax) return;
+  bytes.clear();
+  spare.mapped() = {.undecoded = std::move(bytes)};
+  spare_entries_.push_back(std::move(spare));
+}
+
 RecordChange ReplicaStore::Impl::Write(Object object, CommitItem item, DurableCallback durable, Caching caching) {
   const RecordKey& key = item.key;
   written_(key, object);
@@ -35,7 +61,7 @@ RecordChange ReplicaStore::Impl::Write(Object object, CommitItem item, DurableCa
     item.leaf_from_scan = delivery_.broken && engine_.tree_key() != ClusterId{};
     // The copy that replaces an unreadable record most likely equals it.
     if (item.leaf_from_scan) before.kind = kind;
-    found = overlay_.try_emplace(key).first;
+    found = EnterOverlay({key, key_hash}).first;
     found->second.summary = before;
   }
   Entry& entry = found->second;
@@ -54,12 +80,13 @@ std::optional<uint64_t> ReplicaStore::Impl::NewestRoot(PartitionId partition) co
   return *submitted ^ *open;
 }
 
-RecordSummary ReplicaStore::Impl::WriteOver(const RecordSummary& before, std::optional<Object> object, KeyKind kind,
-                                            CommitItem item, DurableCallback durable) {
+ReplicaStore::Overwritten ReplicaStore::Impl::WriteOver(const RecordSummary& before, std::optional<Object> object,
+                                                        KeyKind kind, CommitItem item, DurableCallback durable) {
   HENGE_CHECK(!damaged_[item.key.partition.value()]);
   used_ = true;
   if (object.has_value()) written_(item.key, *object);
-  const auto [found, is_new] = overlay_.try_emplace(item.key);
+  const size_t key_hash = HashedKey(item.key).hash;
+  const auto [found, is_new] = EnterOverlay({item.key, key_hash});
   Entry& entry = found->second;
   if (is_new) entry.summary = before;
   Caching caching = Caching::kAlways;
@@ -72,9 +99,8 @@ RecordSummary ReplicaStore::Impl::WriteOver(const RecordSummary& before, std::op
     caching = Caching::kIfCached;
   }
   item.unread = true;
-  const size_t key_hash = HashedKey(item.key).hash;
   AddItem({&*found, key_hash, 0, RecordCache::kNoPlace, caching}, kind, std::move(item), std::move(durable));
-  return entry.summary;
+  return {&found->first, entry.summary};
 }
 
 void ReplicaStore::Impl::AddItem(Batch::Written written, KeyKind kind, CommitItem item, DurableCallback durable) {
@@ -177,7 +203,7 @@ void ReplicaStore::Impl::OnCommitted(Batch& batch, const absl::Status& status, s
       } else {
         cache_.Put(key, std::move(items[i].record), written.last_seen);
       }
-      if (entry.holds == 0 && !IsOnDisk(key)) overlay_.erase(overlay_.find(key.key, key.hash));
+      if (entry.holds == 0 && !IsOnDisk(key)) LeaveOverlay(key);
     }
     for (const CommitItem& item : items) changed_(item.key, item.erase);
   }
@@ -202,16 +228,16 @@ RecordChange ReplicaStore::Write(RecordKey key, Object object, std::string encod
 
 std::optional<uint64_t> ReplicaStore::NewestRoot(PartitionId partition) const { return impl_->NewestRoot(partition); }
 
-RecordSummary ReplicaStore::WriteOver(const RecordSummary& before, RecordKey key, Object object, std::string encoded,
-                                      int64_t now_ms, DurableCallback durable) {
+ReplicaStore::Overwritten ReplicaStore::WriteOver(const RecordSummary& before, RecordKey key, Object object,
+                                                  std::string encoded, int64_t now_ms, DurableCallback durable) {
   const KeyKind kind = KeyKind::Of(object);
   return impl_->WriteOver(before, std::move(object), kind,
                           {.key = std::move(key), .record = {std::move(encoded), std::nullopt, now_ms}},
                           std::move(durable));
 }
 
-RecordSummary ReplicaStore::WriteOver(const RecordSummary& before, RecordKey key, KeyKind kind, std::string encoded,
-                                      int64_t now_ms, DurableCallback durable) {
+ReplicaStore::Overwritten ReplicaStore::WriteOver(const RecordSummary& before, RecordKey key, KeyKind kind,
+                                                  std::string encoded, int64_t now_ms, DurableCallback durable) {
   return impl_->WriteOver(before, std::nullopt, kind,
                           {.key = std::move(key), .record = {std::move(encoded), std::nullopt, now_ms}},
                           std::move(durable));

@@ -70,7 +70,9 @@ bool CacheTable::HasOlderThan(PartitionId partition, Term term) const {
 
 bool CacheTable::Use(CacheEntry& entry, CacheTick now) {
   const bool grown = entry.Use(now, Hash64("use", ++draws_));
-  const CacheTick pause = std::min(std::min(victim_age_, now - born_) / kTouchesOfLife, kTouchPauseMax);
+  CacheTick pause = std::min(std::min(victim_age_, now - born_) / kTouchesOfLife, kTouchPauseMax);
+  // While the cache fills its first share, the order of its keys makes no greater difference than that.
+  if (usage_->bytes() < settings_.bytes_max / kTouchesOfLife) pause = kTouchPauseMax;
   const bool tells = now - entry.shared > pause || (grown && settings_.eviction == EvictionPolicy::kAllKeysLfu);
   if (tells) entry.shared = now;
   return tells;

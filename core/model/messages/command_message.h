@@ -59,10 +59,11 @@ struct CommandRequest {
 struct CommandReply {
   // In the request's protocol, for the first commands; at least one. A failure of the cluster is an error reply, too.
   std::vector<std::string> replies = {};
-  std::vector<CommandWords> rest = {};  // have not run; to be sent again once the client has room for more
-  absl::Status status = {};             // the first failure that is not a command's own, such as a missing quorum
-  bool in_doubt = false;                // a command that has failed so may have taken effect
-  bool exclusive = true;                // false: an owner has answered without a majority (T7)
+  std::vector<CommandWords> rest = {};   // have not run; to be sent again once the client has room for more
+  absl::Status status = {};              // the first failure that is not a command's own, such as a missing quorum
+  bool in_doubt = false;                 // a command that has failed so may have taken effect
+  bool exclusive = true;                 // false: an owner has answered without a majority (T7)
+  std::vector<CommandWords> spent = {};  // of commands that have run, for a port that can use their memory again
 };
 
 // A bucket that a job may use.

@@ -11,6 +11,9 @@ namespace henge {
 namespace {
 
 constexpr int64_t kWordsReservedMax = 16;
+// At most 5 KiB for a connection that has sent a pipeline.
+constexpr size_t kSpareCommandsMax = 32;
+constexpr size_t kSpareWordsMax = 4;
 
 bool IsBlank(char c) { return absl::ascii_isspace(static_cast<unsigned char>(c)); }
 
@@ -71,6 +74,14 @@ void RequestParser::Shrink(size_t kept_bytes) {
   buffer_.shrink_to_fit();
 }
 
+void RequestParser::Reuse(std::vector<CommandWords> spent) {
+  for (CommandWords& words : spent) {
+    if (spare_.size() == kSpareCommandsMax) return;
+    words.clear();
+    if (words.capacity() <= kSpareWordsMax) spare_.push_back(std::move(words));
+  }
+}
+
 RequestParser::Result RequestParser::Next(bool stranger, CommandWords* words) {
   bool goes_on = error_.empty();
   while (goes_on && unparsed_bytes() > 0) {
@@ -129,6 +140,10 @@ bool RequestParser::ReadCount(bool stranger) {
   if (!count.has_value() || *count > INT32_MAX) return Fail("invalid multibulk length");
   if (stranger && *count > kStrangerWordsMax) return Fail("unauthenticated multibulk length");
   words_left_ = std::max<int64_t>(*count, 0);
+  if (!spare_.empty()) {
+    words_ = std::move(spare_.back());
+    spare_.pop_back();
+  }
   words_.reserve(static_cast<size_t>(std::min(words_left_, kWordsReservedMax)));
   return true;
 }

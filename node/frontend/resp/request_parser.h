@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/model/messages/command_message.h"
 
@@ -37,6 +38,8 @@ class RequestParser {
   void Append(std::string_view bytes);
   // `stranger`: the client has yet to authenticate.
   Result Next(bool stranger, CommandWords* words);
+  // Later commands get the memory of these, up to a small bound.
+  void Reuse(std::vector<CommandWords> spent);
   // The text of the error reply.
   const std::string& error() const { return error_; }
 
@@ -65,6 +68,7 @@ class RequestParser {
   std::optional<size_t> bulk_left_;
   bool skips_ = false;
   std::string error_;
+  std::vector<CommandWords> spare_;  // each is empty
 };
 
 }  // namespace henge

@@ -350,6 +350,7 @@ void RespSession::RecastRefusals(CommandReply& reply) {
 
 void RespSession::OnReply(CommandReply reply) {
   waiting_ = false;
+  parser_.Reuse(std::move(reply.spent));
   const bool has_waited = blocked_;
   SetBlocked(false);
   const std::shared_ptr<ClientWait> wait = std::exchange(wait_, nullptr);

@@ -92,7 +92,10 @@ char* BucketedSkipList::Search(size_t bucket, const char* bound, Path* path) con
 char* BucketedSkipList::Descend(char* at, int top, char* beyond, const char* bound, Path* path) const {
   for (int level = top; level >= 0; --level) {
     char* next = Follow(at, level);
-    while (next != nullptr && next != beyond && (bound == nullptr || order_.Compare(next, bound) < 0)) {
+    while (next != nullptr && next != beyond) {
+      // Each entry misses the processor's caches. The one to compare next, if this one is too great, loads meanwhile.
+      if (level > 0) __builtin_prefetch(Follow(at, level - 1));
+      if (bound != nullptr && order_.Compare(next, bound) >= 0) break;
       at = next;
       next = Follow(at, level);
     }

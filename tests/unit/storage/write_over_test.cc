@@ -28,7 +28,7 @@ class WriteOverTest : public ::testing::Test {
     Mutation mutation;
     mutation.version = NewValue{value};
     record_ = MintVersion(record_, std::nullopt, record_.vv(), mutation, 0, &minter_).object;
-    summary_ = store_->WriteOver(summary_, key_, KeyKind::Of(record_), record_.Encode(), 5, nullptr);
+    summary_ = store_->WriteOver(summary_, key_, KeyKind::Of(record_), record_.Encode(), 5, nullptr).summary;
   }
   Object Base() {
     Object object;
