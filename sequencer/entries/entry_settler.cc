@@ -78,9 +78,16 @@ EntrySettler::Unsettled& EntrySettler::Track(PartitionId partition) {
 }
 
 void EntrySettler::OnChange(PartitionId partition) {
-  if (holder().OldestPending(partition) != 0 || unsettled_.contains(partition)) {
-    TellWaiters(partition, Track(partition));
-  }
+  if (holder().OldestPending(partition) == 0 && !unsettled_.contains(partition)) return;
+  Unsettled& unsettled = Track(partition);
+  TellWaiters(partition, unsettled);
+  // Each write to a spread bucket passes here. The patrol would find the same later, with cold caches.
+  if (!patrol_looks_ && IsDone(partition, unsettled)) unsettled_.erase(partition);
+}
+
+bool EntrySettler::IsDone(PartitionId partition, const Unsettled& unsettled) const {
+  if (unsettled.in_attempt || !holder().IsLoaded(partition) || holder().OldestPending(partition) != 0) return false;
+  return !unsettled.holds_reaping || holder().Slots(partition).newest().IsAtRest();
 }
 
 // They go on in a later step, because this may run inside a write.
@@ -123,8 +130,9 @@ Task<void> EntrySettler::ApplyAll(MonotonicTime deadline, absl::AnyInvocable<voi
     pending.emplace_back(static_cast<uint16_t>(next));
   }
   std::vector<std::pair<PartitionId, Completion<bool>>> waits;
-  for (const auto& [partition, unsettled] : unsettled_) {
-    Completion<bool> wait = waits.emplace_back(partition, Completion<bool>()).second;
+  for (const auto& [partition, unsettled] : unsettled_) waits.emplace_back(partition, Completion<bool>());
+  for (const auto& [partition, waiting] : waits) {
+    Completion<bool> wait = waiting;
     AwaitApplied(partition, deadline, [wait](bool applied) mutable { wait.Set(applied); });
   }
   for (const auto& [partition, wait] : waits) {
@@ -156,19 +164,19 @@ bool EntrySettler::Drain(PartitionId partition, Era era) {
 Task<void> EntrySettler::Patrol() {
   do {
     co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + kPatrolPause);
+    patrol_looks_ = true;
     for (auto at = unsettled_.begin(); at != unsettled_.end();) {
       auto& [partition, unsettled] = *at;
       TellWaiters(partition, unsettled);
       if (!holder().IsLoaded(partition)) LoadSlots(holder(), partition);
-      const bool holds_reaping = unsettled.holds_reaping && !holder().Slots(partition).newest().IsAtRest();
-      const bool is_open = !holder().IsLoaded(partition) || holder().OldestPending(partition) != 0 || holds_reaping;
-      if (!is_open && !unsettled.in_attempt) {
+      if (IsDone(partition, unsettled)) {
         at = unsettled_.erase(at);
         continue;
       }
       if (IsDue(partition, unsettled)) tasks_.Spawn(Attempt(partition));
       ++at;
     }
+    patrol_looks_ = false;
   } while (!unsettled_.empty());
   patrols_ = false;
 }

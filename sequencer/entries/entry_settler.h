@@ -53,6 +53,8 @@ class EntrySettler {
   Task<void> ApplyAll(MonotonicTime deadline, absl::AnyInvocable<void(std::vector<PartitionId>)> done);
   Unsettled& Track(PartitionId partition);
   void OnChange(PartitionId partition);
+  // Whether the partition needs no further look.
+  bool IsDone(PartitionId partition, const Unsettled& unsettled) const;
   void TellWaiters(PartitionId partition, Unsettled& unsettled);
   Task<void> Patrol();
   bool IsDue(PartitionId partition, const Unsettled& unsettled) const;
@@ -69,6 +71,7 @@ class EntrySettler {
   uint32_t next_unread_ = 0;  // the slots of this shard's partitions before it were read
   bool loads_ = false;
   bool patrols_ = false;
+  bool patrol_looks_ = false;  // at `unsettled_`, in this step
   int attempts_ = 0;
   std::map<PartitionId, Unsettled> unsettled_;
   TaskScope tasks_;  // last: its frames go before what they refer to

@@ -63,7 +63,11 @@ Task<void> KeyQueues::Work(RecordKey key) {
     const absl::Status status = co_await turn.Run();
     Answer(turn, status, &waiting);
     if (locks_.empty()) continue;
-    status.ok() ? WakeNext(key, turn.state()) : Wake(key, SIZE_MAX);
+    if (status.ok()) {
+      WakeNext(key, turn.state());
+    } else {
+      Wake(key, SIZE_MAX);
+    }
   }
   waiting_.erase(key);
 }

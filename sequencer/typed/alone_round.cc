@@ -82,7 +82,11 @@ Task<Votes> AskInReach(SequencerCore* core, VoteRequest request, std::vector<Mem
   }
   core->voter.Handle(core->self, std::move(request), MonotonicTime::max(),
                      [own = asked[0].second](absl::StatusOr<VoteReply> reply) mutable {
-                       reply.ok() ? own.Set(PeerReply(*std::move(reply))) : own.Set(reply.status());
+                       if (reply.ok()) {
+                         own.Set(PeerReply(*std::move(reply)));
+                       } else {
+                         own.Set(reply.status());
+                       }
                      });
   for (const auto& [member, answer] : asked) {
     absl::StatusOr<PeerReply> reply = co_await answer;
