@@ -51,6 +51,7 @@ TEST_F(EntropyCommandTest, EntropyHasALineForEachPair) {
 void SetEqualPairs(std::vector<v1::NodeStatusReply>* statuses) {
   for (v1::NodeStatusReply& status : *statuses) {
     status.clear_entropy();
+    status.set_state_version(2);
     for (uint32_t member = 1; member <= statuses->size(); ++member) {
       if (member == status.member()) continue;
       v1::EntropyPeer* peer = status.add_entropy();
@@ -118,6 +119,10 @@ TEST_F(EntropyCommandTest, WaitConvergedSaysWhatIsMissing) {
   const json failed = json::parse(Run({"wait-converged", "--timeout", "100ms", "-o", "json"}).out);
   EXPECT_EQ(failed["converged"], false);
   EXPECT_EQ(failed["missing"], "n2 is recovering 7 partitions");
+  with_peer(0, 0, 0);
+  statuses_[2].set_state_version(1);
+  cluster_.node(2).SetStatus(statuses_[2]);
+  EXPECT_THAT(missing(), HasSubstr("n3 is still founding the cluster"));
   with_peer(0, 0, 0);
   const CliResult settled = Run({"wait-converged", "--timeout", "5s", "-o", "json"});
   EXPECT_EQ(settled.code, ExitCode::kOk) << "they differ only in writes that are younger than the wait";
