@@ -3,8 +3,10 @@
 // A value of the sequencer's loop.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <span>
 
 #include "absl/container/flat_hash_map.h"
 #include "core/base/ids.h"
@@ -28,17 +30,19 @@ class HolderProcesses {
   }
   uint64_t changes() const { return changes_; }
 
-  // Whether this read should ask all holders. Most ask only a majority, and would never notice a new process.
-  bool TakeTurnToAskAll(MonotonicTime now) {
-    if (now < next_turn_) return false;
-    next_turn_ = now + std::chrono::milliseconds(100);
+  // Whether this read should ask all its `owners`. Most ask only a majority, and would never notice a new process.
+  bool TakeTurnToAskAll(std::span<const MemberId> owners, MonotonicTime now) {
+    if (std::ranges::all_of(owners, [&](MemberId owner) { return now < next_turns_[owner]; })) return false;
+    for (const MemberId owner : owners) next_turns_[owner] = now + kTurnPause;
     return true;
   }
 
  private:
+  static constexpr Duration kTurnPause = std::chrono::milliseconds(100);
+
   absl::flat_hash_map<MemberId, Known> known_;
   uint64_t changes_ = 0;
-  MonotonicTime next_turn_;
+  absl::flat_hash_map<MemberId, MonotonicTime> next_turns_;
 };
 
 }  // namespace henge

@@ -168,8 +168,9 @@ CacheBatch TenureCaches::TakeBatch(std::span<const LoadedKeyPtr> keys) {
 
 std::optional<std::string> TenureCaches::TakeTouches() {
   if (caches_.empty()) return std::nullopt;
-  if (touches_.keys.empty() && !tenure_.core.processes.TakeTurnToAskAll(tenure_.core.env.clock.Now()))
-    return std::nullopt;
+  SequencerCore& core = tenure_.core;
+  const std::span<const MemberId> owners = core.ring->Owners(tenure_.partition());
+  if (touches_.keys.empty() && !core.processes.TakeTurnToAskAll(owners, core.env.clock.Now())) return std::nullopt;
   return std::exchange(touches_, {}).Encode();
 }
 

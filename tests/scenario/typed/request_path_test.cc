@@ -78,6 +78,18 @@ TEST(RequestPathScenario, T45EachVoteOfAListCountsForItsPartitionAlone) {
   EXPECT_EQ(ReadBesideAPartitionThatIsStillHeld(PlantedBug::kListsGrantedWhole), "$3\r\nold\r\n");
 }
 
+TEST(RequestPathScenario, AJobCountsAsOneRequestWhereItBeginsAndWhereItRuns) {
+  PathScene path;
+  path.Set(path.b, "k", "v");
+  path.Run(path.b, {{"GET", "k"}, {"STRLEN", "k"}});
+  for (const int node : {path.a, path.b, path.c}) {
+    FigureList list;
+    list.Add(path.scene.node(node).node().shard(0).coordinator().figures());
+    EXPECT_EQ(list.Of("henge_requests_total", "command"), node == path.c ? 0U : 1U);
+    EXPECT_EQ(list.Of("henge_requests_total", "query"), node == path.c ? 0U : 1U);
+  }
+}
+
 TEST(RequestPathScenario, P44EqualHoldersReadNoRecordForABatch) {
   PathScene path;
   CommandWords large = {"SADD", "{k}set"};

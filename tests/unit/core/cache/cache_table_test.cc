@@ -56,6 +56,18 @@ class CacheTableTest : public ::testing::Test {
                     [this](CacheTable::Loss loss, PartitionId, std::string_view) { ++losses_[loss]; }};
 };
 
+TEST_F(CacheTableTest, TheOtherHoldersHearOfFewUsesWhileTheCacheIsNearlyEmpty) {
+  const auto tells_after = [this](CacheTick seconds) {
+    now_.tick += seconds * kCacheTicksPerSecond;
+    return table_.Use(*table_.Find(kPartition, "0"), now_.tick);
+  };
+  Put(0);
+  EXPECT_FALSE(tells_after(10));
+  EXPECT_TRUE(tells_after(21));
+  for (int key = 1; key < kRoom / 2; ++key) Put(key);
+  EXPECT_TRUE(tells_after(10));
+}
+
 TEST_F(CacheTableTest, T26ALateBatchRemovesOlderCopiesAndStoresNothing) {
   Take(1, {"older", "1"});
   Take(3, {"newer", "3"});

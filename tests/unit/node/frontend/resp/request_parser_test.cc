@@ -53,6 +53,19 @@ TEST(RequestParserTest, InlineCommandsHaveQuotesAndEscapes) {
             (Commands{{"set", "a bA\n\"xZ", "it's \\n", "", "xy z", "\\t"}, {"PING"}}));
 }
 
+TEST(RequestParserTest, ALaterCommandGetsTheMemoryOfASpentOneButNoneOfItsWords) {
+  RequestParser parser;
+  Commands spent = {{"SET", "k", "v"}, CommandWords(100, "too large to keep")};
+  const std::string* const memory = spent[0].data();
+  parser.Reuse(std::move(spent));
+  parser.Append(Encode({{"PING"}}));
+  CommandWords words;
+  ASSERT_EQ(parser.Next(/*stranger=*/false, &words), Result::kCommand);
+  EXPECT_EQ(words, CommandWords{"PING"});
+  EXPECT_EQ(words.data(), memory);
+  EXPECT_EQ(words.capacity(), 3U);
+}
+
 TEST(RequestParserTest, BadInputEndsItAfterTheCommandsBefore) {
   const std::string endless(kRespLineBytesMax + 1, '1');
   const std::pair<std::string, std::string> cases[] = {
