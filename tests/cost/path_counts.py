@@ -124,8 +124,8 @@ def of_spread_cache(nodes: CountedNodes) -> Iterator[Finding]:
 
 
 def of_versioned_bucket(nodes: CountedNodes) -> Iterator[Finding]:
-    yield Finding("allocations for a versioned put", sum(nodes.count(sdk_calls("put", nodes)).allocations), 100)
-    yield Finding("allocations for a versioned get", sum(nodes.count(sdk_calls("get", nodes)).allocations), 100)
+    yield Finding("allocations for a versioned put", sum(nodes.count(sdk_calls("put", nodes)).allocations), 70)
+    yield Finding("allocations for a versioned get", sum(nodes.count(sdk_calls("get", nodes)).allocations), 33)
 
 
 def main() -> int:
