@@ -36,8 +36,9 @@ absl::Status TakeForwardReply(absl::StatusOr<PeerReply> answer, SequencedCall* c
   if (!answer.ok()) return std::move(answer).status();
   absl::StatusOr<SequencedReply> reply =
       ReadReplyToForward(call->request.op, std::move(std::get<ForwardReply>(*answer).reply));
-  if (reply.ok()) call->reply = *std::move(reply);
-  return reply.status();
+  if (!reply.ok()) return reply.status();
+  call->reply = *std::move(reply);
+  return absl::OkStatus();
 }
 
 }  // namespace

@@ -130,6 +130,7 @@ Task<void> EntrySettler::ApplyAll(MonotonicTime deadline, absl::AnyInvocable<voi
     pending.emplace_back(static_cast<uint16_t>(next));
   }
   std::vector<std::pair<PartitionId, Completion<bool>>> waits;
+  waits.reserve(unsettled_.size());
   for (const auto& [partition, unsettled] : unsettled_) waits.emplace_back(partition, Completion<bool>());
   for (const auto& [partition, waiting] : waits) {
     Completion<bool> wait = waiting;

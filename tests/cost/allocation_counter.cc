@@ -25,8 +25,8 @@ uint64_t* MapCount() {
 }
 
 void Count() {
-  static uint64_t* const count = MapCount();
-  if (count != nullptr) std::atomic_ref(*count).fetch_add(1, std::memory_order_relaxed);
+  static uint64_t* const kCount = MapCount();
+  if (kCount != nullptr) std::atomic_ref(*kCount).fetch_add(1, std::memory_order_relaxed);
 }
 
 using Allocate = void* (*)(size_t);
@@ -38,9 +38,9 @@ Allocate Next(const char* name) { return reinterpret_cast<Allocate>(dlsym(RTLD_N
 
 // The allocator's own operators don't call this, so nothing is counted twice.
 extern "C" void* malloc(size_t size) noexcept {
-  static const Allocate next = Next("malloc");
+  static const Allocate kNext = Next("malloc");
   Count();
-  return next(size);
+  return kNext(size);
 }
 
 // NOLINTBEGIN(misc-new-delete-overloads): the allocator's operator delete frees what these return.
