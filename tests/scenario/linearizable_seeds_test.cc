@@ -62,7 +62,7 @@ constexpr Planted kPlanted[] = {
     {"UnconfirmedReads", PlantedBug::kUnconfirmedReads, "I27", 45},
     {"NoFirstRead", PlantedBug::kNoFirstRead, "I27", 16},
     {"NoRewrite", PlantedBug::kNoRewrite, "I27", 16},
-    {"OneListVotes", PlantedBug::kOneListVotes, "I5", 147},
+    {"OneListVotes", PlantedBug::kOneListVotes, "I27", 4509},
     {"LostSignals", PlantedBug::kLostSignals, "I29", 11},
     {"UnnoticedGaps", PlantedBug::kUnnoticedGaps, "I29", 1},
     {"RepeatedWrites", PlantedBug::kRepeatedWrites, "I27", 33},
