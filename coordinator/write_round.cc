@@ -132,15 +132,16 @@ void WriteRound::SendToOwner(size_t index) {
 
 void WriteRound::SendLocally() {
   book_.Ask(0, core_->env.clock.Now(), AttemptBook::kNever);
-  StoreLocally();
+  StoreLocally(0);
 }
 
-void WriteRound::StoreLocally() {
-  auto settle = [round = shared_from_this()](const absl::Status& status) {
-    if (!round->core_->stopped()) round->Settle(0, status);
+void WriteRound::StoreLocally(size_t index) {
+  auto settle = [round = shared_from_this(), index](const absl::Status& status) {
+    if (!round->core_->stopped()) round->Settle(index, status);
   };
   if (plan_.as_fallback) {
-    HintRequest hint{.key = key_, .epoch = epoch_, .target = book_[0].target, .object = *object_, .minter = minter_};
+    const MemberId target = book_[index].target;
+    HintRequest hint{.key = key_, .epoch = epoch_, .target = target, .object = *object_, .minter = minter_};
     hint.needed = static_cast<uint32_t>(plan_.needed);
     hint.era = era_;
     core_->hints->Store(std::move(hint), [settle](absl::StatusOr<HintReply> reply) { settle(reply.status()); });
@@ -313,6 +314,7 @@ void WriteRound::Settle(size_t index, absl::Status status) {
     book_.Answer(index);
     tally_.AddDurable(member, book_[index].target);
     MarkSecondCopy(book_[index]);
+    ReassignSpare();
   } else {
     // Calls that end with the deadline tell nothing.
     const bool in_time = finished_ || core_->env.clock.Now() < deadline_;

@@ -4,8 +4,8 @@
 // existing record. Acks that come after the end are still checked for lost versions (P7).
 //
 // In sloppy mode, on a node with hints, a fallback stands in for each owner that is believed dead, is avoided, is late
-// or refuses. It keeps a durable hint for that one owner. After its end, the round continues for a while until the
-// other copies exist too.
+// or refuses. It keeps a durable hint for that one owner. If the owner answers after all, the two are one copy, and the
+// fallback stands in for another. After its end, the round continues for a while until the other copies exist too.
 //
 // While the partition moves, the members of its second preference list count as owners here. W nodes are then needed in
 // each list (P27).
@@ -81,7 +81,7 @@ class WriteRound : public RequestRound, public std::enable_shared_from_this<Writ
   void AskAgain();
   bool EverybodyAsked() const;
   void SendLocally();
-  void StoreLocally();
+  void StoreLocally(size_t index);
   void OnPeer(size_t index, absl::StatusOr<PeerReply> reply);
   void StrikeFor(const Attempt& attempt, const absl::Status& error);
   void OnAck(size_t index, uint64_t minter_counter);
@@ -102,6 +102,8 @@ class WriteRound : public RequestRound, public std::enable_shared_from_this<Writ
   MonotonicTime FirstDue() const;
   MemberId NextFallback();
   void StandIn(size_t index);
+  void ReassignSpare();
+  std::optional<MemberId> MissingCopy() const;
   void SetAside(size_t index);
   void JoinAvoided();
   void JoinLate(MonotonicTime now);

@@ -54,8 +54,8 @@ void WriteRound::AskAgain() {
     const std::optional<size_t> again = NextToRepeat();
     if (!again.has_value()) return;
     ++core_->figures.repeats;
-    if (*again == 0) {
-      StoreLocally();
+    if (book_[*again].member == core_->options.self) {
+      StoreLocally(*again);
     } else if (absl::IsOutOfRange(book_[*again].error) && book_[0].state == State::kAnswered && !plan_.as_fallback) {
       TransmitAnew(*again);
     } else {
@@ -89,9 +89,45 @@ void WriteRound::StandIn(size_t index) {
     Send(book_.Add(fallback, target));
     return;
   }
-  // While W is missing, each owner that was left out is one more node that may count, even beside its hint (P10).
+  // While W is missing, each owner that was left out is asked: its answer frees its stand-in for another (P10).
   for (size_t i = 1; i < book_.size(); ++i) {
     if (book_[i].state == State::kIdle && (!finished_ || book_[i].member == target)) Send(i);
+  }
+}
+
+// An owner that has no copy yet. Of several, the one with the fewest answers that the round still counts on.
+std::optional<MemberId> WriteRound::MissingCopy() const {
+  std::optional<MemberId> missing;
+  int least = 0;
+  for (const Attempt& owner : book_) {
+    if (!owner.IsOwner() || HasCopy(owner.target)) continue;
+    const auto hopes = static_cast<int>(std::ranges::count_if(
+        book_, [&](const Attempt& other) { return other.target == owner.target && other.HoldsPlace(); }));
+    if (missing.has_value() && hopes >= least) continue;
+    missing = owner.target;
+    least = hopes;
+  }
+  return missing;
+}
+
+// P10: a hint for an owner whose copy exists elsewhere adds nothing, but its node may still be the one that W needs.
+void WriteRound::ReassignSpare() {
+  if (!fallbacks_.has_value() && !plan_.as_fallback) return;
+  // This node's own store may answer within the call, and that may end the round.
+  for (size_t i = 0; i < book_.size() && !finished_ && tally_.verdict() != Verdict::kMet; ++i) {
+    const MemberId member = book_[i].member;
+    if (book_[i].IsOwner() || book_[i].state != State::kAnswered || tally_.Counts(member)) continue;
+    const bool asked_again = std::ranges::any_of(
+        book_, [member](const Attempt& other) { return other.member == member && other.state != State::kAnswered; });
+    const std::optional<MemberId> target = MissingCopy();
+    if (asked_again || !target.has_value()) continue;
+    const size_t index = book_.Add(member, *target);
+    if (member == core_->options.self) {
+      book_.Ask(index, core_->env.clock.Now(), AttemptBook::kNever);
+      StoreLocally(index);
+    } else {
+      Send(index);
+    }
   }
 }
 

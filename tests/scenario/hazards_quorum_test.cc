@@ -70,6 +70,25 @@ TEST(HazardTest, H15AnOwnerThatAcksBesideItsStandInCountsOncePerNode) {
   EXPECT_EQ(s.Troubles(), Values());
 }
 
+// One owner is slow and one is cut off. The only fallback stands in for the slow one in one of the two runs.
+TEST(HazardTest, H15TheDeliveryOfAHintLeavesAsManyCopiesAsWereAcknowledged) {
+  uint64_t beside = 0;
+  for (const size_t slow : {1, 2}) {
+    Scene s({.nodes = 4});
+    const std::vector<int> owners = s.Owners("k");
+    const int fallback = s.Others("k")[0], cut = owners[3 - slow];
+    s.network().SetLink(owners[0], static_cast<HostId>(owners[slow]), {.delay_min = milliseconds(400)});
+    for (int node : {owners[0], owners[slow], fallback}) s.CutBoth(node, cut);
+    const ClientReply reply = s.Put(owners[0], "k", "v", {.quorum = 3});
+    ASSERT_TRUE(reply.status.ok()) << reply.status;
+    beside += s.Count("AckBesideStandIn");
+    s.Run(seconds(10));
+    EXPECT_FALSE(s.node(fallback).ReadDurableHints(s.At("k"))->empty()) << "the third copy; slow is " << slow;
+    EXPECT_EQ(s.Troubles(), Values());
+  }
+  EXPECT_GE(beside, 1u);
+}
+
 TEST(HazardTest, H15TwoNodesAreNeverThreeReplicas) {
   Scene s({.nodes = 2});
   ASSERT_EQ(s.Owners("k").size(), 2u);

@@ -1,6 +1,7 @@
 #include "core/model/quorum/tally.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace henge {
 namespace {
@@ -17,6 +18,13 @@ void NodeTally::AddAnswer(MemberId node, bool is_owner) {
   failed_.erase(std::remove(failed_.begin(), failed_.end(), node), failed_.end());
   ++(is_owner ? owners_ : others_);
 }
+
+void NodeTally::TakeBack(MemberId node) {
+  answered_.erase(std::remove(answered_.begin(), answered_.end(), node), answered_.end());
+  --others_;
+}
+
+bool NodeTally::HasAnswered(MemberId node) const { return Has(answered_, node); }
 
 void NodeTally::AddFailure(MemberId node) {
   if (!Has(answered_, node) && !Has(failed_, node)) failed_.push_back(node);
@@ -40,12 +48,29 @@ void WriteTally::AlsoNeed(std::span<const MemberId> owners, std::span<const Memb
                                .others = Nodes(others.begin(), others.end())});
 }
 
+void WriteTally::AddCopy(MemberId node, MemberId target) {
+  if (HasAnswered(node)) return;
+  const auto known = std::ranges::find(copies_, target, &Copy::target);
+  if (known == copies_.end()) {
+    copies_.push_back({.target = target, .holder = node});
+  } else if (node == target) {
+    TakeBack(std::exchange(known->holder, node));
+  } else {
+    return;
+  }
+  AddAnswer(node, node == target);
+}
+
+bool WriteTally::Counts(MemberId node) const {
+  return HasAnswered(node) || (second_ != nullptr && second_->tally.HasAnswered(node));
+}
+
 void WriteTally::AddDurable(MemberId node, MemberId target) {
   const bool is_owner = node == target;
-  if (second_ == nullptr) return AddAnswer(node, is_owner);
+  if (second_ == nullptr) return AddCopy(node, target);
   const auto count = [&](const Nodes& list, WriteTally* tally) {
     if (Has(list, target)) {
-      tally->AddAnswer(node, is_owner);
+      tally->AddCopy(node, target);
     } else if (!is_owner) {
       tally->NodeTally::AddFailure(node);  // it stands in elsewhere
     }

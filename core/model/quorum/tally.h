@@ -1,7 +1,7 @@
 // Counts the answers of replicas and says whether the quorum of a write or a read is met. Pure values.
 //
-// A node counts once, however often it answers (P10). A late answer still counts, and replaces the failure noted for
-// its node.
+// A node counts once, however often it answers, and so does the copy of an owner, however many nodes hold it (P10). A
+// late answer still counts, and replaces the failure noted for its node.
 #pragma once
 
 #include <cstdint>
@@ -34,6 +34,9 @@ class NodeTally {
   NodeTally(int needed, int candidates) : needed_(needed), candidates_(candidates) {}
 
   void AddAnswer(MemberId node, bool is_owner);
+  // The answer of a node that is no owner counts no more. It may answer again.
+  void TakeBack(MemberId node);
+  bool HasAnswered(MemberId node) const;
   // How many have answered or may still do so.
   int in_reach() const { return candidates_ - static_cast<int>(failed_.size()); }
 
@@ -58,8 +61,11 @@ class WriteTally : public NodeTally {
   void AlsoNeed(std::span<const MemberId> owners, std::span<const MemberId> others, bool majority = false);
 
   // `node` holds the copy of `target` durably: an owner its own, a fallback that of the owner for which it stands in.
-  // A fallback counts only in the lists of its target.
+  // A fallback counts only in the lists of its target, and only while no other node holds that copy: its hint goes to
+  // the target and is deleted, which leaves one copy of the two.
   void AddDurable(MemberId node, MemberId target);
+  // Whether a copy on `node` counts, in either list.
+  bool Counts(MemberId node) const;
   void AddFailure(MemberId node) override;
   void AddCandidates(int count) override;
 
@@ -73,9 +79,15 @@ class WriteTally : public NodeTally {
 
  private:
   struct SecondList;
+  struct Copy {
+    MemberId target;
+    MemberId holder;
+  };
+  void AddCopy(MemberId node, MemberId target);
   Verdict OwnVerdict() const;
 
-  std::unique_ptr<SecondList> second_;  // none for a settled partition
+  absl::InlinedVector<Copy, 4> copies_;  // those that count
+  std::unique_ptr<SecondList> second_;   // none for a settled partition
 };
 
 // Counts the answers to one read. "Absent" counts only from an owner, and no read is met without an owner (P14).

@@ -53,7 +53,8 @@ void Monitor::OnWrongOverwrite(int node, const std::string& key, const std::stri
 
 void Monitor::OnHint(const std::string& key, const Object& object) { NoteVersions(key, object); }
 
-void Monitor::OnHintDurable(int node, const std::string& key, const VersionVector& vv) {
+void Monitor::OnHintDurable(int node, MemberId target, const std::string& key, const VersionVector& vv) {
+  hinted_for_[{static_cast<int>(target.value()), key}].Join(vv);
   hinted_ever_[{node, key}].Join(vv);
 }
 
@@ -67,8 +68,9 @@ void Monitor::OnHintRemovalEnd(int node, const HintKey& key, bool removed, const
     const auto has = [&](MemberId member) { return HeldEver(member, key.record, vv); };
     const std::span<const MemberId> owners = ring.Owners(key.record.partition);
     // P18: if the target has lost the partition, the owners of now get the hint.
-    // So they do if it has lost its disk amid a reaping, and refuses the hint's era.
-    const bool goes_around = !ring.Holds(key.record.partition, key.target) || (lost_disks_ > 0 && owners.size() > 1);
+    // So they do if it has joined or lost its disk amid a reaping, and refuses the hint's era.
+    const bool began_empty = lost_disks_ > 0 || joined_.contains(static_cast<int>(key.target.value()));
+    const bool goes_around = !ring.Holds(key.record.partition, key.target) || (began_empty && owners.size() > 1);
     return has(key.target) || (goes_around && std::ranges::all_of(owners, [&](MemberId owner) {
                                  return owner == key.target || has(owner);
                                }));
@@ -205,6 +207,13 @@ void Monitor::OnAck(const MutationRecord& m) {
   const std::set<int> hinted = HoldersOf(dots, m.key, hinted_ever_);
   std::set<int> all = owners;
   all.insert(hinted.begin(), hinted.end());
+  std::set<int> after_delivery = HoldersOf(dots, m.key, hinted_for_);
+  after_delivery.insert(owners.begin(), owners.end());
+  if (all.size() >= m.durable && after_delivery.size() < m.durable) {
+    violations_.push_back({"I12", absl::StrCat("v", m.id, " of ", m.key, " was acknowledged as durable on ", m.durable,
+                                               " nodes, but the delivery of its hints leaves it only on ",
+                                               absl::StrJoin(after_delivery, ","))});
+  }
   // H14: only owners count for a strict write.
   const bool counts_add_up = m.durable == m.primaries + m.fallbacks && (m.strict ? m.primaries : m.durable) >= m.w;
   if (counts_add_up && owners.size() >= m.primaries && hinted.size() >= m.fallbacks && all.size() >= m.durable) return;

@@ -40,10 +40,12 @@ class Monitor {
   void OnCrash(int node);
   // The node got an empty disk, and so a new store.
   void OnWipe(int node);
+  // The node is a new member, with an empty store.
+  void OnJoin(int node) { joined_.insert(node); }
   // Like OnCommit and OnDurable, for a hint. I5 holds for its versions too. I6 does not: a hint is removed once the
   // owner has it.
   void OnHint(const std::string& key, const Object& object);
-  void OnHintDurable(int node, const std::string& key, const VersionVector& vv);
+  void OnHintDurable(int node, MemberId target, const std::string& key, const VersionVector& vv);
   // The removal of a hint was handed to the node's commit worker, and later ended.
   void OnHintRemoval(int node, const HintKey& key);
   void OnHintRemovalEnd(int node, const HintKey& key, bool removed, const Ring& ring);
@@ -113,7 +115,9 @@ class Monitor {
   std::map<NodeKey, VersionVector> durable_;
   std::map<NodeKey, VersionVector> durable_ever_;  // including disks that were wiped since
   std::map<NodeKey, VersionVector> hinted_ever_;   // durable hints for all targets, including delivered ones
+  std::map<NodeKey, VersionVector> hinted_for_;    // the same, by their targets
   std::set<NodeKey> hints_removed_;
+  std::set<int> joined_;
   uint64_t lost_disks_ = 0;
   std::map<int, ImageFn> images_;
   std::map<int, ClockFn> clocks_;

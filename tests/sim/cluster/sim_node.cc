@@ -117,6 +117,7 @@ SimNode::SimNode(SimScheduler& scheduler, SimNetwork& network, const SimRandom& 
       files_(options_.disk != nullptr ? options_.disk
                                       : std::make_shared<SimFileSystem>(random_.Split("files").seed())) {
   files_->SetFaultPlan([this](const SimIo& io) { return PlanFault(io); });
+  if (options_.disk != nullptr) monitor_.OnJoin(static_cast<int>(options_.member.value()));
   monitor_.LookAtDisk(static_cast<int>(options_.member.value()), [this](const RecordKey& key) {
     const absl::StatusOr<Object> image = ReadDurableImage(key);
     return image.ok() ? image->vv() : VersionVector();

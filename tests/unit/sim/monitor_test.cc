@@ -34,7 +34,7 @@ class MonitorAck : public testing::Test {
     monitor_.OnCommit(1, "k", object_);
     monitor_.OnDurable(1, "k", object_.vv());
     monitor_.OnHint("k", object_);
-    monitor_.OnHintDurable(4, "k", object_.vv());
+    monitor_.OnHintDurable(4, MemberId(2), "k", object_.vv());
   }
   size_t ViolationsOf(const MutationRecord& m) {
     monitor_.OnAck(m);
@@ -54,8 +54,13 @@ TEST_F(MonitorAck, I12AnOwnersCopyIsNoHint) { EXPECT_EQ(ViolationsOf(Acked(0, 2,
 TEST_F(MonitorAck, I12FewerThanWIsNoAck) { EXPECT_EQ(ViolationsOf(Acked(1, 1, 3)), 1u); }
 
 TEST_F(MonitorAck, I12OneNodeWithBothCountsOnce) {
-  monitor_.OnHintDurable(1, "k", object_.vv());
+  monitor_.OnHintDurable(1, MemberId(3), "k", object_.vv());
   EXPECT_EQ(ViolationsOf(Acked(1, 2, 2)), 1u);
+}
+
+TEST_F(MonitorAck, I12AnOwnerAndTheHintForItAreOneCopy) {
+  monitor_.OnDurable(2, "k", object_.vv());
+  EXPECT_EQ(ViolationsOf(Acked(2, 1, 3)), 1u);
 }
 
 TEST_F(MonitorAck, I12AHintThatIsNotDurableDoesNotCount) {

@@ -26,16 +26,30 @@ TEST(WriteTallyTest, P10ANodeCountsOnce) {
   EXPECT_EQ(tally.durable(), 1);
 }
 
-TEST(WriteTallyTest, P10ALateOwnerAndItsFallbackAreTwoNodes) {
+TEST(WriteTallyTest, P10ALateOwnerAndItsFallbackAreOneCopy) {
   WriteTally tally(3, 4);
   tally.AddFailure(kA);
   tally.AddDurable(kB, kB);
   tally.AddDurable(kD, kA);
-  EXPECT_EQ(tally.verdict(), Verdict::kPending);
+  EXPECT_TRUE(tally.Counts(kD));
   tally.AddDurable(kA, kA);
+  EXPECT_EQ(tally.verdict(), Verdict::kPending) << "the delivery of the hint would leave two copies";
+  EXPECT_FALSE(tally.Counts(kD));
+  tally.AddDurable(kD, kC);
   EXPECT_EQ(tally.verdict(), Verdict::kMet);
   EXPECT_EQ(tally.primaries(), 2);
   EXPECT_EQ(tally.fallbacks(), 1);
+}
+
+TEST(WriteTallyTest, P10AFallbackAddsNothingToACopyThatIsHeld) {
+  for (const MemberId first : {kA, kC}) {
+    WriteTally tally(2, 4);
+    tally.AddDurable(first, kA);
+    tally.AddDurable(kD, kA);
+    EXPECT_EQ(tally.durable(), 1);
+    EXPECT_TRUE(tally.Counts(first));
+    EXPECT_FALSE(tally.Counts(kD));
+  }
 }
 
 TEST(WriteTallyTest, IsImpossibleWhenTooFewAreLeft) {
