@@ -115,16 +115,21 @@ absl::StatusOr<ScanArguments> ParseScanArguments(const CommandWords& words, size
   const std::optional<uint64_t> cursor = ParseScanCursor(words[cursor_at]);
   if (!cursor) return refuse("ERR invalid cursor");
   ScanArguments scan{.cursor = *cursor};
-  for (size_t at = cursor_at + 1; at < words.size(); at += 2) {
-    if (at + 1 == words.size()) return refuse(kSyntaxError);
-    if (IsWord(words[at], "count")) {
-      const std::optional<int64_t> count = ParseRedisInteger(words[at + 1]);
+  for (size_t at = cursor_at + 1; at < words.size(); ++at) {
+    const std::string& option = words[at];
+    if (cursor_at > 1 &&
+        (TakeFlag(option, "novalues", &scan.no_values) || TakeFlag(option, "noscores", &scan.no_scores))) {
+      continue;
+    }
+    if (++at == words.size()) return refuse(kSyntaxError);
+    if (IsWord(option, "count")) {
+      const std::optional<int64_t> count = ParseRedisInteger(words[at]);
       if (!count || *count < 1) return refuse(count ? kSyntaxError : kNotAnInteger);
       scan.count = *count;
-    } else if (IsWord(words[at], "match")) {
-      scan.pattern = words[at + 1];
-    } else if (IsWord(words[at], "type") && cursor_at == 1) {
-      scan.type = words[at + 1];
+    } else if (IsWord(option, "match")) {
+      scan.pattern = words[at];
+    } else if (IsWord(option, "type") && cursor_at == 1) {
+      scan.type = words[at];
     } else {
       return refuse(kSyntaxError);
     }

@@ -51,6 +51,8 @@ struct ScanArguments {
   std::string_view pattern = "*";
   int64_t count = 10;                         // at least 1
   std::optional<std::string_view> type = {};  // in any case of letters
+  bool no_values = false;
+  bool no_scores = false;
 };
 
 // The cursor is word 1 of SCAN, and word 2 of HSCAN, which has no TYPE. The message of an error is the reply's text.

@@ -51,10 +51,8 @@ bool CommandCall::Select(int number) { return SelectOrAbort(number, keys); }
 KeyType CommandCall::Peek(std::string_view key) {
   KeyType type = keys.TypeOf(key);
   if (keys.is_cache()) {
-    constexpr std::string_view kReadNoValue[] = {"exists", "type",       "object",     "ttl",
-                                                 "pttl",   "expiretime", "pexpiretime"};
     if (keys.MarksOf(key).hidden()) type = KeyType::kNone;
-    if (std::ranges::count(kReadNoValue, spec.name) == 0) keys.NoteRead(key, type != KeyType::kNone);
+    if (!spec.Has(CommandSpec::kOnlyLooks)) keys.NoteRead(key, type != KeyType::kNone);
   }
   if (type == KeyType::kNone) Notify('m', "keymiss", key);
   return type;

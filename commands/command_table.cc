@@ -34,6 +34,7 @@ struct CommandIndex {
     Add("generic", KeyRows());
     Add("generic", ExpiryRows());
     Add("generic", SortRows());
+    Add("generic", DumpRows());
     Add("server", DatabaseRows());
     Add("scripting", ScriptRows());
     Add("transactions", WatchRows());
@@ -74,7 +75,7 @@ std::string UnknownCommand(const CommandWords& words) {
 
 void CommandRow::Run(CommandCall call) const {
   const size_t before = call.reply.size();
-  call.keys.BeginCall(spec.name);
+  call.keys.BeginCall(spec);
   if (call.Permitted()) handler(call);
   call.Spend(kStepsOfElement * call.words.size() + StepsToCopy(call.reply.size() - before));
 }

@@ -43,6 +43,7 @@ std::span<const CommandRow> PendingRows();
 std::span<const CommandRow> KeyRows();
 std::span<const CommandRow> ExpiryRows();
 std::span<const CommandRow> SortRows();
+std::span<const CommandRow> DumpRows();
 std::span<const CommandRow> DatabaseRows();
 std::span<const CommandRow> ScriptRows();
 std::span<const CommandRow> WatchRows();

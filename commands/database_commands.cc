@@ -36,10 +36,14 @@ void RunTime(CommandCall& call) {
 }
 
 constexpr CommandRow kDatabaseRows[] = {
-    {{"dbsize", 1, "readonly fast", kNoKeys, Role::kRead, "", "Counts the keys of the database."}, RunDbSize},
-    {{"flushall", -1, "write", kNoKeys, Role::kWrite, "[ASYNC | SYNC]", "Deletes the keys of all databases."},
+    {{"dbsize", 1, "readonly fast", kNoKeys, Role::kRead, "", "Counts the keys of the database.",
+      CommandSpec::kAllKeys},
+     RunDbSize},
+    {{"flushall", -1, "write", kNoKeys, Role::kWrite, "[ASYNC | SYNC]", "Deletes the keys of all databases.",
+      CommandSpec::kAllKeys},
      RunFlushAll},
-    {{"flushdb", -1, "write", kNoKeys, Role::kWrite, "[ASYNC | SYNC]", "Deletes the keys of the database."},
+    {{"flushdb", -1, "write", kNoKeys, Role::kWrite, "[ASYNC | SYNC]", "Deletes the keys of the database.",
+      CommandSpec::kAllKeys},
      RunFlushDb},
     {{"time", 1, "loading stale fast", kNoKeys, Role::kNone, "", "Returns the Unix time in seconds and microseconds."},
      RunTime},

@@ -73,7 +73,8 @@ constexpr CommandRow kExpiryRows[] = {
     {{"expireat", -3, "write fast", kOneKey, Role::kWrite, "key unix-seconds [NX | XX | GT | LT]",
       "Sets the second at which a key expires."},
      RunExpire<kAtSecond>},
-    {{"expiretime", 2, "readonly fast", kOneKey, Role::kRead, "key", "Returns the second at which a key expires."},
+    {{"expiretime", 2, "readonly fast", kOneKey, Role::kRead, "key", "Returns the second at which a key expires.",
+      CommandSpec::kOnlyLooks},
      RunTtl<kAtSecond>},
     {{"persist", 2, "write fast", kOneKey, Role::kWrite, "key", "Removes the expiry."}, RunPersist},
     {{"pexpire", -3, "write fast", kOneKey, Role::kWrite, "key milliseconds [NX | XX | GT | LT]",
@@ -82,12 +83,14 @@ constexpr CommandRow kExpiryRows[] = {
     {{"pexpireat", -3, "write fast", kOneKey, Role::kWrite, "key unix-milliseconds [NX | XX | GT | LT]",
       "Sets the millisecond at which a key expires."},
      RunExpire<kAtMillisecond>},
-    {{"pexpiretime", 2, "readonly fast", kOneKey, Role::kRead, "key",
-      "Returns the millisecond at which a key expires."},
+    {{"pexpiretime", 2, "readonly fast", kOneKey, Role::kRead, "key", "Returns the millisecond at which a key expires.",
+      CommandSpec::kOnlyLooks},
      RunTtl<kAtMillisecond>},
-    {{"pttl", 2, "readonly fast", kOneKey, Role::kRead, "key", "Returns the TTL in milliseconds."},
+    {{"pttl", 2, "readonly fast", kOneKey, Role::kRead, "key", "Returns the TTL in milliseconds.",
+      CommandSpec::kOnlyLooks},
      RunTtl<kInMilliseconds>},
-    {{"ttl", 2, "readonly fast", kOneKey, Role::kRead, "key", "Returns the TTL in seconds."}, RunTtl<kInSeconds>},
+    {{"ttl", 2, "readonly fast", kOneKey, Role::kRead, "key", "Returns the TTL in seconds.", CommandSpec::kOnlyLooks},
+     RunTtl<kInSeconds>},
 };
 
 }  // namespace

@@ -115,7 +115,7 @@ constexpr CommandRow kHashRows[] = {
      RunHMSet},
     {{"hrandfield", -2, "readonly", kOneKey, Role::kRead, "key [count [WITHVALUES]]", "Returns random fields."},
      RunWith<RunRandomMembers, KeyType::kHash>},
-    {{"hscan", -3, "readonly", kOneKey, Role::kRead, "key cursor [MATCH pattern] [COUNT count]",
+    {{"hscan", -3, "readonly", kOneKey, Role::kRead, "key cursor [MATCH pattern] [COUNT count] [NOVALUES]",
       "Returns a page of fields with their values."},
      RunWith<RunMemberScan, KeyType::kHash>},
     {{"hset", -4, "write denyoom fast", kOneKey, Role::kWrite, "key field value [field value ...]",

@@ -138,21 +138,29 @@ void RunMove(CommandCall& call) {
   NotifyInDatabase(call, *database, "move_to", call.key());
 }
 
+void ReplyWithUse(CommandCall& call, bool frequency) {
+  const std::optional<KeyUse> use = call.keys.UseOf(call.words[2]);
+  if (!use) return call.reply.Error("ERR a linearizable bucket does not track when or how often a key is used");
+  call.reply.Integer(frequency ? use->Frequency(call.keys.now_ms()) : use->IdleSeconds(call.keys.now_ms()));
+}
+
 void RunObject(CommandCall& call) {
   const std::string what = absl::AsciiStrToLower(call.words[1]);
-  const bool untracked = what == "idletime" || what == "freq";
-  if (!untracked && what != "encoding" && what != "refcount" && what != "help") {
+  const bool of_use = what == "idletime" || what == "freq";
+  if (!of_use && what != "encoding" && what != "refcount" && what != "help") {
     return call.reply.Error(UnknownSubcommand(call.words));
   }
   if (call.words.size() != (what == "help" ? 2 : 3)) return call.reply.Error(WrongArity("object|" + what));
   if (what == "help") {
-    call.reply.Array(2);
+    call.reply.Array(4);
+    call.reply.Simple("OBJECT FREQ <key>: from 0 to 255, by how often it was used in the last minutes.");
+    call.reply.Simple("OBJECT IDLETIME <key>: the seconds since its last use.");
     call.reply.Simple("OBJECT ENCODING <key>: int or raw for a string, and one name for each other type.");
     return call.reply.Simple("OBJECT REFCOUNT <key>: 1, since keys share no values.");
   }
   const KeyType type = call.Peek(call.words[2]);
   if (type == KeyType::kNone) return call.reply.Null();
-  if (untracked) return call.reply.Error("ERR Henge does not track when or how often a key is used");
+  if (of_use) return ReplyWithUse(call, what == "freq");
   if (what == "refcount") return call.reply.Integer(1);
   call.reply.Bulk(ParseRedisInteger(call.TextOrEmpty(call.words[2])) ? "int"
                                                                      : kEncodingNames[static_cast<size_t>(type)]);
@@ -216,28 +224,32 @@ constexpr CommandRow kKeyRows[] = {
      RunCopy},
     {{"del", -2, "write", kOnlyKeys, Role::kWrite, "key [key ...]", "Deletes keys.", CommandSpec::kSplits}, RunDel},
     {{"exists", -2, "readonly fast", kOnlyKeys, Role::kRead, "key [key ...]", "Counts the keys that exist.",
-      CommandSpec::kSplits | CommandSpec::kSharesRead},
+      CommandSpec::kSplits | CommandSpec::kSharesRead | CommandSpec::kOnlyLooks},
      RunExists},
-    {{"keys", 2, "readonly", kNoKeys, Role::kRead, "pattern", "Returns all keys that match a pattern."}, RunKeys},
+    {{"keys", 2, "readonly", kNoKeys, Role::kRead, "pattern", "Returns all keys that match a pattern.",
+      CommandSpec::kAllKeys},
+     RunKeys},
     {{"memory", -2, "readonly", kKeyOfSubcommand, Role::kRead, "USAGE key [SAMPLES count]",
-      "Returns the bytes of a key and its value."},
+      "Returns the bytes of a key and its value.", CommandSpec::kOnlyLooks},
      RunMemory},
     {{"move", 3, "write fast", kOneKey, Role::kWrite, "key database", "Moves a key to another database."}, RunMove},
     {{"object", -2, "readonly", kKeyOfSubcommand, Role::kRead, "subcommand [key]",
-      "Returns the ENCODING or the REFCOUNT of a value."},
+      "Returns the ENCODING, REFCOUNT, IDLETIME or FREQ of a key.", CommandSpec::kOnlyLooks},
      RunObject},
-    {{"randomkey", 1, "readonly", kNoKeys, Role::kRead, "", "Returns a random key."}, RunRandomKey},
+    {{"randomkey", 1, "readonly", kNoKeys, Role::kRead, "", "Returns a random key.", CommandSpec::kAllKeys},
+     RunRandomKey},
     {{"rename", 3, "write", kTwoKeys, Role::kWrite, "key newkey", "Renames a key.", CommandSpec::kConsumes}, RunRename},
     {{"renamenx", 3, "write fast", kTwoKeys, Role::kWrite, "key newkey", "Renames a key if the new name is free.",
       CommandSpec::kConsumes},
      RunRenameNx},
     {{"scan", -2, "readonly", kNoKeys, Role::kRead, "cursor [MATCH pattern] [COUNT count] [TYPE type]",
-      "Returns a page of keys."},
+      "Returns a page of keys.", CommandSpec::kAllKeys},
      RunScan},
-    {{"touch", -2, "readonly fast", kOnlyKeys, Role::kRead, "key [key ...]", "The same as EXISTS.",
-      CommandSpec::kSplits},
+    {{"touch", -2, "readonly fast", kOnlyKeys, Role::kRead, "key [key ...]",
+      "As EXISTS, but counts as a use of the keys.", CommandSpec::kSplits},
      RunExists},
-    {{"type", 2, "readonly fast", kOneKey, Role::kRead, "key", "Returns the type of a key."}, RunType},
+    {{"type", 2, "readonly fast", kOneKey, Role::kRead, "key", "Returns the type of a key.", CommandSpec::kOnlyLooks},
+     RunType},
     {{"unlink", -2, "write fast", kOnlyKeys, Role::kWrite, "key [key ...]", "The same as DEL.", CommandSpec::kSplits},
      RunDel},
 };

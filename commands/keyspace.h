@@ -13,8 +13,10 @@
 #include <utility>
 #include <vector>
 
+#include "commands/command_spec.h"
 #include "core/model/cache/cache_marks.h"
 #include "core/model/messages/command_message.h"
+#include "core/model/types/key_use.h"
 #include "core/model/types/member_index.h"
 #include "core/model/types/typed_value.h"
 
@@ -33,8 +35,8 @@ class Keyspace {
   // False if this command can't reach that database. `number` is below kRedisDatabases, or one that database() has had.
   virtual bool Select(int number) = 0;
 
-  // The calls from here on are those of this command. `name` is that of its row.
-  virtual void BeginCall(std::string_view /*name*/) {}
+  // The calls from here on are those of this command.
+  virtual void BeginCall(const CommandSpec& /*command*/) {}
 
   virtual KeyType TypeOf(std::string_view key) = 0;
   virtual void Delete(std::string_view key) = 0;
@@ -45,6 +47,9 @@ class Keyspace {
   // Of a key that exists; 0 = never. A new key has the expiry that its bucket gives it.
   virtual int64_t ExpiresAt(std::string_view key) = 0;
   virtual void SetExpiry(std::string_view key, int64_t expires_at_ms) = 0;
+  // Of a key that exists. None if the database doesn't track it. No abort undoes SetUse.
+  virtual std::optional<KeyUse> UseOf(std::string_view /*key*/) { return std::nullopt; }
+  virtual void SetUse(std::string_view /*key*/, KeyUse /*use*/) {}
   // For WATCH.
   virtual int64_t VersionOf(std::string_view key) = 0;
   virtual bool HasChanged(std::string_view key, int64_t version) = 0;

@@ -212,6 +212,12 @@ void RunMemberScan(CommandCall& call, KeyType type) {
   if (index->empty()) return BeginScanReply(0, 0, call.reply);
   const absl::StatusOr<ScanArguments> scan = ParseScanArguments(call.words, 2);
   if (!scan.ok()) return call.reply.Error(StdText(scan.status().message()));
+  if (scan->no_values && type != KeyType::kHash)
+    return call.reply.Error("ERR NOVALUES option can only be used in HSCAN");
+  if (scan->no_scores && type != KeyType::kSortedSet) {
+    return call.reply.Error("ERR NOSCORES option can only be used in ZSCAN");
+  }
+  const bool only_names = type == KeyType::kSet || scan->no_values || scan->no_scores;
   size_t count = index->size() <= std::max<size_t>(kNamesOfOnePage, scan->count) ? index->size() : scan->count;
   count = std::min(count, kMemberScanBytesMax / kScannedMemberBytes);
   if (!call.Spend(kStepsOfElement * count)) return;
@@ -230,10 +236,11 @@ void RunMemberScan(CommandCall& call, KeyType type) {
   });
   if (glob.too_costly()) return call.keys.Abort(std::string(kGlobTooCostly));
   if (count == index->size()) SortAsClientsSee(call, type, &members);
-  BeginScanReply(cursor, members.size() * (type == KeyType::kSet ? 1 : 2), call.reply);
+  BeginScanReply(cursor, members.size() * (only_names ? 1 : 2), call.reply);
   for (const Element* member : members) {
     if (!call.Spend(kStepsOfElement)) return;
     call.reply.Bulk(member->name());
+    if (only_names) continue;
     if (type == KeyType::kHash) call.reply.Bulk(member->value());
     if (type == KeyType::kSortedSet) call.reply.Bulk(FormatRedisDouble(member->score()));
   }

@@ -22,6 +22,14 @@ void RunGetDel(CommandCall& call) {
   if (ReplyWithText(call) == true) call.Remove(call.key());
 }
 
+void RunDelIfEq(CommandCall& call) {
+  const std::optional<bool> exists = call.FindToWrite(call.key(), KeyType::kString);
+  if (!exists) return;
+  const bool equal = *exists && call.keys.Text(call.key()) == call.words[2];
+  if (equal) call.Remove(call.key());
+  call.reply.Integer(equal ? 1 : 0);
+}
+
 struct StringOptions {
   bool if_absent = false;
   bool if_present = false;
@@ -30,6 +38,7 @@ struct StringOptions {
   bool persist = false;
   std::optional<TimeForm> form = {};
   size_t time_at = 0;
+  std::optional<std::string_view> if_equal = {};
 };
 
 std::optional<TimeForm> TimeFormNamed(std::string_view word) {
@@ -53,6 +62,8 @@ std::optional<StringOptions> ParseStringOptions(const CommandWords& words, size_
       options.if_absent = true;
     } else if (IsWord(word, "xx")) {
       options.if_present = true;
+    } else if (IsWord(word, "ifeq") && at + 1 < words.size() && !options.if_equal) {
+      options.if_equal = words[++at];
     } else if (IsWord(word, "get")) {
       options.get = true;
     } else if (IsWord(word, "keepttl")) {
@@ -64,6 +75,7 @@ std::optional<StringOptions> ParseStringOptions(const CommandWords& words, size_
     }
   }
   if (options.if_absent && options.if_present) return std::nullopt;
+  if (options.if_equal && (options.if_absent || options.if_present)) return std::nullopt;
   if (options.form && (options.keep_ttl || options.persist)) return std::nullopt;
   return options;
 }
@@ -72,9 +84,11 @@ void SetString(CommandCall& call, const std::string& text, const StringOptions& 
   const std::string& key = call.key();
   const std::optional<int64_t> at_ms = options.form ? ReadExpiry(call, options.time_at, *options.form, 1) : 0;
   if (!at_ms || !call.Fits(text.size()) || (options.get && !ReplyWithText(call))) return;
-  const bool depends = options.if_absent || options.if_present || options.keep_ttl;
+  if (options.if_equal && !call.FindToWrite(key, KeyType::kString)) return;
+  const bool depends = options.if_absent || options.if_present || options.if_equal || options.keep_ttl;
   const bool exists = depends && call.keys.TypeOf(key) != KeyType::kNone;
-  const bool refused = exists ? options.if_absent : options.if_present;
+  bool refused = exists ? options.if_absent : options.if_present;
+  if (options.if_equal) refused = !exists || call.keys.Text(key) != *options.if_equal;
   if (!options.get) refused ? call.reply.Null() : call.reply.Ok();
   if (refused) return;
 
@@ -102,7 +116,7 @@ void RunGetSet(CommandCall& call) { SetString(call, call.words[2], {.get = true}
 
 void RunGetEx(CommandCall& call) {
   const std::optional<StringOptions> options = ParseStringOptions(call.words, 2);
-  if (!options || options->if_absent || options->if_present || options->get || options->keep_ttl) {
+  if (!options || options->if_absent || options->if_present || options->if_equal || options->get || options->keep_ttl) {
     return call.reply.Error(kSyntaxError);
   }
   const std::optional<bool> exists = call.FindToRead(call.key(), KeyType::kString);
@@ -302,6 +316,8 @@ constexpr CommandRow kStringRows[] = {
     {{"decrby", 3, "write denyoom fast", kOneKey, Role::kWrite, "key decrement", "Subtracts from an integer.",
       CommandSpec::kAddsEachTime},
      RunDecrBy},
+    {{"delifeq", 3, "write fast", kOneKey, Role::kWrite, "key value", "Deletes a string if it has this value."},
+     RunDelIfEq},
     {{"get", 2, "readonly fast", kOneKey, Role::kRead, "key", "Returns a string.", CommandSpec::kSharesRead}, RunGet},
     {{"getdel", 2, "write fast", kOneKey, Role::kWrite, "key", "Returns a string and deletes it."}, RunGetDel},
     {{"getex", -2, "write fast", kOneKey, Role::kWrite,
@@ -347,7 +363,8 @@ constexpr CommandRow kStringRows[] = {
       "Sets a string with a TTL in milliseconds."},
      RunPSetEx},
     {{"set", -3, "write denyoom", kOneKey, Role::kWrite,
-      "key value [NX | XX] [GET] [EX seconds | PX milliseconds | EXAT unix-seconds | PXAT unix-milliseconds | KEEPTTL]",
+      "key value [NX | XX | IFEQ value] [GET] "
+      "[EX seconds | PX milliseconds | EXAT unix-seconds | PXAT unix-milliseconds | KEEPTTL]",
       "Sets a string, in place of any value."},
      RunSet},
     {{"setex", 4, "write denyoom", kOneKey, Role::kWrite, "key seconds value", "Sets a string with a TTL in seconds."},

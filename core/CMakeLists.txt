@@ -2,6 +2,9 @@ file(GLOB BASE_SOURCES CONFIGURE_DEPENDS base/*.cc)
 henge_library(henge_base SOURCES ${BASE_SOURCES} DEPS absl::status absl::statusor absl::strings
   PRIVATE_DEPS PkgConfig::XXHASH)
 file(GLOB MODEL_SOURCES CONFIGURE_DEPENDS model/*/*.cc)
+file(GLOB RDB_SOURCES CONFIGURE_DEPENDS model/rdb/*.cc)
+list(REMOVE_ITEM MODEL_SOURCES ${RDB_SOURCES})
+henge_library(henge_rdb SOURCES ${RDB_SOURCES} DEPS henge_base)
 henge_library(henge_model SOURCES ${MODEL_SOURCES}
   DEPS henge_base absl::btree absl::inlined_vector absl::flat_hash_map absl::flat_hash_set PRIVATE_DEPS PkgConfig::XXHASH)
 file(GLOB RUNTIME_SOURCES CONFIGURE_DEPENDS runtime/*.cc)

@@ -174,6 +174,15 @@ void RunMetaDelete(CommandCall& call) {
   meta.Answer("HD");
 }
 
+// Memcached pads a counter that gets shorter, and clients may store that again. So it takes spaces around the number,
+// and ignores what follows them.
+std::optional<uint64_t> ParseCounter(std::string_view text) {
+  constexpr std::string_view kSpaces = " \t\n\v\f\r";
+  text.remove_prefix(std::min(text.find_first_not_of(kSpaces), text.size()));
+  if (text.starts_with('+')) text.remove_prefix(1);
+  return ParseMetaNumber<uint64_t>(text.substr(0, text.find_first_of(kSpaces)));
+}
+
 // An increment wraps at 64 bits, and a decrement stops at 0.
 void RunMetaIncr(CommandCall& call) {
   MetaCall meta = MetaCallOf(call, 2);
@@ -183,8 +192,10 @@ void RunMetaIncr(CommandCall& call) {
   if (!adds && mode != 'D' && mode != '-') return call.reply.Error("CLIENT_ERROR invalid mode for ma M token");
   const bool exists = meta.exists();
   if (exists) {
-    if (meta.CasDiffers()) return meta.Answer("EX");
-    const std::optional<uint64_t> number = ParseMetaNumber<uint64_t>(call.keys.Text(call.key()));
+    const std::string_view text = call.keys.Text(call.key());
+    // Memcached refuses an empty value before it compares the cas.
+    if (!text.empty() && meta.CasDiffers()) return meta.Answer("EX");
+    const std::optional<uint64_t> number = ParseCounter(text);
     if (!number.has_value()) return call.reply.Error("CLIENT_ERROR cannot increment or decrement non-numeric value");
     const uint64_t delta = meta.flags.Number('D', 1);
     meta.Store(absl::StrCat(adds ? *number + delta : *number - std::min(delta, *number)),

@@ -54,6 +54,9 @@ class ConsumerGroup {
   bool HasConsumer(std::string_view consumer) const { return stream_.Find(NameOfConsumer(consumer)) != nullptr; }
   // Creates it, with the event, or notes the time.
   void SeeConsumer(std::string_view consumer, bool idle = false) const;
+  void SetConsumer(std::string_view consumer, int64_t seen_at_ms) const {
+    stream_.Write(NameOfConsumer(consumer), EncodeSeenTime(seen_at_ms));
+  }
   // Returns the number of its pending entries, which go with it.
   size_t DeleteConsumer(std::string_view consumer) const;
 

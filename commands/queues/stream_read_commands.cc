@@ -84,6 +84,14 @@ bool CheckStreamToRead(CommandCall& call, std::string_view key, const StreamRead
                                      : NoSuchStreamOrGroup(group) + " in XREADGROUP with GROUP option");
 }
 
+// The id before the last entry. Without one, only entries that come later count.
+StreamId IdBeforeLastEntry(CommandCall& call, std::string_view key) {
+  if (call.keys.TypeOf(key) != KeyType::kStream) return kLeastStreamId;
+  const StreamKey stream(call, key);
+  const std::vector<StreamEntry> last = stream.Entries({}, 1, /*backwards=*/true);
+  return last.empty() ? stream.Facts().last : last.front().id.Previous().value_or(kLeastStreamId);
+}
+
 bool ReadStreamStart(CommandCall& call, std::string_view key, std::string_view word, StreamRead* read) {
   std::optional<StreamId>& after = read->after.emplace_back();
   if (word == ">") {
@@ -91,12 +99,16 @@ bool ReadStreamStart(CommandCall& call, std::string_view key, std::string_view w
            call.Refuse(
                "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.");
   }
-  if (word != "$") {
+  if (word != "$" && word != "+") {
     after = ReadStreamId(call, word);
   } else if (read->group) {
-    call.reply.Error(
-        "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by "
-        "specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.");
+    call.reply.Error(absl::StrCat(
+        "ERR The ", AbslText(word),
+        " ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by "
+        "specifying a proper ID, or use the > ID to get new messages. The ",
+        AbslText(word), " ID would just return an empty result set."));
+  } else if (word == "+") {
+    after = IdBeforeLastEntry(call, key);
   } else {
     after = call.keys.TypeOf(key) == KeyType::kStream ? StreamKey(call, key).Facts().last : kLeastStreamId;
   }
@@ -140,7 +152,7 @@ std::vector<StreamEntry> ReadOneStream(StreamKey stream, std::optional<StreamId>
 void WaitForEntries(CommandCall& call, const StreamRead& read) {
   BlockedCommand blocked{{read.keys.begin(), read.keys.end()}, *read.timeout_ms};
   if (!read.group) {
-    // "$" must keep the meaning that it has now.
+    // "$" and "+" must keep the meaning that they have now.
     blocked.again.assign(call.words.begin(), call.words.end() - std::ssize(read.ids));
     for (const std::optional<StreamId>& after : read.after) blocked.again.push_back(after->Text());
   }
@@ -183,7 +195,7 @@ constexpr KeyPlaces kKeysAfterStreams{.find = FindStreamKeys};
 constexpr CommandRow kStreamReadRows[] = {
     {{"xread", -4, "readonly blocking movablekeys", kKeysAfterStreams, Role::kRead,
       "[COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]",
-      "Returns the entries after an id, or waits for some.", CommandSpec::kBlocks},
+      "Returns the entries after an id, or waits for some. + is the last entry.", CommandSpec::kBlocks},
      RunXRead<false>},
     {{"xreadgroup", -7, "write blocking movablekeys", kKeysAfterStreams, Role::kWrite,
       "GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key ...] id [id ...]",

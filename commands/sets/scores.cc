@@ -16,12 +16,6 @@ constexpr double kExactScores = 0x1p53;
 
 bool IsExactInteger(double score) { return std::abs(score) < kExactScores && score == std::trunc(score); }
 
-std::string StoredScore(double score) {
-  if (IsExactInteger(score)) return absl::StrCat(static_cast<int64_t>(score));
-  char digits[32];
-  return {digits, std::to_chars(digits, std::end(digits), score).ptr};
-}
-
 // Only increments of integers are commutative, so only these add up after a network partition.
 void WriteScore(CommandCall& call, const ScoredName& given, const Element* old, double score, bool increment) {
   if (increment && IsExactInteger(given.score) && IsExactInteger(score) &&
@@ -33,6 +27,12 @@ void WriteScore(CommandCall& call, const ScoredName& given, const Element* old, 
 }
 
 }  // namespace
+
+std::string StoredScore(double score) {
+  if (IsExactInteger(score)) return absl::StrCat(static_cast<int64_t>(score));
+  char digits[32];
+  return {digits, std::to_chars(digits, std::end(digits), score).ptr};
+}
 
 std::optional<double> ReadDouble(CommandCall& call, size_t at, std::string_view error) {
   const std::optional<double> number = ParseRedisDouble(call.words[at]);

@@ -20,6 +20,8 @@ struct ScoredName {
 // Word `at`: infinite perhaps, but a number.
 std::optional<double> ReadDouble(CommandCall& call, size_t at, std::string_view error = kNotAFloat);
 
+std::string StoredScore(double score);
+
 // The options of ZADD.
 struct ScoreOptions {
   bool only_new = false;

@@ -43,12 +43,18 @@ void RunZAdd(CommandCall& call) { AddScoresOfWords(call, {}); }
 void RunZIncrBy(CommandCall& call) { AddScoresOfWords(call, {.increment = true}); }
 
 void RunZRank(CommandCall& call, ScoreEnd from) {
+  if (call.words.size() > 4) return call.reply.Error(WrongArity(call.spec.name));
+  const bool with_score = call.words.size() == 4;
+  if (with_score && !IsWord(call.words[3], "withscore")) return call.reply.Error(kSyntaxError);
   const MemberIndex* index = MembersToRead(call, call.key(), KeyType::kSortedSet);
   if (index == nullptr || !call.Spend(2 * kStepsOfMemberSearch)) return;
   const Element* member = index->Find(call.words[2]);
+  if (member == nullptr && with_score) return call.reply.NullArray();
   if (member == nullptr) return call.reply.Null();
   const size_t rank = index->RankOf(*member);
+  if (with_score) call.reply.Array(2);
   call.reply.Integer(static_cast<int64_t>(from == ScoreEnd::kLowest ? rank : index->size() - 1 - rank));
+  if (with_score) call.reply.Double(FormatRedisDouble(member->score()));
 }
 
 ElementList PopByScore(CommandCall& call, std::string_view key, ScoreEnd end, int64_t count) {
@@ -197,16 +203,16 @@ constexpr CommandRow kSortedSetRows[] = {
      RunWith<RunZPop, ScoreEnd::kLowest>},
     {{"zrandmember", -2, "readonly", kOneKey, Role::kRead, "key [count [WITHSCORES]]", "Returns random members."},
      RunWith<RunRandomMembers, KeyType::kSortedSet>},
-    {{"zrank", 3, "readonly fast", kOneKey, Role::kRead, "key member", "Returns a rank, counted from the lowest score.",
-      CommandSpec::kSharesRead},
+    {{"zrank", -3, "readonly fast", kOneKey, Role::kRead, "key member [WITHSCORE]",
+      "Returns a rank, counted from the lowest score.", CommandSpec::kSharesRead},
      RunWith<RunZRank, ScoreEnd::kLowest>},
     {{"zrem", -3, "write fast", kOneKey, Role::kWrite, "key member [member ...]", "Removes members.",
       CommandSpec::kConsumes},
      RunWith<RunMemberRemoval, KeyType::kSortedSet>},
-    {{"zrevrank", 3, "readonly fast", kOneKey, Role::kRead, "key member",
+    {{"zrevrank", -3, "readonly fast", kOneKey, Role::kRead, "key member [WITHSCORE]",
       "Returns a rank, counted from the highest score.", CommandSpec::kSharesRead},
      RunWith<RunZRank, ScoreEnd::kHighest>},
-    {{"zscan", -3, "readonly", kOneKey, Role::kRead, "key cursor [MATCH pattern] [COUNT count]",
+    {{"zscan", -3, "readonly", kOneKey, Role::kRead, "key cursor [MATCH pattern] [COUNT count] [NOSCORES]",
       "Returns a page of members with their scores."},
      RunWith<RunMemberScan, KeyType::kSortedSet>},
     {{"zscore", 3, "readonly fast", kOneKey, Role::kRead, "key member", "Returns a score.", CommandSpec::kSharesRead},

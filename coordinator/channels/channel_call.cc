@@ -47,7 +47,7 @@ absl::StatusOr<ChannelCall> ChannelCall::Decode(std::string_view bytes) {
   ByteReader in(bytes);
   HENGE_RETURN_IF_ERROR(ReadMessageVersion(in, kChannelsVersion, "a call about channels"));
   ChannelCall call;
-  call.op = static_cast<Op>(in.VarintUpTo(static_cast<uint8_t>(Op::kAddress)));
+  call.op = static_cast<Op>(in.VarintUpTo(static_cast<uint8_t>(Op::kFlushScripts)));
   call.session = in.Fixed64();
   call.sequence = in.Varint();
   for (size_t left = in.Count(4); left > 0 && in.ok(); --left) {

@@ -32,7 +32,11 @@ struct ChannelCall {
     kWake = 1,     // the sender has a subscriber again
     kCount = 2,    // the subscribers of each of `names`
     kList = 3,     // the names with subscribers that match the only one of `names`
-    kAddress = 4,  // of the Redis port
+    kAddress = 4,  // of the Redis ports
+    // From release level 4 on:
+    kKeepScripts = 5,  // `names` are their texts
+    kFindScripts = 6,  // `names` are their SHA-1; the answer has the texts of those that it knows
+    kFlushScripts = 7,
   };
 
   Op op = Op::kPublish;

@@ -12,6 +12,7 @@ ChannelHub::ChannelHub(MemberId self, ShardEnvironment environment, RingPtr ring
 void ChannelHub::UpdateRing(RingPtr ring) {
   const ClusterState& state = ring->state();
   std::erase_if(peers_, [&state](const auto& peer) { return state.FindMember(peer.first) == nullptr; });
+  shares_scripts_ = state.level >= kLevelOfSharedScripts;
   if (state.level < kLevelOfTerms) return;
   for (const Member& member : state.members) {
     // The process before this one may have told it "quiet".
@@ -118,13 +119,40 @@ ChannelAnswer ChannelHub::Answer(const ChannelCall& question) const {
     std::optional<std::vector<std::string>> names = table_.List(question.kind, question.names.front());
     answer.too_many = !names.has_value();
     if (names.has_value()) answer.names = *std::move(names);
-  } else if (question.op == ChannelCall::Op::kAddress && !address_.empty()) {
-    answer.names = {address_};
+  } else if (question.op == ChannelCall::Op::kAddress && !endpoint_.plain.empty()) {
+    answer.names = {endpoint_.plain};
+    if (!endpoint_.cluster.empty()) answer.names.insert(answer.names.end(), {endpoint_.cluster, endpoint_.outside});
+  } else if (scripts_ != nullptr) {
+    AnswerAboutScripts(question, &answer);
   }
   return answer;
 }
 
-void ChannelHub::AskAll(const ChannelCall& question, Done<Answers> done) {
+void ChannelHub::AnswerAboutScripts(const ChannelCall& question, ChannelAnswer* answer) const {
+  if (question.op == ChannelCall::Op::kFlushScripts) return scripts_->Clear();
+  size_t bytes = 0;
+  for (const std::string& name : question.names) {
+    if (question.op == ChannelCall::Op::kKeepScripts) scripts_->Keep(name);
+    std::string body;
+    if (question.op != ChannelCall::Op::kFindScripts || !scripts_->Find(name, &body)) continue;
+    bytes += body.size();
+    if (bytes > kFoundScriptBytesMax) return;
+    answer->names.push_back(std::move(body));
+  }
+}
+
+void ChannelHub::AskAboutScripts(ChannelCall::Op op, std::vector<std::string> names, Closure done) {
+  HENGE_CHECK(scripts_ != nullptr && op >= ChannelCall::Op::kKeepScripts);
+  AskAll({.op = op, .names = std::move(names)}, shares_scripts_ ? ChannelScope::kCluster : ChannelScope::kNode,
+         [this, done = std::move(done)](const Answers& answers) mutable {
+           for (const auto& [member, answer] : answers) {
+             for (const std::string& body : answer.names) scripts_->Keep(body);
+           }
+           done();
+         });
+}
+
+void ChannelHub::AskAll(const ChannelCall& question, ChannelScope scope, Done<Answers> done) {
   struct Round {
     Answers answers;
     Done<Answers> done;
@@ -136,7 +164,7 @@ void ChannelHub::AskAll(const ChannelCall& question, Done<Answers> done) {
   };
   const auto round = std::make_shared<Round>(Round{{{self_, Answer(question)}}, std::move(done)});
   for (const auto& [member, peer] : peers_) {
-    if (is_dead_(member)) continue;
+    if (scope == ChannelScope::kNode || is_dead_(member)) continue;
     ++round->missing;
     env_.transport.Call(member, question.Encode(), env_.clock.Now() + kChannelPatience,
                         [round, member = member](const absl::StatusOr<PeerReply>& reply) {
@@ -148,9 +176,10 @@ void ChannelHub::AskAll(const ChannelCall& question, Done<Answers> done) {
   round->Release();
 }
 
-void ChannelHub::Count(ChannelKind kind, std::vector<std::string> names, Done<std::vector<int64_t>> done) {
+void ChannelHub::Count(ChannelKind kind, std::vector<std::string> names, Done<std::vector<int64_t>> done,
+                       ChannelScope scope) {
   const size_t size = names.size();
-  AskAll({.op = ChannelCall::Op::kCount, .kind = kind, .names = std::move(names)},
+  AskAll({.op = ChannelCall::Op::kCount, .kind = kind, .names = std::move(names)}, scope,
          [size, done = std::move(done)](const Answers& answers) mutable {
            std::vector<int64_t> sums(size);
            for (const auto& [member, answer] : answers) {
@@ -160,8 +189,9 @@ void ChannelHub::Count(ChannelKind kind, std::vector<std::string> names, Done<st
          });
 }
 
-void ChannelHub::List(ChannelKind kind, std::string pattern, Done<absl::StatusOr<std::set<std::string>>> done) {
-  AskAll({.op = ChannelCall::Op::kList, .kind = kind, .names = {std::move(pattern)}},
+void ChannelHub::List(ChannelKind kind, std::string pattern, Done<absl::StatusOr<std::set<std::string>>> done,
+                      ChannelScope scope) {
+  AskAll({.op = ChannelCall::Op::kList, .kind = kind, .names = {std::move(pattern)}}, scope,
          [done = std::move(done)](const Answers& answers) mutable {
            std::set<std::string> names;
            for (const auto& [member, answer] : answers) {
@@ -178,10 +208,13 @@ void ChannelHub::List(ChannelKind kind, std::string pattern, Done<absl::StatusOr
 void ChannelHub::FindAddresses(Done<RespAddresses> done) {
   wanting_addresses_.push_back(std::move(done));
   if (wanting_addresses_.size() > 1) return;
-  AskAll({.op = ChannelCall::Op::kAddress}, [this](const Answers& answers) {
+  AskAll({.op = ChannelCall::Op::kAddress}, ChannelScope::kCluster, [this](const Answers& answers) {
     RespAddresses addresses;
     for (const auto& [member, answer] : answers) {
-      if (!answer.names.empty()) addresses.emplace(member, answer.names.front());
+      if (answer.names.empty()) continue;
+      std::vector<std::string> names = answer.names;
+      names.resize(3);
+      addresses.emplace(member, RespEndpoint{names[0], names[1], names[2]});
     }
     for (Done<RespAddresses>& wanting : std::exchange(wanting_addresses_, {})) wanting(addresses);
   });

@@ -33,8 +33,32 @@ struct ChannelFigures : FigureSet {
   Gauge patterns{this, "henge_pubsub_patterns", "Patterns with a subscriber on this node."};
 };
 
-// HOST:PORT of the Redis ports.
-using RespAddresses = std::map<MemberId, std::string>;
+// Where clients reach the Redis ports of a member, each as HOST:PORT or empty.
+struct RespEndpoint {
+  std::string plain = {};    // it answers for all keys
+  std::string cluster = {};  // it answers for its own slots
+  std::string outside = {};  // the same port, for clients beyond the member's network
+
+  bool operator==(const RespEndpoint&) const = default;
+};
+using RespAddresses = std::map<MemberId, RespEndpoint>;
+
+// The Lua scripts that a member keeps for EVALSHA.
+class ScriptStore {
+ public:
+  virtual ~ScriptStore() = default;
+
+  virtual void Keep(const std::string& body) = 0;
+  // `sha` is in any case of letters. `body` may be null.
+  virtual bool Find(const std::string& sha, std::string* body) = 0;
+  virtual void Clear() = 0;
+};
+
+// Of the scripts in one answer.
+inline constexpr size_t kFoundScriptBytesMax = size_t{4} << 20;
+
+// Whom a question is about.
+enum class ChannelScope : uint8_t { kCluster, kNode };
 
 class ChannelHub : public ControlService {
  public:
@@ -57,12 +81,23 @@ class ChannelHub : public ControlService {
   void Forget(uint64_t subscriber);
   void Publish(std::vector<ChannelMessage> messages, Publication::Done done = nullptr);
 
+  // To the subscribers of this node alone.
+  void PublishHere(ChannelMessage message) { Deliver(std::make_shared<const ChannelMessage>(std::move(message))); }
+
   // These cover the members that answer within kChannelPatience.
-  void Count(ChannelKind kind, std::vector<std::string> names, Done<std::vector<int64_t>> done);
-  void List(ChannelKind kind, std::string pattern, Done<absl::StatusOr<std::set<std::string>>> done);
+  void Count(ChannelKind kind, std::vector<std::string> names, Done<std::vector<int64_t>> done,
+             ChannelScope scope = ChannelScope::kCluster);
+  void List(ChannelKind kind, std::string pattern, Done<absl::StatusOr<std::set<std::string>>> done,
+            ChannelScope scope = ChannelScope::kCluster);
   void FindAddresses(Done<RespAddresses> done);
+  // `op` is one about scripts. The scripts that are found are kept here, too. Before release level 4, no other member
+  // is asked.
+  void AskAboutScripts(ChannelCall::Op op, std::vector<std::string> names, Closure done);
+
   // That of this node. Empty: it has no Redis port, or shuts down.
-  void Advertise(std::string address) { address_ = std::move(address); }
+  void Advertise(RespEndpoint endpoint) { endpoint_ = std::move(endpoint); }
+  // `scripts` outlives the loop.
+  void ShareScripts(ScriptStore* scripts) { scripts_ = scripts; }
 
  private:
   using Answers = std::map<MemberId, ChannelAnswer>;
@@ -79,7 +114,8 @@ class ChannelHub : public ControlService {
   void WakePeers();
   void OnAwake();
   ChannelAnswer Answer(const ChannelCall& question) const;
-  void AskAll(const ChannelCall& question, Done<Answers> done);
+  void AnswerAboutScripts(const ChannelCall& question, ChannelAnswer* answer) const;
+  void AskAll(const ChannelCall& question, ChannelScope scope, Done<Answers> done);
   void UpdateGauges();
 
   const MemberId self_;
@@ -90,7 +126,9 @@ class ChannelHub : public ControlService {
   SubscriberTable table_;
   size_t waking_ = 0;
   std::vector<Closure> confirmations_;  // wait until no peer is being woken
-  std::string address_;
+  RespEndpoint endpoint_;
+  ScriptStore* scripts_ = nullptr;  // null without a Redis port
+  bool shares_scripts_ = false;
   std::vector<Done<RespAddresses>> wanting_addresses_;
   ChannelFigures figures_;
 };

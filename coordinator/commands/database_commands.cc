@@ -57,9 +57,10 @@ std::string ScanReplyOf(uint32_t cursor, const KeyArray& keys) {
 Task<std::string> ScanDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* words) {
   const absl::StatusOr<ScanArguments> asked = ParseScanArguments(*words);
   if (!asked.ok()) co_return ErrorReply(std::string(asked.status().message()));
-  const auto from = static_cast<uint32_t>(std::min<uint64_t>(asked->cursor, kRingSegments));
+  const auto cursor = static_cast<uint32_t>(std::min<uint64_t>(asked->cursor, kRingSegments));
   int64_t wanted = std::min(asked->count, kScanCountMax);
-  KeyWalk walk(call, bucket, from, static_cast<uint32_t>(wanted * kScanRecordBytes));
+  KeyWalk walk(call, bucket, cursor, static_cast<uint32_t>(wanted * kScanRecordBytes));
+  const uint32_t from = walk.segment();
   Glob pattern(asked->pattern);
   KeyArray whole;
   KeyArray open;  // of the segment `at`
@@ -74,7 +75,10 @@ Task<std::string> ScanDatabase(DispatchCall* call, const Bucket* bucket, const C
       return wanted <= 0;
     };
     for (const ScanRecord& record : *page) {
-      if (reach(RingSegmentOf(StoredKey(*bucket, record.key)))) co_return ScanReplyOf(at, whole);
+      // In a spread bucket each key has cost messages of its own, so none is dropped to be read again.
+      if (reach(RingSegmentOf(StoredKey(*bucket, record.key))) && bucket->home.has_value()) {
+        co_return ScanReplyOf(at, whole);
+      }
       --wanted;
       if (asked->type.has_value() && !IsWord(*asked->type, NameOf(bucket->typed ? record.type : KeyType::kString)))
         continue;
@@ -137,7 +141,7 @@ Task<absl::StatusOr<KeyTotals>> EstimateDatabase(DispatchCall* call, const Bucke
 Task<std::string> CountDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* /*words*/) {
   const absl::StatusOr<KeyTotals> totals = co_await EstimateDatabase(call, bucket);
   if (!totals.ok()) co_return call->Fail(totals.status());
-  uint64_t keys = totals->live;
+  uint64_t keys = call->slots() == nullptr ? totals->live : call->slots()->PartOf(totals->live);
   if (totals->records <= (bucket->home.has_value() ? kExactSizeTogetherMax : kExactSizeSpreadMax)) {
     keys = 0;
     for (KeyWalk walk(call, bucket); !walk.done();) {
@@ -203,7 +207,7 @@ constexpr std::pair<std::string_view, DatabaseCommand> kDatabaseCommands[] = {
 }  // namespace
 
 DatabaseCommand FindDatabaseCommand(const CommandSpec& spec) {
-  if (spec.keys.first != 0) return nullptr;
+  if (!spec.Has(CommandSpec::kAllKeys)) return nullptr;
   for (const auto& [name, command] : kDatabaseCommands) {
     if (name == spec.name) return command;
   }

@@ -42,6 +42,7 @@ DispatchCall::DispatchCall(DispatchCore& core, const CommandRights& rights, cons
       waited_(waited),
       deadline_(CommandDeadline(core, request.budget, waited)),
       wait_(request.wait),
+      slots_(request.slots),
       step_began_(core.env.clock.Now()) {}
 
 void DispatchCall::NoteProgress(bool exclusive) {

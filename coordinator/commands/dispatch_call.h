@@ -13,6 +13,7 @@
 #include "coordinator/commands/command_cluster.h"
 #include "coordinator/commands/command_rights.h"
 #include "core/model/messages/command_message.h"
+#include "core/model/ring/slot_share.h"
 
 namespace henge {
 
@@ -31,6 +32,8 @@ class DispatchCall {
   DispatchCore& core() const { return core_; }
   const CommandRights& rights() const { return rights_; }
   RespVersion protocol() const { return protocol_; }
+  // As in CommandRequest; null for all slots.
+  const SlotShare* slots() const { return slots_.get(); }
   CommandReply& reply() { return reply_; }
 
   MonotonicTime deadline() const { return deadline_; }
@@ -72,6 +75,7 @@ class DispatchCall {
   Duration waited_;
   MonotonicTime deadline_;
   const std::shared_ptr<ClientWait> wait_;  // may be null
+  const std::shared_ptr<const SlotShare> slots_;
   MonotonicTime step_began_;
   CommandReply reply_;
 };

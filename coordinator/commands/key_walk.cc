@@ -16,11 +16,25 @@ KeyWalk::KeyWalk(DispatchCall* call, const Bucket* bucket, uint32_t from, uint32
              .patient = true,
              .keys_only = true,
              .any_owner = true},
-      segment_(from) {}
+      segment_(from) {
+  SkipOtherSlots();
+}
+
+void KeyWalk::SkipOtherSlots() {
+  if (call_.slots() == nullptr || bucket_.home.has_value() || done()) return;
+  const uint32_t next = call_.slots()->NextFrom(segment_ / kPartitionSegments) * kPartitionSegments;
+  if (next <= segment_) return;
+  segment_ = next;
+  query_.cursor = SealScanCursor(CursorAtSegment(next), call_.core().ring->cluster());
+}
 
 Task<KeyWalk::Page> KeyWalk::Next() {
   while (true) {
     Page page = co_await ReadPage();
+    if (const SlotShare* const slots = call_.slots(); page.ok() && slots != nullptr) {
+      std::erase_if(*page, [slots](const ScanRecord& record) { return !slots->HasKey(record.key); });
+      SkipOtherSlots();
+    }
     if (page.ok() || bucket_.cache.has_value()) co_return page;
     // The node has too many scans under way.
     if (absl::IsResourceExhausted(page.status()) && call_.for_redis_port()) {

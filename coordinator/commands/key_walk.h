@@ -1,5 +1,5 @@
 // Lists the keys of a database page by page: from quorum scans, or from the holders of a cache. In a sloppy bucket it
-// goes on without a majority.
+// goes on without a majority. If the call is about some slots, it lists only their keys.
 //
 // Lives in a request's coroutine, on the dispatcher's loop. Keys come in the order of their segments.
 #pragma once
@@ -30,6 +30,7 @@ class KeyWalk {
 
  private:
   Task<Page> ReadPage();
+  void SkipOtherSlots();
 
   DispatchCall& call_;
   const Bucket& bucket_;

@@ -119,6 +119,9 @@ Task<std::string> FlushCache(DispatchCall* call, const Bucket* cache) {
     const RingPtr ring = call->core().ring;
     const Completion<CacheAnswers> asking = AskAboutCache(call, {.bucket = cache->id, .asks_partitions = true});
     partitions = PartitionsToFlush(*ring, co_await asking);
+    if (const SlotShare* const share = call->slots(); share != nullptr) {
+      std::erase_if(partitions, [share](PartitionId partition) { return !share->slots[partition.value()]; });
+    }
   }
   const CommandSpec& flush = *FindKeyCommand("flushdb");
   while (!partitions.empty()) {

@@ -15,7 +15,7 @@ Task<absl::StatusOr<KeyTotals>> CountCache(DispatchCall* call, const Bucket* cac
 // About `keys` keys with their types, in whole segments from `*segment` on, which it moves to the next one.
 Task<absl::StatusOr<std::vector<ScanRecord>>> ListCache(DispatchCall* call, const Bucket* cache, uint32_t keys,
                                                         uint32_t* segment);
-// Returns the reply.
+// Returns the reply. A together cache is emptied whole, whatever slots the call is about.
 Task<std::string> FlushCache(DispatchCall* call, const Bucket* cache);
 
 }  // namespace henge

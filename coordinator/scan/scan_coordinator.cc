@@ -34,8 +34,10 @@ constexpr Duration kSilenceMin = std::chrono::milliseconds(500);
 // partition.
 constexpr size_t kEmptyMin = 16;
 
-// An answer that passes over so many partitions shows a small bucket. The scan then asks again after each one it reads.
-constexpr int kSparseGapMin = 4;
+// While the answers pass over so many partitions on average, asking costs less than reading them. The scan then asks
+// again after each one it reads. What long gaps have saved is a credit against short ones, up to a bound.
+constexpr int kSparseGapMin = 2;
+constexpr int kSparseCreditMax = 32;
 
 // How many owners of `partition` must answer. `quorum` 0: a majority.
 size_t NeededOf(const Ring& ring, PartitionId partition, uint32_t quorum) {
@@ -196,6 +198,7 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
   size_t empty = 0;  // partitions without a record for the scan, since one with any or the last question
   bool full = false;
   bool sparse = false;
+  int credit = 0;
   size_t partitions = 0;        // that were read
   size_t partitions_bytes = 0;  // that these hold
   while (!full && at.partition < kPartitionCount) {
@@ -235,7 +238,8 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
     if (full || !asks || at.partition == kPartitionCount) continue;
     empty = 0;
     const int next = co_await PassOver(scan, at.partition);
-    sparse = next - at.partition >= kSparseGapMin;
+    credit = std::clamp(credit + next - at.partition - kSparseGapMin, 0, kSparseCreditMax);
+    sparse = credit > 0;
     if (sparse) window = 1;
     at.partition = next;
     full = clock_.Now() >= until;

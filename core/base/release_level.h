@@ -41,6 +41,8 @@ inline constexpr ReleaseLevel kLevelOfWholeBatches{4};
 // From this level on, the votes and jobs of a turn travel in lists, and a write names the record that it replaces
 // (P44).
 inline constexpr ReleaseLevel kLevelOfLists{4};
+// From this level on, members tell each other the Lua scripts of their clients.
+inline constexpr ReleaseLevel kLevelOfSharedScripts{4};
 
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();

@@ -10,6 +10,7 @@
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/slot.h"
 #include "core/model/types/stored_key.h"
+#include "core/model/versions/hlc.h"
 
 namespace henge {
 namespace {
@@ -195,7 +196,10 @@ void JobKeyspace::Write(LoadedKey& key, Change change) {
 }
 
 LoadedKey& JobKeyspace::Held(std::string_view key) {
-  if (last_ == nullptr || ClientKey(*bucket_, name_.key) != key) last_ = &Find(key);
+  if (last_ == nullptr || ClientKey(*bucket_, name_.key) != key) {
+    last_ = &Find(key);
+    if (uses_keys_) last_->use.Note(now_ms());
+  }
   return *last_;
 }
 
@@ -355,6 +359,14 @@ void JobKeyspace::SetExpiry(std::string_view key, int64_t expires_at_ms) {
   LoadedKey& found = Read(key);
   if (found.type() != KeyType::kNone) Write(found, [&] { found.head.SetExpiry(write_, expires_at_ms); });
   CheckSize();
+}
+
+// Of a key that has only now come into memory, the last write is all that is known.
+std::optional<KeyUse> JobKeyspace::UseOf(std::string_view key) {
+  const LoadedKey& found = Read(key);
+  if (found.use.is_known()) return found.use;
+  if (is_cache()) return KeyUse::Of(now_ms() - int64_t{1000} * HistoryOf(key).idle_s, /*frequency=*/0);
+  return KeyUse::Of(static_cast<int64_t>(found.head.newest >> HybridClock::kLogicalBits), /*frequency=*/0);
 }
 
 // Odd for a key that exists. A merge may bring a write with an older stamp, so all writers count.

@@ -54,13 +54,18 @@ class JobKeyspace final : public Keyspace {
   uint64_t Random() override;
   const JobDatabase& database() const override { return *database_; }
   bool Select(int number) override;
-  void BeginCall(std::string_view name) override { call_ = name; }
+  void BeginCall(const CommandSpec& command) override {
+    call_ = command.name;
+    uses_keys_ = !command.Has(CommandSpec::kOnlyLooks | CommandSpec::kAllKeys);
+  }
   KeyType TypeOf(std::string_view key) override { return Read(key).type(); }
   void Delete(std::string_view key) override;
   void DeleteExpired(std::string_view key) override { Delete(key); }
   bool Flush() override;
   int64_t ExpiresAt(std::string_view key) override;
   void SetExpiry(std::string_view key, int64_t expires_at_ms) override;
+  std::optional<KeyUse> UseOf(std::string_view key) override;
+  void SetUse(std::string_view key, KeyUse use) override { Held(key).use = use; }
   int64_t VersionOf(std::string_view key) override;
   bool HasChanged(std::string_view key, int64_t version) override;
   std::vector<std::string> AllKeys() override;
@@ -150,6 +155,7 @@ class JobKeyspace final : public Keyspace {
   // Of the present command:
   uint64_t command_ = 0;
   std::string_view call_;
+  bool uses_keys_ = false;
   DiskNeed disk_need_;
   bool flushes_ = false;  // the job ends with such a command
   size_t first_undo_ = 0;

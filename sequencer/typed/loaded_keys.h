@@ -18,6 +18,7 @@
 #include "core/model/cache/cache_entry.h"
 #include "core/model/cache/cache_marks.h"
 #include "core/model/ring/record_key.h"
+#include "core/model/types/key_use.h"
 #include "core/model/types/typed_key.h"
 #include "core/runtime/executor.h"
 #include "sequencer/typed/collection_memory.h"
@@ -48,6 +49,7 @@ struct LoadedKey : TypedKey {
   uint64_t read_in = 0;
   uint64_t used_in = 0;
   uint64_t saved_in = 0;
+  KeyUse use;
   // Of LoadedKeys.
   size_t counted_bytes = 0;
   enum class Kind : uint8_t { kWhole, kPaged, kCached } counted_as = Kind::kWhole;

@@ -42,6 +42,7 @@ struct KeyVersion {
 };
 
 class ClientWait;
+struct SlotShare;
 
 // Commands of one client, which take effect in their order.
 struct CommandRequest {
@@ -54,6 +55,8 @@ struct CommandRequest {
   RespVersion protocol = RespVersion::kTwo;
   Duration budget{0};                     // 0 = the server's default
   std::shared_ptr<ClientWait> wait = {};  // lets the front end stop a blocking command; may be null
+  // Unless it is null, a command about all keys covers only those of these slots. Not for a transaction.
+  std::shared_ptr<const SlotShare> slots = {};
 };
 
 struct CommandReply {

@@ -1,0 +1,34 @@
+// The hash slots for which one node answers a command about all keys. A client of Redis Cluster asks each node, and
+// joins the answers.
+//
+// A pure value.
+#pragma once
+
+#include <bitset>
+#include <cstdint>
+#include <string_view>
+
+#include "core/base/limits.h"
+#include "core/model/ring/slot.h"
+
+namespace henge {
+
+struct SlotShare {
+  std::bitset<kPartitionCount> slots;
+  uint64_t slots_before = 0;  // of the nodes that come before this one, in an order that all know
+
+  bool HasKey(std::string_view key) const { return slots[PartitionOf(key).value()]; }
+
+  // Its first slot from `slot` on; kPartitionCount if there is none.
+  uint32_t NextFrom(uint32_t slot) const {
+    while (slot < kPartitionCount && !slots[slot]) ++slot;
+    return slot;
+  }
+
+  // Its part of so many keys, if they lie evenly. The parts of all nodes add up to exactly `keys`.
+  uint64_t PartOf(uint64_t keys) const {
+    return keys * (slots_before + slots.count()) / kPartitionCount - keys * slots_before / kPartitionCount;
+  }
+};
+
+}  // namespace henge

@@ -1,0 +1,60 @@
+// When and how often commands have used a key, for OBJECT IDLETIME and OBJECT FREQ.
+//
+// A pure value. It lies in the sequencer's memory alone, so that a read writes nothing.
+#pragma once
+
+#include <algorithm>
+#include <cmath>
+#include <cstdint>
+
+namespace henge {
+
+class KeyUse {
+ public:
+  static constexpr int kFrequencyMax = 255;
+
+  // As the last use has left it.
+  static KeyUse Of(int64_t used_at_ms, int frequency) {
+    const int above = std::max(frequency - kFrequencyOfFirstUse, 0);
+    KeyUse use;
+    use.used_at_s_ = SecondOf(used_at_ms);
+    use.uses_ = frequency == 0 ? 0 : static_cast<uint32_t>(std::max(kUsesOfStep * above * above, 1));
+    return use;
+  }
+
+  bool is_known() const { return used_at_s_ != 0; }
+
+  void Note(int64_t now_ms) {
+    uses_ = std::min(UsesAt(now_ms), UINT32_MAX - 1) + 1;
+    used_at_s_ = SecondOf(now_ms);
+  }
+
+  int64_t IdleSeconds(int64_t now_ms) const { return std::max<int64_t>(int64_t{SecondOf(now_ms)} - used_at_s_, 0); }
+
+  // About what the counter of Redis reaches by default: 9 after a hundred uses, and 146 after 100,000.
+  int Frequency(int64_t now_ms) const {
+    const uint32_t uses = UsesAt(now_ms);
+    if (uses == 0) return 0;
+    const auto steps = static_cast<int>(std::sqrt(static_cast<double>(uses) / kUsesOfStep));
+    return std::min(kFrequencyOfFirstUse + steps, kFrequencyMax);
+  }
+
+ private:
+  static constexpr int kFrequencyOfFirstUse = 5;
+  static constexpr int kUsesOfStep = 5;
+  static constexpr int64_t kHalfLifeSeconds = 60;
+
+  static uint32_t SecondOf(int64_t ms) { return static_cast<uint32_t>(std::clamp<int64_t>(ms / 1000, 1, UINT32_MAX)); }
+
+  // The uses halve with each full minute of the clock, but for the last one, which lasts for a minute.
+  uint32_t UsesAt(int64_t now_ms) const {
+    const int64_t halvings = SecondOf(now_ms) / kHalfLifeSeconds - used_at_s_ / kHalfLifeSeconds;
+    const uint32_t left = halvings < 32 ? uses_ >> std::max<int64_t>(halvings, 0) : 0;
+    return IdleSeconds(now_ms) < kHalfLifeSeconds ? std::max(left, std::min(uses_, 1U)) : left;
+  }
+
+  uint32_t used_at_s_ = 0;  // Unix time
+  uint32_t uses_ = 0;
+};
+
+}  // namespace henge
