@@ -37,6 +37,7 @@ x-tls: &tls
 x-settings: &settings
   <<: *tls
   HENGE_RESP_LISTEN: 0.0.0.0:6379
+  HENGE_RESP_CLUSTER_LISTEN: 0.0.0.0:6380
   HENGE_INITIAL_CLUSTER: "n1=n1:7400/n1:7401@a,n2=n2:7400/n2:7401@a,n3=n3:7400/n3:7401@b,n4=n4:7400/n4:7401@b,n5=n5:7400/n5:7401@c"
 
 services:

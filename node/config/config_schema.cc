@@ -82,6 +82,12 @@ constexpr ConfigKey kSchema[] = {
      {},
      "HOST:PORT where Redis clients are served (redis.md), with the encryption and access rules of client_listen. "
      "Empty: nowhere; but a henged without any setting takes 127.0.0.1:6379, or a free port if that is in use."},
+    {"resp_cluster_listen",
+     ConfigKind::kString,
+     [](NodeConfig& c) { return &c.resp_cluster_listen; },
+     {},
+     "HOST:PORT of a second Redis port, for clients of Redis Cluster. It answers SCAN, DBSIZE and the like for its own "
+     "slots only, and CLUSTER SLOTS at either port announces it. Set it on all nodes. Empty: nowhere."},
     {"memcached_listen",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.memcached_listen; },
@@ -141,8 +147,25 @@ constexpr ConfigKey kSchema[] = {
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.resp_advertise; },
      {},
-     "HOST:PORT where clients of Redis Cluster reach this node. Empty: resp_listen or, if that means all interfaces, "
+     "HOST:PORT where clients reach resp_listen, as SENTINEL and CLUSTER announce it. Empty: resp_listen or, if that "
+     "means all interfaces, "
      "its port on the host where other clients reach this node."},
+    {"resp_cluster_advertise",
+     ConfigKind::kString,
+     [](NodeConfig& c) { return &c.resp_cluster_advertise; },
+     {},
+     "The same for resp_cluster_listen."},
+    {"resp_cluster_outside",
+     ConfigKind::kString,
+     [](NodeConfig& c) { return &c.resp_cluster_outside; },
+     {},
+     "HOST:PORT that is announced in place of resp_cluster_advertise to IPv4 clients which come from a gateway or from "
+     "beyond this node's network, as through a published port or a NAT. Empty: all clients get the same."},
+    {"resp_sentinel_names",
+     ConfigKind::kString,
+     [](NodeConfig& c) { return &c.resp_sentinel_names; },
+     {},
+     "The service names that SENTINEL MASTERS lists, separated by commas. All lead to the same cluster."},
     {"resp_outage_wait",
      ConfigKind::kDuration,
      [](NodeConfig& c) { return &c.resp_outage_wait; },

@@ -46,6 +46,10 @@ struct NodeConfig {
   std::string memcached_listen;  // empty: no Memcached port
   std::string memcached_bucket = "memcached";
   std::string resp_advertise;
+  std::string resp_cluster_listen;  // empty: no port for clients of Redis Cluster
+  std::string resp_cluster_advertise;
+  std::string resp_cluster_outside;
+  std::string resp_sentinel_names = "mymaster";
   Duration resp_outage_wait = std::chrono::seconds(60);
   bool all_defaults = false;             // no setting was given
   std::string admin_hosts_text;          // as it was given

@@ -464,7 +464,7 @@ void Node::DrainShards(Closure idle) {
     gossip_->Stop();
     watches_->Stop();
     signals_->Stop();
-    channels_->Advertise("");
+    channels_->Advertise({});
     reaping_->Stop();
     upgrades_->Stop();
     scans_->Drain(one_done);

@@ -40,6 +40,9 @@ class DemoCluster(redis_clusters.HengeRedisCluster):
         with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", REDIS_PORT)):
             self.redis_ports[0] = REDIS_PORT
 
+    def _command(self, i):
+        return [*super()._command(i), "--resp-cluster-listen", "127.0.0.1:0"]
+
     def ended_by_kill(self, i):
         """Waits for the end of node i, which was sent SIGKILL."""
         self._processes.forget(self.nodes[i])

@@ -9,6 +9,7 @@
 #include "commands/cache/meta_flags.h"
 #include "core/base/text.h"
 #include "core/model/messages/resp_value.h"
+#include "node/frontend/memcached/binary_call.h"
 
 namespace henge {
 namespace {
@@ -19,12 +20,22 @@ using Tokens = std::span<const std::string_view>;
 constexpr char kBadLine[] = "CLIENT_ERROR bad command line format";
 
 MemcachedCall Fixed(std::string text) { return {.text = std::move(text)}; }
-std::string Flag(const char* letter, std::string_view token) { return std::string(letter).append(token); }
+// The classic commands take a plus before a number.
+std::string_view WithoutPlus(std::string_view token) {
+  return token.size() > 1 && token[0] == '+' && token[1] != '-' ? token.substr(1) : token;
+}
+
+std::string Flag(const char* letter, std::string_view token) { return std::string(letter).append(WithoutPlus(token)); }
+
+template <class Number>
+bool IsNumber(std::string_view token) {
+  return ParseMetaNumber<Number>(WithoutPlus(token)).has_value();
+}
 
 // The data is skipped after an error, so that none of it runs as a command. As in Memcached, a set whose value is too
 // large deletes the old one.
 MemcachedCall WithData(MemcachedCall call, std::string_view length, bool replaces) {
-  const std::optional<uint32_t> bytes = ParseMetaNumber<uint32_t>(length);
+  const std::optional<uint32_t> bytes = ParseMetaNumber<uint32_t>(WithoutPlus(length));
   if (!bytes.has_value()) return Fixed(kBadLine);
   if (*bytes > kValueBytesMax && !call.words.empty()) {
     call = {.words = replaces ? CommandWords{"del", call.words[1]} : CommandWords(),
@@ -47,10 +58,16 @@ MemcachedCall OnKey(Form form, const char* command, std::string_view key, std::i
 MemcachedCall StoreCall(Tokens tokens, const char* mode) {
   if (tokens.size() < 5) return Fixed("ERROR");
   const bool compares = tokens[0] == "cas";
+  // As in Memcached, a last word other than noreply means nothing.
+  const size_t words = compares ? 6 : 5;
   MemcachedCall call = Fixed("ERROR");
-  if (tokens.size() == (compares ? 6 : 5)) {
+  if (tokens.size() == words || tokens.size() == words + 1) {
     call = OnKey(Form::kStore, "meta.set", tokens[1],
                  {"", Flag("F", tokens[2]), Flag("T", tokens[3]), compares ? Flag("C", tokens[5]) : mode});
+    if (!IsNumber<uint32_t>(tokens[2]) || !IsNumber<int64_t>(tokens[3]) ||
+        (compares && !IsNumber<uint64_t>(tokens[5]))) {
+      call = Fixed(kBadLine);
+    }
   }
   return WithData(std::move(call), tokens[4], tokens[0] == "set");
 }
@@ -58,7 +75,7 @@ MemcachedCall StoreCall(Tokens tokens, const char* mode) {
 MemcachedCall MetaCallOfLine(Tokens tokens, const char* command) {
   const bool sets = tokens[0] == "ms";
   const size_t first_flag = sets ? 3 : 2;
-  if (tokens.size() < first_flag) return Fixed(kBadLine);
+  if (tokens.size() < first_flag) return Fixed(tokens.size() == 1 && tokens[0] == "mg" ? "ERROR" : kBadLine);
   const CommandWords flag_words(tokens.begin() + static_cast<ptrdiff_t>(first_flag), tokens.end());
   const MetaFlags flags(flag_words);
   std::string key(tokens[1]);
@@ -88,22 +105,34 @@ MemcachedCall ClassicCall(Tokens tokens) {
     if (name == known) return StoreCall(tokens, mode);
   }
   if (name == "delete" && (count == 2 || count == 3)) {
-    return count == 2 || tokens[2] == "0" ? OnKey(Form::kDelete, "meta.delete", tokens[1], {}) : Fixed(kBadLine);
+    if (count == 3 && tokens[2] != "0") return Fixed(absl::StrCat(kBadLine, ".  Usage: delete <key> [noreply]"));
+    return OnKey(Form::kDelete, "meta.delete", tokens[1], {});
   }
-  if (name == "touch" && count == 3)
+  if (name == "touch" && count == 3) {
+    if (!IsLifetime(tokens[2])) return Fixed(kBadLifetime);
     return OnKey(Form::kTouch, "meta.touch", tokens[1], {"p", "u", Flag("T", tokens[2])});
+  }
   if ((name == "incr" || name == "decr") && count == 3) {
-    if (!ParseMetaNumber<uint64_t>(tokens[2]).has_value()) return Fixed("CLIENT_ERROR invalid numeric delta argument");
+    if (!IsNumber<uint64_t>(tokens[2])) return Fixed("CLIENT_ERROR invalid numeric delta argument");
     return OnKey(Form::kNumber, "meta.incr", tokens[1], {"v", Flag("D", tokens[2]), name == "incr" ? "MI" : "MD"});
   }
   if (name == "flush_all" && count <= 2) {
-    if (count == 2 && tokens[1] != "0")
-      return Fixed("CLIENT_ERROR flush_all takes no delay here: send it when it is due");
+    const std::optional<int64_t> delay = count == 2 ? ParseMetaNumber<int64_t>(WithoutPlus(tokens[1])) : 0;
+    if (!delay.has_value()) return Fixed(kBadLifetime);
+    if (*delay > 0) return Fixed(absl::StrCat("CLIENT_ERROR ", kFlushHasNoDelay));
     return {.words = CommandWords(1, "flushdb"), .text = "OK"};
   }
   if (name == "cache_memlimit")
     return Fixed("CLIENT_ERROR change the bound with 'henge bucket set NAME --max-memory SIZE'");
-  return Fixed(name == "verbosity" && count == 2 ? "OK" : "ERROR");
+  if (name == "verbosity" && count == 2) return Fixed(IsNumber<uint32_t>(tokens[1]) ? "OK" : kBadLine);
+  return Fixed("ERROR");
+}
+
+MemcachedCall StatsCall(Tokens tokens) {
+  if (tokens.size() == 1) return {Form::kStats};
+  if (tokens[1] == "reset") return {Form::kResetStats};
+  if (tokens[1] == "sizes") return Fixed("STAT sizes_status disabled\r\nEND");
+  return Fixed(IsEmptyGroupOfStats(tokens[1]) ? "END" : "ERROR");
 }
 
 std::string LineOfError(const std::string& error) {
@@ -156,10 +185,7 @@ MemcachedCall CallOfLine(Tokens tokens) {
   if (name == "mn") return Fixed("MN");
   if (name == "version") return Fixed(absl::StrCat("VERSION ", kMemcachedVersion));
   if (name == "quit") return {Form::kQuit};
-  if (name == "stats" && tokens.size() == 1) return {Form::kStats};
-  // There are no slabs.
-  if (name == "stats")
-    return Fixed(tokens[1] == "items" || tokens[1] == "slabs" || tokens[1] == "settings" ? "END" : "ERROR");
+  if (name == "stats") return StatsCall(tokens);
   // A web page could make a browser send commands in the body of a request.
   if (tokens.size() == 3 && tokens[2].starts_with("HTTP/")) return {Form::kBroken, {}, "ERROR"};
   const bool quiet = tokens.size() > (name == "delete" ? 2 : 1) && tokens.back() == "noreply";
@@ -177,12 +203,25 @@ MemcachedCall CallOfGet(std::string_view key, bool with_cas, std::string_view li
   return call;
 }
 
+bool IsLifetime(std::string_view token) { return IsNumber<int64_t>(token); }
+
+bool IsEmptyGroupOfStats(std::string_view name) {
+  constexpr std::string_view kGroups[] = {"items", "slabs", "settings", "conns", "extstore", "cachedump"};
+  return std::ranges::count(kGroups, name) > 0;
+}
+
+RespValue ReadSequencerReply(std::string_view reply) {
+  RespValue value =
+      ParseRespValue(reply).value_or(RespValue{.kind = RespValue::Kind::kError, .text = "ERR the reply can't be read"});
+  value.elements.resize(3);
+  return value;
+}
+
 bool WriteMemcachedReply(const MemcachedCall& call, std::string_view reply, std::string* out) {
+  if (call.binary.has_value()) return WriteBinaryReply(call, reply, out);
   std::string line = call.text;
   if (!reply.empty()) {
-    RespValue value = ParseRespValue(reply).value_or(
-        RespValue{.kind = RespValue::Kind::kError, .text = "ERR the reply can't be read"});
-    value.elements.resize(3);
+    const RespValue value = ReadSequencerReply(reply);
     if (value.kind == RespValue::Kind::kError) {
       line = LineOfError(value.text);
     } else if (call.form != Form::kFixed) {

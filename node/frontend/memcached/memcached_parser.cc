@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "node/frontend/memcached/binary_call.h"
+
 namespace henge {
 namespace {
 
@@ -22,6 +24,9 @@ MemcachedCall Broken(const char* text) { return {.form = MemcachedCall::Form::kB
 
 void MemcachedParser::Append(std::string_view bytes) {
   if (at_ >= unparsed_bytes()) buffer_.erase(0, std::exchange(at_, 0));
+  if (protocol_ == Protocol::kUnknown && !bytes.empty()) {
+    protocol_ = bytes.front() == kBinaryRequestMagic ? Protocol::kBinary : Protocol::kText;
+  }
   if (!ended_) buffer_.append(bytes);
 }
 
@@ -35,7 +40,12 @@ void MemcachedParser::Shrink(size_t kept_bytes) {
 std::optional<MemcachedCall> MemcachedParser::Next(bool stranger) {
   if (ended_) return std::nullopt;
   if (get_.has_value()) return NextKey();
-  std::optional<MemcachedCall> call = storing_.has_value() ? ReadData() : ReadLine(stranger);
+  std::optional<MemcachedCall> call;
+  if (storing_.has_value()) {
+    call = ReadData();
+  } else {
+    call = protocol_ == Protocol::kBinary ? ReadPacket(stranger) : ReadLine(stranger);
+  }
   ended_ = call.has_value() && call->form >= MemcachedCall::Form::kQuit;
   return call;
 }
@@ -45,8 +55,6 @@ std::optional<MemcachedCall> MemcachedParser::ReadLine(bool stranger) {
   const bool is_whole = end < buffer_.size();
   line_.append(buffer_, at_, end - at_);
   at_ = end + (is_whole ? 1 : 0);
-  if (line_.starts_with('\x80'))
-    return Broken("CLIENT_ERROR this port has no binary protocol: use the text or meta protocol");
   size_t at = 0;
   const bool may_be_long = !stranger && IsGet(TakeToken(line_, &at)) && at <= kMemcachedKeyBytesMax;
   if (line_.size() > (may_be_long ? kMemcachedGetBytesMax : kMemcachedLineBytesMax))
@@ -61,8 +69,24 @@ std::optional<MemcachedCall> MemcachedParser::ReadLine(bool stranger) {
   }
   MemcachedCall call = CallOfLine(tokens);
   line_.clear();
+  return BeginData(std::move(call), stranger);
+}
+
+std::optional<MemcachedCall> MemcachedParser::ReadPacket(bool stranger) {
+  const std::string_view packet = std::string_view(buffer_).substr(at_);
+  if (packet.size() < kBinaryHeaderBytes || packet.size() < BytesBeforeValue(packet)) return std::nullopt;
+  at_ += BytesBeforeValue(packet);
+  return BeginData(CallOfPacket(packet), stranger);
+}
+
+std::optional<MemcachedCall> MemcachedParser::BeginData(MemcachedCall call, bool stranger) {
   if (!call.data_bytes.has_value()) return call;
-  if (stranger && *call.data_bytes > kMemcachedLineBytesMax) return Broken("CLIENT_ERROR unauthenticated");
+  if (stranger && *call.data_bytes > kMemcachedLineBytesMax) {
+    MemcachedCall refusal = Broken("CLIENT_ERROR unauthenticated");
+    refusal.binary = call.binary;
+    if (refusal.binary.has_value()) refusal.binary->status = BinaryStatus::kAuthFailure;
+    return refusal;
+  }
   storing_ = std::move(call);
   return ReadData();
 }
@@ -73,9 +97,17 @@ MemcachedCall MemcachedParser::BeginGet(std::string_view name, size_t at) {
   get.at = at;
   size_t longest = 0;
   while (at < line_.size()) longest = std::max(longest, TakeToken(line_, &at).size());
-  if (longest == 0 || std::max(longest, get.lifetime.size()) > kMemcachedKeyBytesMax) {
+  const char* error = nullptr;
+  if (longest == 0 && get.lifetime.empty()) {
+    error = "ERROR";
+  } else if (!get.lifetime.empty() && !IsLifetime(get.lifetime)) {
+    error = kBadLifetime;
+  } else if (std::max(longest, get.lifetime.size()) > kMemcachedKeyBytesMax) {
+    error = "CLIENT_ERROR bad command line format";
+  }
+  if (error != nullptr) {
     line_.clear();
-    return {.text = longest == 0 ? "ERROR" : "CLIENT_ERROR bad command line format"};
+    return {.text = error};
   }
   get_ = std::move(get);
   return NextKey();
@@ -96,9 +128,10 @@ std::optional<MemcachedCall> MemcachedParser::ReadData() {
   if (has_value) data_.append(buffer_, at_, piece);
   at_ += piece;
   *storing_->data_bytes -= piece;
-  if (unparsed_bytes() < 2) return std::nullopt;
-  if (buffer_.compare(at_, 2, "\r\n") != 0) return Broken("CLIENT_ERROR bad data chunk");
-  at_ += 2;
+  const std::string_view end = protocol_ == Protocol::kBinary ? "" : "\r\n";
+  if (*storing_->data_bytes > 0 || unparsed_bytes() < end.size()) return std::nullopt;
+  if (buffer_.compare(at_, end.size(), end) != 0) return Broken("CLIENT_ERROR bad data chunk");
+  at_ += end.size();
   if (has_value) storing_->words[2] = std::exchange(data_, {});
   return std::exchange(storing_, std::nullopt);
 }

@@ -1,4 +1,5 @@
-// Divides the bytes of a Memcached client into calls. A get becomes one for each key, and one for its end.
+// Divides the bytes of a Memcached client into calls. A get becomes one for each key, and one for its end. The first
+// byte of a connection tells whether it speaks the binary protocol.
 //
 // Pure; owned by a session. It takes any bytes in any pieces, and allocates for the bytes that have come, never for a
 // length that is claimed.
@@ -36,6 +37,8 @@ class MemcachedParser {
   };
 
   std::optional<MemcachedCall> ReadLine(bool stranger);
+  std::optional<MemcachedCall> ReadPacket(bool stranger);
+  std::optional<MemcachedCall> BeginData(MemcachedCall call, bool stranger);
   MemcachedCall BeginGet(std::string_view name, size_t at);
   MemcachedCall NextKey();
   std::optional<MemcachedCall> ReadData();
@@ -46,6 +49,7 @@ class MemcachedParser {
   std::optional<Get> get_;
   std::optional<MemcachedCall> storing_;  // its data_bytes have yet to come
   std::string data_;
+  enum class Protocol : uint8_t { kUnknown, kText, kBinary } protocol_ = Protocol::kUnknown;
   bool ended_ = false;
 };
 

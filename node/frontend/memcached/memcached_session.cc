@@ -5,7 +5,10 @@
 #include <chrono>
 #include <utility>
 
+#include "absl/strings/str_split.h"
 #include "commands/reply_writer.h"
+#include "core/base/text.h"
+#include "node/frontend/memcached/binary_call.h"
 #include "node/shards/version.h"
 
 namespace henge {
@@ -13,6 +16,17 @@ namespace {
 
 constexpr size_t kMemcachedBatchCallsMax = 1024;
 constexpr size_t kMemcachedBatchBytesMax = size_t{1} << 20;
+
+bool AsksForStats(const MemcachedCall& call) {
+  return call.form == MemcachedCall::Form::kStats || call.form == MemcachedCall::Form::kResetStats;
+}
+
+// The same request with a reply that needs no sequencer.
+MemcachedCall AnsweredWith(const MemcachedCall& call, BinaryStatus status, std::string text) {
+  MemcachedCall answered{.text = std::move(text), .binary = call.binary};
+  if (answered.binary.has_value()) answered.binary->status = status;
+  return answered;
+}
 
 }  // namespace
 
@@ -44,17 +58,18 @@ void MemcachedSession::ReadBatch() {
   while (batch_.size() < kMemcachedBatchCallsMax && batch_bytes_ < kMemcachedBatchBytesMax) {
     std::optional<MemcachedCall> call = parser_.Next(stranger_);
     if (!call.has_value()) return;
+    if (call->form == MemcachedCall::Form::kMechanisms || call->form == MemcachedCall::Form::kLogin) LogIn(&*call);
     if (stranger_) Introduce(&*call);
     const bool asks = !call->words.empty();
     for (const std::string& word : call->words) batch_bytes_ += sizeof(std::string) + word.size();
     if (asks) unsent_.push_back(std::exchange(call->words, {}));
-    if (batch_.emplace_back(Queued{*std::move(call), asks}).call.form == MemcachedCall::Form::kStats) return;
+    if (AsksForStats(batch_.emplace_back(Queued{*std::move(call), asks}).call)) return;
   }
 }
 
 void MemcachedSession::Introduce(MemcachedCall* call) {
   using Form = MemcachedCall::Form;
-  if (call->form == Form::kStats) *call = {.text = "CLIENT_ERROR unauthenticated"};
+  if (AsksForStats(*call)) *call = AnsweredWith(*call, BinaryStatus::kAuthFailure, "CLIENT_ERROR unauthenticated");
   if (call->form != Form::kStore) return;
   const std::string_view value = call->words[2];
   const size_t space = value.find(' ');
@@ -62,6 +77,21 @@ void MemcachedSession::Introduce(MemcachedCall* call) {
   const bool known = unsent_.empty() && space != std::string_view::npos &&
                      Authenticate(value.substr(0, space), value.substr(space + 1));
   *call = {.text = known ? "STORED" : "CLIENT_ERROR authentication failure", .quiet = call->quiet};
+}
+
+// Clients that have a password go on without it if the server doesn't know the command.
+void MemcachedSession::LogIn(MemcachedCall* call) {
+  if (port_.node.door().rules() == nullptr) {
+    *call = AnsweredWith(*call, BinaryStatus::kUnknownCommand, "Unknown command");
+  } else if (call->form == MemcachedCall::Form::kMechanisms) {
+    *call = AnsweredWith(*call, BinaryStatus::kOk, "PLAIN");
+  } else {
+    // The message has the one to act as, the user and the token.
+    const std::vector<std::string> parts = absl::StrSplit(call->words[2], absl::MaxSplits('\0', 2));
+    const bool known = unsent_.empty() && parts.size() == 3 && Authenticate(parts[1], parts[2]);
+    *call = known ? AnsweredWith(*call, BinaryStatus::kOk, "Authenticated")
+                  : AnsweredWith(*call, BinaryStatus::kAuthFailure, "Auth failure.");
+  }
 }
 
 void MemcachedSession::Submit() {
@@ -101,23 +131,44 @@ void MemcachedSession::OnReply(CommandReply reply) {
 void MemcachedSession::Answer(const MemcachedCall& call, std::string_view reply) {
   using Form = MemcachedCall::Form;
   if (call.form != Form::kValue) ++metrics_.commands;
+  if (AsksForStats(call)) return AnswerStats(call);
   const bool failed = !get_failed_ && !WriteMemcachedReply(call, reply, &output_);
   if (failed) ++metrics_.errors;
   get_failed_ = call.form == Form::kValue && (get_failed_ || failed);
   if (call.form == Form::kBroken) ++metrics_.broken;
   if (call.form == Form::kBroken || call.form == Form::kQuit) End();
-  if (call.form != Form::kStats) return;
+}
+
+void MemcachedSession::AnswerStats(const MemcachedCall& call) {
+  if (call.form == MemcachedCall::Form::kResetStats) {
+    const absl::Status allowed = port_.node.door().CheckRight(caller(), {"stats reset", Role::kWrite, port_.bucket});
+    if (!allowed.ok()) {
+      return Answer(AnsweredWith(call, BinaryStatus::kAuthFailure, absl::StrCat("CLIENT_ERROR ", allowed.message())),
+                    "");
+    }
+  }
   waiting_ = true;
-  port_.node.CollectFigures([&host = host_, id = facts_.id](NodeFigures node) {
-    host.Resume(id, StepOf<MemcachedSession>(
-                        [metrics = std::move(node.figures)](MemcachedSession& own) { own.WriteStats(metrics); }));
+  port_.node.CollectFigures([&host = host_, id = facts_.id, call](NodeFigures node) {
+    host.Resume(id, StepOf<MemcachedSession>([call, metrics = std::move(node.figures)](MemcachedSession& own) {
+                  own.WriteStats(call, metrics);
+                }));
   });
 }
 
-void MemcachedSession::WriteStats(const FigureList& node) {
+// A reset leaves the metrics alone: `stats` subtracts what they were then.
+void MemcachedSession::WriteStats(const MemcachedCall& call, const FigureList& node) {
   waiting_ = false;
-  const auto add = [this](const char* name, const absl::AlphaNum& value) {
+  const bool resets = call.form == MemcachedCall::Form::kResetStats;
+  const auto add = [&](const char* name, const absl::AlphaNum& value) {
+    if (resets) return;
+    if (call.binary.has_value()) return WriteBinaryStat(call, name, StdText(value.Piece()), &output_);
     absl::StrAppend(&output_, "STAT ", name, " ", value, "\r\n");
+  };
+  const auto count = [&](const char* name, uint64_t total) {
+    const std::lock_guard lock(port_.mutex);
+    uint64_t& at_reset = port_.at_reset[name];
+    if (resets) at_reset = total;
+    add(name, total - std::min(at_reset, total));
   };
   const auto of_cache = [&](const char* name) { return node.Of(name, port_.bucket); };
   const MemcachedMetrics port = port_.Sum();
@@ -128,18 +179,19 @@ void MemcachedSession::WriteStats(const FigureList& node) {
   add("henge_version", kHengeVersion);
   add("threads", port_.metrics.size());
   add("curr_connections", uint64_t{port.connections});
-  add("total_connections", uint64_t{port.accepted});
-  add("bytes_read", uint64_t{port.received});
-  add("bytes_written", uint64_t{port.sent});
-  add("cmd_get", of_cache("henge_cache_hits_total") + of_cache("henge_cache_misses_total"));
-  add("get_hits", of_cache("henge_cache_hits_total"));
-  add("get_misses", of_cache("henge_cache_misses_total"));
-  add("evictions", of_cache("henge_cache_evictions_total"));
-  add("reclaimed", of_cache("henge_cache_expired_total"));
+  count("total_connections", port.accepted);
+  count("bytes_read", port.received);
+  count("bytes_written", port.sent);
+  count("cmd_get", of_cache("henge_cache_hits_total") + of_cache("henge_cache_misses_total"));
+  count("get_hits", of_cache("henge_cache_hits_total"));
+  count("get_misses", of_cache("henge_cache_misses_total"));
+  count("evictions", of_cache("henge_cache_evictions_total"));
+  count("reclaimed", of_cache("henge_cache_expired_total"));
   add("curr_items", of_cache("henge_cache_keys"));
   add("bytes", of_cache("henge_cache_bytes"));
   add("limit_maxbytes", of_cache("henge_cache_limit_bytes"));
-  output_ += "END\r\n";
+  if (call.binary.has_value()) return WriteBinaryStat(call, "", "", &output_);
+  output_ += resets ? "RESET\r\n" : "END\r\n";
 }
 
 }  // namespace henge

@@ -5,6 +5,8 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -26,13 +28,16 @@ struct MemcachedMetrics : FigureSet {
   Counter sent{this, "henge_memcached_sent_bytes_total", "Bytes that the Memcached port has written."};
 };
 
-// The state that all connections share. Each member is constant or thread-safe.
+// The state that all connections share. Each member is constant or thread-safe, but for the last one.
 struct MemcachedPort {
   const std::string bucket;
   Node& node;
   Clock& clock;
   const MonotonicTime started_at = clock.Now();
   std::vector<MemcachedMetrics> metrics = std::vector<MemcachedMetrics>(node.shard_count());  // by thread
+
+  std::mutex mutex = {};
+  std::map<std::string_view, uint64_t> at_reset = {};  // the counters of `stats`; protected by the mutex
 
   MemcachedMetrics Sum() const;
 };
@@ -57,9 +62,12 @@ class MemcachedSession final : public PortSession {
   void ReadBatch();
   // As Memcached with an auth file: the first command is a set whose value is the user, a space and the token.
   void Introduce(MemcachedCall* call);
+  // The same by SASL, in the binary protocol.
+  void LogIn(MemcachedCall* call);
   void Submit();
   void Answer(const MemcachedCall& call, std::string_view reply);
-  void WriteStats(const FigureList& node);
+  void AnswerStats(const MemcachedCall& call);
+  void WriteStats(const MemcachedCall& call, const FigureList& node);
 
   MemcachedPort& port_;
   MemcachedMetrics& metrics_;

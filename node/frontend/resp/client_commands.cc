@@ -36,8 +36,9 @@ std::string LineOfClient(RespSession& session) {
   const ConnectionFacts& facts = session.facts();
   const ClientState& state = session.state();
   const MonotonicTime now = session.port().clock.Now();
-  const std::string flags = absl::StrCat(state.subscriptions.any() ? "P" : "", state.transaction ? "x" : "",
-                                         session.blocked() ? "b" : "", state.tracking ? "t" : "");
+  const std::string flags =
+      absl::StrCat(state.subscriptions.any() ? "P" : "", state.transaction ? "x" : "", session.blocked() ? "b" : "",
+                   state.tracking ? "t" : "", state.monitor ? "O" : "");
   const auto [channels, patterns, sharded] = state.subscriptions.counts;
   std::string user(session.user());
   std::ranges::replace_if(user, std::not_fn(IsVisible), '_');

@@ -22,6 +22,14 @@ struct PortCall {
   CommandWords words = {};
   std::string error = {};                  // why it can't run; never empty without a command
   std::optional<std::string> answer = {};  // inside EXEC: what the sequencer has replied
+  std::string digest = {};                 // of an EVALSHA whose words have become those of EVAL
+
+  // As the client has sent it, unless it may be a token. The call has a command.
+  std::string_view ShownWord(size_t at) const {
+    if (at > 0 && (command->traits & PortCommand::kHasSecrets) != 0) return "(redacted)";
+    if (digest.empty() || at > 1) return words[at];
+    return at == 0 ? command->spec.name : digest;
+  }
 };
 
 // The memory of the commands that wait for EXEC. Their words alone must fit kJobBytesMax.
@@ -45,8 +53,9 @@ struct ClientWatches {
 struct ClientSubscriptions {
   std::shared_ptr<Mailbox> mailbox;  // null until the first one
   SubscriptionCounts counts = {};
-  int database = 0;       // whose role has allowed the last one
-  bool changing = false;  // messages wait, so that none comes before its confirmation
+  int database = 0;           // whose role has allowed the last one
+  bool awaits_slots = false;  // key events wait for the slot map
+  bool changing = false;      // messages wait, so that none comes before its confirmation
 
   bool any() const { return counts != SubscriptionCounts{}; }
 };
@@ -84,7 +93,8 @@ struct ClientState {
   ClientWatches watched;
   ClientSubscriptions subscriptions;
   std::optional<ClientTracking> tracking;
-  InvalidKeys redirected;  // from other connections
+  std::shared_ptr<Mailbox> monitor;  // null without MONITOR
+  InvalidKeys redirected;            // from other connections
 
   // Its client takes each reply for a message.
   bool only_listens() const { return protocol == RespVersion::kTwo && subscriptions.any(); }

@@ -1,15 +1,14 @@
-// CLUSTER: the ring as clients of Redis Cluster read it.
-//
-// A partition is a hash slot, and each member whose Redis port answers is a master. The map only saves a hop: any node
-// serves any key, so none ever says MOVED.
+// CLUSTER, and the commands about all keys at the cluster port (slot_map.h).
 #include <algorithm>
 #include <map>
 
 #include "commands/arguments.h"
+#include "core/model/messages/resp_value.h"
 #include "core/model/ring/databases.h"
 #include "core/model/ring/slot.h"
 #include "node/frontend/resp/resp_session.h"
 #include "platform/net/host_port.h"
+#include "platform/net/neighbours.h"
 
 namespace henge {
 namespace {
@@ -18,42 +17,36 @@ struct SlotMaster {
   std::string id;
   std::string host;
   int64_t port = 0;
-  std::vector<std::pair<int, int>> ranges = {};  // the first and the last slot of each
+  const SlotMap::Ranges& ranges;
+  bool is_self = false;
 };
 
-struct SlotMap {
-  std::map<MemberId, SlotMaster> masters;  // never empty
-  MemberId self;
+// A slot map as one client gets it.
+struct ShownSlots {
+  std::vector<SlotMaster> masters = {};
   uint64_t epoch = 0;
   bool serves = true;
 };
 
-// 40 hex digits. Tools shorten it, so the member comes first.
-std::string ClusterNodeId(const ClusterState& state, MemberId member) {
-  return absl::StrCat(absl::Hex(member.value(), absl::kZeroPad8), std::string(16, '0'),
-                      absl::Hex(state.origin().value(), absl::kZeroPad16));
-}
-
-// A slot goes to its first owner in reach, which is usually its sequencer.
-SlotMap MakeSlotMap(const Ring& ring, MemberId self, const RespAddresses& addresses) {
-  SlotMap map{{}, self, ring.version().value()};
-  for (const auto& [member, address] : addresses) {
+ShownSlots ShowSlots(RespSession& session, const SlotMap& map, bool serves) {
+  const bool outside =
+      std::ranges::any_of(map.addresses, [](const auto& one) { return !one.second.outside.empty(); }) &&
+      !ComesFromNeighbour(session.facts().descriptor);
+  ShownSlots shown{.epoch = map.ring->version().value(), .serves = serves};
+  for (const auto& [member, ranges] : map.masters) {
+    const RespEndpoint& endpoint = map.addresses.at(member);
+    std::string address = map.has_cluster_ports ? endpoint.cluster : endpoint.plain;
+    if (outside && !endpoint.outside.empty()) address = endpoint.outside;
     const HostPort parts = SplitHostPort(address);
-    map.masters[member] = {ClusterNodeId(ring.state(), member), parts.host, ParseRedisInteger(parts.port).value_or(0)};
+    shown.masters.push_back({ClusterNodeId(map.ring->state(), member), parts.host,
+                             ParseRedisInteger(parts.port).value_or(0), ranges, member == session.port().node.self()});
   }
-  for (int slot = 0; slot < kPartitionCount; ++slot) {
-    const std::span<const MemberId> owners = ring.Owners(PartitionId(static_cast<uint16_t>(slot)));
-    const auto owner = std::ranges::find_if(owners, [&](MemberId member) { return addresses.contains(member); });
-    auto& ranges = map.masters.at(owner == owners.end() ? addresses.begin()->first : *owner).ranges;
-    if (ranges.empty() || ranges.back().second != slot - 1) ranges.emplace_back(slot, slot);
-    ranges.back().second = slot;
-  }
-  return map;
+  return shown;
 }
 
-void WriteClusterSlots(ReplyWriter& out, const SlotMap& map) {
+void WriteClusterSlots(ReplyWriter& out, const ShownSlots& map) {
   std::map<std::pair<int, int>, const SlotMaster*> ranges;
-  for (const auto& [member, master] : map.masters) {
+  for (const SlotMaster& master : map.masters) {
     for (const auto& range : master.ranges) ranges.emplace(range, &master);
   }
   out.Array(ranges.size());
@@ -69,9 +62,9 @@ void WriteClusterSlots(ReplyWriter& out, const SlotMap& map) {
   }
 }
 
-void WriteClusterShards(ReplyWriter& out, const SlotMap& map) {
+void WriteClusterShards(ReplyWriter& out, const ShownSlots& map) {
   out.Array(map.masters.size());
-  for (const auto& [member, master] : map.masters) {
+  for (const SlotMaster& master : map.masters) {
     out.Map(2);
     out.Bulk("slots");
     out.Array(2 * master.ranges.size());
@@ -91,10 +84,10 @@ void WriteClusterShards(ReplyWriter& out, const SlotMap& map) {
   }
 }
 
-void WriteClusterNodes(ReplyWriter& out, const SlotMap& map) {
+void WriteClusterNodes(ReplyWriter& out, const ShownSlots& map) {
   std::string text;
-  for (const auto& [member, master] : map.masters) {
-    absl::StrAppend(&text, master.id, " ", master.host, ":", master.port, "@0 ", member == map.self ? "myself," : "",
+  for (const SlotMaster& master : map.masters) {
+    absl::StrAppend(&text, master.id, " ", master.host, ":", master.port, "@0 ", master.is_self ? "myself," : "",
                     "master - 0 0 ", map.epoch, " connected");
     for (const auto& [first, last] : master.ranges) {
       absl::StrAppend(&text, " ", first, first == last ? "" : absl::StrCat("-", last));
@@ -104,9 +97,8 @@ void WriteClusterNodes(ReplyWriter& out, const SlotMap& map) {
   out.Verbatim(text);
 }
 
-void WriteClusterInfo(ReplyWriter& out, const SlotMap& map) {
-  const auto with_slots =
-      std::ranges::count_if(map.masters, [](const auto& one) { return !one.second.ranges.empty(); });
+void WriteClusterInfo(ReplyWriter& out, const ShownSlots& map) {
+  const auto with_slots = std::ranges::count_if(map.masters, [](const SlotMaster& one) { return !one.ranges.empty(); });
   const int served = map.serves ? kPartitionCount : 0;
   out.Verbatim(absl::StrCat("cluster_state:", map.serves ? "ok" : "fail",
                             "\r\ncluster_slots_assigned:", kPartitionCount, "\r\ncluster_slots_ok:", served,
@@ -115,23 +107,19 @@ void WriteClusterInfo(ReplyWriter& out, const SlotMap& map) {
                             "\r\ncluster_current_epoch:", map.epoch, "\r\ncluster_my_epoch:", map.epoch, "\r\n"));
 }
 
-template <void (*kWrite)(ReplyWriter&, const SlotMap&)>
+template <void (*kWrite)(ReplyWriter&, const ShownSlots&)>
 void AnswerFromSlotMap(RespSession& session, CommandWords&) {
-  auto done = session.Await<RespAddresses, bool>([](RespSession& caller, RespAddresses addresses, bool serves) {
-    const Node& node = caller.port().node;
-    addresses.emplace(node.self(), caller.port().options.address);
+  AwaitSlotMap(session, [](RespSession& caller, const SlotMapPtr& map, bool serves) {
+    // Health checks send CLUSTER INFO, and a lone node's answers are nobody else's.
+    if (kWrite != WriteClusterInfo && !map->has_cluster_ports && map->masters.size() > 1) {
+      ++caller.tally().figures.plain_slot_maps;
+    }
     ReplyWriter out = caller.reply();
-    SlotMap map = MakeSlotMap(*node.ring(), node.self(), addresses);
-    map.serves = serves;
-    kWrite(out, map);
-  });
-  session.port().WithChannels([&service = session.port().service, done = std::move(done)](ChannelHub& hub) mutable {
-    hub.FindAddresses([&service, done = std::move(done)](RespAddresses addresses) mutable {
-      done(std::move(addresses), service.Check().ok());
-    });
+    kWrite(out, ShowSlots(caller, *map, serves));
   });
 }
 
+// Each node is a shard of its own.
 void AnswerClusterMyId(RespSession& session, CommandWords&) {
   const Node& node = session.port().node;
   session.reply().Bulk(ClusterNodeId(node.ring()->state(), node.self()));
@@ -141,7 +129,69 @@ void AnswerClusterKeySlot(RespSession& session, CommandWords& words) {
   session.reply().Integer(PartitionOf(words[2]).value());
 }
 
-void AnswerRoutingHint(RespSession& session, CommandWords&) { session.reply().Ok(); }
+// For the replicas of a node, and for the reports of its failure. Neither exists.
+template <bool kCounts>
+void AnswerAboutClusterNode(RespSession& session, CommandWords& words) {
+  const RingPtr ring = session.port().node.ring();
+  const auto is_named = [&](const Member& member) { return ClusterNodeId(ring->state(), member.id) == words[2]; };
+  ReplyWriter out = session.reply();
+  if (std::ranges::none_of(ring->state().members, is_named)) {
+    return out.Error(absl::StrCat("ERR Unknown node ", Echoed(words[2])));
+  }
+  if (kCounts) return out.Integer(0);
+  out.Array(0);
+}
+
+void AnswerClusterLinks(RespSession& session, CommandWords&) { session.reply().Array(0); }
+
+void AnswerClusterBumpEpoch(RespSession& session, CommandWords&) {
+  session.reply().Simple(absl::StrCat("STILL ", session.port().node.ring()->version().value()));
+}
+
+void RefuseClusterChange(RespSession& session, CommandWords&) {
+  session.reply().Error(
+      "ERR Henge places its slots and replaces failed nodes itself: use 'henge cluster' to change that");
+}
+
+// Without `most`, the reply is their number.
+void AskForKeysOfSlot(RespSession& session, int64_t slot, std::optional<int64_t> most) {
+  auto share = std::make_shared<SlotShare>();
+  share->slots.set(static_cast<size_t>(slot));
+  CommandRequest request{.database = session.state().database, .commands = {{"keys", "*"}}, .slots = std::move(share)};
+  session.AwaitReply(std::move(request), [most](RespSession& caller, CommandReply reply) {
+    ReplyWriter out = caller.reply();
+    absl::StatusOr<RespValue> keys = ParseRespValue(reply.replies.front());
+    if (!keys.ok() || keys->kind != RespValue::Kind::kArray) return out.Raw(reply.replies.front());
+    if (!most.has_value()) return out.Integer(std::ssize(keys->elements));
+    keys->elements.resize(std::min<size_t>(keys->elements.size(), *most));
+    out.Array(keys->elements.size());
+    for (const RespValue& key : keys->elements) out.Bulk(key.text);
+  });
+}
+
+void AnswerCountKeysInSlot(RespSession& session, CommandWords& words) {
+  const std::optional<int64_t> slot = ParseRedisInteger(words[2]);
+  if (!slot.has_value()) return session.reply().Error(kNotAnInteger);
+  if (*slot < 0 || *slot >= kPartitionCount) return session.reply().Error("ERR Invalid slot");
+  AskForKeysOfSlot(session, *slot, std::nullopt);
+}
+
+void AnswerGetKeysInSlot(RespSession& session, CommandWords& words) {
+  const std::optional<int64_t> slot = ParseRedisInteger(words[2]);
+  const std::optional<int64_t> most = ParseRedisInteger(words[3]);
+  if (!slot.has_value() || !most.has_value()) return session.reply().Error(kNotAnInteger);
+  if (*slot < 0 || *slot >= kPartitionCount || *most < 0) {
+    return session.reply().Error("ERR Invalid slot or number of keys");
+  }
+  AskForKeysOfSlot(session, *slot, most);
+}
+
+void AnswerWithoutEffect(RespSession& session, CommandWords&) { session.reply().Ok(); }
+
+constexpr PortCommand ClusterChangeRow(std::string_view name, int arity) {
+  return {{name, arity, "admin", {}, Role::kAdmin, "...", "Refused: `henge cluster` changes the members."},
+          RefuseClusterChange};
+}
 
 // clang-format off
 constexpr PortCommand kClusterRows[] = {
@@ -157,19 +207,75 @@ constexpr PortCommand kClusterRows[] = {
     {{"cluster|myid", 2, "loading", {}, Role::kNone, "", "The id of this node in CLUSTER NODES."}, AnswerClusterMyId},
     {{"cluster|keyslot", 3, "loading", {}, Role::kNone, "key",
       "The hash slot of a key, which is its partition in a spread bucket."}, AnswerClusterKeySlot},
+    {{"cluster|myshardid", 2, "loading", {}, Role::kNone, "", "The same as CLUSTER MYID."}, AnswerClusterMyId},
+    {{"cluster|countkeysinslot", 3, "", {}, Role::kRead, "slot", "Counts the keys of a hash slot."},
+     AnswerCountKeysInSlot},
+    {{"cluster|getkeysinslot", 4, "", {}, Role::kRead, "slot count", "Some keys of a hash slot."}, AnswerGetKeysInSlot},
+    {{"cluster|replicas", 3, "loading", {}, Role::kNone, "id", "Empty: all nodes are masters."},
+     AnswerAboutClusterNode<false>},
+    {{"cluster|slaves", 3, "loading", {}, Role::kNone, "id", "The same as CLUSTER REPLICAS."},
+     AnswerAboutClusterNode<false>},
+    {{"cluster|count-failure-reports", 3, "loading", {}, Role::kNone, "id", "0: a node out of reach is not listed."},
+     AnswerAboutClusterNode<true>},
+    {{"cluster|links", 2, "loading", {}, Role::kNone, "", "Empty: there is no cluster bus."}, AnswerClusterLinks},
+    {{"cluster|bumpepoch", 2, "admin loading", {}, Role::kAdmin, "", "Returns the epoch, which stays."},
+     AnswerClusterBumpEpoch},
+    {{"cluster|saveconfig", 2, "admin loading", {}, Role::kAdmin, "", "Changes nothing: the ring is always on disk."},
+     AnswerWithoutEffect},
+    ClusterChangeRow("cluster|addslots", -3),
+    ClusterChangeRow("cluster|addslotsrange", -4),
+    ClusterChangeRow("cluster|delslots", -3),
+    ClusterChangeRow("cluster|delslotsrange", -4),
+    ClusterChangeRow("cluster|failover", -2),
+    ClusterChangeRow("cluster|flushslots", 2),
+    ClusterChangeRow("cluster|forget", 3),
+    ClusterChangeRow("cluster|meet", -4),
+    ClusterChangeRow("cluster|replicate", 3),
+    ClusterChangeRow("cluster|reset", -2),
+    ClusterChangeRow("cluster|set-config-epoch", 3),
+    ClusterChangeRow("cluster|setslot", -4),
     HelpRow("cluster|help"),
+    {{"asking", 1, "loading fast", {}, Role::kNone, "", "Changes nothing, since any node serves any key."},
+     AnswerWithoutEffect},
     {{"readonly", 1, "loading fast", {}, Role::kNone, "", "Changes nothing, since any node serves any key."},
-     AnswerRoutingHint},
+     AnswerWithoutEffect},
     {{"readwrite", 1, "loading fast", {}, Role::kNone, "", "Changes nothing, since any node serves any key."},
-     AnswerRoutingHint},
+     AnswerWithoutEffect},
 };
 // clang-format on
 
 }  // namespace
 
-bool IsClusterMode(const ClusterState& state) {
-  const Bucket* first = FindDatabase(state, 0);
+bool IsClusterMode(RespSession& session) {
+  if (session.at_cluster_port()) return true;
+  const RingPtr ring = session.port().node.ring();
+  const Bucket* first = FindDatabase(ring->state(), 0);
   return first != nullptr && !first->home.has_value();
+}
+
+std::string AnnouncedPort(RespSession& session) {
+  const RespEndpoint& endpoint = session.port().options.endpoint;
+  return SplitHostPort(session.at_cluster_port() ? endpoint.cluster : endpoint.plain).port;
+}
+
+void AwaitSlotMap(RespSession& session, SlotMapStep then) {
+  auto done = session.Await<SlotMapPtr, bool>(std::move(then));
+  session.port().slots.Find([&service = session.port().service, done = std::move(done)](SlotMapPtr map) mutable {
+    done(std::move(map), service.Check().ok());
+  });
+}
+
+void AnswerForOwnSlots(RespSession& session, CommandWords& words) {
+  // The pages of a scan follow each other closely, and need not all ask the members.
+  const bool goes_on = session.command()->spec.name == "scan" && words[1] != "0";
+  auto ask = [words = std::move(words)](RespSession& caller, const SlotMapPtr& map, bool /*serves*/) mutable {
+    CommandRequest request{.database = caller.state().database, .slots = {map, &map->own}};
+    request.commands.push_back(std::move(words));
+    caller.AwaitReply(std::move(request), PassReplyOn);
+  };
+  const SlotMapPtr recent = goes_on ? session.port().slots.Recent() : nullptr;
+  if (recent != nullptr) return ask(session, recent, /*serves=*/true);
+  AwaitSlotMap(session, std::move(ask));
 }
 
 std::span<const PortCommand> ClusterPortCommands() { return kClusterRows; }

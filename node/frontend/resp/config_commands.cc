@@ -10,12 +10,13 @@
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/terms/job_failures.h"
 #include "node/frontend/resp/resp_session.h"
-#include "platform/net/host_port.h"
 
 namespace henge {
 namespace {
 
 constexpr std::string_view kKeyEventsSetting = "notify-keyspace-events";
+constexpr std::string_view kSlowThresholdSetting = "slowlog-log-slower-than";
+constexpr std::string_view kSlowEntriesSetting = "slowlog-max-len";
 constexpr size_t kConfigPatternsBytesMax = size_t{64} << 10;
 
 // With their defaults. They choose an encoding, or when a script makes Redis say BUSY. Henge has neither, so any number
@@ -31,11 +32,13 @@ constexpr std::pair<std::string_view, std::string_view> kInertSettings[] = {
 
 using RedisSettings = std::map<std::string_view, std::string>;
 
-RedisSettings SettingsOfPort(const PortContext& port, const CacheSettings& cache) {
+RedisSettings SettingsOfPort(RespSession& session) {
+  const PortContext& port = session.port();
+  const CacheSettings cache = session.SelectedCache();
   RedisSettings settings = {
       {"appendfsync", "always"},
       {"appendonly", "yes"},
-      {"cluster-enabled", IsClusterMode(port.node.ring()->state()) ? "yes" : "no"},
+      {"cluster-enabled", IsClusterMode(session) ? "yes" : "no"},
       {"databases", std::to_string(kRedisDatabases)},
       {"latency-monitor-threshold", "0"},
       {"latency-tracking", "no"},
@@ -43,10 +46,11 @@ RedisSettings SettingsOfPort(const PortContext& port, const CacheSettings& cache
       {"maxmemory", std::to_string(cache.bytes_max)},
       {"maxmemory-policy", NameOf(cache.eviction)},
       {kKeyEventsSetting, FormatKeyEvents(port.node.key_events())},
-      {"port", SplitHostPort(port.options.address).port},
+      {"port", AnnouncedPort(session)},
       {"proto-max-bulk-len", std::to_string(kValueBytesMax)},
       {"save", ""},
-      {"slowlog-log-slower-than", "-1"},
+      {kSlowThresholdSetting, std::to_string(port.slow_log.threshold())},
+      {kSlowEntriesSetting, std::to_string(port.slow_log.capacity())},
       {"timeout", "0"},
   };
   for (const auto& [name, value] : kInertSettings) settings.emplace(name, port.settings.Get(name, value));
@@ -61,7 +65,7 @@ void AnswerConfigGet(RespSession& session, CommandWords& words) {
   ReplyWriter out = session.reply();
   if (MemoryOfWords(words) > kConfigPatternsBytesMax) return out.Error(kGlobTooCostly);
   for (std::string& word : words) absl::AsciiStrToLower(&word);
-  RedisSettings settings = SettingsOfPort(session.port(), session.SelectedCache());
+  RedisSettings settings = SettingsOfPort(session);
   std::erase_if(settings, [&words](const auto& setting) {
     return std::none_of(words.begin() + 2, words.end(),
                         [&setting](const std::string& pattern) { return GlobMatches(pattern, setting.first); });
@@ -82,7 +86,11 @@ std::string ObjectionTo(std::string_view name, const std::string& now, const std
   if (name == kKeyEventsSetting) {
     return ParseKeyEvents(value).has_value() ? "" : "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.";
   }
-  if (IsInertSetting(name)) return ParseRedisInteger(value) ? "" : "argument couldn't be parsed into an integer";
+  if (IsInertSetting(name) || name == kSlowThresholdSetting || name == kSlowEntriesSetting) {
+    const std::optional<int64_t> number = ParseRedisInteger(value);
+    if (!number.has_value()) return "argument couldn't be parsed into an integer";
+    return name == kSlowEntriesSetting && *number < 0 ? "argument must not be negative" : "";
+  }
   if (name.starts_with("maxmemory") && !IsWord(value, now)) {
     return "can't set immutable config: give a cache --max-memory and --eviction with 'henge bucket'";
   }
@@ -92,7 +100,7 @@ std::string ObjectionTo(std::string_view name, const std::string& now, const std
 void AnswerConfigSet(RespSession& session, CommandWords& words) {
   ReplyWriter out = session.reply();
   if (words.size() % 2 != 0) return out.Error(kSyntaxError);
-  const RedisSettings settings = SettingsOfPort(session.port(), session.SelectedCache());
+  const RedisSettings settings = SettingsOfPort(session);
   RedisSettings changes;
   for (size_t i = 2; i < words.size(); i += 2) {
     const auto at = settings.find(absl::AsciiStrToLower(words[i]));
@@ -109,6 +117,8 @@ void AnswerConfigSet(RespSession& session, CommandWords& words) {
     if (!stored.ok()) return caller.reply().Error(ConfigSetFailure(kKeyEventsSetting, StdText(stored.message())));
     for (const auto& [name, value] : changes) {
       if (IsInertSetting(name)) caller.port().settings.Set(name, value);
+      if (name == kSlowThresholdSetting) caller.port().slow_log.SetThreshold(*ParseRedisInteger(value));
+      if (name == kSlowEntriesSetting) caller.port().slow_log.SetCapacity(*ParseRedisInteger(value));
     }
     caller.reply().Ok();
   };
@@ -128,7 +138,7 @@ constexpr PortCommand kConfigRows[] = {
     {{"config|get", -3, "noscript loading", {}, Role::kNone, "pattern [pattern ...]",
       "The settings of Redis that describe this node."}, AnswerConfigGet},
     {{"config|set", -4, "admin noscript", {}, Role::kAdmin, "name value [name value ...]",
-      "Sets notify-keyspace-events for the cluster. Takes encodings and lua-time-limit, which have no effect."},
+      "Sets notify-keyspace-events for the cluster, and slowlog-* for this node. Encodings have no effect."},
      AnswerConfigSet},
     {{"config|resetstat", 2, "admin noscript loading", {}, Role::kAdmin, "",
       "Lets the counters of this node's INFO begin at 0."}, AnswerConfigResetStat},

@@ -26,7 +26,7 @@ void WriteGreeting(RespSession& session) {
   out.Integer(static_cast<int>(out.protocol()));
   out.Bulk("id");
   out.Integer(static_cast<int64_t>(session.facts().id));
-  const char* mode = IsClusterMode(session.port().node.ring()->state()) ? "cluster" : "standalone";
+  const char* mode = IsClusterMode(session) ? "cluster" : "standalone";
   for (const char* text : {"mode", mode, "role", "master", "modules"}) out.Bulk(text);
   out.Array(0);
 }
@@ -106,9 +106,9 @@ constexpr unsigned kInAnyState = PortCommand::kNeverQueued | PortCommand::kForSu
 // clang-format off
 constexpr PortCommand kConnectionRows[] = {
     {{"auth", -2, "noscript loading fast no_auth no_multi", {}, Role::kNone, "[name] token",
-      "Authenticates with a token of the access file."}, AnswerAuth},
+      "Authenticates with a token of the access file."}, AnswerAuth, PortCommand::kHasSecrets},
     {{"hello", -1, "noscript loading fast no_auth no_multi", {}, Role::kNone, "[2|3 [AUTH name token] [SETNAME name]]",
-      "Chooses RESP2 or RESP3, and describes the server."}, AnswerHello},
+      "Chooses RESP2 or RESP3, and describes the server."}, AnswerHello, PortCommand::kHasSecrets},
     {{"select", 2, "loading fast", {}, Role::kNone, "database", "Chooses a database, from 0 to 15."}, AnswerSelect},
     {{"ping", -1, "fast", {}, Role::kNone, "[text]", "Answers PONG, or the text. Fails if no key can be served."},
      AnswerPing, PortCommand::kForSubscribers},

@@ -14,7 +14,6 @@
 #include "core/model/ring/databases.h"
 #include "node/frontend/resp/resp_session.h"
 #include "node/shards/version.h"
-#include "platform/net/host_port.h"
 #include "platform/os/process_usage.h"
 
 namespace henge {
@@ -23,6 +22,7 @@ namespace {
 struct InfoPage {
   RespSession& session;
   const NodeFigures& node;
+  const SlotMap* slots;  // null unless the client wants the keys of this node's slots
   PortContext& port = session.port();
   const RingPtr ring = port.node.ring();
   const PortStats::Report stats = port.stats.Read();
@@ -41,12 +41,12 @@ void InfoOfServer(InfoPage& page) {
   page.Add("redis_version", kRedisVersion);
   page.Add("server_name", "henge");
   page.Add("henge_version", kHengeVersion);
-  page.Add("redis_mode", IsClusterMode(page.ring->state()) ? "cluster" : "standalone");
+  page.Add("redis_mode", IsClusterMode(page.session) ? "cluster" : "standalone");
   page.Add("os", "Linux");
   page.Add("arch_bits", sizeof(void*) * CHAR_BIT);
   page.Add("process_id", getpid());
   page.Add("run_id", page.port.options.run_id);
-  page.Add("tcp_port", SplitHostPort(page.port.options.address).port);
+  page.Add("tcp_port", AnnouncedPort(page.session));
   page.Add("uptime_in_seconds", uptime / std::chrono::seconds(1));
   page.Add("uptime_in_days", uptime / std::chrono::days(1));
 }
@@ -129,7 +129,7 @@ void InfoOfErrors(InfoPage& page) {
   }
 }
 
-void InfoOfCluster(InfoPage& page) { page.Add("cluster_enabled", IsClusterMode(page.ring->state()) ? 1 : 0); }
+void InfoOfCluster(InfoPage& page) { page.Add("cluster_enabled", IsClusterMode(page.session) ? 1 : 0); }
 
 void InfoOfHenge(InfoPage& page) {
   const ClusterState& state = page.ring->state();
@@ -142,14 +142,24 @@ void InfoOfHenge(InfoPage& page) {
   page.Add("henge_replies_not_exclusive", page.Counted(&RespFigures::not_exclusive));
 }
 
+// An estimate from the number of this node's copies.
+uint64_t KeysOfOwnSlots(const InfoPage& page, const Bucket& bucket, uint64_t copies) {
+  if (bucket.home.has_value()) return page.slots->own.PartOf(copies);
+  const auto is_owner = [self = page.port.node.self()](const PreferenceList& owners) {
+    return std::ranges::count(owners, self) > 0;
+  };
+  const auto owned = static_cast<uint64_t>(std::ranges::count_if(page.ring->state().owners, is_owner));
+  return owned == 0 ? 0 : page.slots->own.PartOf(copies * kPartitionCount / owned);
+}
+
 // The store doesn't count the keys that expire, but exporters drop a line that lacks these fields.
 void InfoOfKeyspace(InfoPage& page) {
   for (int number = 0; number < kRedisDatabases; ++number) {
     const Bucket* bucket = FindDatabase(page.ring->state(), number);
     if (bucket == nullptr || !page.session.MayRead(number)) continue;
     const auto keys = std::ranges::find(page.node.keys, bucket->id, &BucketKeys::bucket);
-    const uint64_t live =
-        keys != page.node.keys.end() ? keys->live : page.node.figures.Of("henge_cache_keys", bucket->name);
+    uint64_t live = keys != page.node.keys.end() ? keys->live : page.node.figures.Of("henge_cache_keys", bucket->name);
+    if (page.slots != nullptr) live = KeysOfOwnSlots(page, *bucket, live);
     if (live == 0) continue;
     page.Add(absl::StrCat("db", number), absl::StrCat("keys=", live, ",expires=0,avg_ttl=0"));
   }
@@ -179,9 +189,9 @@ bool IsAskedFor(const InfoSection& section, const CommandWords& words) {
   });
 }
 
-void AnswerInfo(RespSession& session, CommandWords& words) {
-  auto write = [words = std::move(words)](RespSession& caller, const NodeFigures& figures) {
-    InfoPage page{caller, figures};
+void CollectInfo(RespSession& session, CommandWords words, SlotMapPtr slots) {
+  auto write = [words = std::move(words), slots = std::move(slots)](RespSession& caller, const NodeFigures& figures) {
+    InfoPage page{caller, figures, slots.get()};
     for (const InfoSection& section : kInfoSections) {
       if (!IsAskedFor(section, words)) continue;
       absl::StrAppend(&page.text, page.text.empty() ? "" : "\r\n", "# ", section.title, "\r\n");
@@ -190,6 +200,15 @@ void AnswerInfo(RespSession& session, CommandWords& words) {
     caller.reply().Verbatim(page.text);
   };
   session.port().node.CollectFigures(session.Await<NodeFigures>(std::move(write)));
+}
+
+// Health checks and connecting clients send INFO, so it must not wait for a silent member.
+void AnswerInfo(RespSession& session, CommandWords& words) {
+  const SlotMapPtr slots = session.at_cluster_port() ? session.port().slots.Last() : nullptr;
+  if (!session.at_cluster_port() || slots != nullptr) return CollectInfo(session, std::move(words), slots);
+  AwaitSlotMap(session, [words = std::move(words)](RespSession& caller, const SlotMapPtr& map, bool) mutable {
+    CollectInfo(caller, std::move(words), map);
+  });
 }
 
 constexpr PortCommand kInfoRows[] = {

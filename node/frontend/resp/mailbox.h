@@ -3,9 +3,11 @@
 // Shared by the session and the ChannelHub; thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <iterator>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -41,12 +43,21 @@ class Mailbox final : public Subscriber {
     wake_();
   }
 
-  // None once it has overflowed.
-  std::optional<std::vector<Letter>> Take() {
+  bool empty() {
+    const std::lock_guard lock(mutex_);
+    return letters_.empty();
+  }
+
+  // None once it has overflowed. Without key events, the first of these and all later letters stay, and wake nobody.
+  std::optional<std::vector<Letter>> Take(bool with_key_events = true) {
     const std::lock_guard lock(mutex_);
     if (bytes_ > kSubscriberLagBytesMax) return std::nullopt;
-    bytes_ = 0;
-    return std::exchange(letters_, {});
+    const auto is_event = [](const Letter& letter) { return letter.message->database >= 0; };
+    const auto end = with_key_events ? letters_.end() : std::ranges::find_if(letters_, is_event);
+    std::vector<Letter> kept(std::make_move_iterator(end), std::make_move_iterator(letters_.end()));
+    letters_.erase(end, letters_.end());
+    if (kept.empty()) bytes_ = 0;
+    return std::exchange(letters_, std::move(kept));
   }
 
  private:

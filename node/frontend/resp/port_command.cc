@@ -23,7 +23,8 @@ constexpr std::pair<std::string_view, std::span<const PortCommand> (*)()> kPortG
     {"scripting", ScriptPortCommands},      {"pubsub", PubsubPortCommands},
     {"server", ServerPortCommands},         {"server", InfoPortCommands},
     {"server", ConfigPortCommands},         {"server", TablePortCommands},
-    {"cluster", ClusterPortCommands},
+    {"server", ObserverPortCommands},       {"cluster", ClusterPortCommands},
+    {"sentinel", SentinelPortCommands},
 };
 
 std::string TableCell(std::string_view text) { return absl::StrReplaceAll(AbslText(text), {{"|", "\\|"}}); }

@@ -33,6 +33,7 @@ struct PortCommand {
   enum Trait : unsigned {
     kNeverQueued = 1,     // runs at once inside MULTI
     kForSubscribers = 2,  // also runs on a RESP2 connection that has subscribed
+    kHasSecrets = 4,      // neither SLOWLOG nor MONITOR shows its arguments
   };
 
   CommandSpec spec;
@@ -50,7 +51,9 @@ std::span<const PortCommand> ServerPortCommands();
 std::span<const PortCommand> InfoPortCommands();
 std::span<const PortCommand> ConfigPortCommands();
 std::span<const PortCommand> TablePortCommands();
+std::span<const PortCommand> ObserverPortCommands();
 std::span<const PortCommand> ClusterPortCommands();
+std::span<const PortCommand> SentinelPortCommands();
 
 // As much of a word as an error reply repeats.
 inline std::string Echoed(const std::string& word) { return word.substr(0, 128); }

@@ -1,6 +1,6 @@
 // The state that all connections of a Redis port share.
 //
-// Owned by the RespServer. Each member is constant or thread-safe.
+// Owned by the RespServer. Each member is constant or thread-safe, unless its header says otherwise.
 #pragma once
 
 #include <atomic>
@@ -11,11 +11,16 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "node/frontend/resp/key_service.h"
+#include "node/frontend/resp/monitors.h"
 #include "node/frontend/resp/port_command.h"
 #include "node/frontend/resp/port_stats.h"
 #include "node/frontend/resp/script_cache.h"
+#include "node/frontend/resp/sentinel_watch.h"
+#include "node/frontend/resp/slot_map.h"
+#include "node/frontend/resp/slow_log.h"
 #include "node/server/listeners/unread_replies.h"
 #include "node/shards/node.h"
 #include "platform/tls/tls_server.h"
@@ -23,8 +28,9 @@
 namespace henge {
 
 struct RespOptions {
-  std::string address;  // where clients reach the port
-  std::string run_id;   // 40 hex digits, new with each start
+  RespEndpoint endpoint;
+  std::vector<std::string> sentinel_names = {};
+  std::string run_id;  // 40 hex digits, new with each start
   int connections_max = 0;
   size_t input_bytes_max = 0;      // of the commands that all connections have sent, and that don't run yet
   const TlsServer* tls = nullptr;  // null: no encryption
@@ -62,6 +68,10 @@ struct PortContext {
   ScriptCache scripts = {};
   InertSettings settings = {};
   KeyService service{node, clock, options.signs};
+  SlotDirectory slots{node, clock, options.endpoint};
+  SentinelWatch sentinel{node, clock, slots, service, options.sentinel_names};
+  SlowLog slow_log = {};
+  Monitors monitors = {};
   std::atomic<bool> has_workers = false;  // a blocking command has come
   std::atomic<bool> winds_down = false;   // blocking commands get nothing more
 
@@ -71,8 +81,5 @@ struct PortContext {
     node.executor(0).Post([this, use = std::move(use)]() mutable { use(node.channels()); });
   }
 };
-
-// Whether database 0 is spread over the ring, so that the port calls itself a Redis Cluster.
-bool IsClusterMode(const ClusterState& state);
 
 }  // namespace henge

@@ -30,6 +30,8 @@ struct RespFigures : FigureSet {
   Counter errors{this, "henge_resp_error_replies_total", "Error replies of the Redis port."};
   Counter not_exclusive{this, "henge_resp_not_exclusive_total",
                         "Replies of the Redis port from batches that an owner served without a majority."};
+  Counter plain_slot_maps{this, "henge_resp_plain_slot_maps_total",
+                          "Slot maps that have sent a cluster client to several ports that each answer for all keys."};
   Counter received{this, "henge_resp_received_bytes_total", "Bytes that the Redis port has read."};
   Counter sent{this, "henge_resp_sent_bytes_total", "Bytes that the Redis port has written."};
   Histogram batch_time{this, "henge_resp_batch_duration_seconds",

@@ -40,6 +40,35 @@ bool HasChannels(RespSession& session, CommandWords& words) {
   return false;
 }
 
+std::string_view KeyOfEvent(const ChannelMessage& event) {
+  const std::string_view channel = event.channel;
+  return channel.starts_with("__keyspace@") ? channel.substr(channel.find(':') + 1) : event.payload;
+}
+
+// At the cluster port it leaves out the key events of other nodes' slots, and without `slots` it ends before the first.
+void WriteLetters(RespSession& session, const SlotMapPtr& slots) {
+  const ClientSubscriptions& own = session.state().subscriptions;
+  const std::optional<std::vector<Mailbox::Letter>> letters =
+      own.mailbox->Take(/*with_key_events=*/slots != nullptr || !session.at_cluster_port());
+  if (!letters.has_value()) return session.Evict();
+  // The access file may have changed since it subscribed.
+  if (!letters->empty() && !session.MayRead(own.database)) return session.Abort();
+  ReplyWriter out = session.push();
+  for (const auto& [message, pattern] : *letters) {
+    if (message->database >= 0 && !session.MayRead(message->database)) continue;
+    if (message->database >= 0 && slots != nullptr && !slots->own.HasKey(KeyOfEvent(*message))) continue;
+    out.Push(pattern.has_value() ? 4 : 3);
+    if (pattern.has_value()) {
+      out.Bulk("pmessage");
+      out.Bulk(*pattern);
+    } else {
+      out.Bulk(message->sharded ? "smessage" : "message");
+    }
+    out.Bulk(message->channel);
+    out.Bulk(message->payload);
+  }
+}
+
 void ConfirmSteps(RespSession& session, ChannelKind kind, const SubscriptionSteps& steps) {
   SubscriptionCounts& counts = session.state().subscriptions.counts;
   const auto confirm = [&](const std::string* name) {
@@ -61,10 +90,7 @@ template <ChannelKind kKind>
 void AnswerSubscribe(RespSession& session, CommandWords& words) {
   if (!HasChannels(session, words)) return;
   ClientSubscriptions& own = session.state().subscriptions;
-  if (own.mailbox == nullptr) {
-    const uint64_t id = session.facts().id;
-    own.mailbox = std::make_shared<Mailbox>(id, [&host = session.host(), id] { host.Resume(id, [](PortSession&) {}); });
-  }
+  if (own.mailbox == nullptr) own.mailbox = session.NewMailbox();
   own.database = session.state().database;
   own.changing = true;
   using Steps = absl::StatusOr<SubscriptionSteps>;
@@ -73,6 +99,9 @@ void AnswerSubscribe(RespSession& session, CommandWords& words) {
     if (!steps.ok()) return caller.reply().Error(absl::StrCat("ERR ", steps.status().message()));
     ConfirmSteps(caller, kKind, *steps);
   });
+  if (kKind == ChannelKind::kPlain && std::ranges::count(words, kSwitchMasterChannel) > 0) {
+    session.port().node.executor(0).Post([&sentinel = session.port().sentinel] { sentinel.Begin(); });
+  }
   session.port().WithChannels(
       [mailbox = own.mailbox, names = TakeWordsFrom(words, 1), done = std::move(done)](ChannelHub& hub) mutable {
         hub.Subscribe(mailbox, kKind, std::move(names), std::move(done));
@@ -82,7 +111,8 @@ void AnswerSubscribe(RespSession& session, CommandWords& words) {
 template <ChannelKind kKind>
 void AnswerUnsubscribe(RespSession& session, CommandWords& words) {
   auto done = session.Await<SubscriptionSteps>([](RespSession& caller, const SubscriptionSteps& steps) {
-    if (caller.state().subscriptions.any()) WriteMessages(caller);
+    if (caller.state().subscriptions.any())
+      WriteLetters(caller, caller.at_cluster_port() ? caller.port().slots.Last() : nullptr);
     ConfirmSteps(caller, kKind, steps);
   });
   session.port().WithChannels([id = session.facts().id, names = TakeWordsFrom(words, 1), done = std::move(done)](
@@ -112,6 +142,11 @@ void AnswerPublish(RespSession& session, CommandWords& words) {
   });
 }
 
+// A cluster client adds up the answers of all nodes.
+ChannelScope ScopeOfQuestion(const RespSession& session) {
+  return session.at_cluster_port() ? ChannelScope::kNode : ChannelScope::kCluster;
+}
+
 template <ChannelKind kKind>
 void AnswerNumSub(RespSession& session, CommandWords& words) {
   std::vector<std::string> names = TakeWordsFrom(words, 2);
@@ -123,9 +158,10 @@ void AnswerNumSub(RespSession& session, CommandWords& words) {
       out.Integer(counts[i]);
     }
   });
-  session.port().WithChannels([names = std::move(names), done = std::move(done)](ChannelHub& hub) mutable {
-    hub.Count(kKind, std::move(names), std::move(done));
-  });
+  session.port().WithChannels(
+      [names = std::move(names), done = std::move(done), scope = ScopeOfQuestion(session)](ChannelHub& hub) mutable {
+        hub.Count(kKind, std::move(names), std::move(done), scope);
+      });
 }
 
 // Patterns are only counted.
@@ -141,8 +177,9 @@ void AnswerChannelList(RespSession& session, CommandWords& words) {
     for (const std::string& name : *names) out.Bulk(name);
   });
   std::string pattern = words.size() == 3 ? std::move(words[2]) : "*";
-  session.port().WithChannels([pattern = std::move(pattern), done = std::move(done)](ChannelHub& hub) mutable {
-    hub.List(kKind, std::move(pattern), std::move(done));
+  session.port().WithChannels([pattern = std::move(pattern), done = std::move(done),
+                               scope = ScopeOfQuestion(session)](ChannelHub& hub) mutable {
+    hub.List(kKind, std::move(pattern), std::move(done), scope);
   });
 }
 
@@ -185,25 +222,23 @@ constexpr PortCommand kPubsubRows[] = {
 
 }  // namespace
 
+// Key events come from all nodes. At the cluster port they wait until it is known whose slots are whose.
 void WriteMessages(RespSession& session) {
-  const ClientSubscriptions& own = session.state().subscriptions;
-  const std::optional<std::vector<Mailbox::Letter>> letters = own.mailbox->Take();
-  if (!letters.has_value()) return session.Evict();
-  // The access file may have changed since it subscribed.
-  if (!letters->empty() && !session.MayRead(own.database)) return session.Abort();
-  ReplyWriter out = session.push();
-  for (const auto& [message, pattern] : *letters) {
-    if (message->database >= 0 && !session.MayRead(message->database)) continue;
-    out.Push(pattern.has_value() ? 4 : 3);
-    if (pattern.has_value()) {
-      out.Bulk("pmessage");
-      out.Bulk(*pattern);
-    } else {
-      out.Bulk(message->sharded ? "smessage" : "message");
-    }
-    out.Bulk(message->channel);
-    out.Bulk(message->payload);
-  }
+  ClientSubscriptions& own = session.state().subscriptions;
+  if (!session.at_cluster_port()) return WriteLetters(session, nullptr);
+  if (own.awaits_slots) return;
+  const SlotMapPtr slots = session.port().slots.Recent();
+  WriteLetters(session, slots);
+  if (slots != nullptr || own.mailbox->empty()) return;
+  own.awaits_slots = true;
+  session.port().slots.Find([&host = session.host(), id = session.facts().id](const SlotMapPtr& found) {
+    host.Resume(id, StepOf<RespSession>([found](RespSession& waiting) {
+                  ClientSubscriptions& subscriptions = waiting.state().subscriptions;
+                  subscriptions.awaits_slots = false;
+                  if (subscriptions.any() && !subscriptions.changing && !waiting.in_exec())
+                    WriteLetters(waiting, found);
+                }));
+  });
 }
 
 std::span<const PortCommand> PubsubPortCommands() { return kPubsubRows; }

@@ -31,7 +31,8 @@ SocketPort SocketsOfResp(PortContext& port) {
 RespServer::RespServer(RespOptions options, std::unique_ptr<Listener> listener, Node& node, Clock& clock,
                        UnreadReplies& unread, const SocketThreads& threads)
     : port_{std::move(options), node, clock, unread}, sockets_(SocketsOfResp(port_), std::move(listener), threads) {
-  node.channels().Advertise(port_.options.address);
+  node.channels().Advertise(port_.options.endpoint);
+  node.channels().ShareScripts(&port_.scripts);
 }
 
 Duration RespServer::WindDown(Duration patience) {

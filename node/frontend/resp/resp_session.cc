@@ -55,6 +55,7 @@ ClientWait::Connection RespSession::ConnectionOfWaits(bool blocking) const {
 
 void RespSession::LeaveChannels() {
   EndTracking(*this);
+  if (state_.monitor != nullptr) port_.monitors.Remove(facts_.id);
   if (state_.subscriptions.mailbox != nullptr)
     port_.WithChannels([id = facts_.id](ChannelHub& hub) { hub.Forget(id); });
 }
@@ -96,6 +97,16 @@ bool RespSession::MayRead(int database) {
   return principal->RoleIn(DatabaseName(port_.node.ring()->state(), database)) >= Role::kRead;
 }
 
+bool RespSession::IsAdministrator() {
+  const Principal* principal = caller().principal;
+  return principal == nullptr ? IsAuthenticated() : principal->RoleIn(kAllBuckets) >= Role::kAdmin;
+}
+
+std::shared_ptr<Mailbox> RespSession::NewMailbox() {
+  return std::make_shared<Mailbox>(facts_.id,
+                                   [&host = host_, id = facts_.id] { host.Resume(id, [](PortSession&) {}); });
+}
+
 std::string RespSession::CheckRole(const KnownCommand& command, int database) {
   const CommandSpec& spec = command.spec;
   const bool of_node = spec.role == Role::kNone || (spec.role == Role::kAdmin && command.handler != nullptr);
@@ -115,6 +126,7 @@ bool RespSession::Advance(size_t room) {
     if (!waiting_ && elements_.empty()) in_exec_ = false;
     if (!in_exec_ && state_.subscriptions.any() && !state_.subscriptions.changing) WriteMessages(*this);
     if (!in_exec_ && (!waiting_ || blocked_)) WriteInvalidations(*this);
+    if (!in_exec_ && state_.monitor != nullptr) WriteMonitoredCommands(*this);
     if (waiting_ || phase_ != Phase::kOpen) break;
     if (output_.size() >= room || step == kStepsOfTurnMax) return true;
     if (!rest_.empty()) {
@@ -156,6 +168,7 @@ PortCall RespSession::Take() {
   PortCall call = *std::move(next_);
   next_.reset();
   command_ = call.command;
+  if (port_.monitors.any()) ShowToMonitors(*this, call);
   return call;
 }
 
@@ -168,7 +181,7 @@ void RespSession::Dispatch() {
   if (state_.transaction.has_value() && (call.command->traits & PortCommand::kNeverQueued) == 0) {
     return Enqueue(std::move(call));
   }
-  if (PrepareForSequencer(call, state_.database)) return BeginBatch(std::move(call));
+  if (!NeedsOwnSlots(call) && PrepareForSequencer(call, state_.database)) return BeginBatch(std::move(call));
   Run(std::move(call));
 }
 
@@ -225,7 +238,10 @@ void RespSession::Run(PortCall call) {
   began_at_ = port_.clock.Now();
   calls_ = 1;
   running_bytes_ = MemoryOfWords(call.words);
-  command.handler(*this, call.words);
+  running_words_.Clear();
+  if (port_.slow_log.threshold() >= 0) running_words_.Add(call);
+  const PortHandler handler = NeedsOwnSlots(call) ? AnswerForOwnSlots : command.handler;
+  handler(*this, call.words);
   CompleteUnlessWaiting();
 }
 
@@ -237,7 +253,9 @@ void RespSession::RefuseForNow(const absl::Status& why) {
 void RespSession::CompleteUnlessWaiting() {
   if (waiting_) return;
   const std::string reply = std::exchange(reply_, {});
-  Count(*command_, calls_, port_.clock.Now() - began_at_, reply);
+  const Duration time = port_.clock.Now() - began_at_;
+  Count(*command_, calls_, time, reply);
+  LogIfSlow(1, time / static_cast<int64_t>(calls_), /*are_all=*/true);
   running_bytes_ = 0;
   Emit(reply);
 }
@@ -265,7 +283,9 @@ bool RespSession::PrepareForSequencer(PortCall& call, int database) {
     port_.scripts.Load(call.words[1]).IgnoreError();  // discarded: the sequencer finds the same error
     return true;
   }
-  if (!port_.scripts.Find(call.words[1], &call.words[1])) return false;
+  std::string body;
+  if (!port_.scripts.Find(call.words[1], &body)) return false;
+  call.digest = std::exchange(call.words[1], std::move(body));
   call.words[0] = name.ends_with("_ro") ? "eval_ro" : "eval";
   return true;
 }
@@ -273,7 +293,9 @@ bool RespSession::PrepareForSequencer(PortCall& call, int database) {
 void RespSession::BeginBatch(PortCall first) {
   CommandRequest request{.database = state_.database};
   size_t bytes = 0;
+  const bool may_log = port_.slow_log.threshold() >= 0;
   const auto add = [&](PortCall call) {
+    if (may_log) running_words_.Add(call);
     batch_.push_back(call.command);
     bytes += MemoryOfWords(request.commands.emplace_back(std::move(call.words)));
   };
@@ -293,7 +315,7 @@ void RespSession::BeginBatch(PortCall first) {
   const bool skipped = muted_ && reply_mode_ == ReplyMode::kOn;
   while (!skipped && batch_.size() < kRespBatchCommandsMax && Peek() && next_->error.empty() &&
          !next_->command->spec.Blocks(next_->words) && bytes + MemoryOfWords(next_->words) <= kRespBatchBytesMax &&
-         PrepareForSequencer(*next_, state_.database)) {
+         !NeedsOwnSlots(*next_) && PrepareForSequencer(*next_, state_.database)) {
     add(Take());
   }
   last_batch_size_ = request.commands.size();
@@ -382,6 +404,7 @@ void RespSession::OnReply(CommandReply reply) {
     Count(*batch_[i], 1, share, reply.replies[i]);
     Emit(reply.replies[i]);
   }
+  LogIfSlow(count, share, /*are_all=*/count == batch_.size());
   batch_.erase(batch_.begin(), batch_.begin() + static_cast<std::ptrdiff_t>(count));
   rest_ = std::move(reply.rest);
   for (const CommandWords& words : rest_) running_bytes_ += MemoryOfWords(words);
@@ -393,6 +416,23 @@ void RespSession::Count(const KnownCommand& command, size_t calls, Duration time
   tally.calls.Add(calls);
   tally.microseconds.Add(static_cast<uint64_t>(time / std::chrono::microseconds(1)));
   if (reply.starts_with('-')) tally.failed.Add(1);
+}
+
+void RespSession::LogIfSlow(size_t count, Duration time, bool are_all) {
+  const int64_t microseconds = time / std::chrono::microseconds(1);
+  const int64_t threshold = port_.slow_log.threshold();
+  const bool is_slow = threshold >= 0 && microseconds >= threshold;
+  for (size_t i = 0; i < count && (is_slow || !are_all) && !running_words_.empty(); ++i) {
+    CommandWords words = running_words_.Take();
+    if (!is_slow) continue;
+    port_.slow_log.Add({.unix_s = port_.clock.WallNow().time_since_epoch() / std::chrono::seconds(1),
+                        .microseconds = microseconds,
+                        .words = std::move(words),
+                        .address = facts_.remote,
+                        .client_name = state_.name,
+                        .user = std::string(user())});
+  }
+  if (are_all) running_words_.Clear();
 }
 
 void RespSession::Emit(std::string_view reply) {

@@ -45,12 +45,17 @@ class RespSession final : public PortSession {
   bool blocked() const override { return blocked_; }
   bool StopWait(ClientWait::Reason why) override { return wait_ != nullptr && wait_->Stop(why); }
   std::shared_ptr<ClientWait> TakeDelivery() override { return std::exchange(delivery_, nullptr); }
-  size_t unsent_bytes_max() const override { return state_.subscriptions.any() ? kSubscriberLagBytesMax : SIZE_MAX; }
+  size_t unsent_bytes_max() const override {
+    return state_.subscriptions.any() || state_.monitor != nullptr ? kSubscriberLagBytesMax : SIZE_MAX;
+  }
 
   // ---- For handlers ----
 
   PortContext& port() { return port_; }
   ClientState& state() { return state_; }
+  PortTally& tally() { return tally_; }
+  // It has come by resp_cluster_listen, and gets the keys and the key events of this node's slots alone.
+  bool at_cluster_port() const { return facts_.listener > 0; }
   MonotonicTime active_at() const { return began_at_; }
   // The running command, or else the last one. Null if that was unknown.
   const KnownCommand* command() const { return command_; }
@@ -93,6 +98,9 @@ class RespSession final : public PortSession {
   CacheSettings SelectedCache() const;
   // Without a line in the audit log.
   bool MayRead(int database);
+  bool IsAdministrator();
+  // Its letters let the session go on.
+  std::shared_ptr<Mailbox> NewMailbox();
 
  private:
   // Whether next_ has a command.
@@ -104,6 +112,9 @@ class RespSession final : public PortSession {
   std::string CheckState(const KnownCommand& command);
   void Reject(const KnownCommand* command, std::string_view error);
   void Enqueue(PortCall call);
+  bool NeedsOwnSlots(const PortCall& call) const {
+    return at_cluster_port() && call.command->spec.Has(CommandSpec::kAllKeys);
+  }
   void Run(PortCall call);
   void CompleteUnlessWaiting();
   void BeginBatch(PortCall first);
@@ -114,6 +125,8 @@ class RespSession final : public PortSession {
   void NoteBlocked();
   void SetBlocked(bool blocked);
   void Count(const KnownCommand& command, size_t calls, Duration time, std::string_view reply);
+  // The first `count` of the running commands have ended, each after `time`.
+  void LogIfSlow(size_t count, Duration time, bool are_all);
   void Emit(std::string_view reply);
   void LeaveChannels();
 
@@ -136,6 +149,7 @@ class RespSession final : public PortSession {
   bool muted_ = false;
   size_t calls_ = 0;
   size_t running_bytes_ = 0;
+  RunningWords running_words_;  // empty while the slow log is off
   std::string reply_;
   ReplyStep on_reply_;                      // null for a batch
   std::vector<const KnownCommand*> batch_;  // those without a reply yet
@@ -144,6 +158,28 @@ class RespSession final : public PortSession {
   size_t elements_bytes_ = 0;
   bool in_exec_ = false;
 };
+
+using SessionStep = absl::AnyInvocable<void(RespSession&)>;
+
+// For AwaitReply(), if the request has one command.
+inline void PassReplyOn(RespSession& session, const CommandReply& reply) { session.reply().Raw(reply.replies.front()); }
+
+// Whether the port calls itself a Redis Cluster: the cluster port always, and the other if database 0 is spread.
+bool IsClusterMode(RespSession& session);
+// The number of the port by which the client has come.
+std::string AnnouncedPort(RespSession& session);
+// Suspends the running command until the members have answered. `serves`: this node can serve some key.
+using SlotMapStep = absl::AnyInvocable<void(RespSession&, const SlotMapPtr&, bool serves)>;
+void AwaitSlotMap(RespSession& session, SlotMapStep then);
+// The handler of a command about all keys at the cluster port.
+void AnswerForOwnSlots(RespSession& session, CommandWords& words);
+
+// Runs `then` once this node keeps those of the scripts that any member has. It may suspend the running command.
+void FetchScripts(RespSession& session, const std::vector<std::string>& digests, SessionStep then);
+
+// For MONITOR: for each command while some connection monitors; and for a connection that does.
+void ShowToMonitors(RespSession& session, const PortCall& call);
+void WriteMonitoredCommands(RespSession& session);
 
 // The database that `call` chooses, if it is a valid SELECT.
 std::optional<int> SelectedBy(const PortCall& call);

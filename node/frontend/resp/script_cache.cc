@@ -1,7 +1,6 @@
 #include "node/frontend/resp/script_cache.h"
 
 #include "absl/strings/ascii.h"
-#include "commands/lua/script_text.h"
 
 namespace henge {
 namespace {
@@ -14,15 +13,19 @@ absl::StatusOr<std::string> ScriptCache::Load(const std::string& body) {
   std::string sha = ScriptSha1(body);
   if (Find(sha, nullptr)) return sha;
   if (const std::optional<std::string> error = CheckScript(body)) return absl::InvalidArgumentError(*error);
+  Insert(sha, body);
+  return sha;
+}
+
+void ScriptCache::Insert(const std::string& sha, const std::string& body) {
   const std::lock_guard lock(mutex_);
-  if (by_sha_.contains(sha)) return sha;
+  if (by_sha_.contains(sha)) return;
   by_sha_[sha] = scripts_.insert(scripts_.begin(), {sha, body});
   bytes_ += kScriptEntryBytes + body.size();
   for (; bytes_ > kScriptCacheBytesMax; scripts_.pop_back()) {
     bytes_ -= kScriptEntryBytes + scripts_.back().body.size();
     by_sha_.erase(scripts_.back().sha);
   }
-  return sha;
 }
 
 bool ScriptCache::Find(const std::string& sha, std::string* body) {

@@ -1,5 +1,5 @@
-// The scripts that this node's clients have sent, by SHA-1. Beyond its bound the least recently used one goes, and
-// clients send it again after NOSCRIPT.
+// The scripts that clients have sent to this node or loaded at another, by SHA-1. Beyond its bound the least recently
+// used one goes. If no other member has it either, clients send it again after NOSCRIPT.
 //
 // Owned by the Redis port; thread-safe.
 #pragma once
@@ -12,18 +12,21 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
+#include "commands/lua/script_text.h"
+#include "coordinator/channels/channel_hub.h"
 
 namespace henge {
 
 inline constexpr size_t kScriptCacheBytesMax = size_t{16} << 20;
 
-class ScriptCache {
+class ScriptCache final : public ScriptStore {
  public:
   // Returns its SHA-1. The message of an error is the reply's text.
   absl::StatusOr<std::string> Load(const std::string& body);
-  // `sha` is in any case of letters. `body` may be null, or `sha` itself.
-  bool Find(const std::string& sha, std::string* body);
-  void Clear();
+  // For a script that another member has checked.
+  void Keep(const std::string& body) override { Insert(ScriptSha1(body), body); }
+  bool Find(const std::string& sha, std::string* body) override;
+  void Clear() override;
 
   size_t count() const;
   size_t bytes() const;
@@ -33,6 +36,8 @@ class ScriptCache {
     std::string sha;
     std::string body;
   };
+
+  void Insert(const std::string& sha, const std::string& body);
 
   mutable std::mutex mutex_;
   // Protected by mutex_:

@@ -25,25 +25,56 @@ void AnswerRole(RespSession& session, CommandWords&) {
   out.Array(0);
 }
 
+// False after an error reply.
+bool CheckWaitArguments(ReplyWriter& out, const CommandWords& words) {
+  const std::optional<int64_t> timeout = ParseRedisInteger(words.back());
+  if (!ParseRedisInteger(words[words.size() - 2]).has_value()) {
+    out.Error(kNotAnInteger);
+  } else if (!timeout.has_value()) {
+    out.Error("ERR timeout is not an integer or out of range");
+  } else if (*timeout < 0) {
+    out.Error("ERR timeout is negative");
+  } else {
+    return true;
+  }
+  return false;
+}
+
 // A write is answered after a majority has it (T4), or W nodes if its owner serves alone (T7).
+int64_t CopiesOfWrite(const Ring& ring, const Bucket* bucket) {
+  const int64_t majority = std::ssize(ring.Owners(PartitionId(0))) / 2 + 1;
+  return bucket != nullptr && bucket->write_quorum > 0 ? std::min<int64_t>(majority, bucket->write_quorum) : majority;
+}
+
 void AnswerWait(RespSession& session, CommandWords& words) {
   ReplyWriter out = session.reply();
-  if (!ParseRedisInteger(words[1]).has_value()) return out.Error(kNotAnInteger);
-  const std::optional<int64_t> timeout = ParseRedisInteger(words[2]);
-  if (!timeout.has_value()) return out.Error("ERR timeout is not an integer or out of range");
-  if (*timeout < 0) return out.Error("ERR timeout is negative");
+  if (!CheckWaitArguments(out, words)) return;
   const RingPtr ring = session.port().node.ring();
-  const Bucket* bucket = FindDatabase(ring->state(), session.state().database);
-  int64_t copies = std::ssize(ring->Owners(PartitionId(0))) / 2 + 1;
-  if (bucket != nullptr && bucket->write_quorum > 0) copies = std::min<int64_t>(copies, bucket->write_quorum);
-  out.Integer(copies - 1);
+  out.Integer(CopiesOfWrite(*ring, FindDatabase(ring->state(), session.state().database)) - 1);
+}
+
+// The first of the disks counts as the local one, whichever node has it.
+void AnswerWaitAof(RespSession& session, CommandWords& words) {
+  ReplyWriter out = session.reply();
+  const std::optional<int64_t> local = ParseRedisInteger(words[1]);
+  if (!local.has_value()) return out.Error(kNotAnInteger);
+  if (*local < 0 || *local > 1) return out.Error(OutOfRange(0, 1));
+  if (ParseRedisInteger(words[2]).value_or(-1) < 0) return out.Error(kNotPositive);
+  if (!CheckWaitArguments(out, words)) return;
+  const RingPtr ring = session.port().node.ring();
+  const Bucket* const bucket = FindDatabase(ring->state(), session.state().database);
+  const bool is_cache = bucket != nullptr && bucket->cache.has_value();
+  if (is_cache && *local == 1)
+    return out.Error("ERR WAITAOF cannot be used when numlocal is set but a cache has no disk");
+  out.Array(2);
+  out.Integer(is_cache ? 0 : 1);
+  out.Integer(is_cache ? 0 : CopiesOfWrite(*ring, bucket) - 1);
 }
 
 void AnswerWhoAmI(RespSession& session, CommandWords&) { session.reply().Bulk(session.user()); }
 
-// As a Redis whose slow log and latency monitor are turned off, which CONFIG GET says.
+// As a Redis whose latency monitor is turned off, which CONFIG GET says.
 void AnswerNoEntries(RespSession& session, CommandWords&) { session.reply().Array(0); }
-void AnswerNoCount(RespSession& session, CommandWords&) { session.reply().Integer(0); }
 void AnswerNoHistograms(RespSession& session, CommandWords&) { session.reply().Map(0); }
 
 // clang-format off
@@ -53,14 +84,12 @@ constexpr PortCommand kServerRows[] = {
      AnswerRole},
     {{"wait", 3, "noscript", {}, Role::kNone, "replicas timeout",
       "Returns at once how many further disks each acknowledged write has reached at least."}, AnswerWait},
+    {{"waitaof", 4, "noscript", {}, Role::kNone, "local replicas timeout",
+      "Returns at once 1 and the same number: each acknowledged write is synced."}, AnswerWaitAof},
     {{"acl", -2, "", {}, Role::kNone, "", "Users are in the access file of each node."}},
     {{"acl|whoami", 2, "noscript loading", {}, Role::kNone, "", "The client's name, by its token or certificate."},
      AnswerWhoAmI},
     HelpRow("acl|help"),
-    {{"slowlog", -2, "", {}, Role::kNone, "", "The slow log, which is always off."}},
-    {{"slowlog|get", -2, "loading", {}, Role::kNone, "[count]", "Empty: the slow log is always off."}, AnswerNoEntries},
-    {{"slowlog|len", 2, "loading", {}, Role::kNone, "", "0: the slow log is always off."}, AnswerNoCount},
-    HelpRow("slowlog|help"),
     {{"latency", -2, "", {}, Role::kNone, "", "The latency monitor, which is always off."}},
     {{"latency|latest", 2, "noscript loading", {}, Role::kNone, "", "Empty: latencies are in the node's metrics."},
      AnswerNoEntries},

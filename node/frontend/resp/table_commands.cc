@@ -78,7 +78,19 @@ void WriteKeySpecs(ReplyWriter& out, const KnownCommand& command) {
   }
 }
 
-void WriteCommandInfos(ReplyWriter& out, const KnownCommands& commands) {
+// How a cluster client has to join the answers of the nodes. At the plain port, any node answers for all keys.
+void WriteClusterTips(ReplyWriter& out, const CommandSpec& spec, bool at_cluster_port) {
+  if (!at_cluster_port || !spec.Has(CommandSpec::kAllKeys)) return out.Set(0);
+  std::vector<std::string_view> tips = {spec.name == "scan" ? "request_policy:special" : "request_policy:all_shards"};
+  if (spec.name == "scan" || spec.name == "randomkey") tips.emplace_back("response_policy:special");
+  if (spec.name == "dbsize") tips.emplace_back("response_policy:agg_sum");
+  if (spec.role == Role::kWrite) tips.emplace_back("response_policy:all_succeeded");
+  out.Set(tips.size());
+  for (const std::string_view tip : tips) out.Bulk(tip);
+}
+
+void WriteCommandInfos(RespSession& session, const KnownCommands& commands) {
+  ReplyWriter out = session.reply();
   out.Array(commands.size());
   for (const KnownCommand* command : commands) {
     if (command == nullptr) {
@@ -95,13 +107,14 @@ void WriteCommandInfos(ReplyWriter& out, const KnownCommands& commands) {
     const std::vector<std::string> categories = CategoriesOf(*command);
     out.Set(categories.size());
     for (const std::string& category : categories) out.Simple(category);
-    out.Set(0);  // no tips: any node answers for all keys
+    WriteClusterTips(out, spec, session.at_cluster_port());
     WriteKeySpecs(out, *command);
-    WriteCommandInfos(out, command->subcommands);
+    WriteCommandInfos(session, command->subcommands);
   }
 }
 
-void WriteCommandDocs(ReplyWriter& out, const KnownCommands& commands) {
+void WriteCommandDocs(RespSession& session, const KnownCommands& commands) {
+  ReplyWriter out = session.reply();
   out.Map(commands.size() - static_cast<size_t>(std::ranges::count(commands, nullptr)));
   for (const KnownCommand* command : commands) {
     if (command == nullptr) continue;
@@ -124,15 +137,15 @@ void WriteCommandDocs(ReplyWriter& out, const KnownCommands& commands) {
     }
     if (command->subcommands.empty()) continue;
     out.Bulk("subcommands");
-    WriteCommandDocs(out, command->subcommands);
+    WriteCommandDocs(session, command->subcommands);
   }
 }
 
-template <void (*kWrite)(ReplyWriter&, const KnownCommands&)>
+template <void (*kWrite)(RespSession&, const KnownCommands&)>
 void AnswerAboutCommands(RespSession& session, CommandWords& words) {
   ReplyWriter out = session.reply();
   if (words.size() > 2 + kCommandsAskedMax) return out.Error("ERR too many names: give none to get all commands");
-  kWrite(out, CommandsNamed(session.port().table, words));
+  kWrite(session, CommandsNamed(session.port().table, words));
 }
 
 void AnswerCommandCount(RespSession& session, CommandWords& words) {
@@ -161,6 +174,16 @@ void AnswerCommandList(RespSession& session, CommandWords& words) {
   for (const std::string_view name : names) out.Bulk(name);
 }
 
+// By the command's role, so a key that it only reads may count as written.
+void WriteKeyFlags(ReplyWriter& out, const CommandSpec& spec) {
+  const bool writes = spec.role >= Role::kWrite;
+  out.Set(writes ? 3 : 2);
+  out.Simple(writes ? "RW" : "RO");
+  out.Simple("access");
+  if (writes) out.Simple("update");
+}
+
+template <bool kWithFlags>
 void AnswerCommandGetKeys(RespSession& session, CommandWords& words) {
   ReplyWriter out = session.reply();
   words.erase(words.begin(), words.begin() + 2);
@@ -175,7 +198,11 @@ void AnswerCommandGetKeys(RespSession& session, CommandWords& words) {
   std::vector<std::string_view> keys;
   AppendKeys(command->spec, words, &keys);
   out.Array(keys.size());
-  for (const std::string_view key : keys) out.Bulk(key);
+  for (const std::string_view key : keys) {
+    if (kWithFlags) out.Array(2);
+    out.Bulk(key);
+    if (kWithFlags) WriteKeyFlags(out, command->spec);
+  }
 }
 
 // clang-format off
@@ -190,7 +217,9 @@ constexpr PortCommand kTableRows[] = {
     {{"command|list", -2, "loading", {}, Role::kNone, "[FILTERBY PATTERN|ACLCAT|MODULE value]",
       "The names of the commands and subcommands."}, AnswerCommandList},
     {{"command|getkeys", -3, "loading", {}, Role::kNone, "command [argument ...]", "The keys among these words."},
-     AnswerCommandGetKeys},
+     AnswerCommandGetKeys<false>},
+    {{"command|getkeysandflags", -3, "loading", {}, Role::kNone, "command [argument ...]",
+      "The same, and for all of them whether the command may write."}, AnswerCommandGetKeys<true>},
     HelpRow("command|help"),
 };
 // clang-format on

@@ -114,15 +114,8 @@ void AnswerFromSequencer(RespSession& session, ExecPlan plan, std::string_view r
   session.ContinueWith(std::move(plan.calls));
 }
 
-void AnswerExec(RespSession& session, CommandWords&) {
-  ClientState& state = session.state();
-  if (!state.transaction.has_value()) return session.reply().Error("ERR EXEC without MULTI");
-  OpenTransaction transaction = *std::exchange(state.transaction, std::nullopt);
-  const ClientWatches watched = std::exchange(state.watched, {});
-  if (transaction.failed) return session.reply().Error("EXECABORT Transaction discarded because of previous errors.");
-  if (watched.failed) return session.reply().NullArray();
-
-  ExecPlan plan{std::move(transaction.calls)};
+void RunQueuedCalls(RespSession& session, std::vector<PortCall> calls, const ClientWatches& watched) {
+  ExecPlan plan{std::move(calls)};
   CommandRequest request{.transaction = true};
   if (!TakeKeyCommands(session, plan, request)) return session.reply().Error(kTransactionTooLarge);
   for (const auto& [key, version] : watched.versions) request.watched.push_back({key.first, key.second, version});
@@ -135,6 +128,23 @@ void AnswerExec(RespSession& session, CommandWords&) {
   session.AwaitReply(std::move(request), [plan = std::move(plan)](RespSession& caller, CommandReply reply) mutable {
     AnswerFromSequencer(caller, std::move(plan), reply.replies.front());
   });
+}
+
+void AnswerExec(RespSession& session, CommandWords&) {
+  ClientState& state = session.state();
+  if (!state.transaction.has_value()) return session.reply().Error("ERR EXEC without MULTI");
+  OpenTransaction transaction = *std::exchange(state.transaction, std::nullopt);
+  ClientWatches watched = std::exchange(state.watched, {});
+  if (transaction.failed) return session.reply().Error("EXECABORT Transaction discarded because of previous errors.");
+  if (watched.failed) return session.reply().NullArray();
+  std::vector<std::string> digests;
+  for (const PortCall& call : transaction.calls) {
+    if (call.command->spec.name.starts_with("evalsha")) digests.push_back(call.words[1]);
+  }
+  FetchScripts(session, digests,
+               [calls = std::move(transaction.calls), watched = std::move(watched)](RespSession& caller) mutable {
+                 RunQueuedCalls(caller, std::move(calls), watched);
+               });
 }
 
 // clang-format off

@@ -22,9 +22,9 @@ constexpr Duration kPortLingerTime = std::chrono::seconds(1);
 constexpr int kKeepAliveIdleS = 60;
 constexpr int kKeepAliveIntervalS = 10;
 
-ConnectionFacts FactsOfSocket(uint64_t id, int socket, MonotonicTime now) {
+ConnectionFacts FactsOfSocket(uint64_t id, int socket, MonotonicTime now, size_t listener) {
   const std::optional<TcpEnds> ends = EndsOf(socket);
-  return {id, socket, ends ? TextOfEnd(ends->remote) : "", ends ? TextOfEnd(ends->local) : "", now};
+  return {id, socket, ends ? TextOfEnd(ends->remote) : "", ends ? TextOfEnd(ends->local) : "", now, listener};
 }
 
 // The listener's timeout would end a client that pauses for seconds with a full window. The protocol has no pings of
@@ -50,12 +50,13 @@ void ReportHeld(UnreadReplies::Call& held, size_t bytes) {
 
 }  // namespace
 
-PortConnection::PortConnection(SocketPort& port, SessionHost& host, size_t thread, uint64_t id, OpenSocket socket)
+PortConnection::PortConnection(SocketPort& port, SessionHost& host, size_t thread, uint64_t id, size_t listener,
+                               OpenSocket socket)
     : port_(port),
       figures_(port.metrics(thread)),
       socket_(std::move(socket.socket)),
       tls_(std::move(socket.tls)),
-      session_(port.open(thread, host, FactsOfSocket(id, socket_.get(), port.clock.Now()))),
+      session_(port.open(thread, host, FactsOfSocket(id, socket_.get(), port.clock.Now(), listener))),
       replies_held_(port.unread, Evicting(host, id)),
       input_held_(port.input, Evicting(host, id)) {
   UseKeepAlive(socket_.get());

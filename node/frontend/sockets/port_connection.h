@@ -28,7 +28,7 @@ inline constexpr Duration kStrangerTimeMax = std::chrono::seconds(60);
 class PortConnection {
  public:
   // The TLS handshake of `socket` is over.
-  PortConnection(SocketPort& port, SessionHost& host, size_t thread, uint64_t id, OpenSocket socket);
+  PortConnection(SocketPort& port, SessionHost& host, size_t thread, uint64_t id, size_t listener, OpenSocket socket);
 
   PortSession& session() { return *session_; }
   int descriptor() const { return socket_.get(); }

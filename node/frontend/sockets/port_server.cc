@@ -14,8 +14,9 @@ constexpr Duration kLastRepliesTime = std::chrono::milliseconds(500);
 
 class SocketProtocol final : public PortProtocol {
  public:
-  SocketProtocol(const PortWorker::Team& workers, const SocketPort& port, Handshaker& handshaker)
-      : workers_(workers), port_(port), handshaker_(handshaker) {}
+  SocketProtocol(const PortWorker::Team& workers, const SocketPort& port, Handshaker& handshaker,
+                 std::atomic<uint64_t>& last_id, size_t listener)
+      : workers_(workers), port_(port), handshaker_(handshaker), last_id_(last_id), listener_(listener) {}
 
   bool ServesHalfClosed() const override { return port_.tls == nullptr; }
 
@@ -23,12 +24,14 @@ class SocketProtocol final : public PortProtocol {
     const uint64_t id = ++last_id_;
     PortWorker* const worker = workers_[id % workers_.size()].get();
     OpenSocket socket{std::move(accepted.connection)};
-    if (port_.tls == nullptr) return worker->Adopt(id, std::move(socket));
+    if (port_.tls == nullptr) return worker->Adopt(id, listener_, std::move(socket));
     absl::StatusOr<TlsSession> tls = port_.tls->Accept();
     if (!tls.ok()) return;
     socket.tls = *std::move(tls);
     handshaker_.Open(std::move(socket), {}, std::chrono::milliseconds(kHandshakeTimeoutMs),
-                     [worker, id](absl::StatusOr<OpenSocket> opened) { worker->Adopt(id, std::move(opened)); });
+                     [worker, id, listener = listener_](absl::StatusOr<OpenSocket> opened) {
+                       worker->Adopt(id, listener, std::move(opened));
+                     });
   }
 
   // Clients compare the whole text, so the reason is only in the log.
@@ -41,13 +44,15 @@ class SocketProtocol final : public PortProtocol {
   const PortWorker::Team& workers_;
   const SocketPort& port_;
   Handshaker& handshaker_;
-  uint64_t last_id_ = 0;
+  std::atomic<uint64_t>& last_id_;
+  const size_t listener_;
 };
 
 }  // namespace
 
 PortServer::PortServer(SocketPort port, std::unique_ptr<Listener> listener, const SocketThreads& threads)
-    : port_(std::move(port)), handshaker_(*threads.handshaker), listener_(std::move(listener)) {
+    : port_(std::move(port)), handshaker_(*threads.handshaker) {
+  Add(std::move(listener));
   for (LoopExecutor* loop : threads.shards) {
     workers_.push_back(std::make_unique<PortWorker>(port_, workers_, workers_.size(), *loop));
   }
@@ -57,11 +62,15 @@ PortServer::~PortServer() { Close(); }
 
 absl::Status PortServer::Start() {
   open_ = true;
-  return listener_->Start(std::make_unique<SocketProtocol>(workers_, port_, handshaker_));
+  for (size_t i = 0; i < listeners_.size(); ++i) {
+    HENGE_RETURN_IF_ERROR(
+        listeners_[i]->Start(std::make_unique<SocketProtocol>(workers_, port_, handshaker_, last_id_, i)));
+  }
+  return absl::OkStatus();
 }
 
 void PortServer::Close() {
-  listener_->Stop();
+  for (const auto& listener : listeners_) listener->Stop();
   if (!std::exchange(open_, false)) return;
   std::vector<std::future<void>> ends;
   ends.reserve(workers_.size());
@@ -69,6 +78,8 @@ void PortServer::Close() {
   for (const std::future<void>& end : ends) end.wait();
 }
 
-void PortServer::AddFigures(FigureList* sum) const { sum->Add(listener_->figures()); }
+void PortServer::AddFigures(FigureList* sum) const {
+  for (const auto& listener : listeners_) sum->Add(listener->figures());
+}
 
 }  // namespace henge

@@ -1,10 +1,11 @@
-// A port of a node with a protocol over plain sockets: it deals the connections of a Listener among the loops of the
+// A port of a node with a protocol over plain sockets: it deals the connections of its Listeners among the loops of the
 // shards.
 //
 // Owned by the process's set-up code, whose thread calls all methods. It is made before the node's loops start, closed
 // while they run, and destroyed after they and the Handshaker have stopped.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <vector>
 
@@ -23,6 +24,8 @@ class PortServer {
   PortServer(const PortServer&) = delete;
   PortServer& operator=(const PortServer&) = delete;
 
+  // A further address of the same port. Before Start().
+  void Add(std::unique_ptr<Listener> listener) { listeners_.push_back(std::move(listener)); }
   absl::Status Start();
   // For after Node::Drain(): sends the replies that wait, for a moment, and closes all connections. Idempotent.
   void Close();
@@ -34,7 +37,8 @@ class PortServer {
   Handshaker& handshaker_;
   bool open_ = false;
   std::vector<std::unique_ptr<PortWorker>> workers_;
-  const std::unique_ptr<Listener> listener_;
+  std::atomic<uint64_t> last_id_ = 0;  // of the connections; each listener has a thread
+  std::vector<std::unique_ptr<Listener>> listeners_;
 };
 
 }  // namespace henge

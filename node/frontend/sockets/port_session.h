@@ -49,6 +49,7 @@ struct ConnectionFacts {
   std::string remote;  // HOST:PORT
   std::string local;
   MonotonicTime opened_at;
+  size_t listener = 0;  // of the port, by the order in which they were added
 };
 
 // The metrics of one thread. Each protocol has them under names of its own.

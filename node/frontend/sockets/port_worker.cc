@@ -42,18 +42,18 @@ void PortWorker::EndAll() {
   finished_.set_value();
 }
 
-void PortWorker::Adopt(uint64_t id, absl::StatusOr<OpenSocket> socket) {
-  loop_.Post([this, id, socket = std::move(socket)]() mutable {
+void PortWorker::Adopt(uint64_t id, size_t listener, absl::StatusOr<OpenSocket> socket) {
+  loop_.Post([this, id, listener, socket = std::move(socket)]() mutable {
     if (state_ != State::kOpen) return;
     ++figures_.accepted;
     if (absl::IsUnauthenticated(socket.status())) ++figures_.broken;
-    if (socket.ok()) Add(id, *std::move(socket));
+    if (socket.ok()) Add(id, listener, *std::move(socket));
   });
 }
 
-void PortWorker::Add(uint64_t id, OpenSocket socket) {
+void PortWorker::Add(uint64_t id, size_t listener, OpenSocket socket) {
   Slot& slot = slots_[id];
-  slot.connection = std::make_unique<PortConnection>(port_, *this, index_, id, std::move(socket));
+  slot.connection = std::make_unique<PortConnection>(port_, *this, index_, id, listener, std::move(socket));
   SocketWatcher& watcher = *this;
   slot.watch = std::make_unique<SocketWatch>(loop_.poller(), slot.connection->descriptor(), watcher, id);
   figures_.connections = slots_.size();

@@ -29,7 +29,7 @@ class PortWorker final : public SessionHost, private SocketWatcher {
   PortWorker(SocketPort& port, const Team& team, size_t index, LoopExecutor& loop);
 
   // An error is that of a handshake, and is only counted. Any thread.
-  void Adopt(uint64_t id, absl::StatusOr<OpenSocket> socket);
+  void Adopt(uint64_t id, size_t listener, absl::StatusOr<OpenSocket> socket);
   // Ends each connection after its replies, or else at `deadline`. The result is then ready. Once; any thread.
   std::future<void> Finish(MonotonicTime deadline);
 
@@ -50,7 +50,7 @@ class PortWorker final : public SessionHost, private SocketWatcher {
   using OfSessions = std::vector<std::pair<uint64_t, Item>>;
 
   void OnReady(uint64_t id, uint32_t events) override;
-  void Add(uint64_t id, OpenSocket socket);
+  void Add(uint64_t id, size_t listener, OpenSocket socket);
   void Remove(uint64_t id);
   void SweepLater();
   void EndAll();

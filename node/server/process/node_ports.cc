@@ -33,10 +33,12 @@ absl::StatusOr<NodePorts> BindNodePorts(const NodePortParts& parts, NodeConfig* 
     config->resp_listen = resp->address;
     ports.resp = std::make_unique<Listener>(*std::move(resp), limits, parts.clock, parts.tracer, on_broken);
   }
-  if (!config->memcached_listen.empty()) {
-    HENGE_ASSIGN_OR_RETURN(BoundAddress memcached, parts.own_name.Listen(config->memcached_listen, BindAddress));
-    config->memcached_listen = memcached.address;
-    ports.memcached = std::make_unique<Listener>(std::move(memcached), limits, parts.clock, parts.tracer, on_broken);
+  for (const auto& [address, port] : {std::pair(&config->resp_cluster_listen, &ports.resp_cluster),
+                                      std::pair(&config->memcached_listen, &ports.memcached)}) {
+    if (address->empty()) continue;
+    HENGE_ASSIGN_OR_RETURN(BoundAddress bound, parts.own_name.Listen(*address, BindAddress));
+    *address = bound.address;
+    *port = std::make_unique<Listener>(std::move(bound), limits, parts.clock, parts.tracer, on_broken);
   }
   const ListenerLimits for_peers = LimitsForPeers(files.peer_bound, /*encrypted=*/!config->peer_tls.empty());
   ports.peer = std::make_unique<Listener>(std::move(peers), for_peers, parts.clock, parts.tracer, on_broken);

@@ -300,6 +300,7 @@ void NodeProcess::Impl::MakeServers() {
     options.signs = {.connected = [this](MemberId member) { return hub_->IsConnected(member); },
                      .service = [this] { return signals_.service(); }};
     resp_ = std::make_unique<RespServer>(std::move(options), std::move(ports_.resp), *node_, clock_, unread_, threads_);
+    if (ports_.resp_cluster != nullptr) resp_->AddClusterPort(std::move(ports_.resp_cluster));
   }
   if (ports_.memcached != nullptr) {
     const MemcachedOptions options{config_.memcached_bucket, config_.network_memory_bytes_max,
@@ -472,6 +473,8 @@ absl::StatusOr<std::unique_ptr<NodeProcess>> NodeProcess::Start(const NodeConfig
 const std::string& NodeProcess::client_listen() const { return impl_->config().client_listen; }
 const std::string& NodeProcess::peer_listen() const { return impl_->config().peer_listen; }
 const std::string& NodeProcess::resp_listen() const { return impl_->config().resp_listen; }
+
+const std::string& NodeProcess::resp_cluster_listen() const { return impl_->config().resp_cluster_listen; }
 const std::string& NodeProcess::memcached_listen() const { return impl_->config().memcached_listen; }
 std::string NodeProcess::client_address() const { return ReachableAddress(client_listen()); }
 std::string NodeProcess::peer_address() const { return ReachableAddress(peer_listen()); }

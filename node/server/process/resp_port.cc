@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
 #include "platform/net/host_port.h"
 #include "platform/runtime/os_random.h"
@@ -14,14 +15,14 @@ namespace {
 constexpr char kUsualRespListen[] = "127.0.0.1:6379";
 constexpr char kSpareRespListen[] = "127.0.0.1:0";
 
-std::string AdvertisedRespAddress(const NodeConfig& config) {
-  if (!config.resp_advertise.empty()) return config.resp_advertise;
+std::string AdvertisedRespAddress(const NodeConfig& config, const std::string& listen, const std::string& advertise) {
+  if (listen.empty() || !advertise.empty()) return advertise;
   std::string for_clients = config.client_advertise;
   for (const InitialMember& member : config.members) {
     if (member.name == config.name) for_clients = member.client_address;
   }
-  const HostPort listens = SplitHostPort(config.resp_listen);
-  if (for_clients.empty() || !IsWildcardHost(listens.host)) return ReachableAddress(config.resp_listen);
+  const HostPort listens = SplitHostPort(listen);
+  if (for_clients.empty() || !IsWildcardHost(listens.host)) return ReachableAddress(listen);
   return JoinHostPort(SplitHostPort(for_clients).host, listens.port);
 }
 
@@ -41,7 +42,10 @@ RespOptions RespOptionsOf(const NodeConfig& config, int connections_max, const T
   OsRandom random;
   std::string run_id;
   for (int i = 0; i < 5; ++i) absl::StrAppend(&run_id, absl::Hex(random.Next64() >> 32, absl::kZeroPad8));
-  return {.address = AdvertisedRespAddress(config),
+  return {.endpoint = {AdvertisedRespAddress(config, config.resp_listen, config.resp_advertise),
+                       AdvertisedRespAddress(config, config.resp_cluster_listen, config.resp_cluster_advertise),
+                       config.resp_cluster_outside},
+          .sentinel_names = absl::StrSplit(config.resp_sentinel_names, absl::ByAnyChar(", "), absl::SkipEmpty()),
           .run_id = std::move(run_id),
           .connections_max = connections_max,
           .input_bytes_max = config.network_memory_bytes_max,

@@ -172,6 +172,7 @@ void KeepPorts(const NodeProcess& process, NodeConfig* config) {
   config->client_listen = process.client_listen();
   config->peer_listen = process.peer_listen();
   config->resp_listen = process.resp_listen();
+  config->resp_cluster_listen = process.resp_cluster_listen();
   config->memcached_listen = process.memcached_listen();
 }
 

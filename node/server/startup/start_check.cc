@@ -39,6 +39,7 @@ absl::Status CheckPortsDiffer(const NodeConfig& config) {
                                                     {"client_listen", SplitHostPort(config.client_listen)},
                                                     {"peer_listen", SplitHostPort(config.peer_listen)},
                                                     {"resp_listen", SplitHostPort(config.resp_listen)},
+                                                    {"resp_cluster_listen", SplitHostPort(config.resp_cluster_listen)},
                                                     {"memcached_listen", SplitHostPort(config.memcached_listen)}};
   for (size_t i = 0; i < std::size(ports); ++i) {
     const auto& [name, one] = ports[i];
@@ -71,7 +72,7 @@ std::vector<absl::Status> CheckSurroundings(const NodeConfig& config, const Hold
   errors.push_back(IsExposed(config, log).status());
   errors.push_back(ShareFiles(RaiseFileLimit(), config.members.size(), ShardCount(config)).status());
   for (const std::string* address : {&config.admin_listen, &config.client_listen, &config.peer_listen,
-                                     &config.resp_listen, &config.memcached_listen}) {
+                                     &config.resp_listen, &config.resp_cluster_listen, &config.memcached_listen}) {
     if (!address->empty()) errors.push_back(CheckPort(*address, holds_port, log));
   }
   errors.push_back(CheckPortsDiffer(config));

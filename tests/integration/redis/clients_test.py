@@ -7,6 +7,7 @@ They need Node.js 20, Go 1.24, Java 17 and Maven.
 
 import shutil
 import socket
+import subprocess
 import sys
 import unittest
 import urllib.request
@@ -117,6 +118,27 @@ class ClusterTest(PlainTest):
         nodes = [cls.enterClassContext(Connection(port)) for port in cls.nodes.resp_ports]
         cls.nodes.await_that("the bucket", lambda: all(b"cluster_enabled:1" in node.call("INFO") for node in nodes),
                              TIMEOUT_S)
+
+
+class SentinelTest(unittest.TestCase):
+    def test_clients_move_on_when_their_node_dies(self):
+        programs = {"python": [PYTHON, "sentinel.py"], "node": ["node", "sentinel.mjs"],
+                    "go": ["env", "CGO_ENABLED=0", "go", "run", "-mod=mod", "-gcflags=all=-N -l -dwarf=false",
+                           "./sentinel"]}
+        nodes = self.enterContext(three_nodes())
+        for language, program in programs.items():
+            ports = nodes.resp_ports
+            with self.subTest(language), subprocess.Popen([*program, *map(str, ports)], cwd=FOLDER / language,
+                                                          stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                                          text=True) as client:
+                self.assertEqual(client.stdout.readline(), "connected\n")
+                with Connection(ports[0]) as sentinel:
+                    address = sentinel.call("SENTINEL", "get-master-addr-by-name", "mymaster")
+                master = ports.index(int(address.split()[-1]))
+                nodes.kill(master)
+                client.communicate("\n", timeout=TIMEOUT_S)
+                nodes.bring_back(master)
+                self.assertEqual(client.returncode, 0)
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 
 import random
 import socket
+import struct
 import sys
 import unittest
 from pathlib import Path
@@ -30,6 +31,43 @@ def random_command(draw):
         f"ma {key} J5 {some('v', 'N0', 'D2')}", "ms YQ== 1 b k\r\n1"])
 
 
+# Each is sent after the key k was set to 1.
+ODD_COMMANDS = [
+    "delete k 5", "delete", "touch k x", "touch k", "gat x k", "gat 5", "set k 0 0 -1", "set k +1 +0 +1\r\nx\r\nget k",
+    "set k 0 0 1 other\r\nx", "incr k +1", "incr k -1", "incr k", "stats sizes", "stats reset", "stats extstore",
+    "stats other", "flush_all x", "flush_all -1", "flush_all 00", "verbosity", "verbosity x", "mn x",
+    "get", "mg", "mg k zz", "ms k", "ms k x", "mg k Tx", "ms k 1 MX\r\nx", "GET k", "",
+    *(f"set k 0 0 {len(value)}\r\n{value}\r\nincr k 1" for value in (" 5 ", "99 ", "+05", "5 x", "5x", "", "-5"))]
+
+
+def random_packet(draw):
+    """Again no number becomes shorter. A cas is absent or wrong."""
+    key, value = draw.choice([b"a", b"b", b"c \r\n"]), draw.choice([b"7", b"41", b"text", b""])
+    life, cas = struct.pack(">I", draw.choice([0, 1000])), draw.choice([0, 0, 2**63])
+    counter = struct.pack(">Q", 5) + draw.choice([life, b"\xff" * 4])
+    opcodes, extras, key, value, cas = draw.choice([
+        ((0x00, 0x09, 0x0c, 0x0d), b"", key, b"", 0), ((0x1c, 0x1d, 0x1e, 0x23, 0x24), life, key, b"", 0),
+        ((0x01, 0x02, 0x03, 0x11, 0x12, 0x13), draw.randbytes(4) + life, key, value, cas),
+        ((0x0e, 0x0f, 0x19, 0x1a), b"", key, value, cas), ((0x04, 0x14), b"", key, b"", cas),
+        ((0x05, 0x15), struct.pack(">Q", 3) + counter, key, b"", cas),
+        ((0x06, 0x16), bytes(8) + counter, key, b"", cas),
+        ((0x0a, 0x55, 0x20), b"", b"", b"", 0)])
+    body = extras + key + value
+    return struct.pack(">BBHB3xI4sQ", 0x80, draw.choice(opcodes), len(key), len(extras), len(body), draw.randbytes(4),
+                       cas) + body
+
+
+def binary_dialogue(port, packets):
+    """The replies after a flush. Of each cas only its presence counts."""
+    flush, end = (struct.pack(">BB22x", 0x80, opcode) for opcode in (0x18, 0x17))
+    with socket.create_connection(("127.0.0.1", port), TIMEOUT_S) as link, link.makefile("rb") as stream:
+        link.sendall(flush + b"".join(packets) + end)
+        replies = []
+        while header := stream.read(24):
+            replies.append((header[:16], any(header[16:]), stream.read(int.from_bytes(header[8:12]))))
+        return replies
+
+
 def dialogue(port, commands):
     with socket.create_connection(("127.0.0.1", port), TIMEOUT_S) as link, link.makefile("rb") as replies:
         link.sendall("".join(f"{command}\r\nmn\r\n" for command in commands).encode() + b"quit\r\n")
@@ -45,7 +83,8 @@ class MemcachedTest(unittest.TestCase):
 
     def test_memccapable(self):
         program = processes.need_program("memccapable", "libmemcached-tools")
-        self.assertIn("All tests passed", run(program, "-a", "-h", "127.0.0.1", "-p", self.port, "-t", 30))
+        for protocol in ("-a", "-b"):
+            self.assertIn("All tests passed", run(program, protocol, "-h", "127.0.0.1", "-p", self.port, "-t", 30))
 
     def test_python_clients(self):
         python = Path(BUILD, "cache-clients/bin/python")
@@ -56,11 +95,24 @@ class MemcachedTest(unittest.TestCase):
     def test_replies_equal_those_of_memcached(self):
         draw = random.Random(1)
         with processes.scratch_folder("henge-memcached") as folder, MemcachedServer(folder, BUILD, 64) as theirs:
+            dialogue(self.port, ["flush_all"])
             for _ in range(10):
                 commands = [random_command(draw) for _ in range(500)]
                 wanted, got = dialogue(theirs.port, commands), dialogue(self.port, commands)
                 for i, pair in enumerate(zip(got, wanted, strict=True)):
                     self.assertEqual(*pair, commands[max(0, i - 8):i + 1])
+            for command in ODD_COMMANDS:
+                commands = ["set k 0 0 1\r\n1", command]
+                self.assertEqual(dialogue(self.port, commands), dialogue(theirs.port, commands), command)
+
+    def test_binary_replies_equal_those_of_memcached(self):
+        draw = random.Random(1)
+        with processes.scratch_folder("henge-memcached") as folder, MemcachedServer(folder, BUILD, 64) as theirs:
+            packets = [random_packet(draw) for _ in range(3000)]
+            asked = {packet[12:16]: packet for packet in packets}
+            wanted, got = binary_dialogue(theirs.port, packets), binary_dialogue(self.port, packets)
+            for pair in zip(got, wanted, strict=True):
+                self.assertEqual(*pair, [asked[header[12:]] for header, _, _ in pair])
 
 
 if __name__ == "__main__":

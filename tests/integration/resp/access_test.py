@@ -137,6 +137,16 @@ class RoleTest(EncryptedTest):
         self.assertEqual(self.login("ops")("SCRIPT", "FLUSH"), "+OK")
         self.assert_audited(decision="allowed", principal="ops", request="script|flush")
 
+    def test_only_an_administrator_sees_the_commands_of_others(self):
+        ops, writer, reader = self.login("ops"), self.login("writer"), self.login("reader")
+        self.addCleanup(ops, "CONFIG", "SET", "slowlog-log-slower-than", 10000)
+        ops("CONFIG", "SET", "slowlog-log-slower-than", 0)
+        writer("SET", "card", "4111")
+        self.assertEqual(["4111" in str(client("SLOWLOG", "GET", -1)) for client in (ops, writer, reader)],
+                         [True, True, False])
+        for reply in writer.lines("MONITOR", "SLOWLOG RESET"):
+            self.assertRegex(reply, "^-NOPERM")
+
     def test_neither_script_nor_transaction_reaches_a_database_without_the_role(self):
         ops, writer = self.login("ops"), self.login("writer")
         self.assertEqual(ops.lines("SELECT 1", "SET private x"), ["+OK", "+OK"])

@@ -74,7 +74,7 @@ class CommandTest(PortTest):
         self.assertEqual([client.read()[2] for client in clients], ["brief"] * 3)
 
     def test_what_is_not_supported_is_an_error(self):
-        for reply in self.connect().lines("CONFIG SET maxmemory 1", "CONFIG SET dir x", "CLIENT PAUSE 1", "MONITOR",
+        for reply in self.connect().lines("CONFIG SET maxmemory 1", "CONFIG SET dir x", "CLIENT PAUSE 1", "SAVE",
                                           "FUNCTION LOAD x", "ACL SETUSER x", "CLUSTER FAILOVER", "AUTH x"):
             self.assertRegex(reply, "^-ERR")
 

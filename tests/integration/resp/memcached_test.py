@@ -4,6 +4,7 @@ import collections
 import contextlib
 import hashlib
 import json
+import struct
 import subprocess
 import unittest
 import urllib.error
@@ -12,6 +13,21 @@ import urllib.request
 from wire import HENGED, TIMEOUT_S, Client, PortTest
 
 CREATE = "create memcached --kind cache --max-memory 8MiB --redis-db 0"
+GET, SET, QUIT, NOOP, LOGIN = 0x00, 0x01, 0x07, 0x0a, 0x21
+
+
+def packet(opcode, key=b"", value=b"", extras=b""):
+    body = extras + key + value
+    return struct.pack(">BBHB3xI12x", 0x80, opcode, len(key), len(extras), len(body)) + body
+
+
+def statuses(replies):
+    found = []
+    while replies:
+        status, size = struct.unpack_from(">HI", replies, 6)
+        found.append(status)
+        replies = replies[24 + size:]
+    return found
 
 
 class MemcachedClient(Client):
@@ -76,11 +92,29 @@ class ProtocolTest(MemcachedPortTest):
                       ["cas k 0 0 9", "flush_all"], ["flush_all 10"], ["gat x k"], ["mg k T" + "9" * 30],
                       ["append k 0 0 1048576", "x" * (1 << 20)], ["add k 0 0 2000000", "x" * 2_000_000]):
             self.assertRegex("\n".join(client(*lines)), r"\A(CLIENT_|SERVER_)?ERROR.*\Z", lines[0])
-        for text in b"set k 0 0 1\r\ntoo long\r\n", b"x" * 9000, b"\x80\x0b" + bytes(22), b"POST / HTTP/1.1\r\n":
+        for text in b"set k 0 0 1\r\ntoo long\r\n", b"x" * 9000, b"POST / HTTP/1.1\r\n":
             other = self.memcached()
             other.send(text + b"flush_all\r\n")
             self.assertRegex(other.rest(), rb"\A(CLIENT_)?ERROR.*\r\n\Z")
         self.assertEqual(client("incr k 1 noreply", "get k"), ["VALUE k 0 4", "kept", "END"])
+
+    def test_a_wrong_packet_gets_an_error_and_ends_only_its_connection(self):
+        for wrong in (packet(GET), packet(GET, b"k" * 251), packet(GET, b"k", b"value"), packet(SET, b"k"),
+                      packet(GET, b"k")[:8] + bytes(16), b"\x81" + packet(NOOP)[1:]):
+            client = self.memcached()
+            client.send(packet(NOOP) + wrong + packet(NOOP))
+            self.assertEqual(statuses(client.rest()), [0, 4], wrong)
+        client, flags = self.memcached(), bytes(8)
+        client.send(packet(SET, b"big", b"1", flags) + packet(0x55, b"k", b"value") +
+                    packet(SET, b"big", bytes(2 << 20), flags) + packet(GET, b"big") + packet(QUIT))
+        self.assertEqual(statuses(client.rest()), [0, 0x81, 3, 1, 0])
+
+    def test_stats_count_from_their_reset(self):
+        client = self.memcached()
+        client("set k 0 0 1", "1", *["get k"] * 3)
+        self.assertEqual(client("stats reset"), ["RESET"])
+        self.assertIn("STAT get_hits 0", client("stats"))
+        self.assertGreaterEqual(sum(self.nodes.figure(i, "henge_cache_hits_total") for i in range(self.nodes.size)), 3)
 
     def test_it_listens_beyond_this_machine_only_with_tls(self):
         done = subprocess.run([HENGED, "--data-dir", self.new_folder(), "--memcached-listen", "0.0.0.0:0",
@@ -126,6 +160,15 @@ class AccessTest(MemcachedPortTest):
                     *reader("delete secret", "flush_all", "gat -1 secret"), *self.as_user("other")("get secret")]
         self.assertEqual([line.split()[0] for line in refusals], ["CLIENT_ERROR"] * 8)
         self.assertEqual(reader("mg secret v", "mg absent N30"), ["VA 1", "v", "EN"])
+
+        for user, wanted in ((b"ops", [0x20, 0, 0, 0, 0]), (b"reader", [0x20, 0, 0, 0x20, 0]),
+                             (b"nobody", [0x20, 0x20, 0x20, 0x20, 0])):
+            client = self.memcached()
+            client.send(packet(GET, b"secret"))
+            first = client.socket.recv(1000)
+            client.send(packet(LOGIN, b"PLAIN", b"\0%s\0%s" % (user, user)) + packet(GET, b"secret") +
+                        packet(SET, b"k", b"v", bytes(8)) + packet(QUIT))
+            self.assertEqual(statuses(first + client.rest()), wanted, user)
 
         def is_hot():
             reader(*["mg secret"] * 50)

@@ -95,6 +95,9 @@ absl::Status LocalCluster::AddNode() {
   for (std::string* address : {&node.client_address, &node.peer_address, &node.resp_address, &node.admin_address}) {
     HENGE_ASSIGN_OR_RETURN(*address, sandbox_.ReserveAddress());
   }
+  if (options_.resp_cluster_ports) {
+    HENGE_ASSIGN_OR_RETURN(node.resp_cluster_address, sandbox_.ReserveAddress());
+  }
   if (options_.tls) HENGE_RETURN_IF_ERROR(CertifyNode(sandbox_.directory(), node.name, "127.0.0.1"));
   if (options_.machine_faults) HENGE_RETURN_IF_ERROR(SetMachineFaults(number, {}));
   std::lock_guard lock(mutex_);
@@ -114,6 +117,7 @@ std::vector<std::string> LocalCluster::ArgumentsOf(int number, int ready_fd) con
                                         absl::StrCat("--admin-listen=", node.admin_address),
                                         absl::StrCat("--ready-fd=", ready_fd),
                                         "--log-format=text"};
+  if (options_.resp_cluster_ports) arguments.push_back("--resp-cluster-listen=" + node.resp_cluster_address);
   const auto list = [&arguments](const char* flag, const Nodes& nodes, auto entry) {
     arguments.push_back(flag + absl::StrJoin(nodes, ",", [&entry](std::string* out, int i) { *out += entry(i); }));
   };

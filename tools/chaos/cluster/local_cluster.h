@@ -21,6 +21,7 @@ struct LocalNode {
   std::string client_address;
   std::string peer_address;
   std::string resp_address;
+  std::string resp_cluster_address;  // empty without such a port
   std::string admin_address;
 };
 
@@ -32,6 +33,7 @@ struct LocalClusterOptions {
   bool machine_faults = false;          // the nodes load libhenge-faults.so
   bool tls = false;
   bool usual_resp_port = false;  // n1 takes 6379 if it is free
+  bool resp_cluster_ports = false;
   std::vector<std::string> node_flags;
 };
 

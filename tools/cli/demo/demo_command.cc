@@ -43,6 +43,7 @@ void PrintCluster(Context& context, chaos::LocalCluster& cluster, const std::str
                                {"pid", sandbox.pid(node.name)},
                                {"log", sandbox.PathOf(node.name + ".log")},
                                {"resp_address", node.resp_address},
+                               {"resp_cluster_address", node.resp_cluster_address},
                                {"admin_address", node.admin_address}});
     }
     context.out() << PrettyJson(json) << '\n' << std::flush;
@@ -105,7 +106,8 @@ ExitCode Demo(Context& context, const DemoFlags& flags) {
                                .nodes = flags.nodes,
                                .prefix = kDemoPrefix,
                                .proxies = !flags.no_chaos,
-                               .usual_resp_port = true});
+                               .usual_resp_port = true,
+                               .resp_cluster_ports = true});
   const OnInterrupt removal([&cluster] { cluster.sandbox().Remove(); });
   const absl::Status started = cluster.Start();
   if (cluster.sandbox().removed()) return ExitCode::kError;

@@ -275,6 +275,7 @@ void CheckDiagnosed(const ExaminedCluster& cluster, const Remedy& remedy, std::v
     CheckMemory(member, diagnosis, findings);
     CheckDisk(member, diagnosis, remedy, findings);
     CheckCertificates(member, diagnosis, cluster.now, findings);
+    CheckClusterClients(member, diagnosis, findings);
     CheckRestart(member, diagnosis, remedy, findings);
     if (std::chrono::abs(diagnosis.clock_ahead) > diagnosis.round_trip) leads.push_back(diagnosis.clock_ahead);
   }

@@ -129,6 +129,15 @@ void CheckCertificates(const MemberAnswer& member, const NodeDiagnosis& diagnosi
   }
 }
 
+void CheckClusterClients(const MemberAnswer& member, const NodeDiagnosis& diagnosis, std::vector<Finding>* findings) {
+  if (member.status->figure("henge_resp_plain_slot_maps_total") == 0) return;
+  if (!SettingOf(diagnosis, "resp_cluster_listen").empty()) return;
+  findings->push_back({Urgency::kWarning, member.member->name,
+                       "a client of Redis Cluster has asked it for the slots. Such a client adds up the answers of all "
+                       "nodes, so SCAN, KEYS, DBSIZE and key events show each key several times",
+                       "give each member resp_cluster_listen, and restart them one after the other"});
+}
+
 void CheckRestart(const MemberAnswer& member, const NodeDiagnosis& diagnosis, const Remedy& remedy,
                   std::vector<Finding>* findings) {
   const std::string& name = member.member->name;

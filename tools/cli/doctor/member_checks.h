@@ -24,6 +24,8 @@ void CheckDisk(const MemberAnswer& member, const NodeDiagnosis& diagnosis, const
                std::vector<Finding>* findings);
 void CheckCertificates(const MemberAnswer& member, const NodeDiagnosis& diagnosis,
                        std::chrono::system_clock::time_point now, std::vector<Finding>* findings);
+// Whether clients of Redis Cluster were sent to ports that each answer for all keys.
+void CheckClusterClients(const MemberAnswer& member, const NodeDiagnosis& diagnosis, std::vector<Finding>* findings);
 // Whether the member could start again, and whether its settings say what the cluster does.
 void CheckRestart(const MemberAnswer& member, const NodeDiagnosis& diagnosis, const Remedy& remedy,
                   std::vector<Finding>* findings);
