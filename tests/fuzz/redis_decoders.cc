@@ -4,6 +4,7 @@
 #include "commands/command_runner.h"
 #include "core/base/check.h"
 #include "core/model/messages/resp_value.h"
+#include "core/model/rdb/rdb_format.h"
 #include "node/frontend/memcached/memcached_parser.h"
 #include "node/frontend/resp/request_parser.h"
 #include "tests/fuzz/decoders.h"
@@ -69,6 +70,58 @@ bool AnswersInAnyPieces(std::string_view bytes) {
   return !replies.empty() && replies.find("ERROR") == std::string::npos;
 }
 
+// No mutation would get past the checksum, so it is added here.
+std::string PayloadOfValue(std::string_view value, int version) {
+  std::string payload(value);
+  AppendLittleEndian(version, 2, &payload);
+  AppendLittleEndian(RdbChecksum(0, payload), 8, &payload);
+  return payload;
+}
+
+// What RESTORE has taken can be dumped, and restored again.
+bool Restores(std::string_view value) {
+  MemoryKeyspace keys;
+  CommandRunner runner;
+  const auto call = [&](const CommandWords& words) {
+    std::string reply;
+    runner.Run(words, keys, RespVersion::kTwo, &reply);
+    return ParseRespValue(reply).value_or(RespValue()).text;
+  };
+  const int version = value.size() % 2 == 0 ? kRdbVersionOfRedis7 : kRdbVersionOfValkey9;
+  if (call({"RESTORE", "a", "0", PayloadOfValue(value, version)}) != "OK" || keys.aborted()) return false;
+  const std::string again = call({"RESTORE", "b", "0", call({"DUMP", "a"})});
+  HENGE_CHECK(again == "OK" || keys.aborted());
+  return true;
+}
+
+std::vector<std::string> SamplesOfValues() {
+  using namespace std::string_literals;  // NOLINT(google-build-using-namespace): for literals with zero bytes
+  // A compressed string, an intset, a hash as a ziplist, and a sorted set and a list as listpacks.
+  std::vector<std::string> samples = {"\0\xc3\5\x0a\0a\xe0\0\0"s, "\x0b\x0c\2\0\0\0\2\0\0\0\1\0\xff\xff"s,
+                                      "\x0d\x10\x10\0\0\0\x0d\0\0\0\2\0\0\1k\3\xf2\xff"s,
+                                      "\x11\x0c\x0c\0\0\0\2\0\x81m\2\7\1\xff"s,
+                                      "\x12\1\2\x0c\x0c\0\0\0\2\0\x81m\2\7\1\xff"s};
+  MemoryKeyspace keys;
+  CommandRunner runner;
+  std::string reply;
+  for (const CommandWords& words :
+       CommandsIn("XADD x 1 f a\nXADD x 2 g b\nXGROUP CREATE x g 0\nXREADGROUP GROUP g c STREAMS x >\nDUMP x\n", 1)) {
+    reply.clear();
+    runner.Run(words, keys, RespVersion::kTwo, &reply);
+  }
+  const std::string payload = ParseRespValue(reply).value_or(RespValue()).text;
+  samples.push_back(payload.substr(0, payload.size() - PayloadOfValue("", 0).size()));
+  return samples;
+}
+
+std::string SamplePacket(char opcode, const std::string& extras, const std::string& key, const std::string& value) {
+  std::string packet = {'\x80', opcode};
+  AppendBigEndian(key.size(), 2, &packet);
+  AppendBigEndian(extras.size() << 24, 4, &packet);
+  AppendBigEndian(extras.size() + key.size() + value.size(), 4, &packet);
+  return packet + std::string(12, '\0') + extras + key + value;
+}
+
 // The script gets the bytes before the first line break, and those after it.
 Decoder ScriptDecoder(const char* name, const char* script, const char* sample) {
   return {"commands", name, {sample}, [script](std::string_view bytes) {
@@ -105,6 +158,13 @@ void AddRedisDecoders(std::vector<Decoder>* all) {
         "cas k 0 -1 1 5\r\nx\r\ntouch k 2592001\r\nverbosity 1\r\nstats items\r\nquit\r\n",
         "mg aw== b k v c t N30 R5 Ox\r\nms k 1 C0 I F3 T9 MS q\r\n1\r\nmd k I T3\r\nma k N0 J1 D2 M- v\r\nme k\r\n"},
        AnswersInAnyPieces});
+  all->push_back(
+      {"memcached",
+       "memcached-binary",
+       {SamplePacket(1, std::string(8, '\0'), "k", "7") + SamplePacket(5, std::string(20, '\1'), "k", "") +
+        SamplePacket(0x0d, "", "k", "") + SamplePacket(0x0e, "", "k", "x") + SamplePacket(0x10, "", "items", "")},
+       AnswersInAnyPieces});
+  all->push_back({"rdb", "rdb-value", SamplesOfValues(), Restores});
   all->push_back(ScriptDecoder("msgpack", "return cmsgpack.pack(cmsgpack.unpack(ARGV[2]))",
                                "\n\x93\x01\xa1x\x81\xa1k\xcd\x01\x02"));
   all->push_back(ScriptDecoder("struct", "return {struct.unpack(ARGV[1], ARGV[2])}", ">!2Bc0i2f\n\x01xyzklmn"));

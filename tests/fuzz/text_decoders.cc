@@ -100,6 +100,11 @@ std::string SampleHistory(const std::string& model, const std::string& first, co
 void AddTextDecoders(std::vector<Decoder>* all) {
   for (const auto& [path, sample] : kImportSamples)
     all->push_back({"import", path, {sample}, std::bind_front(Imports, path)});
+  // An expiry, a string, a hash with an expiry of its field, a module's key, and no checksum.
+  constexpr char kDump[] =
+      "REDIS0012\xfa\1a\xc0\1\xfe\0\xfb\1\1\xfc\0\0\0\0\0\2\0\0\0\1k\1v"
+      "\x18\1h\0\0\0\0\0\2\0\0\1\1\1g\1v\7\1m\1\5\1x\0\xff\0\0\0\0\0\0\0\0";
+  all->push_back({"rdb", "a.rdb", {{kDump, sizeof(kDump) - 1}}, std::bind_front(Imports, "a.rdb")});
   all->push_back({"settings",
                   "config-file",
                   {"name = \"n1\"\njoin = [\"a:1\"]\n[store]\nblock_cache = \"1GiB\"\n"},

@@ -3,7 +3,7 @@
 # What all commands use, and what runs for each record of an import or an export.
 file(GLOB CLI_BASE_SOURCES CONFIGURE_DEPENDS output/*.cc common/*.cc formats/*.cc transfer/*.cc)
 henge_library(henge_cli_base PCH henge_cli_pch SOURCES ${CLI_BASE_SOURCES}
-  DEPS henge_client henge_model henge_process CLI11::CLI11 nlohmann_json::nlohmann_json absl::str_format absl::strings
+  DEPS henge_client henge_model henge_rdb henge_process CLI11::CLI11 nlohmann_json::nlohmann_json absl::str_format absl::strings
        absl::time
   PRIVATE_DEPS ZLIB::ZLIB PkgConfig::YAML ${HENGE_HIREDIS} ${HENGE_CSV} tomlplusplus::tomlplusplus)
 

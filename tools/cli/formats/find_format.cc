@@ -26,17 +26,11 @@ using HeadLines = std::vector<std::string_view>;
 constexpr size_t kHeadLinesMax = 200;
 constexpr size_t kNameBytesMax = 1024;  // of a setting, or of all columns
 constexpr std::string_view kWhiteSpace = " \t\r\n";
-constexpr std::pair<std::string_view, FileFormat> kExtensions[] = {{".jsonl", FileFormat::kJsonLines},
-                                                                   {".ndjson", FileFormat::kJsonLines},
-                                                                   {".json", FileFormat::kJson},
-                                                                   {".tsv", FileFormat::kTsv},
-                                                                   {".csv", FileFormat::kCsv},
-                                                                   {".yaml", FileFormat::kYaml},
-                                                                   {".yml", FileFormat::kYaml},
-                                                                   {".toml", FileFormat::kToml},
-                                                                   {".ini", FileFormat::kIni},
-                                                                   {".env", FileFormat::kEnv},
-                                                                   {".properties", FileFormat::kProperties}};
+constexpr std::pair<std::string_view, FileFormat> kExtensions[] = {
+    {".jsonl", FileFormat::kJsonLines}, {".ndjson", FileFormat::kJsonLines}, {".json", FileFormat::kJson},
+    {".tsv", FileFormat::kTsv},         {".csv", FileFormat::kCsv},          {".yaml", FileFormat::kYaml},
+    {".yml", FileFormat::kYaml},        {".toml", FileFormat::kToml},        {".ini", FileFormat::kIni},
+    {".env", FileFormat::kEnv},         {".rdb", FileFormat::kRdb},          {".properties", FileFormat::kProperties}};
 
 std::optional<FileFormat> FormatByName(const std::string& path) {
   std::string name = absl::AsciiStrToLower(std::filesystem::path(path).filename().string());
@@ -172,7 +166,6 @@ std::optional<absl::StatusOr<FileFormat>> FormatOfSettings(std::string_view head
 
 absl::Status NoKnownFormat(std::string_view head) {
   const char* what = AfterSpace(head).starts_with('<')           ? "this is XML or HTML"
-                     : head.starts_with("REDIS")                 ? "this is a dump of Redis"
                      : head.find('\0') != std::string_view::npos ? "this is not text"
                                                                  : "the format of this file is not known";
   return absl::FailedPreconditionError(absl::StrCat("line 1: ", what,
@@ -198,8 +191,11 @@ std::string_view FirstLine(TextInput& input) {
 absl::StatusOr<FileFormat> FindFormat(TextInput& input, const std::string& path, const ReadOptions& options) {
   if (!options.names_columns() && IsExportLine(FirstLine(input))) return FileFormat::kJsonLines;
   const std::string_view head = input.Peek(kHeadBytes);
+  if (BeginsAsRdb(head)) return FileFormat::kRdb;
   const HeadLines lines = LinesOfHead(head);
   if (lines.empty()) HENGE_RETURN_IF_ERROR(input.status());
+  // An empty dump is a copy that has failed.
+  if (FormatByName(path) == FileFormat::kRdb && lines.empty()) return FileFormat::kRdb;
   if (lines.empty()) return FileFormat::kJsonLines;
   if (IsExportCsvHeader(absl::StrSplit(std::string(lines[0].substr(0, kNameBytesMax)), ','))) return FileFormat::kCsv;
   if (lines[0].starts_with("```") && lines[0].find('\t') == std::string_view::npos) {
@@ -247,6 +243,8 @@ absl::Status ReadRecords(const Reading& reading) {
       return ReadYamlRecords(reading);
     case FileFormat::kToml:
       return ReadTomlRecords(reading);
+    case FileFormat::kRdb:
+      return ReadRdbRecords(reading);
     case FileFormat::kIni:
     case FileFormat::kEnv:
     case FileFormat::kProperties:

@@ -10,8 +10,8 @@
 namespace henge::cli {
 namespace {
 
-constexpr std::string_view kFormatNames[] = {"jsonl", "tsv",  "tsv-plain", "csv", "json", "consul",
-                                             "etcd",  "yaml", "toml",      "ini", "env",  "properties"};
+constexpr std::string_view kFormatNames[] = {"jsonl", "tsv",  "tsv-plain", "csv", "json",       "consul", "etcd",
+                                             "yaml",  "toml", "ini",       "env", "properties", "rdb"};
 constexpr size_t kCitedBytesMax = 40;
 
 }  // namespace
@@ -29,8 +29,7 @@ std::optional<FileFormat> FormatNamed(std::string_view name) {
 }
 
 const char* UnitOf(FileFormat format) {
-  const bool document =
-      (format >= FileFormat::kJson && format <= FileFormat::kToml) || format == FileFormat::kJsonRecords;
+  const bool document = (format >= FileFormat::kJson && format <= FileFormat::kToml) || format >= FileFormat::kRdb;
   return document ? "entry" : "line";
 }
 
@@ -48,6 +47,12 @@ std::vector<std::string> ReadNotes::Texts() const {
     texts.push_back(note.count == 0 ? note.text : absl::StrCat(note.count, " ", counted, " ", note.text));
   }
   return texts;
+}
+
+ImportRecord StartOfDatabase(int number) {
+  ImportRecord start;
+  start.bucket = BucketOptions{.name = absl::StrCat("database ", number), .kind = "typed", .redis_db = number};
+  return start;
 }
 
 ImportRecord PlainRecord(std::string key, std::string value) {

@@ -31,6 +31,7 @@ enum class FileFormat : uint8_t {
   kIni,
   kEnv,
   kProperties,
+  kRdb,
   kJsonRecords,  // as kJsonLines, but a record may have several lines, or other fields. It has no name of its own
 };
 
@@ -58,6 +59,7 @@ struct ReadOptions {
   std::optional<char> delimiter;
   std::optional<bool> header;
   std::optional<Nesting> nesting;
+  std::optional<int> redis_db;  // the only database of an RDB file that is read
 
   bool names_columns() const { return !key_column.empty() || !value_column.empty(); }
 };
@@ -98,7 +100,13 @@ absl::Status ReadJsonRecords(const Reading& reading);  // also those of Consul a
 absl::Status ReadYamlRecords(const Reading& reading);
 absl::Status ReadTomlRecords(const Reading& reading);
 absl::Status ReadSettingRecords(const Reading& reading);  // INI, env and properties
+// Before the keys of each database comes a record that names it as a bucket, with its number.
+absl::Status ReadRdbRecords(const Reading& reading);
 
+// Whether these first bytes are those of an RDB file.
+bool BeginsAsRdb(std::string_view head);
+
+ImportRecord StartOfDatabase(int number);
 ImportRecord PlainRecord(std::string key, std::string value);
 // FAILED_PRECONDITION: "line 3: WHY".
 absl::Status StopAtLine(uint64_t line, const std::string& why);

@@ -48,6 +48,22 @@ absl::StatusOr<uint32_t> KeyEventsToExport(Context& context) {
   return 0;
 }
 
+// The bucket of the flags, or else all Redis databases.
+absl::StatusOr<std::vector<BucketView>> BucketsOfRdb(Context& context, std::vector<BucketView> buckets) {
+  if (!context.flags().bucket_given) {
+    std::erase_if(buckets, [](const BucketView& bucket) { return !bucket.redis_db.has_value(); });
+    if (buckets.empty()) context.Say("no bucket is a Redis database: name a typed one with --bucket");
+    return buckets;
+  }
+  const std::string& name = context.flags().bucket;
+  std::erase_if(buckets, [&name](const BucketView& bucket) { return bucket.name != name; });
+  if (buckets.empty())
+    return absl::NotFoundError(absl::StrCat("there is no bucket '", name, "': see 'henge bucket list'"));
+  if (buckets.front().kind == "typed" || buckets.front().kind == "linearizable") return buckets;
+  return absl::InvalidArgumentError(absl::StrCat("an RDB file takes a typed or a linearizable bucket, and '", name,
+                                                 "' is neither: leave out --format rdb"));
+}
+
 // A walk over one bucket after the other. Adds up the results.
 WalkResult WalkBuckets(Context& context, Client& client, const WalkFlags& flags, const std::vector<BucketView>& buckets,
                        uint32_t key_events, ExportWriter& writer, const std::function<absl::Status()>& on_page) {
@@ -121,13 +137,14 @@ absl::Status PlaceBucket(Context& context, const BucketOptions& bucket, bool is_
 }  // namespace
 
 ExitCode ExportAllBuckets(Context& context, const std::string& file, const WalkFlags& flags, ExportForm form) {
-  if (context.flags().bucket != CommonFlags().bucket || flags.limit > 0 || !flags.cursor.empty()) {
+  if (!form.rdb && (context.flags().bucket != CommonFlags().bucket || flags.limit > 0 || !flags.cursor.empty())) {
     return context.UsageError("--all-buckets writes all records: leave out --bucket, --limit and --cursor");
   }
   const auto begun = std::chrono::steady_clock::now();
-  const auto buckets = ListBuckets(context.flags().endpoints, context.ForAdmin());
+  auto buckets = ListBuckets(context.flags().endpoints, context.ForAdmin());
+  if (buckets.ok() && form.rdb) buckets = BucketsOfRdb(context, *std::move(buckets));
   if (!buckets.ok()) return context.Fail(buckets.status());
-  const absl::StatusOr<uint32_t> key_events = KeyEventsToExport(context);
+  const absl::StatusOr<uint32_t> key_events = form.rdb ? 0 : KeyEventsToExport(context);
   if (!key_events.ok()) return context.Fail(key_events.status());
   auto client = context.Connect();
   if (!client.ok()) return context.Fail(client.status());
@@ -150,6 +167,7 @@ ExitCode ExportAllBuckets(Context& context, const std::string& file, const WalkF
     return FlushStandardOutput(context);
   };
   WalkResult result = WalkBuckets(context, *client, flags, *buckets, *key_events, writer, on_page);
+  if (result.status.ok()) writer.End();
   writer.Seal();
   if (output.has_value() && result.status.ok()) result.status = output->Publish();
   if (!result.status.ok()) {

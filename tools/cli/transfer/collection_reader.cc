@@ -61,33 +61,19 @@ std::string EntryIdAfter(const std::string& text) {
 
 absl::Status StrangeReply() { return absl::FailedPreconditionError("the server's reply is not that of Redis"); }
 
-// Gathers rows into parts.
+// Turns replies into rows.
 class PartBuilder {
  public:
-  PartBuilder(const std::string& key, const std::string& type, const PartSink& sink)
-      : key_bytes_(key.size()), sink_(sink), part_{.type = type} {}
+  PartBuilder(const std::string& key, const std::string& type, const PartSink& sink) : cutter_(key, type, sink) {}
 
   absl::Status Add(Section section, MemberRow row) {
     if (!NormalizeRow(section, &row).ok()) return StrangeReply();
-    size_t bytes = 0;
-    for (const std::string& word : row) bytes += word.size() + 1;
-    // An import names the key in a command for each row of a stream.
-    if (section >= kStreamEntries) bytes += key_bytes_;
-    const bool fits = rows_ < kPartRowsMax && bytes_ + bytes <= kPartBytesMax;
-    if (rows_ > 0 && !fits) {
-      part_.more = true;
-      HENGE_RETURN_IF_ERROR(sink_(std::exchange(part_, {.type = part_.type, .number = part_.number + 1})));
-      rows_ = bytes_ = 0;
-    }
-    ++rows_;
-    bytes_ += bytes;
-    part_.sections[section].push_back(std::move(row));
-    return absl::OkStatus();
+    return cutter_.Add(section, std::move(row));
   }
 
   // Of any type but a stream. RESP3 has a member and its score in a list of their own.
   absl::Status AddMembers(std::span<RedisValue> words) {
-    const SectionForm* form = std::ranges::find(kSectionForms, part_.type, &SectionForm::type);
+    const SectionForm* form = std::ranges::find(kSectionForms, cutter_.type(), &SectionForm::type);
     MemberRow row;
     for (RedisValue& word : words) {
       if (word.elements.empty()) row.push_back(std::move(word.text));
@@ -130,17 +116,10 @@ class PartBuilder {
   }
 
   // False if there was no row.
-  absl::StatusOr<bool> End() {
-    if (rows_ > 0) HENGE_RETURN_IF_ERROR(sink_(std::move(part_)));
-    return rows_ > 0;
-  }
+  absl::StatusOr<bool> End() { return cutter_.End(); }
 
  private:
-  const size_t key_bytes_;
-  const PartSink& sink_;
-  CollectionPart part_;  // leaves only when a further row comes, so it is never empty at the end
-  size_t rows_ = 0;
-  size_t bytes_ = 0;
+  PartCutter cutter_;
   uint64_t entries_ = 0;  // of all parts
 };
 

@@ -12,13 +12,9 @@
 
 #include "absl/status/statusor.h"
 #include "henge/redis.h"
-#include "tools/cli/formats/collection_part.h"
+#include "tools/cli/formats/part_cutter.h"
 
 namespace henge::cli {
-
-// Of a part; only a single member may be larger.
-inline constexpr size_t kPartRowsMax = 1000;
-inline constexpr size_t kPartBytesMax = size_t{512} << 10;
 
 // Runs one command. An error reply is FAILED_PRECONDITION, with its text.
 using CommandCaller = std::function<absl::StatusOr<RedisValue>(const std::vector<std::string>&)>;
@@ -33,8 +29,6 @@ struct CollectionRead {
 
   std::vector<std::string> FirstCommand() const;
 };
-
-using PartSink = std::function<absl::Status(CollectionPart)>;
 
 // By short commands. False if there was nothing to read. A key that goes away meanwhile simply ends.
 absl::StatusOr<bool> ReadCollection(CollectionRead read, const CommandCaller& call, const PartSink& sink);

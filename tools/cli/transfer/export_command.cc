@@ -1,4 +1,4 @@
-// export: writes the records of a bucket as JSON lines or CSV, which import reads.
+// export: writes the records of a bucket as JSON lines, CSV or RDB, which import reads.
 #include <CLI/App.hpp>
 #include <chrono>
 #include <filesystem>
@@ -35,8 +35,10 @@ struct ExportFlags {
 
   bool to_standard_output() const { return file.empty() || file == "-" || IsStandardOutput(file); }
   ExportForm form() const {
-    return {
-        .csv = format == "csv", .gzip = gzip || absl::EndsWithIgnoreCase(file, ".gz"), .with_context = with_context};
+    return {.csv = format == "csv",
+            .gzip = gzip || absl::EndsWithIgnoreCase(file, ".gz"),
+            .with_context = with_context,
+            .rdb = format == "rdb"};
   }
 };
 
@@ -44,6 +46,11 @@ struct ExportFlags {
 std::string Misuse(const ExportFlags& flags) {
   if (flags.form().csv && (flags.all_buckets || flags.with_context)) {
     return "CSV has no place for buckets and contexts: leave out --format csv, or --all-buckets and --with-context";
+  }
+  const bool in_parts = !flags.resume_file.empty() || !flags.walk.cursor.empty() || flags.walk.limit > 0;
+  if (flags.form().rdb && (in_parts || flags.with_context || flags.all_buckets)) {
+    return "an RDB file has all Redis databases, or --bucket, in one piece: leave out --all-buckets, --with-context, "
+           "--resume-file, --cursor and --limit";
   }
   if (flags.resume_file.empty()) return "";
   if (flags.to_standard_output()) {
@@ -151,7 +158,13 @@ ExitCode Export(Context& context, const ExportFlags& flags) {
   if (flags.format.empty() && (absl::StrContains(name + ".", ".csv.") || absl::StrContains(name + ".", ".tsv."))) {
     context.Say("the file gets JSON lines, whatever its name. For spreadsheets, say --format csv");
   }
-  if (flags.all_buckets) {
+  if (flags.format.empty() && absl::StrContains(name + ".", ".rdb.")) {
+    context.Say("the file gets JSON lines, whatever its name. For Redis, say --format rdb");
+  }
+  if (flags.form().rdb && flags.to_standard_output() && context.terminal().out_is_terminal) {
+    return context.UsageError("a terminal can't show an RDB file: name a file, or redirect the output");
+  }
+  if (flags.all_buckets || flags.form().rdb) {
     if (!flags.resume_file.empty()) return context.UsageError("--resume-file means nothing with --all-buckets");
     return ExportAllBuckets(context, flags.to_standard_output() ? "" : flags.file, flags.walk, flags.form());
   }
@@ -173,10 +186,12 @@ ExitCode Export(Context& context, const ExportFlags& flags) {
 
 void DeclareExportCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<ExportFlags>();
-  CLI::App* command = app.add_subcommand("export", "Write all records as JSON lines or CSV, which import reads");
+  CLI::App* command = app.add_subcommand("export", "Write all records as JSON lines, CSV or RDB, which import reads");
   command->add_option("FILE", flags->file, "Where to; without it, or for '-', standard output")->type_name("FILE");
-  command->add_option("--format", flags->format, "JSON lines, the default, or CSV for spreadsheets")
-      ->check(CLI::IsMember({"jsonl", "csv"}));
+  command
+      ->add_option("--format", flags->format,
+                   "JSON lines, the default; CSV for spreadsheets; or all Redis databases as a file that Redis loads")
+      ->check(CLI::IsMember({"jsonl", "csv", "rdb"}));
   command->add_flag("--gzip", flags->gzip, "Compress it; the default for a FILE that ends with .gz");
   AddWalkOptions(*command, flags->walk);
   command

@@ -24,6 +24,7 @@ ExportWriter::ExportWriter(ExportForm form, Append append, bool continues)
     deflateInit2(gzip_.get(), kExportGzipLevel, Z_DEFLATED, MAX_WBITS + 16, kExportGzipMemory, Z_DEFAULT_STRATEGY);
   }
   if (form_.csv && !continues) Write(ExportCsvHeader());
+  if (form_.rdb) Write(rdb_.Begin());
 }
 
 ExportWriter::~ExportWriter() {
@@ -31,12 +32,21 @@ ExportWriter::~ExportWriter() {
 }
 
 void ExportWriter::Add(const ScanItem& item) {
+  if (form_.rdb) return Write(rdb_.Add(item));
   Write(form_.csv ? ExportCsvRows(item) : ExportLine(item, form_.with_context) + '\n');
 }
 
-void ExportWriter::Add(const ScanItem& item, const CollectionPart& part) { Write(ExportLine(item, part) + '\n'); }
+void ExportWriter::Add(const ScanItem& item, const CollectionPart& part) {
+  Write(form_.rdb ? rdb_.Add(item, part) : ExportLine(item, part) + '\n');
+}
 
-void ExportWriter::Add(const BucketView& bucket, uint32_t key_events) { Write(BucketLine(bucket, key_events) + '\n'); }
+void ExportWriter::Add(const BucketView& bucket, uint32_t key_events) {
+  Write(form_.rdb ? rdb_.Select(bucket.redis_db.value_or(0)) : BucketLine(bucket, key_events) + '\n');
+}
+
+void ExportWriter::End() {
+  if (form_.rdb) Write(rdb_.End());
+}
 
 // A file of gzip may have several members.
 void ExportWriter::Seal() {
@@ -48,7 +58,8 @@ void ExportWriter::Seal() {
 void ExportWriter::EndWithFailure(const absl::Status& why, const std::string& cursor) {
   Json json = FailureJson(why);
   if (!cursor.empty()) json["cursor"] = cursor;
-  Write(form_.csv ? ExportCsvFailure() : OneLineJson(json) + '\n');
+  // An RDB file shows it by lacking its end.
+  if (!form_.rdb) Write(form_.csv ? ExportCsvFailure() : OneLineJson(json) + '\n');
   Seal();
 }
 

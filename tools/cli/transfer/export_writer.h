@@ -1,4 +1,4 @@
-// Turns records into the bytes of an export: JSON lines or CSV, perhaps in gzip. One thread uses it.
+// Turns records into the bytes of an export: JSON lines, CSV or RDB, perhaps in gzip. One thread uses it.
 #pragma once
 
 #include <functional>
@@ -10,6 +10,7 @@
 #include "henge/admin.h"
 #include "henge/client.h"
 #include "tools/cli/formats/collection_part.h"
+#include "tools/cli/formats/rdb_writer.h"
 
 struct z_stream_s;
 
@@ -19,6 +20,7 @@ struct ExportForm {
   bool csv = false;
   bool gzip = false;
   bool with_context = false;
+  bool rdb = false;  // it can't be continued
 };
 
 class ExportWriter {
@@ -34,6 +36,8 @@ class ExportWriter {
   void Add(const ScanItem& item);
   void Add(const ScanItem& item, const CollectionPart& part);
   void Add(const BucketView& bucket, uint32_t key_events);
+  // After the last record of a whole export, and before Seal.
+  void End();
   // After it the bytes so far are a whole file, and more may follow.
   void Seal();
   // Ends the bytes so that import and other readers can tell that they are incomplete. `cursor` may be empty.
@@ -46,6 +50,7 @@ class ExportWriter {
   const ExportForm form_;
   const Append append_;
   std::unique_ptr<z_stream_s> gzip_;
+  RdbFileWriter rdb_;
   bool sealed_;
 };
 

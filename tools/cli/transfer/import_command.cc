@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <thread>
 #include <utility>
 
@@ -220,6 +221,21 @@ absl::Status EnterDatabase(Context& context, const Client& client, ImportRun& ru
   return absl::UnavailableError(absl::StrCat("the endpoint doesn't know database ", number, " yet: import again"));
 }
 
+constexpr char kDatabaseOfFile[] = "with --redis-db";
+
+// `how`: the way to name one of them.
+absl::Status CheckDatabases(Context& context, const std::set<int>& databases, const char* how) {
+  if (context.flags().bucket_given && databases.size() > 1) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("several databases have keys, and a bucket takes one: name it ", how));
+  }
+  if (context.flags().bucket_given || databases.lower_bound(kRedisDatabases) == databases.end())
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("Henge has no database ", *databases.rbegin(),
+                   ": import the databases one by one, and that one with --bucket. Name each ", how));
+}
+
 absl::StatusOr<std::unique_ptr<ImportSource>> OpenRedis(Context& context, const ImportFlags& flags) {
   if (!flags.source.file.empty() || !flags.source.format.empty() || !flags.source.TextOfOptions().empty() ||
       flags.skip > 0 || !flags.resume_file.empty() || flags.merge) {
@@ -229,15 +245,9 @@ absl::StatusOr<std::unique_ptr<ImportSource>> OpenRedis(Context& context, const 
   HENGE_ASSIGN_OR_RETURN(RedisUrl url, ParseRedisUrl(flags.from));
   if (url.password.empty()) url.password = context.terminal().environment("REDISCLI_AUTH");
   HENGE_ASSIGN_OR_RETURN(std::unique_ptr<RedisSource> source, RedisSource::Open(url, context.flags().timeout));
-  const auto& databases = source->databases();
-  if (context.flags().bucket_given && databases.size() > 1) {
-    return absl::InvalidArgumentError(
-        "several databases have keys, and a bucket takes one: name it at the end of the URL, such as /0");
-  }
-  if (!context.flags().bucket_given && databases.lower_bound(kRedisDatabases) != databases.end()) {
-    return absl::InvalidArgumentError(absl::StrCat("Henge has no database ", databases.rbegin()->first,
-                                                   ": import the databases one by one, and that one with --bucket"));
-  }
+  std::set<int> databases;
+  for (const auto& [number, keys] : source->databases()) databases.insert(number);
+  HENGE_RETURN_IF_ERROR(CheckDatabases(context, databases, "at the end of the URL, such as /0"));
   return std::unique_ptr<ImportSource>(std::move(source));
 }
 
@@ -246,6 +256,10 @@ absl::StatusOr<std::unique_ptr<ImportSource>> OpenSource(Context& context, const
   if (IsRedisUrl(flags.source.file)) return absl::InvalidArgumentError("the URL of a Redis goes after --from");
   HENGE_ASSIGN_OR_RETURN(RecordSource file,
                          RecordSource::Open(flags.source, context.terminal().in, /*skips_first_line=*/flags.skip > 0));
+  if (file.format() == FileFormat::kRdb && flags.merge) {
+    return absl::InvalidArgumentError("an RDB file has no contexts: leave out --merge");
+  }
+  HENGE_RETURN_IF_ERROR(CheckDatabases(context, file.databases(), kDatabaseOfFile));
   return std::unique_ptr<ImportSource>(std::make_unique<RecordSource>(std::move(file)));
 }
 
@@ -280,9 +294,13 @@ ExitCode Import(Context& context, const ImportFlags& flags) {
                 flags.concurrency, on_error);
   if (const absl::Status entered = EnterBucket(context, run); !entered.ok()) return context.Fail(entered);
   ImportEnd end;
-  const auto enter = [&](const ImportRecord& record) {
+  std::set<int> databases;
+  const auto enter = [&](const ImportRecord& record) -> absl::Status {
     progress.Clear();
-    if (flags.from.empty()) return EnterBucketOfFile(context, run, record, &end);
+    if (flags.from.empty() && source->format_name() != "rdb") return EnterBucketOfFile(context, run, record, &end);
+    // A long pipe has not been read beforehand.
+    databases.insert(*record.bucket->redis_db);
+    HENGE_RETURN_IF_ERROR(CheckDatabases(context, databases, kDatabaseOfFile));
     return context.flags().bucket_given ? absl::OkStatus()
                                         : EnterDatabase(context, *client, run, *record.bucket->redis_db);
   };

@@ -33,6 +33,7 @@ absl::StatusOr<ReadOptions> ReadOptionsOf(const SourceFlags& flags) {
     return absl::InvalidArgumentError("--delimiter takes one character other than a quote, or the word tab");
   }
   if (!delimiter.empty()) options.delimiter = delimiter[0];
+  options.redis_db = flags.redis_db;
   if (flags.header || flags.no_header) options.header = flags.header;
   if (!flags.nested.empty()) {
     options.nesting = flags.nested == "json"   ? Nesting::kJson
@@ -55,6 +56,7 @@ absl::Status CheckOptionsFit(FileFormat format, const ReadOptions& options) {
   if (options.names_columns() && !csv && !has_lists && format != FileFormat::kJsonRecords) {
     misfit = "--key-column and --value-column don't";
   }
+  if (options.redis_db.has_value() && format != FileFormat::kRdb) misfit = "--redis-db doesn't";
   if (misfit == nullptr) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(misfit, " fit the format ", FormatName(format),
                                                  ": leave that out, or name another format with --format"));
@@ -73,6 +75,7 @@ std::string SourceFlags::TextOfOptions() const {
     if (!value.empty()) words.push_back(absl::StrCat(flag, " ", value));
   }
   if (header || no_header) words.emplace_back(header ? "--header" : "--no-header");
+  if (redis_db.has_value()) words.push_back(absl::StrCat("--redis-db ", *redis_db));
   // Resume files of earlier releases name no format.
   if (!format.empty() && format != "jsonl" && format != "tsv") words.push_back("--format " + format);
   return absl::StrJoin(words, " ");
@@ -97,6 +100,9 @@ void AddSourceOptions(CLI::App& command, SourceFlags& flags) {
       .add_option("--nested", flags.nested,
                   "Store an object within an object as keys a.b or a/b, or as one value in JSON")
       ->check(CLI::IsMember({"dots", "slashes", "json"}));
+  command.add_option("--redis-db", flags.redis_db, "Of an RDB file, only this database")
+      ->type_name("N")
+      ->check(CLI::NonNegativeNumber);
 }
 
 absl::StatusOr<RecordSource> RecordSource::Open(const SourceFlags& flags, std::istream& standard_input,
@@ -125,13 +131,20 @@ absl::StatusOr<RecordSource> RecordSource::Open(const SourceFlags& flags, std::i
       source.notes_.Add(absl::StrCat("read as --format ", FormatName(source.format_)));
   }
   HENGE_RETURN_IF_ERROR(CheckOptionsFit(source.format_, source.options_));
+  if (source.format_ == FileFormat::kRdb && !flags.encoding.empty()) {
+    return absl::InvalidArgumentError("an RDB file is no text: leave out --encoding");
+  }
   if (!IsOfLines(source.format_)) HENGE_RETURN_IF_ERROR(source.Check(flags.encoding));
   return source;
 }
 
 absl::Status RecordSource::Check(const std::string& encoding) {
   ReadNotes unused;
-  const RecordSink drop = [](uint64_t, const absl::StatusOr<ImportRecord>&) { return absl::OkStatus(); };
+  const RecordSink drop = [this](uint64_t, const absl::StatusOr<ImportRecord>& record) {
+    if (format_ == FileFormat::kRdb && record.ok() && record->bucket.has_value())
+      databases_.insert(*record->bucket->redis_db);
+    return absl::OkStatus();
+  };
   if (bytes_total_ < 0) {
     TextInput copy(input_->Peek(kHeadBytes));
     if (!input_->ended()) return absl::OkStatus();
@@ -145,8 +158,8 @@ absl::Status RecordSource::Check(const std::string& encoding) {
 }
 
 absl::Status RecordSource::Read(const RecordSink& sink) {
-  // Lines may well be a log of writes, and their keys are of several buckets.
-  std::vector<uint64_t> recent(IsOfLines(format_) ? 0 : kRecentKeySlots);
+  // Lines may well be a log of writes, and their keys are of several buckets, as those of an RDB file are.
+  std::vector<uint64_t> recent(IsOfLines(format_) || format_ == FileFormat::kRdb ? 0 : kRecentKeySlots);
   PartOrder order(sink);
   const RecordSink watch = [&](uint64_t number, absl::StatusOr<ImportRecord> record) {
     position_ = number;

@@ -6,6 +6,7 @@
 #include <istream>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,7 @@ struct SourceFlags {
   std::string value_column;
   std::string delimiter;
   std::string nested;
+  std::optional<int> redis_db;
   bool header = false;
   bool no_header = false;
 
@@ -44,6 +46,8 @@ class RecordSource final : public ImportSource {
                                            bool skips_first_line = false);
 
   FileFormat format() const { return format_; }
+  // Of an RDB file: those with keys that Open() has seen.
+  const std::set<int>& databases() const { return databases_; }
 
   absl::Status Read(const RecordSink& sink) override;
   std::string format_name() const override { return FormatName(format_); }
@@ -63,6 +67,7 @@ class RecordSource final : public ImportSource {
   FileFormat format_ = FileFormat::kJsonLines;
   ReadOptions options_;
   ReadNotes notes_;
+  std::set<int> databases_;
   bool skips_first_line_ = false;
   double bytes_total_ = -1;  // negative unless it is a regular file
   uint64_t position_ = 0;

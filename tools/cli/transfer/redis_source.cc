@@ -64,9 +64,7 @@ absl::Status RedisSource::Read(const RecordSink& sink) {
   for (const auto& [number, keys] : databases_) {
     // A new connection is in database 0, and some servers have no SELECT.
     if (number != 0) HENGE_RETURN_IF_ERROR(link_.Call({"SELECT", absl::StrCat(number)}).status());
-    ImportRecord start;
-    start.bucket = BucketOptions{.name = absl::StrCat("database ", number), .kind = "typed", .redis_db = number};
-    HENGE_RETURN_IF_ERROR(sink(++position_, std::move(start)));
+    HENGE_RETURN_IF_ERROR(sink(++position_, StartOfDatabase(number)));
     database_ = number;
     HENGE_RETURN_IF_ERROR(ReadDatabase(sink));
   }

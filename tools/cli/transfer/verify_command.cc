@@ -8,6 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/quantity.h"
 #include "core/base/status_macros.h"
+#include "core/model/ring/databases.h"
+#include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
@@ -61,6 +63,11 @@ ExitCode Summarise(Context& context, const RecordSource& source, const VerifyRun
   return figures.equal == figures.total() ? ExitCode::kOk : ExitCode::kError;
 }
 
+absl::Status UseDatabase(Context& context, int number, VerifyRun& run) {
+  HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
+  return run.UseBucket(DatabaseName(ring.state(), number));
+}
+
 ExitCode Verify(Context& context, const VerifyFlags& flags) {
   auto source = RecordSource::Open(flags.source, context.terminal().in);
   if (!source.ok()) return context.Fail(source.status());
@@ -79,6 +86,8 @@ ExitCode Verify(Context& context, const VerifyFlags& flags) {
   const absl::Status read = source->Read([&](uint64_t line, absl::StatusOr<ImportRecord> record) -> absl::Status {
     if (!record.ok()) {
       run.AddBad(line, record.status());
+    } else if (record->bucket.has_value() && source->format() == FileFormat::kRdb) {
+      if (!context.flags().bucket_given) HENGE_RETURN_IF_ERROR(UseDatabase(context, *record->bucket->redis_db, run));
     } else if (record->bucket.has_value()) {
       if (context.flags().bucket != CommonFlags().bucket) {
         return absl::InvalidArgumentError("the file says in which buckets its records lie: leave out --bucket");
