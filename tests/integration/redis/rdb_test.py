@@ -26,7 +26,10 @@ for _, size in ipairs({0, 63, 64, 126, 4095, 4096, 16377, 16378, 16379, 70000}) 
   local text = string.sub(string.rep('\\255ab\\0' .. size, size), 1, size)
   redis.call('set', 'text' .. size, text)
   redis.call('rpush', 'texts', text)
-  redis.call('xadd', 'sizes', (size + 1) .. '-5', 'text', text)
+  -- Valkey 9 packs this one size in another way than Redis 7 and Henge, and refuses theirs.
+  if size ~= 16378 or not string.find(redis.call('info', 'server'), 'valkey_version') then
+    redis.call('xadd', 'sizes', (size + 1) .. '-5', 'text', text)
+  end
 end
 for i = 1, 1200 do
   redis.call('hset', 'wide', 'f' .. i, i)
