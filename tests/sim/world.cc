@@ -327,10 +327,14 @@ FinalStates World::CollectFinals(const Workload& workload) {
     for (MemberId owner : ring_->Owners(key.partition)) {
       SimNode& node = *nodes_[owner.value() - 1];
       Object record = node.running() ? node.ReadRecord(key) : Object();
-      // A reaped version loses to each later write, whatever its stamp was.
+      // A reaped version loses to each later write, whatever its stamp was. An owner that has missed the erasure of the
+      // last one still holds that, but nothing of the rounds before.
       const ConflictPolicy policy = ring_->ConflictOf(key.bucket);
-      if (policy != ConflictPolicy::kLastWriterWins || record.siblings().empty()) {
-        MergeRecord(policy, &record, monitor_.ReapedOf(name));
+      Object reaped = monitor_.ReapedOf(name);
+      Resolve(policy, &reaped);
+      if (policy != ConflictPolicy::kLastWriterWins || record.siblings().empty() ||
+          record.siblings() == reaped.siblings()) {
+        MergeRecord(policy, &record, std::move(reaped));
       }
       finals[name].push_back(std::move(record));
     }
