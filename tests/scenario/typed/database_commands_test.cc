@@ -52,7 +52,7 @@ TEST_F(DatabaseScenario, EachKindOfBucketIsListedCountedAndFlushed) {
     Do(1, {"SET", "brief", "v", "PX", "1"}, database);
     scene_.Run(seconds(1));
     EXPECT_EQ(Scan(database, {"COUNT", "5"}), keys);
-    EXPECT_GE(pages_, 5);
+    EXPECT_GE(pages_, database == 0 ? 5 : 1) << "a spread bucket returns all keys of the page that it has read";
     EXPECT_THAT(Scan(database, {"MATCH", "key?7", "TYPE", "STRING"}), ElementsAre("key17", "key27"));
     EXPECT_EQ(Do(2, {"KEYS", "*y7"}, database), "*1\r\n$4\r\nkey7\r\n");
     EXPECT_EQ(Do(other_, {"DBSIZE"}, database), ":30\r\n");
@@ -65,6 +65,13 @@ TEST_F(DatabaseScenario, EachKindOfBucketIsListedCountedAndFlushed) {
   EXPECT_EQ(Do(5, {"DBSIZE"}, 2), ":30\r\n");
   EXPECT_EQ(Do(5, {"FLUSHALL", "ASYNC"}, 1), "+OK\r\n");
   for (const int database : {0, 1, 2}) EXPECT_EQ(Do(1, {"RANDOMKEY"}, database), "$-1\r\n");
+}
+
+TEST_F(DatabaseScenario, AnyNodeGoesOnWithTheScanOfASpreadBucket) {
+  Order({.name = "wide", .kind = "typed", .placement = "spread", .redis_db = 1});
+  const Keys keys = Fill(1, 60, std::string(500, 'k'));
+  EXPECT_EQ(Scan(1, {"COUNT", "5"}), keys);
+  EXPECT_GE(pages_, 5);
 }
 
 TEST_F(DatabaseScenario, DatabasesOfOnePartitionStayApart) {

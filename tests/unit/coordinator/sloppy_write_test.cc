@@ -81,16 +81,19 @@ TEST_F(SloppyWrite, AnOwnerThatAnswersAgainNeedsNoFallbackAnyMore) {
   EXPECT_EQ(rig_.transport.Count<HintRequest>(), before);
 }
 
-TEST_F(SloppyWrite, P10AnOwnerThatAcksLateBesideItsFallbackCountsForItself) {
+TEST_F(SloppyWrite, P10AFallbackWhoseOwnerAcksLateStandsInForAnother) {
   auto reply = rig_.Send(With(Put("v", key_), 3));
   rig_.loop.Pass(milliseconds(20));
   EXPECT_EQ(rig_.transport.Count<HintRequest>(), 2) << "one hint for each silent owner";
   rig_.AckHint(f_);
   EXPECT_FALSE(reply->has_value());
-  const auto& hint = std::get<HintRequest>(rig_.transport.sent[2].request);
-  // The owner that is the hint's target.
-  rig_.Ack(hint.target.value());
-  ASSERT_TRUE(reply->has_value()) << "this node, the fallback, and the owner itself are three nodes";
+  const MemberId target = std::get<HintRequest>(rig_.transport.sent[2].request).target;
+  rig_.Ack(target.value());
+  EXPECT_FALSE(reply->has_value()) << "the delivery of the hint would leave two copies";
+  ASSERT_EQ(rig_.transport.Count<HintRequest>(), 3);
+  EXPECT_NE(std::get<HintRequest>(rig_.transport.sent.back().request).target, target);
+  rig_.AckHint(f_);
+  ASSERT_TRUE(reply->has_value());
   EXPECT_EQ((*reply)->facts.primaries, 2u);
   EXPECT_EQ((*reply)->facts.fallbacks, 1u);
 }

@@ -70,7 +70,7 @@ TEST_F(CompletionTest, BashOffersTheOptionsOfTheCommandAndTheCommonOnes) {
 TEST_F(CompletionTest, BashOffersTheValuesOfOptions) {
   EXPECT_THAT(Complete("henge get k -o \"\"", 4), ElementsAre("table", "json", "raw"));
   EXPECT_THAT(Complete("henge --consistency \"\"", 2), ElementsAre("one", "quorum", "all"));
-  EXPECT_THAT(Complete("henge export --format \"\"", 3), ElementsAre("jsonl", "csv"));
+  EXPECT_THAT(Complete("henge export --format \"\"", 3), ElementsAre("jsonl", "csv", "rdb"));
   EXPECT_THAT(Complete("henge completion \"\"", 2), UnorderedElementsAre("bash", "zsh", "fish"));
   EXPECT_THAT(Complete("henge scan --limit \"\"", 3), ElementsAre());
 }

@@ -115,7 +115,7 @@ TEST(DocumentsTest, AWrongFormatStopsBeforeTheFirstRecord) {
   ExpectStop("{\"a\":\"1\",\n\"b\":\"2\",\n}", {}, "line 3: it is not valid JSON");
   ExpectStop("<?xml version=\"1.0\"?>\n<a/>", {}, "XML");
   ExpectStop("just some words\n", {}, "--format");
-  ExpectStop(std::string("REDIS0011\xfa\0", 11), {}, "Redis");
+  ExpectStop(std::string("REDIS0011\xfa\0", 11), {}, "the data end too early");
   EXPECT_THAT(ReadAsFile(R"({"key":"s","value":"v","expires_at_ms":1900000000})").errors,
               HasSubstr("this looks like seconds"));
 }
