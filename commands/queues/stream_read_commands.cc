@@ -3,6 +3,7 @@
 
 #include "commands/command_table.h"
 #include "commands/queues/consumer_group.h"
+#include "core/base/text.h"
 
 namespace henge {
 namespace {

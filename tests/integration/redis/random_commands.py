@@ -123,6 +123,8 @@ class RandomCommands(random.Random):
         words = self.words(form)
         if self.random() < 0.1:
             at = self.randint(1, len(words))
+            if words[0] in ("ZRANK", "ZREVRANK"):
+                at = min(at, 2)  # Redis 7.0 refuses a further word as too many, where Henge expects WITHSCORE
             words[at:at + 1] = ["junk" if at > 1 else f"junk-{words[0]}"]
         if self.random() < 0.15:
             return [self.choice(["EVAL", "EVAL", "EVAL_RO"]), self.choice(CALLS), 0, *words]
