@@ -135,7 +135,7 @@ class StreamDecoder : CollectionDecoder {
       added = in_.Length();
     }
     Add(RdbSection::kState, {last.Text(), absl::StrCat(AsCount(std::max(added, entries_))), deleted.Text()});
-    Repeat([this] { ReadGroup(); });
+    Repeat([this, last] { ReadGroup(last); });
   }
 
  private:
@@ -184,15 +184,22 @@ class StreamDecoder : CollectionDecoder {
       if (has_same_names) row.push_back(names[i]);
       row.push_back(std::move(own[i]));
     }
-    ++entries_;
+    if (++entries_ == 1) first_entry_ = id;
     Add(RdbSection::kEntry, std::move(row));
   }
 
+  // Before Redis 7.0 a group didn't count what it had read. That is known only at the stream's ends, and -1 elsewhere.
+  int64_t EstimateRead(RdbStreamId position, RdbStreamId end) const {
+    if (entries_ == 0 || position == end) return static_cast<int64_t>(entries_);
+    if (position > first_entry_) return -1;
+    return position == first_entry_ ? 1 : 0;
+  }
+
   // The group lists its pending entries, and each consumer then names its own.
-  void ReadGroup() {
+  void ReadGroup(RdbStreamId end) {
     const std::string group = in_.String();
     const RdbStreamId last = Id();
-    const int64_t read = type_ == RdbType::kStream1 ? -1 : static_cast<int64_t>(in_.Length());
+    const int64_t read = type_ == RdbType::kStream1 ? EstimateRead(last, end) : static_cast<int64_t>(in_.Length());
     Add(RdbSection::kGroup, {group, last.Text(), absl::StrCat(std::max<int64_t>(read, -1))});
     std::map<RdbStreamId, std::pair<int64_t, int64_t>> pending;
     Repeat([&] {
@@ -216,6 +223,7 @@ class StreamDecoder : CollectionDecoder {
 
   RdbInput& in_;
   const RdbType type_;
+  RdbStreamId first_entry_;
   RdbStreamId last_entry_;
   uint64_t entries_ = 0;
 };
