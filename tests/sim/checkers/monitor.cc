@@ -70,7 +70,10 @@ void Monitor::OnHintRemovalEnd(int node, const HintKey& key, bool removed, const
     // P18: if the target has lost the partition, the owners of now get the hint.
     // So they do if it has joined or lost its disk amid a reaping, and refuses the hint's era.
     const bool began_empty = lost_disks_ > 0 || joined_.contains(static_cast<int>(key.target.value()));
-    const bool goes_around = !ring.Holds(key.record.partition, key.target) || (began_empty && owners.size() > 1);
+    // A sequencer keeps hints too, which count for no ack. The target may raise its floor before it has got one.
+    const bool of_sequencer = ring.IsOwner(key.record.partition, MemberId(static_cast<uint32_t>(node)));
+    const bool goes_around =
+        !ring.Holds(key.record.partition, key.target) || ((began_empty || of_sequencer) && owners.size() > 1);
     return has(key.target) || (goes_around && std::ranges::all_of(owners, [&](MemberId owner) {
                                  return owner == key.target || has(owner);
                                }));

@@ -48,14 +48,17 @@ bool AloneCheck::ReachesMajority(SimNode& owner, PartitionId partition) const {
 
 void AloneCheck::Look() {
   for (const std::unique_ptr<SimNode>& node : world_.nodes) {
-    if (!node->running() || node->paused()) continue;
+    if (!node->running()) continue;
     for (const PartitionId partition : partitions_) {
       if (!node->node().ring()->IsOwner(partition, node->member())) continue;
       Reach& reach = reach_[{node->member(), partition}];
-      // A link that flaps may be up only between the probes, so time with a majority counts for less.
-      reach.lost += ReachesMajority(*node, partition) ? -kReachStep / 2 : kReachStep;
-      reach.lost = std::clamp(reach.lost, Duration{0}, kLostAtLeast);
-      reach.excused = reach.lost == kLostAtLeast ? kTimeToRejoin : reach.excused - kReachStep;
+      // A paused owner keeps its excuse: it may answer as soon as it runs, before the next look.
+      if (!node->paused()) {
+        // A link that flaps may be up only between the probes, so time with a majority counts for less.
+        reach.lost += ReachesMajority(*node, partition) ? -kReachStep / 2 : kReachStep;
+        reach.lost = std::clamp(reach.lost, Duration{0}, kLostAtLeast);
+        reach.excused = reach.lost == kLostAtLeast ? kTimeToRejoin : reach.excused - kReachStep;
+      }
       if (reach.excused > Duration{0}) excused_at_ = world_.scheduler.now() + kReachStep;
     }
   }
