@@ -35,7 +35,7 @@ constexpr Duration kSilenceMin = std::chrono::milliseconds(500);
 constexpr size_t kEmptyMin = 16;
 
 // While the answers pass over so many partitions on average, asking costs less than reading them. The scan then asks
-// again after each one it reads. What long gaps have saved is a credit against short ones, up to a bound.
+// again after each one it reads. Long gaps earn a bounded credit, and short ones use it up.
 constexpr int kSparseGapMin = 2;
 constexpr int kSparseCreditMax = 32;
 

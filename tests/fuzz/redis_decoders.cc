@@ -78,7 +78,7 @@ std::string PayloadOfValue(std::string_view value, int version) {
   return payload;
 }
 
-// What RESTORE has taken can be dumped, and restored again.
+// Each value that RESTORE accepts can be dumped and restored again.
 bool Restores(std::string_view value) {
   MemoryKeyspace keys;
   CommandRunner runner;

@@ -52,7 +52,7 @@ enum class RdbType : uint8_t {
   kHashListpackWithExpiries = 25,
 };
 
-// What stands in a file in place of a type.
+// Markers that a file may have in place of a type byte.
 enum class RdbOpcode : uint8_t {
   kValkeySlotImport = 243,
   kSlotInfo = 244,
@@ -84,7 +84,7 @@ struct RdbStreamId {
 
   auto operator<=>(const RdbStreamId&) const = default;
   std::string Text() const;
-  // What is no number counts as 0.
+  // A part that is no number counts as 0.
   static RdbStreamId Parse(std::string_view text);
 };
 
