@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/model/entries/entry.h"
 #include "core/model/reaping/reap_places.h"
 #include "core/model/reaping/reapable.h"
 #include "core/model/versions/object_builder.h"
@@ -363,6 +364,7 @@ void MonitoredEngine::Commit(std::vector<CommitItem> items, Executor& loop, Comm
     if (auto other = overwrites_.extract(item.key.key)) item.record.object = std::move(other.mapped());
     absl::StatusOr<Object> object = Object::Decode(item.record.object);
     if (!object.ok()) continue;
+    if (monitor_.IsRemoved(node_) && IsSlot(item.key.bucket, item.key.key)) continue;
     monitor_.OnCommit(node_, item.key.key, *object);
     written.emplace_back(item.key.key, object->vv());
     if (bug_ != EngineBug::kNone) Plant(&item);

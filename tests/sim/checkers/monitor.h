@@ -42,6 +42,10 @@ class Monitor {
   void OnWipe(int node);
   // The node is a new member, with an empty store.
   void OnJoin(int node) { joined_.insert(node); }
+  // The node was removed, and starts again from an old copy of its disk. If that makes it a majority by itself, it
+  // repeats a term. I5 holds for the entries of that term only once they reach another node.
+  void OnRemovedMemberBack(int node) { removed_.insert(node); }
+  bool IsRemoved(int node) const { return removed_.contains(node); }
   // Like OnCommit and OnDurable, for a hint. I5 holds for its versions too. I6 does not: a hint is removed once the
   // owner has it.
   void OnHint(const std::string& key, const Object& object);
@@ -118,6 +122,7 @@ class Monitor {
   std::map<NodeKey, VersionVector> hinted_for_;    // the same, by their targets
   std::set<NodeKey> hints_removed_;
   std::set<int> joined_;
+  std::set<int> removed_;
   uint64_t lost_disks_ = 0;
   std::map<int, ImageFn> images_;
   std::map<int, ClockFn> clocks_;

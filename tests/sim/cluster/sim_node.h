@@ -105,6 +105,7 @@ class SimNode {
   // Copies the disk, as a snapshot of the machine does, and later puts the copy in the place of a stopped node's disk.
   void CopyDisk() { copied_ = files_->CopyDisk(); }
   void GoBackToCopy();
+  void NoteRemoved() { monitor_.OnRemovedMemberBack(static_cast<int>(options_.member.value())); }
   // Whether the running process has a part in a decision on the cluster state that is open. An older copy of its disk
   // would not know that (P31).
   bool VoteIsOpen();

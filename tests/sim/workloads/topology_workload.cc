@@ -182,6 +182,7 @@ bool TopologyWorkload::KnowsAMember(SimNode& leaver) const {
 void TopologyWorkload::Return(SimNode& leaver, Violations* violations) {
   if (leaver.running()) leaver.PowerLoss();
   leaver.GoBackToCopy();
+  leaver.NoteRemoved();
   returned_.insert(leaver.name());
   tracer_.Event(Severity::kInfo, "RemovedMemberBack", {{"member", uint64_t{leaver.member().value()}}});
   if (!leaver.Start().ok()) return;
