@@ -1,11 +1,14 @@
 // Strings as bitmaps.
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <utility>
 
-#include "commands/bit_string.h"
 #include "commands/command_table.h"
+#include "commands/sparse_text.h"
+#include "commands/strings/bit_string.h"
 #include "commands/value_rules.h"
+#include "core/model/types/text_pieces.h"
 
 namespace henge {
 namespace {
@@ -24,39 +27,80 @@ std::optional<int64_t> ReadBitOffset(CommandCall& call, size_t at, int width = 0
   return std::nullopt;
 }
 
-// Changes a copy of the command's string, which it lengthens to `bytes`.
+// The few bytes of a string that hold one field, and the field within them.
+struct FieldBytes {
+  FieldBytes(CommandCall& call, const BitField& whole)
+      : offset(static_cast<size_t>(whole.offset / 8)),
+        field{whole.offset % 8, whole.width, whole.is_signed},
+        bytes(call.keys.ReadText(call.key(), offset, field.bytes())) {}
+
+  int64_t Read() const { return field.Read(bytes); }
+
+  size_t offset;
+  BitField field;
+  std::string bytes;
+};
+
+// Changes some bytes of the command's string, which it lengthens to `size`. Each piece is written once.
 class BitmapEdit {
  public:
-  BitmapEdit(CommandCall& call, bool existed, size_t bytes)
-      : call_(call), existed_(existed), text_(call.TextOrEmpty(call.key())), grown_(bytes > text_.size()) {
-    if (grown_) text_.resize(bytes);
+  BitmapEdit(CommandCall& call, bool existed, size_t size)
+      : call_(call), existed_(existed), grown_(size > call.keys.TextSize(call.key())) {
+    if (grown_) changed_[size - 1] = 0;
   }
 
-  int64_t Read(const BitField& field) const { return field.Read(text_); }
+  int64_t Read(const BitField& field) const { return Find(field).Read(); }
   void Write(const BitField& field, int64_t value) {
-    written_ = written_ || grown_ || Read(field) != value;
-    cleared_ = field.Write(value, &text_) || cleared_;
+    FieldBytes found = Find(field);
+    if (!grown_ && found.Read() == value) return;
+    written_ = true;
+    cleared_ = found.field.Write(value, &found.bytes) || cleared_;
+    for (size_t i = 0; i < found.bytes.size(); ++i) changed_[found.offset + i] = found.bytes[i];
   }
 
   void Store() {
-    if (!call_.Spend(StepsToCopy(text_.size())) || (!written_ && !grown_)) return;
-    if (cleared_) {
-      call_.keys.SetText(call_.key(), std::move(text_));
-    } else {
-      call_.keys.SetBits(call_.key(), std::move(text_));
+    const auto edit = cleared_ ? Keyspace::TextEdit::kBits : Keyspace::TextEdit::kOnlySetsBits;
+    for (auto next = changed_.begin(); next != changed_.end();) {
+      const size_t first = next->first;
+      const auto end = changed_.lower_bound(first - first % kPieceBytes + kPieceBytes);
+      std::string bytes = call_.keys.ReadText(call_.key(), first, std::prev(end)->first + 1 - first);
+      for (; next != end; ++next) bytes[next->first - first] = next->second;
+      if (!call_.Spend(StepsToCopy(call_.keys.WriteText(call_.key(), first, bytes, edit)))) return;
     }
-    if (!existed_) call_.Notify('n', "new", call_.key());
+    if (!existed_ && grown_) call_.Notify('n', "new", call_.key());
     if (written_) call_.Notify('$', "setbit", call_.key());
   }
 
  private:
+  FieldBytes Find(const BitField& field) const {
+    FieldBytes found(call_, field);
+    const size_t end = found.offset + found.bytes.size();
+    for (auto at = changed_.lower_bound(found.offset); at != changed_.end() && at->first < end; ++at) {
+      found.bytes[at->first - found.offset] = at->second;
+    }
+    return found;
+  }
+
   CommandCall& call_;
   bool existed_;
-  std::string text_;
   bool grown_;
+  std::map<size_t, char> changed_;
   bool written_ = false;
   bool cleared_ = false;
 };
+
+// Gives `visit` the bits of the range block by block, while it returns true: their bytes, their range within these,
+// and the number of the bits before.
+template <typename Visitor>
+void VisitBits(CommandCall& call, IndexRange bits, Visitor visit) {
+  for (int64_t first = bits.first; first <= bits.last;) {
+    const int64_t before = first - first % 8;
+    const int64_t last = std::min<int64_t>(bits.last, before + 8 * kTextBlockBytes - 1);
+    const std::string block = call.keys.ReadText(call.key(), before / 8, (last - before) / 8 + 1);
+    if (!call.Spend(block.size() / 8) || !visit(block, IndexRange{first - before, last - before}, before)) return;
+    first = last + 1;
+  }
+}
 
 void RunSetBit(CommandCall& call) {
   const std::optional<int64_t> offset = ReadBitOffset(call, 2);
@@ -65,7 +109,7 @@ void RunSetBit(CommandCall& call) {
   if (bit != "0" && bit != "1") return call.reply.Error("ERR bit is not an integer or out of range");
   const BitField field{.offset = *offset};
   const std::optional<bool> exists = call.FindToWrite(call.key(), KeyType::kString);
-  if (!exists || !call.Fits(field.bytes())) return;
+  if (!exists || !call.MayGrowTo(field.bytes())) return;
   BitmapEdit edit(call, *exists, field.bytes());
   call.reply.Integer(edit.Read(field));
   edit.Write(field, bit == "1");
@@ -75,7 +119,7 @@ void RunSetBit(CommandCall& call) {
 void RunGetBit(CommandCall& call) {
   const std::optional<int64_t> offset = ReadBitOffset(call, 2);
   if (!offset || !call.FindToRead(call.key(), KeyType::kString)) return;
-  call.reply.Integer(BitAt(call.TextOrEmpty(call.key()), *offset));
+  call.reply.Integer(FieldBytes(call, {.offset = *offset}).Read());
 }
 
 // The bits in the unit that word `at` names: BYTE if there is none.
@@ -86,8 +130,8 @@ std::optional<int> ReadBitUnit(CommandCall& call, size_t at) {
   return std::nullopt;
 }
 
-IndexRange BitsOfRange(IndexRange range, int unit, std::string_view text) {
-  const auto [first, last] = range.Within(std::ssize(text) * 8 / unit);
+IndexRange BitsOfRange(IndexRange range, int unit, size_t bytes) {
+  const auto [first, last] = range.Within(static_cast<int64_t>(bytes) * 8 / unit);
   return first > last ? IndexRange{0, -1} : IndexRange{first * unit, (last + 1) * unit - 1};
 }
 
@@ -101,9 +145,13 @@ void RunBitCount(CommandCall& call) {
   if (range->backwards()) return call.reply.Integer(0);
   const std::optional<int> unit = ReadBitUnit(call, 4);
   if (!unit) return;
-  const std::string_view text = call.keys.Text(call.key());
-  const auto [first, last] = BitsOfRange(*range, *unit, text);
-  if (call.Spend((last + 1 - first) / 64)) call.reply.Integer(CountBits(text, first, last));
+  int64_t count = 0;
+  const auto add = [&count](std::string_view block, IndexRange bits, int64_t /*before*/) {
+    count += CountBits(block, bits.first, bits.last);
+    return true;
+  };
+  VisitBits(call, BitsOfRange(*range, *unit, call.keys.TextSize(call.key())), add);
+  call.reply.Integer(count);
 }
 
 void RunBitPos(CommandCall& call) {
@@ -120,31 +168,47 @@ void RunBitPos(CommandCall& call) {
   const bool has_end = call.words.size() > 4;
   const std::optional<int64_t> end = has_end ? call.Integer(4) : -1;
   if (!end) return;
-  const std::string_view text = call.keys.Text(call.key());
-  const auto [first, last] = BitsOfRange({*start, *end}, *unit, text);
-  if (!call.Spend((last + 1 - first) / 64)) return;
-  const bool padding_counts = *bit == 0 && !has_end && first <= last;
-  call.reply.Integer(FindBit(text, *bit == 1, first, last).value_or(padding_counts ? last + 1 : -1));
+  const IndexRange range = BitsOfRange({*start, *end}, *unit, call.keys.TextSize(call.key()));
+  const bool padding_counts = *bit == 0 && !has_end && range.first <= range.last;
+  int64_t position = padding_counts ? range.last + 1 : -1;
+  VisitBits(call, range, [&](std::string_view block, IndexRange bits, int64_t before) {
+    const std::optional<int64_t> found = FindBit(block, *bit == 1, bits.first, bits.last);
+    if (found) position = before + *found;
+    return !found;
+  });
+  call.reply.Integer(position);
 }
 
 // `combine` gets a byte of a source, and one of the result so far. Only a `unary` one applies to the first source.
 template <typename Combine>
 void CombineBitmaps(CommandCall& call, Combine combine, bool unary = false) {
-  std::string result;
-  for (size_t at = 3; at < call.words.size(); ++at) {
-    if (!call.FindToRead(call.words[at], KeyType::kString)) return;
-    std::string source(call.TextOrEmpty(call.words[at]));
-    const size_t size = std::max(result.size(), source.size());
-    if (!call.Spend(size / 8)) return;
-    source.resize(size);
-    result.resize(size);
-    if (at > 3 || unary) std::transform(source.begin(), source.end(), result.begin(), source.begin(), combine);
-    result = std::move(source);
+  const auto sources = std::span(call.words).subspan(3);
+  size_t size = 0;
+  for (const std::string& source : sources) {
+    if (!call.FindToRead(source, KeyType::kString)) return;
+    size = std::max(size, call.keys.TextSize(source));
+  }
+  SparseText result;
+  while (result.size() < size) {
+    std::string block;
+    for (const std::string& source : sources) {
+      std::string bytes = call.keys.ReadText(source, result.size(), std::min(kTextBlockBytes, size - result.size()));
+      if (!call.Spend(kStepsOfElement + bytes.size() / 8)) return;
+      const std::string& so_far = block.empty() ? bytes : block;
+      if (!block.empty() || unary) std::transform(bytes.begin(), bytes.end(), so_far.begin(), bytes.begin(), combine);
+      block = std::move(bytes);
+    }
+    result.Append(call, block);
   }
   const std::string& target = call.words[2];
-  call.reply.Integer(std::ssize(result));
-  if (!result.empty()) {
-    call.Replace(target, std::move(result));
+  call.reply.Integer(static_cast<int64_t>(size));
+  if (size > 0) {
+    if (call.keys.TypeOf(target) == KeyType::kNone) {
+      call.Notify('n', "new", target);
+    } else {
+      call.keys.Delete(target);
+    }
+    result.Store(call, target);
     call.Notify('$', "set", target);
   } else if (call.keys.TypeOf(target) != KeyType::kNone) {
     call.Remove(target);
@@ -238,14 +302,13 @@ void RunBitField(CommandCall& call) {
   }
   if (bytes_written == 0) {
     if (!call.FindToRead(call.key(), KeyType::kString)) return;
-    const std::string_view text = call.TextOrEmpty(call.key());
     call.reply.Array(steps.size());
-    for (const BitFieldStep& step : steps) call.reply.Integer(step.field.Read(text));
+    for (const BitFieldStep& step : steps) call.reply.Integer(FieldBytes(call, step.field).Read());
     return;
   }
   if (call.spec.role < Role::kWrite) return call.reply.Error("ERR BITFIELD_RO only supports the GET subcommand");
   const std::optional<bool> exists = call.FindToWrite(call.key(), KeyType::kString);
-  if (!exists || !call.Fits(bytes_written)) return;
+  if (!exists || !call.MayGrowTo(bytes_written)) return;
   BitmapEdit edit(call, *exists, bytes_written);
   call.reply.Array(steps.size());
   for (const BitFieldStep& step : steps) {

@@ -17,6 +17,10 @@ std::optional<bool> ExistsAs(KeyType found, KeyType wanted, ReplyWriter& reply) 
   return std::nullopt;
 }
 
+std::string StringTooLong(size_t bytes_max) {
+  return absl::StrCat("ERR string exceeds maximum allowed size (", bytes_max >> 20, " MiB)");
+}
+
 }  // namespace
 
 bool CommandCall::Refuse(std::string_view error) {
@@ -75,7 +79,11 @@ std::vector<std::string> CommandCall::AllKeys() {
 }
 
 bool CommandCall::Fits(uint64_t bytes) {
-  return bytes <= kValueBytesMax || Refuse("ERR string exceeds maximum allowed size (1 MiB)");
+  return bytes <= keys.value_bytes_max() || Refuse(StringTooLong(keys.value_bytes_max()));
+}
+
+bool CommandCall::MayGrowTo(uint64_t bytes) {
+  return bytes <= keys.text_bytes_max() || Refuse(StringTooLong(keys.text_bytes_max()));
 }
 
 void CommandCall::Replace(std::string_view key, std::string text) {
@@ -119,9 +127,14 @@ std::optional<int64_t> CommandCall::Timeout(size_t at) {
 
 bool CommandCall::Spend(uint64_t steps) {
   if (keys.aborted()) return false;
-  if (budget.Spend(steps) && reply.size() - reply_begin <= kReplyBytesMax) return true;
-  keys.Abort(std::string(budget.exhausted() ? kTooMuchWork : kReplyTooLarge));
+  if (budget.SpendOnKeys(steps) && reply.size() - reply_begin <= ReplyBytesMaxOf(budget.length())) return true;
+  keys.Exceed(std::string(budget.exhausted() ? kTooMuchWork : ReplyTooLargeFor(budget.length())));
   return false;
+}
+
+bool CommandCall::SpendAtOnce(uint64_t steps) {
+  if (steps > kStepsMax) keys.Abort(std::string(kTooMuchWork));
+  return Spend(steps);
 }
 
 void PublishKeyEvent(char letter, std::string_view event, std::string_view key, Keyspace& keys) {

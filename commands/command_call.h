@@ -63,8 +63,9 @@ struct CommandCall {
   }
   // Keyspace::AllKeys, with its work counted. Empty after an abort.
   std::vector<std::string> AllKeys();
-  // Whether a string may have this size.
+  // Whether a value may have this size, and whether a string may grow to it.
   bool Fits(uint64_t bytes);
+  bool MayGrowTo(uint64_t bytes);
 
   // Gives the key a string, in place of its value and its expiry.
   void Replace(std::string_view key, std::string text);
@@ -86,6 +87,8 @@ struct CommandCall {
 
   // Counts work. Aborts if that or the reply is beyond its bound. False after any abort.
   bool Spend(uint64_t steps);
+  // The same for work that can't pause, and so has the bound of a run without pauses.
+  bool SpendAtOnce(uint64_t steps);
 };
 
 void PublishKeyEvent(char letter, std::string_view event, std::string_view key, Keyspace& keys);

@@ -9,6 +9,10 @@
 namespace henge {
 namespace {
 
+WorkBudget BudgetFor(Keyspace& keys) {
+  return {keys.length(), [&keys] { return keys.Pause(); }};
+}
+
 // Null after an error reply, which begins with `prefix`.
 const CommandRow* CheckedRow(const CommandWords& words, const char* prefix, ReplyWriter& reply) {
   const CommandRow* row = words.empty() ? nullptr : FindCommandRow(words[0]);
@@ -47,7 +51,7 @@ void CommandRunner::Run(const CommandWords& words, Keyspace& keys, RespVersion p
   ReplyWriter writer(protocol, reply);
   const CommandRow* row = CheckedRow(words, "", writer);
   if (row == nullptr) return;
-  WorkBudget budget;
+  WorkBudget budget = BudgetFor(keys);
   row->Run({row->spec, words, keys, writer, writer.size(), budget, *scripts_, blocked, has_waited});
 }
 
@@ -63,7 +67,7 @@ void CommandRunner::RunTransaction(const CommandJob& job, Keyspace& keys, std::s
 
   const DatabaseRestorer restorer(keys);
   const size_t begin = writer.size();
-  WorkBudget budget;
+  WorkBudget budget = BudgetFor(keys);
   writer.Array(rows.size());
   for (size_t i = 0; i < rows.size() && !keys.aborted(); ++i) {
     rows[i]->Run({rows[i]->spec, job.commands[i], keys, writer, begin, budget, *scripts_});
@@ -71,5 +75,10 @@ void CommandRunner::RunTransaction(const CommandJob& job, Keyspace& keys, std::s
 }
 
 void NotifyExpired(std::string_view key, Keyspace& keys) { PublishKeyEvent('x', "expired", key, keys); }
+
+void NotifyExpiredFields(std::string_view key, bool was_last, Keyspace& keys) {
+  PublishKeyEvent('h', "hexpired", key, keys);
+  if (was_last) PublishKeyEvent('g', "del", key, keys);
+}
 
 }  // namespace henge

@@ -36,5 +36,7 @@ class CommandRunner {
 
 // Publishes the events of a key of the selected database that has expired, if the database wants them.
 void NotifyExpired(std::string_view key, Keyspace& keys);
+// The same for some fields of a hash.
+void NotifyExpiredFields(std::string_view key, bool was_last, Keyspace& keys);
 
 }  // namespace henge

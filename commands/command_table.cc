@@ -25,6 +25,7 @@ struct CommandIndex {
     Add("geo", GeoRows());
     Add("hyperloglog", HyperLogLogRows());
     Add("hash", HashRows());
+    Add("hash", FieldExpiryRows());
     Add("list", ListEndRows());
     Add("list", ListRows());
     Add("stream", StreamRows());
@@ -42,6 +43,8 @@ struct CommandIndex {
     Add("connection", ConnectionRows());
     // Without a group, since no client of the Redis port is to find them.
     for (const CommandRow& row : SdkRows()) by_name.emplace(row.spec.name, &row);
+    // The port has rows of its own for its subcommands.
+    by_name.emplace(FunctionRow().spec.name, &FunctionRow());
   }
 
   void Add(std::string_view group, std::span<const CommandRow> rows) {

@@ -34,6 +34,7 @@ std::span<const CommandRow> SortedRangeRows();
 std::span<const CommandRow> GeoRows();
 std::span<const CommandRow> HyperLogLogRows();
 std::span<const CommandRow> HashRows();
+std::span<const CommandRow> FieldExpiryRows();
 std::span<const CommandRow> ListEndRows();
 std::span<const CommandRow> ListRows();
 std::span<const CommandRow> StreamRows();
@@ -50,6 +51,7 @@ std::span<const CommandRow> WatchRows();
 std::span<const CommandRow> PublishRows();
 std::span<const CommandRow> ConnectionRows();
 std::span<const CommandRow> SdkRows();
+const CommandRow& FunctionRow();
 
 // In any case of letters. Null if there is none.
 const CommandRow* FindCommandRow(std::string_view name);

@@ -6,6 +6,7 @@
 #include "commands/command_table.h"
 #include "commands/member_access.h"
 #include "commands/name_scan.h"
+#include "commands/sparse_text.h"
 #include "core/base/text.h"
 
 namespace henge {
@@ -14,6 +15,7 @@ namespace {
 constexpr std::string_view kSameKeyError = "ERR source and destination objects are the same";
 // By KeyType. Henge stores all collections alike, but clients expect a name that Redis has for the type.
 constexpr std::string_view kEncodingNames[] = {"", "raw", "listpack", "hashtable", "skiplist", "quicklist", "stream"};
+constexpr size_t kIntegerBytesMax = 20;
 constexpr int64_t kMemorySamplesMin = 1024;
 
 void RunDel(CommandCall& call) {
@@ -40,7 +42,7 @@ void RunType(CommandCall& call) { call.reply.Simple(NameOf(call.Peek(call.key())
 struct CopiedValue {
   KeyType type;
   int64_t expires_at_ms;
-  std::string text = {};
+  SparseText text = {};
   ElementList members = {};
 };
 
@@ -48,8 +50,7 @@ struct CopiedValue {
 CopiedValue CopyOfValue(CommandCall& call, std::string_view key) {
   CopiedValue value{call.keys.TypeOf(key), call.keys.ExpiresAt(key)};
   if (value.type == KeyType::kString) {
-    value.text = call.keys.Text(key);
-    call.Spend(StepsToCopy(value.text.size()));
+    value.text = SparseText::CopyOf(call, key);
     return value;
   }
   const MemberIndex& members = call.keys.Members(key);
@@ -71,10 +72,11 @@ std::optional<bool> CopyKeyTo(CommandCall& call, int database, std::string_view 
   if (source != database) call.keys.Select(source);
   CopiedValue value = CopyOfValue(call, call.key());
   if (!call.Select(database)) return std::nullopt;
-  if (value.type == KeyType::kString) call.keys.SetText(target, std::move(value.text));
+  if (value.type == KeyType::kString) value.text.Store(call, target);
   for (const Element* member : value.members) {
     if (!call.Spend(StepsToCopy(member->bytes()))) break;
     call.keys.SetMember(target, value.type, member->name(), member->value(), Keyspace::Winner::kNewest);
+    if (member->expires_at_ms() != 0) call.keys.SetFieldExpiry(target, member->name(), member->expires_at_ms());
   }
   if (call.keys.aborted()) return std::nullopt;
   call.keys.SetExpiry(target, value.expires_at_ms);
@@ -162,8 +164,9 @@ void RunObject(CommandCall& call) {
   if (type == KeyType::kNone) return call.reply.Null();
   if (of_use) return ReplyWithUse(call, what == "freq");
   if (what == "refcount") return call.reply.Integer(1);
-  call.reply.Bulk(ParseRedisInteger(call.TextOrEmpty(call.words[2])) ? "int"
-                                                                     : kEncodingNames[static_cast<size_t>(type)]);
+  const bool is_short = type == KeyType::kString && call.keys.TextSize(call.words[2]) <= kIntegerBytesMax;
+  const bool is_integer = is_short && ParseRedisInteger(call.keys.Text(call.words[2])).has_value();
+  call.reply.Bulk(is_integer ? "int" : kEncodingNames[static_cast<size_t>(type)]);
 }
 
 // From evenly spread samples; 0 takes all members.
@@ -188,19 +191,20 @@ void RunMemory(CommandCall& call) {
   if (!samples) return;
   const KeyType type = call.keys.TypeOf(words[2]);
   if (type == KeyType::kNone) return call.reply.Null();
-  const size_t bytes = type == KeyType::kString ? call.keys.Text(words[2]).size()
+  const size_t bytes = type == KeyType::kString ? call.keys.TextSize(words[2])
                                                 : BytesOfMembers(call, call.keys.Members(words[2]), *samples);
   call.reply.Integer(static_cast<int64_t>(words[2].size() + bytes));
 }
 
 void ReplyWithKeys(CommandCall& call, const ScanArguments& scan, bool with_cursor) {
-  const std::vector<std::string> all = call.AllKeys();
-  std::optional<NamePage> page = ScanNames(call, std::vector<std::string_view>(all.begin(), all.end()), scan);
+  std::optional<KeyPage> page = ScanKeys(call, scan);
   if (!page) return;
-  if (scan.type)
-    std::erase_if(page->matches, [&](size_t i) { return !IsWord(*scan.type, NameOf(call.keys.TypeOf(all[i]))); });
-  with_cursor ? BeginScanReply(page->cursor, page->matches.size(), call.reply) : call.reply.Array(page->matches.size());
-  for (const size_t i : page->matches) call.reply.Bulk(all[i]);
+  if (scan.type) {
+    std::erase_if(page->names,
+                  [&](const std::string& key) { return !IsWord(*scan.type, NameOf(call.keys.TypeOf(key))); });
+  }
+  with_cursor ? BeginScanReply(page->cursor, page->names.size(), call.reply) : call.reply.Array(page->names.size());
+  for (const std::string& key : page->names) call.reply.Bulk(key);
 }
 
 void RunKeys(CommandCall& call) {
@@ -214,8 +218,12 @@ void RunScan(CommandCall& call) {
 }
 
 void RunRandomKey(CommandCall& call) {
-  const std::vector<std::string> all = call.AllKeys();
-  all.empty() ? call.reply.Null() : call.reply.Bulk(all[call.keys.Random() % all.size()]);
+  std::optional<KeyPage> page = KeyPage();
+  do {
+    page = ScanKeys(call, {.cursor = page->cursor, .pattern = "*"});
+  } while (page && page->names.empty() && page->cursor != 0);
+  if (!page || page->names.empty()) return call.reply.Null();
+  call.reply.Bulk(page->names[call.keys.Random() % page->names.size()]);
 }
 
 constexpr CommandRow kKeyRows[] = {

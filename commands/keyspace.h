@@ -5,6 +5,7 @@
 // A view is valid until its key changes.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "commands/command_spec.h"
+#include "commands/work/work_budget.h"
 #include "core/model/cache/cache_marks.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/types/key_use.h"
@@ -55,6 +57,19 @@ class Keyspace {
   virtual bool HasChanged(std::string_view key, int64_t version) = 0;
   // Of the selected database, ascending.
   virtual std::vector<std::string> AllKeys() = 0;
+  // Whether the next two work. They need no list of all keys.
+  virtual bool selects_keys() const { return false; }
+  // It may have further keys, and some that are absent.
+  struct Selected {
+    std::vector<std::string> names;
+    uint32_t end = KeySelection::kSegments;  // as far as it goes, which is at least as wanted
+  };
+  virtual Selected SelectKeys(const KeySelection& /*wanted*/) { return {AllKeys()}; }
+  virtual uint32_t SegmentOfKey(std::string_view /*key*/) { return 0; }
+
+  // Of one value, and of a string that grows by writes of its parts. If these differ, strings may lie in pieces.
+  virtual size_t value_bytes_max() const { return kValueBytesMax; }
+  virtual size_t text_bytes_max() const { return value_bytes_max(); }
 
   // The key is a string or absent. These create it, and keep its expiry. They differ in how they merge.
   virtual std::string_view Text(std::string_view key) = 0;
@@ -65,6 +80,17 @@ class Keyspace {
   virtual void Add(std::string_view key, int64_t delta) = 0;
   // `text` is a HyperLogLog in which no register is lower than in the string.
   virtual void SetRegisters(std::string_view key, std::string text) { SetText(key, std::move(text)); }
+
+  // For parts of a string that may be too long for Text. Zeros stand for the bytes beyond its end.
+  virtual size_t TextSize(std::string_view key) { return Text(key).size(); }
+  virtual std::string ReadText(std::string_view key, size_t offset, size_t size);
+  enum class TextEdit : uint8_t {
+    kBytes,
+    kBits,
+    kOnlySetsBits,
+  };
+  // Lengthens the string as far as needed. Returns the number of the bytes that it has written.
+  virtual size_t WriteText(std::string_view key, size_t offset, std::string_view bytes, TextEdit edit);
 
   // The key is a collection of `type`, or absent. It exists while it has a member. The value of a sorted set's member
   // is its score as a decimal number. An index is valid until its key changes, its elements until the command ends.
@@ -81,6 +107,10 @@ class Keyspace {
     RefuseCollections();
   }
   virtual void DeleteMember(std::string_view /*key*/, std::string_view /*name*/) {}
+  // Of a field that a hash has; the time lies ahead, or is 0 for never. A new value ends it, but an increment doesn't.
+  virtual void SetFieldExpiry(std::string_view /*key*/, std::string_view /*name*/, int64_t /*expires_at_ms*/) {
+    RefuseCollections();
+  }
 
   // For the names of new members, which must differ from those that another sequencer makes meanwhile.
   struct Origin {
@@ -106,10 +136,36 @@ class Keyspace {
   virtual void Abort(std::string error) = 0;
   virtual bool aborted() const = 0;
 
+  virtual RunLength length() const { return RunLength::kOnly; }
+  // As Abort, for a bound that depends on the length. A long run may follow.
+  virtual void Exceed(std::string error) { Abort(std::move(error)); }
+  // Only in a long run: it may let the loop do other work. No key changes meanwhile. False after an abort.
+  virtual bool Pause() { return !aborted(); }
+
  private:
   void RefuseCollections() { Abort("ERR a linearizable bucket holds only strings: use a typed bucket"); }
 
   MemberIndex no_members_;
 };
+
+inline std::string Keyspace::ReadText(std::string_view key, size_t offset, size_t size) {
+  const std::string_view text = Text(key);
+  std::string bytes(text.substr(std::min(offset, text.size()), size));
+  bytes.resize(size);
+  return bytes;
+}
+
+inline size_t Keyspace::WriteText(std::string_view key, size_t offset, std::string_view bytes, TextEdit edit) {
+  std::string text(Text(key));
+  const size_t size = std::max(text.size(), offset + bytes.size());
+  text.resize(size);
+  text.replace(offset, bytes.size(), bytes);
+  if (edit == TextEdit::kOnlySetsBits) {
+    SetBits(key, std::move(text));
+  } else {
+    SetText(key, std::move(text));
+  }
+  return size;
+}
 
 }  // namespace henge

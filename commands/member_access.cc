@@ -64,9 +64,12 @@ void NotifyOfRemovedMembers(CommandCall& call, std::string_view key, KeyType typ
 }
 
 ElementList SampleWithRepeats(CommandCall& call, const MemberIndex& index, uint64_t count) {
-  if (index.empty() || !call.Spend(kStepsOfMemberSearch * std::min<uint64_t>(count, kStepsMax))) return {};
+  if (index.empty() || !call.SpendAtOnce(kStepsOfElement * std::min<uint64_t>(count, kStepsMax))) return {};
   ElementList members(count);
-  for (const Element*& member : members) member = &index.At(call.keys.Random() % index.size());
+  for (const Element*& member : members) {
+    if (!call.Spend(kStepsOfMemberSearch - kStepsOfElement)) return {};
+    member = &index.At(call.keys.Random() % index.size());
+  }
   return members;
 }
 

@@ -1,13 +1,12 @@
-// Scans names that are all in memory: the keys that a script or transaction sees.
+// Scans the keys that a script or transaction sees.
 //
-// The cursor is 53 bits of a fixed hash of a name. So it stays valid while names come and go, and on any node.
+// A cursor is a position that follows from a key's name. So it stays valid while keys come and go, and on any node.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <span>
-#include <string_view>
+#include <string>
 #include <vector>
 
 #include "commands/command_call.h"
@@ -17,14 +16,13 @@ namespace henge {
 // As in Redis, a small collection is one page.
 inline constexpr size_t kNamesOfOnePage = 128;
 
-struct NamePage {
+struct KeyPage {
   uint64_t cursor = 0;
-  std::vector<size_t> matches = {};  // places among the names, ascending
+  std::vector<std::string> names = {};  // ascending
 };
 
-// Nothing after an abort.
-std::optional<NamePage> ScanNames(CommandCall& call, std::span<const std::string_view> names,
-                                  const ScanArguments& scan);
+// Nothing after an abort. With a count of INT64_MAX there is only one page.
+std::optional<KeyPage> ScanKeys(CommandCall& call, const ScanArguments& scan);
 
 // The elements follow.
 void BeginScanReply(uint64_t cursor, size_t elements, ReplyWriter& reply);

@@ -1,4 +1,4 @@
-// Lua scripts. The client's node has turned EVALSHA into EVAL.
+// Lua scripts and functions. The client's node has turned EVALSHA into EVAL, and given FCALL its library.
 #include <algorithm>
 
 #include "commands/command_table.h"
@@ -40,6 +40,7 @@ class CommandsOfScript final : public ScriptHost {
   }
 
   uint64_t Random() override { return eval_.keys.Random(); }
+  void ForbidWrites() override { read_only_ = true; }
 
  private:
   const char* RefusalOf(const CommandRow* row, const CommandWords& words) const {
@@ -97,26 +98,52 @@ void WriteScriptValue(const RespValue& value, ReplyWriter& reply) {
   for (const RespValue& element : value.elements) WriteScriptValue(element, reply);
 }
 
+// `key_count` is that of word 2. Fills in the keys and the arguments.
+bool SplitScriptWords(CommandCall& call, int64_t key_count, ScriptCall* script) {
+  const auto rest = std::span(call.words).subspan(3);
+  if (key_count > std::ssize(rest)) return call.Refuse("ERR Number of keys can't be greater than number of args");
+  if (key_count < 0) return call.Refuse("ERR Number of keys can't be negative");
+  script->keys = rest.first(key_count);
+  script->arguments = rest.subspan(key_count);
+  return true;
+}
+
+void RunScript(CommandCall& call, const ScriptCall& script, bool read_only) {
+  const DatabaseRestorer restorer(call.keys);
+  CommandsOfScript host(call, read_only);
+  const absl::StatusOr<RespValue> result = call.scripts.Run(script, host, call.budget);
+  if (call.keys.aborted()) return;
+  if (!result.ok()) return call.keys.Exceed(std::string(result.status().message()));
+  WriteScriptValue(*result, call.reply);
+}
+
+void RunFunction(CommandCall& call) {
+  const std::string_view word = call.words[1];
+  const size_t end = std::min(word.find('\n'), word.size());
+  const std::string_view body = word.substr(std::min(end + 1, word.size()));
+  const absl::StatusOr<LibraryText> text = ReadLibraryText(body);
+  if (!text.ok() || end == 0) return call.reply.Error("ERR Function not found");
+  const std::optional<int64_t> key_count = ParseRedisInteger(call.words[2]);
+  if (!key_count) return call.reply.Error("ERR Bad number of keys provided");
+  ScriptCall script{body, text->code, {}, {}, word.substr(0, end), call.spec.role < Role::kWrite};
+  if (SplitScriptWords(call, *key_count, &script)) RunScript(call, script, script.read_only);
+}
+
+// A dispatcher answers it, but not within a transaction.
+void RefuseFunctionCommand(CommandCall& call) { call.reply.Error("ERR FUNCTION is not allowed in this transaction"); }
+
 void RunEval(CommandCall& call) {
   const std::optional<int64_t> key_count = call.Integer(2);
-  if (!key_count) return;
-  const auto rest = std::span(call.words).subspan(3);
-  if (*key_count > std::ssize(rest)) return call.reply.Error("ERR Number of keys can't be greater than number of args");
-  if (*key_count < 0) return call.reply.Error("ERR Number of keys can't be negative");
+  ScriptCall script{.body = call.words[1], .code = {}, .keys = {}, .arguments = {}};
+  if (!key_count || !SplitScriptWords(call, *key_count, &script)) return;
   const absl::StatusOr<ScriptText> text = ReadShebang(call.words[1]);
   if (!text.ok()) return call.reply.Error(StdText(text.status().message()));
   const bool read_only = call.spec.role < Role::kWrite;
   if (read_only && text->has_shebang && !text->no_writes) {
     return call.reply.Error("ERR Can not execute a script with write flag using *_ro command.");
   }
-
-  const DatabaseRestorer restorer(call.keys);
-  CommandsOfScript host(call, read_only || text->no_writes);
-  const absl::StatusOr<RespValue> result = call.scripts.Run(
-      {call.words[1], text->code, rest.first(*key_count), rest.subspan(*key_count)}, host, call.budget);
-  if (call.keys.aborted()) return;
-  if (!result.ok()) return call.keys.Abort(std::string(result.status().message()));
-  WriteScriptValue(*result, call.reply);
+  script.code = text->code;
+  RunScript(call, script, read_only || text->no_writes);
 }
 
 constexpr CommandRow kScriptRows[] = {
@@ -136,10 +163,34 @@ constexpr CommandRow kScriptRows[] = {
       "script numkeys [key ...] [arg ...]",
       "Runs a Lua script that only reads."},
      RunEval},
+    {{"fcall",
+      -3,
+      "noscript stale skip_monitor no_mandatory_keys movablekeys",
+      {.counted_at = 2},
+      Role::kWrite,
+      "function numkeys [key ...] [arg ...]",
+      "Calls a function of a library.",
+      CommandSpec::kNeedsLibraries},
+     RunFunction},
+    {{"fcall_ro",
+      -3,
+      "readonly noscript stale skip_monitor no_mandatory_keys movablekeys",
+      {.counted_at = 2},
+      Role::kRead,
+      "function numkeys [key ...] [arg ...]",
+      "Calls a function that only reads.",
+      CommandSpec::kNeedsLibraries},
+     RunFunction},
 };
+
+constexpr CommandRow kFunctionRow = {{"function", -2, "noscript", kNoKeys, Role::kRead, "subcommand [argument ...]",
+                                      "Manages the libraries of functions.", CommandSpec::kNeedsLibraries},
+                                     RefuseFunctionCommand};
 
 }  // namespace
 
 std::span<const CommandRow> ScriptRows() { return kScriptRows; }
+
+const CommandRow& FunctionRow() { return kFunctionRow; }
 
 }  // namespace henge

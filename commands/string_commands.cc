@@ -41,14 +41,6 @@ struct StringOptions {
   std::optional<std::string_view> if_equal = {};
 };
 
-std::optional<TimeForm> TimeFormNamed(std::string_view word) {
-  if (IsWord(word, "ex")) return kInSeconds;
-  if (IsWord(word, "px")) return kInMilliseconds;
-  if (IsWord(word, "exat")) return kAtSecond;
-  if (IsWord(word, "pxat")) return kAtMillisecond;
-  return std::nullopt;
-}
-
 // Those of SET and of GETEX. An option may be repeated.
 std::optional<StringOptions> ParseStringOptions(const CommandWords& words, size_t at) {
   StringOptions options;
@@ -169,26 +161,24 @@ void RunMSetNx(CommandCall& call) {
   call.reply.Integer(1);
 }
 
+int64_t SizeOfString(CommandCall& call) { return static_cast<int64_t>(call.keys.TextSize(call.key())); }
+
 void RunStrLen(CommandCall& call) {
-  if (call.FindToRead(call.key(), KeyType::kString)) call.reply.Integer(std::ssize(call.TextOrEmpty(call.key())));
+  if (call.FindToRead(call.key(), KeyType::kString)) call.reply.Integer(SizeOfString(call));
 }
 
 // Writes the last word at `offset`, after zeros if the string is shorter.
 void WriteIntoString(CommandCall& call, bool existed, uint64_t offset) {
   const std::string& part = call.words.back();
-  if (!call.Fits(offset + part.size())) return;
-  std::string text(call.TextOrEmpty(call.key()));
-  text.resize(std::max<size_t>(text.size(), offset));
-  text.replace(offset, part.size(), part);
-  if (!call.Spend(StepsToCopy(text.size()))) return;
-  call.reply.Integer(std::ssize(text));
-  call.keys.SetText(call.key(), std::move(text));
+  if (!call.Fits(part.size()) || !call.MayGrowTo(offset + part.size())) return;
+  if (!call.Spend(StepsToCopy(call.keys.WriteText(call.key(), offset, part, Keyspace::TextEdit::kBytes)))) return;
+  call.reply.Integer(SizeOfString(call));
   call.NotifyWrite(existed, '$', call.spec.name);
 }
 
 void RunAppend(CommandCall& call) {
   const std::optional<bool> exists = call.FindToWrite(call.key(), KeyType::kString);
-  if (exists) WriteIntoString(call, *exists, call.TextOrEmpty(call.key()).size());
+  if (exists) WriteIntoString(call, *exists, call.keys.TextSize(call.key()));
 }
 
 void RunSetRange(CommandCall& call) {
@@ -197,16 +187,18 @@ void RunSetRange(CommandCall& call) {
   if (*offset < 0) return call.reply.Error("ERR offset is out of range");
   const std::optional<bool> exists = call.FindToWrite(call.key(), KeyType::kString);
   if (!exists) return;
-  if (call.words[3].empty()) return call.reply.Integer(std::ssize(call.TextOrEmpty(call.key())));
+  if (call.words[3].empty()) return call.reply.Integer(SizeOfString(call));
   WriteIntoString(call, *exists, *offset);
 }
 
 void RunGetRange(CommandCall& call) {
   const std::optional<IndexRange> range = ReadRange(call, 2);
   if (!range || !call.FindToRead(call.key(), KeyType::kString)) return;
-  const std::string_view text = call.TextOrEmpty(call.key());
-  const auto [first, last] = range->Within(std::ssize(text));
-  call.reply.Bulk(range->backwards() || first > last ? "" : text.substr(first, last - first + 1));
+  const auto [first, last] = range->Within(SizeOfString(call));
+  const auto size = static_cast<size_t>(range->backwards() || first > last ? 0 : last - first + 1);
+  const RunLength length = call.budget.length();
+  if (size > ReplyBytesMaxOf(length)) return call.keys.Exceed(std::string(ReplyTooLargeFor(length)));
+  call.reply.Bulk(size == 0 ? "" : call.keys.ReadText(call.key(), first, size));
 }
 
 void AddToCounter(CommandCall& call, int64_t delta) {
@@ -282,7 +274,7 @@ void RunLcs(CommandCall& call) {
   const std::string_view a = call.TextOrEmpty(call.words[1]);
   const std::string_view b = call.TextOrEmpty(call.words[2]);
   LcsOptions options;
-  if (!ReadLcsOptions(call, &options) || !call.Spend((a.size() + 1) * (b.size() + 1))) return;
+  if (!ReadLcsOptions(call, &options) || !call.SpendAtOnce((a.size() + 1) * (b.size() + 1))) return;
   std::vector<CommonRun> runs = LongestCommonRuns(a, b);
   std::string common;
   for (auto run = runs.rbegin(); run != runs.rend(); ++run) common += a.substr(run->in_a, run->length);

@@ -8,6 +8,14 @@
 
 namespace henge {
 
+std::optional<TimeForm> TimeFormNamed(std::string_view word) {
+  if (IsWord(word, "ex")) return kInSeconds;
+  if (IsWord(word, "px")) return kInMilliseconds;
+  if (IsWord(word, "exat")) return kAtSecond;
+  if (IsWord(word, "pxat")) return kAtMillisecond;
+  return std::nullopt;
+}
+
 std::optional<int64_t> ReadExpiry(CommandCall& call, size_t at, TimeForm form, int64_t least) {
   const std::optional<int64_t> number = call.Integer(at);
   if (!number) return std::nullopt;

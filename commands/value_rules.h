@@ -22,6 +22,8 @@ inline constexpr TimeForm kInMilliseconds{1, false};
 inline constexpr TimeForm kAtSecond{1000, true};
 inline constexpr TimeForm kAtMillisecond{1, true};
 
+// For the options EX, PX, EXAT and PXAT.
+std::optional<TimeForm> TimeFormNamed(std::string_view word);
 // Word `at` as Unix time in milliseconds. The number itself must be at least `least`.
 std::optional<int64_t> ReadExpiry(CommandCall& call, size_t at, TimeForm form, int64_t least);
 

@@ -13,6 +13,8 @@ namespace {
 
 // An owner has this share of the time after which it counts as silent to begin a write, and the rest to answer.
 constexpr int kBeginQuarters = 3;
+// A long job may have to wait for another one, and for its keys.
+constexpr Duration kLongJobBeginTime = std::chrono::seconds(10);
 constexpr int64_t kFullQueueRetryAfterMs = 20;
 
 // The owner must not begin a write from `valid_until` on.
@@ -61,9 +63,14 @@ Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
   const MonotonicTime latest = std::min(request.valid_until.value_or(call->deadline), call->deadline);
   // A client that asks other nodes gives each more time than the last.
   const bool by_client = !request.patient && request.valid_until.has_value();
-  const Duration timeout = std::max(PeerReach::kSilence * (1 << std::min(attempt.pass, kTimeoutDoublingsMax)),
-                                    by_client ? (latest - sent) / 2 : Duration{0});
-  const MonotonicTime valid_until = std::min(sent + timeout * kBeginQuarters / 4, latest);
+  Duration timeout = std::max(PeerReach::kSilence * (1 << std::min(attempt.pass, kTimeoutDoublingsMax)),
+                              by_client ? (latest - sent) / 2 : Duration{0});
+  MonotonicTime valid_until = std::min(sent + timeout * kBeginQuarters / 4, latest);
+  // Only the end of the connection tells that the owner of a long job is gone.
+  if (call->job.is_long) {
+    timeout = call->deadline - sent;
+    valid_until = std::min(sent + kLongJobBeginTime, latest);
+  }
   const Duration wait = std::max(attempt.wait_until - sent, Duration{0});
   ForwardTerms terms = TermsOf(*call, valid_until, attempt.alone);
   const Answered answered;

@@ -41,6 +41,15 @@ void Sequencer::UpdateRing(RingPtr ring) {
   parts_->settler.UpdateRing();
   parts_->queues.WakeAll();
   parts_->typed.CheckWaiters();
+  parts_->typed.cross_slot_log().ForgetDropped(parts_->core.ring->state());
+}
+
+void Sequencer::AwaitQuiet(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done) {
+  parts_->typed.AwaitQuiet(partition, std::move(done));
+}
+
+std::vector<CrossSlotUse> Sequencer::CrossSlotUses(const Bucket& bucket) {
+  return parts_->typed.cross_slot_log().Of(bucket, parts_->core.env.clock.Now());
 }
 
 void Sequencer::AfterRounds(Closure settled) {

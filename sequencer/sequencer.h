@@ -12,6 +12,7 @@
 #include "core/model/membership/liveness.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/ring/ring.h"
+#include "core/model/swaps/swap_message.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/local_sequencer.h"
 #include "sequencer/terms/sequencer_metrics.h"
@@ -56,6 +57,10 @@ class Sequencer final : public LocalSequencer {
   void AwaitAllApplied(MonotonicTime deadline, absl::AnyInvocable<void(std::vector<PartitionId>)> done);
   int FirstPending(PartitionId from) const;
   bool DrainEntries(PartitionId partition, Era era);
+
+  // For swaps. sequencer/typed/typed_sequencer.h describes the first.
+  void AwaitQuiet(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
+  std::vector<CrossSlotUse> CrossSlotUses(const Bucket& bucket);
 
   CacheHolder& caches();
   const SequencerMetrics& metrics() const;

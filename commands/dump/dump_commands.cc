@@ -9,6 +9,7 @@
 #include "commands/queues/list_items.h"
 #include "commands/queues/ranked_members.h"
 #include "commands/sets/scores.h"
+#include "commands/sparse_text.h"
 #include "commands/value_rules.h"
 #include "core/model/rdb/value_reader.h"
 #include "core/model/rdb/value_writer.h"
@@ -44,7 +45,8 @@ class Dumper {
   // False after an abort.
   bool Add(RdbSection section, const RdbRow& row) {
     writer_.Add(section, row);
-    if (writer_.bytes() > kReplyBytesMax) call_.keys.Abort(std::string(kReplyTooLarge));
+    const RunLength length = call_.budget.length();
+    if (writer_.bytes() > ReplyBytesMaxOf(length)) call_.keys.Exceed(std::string(ReplyTooLargeFor(length)));
     return call_.Spend(StepsOfRow(row));
   }
 
@@ -57,6 +59,7 @@ class Dumper {
       RdbRow row;
       if (type != KeyType::kList) row.emplace_back(member->name());
       if (type != KeyType::kSet) row.emplace_back(member->value());
+      if (member->expires_at_ms() != 0) row.push_back(absl::StrCat(member->expires_at_ms()));
       if (!Add(section, row)) return;
     }
   }
@@ -132,15 +135,12 @@ bool ReadRestoreOptions(CommandCall& call, RestoreOptions* options) {
 // In a transaction, a command that fails must leave the others alone. So the payload is read once without a write.
 bool CheckPayload(CommandCall& call, const RdbPayload& payload) {
   bool has_row = false;
-  bool has_expiring_field = false;
-  const std::string error = payload.Read(kJobBytesMax, [&](RdbSection section, const RdbRow& row) {
+  const std::string error = payload.Read(kLongJobBytesMax, [&](RdbSection /*section*/, const RdbRow& row) {
     has_row = true;
-    has_expiring_field = has_expiring_field || (section == RdbSection::kField && row.size() > 2);
     return call.Spend(StepsOfRow(row));
   });
   if (call.keys.aborted()) return false;
-  if (!error.empty() || !has_row) return call.Refuse("ERR Bad data format");
-  return !has_expiring_field || call.Refuse("ERR the hash has fields with TTLs of their own, which Henge can't keep");
+  return (error.empty() && has_row) || call.Refuse("ERR Bad data format");
 }
 
 StreamId IdOfWord(const std::string& word) { return ParseStreamId(word).value_or(kLeastStreamId); }
@@ -171,9 +171,14 @@ bool RestoreRow(CommandCall& call, RdbSection section, RdbRow row) {
       call.keys.SetMember(call.key(), type, row[0], value, Keyspace::Winner::kNewest);
   };
   if (section == RdbSection::kString) {
-    call.keys.SetText(call.key(), std::move(row[0]));
+    SparseText text;
+    text.Append(call, row[0]);
+    text.Store(call, call.key());
   } else if (section == RdbSection::kField) {
+    const int64_t expires_at_ms = row.size() > 2 ? CountOfWord(row[2]) : 0;
+    if (expires_at_ms != 0 && expires_at_ms <= call.keys.now_ms()) return true;
     set(KeyType::kHash, row[1]);
+    if (expires_at_ms != 0) call.keys.SetFieldExpiry(call.key(), row[0], expires_at_ms);
   } else if (section == RdbSection::kMember) {
     set(KeyType::kSet, "");
   } else if (section == RdbSection::kScore) {
@@ -207,9 +212,9 @@ void RunRestore(CommandCall& call) {
     return;
   }
   if (exists) call.keys.Delete(key);
-  payload->Read(kJobBytesMax,
+  payload->Read(kLongJobBytesMax,
                 [&call](RdbSection section, RdbRow row) { return RestoreRow(call, section, std::move(row)); });
-  if (call.keys.aborted()) return;
+  if (call.keys.aborted() || call.keys.TypeOf(key) == KeyType::kNone) return;
   if (*ttl != 0) call.keys.SetExpiry(key, *at_ms);
   const int64_t idle_s = std::min(options.idle_s.value_or(0), now_ms / 1000);
   call.keys.SetUse(key, KeyUse::Of(now_ms - 1000 * idle_s, static_cast<int>(options.frequency.value_or(1))));

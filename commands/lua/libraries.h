@@ -12,6 +12,11 @@ void ForgetObjectNames(lua_State* lua);
 // Sets find, match, gmatch and gsub in the table on top of the stack.
 void SetPatternFunctions(lua_State* lua);
 
+// In the registry: the functions that the present library has registered, in their order.
+inline constexpr const char* kFunctionsEntry = "henge.functions";
+// redis.register_function.
+int RegisterFunction(lua_State* lua);
+
 // Each pushes a new table.
 void PushRedisLibrary(lua_State* lua);
 void PushJsonLibrary(lua_State* lua);

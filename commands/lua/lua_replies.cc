@@ -54,7 +54,8 @@ class ScriptResultReader {
 
   void SetText(Kind kind, std::string_view text, RespValue* out) {
     bytes_ += text.size();
-    if (bytes_ > kReplyBytesMax) LuaSandbox::Stop(lua_, kReplyTooLarge);
+    const RunLength length = RunOf(lua_).budget.length();
+    if (bytes_ > ReplyBytesMaxOf(length)) LuaSandbox::Stop(lua_, ReplyTooLargeFor(length));
     out->kind = kind;
     out->text = text;
   }

@@ -54,6 +54,7 @@ void ParseCommandReply(ScriptRun& run) {
 
 template <bool Raises>
 int LuaRedisCall(lua_State* lua) {
+  if (RunOf(lua).library != nullptr) return RaiseRedisError(lua, "a library can call commands only in its functions");
   if (const char* wrong = ReadCommandWords(lua))
     return Raises ? RaiseRedisError(lua, wrong) : PushRedisError(lua, wrong);
   LuaSandbox::Spend(lua, kStepsOfRedisCall);
@@ -62,7 +63,10 @@ int LuaRedisCall(lua_State* lua) {
   if (!run.host->Call(run.words, run.protocol, &run.bytes)) LuaSandbox::Stop(lua, "ERR the script was undone");
   // A string in a collection takes two lines.
   const size_t values = run.bytes.starts_with('$') ? 1 : std::ranges::count(run.bytes, '\r') / 2;
-  LuaSandbox::NeedRoom(lua, 2 * run.bytes.size() + values * sizeof(RespValue));
+  const size_t parsed_bytes = 2 * run.bytes.size() + values * sizeof(RespValue);
+  // Also for what the script makes of it, and for returning it.
+  LuaSandbox::AddRoom(lua, 3 * parsed_bytes);
+  LuaSandbox::NeedRoom(lua, parsed_bytes);
   LuaSandbox::Spend(lua, 2 * StepsToCopy(run.bytes.size()));
   ParseCommandReply(run);
   lua_settop(lua, 0);
@@ -146,6 +150,7 @@ constexpr luaL_Reg kRedisFunctions[] = {
     {"acl_check_cmd", LuaAclCheckCommand},
     {"status_reply", LuaStatusReply},
     {"error_reply", LuaErrorReply},
+    {"register_function", RegisterFunction},
     {"sha1hex", LuaSha1Hex},
     {"setresp", LuaSetResp},
     {"log", LuaRedisLog},
@@ -159,7 +164,7 @@ constexpr luaL_Reg kRedisFunctions[] = {
 
 constexpr std::pair<const char*, int> kRedisNumbers[] = {
     {"LOG_DEBUG", 0}, {"LOG_VERBOSE", 1}, {"LOG_NOTICE", 2},   {"LOG_WARNING", 3}, {"REPL_NONE", 0},
-    {"REPL_AOF", 1},  {"REPL_SLAVE", 2},  {"REPL_REPLICA", 2}, {"REPL_ALL", 3},    {"REDIS_VERSION_NUM", 0x07000f}};
+    {"REPL_AOF", 1},  {"REPL_SLAVE", 2},  {"REPL_REPLICA", 2}, {"REPL_ALL", 3},    {"REDIS_VERSION_NUM", 0x070400}};
 
 }  // namespace
 
@@ -170,7 +175,7 @@ void PushRedisLibrary(lua_State* lua) {
     lua_pushinteger(lua, number);
     lua_setfield(lua, -2, name);
   }
-  lua_pushliteral(lua, "7.0.15");
+  lua_pushliteral(lua, "7.4.0");
   lua_setfield(lua, -2, "REDIS_VERSION");
 }
 

@@ -1,5 +1,6 @@
 #include "commands/lua/sandbox.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <utility>
 
@@ -8,7 +9,8 @@
 namespace henge {
 namespace {
 
-constexpr std::string_view kTooMuchMemory = "ERR the script needed more than 64 MiB of memory and was undone";
+constexpr std::string_view kTooMuchMemory =
+    "ERR the script needed more than 64 MiB of memory for its own values, and was undone";
 
 constexpr int kInstructionsPerHook = 32;
 constexpr int64_t kStepsPerClockReading = 1024;
@@ -38,6 +40,7 @@ LuaSandbox::~LuaSandbox() {
 bool LuaSandbox::Enter(ScriptRun& run, lua_CFunction body, void* data) {
   run_ = &run;
   used_bytes_max_ = used_bytes_ + kScriptMemoryBytesMax;
+  added_bytes_ = 0;
   clock_due_at_step_ = 0;
   has_large_block_ = false;
   // Coroutines inherit the hook. Since it also sees calls, a stopped script can't begin another pcall.
@@ -76,6 +79,14 @@ void LuaSandbox::NeedRoom(lua_State* lua, uint64_t bytes) {
   if (self.used_bytes_ + bytes > self.used_bytes_max_) Stop(lua, kTooMuchMemory);
 }
 
+void LuaSandbox::AddRoom(lua_State* lua, uint64_t bytes) {
+  LuaSandbox& self = Of(lua);
+  if (self.run_->budget.length() != RunLength::kLong) return;
+  const size_t more = std::min<uint64_t>(bytes, kLongScriptMemoryBytesMax - kScriptMemoryBytesMax - self.added_bytes_);
+  self.added_bytes_ += more;
+  self.used_bytes_max_ += more;
+}
+
 int LuaSandbox::CallUninterrupted(lua_State* lua, int arguments) {
   LuaSandbox& self = Of(lua);
   self.uninterrupted_ = true;
@@ -107,7 +118,8 @@ void* LuaSandbox::Allocate(void* self, void* block, size_t old_bytes, size_t new
   }
   if (new_bytes > old_bytes && box.run_ != nullptr) {
     const size_t more = new_bytes - old_bytes;
-    if (!box.uninterrupted_ && (more > kScriptMemoryBytesMax || box.used_bytes_ + more > box.used_bytes_max_)) {
+    if (!box.uninterrupted_ &&
+        (more > kScriptMemoryBytesMax + box.added_bytes_ || box.used_bytes_ + more > box.used_bytes_max_)) {
       if (box.run_->stopped.empty()) box.run_->stopped = kTooMuchMemory;
       box.has_refused_memory_ = true;
       return nullptr;

@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "commands/lua/function_library.h"
 #include "commands/lua/script_host.h"
 #include "commands/work/work_budget.h"
 #include "core/model/messages/resp_value.h"
@@ -20,6 +21,8 @@ namespace henge {
 
 // The memory that one run may add to the state, with its garbage.
 inline constexpr size_t kScriptMemoryBytesMax = size_t{64} << 20;
+// A long run gets more for the replies of its commands, up to this.
+inline constexpr size_t kLongScriptMemoryBytesMax = size_t{768} << 20;
 
 // The steps of a call, and of handling one value in a library.
 inline constexpr size_t kStepsOfLuaValue = 10;
@@ -32,7 +35,8 @@ struct ScriptRun {
   int objects_named = 0;                     // by tostring
   bool json_configured = false;
   std::string error_place = {};
-  std::string_view stopped = {};  // not empty: the run ends with this error, whatever the script catches
+  FunctionLibrary* library = nullptr;  // not null while its body registers its functions
+  std::string_view stopped = {};       // not empty: the run ends with this error, whatever the script catches
 
   // For any function that runs no Lua code meanwhile.
   CommandWords words = {};
@@ -63,6 +67,8 @@ class LuaSandbox {
   static void Stop(lua_State* lua, std::string_view error);
   static void Spend(lua_State* lua, uint64_t steps);
   static void NeedRoom(lua_State* lua, uint64_t bytes);
+  // Raises the bound of a long run.
+  static void AddRoom(lua_State* lua, uint64_t bytes);
 
   // lua_pcall for a C function that leaks if it is interrupted. The caller must have bounded its work and memory.
   static int CallUninterrupted(lua_State* lua, int arguments);
@@ -78,6 +84,7 @@ class LuaSandbox {
   ScriptRun* run_ = nullptr;
   size_t used_bytes_ = 0;
   size_t used_bytes_max_ = 0;
+  size_t added_bytes_ = 0;
   int64_t clock_due_at_step_ = 0;
   bool has_large_block_ = false;
   bool uninterrupted_ = false;

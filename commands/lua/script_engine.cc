@@ -8,6 +8,7 @@
 #include "commands/lua/read_only.h"
 #include "commands/lua/sandbox.h"
 #include "commands/lua/script_text.h"
+#include "core/base/status_macros.h"
 #include "core/base/text.h"
 
 namespace henge {
@@ -85,31 +86,41 @@ const char* PushErrorText(lua_State* lua) {
   return lua_pushfstring(lua, "ERR %s", lua_isstring(lua, -1) != 0 ? lua_tostring(lua, -1) : luaL_typename(lua, -1));
 }
 
-void SetWordList(lua_State* lua, int globals, const char* name, std::span<const std::string> words) {
+void PushWordList(lua_State* lua, std::span<const std::string> words) {
   lua_createtable(lua, static_cast<int>(words.size()), 0);
   int place = 0;
   for (const std::string& word : words) {
     PushLuaText(lua, word);
     lua_rawseti(lua, -2, ++place);
   }
-  lua_setfield(lua, globals, name);
 }
 
 struct ScriptEntry {
   const ScriptCall& call;
   int& compiled;
   RespValue reply = {};
+  FunctionLibrary library = {};
+
+  void Refuse(std::string text) { reply = {.kind = RespValue::Kind::kError, .text = std::move(text)}; }
+};
+
+// The body of a library runs no command.
+class HostOfLibrary final : public ScriptHost {
+ public:
+  bool Call(const CommandWords& /*words*/, RespVersion /*protocol*/, std::string* /*reply*/) override { return false; }
+  std::optional<bool> Permits(std::string_view /*command*/) override { return false; }
+  uint64_t Random() override { return 0; }
 };
 
 // Pushes the function, or else the error's text.
-bool PushCompiledScript(lua_State* lua, ScriptEntry& entry) {
+bool PushCompiledScript(lua_State* lua, ScriptEntry& entry, const char* chunk_name) {
   lua_getfield(lua, LUA_REGISTRYINDEX, kScriptsEntry);
   const int scripts = lua_gettop(lua);
-  PushLuaText(lua, entry.call.code);
+  PushLuaText(lua, chunk_name == kScriptChunkName ? entry.call.code : entry.call.body);
   lua_pushvalue(lua, -1);
   lua_rawget(lua, scripts);
   if (lua_isfunction(lua, -1)) return true;
-  if (!LuaSandbox::Compile(lua, entry.call.code, kScriptChunkName)) return false;
+  if (!LuaSandbox::Compile(lua, entry.call.code, chunk_name)) return false;
   ++entry.compiled;
   lua_pushvalue(lua, scripts + 1);
   lua_pushvalue(lua, -2);
@@ -117,25 +128,77 @@ bool PushCompiledScript(lua_State* lua, ScriptEntry& entry) {
   return true;
 }
 
+// Calls the function that lies below its arguments.
+void CallForReply(lua_State* lua, int arguments, ScriptEntry& entry) {
+  const int handler = lua_gettop(lua) - arguments;
+  lua_pushcfunction(lua, NoteErrorPlace);
+  lua_insert(lua, handler);
+  if (lua_pcall(lua, arguments, 1, handler) == 0) return PopReply(lua, &entry.reply);
+  const char* text = PushErrorText(lua);
+  const ScriptCall& call = entry.call;
+  entry.Refuse(absl::StrCat(text,
+                            " script: ", call.function.empty() ? ScriptSha1(call.body) : std::string(call.function),
+                            ", on ", RunOf(lua).error_place, "."));
+}
+
 int RunScriptEntry(lua_State* lua) {
   ScriptEntry& entry = *static_cast<ScriptEntry*>(lua_touserdata(lua, 1));
   lua_getfield(lua, LUA_REGISTRYINDEX, kGlobalsEntry);
-  const int globals = lua_gettop(lua);
-  SetWordList(lua, globals, "KEYS", entry.call.keys);
-  SetWordList(lua, globals, "ARGV", entry.call.arguments);
-  lua_pushcfunction(lua, NoteErrorPlace);
-  const int handler = lua_gettop(lua);
-  if (!PushCompiledScript(lua, entry)) {
-    entry.reply.kind = RespValue::Kind::kError;
-    entry.reply.text = CompileError(LuaText(lua, -1));
-  } else if (lua_pcall(lua, 0, 1, handler) == 0) {
-    PopReply(lua, &entry.reply);
+  PushWordList(lua, entry.call.keys);
+  lua_setfield(lua, -2, "KEYS");
+  PushWordList(lua, entry.call.arguments);
+  lua_setfield(lua, -2, "ARGV");
+  if (PushCompiledScript(lua, entry, kScriptChunkName)) {
+    CallForReply(lua, 0, entry);
   } else {
-    const char* text = PushErrorText(lua);
-    entry.reply.kind = RespValue::Kind::kError;
-    entry.reply.text =
-        absl::StrCat(text, " script: ", ScriptSha1(entry.call.body), ", on ", RunOf(lua).error_place, ".");
+    entry.Refuse(CompileError(LuaText(lua, -1)));
   }
+  return 0;
+}
+
+// Fills in the entry's library, and the registry's table of its functions. False after an error reply.
+bool RunLibraryBody(lua_State* lua, ScriptEntry& entry) {
+  lua_getfield(lua, LUA_REGISTRYINDEX, kGlobalsEntry);
+  for (const char* const name : {"KEYS", "ARGV"}) {
+    lua_pushnil(lua);
+    lua_setfield(lua, -2, name);
+  }
+  lua_newtable(lua);
+  lua_setfield(lua, LUA_REGISTRYINDEX, kFunctionsEntry);
+  if (!PushCompiledScript(lua, entry, kLibraryChunkName)) {
+    const char* const text = lua_tostring(lua, -1);
+    entry.Refuse(absl::StrCat("ERR Error compiling function: ", text));
+    return false;
+  }
+  RunOf(lua).library = &entry.library;
+  const int status = lua_pcall(lua, 0, 0, 0);
+  RunOf(lua).library = nullptr;
+  if (status == 0) return true;
+  const char* const text = PushErrorText(lua);
+  entry.Refuse(absl::StrCat("ERR Error registering functions: ", text));
+  return false;
+}
+
+int ReadLibraryEntry(lua_State* lua) {
+  RunLibraryBody(lua, *static_cast<ScriptEntry*>(lua_touserdata(lua, 1)));
+  return 0;
+}
+
+int RunFunctionEntry(lua_State* lua) {
+  ScriptEntry& entry = *static_cast<ScriptEntry*>(lua_touserdata(lua, 1));
+  if (!RunLibraryBody(lua, entry)) return 0;
+  const LibraryFunction* const function = entry.library.Find(entry.call.function);
+  if (function == nullptr || (entry.call.read_only && !function->only_reads())) {
+    entry.Refuse(function == nullptr ? "ERR Function not found"
+                                     : "ERR Can not execute a script with write flag using *_ro command.");
+    return 0;
+  }
+  if (function->only_reads()) RunOf(lua).host->ForbidWrites();
+  lua_getfield(lua, LUA_REGISTRYINDEX, kFunctionsEntry);
+  lua_rawgeti(lua, -1, static_cast<int>(function - entry.library.functions.data()) + 1);
+  PushWordList(lua, entry.call.keys);
+  PushWordList(lua, entry.call.arguments);
+  CallForReply(lua, 2, entry);
   return 0;
 }
 
@@ -162,6 +225,30 @@ ScriptEngine::ScriptEngine(std::function<MonotonicTime()> now) : now_(std::move(
 ScriptEngine::~ScriptEngine() = default;
 
 absl::StatusOr<RespValue> ScriptEngine::Run(const ScriptCall& call, ScriptHost& host, WorkBudget& budget) {
+  ScriptRun run{budget, &host};
+  ScriptEntry entry{call, compiled_};
+  HENGE_RETURN_IF_ERROR(Enter(run, call.function.empty() ? RunScriptEntry : RunFunctionEntry, &entry));
+  return std::move(entry.reply);
+}
+
+// The body runs again with each call of a function, so it has the bounds of a short run.
+absl::StatusOr<FunctionLibrary> ScriptEngine::ReadLibrary(std::string_view text) {
+  HENGE_ASSIGN_OR_RETURN(const LibraryText read, ReadLibraryText(text));
+  HostOfLibrary host;
+  WorkBudget budget(RunLength::kShort, nullptr);
+  ScriptRun run{budget, &host};
+  const ScriptCall call{text, read.code, {}, {}};
+  ScriptEntry entry{.call = call, .compiled = compiled_, .library = {std::string(read.name)}};
+  if (absl::Status ended = Enter(run, ReadLibraryEntry, &entry); !ended.ok()) {
+    return budget.exhausted() ? absl::AbortedError("ERR Error registering functions: ERR FUNCTION LOAD timeout")
+                              : ended;
+  }
+  if (entry.reply.kind == RespValue::Kind::kError) return absl::InvalidArgumentError(entry.reply.text);
+  if (entry.library.functions.empty()) return absl::InvalidArgumentError("ERR No functions registered");
+  return std::move(entry.library);
+}
+
+absl::Status ScriptEngine::Enter(ScriptRun& run, int (*body)(lua_State*), void* entry) {
   if (sandbox_ == nullptr) {
     auto sandbox = std::make_unique<LuaSandbox>(now_);
     if (!EnterWithoutScript(*sandbox, OpenScriptGlobals))
@@ -169,16 +256,14 @@ absl::StatusOr<RespValue> ScriptEngine::Run(const ScriptCall& call, ScriptHost& 
     sandbox_ = std::move(sandbox);
     compiled_ = 0;
   }
-  ScriptRun run{budget, &host};
-  ScriptEntry entry{call, compiled_};
-  const bool ended = sandbox_->Enter(run, RunScriptEntry, &entry);
+  const bool ended = sandbox_->Enter(run, body, entry);
 
   const bool left_traces = run.json_configured || run.objects_named > 0;
   if (sandbox_->has_refused_memory() || used_bytes() > kCompiledScriptBytesMax || compiled_ > kCompiledScriptsMax ||
       (left_traces && !EnterWithoutScript(*sandbox_, RenewJsonAndNames))) {
     sandbox_.reset();
   }
-  if (ended) return std::move(entry.reply);
+  if (ended) return absl::OkStatus();
   return absl::AbortedError(run.stopped.empty() ? "ERR Lua failed, and the script was undone" : AbslText(run.stopped));
 }
 

@@ -19,6 +19,8 @@ class ScriptHost {
   // Whether the client may run the command. Nothing if there is no such command.
   virtual std::optional<bool> Permits(std::string_view command) = 0;
   virtual uint64_t Random() = 0;
+  // The script has turned out to be one that only reads.
+  virtual void ForbidWrites() {}
 };
 
 }  // namespace henge

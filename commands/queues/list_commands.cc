@@ -81,7 +81,7 @@ std::vector<FoundItem> SearchItems(CommandCall& call, ItemSearch search) {
   size_t seen = 0;
   VisitRanks(call, call.key(), {0, length}, search.backwards, [&](const Element& item) {
     ++seen;
-    if (item.value().size() == search.item.size()) call.budget.Spend(StepsToCopy(search.item.size()));
+    if (item.value().size() == search.item.size()) call.budget.SpendOnKeys(StepsToCopy(search.item.size()));
     if (item.value() != search.item) return seen != search.compared;
     if (search.skipped > 0) {
       --search.skipped;

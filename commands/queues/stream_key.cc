@@ -72,12 +72,12 @@ std::vector<StreamEntry> StreamKey::Entries(StreamIdRange range, size_t most, bo
 }
 
 const Element* StreamKey::Find(std::string_view name) const {
-  call_.budget.Spend(kStepsOfElement + StepsToRead(name.size()));
+  call_.budget.SpendOnKeys(kStepsOfElement + StepsToRead(name.size()));
   return members().Find(name);
 }
 
 size_t StreamKey::CountBelow(std::string_view name) const {
-  call_.budget.Spend(kStepsOfElement + StepsToRead(name.size()));
+  call_.budget.SpendOnKeys(kStepsOfElement + StepsToRead(name.size()));
   return members().CountBelow(name);
 }
 
@@ -106,7 +106,7 @@ void ReplyWithEntry(CommandCall& call, const StreamEntry& entry) {
   const std::vector<std::string_view> words = DecodeEntryFields(entry.member->value());
   call.reply.Array(words.size());
   for (const std::string_view word : words) call.reply.Bulk(word);
-  call.budget.Spend(kStepsOfElement * words.size());
+  call.budget.SpendOnKeys(kStepsOfElement * words.size());
 }
 
 void ReplyWithEntries(CommandCall& call, std::span<const StreamEntry> entries) {

@@ -1,4 +1,4 @@
-// Bounds the work of one command, transaction or script, during which its loop does nothing else.
+// Bounds the work of one command, transaction or script, during which its partition does nothing else.
 //
 // A step is about one instruction of Lua. Steps are counted, so a command ends the same way on each machine.
 #pragma once
@@ -6,25 +6,51 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 #include "core/base/time.h"
 
 namespace henge {
 
+// docs/design/0075-long-jobs.md.
+enum class RunLength : uint8_t {
+  kOnly,   // there is no other run
+  kShort,  // beyond its bounds a long one follows
+  kLong,   // it lets its loop serve other partitions in between
+};
+
 // About 200 ms.
 inline constexpr int64_t kStepsMax = 50'000'000;
+inline constexpr int64_t kShortStepsMax = 10'000'000;
+inline constexpr int64_t kLongStepsMax = 3'000'000'000;
+// In a long run a script gets kStepsMax, and so many more for each step of its commands. So an idle loop ends early.
+inline constexpr int64_t kScriptStepsOfKeyStep = 32;
 // A few instructions of Lua, such as a comparison of huge strings, have a cost that its library doesn't show. So
 // scripts also end after this time. Each step adds far more than it takes, so that a busy machine ends none.
 inline constexpr Duration kScriptTimeMax = std::chrono::seconds(1);
 inline constexpr Duration kTimeAddedByStep = std::chrono::nanoseconds(100);
+inline constexpr Duration kShortScriptTimeMax = std::chrono::milliseconds(100);
+inline constexpr Duration kLongScriptTimeMax = std::chrono::seconds(25);
+// Lua 5.1 is slow to tell long strings apart that differ in few bytes, as the jobs of a queue do.
+inline constexpr Duration kTimeAddedByKeyStep = std::chrono::microseconds(40);
 inline constexpr size_t kReplyBytesMax = size_t{16} << 20;
+inline constexpr size_t kLongReplyBytesMax = size_t{128} << 20;
 
 inline constexpr std::string_view kTooMuchWork =
     "ERR the command, transaction or script ran for too long and was undone: divide its work";
-inline constexpr std::string_view kReplyTooLarge =
-    "ERR the reply would exceed 16 MiB, so the command was undone: ask for less at a time";
+
+constexpr size_t ReplyBytesMaxOf(RunLength length) {
+  return length == RunLength::kLong ? kLongReplyBytesMax : kReplyBytesMax;
+}
+constexpr std::string_view ReplyTooLargeFor(RunLength length) {
+  if (length == RunLength::kLong) {
+    return "ERR the reply would exceed 128 MiB, so the command was undone: ask for less at a time";
+  }
+  return "ERR the reply would exceed 16 MiB, so the command was undone: ask for less at a time";
+}
 
 // The steps of copying so many bytes, and of looking at each.
 constexpr size_t StepsToCopy(size_t bytes) { return bytes / 64; }
@@ -32,22 +58,53 @@ constexpr size_t StepsToRead(size_t bytes) { return bytes / 2; }
 
 class WorkBudget {
  public:
+  WorkBudget() = default;
+  // A long run calls `pause` again and again, until that returns false.
+  WorkBudget(RunLength length, std::function<bool()> pause) : length_(length), pause_(std::move(pause)) {
+    if (length == RunLength::kShort) steps_max_ = kShortStepsMax;
+    if (length == RunLength::kLong) pause_due_ = 0;
+  }
+
   // False from the first step beyond the bound on.
   bool Spend(uint64_t steps) {
-    spent_ += static_cast<int64_t>(std::min<uint64_t>(steps, kStepsMax + 1 - spent_));
-    return !exhausted();
+    spent_ += static_cast<int64_t>(std::min<uint64_t>(steps, kLongStepsMax + 1));
+    is_exhausted_ = is_exhausted_ || spent_ > steps_max_;
+    if (spent_ >= pause_due_ && !is_exhausted_) {
+      pause_due_ = spent_ + kStepsBetweenPauses;
+      is_exhausted_ = !pause_();
+    }
+    return !is_exhausted_;
+  }
+  // The same for the work of a command.
+  bool SpendOnKeys(uint64_t steps) {
+    if (length_ == RunLength::kLong) {
+      on_keys_ = std::min(on_keys_ + static_cast<int64_t>(std::min<uint64_t>(steps, kLongStepsMax)), kLongStepsMax);
+      steps_max_ = std::min(kStepsMax + kScriptStepsOfKeyStep * on_keys_, kLongStepsMax);
+    }
+    return Spend(steps);
   }
   // The time counts from the first call.
   void NoteTime(MonotonicTime now) {
     if (!begun_) begun_ = now;
-    if (now - *begun_ > kScriptTimeMax + spent_ * kTimeAddedByStep) spent_ = kStepsMax + 1;
+    Duration allowed = kScriptTimeMax + spent_ * kTimeAddedByStep + on_keys_ * kTimeAddedByKeyStep;
+    if (length_ == RunLength::kShort) allowed = kShortScriptTimeMax;
+    is_exhausted_ = is_exhausted_ || now - *begun_ > std::min(allowed, kLongScriptTimeMax);
   }
 
+  RunLength length() const { return length_; }
   int64_t spent() const { return spent_; }
-  bool exhausted() const { return spent_ > kStepsMax; }
+  bool exhausted() const { return is_exhausted_; }
 
  private:
+  static constexpr int64_t kStepsBetweenPauses = 4096;
+
+  RunLength length_ = RunLength::kOnly;
+  bool is_exhausted_ = false;
   int64_t spent_ = 0;
+  int64_t on_keys_ = 0;  // only of a long run
+  int64_t steps_max_ = kStepsMax;
+  int64_t pause_due_ = INT64_MAX;
+  std::function<bool()> pause_;
   std::optional<MonotonicTime> begun_;
 };
 

@@ -10,6 +10,7 @@
 #include "coordinator/commands/job_sending.h"
 #include "core/model/messages/blocking_words.h"
 #include "core/model/ring/databases.h"
+#include "core/model/swaps/swap_changes.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {
@@ -35,6 +36,8 @@ Duration TimeToWait(const BlockedCommand& command) {
 }
 
 JobResult NotCalledYet() { return {.wait = WaitResult()}; }
+
+bool Needs(const SequencedReply& reply, JobResult::Need need) { return reply.status.ok() && reply.result.need == need; }
 
 absl::Status ClientGoneError() { return absl::CancelledError("the client has stopped waiting"); }
 
@@ -79,6 +82,7 @@ BlockingRun::~BlockingRun() {
 Task<std::optional<std::string>> BlockingRun::Run() {
   const MonotonicTime begun = core_.env.clock.Now();
   JobResult result = co_await Try(WaitStep::kFirst);
+  if (result.replies.empty()) co_return std::nullopt;
   std::string first_reply = std::move(result.replies.front());
   if (!result.wait.has_value()) {
     const bool at_once = core_.env.clock.Now() < begun + kPromptReplyTime;
@@ -141,17 +145,23 @@ std::optional<std::string> BlockingRun::ReplyIfStopped(const std::string& timed_
 bool BlockingRun::IsDisplaced() const {
   const JobDatabase& database = routed_.job.databases.front();
   const Bucket* const present = FindDatabase(core_.ring->state(), database.number);
-  return present != nullptr && present->id != database.bucket;
+  return (present != nullptr && present->id != database.bucket) ||
+         HasGivenWay(core_.ring->state(), database.bucket, bucket_);
 }
 
 Task<JobResult> BlockingRun::Try(WaitStep step) {
   call_.RenewDeadline();
   ClientRequest envelope = Prepare(step);
-  NameJob(core_, &envelope);
-  const CommandJob job = routed_.job;  // a leave may be prepared meanwhile
-  const MonotonicTime sent = core_.env.clock.Now();
-  SequencedReply reply = co_await SendJob(&core_, &envelope, &job, call_.deadline(), call_.TakeWaited());
-  if (!reply.status.ok()) reply = co_await HoldJob(&call_, envelope, &job, sent, std::move(reply));
+  CommandJob job = routed_.job;  // a leave may be prepared meanwhile
+  SequencedReply reply;
+  do {
+    NameJob(core_, &envelope);
+    if (job.is_long) call_.AllowLongJob();
+    const MonotonicTime sent = core_.env.clock.Now();
+    reply = co_await SendJob(&core_, &envelope, &job, call_.deadline(), call_.TakeWaited());
+    if (!reply.status.ok()) reply = co_await HoldJob(&call_, envelope, &job, sent, std::move(reply));
+  } while (Needs(reply, JobResult::Need::kLongJob) && !std::exchange(job.is_long, true));
+  if (Needs(reply, JobResult::Need::kSuccessor)) co_return co_await AwaitSuccessor();
   const bool may_have_written = routed_.writes && reply.outcome != MutationOutcome::kNotApplied;
   // The reason for the stop decides the reply.
   const bool stopped = step != WaitStep::kFirst && (wait_->reason() != ClientWait::Reason::kNone || IsDisplaced());
@@ -167,8 +177,18 @@ Task<JobResult> BlockingRun::Listen(MonotonicTime until) {
   listening_.reset();
   if (!reply.has_value() || IsDisplaced()) co_return NotCalledYet();
   if (reply->status.ok()) call_.RenewDeadline();
+  if (Needs(*reply, JobResult::Need::kSuccessor)) co_return co_await AwaitSuccessor();
   const bool repeats = co_await call_.PauseToRepeat(reply->status);
   co_return repeats ? NotCalledYet() : ResultOf(*std::move(reply), /*may_have_written=*/false);
+}
+
+Task<JobResult> BlockingRun::AwaitSuccessor() {
+  const bool has_place = !routed_.job.wait->keys.empty();
+  const absl::Status status = co_await call_.AwaitSuccessor(&routed_.job);
+  if (status.ok() || (has_place && !call_.ClientWaits())) co_return NotCalledYet();
+  JobResult failed;
+  failed.replies.push_back(call_.Fail(status));
+  co_return failed;
 }
 
 JobResult BlockingRun::ResultOf(SequencedReply reply, bool may_have_written) {

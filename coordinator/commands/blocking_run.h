@@ -30,6 +30,8 @@ class BlockingRun {
   // Each result has `wait`, or else the command's reply.
   Task<JobResult> Try(WaitStep step);
   Task<JobResult> Listen(MonotonicTime until);
+  // Has no reply unless it has failed.
+  Task<JobResult> AwaitSuccessor();
   JobResult ResultOf(SequencedReply reply, bool may_have_written);
   // Passes the command's reply on, or gives back what it has taken. `at_once`: it has not kept its client waiting.
   Task<std::string> Deliver(std::string reply, bool at_once);

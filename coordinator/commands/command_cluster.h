@@ -11,8 +11,8 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
-#include "coordinator/commands/cache_census.h"
-#include "coordinator/commands/key_census.h"
+#include "coordinator/census/cache_census.h"
+#include "coordinator/census/key_census.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/scan/scan_coordinator.h"
 #include "core/model/cache/hot_keys.h"
@@ -21,6 +21,8 @@
 #include "core/runtime/task_scope.h"
 
 namespace henge {
+
+struct FunctionCatalog;
 
 class CommandCluster {
  public:
@@ -33,6 +35,10 @@ class CommandCluster {
   virtual void AskCaches(CacheQuestion question, CacheCensus::Done done) = 0;
   // After OK the dispatcher's ring has the database, whoever has made it.
   virtual void CreateDatabase(int number, absl::AnyInvocable<void(absl::Status)> done) = 0;
+  // The same for the bucket of the functions.
+  virtual void CreateFunctionBucket(absl::AnyInvocable<void(absl::Status)> done) = 0;
+  // As SwapDriver::Flush. After true the dispatcher's ring has the successor.
+  virtual void SwapForEmpty(BucketId bucket, absl::AnyInvocable<void(absl::StatusOr<bool>)> done) = 0;
 };
 
 // What all requests of one dispatcher share. It outlives them.
@@ -43,7 +49,9 @@ struct DispatchCore {
   RingPtr ring;
   bool draining = false;
   HotKeys hot_keys = {};
-  std::vector<std::string_view> keys = {};  // of some commands, within one step; kept for its memory
+  std::vector<std::string_view> keys = {};                // of some commands, within one step; kept for its memory
+  std::shared_ptr<const FunctionCatalog> functions = {};  // as last read; may be null
+  MonotonicTime functions_read_at = {};
   // Of the blocking commands, as in JobWait:
   uint64_t wait_sender = 0;
   uint64_t last_wait = 0;

@@ -50,7 +50,12 @@ CommandDispatcher::CommandDispatcher(CoordinatorOptions options, ShardEnvironmen
 }
 
 void CommandDispatcher::UpdateRing(RingPtr ring) {
-  core_.ring = std::move(ring);
+  const RingPtr before = std::exchange(core_.ring, std::move(ring));
+  for (const Bucket& bucket : core_.ring->state().buckets) {
+    const Bucket* const former = before == nullptr ? nullptr : before->state().FindBucket(bucket.name);
+    const bool may_be_converted = bucket.first_id != BucketId() && (former == nullptr || former->home.has_value());
+    if (may_be_converted && !bucket.home.has_value()) converted_at_[bucket.lasting_id()] = core_.env.clock.Now();
+  }
   any_typed_ = std::ranges::any_of(core_.ring->state().buckets, &Bucket::typed);
 }
 
@@ -95,22 +100,53 @@ ClientReply CommandDispatcher::Refused(const ClientRequest& request, absl::Statu
   return reply;
 }
 
+// Only the partition in which the keys lay together could tell what has become of that attempt.
+bool CommandDispatcher::MayHaveRunBeforeConversion(const ClientRequest& request, const Bucket& bucket) const {
+  const auto converted = converted_at_.find(bucket.lasting_id());
+  if (!request.retry || !IsMutation(request.op) || converted == converted_at_.end()) return false;
+  const Duration age = request.retry_age == Duration{0} ? core_.options.budget_max : request.retry_age;
+  return core_.env.clock.Now() - age <= converted->second;
+}
+
 Task<void> CommandDispatcher::ServeOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply) {
+  const MonotonicTime deadline = CommandDeadline(core_, request.budget, waited);
+  std::optional<ClientReply> answer;
+  while (!answer.has_value()) answer = co_await TryOperation(&request, deadline, std::exchange(waited, Duration{0}));
+  reply(*std::move(answer));
+}
+
+Task<std::optional<ClientReply>> CommandDispatcher::TryOperation(const ClientRequest* asked, MonotonicTime deadline,
+                                                                 Duration waited) {
+  const ClientRequest& request = *asked;
   const RingPtr ring = core_.ring;
+  if (!Takes(request)) co_return Refused(request, absl::NotFoundError("the bucket was dropped"));
   const auto wall_ms = [this] { return core_.env.clock.WallNow().time_since_epoch().count(); };
   OperationPlace place{*ring->state().FindBucket(request.bucket), ring->cluster(), wall_ms(), ring->state().replicas,
                        ring->state().level};
+  if (MayHaveRunBeforeConversion(request, place.bucket)) {
+    co_return Refused(request, absl::UnknownError("the bucket was converted since an earlier attempt: read the key"));
+  }
   absl::StatusOr<CommandJob> job = JobOfOperation(request, place);
-  if (!job.ok()) co_return reply(Refused(request, job.status()));
+  if (!job.ok()) co_return Refused(request, job.status());
   const ClientRequest envelope = EnvelopeOfOperation(request, place.bucket);
-  const MonotonicTime deadline = CommandDeadline(core_, request.budget, waited);
   std::vector<std::string> replies;
   SequencedReply answer;
   // A sequencer may answer the commands of a get in several steps.
   for (bool more = true; more;) {
     answer = co_await SendJob(&core_, &envelope, &*job, deadline, std::exchange(waited, Duration{0}));
     absl::StatusOr<JobResult> result = ResultOfJob(*job, &answer);
-    if (!result.ok() || result->replies.empty()) break;
+    if (!result.ok()) break;
+    if (result->need == JobResult::Need::kSuccessor) {
+      const auto may_wait = [this, deadline] { return core_.env.clock.Now() < deadline; };
+      Task<absl::Status> waiting = AwaitEndOfPause(&core_, &*job, may_wait);
+      absl::Status resumed = co_await waiting;
+      if (resumed.ok()) co_return std::nullopt;
+      co_return Refused(request, std::move(resumed));
+    }
+    if (result->need == JobResult::Need::kLongJob) {
+      co_return Refused(request, absl::FailedPreconditionError("the string has over 16 MiB: read it with GETRANGE"));
+    }
+    if (result->replies.empty()) break;
     job->commands.erase(job->commands.begin(), job->commands.begin() + std::ssize(result->replies));
     std::ranges::move(result->replies, std::back_inserter(replies));
     more = !job->transaction && !job->commands.empty();
@@ -122,7 +158,7 @@ Task<void> CommandDispatcher::ServeOperation(ClientRequest request, Duration wai
     NoteEarlierAttempt(&answer);
   }
   answer.facts.typed = true;
-  reply(std::move(static_cast<ClientReply&>(answer)));
+  co_return std::move(static_cast<ClientReply&>(answer));
 }
 
 }  // namespace henge

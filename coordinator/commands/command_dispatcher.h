@@ -4,7 +4,9 @@
 // One for each shard, on its loop; owned by the node. It serves the keys of all shards.
 #pragma once
 
+#include <map>
 #include <memory>
+#include <optional>
 
 #include "absl/functional/any_invocable.h"
 #include "coordinator/commands/command_cluster.h"
@@ -40,10 +42,14 @@ class CommandDispatcher {
  private:
   Task<void> Serve(CommandRequest request, std::unique_ptr<const CommandRights> rights, Duration waited, ReplyFn reply);
   Task<void> ServeOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply);
+  // None if it has to be tried again, since its bucket was paused.
+  Task<std::optional<ClientReply>> TryOperation(const ClientRequest* asked, MonotonicTime deadline, Duration waited);
+  bool MayHaveRunBeforeConversion(const ClientRequest& request, const Bucket& bucket) const;
   ClientReply Refused(const ClientRequest& request, absl::Status why) const;
 
   DispatchCore core_;
   bool any_typed_ = false;
+  std::map<BucketId, MonotonicTime> converted_at_;  // at the latest; by the lasting ids
   TaskScope requests_;
 };
 

@@ -9,9 +9,11 @@
 #include "coordinator/commands/blocking_run.h"
 #include "coordinator/commands/command_routes.h"
 #include "coordinator/commands/database_commands.h"
+#include "coordinator/commands/function_commands.h"
 #include "coordinator/commands/job_waves.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
+#include "core/model/swaps/swap_changes.h"
 
 namespace henge {
 namespace {
@@ -27,8 +29,8 @@ bool Blocks(const CommandWords& words) {
 
 bool IsDatabaseNumber(int number) { return number >= 0 && number < kRedisDatabases; }
 
-std::string JobTooLarge(size_t bytes) {
-  return ErrorReply(absl::StrCat("ERR the command or transaction has ", bytes, " bytes, the limit is ", kJobBytesMax));
+std::string JobTooLarge(size_t bytes, size_t bytes_max) {
+  return ErrorReply(absl::StrCat("ERR the command or transaction has ", bytes, " bytes, the limit is ", bytes_max));
 }
 
 }  // namespace
@@ -43,8 +45,10 @@ CommandRun::CommandRun(DispatchCore& core, const CommandRights& rights, CommandR
 Task<CommandReply> CommandRun::Run() {
   std::vector<CommandWords>& commands = request_.commands;
   if (request_.transaction) {
-    FindBucket();
-    co_await RunTransaction();
+    while (next() == 0) {
+      FindBucket();
+      co_await RunTransaction();
+    }
     co_return std::move(call_.reply());
   }
   if (commands.empty()) commands.emplace_back();
@@ -100,6 +104,11 @@ Task<absl::Status> CommandRun::OpenBucket() {
   co_return opened;
 }
 
+size_t CommandRun::JobBytesMax() const {
+  const bool is_stored = bucket_ == nullptr || (bucket_->typed && !bucket_->cache.has_value());
+  return is_stored && ring_->state().level >= kLevelOfLargeKeys ? kLongJobBytesMax : kJobBytesMax;
+}
+
 std::optional<std::string> CommandRun::Denial(std::string_view command, Role role) {
   const std::string name = request_.bucket.empty() ? DatabaseName(ring_->state(), request_.database) : request_.bucket;
   const absl::Status allowed = call_.rights().Check({command, std::max(role, Role::kRead), name});
@@ -109,7 +118,7 @@ std::optional<std::string> CommandRun::Denial(std::string_view command, Role rol
 std::optional<std::string> CommandRun::Refusal(const CommandSpec* spec, const CommandWords& words) {
   if (words.empty()) return call_.Fail(absl::InvalidArgumentError("it is empty: give its name"));
   if (const std::optional<std::string> wrong = CheckWords(spec, words); wrong.has_value()) return ErrorReply(*wrong);
-  if (const size_t bytes = BytesOfWords(words); bytes > kJobBytesMax) return JobTooLarge(bytes);
+  if (const size_t bytes = BytesOfWords(words); bytes > JobBytesMax()) return JobTooLarge(bytes, JobBytesMax());
   return Denial(spec->name, spec->role);
 }
 
@@ -129,6 +138,7 @@ CommandRun::RoutedList CommandRun::PlainCommands() {
     if (spec == nullptr || std::max(spec->role, Role::kRead) > role || CheckWords(spec, words).has_value()) break;
     bytes += BytesOfWords(words);
     if (bytes > kSharedJobBytesMax || FindDatabaseCommand(*spec) != nullptr || spec->Blocks(words)) break;
+    if (LacksLibrary(*spec, words)) break;
     if (!bucket_->home.has_value()) {
       keys.clear();
       AppendKeys(*spec, words, &keys);
@@ -147,6 +157,7 @@ Task<void> CommandRun::RunInOneJob(std::span<const Routed> commands) {
   RoutedJob routed{std::string(commands.front().route), call_.JobIn(*bucket_)};
   routed.job.commands.reserve(commands.size());
   for (size_t i = 0; i < commands.size(); ++i) routed.Add(*commands[i].spec, std::move(request_.commands[next() + i]));
+  routed.job.is_long = commands.size() == 1 && BytesOfWords(routed.job.commands.front()) > kJobBytesMax;
   JobWave wave(call_, *bucket_, {&routed, 1}, JobWave::Goal::kFirstReplies);
   const Completion<bool> ended = wave.Run();
   co_await ended;
@@ -182,6 +193,25 @@ Task<void> CommandRun::RunBlocking(Routed command) {
   wait_failed_ = !call_.reply().status.ok();
 }
 
+// Such a command reads the stores, so no sequencer tells it of a swap. It only reads or deletes, and can run again.
+Task<void> CommandRun::RunOnDatabase(DatabaseCommand command) {
+  if (IsPaused(ring_->state(), bucket_->id)) {
+    const CommandJob job = call_.JobIn(*bucket_);
+    const absl::Status resumed = co_await call_.AwaitSuccessor(&job);
+    if (!resumed.ok()) Answer(call_.Fail(resumed));
+    co_return;
+  }
+  const absl::Status status = call_.reply().status;
+  const bool in_doubt = call_.reply().in_doubt;
+  std::string reply = co_await command(&call_, bucket_, &request_.commands[next()]);
+  const ClusterState& state = call_.core().ring->state();
+  const auto has_given_way = [&state](const Bucket& one) { return HasGivenWay(state, one.id, one.name); };
+  if (!reply.starts_with('-') || std::ranges::none_of(ring_->state().buckets, has_given_way))
+    co_return Answer(std::move(reply));
+  call_.reply().status = status;
+  call_.reply().in_doubt = in_doubt;
+}
+
 Task<void> CommandRun::RunAlone() {
   CommandWords& words = request_.commands[next()];
   const CommandSpec* spec = SpecOfWords(words);
@@ -193,11 +223,18 @@ Task<void> CommandRun::RunAlone() {
     if (!opened.ok()) Answer(call_.Fail(opened));
     co_return;
   }
+  if (spec->name == "function") co_return Answer(co_await RunFunctionCommand(&call_, &words));
+  if (LacksLibrary(*spec, words)) {
+    std::optional<std::string> error =
+        co_await AddLibraries(&call_, std::span(request_.commands).subspan(next()), kSharedJobBytesMax);
+    if (error.has_value()) Answer(*std::move(error));
+    co_return;
+  }
   std::vector<std::string_view> keys;
   AppendKeys(*spec, words, &keys);
   const std::optional<std::string_view> route = SharedRoute(*bucket_, keys);
   if (const DatabaseCommand command = FindDatabaseCommand(*spec); command != nullptr) {
-    Answer(co_await command(&call_, bucket_, &words));
+    co_await RunOnDatabase(command);
   } else if (route.has_value() && spec->Blocks(words)) {
     const Routed blocking{spec, *route};
     co_await RunBlocking(blocking);
@@ -217,6 +254,8 @@ Task<void> CommandRun::RunTransaction() {
     co_return Answer(*std::move(denial));
   const absl::Status opened = co_await OpenBucket();
   if (!opened.ok()) co_return Answer(call_.Fail(opened));
+  std::optional<std::string> error = co_await AddLibraries(&call_, request_.commands, JobBytesMax());
+  if (error.has_value()) co_return Answer(*std::move(error));
   RoutedJob routed{.job = call_.JobIn(*bucket_)};
   std::vector<std::string_view> keys;
   size_t bytes = 0;
@@ -237,18 +276,21 @@ Task<void> CommandRun::RunTransaction() {
     bytes += sizeof(KeyVersion) + watched.key.size();
     keys.emplace_back(watched.key);
   }
-  if (bytes > kJobBytesMax) co_return Answer(JobTooLarge(bytes));
+  if (bytes > JobBytesMax()) co_return Answer(JobTooLarge(bytes, JobBytesMax()));
   const std::optional<std::string_view> route = SharedRoute(*bucket_, keys);
   if (!route.has_value()) co_return Answer(CrossSlotReply(*bucket_));
   routed.route = *route;
   routed.shares_read = false;
   routed.job.commands = std::move(request_.commands);
   routed.job.transaction = true;
+  routed.job.is_long = bytes > kJobBytesMax;
   routed.job.watched = std::move(request_.watched);
   JobWave wave(call_, *bucket_, {&routed, 1}, JobWave::Goal::kFirstReplies);
   const Completion<bool> ended = wave.Run();
   co_await ended;
-  Answer(std::move(routed.replies.front()));
+  if (!routed.replies.empty()) co_return Answer(std::move(routed.replies.front()));
+  request_.commands = std::move(routed.job.commands);
+  request_.watched = std::move(routed.job.watched);
 }
 
 }  // namespace henge

@@ -12,6 +12,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "commands/command_spec.h"
+#include "coordinator/commands/database_commands.h"
 #include "coordinator/commands/dispatch_call.h"
 
 namespace henge {
@@ -45,13 +46,16 @@ class CommandRun {
   void FindBucket();
   // Why there is no bucket for commands, unless it is a database that can be created.
   Task<absl::Status> OpenBucket();
+  size_t JobBytesMax() const;
   // The error reply to a command that can't run, or to a client without the role.
   std::optional<std::string> Refusal(const CommandSpec* spec, const CommandWords& words);
   std::optional<std::string> Denial(std::string_view command, Role role);
   // The commands from the next one on that need no more than a job.
   RoutedList PlainCommands();
 
+  // These may end without a reply, if the bucket has to be looked up again.
   Task<void> RunTransaction();
+  Task<void> RunOnDatabase(DatabaseCommand command);
   Task<void> RunAlone();
   Task<void> RunBlocking(Routed command);
   Task<void> RunInOneJob(std::span<const Routed> commands);

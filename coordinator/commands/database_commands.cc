@@ -23,6 +23,8 @@ constexpr int kScanPagesMax = 16;
 constexpr int64_t kScanRecordBytes = 256;
 constexpr int64_t kScanCountMax = 100'000;
 constexpr size_t kFlushKeysOfJob = 1024;
+// Added to the cursors of a together bucket. If that is spread by the next call, the scan has to begin again.
+constexpr uint32_t kTogetherCursorMark = kRingSegments;
 
 // The elements of an array of keys, while their number is not known yet.
 class KeyArray {
@@ -43,11 +45,18 @@ class KeyArray {
   size_t count_ = 0;
 };
 
-std::string ScanReplyOf(uint32_t cursor, const KeyArray& keys) {
+uint32_t SegmentOfCursor(uint64_t cursor, const Bucket& bucket) {
+  if (cursor <= kTogetherCursorMark) return static_cast<uint32_t>(cursor);
+  if (cursor >= kTogetherCursorMark + kRingSegments) return kRingSegments;
+  return bucket.home.has_value() ? static_cast<uint32_t>(cursor - kTogetherCursorMark) : 0;
+}
+
+std::string ScanReplyOf(uint32_t segment, bool is_marked, const KeyArray& keys) {
+  const uint32_t cursor = segment >= kRingSegments ? 0 : segment + (is_marked ? kTogetherCursorMark : 0);
   std::string reply;
   ReplyWriter out(RespVersion::kTwo, &reply);
   out.Array(2);
-  out.Bulk(absl::StrCat(cursor % kRingSegments));
+  out.Bulk(absl::StrCat(cursor));
   out.Raw(keys.Reply());
   return reply;
 }
@@ -57,7 +66,8 @@ std::string ScanReplyOf(uint32_t cursor, const KeyArray& keys) {
 Task<std::string> ScanDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* words) {
   const absl::StatusOr<ScanArguments> asked = ParseScanArguments(*words);
   if (!asked.ok()) co_return ErrorReply(std::string(asked.status().message()));
-  const auto cursor = static_cast<uint32_t>(std::min<uint64_t>(asked->cursor, kRingSegments));
+  const uint32_t cursor = SegmentOfCursor(asked->cursor, *bucket);
+  const bool is_marked = bucket->home.has_value() && call->core().ring->state().level >= kLevelOfSwaps;
   int64_t wanted = std::min(asked->count, kScanCountMax);
   KeyWalk walk(call, bucket, cursor, static_cast<uint32_t>(wanted * kScanRecordBytes));
   const uint32_t from = walk.segment();
@@ -77,7 +87,7 @@ Task<std::string> ScanDatabase(DispatchCall* call, const Bucket* bucket, const C
     for (const ScanRecord& record : *page) {
       // In a spread bucket each key has cost messages of its own, so none is dropped to be read again.
       if (reach(RingSegmentOf(StoredKey(*bucket, record.key))) && bucket->home.has_value()) {
-        co_return ScanReplyOf(at, whole);
+        co_return ScanReplyOf(at, is_marked, whole);
       }
       --wanted;
       if (asked->type.has_value() && !IsWord(*asked->type, NameOf(bucket->typed ? record.type : KeyType::kString)))
@@ -88,7 +98,7 @@ Task<std::string> ScanDatabase(DispatchCall* call, const Bucket* bucket, const C
     if (reach(walk.segment())) break;
     if (open.bytes() > kJoinedReplyBytesMax) co_return ReplyTooLarge("use a narrower pattern");
   }
-  co_return ScanReplyOf(at, whole);
+  co_return ScanReplyOf(at, is_marked, whole);
 }
 
 Task<std::string> ListDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* words) {
@@ -153,6 +163,23 @@ Task<std::string> CountDatabase(DispatchCall* call, const Bucket* bucket, const 
   co_return absl::StrCat(":", keys, "\r\n");
 }
 
+// True if the bucket has given way to an empty successor. That is worth its pause only if it has many records.
+Task<absl::StatusOr<bool>> FlushBySwap(DispatchCall* call, const Bucket* bucket) {
+  if (!bucket->typed || call->slots() != nullptr || call->core().ring->state().level < kLevelOfSwaps) co_return false;
+  Completion<absl::StatusOr<KeyTotals>> counted;
+  call->core().cluster.CountKeys(
+      bucket->id, [counted](absl::StatusOr<KeyTotals> totals) mutable { counted.Set(std::move(totals)); });
+  const absl::StatusOr<KeyTotals> totals = co_await counted;
+  if (!totals.ok() || totals->records <= (bucket->home.has_value() ? kDeletedTogetherMax : kDeletedSpreadMax))
+    co_return false;
+  Completion<absl::StatusOr<bool>> swapped;
+  call->core().cluster.SwapForEmpty(bucket->id,
+                                    [swapped](absl::StatusOr<bool> done) mutable { swapped.Set(std::move(done)); });
+  absl::StatusOr<bool> result = co_await swapped;
+  call->NoteProgress(/*exclusive=*/true);
+  co_return result;
+}
+
 Task<std::string> FlushBuckets(DispatchCall* call, std::vector<Bucket> buckets) {
   const CommandSpec* const del = FindKeyCommand("del");
   bool deleted_any = false;
@@ -164,7 +191,10 @@ Task<std::string> FlushBuckets(DispatchCall* call, std::vector<Bucket> buckets) 
       deleted_any = true;
       continue;
     }
-    for (KeyWalk walk(call, &bucket); !walk.done();) {
+    const absl::StatusOr<bool> swapped = co_await FlushBySwap(call, &bucket);
+    if (!swapped.ok()) co_return call->Fail(swapped.status(), /*in_doubt=*/true);
+    deleted_any = deleted_any || *swapped;
+    for (KeyWalk walk(call, &bucket); !*swapped && !walk.done();) {
       KeyWalk::Page page = co_await walk.Next();
       if (!page.ok()) co_return failure(call->Fail(page.status()));
       for (size_t next = 0; next < page->size();) {

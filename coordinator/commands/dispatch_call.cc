@@ -8,12 +8,15 @@
 #include "core/base/text.h"
 #include "core/model/messages/blocking_words.h"
 #include "core/model/ring/databases.h"
+#include "core/model/swaps/swap_changes.h"
 #include "core/model/terms/job_failures.h"
 #include "core/runtime/client_wait.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {
 namespace {
+
+constexpr Duration kSuccessorLookPause = std::chrono::milliseconds(5);
 
 constexpr char kNoEffectError[] = "ERR the command had no effect: ";
 constexpr char kInDoubtError[] = "ERR the outcome is unknown, the command may have taken effect: ";
@@ -27,6 +30,15 @@ MonotonicTime CommandDeadline(const DispatchCore& core, Duration budget, Duratio
 }
 
 absl::Status DrainingError() { return absl::UnavailableError("this node is shutting down: ask another one"); }
+
+Task<absl::Status> AwaitEndOfPause(DispatchCore* core, const CommandJob* job, std::function<bool()> may_wait) {
+  const auto is_paused = [core](const JobDatabase& database) { return IsPaused(core->ring->state(), database.bucket); };
+  while (may_wait() && !core->draining) {
+    co_await SleepUntil(core->env.executor, core->env.clock.Now() + kSuccessorLookPause);
+    if (std::ranges::none_of(job->databases, is_paused)) co_return absl::OkStatus();
+  }
+  co_return absl::UnavailableError("the bucket is paused for its flush or conversion: try again in a moment");
+}
 
 std::string ReplyTooLarge(const char* advice) {
   return ErrorReply(absl::StrCat("ERR the reply would have more than ", kJoinedReplyBytesMax, " bytes: ", advice));
@@ -54,6 +66,18 @@ void DispatchCall::RenewDeadline() {
   one_deadline_ = false;
   step_began_ = core_.env.clock.Now();
   deadline_ = std::min(step_began_ + core_.options.budget_default, ends_at_);
+}
+
+void DispatchCall::AllowLongJob() {
+  if (!one_deadline_) deadline_ = std::min(core_.env.clock.Now() + core_.options.budget_max, ends_at_);
+}
+
+Task<absl::Status> DispatchCall::AwaitSuccessor(const CommandJob* job) {
+  const auto may_wait = [this] { return ClientWaits() && (MayWait() || core_.env.clock.Now() < deadline_); };
+  Task<absl::Status> waiting = AwaitEndOfPause(&core_, job, may_wait);
+  absl::Status status = co_await waiting;
+  if (status.ok() && MayWait()) deadline_ = core_.env.clock.Now() + core_.options.budget_default;
+  co_return status;
 }
 
 bool DispatchCall::for_redis_port() const { return wait_ != nullptr && wait_->connection().has_value(); }

@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -43,6 +44,8 @@ class DispatchCall {
   MonotonicTime ends_at() const { return ends_at_; }
   // For a command that may wait: from now on each step has the default budget, within the client's.
   void RenewDeadline();
+  // Gives the present step the time of a long job, unless the client has a budget of its own.
+  void AllowLongJob();
   // Only the first job has waited in a queue.
   Duration TakeWaited() { return std::exchange(waited_, Duration{0}); }
 
@@ -53,6 +56,9 @@ class DispatchCall {
   // For a step that has failed without an effect. True, after a pause and with a new deadline, if it should be
   // repeated.
   Task<bool> PauseToRepeat(absl::Status why);
+
+  // For a job whose sequencer needs a successor. Ends once none of its buckets is paused here, but not at once.
+  Task<absl::Status> AwaitSuccessor(const CommandJob* job);
 
   // Notes the failure, and returns it as an error reply. In doubt, its code is never one after which Redis clients
   // repeat a command by themselves (T40).
@@ -83,6 +89,8 @@ class DispatchCall {
 // The deadline of a request with `budget`, 0 for the default, that has been in this node for `waited`.
 MonotonicTime CommandDeadline(const DispatchCore& core, Duration budget, Duration waited);
 absl::Status DrainingError();
+// As DispatchCall::AwaitSuccessor, while `may_wait` returns true.
+Task<absl::Status> AwaitEndOfPause(DispatchCore* core, const CommandJob* job, std::function<bool()> may_wait);
 // The error reply beyond kJoinedReplyBytesMax.
 std::string ReplyTooLarge(const char* advice);
 

@@ -82,7 +82,8 @@ Task<SequencedReply> HoldJob(DispatchCall* call, ClientRequest envelope, const C
   // The client of a cache has a better way than to wait.
   const Bucket* const bucket = core.ring->state().FindBucket(envelope.bucket);
   const bool holds = bucket != nullptr && !bucket->cache.has_value();
-  Duration begin_time = kHeldJobBeginTime;
+  Duration begin_time = job->is_long ? core.options.budget_default : kHeldJobBeginTime;
+  const Duration budget = job->is_long ? core.options.budget_max : core.options.budget_default;
   while (holds && IsPassingReply(reply)) {
     if (IsMutation(envelope.op) && reply.outcome != MutationOutcome::kNotApplied && !envelope.retry) {
       if (!MayAwaitOutcome(*job, reply)) break;
@@ -99,7 +100,7 @@ Task<SequencedReply> HoldJob(DispatchCall* call, ClientRequest envelope, const C
       NameJob(core, &envelope);
       first_sent = now;
     }
-    reply = co_await SendJob(&core, &envelope, job, now + core.options.budget_default, Duration{0});
+    reply = co_await SendJob(&core, &envelope, job, now + budget, Duration{0});
     begin_time = std::min(2 * begin_time, core.options.budget_default);
   }
   if (envelope.retry && !reply.status.ok()) reply.outcome = MutationOutcome::kUnknown;

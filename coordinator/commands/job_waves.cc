@@ -11,10 +11,10 @@
 #include "commands/reply_writer.h"
 #include "coordinator/commands/command_routes.h"
 #include "coordinator/commands/held_job.h"
+#include "coordinator/commands/job_needs.h"
 #include "coordinator/commands/job_sending.h"
-#include "coordinator/commands/key_walk.h"
 #include "core/base/check.h"
-#include "core/model/ring/databases.h"
+#include "core/model/swaps/swap_changes.h"
 
 namespace henge {
 namespace {
@@ -72,55 +72,6 @@ bool SplitForFullDisk(const ClientReply& reply, CommandJob* job, std::vector<Com
   return true;
 }
 
-Task<absl::Status> AddDatabase(DispatchCall* call, const Bucket* selected, int number, CommandJob* job) {
-  const std::string name = DatabaseName(call->core().ring->state(), number);
-  absl::Status status = call->rights().Check({"select", Role::kRead, name});
-  // A database that the job could not reach anyway is not created for it.
-  if (status.ok() && selected->home == HomeOfBucket(name)) status = co_await call->OpenDatabase(number);
-  if (!status.ok()) co_return status;
-  const Bucket* other = FindDatabase(call->core().ring->state(), number);
-  const bool in_reach = other != nullptr && other->typed && selected->typed && other->home == selected->home;
-  job->databases.push_back(in_reach ? call->DatabaseOf(*other) : JobDatabase{.number = number});
-  co_return absl::OkStatus();
-}
-
-Task<absl::Status> AddListing(DispatchCall* call, JobDatabase* database) {
-  const RingPtr ring = call->core().ring;
-  const Bucket* bucket = ring->state().FindBucket(database->bucket);
-  if (bucket == nullptr || !bucket->home.has_value()) {
-    co_return absl::FailedPreconditionError(
-        "a script or a transaction can use all keys of a database only if they lie together: send the command alone");
-  }
-  std::vector<std::string>& keys = database->listing.emplace();
-  size_t bytes = 0;
-  for (KeyWalk walk(call, bucket); !walk.done();) {
-    KeyWalk::Page page = co_await walk.Next();
-    if (!page.ok()) co_return page.status();
-    for (ScanRecord& record : *page) bytes += keys.emplace_back(std::move(record.key)).size();
-    if (keys.size() <= kListingKeysMax && bytes <= kListingBytesMax) continue;
-    co_return absl::FailedPreconditionError(
-        absl::StrCat("a script or a transaction can use all keys of a database only up to ", kListingKeysMax,
-                     " keys and ", kListingBytesMax, " bytes: send the command alone"));
-  }
-  std::ranges::sort(keys);
-  co_return absl::OkStatus();
-}
-
-// Each need is met once at most, so a job can't ask forever. Only a listing may have to be renewed.
-Task<absl::Status> MeetNeed(DispatchCall* call, const Bucket* selected, const JobResult* result, CommandJob* job) {
-  auto* const known = std::ranges::find(job->databases, result->database, &JobDatabase::number);
-  const bool is_known = known != job->databases.end();
-  if (result->need == JobResult::Need::kDatabase && !is_known && result->database >= 0) {
-    co_return co_await AddDatabase(call, selected, result->database, job);
-  }
-  if (result->need == JobResult::Need::kListing && is_known &&
-      (!known->listing.has_value() || result->listing_mark != 0)) {
-    known->listing_mark = result->listing_mark;
-    co_return co_await AddListing(call, known);
-  }
-  co_return absl::InternalError("the sequencer has neither run the command nor asked for anything new");
-}
-
 }  // namespace
 
 void RoutedJob::Add(const CommandSpec& spec, CommandWords words) {
@@ -148,6 +99,7 @@ void JobWave::Send(RoutedJob* routed) {
   auto sent = std::make_shared<SequencedCall>();
   FillEnvelope(*routed, &sent->request);
   NameJob(call_.core(), &sent->request);
+  if (routed->job.is_long) call_.AllowLongJob();
   sent->job = std::move(routed->job);
   SendCall(call_.core(), std::move(sent), call_.deadline(), call_.TakeWaited(),
            [this, routed](SequencedCall& ended) { OnReply(routed, ended); });
@@ -197,6 +149,7 @@ Task<void> JobWave::Advance(RoutedJob* routed, ClientRequest envelope, std::opti
       reply = co_await RepeatWhileRefused(core, &envelope, &job, sent, call_.deadline(), std::move(reply));
     } else {
       NameJob(*core, &envelope);
+      if (job.is_long) call_.AllowLongJob();
       reply = co_await SendJob(core, &envelope, &job, call_.deadline(), Duration{0});
     }
     if (!reply.status.ok()) reply = co_await HoldJob(&call_, envelope, &job, sent, std::move(reply));
@@ -210,9 +163,14 @@ Task<void> JobWave::Advance(RoutedJob* routed, ClientRequest envelope, std::opti
       TakeResult(routed, *std::move(result));
       break;
     }
+    if (result->need == JobResult::Need::kSuccessor) {
+      const bool goes_on = co_await FollowSuccessor(routed);
+      if (goes_on) continue;
+      break;
+    }
     call_.NoteProgress(result->exclusive);
-    // A listing is true only for the command that has asked for it.
-    if (result->need == JobResult::Need::kListing && RepliesOwed(job) > 1) {
+    // A listing is true only for the command that has asked for it, and a long job has only one.
+    if (result->need != JobResult::Need::kDatabase && RepliesOwed(job) > 1) {
       std::move(job.commands.begin() + 1, job.commands.end(), std::back_inserter(held_back));
       job.commands.resize(1);
     }
@@ -223,7 +181,26 @@ Task<void> JobWave::Advance(RoutedJob* routed, ClientRequest envelope, std::opti
     if (!met.ok()) TakeReplies({call_.Fail(met)}, routed);
   }
   std::ranges::move(held_back, std::back_inserter(job.commands));
-  for (JobDatabase& database : job.databases) database.listing.reset();
+  job.is_long = false;
+  for (JobDatabase& database : job.databases)
+    database = {database.number, database.bucket, database.role, database.key_events};
+}
+
+Task<bool> JobWave::FollowSuccessor(RoutedJob* routed) {
+  CommandJob& job = routed->job;
+  absl::Status status = co_await call_.AwaitSuccessor(&job);
+  const ClusterState& state = call_.core().ring->state();
+  job.databases.resize(1);
+  if (status.ok() && !state.IsDropped(job.databases[0].bucket)) co_return true;
+  if (status.ok() && goal_ == Goal::kFirstReplies) co_return false;
+  const Bucket* const successor = state.FindBucket(bucket_.name);
+  if (status.ok() && successor != nullptr && successor->lasting_id() == bucket_.lasting_id() &&
+      successor->home == bucket_.home) {
+    job.databases[0] = call_.DatabaseOf(*successor);
+    co_return true;
+  }
+  FailJob(call_, status.ok() ? absl::NotFoundError("the bucket was dropped") : status, /*in_doubt=*/false, routed);
+  co_return false;
 }
 
 Task<void> RunWave(DispatchCall* call, const Bucket* bucket, std::vector<RoutedJob>* jobs) {

@@ -18,9 +18,6 @@ namespace henge {
 
 // The commands, or parts of one, that a request has under way in different partitions.
 inline constexpr size_t kWaveCommandsMax = 32;
-// The keys of a database that a script or a transaction can list or flush, and their bytes.
-inline constexpr size_t kListingKeysMax = 10'000;
-inline constexpr size_t kListingBytesMax = size_t{1} << 20;
 
 struct RoutedJob {
   std::string route;
@@ -37,7 +34,7 @@ struct RoutedJob {
 class JobWave {
  public:
   enum class Goal : uint8_t {
-    kFirstReplies,  // of at least one command of each job
+    kFirstReplies,  // of at least one command of each job; of none if the bucket has given way to another
     kAllReplies,
   };
 
@@ -58,6 +55,8 @@ class JobWave {
   Task<void> Continue(RoutedJob* routed, OpId id, SequencedReply first);
   // Gets the replies of at least one command. `first` is the reply to a sending of `envelope`, if there has been one.
   Task<void> Advance(RoutedJob* routed, ClientRequest envelope, std::optional<SequencedReply> first);
+  // For a job that needs a successor. False if it is not to be sent again.
+  Task<bool> FollowSuccessor(RoutedJob* routed);
   void EndJob();
 
   DispatchCall& call_;

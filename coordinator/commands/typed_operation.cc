@@ -134,7 +134,7 @@ absl::Status StatusOfErrorReply(const std::string& error) {
 void AnswerTypedGet(const ClientRequest& request, const OperationPlace& place, std::vector<RespValue> values,
                     ClientReply* reply) {
   const Context context{.hlc_max = static_cast<uint64_t>(values[0].integer)};
-  reply->context = SealContext(context, place.cluster, place.bucket.id, request.key);
+  reply->context = SealContext(context, place.cluster, place.bucket.lasting_id(), request.key);
   if (values[2].kind == RespValue::Kind::kNull) {
     reply->status = absl::NotFoundError("no value under this key");
     return;
@@ -179,7 +179,8 @@ absl::Status AnswerTypedMutation(const ClientRequest& request, const OperationPl
 absl::StatusOr<CommandJob> JobOfOperation(const ClientRequest& request, const OperationPlace& place) {
   HENGE_RETURN_IF_ERROR(CheckTypedOperation(request, place));
   const Bucket& bucket = place.bucket;
-  HENGE_ASSIGN_OR_RETURN(const Context context, OpenContext(request.context, place.cluster, bucket.id, request.key));
+  HENGE_ASSIGN_OR_RETURN(const Context context,
+                         OpenContext(request.context, place.cluster, bucket.lasting_id(), request.key));
   const int number = bucket.redis_db.value_or(-1);
   const bool mutates = IsMutation(request.op);
   CommandJob job{.databases = {{number, bucket.id, mutates ? Role::kWrite : Role::kRead, bucket.key_events}},

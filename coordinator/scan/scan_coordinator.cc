@@ -106,6 +106,9 @@ absl::StatusOr<ScanCoordinator::Scan> ScanCoordinator::Check(ScanQuery query) co
   Scan scan;
   scan.bucket = bucket->id;
   HENGE_ASSIGN_OR_RETURN(scan.cursor, OpenScanCursor(query.cursor, ring_->cluster()));
+  if (std::exchange(scan.cursor.is_of_together, false) && !bucket->home.has_value()) {
+    return absl::FailedPreconditionError("the bucket has been spread since this scan began: start it again");
+  }
   const auto owners = static_cast<uint32_t>(ring_->Owners(PartitionId(0)).size());
   if (query.has_quorum && (query.quorum == 0 || query.quorum > owners)) {
     return absl::InvalidArgumentError(
@@ -245,7 +248,7 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
     full = clock_.Now() >= until;
   }
   if (partitions_bytes > 0) partition_bytes_ = std::max<size_t>(partitions_bytes / partitions, 1);
-  EndPage(at, &page);
+  EndPage(scan, at, &page);
   co_return page;
 }
 
@@ -269,11 +272,12 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadHomePage(Scan scan) {
     at = {merged.done ? kPartitionCount : at.partition, std::move(merged.cursor)};
     if (page.passed_others) at = CursorBehindOthers(merged.records.back().key, scan.bucket);
   }
-  EndPage(at.partition == home.value() ? at : ScanCursor{kPartitionCount, ""}, &page);
+  EndPage(scan, at.partition == home.value() ? at : ScanCursor{kPartitionCount, ""}, &page);
   co_return page;
 }
 
-void ScanCoordinator::EndPage(const ScanCursor& at, ScanResultPage* page) const {
+void ScanCoordinator::EndPage(const Scan& scan, ScanCursor at, ScanResultPage* page) const {
+  at.is_of_together = scan.home.has_value() && ring_->state().level >= kLevelOfSwaps;
   page->done = at.partition == kPartitionCount;
   page->partitions_done = static_cast<uint32_t>(at.partition);
   page->segments_done = RingSegmentOf(at);

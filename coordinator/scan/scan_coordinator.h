@@ -72,7 +72,7 @@ struct ScanRecord {
   // In a typed bucket. A string has one value. A collection has none, but may have one expiry.
   KeyType type = KeyType::kNone;
   std::vector<std::pair<std::string, std::string>> fields = {};  // of a hash: all, or none
-  bool members_omitted = false;                                  // a collection without its `fields`
+  bool members_omitted = false;  // a collection without its `fields`, or a string without its value
 };
 
 struct ScanResultPage {
@@ -139,7 +139,7 @@ class ScanCoordinator {
   Task<absl::StatusOr<ScanResultPage>> ReadPage(Scan scan);
   // The same for a together bucket.
   Task<absl::StatusOr<ScanResultPage>> ReadHomePage(Scan scan);
-  void EndPage(const ScanCursor& at, ScanResultPage* page) const;
+  void EndPage(const Scan& scan, ScanCursor at, ScanResultPage* page) const;
   // How many partitions a page reads at first.
   int FirstWindow(const Scan& scan) const;
   // Whether the last call to `member` was answered, or failed long ago.

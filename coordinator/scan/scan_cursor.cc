@@ -10,6 +10,7 @@ namespace henge {
 namespace {
 
 constexpr uint8_t kFormat = 1;
+constexpr uint8_t kTogetherCursorFormat = 2;
 constexpr uint64_t kChecksumSeed = 0x7363'616e'6375'7273;
 constexpr size_t kChecksumBytes = 8;
 // A position begins with its partition and its segment, and the bucket follows (ScanPositionOf).
@@ -47,7 +48,7 @@ ScanCursor CursorBehindOthers(const RecordKey& last, BucketId bucket) {
 std::string SealScanCursor(const ScanCursor& cursor, ClusterId cluster) {
   std::string bytes;
   ByteWriter out(&bytes);
-  out.Byte(kFormat);
+  out.Byte(cursor.is_of_together ? kTogetherCursorFormat : kFormat);
   out.Fixed64(cluster.value());
   out.Varint(static_cast<uint64_t>(cursor.partition));
   out.String(cursor.in_partition);
@@ -66,11 +67,13 @@ absl::StatusOr<ScanCursor> OpenScanCursor(std::string_view sealed, ClusterId clu
   const std::string_view body = sealed.substr(0, sealed.size() - kChecksumBytes);
   if (ByteReader(sealed.substr(body.size())).Fixed64() != Hash64(body, kChecksumSeed)) return refused();
   ByteReader in(body);
-  if (in.Byte() != kFormat) return refused();
+  const uint8_t format = in.Byte();
+  if (format != kFormat && format != kTogetherCursorFormat) return refused();
   if (in.Fixed64() != cluster.value()) {
     return absl::InvalidArgumentError("the scan cursor is of another cluster: start the scan again without a cursor");
   }
   ScanCursor cursor;
+  cursor.is_of_together = format == kTogetherCursorFormat;
   cursor.partition = static_cast<int>(in.VarintUpTo(kPartitionCount));
   cursor.in_partition = std::string(in.String());
   if (!in.AtEnd()) return refused();

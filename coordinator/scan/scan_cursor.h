@@ -17,8 +17,9 @@
 namespace henge {
 
 struct ScanCursor {
-  int partition = 0;         // the next one to read from; kPartitionCount at the end of the ring
-  std::string in_partition;  // the storage's cursor; empty = from its start
+  int partition = 0;            // the next one to read from; kPartitionCount at the end of the ring
+  std::string in_partition;     // the storage's cursor; empty = from its start
+  bool is_of_together = false;  // so it says nothing about the bucket once that is spread
 
   bool operator==(const ScanCursor&) const = default;
 };

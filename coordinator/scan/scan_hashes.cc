@@ -1,5 +1,6 @@
-// The part of a scan that puts hashes together from their pages. It reads records, so it needs no sequencer and takes
-// none of its memory. Each batch also writes the head: if that is the same afterwards, the pages are of one instant.
+// The part of a scan that puts hashes and bitmaps together from their pages. It reads records, so it needs no sequencer
+// and takes none of its memory. Each batch also writes the head: if that is the same afterwards, the pages are of one
+// instant.
 #include <algorithm>
 #include <utility>
 
@@ -10,13 +11,13 @@
 #include "core/model/ring/scan_position.h"
 #include "core/model/ring/slot.h"
 #include "core/model/types/stored_key.h"
+#include "core/model/types/text_pieces.h"
 #include "core/model/types/typed_key.h"
 
 namespace henge {
 namespace {
 
-// A larger hash comes without its fields. Each counts with kScannedFieldBytes beside its name and value.
-constexpr size_t kScannedHashBytesMax = size_t{3} << 20;
+// Each field counts with so many bytes beside its name and value.
 constexpr size_t kScannedFieldBytes = 16;
 // No hash has more pages unless its key has been larger. This bounds the reads for one key.
 constexpr uint32_t kScannedPagesMax = 8192;
@@ -25,7 +26,7 @@ constexpr uint32_t kHashWindowMin = 4;
 constexpr uint32_t kHashWindowMax = 64;
 
 size_t ScannedBytesOf(const TypedValue& hash) {
-  size_t bytes = 0;
+  size_t bytes = hash.text.size();
   for (const auto& [name, value] : hash.fields) bytes += name.size() + value.size() + kScannedFieldBytes;
   return bytes;
 }
@@ -58,8 +59,13 @@ class ScannedHash {
     return absl::OkStatus();
   }
 
+  // A record of a scan has no place for the expiry of a field.
+  bool HasExpiringFields() const { return key_.collection->members().expiring() > 0; }
+  std::string Text() const { return ReadOfText(key_, 0, SizeOfText(key_)); }
+
   bool IsTooLarge() const {
-    return bytes_ + key_.collection->members().size() * kScannedFieldBytes > kScannedHashBytesMax;
+    if (HasPieces(key_)) return SizeOfText(key_) > kScannedValueBytesMax;
+    return bytes_ + key_.collection->members().size() * kScannedFieldBytes > kScannedValueBytesMax;
   }
 
   // In the order of their creation.
@@ -97,13 +103,13 @@ Task<absl::Status> ScanCoordinator::FillHashes(const Scan* scan, ScanResultPage*
     std::string stored = std::string(scan->tag) + record.key;
     std::optional<ScanRecord> shown = std::move(record);
     bool ends = false;
-    if (shown->type == KeyType::kHash && shown->members_omitted) {
+    if ((shown->type == KeyType::kHash || shown->type == KeyType::kString) && shown->members_omitted) {
       absl::StatusOr<std::optional<TypedValue>> whole = absl::ResourceExhaustedError("the page is full");
       RecordKey key{PartitionOf(stored), scan->bucket, stored};
       if (bytes < scan->bytes_max) whole = co_await ReadWhole(scan, std::move(key));
       ends = !whole.ok();
       if (ends && last.empty()) co_return FailureOfHash(shown->key, whole.status());
-      if (!ends && whole->has_value() && ScannedBytesOf(**whole) <= kScannedHashBytesMax) {
+      if (!ends && whole->has_value() && ScannedBytesOf(**whole) <= kScannedValueBytesMax) {
         const int64_t now_ms = clock_.WallNow().time_since_epoch().count();
         if ((*whole)->expires_at_ms != 0) page->now_ms = now_ms;
         shown = ShowTyped(**std::move(whole), now_ms, scan->with_expired);
@@ -112,7 +118,7 @@ Task<absl::Status> ScanCoordinator::FillHashes(const Scan* scan, ScanResultPage*
     }
     if (shown.has_value()) bytes += WireBytesOf(*shown);
     if (ends || (bytes > kPageWireBytesMax && !last.empty())) {
-      EndPage({PartitionOf(last).value(), ScanPositionOf(scan->bucket, last)}, page);
+      EndPage(*scan, {PartitionOf(last).value(), ScanPositionOf(scan->bucket, last)}, page);
       break;
     }
     if (shown.has_value()) page->records.push_back(*std::move(shown));
@@ -128,7 +134,8 @@ Task<absl::StatusOr<std::optional<TypedValue>>> ScanCoordinator::ReadWhole(const
   const Object& head = before->front();
   absl::StatusOr<TypedValue> value = ReadTypedValue(head, now_ms);
   if (!value.ok()) co_return value.status();
-  if (value->type != KeyType::kHash || value->pages == 0) co_return std::optional(*std::move(value));
+  if (!value->in_pieces && (value->type != KeyType::kHash || value->pages == 0))
+    co_return std::optional(*std::move(value));
   if (value->pages > kScannedPagesMax) co_return std::optional<TypedValue>();
   ScannedHash hash;
   if (absl::Status begun = hash.Begin(head, now_ms); !begun.ok()) co_return begun;
@@ -137,13 +144,17 @@ Task<absl::StatusOr<std::optional<TypedValue>>> ScanCoordinator::ReadWhole(const
     absl::StatusOr<std::vector<Object>> more = co_await ReadRecords(scan, key, done + 1, count);
     if (!more.ok()) co_return more.status();
     if (absl::Status added = hash.Add(done + 1, *more); !added.ok()) co_return added;
-    if (hash.IsTooLarge()) co_return std::optional<TypedValue>();
+    if (hash.IsTooLarge() || hash.HasExpiringFields()) co_return std::optional<TypedValue>();
     done += count;
   }
   const absl::StatusOr<std::vector<Object>> after = co_await ReadRecords(scan, key, 0, 1);
   if (!after.ok()) co_return after.status();
   const Bucket* const bucket = ring_->state().FindBucket(key.bucket);
-  if (after->front() == head) {
+  // The pieces of a busy bitmap are those of the instants at which each was read.
+  if (value->in_pieces && ReadTypedValue(after->front(), now_ms).value_or(TypedValue()).in_pieces) {
+    value->text = hash.Text();
+    value->in_pieces = false;
+  } else if (after->front() == head) {
     value->fields = hash.Fields();
   } else if (read_busy_hash_ && bucket != nullptr && clock_.Now() < scan->deadline) {
     Task<absl::StatusOr<TypedValue>> reading =

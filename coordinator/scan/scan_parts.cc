@@ -22,9 +22,9 @@ size_t WireBytesOf(const ScanRecord& record) {
 std::optional<ScanRecord> ShowTyped(TypedValue value, int64_t now_ms, bool with_expired) {
   if (value.type == KeyType::kNone || !(with_expired || value.IsLiveAt(now_ms))) return std::nullopt;
   ScanRecord shown{.type = value.type};
-  if (value.type == KeyType::kString) {
+  if (value.type == KeyType::kString && !value.in_pieces && value.text.size() <= kScannedValueBytesMax) {
     shown.values.push_back(std::move(value.text));
-  } else if (value.type == KeyType::kHash && value.pages == 0) {
+  } else if (value.type == KeyType::kHash && value.pages == 0 && !value.fields_expire) {
     if (value.fields.empty()) return std::nullopt;
     shown.fields = std::move(value.fields);
   } else {

@@ -16,6 +16,8 @@ namespace henge {
 inline constexpr size_t kGrpcMessageBytes = size_t{4} << 20;
 // The rest is for the cursor and the other fields.
 inline constexpr size_t kPageWireBytesMax = kGrpcMessageBytes - 2 * kKeyBytesMax;
+// A larger string or hash comes without its value or its fields.
+inline constexpr size_t kScannedValueBytesMax = size_t{3} << 20;
 
 struct ScanCoordinator::Scan {
   BucketId bucket;
@@ -38,7 +40,8 @@ struct ScanCoordinator::Scan {
 
 size_t WireBytesOf(const ScanRecord& record);
 
-// Without its key. None if a client would see no value. The members are omitted if `value` counts pages.
+// Without its key. None if a client would see no value. The members are omitted if `value` counts pages, or has fields
+// that expire.
 std::optional<ScanRecord> ShowTyped(TypedValue value, int64_t now_ms, bool with_expired);
 
 }  // namespace henge

@@ -89,9 +89,13 @@ void WatchHub::OnNews(const std::shared_ptr<Group>& group) {
 }
 
 void WatchHub::UpdateRing(RingPtr ring) {
-  ring_ = std::move(ring);
+  const RingPtr before = std::exchange(ring_, std::move(ring));
   for (const auto& [scope, group] : std::map(groups_)) {
-    if (ring_->state().FindBucket(scope.bucket) == nullptr) {
+    const Bucket* const watched = before->state().FindBucket(scope.bucket);
+    const Bucket* const named = watched == nullptr ? nullptr : ring_->state().FindBucket(watched->name);
+    if (named != nullptr && named->id != watched->id && named->lasting_id() == watched->lasting_id()) {
+      End(group, absl::UnavailableError("the watched bucket was flushed or converted: watch again"));
+    } else if (ring_->state().FindBucket(scope.bucket) == nullptr) {
       End(group, absl::NotFoundError("the watched bucket was dropped"));
     } else {
       group->topic->UpdateRing(ring_);

@@ -16,6 +16,10 @@ inline constexpr size_t kKeyBytesMax = 4096;
 // The key of a collection's page is longer than the collection's.
 inline constexpr size_t kRecordKeyBytesMax = kKeyBytesMax + 8;
 inline constexpr size_t kValueBytesMax = size_t{1} << 20;
+// A string, member or item of a typed bucket or a cache, from kLevelOfLargeKeys on.
+inline constexpr size_t kTypedValueBytesMax = size_t{8} << 20;
+// A string of a typed bucket that grows in pieces: 2^32 bits.
+inline constexpr size_t kPiecedTextBytesMax = size_t{512} << 20;
 inline constexpr size_t kBucketNameBytesMax = 64;
 // Room for the version vector of a key that tens of thousands of restarts have written to.
 inline constexpr size_t kContextBytesMax = size_t{1} << 20;
@@ -30,8 +34,10 @@ inline constexpr size_t kObjectBytesMax = size_t{4} << 20;
 
 // One client frame and one peer frame. A peer frame has room for kReplicasMax objects of the largest size.
 inline constexpr int kReplicasMax = 7;
-inline constexpr size_t kClientFrameBytesMax = size_t{8} << 20;
+inline constexpr size_t kClientFrameBytesMax = size_t{10} << 20;
 inline constexpr size_t kPeerFrameBytesMax = size_t{64} << 20;
+// On a socket between two members, a frame has room for the batch or the reply of a long job.
+inline constexpr size_t kSocketFrameBytesMax = size_t{256} << 20;
 // The bytes that may wait to be sent to one peer (P39), unless a setting says otherwise.
 inline constexpr size_t kPeerQueueBytesDefault = size_t{32} << 20;
 inline constexpr int kBatchItemsMax = 1024;

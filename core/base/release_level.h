@@ -43,6 +43,10 @@ inline constexpr ReleaseLevel kLevelOfWholeBatches{4};
 inline constexpr ReleaseLevel kLevelOfLists{4};
 // From this level on, members tell each other the Lua scripts of their clients.
 inline constexpr ReleaseLevel kLevelOfSharedScripts{4};
+// From this level on, there may be large values, strings in pieces, fields that expire, long jobs and functions.
+inline constexpr ReleaseLevel kLevelOfLargeKeys{4};
+// From this level on, a bucket may give way to a successor with another id.
+inline constexpr ReleaseLevel kLevelOfSwaps{4};
 
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();

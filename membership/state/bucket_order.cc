@@ -49,7 +49,10 @@ absl::StatusOr<StateChange> AdditionOfKeyEvents(const std::string& letters) {
 absl::StatusOr<StateChange> ChangeOfAction(const BucketOrder& order, uint64_t cache_bytes_max) {
   if (order.action != BucketOrder::Action::kCreate &&
       !(order.conflict.empty() && order.kind.empty() && order.placement.empty())) {
-    const char* fixed = !order.kind.empty() ? "kind" : !order.conflict.empty() ? "conflict policy" : "placement";
+    const char* fixed = !order.kind.empty() ? "kind" : "conflict policy";
+    if (order.kind.empty() && order.conflict.empty()) {
+      return absl::InvalidArgumentError("a bucket's placement is no setting: use 'henge bucket convert'");
+    }
     return absl::InvalidArgumentError(
         absl::StrCat("a bucket's ", fixed, " is chosen when it is created, and never changes: create another bucket"));
   }

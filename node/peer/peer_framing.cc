@@ -94,7 +94,7 @@ absl::StatusOr<std::optional<std::string_view>> FrameReader::Next() {
     const uint32_t header = in.Fixed32();
     const bool is_last = (header & kLastFrameBit) != 0;
     const size_t size = header & ~kLastFrameBit;
-    const size_t size_max = has_hello_ && !is_last ? kPeerFrameBytesMax : kHelloBytesMax;
+    const size_t size_max = has_hello_ && !is_last ? kSocketFrameBytesMax : kHelloBytesMax;
     if (size > size_max) {
       return absl::InvalidArgumentError(
           absl::StrCat("a frame of ", size, " bytes, the limit is ", size_max, ": the connection is closed"));

@@ -209,7 +209,7 @@ SocketCallers::SocketCallers(Options options, PeerServer& server, SocketThreads 
       threads_(std::move(threads)),
       clock_(clock),
       // A member must be able to send the largest frame.
-      input_(std::max(options.input_bytes_max, 2 * kPeerFrameBytesMax)) {}
+      input_(std::max(options.input_bytes_max, 2 * kSocketFrameBytesMax)) {}
 
 std::unique_ptr<PortProtocol> SocketCallers::MakePort(std::unique_ptr<PortProtocol> other) {
   return std::make_unique<Port>(*this, std::move(other));

@@ -78,4 +78,14 @@ void CommandLink::CreateDatabase(int number, absl::AnyInvocable<void(absl::Statu
       [this, number, back = Back(std::move(done))]() mutable { node_.ProposeDatabase(number, std::move(back)); });
 }
 
+void CommandLink::CreateFunctionBucket(absl::AnyInvocable<void(absl::Status)> done) {
+  node_.control().Post(
+      [this, back = Back(std::move(done))]() mutable { node_.ProposeFunctionBucket(std::move(back)); });
+}
+
+void CommandLink::SwapForEmpty(BucketId bucket, absl::AnyInvocable<void(absl::StatusOr<bool>)> done) {
+  node_.control().Post(
+      [this, bucket, back = Back(std::move(done))]() mutable { node_.swaps_->Flush(bucket, std::move(back)); });
+}
+
 }  // namespace henge

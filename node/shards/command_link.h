@@ -22,6 +22,8 @@ class CommandLink : public CommandCluster {
   void CountKeys(BucketId bucket, KeyCensus::Done done) override;
   void AskCaches(CacheQuestion question, CacheCensus::Done done) override;
   void CreateDatabase(int number, absl::AnyInvocable<void(absl::Status)> done) override;
+  void CreateFunctionBucket(absl::AnyInvocable<void(absl::Status)> done) override;
+  void SwapForEmpty(BucketId bucket, absl::AnyInvocable<void(absl::StatusOr<bool>)> done) override;
 
  private:
   struct CrossingJob {

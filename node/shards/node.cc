@@ -10,6 +10,7 @@
 #include "core/model/ring/slot.h"
 #include "node/shards/command_link.h"
 #include "node/shards/identity.h"
+#include "node/shards/swap_member.h"
 #include "proto/codec/peer_codec.h"
 #include "replica/stamp_reserve.h"
 
@@ -96,6 +97,7 @@ absl::Status Node::Start() {
   StartWatches();
   StartChannels();
   StartCommands();
+  StartSwaps();
   StartCaches();
   for (int i = 0; i < shard_count(); ++i) {
     executor(i).Post([this, i] {
@@ -108,6 +110,7 @@ absl::Status Node::Start() {
   control().Post([this, ring] {
     if (options_.on_state) options_.on_state(ring);
     sweep_->UpdateRing(ring);
+    swaps_->Look();
     keeper_->Begin();
     reaping_->Compare();
   });
@@ -373,6 +376,7 @@ void Node::Adopt(const RingPtr& before, const RingPtr& ring) {
   if (auto_committer_ != nullptr) auto_committer_->UpdateRing(ring);
   seeks_->UpdateRing(ring);
   reaping_->UpdateRing(ring);
+  swaps_->Look();
   if (options_.on_state) options_.on_state(ring);
 }
 

@@ -20,6 +20,7 @@
 #include "coordinator/explain.h"
 #include "coordinator/replica_caller.h"
 #include "coordinator/scan/scan_coordinator.h"
+#include "coordinator/swaps/swap_driver.h"
 #include "coordinator/watch/signal_service.h"
 #include "coordinator/watch/watch_hub.h"
 #include "core/model/ring/ring.h"
@@ -50,6 +51,7 @@ class CommandLink;
 class ExpirySweep;
 class KeyCensus;
 class KeyTracker;
+class SwapMember;
 
 struct NodeOptions {
   MemberId self;
@@ -163,6 +165,8 @@ class Node {
   // MoveDriver::Look. Any thread.
   void LookAtMoves(absl::AnyInvocable<void(MoveProgress)> done);
   void CollectFigures(absl::AnyInvocable<void(NodeFigures)> done);
+  // SwapDriver::Take. Any thread.
+  void OrderConversion(ConversionOrder order, SwapDriver::ReportDone done);
   // UpgradeDriver::Take. Any thread.
   void OrderUpgrade(UpgradeDriver::Order order, UpgradeDriver::Done done);
 
@@ -216,9 +220,11 @@ class Node {
   void StartWatches();
   void StartChannels();
   void StartCommands();
+  void StartSwaps();
   void StartCaches();
   // Control loop only.
   void ProposeDatabase(int number, absl::AnyInvocable<void(absl::Status)> done);
+  void ProposeFunctionBucket(absl::AnyInvocable<void(absl::Status)> done);
   // The two steps of Drain(). Commands come first, because they need all the rest.
   void DrainCommands(Closure idle);
   void DrainShards(Closure idle);
@@ -277,6 +283,8 @@ class Node {
   std::vector<std::unique_ptr<CommandLink>> command_links_;  // of each shard
   std::unique_ptr<ExpirySweep> sweep_;
   std::unique_ptr<KeyTracker> tracker_;
+  std::unique_ptr<SwapDriver> swaps_;
+  std::unique_ptr<SwapMember> swap_member_;
   std::map<int, std::vector<absl::AnyInvocable<void(absl::Status)>>> awaiting_database_;  // control loop only
   std::unique_ptr<Gossip> gossip_;
   std::vector<StateVersion> settled_;  // of each shard: HolderReport::settled. Control loop only

@@ -2,7 +2,7 @@
 #include <memory>
 #include <utility>
 
-#include "coordinator/commands/cache_census.h"
+#include "coordinator/census/cache_census.h"
 #include "node/shards/node.h"
 #include "sequencer/cache/cache_holder.h"
 

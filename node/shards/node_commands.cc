@@ -6,9 +6,11 @@
 #include "coordinator/commands/expiry_sweep.h"
 #include "coordinator/commands/own_commands.h"
 #include "coordinator/watch/key_tracker.h"
+#include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 #include "node/shards/command_link.h"
 #include "node/shards/node.h"
+#include "node/shards/swap_member.h"
 
 namespace henge {
 namespace {
@@ -62,6 +64,40 @@ void Node::StartCommands() {
       ExpirySweep::Parts{self(), home, link, link.dispatcher(), [this](MemberId member) { return IsAlive(member); }});
 }
 
+void Node::StartSwaps() {
+  const auto propose = [this](SwapParts::Change change, Duration budget, absl::AnyInvocable<void(absl::Status)> done) {
+    keeper_->Propose(
+        std::move(change), budget,
+        [done = std::move(done)](const absl::StatusOr<StateVersion>& made) mutable { done(made.status()); });
+  };
+  swaps_ = std::make_unique<SwapDriver>(
+      SwapParts{.self = self(),
+                .env = environment_.shards[0],
+                .members = replicas(),
+                .ring = [this] { return ring(); },
+                .is_alive = [this](MemberId member) { return IsAlive(member); },
+                .era = [this](PartitionId partition) { return eras()[partition.value()].era; },
+                .propose = propose});
+  swap_member_ = std::make_unique<SwapMember>(*this, environment_.shards[0], *swaps_);
+  control_plane_.Register(ControlKind::kSwaps, *swap_member_);
+}
+
+void Node::OrderConversion(ConversionOrder order, SwapDriver::ReportDone done) {
+  control().Post([this, order = std::move(order), done = std::move(done)]() mutable {
+    swaps_->Take(std::move(order), std::move(done));
+  });
+}
+
+void Node::ProposeFunctionBucket(absl::AnyInvocable<void(absl::Status)> done) {
+  const auto create = [](const ClusterState& state) {
+    return CreateTypedBucket(state, kFunctionBucket, BucketPlacement::kTogether, {});
+  };
+  keeper_->Propose(create, options_.coordinator.budget_default,
+                   [done = std::move(done)](const absl::StatusOr<StateVersion>& made) mutable {
+                     done(UnlessMadeAlready(made.status()));
+                   });
+}
+
 int Node::ShardFor(const CommandRequest& request) const {
   return shard_count() == 1 ? 0 : ShardOfPartition(FirstPartitionOf(request, ring()->state()));
 }
@@ -107,7 +143,10 @@ void Node::DrainCommands(Closure idle) {
       if (--*missing == 0) (*then)();
     });
   };
-  control().Post([this] { sweep_->Stop(); });
+  control().Post([this] {
+    sweep_->Stop();
+    swaps_->Stop();
+  });
   for (int i = 0; i < shard_count(); ++i) {
     executor(i).Post([this, i, one_done] { command_links_[i]->dispatcher().Drain(one_done); });
   }

@@ -146,6 +146,9 @@ void Shard::SignalChanges(const WatchedBuckets* watched, std::function<void(std:
 
 // An erasure changes nothing that a reader sees, and a page is no key.
 void Shard::OnChanged(const RecordKey& key, bool erased) {
+  if (const auto changes = converted_.find(ListedBucketOf(key.bucket)); changes != converted_.end() && !erased) {
+    changes->second.Note(key);
+  }
   sequencer_->OnChanged(key, erased);
   if (!erased && !IsPageBucket(key.bucket)) Signal(key.partition, key.bucket, key.key);
 }
@@ -362,6 +365,7 @@ void Shard::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadlin
 void Shard::UpdateRing(RingPtr ring, Closure settled) {
   ring_ = ring;
   stranger_said_ = false;
+  std::erase_if(converted_, [this](const auto& one) { return ring_->state().FindSwap(one.first) == nullptr; });
   replica_->UpdateRing(ring);
   if (keeper_ != nullptr) {
     keeper_->UpdateRing(ring);

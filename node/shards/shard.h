@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "coordinator/watch/watched_buckets.h"
 #include "core/model/reaping/reap_books.h"
 #include "core/model/ring/ring.h"
+#include "core/model/swaps/changed_records.h"
 #include "core/model/trees/recovery_record.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/transport.h"
@@ -100,6 +102,8 @@ class Shard : public PeerHandler {
   void OnPublish(std::function<void(std::vector<ChannelMessage>)> publish) {
     sequencer_->OnPublish(std::move(publish));
   }
+  // Its part in the conversion of a bucket whose partition it has (swap_member.cc). `done` runs once, perhaps inside.
+  void ServeSwap(const SwapCall& call, const Bucket& source, absl::AnyInvocable<void(absl::StatusOr<SwapAnswer>)> done);
   // Starts to compare replicas, and to give up records that this node no longer holds.
   void StartAntiEntropy();
   void StartReaping() { reaper_->Start(); }
@@ -178,6 +182,7 @@ class Shard : public PeerHandler {
   const WatchedBuckets* watched_ = nullptr;
   std::function<void(std::vector<RecordKey>)> signal_;
   std::vector<RecordKey> changed_;  // in this turn
+  std::map<BucketId, ChangedRecords> converted_;
   std::unique_ptr<Replica> replica_;
   std::unique_ptr<HintKeeper> keeper_;
   std::unique_ptr<AntiEntropy> anti_entropy_;

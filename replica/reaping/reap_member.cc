@@ -197,7 +197,7 @@ bool ReapMember::IsHeld(BucketId bucket, const Object& object) const {
 
 bool ReapMember::HoldsSame(const ReapRequest& request, const ReapRecord& record,
                            const absl::StatusOr<ReadReply>& read) const {
-  if (!read.ok() || !read->found) return false;
+  if (!read.ok() || !read->found || ring_->state().FindSwap(ListedBucketOf(record.bucket)) != nullptr) return false;
   const ClusterId tree_key = parts_.engine.tree_key();
   if (RecordHash(tree_key, record.bucket, record.key, read->object) != record.hash) return false;
   const absl::StatusOr<Object> object = Object::Decode(read->object);

@@ -34,7 +34,7 @@ constexpr int kTouchFailuresMax = 2;
 // A string may have replaced the collection, or a concurrent delete may hide it.
 bool HasLeftItsPages(const Object& head, int64_t now_ms) {
   const absl::StatusOr<TypedValue> value = ReadTypedValue(head, now_ms);
-  return value.ok() && !IsCollection(value->type);
+  return value.ok() && !IsCollection(value->type) && !value->in_pieces;
 }
 
 // A removed member keeps nothing for others, and never will again (P19).
@@ -206,7 +206,9 @@ void Reaper::Consider(const RecordKey& key, const StoredRecord& stored, Found* f
   if (!object.ok() || ring_->state().FindBucket(ListedBucketOf(key.bucket)) == nullptr) return;
   const int64_t now_ms = env_.clock.WallNow().time_since_epoch().count();
   const bool reapable = IsReapable(*object, now_ms);
-  if (member_.IsHeld(key.bucket, *object)) {
+  if (ring_->state().FindSwap(ListedBucketOf(key.bucket)) != nullptr) {
+    books_.places.Note(ReapPlaces::PlaceOf(key, *object));  // T48: a conversion has to copy the deletes, too
+  } else if (member_.IsHeld(key.bucket, *object)) {
     if (reapable || HasLeftItsPages(*object, now_ms)) {
       found->held.push_back(key);
       books_.places.Note(ReapPlaces::Place{key.partition, SegmentOf(key.bucket, key.key)});

@@ -33,6 +33,8 @@ struct SequencerMetrics : FigureSet {
   Counter page_loads{this, "henge_typed_page_loads_total", "Pages of large collections that were read into memory."};
   Counter pages_swept{this, "henge_typed_pages_swept_total", "Pages of deleted collections that were emptied."};
   Counter reruns{this, "henge_typed_reruns_total", "Runs of commands that were undone because a key was not loaded."};
+  Counter long_jobs{this, "henge_typed_long_jobs_total",
+                    "Runs of large commands, for which their partitions have waited."};
   Gauge blocked{this, "henge_typed_blocked_commands", "Commands such as BRPOP that wait for a key on this node."};
   Counter probes{this, "henge_typed_probes_total", "Trial runs that tell whether a blocked command can be served."};
   Counter job_retries_found{this,

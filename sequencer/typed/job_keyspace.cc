@@ -1,13 +1,13 @@
 #include "sequencer/typed/job_keyspace.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "commands/command_runner.h"
 #include "commands/reply_writer.h"
 #include "core/base/hash.h"
-#include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/slot.h"
 #include "core/model/types/stored_key.h"
 #include "core/model/versions/hlc.h"
@@ -15,8 +15,9 @@
 namespace henge {
 namespace {
 
-constexpr size_t kJobKeysMax = 131'072;
 constexpr size_t kUndoBytesMax = size_t{128} << 20;
+constexpr size_t kLongUndoBytesMax = size_t{768} << 20;
+constexpr size_t kWritesBetweenPauses = 64;
 // No further command of a job begins once it has changed or holds so much.
 constexpr size_t kJobBytesUsual = size_t{1} << 20;
 // A key that lapses is written whole. Beyond so many changes a read leaves that to the next one, or to the sweep.
@@ -29,25 +30,27 @@ std::string CollectionTooLarge(size_t bytes_max, const char* remedy) {
                       ", or raise limits.collection_memory");
 }
 
-size_t HeldCacheBytes(const LoadedKey& key) { return key.type() == KeyType::kNone ? 0 : key.CacheBytes(); }
-
-// It begins with the words of Redis, which clients look for.
-std::string CacheIsFull(EvictionPolicy policy) {
-  return absl::StrCat("OOM command not allowed when used memory > 'maxmemory'. The cache is full, and ", NameOf(policy),
-                      policy == EvictionPolicy::kNoEviction ? " evicts nothing" : " evicts only keys with a TTL",
-                      ": delete keys, or change --max-memory or --eviction");
+// Without a majority no other owner could learn of a long job in time (T46).
+RunLength LengthOfRun(const Tenure& tenure, const CommandJob& job, bool of_cache, bool pauses) {
+  if (pauses) return RunLength::kLong;
+  return tenure.uses_entries() && !of_cache && !job.is_long ? RunLength::kShort : RunLength::kOnly;
 }
 
 }  // namespace
 
-JobKeyspace::JobKeyspace(Tenure& tenure, const CommandJob& job, int64_t now_ms, uint64_t seed)
+JobKeyspace::JobKeyspace(Tenure& tenure, const CommandJob& job, int64_t now_ms, uint64_t seed, Pauser pause)
     : tenure_(tenure),
       job_(job),
       write_{tenure.writer(), now_ms},
       random_(seed),
       run_(tenure.keys.NewMark()),
-      first_bucket_(tenure.core.ring->state().FindBucket(job.databases[0].bucket)),
-      cache_(tenure.core.voter.caches().Of(job.databases[0].bucket)) {
+      ring_(tenure.core.ring),
+      first_bucket_(ring_->state().FindBucket(job.databases[0].bucket)),
+      cache_(tenure.core.voter.caches().Of(job.databases[0].bucket)),
+      has_large_keys_(ring_->state().level >= kLevelOfLargeKeys),
+      pause_(std::move(pause)),
+      length_(LengthOfRun(tenure, job, cache_ != nullptr, pause_ != nullptr)),
+      news_(tenure.keys.news()) {
   used_.reserve(job.commands.size());
 }
 
@@ -76,6 +79,9 @@ void JobKeyspace::BeginCommand() {
   bucket_ = first_bucket_;
   last_ = nullptr;
   command_ = tenure_.keys.NewMark();
+  first_call_ = nullptr;
+  first_key_ = nullptr;
+  crosses_slots_ = false;
   disk_need_ = DiskNeed();
   first_undo_ = undo_.size();
   first_message_ = messages_.size();
@@ -100,6 +106,7 @@ bool JobKeyspace::EndCommand(std::string reply, JobResult* result) {
   result->database = needed_database_;
   if (need_ == JobResult::Need::kListing && tenure_.uses_entries() && !is_cache()) {
     result->listing_mark = tenure_.id() + command_;
+    result->wanted = wanted_;
   }
   if (need_ == JobResult::Need::kNothing) result->replies.push_back(ErrorReply(*error_));
   return false;
@@ -127,6 +134,42 @@ void JobKeyspace::Need(JobResult::Need need, int database) {
   Abort("ERR the command runs again");
 }
 
+void JobKeyspace::Exceed(std::string error) {
+  if (length_ == RunLength::kShort) return Need(JobResult::Need::kLongJob, 0);
+  Abort(std::move(error));
+}
+
+bool JobKeyspace::Pause() {
+  if (aborted()) return false;
+  std::optional<absl::Status> resumed = pause_();
+  if (!resumed.has_value()) return true;
+  interruption_ = *std::move(resumed);
+  // A repair has brought a record of a key that the run has read.
+  if (interruption_.ok() && std::exchange(news_, tenure_.keys.news()) != news_ && !lacks_keys_) {
+    lacks_keys_ = !std::ranges::all_of(used_, [this](const Use& use) { return tenure_.keys.IsLoaded(*use.key); });
+    if (lacks_keys_) Abort("ERR the command runs again");
+  }
+  if (!interruption_.ok()) Abort("ERR the command was interrupted");
+  return !aborted();
+}
+
+void JobKeyspace::NoteSlotOf(const LoadedKey& key) {
+  if (first_key_ == nullptr) first_key_ = &key;
+  if (crosses_slots_ || first_key_ == &key || !bucket_->home.has_value()) return;
+  const auto slot_of = [this](const LoadedKey& one) { return PartitionOf(ClientKey(*bucket_, one.key.key)); };
+  crosses_slots_ = key.key.bucket != first_key_->key.bucket || slot_of(key) != slot_of(*first_key_);
+}
+
+// A script may name keys that it doesn't use.
+bool JobKeyspace::CrossedSlots(const CommandWords* words) const {
+  if (first_call_ == nullptr || is_cache() || !first_bucket_->home.has_value()) return false;
+  if (words != nullptr && first_call_->Has(CommandSpec::kSplits)) return false;
+  if (crosses_slots_ || words == nullptr || first_call_->keys.counted_at == 0) return crosses_slots_;
+  std::vector<std::string_view> keys;
+  AppendKeys(*first_call_, *words, &keys);
+  return std::ranges::adjacent_find(keys, std::not_equal_to(), PartitionOf) != keys.end();
+}
+
 uint64_t JobKeyspace::Random() { return Hash64("random", ++random_); }
 
 bool JobKeyspace::Select(int number) {
@@ -135,7 +178,7 @@ bool JobKeyspace::Select(int number) {
     if (number >= 0 && number < kRedisDatabases) Need(JobResult::Need::kDatabase, number);
     return false;
   }
-  const Bucket* const bucket = tenure_.core.ring->state().FindBucket(found->bucket);
+  const Bucket* const bucket = ring_->state().FindBucket(found->bucket);
   if (bucket == nullptr || !bucket->typed || (tenure_.alone() && bucket->mode == BucketMode::kStrict)) return false;
   if (bucket != first_bucket_ && (is_cache() || bucket->cache.has_value())) return false;
   database_ = found;
@@ -153,15 +196,17 @@ LoadedKey& JobKeyspace::Find(std::string_view key) {
   const size_t key_bytes_max = kKeyBytesMax - (bucket_->home.has_value() ? kPartitionTagBytes : 0);
   name_.partition = bucket_->home.has_value() ? *bucket_->home : PartitionOf(key);
   Name(*bucket_, key);
+  if (length_ == RunLength::kLong && aborted()) return FindUsed();
+  const size_t keys_max = length_ == RunLength::kLong ? kLongJobKeysMax : kJobKeysMax;
   if (key.size() > key_bytes_max) {
     Abort(absl::StrCat("ERR the key has ", key.size(), " bytes, the limit is ", key_bytes_max));
   } else if (name_.key.empty()) {
     Abort("ERR a key of a spread bucket can't be empty");
   } else if (name_.partition != tenure_.partition()) {
     Abort("CROSSSLOT Keys in request don't hash to the same slot");
-  } else if (used_.size() >= kJobKeysMax && !tenure_.keys.WasUsedIn(run_, name_)) {
+  } else if (used_.size() >= keys_max && !tenure_.keys.WasUsedIn(run_, name_)) {
     // A key that the command has seen must not vanish under it.
-    Abort(absl::StrCat("ERR a command, transaction or script may use at most ", kJobKeysMax, " keys"));
+    Exceed(absl::StrCat("ERR a command, transaction or script may use at most ", keys_max, " keys"));
   } else {
     const LoadedKeyPtr& loaded = tenure_.keys.Of(name_, tenure_.id());
     if (std::exchange(loaded->used_in, run_) != run_) {
@@ -169,6 +214,7 @@ LoadedKey& JobKeyspace::Find(std::string_view key) {
       used_.push_back({loaded, database_});
       if (flushes_) DeleteFlushed(*loaded);
     }
+    NoteSlotOf(*loaded);
     if (tenure_.keys.IsLoaded(*loaded)) return *loaded;
     lacks_keys_ = true;
     return stand_ins_[name_];
@@ -176,8 +222,18 @@ LoadedKey& JobKeyspace::Find(std::string_view key) {
   return stand_ins_[RecordKey()];
 }
 
-template <class Change>
-void JobKeyspace::Write(LoadedKey& key, Change change) {
+// The table of the loaded keys may have those of a later tenure by now.
+LoadedKey& JobKeyspace::FindUsed() {
+  if (const auto stand_in = stand_ins_.find(name_); stand_in != stand_ins_.end()) return stand_in->second;
+  if (used_by_name_.empty()) {
+    for (const Use& use : used_)
+      used_by_name_.emplace(std::pair(use.key->key.bucket, std::string_view(use.key->key.key)), use.key.get());
+  }
+  const auto found = used_by_name_.find({name_.bucket, name_.key});
+  return found == used_by_name_.end() ? stand_ins_[RecordKey()] : *found->second;
+}
+
+void JobKeyspace::Write(LoadedKey& key, absl::FunctionRef<void()> change) {
   const size_t key_bytes = key.key.key.size();
   if (key.saved_in != command_) {
     if (!HasWritten(key))
@@ -188,11 +244,12 @@ void JobKeyspace::Write(LoadedKey& key, Change change) {
     const HeadCore& core = key.head;
     undo_.push_back({&key, std::exchange(key.saved_in, command_), core,
                      key.collection == nullptr ? 0 : key.collection->steps(), key.member_bytes(), key.marks,
-                     is_cache() ? HeldCacheBytes(key) : 0});
+                     is_cache() ? key.HeldCacheBytes() : 0});
   }
   changed_bytes_ -= static_cast<int64_t>(key.BatchBytes());
   change();
   changed_bytes_ += static_cast<int64_t>(key.BatchBytes());
+  if (length_ == RunLength::kLong && ++writes_ % kWritesBetweenPauses == 0) Pause();
 }
 
 LoadedKey& JobKeyspace::Held(std::string_view key) {
@@ -204,7 +261,7 @@ LoadedKey& JobKeyspace::Held(std::string_view key) {
 }
 
 bool JobKeyspace::MayLapse() const {
-  const ClusterState& state = tenure_.core.ring->state();
+  const ClusterState& state = ring_->state();
   return !is_cache() && bucket_->mode != BucketMode::kStrict && state.members.size() > 1 &&
          state.level >= kLevelOfWholeBatches;
 }
@@ -212,7 +269,10 @@ bool JobKeyspace::MayLapse() const {
 // A key expires by a write, so that no sequencer with a slower clock shows it again (T18).
 LoadedKey& JobKeyspace::Read(std::string_view key) {
   LoadedKey& found = Held(key);
-  if (!found.head.HasExpired(now_ms()) || found.HeldType() == KeyType::kNone) return found;
+  if (!found.head.HasExpired(now_ms()) || found.HeldType() == KeyType::kNone) {
+    const bool fields_expire = found.collection != nullptr && found.collection->members().expiring() > 0;
+    return fields_expire ? WithoutExpiredFields(key, found) : found;
+  }
   if (!found.head.lapsed && !MayLapse()) return Open(key);
   if (!found.head.lapsed && std::cmp_less(changed_bytes_, kLapseBytesMax)) {
     Write(found, [&] { found.head.Lapse(write_); });
@@ -247,14 +307,18 @@ void JobKeyspace::CheckGrowth() {
 }
 
 void JobKeyspace::CheckSize() {
-  if (std::cmp_less_equal(changed_bytes_, kJobBytesMax) && held_bytes_ <= kUndoBytesMax) return;
-  Abort(absl::StrCat("ERR a command, transaction or script may change at most ", kJobBytesMax >> 20,
-                     " MiB: nothing was changed"));
+  const bool is_long = length_ == RunLength::kLong;
+  const size_t bytes_max = is_long ? kLongJobChangeBytesMax : kJobBytesMax;
+  if (std::cmp_less_equal(changed_bytes_, bytes_max) && held_bytes_ <= (is_long ? kLongUndoBytesMax : kUndoBytesMax)) {
+    return;
+  }
+  Exceed(absl::StrCat("ERR a command, transaction or script may change at most ", bytes_max >> 20,
+                      " MiB: nothing was changed"));
 }
 
-template <class Change>
-void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, Change change) {
-  if (bytes > kValueBytesMax) Abort(absl::StrCat("ERR the value has ", bytes, " bytes, the limit is ", kValueBytesMax));
+void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, absl::FunctionRef<void(LoadedKey&)> change) {
+  if (bytes > value_bytes_max())
+    Abort(absl::StrCat("ERR the value has ", bytes, " bytes, the limit is ", value_bytes_max()));
   LoadedKey& found = Open(key);
   if (IsCollection(type) && CheckComplete(found) && found.head.pages == kPagesMax) {
     Abort(absl::StrCat("ERR a collection may have at most ", kPagesMax, " pages: remove members"));
@@ -274,55 +338,6 @@ void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, Change
   CheckSize();
 }
 
-void JobKeyspace::SetText(std::string_view key, std::string text) {
-  Store(key, KeyType::kString, text.size(), [&](LoadedKey& found) { found.head.SetText(write_, std::move(text)); });
-}
-
-void JobKeyspace::SetBits(std::string_view key, std::string text) {
-  Store(key, KeyType::kString, text.size(),
-        [&](LoadedKey& found) { found.head.Raise(write_, PartKind::kBits, std::move(text)); });
-}
-
-void JobKeyspace::SetRegisters(std::string_view key, std::string text) {
-  Store(key, KeyType::kString, text.size(),
-        [&](LoadedKey& found) { found.head.Raise(write_, PartKind::kRegisters, std::move(text)); });
-}
-
-void JobKeyspace::Add(std::string_view key, int64_t delta) {
-  Store(key, KeyType::kString, 0, [&](LoadedKey& found) { found.head.Add(write_, delta); });
-}
-
-const MemberIndex& JobKeyspace::Members(std::string_view key) {
-  const LoadedKey& found = Read(key);
-  if (!IsCollection(found.type())) return Keyspace::Members(key);
-  CheckComplete(found);
-  return found.collection->members();
-}
-
-void JobKeyspace::SetMember(std::string_view key, KeyType type, std::string_view name, std::string_view value,
-                            Winner winner) {
-  const PartKind kind = winner == Winner::kGreatest ? PartKind::kGreatest : PartKind::kValue;
-  Store(key, type, std::max(name.size(), value.size()),
-        [&](LoadedKey& found) { found.collection->Set(write_, name, kind, value); });
-}
-
-void JobKeyspace::AddToMember(std::string_view key, KeyType type, std::string_view name, int64_t delta) {
-  Store(key, type, name.size(), [&](LoadedKey& found) { found.collection->Add(write_, name, delta); });
-}
-
-// The size counts at the end of the command, since further removals may empty the page.
-void JobKeyspace::DeleteMember(std::string_view key, std::string_view name) {
-  const Element* const member = Members(key).Find(name);
-  if (member == nullptr || aborted()) return;
-  disk_need_.NoteRemoved(call_, std::max(name.size(), member->value().size()));
-  LoadedKey& found = Read(key);
-  Write(found, [&] {
-    found.collection->Remove(write_, name);
-    if (is_cache()) found.marks = {.cas = tenure_.caches.NextBallot()};
-  });
-  held_bytes_ += kChangeHeaderBytes;
-}
-
 Keyspace::Origin JobKeyspace::OriginOfNextWrite(std::string_view key) {
   Origin origin{Held(key).head.PeekStamp(now_ms()), tenure_.id(), std::nullopt};
   if (tenure_.alone()) origin.alone = tenure_.core.self;
@@ -334,21 +349,6 @@ void JobKeyspace::Delete(std::string_view key) {
   LoadedKey& found = Open(key);
   Write(found, [&] { found.Delete(write_); });
   CheckSize();
-}
-
-// No list has all keys of a cache: the other owners may hold one that this node has evicted (T27). The flush itself
-// waits for CloseCache, since the run may be undone. Until then, each key is deleted as the run meets it.
-bool JobKeyspace::Flush() {
-  if (!is_cache() || !bucket_->home.has_value()) return false;
-  flushes_ = true;
-  for (const Use& use : used_) DeleteFlushed(*use.key);
-  held_bytes_ += used_.size() * sizeof(Use);  // so that a script can't repeat this for long
-  CheckSize();
-  return true;
-}
-
-void JobKeyspace::DeleteFlushed(LoadedKey& key) {
-  if (key.ready && key.type() != KeyType::kNone) Write(key, [&] { key.Delete(write_); });
 }
 
 int64_t JobKeyspace::ExpiresAt(std::string_view key) {
@@ -390,105 +390,10 @@ bool JobKeyspace::HasChanged(std::string_view key, int64_t version) {
   return present != version && !(present == 0 && version % 2 == 0);
 }
 
-// The id of a tenure is random, so the mark of another one falls outside the range.
-bool JobKeyspace::HasUsableListing() const {
-  if (!database_->listing.has_value() || database_->listing_mark == 0) return database_->listing.has_value();
-  const uint64_t asked_in = database_->listing_mark - tenure_.id();
-  return tenure_.keys.last_unloaded_write() < asked_in && asked_in < command_;
-}
-
-// The keys that were created since the listing are still loaded.
-std::vector<std::string> JobKeyspace::AllKeys() {
-  if (!flushes_ && !HasUsableListing()) Need(JobResult::Need::kListing, database_->number);
-  if (aborted()) return {};
-  std::vector<std::string> names = database_->listing.value_or(std::vector<std::string>());
-  tenure_.keys.ForEach([&](const LoadedKey& loaded) {
-    held_bytes_ += sizeof(std::string);  // so that a script can't repeat this for long
-    if (loaded.tenure != tenure_.id() || loaded.key.bucket != bucket_->id || (flushes_ && loaded.used_in != run_))
-      return;
-    if (loaded.type() != KeyType::kNone) names.emplace_back(ClientKey(*bucket_, loaded.key.key));
-  });
-  CheckSize();
-  std::ranges::sort(names);
-  names.erase(std::unique(names.begin(), names.end()), names.end());
-  std::erase_if(names, [this](const std::string& name) { return TypeOf(name) == KeyType::kNone; });
-  return names;
-}
-
 void JobKeyspace::Publish(ChannelMessage message) {
   changed_bytes_ += static_cast<int64_t>(kChangeHeaderBytes + message.channel.size() + message.payload.size());
   CheckSize();
   if (!aborted()) messages_.push_back(std::move(message));
-}
-
-CacheMarks JobKeyspace::MarksOf(std::string_view key) {
-  return TypeOf(key) == KeyType::kNone ? CacheMarks() : Read(key).marks;
-}
-
-void JobKeyspace::SetMarks(std::string_view key, const CacheMarks& marks) {
-  LoadedKey& found = Read(key);
-  if (found.type() != KeyType::kNone) Write(found, [&] { found.marks = marks; });
-}
-
-CacheHistory JobKeyspace::HistoryOf(std::string_view key) {
-  const LoadedKey& found = Read(key);
-  const CacheEntry* const entry = HasWritten(found) ? nullptr : cache_->table.Find(tenure_.partition(), found.key.key);
-  if (entry == nullptr || found.read_in == run_) return {.was_read = found.read_in == run_};
-  return {entry->was_read, (tenure_.core.voter.caches().now().tick - entry->used) / kCacheTicksPerSecond};
-}
-
-void JobKeyspace::NoteRead(std::string_view key, bool hit) {
-  ++(hit ? hits_ : misses_);
-  Read(key).read_in = run_;
-}
-
-bool JobKeyspace::CacheHasRoomFor(int64_t growth) const {
-  const CacheTable& table = cache_->table;
-  if (!flushes_) return table.HasRoomFor(static_cast<size_t>(std::max<int64_t>(unevictable_growth_ + growth, 0)));
-  size_t bytes = 0;
-  for (const Use& use : used_) bytes += HeldCacheBytes(*use.key);
-  return bytes <= table.settings().bytes_max;
-}
-
-void JobKeyspace::CheckCacheRoom() {
-  const CacheTable& table = cache_->table;
-  int64_t growth = 0;
-  int64_t unevictable = 0;
-  const bool was_aborted = aborted();
-  for (const Undo& before : std::span(undo_).subspan(first_undo_)) {
-    const LoadedKey& key = *before.key;
-    const size_t bytes = HeldCacheBytes(key);
-    const auto more = static_cast<int64_t>(bytes - before.cache_bytes);
-    growth += more;
-    if (!table.MayEvict(key.head.expires_at_ms() != 0)) unevictable += more;
-    if (more > 0 && key.member_bytes() > kValueBytesMax) {
-      Abort("OOM a collection in a cache may take at most 1 MiB of memory: remove members, or use a typed bucket");
-    } else if (more > 0 && bytes > table.settings().bytes_max) {
-      Abort(absl::StrCat("OOM the value takes ", bytes, " bytes of memory, and the whole cache has ",
-                         table.settings().bytes_max, ": store less, or raise --max-memory"));
-    }
-  }
-  if (growth > 0 && !table.MayEvict(/*expires=*/false) && !CacheHasRoomFor(growth)) {
-    Abort(CacheIsFull(table.settings().eviction));
-  }
-  refused_ = aborted() && !was_aborted;
-  if (!aborted()) unevictable_growth_ += unevictable;
-}
-
-std::shared_ptr<void> JobKeyspace::CloseCache(const SequencedRequest& request) {
-  const bool mutates = IsMutation(request.request.op);
-  if (flushes_) {
-    const uint64_t flushed_at = tenure_.caches.Flush(first_bucket_->id);
-    for (const Use& use : used_) use.key->flushed_at = flushed_at;
-  }
-  for (const Use& use : used_) tenure_.caches.Close(use.key, {use.key->read_in == run_, HasWritten(*use.key), mutates});
-  cache_->metrics.hits += hits_ * request.readers;
-  cache_->metrics.misses += misses_ * request.readers;
-  if (refused_) ++cache_->metrics.refusals;
-  if (unevictable_growth_ <= 0) return nullptr;
-  const auto bytes = static_cast<size_t>(unevictable_growth_);
-  cache_->table.usage()->reserved += bytes;
-  return {nullptr, [usage = cache_->table.usage(), bytes](void*) { usage->reserved -= bytes; }};
 }
 
 }  // namespace henge

@@ -1,27 +1,39 @@
 // The keyspace of one run of a job: the loaded keys of a tenure, with a log to undo what the run changes.
 //
-// Lives within one step of the sequencer's loop. Its changes go into no batch by themselves.
+// Lives within one step of the sequencer's loop, or in a LongRun. Its changes go into no batch by themselves.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
+#include "absl/functional/function_ref.h"
 #include "commands/disk_need.h"
 #include "commands/keyspace.h"
+#include "core/model/types/text_pieces.h"
 #include "sequencer/typed/tenure.h"
 
 namespace henge {
 
+// Of one command, transaction or script.
+inline constexpr size_t kJobKeysMax = 131'072;
+inline constexpr size_t kLongJobKeysMax = 400'000;
+
 class JobKeyspace final : public Keyspace {
  public:
   // Both outlive it. The job's first database is a typed bucket of the tenure's ring.
-  JobKeyspace(Tenure& tenure, const CommandJob& job, int64_t now_ms, uint64_t seed);
+  // With `pause` the run is long. That returns why it must not go on, if the loop has run meanwhile.
+  using Pauser = std::function<std::optional<absl::Status>()>;
+  JobKeyspace(Tenure& tenure, const CommandJob& job, int64_t now_ms, uint64_t seed, Pauser pause = nullptr);
   // What was not undone stays.
   ~JobKeyspace() override;
 
@@ -39,6 +51,15 @@ class JobKeyspace final : public Keyspace {
   // If one of them is not loaded, the run has taken it for absent.
   std::span<const Use> used() const { return used_; }
   bool lacks_keys() const { return lacks_keys_; }
+  // The keys in which the run has met too many expired fields. It has taken them for absent.
+  std::span<const Use> overdue() const { return overdue_; }
+  // In place of a command: removes some of them.
+  void RemoveOverdueFields(const Use& use);
+  // Why a long run has ended early. It then has no result.
+  const absl::Status& interruption() const { return interruption_; }
+  // Whether the last command would fail in a spread bucket. `words` is null for a transaction.
+  bool CrossedSlots(const CommandWords* words) const;
+  std::string_view command_name() const { return first_call_ == nullptr ? "" : first_call_->name; }
   bool HasWritten(const LoadedKey& key) const { return key.saved_in > run_; }
   bool wrote() const { return !undo_.empty() || flushes_; }
   // Whether it has emptied a cache.
@@ -56,6 +77,8 @@ class JobKeyspace final : public Keyspace {
   bool Select(int number) override;
   void BeginCall(const CommandSpec& command) override {
     call_ = command.name;
+    if (first_call_ == nullptr) first_call_ = &command;
+    texts_.clear();
     uses_keys_ = !command.Has(CommandSpec::kOnlyLooks | CommandSpec::kAllKeys);
   }
   KeyType TypeOf(std::string_view key) override { return Read(key).type(); }
@@ -69,7 +92,19 @@ class JobKeyspace final : public Keyspace {
   int64_t VersionOf(std::string_view key) override;
   bool HasChanged(std::string_view key, int64_t version) override;
   std::vector<std::string> AllKeys() override;
-  std::string_view Text(std::string_view key) override { return Read(key).head.string.text(); }
+  bool selects_keys() const override { return tenure_.uses_entries() && !is_cache() && bucket_->home.has_value(); }
+  Selected SelectKeys(const KeySelection& wanted) override;
+  uint32_t SegmentOfKey(std::string_view key) override;
+  size_t value_bytes_max() const override { return has_large_keys_ ? kTypedValueBytesMax : kValueBytesMax; }
+  size_t text_bytes_max() const override {
+    return has_large_keys_ && !is_cache() ? kPiecedTextBytesMax : value_bytes_max();
+  }
+  std::string_view Text(std::string_view key) override;
+  size_t TextSize(std::string_view key) override { return SizeOfText(ReadString(key)); }
+  std::string ReadText(std::string_view key, size_t offset, size_t size) override {
+    return ReadOfText(ReadString(key), offset, size);
+  }
+  size_t WriteText(std::string_view key, size_t offset, std::string_view bytes, TextEdit edit) override;
   void SetText(std::string_view key, std::string text) override;
   void SetBits(std::string_view key, std::string text) override;
   void Add(std::string_view key, int64_t delta) override;
@@ -79,6 +114,7 @@ class JobKeyspace final : public Keyspace {
                  Winner winner) override;
   void AddToMember(std::string_view key, KeyType type, std::string_view name, int64_t delta) override;
   void DeleteMember(std::string_view key, std::string_view name) override;
+  void SetFieldExpiry(std::string_view key, std::string_view name, int64_t expires_at_ms) override;
   Origin OriginOfNextWrite(std::string_view key) override;
   bool is_cache() const override { return cache_ != nullptr; }
   CacheMarks MarksOf(std::string_view key) override;
@@ -88,6 +124,9 @@ class JobKeyspace final : public Keyspace {
   void Publish(ChannelMessage message) override;
   void Abort(std::string error) override;
   bool aborted() const override { return error_.has_value(); }
+  RunLength length() const override { return length_; }
+  void Exceed(std::string error) override;
+  bool Pause() override;
 
  private:
   // A key before a command.
@@ -101,8 +140,18 @@ class JobKeyspace final : public Keyspace {
     size_t cache_bytes = 0;
   };
 
+  struct ListedKeys {
+    std::vector<std::set<std::string>> names;  // by segment
+    size_t used = 0;                           // so many of the run's keys have been added
+  };
+
   // An empty stand-in if it has expired.
   LoadedKey& Read(std::string_view key);
+  // The same, but it aborts unless all pieces are in memory.
+  LoadedKey& ReadString(std::string_view key);
+  // `found` is a hash. Returns a stand-in if too many of its fields have expired.
+  LoadedKey& WithoutExpiredFields(std::string_view key, LoadedKey& found);
+  void RemoveExpiredFields(std::string_view key, LoadedKey& found, size_t count);
   // For a write that creates or deletes the key. Clears it first if it has expired.
   LoadedKey& Open(std::string_view key);
   // As it is.
@@ -112,16 +161,20 @@ class JobKeyspace final : public Keyspace {
   LoadedKey& Find(std::string_view key);
   // Sets `name_` to a key of `bucket`, but for the partition.
   void Name(const Bucket& bucket, std::string_view key);
-  bool HasUsableListing() const;
+  // After an interruption the run has only the keys that it has used.
+  LoadedKey& FindUsed();
+  void NoteSlotOf(const LoadedKey& key);
+  bool HasUsableListing(const KeySelection& wanted) const;
+  // Those of the listing and those in memory. Null after an abort.
+  const ListedKeys* ListKeys(const KeySelection& wanted);
+  void AddToListed(const LoadedKey& key, ListedKeys* listed);
   void Need(JobResult::Need need, int database);
   // Aborts unless all its members are in memory.
   bool CheckComplete(const LoadedKey& key);
   // Runs `change` so that it can be undone, and counts its bytes.
-  template <class Change>
-  void Write(LoadedKey& key, Change change);
+  void Write(LoadedKey& key, absl::FunctionRef<void()> change);
   // Runs `change` on the key, which it creates if it is absent, and checks the limits. `bytes` are of the new value.
-  template <class Change>
-  void Store(std::string_view key, KeyType type, size_t bytes, Change change);
+  void Store(std::string_view key, KeyType type, size_t bytes, absl::FunctionRef<void(LoadedKey&)> change);
   void CheckSize();
   void CheckGrowth();
   void CheckCacheRoom();
@@ -134,8 +187,15 @@ class JobKeyspace final : public Keyspace {
   const HeadWrite write_;
   uint64_t random_;
   const uint64_t run_;
+  const RingPtr ring_;
   const Bucket* const first_bucket_;
   HeldCache* const cache_;  // a job that uses a cache uses no other bucket
+  const bool has_large_keys_;
+  const Pauser pause_;
+  const RunLength length_;
+  absl::Status interruption_;
+  uint64_t news_;  // of the loaded keys, at the last pause
+  size_t writes_ = 0;
   uint64_t hits_ = 0;
   uint64_t misses_ = 0;
   int64_t unevictable_growth_ = 0;
@@ -145,8 +205,11 @@ class JobKeyspace final : public Keyspace {
   RecordKey name_;             // of the last key
   LoadedKey* last_ = nullptr;  // null after a change of the database
   absl::InlinedVector<Use, 16> used_;
-  std::map<RecordKey, LoadedKey> stand_ins_;  // for keys that are not loaded
+  std::map<RecordKey, LoadedKey> stand_ins_;                                             // for keys that are not loaded
+  absl::flat_hash_map<std::pair<BucketId, std::string_view>, LoadedKey*> used_by_name_;  // of FindUsed
   bool lacks_keys_ = false;
+  std::vector<Use> overdue_;
+  std::map<int, ListedKeys> listed_;  // by database
   bool stores_ = false;
   std::vector<Undo> undo_;
   std::vector<ChannelMessage> messages_;
@@ -154,7 +217,11 @@ class JobKeyspace final : public Keyspace {
   size_t held_bytes_ = 0;      // of the log and the replies
   // Of the present command:
   uint64_t command_ = 0;
+  const CommandSpec* first_call_ = nullptr;
+  const LoadedKey* first_key_ = nullptr;
+  bool crosses_slots_ = false;
   std::string_view call_;
+  std::vector<std::unique_ptr<std::string>> texts_;  // of strings in pieces, for the present call
   bool uses_keys_ = false;
   DiskNeed disk_need_;
   bool flushes_ = false;  // the job ends with such a command
@@ -163,6 +230,7 @@ class JobKeyspace final : public Keyspace {
   std::optional<std::string> error_;
   JobResult::Need need_ = JobResult::Need::kNothing;
   int needed_database_ = 0;
+  KeySelection wanted_;
 };
 
 }  // namespace henge

@@ -64,6 +64,7 @@ bool LoadedKeys::OnWrite(const RecordKey& key, const Object& record) {
   if (!found.has_value()) return !record.empty();
   LoadedKey& loaded = **found->place;
   loaded.rewritten = true;
+  ++news_;
   if (TypedRecord* const known = loaded.FindRecord(found->page); known != nullptr) known->stored.reset();
   if (found->page != 0) {
     return loaded.collection == nullptr ? !record.empty() : loaded.collection->NoteWrite(found->page, record.vv());

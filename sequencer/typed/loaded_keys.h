@@ -57,6 +57,7 @@ struct LoadedKey : TypedKey {
 
   // A cache sends the whole value with each change.
   size_t BatchBytes() const { return in_cache ? CacheBytes() : ChangedBytes(key.key.size()); }
+  size_t HeldCacheBytes() const { return type() == KeyType::kNone ? 0 : CacheBytes(); }
   // At least its memory in the table of a cache.
   size_t CacheBytes() const {
     constexpr size_t kMarkBytes = 8;
@@ -92,6 +93,8 @@ class LoadedKeys {
 
   void ForEach(absl::FunctionRef<void(const LoadedKey&)> visit) const;
   size_t bytes() const { return whole_.bytes + paged_.bytes + cached_.bytes; }
+  // Grows whenever a record from elsewhere may have made a key unfit for jobs.
+  uint64_t news() const { return news_; }
   // Above all earlier ones.
   uint64_t NewMark() { return ++marks_; }
   // The newest mark with which a stored key was written that is no longer loaded.
@@ -123,6 +126,7 @@ class LoadedKeys {
   Executor& loop_;
   const size_t bytes_max_;
   std::shared_ptr<CollectionMemory> memory_ = std::make_shared<CollectionMemory>(SIZE_MAX / 4, 1);
+  uint64_t news_ = 0;
   uint64_t marks_ = 0;
   uint64_t last_unloaded_write_ = 0;
   Group whole_;  // each is one record

@@ -76,12 +76,25 @@ void Tenure::End(Term seen) {
   });
 }
 
-bool Tenure::HasRoom() const { return open_.bytes < kOpenBatchBytesMax; }
+bool Tenure::HasRoom() const { return !is_reserved_ && open_.bytes < kOpenBatchBytesMax; }
+
+Ending Tenure::NextRoom() { return is_reserved_ ? awaiting_release_.emplace_back() : Commit(); }
+
+void Tenure::Reserve() {
+  HENGE_CHECK(!is_reserved_ && uses_entries_);
+  is_reserved_ = true;
+}
+
+void Tenure::Release() {
+  is_reserved_ = false;
+  core.env.executor.Post(
+      [waiting = std::exchange(awaiting_release_, {})]() mutable { TellAll(&waiting, absl::OkStatus()); });
+}
 
 Task<absl::Status> Tenure::AwaitRoom() {
   while (Check().ok() && !HasRoom()) {
-    const Ending committed = Commit();
-    if (absl::Status status = co_await committed; !status.ok()) co_return status;
+    const Ending room = NextRoom();
+    if (absl::Status status = co_await room; !status.ok()) co_return status;
   }
   co_return Check();
 }

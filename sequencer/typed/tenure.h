@@ -57,8 +57,14 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
 
   // ---- The open batch.
   bool HasRoom() const;
+  // Ends when it is worth asking again.
+  Ending NextRoom();
   // OK once it has.
   Task<absl::Status> AwaitRoom();
+  // While a long job has reserved it, it has no room for others, and so nobody else changes a stored key (T46).
+  bool is_reserved() const { return is_reserved_; }
+  void Reserve();
+  void Release();
   CellWriter writer() const;
   void AddKey(const LoadedKeyPtr& key, bool stores);
   void AddResult(OpId id, const std::string& result, bool of_cache);
@@ -123,6 +129,8 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   std::optional<TimerId> rest_timer_;
   uint64_t mints_ = 0;
   bool ended_ = false;
+  bool is_reserved_ = false;
+  Endings awaiting_release_;
   Batch open_{.message = {.number = 1}};
   uint64_t committed_ = 0;
   bool sending_ = false;   // a batch is on its way, or leaves in this turn

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "sequencer/typed/job_keyspace.h"
 #include "sequencer/typed/key_loader.h"
 #include "sequencer/waiters/waiting_lines.h"
 
@@ -22,6 +23,8 @@ struct TypedJob {
     kNew,
     kLacksRoom,       // in the open batch
     kLacksKeys,       // those in `held` have to be loaded (T37)
+    kHasOverdue,      // the expired fields of those in `overdue` have to go
+    kIsLong,          // it may begin its long run
     kGivesWay,        // until `awaited`: it has met a key that is reserved for a waiter
     kHasResult,       // it must not run, and may be answered once all earlier batches are committed
     kAwaitsMajority,  // until `awaited`
@@ -43,8 +46,11 @@ struct TypedJob {
   int64_t now_ms = 0;
   uint64_t seed = 0;
   std::vector<LoadedKeyPtr> held = {};
+  std::vector<JobKeyspace::Use> overdue = {};
   std::vector<ChannelMessage> messages = {};  // of a read: they go with its reply
   std::shared_ptr<void> cache_room = {};      // that its writes will take
+
+  std::shared_ptr<void> busy = {};  // from the beginning of a long run on
 
   // For the waiting lines:
   std::shared_ptr<void> claim = {};                      // until a claim has run

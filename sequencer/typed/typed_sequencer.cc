@@ -8,6 +8,7 @@
 #include "commands/reply_writer.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
+#include "core/model/swaps/swap_changes.h"
 #include "core/model/terms/ballots.h"
 #include "core/model/terms/job_failures.h"
 #include "core/model/types/stored_key.h"
@@ -22,6 +23,9 @@ namespace {
 // No further command of a job begins after so long, so that other clients get their turn.
 constexpr Duration kJobSlice = std::chrono::milliseconds(5);
 constexpr size_t kJobLoadedBytesMax = size_t{128} << 20;
+constexpr size_t kLongJobLoadedBytesMax = size_t{512} << 20;
+// Fields that expire within this time go together.
+constexpr int64_t kFieldExpiryStepMs = 100;
 // The sweep finds keys that expire later.
 constexpr int64_t kTimedExpiryMsMax = 86'400'000;
 constexpr Duration kExpiryTimeout = std::chrono::seconds(5);
@@ -36,6 +40,11 @@ Task<void> RecallInto(KeyLoaderPtr loader, SequencedCallPtr call, std::shared_pt
   absl::StatusOr<std::optional<std::string>> recalled = co_await RecallJob(std::move(loader), std::move(call));
   if (recalled.ok()) *result = std::move(*recalled);
   done.Set(recalled.status());
+}
+
+Task<void> TellEnd(Ending ending, absl::AnyInvocable<void(absl::Status)> done) {
+  absl::Status status = co_await ending;
+  done(std::move(status));
 }
 
 // The majority goes on with its subtotals, so it must get a clear together with what that has seen of them (T12).
@@ -94,8 +103,10 @@ Task<void> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until
 Task<absl::Status> TypedSequencer::AwaitNextRun(Job* job) {
   if (job->stage == Stage::kGivesWay) return AwaitFreeKey(job);
   if (job->stage == Stage::kLacksKeys) return LoadKeys(job);
+  if (job->stage == Stage::kHasOverdue) return RemoveOverdueFields(job);
+  if (job->stage == Stage::kIsLong) return RunLong(job);
   HENGE_CHECK(job->stage == Stage::kLacksRoom);
-  return Await(job->loader->tenure().Commit(), job);
+  return Await(job->loader->tenure().NextRoom(), job);
 }
 
 Task<absl::Status> TypedSequencer::Await(Ending ending, const Job* job) {
@@ -132,6 +143,11 @@ absl::Status TypedSequencer::CheckAlone(const SequencedCall& call) const {
 
 // An attempt of this tenure is left to TryToRun, because it may yet come while this one waits.
 Task<absl::Status> TypedSequencer::FindEarlierAttempt(Job* job) {
+  // The long job that runs now may be that attempt (T46).
+  while (job->loader->tenure().is_reserved()) {
+    job->call->in_doubt = true;
+    if (absl::Status ended = co_await Await(job->loader->tenure().NextRoom(), job); !ended.ok()) co_return ended;
+  }
   const BatchLog::Job* const known = core_.voter.batches().Find(job->call->write_id);
   if (known != nullptr) job->call->in_doubt = true;
   if (known != nullptr && known->tenure == job->loader->tenure().id()) co_return absl::OkStatus();
@@ -150,7 +166,8 @@ Task<absl::Status> TypedSequencer::FindEarlierAttempt(Job* job) {
 
 Task<absl::Status> TypedSequencer::LoadKeys(Job* job) {
   size_t bytes = 0;
-  for (size_t next = 0; next < job->held.size() && bytes <= kJobLoadedBytesMax;) {
+  size_t bytes_max = job->commands().is_long ? kLongJobLoadedBytesMax : kJobLoadedBytesMax;
+  for (size_t next = 0; next < job->held.size() && bytes <= bytes_max;) {
     std::vector<LoadedKeyPtr> page;
     const size_t first = next;
     for (; next < job->held.size() && page.size() < kLoadKeysMax; ++next) {
@@ -160,7 +177,6 @@ Task<absl::Status> TypedSequencer::LoadKeys(Job* job) {
     if (absl::Status loaded = co_await Await(job->loader->Load(page), job); !loaded.ok()) co_return loaded;
     for (size_t i = first; i < next; ++i) bytes += job->held[i]->head.pages > 0 ? 0 : job->held[i]->counted_bytes;
   }
-  size_t bytes_max = kJobLoadedBytesMax;
   if (bytes <= bytes_max) bytes_max += 2 * keys_.collection_bytes_max();
   for (size_t i = 0; i < job->held.size() && bytes <= bytes_max; ++i) {
     const LoadedKeyPtr& key = job->held[i];
@@ -230,18 +246,71 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
     job->stage = Stage::kLacksRoom;
     return absl::OkStatus();
   }
+  if (NeedsSuccessor(*job)) {
+    job->EndAtOnce({.need = JobResult::Need::kSuccessor});
+    return absl::OkStatus();
+  }
   HENGE_RETURN_IF_ERROR(CheckMayRun(*job));
   if (EndsWithoutTurn(job) || FlushesCache(job)) return absl::OkStatus();
   HENGE_CHECK(!tenure.alone() || job->call->request.consistency.mode == QuorumMode::kSloppy);  // T7
   HENGE_CHECK(!job->Is(WaitStep::kListen));  // T39: a command does nothing while it waits
 
   if (job->seed == 0) job->seed = core_.env.random.Next64();
-  JobKeyspace keys(tenure, job->commands(), job->now_ms, job->seed);
-  if (job->commands().wait.has_value()) {
-    job->result() = RunBlocking(*job, keys);
-  } else {
-    RunCommands(*job, keys, &job->result());
+  if (job->commands().is_long && tenure.uses_entries() && core_.voter.caches().Of(job->call->key.bucket) == nullptr) {
+    job->stage = Stage::kIsLong;
+    return absl::OkStatus();
   }
+  JobKeyspace keys(tenure, job->commands(), job->now_ms, job->seed);
+  RunJob(job, core_.runner, keys);
+  return KeepOrUndo(job, keys);
+}
+
+bool TypedSequencer::NeedsSuccessor(const Job& job) const {
+  const ClusterState& state = core_.ring->state();
+  return state.level >= kLevelOfSwaps &&
+         std::ranges::any_of(job.commands().databases, [&state](const JobDatabase& database) {
+           return database.bucket != BucketId() &&
+                  (IsPaused(state, database.bucket) || state.IsDropped(database.bucket));
+         });
+}
+
+void TypedSequencer::AwaitQuiet(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done) {
+  const KeyLoaderPtr loader = tenures_.Of(partition);
+  if (loader == nullptr) return done(absl::OkStatus());
+  tasks_.Spawn(TellEnd(loader->tenure().Commit(), std::move(done)));
+}
+
+// Each step is a batch of its own, so that no number of them is too many.
+Task<absl::Status> TypedSequencer::RemoveOverdueFields(Job* job) {
+  Tenure& tenure = job->loader->tenure();
+  for (const JobKeyspace::Use& use : std::vector(std::move(job->overdue))) {
+    for (bool removed = true; removed;) {
+      if (absl::Status holds = tenure.Check(); !holds.ok()) co_return holds;
+      if (!tenure.HasRoom() || NeedsSuccessor(*job) || !CheckMayRun(*job).ok()) co_return absl::OkStatus();
+      if (absl::Status room = core_.local.AdmitWrite(/*tombstone=*/true); !room.ok()) co_return room;
+      {
+        JobKeyspace keys(tenure, job->commands(), job->now_ms, job->seed);
+        keys.RemoveOverdueFields(use);
+        removed = keys.wrote();
+        if (removed) tenure.AddKey(use.key, /*stores=*/false);
+        if (auto events = keys.TakeMessages(); !events.empty()) events_.Add(tenure, keys, std::move(events));
+      }
+      const absl::Status committed = co_await Await(tenure.Commit(), job);
+      if (!committed.ok()) co_return committed == OwnersLate() ? StillLoadingError() : committed;
+    }
+  }
+  co_return absl::OkStatus();
+}
+
+void TypedSequencer::RunJob(Job* job, CommandRunner& runner, JobKeyspace& keys) {
+  if (job->commands().wait.has_value()) {
+    job->result() = RunBlocking(*job, runner, keys);
+  } else {
+    RunCommands(*job, runner, keys, &job->result());
+  }
+}
+
+absl::Status TypedSequencer::KeepOrUndo(Job* job, JobKeyspace& keys) {
   const bool needs_disk = keys.wrote() && !keys.lacks_keys() && !keys.is_cache();
   absl::Status room = needs_disk ? core_.local.AdmitWrite(!keys.stores()) : absl::OkStatus();
   if (!keys.lacks_keys() && room.ok() && !GivesWay(job, keys)) {
@@ -252,7 +321,8 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
   job->result() = {};
   if (keys.lacks_keys()) {
     ++core_.metrics.reruns;
-    job->stage = Stage::kLacksKeys;
+    job->overdue.assign(keys.overdue().begin(), keys.overdue().end());
+    job->stage = job->overdue.empty() ? Stage::kLacksKeys : Stage::kHasOverdue;
   }
   job->held.clear();
   for (const JobKeyspace::Use& use : keys.used()) job->held.push_back(use.key);
@@ -320,14 +390,14 @@ bool TypedSequencer::KeepRun(Job* job, JobKeyspace& keys) {
       const bool is_paged = use.key->head.pages > 0;
       if (keys.HasWritten(*use.key)) tenure.AddKey(use.key, keys.stores());
       if (keys.HasWritten(*use.key) || is_paged) job->loader->upkeep().Consider(use.key);
-      if (use.database->key_events != 0 || is_paged) TimeExpiry(use, job->now_ms);
+      if (use.database->key_events != 0 || is_paged || use.key->FirstFieldExpiry() != 0) TimeExpiry(use, job->now_ms);
     }
     waits = waits || !tenure.IsCommitted(*use.key);
   }
   return waits;
 }
 
-void TypedSequencer::RunCommands(const Job& job, JobKeyspace& keys, JobResult* result) {
+void TypedSequencer::RunCommands(const Job& job, CommandRunner& runner, JobKeyspace& keys, JobResult* result) {
   const CommandJob& commands = job.commands();
   const size_t count = commands.transaction ? 1 : std::min(commands.commands.size(), job.commands_max);
   const MonotonicTime until = count > 1 ? core_.env.clock.Now() + kJobSlice : MonotonicTime();
@@ -339,17 +409,29 @@ void TypedSequencer::RunCommands(const Job& job, JobKeyspace& keys, JobResult* r
     std::string reply;
     keys.BeginCommand();
     if (commands.transaction) {
-      core_.runner.RunTransaction(commands, keys, &reply);
+      runner.RunTransaction(commands, keys, &reply);
     } else {
-      core_.runner.Run(commands.commands[i], keys, commands.protocol, &reply);
+      runner.Run(commands.commands[i], keys, commands.protocol, &reply);
     }
+    if (!keys.lacks_keys() && !keys.aborted()) NoteIfCrossed(commands, i, keys);
     if (!keys.EndCommand(std::move(reply), result)) break;
   }
 }
 
+void TypedSequencer::NoteIfCrossed(const CommandJob& job, size_t command, const JobKeyspace& keys) {
+  if (!keys.CrossedSlots(job.transaction ? nullptr : &job.commands[command])) return;
+  const Bucket* const bucket = core_.ring->state().FindBucket(job.databases[0].bucket);
+  if (bucket != nullptr)
+    cross_slot_log_.Note(*bucket, job.transaction ? "exec" : keys.command_name(), core_.env.clock.Now());
+}
+
 void TypedSequencer::TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms) {
   LoadedKey& key = *use.key;
-  const int64_t expires_at_ms = key.type() == KeyType::kNone ? 0 : key.head.expires_at_ms();
+  int64_t expires_at_ms = key.type() == KeyType::kNone ? 0 : key.head.expires_at_ms();
+  if (const int64_t of_field = key.type() == KeyType::kNone ? 0 : key.FirstFieldExpiry(); of_field != 0) {
+    const int64_t step_end = of_field - of_field % kFieldExpiryStepMs + kFieldExpiryStepMs;
+    if (expires_at_ms == 0 || step_end < expires_at_ms) expires_at_ms = step_end;
+  }
   if (std::exchange(key.timed_expiry_ms, expires_at_ms) == expires_at_ms) return;
   if (key.expiry_timer.has_value()) core_.env.executor.Cancel(*std::exchange(key.expiry_timer, std::nullopt));
   if (expires_at_ms == 0 || expires_at_ms > now_ms + kTimedExpiryMsMax) return;

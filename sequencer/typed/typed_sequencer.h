@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "commands/command_spec.h"
+#include "core/model/swaps/cross_slot_log.h"
 #include "core/model/types/batch_log.h"
 #include "sequencer/typed/batch_events.h"
 #include "sequencer/typed/job_keyspace.h"
@@ -35,6 +36,9 @@ class TypedSequencer {
   void OnWrite(const RecordKey& key, const Object& record);
   void UseMemory(std::shared_ptr<CollectionMemory> memory) { keys_.UseMemory(std::move(memory)); }
   void UseRoute(BatchEvents::Route route) { events_.UseRoute(std::move(route)); }
+  // OK once no job that has begun by now can still change a key of the partition, unless it is pending at a holder.
+  void AwaitQuiet(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
+  CrossSlotLog& cross_slot_log() { return cross_slot_log_; }
   TenureBook& tenures() { return tenures_; }
   size_t loaded_bytes() const { return keys_.bytes(); }
   size_t waiters() const { return lines_.size(); }
@@ -66,15 +70,28 @@ class TypedSequencer {
   void NoteIdleRun(const Job& job);
   // The job's stage then says whether it has run, or what it lacks.
   absl::Status TryToRun(Job* job);
+  void RunJob(Job* job, CommandRunner& runner, JobKeyspace& keys);
+  // Ends the job, or undoes the run and notes what it has lacked.
+  absl::Status KeepOrUndo(Job* job, JobKeyspace& keys);
+  // Whether one of its buckets is paused or has given way. Then it ends without an effect (T47).
+  bool NeedsSuccessor(const Job& job) const;
+  Task<absl::Status> RemoveOverdueFields(Job* job);
   void EndRun(Job* job, JobKeyspace& keys);
   // The dispatcher sends FLUSHDB to each partition of a cache. Returns whether this is such a job.
   bool FlushesCache(Job* job);
   // Puts the changes of a run into the open batch. Returns whether a key of the run has yet to reach a majority.
   bool KeepRun(Job* job, JobKeyspace& keys);
-  void RunCommands(const Job& job, JobKeyspace& keys, JobResult* result);
+  void RunCommands(const Job& job, CommandRunner& runner, JobKeyspace& keys, JobResult* result);
+  void NoteIfCrossed(const CommandJob& job, size_t command, const JobKeyspace& keys);
   void TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms);
   Task<void> Expire(RecordKey key, JobDatabase database);
   void Reply(Job* job, const absl::Status& status);
+
+  // ---- Long jobs, in typed_long_jobs.cc.
+  Task<absl::Status> RunLong(Job* job);
+  Task<absl::Status> RunInSlices(Job* job);
+  // Keeps the holders from following another candidate while `busy` lives.
+  Task<void> ConfirmWhileBusy(KeyLoaderPtr loader, std::weak_ptr<void> busy);
 
   // ---- Blocking commands, in typed_waits.cc.
   // Ends the job, unless it has to run.
@@ -84,7 +101,7 @@ class TypedSequencer {
   bool MightEnd(PartitionId partition, const CommandJob& job);
   bool EndsWithoutTurn(Job* job);
   void EndWithoutEffect(Job* job, JobResult result);
-  JobResult RunBlocking(const Job& job, JobKeyspace& keys);
+  JobResult RunBlocking(const Job& job, CommandRunner& runner, JobKeyspace& keys);
   // Undoes the run if there is no room.
   void TakePlace(const Job& job, JobKeyspace& keys, JobResult* result);
   // Whether the run has used a reserved key. Then the job gives way.
@@ -103,6 +120,9 @@ class TypedSequencer {
                       [this](PartitionId partition, const CommandJob& job) { return MightEnd(partition, job); }};
   std::set<PartitionId> awaited_;  // ConfirmWhileAwaited runs for these
   BatchEvents events_{core_};
+  CrossSlotLog cross_slot_log_;
+  bool runs_long_job_ = false;  // one at a time, which bounds their memory
+  Endings awaiting_long_turn_;
   TaskScope tasks_;  // last: its frames go before what they refer to
 };
 

@@ -58,6 +58,7 @@ bool TypedSequencer::MightEnd(PartitionId partition, const CommandJob& job) {
   const KeyLoaderPtr loader = tenures_.Of(partition);
   if (loader == nullptr || core_.ring->state().FindBucket(job.databases[0].bucket) == nullptr) return false;
   if (loader->tenure().alone() && core_.voter.caches().Of(job.databases[0].bucket) != nullptr) return false;
+  if (loader->tenure().is_reserved()) return true;
   ++core_.metrics.probes;
   JobKeyspace keys(loader->tenure(), job, core_.env.clock.WallNow().time_since_epoch().count(), /*seed=*/0);
   std::string reply;
@@ -81,6 +82,10 @@ Task<absl::Status> TypedSequencer::StandInLine(Job* job, MonotonicTime listen_un
   FindRunOfTenure(job);
   const bool listens = job->Is(WaitStep::kListen);
   if (job->stage != Stage::kNew || (!listens && !job->Is(WaitStep::kClaim))) co_return absl::OkStatus();
+  if (NeedsSuccessor(*job)) {
+    job->EndAtOnce({.need = JobResult::Need::kSuccessor});
+    co_return absl::OkStatus();
+  }
   if (absl::Status may = CheckMayRun(*job); !may.ok()) co_return may;
   if (!EnterLines(*job, job->commands())) {
     EndWithoutEffect(job, {.replies = {ErrorReply(TooManyWaiters())}});
@@ -111,13 +116,14 @@ bool TypedSequencer::EndsWithoutTurn(Job* job) {
   return true;
 }
 
-JobResult TypedSequencer::RunBlocking(const Job& job, JobKeyspace& keys) {
+JobResult TypedSequencer::RunBlocking(const Job& job, CommandRunner& runner, JobKeyspace& keys) {
   const CommandJob& commands = job.commands();
   std::string reply;
   std::optional<BlockedCommand> blocked;
   keys.BeginCommand();
-  core_.runner.Run(commands.commands[0], keys, commands.protocol, &reply, &blocked, !job.Is(WaitStep::kFirst));
+  runner.Run(commands.commands[0], keys, commands.protocol, &reply, &blocked, !job.Is(WaitStep::kFirst));
   JobResult result;
+  if (job.Is(WaitStep::kFirst) && !keys.lacks_keys()) NoteIfCrossed(commands, 0, keys);
   keys.EndCommand(std::move(reply), &result);
   if (!blocked.has_value() || keys.aborted() || job.Is(WaitStep::kLast)) return result;
   result.wait = WaitResult();

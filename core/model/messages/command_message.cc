@@ -1,5 +1,7 @@
 #include "core/model/messages/command_message.h"
 
+#include <algorithm>
+
 namespace henge {
 namespace {
 
@@ -8,6 +10,11 @@ constexpr uint8_t kJobFormat = 1;
 // In place of the bytes for a listing, and for the need of one, if a mark follows.
 constexpr uint8_t kMarkedListing = 2;
 constexpr uint8_t kNeedsMarkedListing = 3;
+// The same if a selection follows the mark.
+constexpr uint8_t kSelectedListing = 3;
+constexpr uint8_t kNeedsSelectedListing = 4;
+// Added to the byte that tells a transaction.
+constexpr uint8_t kLongJobFlag = 2;
 
 void WriteStrings(const std::vector<std::string>& strings, ByteWriter* out) {
   out->Varint(strings.size());
@@ -24,6 +31,19 @@ size_t EncodedSizeOf(const std::vector<std::string>& strings) {
   size_t bytes = VarintSize(strings.size());
   for (const std::string& one : strings) bytes += VarintSize(one.size()) + one.size();
   return bytes;
+}
+
+void WriteSelection(const KeySelection& selection, ByteWriter* out) {
+  WriteStrings(selection.patterns, out);
+  out->Varint(selection.first);
+  out->Varint(selection.end);
+}
+
+KeySelection ReadSelection(ByteReader* in) {
+  KeySelection selection{ReadStrings(in), static_cast<uint32_t>(in->VarintUpTo(KeySelection::kSegments - 1)),
+                         static_cast<uint32_t>(in->VarintUpTo(KeySelection::kSegments))};
+  if (selection == KeySelection()) in->Fail();
+  return selection;
 }
 
 void WriteDatabaseNumber(int number, ByteWriter* out) { out->Byte(static_cast<uint8_t>(number + 1)); }
@@ -67,6 +87,12 @@ WaitResult ReadWaitResult(ByteReader* in) {
 
 }  // namespace
 
+bool KeySelection::Includes(const KeySelection& other) const {
+  const auto has = [this](const std::string& pattern) { return std::ranges::count(patterns, pattern) > 0; };
+  const bool has_patterns = patterns.empty() || (!other.patterns.empty() && std::ranges::all_of(other.patterns, has));
+  return has_patterns && first <= other.first && other.end <= end;
+}
+
 size_t CommandJob::Bytes() const {
   size_t bytes = 2 * kVarintBytesMax;
   for (const CommandWords& words : commands) bytes += EncodedSizeOf(words);
@@ -80,7 +106,7 @@ size_t CommandJob::Bytes() const {
 void CommandJob::Write(ByteWriter* out) const {
   out->Byte(kJobFormat);
   out->Byte(protocol == RespVersion::kThree ? 1 : 0);
-  out->Byte(transaction ? 1 : 0);
+  out->Byte((transaction ? 1 : 0) + (is_long ? kLongJobFlag : 0));
   out->Varint(databases.size());
   for (const JobDatabase& database : databases) {
     WriteDatabaseNumber(database.number, out);
@@ -88,8 +114,10 @@ void CommandJob::Write(ByteWriter* out) const {
     out->Byte(static_cast<uint8_t>(database.role));
     out->Varint(database.key_events);
     if (database.listing.has_value() && database.listing_mark != 0) {
-      out->Byte(kMarkedListing);
+      const bool is_selected = database.listed != KeySelection();
+      out->Byte(is_selected ? kSelectedListing : kMarkedListing);
       out->Fixed64(database.listing_mark);
+      if (is_selected) WriteSelection(database.listed, out);
     } else {
       out->Byte(database.listing.has_value() ? 1 : 0);
     }
@@ -109,15 +137,18 @@ void CommandJob::Write(ByteWriter* out) const {
 void CommandJob::Read(ByteReader* in) {
   if (in->Byte() != kJobFormat) in->Fail();
   protocol = in->VarintUpTo(1) == 1 ? RespVersion::kThree : RespVersion::kTwo;
-  transaction = in->VarintUpTo(1) == 1;
+  const uint64_t form = in->VarintUpTo(1 + kLongJobFlag);
+  transaction = form % kLongJobFlag == 1;
+  is_long = form >= kLongJobFlag;
   databases.resize(in->VarintUpTo(kRedisDatabases + 1));
   for (JobDatabase& database : databases) {
     database.number = ReadDatabaseNumber(in);
     database.bucket = BucketId(static_cast<uint32_t>(in->VarintUpTo(UINT32_MAX)));
     database.role = static_cast<Role>(in->VarintUpTo(static_cast<uint64_t>(Role::kAdmin)));
     database.key_events = static_cast<uint32_t>(in->VarintUpTo(UINT32_MAX));
-    const uint64_t listing = in->VarintUpTo(kMarkedListing);
-    if (listing == kMarkedListing) database.listing_mark = in->Fixed64();
+    const uint64_t listing = in->VarintUpTo(kSelectedListing);
+    if (listing >= kMarkedListing) database.listing_mark = in->Fixed64();
+    if (listing == kSelectedListing) database.listed = ReadSelection(in);
     if (listing != 0) database.listing = ReadStrings(in);
   }
   watched.resize(in->Count(sizeof(uint64_t)));
@@ -153,19 +184,24 @@ absl::StatusOr<CommandJob> CommandJob::Decode(std::string_view bytes) {
 
 void JobResult::Write(ByteWriter* out) const {
   out->Byte(exclusive ? 1 : 0);
-  out->Byte(listing_mark != 0 ? kNeedsMarkedListing : static_cast<uint8_t>(need));
+  auto needed = static_cast<uint8_t>(need);
+  if (listing_mark != 0) needed = wanted == KeySelection() ? kNeedsMarkedListing : kNeedsSelectedListing;
+  out->Byte(needed);
   WriteDatabaseNumber(database, out);
   if (listing_mark != 0) out->Fixed64(listing_mark);
+  if (needed == kNeedsSelectedListing) WriteSelection(wanted, out);
   WriteStrings(replies, out);
   if (wait.has_value()) WriteWaitResult(*wait, out);
 }
 
 void JobResult::Read(ByteReader* in) {
   exclusive = in->VarintUpTo(1) == 1;
-  const uint64_t needed = in->VarintUpTo(kNeedsMarkedListing);
-  need = needed == kNeedsMarkedListing ? Need::kListing : static_cast<Need>(needed);
+  const uint64_t needed = in->VarintUpTo(static_cast<uint64_t>(Need::kSuccessor));
+  const bool has_mark = needed == kNeedsMarkedListing || needed == kNeedsSelectedListing;
+  need = has_mark ? Need::kListing : static_cast<Need>(needed);
   database = ReadDatabaseNumber(in);
-  if (needed == kNeedsMarkedListing) listing_mark = in->Fixed64();
+  if (has_mark) listing_mark = in->Fixed64();
+  if (needed == kNeedsSelectedListing) wanted = ReadSelection(in);
   replies = ReadStrings(in);
   if (!in->AtEnd()) wait = ReadWaitResult(in);
 }

@@ -31,6 +31,9 @@ enum class RespVersion : uint8_t { kTwo = 2, kThree = 3 };
 
 // The words of one job, and the records that it changes.
 inline constexpr size_t kJobBytesMax = size_t{16} << 20;
+// The same for a long job (docs/design/0075-long-jobs.md).
+inline constexpr size_t kLongJobBytesMax = size_t{128} << 20;
+inline constexpr size_t kLongJobChangeBytesMax = size_t{192} << 20;
 
 // A key under WATCH. The command "WATCH key" answers with its version, as an integer.
 struct KeyVersion {
@@ -69,15 +72,28 @@ struct CommandReply {
   std::vector<CommandWords> spent = {};  // of commands that have run, for a port that can use their memory again
 };
 
+// Some keys of a together bucket: those in these segments that match one of the patterns, or all if there is none.
+struct KeySelection {
+  static constexpr uint32_t kSegments = 256;
+
+  std::vector<std::string> patterns = {};
+  uint32_t first = 0;
+  uint32_t end = kSegments;
+
+  bool operator==(const KeySelection&) const = default;
+  bool Includes(const KeySelection& other) const;
+};
+
 // A bucket that a job may use.
 struct JobDatabase {
   int number = -1;  // -1: it has none
   BucketId bucket;  // none: the number belongs to a bucket that the job can't reach
   Role role = Role::kNone;
   uint32_t key_events = 0;
-  // All its keys in the job's partition, once the job has asked for them.
+  // Its keys of `listed`, once the job has asked for them.
   std::optional<std::vector<std::string>> listing = {};
   uint64_t listing_mark = 0;  // of the result that has asked
+  KeySelection listed = {};
 
   bool operator==(const JobDatabase&) const = default;
 };
@@ -128,6 +144,7 @@ struct CommandJob {
   std::vector<KeyVersion> watched = {};
   RespVersion protocol = RespVersion::kTwo;
   std::optional<JobWait> wait = {};  // only with a single command
+  bool is_long = false;              // likewise, or with a transaction
 
   bool operator==(const CommandJob&) const = default;
   // About what Encode() would give.
@@ -143,13 +160,20 @@ struct CommandJob {
 struct JobResult {
   // Of the first commands. The others have not run: for the reason in `need`, or because the replies are large.
   std::vector<std::string> replies = {};
-  // What the next command lacks: the database with the number `database`, or its listing.
-  enum class Need : uint8_t { kNothing = 0, kDatabase = 1, kListing = 2 } need = Need::kNothing;
+  // What the next command lacks.
+  enum class Need : uint8_t {
+    kNothing = 0,
+    kDatabase = 1,  // the one with the number `database`
+    kListing = 2,   // at least the `wanted` keys of that database
+    kLongJob = 5,
+    kSuccessor = 6,  // a bucket of the job is paused, or has given way to another (T47)
+  } need = Need::kNothing;
   int database = 0;
   bool exclusive = true;
   std::optional<WaitResult> wait = {};  // the command has to wait
   // With kListing: lets the sequencer tell which keys the listing may lack. 0: it takes any listing.
   uint64_t listing_mark = 0;
+  KeySelection wanted = {};  // only with a mark
 
   bool operator==(const JobResult&) const = default;
   // As those of CommandJob.

@@ -282,8 +282,9 @@ enum class ControlKind : uint8_t {
   kLosses = 9,      // which copies of a member are whole, and which are lost: core/model/trees/recovery_record.h
   kSignals = 10,    // which watched keys have changed: core/model/watch/signal_message.h
   kChannels = 11,   // messages for subscribers, and which members have any
-  kKeyCounts = 12,  // how many keys of a bucket a member holds: coordinator/commands/key_census.h
+  kKeyCounts = 12,  // how many keys of a bucket a member holds: coordinator/census/key_census.h
   kCaches = 13,     // which keys of a cache a member holds: core/model/cache/cache_message.h
+  kSwaps = 14,      // a bucket that gives way to a successor: core/model/swaps/swap_message.h
 };
 struct ControlRequest {
   ControlKind kind = ControlKind::kGossip;

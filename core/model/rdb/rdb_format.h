@@ -71,6 +71,8 @@ enum class RdbOpcode : uint8_t {
 inline constexpr int kRdbVersionOfRedis5 = 9;
 // The first that has all that Henge knows of a stream.
 inline constexpr int kRdbVersionOfRedis7 = 10;
+// The first with fields that expire.
+inline constexpr int kRdbVersionOfRedis74 = 12;
 // From 9 on Valkey counts from here, and its new types have numbers that Redis uses otherwise.
 inline constexpr int kRdbVersionOfValkey9 = 80;
 

@@ -30,8 +30,7 @@ void RdbValueWriter::Add(RdbSection section, const RdbRow& row) {
     case RdbSection::kString:
       return AppendRdbString(row[0], &members_);
     case RdbSection::kField:
-      type_ = RdbType::kHash;
-      break;
+      return AddField(row);
     case RdbSection::kMember:
       type_ = RdbType::kSet;
       break;
@@ -47,10 +46,36 @@ void RdbValueWriter::Add(RdbSection section, const RdbRow& row) {
   }
   ++count_;
   AppendRdbString(row[0], &members_);
-  if (section == RdbSection::kField) AppendRdbString(row[1], &members_);
   if (section == RdbSection::kScore) {
     AppendLittleEndian(std::bit_cast<uint64_t>(std::strtod(row[1].c_str(), nullptr)), 8, &members_);
   }
+}
+
+// Once a field expires, each begins with its expiry. These count from 1 at a base, which is 1 here, and 0 is none.
+void RdbValueWriter::AddField(const RdbRow& row) {
+  if (row.size() > 2 && type_ != RdbType::kHashWithExpiries) {
+    type_ = RdbType::kHashWithExpiries;
+    const std::string plain = std::exchange(members_, {});
+    field_starts_.push_back(plain.size());
+    for (size_t i = 0; i + 1 < field_starts_.size(); ++i) {
+      AppendRdbLength(0, &members_);
+      members_.append(plain, field_starts_[i], field_starts_[i + 1] - field_starts_[i]);
+    }
+  }
+  if (type_ == RdbType::kHashWithExpiries) {
+    AppendRdbLength(row.size() > 2 ? static_cast<uint64_t>(NumberOfWord(row[2])) : 0, &members_);
+  } else {
+    type_ = RdbType::kHash;
+    field_starts_.push_back(members_.size());
+  }
+  ++count_;
+  AppendRdbString(row[0], &members_);
+  AppendRdbString(row[1], &members_);
+}
+
+int RdbValueWriter::version() const {
+  if (type_ == RdbType::kHashWithExpiries) return kRdbVersionOfRedis74;
+  return type_ == RdbType::kStream2 ? kRdbVersionOfRedis7 : kRdbVersionOfRedis5;
 }
 
 void RdbValueWriter::AddToStream(RdbSection section, const RdbRow& row) {
@@ -144,6 +169,7 @@ std::string RdbValueWriter::TakeValue() {
   if (type_ == RdbType::kString) return std::move(members_);
   EndNode();
   std::string count;
+  if (type_ == RdbType::kHashWithExpiries) AppendLittleEndian(1, 8, &count);
   AppendRdbLength(count_, &count);
   members_.insert(0, count);
   if (type_ == RdbType::kStream2) AppendStreamEnd(&members_);
@@ -154,7 +180,7 @@ std::string RdbValueWriter::TakeValue() {
 std::string RdbValueWriter::TakePayload() {
   std::string payload = TakeValue();
   payload.insert(payload.begin(), static_cast<char>(type_));
-  AppendLittleEndian(type_ == RdbType::kStream2 ? kRdbVersionOfRedis7 : kRdbVersionOfRedis5, 2, &payload);
+  AppendLittleEndian(version(), 2, &payload);
   AppendLittleEndian(RdbChecksum(0, payload), 8, &payload);
   return payload;
 }

@@ -19,12 +19,14 @@ class RdbValueWriter {
   // A consumer without a time was seen at `now_ms`.
   explicit RdbValueWriter(int64_t now_ms) : now_ms_(now_ms) {}
 
-  // All rows are of one type, and have the words of their section. A field has no expiry.
+  // All rows are of one type, and have the words of their section.
   void Add(RdbSection section, const RdbRow& row);
   size_t bytes() const { return members_.size(); }
 
   // After at least one row.
   RdbType type() const { return type_; }
+  // The lowest that has the type.
+  int version() const;
   // Once, and only one of the two.
   std::string TakeValue();
   // The reply of DUMP.
@@ -42,6 +44,7 @@ class RdbValueWriter {
     std::map<std::string, Consumer> consumers;
   };
 
+  void AddField(const RdbRow& row);
   void AddToStream(RdbSection section, const RdbRow& row);
   void AddEntry(const RdbRow& row);
   void EndNode();
@@ -51,6 +54,8 @@ class RdbValueWriter {
   RdbType type_ = RdbType::kString;
   std::string members_;  // of a stream: its whole nodes
   uint64_t count_ = 0;   // of these
+
+  std::vector<size_t> field_starts_;  // in `members_`, until the first field that expires
 
   // Of a stream:
   ListpackWriter node_;

@@ -105,4 +105,40 @@ void DecodeTypeFields(ByteReader* in, std::vector<Bucket>* buckets) {
   }
 }
 
+void EncodeSwaps(const std::vector<Bucket>& buckets, const std::vector<BucketSwap>& swaps, ByteWriter* out) {
+  for (const Bucket& bucket : buckets) out->Varint(bucket.first_id.value());
+  out->Varint(swaps.size());
+  for (const BucketSwap& swap : swaps) {
+    out->Varint(swap.source.value());
+    out->Varint(swap.copy.has_value() ? swap.copy->id.value() : 0);
+    out->Fixed64(swap.pause);
+  }
+}
+
+std::vector<BucketSwap> DecodeSwaps(ByteReader* in, BucketId next_id, std::vector<Bucket>* buckets) {
+  std::set<BucketId> taken;
+  for (Bucket& bucket : *buckets) {
+    bucket.first_id = BucketId(static_cast<uint32_t>(in->VarintUpTo(bucket.typed ? bucket.id.value() - 1 : 0)));
+    taken.insert(bucket.id);
+  }
+  std::set<BucketId> sources;
+  std::vector<BucketSwap> swaps(in->VarintUpTo(buckets->size()));
+  for (BucketSwap& swap : swaps) {
+    swap.source = BucketId(static_cast<uint32_t>(in->VarintUpTo(UINT32_MAX)));
+    const BucketId copy(static_cast<uint32_t>(in->VarintUpTo(next_id.value() - 1)));
+    swap.pause = in->Fixed64();
+    const auto source = std::ranges::find(*buckets, swap.source, &Bucket::id);
+    if (source == buckets->end() || !source->typed || source->cache.has_value() ||
+        !sources.insert(swap.source).second) {
+      in->Fail();
+    } else if (copy != BucketId()) {
+      if (copy < swap.source || !source->home.has_value() || !taken.insert(copy).second) in->Fail();
+      swap.copy = Bucket{.id = copy, .name = {}, .typed = true};
+    } else if (swap.pause == 0) {
+      in->Fail();
+    }
+  }
+  return swaps;
+}
+
 }  // namespace henge

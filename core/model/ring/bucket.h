@@ -56,9 +56,22 @@ struct Bucket {
   uint32_t key_events = 0;               // that its sequencers publish
   // A cache is a typed, strict bucket whose keys lie only in memory. Whether a bucket is one never changes.
   std::optional<CacheSettings> cache = {};
+  BucketId first_id = {};  // of the first bucket in its line, if it is a successor
 
   bool operator==(const Bucket&) const = default;
+  // The contexts that clients hold are sealed with it, so they outlast a swap.
+  BucketId lasting_id() const { return first_id == BucketId() ? id : first_id; }
   bool linearizable() const { return conflict == ConflictPolicy::kNone; }
+};
+
+// A typed bucket that is about to give its name and its settings to a successor (docs/design/0076-swaps.md).
+struct BucketSwap {
+  BucketId source;
+  // The spread bucket into which its records are copied. It has no name yet. None: the successor will be empty.
+  std::optional<Bucket> copy = {};
+  uint64_t pause = 0;  // not 0: the source runs no commands. Random, so that it names one attempt
+
+  bool operator==(const BucketSwap&) const = default;
 };
 
 // The records of this id are the promises of the partitions (core/model/terms/ballots.h). No cluster state lists it.
@@ -84,5 +97,9 @@ std::vector<Bucket> DecodeBuckets(ByteReader* in, uint32_t replicas, BucketId ne
 bool HasTypeFields(const Bucket& bucket);
 void EncodeTypeFields(const std::vector<Bucket>& buckets, ByteWriter* out);
 void DecodeTypeFields(ByteReader* in, std::vector<Bucket>* buckets);
+
+// The same for the swaps and for `first_id`, which follow these if there are any.
+void EncodeSwaps(const std::vector<Bucket>& buckets, const std::vector<BucketSwap>& swaps, ByteWriter* out);
+std::vector<BucketSwap> DecodeSwaps(ByteReader* in, BucketId next_id, std::vector<Bucket>* buckets);
 
 }  // namespace henge

@@ -186,6 +186,7 @@ absl::StatusOr<ClusterState> DropBucket(const ClusterState& state, std::string_v
   ClusterState next = state;
   auto bucket = Find(next, name);
   if (bucket == next.buckets.end()) return NoSuchBucket(state, name);
+  std::erase_if(next.swaps, [&bucket](const BucketSwap& swap) { return swap.source == bucket->id; });
   next.buckets.erase(bucket);
   return next;
 }

@@ -93,7 +93,16 @@ const Bucket* ClusterState::FindBucket(std::string_view name) const {
 
 const Bucket* ClusterState::FindBucket(BucketId id) const {
   auto it = std::lower_bound(buckets.begin(), buckets.end(), id, [](const Bucket& b, BucketId i) { return b.id < i; });
-  return it != buckets.end() && it->id == id ? &*it : nullptr;
+  if (it != buckets.end() && it->id == id) return &*it;
+  const BucketSwap* const swap = FindSwap(id);
+  return swap != nullptr && swap->copy.has_value() ? &*swap->copy : nullptr;
+}
+
+const BucketSwap* ClusterState::FindSwap(BucketId id) const {
+  for (const BucketSwap& swap : swaps) {
+    if (swap.source == id || (swap.copy.has_value() && swap.copy->id == id)) return &swap;
+  }
+  return nullptr;
 }
 
 bool ClusterState::HasFormer(ClusterId id) const { return std::find(former.begin(), former.end(), id) != former.end(); }

@@ -84,6 +84,7 @@ struct ClusterState {
   ReleaseLevel level = kLevelFirst;
   // Redis's notify-keyspace-events. A bucket takes them over when it becomes a database.
   uint32_t key_events = 0;
+  std::vector<BucketSwap> swaps = {};  // at most one for each bucket
 
   bool operator==(const ClusterState&) const = default;
 
@@ -104,7 +105,10 @@ struct ClusterState {
   // "n1, n2, member 7".
   std::string NamesOf(std::span<const MemberId> ids) const;
   const Bucket* FindBucket(std::string_view name) const;
+  // Also finds the copy of a swap.
   const Bucket* FindBucket(BucketId id) const;
+  // The swap of which this bucket is the source or the copy; null if there is none.
+  const BucketSwap* FindSwap(BucketId id) const;
   // Whether there may be records with this id.
   bool HasRecordsOf(BucketId id) const {
     const Bucket* const bucket = FindBucket(ListedBucketOf(id));

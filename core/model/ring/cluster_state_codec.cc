@@ -34,6 +34,11 @@ bool TellsOfTypes(const ClusterState& state) {
   return state.key_events != 0 || std::any_of(state.buckets.begin(), state.buckets.end(), HasTypeFields);
 }
 
+bool TellsOfSwaps(const ClusterState& state) {
+  return !state.swaps.empty() || std::any_of(state.buckets.begin(), state.buckets.end(),
+                                             [](const Bucket& bucket) { return bucket.first_id != BucketId(); });
+}
+
 bool TellsOfTopology(const ClusterState& state) {
   return !state.moves.empty() || state.removed_max != MemberId() ||
          std::any_of(state.members.begin(), state.members.end(),
@@ -289,6 +294,7 @@ std::string ClusterState::Encode() const {
   if (with_types) {
     out.Varint(key_events);
     EncodeTypeFields(buckets, &out);
+    if (TellsOfSwaps(*this)) EncodeSwaps(buckets, swaps, &out);
   }
   return bytes;
 }
@@ -335,6 +341,10 @@ absl::StatusOr<ClusterState> ClusterState::Decode(std::string_view bytes) {
     state.key_events = static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX));
     DecodeTypeFields(&in, &state.buckets);
     if (!in.ok()) return NotAState("the kinds and databases of the buckets are truncated or out of range");
+    if (!in.AtEnd() && state.level >= kLevelOfSwaps) {
+      state.swaps = DecodeSwaps(&in, state.next_bucket_id, &state.buckets);
+      if (!in.ok() || !TellsOfSwaps(state)) return NotAState("the successors of buckets are truncated or out of range");
+    }
   }
   if (FormatOf(state) != format || TellsOfTypes(state) != with_types)
     return NotAState("its content has another format");

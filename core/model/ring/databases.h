@@ -22,6 +22,10 @@ PartitionId HomeOfBucket(std::string_view name);
 // belongs to a bucket that can't take the number. Other errors as CreateBucket().
 absl::StatusOr<ClusterState> CreateDatabase(const ClusterState& state, int number);
 
+// It holds the libraries of all databases, as the fields of one hash.
+inline constexpr char kFunctionBucket[] = "redis-functions";
+inline constexpr char kLibrariesKey[] = "libraries";
+
 // For all databases, also later ones. FAILED_PRECONDITION: the cluster version has no databases.
 absl::StatusOr<ClusterState> WithKeyEvents(const ClusterState& state, uint32_t mask);
 

@@ -1,6 +1,7 @@
 #include "core/model/types/cache_item.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -12,6 +13,7 @@ namespace {
 constexpr uint8_t kItemTypeBits = 0x07;
 constexpr uint8_t kItemStaleBit = 0x08;
 constexpr uint8_t kItemPlaceholderBit = 0x10;
+constexpr uint8_t kItemExpiringFieldsBit = 0x20;
 
 void PackMembers(const MemberIndex& index, ByteWriter* out) {
   std::vector<const Element*> members;
@@ -24,6 +26,7 @@ void PackMembers(const MemberIndex& index, ByteWriter* out) {
   for (const Element* const member : members) {
     out->String(member->name());
     out->String(member->value());
+    if (index.expiring() > 0) out->Varint(static_cast<uint64_t>(member->expires_at_ms()));
   }
 }
 
@@ -35,7 +38,7 @@ std::string PackItem(const TypedKey& key, const CacheMarks& marks) {
   item.reserve(4 * kVarintBytesMax + key.head.string.text().size());
   ByteWriter out(&item);
   out.Byte(static_cast<uint8_t>(key.type()) | (marks.stale ? kItemStaleBit : 0) |
-           (marks.placeholder ? kItemPlaceholderBit : 0));
+           (marks.placeholder ? kItemPlaceholderBit : 0) | (key.FirstFieldExpiry() != 0 ? kItemExpiringFieldsBit : 0));
   out.Varint(marks.cas);
   out.Varint(static_cast<uint64_t>(marks.claimed_until_ms));
   out.Varint(marks.flags);
@@ -49,7 +52,7 @@ std::string PackItem(const TypedKey& key, const CacheMarks& marks) {
 void UnpackItem(std::string_view item, const HeadWrite& write, int64_t expires_at_ms, TypedKey* key,
                 CacheMarks* marks) {
   ByteReader in(item);
-  const uint64_t first = in.VarintUpTo(kItemTypeBits | kItemStaleBit | kItemPlaceholderBit);
+  const uint64_t first = in.VarintUpTo(kItemTypeBits | kItemStaleBit | kItemPlaceholderBit | kItemExpiringFieldsBit);
   const auto type = static_cast<KeyType>(first & kItemTypeBits);
   *marks = {.cas = in.Varint(),
             .claimed_until_ms = static_cast<int64_t>(in.VarintUpTo(INT64_MAX)),
@@ -57,12 +60,18 @@ void UnpackItem(std::string_view item, const HeadWrite& write, int64_t expires_a
             .stale = (first & kItemStaleBit) != 0,
             .placeholder = (first & kItemPlaceholderBit) != 0};
   const uint64_t newest = IsCollection(type) ? in.VarintUpTo(INT64_MAX / 2) : 0;
-  std::vector<std::pair<std::string_view, std::string_view>> members;
-  while (IsCollection(type) && in.remaining() > 0) members.push_back({in.String(), in.String()});
+  const bool has_expiries = type == KeyType::kHash && (first & kItemExpiringFieldsBit) != 0;
+  std::vector<std::tuple<std::string_view, std::string_view, uint64_t>> members;
+  while (IsCollection(type) && in.remaining() > 0) {
+    members.push_back({in.String(), in.String(), has_expiries ? in.VarintUpTo(INT64_MAX) : 0});
+  }
   if (!in.ok() || type == KeyType::kNone || type > KeyType::kStream) return;
   key->Create(write, type, expires_at_ms);
   if (type == KeyType::kString) return key->head.SetText(write, std::string(in.Raw(in.remaining())));
-  for (const auto& [name, value] : members) key->collection->Set(write, name, PartKind::kValue, value);
+  for (const auto& [name, value, at_ms] : members) {
+    key->collection->Set(write, name, PartKind::kValue, value);
+    if (at_ms != 0) key->collection->SetExpiry(write, name, static_cast<int64_t>(at_ms));
+  }
   key->collection->Keep();
   key->TakeChanges([](PageNumber, TypedRecord&, std::span<const Element::Ptr>) {});
   key->head.newest = std::max(key->head.newest, newest);

@@ -47,6 +47,14 @@ size_t Cell::FirstCounted() const {
   return first;
 }
 
+FieldExpiry Cell::Expiry() const {
+  const size_t first = FirstCounted();
+  FieldExpiry newest;
+  if (first > 0) newest = std::max(parts[first - 1].expiry, {parts[first - 1].stamp, 0});
+  for (size_t i = first; i < parts.size(); ++i) newest = std::max(newest, parts[i].expiry);
+  return newest;
+}
+
 void Cell::Compute(std::span<const SubtotalReset> resets) {
   const size_t first = FirstCounted();
   if (parts.size() <= 1 && first == parts.size()) return computed.reset();
@@ -67,7 +75,8 @@ void Cell::Fold(Era settled, std::span<const SubtotalReset> resets) {
     const CellPart& part = parts[i];
     if (!folds(part)) continue;
     const uint64_t total = (sum.has_value() ? sum->total : 0) + AddendOf(part, resets);
-    sum = CellPart{part.stamp, part.writer, PartKind::kSum, settled.value(), total, part.place};
+    const FieldExpiry expiry = std::max(part.expiry, sum.has_value() ? sum->expiry : FieldExpiry());
+    sum = CellPart{part.stamp, part.writer, PartKind::kSum, settled.value(), total, part.place, {}, expiry};
   }
   RemoveParts(folds);
   if (sum.has_value()) parts.insert(std::ranges::lower_bound(parts, *sum), *sum);

@@ -30,11 +30,19 @@ struct CellWriter {
 // The numbers are those on disk.
 enum class PartKind : uint8_t {
   kValue = 0,
-  kBits = 1,       // a value in which bits were only set; `since` is the clear that it builds on
+  kBits = 1,       // a value in which bits were only set; `since` is the clear or the overwrite that it builds on
   kSubtotal = 2,   // the increments of one writer; `since` is the stamp of the first (T11)
   kSum = 3,        // the subtotals before the era `since`, under the identity of the newest (T14)
   kRegisters = 4,  // as kBits, for a HyperLogLog whose registers were only raised
   kGreatest = 5,   // a value that gives way to concurrent ones with greater bytes
+};
+
+// The expiry of a hash's field, as a register: the greater stamp wins.
+struct FieldExpiry {
+  uint64_t stamp = 0;  // 0: no write has set it
+  int64_t at_ms = 0;   // Unix time; 0 = never
+
+  auto operator<=>(const FieldExpiry&) const = default;
 };
 
 struct CellPart {
@@ -45,6 +53,7 @@ struct CellPart {
   uint64_t total = 0;  // modulo 2^64
   uint64_t place = 0;  // of a field, in the order of creation
   std::string bytes = {};
+  FieldExpiry expiry = {};  // as its writer has left it
 
   auto operator<=>(const CellPart&) const = default;
   std::pair<uint64_t, CellWriter> identity() const { return {stamp, writer}; }
@@ -83,6 +92,9 @@ struct Cell {
   }
   // The index of the first part after the newest value. Only these increments count.
   size_t FirstCounted() const;
+  // The newest of those that the newest value and the increments after it carry. A value without one removes older
+  // ones, so the stamp is that of the value then.
+  FieldExpiry Expiry() const;
   // To be called after each change of `parts`. `resets` ascend.
   void Compute(std::span<const SubtotalReset> resets);
   void Fold(Era settled, std::span<const SubtotalReset> resets);

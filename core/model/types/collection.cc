@@ -40,10 +40,37 @@ bool Collection::MustMove(const Element& old, size_t value_bytes) const {
 }
 
 void Collection::Set(const HeadWrite& write, std::string_view name, PartKind kind, std::string_view value) {
+  SetPart(write, name, kind, value, [](CellPart&) {});
+}
+
+void Collection::Add(const HeadWrite& write, std::string_view name, int64_t delta) {
+  AddPart(write, name, delta, [](CellPart&) {});
+}
+
+void Collection::SetExpiry(const HeadWrite& write, std::string_view name, int64_t expires_at_ms) {
+  const Element& field = *members().Find(name);
+  const auto finish = [expires_at_ms](CellPart& part) { part.expiry = {part.stamp, expires_at_ms}; };
+  Cell cell;
+  field.Unpack(&cell);
+  if (cell.parts.back().adds()) return AddPart(write, name, 0, finish);
+  SetPart(write, name, PartKind::kValue, field.value(), finish);
+}
+
+void Collection::SetPiece(const HeadWrite& write, std::string_view name, std::string_view bytes, bool only_sets_bits) {
+  Cell old;
+  if (const Element* const piece = members().Find(name); piece != nullptr) piece->Unpack(&old);
+  const uint64_t since = old.empty() ? 0 : old.parts.back().since;
+  SetPart(write, name, PartKind::kBits, bytes,
+          [&](CellPart& part) { part.since = only_sets_bits ? since : part.stamp; });
+}
+
+// A piece gets a page of its own even while it is short, since it will grow.
+void Collection::SetPart(const HeadWrite& write, std::string_view name, PartKind kind, std::string_view value,
+                         Finisher finish) {
   const ShownMembers::Copies copies = life_.shown.CopiesOf(name);
   const Element* const old = copies.empty() || MustMove(*copies.back(), value.size()) ? nullptr : copies.back();
-  const PageNumber number =
-      old != nullptr ? old->page() : PageFor(copies.empty() ? name.size() + value.size() : SIZE_MAX);
+  const bool may_share = copies.empty() && members().type() != KeyType::kString;
+  const PageNumber number = old != nullptr ? old->page() : PageFor(may_share ? name.size() + value.size() : SIZE_MAX);
   const uint64_t place = !copies.empty() ? copies.back()->place() : head_.head.NewPlace(members().type());
   for (const Element* const copy : copies) {
     // A value that has moved leaves an older one behind, since a repair may bring only the old page.
@@ -52,11 +79,12 @@ void Collection::Set(const HeadWrite& write, std::string_view name, PartKind kin
   }
   Write(number, name, old, [&](Head& page, Cell* cell) {
     page.Assign(write, kind, std::string(value), place, cell);
+    finish(cell->parts.back());
     if (number != 0) head_.head.NotePaged(write, members().type(), cell->parts.back());
   });
 }
 
-void Collection::Add(const HeadWrite& write, std::string_view name, int64_t delta) {
+void Collection::AddPart(const HeadWrite& write, std::string_view name, int64_t delta, Finisher finish) {
   ShownMembers::Copies copies = life_.shown.CopiesOf(name);
   if (copies.size() > 1) {
     DropReplacedSubtotals(name);
@@ -67,6 +95,7 @@ void Collection::Add(const HeadWrite& write, std::string_view name, int64_t delt
   const uint64_t place = old != nullptr ? old->place() : head_.head.NewPlace(members().type());
   Write(number, name, old, [&](Head& page, Cell* cell) {
     page.AddTo(write, delta, place, cell);
+    finish(cell->parts.back());
     if (number != 0) head_.head.NotePaged(write, members().type(), cell->parts.back());
   });
 }
@@ -235,7 +264,9 @@ void Collection::Undo(Grown& step) {
   RecordOf(number).head.resets = std::move(step.resets);
   pages_[number].early = step.early;
   if (!step.unswept) unswept_.erase(number);
-  if (step.created) pages_.pop_back();
+  if (!step.created) return;
+  pages_.pop_back();
+  unread_.erase(number);
 }
 
 void Collection::Keep() {

@@ -41,6 +41,10 @@ class Collection {
   void SetType(KeyType type);
   void Set(const HeadWrite& write, std::string_view name, PartKind kind, std::string_view value);
   void Add(const HeadWrite& write, std::string_view name, int64_t delta);
+  // Of a field that a hash has. It is a write of the field: an increment by 0 of a counter, or else its value again.
+  void SetExpiry(const HeadWrite& write, std::string_view name, int64_t expires_at_ms);
+  // Of a string. With `only_sets_bits` it joins with concurrent writes of that kind on the same bytes.
+  void SetPiece(const HeadWrite& write, std::string_view name, std::string_view bytes, bool only_sets_bits);
   void Remove(const HeadWrite& write, std::string_view name);
   // The head's clear stamp was raised above all members. This changes no further page (T12).
   void Clear(const HeadWrite& write);
@@ -125,6 +129,10 @@ class Collection {
   using Step = std::variant<Written, Grown, std::unique_ptr<Life>, KeyType>;
 
   TypedRecord& RecordOf(PageNumber number) { return number == 0 ? head_ : *pages_[number].record; }
+  // `finish` completes the new part.
+  using Finisher = absl::FunctionRef<void(CellPart&)>;
+  void SetPart(const HeadWrite& write, std::string_view name, PartKind kind, std::string_view value, Finisher finish);
+  void AddPart(const HeadWrite& write, std::string_view name, int64_t delta, Finisher finish);
   // Lets `change` work on the cell of `name` in that page, where `old` is its element or null.
   void Write(PageNumber number, std::string_view name, const Element* old,
              absl::FunctionRef<void(Head&, Cell*)> change);

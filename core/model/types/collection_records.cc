@@ -9,6 +9,9 @@
 namespace henge {
 
 void Collection::TakeChanges(Taker take) {
+  const MemberIndex& index = members();
+  const bool all_expire = complete() && !index.empty() && index.expiring() == index.size();
+  head_.fields_end_ms = all_expire ? index.ExpiringAt(index.size() - 1).expires_at_ms() : 0;
   take(0, head_, pages_[0].elements);
   for (const PageNumber number : std::exchange(changed_, {})) {
     Page& page = pages_[number];

@@ -13,6 +13,7 @@ namespace {
 
 // In the byte of a part's kind: its bytes are the element's value, and are not repeated.
 constexpr uint8_t kPartIsTheValue = 0x80;
+constexpr uint8_t kPartHasExpiry = 0x40;
 
 bool IsTheValue(const Cell& cell, const CellPart& part) {
   return !cell.computed.has_value() && &part == &cell.parts.back();
@@ -20,6 +21,7 @@ bool IsTheValue(const Cell& cell, const CellPart& part) {
 
 size_t PackedBytesOf(const Cell& cell, const CellPart& part) {
   size_t bytes = VarintSize(part.place) + 1 + 2 * sizeof(uint64_t) + VarintSize(part.writer.era.value());
+  if (part.expiry.stamp != 0) bytes += 2 * sizeof(uint64_t);
   if (part.kind != PartKind::kValue) bytes += VarintSize(part.since);
   if (part.adds()) return bytes + VarintSize(part.total);
   return IsTheValue(cell, part) ? bytes : bytes + VarintSize(part.bytes.size()) + part.bytes.size();
@@ -27,7 +29,10 @@ size_t PackedBytesOf(const Cell& cell, const CellPart& part) {
 
 char* PackPart(const Cell& cell, const CellPart& part, char* to) {
   to = PutVarint(to, part.place);
-  *to++ = static_cast<char>(static_cast<uint8_t>(part.kind) | (IsTheValue(cell, part) ? kPartIsTheValue : 0));
+  *to++ = static_cast<char>(static_cast<uint8_t>(part.kind) | (IsTheValue(cell, part) ? kPartIsTheValue : 0) |
+                            (part.expiry.stamp != 0 ? kPartHasExpiry : 0));
+  if (part.expiry.stamp != 0)
+    to = PutFixed64(PutFixed64(to, part.expiry.stamp), static_cast<uint64_t>(part.expiry.at_ms));
   to = PutFixed64(PutVarint(PutFixed64(to, part.stamp), part.writer.era.value()), part.writer.id);
   if (part.kind != PartKind::kValue) to = PutVarint(to, part.since);
   if (part.adds()) return PutVarint(to, part.total);
@@ -41,7 +46,10 @@ Element::Ptr Element::Make(KeyType type, std::string_view name, const Cell& cell
   const std::string_view value = cell.text();
   size_t parts_bytes = 0;
   for (const CellPart& part : cell.parts) parts_bytes += PackedBytesOf(cell, part);
-  Ptr element(new (::operator new(sizeof(Element) + name.size() + value.size() + parts_bytes)) Element());
+  const int64_t expires_at_ms = type == KeyType::kHash ? cell.Expiry().at_ms : 0;
+  const size_t tail_bytes = name.size() + value.size() + parts_bytes + (expires_at_ms != 0 ? sizeof(int64_t) : 0);
+  Ptr element(new (::operator new(sizeof(Element) + tail_bytes)) Element());
+  element->expires_ = expires_at_ms != 0 ? 1 : 0;
   element->name_bytes_ = static_cast<uint32_t>(name.size());
   element->value_bytes_ = static_cast<uint32_t>(value.size());
   element->parts_bytes_ = static_cast<uint32_t>(parts_bytes);
@@ -49,7 +57,13 @@ Element::Ptr Element::Make(KeyType type, std::string_view name, const Cell& cell
   element->type_ = static_cast<uint8_t>(type);
   char* to = std::ranges::copy(value, std::ranges::copy(name, reinterpret_cast<char*>(element.get() + 1)).out).out;
   for (size_t i = cell.parts.size(); i-- > 0;) to = PackPart(cell, cell.parts[i], to);
+  if (expires_at_ms != 0) PutFixed64(to, static_cast<uint64_t>(expires_at_ms));
   return element;
+}
+
+int64_t Element::expires_at_ms() const {
+  if (expires_ == 0) return 0;
+  return static_cast<int64_t>(ByteReader({parts().data() + parts_bytes_, sizeof(int64_t)}).Fixed64());
 }
 
 double Element::score() const {
@@ -68,7 +82,9 @@ void Element::Unpack(Cell* cell) const {
     CellPart& part = count < cell->parts.size() ? cell->parts[count] : cell->parts.emplace_back();
     part.place = in.Varint();
     const uint8_t kind = in.Byte();
-    part.kind = static_cast<PartKind>(kind & ~kPartIsTheValue);
+    part.kind = static_cast<PartKind>(kind & ~(kPartIsTheValue | kPartHasExpiry));
+    part.expiry = {};
+    if ((kind & kPartHasExpiry) != 0) part.expiry = {in.Fixed64(), static_cast<int64_t>(in.Fixed64())};
     part.stamp = in.Fixed64();
     part.writer = {Era(static_cast<uint32_t>(in.Varint())), in.Fixed64()};
     part.since = part.kind == PartKind::kValue ? 0 : in.Varint();

@@ -37,12 +37,14 @@ class Element {
   double score() const;
   // Of a hash's field, in the order of creation.
   uint64_t place() const;
+  // Of a hash's field, in Unix time; 0 = never.
+  int64_t expires_at_ms() const;
   PageNumber page() const { return page_; }
 
   // Sets the parts, but computes no text.
   void Unpack(Cell* cell) const;
   // At most its size in a record.
-  size_t bytes() const { return size_t{name_bytes_} + value_bytes_ + parts_bytes_; }
+  size_t bytes() const { return size_t{name_bytes_} + value_bytes_ + parts_bytes_ + expires_ * sizeof(int64_t); }
 
  private:
   Element() = default;
@@ -53,7 +55,8 @@ class Element {
   uint32_t value_bytes_ = 0;
   uint32_t parts_bytes_ = 0;
   uint32_t page_ : 24 = 0;
-  uint32_t type_ : 8 = 0;
+  uint32_t type_ : 7 = 0;
+  uint32_t expires_ : 1 = 0;  // the time follows the parts
 };
 
 }  // namespace henge

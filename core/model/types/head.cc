@@ -25,7 +25,8 @@ constexpr auto kSeenWriter = &std::pair<CellWriter, uint64_t>::first;
 }  // namespace
 
 bool Head::Has(KeyType wanted) const {
-  if (!IsCollection(wanted)) return wanted == KeyType::kString && !string.empty();
+  if (wanted == KeyType::kNone) return false;
+  if (wanted == KeyType::kString && !string.empty()) return true;
   const auto first = fields.lower_bound(FieldName(wanted, ""));
   return PagedType() == wanted || (first != fields.end() && TypeOfField(first->first) == wanted);
 }
@@ -112,8 +113,15 @@ void Head::SetText(const HeadWrite& write, std::string text) {
 }
 
 void Head::Raise(const HeadWrite& write, PartKind kind, std::string text) {
+  const bool has_bits = kind == PartKind::kBits && !string.empty() && string.parts.back().kind == kind;
+  const uint64_t since = std::max(cleared, has_bits ? string.parts.back().since : 0);
   Assign(write, kind, std::move(text), /*place=*/0, &string);
-  string.parts.back().since = cleared;
+  string.parts.back().since = since;
+}
+
+void Head::Overwrite(const HeadWrite& write, std::string text) {
+  Assign(write, PartKind::kBits, std::move(text), /*place=*/0, &string);
+  string.parts.back().since = newest;
 }
 
 void Head::Assign(const HeadWrite& write, PartKind kind, std::string value, uint64_t place, Cell* cell) {
@@ -128,6 +136,8 @@ void Head::AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* ce
   part.since = part.stamp;
   part.total = static_cast<uint64_t>(delta);
   part.place = place;
+  const bool has_expiry = std::ranges::any_of(cell->parts, [](const CellPart& old) { return old.expiry.stamp != 0; });
+  if (has_expiry) part.expiry = cell->Expiry();
   for (size_t i = cell->FirstCounted(); i < cell->parts.size(); ++i) {
     if (cell->parts[i].writer != part.writer) continue;
     part.since = cell->parts[i].since;

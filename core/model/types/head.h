@@ -55,7 +55,7 @@ struct HeadCore {
   bool operator==(const HeadCore&) const = default;
 };
 
-// The name of a field is the type of its collection as one byte, then the name of the member.
+// The name of a field is the type of its key as one byte, then the name of the member or the piece.
 inline std::string FieldName(KeyType type, std::string_view member) {
   return std::string(1, static_cast<char>(type)).append(member);
 }
@@ -82,6 +82,8 @@ struct Head : HeadCore {
   void SetText(const HeadWrite& write, std::string text);
   // `kind` is kBits or kRegisters.
   void Raise(const HeadWrite& write, PartKind kind, std::string text);
+  // As SetText, but it leaves the pieces of the string alone.
+  void Overwrite(const HeadWrite& write, std::string text);
   void Add(const HeadWrite& write, int64_t delta);
   void SetExpiry(const HeadWrite& write, int64_t expires_at);
   void Delete(const HeadWrite& write);

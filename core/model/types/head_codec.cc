@@ -16,6 +16,8 @@ constexpr char kTypedHeadFormat = 2;
 constexpr char kPagedHeadFormat = 3;
 // Added to the format of a head that has lapsed.
 constexpr char kLapsedHeadFlag = 4;
+// Added to the kind of a part that has an expiry.
+constexpr uint8_t kExpiringPartFlag = 8;
 constexpr size_t kHeadCoreBytes = 64;
 
 // Stamps are written as their distance from the newest one, and each writer once.
@@ -35,12 +37,15 @@ class HeadEncoder : public ByteWriter {
   void Parts(const Cell& cell) {
     Varint(cell.parts.size());
     for (const CellPart& part : cell.parts) {
-      Byte(static_cast<uint8_t>(part.kind));
+      Byte(static_cast<uint8_t>(part.kind) + (part.expiry.stamp != 0 ? kExpiringPartFlag : 0));
       Stamp(part.stamp);
       Who(part.writer);
       Varint(part.place);
       if (part.kind != PartKind::kValue) Varint(part.since);
       part.adds() ? Varint(part.total) : String(part.bytes);
+      if (part.expiry.stamp == 0) continue;
+      Stamp(part.expiry.stamp);
+      Varint(static_cast<uint64_t>(part.expiry.at_ms));
     }
   }
 
@@ -77,13 +82,19 @@ class HeadDecoder : public ByteReader {
   Cell Parts() {
     Cell cell;
     for (size_t left = Count(1); left > 0 && ok(); --left) {
-      const auto kind = static_cast<PartKind>(VarintUpTo(static_cast<uint64_t>(PartKind::kGreatest)));
+      const uint64_t first = VarintUpTo(static_cast<uint64_t>(PartKind::kGreatest) + kExpiringPartFlag);
+      const auto kind = static_cast<PartKind>(first % kExpiringPartFlag);
+      if (kind > PartKind::kGreatest) Fail();
       CellPart part{.stamp = Stamp(), .writer = Who(), .kind = kind, .place = Varint()};
       if (kind != PartKind::kValue) part.since = Varint();
       if (part.adds()) {
         part.total = Varint();
       } else {
         part.bytes = String();
+      }
+      if (first >= kExpiringPartFlag) {
+        part.expiry = {Stamp(), static_cast<int64_t>(VarintUpTo(INT64_MAX))};
+        if (part.expiry.stamp == 0) Fail();
       }
       if (!cell.empty() && cell.parts.back().identity() >= part.identity()) Fail();
       cell.parts.push_back(std::move(part));
@@ -103,7 +114,7 @@ char FormatOf(const Head& head, std::span<const Element::Ptr> elements) {
   const bool needs_types =
       head.created.second > KeyType::kHash ||
       std::ranges::count(head.string.parts, PartKind::kRegisters, &CellPart::kind) > 0 ||
-      (!head.fields.empty() && TypeOfField(head.fields.rbegin()->first) != KeyType::kHash) ||
+      std::ranges::any_of(head.fields, [](const auto& field) { return TypeOfField(field.first) != KeyType::kHash; }) ||
       std::ranges::any_of(elements, [](const Element::Ptr& element) { return element->type() != KeyType::kHash; });
   return needs_types ? kTypedHeadFormat : kHashHeadFormat;
 }
@@ -205,7 +216,7 @@ absl::StatusOr<Head> Head::Decode(std::string_view bytes) {
   head.string = in.Parts();
   for (size_t left = in.Count(1); left > 0 && in.ok(); --left) {
     const KeyType of = in.format() == kHashHeadFormat ? KeyType::kHash : in.Type();
-    if (!IsCollection(of)) in.Fail();
+    if (of == KeyType::kNone) in.Fail();
     std::string name = FieldName(of, in.String());
     head.fields.emplace_hint(head.fields.end(), std::move(name), in.Parts());
   }

@@ -1,7 +1,8 @@
 // The members of one collection, by name and by rank. Each search takes logarithmic time.
 //
 // A pure value; it doesn't own the elements. The ranks of a sorted set follow the scores, then the names. Those of a
-// list or a stream follow the bytes of the names. Those of a hash or a set follow a fixed hash of the names.
+// list, a stream or the pieces of a string follow the bytes of the names. Those of a hash or a set follow a fixed hash
+// of the names.
 #pragma once
 
 #include <cstddef>
@@ -43,6 +44,11 @@ class MemberIndex {
   // 0 at the end. A cursor is 53 bits of the hash of a name, so it stays valid on any node.
   uint64_t Scan(uint64_t cursor, size_t count, std::vector<const Element*>* members) const;
 
+  // Of a hash: the fields that expire, those whose time is over, and the one with this rank by its expiry.
+  size_t expiring() const { return type_ == KeyType::kHash ? by_number_.size() : 0; }
+  size_t CountExpired(int64_t now_ms) const;
+  const Element& ExpiringAt(size_t rank) const;
+
   // Returns the element that had the name, or null.
   const Element* Put(const Element& member);
   void Erase(const Element& member);
@@ -52,7 +58,7 @@ class MemberIndex {
 
   KeyType type_;
   RankTree by_name_;
-  RankTree by_score_;  // only of a sorted set
+  RankTree by_number_;  // a sorted set by its scores, or the fields of a hash that expire
 };
 
 }  // namespace henge

@@ -32,7 +32,7 @@ Element::Ptr JoinCopies(ShownMembers::Copies& copies, ShownMembers::ResetsOf res
 }  // namespace
 
 size_t MemoryOf(const Element& element) {
-  const size_t trees = element.type() == KeyType::kSortedSet ? 2 : 1;
+  const size_t trees = element.type() == KeyType::kSortedSet || element.expires_at_ms() != 0 ? 2 : 1;
   return sizeof(Element) + element.bytes() + kElementSlackBytes + trees * kTreeEntryBytes;
 }
 

@@ -17,6 +17,11 @@ KeyType TypedKey::HeldType() const {
   return complete() ? KeyType::kNone : head.PagedType();
 }
 
+int64_t TypedKey::FirstFieldExpiry() const {
+  if (collection == nullptr || collection->members().expiring() == 0) return 0;
+  return collection->members().ExpiringAt(0).expires_at_ms();
+}
+
 size_t TypedKey::ChangedBytes(size_t key_bytes) const {
   const size_t bare = kBareRecordBytes + key_bytes;
   return bare + head_bytes() +

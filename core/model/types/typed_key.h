@@ -27,6 +27,8 @@ struct TypedKey : TypedRecord {
   // About the size of the head's record, and of all that TakeChanges would give if keys have `key_bytes`.
   size_t head_bytes() const { return head.string.bytes() + (collection == nullptr ? 0 : collection->head_bytes()); }
   size_t ChangedBytes(size_t key_bytes) const;
+  // When its first field expires; 0 = never.
+  int64_t FirstFieldExpiry() const;
   size_t member_bytes() const { return collection == nullptr ? 0 : collection->member_bytes(); }
 
   // As those of Head.

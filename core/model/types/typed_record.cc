@@ -1,5 +1,6 @@
 #include "core/model/types/typed_record.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/limits.h"
@@ -36,14 +37,16 @@ absl::Status TypedRecord::Absorb(const Object& record, int64_t now_ms) {
 
 Object TypedRecord::Mint(const Dot& dot, std::span<const Element::Ptr> elements) {
   const bool absent = head.lapsed || (elements.empty() && head.type() == KeyType::kNone);
-  const bool expires = !absent && head.expires_at_ms() <= kExpiresAtMsMax;
+  int64_t ends_at_ms = head.expires_at_ms();
+  if (fields_end_ms != 0 && (ends_at_ms == 0 || fields_end_ms < ends_at_ms)) ends_at_ms = fields_end_ms;
+  const bool expires = !absent && ends_at_ms <= kExpiresAtMsMax;
   vv.Raise(dot.actor, dot.counter);
   Object record;
   ObjectBuilder::Vv(record) = vv;
   ObjectBuilder::Siblings(record).push_back({.dot = dot,
                                              .tombstone = absent,
                                              .value = head.Encode(elements),
-                                             .expires_at_ms = expires ? head.expires_at_ms() : 0,
+                                             .expires_at_ms = expires ? ends_at_ms : 0,
                                              .hlc = head.newest});
   return record;
 }
@@ -56,6 +59,18 @@ absl::StatusOr<TypedValue> ReadTypedValue(const Object& record, int64_t now_ms) 
   head.DropHiddenType();
   TypedValue value{.type = head.type(), .text = std::string(head.string.text()), .expires_at_ms = head.expires_at_ms()};
   value.pages = head.pages;
+  if (value.type == KeyType::kString) {
+    value.in_pieces = head.PagedType() == KeyType::kString;
+    return value;
+  }
+  if (value.type == KeyType::kHash && !head.HasExpired(now_ms) && !record.HasLiveValue(now_ms)) {
+    return TypedValue{.pages = head.pages};  // its last field has expired
+  }
+  std::erase_if(head.fields, [&](const Head::Fields::value_type& field) {
+    const int64_t at_ms = field.second.Expiry().at_ms;
+    value.fields_expire = value.fields_expire || at_ms > now_ms;
+    return at_ms != 0 && at_ms <= now_ms;
+  });
   for (const auto& [name, text] : head.FieldsInOrder()) value.fields.emplace_back(name, text);
   return value;
 }

@@ -19,6 +19,7 @@ struct TypedRecord {
   VersionVector vv;  // the head includes all versions that this covers
   // Of the newest record in the sequencer's own replica, if each record that is minted from now on includes it (P44).
   std::optional<RecordSummary> stored = {};
+  int64_t fields_end_ms = 0;  // when the last field of a hash expires, if all of them do
 
   // Joins the versions of `record` that are new. After an error nothing has changed.
   absl::Status Absorb(const Object& record, int64_t now_ms);
@@ -27,7 +28,7 @@ struct TypedRecord {
     return !vv.Covers(record.vv()) && (!vv.empty() || record.siblings().size() > 1);
   }
   // The record whose only version is the head, with `elements` as further fields. It is a tombstone if the key is
-  // absent, and expires with the key.
+  // absent, and expires with the key or its last field.
   Object Mint(const Dot& dot, std::span<const Element::Ptr> elements = {});
 };
 

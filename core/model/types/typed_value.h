@@ -32,8 +32,10 @@ struct TypedValue {
   std::string text = {};
   // The members in the head: those of a hash in the order of their creation, others by name.
   std::vector<std::pair<std::string, std::string>> fields = {};
-  int64_t expires_at_ms = 0;  // 0 = never
-  uint32_t pages = 0;         // further members may lie in the pages from 1 to this one; also set if the key is absent
+  int64_t expires_at_ms = 0;   // 0 = never
+  uint32_t pages = 0;          // further members may lie in the pages from 1 to this one; also set if the key is absent
+  bool in_pieces = false;      // `text` is only the beginning of a string, whose rest lies in the pages
+  bool fields_expire = false;  // some of `fields` do
 
   bool operator==(const TypedValue&) const = default;
   bool IsLiveAt(int64_t now_ms) const {

@@ -21,6 +21,10 @@ Need NeedOf(const v1::ChangeBucketRequest& request) {
   }
   return {"ChangeBucket", Role::kAdmin, request.name(), v1::BucketAction_Name(request.action())};
 }
+Need NeedOf(const v1::ConvertBucketRequest& request) {
+  if (request.action() == v1::CONVERSION_ACTION_UNSPECIFIED) return {"ConvertBucket", Role::kRead, request.name()};
+  return {"ConvertBucket", Role::kAdmin, request.name(), v1::ConversionAction_Name(request.action())};
+}
 Need NeedOf(const v1::BootstrapRequest& request) {
   return {"Bootstrap", Role::kAdmin, kAllBuckets, absl::StrCat("without ", absl::StrJoin(request.without(), ","))};
 }

@@ -26,6 +26,7 @@ Need NeedOf(const v1::BackupsRequest& request);
 Need NeedOf(const v1::DiagnoseRequest& request);
 Need NeedOf(const v1::UpgradeRequest& request);
 Need NeedOf(const v1::AcknowledgeLossRequest& request);
+Need NeedOf(const v1::ConvertBucketRequest& request);
 
 // As RefuseCall(), for each request that has a rule here.
 template <class Request>

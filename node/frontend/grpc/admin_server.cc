@@ -10,6 +10,7 @@
 #include "node/backup/backup_service.h"
 #include "node/frontend/grpc/admin_rights.h"
 #include "node/frontend/grpc/backup_calls.h"
+#include "node/frontend/grpc/conversion_call.h"
 #include "node/frontend/grpc/explain_proto.h"
 #include "node/frontend/grpc/hot_key_report.h"
 #include "node/frontend/grpc/recovery_calls.h"
@@ -105,14 +106,15 @@ void RecoveryToProto(const RecoverResult& result, v1::RecoverReply* out) {
 }  // namespace
 
 class AdminServer::Service
-    : public v1::Admin::WithCallbackMethod_GetClusterState<v1::Admin::WithCallbackMethod_GetNodeStatus<
-          v1::Admin::WithCallbackMethod_Explain<v1::Admin::WithCallbackMethod_ChangeBucket<
-              v1::Admin::WithCallbackMethod_CompareReplicas<v1::Admin::WithCallbackMethod_Bootstrap<
-                  v1::Admin::WithCallbackMethod_Recover<v1::Admin::WithCallbackMethod_GetPlan<
-                      v1::Admin::WithCallbackMethod_ChangeTopology<v1::Admin::WithCallbackMethod_OrderBackup<
-                          v1::Admin::WithCallbackMethod_GetBackups<v1::Admin::WithCallbackMethod_Diagnose<
-                              v1::Admin::WithCallbackMethod_OrderUpgrade<v1::Admin::WithCallbackMethod_AcknowledgeLoss<
-                                  v1::Admin::WithCallbackMethod_GetRing<v1::Admin::Service>>>>>>>>>>>>>>> {
+    : public v1::Admin::WithCallbackMethod_GetClusterState<
+          v1::Admin::WithCallbackMethod_GetNodeStatus<v1::Admin::WithCallbackMethod_Explain<
+              v1::Admin::WithCallbackMethod_ChangeBucket<v1::Admin::WithCallbackMethod_CompareReplicas<
+                  v1::Admin::WithCallbackMethod_Bootstrap<v1::Admin::WithCallbackMethod_Recover<
+                      v1::Admin::WithCallbackMethod_GetPlan<v1::Admin::WithCallbackMethod_ChangeTopology<
+                          v1::Admin::WithCallbackMethod_OrderBackup<v1::Admin::WithCallbackMethod_GetBackups<
+                              v1::Admin::WithCallbackMethod_Diagnose<v1::Admin::WithCallbackMethod_OrderUpgrade<
+                                  v1::Admin::WithCallbackMethod_AcknowledgeLoss<v1::Admin::WithCallbackMethod_GetRing<
+                                      v1::Admin::WithCallbackMethod_ConvertBucket<v1::Admin::Service>>>>>>>>>>>>>>>> {
  public:
   explicit Service(AdminServer& server) : server_(server) {}
 
@@ -287,6 +289,14 @@ class AdminServer::Service
     if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     AcknowledgeLossOf(server_.node_, BudgetOf(*context), reply, [reactor] { reactor->Finish(grpc::Status::OK); });
+    return reactor;
+  }
+
+  grpc::ServerUnaryReactor* ConvertBucket(grpc::CallbackServerContext* context, const v1::ConvertBucketRequest* request,
+                                          v1::ConvertBucketReply* reply) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    ConvertBucketOf(server_.node_, *request, reply, [reactor] { reactor->Finish(grpc::Status::OK); });
     return reactor;
   }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/model/ring/databases.h"
+#include "core/model/swaps/swap_changes.h"
 #include "node/rpc/status_convert.h"
 #include "node/shards/node.h"
 
@@ -49,6 +50,7 @@ void ProgressToProto(const UpgradeProgress& progress, v1::UpgradeProgress* out) 
 }
 
 std::string EncodeForClients(ClusterState state, const v1::ClusterStateRequest& request) {
+  state = WithoutSwaps(std::move(state));
   state.level = kLevelFirst;
   if (request.knows_caches()) return state.Encode();
   for (Bucket& bucket : state.buckets) bucket.cache.reset();

@@ -32,7 +32,7 @@ struct PortCall {
   }
 };
 
-// The memory of the commands that wait for EXEC. Their words alone must fit kJobBytesMax.
+// The memory of the commands that wait for EXEC.
 inline constexpr size_t kQueuedBytesMax = size_t{32} << 20;
 inline constexpr std::string_view kTransactionTooLarge = "ERR the transaction is too large: divide it";
 

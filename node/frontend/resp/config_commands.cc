@@ -47,7 +47,7 @@ RedisSettings SettingsOfPort(RespSession& session) {
       {"maxmemory-policy", NameOf(cache.eviction)},
       {kKeyEventsSetting, FormatKeyEvents(port.node.key_events())},
       {"port", AnnouncedPort(session)},
-      {"proto-max-bulk-len", std::to_string(kValueBytesMax)},
+      {"proto-max-bulk-len", std::to_string(kTypedValueBytesMax)},
       {"save", ""},
       {kSlowThresholdSetting, std::to_string(port.slow_log.threshold())},
       {kSlowEntriesSetting, std::to_string(port.slow_log.capacity())},

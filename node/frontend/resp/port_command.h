@@ -18,7 +18,7 @@ namespace henge {
 class RespSession;
 
 // The release whose commands and replies the port has. Clients choose their features by it.
-inline constexpr char kRedisVersion[] = "7.0.15";
+inline constexpr char kRedisVersion[] = "7.4.0";
 
 // Writes one reply to the session, at once or after RespSession::Await(). It may take the words.
 using PortHandler = void (*)(RespSession& session, CommandWords& words);

@@ -157,7 +157,7 @@ bool RequestParser::ReadLength(bool stranger) {
   if (stranger && length > kStrangerBulkBytesMax) return Fail("unauthenticated bulk length");
   bulk_left_ = static_cast<size_t>(length);
   words_bytes_ += sizeof(std::string);
-  skips_ = skips_ || words_bytes_ + *bulk_left_ > kJobBytesMax;
+  skips_ = skips_ || words_bytes_ + *bulk_left_ > kLongJobBytesMax;
   if (skips_) {
     words_ = CommandWords();
     words_bytes_ = 0;

@@ -31,7 +31,7 @@ class RequestParser {
   enum class Result : uint8_t {
     kIncomplete,
     kCommand,
-    kTooLarge,  // a command above kJobBytesMax was skipped
+    kTooLarge,  // a command above kLongJobBytesMax was skipped
     kBroken,    // for good: error() says why
   };
 

@@ -159,7 +159,7 @@ bool RespSession::Peek() {
     next_.emplace().words = std::move(words);
     next_->command = port_.table.Resolve(next_->words, &next_->error);
   } else if (result == RequestParser::Result::kTooLarge) {
-    next_.emplace().error = absl::StrCat("ERR a command has at most ", kJobBytesMax >> 20, " MiB: divide it");
+    next_.emplace().error = absl::StrCat("ERR a command has at most ", kLongJobBytesMax >> 20, " MiB: divide it");
   }
   return next_.has_value();
 }

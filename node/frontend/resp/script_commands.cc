@@ -1,4 +1,5 @@
-// The scripts for EVALSHA. SCRIPT LOAD gives one to all members in reach. A node that lacks one asks the others.
+// The scripts for EVALSHA, and FUNCTION. SCRIPT LOAD gives one to all members in reach. A node that lacks one asks the
+// others.
 #include <set>
 
 #include "commands/arguments.h"
@@ -58,10 +59,15 @@ void AnswerScriptFlush(RespSession& session, CommandWords& words) {
   AskAboutScripts(session, ChannelCall::Op::kFlushScripts, {}, [](RespSession& caller) { caller.reply().Ok(); });
 }
 
-void AnswerFunctionFlush(RespSession& session, CommandWords& words) {
-  words.erase(words.begin());
-  if (!AreFlushArguments(words)) return session.reply().Error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
-  session.reply().Ok();
+void AnswerFunction(RespSession& session, CommandWords& words) {
+  CommandRequest request{.database = session.state().database};
+  request.commands.push_back(std::move(words));
+  session.AwaitReply(std::move(request), PassReplyOn);
+}
+
+// A run that takes too long ends by itself.
+void AnswerKill(RespSession& session, CommandWords& /*words*/) {
+  session.reply().Error("NOTBUSY No scripts in execution right now.");
 }
 
 // clang-format off
@@ -77,10 +83,23 @@ constexpr PortCommand kScriptRows[] = {
       "Whether a node keeps each script."}, AnswerScriptExists},
     {{"script|flush", -2, "noscript loading", {}, Role::kAdmin, "[SYNC|ASYNC]", "Drops the scripts of all nodes."},
      AnswerScriptFlush},
+    {{"script|kill", 2, "noscript loading", {}, Role::kNone, "", "Stops nothing: a run ends by its limits."},
+     AnswerKill},
     HelpRow("script|help"),
-    {{"function", -2, "", {}, Role::kNone, "", "Henge has no functions: use EVAL."}},
-    {{"function|flush", -2, "noscript loading", {}, Role::kNone, "[SYNC|ASYNC]",
-      "Has nothing to drop, since Henge has no functions."}, AnswerFunctionFlush},
+    {{"function", -2, "", {}, Role::kNone, "", "The libraries of functions, which all databases share."}},
+    {{"function|load", -3, "write denyoom noscript", {}, Role::kRead, "[REPLACE] code",
+      "Stores a library. Needs the role write in the bucket redis-functions, as each change does."}, AnswerFunction},
+    {{"function|delete", 3, "write noscript", {}, Role::kRead, "library", "Deletes a library."}, AnswerFunction},
+    {{"function|flush", -2, "write noscript", {}, Role::kRead, "[SYNC|ASYNC]", "Deletes all libraries."},
+     AnswerFunction},
+    {{"function|list", -2, "noscript", {}, Role::kRead, "[LIBRARYNAME pattern] [WITHCODE]",
+      "Lists libraries with their functions."}, AnswerFunction},
+    {{"function|stats", 2, "noscript", {}, Role::kRead, "", "Counts the libraries and functions."}, AnswerFunction},
+    {{"function|dump", 2, "noscript", {}, Role::kRead, "", "Returns all libraries in Redis's format."}, AnswerFunction},
+    {{"function|restore", -3, "write denyoom noscript", {}, Role::kRead, "payload [FLUSH|APPEND|REPLACE]",
+      "Stores the libraries of FUNCTION DUMP."}, AnswerFunction},
+    {{"function|kill", 2, "noscript loading", {}, Role::kNone, "", "Stops nothing: a run ends by its limits."},
+     AnswerKill},
     HelpRow("function|help"),
 };
 // clang-format on

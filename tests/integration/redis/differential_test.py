@@ -30,19 +30,22 @@ def events_until_the_mark(subscriber):
     return events
 
 
-class DifferentialTest(unittest.TestCase):
+class Comparing(unittest.TestCase):
+    program = None
+
     @classmethod
     def setUpClass(cls):
         cls.nodes = cls.enterClassContext(three_nodes())
         os.environ["LC_ALL"] = "C"  # for SORT ALPHA in Redis
         # In this encoding Redis keeps the order of members, as Henge always does.
         cls.redis_port = cls.enterClassContext(redis_server("--hash-max-listpack-value", "10000",
-                                                            "--zset-max-listpack-entries", "10000"))
+                                                            "--zset-max-listpack-entries", "10000",
+                                                            program=cls.program))
 
     def connect(self, node, protocol):
         pair = [self.enterContext(Connection(port)) for port in (self.redis_port, self.nodes.resp_port(node % 3))]
         for connection in pair:
-            self.assertRegex(connection.call("HELLO", protocol), rb"version\r\n\$\d+\r\n7\.0\.")
+            self.assertRegex(connection.call("HELLO", protocol), rb"version\r\n\$\d+\r\n\d+\.\d+\.")
         return pair
 
     def compare(self, pair, commands, family=None):
@@ -73,6 +76,8 @@ class DifferentialTest(unittest.TestCase):
             self.assertEqual(wanted, got, commands)
         self.compare(subscribers, [["PUNSUBSCRIBE"]])
 
+
+class DifferentialTest(Comparing):
     def compare_family(self, family, *categories):
         """Each command that Redis has in these categories must succeed at least once, at both sizes."""
         redis = self.enterContext(Connection(self.redis_port))

@@ -96,13 +96,13 @@ def three_nodes(*settings, **options):
 
 
 @contextlib.contextmanager
-def redis_server(*settings):
+def redis_server(*settings, program=None):
     """The port of a new, empty Redis on loopback."""
     children = processes.Processes()
     with tempfile.TemporaryDirectory(prefix="henge-redis-") as folder:
         port, log = processes.free_ports(1)[0], Path(folder, "log")
         try:
-            children.start([processes.need_program("redis-server", "redis-server"), "--bind", "127.0.0.1",
+            children.start([program or processes.need_program("redis-server", "redis-server"), "--bind", "127.0.0.1",
                             "--port", str(port), "--save", "", *settings], log, cwd=folder)
             processes.wait_until(lambda: "Ready to accept" in log.read_text(), children, "redis-server")
             yield port

@@ -18,6 +18,7 @@
 #include "core/model/messages/command_message.h"
 #include "core/model/ring/bucket_changes.h"
 #include "henge/admin.h"
+#include "tools/cli/cluster/convert_command.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/command_tree.h"
 #include "tools/cli/common/commands.h"
@@ -274,7 +275,7 @@ void AddBucketSettings(CLI::App& command, BucketFlags& flags) {
 
 void DeclareBucketCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<BucketFlags>();
-  CLI::App& group = AddCommandGroup(app, "bucket", "Create, list, set or drop buckets: namespaces of keys");
+  CLI::App& group = AddCommandGroup(app, "bucket", "Create, list, set, convert or drop buckets: namespaces of keys");
   const auto add = [&](const char* action, const char* description) -> CLI::App& {
     CLI::App& command = AddSubcommand(group, action, description, chosen, [flags, action](Context& context) {
       flags->action = action;
@@ -305,6 +306,7 @@ void DeclareBucketCommand(CLI::App& app, Action& chosen) {
       .add_option("NAME", flags->name, "The bucket")
       ->required();
   AddBucketSettings(add("set", "Change the settings of a bucket"), *flags);
+  DeclareConvertCommand(group, chosen);
   add("drop", "Remove a bucket with all its keys")
       .add_flag("--yes", flags->yes, "Confirm that all keys of the bucket are lost");
 }

@@ -29,7 +29,8 @@ absl::Status BadSection(Section section) {
 
 char ColumnOf(Section section, size_t i) {
   const std::string_view columns = kSectionForms[section].columns;
-  return i < columns.size() ? columns[i] : 'b';
+  if (i < columns.size()) return columns[i];
+  return section == kHashFields ? 't' : 'b';
 }
 
 template <class Number>
@@ -133,10 +134,13 @@ std::string CollectionPart::Text() const {
   for (size_t section = 0; section <= kStreamEntries; ++section) {
     for (const MemberRow& row : sections[section]) texts.push_back(absl::StrJoin(row, row.size() == 2 ? ": " : " "));
   }
+  for (const MemberRow& piece : sections[kStringPieces]) texts.push_back(absl::StrJoin(piece, ": "));
   return absl::StrCat("{", absl::StrJoin(texts, ", "), more ? ", ...}" : "}");
 }
 
-bool IsCollectionType(std::string_view type) { return std::ranges::count(kSectionForms, type, &SectionForm::type) > 0; }
+bool IsCollectionType(std::string_view type) {
+  return type != "string" && std::ranges::count(kSectionForms, type, &SectionForm::type) > 0;
+}
 
 bool IsSectionName(std::string_view name) {
   if (name.ends_with("_b64")) name = name.substr(0, name.rfind('_'));
@@ -153,32 +157,46 @@ std::optional<EntryId> ParseEntryId(std::string_view text) {
 absl::Status NormalizeRow(Section section, MemberRow* row) {
   const std::string_view columns = kSectionForms[section].columns;
   const bool repeats = section == kStreamEntries && row->size() > columns.size() && row->size() % 2 == 1;
-  if (row->size() != columns.size() && !repeats) return BadSection(section);
-  for (size_t i = 0; i < columns.size(); ++i) {
-    if (columns[i] == 'b') continue;
-    std::optional<std::string> word = ShortestSpelling(columns[i], (*row)[i]);
+  const bool expires = section == kHashFields && row->size() == columns.size() + 1;
+  if (row->size() != columns.size() && !repeats && !expires) return BadSection(section);
+  for (size_t i = 0; i < row->size(); ++i) {
+    const char column = ColumnOf(section, i);
+    if (column == 'b') continue;
+    std::optional<std::string> word = ShortestSpelling(column, (*row)[i]);
     if (!word.has_value()) {
-      const char* wanted = columns[i] == 'i' ? "id such as 5-0" : columns[i] == 's' ? "score" : "whole number from 0";
+      const char* wanted = column == 'i' ? "id such as 5-0" : column == 's' ? "score" : "whole number from 0";
       return BadPart("'", OneLine((*row)[i], kBadWordShownBytesMax), "' in \"", kSectionForms[section].name,
                      "\" is no ", wanted);
     }
     (*row)[i] = *std::move(word);
   }
+  if (expires && row->back() == "0") row->pop_back();
   return absl::OkStatus();
+}
+
+absl::Status CheckTypedValue(std::string_view value) {
+  if (value.size() <= kTypedValueBytesMax) return absl::OkStatus();
+  return BadPart("the value has ", value.size(), " bytes, the limit is ", kTypedValueBytesMax,
+                 ": split it over several keys");
 }
 
 absl::Status CheckPartSizes(const CollectionPart& part) {
   for (const std::vector<MemberRow>& rows : part.sections) {
     for (const MemberRow& row : rows) {
-      for (const std::string& word : row) HENGE_RETURN_IF_ERROR(CheckValue(word));
+      for (const std::string& word : row) HENGE_RETURN_IF_ERROR(CheckTypedValue(word));
     }
   }
   for (const MemberRow& entry : part.sections[kStreamEntries]) {
     size_t bytes = 0;
     for (size_t i = 1; i < entry.size(); ++i) bytes += VarintSize(entry[i].size()) + entry[i].size();
-    if (bytes > kValueBytesMax) return BadPart("the entry ", entry[0], " has over ", HumanBytes(kValueBytesMax));
+    if (bytes > kTypedValueBytesMax)
+      return BadPart("the entry ", entry[0], " has over ", HumanBytes(kTypedValueBytesMax));
   }
-  if (part.Bytes() <= kObjectBytesMax) return absl::OkStatus();
+  for (const MemberRow& piece : part.sections[kStringPieces]) {
+    if (std::stoull(piece[0]) + piece[1].size() <= kPiecedTextBytesMax) continue;
+    return BadPart("the piece at ", piece[0], " ends beyond ", HumanBytes(kPiecedTextBytesMax));
+  }
+  if (part.Bytes() <= kTypedValueBytesMax + kValueBytesMax) return absl::OkStatus();
   return BadPart("a ", part.type, " of ", HumanBytes(part.Bytes()), " is too large for one line: divide it into parts");
 }
 

@@ -1,6 +1,7 @@
 // A collection of a typed bucket, or a part of a large one, as one line of an export has it (docs/export.md). Pure.
 //
-// Its members are rows of words, in sections. A stream has five sections, and each other type has one.
+// Its members are rows of words, in sections. A stream has five sections, and each other type has one. A long string
+// takes this form, too.
 #pragma once
 
 #include <array>
@@ -28,6 +29,7 @@ enum Section : uint8_t {
   kStreamGroups,
   kStreamConsumers,
   kStreamPending,
+  kStringPieces,
   kSectionCount
 };
 
@@ -35,7 +37,7 @@ struct SectionForm {
   const char* name;
   std::string_view type;
   // A letter for each word of a row: b bytes, s score, i stream id, n count, r count or -1, t Unix milliseconds. An
-  // entry repeats its last two. JSON has a row of one word without a list.
+  // entry repeats its last two, and a field may have its expiry. JSON has a row of one word without a list.
   std::string_view columns;
   const char* example;
 };
@@ -50,6 +52,7 @@ inline constexpr SectionForm kSectionForms[kSectionCount] = {
     {"groups", "stream", "bir", R"(row: [["group", "last delivered id", "entries read"]])"},
     {"consumers", "stream", "bb", R"(pair of strings: [["group", "consumer"]])"},
     {"pending", "stream", "bbitn", R"(row: [["group", "consumer", "id", "delivered at ms", "deliveries"]])"},
+    {"pieces", "string", "nb", R"(offset with its bytes: [["0", "text"]])"},
 };
 
 using MemberRow = std::vector<std::string>;
@@ -75,6 +78,8 @@ std::optional<EntryId> ParseEntryId(std::string_view text);
 
 // Gives scores, ids and numbers their shortest spelling. INVALID_ARGUMENT if the row doesn't fit the section.
 absl::Status NormalizeRow(Section section, MemberRow* row);
+// As CheckValue, for a typed bucket.
+absl::Status CheckTypedValue(std::string_view value);
 // INVALID_ARGUMENT if a member is larger than a bucket takes it, or the part larger than a command.
 absl::Status CheckPartSizes(const CollectionPart& part);
 

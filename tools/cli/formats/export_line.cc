@@ -121,13 +121,14 @@ absl::Status AddSiblings(const Json& list, ImportRecord* record) {
 // The parser needs many times the memory of its input. So it gets no line that can't be a record.
 bool FitsRecord(std::string_view line) {
   constexpr size_t kPartsMax = 16 * kSiblingsMax * kReplicasMax;
+  constexpr size_t kTokenBytesMax = kTypedValueBytesMax / 2 * 3;  // room for Base64
   // A collection has many parts, but all of them in lists.
   const size_t parts_max = line.find("\"type\"") == std::string_view::npos ? kPartsMax : 3 * kImportedFieldsMax;
   size_t parts = 0, members = 0, bytes = 0, token_bytes = 0, depth = 0;
   bool in_string = false;
   for (size_t i = 0; i < line.size(); ++i) {
     const char c = line[i];
-    if (++token_bytes > kEntryBytesMax || ++bytes > 2 * kClientFrameBytesMax) return false;
+    if (++token_bytes > kTokenBytesMax || ++bytes > 2 * kClientFrameBytesMax) return false;
     if (c == '"') in_string = !in_string;
     if (!in_string && (c == ':' || c == '{') && ++members > 2 * kPartsMax) return false;
     if (in_string) {
@@ -277,8 +278,9 @@ std::string HashText(const HashPairs& fields) {
   return absl::StrCat("{", absl::StrJoin(fields, ", ", absl::PairFormatter(": ")), "}");
 }
 
-absl::Status CheckValueSizes(const ImportRecord& record) {
-  for (const std::string& value : record.values) HENGE_RETURN_IF_ERROR(CheckValue(value));
+absl::Status CheckValueSizes(const ImportRecord& record, bool typed) {
+  for (const std::string& value : record.values)
+    HENGE_RETURN_IF_ERROR(typed ? CheckTypedValue(value) : CheckValue(value));
   return record.collection.has_value() ? CheckPartSizes(*record.collection) : absl::OkStatus();
 }
 

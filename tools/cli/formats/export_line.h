@@ -64,8 +64,8 @@ uint64_t ValueBytes(const ScanItem& item);
 uint64_t ValueBytes(const ImportRecord& record);
 // For people: {name: value, name: value}
 std::string HashText(const HashPairs& fields);
-// INVALID_ARGUMENT if the values or members are larger than any bucket takes them.
-absl::Status CheckValueSizes(const ImportRecord& record);
+// INVALID_ARGUMENT if the values or members are larger than a bucket of that kind takes them.
+absl::Status CheckValueSizes(const ImportRecord& record, bool typed);
 
 // INVALID_ARGUMENT for a time that no node can keep, or that is in 1970.
 absl::Status CheckImportedExpiry(int64_t expires_at_ms);

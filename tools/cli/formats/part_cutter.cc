@@ -23,9 +23,29 @@ absl::Status PartCutter::Add(Section section, MemberRow row) {
   return absl::OkStatus();
 }
 
+absl::Status PartCutter::AddPiece(std::string_view bytes) {
+  const size_t offset = std::exchange(offset_, offset_ + bytes.size());
+  if (bytes.size() == kStringPieceBytes && bytes.find_first_not_of('\0') == std::string_view::npos) {
+    ends_with_zeros_ = true;
+    return absl::OkStatus();
+  }
+  if (bytes.empty() && offset > 0) return absl::OkStatus();
+  ends_with_zeros_ = false;
+  return Add(kStringPieces, {std::to_string(offset), std::string(bytes)});
+}
+
 absl::StatusOr<bool> PartCutter::End() {
+  if (ends_with_zeros_) HENGE_RETURN_IF_ERROR(Add(kStringPieces, {std::to_string(offset_ - 1), std::string(1, '\0')}));
   if (rows_ > 0) HENGE_RETURN_IF_ERROR(sink_(std::move(part_)));
   return rows_ > 0;
+}
+
+absl::Status CutString(const std::string& key, std::string_view text, const PartSink& sink) {
+  PartCutter cutter(key, "string", sink);
+  for (size_t at = 0; at < text.size(); at += kStringPieceBytes) {
+    HENGE_RETURN_IF_ERROR(cutter.AddPiece(text.substr(at, kStringPieceBytes)));
+  }
+  return cutter.End().status();
 }
 
 }  // namespace henge::cli

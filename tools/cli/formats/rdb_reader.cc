@@ -37,17 +37,20 @@ std::optional<int> VersionOfRdbHeader(std::string_view header) {
 // The rows of one key, until it is known to be whole.
 class RdbKey {
  public:
-  RdbKey(const std::string& key, ReadNotes& notes, int64_t now_ms) : key_(key), notes_(notes), now_ms_(now_ms) {}
+  RdbKey(const std::string& key, int64_t now_ms) : key_(key), now_ms_(now_ms) {}
 
   void Add(RdbSection section, RdbRow row) {
     if (!refusal_.ok()) return;
     if (section == RdbSection::kString) {
-      refusal_ = CheckValue(row[0]);
-      text_ = std::move(row[0]);
+      if (row[0].size() > kValueBytesMax) {
+        refusal_ = CutString(key_, row[0], keep_);
+      } else {
+        text_ = std::move(row[0]);
+      }
       return;
     }
-    if (section == RdbSection::kField && row.size() > 2 && !KeepsField(row[2])) return;
-    if (section == RdbSection::kField || section == RdbSection::kConsumer) row.resize(2);
+    if (section == RdbSection::kField && row.size() > 2 && std::stoll(row[2]) <= now_ms_) return;
+    if (section == RdbSection::kConsumer) row.resize(2);
     const auto own = static_cast<Section>(section);
     if (!cutter_.has_value()) cutter_.emplace(key_, std::string(kSectionForms[own].type), keep_);
     refusal_ = NormalizeRow(own, &row);
@@ -77,14 +80,7 @@ class RdbKey {
   }
 
  private:
-  bool KeepsField(const std::string& expiry) {
-    if (std::stoll(expiry) <= now_ms_) return false;
-    notes_.Count("field of a hash has", "fields of hashes have", "a TTL of its own, which is not kept");
-    return true;
-  }
-
   const std::string& key_;
-  ReadNotes& notes_;
   const int64_t now_ms_;
   std::optional<std::string> text_;
   PartSpool parts_;
@@ -155,9 +151,7 @@ class RdbFileReader {
         in_.String();
         return true;
       case RdbOpcode::kFunction:
-        in_.String();
-        reading_.notes.Count("library of functions is", "libraries of functions are",
-                             "left out: Henge runs only scripts");
+        reading_.notes.libraries.push_back(in_.String());
         return true;
       case RdbOpcode::kModuleData:
         SkipRdbModule(in_);
@@ -191,7 +185,7 @@ class RdbFileReader {
     if (!in_.ok()) return absl::OkStatus();
     last_key_ = key;
     const bool wanted = reading_.options.redis_db.value_or(database_) == database_;
-    RdbKey value(key, reading_.notes, now_ms_);
+    RdbKey value(key, now_ms_);
     absl::Status refusal;
     if (type == static_cast<uint8_t>(RdbType::kModule)) {
       refusal =

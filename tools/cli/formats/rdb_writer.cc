@@ -1,9 +1,11 @@
 #include "tools/cli/formats/rdb_writer.h"
 
 #include <chrono>
+#include <utility>
 
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
+#include "core/model/rdb/function_payload.h"
 
 namespace henge::cli {
 
@@ -23,10 +25,21 @@ std::string RdbFileWriter::Add(const ScanItem& item) {
 }
 
 std::string RdbFileWriter::Add(const ScanItem& item, const CollectionPart& part) {
-  for (size_t section = 0; section < part.sections.size(); ++section) {
+  for (const MemberRow& piece : part.sections[kStringPieces]) {
+    text_.resize(std::stoull(piece[0]));
+    text_ += piece[1];
+  }
+  if (part.type == "string" && !part.more) value().Add(RdbSection::kString, {std::exchange(text_, {})});
+  for (size_t section = 0; section < kStringPieces; ++section) {
     for (const MemberRow& row : part.sections[section]) value().Add(static_cast<RdbSection>(section), row);
   }
   return part.more ? "" : EndKey(item);
+}
+
+std::string RdbFileWriter::AddLibrary(std::string_view text) {
+  std::string bytes;
+  AppendRdbLibrary(text, &bytes);
+  return Checked(std::move(bytes));
 }
 
 std::string RdbFileWriter::End() {

@@ -1,4 +1,5 @@
-// Turns keys into the bytes of an RDB file that Redis 7.0 and later, and Valkey, load. One thread uses it.
+// Turns keys into the bytes of an RDB file that Redis 7.0 and later, and Valkey, load. A field that expires needs
+// Redis 7.4. One thread uses it.
 //
 // It holds one collection in memory. Each call returns the next bytes of the file. Without those of End(), no server
 // takes the file for whole.
@@ -21,6 +22,7 @@ class RdbFileWriter {
   // A string, or a hash with all its fields.
   std::string Add(const ScanItem& item);
   std::string Add(const ScanItem& item, const CollectionPart& part);
+  std::string AddLibrary(std::string_view text);
   std::string End();
 
  private:
@@ -29,6 +31,7 @@ class RdbFileWriter {
   RdbValueWriter& value();
 
   std::optional<RdbValueWriter> value_;
+  std::string text_;  // of a string in pieces
   uint64_t checksum_ = 0;
 };
 

@@ -72,6 +72,8 @@ class ReadNotes {
   void Count(const char* one, const char* several, const char* text);
   std::vector<std::string> Texts() const;
 
+  std::vector<std::string> libraries;  // of functions, which are no records
+
  private:
   struct Note {
     std::string text;

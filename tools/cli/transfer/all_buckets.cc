@@ -15,6 +15,7 @@
 #include "henge/backups.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/giving_way.h"
+#include "tools/cli/common/libraries.h"
 #include "tools/cli/output/output_file.h"
 
 namespace henge::cli {
@@ -148,6 +149,8 @@ ExitCode ExportAllBuckets(Context& context, const std::string& file, const WalkF
   if (!key_events.ok()) return context.Fail(key_events.status());
   auto client = context.Connect();
   if (!client.ok()) return context.Fail(client.status());
+  const auto libraries = form.rdb ? FetchLibraries(context, *client) : std::vector<std::string>();
+  if (!libraries.ok()) return context.Fail(libraries.status());
   std::optional<OutputFile> output;
   if (!file.empty()) {
     auto opened = OutputFile::Open(file);
@@ -162,6 +165,7 @@ ExitCode ExportAllBuckets(Context& context, const std::string& file, const WalkF
       context.out() << bytes;
     }
   });
+  for (const std::string& library : *libraries) writer.AddLibrary(library);
   const auto on_page = [&]() -> absl::Status {
     if (output.has_value()) return output->error();
     return FlushStandardOutput(context);

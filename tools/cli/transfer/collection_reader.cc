@@ -84,6 +84,8 @@ class PartBuilder {
     return row.empty() ? absl::OkStatus() : StrangeReply();
   }
 
+  absl::Status AddPiece(std::string_view bytes) { return cutter_.AddPiece(bytes); }
+
   // Leaves their ids in `entries`.
   absl::Status AddEntries(std::span<RedisValue> entries) {
     for (RedisValue& entry : entries) {
@@ -150,7 +152,11 @@ class CollectionReader {
       : read_(std::move(read)), call_(call), parts_(read_.key, read_.type, sink) {}
 
   absl::StatusOr<bool> Run() {
-    HENGE_RETURN_IF_ERROR(read_.type == "stream" ? ReadStream() : read_.type == "list" ? ReadList() : ReadByScan());
+    if (read_.type == "string") {
+      HENGE_RETURN_IF_ERROR(ReadString());
+    } else {
+      HENGE_RETURN_IF_ERROR(read_.type == "stream" ? ReadStream() : read_.type == "list" ? ReadList() : ReadByScan());
+    }
     return parts_.End();
   }
 
@@ -211,9 +217,24 @@ class CollectionReader {
       HENGE_ASSIGN_OR_RETURN(Page page, AskForPage([&] { return ScanOfMembers(read_, cursor); }));
       if (page.elements.size() != 2) return page.elements.empty() ? absl::OkStatus() : StrangeReply();
       cursor = page.elements[0].text;
+      if (read_.type == "hash") {
+        const CommandCaller ask = [this](const std::vector<std::string>& command) { return Ask(command); };
+        HENGE_RETURN_IF_ERROR(ReadFieldExpiries(read_.key, ask, page.elements[1].elements));
+      }
       HENGE_RETURN_IF_ERROR(parts_.AddMembers(page.elements[1].elements));
     } while (cursor != "0");
     return absl::OkStatus();
+  }
+
+  absl::Status ReadString() {
+    read_.first_reply.reset();
+    for (size_t first = 0;; first += kStringPieceBytes) {
+      const MemberRow range = {"GETRANGE", read_.key, absl::StrCat(first), absl::StrCat(first + kStringPieceBytes - 1)};
+      HENGE_ASSIGN_OR_RETURN(const RedisValue piece, Ask(range));
+      if (piece.is_null()) return absl::OkStatus();
+      HENGE_RETURN_IF_ERROR(parts_.AddPiece(piece.text));
+      if (piece.text.size() < kStringPieceBytes) return absl::OkStatus();
+    }
   }
 
   absl::Status ReadList() {
@@ -301,11 +322,48 @@ CommandCaller CallerOf(const Redis& redis) {
 
 std::vector<std::string> CollectionRead::FirstCommand() const {
   if (type == "stream") return {"XINFO", "GROUPS", key};
+  if (type == "string") return {"STRLEN", key};
   return type == "list" ? RangeOfItems(*this, 0) : ScanOfMembers(*this, "0");
 }
 
 absl::StatusOr<bool> ReadCollection(CollectionRead read, const CommandCaller& call, const PartSink& sink) {
   return CollectionReader(std::move(read), call, sink).Run();
+}
+
+std::vector<std::string> FieldExpiriesCommand(const std::string& key, std::span<const RedisValue> fields) {
+  std::vector<std::string> command = {"HPEXPIRETIME", key, "FIELDS", absl::StrCat(fields.size() / 2)};
+  for (size_t at = 0; at + 1 < fields.size(); at += 2) command.push_back(fields[at].text);
+  return command;
+}
+
+// A value that expires becomes a list of itself and its time. A field that is gone by now gets a time long past.
+absl::Status TakeFieldExpiries(const absl::StatusOr<RedisValue>& reply, std::span<RedisValue> fields) {
+  constexpr int64_t kNoExpiry = -1;
+  const bool is_error = !reply.ok() || reply->kind == RedisValue::Kind::kError;
+  const std::string error = reply.ok() ? reply->text : std::string(reply.status().message());
+  if (is_error && (absl::StrContains(error, "unknown command") || absl::StartsWith(error, "WRONGTYPE")))
+    return absl::OkStatus();
+  if (is_error) return reply.ok() ? absl::FailedPreconditionError(error) : reply.status();
+  for (size_t i = 0; i < std::min(reply->elements.size(), fields.size() / 2); ++i) {
+    if (reply->elements[i].integer == kNoExpiry) continue;
+    RedisValue& value = fields[2 * i + 1];
+    value.elements.resize(2);
+    value.elements[0].text = std::move(value.text);
+    value.elements[1].text = absl::StrCat(std::max<int64_t>(reply->elements[i].integer, 1));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadFieldExpiries(const std::string& key, const CommandCaller& call, std::span<RedisValue> fields) {
+  while (fields.size() >= 2) {
+    size_t count = 0;
+    for (size_t bytes = 0; count + 1 < fields.size() && bytes < kPartBytesMax; count += 2) {
+      bytes += fields[count].text.size() + sizeof(std::string);
+    }
+    HENGE_RETURN_IF_ERROR(TakeFieldExpiries(call(FieldExpiriesCommand(key, fields.first(count))), fields.first(count)));
+    fields = fields.subspan(count);
+  }
+  return absl::OkStatus();
 }
 
 std::vector<std::string> WholeReadCommand(const std::string& key, const std::string& type) {

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,13 @@ struct CollectionRead {
 
 // By short commands. False if there was nothing to read. A key that goes away meanwhile simply ends.
 absl::StatusOr<bool> ReadCollection(CollectionRead read, const CommandCaller& call, const PartSink& sink);
+
+// For `fields`, the names and values of a hash as a server has sent them: the command for their expiries, and what its
+// reply adds to them. A server that has no such command adds nothing.
+std::vector<std::string> FieldExpiriesCommand(const std::string& key, std::span<const RedisValue> fields);
+absl::Status TakeFieldExpiries(const absl::StatusOr<RedisValue>& reply, std::span<RedisValue> fields);
+// Both, for any number of fields.
+absl::Status ReadFieldExpiries(const std::string& key, const CommandCaller& call, std::span<RedisValue> fields);
 
 // The one command that reads all of a key, which may be a string.
 std::vector<std::string> WholeReadCommand(const std::string& key, const std::string& type);

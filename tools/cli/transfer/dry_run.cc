@@ -28,7 +28,7 @@ struct PreviewRow {
 
 absl::Status CheckStorable(const ImportRecord& record, bool typed) {
   absl::Status status = typed && record.key.empty() ? absl::OkStatus() : CheckKey(record.key);
-  status.Update(CheckValueSizes(record));
+  status.Update(CheckValueSizes(record, typed));
   return status;
 }
 

@@ -44,6 +44,8 @@ void ExportWriter::Add(const BucketView& bucket, uint32_t key_events) {
   Write(form_.rdb ? rdb_.Select(bucket.redis_db.value_or(0)) : BucketLine(bucket, key_events) + '\n');
 }
 
+void ExportWriter::AddLibrary(std::string_view text) { Write(rdb_.AddLibrary(text)); }
+
 void ExportWriter::End() {
   if (form_.rdb) Write(rdb_.End());
 }

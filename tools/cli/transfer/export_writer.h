@@ -37,6 +37,8 @@ class ExportWriter {
   void Add(const ScanItem& item, const CollectionPart& part);
   void Add(const BucketView& bucket, uint32_t key_events);
   // After the last record of a whole export, and before Seal.
+  // Only for an RDB file.
+  void AddLibrary(std::string_view text);
   void End();
   // After it the bytes so far are a whole file, and more may follow.
   void Seal();

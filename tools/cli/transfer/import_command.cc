@@ -21,6 +21,7 @@
 #include "core/model/ring/databases.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/libraries.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
 #include "tools/cli/output/output_file.h"
@@ -314,6 +315,7 @@ ExitCode Import(Context& context, const ImportFlags& flags) {
   end.trouble_place = source->Place(end.trouble.line);
   end.seconds = progress.seconds();
   progress.Clear();
+  if (end.status.ok()) end.status = StoreLibraries(context, *client, source->libraries(), !flags.if_absent);
   return Summarise(context, end);
 }
 

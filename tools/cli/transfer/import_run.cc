@@ -157,7 +157,8 @@ void ImportRun::WriteTyped(const ItemPtr& item) {
   }
   const bool if_absent = mode_here_ == ImportMode::kIfAbsent && record.begins_key();
   // Puts share one stream, which is faster than a call for each record.
-  if (!record.collection.has_value() && !if_absent && !record.key.empty() && item->next_value == 0) return Write(item);
+  const bool fits_put = !record.collection.has_value() && !record.key.empty() && ValueBytes(record) <= kValueBytesMax;
+  if (fits_put && !if_absent && item->next_value == 0) return Write(item);
   WriteTypedRecord(*typed_, record, if_absent, [this, item](const absl::Status& status) {
     item->kept = absl::IsAlreadyExists(status);
     End(item, item->kept ? absl::OkStatus() : status);

@@ -26,6 +26,8 @@ class ImportSource {
   virtual double share() const = 0;
   // Remarks for the user on how the records were read.
   virtual std::vector<std::string> notes() const = 0;
+  // The libraries of Redis functions that Read() has found.
+  virtual std::vector<std::string> libraries() const = 0;
 };
 
 }  // namespace henge::cli

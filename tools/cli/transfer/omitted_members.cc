@@ -32,7 +32,7 @@ absl::StatusOr<KeyCopy> OmittedMembers::Read(std::span<const ScanItem> items) {
     }
     const std::string type = glance->read.type;
     if (type == "none") return KeyCopy();
-    if (type != "string") {
+    if (type != "string" || items[0].type == type) {
       absl::StatusOr<KeyCopy> paged = ReadUnchanged(*std::exchange(glance, std::nullopt));
       if (!absl::IsAborted(paged.status())) return paged;
       if (!may_fit_reply) continue;
@@ -97,6 +97,7 @@ absl::StatusOr<KeyCopy> OmittedMembers::ReadAtOnce(const std::string& key, const
   }
   HENGE_RETURN_IF_ERROR(result.status);
   KeyCopy copy{.expires_at_ms = ExportedExpiry(result.values[1])};
+  if (type == "hash") HENGE_RETURN_IF_ERROR(ReadFieldExpiries(key, CallerOf(redis_), result.values[2].elements));
   HENGE_RETURN_IF_ERROR(copy.TakeWhole(key, type, std::move(result.values[2])));
   return copy;
 }
@@ -105,7 +106,7 @@ absl::StatusOr<KeyCopy> OmittedMembers::ReadChanging(const std::string& key) con
   HENGE_ASSIGN_OR_RETURN(const Glance before, GlanceAt(key));
   const std::string& type = before.read.type;
   if (type == "none") return KeyCopy();
-  if (type != "list" && type != "string") {
+  if (type != "list") {
     KeyCopy copy{.of_one_instant = false};
     HENGE_RETURN_IF_ERROR(ReadCollection(before.read, CallerOf(redis_), copy.parts.sink()).status());
     HENGE_ASSIGN_OR_RETURN(const Glance after, GlanceAt(key));

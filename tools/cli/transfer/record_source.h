@@ -57,6 +57,7 @@ class RecordSource final : public ImportSource {
     return bytes_total_ > 0 ? static_cast<double>(input_->bytes_read()) / bytes_total_ : -1;
   }
   std::vector<std::string> notes() const override { return notes_.Texts(); }
+  std::vector<std::string> libraries() const override { return notes_.libraries; }
 
  private:
   RecordSource() = default;

@@ -36,9 +36,11 @@ absl::StatusOr<Bucket> WalkedBucket(Context& context) {
 }
 
 absl::Status CheckFitsCsv(const ScanPage& page) {
-  const auto found = std::ranges::find_if(page.items, [](const ScanItem& item) { return IsCollectionType(item.type); });
+  const auto found = std::ranges::find_if(
+      page.items, [](const ScanItem& item) { return IsCollectionType(item.type) || item.members_omitted; });
   if (found == page.items.end()) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("the key '", Escape(found->key), "' is a ", found->type,
+  return absl::InvalidArgumentError(absl::StrCat("the key '", Escape(found->key), "' is a ",
+                                                 IsCollectionType(found->type) ? found->type : "long string",
                                                  ", for which CSV has no place: leave out --format csv"));
 }
 

@@ -7,7 +7,6 @@
 #include "absl/time/clock.h"
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
-#include "tools/cli/output/encoding.h"
 
 namespace henge::cli {
 namespace {
@@ -158,11 +157,8 @@ absl::StatusOr<KeyCopy> RedisKeyReader::AttemptAlone(const std::string& key) {
   if (IsErrorReply(measured.type)) return absl::FailedPreconditionError(type);
   if (type == "none") return KeyCopy();
   if (!measured.is_supported()) return absl::UnimplementedError(type);
-  if (type == "string" && measured.bytes > kSmallKeysBytesMax) {
-    return absl::InvalidArgumentError(absl::StrCat("about ", HumanBytes(measured.bytes), " are too large for one key"));
-  }
   const bool fits_reply = measured.weight() <= kWholeKeyBytesMax;
-  if (type != "string" && has_transactions_) {
+  if ((type != "string" || measured.bytes > kSmallKeysBytesMax) && has_transactions_) {
     absl::StatusOr<KeyCopy> paged = ReadWatched(measured);
     if (absl::IsUnavailable(paged.status())) return paged;
     HENGE_RETURN_IF_ERROR(link_->Call({"UNWATCH"}).status());
@@ -201,6 +197,21 @@ absl::StatusOr<KeyCopy> RedisKeyReader::ReadWatched(const Measured& key) {
   return copy;
 }
 
+absl::Status RedisKeyReader::AddFieldExpiries(std::span<const Measured> keys, std::span<RedisValue> replies) {
+  RedisCommands commands;
+  std::vector<std::span<RedisValue>> hashes;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const size_t each = replies.size() / keys.size();
+    const std::span<RedisValue> results =
+        has_transactions_ ? replies[i * each + each - 1].elements : replies.subspan(i * each + 1);
+    if (keys[i].type.text != "hash" || results.empty() || results[0].elements.empty()) continue;
+    commands.push_back(FieldExpiriesCommand(keys[i].key, hashes.emplace_back(results[0].elements)));
+  }
+  HENGE_ASSIGN_OR_RETURN(std::vector<RedisValue> times, link_->Pipeline(commands));
+  for (size_t i = 0; i < hashes.size(); ++i) HENGE_RETURN_IF_ERROR(TakeFieldExpiries(std::move(times[i]), hashes[i]));
+  return absl::OkStatus();
+}
+
 // Without transactions, the TTL is read before and after the value.
 absl::StatusOr<std::vector<absl::StatusOr<KeyCopy>>> RedisKeyReader::ReadWhole(std::span<const Measured> keys) {
   RedisCommands commands;
@@ -214,6 +225,7 @@ absl::StatusOr<std::vector<absl::StatusOr<KeyCopy>>> RedisKeyReader::ReadWhole(s
   const absl::Time begun = absl::Now();
   HENGE_ASSIGN_OR_RETURN(std::vector<RedisValue> all, link_->Pipeline(commands));
   const absl::Time now = absl::Now();
+  HENGE_RETURN_IF_ERROR(AddFieldExpiries(keys, all));
   std::vector<absl::StatusOr<KeyCopy>> copies;
   copies.reserve(keys.size());
   for (size_t i = 0; i < keys.size(); ++i) {

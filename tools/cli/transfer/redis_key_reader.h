@@ -42,6 +42,8 @@ class RedisKeyReader {
   RedisKeyReader(RedisLink& link, bool has_transactions) : link_(&link), has_transactions_(has_transactions) {}
 
   absl::StatusOr<std::vector<Measured>> Measure(std::vector<std::string> keys);
+  // `replies` are those of the commands of ReadWhole.
+  absl::Status AddFieldExpiries(std::span<const Measured> keys, std::span<RedisValue> replies);
   absl::Status ReadSmall(std::span<const Measured> keys, const Sink& sink);
   absl::Status PassAlone(const std::string& key, const Sink& sink);
   // These three give ABORTED for a key whose next attempt may succeed.

@@ -9,6 +9,7 @@
 #include "absl/strings/strip.h"
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
+#include "tools/cli/common/libraries.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/transfer/part_order.h"
 
@@ -54,13 +55,15 @@ void RedisSource::ReadInfo(const std::string& info, const std::optional<int>& on
     if (!absl::ConsumePrefix(&entry.first, "db") || !absl::SimpleAtoi(entry.first, &number)) continue;
     if (only.value_or(number) != number) continue;
     databases_[number] = CountInInfo(entry.second, "keys=");
-    if (CountInInfo(entry.second, "subexpiry=") + CountInInfo(entry.second, "keys_with_volatile_items=") > 0) {
-      notes_.push_back(absl::StrCat("database ", number, " has fields with TTLs of their own, which are not kept"));
-    }
   }
 }
 
 absl::Status RedisSource::Read(const RecordSink& sink) {
+  // A server before Redis 7 refuses this, and has none.
+  const absl::StatusOr<RedisValue> list = link_.Call({"FUNCTION", "LIST", "WITHCODE"});
+  if (list.ok()) libraries_ = TextsOfLibraries(*list);
+  if (absl::StrContains(list.status().message(), "NOPERM"))
+    notes_.emplace_back("this user may not read the functions, so they are not copied");
   for (const auto& [number, keys] : databases_) {
     // A new connection is in database 0, and some servers have no SELECT.
     if (number != 0) HENGE_RETURN_IF_ERROR(link_.Call({"SELECT", absl::StrCat(number)}).status());
@@ -100,8 +103,6 @@ absl::Status RedisSource::Pass(const std::string& key, absl::StatusOr<KeyCopy> c
   record.key = key;
   record.expires_at_ms.emplace_back(copy->expires_at_ms);
   if (copy->text.has_value()) {
-    if (const absl::Status fits = CheckValue(*copy->text); !fits.ok())
-      return Reject(key, std::string(fits.message()), sink);
     record.values.push_back(*std::move(copy->text));
     return sink(++position_, std::move(record));
   }

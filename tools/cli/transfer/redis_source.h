@@ -32,6 +32,7 @@ class RedisSource final : public ImportSource {
   uint64_t position() const override { return position_; }
   double share() const override;
   std::vector<std::string> notes() const override;
+  std::vector<std::string> libraries() const override { return libraries_; }
 
   // With the numbers of their keys, as far as the server tells them.
   const std::map<int, uint64_t>& databases() const { return databases_; }
@@ -50,6 +51,7 @@ class RedisSource final : public ImportSource {
   uint64_t position_ = 0;
   std::map<std::string, uint64_t> unsupported_;  // keys by type
   std::vector<std::string> notes_;
+  std::vector<std::string> libraries_;
 };
 
 }  // namespace henge::cli

@@ -44,16 +44,21 @@ void AddStreamCommands(const std::string& key, const CollectionPart& part, Comma
 void AddPartCommands(const std::string& key, const CollectionPart& part, CommandList& commands) {
   if (part.number == 1) commands.push_back({"DEL", key});
   if (part.type == "stream") return AddStreamCommands(key, part, commands);
+  if (part.type == "string" && part.number == 1) commands.push_back({"SET", key, ""});
+  for (const MemberRow& piece : part.sections[kStringPieces]) commands.push_back({"SETRANGE", key, piece[0], piece[1]});
   constexpr std::pair<Section, const char*> kAdders[] = {
       {kHashFields, "HSET"}, {kSetMembers, "SADD"}, {kMemberScores, "ZADD"}, {kListItems, "RPUSH"}};
   for (const auto& [section, name] : kAdders) {
     if (part.sections[section].empty()) continue;
     std::vector<std::string> words = {name, key};
     for (const MemberRow& row : part.sections[section]) {
-      words.insert(words.end(), row.begin(), row.end());
+      words.insert(words.end(), row.begin(), row.begin() + std::ssize(kSectionForms[section].columns));
       if (section == kMemberScores) std::swap(words.back(), words[words.size() - 2]);
     }
     commands.push_back(std::move(words));
+  }
+  for (const MemberRow& field : part.sections[kHashFields]) {
+    if (field.size() > 2) commands.push_back({"HPEXPIREAT", key, field[2], "FIELDS", "1", field[0]});
   }
 }
 
@@ -145,7 +150,7 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
 }  // namespace
 
 void WriteTypedRecord(const Redis& redis, const ImportRecord& record, bool if_absent, TypedWriteDone done) {
-  if (const absl::Status fits = CheckValueSizes(record); !fits.ok()) return done(fits);
+  if (const absl::Status fits = CheckValueSizes(record, /*typed=*/true); !fits.ok()) return done(fits);
   // PEXPIREAT with such a time would delete what the key holds.
   const int64_t expiry = record.expires_at_ms.front().value_or(0);
   if (expiry != 0 && expiry <= absl::ToUnixMillis(absl::Now())) return done(absl::OutOfRangeError("it has expired"));

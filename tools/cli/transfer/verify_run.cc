@@ -29,7 +29,11 @@ VerifyRun::~VerifyRun() {
 
 bool VerifyRun::Add(uint64_t line, ImportRecord record) {
   // One command reads a hash of one line, so many of those can be in flight.
-  if (record.collection.has_value() && (record.collection->type != "hash" || !record.collection->is_whole())) {
+  const auto is_plain_hash = [](const CollectionPart& part) {
+    const auto expires = [](const MemberRow& field) { return field.size() > 2; };
+    return part.type == "hash" && part.is_whole() && std::ranges::none_of(part.sections[kHashFields], expires);
+  };
+  if (record.collection.has_value() && !is_plain_hash(*record.collection)) {
     AddPart(line, record);
     std::lock_guard lock(mutex_);
     return health_.verdict().ok();

@@ -35,7 +35,6 @@ assert cache.get("number") is None
 cache.clear()
 assert cache.get("object") is None and client.get_many(many) == {}
 
-redis.connection.CacheProxyConnection.MIN_ALLOWED_VERSION = "7.0.0"  # as docs/caches.md says
 local = redis.Redis("127.0.0.1", REDIS, protocol=3, cache_config=CacheConfig())
 for value in b"1", b"2", b"3":
     client.set("flag", value, noreply=False)

@@ -17,6 +17,9 @@ BUCKET_ACTION_CREATE: BucketAction
 BUCKET_ACTION_DROP: BucketAction
 BUCKET_ACTION_SET: BucketAction
 BUCKET_ACTION_UNSPECIFIED: BucketAction
+CONVERSION_ACTION_BEGIN: ConversionAction
+CONVERSION_ACTION_CANCEL: ConversionAction
+CONVERSION_ACTION_UNSPECIFIED: ConversionAction
 DESCRIPTOR: _descriptor.FileDescriptor
 FIGURE_KIND_COUNTER: FigureKind
 FIGURE_KIND_GAUGE: FigureKind
@@ -301,6 +304,45 @@ class CompareReplicasReply(_message.Message):
 class CompareReplicasRequest(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
+
+class ConvertBucketReply(_message.Message):
+    __slots__ = ["behind", "code", "cross_slot", "message", "phase", "records", "share", "silent", "waits_for"]
+    class CrossSlotCommand(_message.Message):
+        __slots__ = ["calls", "name", "seconds_ago"]
+        CALLS_FIELD_NUMBER: _ClassVar[int]
+        NAME_FIELD_NUMBER: _ClassVar[int]
+        SECONDS_AGO_FIELD_NUMBER: _ClassVar[int]
+        calls: int
+        name: str
+        seconds_ago: int
+        def __init__(self, name: _Optional[str] = ..., calls: _Optional[int] = ..., seconds_ago: _Optional[int] = ...) -> None: ...
+    BEHIND_FIELD_NUMBER: _ClassVar[int]
+    CODE_FIELD_NUMBER: _ClassVar[int]
+    CROSS_SLOT_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    PHASE_FIELD_NUMBER: _ClassVar[int]
+    RECORDS_FIELD_NUMBER: _ClassVar[int]
+    SHARE_FIELD_NUMBER: _ClassVar[int]
+    SILENT_FIELD_NUMBER: _ClassVar[int]
+    WAITS_FOR_FIELD_NUMBER: _ClassVar[int]
+    behind: int
+    code: int
+    cross_slot: _containers.RepeatedCompositeFieldContainer[ConvertBucketReply.CrossSlotCommand]
+    message: str
+    phase: str
+    records: int
+    share: float
+    silent: _containers.RepeatedScalarFieldContainer[str]
+    waits_for: str
+    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., phase: _Optional[str] = ..., share: _Optional[float] = ..., records: _Optional[int] = ..., behind: _Optional[int] = ..., waits_for: _Optional[str] = ..., cross_slot: _Optional[_Iterable[_Union[ConvertBucketReply.CrossSlotCommand, _Mapping]]] = ..., silent: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class ConvertBucketRequest(_message.Message):
+    __slots__ = ["action", "name"]
+    ACTION_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    action: ConversionAction
+    name: str
+    def __init__(self, action: _Optional[_Union[ConversionAction, str]] = ..., name: _Optional[str] = ...) -> None: ...
 
 class DiagnoseReply(_message.Message):
     __slots__ = ["certificates", "disk_bytes", "disk_free_bytes", "disk_sync_us", "log", "memory_bytes", "restart_problems", "settings", "wall_ms"]
@@ -904,6 +946,9 @@ class FigureKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class BucketAction(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class ConversionAction(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class TopologyAction(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):

@@ -89,6 +89,11 @@ class AdminStub(object):
                 request_serializer=henge_dot_v1_dot_admin__pb2.AcknowledgeLossRequest.SerializeToString,
                 response_deserializer=henge_dot_v1_dot_admin__pb2.AcknowledgeLossReply.FromString,
                 )
+        self.ConvertBucket = channel.unary_unary(
+                '/henge.v1.Admin/ConvertBucket',
+                request_serializer=henge_dot_v1_dot_admin__pb2.ConvertBucketRequest.SerializeToString,
+                response_deserializer=henge_dot_v1_dot_admin__pb2.ConvertBucketReply.FromString,
+                )
 
 
 class AdminServicer(object):
@@ -197,6 +202,13 @@ class AdminServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ConvertBucket(self, request, context):
+        """Begins or cancels the conversion of a together bucket into a spread one, or tells how far it is.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_AdminServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -274,6 +286,11 @@ def add_AdminServicer_to_server(servicer, server):
                     servicer.AcknowledgeLoss,
                     request_deserializer=henge_dot_v1_dot_admin__pb2.AcknowledgeLossRequest.FromString,
                     response_serializer=henge_dot_v1_dot_admin__pb2.AcknowledgeLossReply.SerializeToString,
+            ),
+            'ConvertBucket': grpc.unary_unary_rpc_method_handler(
+                    servicer.ConvertBucket,
+                    request_deserializer=henge_dot_v1_dot_admin__pb2.ConvertBucketRequest.FromString,
+                    response_serializer=henge_dot_v1_dot_admin__pb2.ConvertBucketReply.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -537,5 +554,22 @@ class Admin(object):
         return grpc.experimental.unary_unary(request, target, '/henge.v1.Admin/AcknowledgeLoss',
             henge_dot_v1_dot_admin__pb2.AcknowledgeLossRequest.SerializeToString,
             henge_dot_v1_dot_admin__pb2.AcknowledgeLossReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ConvertBucket(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/henge.v1.Admin/ConvertBucket',
+            henge_dot_v1_dot_admin__pb2.ConvertBucketRequest.SerializeToString,
+            henge_dot_v1_dot_admin__pb2.ConvertBucketReply.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

@@ -1,4 +1,4 @@
-#include "coordinator/commands/cache_census.h"
+#include "coordinator/census/cache_census.h"
 
 #include <chrono>
 #include <vector>

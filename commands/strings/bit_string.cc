@@ -1,4 +1,4 @@
-#include "commands/bit_string.h"
+#include "commands/strings/bit_string.h"
 
 #include <algorithm>
 #include <bit>

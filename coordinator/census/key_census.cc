@@ -1,4 +1,4 @@
-#include "coordinator/commands/key_census.h"
+#include "coordinator/census/key_census.h"
 
 #include <algorithm>
 #include <utility>

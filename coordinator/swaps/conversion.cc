@@ -1,0 +1,273 @@
+#include "coordinator/swaps/conversion.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/model/backup/restored.h"
+#include "core/model/messages/command_message.h"
+#include "core/model/ring/slot.h"
+#include "core/model/swaps/swap_changes.h"
+#include "core/model/terms/ballots.h"
+#include "core/model/types/stored_key.h"
+#include "core/runtime/timer_await.h"
+
+namespace henge {
+namespace {
+
+constexpr uint32_t kConversionPageBytes = uint32_t{128} << 10;
+constexpr size_t kChangedBytesOfRead = size_t{8} << 20;
+constexpr Duration kConversionCallTime = std::chrono::seconds(10);
+constexpr Duration kConversionRetryPause = std::chrono::milliseconds(250);
+// The pause begins once a round has found no more changes than this.
+constexpr uint64_t kChangesOfPauseMax = 1024;
+// A pause that has failed has cost the clients much, so the next one waits.
+constexpr Duration kTimeBetweenPauses = std::chrono::seconds(10);
+constexpr Duration kLastChangesTime = kPauseTimeMax - std::chrono::milliseconds(750);
+
+bool IsMajorityOf(std::span<const MemberId> list, std::span<const MemberId> have) {
+  const auto has = [have](MemberId member) { return std::ranges::count(have, member) > 0; };
+  return list.empty() || static_cast<size_t>(std::ranges::count_if(list, has)) > list.size() / 2;
+}
+
+}  // namespace
+
+Conversion::Conversion(const SwapParts& parts, const Bucket& source, BucketId copy, ConversionProgress* progress)
+    : parts_(parts),
+      source_(source),
+      home_(*source.home),
+      copy_(copy),
+      epoch_(parts.ring()->Epoch(home_)),
+      number_(parts.env.random.Next64()),
+      progress_(*progress) {
+  const RingPtr ring = parts.ring();
+  for (const MemberId owner : ring->Owners(home_)) owners_.push_back({owner});
+  progress_ = {.waits_for = std::move(progress_.waits_for)};
+}
+
+absl::Status Conversion::CheckGoesOn() const {
+  const RingPtr ring = parts_.ring();
+  if (parts_.stopped || ring->state().FindSwap(copy_) == nullptr) return absl::FailedPreconditionError("it has ended");
+  if (ring->Epoch(home_) == epoch_ && ring->MoveOf(home_) == nullptr) return absl::OkStatus();
+  return absl::FailedPreconditionError("the bucket's partition moves to other members");
+}
+
+Task<absl::Status> Conversion::Run() {
+  Clock& clock = parts_.env.clock;
+  absl::Status status = CheckGoesOn();
+  if (status.ok()) status = co_await Track();
+  if (!status.ok()) co_return status;
+  for (;;) {
+    status = CheckGoesOn();
+    absl::StatusOr<uint64_t> changes = uint64_t{0};
+    if (status.ok()) changes = co_await CopyChanges(SwapStep::kChanges, clock.Now() + kConversionCallTime);
+    status.Update(changes.status());
+    const bool is_close = status.ok() && *changes <= kChangesOfPauseMax;
+    if (status.ok() && !has_read_all_) {
+      status = co_await CopyNextPage();
+    } else if (is_close && clock.Now() >= next_pause_) {
+      const absl::StatusOr<bool> swapped = co_await Finish();
+      if (swapped.value_or(false)) co_return absl::OkStatus();
+      status = swapped.status();
+    }
+    if (absl::IsFailedPrecondition(status)) co_return status;
+    if (!status.ok() || clock.Now() >= next_pause_) progress_.waits_for = std::string(status.message());
+    if (!status.ok() || (is_close && clock.Now() < next_pause_))
+      co_await SleepUntil(parts_.env.executor, clock.Now() + kConversionRetryPause);
+  }
+}
+
+// T48: all owners note changes before the first record is read.
+Task<absl::Status> Conversion::Track() {
+  const MonotonicTime deadline = parts_.env.clock.Now() + kConversionCallTime;
+  for (const Owner& owner : owners_) {
+    const auto asking = parts_.Ask(owner.id, {SwapStep::kTrack, source_.id, number_}, deadline);
+    const absl::StatusOr<SwapAnswer> answer = co_await asking;
+    if (!answer.ok()) co_return answer.status();
+  }
+  co_return absl::OkStatus();
+}
+
+// From all owners, since one of them may have served alone.
+Task<absl::Status> Conversion::CopyNextPage() {
+  const MonotonicTime deadline = parts_.env.clock.Now() + kConversionCallTime;
+  const ScanRequest scan{.partition = home_,
+                         .epoch = epoch_,
+                         .cursor = cursor_,
+                         .bytes_max = kConversionPageBytes,
+                         .era = parts_.era(home_)};
+  std::vector<Completion<absl::StatusOr<PeerReply>>> calls;
+  calls.reserve(owners_.size());
+  for (const Owner& owner : owners_) calls.push_back(parts_.Call(owner.id, scan, deadline));
+  std::vector<ScanReply> pages;
+  for (const Completion<absl::StatusOr<PeerReply>>& call : calls) {
+    absl::StatusOr<PeerReply> reply = co_await call;
+    auto* const page = reply.ok() ? std::get_if<ScanReply>(&*reply) : nullptr;
+    if (page == nullptr) co_return absl::UnavailableError(reply.status().message());
+    pages.push_back(std::move(*page));
+  }
+  const RingPtr ring = parts_.ring();
+  absl::StatusOr<MergedPage> merged =
+      MergeScanPages(std::move(pages), [&ring](BucketId id) { return ring->ConflictOf(id); });
+  if (!merged.ok()) co_return merged.status();
+  if (merged->undecodable > 0)
+    co_return absl::DataLossError("an owner has a damaged record, which has yet to be repaired");
+  uint32_t segments = KeySelection::kSegments;
+  if (!merged->done)
+    segments = merged->records.empty() ? progress_.segments
+                                       : SegmentOf(merged->records.back().key.bucket, merged->records.back().key.key);
+  if (absl::Status sent = co_await Send(std::move(merged->records), deadline); !sent.ok()) co_return sent;
+  cursor_ = std::move(merged->cursor);
+  has_read_all_ = merged->done;
+  progress_.segments = segments;
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<uint64_t>> Conversion::CopyChanges(SwapStep step, MonotonicTime deadline) {
+  std::vector<Completion<absl::StatusOr<SwapAnswer>>> questions;
+  questions.reserve(owners_.size());
+  for (const Owner& owner : owners_)
+    questions.push_back(parts_.Ask(owner.id, {step, source_.id, number_, owner.taken}, deadline));
+  std::vector<SwapAnswer> answers;
+  uint64_t count = 0;
+  for (const Completion<absl::StatusOr<SwapAnswer>>& question : questions) {
+    absl::StatusOr<SwapAnswer> answer = co_await question;
+    if (!answer.ok()) co_return answer.status();
+    count = std::max<uint64_t>(count, answer->changed.size() + answer->left);
+    answers.push_back(*std::move(answer));
+  }
+  progress_.behind = count;
+  std::map<RecordKey, std::vector<MemberId>> changed;
+  for (size_t i = 0; i < owners_.size(); ++i) {
+    for (const RecordKey& key : answers[i].changed) changed[key].push_back(owners_[i].id);
+  }
+  while (!changed.empty()) {
+    absl::StatusOr<std::vector<MergedRecord>> records = co_await ReadChanged(&changed, deadline);
+    if (!records.ok()) co_return records.status();
+    if (absl::Status sent = co_await Send(*std::move(records), deadline); !sent.ok()) co_return sent;
+  }
+  for (size_t i = 0; i < owners_.size(); ++i) owners_[i].taken += answers[i].changed.size();
+  co_return count;
+}
+
+// Each record may be large, so their number follows the size of the last ones.
+Task<absl::StatusOr<std::vector<MergedRecord>>> Conversion::ReadChanged(
+    std::map<RecordKey, std::vector<MemberId>>* changed, MonotonicTime deadline) {
+  std::vector<MergedRecord> records;
+  std::vector<std::pair<size_t, Completion<absl::StatusOr<PeerReply>>>> reads;
+  while (!changed->empty() && records.size() < records_of_read_) {
+    auto entry = changed->extract(changed->begin());
+    const ReadRequest read{.key = entry.key(), .epoch = epoch_, .known_digest = {}, .era = parts_.era(home_)};
+    for (const MemberId owner : entry.mapped()) reads.emplace_back(records.size(), parts_.Call(owner, read, deadline));
+    records.push_back({std::move(entry.key()), Object()});
+  }
+  size_t bytes = 0;
+  for (const auto& [index, read] : reads) {
+    const absl::StatusOr<PeerReply> reply = co_await read;
+    const auto* const found = reply.ok() ? std::get_if<ReadReply>(&*reply) : nullptr;
+    if (found == nullptr) {
+      records_of_read_ = 1;
+      co_return absl::UnavailableError(reply.status().message());
+    }
+    if (!found->found) continue;
+    absl::StatusOr<Object> copy = Object::Decode(found->object);
+    if (!copy.ok()) co_return copy.status();
+    bytes += found->object.size();
+    records[index].object.Merge(*std::move(copy));
+  }
+  records_of_read_ = bytes > kChangedBytesOfRead ? std::max<size_t>(records_of_read_ / 4, 1)
+                                                 : std::min<size_t>(2 * records_of_read_, kChangesOfPauseMax);
+  co_return records;
+}
+
+Task<absl::Status> Conversion::Send(std::vector<MergedRecord> records, MonotonicTime deadline) {
+  // A late copy must not meet a successor that has begun to reap.
+  if (absl::Status goes_on = CheckGoesOn(); !goes_on.ok()) co_return goes_on;
+  const RingPtr ring = parts_.ring();
+  struct Sending {
+    PartitionId partition;
+    std::vector<std::pair<MemberId, Completion<absl::StatusOr<PeerReply>>>> calls = {};
+  };
+  std::vector<Sending> all;
+  for (MergedRecord& record : records) {
+    const std::optional<PageName> name =
+        ListedBucketOf(record.key.bucket) == source_.id ? ParsePageKey(record.key) : std::nullopt;
+    if (!name.has_value() || record.object.empty()) continue;
+    const std::string_view key = ClientKey(source_, name->head.key);
+    if (key.empty() && name->page == 0) empty_key_.Merge(std::move(record.object));
+    if (key.empty()) continue;
+    const PartitionId partition = PartitionOf(key);
+    const MergeRequest merge{.key = PageKey({partition, copy_, std::string(key)}, name->page),
+                             .epoch = ring->Epoch(partition),
+                             .object = WithOtherStores(record.object, ring->state().origin(), copy_).Encode(),
+                             .minter = {},
+                             .cause = MergeCause::kExchange,
+                             .era = parts_.era(partition)};
+    Sending& sending = all.emplace_back(Sending{partition});
+    for (const MemberId holder : HoldersOf(*ring, partition))
+      sending.calls.emplace_back(holder, parts_.Call(holder, merge, deadline));
+  }
+  absl::Status status;
+  for (const Sending& sending : all) {
+    std::vector<MemberId> have;
+    absl::Status failure;
+    for (const auto& [holder, call] : sending.calls) {
+      const absl::StatusOr<PeerReply> reply = co_await call;
+      if (reply.ok()) have.push_back(holder);
+      failure.Update(reply.status());
+    }
+    const bool is_safe =
+        IsMajorityOf(ring->Owners(sending.partition), have) && IsMajorityOf(ring->Others(sending.partition), have);
+    if (!is_safe) status.Update(absl::UnavailableError(failure.message()));
+  }
+  if (status.ok()) progress_.records += all.size();
+  co_return status;
+}
+
+absl::Status Conversion::CheckNoEmptyKey() const {
+  if (!empty_key_.HasLiveValue(parts_.env.clock.WallNow().time_since_epoch().count())) return absl::OkStatus();
+  return absl::UnavailableError("a key has an empty name, which a spread bucket can't hold: delete or rename it");
+}
+
+Task<absl::StatusOr<bool>> Conversion::Finish() {
+  HENGE_CHECK(has_read_all_);
+  absl::Status status = CheckNoEmptyKey();
+  status.Update(parts_.CheckAllAlive());
+  if (status.ok()) {
+    Task<absl::Status> asking = parts_.AskAll({SwapStep::kHints, source_.id}, parts_.env.clock.Now() + kPauseTimeMax);
+    status = co_await asking;
+  }
+  if (!status.ok()) co_return status;
+  const uint64_t pause = parts_.env.random.Next64() | 1;
+  const Completion<absl::Status> pausing =
+      parts_.Propose([source = source_.id, copy = copy_, pause](const ClusterState& state) {
+        return PauseBucket(state, source, copy, pause);
+      });
+  status = co_await pausing;
+  if (status.ok()) status = co_await CopyLastChanges(pause);
+  next_pause_ = parts_.env.clock.Now() + kTimeBetweenPauses;
+  const absl::StatusOr<bool> swapped = co_await parts_.EndPause(source_.id, pause, status.ok());
+  if (!status.ok()) co_return status;
+  co_return swapped;
+}
+
+// T48: first no member can change a record any more. Only then is a round without changes the last one.
+Task<absl::Status> Conversion::CopyLastChanges(uint64_t pause) {
+  const MonotonicTime deadline = parts_.env.clock.Now() + kLastChangesTime;
+  for (const SwapStep step : {SwapStep::kQuiet, SwapStep::kHints}) {
+    Task<absl::Status> asking = parts_.AskAll({step, source_.id, pause}, deadline);
+    if (absl::Status answered = co_await asking; !answered.ok()) co_return answered;
+  }
+  for (;;) {
+    const absl::StatusOr<uint64_t> changes = co_await CopyChanges(SwapStep::kLastChanges, deadline);
+    if (!changes.ok()) co_return changes.status();
+    if (*changes == 0) break;
+  }
+  absl::Status status = CheckGoesOn();
+  status.Update(CheckNoEmptyKey());
+  co_return status;
+}
+
+}  // namespace henge

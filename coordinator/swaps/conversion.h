@@ -1,0 +1,61 @@
+// One attempt to copy a together bucket into its spread successor, and to swap them (T48, docs/design/0076-swaps.md).
+//
+// Lives in a coroutine of the SwapDriver, on the control loop. It copies records, which merge. So a copy that comes
+// late or twice does no harm, and neither does a second attempt beside this one.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "coordinator/scan/scan_merge.h"
+#include "coordinator/swaps/swap_parts.h"
+
+namespace henge {
+
+class Conversion {
+ public:
+  // `source` is a together bucket. `parts` and `progress` outlive it.
+  Conversion(const SwapParts& parts, const Bucket& source, BucketId copy, ConversionProgress* progress);
+
+  // OK after the swap. It waits out failures for as long as it has missed no change, and the conversion goes on.
+  Task<absl::Status> Run();
+
+ private:
+  struct Owner {
+    MemberId id;
+    uint64_t taken = 0;  // of its changes
+  };
+
+  // FAILED_PRECONDITION, here and below, ends the attempt.
+  absl::Status CheckGoesOn() const;
+  Task<absl::Status> Track();
+  Task<absl::Status> CopyNextPage();
+  // Copies some of the records that have changed. Returns how many there were, with those that are left.
+  Task<absl::StatusOr<uint64_t>> CopyChanges(SwapStep step, MonotonicTime deadline);
+  // Takes some of `changed`, and reads each from the owners at which it has changed.
+  Task<absl::StatusOr<std::vector<MergedRecord>>> ReadChanged(std::map<RecordKey, std::vector<MemberId>>* changed,
+                                                              MonotonicTime deadline);
+  Task<absl::Status> Send(std::vector<MergedRecord> records, MonotonicTime deadline);
+  absl::Status CheckNoEmptyKey() const;
+  // True after the swap.
+  Task<absl::StatusOr<bool>> Finish();
+  Task<absl::Status> CopyLastChanges(uint64_t pause);
+
+  const SwapParts& parts_;
+  const Bucket source_;
+  const PartitionId home_;
+  const BucketId copy_;
+  const LayoutEpoch epoch_;
+  const uint64_t number_;
+  ConversionProgress& progress_;
+  std::vector<Owner> owners_;
+  std::string cursor_;
+  bool has_read_all_ = false;
+  size_t records_of_read_ = 16;
+  MonotonicTime next_pause_;
+  Object empty_key_;  // a spread bucket has no place for it
+};
+
+}  // namespace henge

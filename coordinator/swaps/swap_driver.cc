@@ -1,0 +1,138 @@
+#include "coordinator/swaps/swap_driver.h"
+
+#include <algorithm>
+
+#include "coordinator/swaps/conversion.h"
+#include "core/model/swaps/swap_changes.h"
+#include "core/runtime/timer_await.h"
+
+namespace henge {
+namespace {
+
+constexpr Duration kSwapAnswerTime = std::chrono::seconds(1);
+constexpr Duration kTimeBetweenAttempts = std::chrono::milliseconds(500);
+
+void AddUse(const CrossSlotUse& use, std::vector<CrossSlotUse>* uses) {
+  const auto known = std::ranges::find(*uses, use.command, &CrossSlotUse::command);
+  if (known == uses->end()) return uses->push_back(use);
+  known->calls += use.calls;
+  known->seconds_ago = std::min(known->seconds_ago, use.seconds_ago);
+}
+
+}  // namespace
+
+void SwapDriver::Look() {
+  const RingPtr ring = parts_.ring();
+  for (const BucketSwap& swap : ring->state().swaps) {
+    if (swap.pause != 0 && watched_pauses_.insert(swap.pause).second) tasks_.Spawn(EndIfLeft(swap.source, swap.pause));
+    if (ToConvert(*ring, swap.source) != nullptr && leading_.try_emplace(swap.source).second)
+      tasks_.Spawn(Lead(swap.source));
+  }
+}
+
+const Bucket* SwapDriver::ToConvert(const Ring& ring, BucketId source) const {
+  const BucketSwap* const swap = ring.state().FindSwap(source);
+  if (parts_.stopped || swap == nullptr || !swap->copy.has_value()) return nullptr;
+  const Bucket* const bucket = ring.state().FindBucket(source);
+  return ring.Owners(*bucket->home).front() == parts_.self ? bucket : nullptr;
+}
+
+Task<void> SwapDriver::Lead(BucketId source) {
+  const ShardEnvironment& env = parts_.env;
+  // The shards get the state first.
+  for (Duration pause{0};; pause = kTimeBetweenAttempts) {
+    co_await SleepUntil(env.executor, env.clock.Now() + pause);
+    const RingPtr ring = parts_.ring();
+    const Bucket* const bucket = ToConvert(*ring, source);
+    if (bucket == nullptr) break;
+    Conversion conversion(parts_, *bucket, ring->state().FindSwap(source)->copy->id, &leading_[source]);
+    const absl::Status ended = co_await conversion.Run();
+    leading_[source].waits_for = std::string(ended.message());
+    if (ended.ok()) env.tracer.Event(Severity::kInfo, "BucketConverted", {{"bucket", bucket->name}});
+  }
+  leading_.erase(source);
+}
+
+// T47: this is safe at any time, since the swap needs that very pause.
+Task<void> SwapDriver::EndIfLeft(BucketId source, uint64_t pause) {
+  const ShardEnvironment& env = parts_.env;
+  co_await SleepUntil(env.executor, env.clock.Now() + kPauseTimeMax);
+  while (parts_.IsPaused(source, pause) && !parts_.stopped) {
+    [[maybe_unused]] const absl::StatusOr<bool> swapped = co_await parts_.EndPause(source, pause, /*swaps=*/false);
+    co_await SleepUntil(env.executor, env.clock.Now() + kTimeBetweenAttempts);
+  }
+  watched_pauses_.erase(pause);
+}
+
+void SwapDriver::Flush(BucketId bucket, absl::AnyInvocable<void(absl::StatusOr<bool>)> done) {
+  if (parts_.ring()->state().FindSwap(bucket) != nullptr || !parts_.CheckAllAlive().ok()) return done(false);
+  tasks_.Spawn(RunFlush(bucket, std::move(done)));
+}
+
+Task<void> SwapDriver::RunFlush(BucketId bucket, absl::AnyInvocable<void(absl::StatusOr<bool>)> done) {
+  const uint64_t pause = parts_.env.random.Next64() | 1;
+  const Completion<absl::Status> pausing = parts_.Propose(
+      [bucket, pause](const ClusterState& state) { return PauseBucket(state, bucket, BucketId(), pause); });
+  absl::Status status = co_await pausing;
+  if (!status.ok()) co_return done(false);
+  // T47: a member that doesn't know the pause could go on taking writes for the source.
+  Task<absl::Status> asking =
+      parts_.AskAll({SwapStep::kQuiet, bucket, pause}, parts_.env.clock.Now() + kSwapAnswerTime);
+  status = co_await asking;
+  absl::StatusOr<bool> swapped = co_await parts_.EndPause(bucket, pause, status.ok());
+  done(std::move(swapped));
+}
+
+ConversionProgress SwapDriver::ProgressOf(BucketId source) const {
+  const auto found = leading_.find(source);
+  return found == leading_.end() ? ConversionProgress() : found->second;
+}
+
+void SwapDriver::Take(ConversionOrder order, ReportDone done) {
+  tasks_.Spawn(RunOrder(std::move(order), std::move(done)));
+}
+
+Task<void> SwapDriver::RunOrder(ConversionOrder order, ReportDone done) {
+  if (order.action != ConversionOrder::Action::kLook) {
+    const bool begins = order.action == ConversionOrder::Action::kBegin;
+    const Completion<absl::Status> proposing = parts_.Propose([begins, name = order.bucket](const ClusterState& state) {
+      return begins ? BeginConversion(state, name) : CancelConversion(state, name);
+    });
+    absl::Status decided = co_await proposing;
+    if (!decided.ok() && !absl::IsAlreadyExists(decided)) co_return done(std::move(decided));
+  }
+  const RingPtr ring = parts_.ring();
+  const absl::Status convertible = CheckConvertible(ring->state(), order.bucket);
+  if (absl::IsAlreadyExists(convertible)) co_return done(ConversionReport{ConversionReport::Phase::kSpread});
+  if (!convertible.ok()) co_return done(convertible);
+  ConversionReport report = co_await Report(*ring->state().FindBucket(order.bucket));
+  done(std::move(report));
+}
+
+Task<ConversionReport> SwapDriver::Report(Bucket bucket) {
+  const RingPtr ring = parts_.ring();
+  const BucketSwap* const swap = ring->state().FindSwap(bucket.id);
+  ConversionReport report;
+  if (swap != nullptr && swap->copy.has_value()) {
+    report.phase = swap->pause == 0 ? ConversionReport::Phase::kCopying : ConversionReport::Phase::kPaused;
+  }
+  const std::span<const MemberId> owners = ring->Owners(*bucket.home);
+  std::vector<Completion<absl::StatusOr<SwapAnswer>>> answers;
+  for (const MemberId owner : owners) {
+    answers.push_back(parts_.Ask(owner, {SwapStep::kProgress, bucket.id}, parts_.env.clock.Now() + kSwapAnswerTime));
+  }
+  for (size_t i = 0; i < owners.size(); ++i) {
+    const absl::StatusOr<SwapAnswer> answer = co_await answers[i];
+    if (!answer.ok()) {
+      report.silent.push_back(ring->state().NameOf(owners[i]));
+      if (i == 0) report.progress.waits_for = std::string(answer.status().message());
+      continue;
+    }
+    if (i == 0) report.progress = answer->progress;
+    for (const CrossSlotUse& use : answer->crossed) AddUse(use, &report.crossed);
+  }
+  std::ranges::sort(report.crossed, {}, &CrossSlotUse::command);
+  co_return report;
+}
+
+}  // namespace henge

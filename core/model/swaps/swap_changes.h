@@ -1,0 +1,35 @@
+// The steps by which a bucket gives way to a successor, as functions from one cluster state to the next (T47).
+//
+// Pure. ABORTED always means that another step has come first.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "core/model/ring/cluster_state.h"
+
+namespace henge {
+
+// Whether the bucket runs no commands for now.
+bool IsPaused(const ClusterState& state, BucketId id);
+// Whether the bucket with this id has had to give its name to another.
+bool HasGivenWay(const ClusterState& state, BucketId id, std::string_view name);
+
+// Why the bucket can't be converted into a spread one. ALREADY_EXISTS: it is spread.
+absl::Status CheckConvertible(const ClusterState& state, std::string_view name);
+// Adds the swap with its copy. Errors as above; ALREADY_EXISTS also if it has a copy.
+absl::StatusOr<ClusterState> BeginConversion(const ClusterState& state, std::string_view name);
+// Drops the copy. FAILED_PRECONDITION: there is none.
+absl::StatusOr<ClusterState> CancelConversion(const ClusterState& state, std::string_view name);
+
+// `copy` is that of the source's conversion. Without one, this begins a swap for an empty successor.
+absl::StatusOr<ClusterState> PauseBucket(const ClusterState& state, BucketId source, BucketId copy, uint64_t pause);
+// These two end the pause, if it is still that one: with the source, or with its successor.
+absl::StatusOr<ClusterState> ResumeBucket(const ClusterState& state, BucketId source, uint64_t pause);
+absl::StatusOr<ClusterState> SwapBucket(const ClusterState& state, BucketId source, uint64_t pause);
+
+// For clients, which know no swaps.
+ClusterState WithoutSwaps(ClusterState state);
+
+}  // namespace henge

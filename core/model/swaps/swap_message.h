@@ -1,0 +1,66 @@
+// What members ask each other about a bucket that gives way to a successor (ControlKind::kSwaps).
+//
+// Pure values. docs/FORMAT.md, "Swaps", has the bytes.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/base/ids.h"
+#include "core/model/ring/record_key.h"
+
+namespace henge {
+
+enum class SwapStep : uint8_t {
+  kTrack = 1,        // note which of its records change here, under `number`
+  kChanges = 2,      // name those that have changed, and forget the first `taken`
+  kLastChanges = 3,  // the same, once all batches that are pending here are applied
+  kQuiet = 4,        // answer once no job runs on it here, because of the pause `number`
+  kHints = 5,        // answer if no hint is kept here for its partition
+  kSwapped = 6,      // answer once it has given way here
+  kProgress = 7,     // tell how far its conversion is, and which commands have lately crossed slots here
+};
+
+struct SwapCall {
+  SwapStep step = SwapStep::kProgress;
+  BucketId source;
+  uint64_t number = 0;
+  uint64_t taken = 0;
+
+  std::string Encode() const;
+  static absl::StatusOr<SwapCall> Decode(std::string_view bytes);
+};
+
+// A command that has used keys of several slots at once, which a spread bucket would refuse.
+struct CrossSlotUse {
+  std::string command;
+  uint64_t calls = 0;
+  uint64_t seconds_ago = 0;  // of the last one
+
+  bool operator==(const CrossSlotUse&) const = default;
+};
+
+// Of the present attempt.
+struct ConversionProgress {
+  uint32_t segments = 0;  // of the source's 256, that have been copied
+  uint64_t records = 0;   // that have been copied, including changed ones
+  uint64_t behind = 0;    // changed records that wait
+  std::string waits_for = {};
+
+  bool operator==(const ConversionProgress&) const = default;
+};
+
+struct SwapAnswer {
+  std::vector<RecordKey> changed = {};  // the oldest first
+  uint64_t left = 0;                    // further ones
+  ConversionProgress progress = {};
+  std::vector<CrossSlotUse> crossed = {};
+
+  std::string Encode() const;
+  static absl::StatusOr<SwapAnswer> Decode(std::string_view bytes);
+};
+
+}  // namespace henge

@@ -1,0 +1,14 @@
+// The call of henge.v1.Admin that converts a bucket.
+#pragma once
+
+#include "core/runtime/executor.h"
+#include "henge/v1/admin.pb.h"
+
+namespace henge {
+
+class Node;
+
+// Any thread. `done` runs within a few seconds, once `reply` is filled in.
+void ConvertBucketOf(Node& node, const v1::ConvertBucketRequest& request, v1::ConvertBucketReply* reply, Closure done);
+
+}  // namespace henge

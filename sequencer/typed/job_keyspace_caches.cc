@@ -1,0 +1,106 @@
+// The part of a job's keyspace that is only for caches: marks, flushes, and the room in their tables.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/model/ring/bucket_changes.h"
+#include "sequencer/typed/job_keyspace.h"
+
+namespace henge {
+namespace {
+
+// It begins with the words of Redis, which clients look for.
+std::string CacheIsFull(EvictionPolicy policy) {
+  return absl::StrCat("OOM command not allowed when used memory > 'maxmemory'. The cache is full, and ", NameOf(policy),
+                      policy == EvictionPolicy::kNoEviction ? " evicts nothing" : " evicts only keys with a TTL",
+                      ": delete keys, or change --max-memory or --eviction");
+}
+
+}  // namespace
+
+// No list has all keys of a cache: the other owners may hold one that this node has evicted (T27). The flush itself
+// waits for CloseCache, since the run may be undone. Until then, each key is deleted as the run meets it.
+bool JobKeyspace::Flush() {
+  if (!is_cache() || !bucket_->home.has_value()) return false;
+  flushes_ = true;
+  for (const Use& use : used_) DeleteFlushed(*use.key);
+  held_bytes_ += used_.size() * sizeof(Use);  // so that a script can't repeat this for long
+  CheckSize();
+  return true;
+}
+
+void JobKeyspace::DeleteFlushed(LoadedKey& key) {
+  if (key.ready && key.type() != KeyType::kNone) Write(key, [&] { key.Delete(write_); });
+}
+
+CacheMarks JobKeyspace::MarksOf(std::string_view key) {
+  return TypeOf(key) == KeyType::kNone ? CacheMarks() : Read(key).marks;
+}
+
+void JobKeyspace::SetMarks(std::string_view key, const CacheMarks& marks) {
+  LoadedKey& found = Read(key);
+  if (found.type() != KeyType::kNone) Write(found, [&] { found.marks = marks; });
+}
+
+CacheHistory JobKeyspace::HistoryOf(std::string_view key) {
+  const LoadedKey& found = Read(key);
+  const CacheEntry* const entry = HasWritten(found) ? nullptr : cache_->table.Find(tenure_.partition(), found.key.key);
+  if (entry == nullptr || found.read_in == run_) return {.was_read = found.read_in == run_};
+  return {entry->was_read, (tenure_.core.voter.caches().now().tick - entry->used) / kCacheTicksPerSecond};
+}
+
+void JobKeyspace::NoteRead(std::string_view key, bool hit) {
+  ++(hit ? hits_ : misses_);
+  Read(key).read_in = run_;
+}
+
+bool JobKeyspace::CacheHasRoomFor(int64_t growth) const {
+  const CacheTable& table = cache_->table;
+  if (!flushes_) return table.HasRoomFor(static_cast<size_t>(std::max<int64_t>(unevictable_growth_ + growth, 0)));
+  size_t bytes = 0;
+  for (const Use& use : used_) bytes += use.key->HeldCacheBytes();
+  return bytes <= table.settings().bytes_max;
+}
+
+void JobKeyspace::CheckCacheRoom() {
+  const CacheTable& table = cache_->table;
+  int64_t growth = 0;
+  int64_t unevictable = 0;
+  const bool was_aborted = aborted();
+  for (const Undo& before : std::span(undo_).subspan(first_undo_)) {
+    const LoadedKey& key = *before.key;
+    const size_t bytes = key.HeldCacheBytes();
+    const auto more = static_cast<int64_t>(bytes - before.cache_bytes);
+    growth += more;
+    if (!table.MayEvict(key.head.expires_at_ms() != 0)) unevictable += more;
+    if (more > 0 && key.member_bytes() > kValueBytesMax) {
+      Abort("OOM a collection in a cache may take at most 1 MiB of memory: remove members, or use a typed bucket");
+    } else if (more > 0 && bytes > table.settings().bytes_max) {
+      Abort(absl::StrCat("OOM the value takes ", bytes, " bytes of memory, and the whole cache has ",
+                         table.settings().bytes_max, ": store less, or raise --max-memory"));
+    }
+  }
+  if (growth > 0 && !table.MayEvict(/*expires=*/false) && !CacheHasRoomFor(growth)) {
+    Abort(CacheIsFull(table.settings().eviction));
+  }
+  refused_ = aborted() && !was_aborted;
+  if (!aborted()) unevictable_growth_ += unevictable;
+}
+
+std::shared_ptr<void> JobKeyspace::CloseCache(const SequencedRequest& request) {
+  const bool mutates = IsMutation(request.request.op);
+  if (flushes_) {
+    const uint64_t flushed_at = tenure_.caches.Flush(first_bucket_->id);
+    for (const Use& use : used_) use.key->flushed_at = flushed_at;
+  }
+  for (const Use& use : used_) tenure_.caches.Close(use.key, {use.key->read_in == run_, HasWritten(*use.key), mutates});
+  cache_->metrics.hits += hits_ * request.readers;
+  cache_->metrics.misses += misses_ * request.readers;
+  if (refused_) ++cache_->metrics.refusals;
+  if (unevictable_growth_ <= 0) return nullptr;
+  const auto bytes = static_cast<size_t>(unevictable_growth_);
+  cache_->table.usage()->reserved += bytes;
+  return {nullptr, [usage = cache_->table.usage(), bytes](void*) { usage->reserved -= bytes; }};
+}
+
+}  // namespace henge

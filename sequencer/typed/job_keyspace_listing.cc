@@ -1,0 +1,76 @@
+// The part of a job's keyspace that names keys: those that the client's node has listed, and those in memory.
+#include <algorithm>
+#include <utility>
+
+#include "core/model/ring/slot.h"
+#include "core/model/types/stored_key.h"
+#include "sequencer/typed/job_keyspace.h"
+
+namespace henge {
+
+// The id of a tenure is random, so the mark of another one falls outside the range.
+bool JobKeyspace::HasUsableListing(const KeySelection& wanted) const {
+  if (!database_->listing.has_value() || !database_->listed.Includes(wanted)) return false;
+  if (database_->listing_mark == 0 || listed_.contains(database_->number)) return true;
+  const uint64_t asked_in = database_->listing_mark - tenure_.id();
+  return tenure_.keys.last_unloaded_write() < asked_in && asked_in < command_;
+}
+
+void JobKeyspace::AddToListed(const LoadedKey& key, ListedKeys* listed) {
+  if (key.tenure != tenure_.id() || key.key.bucket != bucket_->id) return;
+  const uint32_t segment = selects_keys() ? SegmentOf(key.key.bucket, key.key.key) : 0;
+  if (segment < database_->listed.first || segment >= database_->listed.end) return;
+  listed->names[segment].emplace(ClientKey(*bucket_, key.key.key));
+}
+
+// The keys that were created since the listing are still loaded.
+const JobKeyspace::ListedKeys* JobKeyspace::ListKeys(const KeySelection& wanted) {
+  crosses_slots_ = true;
+  if (!flushes_ && !HasUsableListing(wanted) && !aborted()) {
+    Need(JobResult::Need::kListing, database_->number);
+    wanted_ = wanted;
+  }
+  if (aborted()) return nullptr;
+  ListedKeys& listed = listed_[database_->number];
+  const bool is_new = listed.names.empty();
+  listed.names.resize(KeySelection::kSegments);
+  if (is_new && !flushes_) {
+    for (const std::string& name : *database_->listing) listed.names[SegmentOfKey(name)].insert(name);
+    tenure_.keys.ForEach([&](const LoadedKey& key) {
+      const bool may_be_unlisted = !selects_keys() || key.saved_in != 0;
+      if (may_be_unlisted && key.type() != KeyType::kNone) AddToListed(key, &listed);
+    });
+  }
+  for (; listed.used < used_.size(); ++listed.used) AddToListed(*used_[listed.used].key, &listed);
+  return &listed;
+}
+
+std::vector<std::string> JobKeyspace::AllKeys() {
+  std::vector<std::string> names = SelectKeys(KeySelection()).names;
+  std::ranges::sort(names);
+  std::erase_if(names, [this](const std::string& name) { return TypeOf(name) == KeyType::kNone; });
+  return names;
+}
+
+// It goes beyond the wanted segments for a full page, but not so far that each page has to look at all names.
+Keyspace::Selected JobKeyspace::SelectKeys(const KeySelection& wanted) {
+  constexpr size_t kSelectedNamesUsual = 2048;
+  const ListedKeys* const listed = ListKeys(wanted);
+  if (listed == nullptr) return {};
+  Selected selected{.names = {}, .end = wanted.first};
+  const auto goes_on = [&] { return selected.end < wanted.end || selected.names.size() < kSelectedNamesUsual; };
+  for (; selected.end < database_->listed.end && goes_on(); ++selected.end) {
+    const std::set<std::string>& names = listed->names[selected.end];
+    selected.names.insert(selected.names.end(), names.begin(), names.end());
+  }
+  return selected;
+}
+
+uint32_t JobKeyspace::SegmentOfKey(std::string_view key) {
+  if (!selects_keys()) return 0;
+  last_ = nullptr;
+  Name(*bucket_, key);
+  return SegmentOf(name_.bucket, name_.key);
+}
+
+}  // namespace henge

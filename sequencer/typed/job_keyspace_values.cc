@@ -1,0 +1,150 @@
+// The part of a job's keyspace that reads and writes the values of keys: strings, members, and fields that expire.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "commands/command_runner.h"
+#include "core/model/types/stored_key.h"
+#include "sequencer/typed/job_keyspace.h"
+
+namespace henge {
+namespace {
+
+// A command removes so many expired fields of a hash by itself, and else waits while they go in steps of that size.
+constexpr size_t kExpiredFieldsOfStep = 2048;
+constexpr size_t kUndoStepBytes = 64;
+
+}  // namespace
+
+LoadedKey& JobKeyspace::ReadString(std::string_view key) {
+  LoadedKey& found = Read(key);
+  if (found.head.pages > 0 && found.head.PagedType() == KeyType::kString) CheckComplete(found);
+  return found;
+}
+
+std::string_view JobKeyspace::Text(std::string_view key) {
+  const LoadedKey& found = ReadString(key);
+  if (!HasPieces(found)) return found.head.string.text();
+  const size_t size = SizeOfText(found);
+  size_t held = size;
+  for (const auto& text : texts_) held += text->size();
+  if (held > ReplyBytesMaxOf(length_)) Exceed(std::string(ReplyTooLargeFor(length_)));
+  if (aborted()) return {};
+  return *texts_.emplace_back(std::make_unique<std::string>(ReadOfText(found, 0, size)));
+}
+
+// A string that only bytes have changed stays whole as long as it can, so that the newest write wins as a whole.
+size_t JobKeyspace::WriteText(std::string_view key, size_t offset, std::string_view bytes, TextEdit edit) {
+  const LoadedKey& before = ReadString(key);
+  const size_t size = std::max(SizeOfText(before), offset + bytes.size());
+  const size_t whole_bytes_max = edit == TextEdit::kBytes ? value_bytes_max() : kPieceBytes;
+  const bool has_no_pieces = text_bytes_max() == value_bytes_max() || (!HasPieces(before) && size <= whole_bytes_max);
+  if (aborted()) return 0;
+  if (has_no_pieces) return Keyspace::WriteText(key, offset, bytes, edit);
+  if (bytes.empty() || !CheckComplete(Open(key))) return 0;
+  const size_t written = bytes.size() + kPieceBytes + before.head.string.text().size();
+  Store(key, KeyType::kString, bytes.size(),
+        [&](LoadedKey& found) { WriteInPieces(write_, offset, bytes, edit == TextEdit::kOnlySetsBits, &found); });
+  held_bytes_ += bytes.size() + kPieceBytes;
+  return written;
+}
+
+void JobKeyspace::SetText(std::string_view key, std::string text) {
+  Store(key, KeyType::kString, text.size(), [&](LoadedKey& found) {
+    if (HasPieces(found) || !found.complete()) found.Delete(write_);
+    found.head.SetText(write_, std::move(text));
+  });
+}
+
+void JobKeyspace::SetBits(std::string_view key, std::string text) {
+  Store(key, KeyType::kString, text.size(),
+        [&](LoadedKey& found) { found.head.Raise(write_, PartKind::kBits, std::move(text)); });
+}
+
+void JobKeyspace::SetRegisters(std::string_view key, std::string text) {
+  if (HasPieces(ReadString(key))) return SetText(key, std::move(text));
+  Store(key, KeyType::kString, text.size(),
+        [&](LoadedKey& found) { found.head.Raise(write_, PartKind::kRegisters, std::move(text)); });
+}
+
+void JobKeyspace::Add(std::string_view key, int64_t delta) {
+  Store(key, KeyType::kString, 0, [&](LoadedKey& found) { found.head.Add(write_, delta); });
+}
+
+const MemberIndex& JobKeyspace::Members(std::string_view key) {
+  const LoadedKey& found = Read(key);
+  if (!IsCollection(found.type())) return Keyspace::Members(key);
+  CheckComplete(found);
+  return found.collection->members();
+}
+
+void JobKeyspace::SetMember(std::string_view key, KeyType type, std::string_view name, std::string_view value,
+                            Winner winner) {
+  const PartKind kind = winner == Winner::kGreatest ? PartKind::kGreatest : PartKind::kValue;
+  Store(key, type, std::max(name.size(), value.size()),
+        [&](LoadedKey& found) { found.collection->Set(write_, name, kind, value); });
+}
+
+void JobKeyspace::AddToMember(std::string_view key, KeyType type, std::string_view name, int64_t delta) {
+  Store(key, type, name.size(), [&](LoadedKey& found) { found.collection->Add(write_, name, delta); });
+}
+
+// The size counts at the end of the command, since further removals may empty the page.
+void JobKeyspace::DeleteMember(std::string_view key, std::string_view name) {
+  const Element* const member = Members(key).Find(name);
+  if (member == nullptr || aborted()) return;
+  disk_need_.NoteRemoved(call_, std::max(name.size(), member->value().size()));
+  LoadedKey& found = Read(key);
+  Write(found, [&] {
+    found.collection->Remove(write_, name);
+    if (is_cache()) found.marks = {.cas = tenure_.caches.NextBallot()};
+  });
+  held_bytes_ += kUndoStepBytes;
+}
+
+void JobKeyspace::SetFieldExpiry(std::string_view key, std::string_view name, int64_t expires_at_ms) {
+  if (!has_large_keys_) {
+    const absl::Status old = CheckFeature("a field that expires", kLevelOfLargeKeys, ring_->state().level);
+    return Abort(absl::StrCat("ERR ", old.message()));
+  }
+  const Element* const field = Members(key).Find(name);
+  if (field == nullptr || field->expires_at_ms() == expires_at_ms) return;
+  held_bytes_ += field->bytes();
+  Store(key, KeyType::kHash, 0, [&](LoadedKey& found) { found.collection->SetExpiry(write_, name, expires_at_ms); });
+}
+
+LoadedKey& JobKeyspace::WithoutExpiredFields(std::string_view key, LoadedKey& found) {
+  const size_t count = found.complete() ? found.collection->members().CountExpired(now_ms()) : 0;
+  if (count == 0) return found;
+  if (count <= kExpiredFieldsOfStep || is_cache()) {
+    RemoveExpiredFields(key, found, count);
+    return found;
+  }
+  const auto is_it = [&found](const Use& use) { return use.key.get() == &found; };
+  if (std::ranges::none_of(overdue_, is_it)) overdue_.push_back(*std::ranges::find_if(used_, is_it));
+  lacks_keys_ = true;
+  Abort("ERR the command runs again");
+  return stand_ins_[RecordKey()];
+}
+
+// A field expires by a write, as a key does. It is an ordinary removal, which a concurrent renewal survives.
+void JobKeyspace::RemoveExpiredFields(std::string_view key, LoadedKey& found, size_t count) {
+  const MemberIndex& fields = found.collection->members();
+  Write(found, [&] {
+    for (size_t i = 0; i < count; ++i) found.collection->Remove(write_, fields.ExpiringAt(0).name());
+    if (is_cache()) found.marks = {.cas = tenure_.caches.NextBallot()};
+  });
+  NotifyExpiredFields(key, /*was_last=*/fields.empty(), *this);
+}
+
+void JobKeyspace::RemoveOverdueFields(const Use& use) {
+  BeginCommand();
+  if (!Select(use.database->number)) return;
+  const std::string_view key = ClientKey(*bucket_, use.key->key.key);
+  LoadedKey& found = Held(key);
+  if (found.type() != KeyType::kHash || !found.complete()) return;
+  const size_t count = std::min(found.collection->members().CountExpired(now_ms()), kExpiredFieldsOfStep);
+  if (count > 0) RemoveExpiredFields(key, found, count);
+}
+
+}  // namespace henge

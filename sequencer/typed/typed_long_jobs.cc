@@ -1,0 +1,113 @@
+// The long jobs of a TypedSequencer (T46, docs/design/0075-long-jobs.md). Such a job has its partition to itself, and
+// runs in slices, between which the loop serves the others.
+#include <chrono>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/runtime/fiber.h"
+#include "core/runtime/timer_await.h"
+#include "sequencer/typed/typed_sequencer.h"
+
+namespace henge {
+namespace {
+
+constexpr Duration kLongJobSlice = std::chrono::milliseconds(4);
+// A slice also ends after so many chances to pause, since a simulated clock stands still.
+constexpr int kPausesOfSlice = 512;
+// Well below the time for which the holders hear a sequencer.
+constexpr Duration kBusyConfirmPause = std::chrono::milliseconds(50);
+
+// One run on a fiber. If it is destroyed before its end, it interrupts the run and lets it unwind.
+class SlicedRun {
+ public:
+  SlicedRun(const Clock& clock, Closure body) : clock_(clock), fiber_(std::move(body)) {}
+  ~SlicedRun() {
+    while (!fiber_.has_ended()) RunSlice(absl::CancelledError("this node is shutting down"));
+  }
+  SlicedRun(const SlicedRun&) = delete;
+  SlicedRun& operator=(const SlicedRun&) = delete;
+
+  // Unless `may_go_on` is OK, it only unwinds.
+  void RunSlice(absl::Status may_go_on) {
+    may_go_on_ = std::move(may_go_on);
+    pauses_ = 0;
+    slice_began_ = clock_.Now();
+    fiber_.Resume();
+    run_time_ += clock_.Now() - slice_began_;
+  }
+  bool has_ended() const { return fiber_.has_ended(); }
+
+  // These two are for the body. The time stands still between slices.
+  MonotonicTime Now() const { return MonotonicTime() + run_time_ + (clock_.Now() - slice_began_); }
+  std::optional<absl::Status> Pause() {
+    if (++pauses_ < kPausesOfSlice && clock_.Now() - slice_began_ < kLongJobSlice) return std::nullopt;
+    fiber_.Yield();
+    return may_go_on_;
+  }
+
+ private:
+  const Clock& clock_;
+  absl::Status may_go_on_;
+  int pauses_ = 0;
+  MonotonicTime slice_began_;
+  Duration run_time_{0};
+  Fiber fiber_;
+};
+
+}  // namespace
+
+Task<absl::Status> TypedSequencer::RunLong(Job* job) {
+  Tenure& tenure = job->loader->tenure();
+  job->stage = Stage::kNew;
+  if (job->busy == nullptr) {
+    job->busy = std::make_shared<bool>();
+    tasks_.Spawn(ConfirmWhileBusy(job->loader, job->busy));
+  }
+  if (runs_long_job_) co_return co_await Await(awaiting_long_turn_.emplace_back(), job);
+  runs_long_job_ = true;
+  tenure.Reserve();
+  // The records of an open batch are taken from its keys, which must not be in the middle of a run then.
+  absl::Status status = co_await Await(tenure.Commit(), job);
+  if (status.ok() && tenure.Check().ok() && !NeedsSuccessor(*job)) status = co_await RunInSlices(job);
+  tenure.Release();
+  runs_long_job_ = false;
+  core_.env.executor.Post(
+      [waiting = std::exchange(awaiting_long_turn_, {})]() mutable { TellAll(&waiting, absl::OkStatus()); });
+  co_return status;
+}
+
+Task<absl::Status> TypedSequencer::RunInSlices(Job* job) {
+  Tenure& tenure = job->loader->tenure();
+  ++core_.metrics.long_jobs;
+  core_.env.tracer.Event(Severity::kDebug, "LongJobBegun", {{"partition", uint64_t{tenure.partition().value()}}});
+  SlicedRun* run = nullptr;
+  CommandRunner runner([&run] { return run->Now(); });
+  JobKeyspace keys(tenure, job->commands(), job->now_ms, job->seed, [&run] { return run->Pause(); });
+  SlicedRun sliced(core_.env.clock, [&] { RunJob(job, runner, keys); });
+  run = &sliced;
+  for (sliced.RunSlice(absl::OkStatus()); !sliced.has_ended();) {
+    co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + Duration{1});
+    HENGE_CHECK(tenure.is_reserved());  // T46: nobody else changes its keys
+    absl::Status may_go_on = tenure.Check();
+    if (core_.draining) may_go_on.Update(absl::UnavailableError("this node is shutting down: ask another one"));
+    if (core_.env.clock.Now() >= job->call->deadline) {
+      may_go_on.Update(absl::DeadlineExceededError("the time ran out while the command ran, and it was undone"));
+    }
+    if (NeedsSuccessor(*job)) may_go_on.Update(absl::AbortedError("its bucket is paused"));
+    sliced.RunSlice(std::move(may_go_on));
+  }
+  if (keys.interruption().ok()) co_return KeepOrUndo(job, keys);
+  keys.UndoAll();
+  job->result() = {};
+  // After a pause the next try tells the sender what the job needs.
+  co_return absl::IsAborted(keys.interruption()) ? absl::OkStatus() : keys.interruption();
+}
+
+Task<void> TypedSequencer::ConfirmWhileBusy(KeyLoaderPtr loader, std::weak_ptr<void> busy) {
+  while (!busy.expired() && loader->tenure().Check().ok()) {
+    loader->tenure().ConfirmSoon();
+    co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + kBusyConfirmPause);
+  }
+}
+
+}  // namespace henge
