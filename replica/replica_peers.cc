@@ -58,25 +58,28 @@ void Replica::Impl::Scan(ScanRequest request, PeerReplyFn reply) {
   // The era of the call, because the records are at least as new.
   const Era era = EraOf(request.partition);
   const MemberId awaits = AwaitedIn(request.partition);
-  const auto scan = request.for_exchange ? &StoreEngine::Scan : &StoreEngine::ScanKeys;
-  (engine_.*scan)(request.partition, std::move(request.cursor), std::min<size_t>(bytes_max, kPeerFrameBytesMax / 2),
-                  env_.executor,
-                  [this, alive = std::weak_ptr<bool>(alive_), era, awaits, known = std::move(request.known),
-                   reply = std::move(reply)](absl::StatusOr<StoreEngine::Page> page) mutable {
-                    if (alive.expired()) return;
-                    if (!page.ok()) {
-                      reply(std::move(page).status());
-                      return;
-                    }
-                    ScanReply scanned{.items = {}, .cursor = std::move(page->cursor), .done = page->done, .era = era};
-                    scanned.awaits = awaits;
-                    scanned.items.reserve(page->items.size());
-                    for (auto& [key, record] : page->items) {
-                      if (IsKnown(known, key, record)) continue;
-                      scanned.items.push_back({.key = std::move(key), .object = std::move(record.object)});
-                    }
-                    reply(PeerReply(std::move(scanned)));
-                  });
+  auto done = [this, alive = std::weak_ptr<bool>(alive_), era, awaits, known = std::move(request.known),
+               reply = std::move(reply)](absl::StatusOr<StoreEngine::Page> page) mutable {
+    if (alive.expired()) return;
+    if (!page.ok()) {
+      reply(std::move(page).status());
+      return;
+    }
+    ScanReply scanned{.items = {}, .cursor = std::move(page->cursor), .done = page->done, .era = era};
+    scanned.awaits = awaits;
+    scanned.items.reserve(page->items.size());
+    for (auto& [key, record] : page->items) {
+      if (IsKnown(known, key, record)) continue;
+      scanned.items.push_back({.key = std::move(key), .object = std::move(record.object)});
+    }
+    reply(PeerReply(std::move(scanned)));
+  };
+  const size_t bytes = std::min<size_t>(bytes_max, kPeerFrameBytesMax / 2);
+  if (request.for_exchange) {
+    engine_.Scan(request.partition, std::move(request.cursor), bytes, env_.executor, std::move(done));
+  } else {
+    engine_.ScanKeys(request.partition, request.only, std::move(request.cursor), bytes, env_.executor, std::move(done));
+  }
 }
 
 bool Replica::Impl::IsKnown(const std::vector<uint64_t>& known, const RecordKey& key,

@@ -394,7 +394,9 @@ Task<absl::StatusOr<ScanCoordinator::Answers>> ScanCoordinator::AskQuorum(const 
 Task<void> ScanCoordinator::ReadPartition(Scan scan, PartitionId partition, std::string cursor, Admission::Ticket room,
                                           Completion<Reading> result) {
   const size_t needed = NeededOf(*ring_, partition, scan.quorum);
-  PeerRequest request = ScanRequest{partition, ring_->Epoch(partition), std::move(cursor), scan.bytes_max};
+  ScanRequest request{partition, ring_->Epoch(partition), std::move(cursor), scan.bytes_max};
+  // Together buckets share a partition, also with the flushed ones whose records wait to be erased.
+  if (scan.home.has_value() && ring_->state().level >= kLevelOfSwaps) request.only = scan.bucket;
   absl::StatusOr<Answers> answers = co_await AskQuorum(&scan, partition, std::move(request));
   if (!answers.ok()) {
     result.Set({std::move(room), answers.status()});

@@ -61,13 +61,16 @@ Task<absl::Status> Conversion::Run() {
   if (!status.ok()) co_return status;
   for (;;) {
     status = CheckGoesOn();
-    absl::StatusOr<uint64_t> changes = uint64_t{0};
-    if (status.ok()) changes = co_await CopyChanges(SwapStep::kChanges, clock.Now() + kConversionCallTime);
-    status.Update(changes.status());
-    const bool is_close = status.ok() && *changes <= kChangesOfPauseMax;
+    bool is_close = false;
     if (status.ok() && !has_read_all_) {
       status = co_await CopyNextPage();
-    } else if (is_close && clock.Now() >= next_pause_) {
+    } else if (status.ok()) {
+      const absl::StatusOr<uint64_t> changes =
+          co_await CopyChanges(SwapStep::kChanges, clock.Now() + kConversionCallTime);
+      status = changes.status();
+      is_close = changes.ok() && *changes <= kChangesOfPauseMax;
+    }
+    if (is_close && clock.Now() >= next_pause_) {
       const absl::StatusOr<bool> swapped = co_await Finish();
       if (swapped.value_or(false)) co_return absl::OkStatus();
       status = swapped.status();
@@ -86,6 +89,12 @@ Task<absl::Status> Conversion::Track() {
     const auto asking = parts_.Ask(owner.id, {SwapStep::kTrack, source_.id, number_}, deadline);
     const absl::StatusOr<SwapAnswer> answer = co_await asking;
     if (!answer.ok()) co_return answer.status();
+    // An owner answers a client's scan only if its copy is whole, and not that of an old disk (P15, P24).
+    const ScanRequest probe{
+        .partition = home_, .epoch = epoch_, .cursor = {}, .bytes_max = 1, .era = parts_.era(home_)};
+    const auto probing = parts_.Call(owner.id, probe, deadline);
+    const absl::StatusOr<PeerReply> probed = co_await probing;
+    if (!probed.ok()) co_return probed.status();
   }
   co_return absl::OkStatus();
 }
@@ -97,6 +106,7 @@ Task<absl::Status> Conversion::CopyNextPage() {
                          .epoch = epoch_,
                          .cursor = cursor_,
                          .bytes_max = kConversionPageBytes,
+                         .for_exchange = true,  // else it has no pages of collections
                          .era = parts_.era(home_)};
   std::vector<Completion<absl::StatusOr<PeerReply>>> calls;
   calls.reserve(owners_.size());
@@ -114,6 +124,9 @@ Task<absl::Status> Conversion::CopyNextPage() {
   if (!merged.ok()) co_return merged.status();
   if (merged->undecodable > 0)
     co_return absl::DataLossError("an owner has a damaged record, which has yet to be repaired");
+  // This also shows that no owner has restarted, perhaps on an old disk, before it gave the page.
+  const absl::StatusOr<uint64_t> changes = co_await CopyChanges(SwapStep::kChanges, deadline);
+  if (!changes.ok()) co_return changes.status();
   uint32_t segments = KeySelection::kSegments;
   if (!merged->done)
     segments = merged->records.empty() ? progress_.segments

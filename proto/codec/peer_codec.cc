@@ -142,6 +142,7 @@ void ToProto(ScanRequest request, v1::PeerCall* out) {
   call->set_for_exchange(request.for_exchange);
   call->set_era(request.era.value());
   call->mutable_known()->Assign(request.known.begin(), request.known.end());
+  call->set_only(request.only.value());
 }
 
 void ToProto(ControlRequest request, v1::PeerCall* out) {
@@ -244,6 +245,7 @@ absl::StatusOr<PeerRequest> FromProto(v1::ScanCall* in) {
   request.for_exchange = in->for_exchange();
   request.era = Era(in->era());
   request.known.assign(in->known().begin(), in->known().end());
+  request.only = BucketId(in->only());
   if (request.known.size() > kScanKnownMax || !std::is_sorted(request.known.begin(), request.known.end())) {
     return Invalid("a scan with too many hashes of known records, or with hashes out of order");
   }

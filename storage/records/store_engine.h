@@ -145,8 +145,9 @@ class StoreEngine : public MetaStore {
   };
   using ScanDone = absl::AnyInvocable<void(absl::StatusOr<Page>)>;
   virtual void Scan(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) = 0;
-  // The same, but seeks past the pages of collections.
-  virtual void ScanKeys(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) = 0;
+  // The same, but seeks past the pages of collections, and past all buckets but `only` unless that is 0.
+  virtual void ScanKeys(PartitionId partition, BucketId only, std::string cursor, size_t bytes_max, Executor& loop,
+                        ScanDone done) = 0;
 
   // Looks for the first partition from `from` on with a durable record of `bucket` whose key begins with `prefix`. A
   // deleted or broken record counts, too. Runs on the scan worker. Answers kPartitionCount if there is none, or an

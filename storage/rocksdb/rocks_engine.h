@@ -39,7 +39,8 @@ class RocksEngine final : public StoreEngine {
   void ReadBlocking(std::vector<RecordKey> keys, Executor& loop, ReadDone done) override;
   void Commit(std::vector<CommitItem> items, Executor& loop, CommitDone done) override;
   void Scan(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) override;
-  void ScanKeys(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) override;
+  void ScanKeys(PartitionId partition, BucketId only, std::string cursor, size_t bytes_max, Executor& loop,
+                ScanDone done) override;
   void Seek(PartitionId from, BucketId bucket, std::string prefix, Executor& loop, SeekDone done) override;
   absl::Status OpenTrees(ClusterId cluster) override;
   ClusterId tree_key() const override { return tree_key_; }

@@ -88,6 +88,19 @@ class PageAnswers {
   size_t bytes_ = 0;
 };
 
+void SeekToBucket(const RangeReader& at, BucketId bucket) {
+  while (at->Valid() && at->key().size() >= kStorageKeyHeaderBytes) {
+    const std::string_view key = at->key().ToStringView();
+    if (BucketOfKey(key) == bucket) return;
+    if (BucketOfKey(key) == kPromiseBucket) {
+      at->Next();
+      continue;
+    }
+    const BucketId next = BucketOfKey(key) < bucket ? bucket : kPromiseBucket;
+    at->Seek(LeafKey(LeafOfKey(key)) + StorageKey({PartitionId(0), next, ""}).substr(kLeafKeyBytes));
+  }
+}
+
 // In each segment the pages of collections follow all keys, and only a promise and entries may follow them.
 void SeekPastPages(const RangeReader& at) {
   while (at->Valid() && at->key().size() >= kStorageKeyHeaderBytes) {
@@ -134,6 +147,7 @@ struct RocksEngine::ScanJob : ReadWork {
   Executor* loop = nullptr;
   ScanDone done;
   bool skips_pages = false;
+  BucketId only;
 };
 
 struct RocksEngine::SeekJob : ReadWork {
@@ -253,10 +267,12 @@ void RocksEngine::Scan(PartitionId partition, std::string cursor, size_t bytes_m
   parts_.scan_worker->Submit(std::make_unique<ScanJob>(partition, std::move(cursor), bytes_max, loop, std::move(done)));
 }
 
-void RocksEngine::ScanKeys(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) {
+void RocksEngine::ScanKeys(PartitionId partition, BucketId only, std::string cursor, size_t bytes_max, Executor& loop,
+                           ScanDone done) {
   uses_.fetch_add(1, std::memory_order_relaxed);
   auto job = std::make_unique<ScanJob>(partition, std::move(cursor), bytes_max, loop, std::move(done));
   job->skips_pages = true;
+  job->only = only;
   parts_.scan_worker->Submit(std::move(job));
 }
 
@@ -336,6 +352,7 @@ absl::StatusOr<StoreEngine::Page> RocksEngine::ReadPage(const ScanJob& job) {
   at->Seek(job.cursor.empty() ? begin : job.cursor + '\0');
   // A scan of the cluster can't go on after a page that holds nothing, so that the page goes on behind broken records.
   for (;; at->Next()) {
+    if (job.only != BucketId()) SeekToBucket(at, job.only);
     if (job.skips_pages) SeekPastPages(at);
     if (!at->Valid() || (bytes >= job.bytes_max && !page.items.empty())) break;
     std::string_view storage_key = at->key().ToStringView();

@@ -2,8 +2,10 @@
 #include <chrono>
 
 #include "commands/command_runner.h"
+#include "commands/lua/script_engine.h"
 #include "core/base/check.h"
 #include "core/model/messages/resp_value.h"
+#include "core/model/rdb/function_payload.h"
 #include "core/model/rdb/rdb_format.h"
 #include "node/frontend/memcached/memcached_parser.h"
 #include "node/frontend/resp/request_parser.h"
@@ -147,6 +149,7 @@ void AddRedisDecoders(std::vector<Decoder>* all) {
         "BITFIELD a OVERFLOW SAT INCRBY i5 #1 9 GET u4 0\nBITPOS a 1 0 -1 BIT\nPFADD h x\nPFCOUNT h\n",
         "HSET h f 1\nHINCRBY h f 2\nHSCAN h 0 MATCH [a-f]*\nSADD s 1 2\nSORT s BY h->* LIMIT 0 1 GET #\n",
         "ZADD z GT 1.5 a 2 b\nZRANGE z (1 +inf BYSCORE LIMIT 0 1\nZLEXCOUNT z [a +\nZUNION 1 z WEIGHTS 2\n",
+        "HSETEX h FNX PX 9 FIELDS 1 f 1\nHEXPIRE h 5 GT FIELDS 2 f g\nHGETEX h PERSIST FIELDS 1 f\nHTTL h FIELDS 1 f\n",
         "GEOADD g 13.4 52.5 a\nGEOSEARCH g FROMLONLAT 13 52 BYBOX 200 200 km WITHDIST\n",
         "RPUSH l a b\nLINSERT l BEFORE b c\nLPOS l c RANK -1\nLTRIM l 1 -1\nBLMOVE l m LEFT RIGHT 0.1\n",
         "XADD x MAXLEN ~ 5 1-* f v\nXGROUP CREATE x g 0\nXREADGROUP GROUP g c STREAMS x >\nXAUTOCLAIM x g d 0 0\n"},
@@ -164,6 +167,13 @@ void AddRedisDecoders(std::vector<Decoder>* all) {
        {SamplePacket(1, std::string(8, '\0'), "k", "7") + SamplePacket(5, std::string(20, '\1'), "k", "") +
         SamplePacket(0x0d, "", "k", "") + SamplePacket(0x0e, "", "k", "x") + SamplePacket(0x10, "", "items", "")},
        AnswersInAnyPieces});
+  all->push_back({"rdb", "rdb-functions", {"\xf5\3abc"}, [](std::string_view bytes) {
+                    return ReadFunctionPayload(PayloadOfValue(bytes, kRdbVersionOfRedis7), 1 << 20).ok();
+                  }});
+  all->push_back({"commands",
+                  "library",
+                  {"#!lua name=a\nredis.register_function('f', function() end)"},
+                  [](std::string_view bytes) { return ScriptEngine(nullptr).ReadLibrary(bytes).ok(); }});
   all->push_back({"rdb", "rdb-value", SamplesOfValues(), Restores});
   all->push_back(ScriptDecoder("msgpack", "return cmsgpack.pack(cmsgpack.unpack(ARGV[2]))",
                                "\n\x93\x01\xa1x\x81\xa1k\xcd\x01\x02"));

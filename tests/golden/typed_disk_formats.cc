@@ -6,6 +6,7 @@
 #include "commands/queues/stream_format.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/cluster_state.h"
+#include "core/model/swaps/swap_changes.h"
 #include "core/model/types/hyperloglog.h"
 #include "core/model/types/stored_key.h"
 #include "core/model/types/typed_record.h"
@@ -203,6 +204,26 @@ std::string TypedState() {
   return state.Encode();
 }
 
+std::string SwappingState() {
+  ClusterState state = *ClusterState::Decode(TypedState());
+  state.level = kLevelOfSwaps;
+  state = *SwapBucket(*PauseBucket(state, BucketId(3), BucketId(), 7), BucketId(3), 7);
+  state = *BeginConversion(state, "redis-0");
+  return PauseBucket(state, BucketId(2), state.swaps[0].copy->id, 9)->Encode();
+}
+
+std::string ExpiringHash() {
+  Head head = WithMembers(EmptyHead(KeyType::kHash), KeyType::kHash);
+  head.fields.begin()->second.parts.back().expiry = {kStamp + 300, kNowMs + 5000};
+  return head.Encode();
+}
+
+std::string PageOfPieces() {
+  Head page = EmptyPage();
+  AddMember(page, KeyType::kString, std::string_view("\0\1\2", 3), "\x81", PartKind::kBits);
+  return page.Encode();
+}
+
 constexpr GoldenFormat kFormats[] = {
     {"head-string", [] { return Text(PartKind::kValue, "text").Encode(); }, DecodeAndEncode<Head>},
     {"head-bitmap", [] { return Text(PartKind::kBits, "\x81").Encode(); }, DecodeAndEncode<Head>},
@@ -232,6 +253,9 @@ constexpr GoldenFormat kFormats[] = {
     {"stream-entry", EntryFields, EntryFieldsAgain},
     {"stream-pending", Pending, PendingAgain},
     {"state-typed", TypedState, DecodeAndEncode<ClusterState>},
+    {"head-expiring-field", ExpiringHash, DecodeAndEncode<Head>},
+    {"page-pieces", PageOfPieces, DecodeAndEncode<Head>},
+    {"state-swaps", SwappingState, DecodeAndEncode<ClusterState>},
 };
 
 }  // namespace typed_disk_formats

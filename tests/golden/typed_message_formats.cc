@@ -7,6 +7,7 @@
 #include "core/model/entries/entry_message.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/ring/slot.h"
+#include "core/model/swaps/swap_message.h"
 #include "core/model/terms/key_state.h"
 #include "core/model/terms/list_items.h"
 #include "core/model/types/batch_message.h"
@@ -311,6 +312,22 @@ std::string ListAnswer() {
   return EncodePeerReply(PeerReply(part));
 }
 
+std::string LongJob() {
+  CommandJob job = *CommandJob::Decode(MarkedJob());
+  job.is_long = true;
+  job.databases[0].listed = {{"user:*"}, 3, 40};
+  return job.Encode();
+}
+
+std::string SelectingResult() {
+  JobResult result = *JobResult::Decode(MarkedResult());
+  result.wanted = {{"user:*"}, 3, 40};
+  return result.Encode();
+}
+
+std::string SwapQuestion() { return SwapCall{SwapStep::kChanges, BucketId(2), 77, 300}.Encode(); }
+std::string SwapChanges() { return SwapAnswer{{Key()}, 5, {40, 900, 6, "why"}, {{"rename", 7, 8}}}.Encode(); }
+
 constexpr GoldenFormat kFormats[] = {
     {"job", Transaction, DecodeAndEncode<CommandJob>},
     {"job-blocking", BlockingJob, DecodeAndEncode<CommandJob>},
@@ -361,6 +378,10 @@ constexpr GoldenFormat kFormats[] = {
     {"item-query", JobItem<ClientOp::kQuery>, JobItemAgain},
     {"item-job-reply", JobItemReply, JobItemReplyAgain},
     {"item-job-refusal", JobItemRefusal, JobItemReplyAgain},
+    {"job-long", LongJob, DecodeAndEncode<CommandJob>},
+    {"job-result-selection", SelectingResult, DecodeAndEncode<JobResult>},
+    {"swap-call", SwapQuestion, DecodeAndEncode<SwapCall>},
+    {"swap-answer", SwapChanges, DecodeAndEncode<SwapAnswer>},
 };
 
 }  // namespace typed_message_formats

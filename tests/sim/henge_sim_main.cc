@@ -113,6 +113,7 @@ std::optional<Profile> ParseProfile(std::string_view name) {
   if (name == "typed") return Profile::kTyped;
   if (name == "collections") return Profile::kCollections;
   if (name == "caches") return Profile::kCaches;
+  if (name == "swaps") return Profile::kSwaps;
   return std::nullopt;
 }
 
@@ -342,8 +343,10 @@ int Sweep(const Arguments& args) {
               all.sequenced.answered, all.sequenced.refused, all.sequenced.unknown, all.sequenced.grants,
               all.sequenced.watched_changes);
   std::printf(
-      "typed keys: %lu exclusive replies, %lu others, %lu refused, %lu unknown; %lu folds; %lu hits of caches\n",
-      all.typed.exclusive, all.typed.alone, all.typed.refused, all.typed.unknown, all.typed.folds, all.typed.hits);
+      "typed keys: %lu exclusive replies, %lu others, %lu refused, %lu unknown; %lu folds; %lu hits of caches; "
+      "%lu long jobs; %lu swaps\n",
+      all.typed.exclusive, all.typed.alone, all.typed.refused, all.typed.unknown, all.typed.folds, all.typed.hits,
+      all.typed.long_jobs, all.typed.swaps);
   const int missed = ShowMarks(all);
   std::printf("seeds with violations: %lu, not deterministic: %lu, crashed: %lu\n", all.violations,
               all.nondeterministic, all.crashed);
@@ -422,13 +425,14 @@ int Main(int argc, char** argv) {
   if (argc == 2 && argv[1] == std::string_view("--bugs")) return std::puts(PlantedBugNames().c_str()) < 0;
   Arguments args;
   if (!Parse(argc, argv, &args)) {
-    std::fprintf(stderr,
-                 "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] "
-                 "[--profile churn|hot-keys|updates|linearizable|typed|collections|caches] [--plant BUG [--find N]] "
-                 "[--require-coverage] [--reduce NAMES]\n"
-                 "       henge-sim --seed N ... --shrink\n"
-                 "  BUG: %s\n",
-                 PlantedBugNames().c_str());
+    std::fprintf(
+        stderr,
+        "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] "
+        "[--profile churn|hot-keys|updates|linearizable|typed|collections|caches|swaps] [--plant BUG [--find N]] "
+        "[--require-coverage] [--reduce NAMES]\n"
+        "       henge-sim --seed N ... --shrink\n"
+        "  BUG: %s\n",
+        PlantedBugNames().c_str());
     return kExitUsage;
   }
   if (args.single) args.jobs = 1;

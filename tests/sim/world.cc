@@ -171,8 +171,7 @@ void World::AddNode(SimNodeOptions n) {
                                              [this, i = nodes_.size()] { nemesis_->RestartLater(i); }));
   nodes_.back()->ShowLines([this](const std::string& line) {
     result_.deaths += line.find(" MemberDead ") != std::string::npos ? 1 : 0;
-    result_.typed.folds += line.find(" SubtotalsFolded") != std::string::npos ? 1 : 0;
-    result_.typed.lone_tenures += line.find(" ServingAlone") != std::string::npos ? 1 : 0;
+    result_.typed.CountEvent(line);
     if (show_) show_(line);
   });
   if (options_.typed.upgrades) nodes_.back()->Install({kLevelFirst, kLevelOfTerms});

@@ -62,6 +62,7 @@ enum class Profile : uint8_t {
   kTyped,         // the same clusters and faults, with Redis commands on a typed bucket (I30 to I32)
   kCollections,   // the same, mostly on collections with pages (I33, I34)
   kCaches,        // the same on a cache that evicts (I35)
+  kSwaps,         // the same while buckets are converted and flushed, with long jobs, bitmaps and fields that expire
 };
 
 struct WorldOptions {

@@ -238,6 +238,11 @@ void UseTypes(SimRandom random, Profile profile, WorldOptions* o) {
   if (!o->typed.strict && !o->faults.wipe && o->topology.joins == 0 && random.OneIn(2)) o->typed.write_quorum = 1;
   if (random.OneIn(2)) o->typed.blackouts = static_cast<int>(1 + random.Below(3));
   o->typed.upgrades = !o->Moves() && random.OneIn(5);
+  if (profile != Profile::kSwaps) return;
+  o->typed.swaps = true;
+  o->typed.collections = random.OneIn(2);
+  o->typed.spread = random.OneIn(8);
+  o->typed.upgrades = false;
 }
 
 }  // namespace

@@ -215,6 +215,7 @@ struct ScanRequest {
   bool for_exchange = false;
   Era era = {};                      // as in ReadRequest
   std::vector<uint64_t> known = {};  // the RecordHash of the caller's records after `cursor`, ascending
+  BucketId only = {};                // not 0: a client's scan that needs no records of other buckets
 };
 // The most hashes that one request may name.
 inline constexpr size_t kScanKnownMax = size_t{1} << 16;

@@ -1,10 +1,12 @@
 """Seeded commands that Redis 7.0 lacks, and strings that lie in pieces. See random_commands.py."""
 
+import re
+
 LIBRARY = b"#!lua name=%s\nredis.register_function{function_name='%s', callback=function(k, a) %s end, flags={%s}}"
 WORDS = {
     "key": ["h", "g", "s", "z"],
     "hash": ["h", "h", "h", "g", "s"],
-    "fields": ["FIELDS 1 field", "FIELDS 2 field field", "fields 3 f1 f2 f3"],
+    "fields": ["FIELDS 1 field", "FIELDS 2 field field", "Fields 3 f1 f2 f3"],
     "entries": ["FIELDS 1 field number", "FIELDS 2 f1 number f2 number"],
     "number": [0, 1, 7, -3],
     "second": [4_000_000_000, 4_000_000_001, 5_000_000_000, 1],
@@ -34,3 +36,8 @@ FORMS = """
     ~INCR long; ~GETSET long value; ~FCALL function 1 s number; ~FCALL_RO function 1 s number; !PING
 """
 SPILL = [["DEL", "h"], ["HSET", "h", *(word for i in range(120, 0, -1) for word in (f"f{i}", i))]]
+
+
+def comparable(_, reply):
+    """Redis and Henge name the function in its error, and Valkey doesn't."""
+    return re.sub(rb"script: \w+, on", b"script: on", reply)

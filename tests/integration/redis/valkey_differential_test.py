@@ -25,7 +25,7 @@ class ValkeyTest(Comparing):
                     for number in range(ROUNDS):
                         if number % 10 == 5:
                             self.compare(pair, [*random_newer.SPILL, chance.words("FUNCTION LOAD REPLACE? library")])
-                        self.compare(pair, [chance.command() for _ in range(60)])
+                        self.compare(pair, [chance.command() for _ in range(60)], random_newer)
 
 
 if __name__ == "__main__":

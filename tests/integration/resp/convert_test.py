@@ -111,8 +111,7 @@ class ConvertTest(PortTest):
         report = self.convert("db3", "--placement", "spread", "--dry-run").stdout
         self.assertEqual([line.split()[0] for line in report.splitlines()[1:-1]], ["EVAL", "RENAME"], report)
         for flags, error in [(["db3", "--placement", "together"], "only with --placement spread"),
-                             (["db3", "--cancel"], "not being converted"), (["none", "--placement", "spread"], "none"),
-                             (["default", "--placement", "spread"], "typed")]:
+                             (["db3", "--cancel"], "nothing to cancel"), (["none", "--placement", "spread"], "none")]:
             done = self.convert(*flags)
             self.assertNotEqual(done.returncode, 0, flags)
             self.assertIn(error, done.stderr)

@@ -130,6 +130,38 @@ TEST_P(MergeScenario, T12WhatAResetHasSeenNeverReturns) {
   }
 }
 
+TEST_P(MergeScenario, AFieldThatOneSideHasRenewedOutlastsItsExpiryOnTheOther) {
+  Run(owners_[0], "HSET h renewed v persisted v rewritten v counted 5 left v" + Members());
+  Do(owners_[0], absl::StrSplit("HEXPIRE h 8 FIELDS 5 renewed persisted rewritten counted left", ' '));
+  Split();
+  for (const char* line :
+       {"HEXPIRE h 3600 FIELDS 1 renewed", "HPERSIST h FIELDS 2 persisted counted", "HSET h rewritten w"}) {
+    Run(going_on_, line);
+  }
+  Run(ending_, "HINCRBY h counted 1");
+  scene_.Run(seconds(8));
+  EXPECT_EQ(Run(ending_, "HLEN h"), absl::StrCat(members_));
+  Heal();
+  EXPECT_EQ(Run(ending_, "HLEN h"), absl::StrCat(members_ + 4));
+  EXPECT_EQ(Do(ending_, absl::StrSplit("HTTL h FIELDS 4 persisted rewritten counted left", ' ')),
+            "*4\r\n:-1\r\n:-1\r\n:-1\r\n:-2\r\n");
+}
+
+TEST_P(MergeScenario, ThePiecesOfAStringMergeEachByItself) {
+  const std::string far = absl::StrCat(members_ * 100'000);
+  Run(owners_[0], "SETBIT b 7 1");
+  Run(owners_[0], "SETBIT replaced " + far + " 1");
+  Split();
+  Run(ending_, "SETBIT b 6 1");
+  Run(ending_, "SETBIT replaced 99999 1");
+  scene_.Run(seconds(1));
+  Run(going_on_, "SETBIT b " + far + " 1");
+  Run(going_on_, "SET replaced short");
+  Heal();
+  EXPECT_EQ(Run(ending_, "BITCOUNT b"), "3");
+  EXPECT_EQ(Run(ending_, "GET replaced"), "short");
+}
+
 TEST_P(MergeScenario, T12AFlushNeedsNoSweepToResetItsCounters) {
   Run(owners_[0], "ZADD z" + Members());
   Run(owners_[0], "ZINCRBY z 5 m");

@@ -27,6 +27,17 @@ TEST(TypedSeedsTest, CorrectClustersAreClean) {
   EXPECT_GT(all.alone, 0U);
 }
 
+TEST(TypedSeedsTest, BucketsAreSwappedWhileClientsWork) {
+  TypedCounts all;
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    const RunResult result = RunWorld(WorldOptions::FromSeed(seed, Profile::kSwaps));
+    for (const Violation& v : result.violations) ADD_FAILURE() << seed << ": " << v.invariant << ": " << v.what;
+    all.Add(result.typed);
+  }
+  EXPECT_GT(all.swaps, 3U);
+  EXPECT_GT(all.long_jobs, 0U);
+}
+
 struct Planted {
   const char* name;
   PlantedBug bug;
@@ -44,7 +55,9 @@ TEST_P(TypedPlantedTest, IsFound) {
     return found.invariant == planted.invariant && found.what.find(planted.about) != std::string::npos;
   };
   for (uint64_t seed = planted.first_seed; seed < planted.first_seed + kSeedsMax; ++seed) {
-    WorldOptions options = WorldOptions::FromSeed(seed, *planted.about == 0 ? Profile::kTyped : Profile::kCollections);
+    Profile profile = *planted.about == 0 ? Profile::kTyped : Profile::kCollections;
+    if (planted.bug >= PlantedBug::kForgottenFieldTimes) profile = Profile::kSwaps;
+    WorldOptions options = WorldOptions::FromSeed(seed, profile);
     options.bug = planted.bug;
     if (std::ranges::none_of(RunWorld(options).violations, shows)) continue;
     std::cout << "found in seed " << seed << "\n";
@@ -74,6 +87,9 @@ constexpr Planted kPlanted[] = {
     {"HeadlessPages", PlantedBug::kHeadlessPages, "I33", 2, "lost"},
     {"ForgottenRemovals", PlantedBug::kForgottenRemovals, "I33", 81, "back"},
     {"ForgottenClears", PlantedBug::kForgottenClears, "I33", 9, "}cleared: back"},
+    {"ForgottenFieldTimes", PlantedBug::kForgottenFieldTimes, "I38", 1},
+    {"OverwrittenPieces", PlantedBug::kOverwrittenPieces, "I39", 1},
+    {"UncopiedChanges", PlantedBug::kUncopiedChanges, "I31", 1},
 };
 
 INSTANTIATE_TEST_SUITE_P(Rules, TypedPlantedTest, ::testing::ValuesIn(kPlanted),

@@ -91,6 +91,11 @@ void Monitor::OnHintMarkEnd(int node, const HintKey& key, bool marked, uint32_t 
   });
 }
 
+void Monitor::NoteBucket(int node, const RecordKey& key) {
+  BucketId& bucket = buckets_.try_emplace({node, key.key}, key.bucket).first->second;
+  if (std::exchange(bucket, key.bucket) != key.bucket) newest_.erase({node, key.key});
+}
+
 void Monitor::OnCommit(int node, const std::string& key, const Object& object) {
   NoteVersions(key, object);
   VersionVector& newest = newest_[{node, key}];
@@ -365,6 +370,7 @@ void MonitoredEngine::Commit(std::vector<CommitItem> items, Executor& loop, Comm
     absl::StatusOr<Object> object = Object::Decode(item.record.object);
     if (!object.ok()) continue;
     if (monitor_.IsRemoved(node_) && IsSlot(item.key.bucket, item.key.key)) continue;
+    monitor_.NoteBucket(node_, item.key);
     monitor_.OnCommit(node_, item.key.key, *object);
     written.emplace_back(item.key.key, object->vv());
     if (bug_ != EngineBug::kNone) Plant(&item);

@@ -29,6 +29,8 @@ namespace henge::sim {
 
 class Monitor {
  public:
+  // The key's next record is in this bucket. If the last one was in another, I6 doesn't compare the two.
+  void NoteBucket(int node, const RecordKey& key);
   // A record was handed to the node's commit worker.
   void OnCommit(int node, const std::string& key, const Object& object);
   // The node reports that record as durable.
@@ -116,6 +118,7 @@ class Monitor {
   std::map<std::string, Object> reaped_;
   std::set<NodeKey> reaped_at_;  // I6 no longer holds there
   std::map<NodeKey, VersionVector> newest_;
+  std::map<NodeKey, BucketId> buckets_;
   std::map<NodeKey, VersionVector> durable_;
   std::map<NodeKey, VersionVector> durable_ever_;  // including disks that were wiped since
   std::map<NodeKey, VersionVector> hinted_ever_;   // durable hints for all targets, including delivered ones
@@ -163,8 +166,9 @@ class MonitoredEngine : public StoreEngine {
   void Scan(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) override {
     engine_->Scan(partition, std::move(cursor), bytes_max, loop, std::move(done));
   }
-  void ScanKeys(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) override {
-    engine_->ScanKeys(partition, std::move(cursor), bytes_max, loop, std::move(done));
+  void ScanKeys(PartitionId partition, BucketId only, std::string cursor, size_t bytes_max, Executor& loop,
+                ScanDone done) override {
+    engine_->ScanKeys(partition, only, std::move(cursor), bytes_max, loop, std::move(done));
   }
   void Seek(PartitionId from, BucketId bucket, std::string prefix, Executor& loop, SeekDone done) override {
     engine_->Seek(from, bucket, std::move(prefix), loop, std::move(done));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/model/entries/entry_message.h"
+#include "core/model/swaps/swap_message.h"
 #include "core/model/terms/list_items.h"
 #include "core/model/types/batch_message.h"
 #include "core/model/types/head.h"
@@ -16,11 +17,20 @@ namespace {
 
 Object SpoiledHeads(PlantedBug bug, Object record) {
   if (bug == PlantedBug::kUnjoinedHeads) ObjectBuilder::Siblings(record).clear();
-  if (bug != PlantedBug::kForgottenRemovals && bug != PlantedBug::kForgottenClears) return record;
+  if (bug < PlantedBug::kForgottenRemovals || bug > PlantedBug::kOverwrittenPieces) return record;
   for (Sibling& sibling : ObjectBuilder::Siblings(record)) {
     Head head = *Head::Decode(sibling.value);
     if (bug == PlantedBug::kForgottenRemovals) head.seen.clear();
     if (bug == PlantedBug::kForgottenClears) head.cleared = 0;
+    for (auto& [name, cell] : head.fields) {
+      for (CellPart& part : cell.parts) {
+        if (bug == PlantedBug::kForgottenFieldTimes) part.expiry = {};
+        if (bug == PlantedBug::kOverwrittenPieces && part.kind == PartKind::kBits) {
+          part.kind = PartKind::kValue;
+          part.since = 0;
+        }
+      }
+    }
     sibling.value = head.Encode();
   }
   return record;
@@ -150,6 +160,20 @@ void PlantedTermsTransport::Spoil(const VoteRequest& vote, VoteReply* reply) con
   if (bug_ == PlantedBug::kAmnesiacVotes) reply->whole = true;
 }
 
+std::optional<PeerReply> PlantedTermsTransport::MakeUpSwapReply(MemberId to, const PeerRequest& request) {
+  if (const auto* merge = std::get_if<MergeRequest>(&request);
+      merge != nullptr && bug_ == PlantedBug::kUncopiedChanges) {
+    const bool is_of_copy = ring_()->state().FindSwap(ListedBucketOf(merge->key.bucket)) != nullptr;
+    if (is_of_copy && !copied_.emplace(to, merge->key).second) return MergeReply();
+  }
+  const auto* control = std::get_if<ControlRequest>(&request);
+  if (control == nullptr || control->kind != ControlKind::kSwaps || bug_ != PlantedBug::kUnpausedSwaps)
+    return std::nullopt;
+  const SwapStep step = SwapCall::Decode(control->body)->step;
+  if (step != SwapStep::kQuiet && step != SwapStep::kSwapped) return std::nullopt;
+  return ControlReply{SwapAnswer().Encode()};
+}
+
 void PlantedTermsTransport::CallEach(MemberId to, const ItemList& votes, MonotonicTime deadline, Callback done) {
   const auto list = std::make_shared<std::pair<Callback, size_t>>(std::move(done), votes.size());
   votes.ForEach([&](const ListItem& item) {
@@ -192,6 +216,9 @@ void PlantedTermsTransport::Call(MemberId to, PeerRequest request, MonotonicTime
       if (reply.ok()) Spoil(asked, &std::get<VoteReply>(*reply));
       done(std::move(reply));
     };
+  }
+  if (std::optional<PeerReply> made_up = MakeUpSwapReply(to, request); made_up.has_value()) {
+    return loop_.Post([done = std::move(done), reply = *std::move(made_up)]() mutable { done(std::move(reply)); });
   }
   const auto* control = std::get_if<ControlRequest>(&request);
   if (control != nullptr && control->kind == ControlKind::kSignals && bug_ == PlantedBug::kLostSignals) {

@@ -5,8 +5,10 @@
 
 #include <cstdint>
 #include <functional>
-
 #include <map>
+#include <optional>
+#include <set>
+
 #include "core/model/ring/ring.h"
 #include "core/runtime/executor.h"
 #include "core/runtime/transport.h"
@@ -33,6 +35,7 @@ class PlantedTermsTransport final : public Transport {
   void SpoilBatch(PartitionId partition, std::string* bytes) const;
   void RepeatEarlierBatch(MemberId to, const VoteRequest& vote, MonotonicTime deadline);
   void Spoil(const VoteRequest& vote, VoteReply* reply) const;
+  std::optional<PeerReply> MakeUpSwapReply(MemberId to, const PeerRequest& request);
 
   const PlantedBug bug_;
   const MemberId self_;
@@ -40,6 +43,7 @@ class PlantedTermsTransport final : public Transport {
   Executor& loop_;
   const std::function<RingPtr()> ring_;
   std::map<std::pair<MemberId, PartitionId>, std::string> earlier_;
+  std::set<std::pair<MemberId, RecordKey>> copied_;
 };
 
 // Changes a client's request as `bug` says, if it is one of the client port.

@@ -39,6 +39,11 @@ Profile ProfileFor(PlantedBug bug) {
     case kForgottenRemovals:
     case kForgottenClears:
       return Profile::kCollections;
+    case kForgottenFieldTimes:
+    case kOverwrittenPieces:
+    case kUncopiedChanges:
+    case kUnpausedSwaps:
+      return Profile::kSwaps;
     case kMinorityHits:
     case kLateBatches:
     case kLocalDeletes:

@@ -5,6 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "commands/work/work_budget.h"
 
 namespace henge::sim {
 namespace {
@@ -12,6 +13,7 @@ namespace {
 // An account is "CHANGES BALANCE", and begins at 0.
 constexpr char kTransferScript[] = R"(
   local accounts = redis.call('mget', KEYS[1], KEYS[2])
+  for _ = 1, ARGV[2] do end
   for i, sign in ipairs({-1, 1}) do
     local changes, balance = string.match(accounts[i] or '0 0', '(%S+) (%S+)')
     accounts[i] = string.format('%d %d', changes + 1, balance + sign * ARGV[1])
@@ -40,7 +42,7 @@ BankLedger::Account BankLedger::Observe(size_t account, const std::string& text,
   return shown;
 }
 
-TypedStep BankLedger::Transfer(SimRandom& random) {
+TypedStep BankLedger::Transfer(SimRandom& random, bool is_long) {
   const size_t from = random.Below(kAccounts);
   const std::array<size_t, 2> both = {from, (from + 1 + random.Below(kAccounts - 1)) % kAccounts};
   Changes least = known_;
@@ -49,7 +51,8 @@ TypedStep BankLedger::Transfer(SimRandom& random) {
     ++least[account];
   }
   const std::string amount = absl::StrCat(1 + random.Below(1000));
-  return {{.commands = {{"EVAL", kTransferScript, "2", KeyOf(both[0]), KeyOf(both[1]), amount}}},
+  return {{.commands = {{"EVAL", kTransferScript, "2", KeyOf(both[0]), KeyOf(both[1]), amount,
+                         absl::StrCat(is_long ? kShortStepsMax + 1000 : 0)}}},
           [this, both, least](const CommandEnd& end) {
             for (size_t i = 0; i < both.size(); ++i) {
               if (end.kind == CommandEnd::Kind::kRefused) --possible_[both[i]];

@@ -22,7 +22,8 @@ class BankLedger {
   BankLedger(std::string tag, std::function<bool()> is_promised, Violations* violations)
       : tag_(std::move(tag)), is_promised_(std::move(is_promised)), violations_(violations) {}
 
-  TypedStep Transfer(SimRandom& random);
+  // With `is_long` it idles between its read and its writes, until it is a long job.
+  TypedStep Transfer(SimRandom& random, bool is_long = false);
   TypedStep Audit();
 
  private:

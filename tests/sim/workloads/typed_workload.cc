@@ -34,6 +34,9 @@ TypedWorkload::TypedWorkload(TypedOptions options, uint64_t seed, TopologyPlace 
       violations_(violations),
       bank_(
           TagOfLedger(0), [this] { return options_.strict || counts_->lone_tenures == 0; }, violations),
+      fields_(TagOfLedger(0), violations),
+      bits_(TagOfLedger(0), violations),
+      flushes_(violations),
       blackouts_left_(options.blackouts) {
   tracer_.ShowLines(world_.show);
   for (int i = 0; i < options.ledgers; ++i) ledgers_.emplace_back(TagOfLedger(i), violations);
@@ -48,6 +51,9 @@ TypedWorkload::TypedWorkload(TypedOptions options, uint64_t seed, TopologyPlace 
 
 void TypedWorkload::Start(Duration duration) {
   const auto create = [options = options_](const ClusterState& state) {
+    if (options.swaps && state.FindBucket(FlushLedger::kBucket) == nullptr) {
+      return CreateTypedBucket(state, FlushLedger::kBucket, BucketPlacement::kSpread, {});
+    }
     const BucketPlacement placement = options.spread ? BucketPlacement::kSpread : BucketPlacement::kTogether;
     if (options.cache_bytes > 0) return CreateCache(state, kTypedBucket, placement, {.bytes_max = kCacheBoundMin});
     return CreateTypedBucket(
@@ -67,7 +73,52 @@ void TypedWorkload::Start(Duration duration) {
   std::vector<PartitionId> partitions;
   partitions.reserve(options_.ledgers);
   for (int ledger = 0; ledger < options_.ledgers; ++ledger) partitions.push_back(PartitionOfLedger(ledger));
+  if (options_.swaps) {
+    for (int ledger = 0; ledger < options_.ledgers; ++ledger) partitions.push_back(PartitionOf(TagOfLedger(ledger)));
+    ConvertLater();
+    CountSwapsLater();
+  }
   alone_.Start(std::move(partitions), until_ + options_.timeout);
+}
+
+bool TypedWorkload::IsSpread() const { return !world_.Newest()->state().FindBucket(kTypedBucket)->home.has_value(); }
+
+void TypedWorkload::OrderConversion(ConversionOrder::Action action) {
+  SimNode& node = *world_.nodes[random_.Below(world_.nodes.size())];
+  if (node.running())
+    node.node().OrderConversion({action, kTypedBucket}, [](const absl::StatusOr<ConversionReport>&) {});
+}
+
+void TypedWorkload::ConvertLater() {
+  world_.scheduler.After(random_.Between(Duration{0}, seconds(2)), [this] {
+    if (world_.scheduler.now() >= until_ || IsSpread()) return;
+    OrderConversion(ConversionOrder::Action::kBegin);
+    if (random_.OneIn(4)) {
+      world_.scheduler.After(random_.Exponential(milliseconds(20)),
+                             [this] { OrderConversion(ConversionOrder::Action::kCancel); });
+    }
+    ConvertLater();
+  });
+}
+
+void TypedWorkload::CountSwapsLater() {
+  const RingPtr ring = world_.Newest();
+  for (const Bucket& bucket : ring->state().buckets) {
+    BucketId& known = bucket_ids_.try_emplace(bucket.name, bucket.id).first->second;
+    counts_->swaps += std::exchange(known, bucket.id) != bucket.id ? 1 : 0;
+  }
+  if (world_.scheduler.now() < until_) world_.scheduler.After(milliseconds(100), [this] { CountSwapsLater(); });
+}
+
+TypedStep TypedWorkload::UseNewerKeys(User& user) {
+  const bool reads = &user == &users_.front() || user.random.OneIn(4);
+  const uint64_t dice = user.random.Below(10);
+  if (dice < 4) return reads ? fields_.Read(/*at_rest=*/false) : fields_.Change(user.random);
+  if (dice < 7) return reads ? bits_.Read(/*at_rest=*/false) : bits_.Set(user.random);
+  if (reads || long_jobs_left_ == 0 || !user.random.OneIn(8))
+    return reads ? flushes_.Read() : flushes_.Change(user.random);
+  --long_jobs_left_;
+  return bank_.Transfer(user.random, /*is_long=*/true);
 }
 
 void TypedWorkload::UpgradeLater(Duration within) {
@@ -175,10 +226,11 @@ TypedStep TypedWorkload::NextStep(User& user) {
     // While a member is silent, the flush of a spread cache takes thousands of terms.
     return !options_.spread && user.random.OneIn(30) ? cache.Flush() : cache.Change(user.random);
   }
-  if (options_.collections && !user.random.OneIn(8)) {
+  if (options_.collections && !user.random.OneIn(options_.swaps ? 2 : 8)) {
     CollectionLedger& collection = collections_[user.random.Below(collections_.size())];
     return dice == 0 ? collection.Read(/*at_rest=*/false) : collection.Change(user.random);
   }
+  if (options_.swaps && user.random.OneIn(2)) return UseNewerKeys(user);
   // Release 0.3 may leave half of a transfer.
   const auto keeps_entries = [](const std::unique_ptr<SimNode>& node) {
     return node->running() && node->node().ring()->state().level >= kLevelOfWholeBatches;
@@ -217,12 +269,14 @@ TypedStep TypedWorkload::ReadOwnKey(User& user) {
 }
 
 void TypedWorkload::Run(TypedStep step, SimNode& node, std::function<void(const CommandEnd&)> next) {
-  step.request.bucket = kTypedBucket;
+  // The options and the AloneCheck are about the first bucket.
+  const bool is_of_first = step.request.bucket.empty();
+  if (is_of_first) step.request.bucket = kTypedBucket;
   step.request.budget = options_.timeout;
   const std::string what =
       absl::StrCat(node.name(), " ", absl::StrJoin(step.request.commands.back(), " ")).substr(0, kLoggedBytes);
   tracer_.Event(Severity::kDebug, "CommandSent", {{"command", what}});
-  auto ended = [this, what, sent = world_.scheduler.now(), judge = std::move(step.ended),
+  auto ended = [this, what, is_of_first, sent = world_.scheduler.now(), judge = std::move(step.ended),
                 next = std::move(next)](const CommandEnd& end) {
     const bool answered = end.kind == CommandEnd::Kind::kAnswered;
     uint64_t& failures = end.kind == CommandEnd::Kind::kRefused ? counts_->refused : counts_->unknown;
@@ -234,12 +288,13 @@ void TypedWorkload::Run(TypedStep step, SimNode& node, std::function<void(const 
         : answered    ? "CommandAlone"
                       : "CommandFailed",
         {{"command", what}, {"reply", absl::StrCat(first.integer, " ", first.text.substr(0, 2 * kLoggedBytes))}});
-    if (answered && (first.kind == RespValue::Kind::kError || (options_.strict && caches_.empty() && !end.exclusive))) {
+    const bool is_alone = answered && !end.exclusive && caches_.empty() && is_of_first;
+    if ((answered && first.kind == RespValue::Kind::kError) || (options_.strict && is_alone)) {
       violations_->push_back({"I31", absl::StrCat(what, " got an error, or no majority: ", first.text)});
     } else {
       judge(end);
     }
-    if (answered && !end.exclusive && caches_.empty() && !alone_.Allows(sent)) {
+    if (is_alone && !alone_.Allows(sent)) {
       violations_->push_back({"I37", absl::StrCat(what, " was served alone, although each owner reached a majority")});
     }
     next(end);
@@ -265,7 +320,7 @@ void TypedWorkload::RunAtRest(const TypedStep& step) {
   const RingPtr ring = world_.Newest();
   const std::vector<Member>& members = ring->state().members;
   CommandRequest request = step.request;
-  request.bucket = kTypedBucket;
+  if (request.bucket.empty()) request.bucket = kTypedBucket;
   request.budget = seconds(5);
   CommandEnd end;
   for (int attempt = 0; attempt < 3; ++attempt) {
@@ -278,6 +333,11 @@ void TypedWorkload::RunAtRest(const TypedStep& step) {
 
 void TypedWorkload::Finish() {
   if (until_ == SimTime{}) return;
+  for (int waited = 0; options_.swaps && !IsSpread(); ++waited) {
+    if (waited == 120) return violations_->push_back({"I17", "the conversion doesn't end"});
+    OrderConversion(ConversionOrder::Action::kBegin);
+    world_.scheduler.RunFor(seconds(1));
+  }
   for (int waited = 0; !AreOwnersEqual(); ++waited) {
     if (waited == 120) return violations_->push_back({"I17", "the owners of typed keys stay different"});
     world_.scheduler.RunFor(seconds(1));
@@ -291,6 +351,10 @@ void TypedWorkload::Finish() {
     if (!user.key.empty()) RunAtRest(ReadOwnKey(user));
   }
   for (CollectionLedger& collection : collections_) RunAtRest(collection.Read(/*at_rest=*/true));
+  if (options_.swaps) {
+    for (const TypedStep& read : {fields_.Read(/*at_rest=*/true), bits_.Read(/*at_rest=*/true), flushes_.Read()})
+      RunAtRest(read);
+  }
   if (options_.collections && violations_->empty()) DeleteCollections();
 }
 

@@ -1,19 +1,24 @@
 // The clients of a typed bucket in one run. They share ledgers, and each has a key of its own, which it sets,
-// increments, deletes and lets expire (I30 to I37).
+// increments, deletes and lets expire (I30 to I40).
 //
 // Owned by the world; acts in events of the scheduler.
 #pragma once
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 
+#include "coordinator/swaps/swap_driver.h"
 #include "tests/sim/seams/sim_tracer.h"
 #include "tests/sim/workloads/alone_check.h"
 #include "tests/sim/workloads/bank_ledger.h"
+#include "tests/sim/workloads/bit_ledger.h"
 #include "tests/sim/workloads/cache_ledger.h"
 #include "tests/sim/workloads/collection_ledger.h"
+#include "tests/sim/workloads/field_ledger.h"
+#include "tests/sim/workloads/flush_ledger.h"
 #include "tests/sim/workloads/topology_place.h"
 #include "tests/sim/workloads/typed_ledger.h"
 
@@ -24,6 +29,9 @@ struct TypedOptions {
   int ledgers = 1;
   bool collections = false;  // most commands go to three CollectionLedgers
   size_t cache_bytes = 0;    // not 0: the bucket is a cache of about this size, and all commands go to CacheLedgers
+  // Half of the commands go to a hash with expiries, a bitmap, long jobs and a bucket that is flushed. The bucket is
+  // converted meanwhile, unless it is spread.
+  bool swaps = false;
   bool spread = false;
   bool strict = false;
   uint32_t write_quorum = 0;
@@ -36,12 +44,19 @@ struct TypedOptions {
 
 struct TypedCounts {
   uint64_t exclusive = 0, alone = 0, refused = 0, unknown = 0, folds = 0, hits = 0;
-  uint64_t lone_tenures = 0;  // the world counts them
+  uint64_t lone_tenures = 0, long_jobs = 0;  // the world counts them
+  uint64_t swaps = 0;                        // of both buckets, while clients work
 
+  void CountEvent(const std::string& line) {
+    folds += line.find(" SubtotalsFolded") != std::string::npos ? 1 : 0;
+    lone_tenures += line.find(" ServingAlone") != std::string::npos ? 1 : 0;
+    long_jobs += line.find(" LongJobBegun") != std::string::npos ? 1 : 0;
+  }
   void Add(const TypedCounts& other) {
     exclusive += other.exclusive, alone += other.alone, refused += other.refused, unknown += other.unknown;
     folds += other.folds, hits += other.hits;
-    lone_tenures += other.lone_tenures;
+    lone_tenures += other.lone_tenures, long_jobs += other.long_jobs;
+    swaps += other.swaps;
   }
 };
 
@@ -72,6 +87,11 @@ class TypedWorkload {
   void Run(TypedStep step, SimNode& node, std::function<void(const CommandEnd&)> next);
   void RunAtRest(const TypedStep& step);
   TypedStep UseBank(User& user);
+  TypedStep UseNewerKeys(User& user);
+  void OrderConversion(ConversionOrder::Action action);
+  void ConvertLater();
+  bool IsSpread() const;
+  void CountSwapsLater();
   void BeginBlackout();
   // `late` comes back after the others; it may be none.
   void CrashAll(MemberId late);
@@ -93,10 +113,15 @@ class TypedWorkload {
   std::deque<CollectionLedger> collections_;
   std::deque<CacheLedger> caches_;
   BankLedger bank_;
+  FieldLedger fields_;
+  BitLedger bits_;
+  FlushLedger flushes_;
+  std::map<std::string, BucketId> bucket_ids_;
   AloneCheck alone_{world_};
   std::deque<User> users_;
   bool bank_is_open_ = !options_.upgrades;
   int blackouts_left_ = 0;
+  int long_jobs_left_ = 2;  // each costs a tenth of a second
   int64_t names_ = 0;
   SimTime until_{};
 };

@@ -110,6 +110,13 @@ class MemoryKeyspace final : public Keyspace {
     value.members.Erase(*old);
     if (value.members.empty()) value = {};
   }
+  void SetFieldExpiry(std::string_view key, std::string_view name, int64_t expires_at_ms) override {
+    MemberIndex& members = Change(key, KeyType::kHash).members;
+    Cell cell;
+    members.Find(name)->Unpack(&cell);
+    cell.parts.back().expiry = {stamp_, expires_at_ms};
+    members.Put(*elements_.emplace_back(Element::Make(KeyType::kHash, name, cell, 0)));
+  }
   Origin OriginOfNextWrite(std::string_view /*key*/) override { return {NextStamp(), writer, alone}; }
 
   void Publish(ChannelMessage message) override { messages.push_back(message.channel + " " + message.payload); }

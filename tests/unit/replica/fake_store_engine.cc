@@ -79,12 +79,16 @@ void FakeStoreEngine::Scan(PartitionId partition, std::string cursor, size_t byt
   loop.Post([page = std::move(page), done = std::move(done)]() mutable { done(std::move(page)); });
 }
 
-void FakeStoreEngine::ScanKeys(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop,
-                               ScanDone done) {
-  Scan(partition, std::move(cursor), bytes_max, loop, [done = std::move(done)](absl::StatusOr<Page> page) mutable {
-    if (page.ok()) std::erase_if(page->items, [](const auto& item) { return IsPageBucket(item.first.bucket); });
-    done(std::move(page));
-  });
+void FakeStoreEngine::ScanKeys(PartitionId partition, BucketId only, std::string cursor, size_t bytes_max,
+                               Executor& loop, ScanDone done) {
+  Scan(partition, std::move(cursor), bytes_max, loop,
+       [only, done = std::move(done)](absl::StatusOr<Page> page) mutable {
+         const auto is_other = [only](const auto& item) {
+           return only == BucketId() ? IsPageBucket(item.first.bucket) : item.first.bucket != only;
+         };
+         if (page.ok()) std::erase_if(page->items, is_other);
+         done(std::move(page));
+       });
 }
 
 std::vector<BucketKeys> FakeStoreEngine::CountKeys(int64_t /*now_ms*/) const {
