@@ -43,6 +43,8 @@ int OpenScriptGlobals(lua_State* lua) {
     push(lua);
     SetLibrary(lua, globals, name);
   }
+  lua_getfield(lua, globals, "redis");
+  lua_setfield(lua, globals, "server");  // as in Valkey
 
   // The metatable of strings would lead to the string library itself.
   lua_pushliteral(lua, "");

@@ -54,9 +54,13 @@ absl::StatusOr<NewLibraries> ReadNewLibraries(std::vector<std::string> texts) {
   return libraries;
 }
 
-absl::Status AddNewLibraries(const NewLibraries& added, bool replaces, Libraries* libraries) {
+// A client of Redis Cluster sends each change to all nodes, so at the cluster port it may find its own change made.
+bool MayRepeat(const DispatchCall& call) { return call.slots() != nullptr; }
+
+absl::Status AddNewLibraries(const NewLibraries& added, bool replaces, bool may_repeat, Libraries* libraries) {
   for (const std::shared_ptr<const StoredLibrary>& one : added) {
-    if (libraries->erase(one->library.name) > 0 && !replaces) {
+    const auto old = libraries->extract(one->library.name);
+    if (!old.empty() && !replaces && !(may_repeat && old.mapped()->text == one->text)) {
       return absl::AlreadyExistsError(absl::StrCat("ERR Library '", one->library.name, "' already exists"));
     }
   }
@@ -86,7 +90,7 @@ Task<std::string> LoadLibrary(DispatchCall* call, const CommandWords* words) {
   if (!added.ok()) co_return ReplyOfRefusal(added.status());
   std::string reply;
   ReplyWriter(call->protocol(), &reply).Bulk(added->front()->library.name);
-  LibrariesChange change = std::bind_front(&AddNewLibraries, *added, /*replaces=*/words->size() > 3);
+  LibrariesChange change = std::bind_front(&AddNewLibraries, *added, /*replaces=*/words->size() > 3, MayRepeat(*call));
   co_return co_await ChangeLibraries(call, std::move(change), std::move(reply));
 }
 
@@ -102,7 +106,7 @@ Task<std::string> RestoreLibraries(DispatchCall* call, const CommandWords* words
   if (!added.ok()) co_return ReplyOfRefusal(added.status());
   LibrariesChange change = [&](Libraries* libraries) {
     if (policy == "flush") libraries->clear();
-    return AddNewLibraries(*added, policy == "replace", libraries);
+    return AddNewLibraries(*added, policy == "replace", MayRepeat(*call), libraries);
   };
   co_return co_await ChangeLibraries(call, std::move(change), "+OK\r\n");
 }
@@ -113,9 +117,10 @@ Task<std::string> DeleteLibraries(DispatchCall* call, const CommandWords* words)
   if (all && words->size() == 3 && !IsWord(words->back(), "sync") && !IsWord(words->back(), "async")) {
     co_return ErrorReply("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
   }
-  LibrariesChange change = [all, words](Libraries* libraries) {
+  LibrariesChange change = [all, words, may_repeat = MayRepeat(*call)](Libraries* libraries) {
     if (all) libraries->clear();
-    return all || libraries->erase(words->back()) > 0 ? absl::OkStatus() : absl::NotFoundError("ERR Library not found");
+    if (all || libraries->erase(words->back()) > 0 || may_repeat) return absl::OkStatus();
+    return absl::NotFoundError("ERR Library not found");
   };
   co_return co_await ChangeLibraries(call, std::move(change), "+OK\r\n");
 }

@@ -27,7 +27,7 @@ constexpr std::pair<std::string_view, std::string_view> kInertSettings[] = {
     {"list-compress-depth", "0"},         {"set-max-intset-entries", "512"},   {"zset-max-listpack-entries", "128"},
     {"zset-max-listpack-value", "64"},    {"zset-max-ziplist-entries", "128"}, {"zset-max-ziplist-value", "64"},
     {"lua-time-limit", "5000"},           {"busy-reply-threshold", "5000"},    {"stream-node-max-entries", "100"},
-    {"stream-node-max-bytes", "4096"},
+    {"stream-node-max-bytes", "4096"},    {"set-max-listpack-entries", "128"}, {"set-max-listpack-value", "64"},
 };
 
 using RedisSettings = std::map<std::string_view, std::string>;

@@ -1,5 +1,6 @@
 """The Redis port has the TLS, tokens, roles and audit log of the gRPC port."""
 
+import contextlib
 import hashlib
 import json
 import signal
@@ -8,7 +9,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from wire import HENGE, PortTest
+from wire import HENGE, Client, PortTest
 
 NOAUTH = "-NOAUTH Authentication required."
 ROLES = {"ops": '"*" = "admin"', "writer": 'redis-0 = "write"', "reader": 'redis-0 = "read"', "guest": '"*" = "read"'}
@@ -49,7 +50,14 @@ class EncryptedTest(PortTest):
 class CertificateTest(EncryptedTest):
     @classmethod
     def setUpClass(cls):
-        cls.start_encrypted()
+        cls.start_encrypted("--resp-cluster-listen", "127.0.0.1:0")
+
+    def test_the_announced_cluster_port_has_the_same_certificate(self):
+        [[_, _, (host, port, *_)]] = self.encrypted(self.writer)("CLUSTER", "SLOTS")
+        context = ssl.create_default_context(cafile=self.writer["--tls-ca"])
+        context.load_cert_chain(self.writer["--tls-cert"], self.writer["--tls-key"])
+        self.assertEqual((host, port), ("127.0.0.1", self.nodes.port(0, "resp_cluster")))
+        self.assertEqual(self.enterContext(contextlib.closing(Client(port, context)))("PING"), "+PONG")
 
     def test_only_tls_13_with_a_trusted_certificate_is_served(self):
         client, value = self.encrypted(self.writer), "v" * (1 << 20)

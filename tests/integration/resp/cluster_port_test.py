@@ -54,6 +54,12 @@ class ClusterPortTest(SlotsTest):
             self.assertEqual({master[1] for _, _, master in client("CLUSTER", "SLOTS")}, ports)
         self.assertNotIn("resp_cluster_listen", self.doctor())
 
+    def test_each_node_takes_the_same_change_of_functions(self):
+        library, masters = "#!lua name=one\nredis.register_function('f', function() return 1 end)", self.masters()
+        self.assertEqual([client("FUNCTION", "LOAD", library) for client, _ in masters], ["one"] * 3)
+        self.assertIn("already exists", masters[0][0]("FUNCTION", "LOAD", library + " "))
+        self.assertEqual([client("FUNCTION", "DELETE", "one") for client, _ in masters], ["+OK"] * 3)
+
     def test_the_nodes_together_show_each_key_once(self):
         for database in DATABASES:
             with self.subTest(database=database):

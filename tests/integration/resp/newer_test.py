@@ -7,7 +7,7 @@ from wire import PortTest
 
 FAR_MS = 4102444800000
 LIBRARY = """#!lua name=cart
-redis.register_function('add', function(keys, args) return redis.call('hincrby', keys[1], args[1], 1) end)
+server.register_function('add', function(keys, args) return server.call('hincrby', keys[1], args[1], 1) end)
 redis.register_function{function_name='size', flags={'no-writes'},
                         callback=function(keys) return redis.call('hlen', keys[1]) end}
 """

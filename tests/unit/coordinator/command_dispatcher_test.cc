@@ -55,6 +55,8 @@ class CommandDispatcherTest : public ::testing::Test, public CommandCluster {
   void CountKeys(BucketId, KeyCensus::Done) override { ADD_FAILURE() << "a count"; }
   void AskCaches(CacheQuestion, CacheCensus::Done done) override { done({}); }
   void CreateDatabase(int, absl::AnyInvocable<void(absl::Status)>) override { ADD_FAILURE() << "a new database"; }
+  void CreateFunctionBucket(absl::AnyInvocable<void(absl::Status)>) override { ADD_FAILURE() << "functions"; }
+  void SwapForEmpty(BucketId, absl::AnyInvocable<void(absl::StatusOr<bool>)>) override { ADD_FAILURE() << "a swap"; }
 
   void Begin(CommandRequest request) {
     reply_ = {};
