@@ -155,6 +155,12 @@ Task<void> JobWave::Advance(RoutedJob* routed, ClientRequest envelope, std::opti
     if (!reply.status.ok()) reply = co_await HoldJob(&call_, envelope, &job, sent, std::move(reply));
     if (SplitForFullDisk(reply, &job, &held_back)) continue;
     absl::StatusOr<JobResult> result = ResultOfJob(job, &reply);
+    // A node that knows of a swap refuses the job before a sequencer sees it.
+    const bool did_nothing = !routed->writes || reply.outcome == MutationOutcome::kNotApplied;
+    if (absl::IsNotFound(result.status()) && did_nothing &&
+        HasGivenWay(core->ring->state(), job.databases[0].bucket, bucket_.name)) {
+      result = JobResult{.need = JobResult::Need::kSuccessor};
+    }
     if (!result.ok()) {
       FailJob(call_, result.status(), routed->writes && reply.outcome != MutationOutcome::kNotApplied, routed);
       break;

@@ -73,6 +73,8 @@ Task<absl::Status> TypedSequencer::RunLong(Job* job) {
   runs_long_job_ = false;
   core_.env.executor.Post(
       [waiting = std::exchange(awaiting_long_turn_, {})]() mutable { TellAll(&waiting, absl::OkStatus()); });
+  const bool was_undone = job->stage != Stage::kNew && !job->HasRun();
+  if (status.ok() && was_undone) status = co_await AwaitNextRun(job);
   co_return status;
 }
 

@@ -240,7 +240,7 @@ TEST_F(PeerSocketsTest, ABadFrameEndsItsSocketAlone) {
       {SocketGreeting(0) + header(no_hello.size()) + no_hello, "must say who it is"},
       {SocketGreeting(0) + header(kHelloBytesMax + 1), "the limit is 4096"},
       {Opening() + header(3) + "\xff\xff\xff", "cannot parse"},
-      {Opening() + header(kPeerFrameBytesMax + 1), "the limit is 67108864"},
+      {Opening() + header(kSocketFrameBytesMax + 1), "the limit is 268435456"},
   };
   for (const auto& [bytes, why] : cases) {
     const uint64_t refused = callee_->server().figures().calls;

@@ -61,6 +61,8 @@ void AnswerScriptFlush(RespSession& session, CommandWords& words) {
 
 void AnswerFunction(RespSession& session, CommandWords& words) {
   CommandRequest request{.database = session.state().database};
+  // Functions lie in no slot. The share only tells that the client takes this node for one of several.
+  if (session.at_cluster_port()) request.slots = std::make_shared<SlotShare>();
   request.commands.push_back(std::move(words));
   session.AwaitReply(std::move(request), PassReplyOn);
 }

@@ -73,9 +73,9 @@ class BadInputTest(PortTest):
     def test_too_large_a_command_fails_alone_or_with_its_transaction(self):
         client = self.connect()
         client.lines("MULTI", "DEL kept")
-        self.assertRegex(client("SET", "kept", "x" * 17 * MIB), "^-ERR a command has at most 16 MiB")
+        self.assertRegex(client("SET", "kept", "x" * 129 * MIB), "^-ERR a command has at most 128 MiB")
         self.assertRegex(client("EXEC"), "^-EXECABORT")
-        self.assertRegex(client("SET", "kept", "x" * 2 * MIB), "^-ERR")
+        self.assertRegex(client("SET", "kept", "x" * 9 * MIB), "^-ERR")
         self.assertRegex(client("PUBLISH", "c", "x" * 9 * MIB), "^-ERR .* 8 MiB")
 
     def test_a_client_may_write_a_whole_pipeline_before_it_reads(self):

@@ -100,7 +100,7 @@ class CollectionsTest(unittest.TestCase):
                                             ("import --skip 1", parts, "without those before", []),
                                             ("import", parts[:3], "part 4 doesn't follow", ["a", "b", "c"]),
                                             ("import", parts[:1] + parts[2:], "part 2 doesn't follow", ["a"]),
-                                            ("import", parts_of_list("z", "x" * 1_100_000, "c"), "incomplete", ["z"])):
+                                            ("import", parts_of_list("z", "x" * 8_400_000, "c"), "incomplete", ["z"])):
             with self.subTest(reason):
                 self.assertIn(reason, self.expect(line, records, written=0, failed=1))
                 self.assertEqual(self.redis("lrange k 0 -1"), held)

@@ -113,7 +113,7 @@ class TypedTest(unittest.TestCase):
         done = self.nodes.henge("-b", "changed", "-o", "json", "import", "--if-absent", text=lines_of(RECORDS))
         self.assertEqual(json.loads(done)["kept"], 4)
         self.nodes.henge("-b", "changed", "import", text=lines_of(RECORDS))
-        too_large = {"key": "user", "type": "hash", "fields": [[str(i), "x" * 1_000_000] for i in range(5)]}
+        too_large = {"key": "user", "type": "hash", "fields": [["f", "x" * 8_400_000]]}
         unfit = lines_of([{**RECORDS[3], "expires_at_ms": 1_000_000_000_000}, too_large])
         done = json.loads(self.nodes.attempt("-b", "changed", "-o", "json", "import", text=unfit).stdout)
         self.assertEqual((done["expired"], done["failed"]), (1, 1))

@@ -156,7 +156,7 @@ TEST_F(CollectionScenario, T15APageThatIsStillOnItsWayIsNotGivenUp) {
 
 TEST_F(CollectionScenario, ACommandThatIsUndoneLeavesNothing) {
   Run(first_, "SADD k" + Many("m", 200));
-  const std::string too_long(kValueBytesMax + 1, 'x');
+  const std::string too_long(kTypedValueBytesMax + 1, 'x');
   EXPECT_THAT(Run(first_, "SADD k" + Many("new", 200) + " " + too_long), HasSubstr("the limit is"));
   EXPECT_THAT(Run(first_, "EVAL redis.call('del','k');redis.call('rpush','k',1,ARGV[1]) 1 k " + too_long),
               HasSubstr("the limit is"));

@@ -45,7 +45,7 @@ TEST_F(DispatcherScenario, ABadCommandFailsAlone) {
                                          HasSubstr("empty"), ":2\r\n", ":1\r\n"));
   EXPECT_THAT(Call(1, {.commands = {{"INCR", "n"}, {"GET"}}, .transaction = true}).replies,
               ElementsAre(StartsWith("-ERR")));
-  EXPECT_THAT(Do(1, {"SET", "n", std::string(kJobBytesMax, 'x')}), HasSubstr("the limit is"));
+  EXPECT_THAT(Do(1, {"SET", "n", std::string(kJobBytesMax, 'x')}), HasSubstr("(8 MiB)"));
   EXPECT_EQ(Do(1, {"INCR", "n"}), ":3\r\n");
   EXPECT_THAT(Do(1, {"GET", "n"}, kRedisDatabases), HasSubstr("out of range"));
   EXPECT_TRUE(absl::IsInvalidArgument(Call(1, {.bucket = "default", .commands = {{"GET", "n"}}}).status));

@@ -222,8 +222,8 @@ TEST_F(TypedScenario, AScriptBeyondALimitChangesNothing) {
   const RespValue before = Run(1, {"HGETALL", "{k}h"}).value;
   const std::string begin =
       "redis.call('hdel', KEYS[1], 'a') redis.call('del', KEYS[1]) redis.call('hset', KEYS[1], 'c', 3) ";
-  const std::string grows = "for i = 1, 17 do redis.call('hset', KEYS[1], i, string.rep('x', 1000000)) end";
-  EXPECT_THAT(Run(1, {"EVAL", begin + grows, "1", "{k}h"}).value.text, HasSubstr("at most 16 MiB"));
+  const std::string grows = "for i = 6, 9 do redis.call('hset', KEYS[1], i, string.rep('x', i * 2^20)) end";
+  EXPECT_THAT(Run(1, {"EVAL", begin + grows, "1", "{k}h"}).value.text, HasSubstr("the limit is"));
   EXPECT_THAT(Run(1, {"EVAL", begin + "redis.pcall('get', 'far')", "1", "{k}h"}).value.text, HasSubstr("CROSSSLOT"));
   EXPECT_EQ(Run(1, {"HGETALL", "{k}h"}).value, before);
 }

@@ -50,7 +50,7 @@ TEST_F(TypedBucketsTest, OrdersThatCannotWorkSayWhy) {
   EXPECT_THAT(Order({.name = "b", .conflict = "lww", .kind = "typed"}), HasSubstr("leave out the conflict policy"));
   EXPECT_THAT(Order({.name = "b", .placement = "together"}), HasSubstr("only a typed bucket"));
   EXPECT_THAT(Order({.name = "b", .kind = "typed", .placement = "near"}), HasSubstr("together or spread"));
-  EXPECT_THAT(Order({.action = kSet, .name = "a", .placement = "spread"}), HasSubstr("never changes"));
+  EXPECT_THAT(Order({.action = kSet, .name = "a", .placement = "spread"}), HasSubstr("henge bucket convert"));
   state_.level = kLevelOfLeases;
   EXPECT_THAT(Order({.name = "b", .kind = "typed"}), HasSubstr("needs cluster version 0.3"));
 }

@@ -63,7 +63,7 @@ TEST_F(AcceptedOptionsTest, EachSubcommandHasItsOwnHelp) {
   EXPECT_THAT(help, Not(HasSubstr("--survivor")));
   EXPECT_THAT(Run({"cluster", "--help"}).out, AllOf(HasSubstr("  commit "), Not(HasSubstr("--force"))));
   EXPECT_THAT(Run({"cluster", "comit"}).err, HasSubstr("no command 'cluster comit'; did you mean commit?"));
-  EXPECT_THAT(Run({"bucket"}).err, HasSubstr("one of these commands: create, list, show, set, drop"));
+  EXPECT_THAT(Run({"bucket"}).err, HasSubstr("one of these commands: create, list, show, set, convert, drop"));
 }
 
 TEST_F(AcceptedOptionsTest, OptionsMayComeBeforeTheSubcommandAndNamesMayBeThoseOfCommands) {

@@ -98,7 +98,7 @@ TEST(RequestParserTest, AStrangerMaySendLittle) {
 }
 
 TEST(RequestParserTest, ATooLargeCommandIsSkippedWithoutBeingKept) {
-  const Parsed parsed = Parse(Encode({{"set", "k", std::string(kJobBytesMax, '\n'), "nx"}, {"ping"}}), 1 << 16);
+  const Parsed parsed = Parse(Encode({{"set", "k", std::string(kLongJobBytesMax, '\n'), "nx"}, {"ping"}}), 1 << 16);
   EXPECT_EQ(parsed.commands, (Commands{{}, {"ping"}}));
   EXPECT_LT(parsed.held_max, 100U);
 }
