@@ -59,6 +59,7 @@ void ReadRound::StartOver(Era seen) {
   for (const Attempt& attempt : std::exchange(book_, {})) book_.Add(attempt.member, attempt.target);
   tally_ = ReadTally(plan_.needed, static_cast<int>(book_.size()));
   versions_.clear();
+  own_leaf_.reset();
   peers_asked_ = false;
   hurried_ = false;
   CancelTimer();
@@ -95,7 +96,9 @@ void ReadRound::ReadLocally() {
 
 void ReadRound::OnTurnEnd() {
   if (peers_asked_ || core_->stopped()) return;
-  if (plan_.bound == nullptr || plan_.bound->MayAskEarly()) return AskPeers();
+  // With the leaf of the local record, equal peers read nothing (P47). A slow disk is hedged as any replica is.
+  const bool awaits_leaf = !plan_.as_fallback && core_->ring->state().level >= kLevelOfTables;
+  if (!awaits_leaf && (plan_.bound == nullptr || plan_.bound->MayAskEarly())) return AskPeers();
   if (!timer_.has_value()) SetTimer(shared_from_this(), NextWake());
 }
 
@@ -160,6 +163,7 @@ void ReadRound::Send(size_t index) {
   if (owner && book_[0].state == State::kAnswered && !versions_[book_[0].answer].bytes.empty()) {
     request.known_digest = ObjectDigest(versions_[book_[0].answer].bytes);
   }
+  if (owner && book_[0].state == State::kAnswered) request.known_leaf = own_leaf_;
   core_->env.transport.Call(book_[index].member, std::move(request), deadline_,
                             [round = shared_from_this(), index, pass = pass_](absl::StatusOr<PeerReply> reply) {
                               if (pass == round->pass_) round->OnPeer(index, std::move(reply));
@@ -230,6 +234,7 @@ void ReadRound::OnLocal(absl::StatusOr<ReadReply> reply) {
     return;
   }
   if (EndsForMemory(reply)) return;
+  if (reply.ok()) own_leaf_ = reply->leaf;
   Record(0, std::move(reply));
   // The record of an owner is there, so that the peers can be told its digest.
   if (tally_.verdict() == Verdict::kPending) AskPeers();

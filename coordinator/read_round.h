@@ -72,7 +72,7 @@ class ReadRound : public RequestRound, public std::enable_shared_from_this<ReadR
   // The operation needs the result no longer. A large one stays for late answers only if the limit of repairs has room.
   void Leave();
 
-  // Called at the end of the turn: a read whose local record is only on the disk now asks its peers.
+  // Called at the end of the turn: a read whose local record is only on the disk may now ask its peers.
   void OnTurnEnd();
 
  private:
@@ -126,6 +126,7 @@ class ReadRound : public RequestRound, public std::enable_shared_from_this<ReadR
   Era known_;                                 // the newest round that this node knew, or that an answer has shown
   int pass_ = 0;                              // how often the read has started over
   MemberId awaited_;                          // by a replica whose answer this strict read didn't count
+  std::optional<uint64_t> own_leaf_;          // that includes the local answer
   bool peers_asked_ = false;
   bool fallbacks_loaded_;
   bool repairing_ = false;

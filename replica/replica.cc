@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/model/reaping/record_traits.h"
+#include "core/model/ring/slot.h"
 #include "replica/merge_marks.h"
 #include "replica/replica_impl.h"
 
@@ -55,21 +56,26 @@ void Replica::Impl::ReadStored(RecordKey key, ReadFn done) {
   // The era of the call, because the record is at least as new.
   const Era era = EraOf(key.partition);
   const MemberId awaits = AwaitedIn(key.partition);
-  store_.Read(std::move(key),
-              [era, awaits, done = std::move(done)](absl::StatusOr<std::optional<StoredRecord>> record) mutable {
-                if (!record.ok()) {
-                  done(std::move(record).status());
-                  return;
-                }
-                ReadReply reply{.era = era, .awaits = awaits};
-                if (record->has_value()) {
-                  reply.found = true;
-                  reply.object = std::move((*record)->object);
-                  reply.mark = (*record)->mark;
-                  reply.written_at_ms = static_cast<uint64_t>(std::max<int64_t>((*record)->written_at_ms, 0));
-                }
-                done(std::move(reply));
-              });
+  // The leaf tells of the record that is read only if it is the same before and after.
+  std::optional<uint64_t> leaf;
+  const LeafId id{key.partition, SegmentOf(key.bucket, key.key)};
+  if (ring_->state().level >= kLevelOfTables) leaf = store_.DurableLeaf(key);
+  store_.Read(std::move(key), [this, era, awaits, id, leaf,
+                               done = std::move(done)](absl::StatusOr<std::optional<StoredRecord>> record) mutable {
+    if (!record.ok()) {
+      done(std::move(record).status());
+      return;
+    }
+    ReadReply reply{.era = era, .awaits = awaits};
+    if (leaf.has_value() && store_.IsLeafSettled(id, *leaf)) reply.leaf = leaf;
+    if (record->has_value()) {
+      reply.found = true;
+      reply.object = std::move((*record)->object);
+      reply.mark = (*record)->mark;
+      reply.written_at_ms = static_cast<uint64_t>(std::max<int64_t>((*record)->written_at_ms, 0));
+    }
+    done(std::move(reply));
+  });
 }
 
 void Replica::Impl::Merge(MergeRequest request, MergeFn done, bool given_up, ReadBudget::Ticket room) {

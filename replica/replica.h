@@ -30,6 +30,8 @@ struct ReplicaFigures : FigureSet {
       this, "henge_conflicts_total", "Writes and merges that met a concurrent version.", {"resolution", "siblings"}};
   Counter conflicts_decided{this, "henge_conflicts_total", "", {"resolution", "lww"}};
   Counter reads{this, "henge_replica_reads_total", "Reads of this node's replicas."};
+  Counter reads_by_leaf{this, "henge_replica_reads_by_leaf_total",
+                        "Reads of peers that an equal Merkle leaf has answered (P47)."};
   Counter dot_collisions{this, "henge_dot_collisions_total", "Different versions under one dot: an alarm."};
   Counter undecodable{this, "henge_records_undecodable_total", "Records of peers that were refused as broken (P35)."};
   Counter lifetimes_closed{this, "henge_lifetimes_closed_total", "Lifetimes that ended early, after an amnesia (P7)."};
@@ -38,6 +40,18 @@ struct ReplicaFigures : FigureSet {
   Counter fenced{this, "henge_replica_requests_fenced_total", "Requests of peers refused by the fence (P33)."};
   Counter refused_stale{this, "henge_merges_refused_stale_total", "Merges of records from before a reaping (P22)."};
   Counter refused_recovering{this, "henge_reads_refused_recovering_total", "Reads of recovering partitions (P15)."};
+};
+
+// Records that a peer has sent for a copy of their partitions, on their way into one table (P45).
+struct CopyTable {
+  struct Page {
+    PartitionId partition;
+    Era era;
+  };
+  std::vector<Page> pages;
+  std::vector<TableRecord> records;
+  std::vector<ReapPlaces::Place> to_reap;
+  size_t bytes = 0;
 };
 
 class Replica : public LocalReplica {
@@ -74,10 +88,23 @@ class Replica : public LocalReplica {
   void EraseListed(std::vector<ListedRecord> records, uint64_t root, ReapedFn done);
   // Deletes a whole leaf that can't be read (StoreEngine::DropLeaf).
   void DropLeaf(LeafId leaf, uint64_t hash, ReapedFn done);
+  // As ReplicaStore::DropPartition.
+  void DropPartition(WholePartition whole, std::vector<RecordKey> announced, ReapedFn done);
+  bool MayDrop(PartitionId partition) const;
   // Removes the entries that the version vector doesn't need any more (P40).
   void FoldVector(RecordKey key, uint64_t hash, ReapedFn done);
   // Removes all versions that this process did not mint itself (P24).
   void KeepOwnPart(RecordKey key, ReapedFn done);
+
+  // ---- For copies of whole partitions. A table takes only records for which a merge would do no more than to store
+  // them.
+  void AddToTable(CopyTable::Page page, std::vector<ScannedRecord> records, CopyTable* table);
+  // `done` gets the records that still have to be merged, which are all of them if the table has failed. Not inside
+  // this call.
+  using TableFn = absl::AnyInvocable<void(std::vector<TableRecord>)>;
+  void Ingest(CopyTable table, TableFn done);
+  // `stray` runs if a table has brought records of a partition that has moved away meanwhile.
+  void OnStrayRecords(std::function<void()> stray);
 
   absl::Status AdmitWrite(bool tombstone) const override;
   void Mint(MintCommand command, MintedFn minted, DurableFn durable) override;

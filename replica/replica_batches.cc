@@ -34,8 +34,9 @@ const Overwrite* OverwriteAt(const BatchReplica::Merges& merges, size_t index) {
 }  // namespace
 
 void Replica::Impl::OnWrite(ReplicaStore::WriteCallback written) {
-  store_.OnWrite([this, written = std::move(written)](const RecordKey& key, const Object& object) mutable {
-    if (!writes_own_batch_) written(key, object);
+  written_ = std::move(written);
+  store_.OnWrite([this](const RecordKey& key, const Object& object) {
+    if (!writes_own_batch_) written_(key, object);
   });
 }
 

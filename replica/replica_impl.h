@@ -59,6 +59,15 @@ class Replica::Impl final : public BatchReplica {
   void Erase(RecordKey key, uint64_t hash, Sync sync, ReapedFn done);
   void EraseListed(std::vector<ListedRecord> records, uint64_t root, ReapedFn done);
   void DropLeaf(LeafId leaf, uint64_t hash, ReapedFn done);
+  void DropPartition(WholePartition whole, std::vector<RecordKey> announced, ReapedFn done);
+  bool MayDrop(PartitionId partition) const {
+    return engine_.level() >= kLevelOfTables && !store_.IsDamaged(partition);
+  }
+  void AddToTable(CopyTable::Page page, std::vector<ScannedRecord> records, CopyTable* table);
+  void Ingest(CopyTable table, TableFn done);
+  void OnStrayRecords(std::function<void()> stray) { stray_ = std::move(stray); }
+  // The answer to a peer whose segment has the same records, without a read (P47).
+  std::optional<ReadReply> AnswerByLeaf(const ReadRequest& request);
   void FoldVector(RecordKey key, uint64_t hash, ReapedFn done);
   void KeepOwnPart(RecordKey key, ReapedFn done);
   // UNAVAILABLE if a peer's `era` shows that this node's disk is an old copy (P24).
@@ -131,6 +140,8 @@ class Replica::Impl final : public BatchReplica {
     return erased_[partition.value()] || (reaping_ != nullptr && reaping_->eras.WasReaped(partition));
   }
   void Rewrite(RecordKey key, Object object, std::optional<Mark> mark, ReapedFn done);
+  bool FitsTable(const RecordKey& key, const Object& object) const;
+  void AfterTable(const CopyTable& table);
   void CountCollision();
   void CountStampAhead(uint64_t stamp);
 
@@ -148,6 +159,8 @@ class Replica::Impl final : public BatchReplica {
   ReapBooks* reaping_ = nullptr;
   std::function<void(PartitionId)> behind_;
   HeardFn heard_;
+  std::function<void()> stray_;
+  ReplicaStore::WriteCallback written_;
   std::bitset<kPartitionCount> erased_;  // the partitions in which this process has erased records
   bool writes_own_batch_ = false;
   ReplicaFigures figures_;

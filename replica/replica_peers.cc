@@ -82,6 +82,16 @@ void Replica::Impl::Scan(ScanRequest request, PeerReplyFn reply) {
   }
 }
 
+std::optional<ReadReply> Replica::Impl::AnswerByLeaf(const ReadRequest& request) {
+  const PartitionId partition = request.key.partition;
+  if (!request.known_leaf.has_value() || store_.DurableLeaf(request.key) != request.known_leaf) return std::nullopt;
+  const bool recovers = recovery_ != nullptr && recovery_->IsRecovering(partition);
+  if (recovers || IsInDoubt(partition) || !engine_.health().ok()) return std::nullopt;
+  ++figures_.reads_by_leaf;
+  const bool found = request.known_digest.has_value();
+  return ReadReply{.found = found, .same = found, .era = EraOf(partition), .awaits = AwaitedIn(partition)};
+}
+
 bool Replica::Impl::IsKnown(const std::vector<uint64_t>& known, const RecordKey& key,
                             const StoredRecord& record) const {
   if (known.empty()) return false;
@@ -132,6 +142,8 @@ void Replica::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadl
     impl_->Merge(std::move(*merge), AnswerPeer<MergeReply>(std::move(reply)), given_up);
   } else {
     auto& read = std::get<ReadRequest>(request);
+    if (std::optional<ReadReply> same = impl_->AnswerByLeaf(read); same.has_value())
+      return reply(PeerReply(*std::move(same)));
     auto answer = AnswerRead(read.known_digest, std::move(reply));
     if (read.for_exchange) {
       ReadStored(std::move(read.key), std::move(answer));

@@ -47,6 +47,8 @@ inline constexpr ReleaseLevel kLevelOfSharedScripts{4};
 inline constexpr ReleaseLevel kLevelOfLargeKeys{4};
 // From this level on, a bucket may give way to a successor with another id.
 inline constexpr ReleaseLevel kLevelOfSwaps{4};
+// From this level on, stores take copies as tables and drop whole partitions, and a Merkle leaf may answer a read.
+inline constexpr ReleaseLevel kLevelOfTables{4};
 
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();

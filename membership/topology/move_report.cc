@@ -131,7 +131,9 @@ uint32_t CountCopiesLeft(const ClusterState& state, const MoveReports& reports) 
   return left;
 }
 
-bool TellsOfCopies(const MoveReport& report) { return report.copied > 0 || report.takes_nothing; }
+bool TellsOfCopies(const MoveReport& report) {
+  return report.copied > 0 || report.takes_nothing || !report.space.together.empty();
+}
 
 }  // namespace
 
@@ -171,6 +173,10 @@ std::string MoveReport::Encode() const {
     out.Varint(copied);
     out.Byte(takes_nothing ? 1 : 0);
   }
+  for (const auto& [partition, of_partition] : space.together) {
+    out.Varint(partition.value());
+    out.Varint(of_partition);
+  }
   return bytes;
 }
 
@@ -192,6 +198,12 @@ absl::StatusOr<MoveReport> MoveReport::Decode(std::string_view bytes) {
   if (of_copies) report.copied = static_cast<uint32_t>(in.VarintUpTo(kPartitionCount));
   const uint8_t takes_nothing = of_copies ? in.Byte() : 0;
   report.takes_nothing = takes_nothing != 0;
+  std::map<PartitionId, uint64_t>& together = report.space.together;
+  while (in.ok() && in.remaining() > 0) {
+    const PartitionId partition(static_cast<uint16_t>(in.VarintUpTo(kPartitionCount - 1)));
+    if (!together.empty() && partition <= together.rbegin()->first) in.Fail();
+    together[partition] = in.Varint();
+  }
   const bool canonical = keeps <= 1 && full <= 1 && takes_nothing <= 1 && of_copies == TellsOfCopies(report);
   if (in.AtEnd() && canonical) return report;
   return absl::InvalidArgumentError("a report about moves that is truncated or corrupt");

@@ -138,8 +138,10 @@ uint32_t CountMovesOf(MemberId member, const ClusterState& state, const Assignme
   return moves;
 }
 
-// The partition of a together bucket may be far above the average. Only the data of its owners bound its size.
+// The partition of a together bucket may be far above the average. Before kLevelOfTables only the data of its owners
+// bound its size.
 void WarnOfLargePartitions(const ClusterState& state, const Spaces& spaces, TopologyPlan* plan) {
+  if (state.level >= kLevelOfTables) return;
   std::set<PartitionId> seen;
   for (const Bucket& bucket : state.buckets) {
     if (!bucket.home.has_value() || !seen.insert(*bucket.home).second) continue;
@@ -221,29 +223,42 @@ uint64_t CopyBytes(const ClusterState& state, const Spaces& spaces) {
     if (owned == 0) continue;
     Sum& sum = space.rebuilds ? partial : whole;
     sum.copies += static_cast<uint64_t>(owned);
-    sum.bytes += space.data_bytes;
+    uint64_t bytes = space.data_bytes;
+    for (const auto& [partition, of_partition] : space.together) bytes -= std::min(bytes, of_partition);
+    sum.bytes += bytes;
   }
   const Sum& known = whole.copies > 0 ? whole : partial;
   return known.copies == 0 ? 0 : known.bytes / known.copies;
 }
 
 void AddSpace(const ClusterState& state, const Spaces& spaces, TopologyPlan* plan) {
-  plan->copy_bytes = CopyBytes(state, spaces);
+  const uint64_t usual_bytes = CopyBytes(state, spaces);
+  std::map<PartitionId, uint64_t> together;
+  for (const auto& [member, space] : spaces) {
+    for (const auto& [partition, bytes] : space.together) together[partition] = std::max(together[partition], bytes);
+  }
+  uint64_t together_bytes = 0;  // that move
   WarnOfLargePartitions(state, spaces, plan);
   for (TopologyPlan::OfMember& row : plan->members) {
     const auto space = spaces.find(row.id);
     if (space == spaces.end()) row.holds_up = CountMovesOf(row.id, state, plan->owners);
-    if (space == spaces.end() || row.gains == 0) continue;
-    uint64_t needed = row.gains * plan->copy_bytes;
-    if (space->second.rebuilds) {
-      const uint64_t before = row.owned_before * plan->copy_bytes;
-      needed += before - std::min(before, space->second.data_bytes);
+    uint64_t gained_bytes = 0;
+    uint64_t before = row.owned_before * usual_bytes;
+    for (const auto& [partition, bytes] : together) {
+      const bool has = IsListed(state.owners[partition.value()], row.id);
+      before += has ? bytes : 0;
+      gained_bytes += !has && IsListed(plan->owners[partition.value()], row.id) ? bytes : 0;
     }
+    together_bytes += gained_bytes;
+    if (space == spaces.end() || row.gains == 0) continue;
+    uint64_t needed = row.gains * usual_bytes + gained_bytes;
+    if (space->second.rebuilds) needed += before - std::min(before, space->second.data_bytes);
     if (needed <= space->second.room_bytes) continue;
     plan->broken_rules.push_back(absl::StrCat(state.NameOf(row.id), " would get about ", needed >> 20,
                                               " MiB and has room for ", space->second.room_bytes >> 20,
                                               " MiB: free space on its disk, or lower its weight"));
   }
+  plan->copy_bytes = usual_bytes + together_bytes / std::max<uint32_t>(plan->copies, 1);
 }
 
 }  // namespace henge

@@ -21,6 +21,8 @@ struct MemberSpace {
   uint64_t data_bytes = 0;
   uint64_t room_bytes = 0;  // that copies from other members may still take (P37)
   bool rebuilds = false;    // it has lost data, and still gets partitions that it owns from the other owners (P15)
+  // The sizes of its partitions with together buckets, which may be far above the average. From kLevelOfTables on.
+  std::map<PartitionId, uint64_t> together = {};
 
   bool operator==(const MemberSpace&) const = default;
 };
@@ -67,8 +69,8 @@ absl::StatusOr<TopologyPlan> PlanMissingCopies(const ClusterState& state, const 
 // How many zones the members of `list` lie in. A member without a zone is one of its own.
 size_t ZonesOf(const ClusterState& state, std::span<const MemberId> list);
 
-// The average size of one copy of a partition. An estimate: only the sizes of whole members are known. Those that
-// rebuild their data don't count, unless all that have any do.
+// The average size of one copy of a partition, without those whose sizes are told. An estimate: only the sizes of whole
+// members are known. Those that rebuild their data don't count, unless all that have any do.
 uint64_t CopyBytes(const ClusterState& state, const Spaces& spaces);
 // Adds the sizes to `plan`, and what the silent members would hold up. A rule is broken if a member has no room for all
 // that it gains, and for what it still has to rebuild. Copies that it gives away free no space in time: they go only

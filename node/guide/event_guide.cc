@@ -292,6 +292,9 @@ constexpr EventRow kEventRows[] = {
      "Nothing if you replaced the disk. Otherwise check `data_dir` and the mounts."},
     {"StrangerRefused", Severity::kWarning, "A node that is no member any more has called, and was refused.",
      "End that process."},
+    {"TableNotIngested", Severity::kWarning,
+     "A table of copied records could not be written or was damaged. Its records are merged one by one instead.",
+     "If it repeats, check the disk and its free space."},
     {"TreesNotComparable", Severity::kWarning, "A member requested anti-entropy with a different cluster state.",
      "If it stays: `henge status` shows the versions of the state."},
 

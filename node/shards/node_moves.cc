@@ -9,8 +9,11 @@ MoveReport Node::ReportOnMoves() {
   MoveReport report{.settled = *std::min_element(settled_.begin(), settled_.end())};
   for (PartitionId partition : recovery_note_->unsure()) report.partial.set(partition.value());
   const RingPtr now = ring();
+  // The table of a move that has turned back may still be on its way. This is asked before the roots.
+  const bool ingests = environment_.engine.IsIngesting();
   for (const auto& [partition, move] : now->state().moves) {
-    const bool left = !now->Holds(partition, self()) && environment_.engine.ReadRoot(partition) != 0;
+    const bool may_come = ingests && IsListed(move.others, self());
+    const bool left = !now->Holds(partition, self()) && (may_come || environment_.engine.ReadRoot(partition) != 0);
     report.left.set(partition.value(), left);
   }
   const Member* member = now->state().FindMember(self());
@@ -24,6 +27,13 @@ MoveReport Node::ReportOnMoves() {
   report.copied = CountCopied(*now);
   if (recovery_note_->size() > 0) AskForCopied();
   report.takes_nothing = disk == DiskClass::kFull;
+  if (now->state().level < kLevelOfTables) return report;
+  for (const Bucket& bucket : now->state().buckets) {
+    if (!bucket.home.has_value() || !now->IsOwner(*bucket.home, self()) || report.space.together.contains(*bucket.home))
+      continue;
+    if (const uint64_t bytes = environment_.engine.EstimateBytes(*bucket.home); bytes > 0)
+      report.space.together[*bucket.home] = bytes;
+  }
   return report;
 }
 

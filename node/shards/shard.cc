@@ -172,6 +172,7 @@ void Shard::StartAntiEntropy() {
   anti_entropy_->Start();
   scrub_->Start();
   former_->Start();
+  replica_->OnStrayRecords([this] { former_->Start(); });
   dropped_->Start();
   sequencer_->StartSettling(shard_, shards_);
 }

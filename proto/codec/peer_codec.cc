@@ -95,6 +95,8 @@ void ToProto(ReadRequest request, v1::PeerCall* out) {
   KeyToProto(std::move(request.key), request.epoch, request.era, call->mutable_key());
   call->clear_known_digest();
   if (request.known_digest.has_value()) call->set_known_digest(*request.known_digest);
+  call->clear_known_leaf();
+  if (request.known_leaf.has_value()) call->set_known_leaf(*request.known_leaf);
   call->set_from_hints(request.from_hints);
   call->set_for_exchange(request.for_exchange);
 }
@@ -185,6 +187,7 @@ absl::StatusOr<PeerRequest> FromProto(v1::ReadCall* in) {
   request.era = Era(in->key().era());
   HENGE_ASSIGN_OR_RETURN(request.key, KeyFromProto(in->mutable_key()));
   if (in->has_known_digest()) request.known_digest = in->known_digest();
+  if (in->has_known_leaf()) request.known_leaf = in->known_leaf();
   request.from_hints = in->from_hints();
   request.for_exchange = in->for_exchange();
   return request;

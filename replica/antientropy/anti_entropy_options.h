@@ -29,6 +29,9 @@ struct AntiEntropyOptions {
   // The least size (copy_window.h), divided among the shards. The few pages of the smallest window must arrive in time,
   // also on a slow link.
   size_t copy_page_bytes = size_t{64} << 10;
+  // A partition that is recovering is copied into tables of this size (P45). Fewer bytes than the least are merged.
+  size_t table_bytes = size_t{16} << 20;
+  size_t table_bytes_min = size_t{256} << 10;
   Duration copy_time_max = std::chrono::seconds(5);  // for one page, including the peer's pauses for its clients
   // After this time a round leaves the remaining repairs to its peer's next turn.
   Duration repair_time_max = std::chrono::minutes(1);

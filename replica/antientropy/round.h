@@ -89,8 +89,22 @@ class Round : public std::enable_shared_from_this<Round> {
   Task<CopyEnd> CopyPage(Copy* copy, size_t bytes_max);
   // Lists this node's records in the next page. False if they can't be read.
   Task<bool> ListKnown(Copy* copy, size_t bytes_max);
-  Task<CopyEnd> MergePage(ScanReply page);
+  // `is_paid`: the budget has been charged for it.
+  Task<CopyEnd> MergePage(ScanReply page, bool is_paid = false);
   Task<void> CopyNext();
+  // Notes how a copy has ended. True if the segments still have to be compared.
+  bool EndCopy(PartitionId partition, CopyEnd end, bool had_nothing);
+
+  // Adds the page to the next table. A full table is handed over once the one before has ended.
+  Task<CopyEnd> StagePage(PartitionId partition, ScanReply page);
+  Task<void> AwaitTable();
+  void BeginTable();
+  static Task<void> IngestTable(std::shared_ptr<Round> round, CopyTable table);
+  static Task<void> MergeLeft(std::shared_ptr<Round> round, PartitionId partition, ScanReply page,
+                              Completion<bool> done);
+  // Hands over the last table, and ends the copies that have waited for tables.
+  Task<void> EndTables();
+  Task<void> RunLanes();
 
   void OrderRepairs();
   Task<void> RepairAll();
@@ -141,6 +155,14 @@ class Round : public std::enable_shared_from_this<Round> {
   std::deque<PartitionId> to_copy_;
   CopyWindow window_{std::max<size_t>(1, core_->options.copy_page_bytes / core_->place.shards),
                      static_cast<size_t>(core_->options.copy_lanes), core_->options.copy_time_max};
+  struct StagedCopy {
+    CopyEnd end = CopyEnd::kWhole;  // the worst so far
+    bool had_nothing = false;
+  };
+  std::map<PartitionId, StagedCopy> staged_;  // the copies that go by tables
+  CopyTable table_;
+  bool ingests_ = false;
+  std::vector<Completion<bool>> awaiting_table_;
   MonotonicTime repair_until_;
   bool look_again_ = false;
   bool all_noted_ = true;

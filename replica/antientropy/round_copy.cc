@@ -1,9 +1,11 @@
 // The copy of partitions of which this node may lack much. A page of records costs one call and one sync, where the
 // repair of a segment costs several for each record.
 #include <algorithm>
+#include <iterator>
 #include <span>
 #include <utility>
 
+#include "core/runtime/timer_await.h"
 #include "replica/antientropy/round.h"
 
 namespace henge {
@@ -21,6 +23,9 @@ constexpr size_t kKnownForEach = 64;
 constexpr size_t kMergesAtOnce = 128;
 // A smaller record takes hardly less of the loop's time.
 constexpr size_t kCopyPriceBytesMin = 256;
+
+constexpr Duration kTableRoomPause = std::chrono::milliseconds(50);
+constexpr size_t kCopiesComparedAtOnce = 8;
 
 size_t BytesOfCopies(std::span<const ScannedRecord> records) {
   size_t bytes = 0;
@@ -86,20 +91,33 @@ Task<void> Round::CopyNext() {
   to_copy_.pop_front();
   const bool had_nothing = core_->engine.ReadTree(partition) == PartitionTree();
   CopyEnd end = CopyEnd::kLater;
-  if (core_->env.clock.Now() < repair_until_) end = co_await CopyPartition(partition);
+  const bool in_time = core_->env.clock.Now() < repair_until_;
+  if (in_time && core_->recovery.IsRecovering(partition) &&
+      core_->engine.table_room() != StoreEngine::TableRoom::kNever) {
+    staged_[partition].had_nothing = had_nothing;
+  }
+  if (in_time) end = co_await CopyPartition(partition);
+  if (const auto staged = staged_.find(partition); staged != staged_.end()) {
+    staged->second.end = std::max(staged->second.end, end);
+    co_return;
+  }
+  if (!EndCopy(partition, end, had_nothing)) co_return;
+  // The repair of segments sends what only this node has. It also replaces what can't be read here.
+  const absl::Status compared = co_await CompareLeaves(BranchesOf(partition));
+  if (!compared.ok()) open_.insert(partition);
+}
+
+bool Round::EndCopy(PartitionId partition, CopyEnd end, bool had_nothing) {
   if (end == CopyEnd::kLater) {
     open_.insert(partition);
     look_again_ = true;
-    co_return;
+    return false;
   }
   if (end == CopyEnd::kWhole) {
     ++core_->figures.copied;
     NoteCopied(partition);
   }
-  if (end == CopyEnd::kWhole && had_nothing) co_return;
-  // The repair of segments sends what only this node has. It also replaces what can't be read here.
-  const absl::Status compared = co_await CompareLeaves(BranchesOf(partition));
-  if (!compared.ok()) open_.insert(partition);
+  return end != CopyEnd::kWhole || !had_nothing;
 }
 
 struct Round::Copy {
@@ -149,6 +167,7 @@ Task<Round::CopyEnd> Round::CopyPage(Copy* copy, size_t bytes_max) {
   copy->done = page->done;
   copy->cursor = page->cursor;
   copy->brought += page->items.size();
+  if (staged_.contains(partition)) co_return co_await StagePage(partition, std::move(*page));
   co_return co_await MergePage(std::move(*page));
 }
 
@@ -172,11 +191,11 @@ Task<bool> Round::ListKnown(Copy* copy, size_t bytes_max) {
 }
 
 // No merge waits for the one before it, so that they share batches and syncs.
-Task<Round::CopyEnd> Round::MergePage(ScanReply page) {
+Task<Round::CopyEnd> Round::MergePage(ScanReply page, bool is_paid) {
   auto merging = std::make_shared<Merging>();
   for (size_t i = 0; i < page.items.size(); ++i) {
     ScannedRecord& item = page.items[i];
-    if (i % kMergesAtOnce == 0) {
+    if (i % kMergesAtOnce == 0 && !is_paid) {
       const size_t count = std::min(kMergesAtOnce, page.items.size() - i);
       const size_t bytes = BytesOfCopies({&item, count});
       co_await Pay(item.key.partition, bytes, count * kCopyPriceBytesMin);
@@ -198,6 +217,91 @@ Task<Round::CopyEnd> Round::MergePage(ScanReply page) {
   core_->figures.repaired_here += merging->merged;
   if (merging->refused) co_return CopyEnd::kLater;
   co_return merging->whole ? CopyEnd::kWhole : CopyEnd::kPartly;
+}
+
+Task<Round::CopyEnd> Round::StagePage(PartitionId partition, ScanReply page) {
+  co_await Pay(partition, BytesOfCopies(page.items), page.items.size() * kCopyPriceBytesMin);
+  while (table_.bytes >= core_->options.table_bytes) {
+    if (ingests_) {
+      co_await AwaitTable();
+    } else {
+      BeginTable();
+    }
+  }
+  core_->replica.AddToTable({partition, page.era}, std::move(page.items), &table_);
+  co_return staged_[partition].end;
+}
+
+Task<void> Round::AwaitTable() {
+  if (!ingests_) co_return;
+  const Completion<bool> ended = awaiting_table_.emplace_back();
+  co_await ended;
+}
+
+void Round::BeginTable() {
+  ingests_ = true;
+  CopyTable table = std::exchange(table_, {});
+  const std::vector<CopyTable::Page> pages = table.pages;
+  if (core_->scope.Spawn(IngestTable(shared_from_this(), std::move(table)))) return;
+  ingests_ = false;
+  for (const CopyTable::Page& page : pages) staged_[page.partition].end = CopyEnd::kLater;
+}
+
+Task<void> Round::IngestTable(std::shared_ptr<Round> round, CopyTable table) {
+  EntropyCore& core = *round->core_;
+  const size_t count = table.records.size();
+  std::vector<TableRecord> left;
+  if (table.bytes < core.options.table_bytes_min) {
+    left = std::move(table.records);
+  } else {
+    const MonotonicTime until = core.env.clock.Now() + core.options.repair_time_max;
+    while (core.engine.table_room() == StoreEngine::TableRoom::kLater && core.env.clock.Now() < until) {
+      co_await SleepUntil(core.env.executor, core.env.clock.Now() + kTableRoomPause);
+    }
+    Completion<std::vector<TableRecord>> ingested;
+    core.replica.Ingest(std::move(table),
+                        [ingested](std::vector<TableRecord> rest) mutable { ingested.Set(std::move(rest)); });
+    left = co_await ingested;
+  }
+  core.figures.repaired_here += count - left.size();
+  // They share their syncs.
+  std::map<std::pair<PartitionId, Era>, ScanReply> pages;
+  for (TableRecord& record : left) {
+    pages[{record.key.partition, record.era}].items.push_back({std::move(record.key), std::move(record.object)});
+  }
+  std::vector<Completion<bool>> merges;
+  for (auto& [place, page] : pages) {
+    page.era = place.second;
+    if (!core.scope.Spawn(MergeLeft(round, place.first, std::move(page), merges.emplace_back()))) co_return;
+  }
+  for (const Completion<bool>& merged : merges) co_await merged;
+  round->ingests_ = false;
+  for (Completion<bool>& waiting : std::exchange(round->awaiting_table_, {})) waiting.Set(true);
+}
+
+Task<void> Round::MergeLeft(std::shared_ptr<Round> round, PartitionId partition, ScanReply page,
+                            Completion<bool> done) {
+  const CopyEnd end = co_await round->MergePage(std::move(page), /*is_paid=*/true);
+  if (const auto staged = round->staged_.find(partition); staged != round->staged_.end())
+    staged->second.end = std::max(staged->second.end, end);
+  done.Set(true);
+}
+
+Task<void> Round::EndTables() {
+  co_await AwaitTable();
+  if (!table_.pages.empty()) BeginTable();
+  co_await AwaitTable();
+  std::vector<PartitionId> to_compare;
+  for (const auto& [partition, copy] : std::exchange(staged_, {})) {
+    if (EndCopy(partition, copy.end, copy.had_nothing)) to_compare.push_back(partition);
+  }
+  for (size_t first = 0; first < to_compare.size(); first += kCopiesComparedAtOnce) {
+    const auto some = std::span(to_compare).subspan(first, std::min(kCopiesComparedAtOnce, to_compare.size() - first));
+    std::vector<uint32_t> branches;
+    for (const PartitionId partition : some) std::ranges::copy(BranchesOf(partition), std::back_inserter(branches));
+    const absl::Status compared = co_await CompareLeaves(std::move(branches));
+    if (!compared.ok()) open_.insert(some.begin(), some.end());
+  }
 }
 
 }  // namespace henge

@@ -59,6 +59,15 @@ Task<void> Round::RepairAll() {
   OrderRepairs();
   core_->pace.Begin(core_->env.clock.Now());
   repair_until_ = core_->env.clock.Now() + core_->options.repair_time_max;
+  co_await RunLanes();
+  if (staged_.empty()) co_return;
+  co_await EndTables();
+  // The tables may have taken all the time, and the partitions' last differences are few.
+  repair_until_ = core_->env.clock.Now() + core_->options.repair_time_max;
+  co_await RunLanes();
+}
+
+Task<void> Round::RunLanes() {
   const size_t copies = std::min(to_copy_.size(), static_cast<size_t>(core_->options.copy_lanes));
   const size_t repairs = std::min(to_repair_.size(), static_cast<size_t>(core_->options.lanes));
   std::vector<Completion<bool>> lanes(std::max(copies, repairs));

@@ -13,6 +13,8 @@ namespace {
 constexpr size_t kPassPageBytes = size_t{256} << 10;
 // Of the list of one segment. A larger one is given up record by record.
 constexpr size_t kPassListBytesMax = size_t{4} << 20;
+// The same for a drop, which has no such way out. A partition of 10^8 keys stays below it.
+constexpr size_t kDropListBytesMax = size_t{64} << 20;
 // With fewer records, sending them is cheaper than asking for lists.
 constexpr size_t kRecordsWorthListing = 3;
 // Clients' requests wait for so many.
@@ -33,6 +35,8 @@ struct FormerRecords::EqualPass {
   size_t listed_bytes = 0;
   std::vector<ListedRecord> listed = {};  // of that segment
   std::vector<ListedRecord> proved = {};  // all holders have them
+  WholePartition whole = {partition};     // for a drop: what has been read so far
+  std::vector<RecordKey> announced = {};
 };
 
 Task<void> FormerRecords::DeleteEqual(PartitionId partition, std::shared_ptr<Segments> segments) {
@@ -46,7 +50,10 @@ Task<void> FormerRecords::DeleteEqual(PartitionId partition, std::shared_ptr<Seg
     if (!page.ok() || stopped_) break;
     for (auto& [key, stored] : page->items) {
       const uint8_t segment = SegmentOf(key.bucket, key.key);
-      if (segment != pass.segment) co_await ProveSegment(&pass);
+      if (segment != pass.segment) {
+        co_await ProveSegment(&pass);
+        pass.listed.clear();
+      }
       pass.segment = segment;
       pass.listed_bytes += sizeof(ListedRecord) + key.key.size();
       if (pass.listed_bytes > kPassListBytesMax) continue;
@@ -61,8 +68,64 @@ Task<void> FormerRecords::DeleteEqual(PartitionId partition, std::shared_ptr<Seg
   std::erase_if(segments->left, [&rest](const auto& one) { return rest.leaf(one.first.segment) == 0; });
 }
 
+Task<std::optional<bool>> FormerRecords::DropWhole(PartitionId partition, std::shared_ptr<Segments> segments) {
+  EqualPass pass{partition, *segments, engine_.ReadTree(partition)};
+  std::string cursor;
+  bool is_shared = true;
+  for (bool goes_on = true; goes_on && is_shared;) {
+    Completion<absl::StatusOr<StoreEngine::Page>> read;
+    engine_.Scan(partition, std::move(cursor), kPassPageBytes, env_.executor,
+                 [read](absl::StatusOr<StoreEngine::Page> page) mutable { read.Set(std::move(page)); });
+    absl::StatusOr<StoreEngine::Page> page = co_await read;
+    if (stopped_ || ring_->Epoch(partition) != segments->epoch) co_return false;
+    if (!page.ok() || pass.listed_bytes > kDropListBytesMax) co_return std::nullopt;
+    uint64_t bytes = 0;
+    for (auto& [key, stored] : page->items) {
+      const uint8_t segment = SegmentOf(key.bucket, key.key);
+      if (segment != pass.segment && is_shared) is_shared = co_await ShareSegment(&pass);
+      pass.segment = segment;
+      pass.listed_bytes += sizeof(ListedRecord) + key.key.size();
+      bytes += pass.listed.emplace_back(ListedRecord::Of(engine_.tree_key(), std::move(key), stored)).bytes;
+    }
+    if (page->done && is_shared) is_shared = co_await ShareSegment(&pass);
+    co_await Pay(bytes / kReadBytesForEach);
+    goes_on = !page->done;
+    cursor = std::move(page->cursor);
+  }
+  if (stopped_ || ring_->Epoch(partition) != segments->epoch || Holders(partition).empty()) co_return false;
+  if (!is_shared || engine_.ReadRoot(partition) != pass.root) co_return false;
+  if (pass.whole.root != pass.root) co_return std::nullopt;  // some records can't be read
+  uint64_t count = 0;
+  for (const auto& [kind, records] : pass.whole.records) count += records;
+  Completion<bool> done;
+  replica_.DropPartition(std::move(pass.whole), std::move(pass.announced),
+                         [done](absl::StatusOr<bool> dropped) mutable { done.Set(dropped.value_or(false)); });
+  const bool dropped = co_await done;
+  figures_.deleted += dropped ? count : 0;
+  co_return dropped;
+}
+
+Task<bool> FormerRecords::ShareSegment(EqualPass* pass) {
+  for (const ListedRecord& record : pass->listed) {
+    pass->whole.root ^= record.hash;
+    pass->whole.bytes += record.key.key.size() + record.bytes;
+    ++pass->whole.records[{record.key.bucket, record.kind}];
+    // The voters of terms keep notes on promises, entries and linearizable keys.
+    if (ring_->ConflictOf(record.key.bucket) == ConflictPolicy::kNone) pass->announced.push_back(record.key);
+  }
+  co_await ProveSegment(pass);
+  pass->proved.clear();
+  Records lacking;
+  for (ListedRecord& record : std::exchange(pass->listed, {}))
+    lacking.push_back({record.key.bucket, std::move(record.key.key), record.hash});
+  if (lacking.empty()) co_return true;
+  co_return co_await GiveUpRecords(pass->partition, pass->segments.epoch, std::move(lacking), /*all_have_them=*/false,
+                                   std::nullopt);
+}
+
 Task<void> FormerRecords::ProveSegment(EqualPass* pass) {
-  std::vector<ListedRecord> records = std::exchange(pass->listed, {});
+  std::vector<ListedRecord>& records = pass->listed;
+  auto proved_end = records.end();
   pass->listed_bytes = 0;
   uint64_t hash = 0;
   for (const ListedRecord& record : records) hash ^= record.hash;
@@ -84,10 +147,12 @@ Task<void> FormerRecords::ProveSegment(EqualPass* pass) {
       pass->holders_list = held.ok();
       if (!held.ok()) co_return;
       std::ranges::sort(*held);
-      std::erase_if(records, [&held](const ListedRecord& one) { return !std::ranges::binary_search(*held, one.hash); });
+      const auto is_held = [&held](const ListedRecord& one) { return std::ranges::binary_search(*held, one.hash); };
+      proved_end = std::stable_partition(records.begin(), proved_end, is_held);
     }
   }
-  std::ranges::move(records, std::back_inserter(pass->proved));
+  std::move(records.begin(), proved_end, std::back_inserter(pass->proved));
+  records.erase(records.begin(), proved_end);
 }
 
 Task<bool> FormerRecords::EraseProved(EqualPass* pass) {

@@ -30,8 +30,8 @@ struct FormerRecords::Told {
 
 // Records that are given up at the same time.
 struct FormerRecords::Batch {
-  size_t open = 1;  // one for the caller, until it has begun them all
-  Sync sync = Sync::kNow;
+  size_t open = 1;           // one for the caller, until it has begun them all
+  std::optional<Sync> sync;  // of the deletions; none if there are none
   bool whole = true;
   Completion<bool> done;
 
@@ -138,6 +138,11 @@ Task<bool> FormerRecords::GiveUp(PartitionId partition) {
       giving->left.push_back({leaf, std::nullopt});
     }
   }
+  if (told.away.empty() && replica_.MayDrop(partition)) {
+    const std::optional<bool> dropped = co_await DropWhole(partition, giving);
+    if (dropped.value_or(false)) sent_.erase(partition);
+    if (dropped.has_value()) co_return *dropped && !stopped_;
+  }
   // The last segment waits until the others are gone, and its deletions are synced. This sync makes all earlier ones
   // durable. So if this node reports the partition as empty, a crash brings nothing back.
   const auto last = std::make_shared<Segments>();
@@ -156,7 +161,7 @@ Task<bool> FormerRecords::GiveUp(PartitionId partition) {
 }
 
 Task<bool> FormerRecords::GiveUpRecords(PartitionId partition, LayoutEpoch epoch, Records records, bool all_have_them,
-                                        Sync sync) {
+                                        std::optional<Sync> sync) {
   bool whole = true;
   for (size_t begin = 0; begin < records.size() && !stopped_; begin += options_.records_at_once) {
     const size_t end = std::min(begin + options_.records_at_once, records.size());
@@ -363,7 +368,8 @@ void FormerRecords::Send(RecordKey key, uint64_t hash, std::shared_ptr<Batch> ba
 void FormerRecords::Delete(RecordKey key, uint64_t hash, std::shared_ptr<Batch> batch) {
   // The partition may have come back since.
   if (Holders(key.partition).empty()) return batch->End(false);
-  const Sync sync = batch->sync;
+  if (!batch->sync.has_value()) return batch->End(true);
+  const Sync sync = *batch->sync;
   replica_.Erase(std::move(key), hash, sync,
                  [this, alive = std::weak_ptr<bool>(alive_), batch = std::move(batch)](absl::StatusOr<bool> erased) {
                    if (alive.expired()) return;

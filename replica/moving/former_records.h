@@ -8,6 +8,9 @@
 // others don't get again what they have: equal segments, and the records that they have acknowledged. One sync makes
 // all deletions of a partition durable, before the partition is empty here. Records that can't be read are deleted once
 // all holders have equal records in that segment. Without such records there is no timer.
+//
+// From kLevelOfTables on it deletes nothing until the holders have all of a partition, and then drops that in one
+// write.
 #pragma once
 
 #include <deque>
@@ -92,15 +95,21 @@ class FormerRecords {
   // Deletes the records that all holders have. It finds them in one pass over the partition,
   // since a look at each segment would cost a seek on the disk. Segments with other records stay in `segments`.
   Task<void> DeleteEqual(PartitionId partition, std::shared_ptr<Segments> segments);
+  // Sends the records that a holder may lack, and drops the partition (P46). None if it has to go record by record.
+  Task<std::optional<bool>> DropWhole(PartitionId partition, std::shared_ptr<Segments> segments);
+  // Moves the listed records that all holders have to the proved ones.
   Task<void> ProveSegment(EqualPass* pass);
+  // Counts the records of the segment for the drop. False unless all holders have them by then.
+  Task<bool> ShareSegment(EqualPass* pass);
   // False if the partition has changed since the pass began.
   Task<bool> EraseProved(EqualPass* pass);
   Task<void> GiveUpAll(std::shared_ptr<Segments> segments);
   Task<void> GiveUpSegments(std::shared_ptr<Segments> segments, Completion<bool> done);
   Task<bool> GiveUpSegment(LeafId leaf, std::optional<uint64_t> hash_of_holders, Sync sync);
   // Deletes the records, and sends them first unless all holders have them. Stops if the partition gets another epoch.
-  // Returns whether all are gone.
-  Task<bool> GiveUpRecords(PartitionId partition, LayoutEpoch epoch, Records records, bool all_have_them, Sync sync);
+  // Returns whether all are gone. Without `sync` it only sends them.
+  Task<bool> GiveUpRecords(PartitionId partition, LayoutEpoch epoch, Records records, bool all_have_them,
+                           std::optional<Sync> sync);
   Task<absl::StatusOr<Records>> List(LeafId leaf);
   // Deletes a segment whose remaining records can't be read.
   Task<bool> Drop(LeafId leaf, uint64_t hash, std::optional<uint64_t> hash_of_holders);

@@ -18,6 +18,7 @@
 #include "core/model/versions/conflict.h"
 #include "storage/backup/backup_paths.h"
 #include "storage/hints/hint_format.h"
+#include "storage/records/generations.h"
 #include "storage/records/key_format.h"
 #include "storage/records/stored_record.h"
 #include "storage/rocksdb/database/range_reader.h"
@@ -56,6 +57,17 @@ absl::StatusOr<std::vector<MemberId>> TargetsOf(rocksdb::DB& hints, const Cluste
   return std::vector<MemberId>(targets.begin(), targets.end());
 }
 
+// Without them, records that the store had dropped would come back.
+absl::Status ReadGenerations(rocksdb::DB& data, Generations* generations) {
+  const std::string key = MetaKey(kGenerationsName);
+  std::string value;
+  const rocksdb::Status status = data.Get(rocksdb::ReadOptions(), key, &value);
+  if (status.IsNotFound()) return absl::OkStatus();
+  HENGE_RETURN_IF_ERROR(FromRocksRead(status, kReadingRecords));
+  HENGE_ASSIGN_OR_RETURN(const StoredRecord note, DecodeStoredRecord(key, value));
+  return generations->Load(note.object);
+}
+
 absl::StatusOr<Object> SavedObject(std::string_view storage_key, const rocksdb::Slice& value) {
   HENGE_ASSIGN_OR_RETURN(const StoredRecord stored, DecodeStoredRecord(storage_key, value.ToStringView()));
   return Object::Decode(stored.object);
@@ -77,16 +89,19 @@ struct BackupReader::Part {
   void Seek(LeafId from);
   // To be called after each step. If it met a block that can't be read, this goes on at the first segment behind it.
   // `last` is the segment of the last record, or the first one of the partition.
+  // It also passes dropped records.
   absl::Status PassDamage(LeafId last);
+  absl::Status SeekBehindDamage(LeafId last);
 
   std::string findings;  // must outlive the databases
   BackupManifest manifest;
   std::unique_ptr<rocksdb::DB> data;
   std::unique_ptr<rocksdb::DB> hints;  // null if there are none
   std::vector<MemberId> targets;       // of the hints
-  bool whole = true;                   // if not, any partition may have records that can't be read
-  bool whole_here = true;              // the same for the present partition, as far as it was read
-  std::string end;                     // of the present partition
+  Generations generations;
+  bool whole = true;       // if not, any partition may have records that can't be read
+  bool whole_here = true;  // the same for the present partition, as far as it was read
+  std::string end;         // of the present partition
   rocksdb::Slice end_slice;
   std::unique_ptr<rocksdb::Iterator> at;  // null if the part says nothing more about the partition
 };
@@ -124,7 +139,17 @@ void BackupReader::Part::Seek(LeafId from) {
 }
 
 absl::Status BackupReader::Part::PassDamage(LeafId last) {
-  if (at->Valid()) return absl::OkStatus();
+  while (true) {
+    for (; at->Valid() && generations.Hides(at->key().ToStringView(), at->value().ToStringView()); at->Next()) {
+      last = LeafOfKey(at->key().ToStringView());
+    }
+    if (at->Valid() || at->status().ok()) return absl::OkStatus();
+    HENGE_RETURN_IF_ERROR(SeekBehindDamage(last));
+    if (at == nullptr) return absl::OkStatus();
+  }
+}
+
+absl::Status BackupReader::Part::SeekBehindDamage(LeafId last) {
   absl::Status failure = FromRocksRead(at->status(), kReadingRecords);
   if (!absl::IsDataLoss(failure)) return failure;
   whole_here = false;
@@ -212,6 +237,13 @@ absl::Status BackupReader::OpenPart(Stores stores, int open_files_max) {
   part->manifest = std::move(stores.manifest);
   part->whole = stores.whole;
   HENGE_ASSIGN_OR_RETURN(part->data, part->Open(stores.records, open_files_max));
+  const absl::Status generations = ReadGenerations(*part->data, &part->generations);
+  if (!absl::IsDataLoss(generations)) HENGE_RETURN_IF_ERROR(generations);
+  // Then no record of the part is known to count. Stores of earlier releases drop none.
+  if (!generations.ok() && part->manifest.state.level >= kLevelOfTables) {
+    part->whole = false;
+    part->manifest.behind.assign(kPartitionCount, true);
+  }
   HENGE_ASSIGN_OR_RETURN(part->hints, part->Open(stores.hints, open_files_max));
   HENGE_ASSIGN_OR_RETURN(part->targets, TargetsOf(*part->hints, part->manifest.state, &part->whole));
   if (part->targets.empty()) part->hints.reset();
@@ -319,7 +351,7 @@ absl::StatusOr<BackupReader::Record> BackupReader::FindPage(const RecordKey& key
     at->Seek(wanted);
     absl::Status read = FromRocksRead(at->status(), kReadingRecords);
     if (!read.ok() && !absl::IsDataLoss(read)) return read;
-    if (!at->Valid()) continue;
+    if (!at->Valid() || part->generations.Hides(wanted, at->value().ToStringView())) continue;
     absl::StatusOr<Object> object = SavedObject(wanted, at->value());
     if (object.ok()) Merge(&record, *std::move(object), part->manifest.eras[key.partition.value()]);
   }

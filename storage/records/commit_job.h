@@ -23,7 +23,9 @@ struct CommitJob : WorkItem {
   std::optional<LeafId> drop;  // the leaf to delete instead of items, if it still has `drop_hash`
   uint64_t drop_hash = 0;
   StoreEngine::DropDone dropped;
-  std::optional<ReleaseLevel> level;  // the mark of the store to write instead of items
+  std::optional<ReleaseLevel> level;    // the mark of the store to write instead of items
+  std::optional<WholePartition> whole;  // the partition to drop instead of items; `dropped` gets the answer
+  absl::AnyInvocable<void()> step;      // to run between two batches, instead of items
   Executor* loop;
   StoreEngine::CommitDone done;
   bool rest = false;  // nothing to write: the store is idle and gives memory back

@@ -26,18 +26,20 @@ void KeyCounts::Add(KeyKind kind, int64_t now_ms, OfBucket* counts) {
   ++counts->expiring[kind];
 }
 
-void KeyCounts::Remove(KeyKind kind, OfBucket* counts) {
+void KeyCounts::Remove(KeyKind kind, uint64_t records, OfBucket* counts) {
   if (!kind.exists()) return;
-  if (counts->records > 0) --counts->records;
-  if (kind.lasting() && counts->lasting > 0) --counts->lasting;
+  counts->records -= std::min(counts->records, records);
+  if (kind.lasting()) counts->lasting -= std::min(counts->lasting, records);
   const auto slot = counts->expiring.find(kind);
-  if (slot != counts->expiring.end() && --slot->second == 0) counts->expiring.erase(slot);
+  if (slot == counts->expiring.end()) return;
+  slot->second -= std::min(slot->second, records);
+  if (slot->second == 0) counts->expiring.erase(slot);
 }
 
 void KeyCounts::Apply(BucketId bucket, const KeyChange& change, int64_t now_ms) {
   if (change.before == change.after) return;
   OfBucket& counts = buckets_[bucket];
-  Remove(change.before, &counts);
+  Remove(change.before, 1, &counts);
   Add(change.after, now_ms, &counts);
 }
 

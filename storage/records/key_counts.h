@@ -40,6 +40,8 @@ class KeyCounts {
   // Notes a write at `now_ms`.
   void Apply(BucketId bucket, const KeyChange& change, int64_t now_ms);
 
+  void Remove(BucketId bucket, KeyKind kind, uint64_t records) { Remove(kind, records, &buckets_[bucket]); }
+
   bool HasRecords(BucketId bucket) const {
     const auto found = buckets_.find(bucket);
     return found != buckets_.end() && found->second.records > 0;
@@ -65,7 +67,7 @@ class KeyCounts {
   };
 
   static void Add(KeyKind kind, int64_t now_ms, OfBucket* counts);
-  static void Remove(KeyKind kind, OfBucket* counts);
+  static void Remove(KeyKind kind, uint64_t records, OfBucket* counts);
 
   std::map<BucketId, OfBucket> buckets_;
 };

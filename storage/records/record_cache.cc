@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
+#include "core/base/limits.h"
 
 namespace henge {
 namespace {
@@ -46,7 +47,7 @@ void RecordCache::Prefetch(std::span<const size_t> hashes) const {
 
 const StoredRecord* RecordCache::Find(HashedKey key, Place* place) {
   const Place at = PlaceOf(key);
-  if (at == kNoPlace) return nullptr;
+  if (at == kNoPlace || slots_[at].life != LifeOf(key.key.partition)) return nullptr;
   if (place != nullptr) *place = at;
   Slot& slot = slots_[at];
   slot.used = true;
@@ -69,7 +70,7 @@ void RecordCache::Put(HashedKey key, StoredRecord record, Place last_seen) {
     if (Replace(slots_[at], &record)) return;
     Erase(key);
   }
-  Slot slot{.key = key.key, .record = std::move(record)};
+  Slot slot{.key = key.key, .record = std::move(record), .life = LifeOf(key.key.partition)};
   slot.bytes = BytesOf(slot);
   if (slot.bytes > bytes_max_ / kShareOfOneRecord) return;
   MakeRoom(slot.bytes);
@@ -85,6 +86,7 @@ bool RecordCache::Replace(Slot& slot, StoredRecord* record) {
   if (bytes > bytes_max_ / kShareOfOneRecord || bytes_ - slot.bytes + bytes > bytes_max_) return false;
   bytes_ -= slot.bytes;
   slot.record = std::move(*record);
+  slot.life = LifeOf(slot.key.partition);
   slot.bytes = BytesOf(slot);  // a moved short string leaves the slot's old memory in use
   bytes_ += slot.bytes;
   slot.used = true;
@@ -96,6 +98,11 @@ void RecordCache::Erase(HashedKey key) {
   if (at == kNoPlace) return;
   Unindex(key);
   Free(at);
+}
+
+void RecordCache::Forget(PartitionId partition) {
+  lives_.resize(kPartitionCount);
+  ++lives_[partition.value()];
 }
 
 bool RecordCache::Shrink(size_t count) {

@@ -50,6 +50,8 @@ class RecordCache {
   // is the place that Find gave for the key. It saves a look-up if the key is still there.
   void Put(HashedKey key, StoredRecord record, Place last_seen = kNoPlace);
   void Erase(HashedKey key);
+  // No record of the partition that is cached now will be found.
+  void Forget(PartitionId partition);
   // Removes up to `count` slots with their records. False once the cache is empty and holds no memory.
   bool Shrink(size_t count);
 
@@ -62,6 +64,7 @@ class RecordCache {
     StoredRecord record;
     size_t bytes = 0;   // counted against the bound; 0 = free slot
     bool used = false;  // since the hand last passed
+    uint32_t life = 0;  // of its partition
   };
 
   // An index holds slot numbers and is searched by key, so that each key is stored only once. A growing table moves all
@@ -98,6 +101,7 @@ class RecordCache {
   void Unindex(HashedKey key) { IndexOf(key).erase(key); }
   static size_t BytesOf(const Slot& slot);
   Place PlaceOf(HashedKey key);
+  uint32_t LifeOf(PartitionId partition) const { return lives_.empty() ? 0 : lives_[partition.value()]; }
   bool Holds(Place place, const RecordKey& key) const;
   bool Replace(Slot& slot, StoredRecord* record);
   void Free(size_t at);
@@ -110,6 +114,7 @@ class RecordCache {
   std::deque<Slot> slots_;
   std::vector<uint32_t> free_;  // may also name slots that Shrink() has removed
   std::vector<Index> indexes_;
+  std::vector<uint32_t> lives_;  // how often each partition was forgotten; empty until the first was
 };
 
 }  // namespace henge

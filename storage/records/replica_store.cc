@@ -69,6 +69,7 @@ void ReplicaStore::Impl::FlushReads() {
     for (Request& request : requests) Refuse(request, health);
     return;
   }
+  Park(&requests);
   Prefetch(requests);
   std::vector<Seen> seen(requests.size());
   std::vector<const RecordKey*> keys;

@@ -137,6 +137,20 @@ class ReplicaStore {
   // records of this leaf are never read from the cache again.
   void DropLeaf(LeafId leaf, uint64_t hash, EraseCallback done);
 
+  // As StoreEngine::Ingest, for one table at a time. Writes of its keys wait meanwhile. The WriteCallback doesn't run.
+  void Ingest(std::vector<TableRecord> records, int64_t now_ms, StoreEngine::TableDone done);
+  // As StoreEngine::DropPartition. Writes of the partition wait meanwhile. If it is being changed, `done` gets false
+  // inside this call. The callbacks hear only of the erasure of the `announced` keys.
+  void DropPartition(WholePartition whole, std::vector<RecordKey> announced, EraseCallback done);
+  bool IsDamaged(PartitionId partition) const;
+  bool IsIngesting() const;
+
+  // The Merkle leaf of the key's segment, as of the durable records. None while the key is being written, and if the
+  // leaf may not stand for the records.
+  std::optional<uint64_t> DurableLeaf(const RecordKey& key) const;
+  // Whether the leaf has this hash, and no write to its partition is under way.
+  bool IsLeafSettled(LeafId leaf, uint64_t hash) const;
+
   // Runs `durable` once the record that is now the newest of `key` is durable; at once, inside this call, if it already
   // is (P11).
   void AwaitDurable(const RecordKey& key, DurableCallback durable);

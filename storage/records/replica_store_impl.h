@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/container/node_hash_map.h"
 #include "core/base/partition_table.h"
 #include "core/model/ring/slot.h"
@@ -88,6 +89,12 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   void EraseListed(std::vector<ListedRecord> records, uint64_t root, EraseCallback done);
   void Erase(RecordKey key, uint64_t hash, Sync sync, EraseCallback done);
   void DropLeaf(LeafId leaf, uint64_t hash, EraseCallback done);
+  void Ingest(std::vector<TableRecord> records, int64_t now_ms, StoreEngine::TableDone done);
+  void DropPartition(WholePartition whole, std::vector<RecordKey> announced, EraseCallback done);
+  bool IsDamaged(PartitionId partition) const { return damaged_[partition.value()]; }
+  bool IsIngesting() const { return in_table_.any(); }
+  std::optional<uint64_t> DurableLeaf(const RecordKey& key) const;
+  bool IsLeafSettled(LeafId leaf, uint64_t hash) const;
   void AwaitDurable(const RecordKey& key, DurableCallback durable);
   void OnBroken(BrokenCallback broken) { broken_ = std::move(broken); }
   void OnChanged(ChangedCallback changed) { changed_ = std::move(changed); }
@@ -107,6 +114,11 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   void Prefetch(const std::vector<Request>& requests) const;
   void FlushReads();
   bool NeedsStore(const Request& request) const;
+  // Whether the engine is changing the partition by other means than batches.
+  bool IsReplaced(PartitionId partition) const { return in_table_[partition.value()] || dropping_[partition.value()]; }
+  // Moves the requests for bases that a table or a drop may change to `parked_`.
+  void Park(std::vector<Request>* requests);
+  void Unpark();
   bool MayBeCached(const RecordKey& key) const {
     return dropped_.empty() || !dropped_.contains(LeafId{key.partition, SegmentOf(key.bucket, key.key)});
   }
@@ -143,8 +155,12 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   DiskReads<Request> from_disk_{engine_, loop_, [this](Request request, StoreEngine::ReadResult result) {
                                   OnDiskRead(std::move(request), std::move(result));
                                 }};
-  std::set<LeafId> dropped_;              // the cache may hold records of them that are gone
-  std::bitset<kPartitionCount> damaged_;  // the partitions whose trees may not match their records
+  std::set<LeafId> dropped_;                // the cache may hold records of them that are gone
+  std::bitset<kPartitionCount> damaged_;    // the partitions whose trees may not match their records
+  std::bitset<kPartitionCount> in_table_;   // the partitions of the table that is being ingested
+  absl::flat_hash_set<size_t> table_keys_;  // the hashes of its keys
+  std::bitset<kPartitionCount> dropping_;
+  std::vector<Request> parked_;
   PartitionTable<uint64_t> open_deltas_;  // what the open batch adds to each root
   bool used_ = false;                     // since the last RestIfIdle()
   Overlay overlay_;

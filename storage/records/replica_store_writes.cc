@@ -73,7 +73,7 @@ RecordChange ReplicaStore::Impl::Write(Object object, CommitItem item, DurableCa
 }
 
 std::optional<uint64_t> ReplicaStore::Impl::NewestRoot(PartitionId partition) const {
-  if (damaged_[partition.value()] || engine_.tree_key() == ClusterId{}) return std::nullopt;
+  if (damaged_[partition.value()] || IsReplaced(partition) || engine_.tree_key() == ClusterId{}) return std::nullopt;
   const std::optional<uint64_t> submitted = engine_.ReadNewestRoot(partition);
   const uint64_t* const open = open_deltas_.Find(partition);
   if (!submitted.has_value() || open == nullptr) return submitted;

@@ -11,10 +11,12 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -83,6 +85,12 @@ struct StoreFigures : FigureSet {
   Gauge memory_bytes{this, "henge_storage_memory_bytes", "Memory of memtables, block cache and table readers."};
   SharedCounter commits{this, "henge_storage_commits_total", "Batches written."};
   SharedCounter records{this, "henge_storage_records_written_total", "Records in those batches."};
+  SharedCounter tables{this, "henge_storage_tables_ingested_total", "Tables of copied records that were added whole."};
+  SharedCounter table_bytes{this, "henge_storage_ingested_bytes_total",
+                            "Size of the keys and records in those tables."};
+  SharedCounter dropped{this, "henge_storage_partitions_dropped_total", "Partitions that were given up in one write."};
+  SharedCounter worker_reads{this, "henge_storage_worker_reads_total",
+                             "Reads of records that needed the disk, and so a worker."};
   SharedCounter quarantined{this, "henge_records_quarantined_total", "Records that did not pass their checksum."};
   SharedCounter unreadable{this, "henge_storage_unreadable_blocks_total",
                            "Times that a read met a block with a wrong checksum, or one that the disk can't read."};
@@ -116,11 +124,28 @@ struct CommitItem {
   bool unread = false;        // all that this item says of that record is the word of another replica (P44)
 };
 
+// A copy of another replica's record, for a table (P45).
+struct TableRecord {
+  RecordKey key;
+  std::string object;
+  KeyKind kind;
+  Era era;               // of its source, for the caller
+  bool is_left = false;  // out of the table, since the store may have a record of this key: it has to be merged
+};
+
+// All records of a partition while it has the Merkle root `root`.
+struct WholePartition {
+  PartitionId partition;
+  uint64_t root = 0;
+  uint64_t bytes = 0;
+  std::map<std::pair<BucketId, KeyKind>, uint64_t> records = {};  // their numbers
+};
+
 class StoreEngine : public MetaStore {
  public:
-  // Reads without blocking: memtables and caches only. The result at i belongs to keys[i]: a record, "absent", or
-  // UNAVAILABLE if the answer needs the disk, or if the records before it are large. DATA_LOSS: the record exists, but
-  // is damaged. It is quarantined and counted.
+  // Reads without blocking: memtables and caches only, also that of the system. The result at i belongs to keys[i]: a
+  // record, "absent", or UNAVAILABLE if the answer needs the disk, or if the records before it are large. DATA_LOSS:
+  // the record exists, but is damaged. It is quarantined and counted.
   using ReadResult = absl::StatusOr<std::optional<StoredRecord>>;
   virtual std::vector<ReadResult> ReadCached(std::span<const RecordKey* const> keys) = 0;
 
@@ -169,6 +194,7 @@ class StoreEngine : public MetaStore {
   // after an item with `leaf_from_scan`, and until a DropLeaf has ended. On the loop that writes the partition.
   virtual std::optional<uint64_t> ReadNewestRoot(PartitionId /*partition*/) const { return std::nullopt; }
   virtual PartitionTree ReadTree(PartitionId partition) const = 0;
+  virtual uint64_t ReadLeaf(LeafId leaf) const { return ReadTree(leaf.partition).leaf(leaf.segment); }
 
   // Reads one page of the records of a leaf, in storage order, after `after` (empty: from the start), on the scan
   // worker. A broken record is left out, counted and reported as an alarm.
@@ -190,6 +216,22 @@ class StoreEngine : public MetaStore {
   // the next start counts all keys again.
   using DropDone = absl::AnyInvocable<void(absl::StatusOr<bool>)>;
   virtual void DropLeaf(LeafId leaf, uint64_t hash, Executor& loop, DropDone done) = 0;
+
+  // ---- Whole tables and partitions, in a store of kLevelOfTables with trees.
+
+  enum class TableRoom : uint8_t { kNever, kLater, kNow };  // later: compactions are behind
+  virtual TableRoom table_room() const { return TableRoom::kNever; }
+  // Adds the records whose keys the store lacks, with their leaves, all or none, and durably. The caller writes none of
+  // these keys until `done`, which gets them back. After an error nothing is added, unless health() has one too.
+  using TableDone = absl::AnyInvocable<void(absl::Status, std::vector<TableRecord>)>;
+  virtual void Ingest(std::vector<TableRecord> records, int64_t now_ms, Executor& loop, TableDone done) = 0;
+  // Whether records are on their way into the store that no root shows yet.
+  virtual bool IsIngesting() const { return false; }
+  // Empties the partition durably. Answers false, and changes nothing, if its root has changed. The caller writes
+  // nothing there until `done`.
+  virtual void DropPartition(WholePartition whole, Executor& loop, DropDone done) = 0;
+  // About how much of the disk the partition takes. Reads nothing.
+  virtual uint64_t EstimateBytes(PartitionId /*partition*/) const { return 0; }
 
   // The keys of each bucket as of the last batch, ascending by bucket. Any thread. Counts once the trees are open.
   virtual std::vector<BucketKeys> CountKeys(int64_t now_ms) const = 0;

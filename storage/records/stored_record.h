@@ -18,11 +18,12 @@ inline constexpr uint8_t kStoredRecordVersion = 1;
 // The bytes before the object. They are made on the stack, so that storing an object doesn't copy it.
 class RecordHeader {
  public:
-  RecordHeader(std::string_view storage_key, const StoredRecord& record);
+  // `generation` is that of the record's partition (generations.h).
+  RecordHeader(std::string_view storage_key, const StoredRecord& record, uint32_t generation = 0);
   std::string_view bytes() const { return {buffer_, size_}; }
 
-  // Version, checksum, flags, time; then a mark's lifetime, epoch and counter.
-  static constexpr size_t kBytesMax = 1 + 8 + 1 + 8 + 8 + 2 * kVarintBytesMax;
+  // Version, checksum, flags, time; then a generation, and a mark's lifetime, epoch and counter.
+  static constexpr size_t kBytesMax = 1 + 8 + 1 + 8 + 8 + 3 * kVarintBytesMax;
 
  private:
   char buffer_[kBytesMax];
@@ -31,5 +32,8 @@ class RecordHeader {
 
 // DATA_LOSS, with the reason, if `bytes` is not a whole record of `storage_key`.
 absl::StatusOr<StoredRecord> DecodeStoredRecord(std::string_view storage_key, std::string_view bytes);
+
+// Whether `bytes` are a whole record of another generation.
+bool IsOfOtherGeneration(std::string_view storage_key, std::string_view bytes, uint32_t generation);
 
 }  // namespace henge

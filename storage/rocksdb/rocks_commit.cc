@@ -18,6 +18,7 @@
 #include "storage/records/commit_job.h"
 #include "storage/records/key_format.h"
 #include "storage/records/stored_record.h"
+#include "storage/rocksdb/batch_parts.h"
 #include "storage/rocksdb/database/rocks_status.h"
 #include "storage/rocksdb/database/space_reclaimer.h"
 #include "storage/rocksdb/rocks_engine.h"
@@ -130,28 +131,15 @@ void Answer(std::span<CommitJob* const> jobs, const absl::Status& status) {
   }
 }
 
-rocksdb::Status PutMeta(std::string_view name, std::string_view value, rocksdb::WriteBatch* batch) {
-  std::string key = MetaKey(name);
-  StoredRecord record{std::string(value), std::nullopt, 0};
-  RecordHeader header(key, record);
-  return batch->Put(key, std::string(header.bytes()).append(value));
-}
-
-rocksdb::Status PutLeaf(LeafId leaf, uint64_t hash, rocksdb::ColumnFamilyHandle* family, rocksdb::WriteBatch* batch) {
-  if (hash == 0) return batch->Delete(family, LeafKey(leaf));  // an empty leaf takes no space
-  char value[sizeof(hash)];
-  PutFixed64(value, hash);
-  return batch->Put(family, LeafKey(leaf), rocksdb::Slice(value, sizeof(value)));
-}
-
 // Puts everything that a group writes into one batch, so that no crash separates a record from its leaf (H54).
 template <class Changes>
 rocksdb::Status FillBatch(const SortedRecords& records, std::span<CommitJob* const> jobs, const Changes& leaves,
-                          rocksdb::ColumnFamilyHandle* family, rocksdb::WriteBatch* batch) {
+                          const Generations& generations, rocksdb::ColumnFamilyHandle* family,
+                          rocksdb::WriteBatch* batch) {
   for (const SortedRecords::Record& record : records.records()) {
     const StoredRecord& stored = record.item->record;
     std::string_view storage_key = records.KeyOf(record);
-    RecordHeader header(storage_key, stored);
+    RecordHeader header(storage_key, stored, generations.Of(record.item->key.partition));
     const rocksdb::Slice key[] = {{storage_key.data(), storage_key.size()}};
     const rocksdb::Slice value[] = {{header.bytes().data(), header.bytes().size()}, stored.object};
     rocksdb::Status status = record.item->erase
@@ -253,6 +241,7 @@ void RocksEngine::DropLeaf(LeafId leaf, uint64_t hash, Executor& loop, DropDone 
 void RocksEngine::RunCommits(std::vector<std::unique_ptr<WorkItem>> work) {
   std::vector<CommitJob*> group;
   group.reserve(work.size());
+  std::vector<CommitJob*> drops;
   size_t bytes = 0;
   auto finish_group = [&] {
     if (group.empty()) return;
@@ -264,6 +253,16 @@ void RocksEngine::RunCommits(std::vector<std::unique_ptr<WorkItem>> work) {
     auto* job = static_cast<CommitJob*>(item.get());
     if (job->rest) {
       Rest();
+      continue;
+    }
+    // Nobody writes their partitions meanwhile, so they may wait for each other.
+    if (job->whole.has_value()) {
+      drops.push_back(job);
+      continue;
+    }
+    if (job->step) {
+      finish_group();
+      job->step();
       continue;
     }
     if (job->rewrite.has_value()) {
@@ -290,6 +289,7 @@ void RocksEngine::RunCommits(std::vector<std::unique_ptr<WorkItem>> work) {
     bytes += job->bytes;
   }
   finish_group();
+  if (!drops.empty()) DropPartitions(drops);
   if (parts_.disk->ClaimDue()) parts_.disk->Look();
 }
 
@@ -309,20 +309,23 @@ absl::Status RocksEngine::WriteJobs(std::span<CommitJob* const> jobs, size_t byt
   }
   std::set<BucketId> recounted;
   uint64_t replaced_bytes = 0;
+  std::vector<const RecordKey*> written;
+  written.reserve(records.records().size());
   for (const CommitJob* job : jobs) {
     for (const CommitItem& item : job->items) {
       replaced_bytes += item.replaced_bytes;
+      if (!item.erase) written.push_back(&item.key);
       if (item.keys.before == item.keys.after) continue;
       counts_.Apply(item.key.bucket, item.keys, item.record.written_at_ms);
       recounted.insert(item.key.bucket);
     }
   }
   rocksdb::WriteBatch batch(bytes + kBatchHeaderBytes);
-  rocksdb::Status filled = FillBatch(records, jobs, leaves, leaves_family(), &batch);
+  rocksdb::Status filled = FillBatch(records, jobs, leaves, *parts_.generations, leaves_family(), &batch);
   for (const BucketId bucket : recounted) {
     if (filled.ok()) filled = PutMeta(KeyCountsName(bucket), counts_.Encode(bucket), &batch);
   }
-  for (const auto& [name, note] : NotePlaces(jobs)) {
+  for (const auto& [name, note] : NotePlaces(written)) {
     if (filled.ok()) filled = PutMeta(name, note, &batch);
   }
   HENGE_RETURN_IF_ERROR(WriteGroup(parts_, filled, &batch, bytes, SyncOf(jobs)));

@@ -35,6 +35,8 @@ RocksEngine::~RocksEngine() {
 
 absl::Status RocksEngine::Start(rocksdb::Env& env, WorkerFactory& workers) {
   HENGE_RETURN_IF_ERROR(StartStoreId(env));
+  HENGE_RETURN_IF_ERROR(LoadGenerations());
+  HENGE_RETURN_IF_ERROR(RecoverTables(env));
   parts_.disk->Look();
   parts_.commit_worker = workers.MakeWorker("commit", [this](auto work) { RunCommits(std::move(work)); });
   parts_.read_worker =
@@ -42,6 +44,7 @@ absl::Status RocksEngine::Start(rocksdb::Env& env, WorkerFactory& workers) {
   // Clients wait for single records, and a node that gives data away scans hundreds of pages at once.
   parts_.scan_worker = std::make_unique<WorkerPool>(workers, "scan", std::min(read_workers(), kScanWorkers),
                                                     [this](auto work) { RunReads(std::move(work)); });
+  StartTableWorker(workers);
   parts_.space->Start(parts_, workers);
   return absl::OkStatus();
 }

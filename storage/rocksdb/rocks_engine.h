@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "storage/records/bucket_places.h"
+#include "storage/records/generations.h"
 #include "storage/records/leaf_table.h"
 #include "storage/records/store_engine.h"
 #include "storage/records/undelivered_bytes.h"
@@ -50,6 +51,12 @@ class RocksEngine final : public StoreEngine {
   void ScanLeaf(LeafId leaf, std::optional<RecordKey> after, size_t bytes_max, Executor& loop, LeafDone done) override;
   void RewriteLeaf(LeafId leaf, Executor& loop, RewriteDone done) override;
   void DropLeaf(LeafId leaf, uint64_t hash, Executor& loop, DropDone done) override;
+  uint64_t ReadLeaf(LeafId leaf) const override { return leaves_.Leaf(leaf); }
+  TableRoom table_room() const override;
+  void Ingest(std::vector<TableRecord> records, int64_t now_ms, Executor& loop, TableDone done) override;
+  bool IsIngesting() const override { return ingesting_.load() > 0; }
+  void DropPartition(WholePartition whole, Executor& loop, DropDone done) override;
+  uint64_t EstimateBytes(PartitionId partition) const override;
   absl::StatusOr<std::optional<std::string>> ReadMeta(std::string_view name) override;
   absl::Status WriteMeta(std::string_view name, std::string_view value) override;
   void CommitMeta(std::string name, std::string value, Executor& loop, MetaDone done) override;
@@ -70,6 +77,7 @@ class RocksEngine final : public StoreEngine {
   struct SeekJob;
   struct LookJob;
   struct LeafJob;
+  struct TableJob;
   struct LeafChange {
     LeafId leaf;
     uint64_t hash = 0;  // after the change
@@ -89,12 +97,12 @@ class RocksEngine final : public StoreEngine {
   absl::StatusOr<int> FindPartition(const SeekJob& job);
   // The places of a bucket, from its note at first. With their mutex held.
   BucketPlaces& PlacesOf(BucketId bucket);
-  // Notes where the records of `jobs` lie. Returns the notes to store with them, by their names.
-  std::vector<std::pair<std::string, std::string>> NotePlaces(std::span<CommitJob* const> jobs);
+  // Notes where these records lie. Returns the notes to store with them, by their names.
+  std::vector<std::pair<std::string, std::string>> NotePlaces(std::span<const RecordKey* const> keys);
   // Reads about `bytes_max` of the partitions that are not known yet, and returns all that is known then.
   BucketPlaces LearnPlaces(BucketId bucket, size_t bytes_max);
   absl::StatusOr<LeafPage> ReadLeafPage(const LeafJob& job);
-  // A stored record, or its hash; nullopt for a broken one, which is counted.
+  // A stored record, or its hash; nullopt for a dropped one, and for a broken one, which is counted.
   std::optional<KeyedRecord> ParseStored(std::string_view storage_key, std::string_view value);
   std::optional<LeafRecord> HashStored(std::string_view storage_key, std::string_view value);
   // Adds a record to its leaf and to the key counts, while these are computed again.
@@ -102,6 +110,19 @@ class RocksEngine final : public StoreEngine {
 
   void RunCommits(std::vector<std::unique_ptr<WorkItem>> work);
   absl::Status WriteJobs(std::span<CommitJob* const> jobs, size_t bytes);
+  // Finds the records that the store lacks, and writes their file. On the table worker, if there is one.
+  absl::Status PrepareTable(TableJob& job);
+  // The rest, on the commit worker.
+  absl::Status AddTable(TableJob& job);
+  absl::Status IngestFile(const TableJob& job, rocksdb::WriteBatch* rest);
+  // At the start: completes an ingestion that a crash has interrupted, and removes the files of others.
+  absl::Status RecoverTables(rocksdb::Env& env);
+  void StartTableWorker(WorkerFactory& workers);
+  void FinishTable(std::unique_ptr<TableJob> job, absl::Status prepared);
+  absl::Status LoadGenerations();
+  bool HasBlobFiles() const;
+  void DropPartitions(std::span<CommitJob* const> jobs);
+  absl::Status WriteDrops(std::span<const WholePartition* const> partitions);
   absl::StatusOr<uint64_t> Rewrite(LeafId leaf);
   absl::StatusOr<bool> Drop(LeafId leaf, uint64_t hash);
   void DeleteReadable(LeafId leaf, rocksdb::WriteBatch* batch);
@@ -136,6 +157,8 @@ class RocksEngine final : public StoreEngine {
 
   SharedPlaces places_;
 
+  std::atomic<int> ingesting_{0};
+  std::atomic<uint64_t> tables_begun_{0};
   std::atomic<uint64_t> uses_{0};          // calls of the loops
   std::atomic<uint64_t> uses_at_rest_{0};  // as of the last RestIfIdle
   std::atomic<bool> resting_{true};        // memory was given back, and no loop has called since

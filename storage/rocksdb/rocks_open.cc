@@ -11,7 +11,9 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "storage/rocksdb/database/background_work.h"
+#include "storage/rocksdb/database/dropped_filter.h"
 #include "storage/rocksdb/database/log_order.h"
+#include "storage/rocksdb/database/page_cache_reads.h"
 #include "storage/rocksdb/database/rocks_options.h"
 #include "storage/rocksdb/database/rocks_status.h"
 #include "storage/rocksdb/database/space_reclaimer.h"
@@ -78,6 +80,10 @@ absl::StatusOr<RocksBase> OpenRocksBase(const StoreOptions& options, RocksFamili
                                         std::function<void(absl::Status)> on_fatal) {
   rocksdb::Env* env = options.env != nullptr ? options.env : rocksdb::Env::Default();
   RocksBase base;
+  if (options.env == nullptr && families == RocksFamilies::kWithLeaves) {
+    base.page_cache_env = MakeEnvWithPageCacheReads();
+    env = base.page_cache_env.get();
+  }
   if (options.deterministic) base.flush_bytes = options.write_buffer_bytes;
   base.flush_every_commits = options.flush_every_commits;
   base.sticky = std::make_shared<StickyStatus>(tracer, std::move(on_fatal));
@@ -106,6 +112,8 @@ absl::StatusOr<RocksBase> OpenRocksBase(const StoreOptions& options, RocksFamili
   std::vector<rocksdb::ColumnFamilyDescriptor> descriptors = {{rocksdb::kDefaultColumnFamilyName, rocks}};
   if (families == RocksFamilies::kWithLeaves) {
     descriptors.front().options = MakeRecordsOptions(options, rocks);
+    base.generations = std::make_shared<Generations>();
+    descriptors.front().options.compaction_filter_factory = MakeDroppedFilters(base.generations);
     descriptors.emplace_back(kLeavesFamily, MakeLeavesOptions(rocks));
   }
   std::vector<rocksdb::ColumnFamilyHandle*> handles;

@@ -1,7 +1,6 @@
 // The part of the engine that knows in which partitions each bucket lies (storage/records/bucket_places.h).
 #include <rocksdb/db.h>
 
-#include "storage/records/commit_job.h"
 #include "storage/records/key_format.h"
 #include "storage/rocksdb/database/range_reader.h"
 #include "storage/rocksdb/rocks_engine.h"
@@ -21,18 +20,15 @@ BucketPlaces& RocksEngine::PlacesOf(BucketId bucket) {
   return at->second;
 }
 
-std::vector<std::pair<std::string, std::string>> RocksEngine::NotePlaces(std::span<CommitJob* const> jobs) {
+std::vector<std::pair<std::string, std::string>> RocksEngine::NotePlaces(std::span<const RecordKey* const> keys) {
   std::vector<std::pair<std::string, std::string>> notes;
   if (tree_key_ == ClusterId{}) return notes;
   const std::lock_guard lock(places_.mutex);
   std::map<BucketId, BucketPlaces*> written;
-  for (const CommitJob* job : jobs) {
-    for (const CommitItem& item : job->items) {
-      if (item.erase) continue;
-      BucketPlaces*& places = written[item.key.bucket];
-      if (places == nullptr) places = &PlacesOf(item.key.bucket);
-      places->Add(item.key.partition);
-    }
+  for (const RecordKey* key : keys) {
+    BucketPlaces*& places = written[key->bucket];
+    if (places == nullptr) places = &PlacesOf(key->bucket);
+    places->Add(key->partition);
   }
   // An earlier release, which may still open the store, would add records and leave the note as it is.
   if (level() < kLevelOfTerms) return notes;

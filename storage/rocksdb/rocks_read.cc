@@ -13,6 +13,7 @@
 #include "core/model/ring/bucket.h"
 #include "storage/records/key_format.h"
 #include "storage/records/stored_record.h"
+#include "storage/rocksdb/database/page_cache_reads.h"
 #include "storage/rocksdb/database/range_reader.h"
 #include "storage/rocksdb/database/rocks_status.h"
 #include "storage/rocksdb/database/space_reclaimer.h"
@@ -192,14 +193,23 @@ StoreEngine::ReadResult RocksEngine::ReadRecord(const RecordKey& key, Blocking b
   storage_key->clear();
   AppendStorageKey(key, storage_key);
   rocksdb::ReadOptions options;
-  if (blocking == Blocking::kNo) options.read_tier = rocksdb::kBlockCacheTier;
+  std::optional<OnlyPageCache> page_cache;
+  if (blocking == Blocking::kYes) {
+    ++figures_.worker_reads;
+  } else if (parts_.page_cache_env != nullptr) {
+    page_cache.emplace();
+  } else {
+    options.read_tier = rocksdb::kBlockCacheTier;
+  }
   rocksdb::PinnableSlice value;
   rocksdb::Status status = parts_.db->Get(options, parts_.db->DefaultColumnFamily(), *storage_key, &value);
   // If a table that may hold the key is not open, RocksDB answers "found" with no bytes. No record is empty.
   if (blocking == Blocking::kNo && status.ok() && value.empty()) {
     status = rocksdb::Status::Incomplete("the table is not open");
   }
-  if (status.IsNotFound()) return std::nullopt;
+  if (page_cache.has_value() && page_cache->missed()) return absl::UnavailableError("needs the disk");
+  if (status.IsNotFound() || (status.ok() && parts_.generations->Hides(*storage_key, value.ToStringView())))
+    return std::nullopt;
   absl::StatusOr<StoredRecord> record =
       status.ok() ? DecodeStoredRecord(*storage_key, value.ToStringView())
                   : ReadStatus(status, status.IsIncomplete() ? "needs the disk" : "can't read a record");
@@ -348,6 +358,10 @@ absl::StatusOr<StoreEngine::Page> RocksEngine::ReadPage(const ScanJob& job) {
   const RangeReader at(*parts_.db, end);
   Page page;
   page.cursor = job.cursor;
+  // Else the scan would pass all records of a dropped partition that compactions have left.
+  page.done = parts_.generations->Of(job.partition) != 0 && tree_key_ != ClusterId{} &&
+              leaves_.NewestRoot(job.partition) == 0 && !IsIngesting();
+  if (page.done) return page;
   size_t bytes = 0;
   at->Seek(job.cursor.empty() ? begin : job.cursor + '\0');
   // A scan of the cluster can't go on after a page that holds nothing, so that the page goes on behind broken records.
@@ -356,6 +370,7 @@ absl::StatusOr<StoreEngine::Page> RocksEngine::ReadPage(const ScanJob& job) {
     if (job.skips_pages) SeekPastPages(at);
     if (!at->Valid() || (bytes >= job.bytes_max && !page.items.empty())) break;
     std::string_view storage_key = at->key().ToStringView();
+    if (parts_.generations->Hides(storage_key, at->value().ToStringView())) continue;
     bytes += storage_key.size() + at->value().size();
     page.cursor = storage_key;
     absl::StatusOr<RecordKey> key = ParseStorageKey(storage_key);
@@ -401,6 +416,7 @@ absl::StatusOr<StoreEngine::LeafPage> RocksEngine::ReadLeafPage(const LeafJob& j
   size_t bytes = 0;
   at->Seek(job.after.has_value() ? StorageKey(*job.after) + '\0' : SegmentBegin(job.leaf));
   for (; at->Valid() && bytes < job.bytes_max; at->Next()) {
+    if (parts_.generations->Hides(at->key().ToStringView(), at->value().ToStringView())) continue;
     bytes += at->key().size() + sizeof(uint64_t);
     std::optional<LeafRecord> record = HashStored(at->key().ToStringView(), at->value().ToStringView());
     if (record.has_value()) page.records.push_back(*std::move(record));
@@ -411,6 +427,7 @@ absl::StatusOr<StoreEngine::LeafPage> RocksEngine::ReadLeafPage(const LeafJob& j
 }
 
 std::optional<RocksEngine::KeyedRecord> RocksEngine::ParseStored(std::string_view storage_key, std::string_view value) {
+  if (parts_.generations->Hides(storage_key, value)) return std::nullopt;
   absl::StatusOr<RecordKey> key = ParseStorageKey(storage_key);
   if (!key.ok()) {
     CountBroken(RecordKey{PartitionId(0), BucketId(0), std::string(storage_key)}, key.status());

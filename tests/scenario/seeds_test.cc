@@ -238,6 +238,18 @@ TEST(PlantedBugTest, P28RecordsThatGoBeforeTheOwnersHaveThemAreFound) {
   EXPECT_NE(FirstSeed(PlantedBug::kDropUnsent, "P28", 30, 60, Profile::kChurn), 0u);
 }
 
+TEST(PlantedBugTest, P45ATableThatReplacesRecordsIsFound) {
+  EXPECT_NE(FirstSeed(PlantedBug::kOverwritingTables, "I6", 60, 34, Profile::kChurn), 0u);
+}
+
+TEST(PlantedBugTest, P46ADropAfterThePartitionsReturnIsFound) {
+  EXPECT_NE(FirstSeed(PlantedBug::kLateDrops, "P46", 60, 0, Profile::kChurn), 0u);
+}
+
+TEST(PlantedBugTest, P47ALeafThatVouchesForAnyRecordIsFound) {
+  EXPECT_NE(FirstSeed(PlantedBug::kEqualLeaves, "I9", 100), 0u);
+}
+
 // If one owner forgets a delete, the others usually restore it. One seed in fifty shows the undone delete, and this
 // range has some of them.
 TEST(PlantedBugTest, I7DeletesThatAreUndoneAreFound) {

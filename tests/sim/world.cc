@@ -161,6 +161,7 @@ void World::AddNode(SimNodeOptions n) {
   // Each node has another bound, so that they evict different keys.
   if (options_.typed.cache_bytes > 0) n.cache_bytes_max = options_.typed.cache_bytes * (2 + nodes_.size() % 3) / 2;
   n.moves = options_.topology.moves;
+  n.anti_entropy = {.table_bytes = 2000, .table_bytes_min = 0};
   if (options_.faults.releases || options_.typed.upgrades) n.upgrade = QuickUpgrades();
   n.planted = options_.bug;
   n.hint_bytes_max = options_.hint_bytes_max;

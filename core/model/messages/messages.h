@@ -148,6 +148,8 @@ struct ReadRequest {
   bool from_hints = false;    // instead: the merge of the callee's durable hints for the key, over all targets (P12)
   bool for_exchange = false;  // for anti-entropy, to which a recovering replica answers, too (P15)
   Era era;                    // the caller's: a callee that doesn't know it has an old disk (P24)
+  // The caller's Merkle leaf with its record. A callee with an equal one needs no read (P47).
+  std::optional<uint64_t> known_leaf = {};
 };
 struct ReadReply {
   bool found = false;
@@ -159,6 +161,7 @@ struct ReadReply {
   // An owner with which the callee has not compared its rebuilt copy. If there is one, no strict read counts this
   // (P15).
   MemberId awaits = {};
+  std::optional<uint64_t> leaf = {};  // only of the local replica: a durable leaf that includes just this record
 };
 
 // Asks a fallback to keep this whole object for `target`, an owner that did not answer. The fallback merges it into the

@@ -2,6 +2,7 @@
 
 #include <rocksdb/cache.h>
 #include <rocksdb/db.h>
+#include <rocksdb/env.h>
 #include <rocksdb/options.h>
 #include <rocksdb/write_batch.h>
 
@@ -70,6 +71,7 @@ absl::Status BeginFlush(RocksBase& base) {
 
 absl::Status CloseRocksBase(RocksBase& base) {
   if (base.db == nullptr) return absl::OkStatus();
+  if (base.table_worker != nullptr) base.table_worker->Stop();
   if (base.commit_worker != nullptr) base.commit_worker->Stop();
   if (base.read_worker != nullptr) base.read_worker->Stop();
   if (base.scan_worker != nullptr) base.scan_worker->Stop();

@@ -24,6 +24,7 @@ namespace rocksdb {
 class Cache;
 class ColumnFamilyHandle;
 class DB;
+class Env;
 class Status;
 class WriteBatch;
 }  // namespace rocksdb
@@ -31,6 +32,7 @@ class WriteBatch;
 namespace henge {
 
 class BackgroundWork;
+class Generations;
 class LogOrder;
 class SpaceReclaimer;
 
@@ -40,8 +42,10 @@ struct RocksBase {
   RocksBase(RocksBase&&) noexcept;
   RocksBase& operator=(RocksBase&&) noexcept;
 
+  std::unique_ptr<rocksdb::Env> page_cache_env;  // null unless reads can ask the page cache alone
   std::unique_ptr<DataDir> dir;
-  std::shared_ptr<StickyStatus> sticky;  // armed by the store once it is open
+  std::shared_ptr<Generations> generations;  // null in a store of hints
+  std::shared_ptr<StickyStatus> sticky;      // armed by the store once it is open
   std::shared_ptr<rocksdb::Cache> cache;
   std::shared_ptr<BackgroundWork> work;
   std::shared_ptr<LogOrder> log_order;
@@ -54,7 +58,8 @@ struct RocksBase {
   std::unique_ptr<rocksdb::ColumnFamilyHandle> leaves;
   std::unique_ptr<BatchWorker> commit_worker;
   std::unique_ptr<BatchWorker> read_worker;
-  std::unique_ptr<BatchWorker> scan_worker;  // null in a store of hints
+  std::unique_ptr<BatchWorker> scan_worker;   // null in a store of hints
+  std::unique_ptr<BatchWorker> table_worker;  // the same, and in a deterministic one
 
   size_t flush_bytes = 0;            // a deterministic store flushes after this many bytes; 0: RocksDB decides
   uint64_t flush_every_commits = 0;  // and after this many commits; 0: by bytes alone

@@ -293,6 +293,7 @@ rocksdb::ColumnFamilyOptions MakeRecordsOptions(const StoreOptions& wanted, cons
   // A simulated store has few records and many flushes, each of which would clear all buckets.
   records.memtable_factory = MakeRecordMemtables(wanted.deterministic ? kSmallArenaBytes : wanted.write_buffer_bytes);
   records.memtable_insert_with_hint_prefix_extractor = nullptr;
+  records.periodic_compaction_seconds = 0;  // with a compaction filter, RocksDB would rewrite all tables each month
   return records;
 }
 

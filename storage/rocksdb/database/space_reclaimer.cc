@@ -14,6 +14,7 @@
 
 #include "absl/strings/match.h"
 #include "core/base/status_macros.h"
+#include "storage/records/generations.h"
 #include "storage/rocksdb/database/compaction_room.h"
 #include "storage/rocksdb/database/rocks_base.h"
 #include "storage/rocksdb/database/rocks_status.h"
@@ -28,6 +29,11 @@ constexpr uint64_t kPauseWithoutRoomNanos = 30 * kNanosPerSecond;
 constexpr uint64_t kPauseAfterFailureNanos = 3600 * kNanosPerSecond;
 // So many new bytes cancel a compaction. The compactions that these need can't run beside it.
 constexpr uint64_t kBytesToCancel = uint64_t{16} << 20;
+
+// A move drops its partitions in waves, and tables should be rewritten once for all of them.
+constexpr uint64_t kSecondsAfterDrop = 30;
+// Smaller leftovers wait for the usual compactions, or for a time without writes.
+constexpr uint64_t kStoreBytesOfLeftoverByte = 10;
 
 absl::Status CompactionStatus(const rocksdb::Status& status) {
   if (status.IsManualCompactionPaused() || status.IsShutdownInProgress()) return absl::CancelledError();
@@ -113,6 +119,8 @@ void SpaceReclaimer::Run() {
   }
   unmerged_bytes_ += activity.replaced_bytes;
 
+  if (base_->generations != nullptr) RemoveLeftovers(files.table_bytes + files.live_blob_bytes);
+
   const uint64_t factor = RewriteFactor(activity, unmerged_bytes_ + files.dead_blob_bytes);
   const absl::Status status = factor == 0 ? absl::OkStatus() : Reclaim(factor);
   uint64_t pause = kLookPeriodNanos;
@@ -124,6 +132,29 @@ void SpaceReclaimer::Run() {
     tracer_.Event(Severity::kError, "SpaceNotReclaimed", {{"why", std::string(status.message())}});
   }
   due_at_nanos_.store(now + pause);
+}
+
+void SpaceReclaimer::RemoveLeftovers(uint64_t store_bytes) {
+  Generations& generations = *base_->generations;
+  const Generations::Leftovers leftovers = generations.leftovers();
+  const uint64_t now_s = env_.NowMicros() / 1'000'000;
+  uint64_t age_max_s = 0;
+  if (generations.has_leftovers() && now_s >= leftovers.dropped_at_s + kSecondsAfterDrop) {
+    std::vector<rocksdb::LiveFileMetaData> tables;
+    base_->db->GetLiveFilesMetaData(&tables);
+    const auto is_older = [&leftovers](const rocksdb::LiveFileMetaData& table) {
+      return table.column_family_name == rocksdb::kDefaultColumnFamilyName &&
+             table.file_creation_time <= leftovers.dropped_at_s;
+    };
+    if (std::ranges::none_of(tables, is_older)) {
+      generations.NoteRemoved(leftovers.dropped_at_s);
+    } else if (leftovers.bytes * kStoreBytesOfLeftoverByte >= store_bytes) {
+      age_max_s = now_s - leftovers.dropped_at_s - 1;
+    }
+  }
+  if (age_max_s == table_age_max_s_) return;
+  const rocksdb::Status set = base_->db->SetOptions({{"periodic_compaction_seconds", std::to_string(age_max_s)}});
+  if (set.ok()) table_age_max_s_ = age_max_s;
 }
 
 SpaceReclaimer::Files SpaceReclaimer::ListFiles() const {
@@ -213,7 +244,9 @@ absl::Status SpaceReclaimer::CompactAll(uint64_t last_blob_file) {
   rocksdb::CompactRangeOptions options;
   // Tables of the deepest level that no merge has touched list the values to move, too. A merge alone leaves them out
   // if there are several ranges: it would write again what the range before has just written.
-  if (last_blob_file != 0 || ranges.size() == 1) {
+  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kSkip;
+  const bool has_leftovers = base_->generations != nullptr && base_->generations->has_leftovers();
+  if (last_blob_file != 0 || ranges.size() == 1 || has_leftovers) {
     options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
   }
   absl::Status status;

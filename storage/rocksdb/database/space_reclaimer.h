@@ -56,6 +56,8 @@ class SpaceReclaimer final : public rocksdb::EventListener {
 
   // All on the worker.
   void Run();
+  // Has RocksDB rewrite the tables from before the last drop of a partition, among its own compactions.
+  void RemoveLeftovers(uint64_t store_bytes);
   Files ListFiles() const;
   uint64_t DeadBytesOfEarlierRuns(const Files& files, uint64_t records) const;
   absl::Status Reclaim(uint64_t factor);
@@ -88,6 +90,7 @@ class SpaceReclaimer final : public rocksdb::EventListener {
   // The worker's, from NoteReady() on:
   std::optional<uint64_t> records_at_start_;  // until the first run
   uint64_t unmerged_bytes_ = 0;               // of dead records that the tables may still list
+  uint64_t table_age_max_s_ = 0;              // that RocksDB was told; 0 = none
   uint64_t looked_at_nanos_ = 0;
   uint64_t written_at_look_ = 0;
   uint64_t replaced_at_look_ = 0;

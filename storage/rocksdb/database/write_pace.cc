@@ -83,6 +83,11 @@ bool AreCompactionsBehind(rocksdb::DB& db) {
   return db.GetIntProperty(rocksdb::DB::Properties::kEstimatePendingCompactionBytes, &bytes) && bytes >= kBytesBehind;
 }
 
+bool IsAwaited(const rocksdb::FlushJobInfo& job) {
+  return job.flush_reason == rocksdb::FlushReason::kManualFlush ||
+         job.flush_reason == rocksdb::FlushReason::kExternalFileIngestion;
+}
+
 }  // namespace
 
 WritePace::WritePace(rocksdb::Env& env)
@@ -99,14 +104,13 @@ void WritePace::OnFlushBegin(rocksdb::DB* db, const rocksdb::FlushJobInfo& job) 
   if (job.cf_name != rocksdb::kDefaultColumnFamilyName) return;
   flushing_.store(true);
   // Somebody waits for a flush that was asked for, or the store has nothing else to do.
-  hurries_->store(job.flush_reason == rocksdb::FlushReason::kManualFlush || AreFlushesBehind(*db) ||
-                  AreCompactionsBehind(*db));
+  hurries_->store(IsAwaited(job) || AreFlushesBehind(*db) || AreCompactionsBehind(*db));
 }
 
 void WritePace::OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& job) {
   if (job.cf_name != rocksdb::kDefaultColumnFamilyName) return;
   flushing_.store(false);
-  if (job.flush_reason == rocksdb::FlushReason::kManualFlush) hurries_->store(AreCompactionsBehind(*db));
+  if (IsAwaited(job)) hurries_->store(AreCompactionsBehind(*db));
 }
 
 void WritePace::OnCompactionBegin(rocksdb::DB* db, const rocksdb::CompactionJobInfo&) {

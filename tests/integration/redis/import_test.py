@@ -36,7 +36,7 @@ redis.call('hset', 'session', '\\255', '', 'user', 'ada')
 redis.call('expire', 'session', 9000)
 redis.call('select', 2)
 redis.call('set', '', 'fits')
-redis.call('rpush', 'queue', string.rep('x', 1048577))
+redis.call('rpush', 'queue', string.rep('x', 8388609))
 redis.call('setrange', 'long', 1048576, 'x')
 for i = 1, 4 do redis.call('hset', 'heavy', i, string.rep('x', 1000000)) end
 """
@@ -110,7 +110,7 @@ class ImportTest(unittest.TestCase):
         self.nodes.henge("bucket", "create", "old", "--kind", "typed")
         self.nodes.henge("-b", "old", "redis", "RPUSH", "k", "old")
         with redis_server() as port, Connection(port) as client:
-            client.call("RPUSH", "k", *range(2500), "x" * 1048577)
+            client.call("RPUSH", "k", *range(2500), "x" * 8388609)
             done = self.nodes.attempt("-b", "old", "import", "--from", f"redis://127.0.0.1:{port}")
         self.assertEqual((done.returncode, "key 'k'" in done.stderr), (1, True), done.stderr)
         self.assertEqual(self.nodes.henge("-b", "old", "redis", "LRANGE", "k", "0", "1"), "old\n")

@@ -222,7 +222,7 @@ TEST_F(TypedScenario, AScriptBeyondALimitChangesNothing) {
   const RespValue before = Run(1, {"HGETALL", "{k}h"}).value;
   const std::string begin =
       "redis.call('hdel', KEYS[1], 'a') redis.call('del', KEYS[1]) redis.call('hset', KEYS[1], 'c', 3) ";
-  const std::string grows = "for i = 6, 9 do redis.call('hset', KEYS[1], i, string.rep('x', i * 2^20)) end";
+  const std::string grows = "for i = 6, 9 do redis.call('hset', KEYS[1], i, ('x'):rep(1024):rep(i * 1024)) end";
   EXPECT_THAT(Run(1, {"EVAL", begin + grows, "1", "{k}h"}).value.text, HasSubstr("the limit is"));
   EXPECT_THAT(Run(1, {"EVAL", begin + "redis.pcall('get', 'far')", "1", "{k}h"}).value.text, HasSubstr("CROSSSLOT"));
   EXPECT_EQ(Run(1, {"HGETALL", "{k}h"}).value, before);

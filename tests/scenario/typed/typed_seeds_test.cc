@@ -56,7 +56,8 @@ TEST_P(TypedPlantedTest, IsFound) {
   };
   for (uint64_t seed = planted.first_seed; seed < planted.first_seed + kSeedsMax; ++seed) {
     Profile profile = *planted.about == 0 ? Profile::kTyped : Profile::kCollections;
-    if (planted.bug >= PlantedBug::kForgottenFieldTimes) profile = Profile::kSwaps;
+    if (planted.bug >= PlantedBug::kForgottenFieldTimes || planted.invariant == std::string("I39"))
+      profile = Profile::kSwaps;
     WorldOptions options = WorldOptions::FromSeed(seed, profile);
     options.bug = planted.bug;
     if (std::ranges::none_of(RunWorld(options).violations, shows)) continue;
@@ -87,8 +88,8 @@ constexpr Planted kPlanted[] = {
     {"HeadlessPages", PlantedBug::kHeadlessPages, "I33", 2, "lost"},
     {"ForgottenRemovals", PlantedBug::kForgottenRemovals, "I33", 81, "back"},
     {"ForgottenClears", PlantedBug::kForgottenClears, "I33", 9, "}cleared: back"},
-    {"ForgottenFieldTimes", PlantedBug::kForgottenFieldTimes, "I38", 1},
-    {"OverwrittenPieces", PlantedBug::kOverwrittenPieces, "I39", 1},
+    {"ForgottenFieldTimes", PlantedBug::kForgottenFieldTimes, "I38", 2},
+    {"HeadlessPieces", PlantedBug::kHeadlessPages, "I39", 1, "}bits"},
     {"UncopiedChanges", PlantedBug::kUncopiedChanges, "I31", 1},
 };
 

@@ -91,9 +91,23 @@ void Monitor::OnHintMarkEnd(int node, const HintKey& key, bool marked, uint32_t 
   });
 }
 
+void Monitor::OnDrop(int node, const std::set<RecordKey>& keys, const Ring& ring) {
+  for (const RecordKey& key : keys) {
+    if (ring.Holds(key.partition, MemberId(static_cast<uint32_t>(node)))) {
+      violations_.push_back(
+          {"P46", absl::StrCat("node ", node, " drops ", key.key, " with a partition that it holds")});
+    } else if (!newest_[{node, key.key}].empty() && buckets_[{node, key.key}] == key.bucket) {
+      OnErase(node, key, ring);
+    }
+  }
+}
+
 void Monitor::NoteBucket(int node, const RecordKey& key) {
+  keys_[{node, key.partition}].insert(key);
   BucketId& bucket = buckets_.try_emplace({node, key.key}, key.bucket).first->second;
-  if (std::exchange(bucket, key.bucket) != key.bucket) newest_.erase({node, key.key});
+  if (std::exchange(bucket, key.bucket) == key.bucket) return;
+  newest_.erase({node, key.key});
+  durable_.erase({node, key.key});
 }
 
 void Monitor::OnCommit(int node, const std::string& key, const Object& object) {
@@ -379,6 +393,7 @@ void MonitoredEngine::Commit(std::vector<CommitItem> items, Executor& loop, Comm
     for (const auto& [key, vv] : written) monitor_.OnDurable(node_, key, vv);
   };
   ++commits_;
+  if (!late_drops_.empty()) DropAgain(items, loop);
   if (bug_ == EngineBug::kForgetWrites && commits_ % 8 == 0) {
     // An empty commit answers in its turn: the bug loses writes, but keeps the order of commits.
     engine_->Commit({}, loop,

@@ -29,6 +29,10 @@ namespace henge::sim {
 
 class Monitor {
  public:
+  // The keys that the node has ever stored in the partition.
+  const std::set<RecordKey>& KeysOf(int node, PartitionId partition) { return keys_[{node, partition}]; }
+  // The node has dropped these records, which it had when it began to, by the ring of that time (P46).
+  void OnDrop(int node, const std::set<RecordKey>& keys, const Ring& ring);
   // The key's next record is in this bucket. If the last one was in another, I6 doesn't compare the two.
   void NoteBucket(int node, const RecordKey& key);
   // A record was handed to the node's commit worker.
@@ -119,6 +123,7 @@ class Monitor {
   std::set<NodeKey> reaped_at_;  // I6 no longer holds there
   std::map<NodeKey, VersionVector> newest_;
   std::map<NodeKey, BucketId> buckets_;
+  std::map<std::pair<int, PartitionId>, std::set<RecordKey>> keys_;
   std::map<NodeKey, VersionVector> durable_;
   std::map<NodeKey, VersionVector> durable_ever_;  // including disks that were wiped since
   std::map<NodeKey, VersionVector> hinted_ever_;   // durable hints for all targets, including delivered ones
@@ -148,6 +153,9 @@ enum class EngineBug : uint8_t {
   kForgetLevels,       // the store's mark for a release is told, but not written
   kForgetExpiries,     // values are stored as if they lasted forever
   kIgnoredRoots,       // all partitions seem to have one root, so each replica takes itself for an equal one
+  kEqualLeaves,        // all segments seem to have one leaf, so a peer takes its record for the caller's
+  kOverwritingTables,  // a table replaces the records that the store has
+  kLateDrops,          // a dropped partition is dropped again once it has returned
 };
 
 // The ring of a running node.
@@ -189,6 +197,14 @@ class MonitoredEngine : public StoreEngine {
   void DropLeaf(LeafId leaf, uint64_t hash, Executor& loop, DropDone done) override {
     engine_->DropLeaf(leaf, hash, loop, std::move(done));
   }
+  uint64_t ReadLeaf(LeafId leaf) const override {
+    return bug_ == EngineBug::kEqualLeaves ? 1 : engine_->ReadLeaf(leaf);
+  }
+  TableRoom table_room() const override { return engine_->table_room(); }
+  void Ingest(std::vector<TableRecord> records, int64_t now_ms, Executor& loop, TableDone done) override;
+  bool IsIngesting() const override { return engine_->IsIngesting(); }
+  void DropPartition(WholePartition whole, Executor& loop, DropDone done) override;
+  uint64_t EstimateBytes(PartitionId partition) const override { return engine_->EstimateBytes(partition); }
   absl::StatusOr<std::optional<std::string>> ReadMeta(std::string_view name) override {
     return engine_->ReadMeta(name);
   }
@@ -211,6 +227,7 @@ class MonitoredEngine : public StoreEngine {
 
  private:
   void Plant(CommitItem* item);
+  void DropAgain(const std::vector<CommitItem>& items, Executor& loop);
   void NoteRead(const std::string& key, const ReadResult& result);
   void Spoil(std::vector<ReadResult>* results) const;
 
@@ -221,6 +238,7 @@ class MonitoredEngine : public StoreEngine {
   const RingFn ring_;
   std::map<std::string, std::string> overwrites_;
   OverwriteCheck unread_writes_;
+  std::set<PartitionId> late_drops_;  // kLateDrops
   uint64_t commits_ = 0;
   ReleaseLevel told_level_;  // kForgetLevels
 };

@@ -19,6 +19,9 @@ class OverwriteCheck {
   // To be called for each item before `engine` gets it. Returns what is wrong with it.
   std::optional<std::string> OnCommit(const CommitItem& item, StoreEngine& engine, const Ring& ring);
 
+  // The key has changed by other means than a commit.
+  void Forget(const RecordKey& key) { written_.erase(key); }
+
  private:
   // The newest record of `key`, empty if there is none. Nothing if only the disk could tell.
   std::optional<std::string> Newest(const RecordKey& key, StoreEngine& engine) const;

@@ -41,6 +41,9 @@ constexpr std::pair<const char*, PlantedBug> kBugs[] = {
     {"drop-unsent", PlantedBug::kDropUnsent},
     {"shared-leases", PlantedBug::kSharedLeases},
     {"ignored-roots", PlantedBug::kIgnoredRoots},
+    {"equal-leaves", PlantedBug::kEqualLeaves},
+    {"overwriting-tables", PlantedBug::kOverwritingTables},
+    {"late-drops", PlantedBug::kLateDrops},
     {"ignored-promises", PlantedBug::kIgnoredPromises},
     {"unasked-promises", PlantedBug::kUnaskedPromises},
     {"no-takeover", PlantedBug::kNoTakeover},
@@ -63,9 +66,7 @@ constexpr std::pair<const char*, PlantedBug> kBugs[] = {
     {"forgotten-removals", PlantedBug::kForgottenRemovals},
     {"forgotten-clears", PlantedBug::kForgottenClears},
     {"forgotten-field-times", PlantedBug::kForgottenFieldTimes},
-    {"overwritten-pieces", PlantedBug::kOverwrittenPieces},
     {"uncopied-changes", PlantedBug::kUncopiedChanges},
-    {"unpaused-swaps", PlantedBug::kUnpausedSwaps},
     {"minority-hits", PlantedBug::kMinorityHits},
     {"late-batches", PlantedBug::kLateBatches},
     {"local-deletes", PlantedBug::kLocalDeletes},
@@ -101,6 +102,12 @@ EngineBug EngineBugOf(PlantedBug bug) {
       return EngineBug::kForgetExpiries;
     case PlantedBug::kIgnoredRoots:
       return EngineBug::kIgnoredRoots;
+    case PlantedBug::kEqualLeaves:
+      return EngineBug::kEqualLeaves;
+    case PlantedBug::kOverwritingTables:
+      return EngineBug::kOverwritingTables;
+    case PlantedBug::kLateDrops:
+      return EngineBug::kLateDrops;
     default:
       return EngineBug::kNone;
   }

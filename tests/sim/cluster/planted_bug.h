@@ -41,6 +41,9 @@ enum class PlantedBug : uint8_t {
   kForgetExpiries,       // values are stored as if they lasted forever (H23)
   kSharedLeases,         // owners give a lease to all who ask for it (P43 absent)
   kIgnoredRoots,         // a replica stores a record unread, whatever its own Merkle root is (P44 absent)
+  kEqualLeaves,          // a replica says "same" whatever its own Merkle leaf is (P47 absent)
+  kOverwritingTables,    // a table replaces the records that the store has (P45 absent)
+  kLateDrops,            // a range is dropped after its partition has returned (P46 absent)
   kIgnoredPromises,      // a write counts although the owner has promised a later term (T1 absent)
   kUnaskedPromises,      // a candidate takes a term by itself, so two may have the same (T1, T23 absent)
   kNoTakeover,           // owners follow only the first one of the list, also when it is silent (T6 absent)
@@ -63,9 +66,7 @@ enum class PlantedBug : uint8_t {
   kForgottenRemovals,    // a load gets heads and pages that don't say what they have seen (T34 absent)
   kForgottenClears,      // a load gets heads without their clear stamp (T15 absent)
   kForgottenFieldTimes,  // other holders and loads get fields without their expiries
-  kOverwrittenPieces,    // they get the pieces of a bitmap as plain values, of which the newest wins
   kUncopiedChanges,      // a conversion sends each record to the other holders only once (T48 absent)
-  kUnpausedSwaps,        // other members say that they know a pause and run no job, unasked (T47 absent)
   kMinorityHits,         // an owner that lacks a cache's key counts as one that holds it (T25 absent)
   kLateBatches,          // a late copy of a cache's batch counts as the newest (T26 absent)
   kLocalDeletes,         // other holders of a cache get no deletes (T27 absent)

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/model/entries/entry_message.h"
-#include "core/model/swaps/swap_message.h"
 #include "core/model/terms/list_items.h"
 #include "core/model/types/batch_message.h"
 #include "core/model/types/head.h"
@@ -17,7 +16,7 @@ namespace {
 
 Object SpoiledHeads(PlantedBug bug, Object record) {
   if (bug == PlantedBug::kUnjoinedHeads) ObjectBuilder::Siblings(record).clear();
-  if (bug < PlantedBug::kForgottenRemovals || bug > PlantedBug::kOverwrittenPieces) return record;
+  if (bug < PlantedBug::kForgottenRemovals || bug > PlantedBug::kForgottenFieldTimes) return record;
   for (Sibling& sibling : ObjectBuilder::Siblings(record)) {
     Head head = *Head::Decode(sibling.value);
     if (bug == PlantedBug::kForgottenRemovals) head.seen.clear();
@@ -25,10 +24,6 @@ Object SpoiledHeads(PlantedBug bug, Object record) {
     for (auto& [name, cell] : head.fields) {
       for (CellPart& part : cell.parts) {
         if (bug == PlantedBug::kForgottenFieldTimes) part.expiry = {};
-        if (bug == PlantedBug::kOverwrittenPieces && part.kind == PartKind::kBits) {
-          part.kind = PartKind::kValue;
-          part.since = 0;
-        }
       }
     }
     sibling.value = head.Encode();
@@ -160,18 +155,11 @@ void PlantedTermsTransport::Spoil(const VoteRequest& vote, VoteReply* reply) con
   if (bug_ == PlantedBug::kAmnesiacVotes) reply->whole = true;
 }
 
-std::optional<PeerReply> PlantedTermsTransport::MakeUpSwapReply(MemberId to, const PeerRequest& request) {
-  if (const auto* merge = std::get_if<MergeRequest>(&request);
-      merge != nullptr && bug_ == PlantedBug::kUncopiedChanges) {
-    const bool is_of_copy = ring_()->state().FindSwap(ListedBucketOf(merge->key.bucket)) != nullptr;
-    if (is_of_copy && !copied_.emplace(to, merge->key).second) return MergeReply();
-  }
-  const auto* control = std::get_if<ControlRequest>(&request);
-  if (control == nullptr || control->kind != ControlKind::kSwaps || bug_ != PlantedBug::kUnpausedSwaps)
-    return std::nullopt;
-  const SwapStep step = SwapCall::Decode(control->body)->step;
-  if (step != SwapStep::kQuiet && step != SwapStep::kSwapped) return std::nullopt;
-  return ControlReply{SwapAnswer().Encode()};
+bool PlantedTermsTransport::SkipsCopy(MemberId to, const PeerRequest& request) {
+  const auto* const merge = std::get_if<MergeRequest>(&request);
+  if (merge == nullptr || bug_ != PlantedBug::kUncopiedChanges) return false;
+  const bool is_of_copy = ring_()->state().FindSwap(ListedBucketOf(merge->key.bucket)) != nullptr;
+  return is_of_copy && !copied_.emplace(to, merge->key).second;
 }
 
 void PlantedTermsTransport::CallEach(MemberId to, const ItemList& votes, MonotonicTime deadline, Callback done) {
@@ -217,9 +205,7 @@ void PlantedTermsTransport::Call(MemberId to, PeerRequest request, MonotonicTime
       done(std::move(reply));
     };
   }
-  if (std::optional<PeerReply> made_up = MakeUpSwapReply(to, request); made_up.has_value()) {
-    return loop_.Post([done = std::move(done), reply = *std::move(made_up)]() mutable { done(std::move(reply)); });
-  }
+  if (SkipsCopy(to, request)) return loop_.Post([done = std::move(done)]() mutable { done(PeerReply(MergeReply())); });
   const auto* control = std::get_if<ControlRequest>(&request);
   if (control != nullptr && control->kind == ControlKind::kSignals && bug_ == PlantedBug::kLostSignals) {
     done = [done = std::move(done)](absl::StatusOr<PeerReply> reply) mutable {

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <optional>
 #include <set>
 
 #include "core/model/ring/ring.h"
@@ -35,7 +34,7 @@ class PlantedTermsTransport final : public Transport {
   void SpoilBatch(PartitionId partition, std::string* bytes) const;
   void RepeatEarlierBatch(MemberId to, const VoteRequest& vote, MonotonicTime deadline);
   void Spoil(const VoteRequest& vote, VoteReply* reply) const;
-  std::optional<PeerReply> MakeUpSwapReply(MemberId to, const PeerRequest& request);
+  bool SkipsCopy(MemberId to, const PeerRequest& request);
 
   const PlantedBug bug_;
   const MemberId self_;

@@ -7,6 +7,8 @@ Profile ProfileFor(PlantedBug bug) {
   switch (bug) {
     case kHastyMoves:
     case kDropUnsent:
+    case kOverwritingTables:
+    case kLateDrops:
       return Profile::kChurn;
     case kSharedLeases:
       return Profile::kUpdates;
@@ -40,9 +42,7 @@ Profile ProfileFor(PlantedBug bug) {
     case kForgottenClears:
       return Profile::kCollections;
     case kForgottenFieldTimes:
-    case kOverwrittenPieces:
     case kUncopiedChanges:
-    case kUnpausedSwaps:
       return Profile::kSwaps;
     case kMinorityHits:
     case kLateBatches:

@@ -6,6 +6,7 @@
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 #include "membership/state/bucket_order.h"
+#include "membership/topology/move_report.h"
 #include "membership/topology/topology_plan.h"
 
 namespace henge {
@@ -88,6 +89,7 @@ TEST_F(TypedBucketsTest, OnlyStatesWithTypesHaveTheNewBytes) {
 
 TEST_F(TypedBucketsTest, APlanNamesATogetherBucketThatMayNotFit) {
   state_ = *CreateDatabase(state_, 0);
+  state_.level = kLevelOfTerms;
   const size_t home = HomeOfBucket("redis-0").value();
   const MemberId from = state_.owners[home][0];
   const MemberId to(3 - from.value());
@@ -98,6 +100,22 @@ TEST_F(TypedBucketsTest, APlanNamesATogetherBucketThatMayNotFit) {
   }
   EXPECT_THAT(plan.unkept_rules,
               ElementsAre(HasSubstr("redis-0, which may have up to 10 MiB, and has room for 9 MiB")));
+}
+
+TEST_F(TypedBucketsTest, APlanCountsATogetherBucketByItsSize) {
+  state_ = *CreateDatabase(state_, 0);
+  state_.level = kLevelOfTables;
+  const PartitionId home = HomeOfBucket("redis-0");
+  const MemberId from = state_.owners[home.value()][0];
+  const MemberId to(3 - from.value());
+  TopologyPlan plan{.members = {{.id = to, .gains = 1}}, .copies = 1, .owners = state_.owners};
+  plan.owners[home.value()] = {to};
+  MoveReport report{.space = {.data_bytes = 10 << 20, .together = {{home, 10 << 20}}}};
+  report = *MoveReport::Decode(report.Encode());
+  for (const uint64_t room_mib : {10, 9})
+    AddSpace(state_, {{from, report.space}, {to, {.room_bytes = room_mib << 20}}}, &plan);
+  EXPECT_EQ(plan.copy_bytes, 10U << 20);
+  EXPECT_THAT(plan.broken_rules, ElementsAre(HasSubstr("would get about 10 MiB and has room for 9 MiB")));
 }
 
 }  // namespace typed_buckets_test

@@ -1,6 +1,7 @@
 // A store in memory. Switches make it slow, or make it fail in each way in which a real one can.
 #pragma once
 
+#include <gtest/gtest.h>
 #include <map>
 #include <memory>
 #include <optional>
@@ -24,6 +25,8 @@ class FakeStoreEngine final : public StoreEngine {
   void ReadBlocking(std::vector<RecordKey> keys, Executor& loop, ReadDone done) override;
   void Commit(std::vector<CommitItem> items, Executor& loop, CommitDone done) override;
   void Scan(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) override;
+  void Ingest(std::vector<TableRecord>, int64_t, Executor&, TableDone) override { ADD_FAILURE() << "a table"; }
+  void DropPartition(WholePartition, Executor&, DropDone) override { ADD_FAILURE() << "a drop"; }
   void ScanKeys(PartitionId partition, BucketId only, std::string cursor, size_t bytes_max, Executor& loop,
                 ScanDone done) override;
   void Seek(PartitionId from, BucketId bucket, std::string prefix, Executor& loop, SeekDone done) override;

@@ -53,6 +53,20 @@ TEST_F(ReplicaReapingTest, P22OlderContentIsRefusedAfterTheFloor) {
   EXPECT_EQ(behind, 0);
 }
 
+// The engine of this rig fails the test if it gets a table.
+TEST_F(ReplicaReapingTest, P45APageThatHasWaitedBeyondTheFloorEntersNoTable) {
+  books.eras.Set(key.partition, {.known = Era(2), .proved = true, .era = Era(2), .floor = Era(1)});
+  CopyTable table;
+  rig.replica->AddToTable({key.partition, Era(1)}, {{key, value.Encode()}}, &table);
+  ASSERT_FALSE(table.records.at(0).is_left);
+  books.eras.Set(key.partition, {.known = Era(2), .proved = true, .era = Era(2), .floor = Era(2)});
+  std::vector<TableRecord> left;
+  rig.replica->Ingest(std::move(table), [&left](std::vector<TableRecord> rest) { left = std::move(rest); });
+  rig.loop.Run();
+  ASSERT_EQ(left.size(), 1U);
+  EXPECT_TRUE(absl::IsOutOfRange(MergeWith(left[0].era, value)));
+}
+
 TEST_F(ReplicaReapingTest, P24ContentOfAnUnknownRoundShowsThatTheDiskIsOld) {
   EXPECT_TRUE(absl::IsUnavailable(MergeWith(Era(1), value)));
   EXPECT_TRUE(rig.Durable().empty());

@@ -1,0 +1,31 @@
+// Puts the store's own entries into a batch. Internal to storage; pure.
+#pragma once
+
+#include <rocksdb/write_batch.h>
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/base/byte_codec.h"
+#include "storage/records/key_format.h"
+#include "storage/records/stored_record.h"
+
+namespace henge {
+
+inline rocksdb::Status PutMeta(std::string_view name, std::string_view value, rocksdb::WriteBatch* batch) {
+  std::string key = MetaKey(name);
+  StoredRecord record{std::string(value), std::nullopt, 0};
+  RecordHeader header(key, record);
+  return batch->Put(key, std::string(header.bytes()).append(value));
+}
+
+inline rocksdb::Status PutLeaf(LeafId leaf, uint64_t hash, rocksdb::ColumnFamilyHandle* family,
+                               rocksdb::WriteBatch* batch) {
+  if (hash == 0) return batch->Delete(family, LeafKey(leaf));  // an empty leaf takes no space
+  char value[sizeof(hash)];
+  PutFixed64(value, hash);
+  return batch->Put(family, LeafKey(leaf), rocksdb::Slice(value, sizeof(value)));
+}
+
+}  // namespace henge

@@ -1,0 +1,56 @@
+#include "storage/rocksdb/database/dropped_filter.h"
+
+#include <string>
+#include <utility>
+
+namespace henge {
+namespace {
+
+// A removed record leaves no tombstone: all older versions of its key are hidden as well.
+class DroppedFilter final : public rocksdb::CompactionFilter {
+ public:
+  explicit DroppedFilter(const Generations& generations) : generations_(generations) {}
+
+  const char* Name() const override { return "henge.dropped"; }
+
+  Decision FilterV2(int /*level*/, const rocksdb::Slice& key, ValueType type, const rocksdb::Slice& value,
+                    std::string* /*new_value*/, std::string* skip_until) const override {
+    if (type != ValueType::kValue || !generations_.Hides(key.ToStringView(), value.ToStringView()))
+      return Decision::kKeep;
+    *skip_until = key.ToString() + '\0';
+    return Decision::kRemoveAndSkipUntil;
+  }
+
+  // To judge a large value, RocksDB has to read it from its blob file.
+  Decision FilterBlobByKey(int /*level*/, const rocksdb::Slice& key, std::string* /*new_value*/,
+                           std::string* /*skip_until*/) const override {
+    const bool may_be_hidden = generations_.has_leftovers() && generations_.OfKey(key.ToStringView()) != 0;
+    return may_be_hidden ? Decision::kUndetermined : Decision::kKeep;
+  }
+
+ private:
+  const Generations& generations_;
+};
+
+class DroppedFilters final : public rocksdb::CompactionFilterFactory {
+ public:
+  explicit DroppedFilters(std::shared_ptr<const Generations> generations) : generations_(std::move(generations)) {}
+
+  const char* Name() const override { return "henge.dropped"; }
+  bool ShouldFilterTableFileCreation(rocksdb::TableFileCreationReason /*reason*/) const override { return true; }
+  std::unique_ptr<rocksdb::CompactionFilter> CreateCompactionFilter(
+      const rocksdb::CompactionFilter::Context& /*context*/) override {
+    return std::make_unique<DroppedFilter>(*generations_);
+  }
+
+ private:
+  const std::shared_ptr<const Generations> generations_;
+};
+
+}  // namespace
+
+std::shared_ptr<rocksdb::CompactionFilterFactory> MakeDroppedFilters(std::shared_ptr<const Generations> generations) {
+  return std::make_shared<DroppedFilters>(std::move(generations));
+}
+
+}  // namespace henge

@@ -1,0 +1,99 @@
+// The part of the engine that drops whole partitions (P46): one note hides their records.
+#include <rocksdb/convenience.h>
+#include <rocksdb/db.h>
+#include <rocksdb/env.h>
+
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "storage/records/commit_job.h"
+#include "storage/rocksdb/batch_parts.h"
+#include "storage/rocksdb/database/rocks_status.h"
+#include "storage/rocksdb/database/space_reclaimer.h"
+#include "storage/rocksdb/rocks_engine.h"
+
+namespace henge {
+namespace {
+
+// A smaller partition hardly fills a table by itself.
+constexpr uint64_t kBytesWithOwnTables = uint64_t{16} << 20;
+
+}  // namespace
+
+absl::Status RocksEngine::LoadGenerations() {
+  if (level() < kLevelOfTables) return absl::OkStatus();
+  HENGE_ASSIGN_OR_RETURN(const std::optional<std::string> note, ReadMeta(kGenerationsName));
+  const absl::Status loaded = note.has_value() ? parts_.generations->Load(*note) : absl::OkStatus();
+  return loaded.ok() ? loaded : absl::DataLossError(absl::StrCat(loaded.message(), ": ", kRebuildAdvice));
+}
+
+void RocksEngine::DropPartition(WholePartition whole, Executor& loop, DropDone done) {
+  uses_.fetch_add(1, std::memory_order_relaxed);
+  auto job = std::make_unique<CommitJob>(std::vector<CommitItem>(), &loop, nullptr);
+  job->whole = std::move(whole);
+  job->dropped = std::move(done);
+  parts_.commit_worker->Submit(std::move(job));
+}
+
+void RocksEngine::DropPartitions(std::span<CommitJob* const> jobs) {
+  std::vector<const WholePartition*> unchanged;
+  std::vector<bool> drops;
+  for (const CommitJob* job : jobs) {
+    drops.push_back(level() >= kLevelOfTables && leaves_.Root(job->whole->partition) == job->whole->root);
+    if (drops.back()) unchanged.push_back(&*job->whole);
+  }
+  const absl::Status written = unchanged.empty() ? absl::OkStatus() : WriteDrops(unchanged);
+  for (size_t i = 0; i < jobs.size(); ++i) {
+    absl::StatusOr<bool> answer = written.ok() ? absl::StatusOr<bool>(drops[i]) : written;
+    jobs[i]->loop->Post(
+        [done = std::move(jobs[i]->dropped), answer = std::move(answer)]() mutable { done(std::move(answer)); });
+  }
+}
+
+absl::Status RocksEngine::WriteDrops(std::span<const WholePartition* const> partitions) {
+  HENGE_RETURN_IF_ERROR(parts_.sticky->Get());
+  rocksdb::WriteBatch batch;
+  rocksdb::Status filled;
+  std::vector<PartitionId> ids;
+  std::vector<LeafId> used;
+  std::set<BucketId> recounted;
+  uint64_t bytes = 0;
+  for (const WholePartition* whole : partitions) {
+    ids.push_back(whole->partition);
+    bytes += whole->bytes;
+    for (int segment = 0; segment < kTreeLeaves; ++segment) {
+      const LeafId leaf{whole->partition, static_cast<uint8_t>(segment)};
+      if (leaves_.Leaf(leaf) != 0 && filled.ok()) filled = PutLeaf(used.emplace_back(leaf), 0, leaves_family(), &batch);
+    }
+    for (const auto& [of, records] : whole->records)
+      counts_.Remove(*recounted.insert(of.first).first, of.second, records);
+  }
+  for (const BucketId bucket : recounted) {
+    if (filled.ok()) filled = PutMeta(KeyCountsName(bucket), counts_.Encode(bucket), &batch);
+  }
+  const std::string note = parts_.generations->EncodeAfter(ids, bytes, parts_.db->GetEnv()->NowMicros() / 1'000'000);
+  if (filled.ok()) filled = PutMeta(kGenerationsName, note, &batch);
+  HENGE_RETURN_IF_ERROR(WriteGroup(parts_, filled, &batch, batch.GetDataSize()));
+  HENGE_RETURN_IF_ERROR(parts_.generations->Load(note));
+  for (const LeafId leaf : used) leaves_.Set(leaf, 0);
+  shown_counts_.store(std::make_shared<const KeyCounts>(counts_));
+  figures_.dropped += partitions.size();
+  bytes_since_rest_ += bytes;
+  parts_.space->NoteWrite(0, bytes);
+  // Only now all that lies in such a range is dead. RocksDB would not learn that the large values of a deleted table
+  // are.
+  if (parts_.flush_bytes != 0 || HasBlobFiles()) return absl::OkStatus();
+  for (const WholePartition* whole : partitions) {
+    if (whole->bytes < kBytesWithOwnTables) continue;
+    const std::string begin = PartitionBegin(whole->partition), end = PartitionEnd(whole->partition);
+    const rocksdb::Slice first = begin, last = end;
+    const rocksdb::Status deleted = rocksdb::DeleteFilesInRange(parts_.db.get(), parts_.db->DefaultColumnFamily(),
+                                                                &first, &last, /*include_end=*/false);
+    if (!deleted.ok()) parts_.sticky->Fail(FatalStatus(deleted, "the store can't delete the tables of a partition"));
+  }
+  return parts_.sticky->Get();
+}
+
+}  // namespace henge

@@ -1,0 +1,92 @@
+"""Moves and rebuilds by tables, on real nodes that are killed meanwhile. KEYS is the size of each database."""
+
+import os
+import unittest
+from pathlib import Path
+
+from wire import TIMEOUT_S, PortTest, encode
+
+KEYS = int(os.environ.get("KEYS", "20000"))
+STEP_S = 3 * TIMEOUT_S + KEYS // 1000
+DATABASES = {0: "together", 1: "spread"}
+
+
+def value(i):
+    """None for a deleted key. Some lie in blob files."""
+    return None if i % 7 == 0 else f"{i:010}" * (2000 if i % 500 == 1 else 30)
+
+
+def chunks():
+    return (range(first, min(first + 500, KEYS)) for first in range(0, KEYS, 500))
+
+
+class MovesTest(PortTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.start(size=3)
+        for number, placement in DATABASES.items():
+            cls.nodes.change_bucket(f"create db{number} --kind typed --placement {placement} --redis-db {number}")
+
+    def fill(self):
+        client = self.connect()
+        for number in DATABASES:
+            client("SELECT", number)
+            for chunk in chunks():
+                client.send(encode("MSET", *(word for i in chunk for word in (f"{{{i // 100}}}{i}", value(i) or "old")))
+                            + encode("DEL", *(f"{{{i // 100}}}{i}" for i in chunk if value(i) is None)))
+                self.assertEqual(client.read(), "+OK")
+                self.assertGreater(client.read(), 0)
+
+    def assert_whole(self, node):
+        client = self.connect(node)
+        for number in DATABASES:
+            client("SELECT", number)
+            for chunk in chunks():
+                self.assertTrue(client("MGET", *(f"{{{i // 100}}}{i}" for i in chunk)) == list(map(value, chunk)))
+        self.assertEqual(list(Path(self.nodes.folder).glob("**/incoming-*")), [])
+
+    def commit_plan(self):
+        self.nodes.await_state()
+        plan = self.nodes.run(["cluster", "plan"], TIMEOUT_S)
+        self.nodes.run(["cluster", "commit", str(plan["plan"])], TIMEOUT_S)
+
+    def await_figure(self, node, name):
+        self.nodes.await_that(name, lambda: self.nodes.figure(node, name), STEP_S, 0.01)
+
+    def await_end(self):
+        def has_ended():
+            moving = self.nodes.run(["cluster", "status"], TIMEOUT_S)["moving"]
+            return moving["planned"] + moving["copying"] + moving["ending"] == 0
+        self.nodes.await_that("the end of the moves", has_ended, STEP_S, 0.5)
+
+    def kill_and_bring_back(self, *nodes):
+        for node in nodes:
+            self.nodes.kill(node)
+        self.nodes.bring_back(*nodes)
+
+    def test_partitions_go_and_return_and_a_lost_disk_is_rebuilt(self):
+        self.fill()
+        self.nodes.join()
+        self.commit_plan()
+        self.await_figure(3, "henge_storage_tables_ingested_total")
+        self.kill_and_bring_back(3)
+        self.kill_and_bring_back(0)
+        self.await_figure(1, "henge_storage_partitions_dropped_total")
+        self.kill_and_bring_back(0, 1, 2, 3)
+        self.await_end()
+        self.assert_whole(3)
+        self.nodes.run(["cluster", "leave", "n4"], TIMEOUT_S)
+        self.commit_plan()
+        self.await_end()
+        self.nodes.kill(3)
+        self.nodes.replace_disk(2)
+        self.nodes.await_copies(2, 1, STEP_S)
+        ingested, copied = (self.nodes.figure(2, name)
+                            for name in ("henge_storage_ingested_bytes_total", "henge_aae_bytes_total"))
+        self.assertGreater(ingested, 0.95 * copied)
+        self.nodes.kill(0)
+        self.assert_whole(2)
+
+
+if __name__ == "__main__":
+    unittest.main()

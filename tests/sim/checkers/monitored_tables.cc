@@ -1,0 +1,48 @@
+// What a MonitoredEngine tells the monitor of tables and of dropped partitions, and the bugs that it plants there.
+#include <utility>
+
+#include "tests/sim/checkers/monitor.h"
+
+namespace henge::sim {
+
+void MonitoredEngine::Ingest(std::vector<TableRecord> records, int64_t now_ms, Executor& loop, TableDone done) {
+  auto ended = [this, &loop, done = std::move(done)](absl::Status status, std::vector<TableRecord> back) mutable {
+    for (TableRecord& record : back) {
+      const absl::StatusOr<Object> object = Object::Decode(record.object);
+      if (!status.ok() || !object.ok()) continue;
+      if (record.is_left && bug_ == EngineBug::kOverwritingTables) {
+        Commit({{.key = record.key, .record = {record.object}, .leaf_from_scan = false}}, loop,
+               [](const auto&, const auto&) {});
+      }
+      if (record.is_left) continue;
+      unread_writes_.Forget(record.key);
+      monitor_.NoteBucket(node_, record.key);
+      monitor_.OnCommit(node_, record.key.key, *object);
+      monitor_.OnDurable(node_, record.key.key, object->vv());
+    }
+    done(std::move(status), std::move(back));
+  };
+  engine_->Ingest(std::move(records), now_ms, loop, std::move(ended));
+}
+
+void MonitoredEngine::DropPartition(WholePartition whole, Executor& loop, DropDone done) {
+  const PartitionId partition = whole.partition;
+  if (bug_ == EngineBug::kLateDrops) late_drops_.insert(partition);
+  // No write of the partition is under way, so the drop takes place unless the process ends.
+  monitor_.OnDrop(node_, monitor_.KeysOf(node_, partition), *ring_());
+  for (const RecordKey& key : monitor_.KeysOf(node_, partition)) unread_writes_.Forget(key);
+  engine_->DropPartition(std::move(whole), loop, std::move(done));
+}
+
+// As if the range were removed in the background: the first batch after the partition's return goes with it.
+void MonitoredEngine::DropAgain(const std::vector<CommitItem>& items, Executor& loop) {
+  for (const CommitItem& item : items) {
+    if (item.erase || late_drops_.erase(item.key.partition) == 0) continue;
+    engine_->Commit({}, loop, [this, &loop, partition = item.key.partition](const auto&, const auto&) {
+      engine_->DropPartition({partition, engine_->ReadRoot(partition)}, loop, [](const auto&) {});
+      monitor_.OnDrop(node_, monitor_.KeysOf(node_, partition), *ring_());
+    });
+  }
+}
+
+}  // namespace henge::sim
