@@ -81,11 +81,10 @@ class ImportTest(unittest.TestCase):
         self.assertNotIn("redis-0", self.nodes.henge("bucket", "list"))
         done = self.nodes.attempt("-o", "json", "import", "--from", self.url, *PATIENCE)
         figures = json.loads(done.stdout)
-        self.assertEqual((done.returncode, figures["written"], figures["failed"]), (1, KEYS + 10, 2), done.stderr)
-        for key in ("queue", "long"):
-            self.assertIn(f"database 2: key '{key}': ", done.stderr)
+        self.assertEqual((done.returncode, figures["written"], figures["failed"]), (1, KEYS + 11, 1), done.stderr)
+        self.assertIn("database 2: key 'queue': ", done.stderr)
         self.assertEqual(self.nodes.json("redis", "EVAL", DIGEST, "0")["reply"], self.redis("EVAL", DIGEST, "0"))
-        self.assertCountEqual(self.nodes.json("redis", "--db", "2", "KEYS", "*")["reply"], ["", "heavy"])
+        self.assertCountEqual(self.nodes.json("redis", "--db", "2", "KEYS", "*")["reply"], ["", "heavy", "long"])
 
     def test_a_user_who_only_reads_copies_one_database_into_a_bucket(self):
         self.nodes.henge("bucket", "create", "spread", "--kind", "typed", "--placement", "spread")

@@ -20,7 +20,8 @@ WORDS = {
     "start": [0, 4094, 4096, 8191, 20_000],
     "wide": ["i64 32760", "u16 65530", "u8 far"],
     "library": [LIBRARY % (name, function, body, flags) for name in (b"one", b"two") for function, body, flags in (
-        (b"get", b"return redis.call('get', k[1])", b"'no-writes'"), (b"put", b"return redis.call('set', k[1], a[1])", b""))],
+        (b"get", b"return redis.call('get', k[1])", b"'no-writes'"),
+        (b"put", b"return redis.call('set', k[1], a[1])", b""))],
     "function": ["get", "PUT", "none"],
 }
 FORMS = """

@@ -13,7 +13,8 @@ from wire import TIMEOUT_S, Client, PortTest
 KEYS = int(os.environ.get("KEYS", "5000"))
 FILL = "for i = ARGV[1], ARGV[2] do redis.call('set', 'key:' .. i, i) end"
 KINDS = ["HSET h f v g w", "HPEXPIREAT h 4102444800000 FIELDS 1 f", "SETBIT b 999999 1", "XADD s 1-1 f v",
-         "SET t v PXAT 4102444800000", "INCRBY n 5", "SET gone v", "DEL gone", "ZADD z " + " ".join(f"{i} {i}" for i in range(900))]
+         "SET t v PXAT 4102444800000", "INCRBY n 5", "SET gone v", "DEL gone",
+         "ZADD z " + " ".join(f"{i} {i}" for i in range(900))]
 READS = ["HPEXPIRETIME h FIELDS 2 f g", "BITPOS b 1", "XLEN s", "PEXPIRETIME t", "GET n", "GET gone", "ZRANGE z 0 -1"]
 
 
@@ -69,7 +70,8 @@ class ConvertTest(PortTest):
         self.assertIn("CROSSSLOT", client("RENAME", "key:1", "key:2"))
         names = [f"key:{i}" for i in range(KEYS)]
         for first in range(0, KEYS, 1000):
-            self.assertEqual(client("MGET", *names[first:first + 1000]), [name[4:] for name in names[first:first + 1000]])
+            some = names[first:first + 1000]
+            self.assertEqual(client("MGET", *some), [name[4:] for name in some])
         for node, (acknowledged, in_doubt, _) in counts.items():
             self.assertIn(int(client("GET", f"count:{node}")), range(acknowledged, acknowledged + in_doubt + 1))
             self.assertEqual(client("EXISTS", *(f"new:{node}:{i + 1}" for i in range(acknowledged))), acknowledged)
