@@ -26,10 +26,10 @@ double Seconds(Duration time) { return std::chrono::duration<double>(time).count
 }  // namespace
 
 BackgroundBudgetOptions PatientBudget(BackgroundBudgetOptions all) {
-  constexpr uint64_t kShare = 32;
+  constexpr uint64_t kShare = 16;
   all.bytes_per_second_max = std::max<uint64_t>(1, all.bytes_per_second_max / kShare);
   all.busy_share = 0.5;
-  all.floor_share = 0.1;
+  all.floor_share = 0.25;
   all.slowdown_max = 1.2;
   all.latency_goal_min = std::chrono::microseconds(200);
   all.slow_share = 0.02;

@@ -30,7 +30,7 @@ struct AntiEntropyOptions {
   // also on a slow link.
   size_t copy_page_bytes = size_t{64} << 10;
   // A partition that is recovering is copied into tables of this size (P45). Fewer bytes than the least are merged.
-  size_t table_bytes = size_t{16} << 20;
+  size_t table_bytes = size_t{32} << 20;
   size_t table_bytes_min = size_t{256} << 10;
   Duration copy_time_max = std::chrono::seconds(5);  // for one page, including the peer's pauses for its clients
   // After this time a round leaves the remaining repairs to its peer's next turn.

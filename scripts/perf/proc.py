@@ -25,6 +25,12 @@ def peak_resident_bytes(pid):
     return None
 
 
+def disk_read_bytes(pid: int) -> int:
+    """What it has read from the disk, past the page cache."""
+    with open(f"/proc/{pid}/io", encoding="ascii") as file:
+        return next(int(line.split()[1]) for line in file if line.startswith("read_bytes:"))
+
+
 def threads(pid):
     return len(os.listdir(f"/proc/{pid}/task"))
 

@@ -8,6 +8,8 @@
 #include <rocksdb/sst_file_writer.h>
 
 #include <algorithm>
+#include <iterator>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -16,6 +18,7 @@
 #include "core/base/status_macros.h"
 #include "storage/records/commit_job.h"
 #include "storage/rocksdb/batch_parts.h"
+#include "storage/rocksdb/database/range_reader.h"
 #include "storage/rocksdb/database/rocks_status.h"
 #include "storage/rocksdb/database/space_reclaimer.h"
 #include "storage/rocksdb/rocks_engine.h"
@@ -25,6 +28,16 @@ namespace {
 
 constexpr char kIngestionName[] = "ingestion";
 constexpr char kIncomingPrefix[] = "incoming-";
+
+// The keys come in ascending order, and the store has few of them. So one reader costs less than a lookup of each.
+// After an error of the reader the answer is no, and the record is merged.
+bool LacksRow(const RangeReader& stored, const std::string& storage_key, const Generations& generations) {
+  const auto is_before = [&] { return stored->Valid() && stored->key().compare(storage_key) < 0; };
+  if (is_before()) stored->Next();
+  if (is_before()) stored->Seek(storage_key);
+  if (!stored->Valid()) return stored->status().ok();
+  return stored->key() != storage_key || generations.Hides(storage_key, stored->value().ToStringView());
+}
 
 }  // namespace
 
@@ -116,14 +129,18 @@ absl::Status RocksEngine::PrepareTable(TableJob& job) {
     if (!record.is_left) all.push_back({StorageKey(record.key), &record});
   }
   std::ranges::sort(all, {}, &TableJob::Row::storage_key);
-  rocksdb::ReadOptions options;
-  options.fill_cache = false;
-  for (TableJob::Row& row : all) {
+  std::optional<RangeReader> stored;
+  for (auto next = all.begin(); next != all.end(); ++next) {
+    TableJob::Row& row = *next;
     TableRecord& record = *row.record;
-    rocksdb::PinnableSlice value;
-    const rocksdb::Status found = parts_.db->Get(options, parts_.db->DefaultColumnFamily(), row.storage_key, &value);
-    const bool lacks =
-        found.IsNotFound() || (found.ok() && parts_.generations->Hides(row.storage_key, value.ToStringView()));
+    if (next == all.begin() || std::prev(next)->record->key.partition != record.key.partition) {
+      const auto is_beside = [&record](const auto& other) {
+        return other.record->key.partition == record.key.partition;
+      };
+      stored.emplace(*parts_.db, std::prev(std::partition_point(next, all.end(), is_beside))->storage_key + '\0');
+      (*stored)->Seek(row.storage_key);
+    }
+    const bool lacks = LacksRow(*stored, row.storage_key, *parts_.generations);
     record.is_left = !lacks || (!job.rows.empty() && job.rows.back().storage_key == row.storage_key);
     if (record.is_left) continue;
     const LeafId leaf = LeafOfKey(row.storage_key);

@@ -242,6 +242,10 @@ TEST(PlantedBugTest, P45ATableThatReplacesRecordsIsFound) {
   EXPECT_NE(FirstSeed(PlantedBug::kOverwritingTables, "I6", 60, 34, Profile::kChurn), 0u);
 }
 
+TEST(PlantedBugTest, P45ATableThatBringsAReapedKeyBackIsFound) {
+  EXPECT_NE(FirstSeed(PlantedBug::kRevivingTables, "I1", 60, 0, Profile::kChurn), 0u);
+}
+
 TEST(PlantedBugTest, P46ADropAfterThePartitionsReturnIsFound) {
   EXPECT_NE(FirstSeed(PlantedBug::kLateDrops, "P46", 60, 0, Profile::kChurn), 0u);
 }

@@ -1,10 +1,11 @@
 """Moves and rebuilds by tables, on real nodes that are killed meanwhile. KEYS is the size of each database."""
 
 import os
+import tempfile
 import unittest
 from pathlib import Path
 
-from wire import TIMEOUT_S, PortTest, encode
+from wire import TIMEOUT_S, PortTest, RedisNodes, encode
 
 KEYS = int(os.environ.get("KEYS", "20000"))
 STEP_S = 3 * TIMEOUT_S + KEYS // 1000
@@ -20,12 +21,28 @@ def chunks():
     return (range(first, min(first + 500, KEYS)) for first in range(0, KEYS, 500))
 
 
+class SmallDiskNodes(RedisNodes):
+    """The fourth node has a small file system in memory, which only its process sees."""
+
+    def _command(self, i):
+        if i < 3:
+            return super()._command(i)
+        os.makedirs(self._data(i))
+        script = 'mount -t tmpfs -o size=256m none "$0"; exec setpriv --pdeathsig KILL "$@"'
+        return ["unshare", "--mount", *(["--map-root-user"] if os.geteuid() else []), "sh", "-ec", script, self._data(i),
+                *super()._command(i), "--store-write-buffer=1MiB", "--store-free-for-writes=16MiB",
+                "--store-free-for-control=4MiB"]
+
+    def small_disk(self):
+        return Path(f"/proc/{self.pids[3]}/root{self._data(3)}")
+
+
 class MovesTest(PortTest):
-    @classmethod
-    def setUpClass(cls):
-        cls.start(size=3)
+    def start_nodes(self, kind=RedisNodes, settings=()):
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="henge-moves-"))
+        self.nodes = self.enterContext(kind(folder, settings))
         for number, placement in DATABASES.items():
-            cls.nodes.change_bucket(f"create db{number} --kind typed --placement {placement} --redis-db {number}")
+            self.nodes.change_bucket(f"create db{number} --kind typed --placement {placement} --redis-db {number}")
 
     def fill(self):
         client = self.connect()
@@ -65,6 +82,7 @@ class MovesTest(PortTest):
         self.nodes.bring_back(*nodes)
 
     def test_partitions_go_and_return_and_a_lost_disk_is_rebuilt(self):
+        self.start_nodes()
         self.fill()
         self.nodes.join()
         self.commit_plan()
@@ -86,6 +104,44 @@ class MovesTest(PortTest):
         self.assertGreater(ingested, 0.95 * copied)
         self.nodes.kill(0)
         self.assert_whole(2)
+
+    def test_an_aborted_move_leaves_nothing_and_a_paused_one_goes_on(self):
+        self.start_nodes(settings=["--background-rate=1MiB"])
+        self.fill()
+        self.nodes.join()
+        self.commit_plan()
+        self.await_figure(3, "henge_aae_bytes_total")
+        self.nodes.run(["cluster", "abort"], TIMEOUT_S)
+        self.await_end()
+        self.assert_whole(3)
+        self.commit_plan()
+        self.nodes.run(["cluster", "pause"], TIMEOUT_S)
+        self.kill_and_bring_back(0, 1, 2, 3)
+        self.assert_whole(3)
+        self.nodes.run(["cluster", "resume"], TIMEOUT_S)
+        self.await_end()
+        self.nodes.kill(0)
+        self.assert_whole(3)
+
+    def test_a_move_outlasts_the_full_disk_of_its_receiver(self):
+        self.start_nodes(SmallDiskNodes)
+        self.fill()
+        self.nodes.join()
+        self.commit_plan()
+        self.await_figure(3, "henge_aae_bytes_total")
+        filler = self.nodes.small_disk() / "other"
+        with self.assertRaisesRegex(OSError, "No space"), filler.open("wb", buffering=0) as file:
+            while True:
+                file.write(bytes(1 << 20))
+        self.nodes.await_that("the full disk", lambda: self.nodes.figure(3, "henge_disk_free_bytes") < 4 << 20, STEP_S)
+        self.assertEqual(self.connect()("SET", "meanwhile", 1), "+OK")
+        self.assert_whole(0)
+        filler.unlink()
+        self.await_end()
+        self.assertEqual(list(self.nodes.small_disk().glob("**/incoming-*")), [])
+        self.nodes.kill(0)
+        self.assert_whole(3)
+        self.assertEqual(self.connect(3)("GET", "meanwhile"), "1")
 
 
 if __name__ == "__main__":

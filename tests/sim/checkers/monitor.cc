@@ -379,6 +379,7 @@ void MonitoredEngine::Commit(std::vector<CommitItem> items, Executor& loop, Comm
       monitor_.OnWrongOverwrite(node_, item.key.key, *fault);
     }
     if (item.erase || item.follows_erase) monitor_.OnErase(node_, item.key, *ring_());
+    if (item.erase) ReviveFromTable(&item);
     if (item.erase) continue;
     if (auto other = overwrites_.extract(item.key.key)) item.record.object = std::move(other.mapped());
     absl::StatusOr<Object> object = Object::Decode(item.record.object);

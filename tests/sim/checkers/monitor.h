@@ -155,6 +155,7 @@ enum class EngineBug : uint8_t {
   kIgnoredRoots,       // all partitions seem to have one root, so each replica takes itself for an equal one
   kEqualLeaves,        // all segments seem to have one leaf, so a peer takes its record for the caller's
   kOverwritingTables,  // a table replaces the records that the store has
+  kRevivingTables,     // a record of a table takes the place of its key once that is reaped
   kLateDrops,          // a dropped partition is dropped again once it has returned
 };
 
@@ -227,6 +228,7 @@ class MonitoredEngine : public StoreEngine {
 
  private:
   void Plant(CommitItem* item);
+  void ReviveFromTable(CommitItem* erasure);
   void DropAgain(const std::vector<CommitItem>& items, Executor& loop);
   void NoteRead(const std::string& key, const ReadResult& result);
   void Spoil(std::vector<ReadResult>* results) const;
@@ -238,7 +240,8 @@ class MonitoredEngine : public StoreEngine {
   const RingFn ring_;
   std::map<std::string, std::string> overwrites_;
   OverwriteCheck unread_writes_;
-  std::set<PartitionId> late_drops_;  // kLateDrops
+  std::map<RecordKey, std::string> of_tables_;  // kRevivingTables
+  std::set<PartitionId> late_drops_;            // kLateDrops
   uint64_t commits_ = 0;
   ReleaseLevel told_level_;  // kForgetLevels
 };

@@ -1,6 +1,7 @@
 // What a MonitoredEngine tells the monitor of tables and of dropped partitions, and the bugs that it plants there.
 #include <utility>
 
+#include "core/model/trees/merkle.h"
 #include "tests/sim/checkers/monitor.h"
 
 namespace henge::sim {
@@ -15,6 +16,7 @@ void MonitoredEngine::Ingest(std::vector<TableRecord> records, int64_t now_ms, E
                [](const auto&, const auto&) {});
       }
       if (record.is_left) continue;
+      if (bug_ == EngineBug::kRevivingTables) of_tables_.try_emplace(record.key, record.object);
       unread_writes_.Forget(record.key);
       monitor_.NoteBucket(node_, record.key);
       monitor_.OnCommit(node_, record.key.key, *object);
@@ -32,6 +34,15 @@ void MonitoredEngine::DropPartition(WholePartition whole, Executor& loop, DropDo
   monitor_.OnDrop(node_, monitor_.KeysOf(node_, partition), *ring_());
   for (const RecordKey& key : monitor_.KeysOf(node_, partition)) unread_writes_.Forget(key);
   engine_->DropPartition(std::move(whole), loop, std::move(done));
+}
+
+// As if a page had waited through the round of reaping, and no check had refused it.
+void MonitoredEngine::ReviveFromTable(CommitItem* erasure) {
+  const RecordKey& key = erasure->key;
+  if (!of_tables_.contains(key) || !ring_()->Holds(key.partition, MemberId(static_cast<uint32_t>(node_)))) return;
+  erasure->erase = false;
+  erasure->record.object = std::move(of_tables_.extract(key).mapped());
+  erasure->leaf_delta ^= RecordHash(engine_->tree_key(), key.bucket, key.key, erasure->record.object);
 }
 
 // As if the range were removed in the background: the first batch after the partition's return goes with it.

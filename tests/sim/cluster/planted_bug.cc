@@ -43,6 +43,7 @@ constexpr std::pair<const char*, PlantedBug> kBugs[] = {
     {"ignored-roots", PlantedBug::kIgnoredRoots},
     {"equal-leaves", PlantedBug::kEqualLeaves},
     {"overwriting-tables", PlantedBug::kOverwritingTables},
+    {"reviving-tables", PlantedBug::kRevivingTables},
     {"late-drops", PlantedBug::kLateDrops},
     {"ignored-promises", PlantedBug::kIgnoredPromises},
     {"unasked-promises", PlantedBug::kUnaskedPromises},
@@ -106,6 +107,8 @@ EngineBug EngineBugOf(PlantedBug bug) {
       return EngineBug::kEqualLeaves;
     case PlantedBug::kOverwritingTables:
       return EngineBug::kOverwritingTables;
+    case PlantedBug::kRevivingTables:
+      return EngineBug::kRevivingTables;
     case PlantedBug::kLateDrops:
       return EngineBug::kLateDrops;
     default:

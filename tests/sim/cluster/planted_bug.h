@@ -43,6 +43,7 @@ enum class PlantedBug : uint8_t {
   kIgnoredRoots,         // a replica stores a record unread, whatever its own Merkle root is (P44 absent)
   kEqualLeaves,          // a replica says "same" whatever its own Merkle leaf is (P47 absent)
   kOverwritingTables,    // a table replaces the records that the store has (P45 absent)
+  kRevivingTables,       // a table enters the store again after one of its keys was reaped (P45 absent)
   kLateDrops,            // a range is dropped after its partition has returned (P46 absent)
   kIgnoredPromises,      // a write counts although the owner has promised a later term (T1 absent)
   kUnaskedPromises,      // a candidate takes a term by itself, so two may have the same (T1, T23 absent)

@@ -8,6 +8,7 @@ Profile ProfileFor(PlantedBug bug) {
     case kHastyMoves:
     case kDropUnsent:
     case kOverwritingTables:
+    case kRevivingTables:
     case kLateDrops:
       return Profile::kChurn;
     case kSharedLeases:
@@ -71,6 +72,8 @@ bool CanShow(PlantedBug bug, Profile profile, const WorldOptions& options) {
       return options.workload.expiring > 0 && options.workload.touches == 0 && options.blackout_at_rest;
     case PlantedBug::kReapUnproved:
       return options.workload.deletes > 0 && options.faults.partitions && options.faults.events > 3;
+    case PlantedBug::kRevivingTables:
+      return options.workload.deletes > 0;
     case PlantedBug::kForgetFloor:
       return options.faults.old_disk;
     case PlantedBug::kForgetLevels:

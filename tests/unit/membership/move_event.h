@@ -20,6 +20,10 @@ struct Event {
     kLearns,
     kCompares,
     kGivesUp,
+    kReadsPage,
+    kIngests,
+    kSendsAll,
+    kReaped,
     kLosesDisk,
     kRollsBack,
     kWrites,
@@ -54,6 +58,14 @@ struct Event {
         return absl::StrCat(name, " compares its copy with ", other);
       case What::kGivesUp:
         return absl::StrCat(name, " gives its record up");
+      case What::kReadsPage:
+        return absl::StrCat(name, " reads a page of ", other);
+      case What::kIngests:
+        return absl::StrCat(name, " ingests its table");
+      case What::kSendsAll:
+        return absl::StrCat(name, " finds its records on all holders");
+      case What::kReaped:
+        return "THE KEY IS REAPED";
       case What::kLosesDisk:
         return absl::StrCat(name, " loses its disk");
       case What::kRollsBack:

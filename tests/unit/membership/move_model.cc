@@ -64,6 +64,11 @@ struct World {
   Mask lost = 0;                        // reads don't count (P15)
   std::array<uint8_t, kNodes> heard{};  // with whom each has compared since
   Mask ready = 0;                       // nobody has to wait for them any more, as far as they have told
+  Mask staged = 0;                      // have read a page, and not stored it yet
+  Mask staged_has = 0;                  // it has the record; otherwise the value from before the write
+  Mask staged_old = 0;                  // it was read before the key was reaped
+  Mask dropping = 0;                    // have found their records on all holders, and nothing has come since
+  uint8_t reaped = 0;
   uint8_t wipes = 0;
   uint8_t rolled_back = 0;
   Phase write = Phase::kIdle;
@@ -217,6 +222,8 @@ class Explorer {
   void Go(World next, Event event) {
     // What a member has told counts, whatever happens to it afterwards.
     next.ready |= Ready(next);
+    // P46: the drop holds only for the Merkle root that was compared.
+    if (s_.plant != Plant::kLateDrops) next.dropping &= static_cast<Mask>(~(next.has ^ worlds_[now_].has));
     Reach(next, now_, event);
     if (next.must == 0 || next.has != 0 || broken_) return;
     broken_ = true;
@@ -235,9 +242,15 @@ class Explorer {
     for (uint8_t node = 0; node < kNodes; ++node) {
       if (w.at[node] != w.decided) Learn(w, node);
       Compare(w, node);
-      GiveUp(w, node);
+      if (s_.tables) {
+        Ingest(w, node);
+        Drop(w, node);
+      } else {
+        GiveUp(w, node);
+      }
       Fail(w, node);
     }
+    if (s_.tables) Reap(w);
     StepWrite(w);
     if (s_.read_quorum > 0) StepRead(w);
   }
@@ -297,6 +310,9 @@ class Explorer {
     for (int peer = 0; peer < kNodes; ++peer) {
       const bool comparable = decided_[w.at[peer]].layout.epoch == own.layout.epoch;
       if (!In(others, peer) || In(w.heard[node], peer) || !comparable) continue;
+      if (s_.tables) ReadPage(w, node, peer);
+      // A comparison ends after its tables, and merges what still differs.
+      if (In(w.staged, node)) continue;
       World next = w;
       next.heard[node] |= Bit(peer);
       if (In(w.has, node) || In(w.has, peer)) next.has |= Bit(node) | Bit(peer);
@@ -309,23 +325,87 @@ class Explorer {
     }
   }
 
-  // Who holds a record without holding the partition sends it to all who do, and then deletes it.
-  void GiveUp(const World& w, uint8_t node) {
-    if (!In(w.has, node) || Holds(w.at[node], node)) return;
-    World next = w;
-    const Decided& own = decided_[w.at[node]];
+  // Sends what `node` has to all who hold the partition. False if it is one of them, or one knows another step.
+  bool SendToHolders(World* w, uint8_t node) const {
+    if (Holds(w->at[node], node)) return false;
+    const Decided& own = decided_[w->at[node]];
     for (int holder = 0; holder < kNodes; ++holder) {
       if (!In(own.owners | own.others, holder)) continue;
-      if (decided_[w.at[holder]].layout.epoch != own.layout.epoch) return;
-      next.has |= Bit(holder);
+      if (decided_[w->at[holder]].layout.epoch != own.layout.epoch) return false;
+      if (In(w->has, node)) w->has |= Bit(holder);
     }
+    return true;
+  }
+
+  void GiveUp(const World& w, uint8_t node) {
+    World next = w;
+    if (!In(w.has, node) || !SendToHolders(&next, node)) return;
     next.has &= static_cast<Mask>(~Bit(node));
     Go(next, {What::kGivesUp, node});
   }
 
+  // ---- Tables and drops (P45, P46) ----
+
+  static void ForgetPage(World* w, int node) {
+    for (Mask* mask : {&w->staged, &w->staged_has, &w->staged_old}) *mask &= static_cast<Mask>(~Bit(node));
+  }
+
+  void ReadPage(const World& w, uint8_t node, int peer) {
+    if (In(w.staged, node) || w.reaped != 0) return;
+    World next = w;
+    next.staged |= Bit(node);
+    if (In(w.has, peer)) next.staged_has |= Bit(node);
+    Go(next, {What::kReadsPage, node, static_cast<uint64_t>(peer)});
+  }
+
+  void Ingest(const World& w, uint8_t node) {
+    if (!In(w.staged, node)) return;
+    World next = w;
+    ForgetPage(&next, node);
+    const Event event{What::kIngests, node};
+    const bool refused = In(w.staged_old, node) && s_.plant != Plant::kStaleTables;
+    if (refused || !Holds(w.at[node], node)) return Go(next, event);
+    if (In(w.staged_old, node) && !In(w.staged_has, node) && !broken_) {
+      broken_ = true;
+      end_ = {event.Text(), "THE KEY IS BACK"};
+    }
+    if (s_.plant == Plant::kOverwritingTables) next.has &= static_cast<Mask>(~Bit(node));
+    if (In(w.staged_has, node)) next.has |= Bit(node);
+    Go(next, event);
+  }
+
+  void Drop(const World& w, uint8_t node) {
+    World next = w;
+    if (In(w.dropping, node)) {
+      next.dropping &= static_cast<Mask>(~Bit(node));
+      // The node checks its step when it begins the drop.
+      if (!Holds(w.at[node], node) || s_.plant == Plant::kLateDrops) next.has &= static_cast<Mask>(~Bit(node));
+      return Go(next, {What::kGivesUp, node});
+    }
+    if (!In(w.has, node) || !SendToHolders(&next, node)) return;
+    next.dropping |= Bit(node);
+    Go(next, {What::kSendsAll, node});
+  }
+
+  // P20, P21: all members are settled, and exactly the owners hold the tombstone.
+  void Reap(const World& w) {
+    const Decided& decided = decided_[w.decided];
+    const bool is_known = std::ranges::count(w.at, w.decided) == kNodes;
+    const bool is_quiet = w.write == Phase::kOver && w.read == Phase::kIdle && (w.lost & decided.owners) == 0;
+    if (!is_known || !is_quiet || decided.layout.move.has_value() || w.has != decided.owners) return;
+    World next = w;
+    next.reaped = 1;
+    next.has = next.must = 0;
+    next.staged_old = w.staged;
+    Go(next, {What::kReaped});
+  }
+
+  // ---- Failures and requests ----
+
   void Fail(const World& w, uint8_t node) {
     World next = w;
     next.has &= static_cast<Mask>(~Bit(node));
+    ForgetPage(&next, node);
     if (w.write == Phase::kRuns && w.write_by == node) EndWrite(&next);
     if (w.read != Phase::kIdle && w.read_by == node) EndRead(&next);
     // An ack stands for a disk. No request outlives the recovery from the loss of one.

@@ -53,6 +53,18 @@ TEST(MoveModelTest, ANodeReturnsToAnOldDiskDuringAMove) {
              {.before = kAbc, .plans = {kAbd}, .read_quorum = 0, .rolled_back = 1});
 }
 
+// The partition goes to D, and returns to C or turns back.
+const Scenario kReturns{.before = kAbc, .plans = {kAbd, kAbc}, .tables = true};
+const Scenario kReturnsToReads{
+    .before = kAbc, .plans = {kAbd, kAbc}, .write_quorum = 3, .read_quorum = 1, .tables = true};
+const Scenario kMovesAgain{.before = kAbc, .plans = {kAbd, kAbd}, .read_quorum = 0, .aborts = 1, .tables = true};
+
+TEST(MoveModelTest, P45TablesAndDropsMayComeLate) {
+  ExpectSafe("tables, the partition returns", kReturns);
+  ExpectSafe("the same with W 3, R 1", kReturnsToReads);
+  ExpectSafe("tables, it turns back and moves again", kMovesAgain);
+}
+
 void ExpectFound(const char* name, Scenario scenario, Plant plant) {
   scenario.plant = plant;
   EXPECT_NE(Run(name, scenario).counterexample, "") << name;
@@ -68,6 +80,9 @@ TEST(MoveModelTest, EachRuleHasItsCounterexample) {
   ExpectFound("P27, a quorum of the owners only", usual, Plant::kOneQuorum);
   ExpectFound("P27, a read leaves nothing with the others", {.before = kAbc, .plans = {kAbd}, .acks = false},
               Plant::kReadsStayHere);
+  ExpectFound("P45, a table replaces a write", kReturns, Plant::kOverwritingTables);
+  ExpectFound("P45, a page from before a reaping", kMovesAgain, Plant::kStaleTables);
+  ExpectFound("P46, dropped after its return", kReturnsToReads, Plant::kLateDrops);
 }
 
 }  // namespace move_model_test

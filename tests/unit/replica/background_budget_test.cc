@@ -257,23 +257,23 @@ TEST(BackgroundBudgetTest, AMoveKeepsItsFloorUnderAnyLoadAndFollowsNewRates) {
 
 TEST(BackgroundBudgetTest, APatientBudgetIsSmallAndYieldsToASlightDelay) {
   BackgroundBudget budget(kOptions), patient(PatientBudget(kOptions));
-  EXPECT_DOUBLE_EQ(patient.rate(), 31'250);
+  EXPECT_DOUBLE_EQ(patient.rate(), 62'500);
   for (BackgroundBudget* one : {&budget, &patient}) {
     MonotonicTime now{seconds(1)};
     for (int i = 0; i < 500; ++i) one->ObserveForeground(milliseconds(10), now += milliseconds(1));
     Send(one, &now, seconds(20), 100, milliseconds(13));
   }
   EXPECT_FALSE(budget.yielding());
-  EXPECT_DOUBLE_EQ(patient.rate(), 31'250 * 0.1) << "under any load";
+  EXPECT_DOUBLE_EQ(patient.rate(), 62'500 * 0.25) << "under any load";
 }
 
 TEST(BackgroundBudgetTest, APatientBudgetIsSmallerWhileClientsSendRequests) {
   BackgroundBudget patient(PatientBudget(kOptions));
   MonotonicTime now{seconds(1)};
   Send(&patient, &now, seconds(10), 100, milliseconds(3));
-  EXPECT_DOUBLE_EQ(patient.rate(), 31'250 * 0.5);
+  EXPECT_DOUBLE_EQ(patient.rate(), 62'500 * 0.5);
   Send(&patient, &now, seconds(120), 100, Duration{0});
-  EXPECT_DOUBLE_EQ(patient.rate(), 31'250);
+  EXPECT_DOUBLE_EQ(patient.rate(), 62'500);
 }
 
 TEST(BackgroundBudgetTest, ABudgetKeepsUpWithNewWorkWhateverClientsMeet) {
@@ -285,7 +285,7 @@ TEST(BackgroundBudgetTest, ABudgetKeepsUpWithNewWorkWhateverClientsMeet) {
   EXPECT_DOUBLE_EQ(patient.rate(), 100'000);
   patient.KeepUpWith(0);
   Send(&patient, &now, seconds(20), 100, milliseconds(100));
-  EXPECT_LT(patient.rate(), 31'250 * 0.5);
+  EXPECT_LT(patient.rate(), 62'500 * 0.5);
 }
 
 // Requests are slow beyond 40 % of the maximum. The budget learns that, although it has begun at the whole maximum.
@@ -294,11 +294,11 @@ TEST(BackgroundBudgetTest, APatientBudgetLearnsTheRateThatABusyNodeBears) {
   MonotonicTime now{seconds(1)};
   for (int i = 0; i < 500; ++i) patient.ObserveForeground(milliseconds(10), now += milliseconds(1));
   Send(&patient, &now, seconds(100), 100, Duration{0});
-  ASSERT_DOUBLE_EQ(patient.rate(), 31'250);
+  ASSERT_DOUBLE_EQ(patient.rate(), 62'500);
   MonotonicTime ready = now;
   int slow = 0;
   for (int i = 0; i < 100'000; ++i, now += milliseconds(1)) {
-    const bool too_fast = patient.rate() > 31'250 * 0.4;
+    const bool too_fast = patient.rate() > 62'500 * 0.4;
     slow += too_fast ? 1 : 0;
     patient.ObserveForeground(milliseconds(too_fast ? 100 : 10), now);
     if (now >= ready) ready = now + patient.Take(100, now);
@@ -316,7 +316,7 @@ TEST(BackgroundBudgetTest, APatientBudgetYieldsToNoSingleSlowRequest) {
       patient.Take(100, now);
       patient.ObserveForeground(milliseconds(i % one_slow_in == 0 ? 30 : 3), now + milliseconds(40));
     }
-    return patient.rate() < 31'250 * 0.5;
+    return patient.rate() < 62'500 * 0.5;
   };
   EXPECT_FALSE(yields(10));
   EXPECT_TRUE(yields(2));
