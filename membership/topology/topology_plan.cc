@@ -242,16 +242,19 @@ void AddSpace(const ClusterState& state, const Spaces& spaces, TopologyPlan* pla
   for (TopologyPlan::OfMember& row : plan->members) {
     const auto space = spaces.find(row.id);
     if (space == spaces.end()) row.holds_up = CountMovesOf(row.id, state, plan->owners);
-    uint64_t gained_bytes = 0;
+    row.gains_bytes = row.gains * usual_bytes;
+    row.gives_bytes = row.gives * usual_bytes;
     uint64_t before = row.owned_before * usual_bytes;
     for (const auto& [partition, bytes] : together) {
       const bool has = IsListed(state.owners[partition.value()], row.id);
+      const bool has_later = IsListed(plan->owners[partition.value()], row.id);
       before += has ? bytes : 0;
-      gained_bytes += !has && IsListed(plan->owners[partition.value()], row.id) ? bytes : 0;
+      row.gains_bytes += !has && has_later ? bytes : 0;
+      row.gives_bytes += has && !has_later ? bytes : 0;
     }
-    together_bytes += gained_bytes;
+    together_bytes += row.gains_bytes - row.gains * usual_bytes;
     if (space == spaces.end() || row.gains == 0) continue;
-    uint64_t needed = row.gains * usual_bytes + gained_bytes;
+    uint64_t needed = row.gains_bytes;
     if (space->second.rebuilds) needed += before - std::min(before, space->second.data_bytes);
     if (needed <= space->second.room_bytes) continue;
     plan->broken_rules.push_back(absl::StrCat(state.NameOf(row.id), " would get about ", needed >> 20,

@@ -39,6 +39,8 @@ struct TopologyPlan {
     uint32_t share_permille = 0;
     // Partitions whose move would wait for it, because it doesn't answer; 0 before AddSpace.
     uint32_t holds_up = 0;
+    uint64_t gains_bytes = 0;  // 0 before AddSpace
+    uint64_t gives_bytes = 0;
   };
 
   StateVersion version;           // of the state that was planned from

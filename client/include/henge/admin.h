@@ -345,6 +345,8 @@ struct PlanView {
     uint64_t data_bytes = 0;      // 0 if it doesn't answer
     uint64_t room_bytes = 0;      // that copies may take on its disk
     uint32_t holds_up = 0;        // partitions whose moves would wait for it, because it doesn't answer
+    uint64_t gains_bytes = 0;     // an estimate, in which a together bucket counts by its own size
+    uint64_t gives_bytes = 0;
   };
   struct Wait {
     std::string name;

@@ -48,18 +48,22 @@ absl::StatusOr<PlanView> GetPlan(std::string_view endpoints, const AdminOptions&
                 .copying = reply.copying(),
                 .ending = reply.ending()};
   for (const v1::PlanReply::OfMember& member : reply.members()) {
-    view.members.push_back({.name = member.name(),
-                            .status = member.status(),
-                            .zone = member.zone(),
-                            .weight = member.weight(),
-                            .owned_before = member.owned_before(),
-                            .owned_after = member.owned_after(),
-                            .gains = member.gains(),
-                            .gives = member.gives(),
-                            .share_permille = member.share_permille(),
-                            .data_bytes = member.data_bytes(),
-                            .room_bytes = member.room_bytes(),
-                            .holds_up = member.holds_up()});
+    view.members.push_back(
+        {.name = member.name(),
+         .status = member.status(),
+         .zone = member.zone(),
+         .weight = member.weight(),
+         .owned_before = member.owned_before(),
+         .owned_after = member.owned_after(),
+         .gains = member.gains(),
+         .gives = member.gives(),
+         .share_permille = member.share_permille(),
+         .data_bytes = member.data_bytes(),
+         .room_bytes = member.room_bytes(),
+         .holds_up = member.holds_up(),
+         // Nodes before release 0.4 tell only the average.
+         .gains_bytes = member.gains_bytes() > 0 ? member.gains_bytes() : member.gains() * reply.copy_bytes(),
+         .gives_bytes = member.gives_bytes() > 0 ? member.gives_bytes() : member.gives() * reply.copy_bytes()});
   }
   for (const v1::PlanReply::Wait& wait : reply.waits()) {
     view.waits.push_back({.name = wait.name(), .reason = wait.reason(), .partitions = wait.partitions()});

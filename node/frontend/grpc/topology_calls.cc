@@ -78,6 +78,8 @@ void PlanToProto(const ClusterState& state, absl::StatusOr<TopologyPlan> plan, c
     to->set_gives(row.gives);
     to->set_share_permille(row.share_permille);
     to->set_holds_up(row.holds_up);
+    to->set_gains_bytes(row.gains_bytes);
+    to->set_gives_bytes(row.gives_bytes);
     const auto space = progress.spaces.find(row.id);
     if (space == progress.spaces.end()) continue;
     to->set_data_bytes(space->second.data_bytes);

@@ -105,6 +105,18 @@ class MovesTest(PortTest):
         self.nodes.kill(0)
         self.assert_whole(2)
 
+    def test_a_plan_counts_a_together_database_by_its_size(self):
+        self.start_nodes(settings=["--store-write-buffer=1MiB"])
+        client = self.connect()
+        for i in range(400):
+            self.assertEqual(client("SET", i, os.urandom(25_000).hex()), "+OK")
+        self.nodes.join()
+        self.nodes.await_state()
+        self.nodes.run(["cluster", "leave", "n1"], TIMEOUT_S)
+        leaver, *_, joiner = self.nodes.run(["cluster", "plan"], TIMEOUT_S)["members"]
+        self.assertGreater(joiner["gains_bytes"], 8 << 20)
+        self.assertEqual(leaver["gives_bytes"], joiner["gains_bytes"])
+
     def test_an_aborted_move_leaves_nothing_and_a_paused_one_goes_on(self):
         self.start_nodes(settings=["--background-rate=1MiB"])
         self.fill()

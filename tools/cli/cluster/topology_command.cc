@@ -78,8 +78,8 @@ Json JsonOfPlan(const PlanView& plan) {
                        {"partitions_after", member.owned_after},
                        {"gains", member.gains},
                        {"gives", member.gives},
-                       {"gains_bytes", member.gains * plan.copy_bytes},
-                       {"gives_bytes", member.gives * plan.copy_bytes},
+                       {"gains_bytes", member.gains_bytes},
+                       {"gives_bytes", member.gives_bytes},
                        {"data_bytes", member.data_bytes},
                        {"room_bytes", member.room_bytes},
                        {"holds_up", member.holds_up},
@@ -117,8 +117,8 @@ void ShowMembers(Context& context, const PlanView& plan) {
     table.AddRow({member.name, member.status, member.zone.empty() ? "-" : member.zone, absl::StrCat(member.weight),
                   absl::StrCat(member.share_permille / 10, ".", member.share_permille % 10, " %"),
                   absl::StrCat(member.owned_before), absl::StrCat(member.owned_after), absl::StrCat(member.gains),
-                  absl::StrCat(member.gives), HumanBytes(member.gains * plan.copy_bytes),
-                  HumanBytes(member.gives * plan.copy_bytes), IsSilent(member) ? "-" : HumanBytes(member.room_bytes)});
+                  absl::StrCat(member.gives), HumanBytes(member.gains_bytes), HumanBytes(member.gives_bytes),
+                  IsSilent(member) ? "-" : HumanBytes(member.room_bytes)});
   }
   table.Print(context.out());
 }
@@ -183,13 +183,15 @@ ExitCode ShowPlan(Context& context) {
     context.out() << "\nthe data lies where it should: nothing would move\n";
     return ExitCode::kOk;
   }
+  uint64_t bytes = 0;
   for (const PlanView::OfMember& member : plan->members) {
+    bytes += member.gains_bytes;
     if (member.holds_up > 0) context.out() << '\n' << HoldUpText(member) << '\n';
   }
   context.out() << "\n"
-                << plan->copies << " copies of partitions would move, about "
-                << HumanBytes(plan->copies * plan->copy_bytes) << ". To do it: henge cluster commit "
-                << plan->state_version << (plan->broken_rules.empty() ? "" : " --force") << '\n';
+                << plan->copies << " copies of partitions would move, about " << HumanBytes(bytes)
+                << ". To do it: henge cluster commit " << plan->state_version
+                << (plan->broken_rules.empty() ? "" : " --force") << '\n';
   return ExitCode::kOk;
 }
 

@@ -694,9 +694,11 @@ class PendingHints(_message.Message):
 class PlanReply(_message.Message):
     __slots__ = ["broken_rules", "copies", "copies_begun", "copies_left", "copy_bytes", "copying", "ending", "left_ms", "members", "paused", "planned", "refusal", "short_of_copies", "state_version", "time_ms", "unkept_rules", "waits"]
     class OfMember(_message.Message):
-        __slots__ = ["data_bytes", "gains", "gives", "holds_up", "name", "owned_after", "owned_before", "room_bytes", "share_permille", "status", "weight", "zone"]
+        __slots__ = ["data_bytes", "gains", "gains_bytes", "gives", "gives_bytes", "holds_up", "name", "owned_after", "owned_before", "room_bytes", "share_permille", "status", "weight", "zone"]
         DATA_BYTES_FIELD_NUMBER: _ClassVar[int]
+        GAINS_BYTES_FIELD_NUMBER: _ClassVar[int]
         GAINS_FIELD_NUMBER: _ClassVar[int]
+        GIVES_BYTES_FIELD_NUMBER: _ClassVar[int]
         GIVES_FIELD_NUMBER: _ClassVar[int]
         HOLDS_UP_FIELD_NUMBER: _ClassVar[int]
         NAME_FIELD_NUMBER: _ClassVar[int]
@@ -709,7 +711,9 @@ class PlanReply(_message.Message):
         ZONE_FIELD_NUMBER: _ClassVar[int]
         data_bytes: int
         gains: int
+        gains_bytes: int
         gives: int
+        gives_bytes: int
         holds_up: int
         name: str
         owned_after: int
@@ -719,7 +723,7 @@ class PlanReply(_message.Message):
         status: str
         weight: int
         zone: str
-        def __init__(self, name: _Optional[str] = ..., status: _Optional[str] = ..., zone: _Optional[str] = ..., weight: _Optional[int] = ..., owned_before: _Optional[int] = ..., owned_after: _Optional[int] = ..., gains: _Optional[int] = ..., gives: _Optional[int] = ..., share_permille: _Optional[int] = ..., data_bytes: _Optional[int] = ..., room_bytes: _Optional[int] = ..., holds_up: _Optional[int] = ...) -> None: ...
+        def __init__(self, name: _Optional[str] = ..., status: _Optional[str] = ..., zone: _Optional[str] = ..., weight: _Optional[int] = ..., owned_before: _Optional[int] = ..., owned_after: _Optional[int] = ..., gains: _Optional[int] = ..., gives: _Optional[int] = ..., share_permille: _Optional[int] = ..., data_bytes: _Optional[int] = ..., room_bytes: _Optional[int] = ..., holds_up: _Optional[int] = ..., gains_bytes: _Optional[int] = ..., gives_bytes: _Optional[int] = ...) -> None: ...
     class Wait(_message.Message):
         __slots__ = ["name", "partitions", "reason"]
         NAME_FIELD_NUMBER: _ClassVar[int]
