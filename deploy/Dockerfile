@@ -32,8 +32,8 @@ LABEL org.opencontainers.image.title="Henge" \
 # iproute2: `henge chaos run --compose` cuts links with it.
 RUN apt-get update \
  && apt-get install -y --no-install-recommends \
-      iproute2 libc-ares2 libcpp-httplib0.11 libcsv3 libedit2 libfmt9 libhiredis0.14 libjemalloc2 liblz4-1 \
-      libprometheus-cpp-core1.0 libre2-9 libsnappy1v5 libspdlog1.10 libssl3 libyaml-0-2 libzstd1 \
+      ca-certificates iproute2 libc-ares2 libcpp-httplib0.11 libcsv3 libcurl4 libedit2 libfmt9 libhiredis0.14 libjemalloc2 \
+      liblz4-1 libprometheus-cpp-core1.0 libpugixml1v5 libre2-9 libsnappy1v5 libspdlog1.10 libssl3 libyaml-0-2 libzstd1 \
  && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log \
  && install -d -o 10001 -g 10001 -m 0700 /var/lib/henge /certificates /authorities
 COPY deploy/debian/copyright /usr/share/doc/henge/copyright

@@ -226,6 +226,9 @@ absl::StatusOr<NodeConfig> MakeNodeConfig(const Settings& settings, uint64_t mem
   }
   HENGE_RETURN_IF_ERROR(CheckLimits(config));
   HENGE_RETURN_IF_ERROR(CheckBackupDir(config));
+  if (IsUrl(config.backups.dir)) {
+    HENGE_ASSIGN_OR_RETURN(config.s3_place, FindS3Place(config.backups.dir, config.s3, ReadProcessVariable));
+  }
   config.node.free_bytes_kept = 2 * config.store.free_bytes_for_writes;
   config.node.scan.read_bytes_max = config.reply_bytes_max;
   // The node empties this folder, so its name is one that no operator gives to a backup_dir.

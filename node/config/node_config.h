@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "core/model/ring/cluster_state.h"
 #include "node/config/config_sources.h"
 #include "node/shards/node.h"
+#include "platform/s3/s3_settings.h"
 #include "platform/tls/tls_files.h"
 #include "storage/backup/backup_files.h"
 #include "storage/records/store_engine.h"
@@ -74,7 +76,9 @@ struct NodeConfig {
   std::string log_file;
   StoreOptions store{.data_dir = "./henge-data"};
   BackupPlace backups;
-  NodeOptions node;  // without what the process learns at its start: `self`, `state` and the callbacks
+  S3Settings s3;
+  std::optional<S3Place> s3_place;  // of backup_dir, if that is a URL
+  NodeOptions node;                 // without what the process learns at its start: `self`, `state` and the callbacks
   size_t peer_queue_bytes_max = kPeerQueueBytesDefault;
   size_t network_memory_bytes_max = size_t{128} << 20;
   uint64_t reply_bytes_max = uint64_t{64} << 20;

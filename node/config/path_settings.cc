@@ -10,9 +10,9 @@
 namespace henge {
 namespace {
 
-constexpr const char* kPathSettings[] = {"data_dir",      "backup_dir",   "access_file", "ready_file",
-                                         "log.file",      "tls.cert",     "tls.key",     "tls.ca",
-                                         "tls.peer_cert", "tls.peer_key", "tls.peer_ca"};
+constexpr const char* kPathSettings[] = {
+    "data_dir",      "backup_dir",   "access_file", "ready_file",          "log.file", "tls.cert", "tls.key", "tls.ca",
+    "tls.peer_cert", "tls.peer_key", "tls.peer_ca", "s3.credentials_file", "s3.ca"};
 
 }  // namespace
 

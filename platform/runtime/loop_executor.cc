@@ -129,6 +129,7 @@ void LoopExecutor::AtTurnEnd(TurnPhase phase, Closure closure) {
 void LoopExecutor::Run() {
   home_.store(std::this_thread::get_id(), std::memory_order_relaxed);
   NameThisThread(options_.name);
+  counted_at_ = clock_.Now();
   while (AwaitWork()) {
     poller_.Dispatch();
     loop_.RunTurn(clock_, options_.turn_closures_max);
@@ -136,14 +137,21 @@ void LoopExecutor::Run() {
   DestroyPending();
 }
 
+void LoopExecutor::CountTime(std::atomic<Duration::rep>* sum, MonotonicTime now) {
+  const Duration passed = now - std::exchange(counted_at_, now);
+  sum->store(sum->load(std::memory_order_relaxed) + passed.count(), std::memory_order_relaxed);
+}
+
 bool LoopExecutor::AwaitWork() {
   const MonotonicTime now = clock_.Now();
+  CountTime(&busy_, now);
   std::unique_lock lock(mutex_);
   if (stopping_) return false;
   sleeps_until_ = loop_.NextTimer().value_or(MonotonicTime::max());
   if (inbox_.empty() && !loop_.HasWork() && sleeps_until_ > now) {
     Sleep(lock, now);
     polled_at_ = clock_.Now();
+    CountTime(&idle_, polled_at_);
   } else if (now - polled_at_ >= kBusyPollInterval) {
     lock.unlock();
     poller_.Wait(Duration::zero());

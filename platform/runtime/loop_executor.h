@@ -57,6 +57,14 @@ class LoopExecutor final : public Executor {
   // For the watches of the sockets that this loop owns. Loop only.
   SocketPoller& poller() { return poller_; }
 
+  // The time that its own thread has worked, and has waited for work. Any thread.
+  uint64_t busy_us() const {
+    return static_cast<uint64_t>(Duration(busy_.load(std::memory_order_relaxed)) / std::chrono::microseconds(1));
+  }
+  uint64_t idle_us() const {
+    return static_cast<uint64_t>(Duration(idle_.load(std::memory_order_relaxed)) / std::chrono::microseconds(1));
+  }
+
   void Post(Closure closure) override;
   void PostAndHelp(size_t items, Closure closure) override;
   TimerId RunAt(MonotonicTime when, Closure closure) override;
@@ -71,13 +79,17 @@ class LoopExecutor final : public Executor {
   // Runs the lent loop on this thread until it has nothing to do, but for a few turns at most. Then gives it back.
   void RunLent();
   void DestroyPending();
+  void CountTime(std::atomic<Duration::rep>* sum, MonotonicTime now);
 
   const Clock& clock_;
   const LoopOptions options_;
 
   SocketPoller poller_;
-  MonotonicTime polled_at_;  // of the loop's own thread
-  TurnLoop loop_;            // used on the loop only
+  MonotonicTime polled_at_;   // of the loop's own thread
+  MonotonicTime counted_at_;  // as well: busy_ and idle_ cover the time until then
+  std::atomic<Duration::rep> busy_ = 0;
+  std::atomic<Duration::rep> idle_ = 0;
+  TurnLoop loop_;  // used on the loop only
 
   std::mutex mutex_;
   std::condition_variable returned_;

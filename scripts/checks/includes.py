@@ -7,7 +7,7 @@ from .tree import Finding
 # Folder -> the directorys that it may include besides itself. A file belongs to the longest prefix that matches. A directory
 # in a row stands for its subdirectorys too, unless they have rows of their own. Tests may include anything.
 CORE = ("core/base", "core/model", "core/runtime")
-PLATFORM = ("platform/os", "platform/net", "platform/tls", "platform/runtime")
+PLATFORM = ("platform/os", "platform/net", "platform/tls", "platform/runtime", "platform/s3")
 STORES = ("storage/records", "storage/hints", "storage/backup", "storage/rocksdb")
 # What every front end may use, and what those that speak gRPC may use.
 FRONTEND = (*CORE, *PLATFORM, "node/shards", "node/server/listeners", "node/server/access", "node/frontend/common")
@@ -23,6 +23,7 @@ LAYERS = {
     "platform/net": ("core/base", "core/model", "platform/os"),
     "platform/tls": ("core/base",),
     "platform/runtime": (*CORE, "platform/os"),
+    "platform/s3": (*CORE, "platform/os"),
     "storage/records": CORE,
     "storage/hints": (*CORE, "storage/records"),
     "storage/rocksdb": (*CORE, "storage/records", "storage/hints"),
@@ -51,7 +52,7 @@ LAYERS = {
     "node/server/health": (*SERVER, "node/server/startup"),
     "node/frontend/grpc": (*SERVER, "commands", "node/server/health"),
     "node/server/process": (*SERVER, "node/server/startup", "node/server/health", "node/frontend/grpc",
-                            "node/frontend/resp", "node/frontend/memcached"),
+                            "node/frontend/resp", "node/frontend/memcached", "storage/backup"),
     "node/server/henged": (*PLATFORM, "node/shards", "node/config", "node/guide", "node/server/startup",
                            "node/server/process", "node/frontend/resp"),
     "client": ("core/base", "core/model", "platform/tls", "proto"),

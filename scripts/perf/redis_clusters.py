@@ -23,8 +23,9 @@ def redis_cli(port: int, *words: str, text: str = "") -> str:
     return done.stdout.strip()
 
 
-def peer_program(name: str, build: str) -> str:
-    """The one in PATH, or else that of the conda-forge package of this name, which goes into the build folder."""
+def peer_program(name: str, build: str, package: str = "") -> str:
+    """The one in PATH, or else that of a conda-forge package (by default of this name),
+    which goes into the build folder."""
     prefix = os.path.abspath(os.path.join(build, "peers", name))
     path = shutil.which(name) or os.path.join(prefix, "bin", name)
     if os.path.exists(path):
@@ -34,7 +35,7 @@ def peer_program(name: str, build: str) -> str:
         raise processes.Failure(f"{name} is missing: put it into PATH, or install micromamba, which fetches it")
     print(f"fetching {name} into {prefix}", file=sys.stderr)
     command = [installer, "create", "--quiet", "--yes", "--prefix", prefix, "--override-channels", "-c", "conda-forge"]
-    if subprocess.run([*command, name], stdout=sys.stderr, check=False).returncode != 0:
+    if subprocess.run([*command, package or name], stdout=sys.stderr, check=False).returncode != 0:
         raise processes.Failure(f"{installer} could not fetch {name}")
     return path
 

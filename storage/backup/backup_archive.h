@@ -1,7 +1,7 @@
 // The place where a node keeps backups. This interface separates BackupService from the disks.
 //
-// In production it is a folder (backup_files.h), in the simulator a copy of the disks in memory. All calls block, so a
-// worker must make them.
+// In production it is a folder (backup_files.h) or an object store (object_archive.h), in the simulator a copy of the
+// disks in memory. All calls block, so a worker must make them.
 #pragma once
 
 #include <cstddef>

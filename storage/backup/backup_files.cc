@@ -129,6 +129,20 @@ absl::StatusOr<std::vector<std::string>> FoldersIn(const fs::path& folder) {
 
 }  // namespace
 
+BackupPart PartOfManifest(const std::string& name, const std::string& member, absl::StatusOr<BackupManifest> manifest) {
+  BackupPart part{.name = name, .member = member};
+  if (!manifest.ok()) {
+    part.status = manifest.status();
+  } else if (manifest->name != name || manifest->MemberName() != member) {
+    part.status = absl::FailedPreconditionError(absl::StrCat("the directory ", name, "/", member, " holds the part ",
+                                                             manifest->name, "/", manifest->MemberName(),
+                                                             ": give it that name again"));
+  } else {
+    part.manifest = *std::move(manifest);
+  }
+  return part;
+}
+
 absl::StatusOr<std::vector<BackupPart>> FindBackupParts(const BackupPlace& place, const std::string& name) {
   HENGE_RETURN_IF_ERROR(CheckBackupPlace(place));
   std::vector<std::string> names{name};
@@ -152,19 +166,10 @@ absl::StatusOr<std::vector<BackupPart>> FindBackupParts(const BackupPlace& place
       BackupPart& part = parts.emplace_back(BackupPart{.name = backup, .member = member});
       if (absl::EndsWith(member, kPartialSuffix)) {
         part.member.resize(member.size() - std::string_view(kPartialSuffix).size());
-        part.status = absl::UnavailableError("this part is being written, or its node stopped while it wrote it");
+        part.status = absl::UnavailableError(kUnfinishedPart);
         continue;
       }
-      absl::StatusOr<BackupManifest> manifest = ReadManifest(PartPath(place, backup, member));
-      if (!manifest.ok()) {
-        part.status = manifest.status();
-      } else if (manifest->name != backup || manifest->MemberName() != member) {
-        part.status = absl::FailedPreconditionError(absl::StrCat("the directory ", backup, "/", member,
-                                                                 " holds the part ", manifest->name, "/",
-                                                                 manifest->MemberName(), ": give it that name again"));
-      } else {
-        part.manifest = *std::move(manifest);
-      }
+      part = PartOfManifest(backup, member, ReadManifest(PartPath(place, backup, member)));
     }
   }
   return parts;
@@ -173,6 +178,11 @@ absl::StatusOr<std::vector<BackupPart>> FindBackupParts(const BackupPlace& place
 absl::StatusOr<std::vector<BackupManifest>> LoadBackup(const BackupPlace& place, const std::string& name) {
   HENGE_RETURN_IF_ERROR(CheckBackupName(name));
   HENGE_ASSIGN_OR_RETURN(std::vector<BackupPart> parts, FindBackupParts(place, name));
+  return FinishedParts(place, name, std::move(parts));
+}
+
+absl::StatusOr<std::vector<BackupManifest>> FinishedParts(const BackupPlace& place, const std::string& name,
+                                                          std::vector<BackupPart> parts) {
   if (parts.empty()) {
     return absl::NotFoundError(absl::StrCat("there is no backup ", name, " in ", place.dir, " of this node"));
   }
@@ -229,8 +239,6 @@ absl::StatusOr<bool> BackupCheck::Work(size_t bytes_max) {
 
 // ---- Deleting
 
-namespace {
-
 absl::Status CheckNotNeeded(const std::vector<BackupPart>& all, const std::string& name) {
   for (const BackupPart& part : all) {
     for (const BackupFile& file : part.manifest.files) {
@@ -241,6 +249,8 @@ absl::Status CheckNotNeeded(const std::vector<BackupPart>& all, const std::strin
   }
   return absl::OkStatus();
 }
+
+namespace {
 
 // Other folders may lie beside the backups, such as a data_dir, and look like parts that have lost their manifest.
 absl::Status CheckIsPart(const fs::path& part) {

@@ -82,7 +82,6 @@ class BackupWriter final : public PartWriter {
 
   absl::Status Plan(const BackupManifest* base);
   absl::Status CheckRoom(uint64_t bytes) const;
-  absl::Status CheckDataDisk() const;
   absl::Status OpenNext();
   absl::Status EndFile();
   absl::Status CheckBases() const;

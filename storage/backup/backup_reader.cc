@@ -110,6 +110,7 @@ struct BackupReader::Part {
 absl::StatusOr<std::unique_ptr<rocksdb::DB>> BackupReader::Part::Open(const Database& database, int open_files_max) {
   rocksdb::Options options = MakeInspectOptions(StoreOptions(), database.env, &findings);
   options.max_open_files = open_files_max;
+  options.max_file_opening_threads = 1;  // an object store serves only this thread
   options.table_cache_numshardbits = 0;  // each shard would keep a file at least
   // If the list of files was cut short, it may name logs that are gone. RocksDB 7.8 ends the process on that unless it
   // checks the logs.
@@ -202,10 +203,14 @@ absl::StatusOr<std::unique_ptr<BackupReader>> BackupReader::Open(BackupPlace pla
   return reader;
 }
 
-absl::StatusOr<std::unique_ptr<BackupReader>> BackupReader::OpenStores(std::vector<Stores> parts) {
+absl::StatusOr<std::unique_ptr<BackupReader>> BackupReader::OpenStores(std::vector<Stores> parts,
+                                                                       std::shared_ptr<rocksdb::Env> env) {
   std::unique_ptr<BackupReader> reader(new BackupReader(BackupPlace()));
+  reader->env_ = std::move(env);
+  // Each open table keeps its index in memory.
+  const int open_files_max = reader->place_.open_files_max / std::max(static_cast<int>(parts.size()), 1);
   for (Stores& stores : parts) {
-    HENGE_RETURN_IF_ERROR(reader->OpenPart(std::move(stores), reader->place_.open_files_max));
+    HENGE_RETURN_IF_ERROR(reader->OpenPart(std::move(stores), open_files_max));
   }
   return reader;
 }

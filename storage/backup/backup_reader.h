@@ -40,7 +40,9 @@ class BackupReader {
     Database hints;
     bool whole = true;  // not if a file has lost its end
   };
-  static absl::StatusOr<std::unique_ptr<BackupReader>> OpenStores(std::vector<Stores> parts);
+  // The reader keeps `env`, if that is the environment of the databases.
+  static absl::StatusOr<std::unique_ptr<BackupReader>> OpenStores(std::vector<Stores> parts,
+                                                                  std::shared_ptr<rocksdb::Env> env = nullptr);
   ~BackupReader();
 
   struct Record {
@@ -82,6 +84,7 @@ class BackupReader {
   bool IsUnreadable(PartitionId partition) const;
 
   const BackupPlace place_;
+  std::shared_ptr<rocksdb::Env> env_;
   std::vector<std::unique_ptr<Part>> parts_;
   std::unique_ptr<Hints> hints_;  // of the present partition
   int partition_ = -1;

@@ -7,41 +7,14 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/hash.h"
 #include "core/base/status_macros.h"
 #include "storage/backup/backup_files.h"
 #include "storage/backup/backup_paths.h"
+#include "storage/backup/linked_files.h"
 #include "storage/rocksdb/database/rocks_status.h"
 
 namespace henge {
-namespace {
-
-// Tables and blob files never change, and RocksDB gives no number twice. The other files are small.
-bool IsFinal(const std::string& path) { return absl::EndsWith(path, ".sst") || absl::EndsWith(path, ".blob"); }
-
-absl::StatusOr<uint64_t> HashTail(const std::string& path, uint64_t bytes) {
-  std::unique_ptr<rocksdb::RandomAccessFile> file;
-  rocksdb::Status status = rocksdb::Env::Default()->NewRandomAccessFile(path, &file, rocksdb::EnvOptions());
-  const size_t size = std::min<uint64_t>(bytes, kBackupTailBytes);
-  std::string buffer(size, '\0');
-  rocksdb::Slice got;
-  // RocksDB 9 takes a read of no bytes for an error, and a log may be empty.
-  if (status.ok() && size > 0) status = file->Read(bytes - size, size, &got, buffer.data());
-  if (!status.ok()) return FromRocks(status, absl::StrCat("can't read ", path));
-  return Hash64(got.ToStringView());
-}
-
-const BackupFile* FindSame(const BackupManifest* base, const BackupFile& file) {
-  if (base == nullptr || !IsFinal(file.path)) return nullptr;
-  const auto same = std::find_if(base->files.begin(), base->files.end(), [&file](const BackupFile& one) {
-    return one.path == file.path && one.bytes == file.bytes && one.tail == file.tail;
-  });
-  return same == base->files.end() ? nullptr : &*same;
-}
-
-}  // namespace
 
 BackupWriter::BackupWriter(BackupPlace place, BackupManifest head)
     : place_(std::move(place)),
@@ -94,29 +67,11 @@ absl::StatusOr<std::unique_ptr<BackupWriter>> BackupWriter::Begin(BackupPlace pl
 }
 
 absl::Status BackupWriter::Plan(const BackupManifest* base) {
+  HENGE_ASSIGN_OR_RETURN(left_, ListLinkedFiles(place_, base));
   uint64_t to_copy = 0;
-  for (const char* store : {"data", "hints"}) {
-    const fs::path folder = fs::path(place_.scratch) / store;
-    std::vector<std::string> names;
-    const rocksdb::Status listed = rocksdb::Env::Default()->GetChildren(folder.string(), &names);
-    if (!listed.ok()) return FromRocks(listed, absl::StrCat("can't read the directory ", folder.string()));
-    std::sort(names.begin(), names.end());
-    for (const std::string& name : names) {
-      if (name == "." || name == "..") continue;
-      BackupFile file{.path = absl::StrCat(store, "/", name)};
-      const std::string path = (folder / name).string();
-      const rocksdb::Status sized = rocksdb::Env::Default()->GetFileSize(path, &file.bytes);
-      if (!sized.ok()) return FromRocks(sized, absl::StrCat("can't read ", path));
-      HENGE_ASSIGN_OR_RETURN(file.tail, HashTail(path, file.bytes));
-      if (const BackupFile* same = FindSame(base, file); same != nullptr) {
-        file.hash = same->hash;
-        file.in = same->in.empty() ? base->name : same->in;
-      } else {
-        to_copy += file.bytes;
-      }
-      bytes_total_ += file.bytes;
-      left_.push_back(std::move(file));
-    }
+  for (const BackupFile& file : left_) {
+    bytes_total_ += file.bytes;
+    if (file.in.empty()) to_copy += file.bytes;
   }
   return CheckRoom(to_copy);
 }
@@ -125,22 +80,12 @@ absl::Status BackupWriter::CheckRoom(uint64_t bytes) const {
   uint64_t free_bytes = 0;
   const rocksdb::Status status = rocksdb::Env::Default()->GetFreeSpace(place_.dir, &free_bytes);
   if (!status.ok()) return FromRocks(status, absl::StrCat("can't use the directory ", place_.dir));
-  if (free_bytes >= place_.free_bytes_kept && free_bytes - place_.free_bytes_kept >= bytes) return CheckDataDisk();
+  if (free_bytes >= place_.free_bytes_kept && free_bytes - place_.free_bytes_kept >= bytes)
+    return CheckDataDisk(place_);
   return absl::ResourceExhaustedError(absl::StrCat(
       "the disk of ", place_.dir, " has no room for this backup: ", bytes >> 20, " MiB are left to write, ",
       free_bytes >> 20, " MiB are free, and ", place_.free_bytes_kept >> 20,
       " MiB of them stay free for the node. Delete old backups, or set backup_dir to a directory on another disk"));
-}
-
-absl::Status BackupWriter::CheckDataDisk() const {
-  uint64_t free_bytes = 0;
-  const rocksdb::Status status = rocksdb::Env::Default()->GetFreeSpace(place_.scratch, &free_bytes);
-  if (!status.ok()) return FromRocks(status, absl::StrCat("can't use the directory ", place_.scratch));
-  if (free_bytes >= place_.data_free_bytes_kept) return absl::OkStatus();
-  return absl::ResourceExhaustedError(absl::StrCat(
-      "the disk of the data has too little room for a backup: ", free_bytes >> 20, " MiB are free, and ",
-      place_.data_free_bytes_kept >> 20, " MiB stay free for the node. Until a backup ends, files that the store has ",
-      "replaced stay on that disk, too. Free space there, or add nodes, and start again"));
 }
 
 absl::Status BackupWriter::OpenNext() {

@@ -51,8 +51,10 @@
 #include "platform/runtime/batch_worker_thread.h"
 #include "platform/runtime/loop_executor.h"
 #include "platform/runtime/os_random.h"
+#include "platform/s3/s3_store.h"
 #include "platform/tls/credentials.h"
 #include "platform/tls/tls_files.h"
+#include "storage/backup/object_archive.h"
 
 namespace henge {
 namespace {
@@ -69,6 +71,11 @@ constexpr Duration kServersEndTime = std::chrono::seconds(5);
 constexpr Duration kBackupsEndTime = std::chrono::seconds(2);
 // For the end of the loops and the stores where something else holds up the end.
 constexpr Duration kForcedCloseTime = std::chrono::seconds(2);
+
+std::unique_ptr<BackupArchive> MakeArchive(const NodeConfig& config) {
+  if (!config.s3_place.has_value()) return MakeFolderArchive(config.backups);
+  return MakeObjectArchive(config.backups, MakeS3Store(*config.s3_place, ReadProcessVariable));
+}
 
 }  // namespace
 
@@ -315,7 +322,7 @@ void NodeProcess::Impl::MakeServers() {
       std::make_unique<Vitals>(Vitals::Parts{*node_, *engine_, *hub_, *peers_, signals_, *disk_, clock_, tracer_});
   admin_ = std::make_unique<AdminServer>(*node_, *hub_, *peers_, *diagnosis_, *vitals_, clock_);
   const ShardEnvironment home{clock_, *loops_[0], *randoms_[0], hub_->transport(0), tracer_};
-  backups_ = std::make_unique<BackupService>(MakeFolderArchive(config_.backups),
+  backups_ = std::make_unique<BackupService>(MakeArchive(config_),
                                              BackupService::Parts{*node_, *engine_, *hints_, home, workers_});
   admin_->ServeBackups(backups_.get());
   const auto add_ports = [this](FigureList* sum) {
@@ -325,6 +332,7 @@ void NodeProcess::Impl::MakeServers() {
     if (resp_ != nullptr) resp_->AddFigures(sum);
     if (memcached_ != nullptr) memcached_->AddFigures(sum);
     sum->Add(unread_.figures());
+    for (size_t i = 0; i < loops_.size(); ++i) sum->Add(LoopFigures(i, *loops_[i]));
   };
   const auto add_process = [this](FigureList* sum) {
     security_.AddFigures(sum);

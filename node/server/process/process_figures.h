@@ -10,6 +10,7 @@
 #include "platform/os/process_usage.h"
 #include "platform/os/usable_cpu.h"
 #include "platform/os/usable_memory.h"
+#include "platform/runtime/loop_executor.h"
 
 namespace henge {
 
@@ -33,6 +34,20 @@ struct ProcessFigures : FigureSet {
   Gauge client_connections{this, "henge_client_connections", "Connections that clients have open."};
   Gauge insecure{this, "henge_insecure", "1: whoever reaches this node can read and write all data."};
   Gauge cores{this, "henge_cpu_millicores", "CPU time that the process may use, in thousandths of a core."};
+};
+
+struct LoopFigures : FigureSet {
+  LoopFigures(size_t shard, const LoopExecutor& loop)
+      : busy(this, "henge_loop_busy_microseconds_total",
+             "Time that the thread of a shard has worked, or waited for a core.", {"shard", std::to_string(shard)}),
+        idle(this, "henge_loop_idle_microseconds_total", "Time that it has waited for work.",
+             {"shard", std::to_string(shard)}) {
+    busy += loop.busy_us();
+    idle += loop.idle_us();
+  }
+
+  Counter busy;
+  Counter idle;
 };
 
 }  // namespace henge

@@ -1,5 +1,6 @@
 // backup: makes, checks, lists, restores and deletes backups of the whole cluster.
 #include <CLI/App.hpp>
+#include <CLI/Validators.hpp>
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -9,7 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "core/base/quantity.h"
 #include "core/model/backup/backup_set.h"
+#include "tools/cli/backup/backup_list.h"
 #include "tools/cli/backup/backup_nodes.h"
 #include "tools/cli/backup/backup_steps.h"
 #include "tools/cli/common/cluster_view.h"
@@ -21,45 +24,7 @@
 namespace henge::cli {
 namespace {
 
-struct ListedBackup {
-  uint64_t begun_ms = 0;
-  size_t parts = 0;
-  uint64_t bytes = 0;
-  uint64_t bytes_here = 0;
-  std::set<std::string> needs;
-  std::set<std::string> missing;  // members without a part
-  std::string problem;            // of a part that can't be used
-};
-
-std::map<std::string, ListedBackup> SumUp(const std::vector<SeenPart>& parts) {
-  std::map<std::string, ListedBackup> backups;
-  for (const auto& [part, seen_by] : parts) {
-    ListedBackup& backup = backups[part.name];
-    if (!part.status.ok()) {
-      backup.problem = absl::StrCat(part.member, ": ", part.status.message());
-      continue;
-    }
-    ++backup.parts;
-    backup.begun_ms = std::max(backup.begun_ms, part.begun_ms);
-    backup.bytes += part.bytes;
-    backup.bytes_here += part.bytes_here;
-    backup.needs.insert(part.needs.begin(), part.needs.end());
-    backup.missing.insert(part.members.begin(), part.members.end());
-  }
-  std::set<std::pair<std::string, std::string>> usable;  // backup and member
-  for (const auto& [part, seen_by] : parts) {
-    if (!part.status.ok()) continue;
-    backups[part.name].missing.erase(part.member);
-    usable.emplace(part.name, part.member);
-  }
-  for (const auto& [part, seen_by] : parts) {
-    for (const std::string& base : part.needs) {
-      if (usable.contains({base, part.member})) continue;
-      backups[part.name].problem = absl::StrCat(part.member, ": it needs files of ", base, ", which are not there");
-    }
-  }
-  return backups;
-}
+constexpr int kKeptMax = 100'000;
 
 ExitCode ShowBackups(Context& context) {
   const absl::StatusOr<Ring> ring = FetchRing(context);
@@ -204,6 +169,19 @@ void DeclareBackupCommand(CLI::App& app, Action& chosen) {
                     "Into buckets with data; what was written, deleted or dropped since the backup stays so");
   restore->add_flag("--incomplete", flags->incomplete, "Although acknowledged writes may be missing");
   add("delete", "Delete a backup that no other one needs", DeleteBackupOf)->add_flag("--yes", flags->yes, "Confirm it");
+  CLI::App& prune = AddSubcommand(group, "prune", "Delete the backups that no rule keeps, and that no kept one needs",
+                                  chosen, [flags](Context& context) { return PruneBackups(context, *flags); });
+  const auto add_rule = [&prune](const char* name, int& count, const char* help) {
+    prune.add_option(name, count, help)
+        ->type_name("N")
+        ->transform(CLI::Validator(ReadWholeNumber, ""))
+        ->check(CLI::Range(0, kKeptMax));
+  };
+  add_rule("--keep-last", flags->retention.last, "Keep the newest N backups");
+  add_rule("--keep-daily", flags->retention.daily,
+           "Keep the newest one of each of the last N days (UTC) that have one");
+  add_rule("--keep-weekly", flags->retention.weekly, "The same for weeks, which begin on Monday");
+  prune.add_flag("--dry-run", flags->dry_run, "Only show what would be deleted");
 }
 
 }  // namespace henge::cli

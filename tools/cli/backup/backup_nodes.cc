@@ -82,9 +82,11 @@ std::vector<absl::Status> BackupNodes::OrderAll(const std::vector<size_t>& wante
 absl::StatusOr<std::vector<SeenPart>> BackupNodes::Find(const std::string& name) const {
   std::vector<std::future<absl::StatusOr<BackupsView>>> pending;
   pending.reserve(nodes_.size());
+  // A node asks an object store for each manifest, and repeats requests that fail.
+  AdminOptions options = context_.ForAdmin();
+  options.timeout = std::max(options.timeout, Bounded(kSilenceMax, context_.flags()));
   for (const Node& node : nodes_) {
-    pending.push_back(
-        std::async(std::launch::async, GetBackups, node.address, std::optional(name), context_.ForAdmin()));
+    pending.push_back(std::async(std::launch::async, GetBackups, node.address, std::optional(name), options));
   }
   std::map<std::pair<std::string, std::string>, SeenPart> found;
   absl::Status last;

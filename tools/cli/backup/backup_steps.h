@@ -1,10 +1,11 @@
-// The two longest actions of `henge backup`, and the check of the records. Internal to the command.
+// The longer actions of `henge backup`, and the check of the records. Internal to the command.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "tools/cli/backup/backup_list.h"
 #include "tools/cli/backup/backup_nodes.h"
 #include "tools/cli/common/context.h"
 
@@ -17,9 +18,12 @@ struct BackupFlags {
   bool merge = false;                // restore: into buckets with data
   bool incomplete = false;           // restore: although copies are missing
   bool yes = false;                  // delete
+  Retention retention;               // prune
+  bool dry_run = false;              // prune
 };
 
 ExitCode CreateBackup(Context& context, const BackupFlags& flags);
+ExitCode PruneBackups(Context& context, const BackupFlags& flags);
 ExitCode RestoreBackup(Context& context, const BackupFlags& flags);
 
 // Reads the records of a backup as a restore would. DATA_LOSS if some are damaged in every part that has them, or if

@@ -1,0 +1,35 @@
+// Finds the keys for S3: in the setting's file, the environment, a web identity, or the file of AWS's tools.
+//
+// Owned by the S3 store, on its thread. Files are read again for each request, so that new keys count at once.
+#pragma once
+
+#include <string>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "platform/s3/http_client.h"
+#include "platform/s3/s3_settings.h"
+
+namespace henge {
+
+class AwsCredentials {
+ public:
+  AwsCredentials(HttpClient& http, VariableReader variable) : http_(http), variable_(std::move(variable)) {}
+
+  // No error cites a secret. UNAVAILABLE may pass.
+  absl::StatusOr<AwsKeys> Find(const S3Place& place);
+  // The store says that the temporary keys have expired.
+  void Forget() { renew_at_ = absl::InfinitePast(); }
+
+ private:
+  absl::StatusOr<AwsKeys> ReadProfile(const std::string& path) const;
+  absl::Status AssumeRole(const S3Place& place, const std::string& token_file);
+
+  HttpClient& http_;
+  const VariableReader variable_;
+  AwsKeys of_role_;
+  absl::Time renew_at_ = absl::InfinitePast();
+};
+
+}  // namespace henge
