@@ -16,6 +16,7 @@ spec:
     - {name: client, port: 7400}
     - {name: peer, port: 7401}
     - {name: admin, port: 7402}
+    - {name: redis, port: 6379}
 ---
 # For clients, which need an address to begin with: any node that is ready.
 apiVersion: v1
@@ -27,6 +28,7 @@ spec:
   selector: {app.kubernetes.io/name: henge}
   ports:
     - {name: client, port: 7400}
+    - {name: redis, port: 6379}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -91,6 +93,7 @@ spec:
             - name: HENGE_INITIAL_CLUSTER
               value: >-
                 henge-0=henge-0.henge:7400/henge-0.henge:7401,henge-1=henge-1.henge:7400/henge-1.henge:7401,henge-2=henge-2.henge:7400/henge-2.henge:7401,henge-3=henge-3.henge:7400/henge-3.henge:7401,henge-4=henge-4.henge:7400/henge-4.henge:7401
+            - {name: HENGE_RESP_LISTEN, value: "0.0.0.0:6379"}
             - {name: HENGE_TLS_CA, value: /certificates/clients-ca.crt}
             - {name: HENGE_TLS_CERT, value: /certificates/$(HENGE_NAME).crt}
             - {name: HENGE_TLS_KEY, value: /certificates/$(HENGE_NAME).key}
@@ -101,6 +104,7 @@ spec:
             - {name: client, containerPort: 7400}
             - {name: peer, containerPort: 7401}
             - {name: admin, containerPort: 7402}
+            - {name: redis, containerPort: 6379}
           # A pod that is to end leaves the Service henge-clients at once, but the machines hear of it a moment later. So the
           # node serves until this hook is over. Then it gets SIGTERM, and drains.
           lifecycle:

@@ -41,7 +41,7 @@ class ListenTest(unittest.TestCase):
     def test_a_container_needs_no_name_of_its_own(self):
         """DNS knows a new pod late, and may lead to the address of the former one for a while."""
         self.assertEqual(re.findall(r"HENGE_(\w+)_LISTEN=0\.0\.0\.0:", read("Dockerfile")), ["CLIENT", "PEER", "ADMIN"])
-        self.assertNotIn("_LISTEN", read("kubernetes/henge.yaml"))
+        self.assertEqual(find("kubernetes/henge.yaml", r"HENGE_(\w+_LISTEN, .*)}"), 'RESP_LISTEN, value: "0.0.0.0:6379"')
 
 
 class PackageTest(unittest.TestCase):

@@ -1,0 +1,254 @@
+"""A real API server, and in place of its controllers and kubelets a thread that runs the pods as processes.
+
+It needs namespaces of its own for mounts and the network. A pod has an address on loopback, and its own mounts.
+"""
+
+import base64
+import contextlib
+import json
+import os
+import re
+import shlex
+import signal
+import ssl
+import subprocess
+import sys
+import threading
+import time
+import urllib.error
+import urllib.request
+from pathlib import Path
+
+import series
+
+sys.path.insert(0, os.path.join(series.TOP, "scripts"))
+from perf import processes, redis_clusters
+
+BUILD = os.environ.get("BUILD_FOLDER", os.path.join(series.TOP, "build"))
+WAIT_S = 300
+SERVER = "https://127.0.0.1:6443"
+PACKAGES = {"helm": "kubernetes-helm", "kube-apiserver": "kubernetes-server", "etcd": "etcd"}
+NOW = "2026-01-01T00:00:00Z"
+
+
+def find_programs():
+    return {name: redis_clusters.peer_program(name, BUILD, package) for name, package in PACKAGES.items()}
+
+
+def address_of(number):
+    return f"127.0.1.{number + 1}"
+
+
+class Kubernetes:
+    def __init__(self, folder, namespace="shop"):
+        self.folder, self.namespace, self.programs = Path(folder), namespace, find_programs()
+        self.pods = {}  # of the StatefulSet, by number: the process and its template
+        self.starts = 0
+        self.failure = None
+        self._running = {}  # jobs and test pods, by uid
+        self._servers, self._stop = processes.Processes(), threading.Event()
+        self._thread = threading.Thread(target=self._reconcile)
+
+    def __enter__(self):
+        folder = self.folder
+        (folder / "hosts").write_text("127.0.0.1 localhost\n")
+        (folder / "tokens").write_text("secret,admin,1,system:masters\n")
+        subprocess.run(["openssl", "genrsa", "-out", folder / "accounts.key"], check=True, capture_output=True)
+        (folder / "kubeconfig").write_text(
+            json.dumps(
+                {
+                    "clusters": [{"name": "c", "cluster": {"server": SERVER, "insecure-skip-tls-verify": True}}],
+                    "users": [{"name": "u", "user": {"token": "secret"}}],
+                    "current-context": "x",
+                    "contexts": [{"name": "x", "context": {"cluster": "c", "user": "u", "namespace": self.namespace}}],
+                }
+            )
+        )
+        self._servers.start([self.programs["etcd"], "--unsafe-no-fsync"], folder / "etcd.log", cwd=folder)
+        self._servers.start(
+            [
+                self.programs["kube-apiserver"],
+                "--etcd-servers=http://127.0.0.1:2379",
+                "--cert-dir=.",
+                "--bind-address=127.0.0.1",
+                "--advertise-address=192.0.2.1",
+                "--token-auth-file=tokens",
+                "--service-account-issuer=test",
+                "--service-account-key-file=accounts.key",
+                "--service-account-signing-key-file=accounts.key",
+                "--service-cluster-ip-range=10.0.0.0/24",
+                "--disable-admission-plugins=ServiceAccount",
+            ],
+            folder / "api.log",
+            cwd=folder,
+        )
+        labels = {f"pod-security.kubernetes.io/{mode}": "restricted" for mode in ("enforce", "warn")}
+
+        def has_namespace():
+            with contextlib.suppress(OSError):
+                return self.call("/api/v1/namespaces", "POST", {"metadata": {"name": self.namespace, "labels": labels}})
+
+        processes.wait_until(has_namespace, self._servers, "the API server", WAIT_S, 0.5)
+        self._thread.start()
+        return self
+
+    def __exit__(self, *_):
+        self._stop.set()
+        self._thread.join()
+        for process in [*(process for process, _ in self.pods.values()), *self._running.values()]:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)
+            process.wait()
+        self._servers.stop()
+
+    def call(self, path, method="GET", body=None):
+        kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
+        request = urllib.request.Request(
+            SERVER + path,
+            body and json.dumps(body).encode(),
+            method=method,
+            headers={"Authorization": "Bearer secret", "Content-Type": kind},
+        )
+        with urllib.request.urlopen(request, timeout=WAIT_S, context=ssl._create_unverified_context()) as reply:
+            return json.load(reply)
+
+    def path(self, kind):
+        group = {"statefulsets": "apis/apps", "jobs": "apis/batch", "cronjobs": "apis/batch"}.get(kind, "api")
+        return f"/{group}/v1/namespaces/{self.namespace}/{kind}"
+
+    def secret(self, name):
+        return {
+            key: base64.b64decode(value) for key, value in self.call(f"{self.path('secrets')}/{name}")["data"].items()
+        }
+
+    def helm(self, *arguments):
+        return subprocess.run(
+            [self.programs["helm"], *arguments],
+            check=False,
+            text=True,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            env={"KUBECONFIG": self.folder / "kubeconfig", "HOME": self.folder},
+        )
+
+    def logs(self):
+        return "\n".join(f"{log.name}:\n{log.read_text()[-1500:]}" for log in sorted(self.folder.glob("pod-*.log")))
+
+    def probe(self, number, kind):
+        (container,) = self.pods[number][1]["spec"]["containers"]
+        get = container[kind]["httpGet"]
+        (port,) = (port["containerPort"] for port in container["ports"] if port["name"] == get["port"])
+        with contextlib.suppress(OSError), urllib.request.urlopen(f"http://{address_of(number)}:{port}{get['path']}"):
+            return True
+        return False
+
+    def _volume(self, pod, name, spec):
+        volume = next((volume for volume in spec["volumes"] if volume["name"] == name), {})
+        claim = volume.get("persistentVolumeClaim", {}).get("claimName")
+        folder = self.folder / (claim or f"{pod}-{name}")
+        folder.mkdir(exist_ok=True)
+        if secret := volume.get("secret"):
+            try:
+                files = self.secret(secret["secretName"])
+            except urllib.error.HTTPError:
+                assert secret.get("optional"), secret
+                return folder
+            for key in [item["key"] for item in secret.get("items", ())] or files:
+                (folder / key).unlink(missing_ok=True)
+                (folder / key).write_bytes(files[key])
+                (folder / key).chmod(secret["defaultMode"])
+        return folder
+
+    def run_pod(self, name, spec, number=200):
+        (container,) = spec["containers"]
+        image = dict(
+            re.findall(r"(HENGE_\w+)=(\S+)", Path(series.TOP, "deploy/Dockerfile").read_text().split("\nENV")[1])
+        )
+        fields = {"metadata.name": name, "metadata.labels['topology.kubernetes.io/zone']": f"zone-{number % 3}"}
+        own = {
+            one["name"]: fields[one["valueFrom"]["fieldRef"]["fieldPath"]]
+            if "valueFrom" in one
+            else one.get("value", "")
+            for one in container["env"]
+        }
+        environment = {key: value.replace("0.0.0.0", address_of(number)) for key, value in (image | own).items()}
+        mounts = [
+            f"mount --bind {self.folder}/hosts /etc/hosts",
+            "mount -t tmpfs none /run",
+            "mount -t tmpfs none /var/lib",
+        ]
+        for mount in container["volumeMounts"]:
+            place = mount["mountPath"]
+            mounts.append(f"mkdir -p {place}; mount --bind {self._volume(name, mount['name'], spec)} {place}")
+        words = [
+            word.replace("0.0.0.0", address_of(number)) for word in container["command"] + container.get("args", [])
+        ]
+        with open(self.folder / f"pod-{name}.log", "a") as log:
+            return subprocess.Popen(
+                [
+                    "unshare",
+                    "--mount",
+                    "sh",
+                    "-ec",
+                    f"{'; '.join(mounts)}; exec setpriv --pdeathsig KILL {shlex.join(words)}",
+                ],
+                env={"PATH": f"{BUILD}/bin:/usr/bin:/bin", **environment},
+                stdout=log,
+                stderr=log,
+                start_new_session=True,
+            )
+
+    def _end_pod(self, number):
+        process, _ = self.pods.pop(number)
+        process.terminate()
+        assert process.wait(WAIT_S) == 0
+
+    def _reconcile_set(self, nodes):
+        name, spec = nodes["metadata"]["name"], nodes["spec"]
+        domain, template = f"{spec['serviceName']}.{self.namespace}.svc", spec["template"]
+        hosts = "127.0.0.1 localhost\n" + "".join(
+            f"{address_of(i)} {name}-{i}.{domain}\n" for i in range(spec["replicas"])
+        )
+        with open(self.folder / "hosts", "r+") as file:  # no pod must find it empty
+            file.write(hosts.ljust(4096))
+        for number in [number for number in self.pods if number >= spec["replicas"]]:
+            self._end_pod(number)
+        old = [number for number, (_, of_pod) in self.pods.items() if of_pod != template]
+        if old and all(self.probe(number, "readinessProbe") for number in self.pods):
+            self._end_pod(max(old))
+        for number in set(range(spec["replicas"])) - self.pods.keys():
+            self.pods[number] = self.run_pod(f"{name}-{number}", template["spec"], number), template
+            self.starts += 1
+        assert all(process.poll() is None for process, _ in self.pods.values()), "a node has ended"
+
+    def _reconcile_task(self, kind, task):
+        name, uid = task["metadata"]["name"], task["metadata"]["uid"]
+        if uid not in self._running:
+            self._running[uid] = self.run_pod(
+                name, task["spec"]["template"]["spec"] if kind == "jobs" else task["spec"]
+            )
+        code = self._running[uid].poll()
+        if code is None or task["status"].get("conditions") or task["status"].get("phase") in ("Succeeded", "Failed"):
+            return
+        status = {"phase": "Failed" if code else "Succeeded"}
+        if kind == "jobs":
+            ends = ("FailureTarget", "Failed") if code else ("SuccessCriteriaMet", "Complete")
+            status = {
+                "startTime": NOW,
+                "conditions": [{"type": end, "status": "True"} for end in ends],
+                **({"failed": 1} if code else {"succeeded": 1, "completionTime": NOW}),
+            }
+        self.call(f"{self.path(kind)}/{name}/status", "PATCH", {"status": status})
+
+    def _reconcile(self):
+        try:
+            while not self._stop.is_set():
+                for nodes in self.call(self.path("statefulsets"))["items"]:
+                    self._reconcile_set(nodes)
+                for kind in "jobs", "pods":
+                    for task in self.call(self.path(kind))["items"]:
+                        self._reconcile_task(kind, task)
+                time.sleep(0.2)
+        except Exception as error:
+            self.failure = error
+            raise
