@@ -103,6 +103,8 @@ CacheHolder& Sequencer::caches() { return parts_->core.voter.caches(); }
 
 const SequencerMetrics& Sequencer::metrics() const {
   parts_->core.metrics.loaded_bytes = parts_->typed.loaded_bytes();
+  parts_->core.metrics.largest_bytes = parts_->typed.largest_bytes();
+  parts_->core.metrics.collection_limit = parts_->typed.collection_bytes_max();
   parts_->core.metrics.blocked = parts_->typed.waiters();
   return parts_->core.metrics;
 }

@@ -214,3 +214,46 @@ groups:
         annotations:
           summary: The cluster version has stayed at the previous release for a week, although a node runs the next one.
           runbook: docs/runbooks.md#hengeupgradewaits
+      - alert: HengeRepliesNotExclusive
+        expr: increase(henge_typed_replies_total{exclusive="false"}[5m]) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} runs Redis commands without a majority. A lock or a job may be given out twice."
+          runbook: docs/runbooks.md#hengerepliesnotexclusive
+      - alert: HengeTermsKeepChanging
+        expr: rate(henge_terms_lost_total[5m]) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} keeps losing its terms as a sequencer. Commands wait for each election."
+          runbook: docs/runbooks.md#hengetermskeepchanging
+      - alert: HengeLoopBusy
+        expr: rate(henge_loop_busy_microseconds_total[5m]) / 1e6 > 0.85
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The loop of shard {{ $labels.shard }} on {{ $labels.instance }} is nearly always busy. Commands wait for it."
+          runbook: docs/runbooks.md#hengeloopbusy
+      - alert: HengeCollectionLarge
+        expr: henge_typed_largest_collection_bytes / henge_typed_collection_limit_bytes > 0.8
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A collection on {{ $labels.instance }} has four fifths of the memory that it may have. Then additions fail."
+          runbook: docs/runbooks.md#hengecollectionlarge
+      - alert: HengeClientsEvicted
+        expr: increase(henge_resp_evicted_total[15m]) > 0 or increase(henge_memcached_evicted_total[15m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has closed connections of Redis or Memcached clients that held too much memory."
+          runbook: docs/runbooks.md#hengeclientsevicted
+      - alert: HengeCacheHitRateFalling
+        expr: >-
+          sum by (bucket) (rate(henge_cache_hits_total[10m])) / (sum by (bucket) (rate(henge_cache_hits_total[10m])) + sum by (bucket) (rate(henge_cache_misses_total[10m])))
+          < 0.7 * sum by (bucket) (rate(henge_cache_hits_total[6h])) / (sum by (bucket) (rate(henge_cache_hits_total[6h])) + sum by (bucket) (rate(henge_cache_misses_total[6h])))
+          and sum by (bucket) (rate(henge_cache_misses_total[10m])) > 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The hit rate of the cache {{ $labels.bucket }} has fallen by more than 30 % of its usual value."
+          runbook: docs/runbooks.md#hengecachehitratefalling

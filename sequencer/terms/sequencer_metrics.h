@@ -9,6 +9,8 @@ struct SequencerMetrics : FigureSet {
   Counter terms_won{
       this, "henge_terms_total", "Times that this node stood for the sequencer of a partition.", {"result", "won"}};
   Counter terms_failed{this, "henge_terms_total", "", {"result", "failed"}};
+  Counter terms_lost{this, "henge_terms_lost_total",
+                     "Terms that ended because of a later one, or for lack of a majority."};
   Counter first_uses{this, "henge_linearizable_first_uses_total",
                      "Times that a key was read from a quorum first, because its record was not of the present term."};
   Counter forwarded{this, "henge_linearizable_forwards_total", "Attempts that were sent on to another owner."};
@@ -30,6 +32,12 @@ struct SequencerMetrics : FigureSet {
   Counter loads_local{this, "henge_typed_loads_total", "Typed keys that were read into memory.", {"from", "self"}};
   Counter loads_shared{this, "henge_typed_loads_total", "", {"from", "owners"}};
   Gauge loaded_bytes{this, "henge_typed_loaded_bytes", "Memory of the typed keys that this node serves."};
+  Gauge largest_bytes{this, "henge_typed_largest_collection_bytes",
+                      "Memory of the largest collection that this node has lately loaded or changed.",
+                      FigureKind::kGaugeMax};
+  Gauge collection_limit{this, "henge_typed_collection_limit_bytes",
+                         "The memory beyond which no collection grows: limits.collection_memory.",
+                         FigureKind::kGaugeMax};
   Counter page_loads{this, "henge_typed_page_loads_total", "Pages of large collections that were read into memory."};
   Counter pages_swept{this, "henge_typed_pages_swept_total", "Pages of deleted collections that were emptied."};
   Counter reruns{this, "henge_typed_reruns_total", "Runs of commands that were undone because a key was not loaded."};

@@ -24,6 +24,8 @@ TermBook::Held* TermBook::Of(PartitionId partition) {
       held.last_ballot < BallotOf(held.term, kBallotNumberMax) && CheckMayStand(partition).ok()) {
     return &held;
   }
+  if (held.epoch == core_.ring->Epoch(partition) && core_.voter.Promised(partition) > held.term)
+    ++core_.metrics.terms_lost;
   held = {};
   return nullptr;
 }
@@ -31,7 +33,9 @@ TermBook::Held* TermBook::Of(PartitionId partition) {
 void TermBook::End(PartitionId partition, Term term, Term seen) {
   Partition& known = partitions_[partition];
   known.seen = std::max(known.seen, seen);
-  if (known.held.term == term) known.held = {};
+  if (known.held.term != term) return;
+  known.held = {};
+  if (term != Term()) ++core_.metrics.terms_lost;
 }
 
 absl::Status TermBook::CheckMayStand(PartitionId partition) const {

@@ -82,7 +82,10 @@ bool LoadedKeys::OnWrite(const RecordKey& key, const Object& record) {
 void LoadedKeys::Count(LoadedKey& key, size_t bytes) {
   const size_t growth = bytes - std::exchange(key.counted_bytes, bytes);  // modulo 2^64
   GroupOf(key).bytes += growth;
-  if (key.counted_as == LoadedKey::Kind::kPaged) memory_->bytes.fetch_add(growth, std::memory_order_relaxed);
+  if (key.counted_as != LoadedKey::Kind::kPaged) return;
+  memory_->bytes.fetch_add(growth, std::memory_order_relaxed);
+  if (bytes > largest_bytes()) largest_ = &key;
+  if (bytes == 0 && largest_ == &key) largest_ = nullptr;
 }
 
 void LoadedKeys::Recount(LoadedKey& key) {

@@ -93,6 +93,8 @@ class LoadedKeys {
 
   void ForEach(absl::FunctionRef<void(const LoadedKey&)> visit) const;
   size_t bytes() const { return whole_.bytes + paged_.bytes + cached_.bytes; }
+  // Of one key with pages. After the largest one has gone, the next one counts only once it changes.
+  size_t largest_bytes() const { return largest_ == nullptr ? 0 : largest_->counted_bytes; }
   // Grows whenever a record from elsewhere may have made a key unfit for jobs.
   uint64_t news() const { return news_; }
   // Above all earlier ones.
@@ -129,6 +131,7 @@ class LoadedKeys {
   uint64_t news_ = 0;
   uint64_t marks_ = 0;
   uint64_t last_unloaded_write_ = 0;
+  const LoadedKey* largest_ = nullptr;
   Group whole_;  // each is one record
   Group paged_;
   Group cached_;

@@ -41,6 +41,8 @@ class TypedSequencer {
   CrossSlotLog& cross_slot_log() { return cross_slot_log_; }
   TenureBook& tenures() { return tenures_; }
   size_t loaded_bytes() const { return keys_.bytes(); }
+  size_t largest_bytes() const { return keys_.largest_bytes(); }
+  size_t collection_bytes_max() const { return keys_.collection_bytes_max(); }
   size_t waiters() const { return lines_.size(); }
 
  private:

@@ -25,15 +25,27 @@ namespace henge {
 namespace {
 
 // The figures of a member that the page shows. The others are at /metrics.
-constexpr std::array<std::string_view, 9> kFigures = {"henge_requests_total",
-                                                      "henge_request_duration_seconds",
-                                                      "henge_requests_refused_total",
-                                                      "henge_coordinator_quorum_failures_total",
-                                                      "henge_deadline_exceeded_total",
-                                                      "henge_data_bytes",
-                                                      "henge_disk_free_bytes",
-                                                      "henge_cpu_millicores",
-                                                      "henge_backup_last_success_timestamp_seconds"};
+constexpr std::array<std::string_view, 21> kFigures = {"henge_requests_total",
+                                                       "henge_request_duration_seconds",
+                                                       "henge_requests_refused_total",
+                                                       "henge_coordinator_quorum_failures_total",
+                                                       "henge_deadline_exceeded_total",
+                                                       "henge_data_bytes",
+                                                       "henge_disk_free_bytes",
+                                                       "henge_cpu_millicores",
+                                                       "henge_backup_last_success_timestamp_seconds",
+                                                       "henge_resp_connections",
+                                                       "henge_resp_blocked_clients",
+                                                       "henge_resp_evicted_total",
+                                                       "henge_memcached_connections",
+                                                       "henge_memcached_evicted_total",
+                                                       "henge_typed_replies_total",
+                                                       "henge_terms_lost_total",
+                                                       "henge_loop_busy_microseconds_total",
+                                                       "henge_loop_idle_microseconds_total",
+                                                       "henge_typed_largest_collection_bytes",
+                                                       "henge_typed_collection_limit_bytes",
+                                                       "henge_lock_waiters"};
 // In larger clusters a report names only the peers with which something is wrong.
 constexpr int kPeersShownMax = 16;
 // Of the versions and contexts of one replica. A key may have thousands.

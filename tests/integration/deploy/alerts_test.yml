@@ -414,3 +414,85 @@ tests:
               summary: "b read damaged records. The other owners repair them; check the disk."
               runbook: docs/runbooks.md#hengerecordsdamaged
       - {eval_time: 80m, alertname: HengeRecordsDamaged, exp_alerts: []}
+  - name: HengeRepliesNotExclusive fires for one of two
+    interval: 1m
+    input_series:
+      - {series: 'henge_typed_replies_total{instance="a",exclusive="false"}', values: "0x5 1+1x40"}
+      - {series: 'henge_typed_replies_total{instance="b",exclusive="true"}', values: "0+100x45"}
+    alert_rule_test:
+      - eval_time: 40m
+        alertname: HengeRepliesNotExclusive
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a, exclusive: "false"}
+            exp_annotations:
+              summary: "a runs Redis commands without a majority. A lock or a job may be given out twice."
+              runbook: docs/runbooks.md#hengerepliesnotexclusive
+  - name: HengeTermsKeepChanging fires for one of two
+    interval: 1m
+    input_series:
+      - {series: 'henge_terms_lost_total{instance="a"}', values: "0+1x45"}
+      - {series: 'henge_terms_lost_total{instance="b"}', values: "0x30 5000x15"}
+    alert_rule_test:
+      - eval_time: 40m
+        alertname: HengeTermsKeepChanging
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: "a keeps losing its terms as a sequencer. Commands wait for each election."
+              runbook: docs/runbooks.md#hengetermskeepchanging
+  - name: HengeLoopBusy fires for one of two
+    interval: 1m
+    input_series:
+      - {series: 'henge_loop_busy_microseconds_total{instance="a",shard="0"}', values: "0+57000000x45"}
+      - {series: 'henge_loop_busy_microseconds_total{instance="a",shard="1"}', values: "0+30000000x45"}
+    alert_rule_test:
+      - eval_time: 40m
+        alertname: HengeLoopBusy
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a, shard: "0"}
+            exp_annotations:
+              summary: "The loop of shard 0 on a is nearly always busy. Commands wait for it."
+              runbook: docs/runbooks.md#hengeloopbusy
+  - name: HengeCollectionLarge fires for one of two
+    interval: 1m
+    input_series:
+      - {series: 'henge_typed_largest_collection_bytes{instance="a"}', values: "90x45"}
+      - {series: 'henge_typed_collection_limit_bytes{instance="a"}', values: "100x45"}
+      - {series: 'henge_typed_largest_collection_bytes{instance="b"}', values: "50x45"}
+      - {series: 'henge_typed_collection_limit_bytes{instance="b"}', values: "100x45"}
+    alert_rule_test:
+      - eval_time: 40m
+        alertname: HengeCollectionLarge
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: "A collection on a has four fifths of the memory that it may have. Then additions fail."
+              runbook: docs/runbooks.md#hengecollectionlarge
+  - name: HengeClientsEvicted fires for one of two
+    interval: 1m
+    input_series:
+      - {series: 'henge_resp_evicted_total{instance="a"}', values: "0x35 2x10"}
+      - {series: 'henge_memcached_evicted_total{instance="b"}', values: "3x45"}
+    alert_rule_test:
+      - eval_time: 40m
+        alertname: HengeClientsEvicted
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: "a has closed connections of Redis or Memcached clients that held too much memory."
+              runbook: docs/runbooks.md#hengeclientsevicted
+  - name: HengeCacheHitRateFalling fires for one of two
+    interval: 1m
+    input_series:
+      - {series: 'henge_cache_hits_total{instance="a",bucket="pages"}', values: "0+900x300 270300+300x45"}
+      - {series: 'henge_cache_misses_total{instance="a",bucket="pages"}', values: "0+100x300 30700+700x45"}
+      - {series: 'henge_cache_hits_total{instance="a",bucket="cold"}', values: "0+300x346"}
+      - {series: 'henge_cache_misses_total{instance="a",bucket="cold"}', values: "0+700x346"}
+    alert_rule_test:
+      - eval_time: 340m
+        alertname: HengeCacheHitRateFalling
+        exp_alerts:
+          - exp_labels: {severity: ticket, bucket: pages}
+            exp_annotations:
+              summary: "The hit rate of the cache pages has fallen by more than 30 % of its usual value."
+              runbook: docs/runbooks.md#hengecachehitratefalling

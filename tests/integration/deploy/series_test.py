@@ -14,6 +14,7 @@ sys.path.insert(0, os.path.join(series.TOP, "scripts"))
 from perf import clusters  # noqa: E402
 
 BUILD = os.environ.get("BUILD_FOLDER", os.path.join(series.TOP, "build"))
+PORTS = ("--resp-listen=127.0.0.1:0", "--memcached-listen=127.0.0.1:0")
 
 PAGE = """\
 # HELP henge_members Members.
@@ -65,7 +66,9 @@ class QueryTest(unittest.TestCase):
 class DeployedQueriesTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        with tempfile.TemporaryDirectory() as folder, clusters.HengeCluster(folder, BUILD) as cluster:
+        with tempfile.TemporaryDirectory() as folder, clusters.HengeCluster(folder, BUILD, settings=PORTS) as cluster:
+            cluster.run(["bucket", "create", "pages", "--kind=cache", "--max-memory=1MiB"], 60)
+            cluster.await_that("the cache", lambda: cluster.figure(0, "henge_cache_hits_total") is not None, 60)
             with urllib.request.urlopen(f"http://{cluster.admin_address(0)}/metrics", timeout=10) as page:
                 cls.series = series.parse_page(page.read().decode())
 

@@ -12,6 +12,7 @@
 #include "tools/cli/cluster/cluster_health.h"
 #include "tools/cli/cluster/member_problems.h"
 #include "tools/cli/doctor/member_checks.h"
+#include "tools/cli/doctor/redis_checks.h"
 #include "tools/cli/output/encoding.h"
 
 namespace henge::cli {
@@ -264,6 +265,7 @@ void CheckDiagnosed(const ExaminedCluster& cluster, const Remedy& remedy, std::v
     if (!member.status.ok()) continue;
     CheckClock(member, findings);
     CheckFiles(member, findings);
+    CheckRedisSide(member.member->name, *member.status, findings);
     // An earlier diagnosis may hang with the disk, which CheckService has named.
     if (!cluster.diagnoses[i].ok() && member.status->state == "stalled") continue;
     if (!cluster.diagnoses[i].ok()) {

@@ -9,6 +9,7 @@ import { Past, figure } from './figures.js';
 import { findingsOf } from './findings.js';
 import { bytes, count, duration, latency, time } from './format.js';
 import { Keys } from './keys.js';
+import { redisView } from './redis.js';
 import { membersTable, sightTable } from './members.js';
 import {
   comparesAll,
@@ -111,7 +112,7 @@ function showDetails(cluster) {
   const { members, moves } = cluster;
   show(byId('members'), membersTable(members, past, ring));
   show(byId('warnings'), warningsView(cluster));
-  show(byId('buckets'), bucketsView(cluster), cachesView(cluster));
+  show(byId('buckets'), bucketsView(cluster), cachesView(cluster), redisView(cluster));
   show(byId('sight'), sightTable(members));
   show(byId('entropy'), entropyView(members));
   show(byId('hints'), hintsView(members));
