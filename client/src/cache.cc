@@ -1,7 +1,10 @@
 #include "henge/cache.h"
 
 #include <algorithm>
+#include <condition_variable>
 #include <map>
+#include <mutex>
+#include <stop_token>
 #include <thread>
 
 #include "absl/strings/match.h"
@@ -16,6 +19,7 @@ namespace {
 constexpr std::chrono::days kCacheTimeMax{30};
 constexpr Millis kFirstCachePause{5};
 constexpr Millis kCachePauseMax{200};
+constexpr int kRenewalsPerClaim = 3;
 
 bool IsCacheTime(Millis time) { return time.count() >= 0 && time <= kCacheTimeMax; }
 
@@ -38,6 +42,22 @@ struct CachedValue {
   std::optional<std::string> value;
 };
 
+// Renews a claim until it is stopped. Shortly before the other callers would give up, it lets one of them take over,
+// and only keeps the key for whoever has the value first.
+void RenewClaim(const std::stop_token& stop, const Redis& redis, const std::string& key, const std::string& unchanged,
+                const ComputeOptions& options) {
+  const auto yields_at = std::chrono::steady_clock::now() + options.wait_timeout - 2 * options.compute_timeout;
+  const Millis interval = Millis(options.compute_timeout) / kRenewalsPerClaim;
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any stopped;
+  while (!stopped.wait_for(lock, stop, interval, [&stop] { return stop.stop_requested(); })) {
+    const bool yields = std::chrono::steady_clock::now() >= yields_at;
+    // If this fails, the next one may still be in time.
+    redis.Execute({"META.GET", key, unchanged, absl::StrCat("N", options.compute_timeout.count()), yields ? "p" : "u"});
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> Cache::GetOrCompute(const std::string& key,
@@ -57,8 +77,10 @@ absl::StatusOr<std::string> Cache::GetOrCompute(const std::string& key,
     if (!read.ok()) return IsCacheOutage(read.status) ? compute() : read.status;
     CachedValue found(std::move(read.values.front().elements));
     if (found.flags.contains('W')) {
-      absl::StatusOr<std::string> fresh = compute();
       const std::string unchanged = "C" + found.flags['c'];
+      const std::jthread renewal(
+          [&](const std::stop_token& stop) { RenewClaim(stop, redis_, key, unchanged, options); });
+      absl::StatusOr<std::string> fresh = compute();
       const bool stored =
           fresh.ok() &&
           redis_.Execute({"META.SET", key, *fresh, unchanged, absl::StrCat("T", options.ttl.count())}).ok();

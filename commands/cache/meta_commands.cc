@@ -112,10 +112,27 @@ std::string ClaimIfDue(MetaCall& meta) {
   return stale + (wins ? " W" : "");
 }
 
+// The caller still computes the value. With `p` only the key lasts, and another caller may take the claim over.
+void RenewClaim(MetaCall& meta) {
+  Keyspace& keys = meta.keys;
+  const int64_t until = meta.flags.Expiry('N', keys.now_ms());
+  if (until <= keys.now_ms()) return meta.call.reply.Error("CLIENT_ERROR invalid flag");
+  if (!meta.exists()) return meta.Answer("EN");
+  if (meta.CasDiffers() || keys.database().role < Role::kWrite) return meta.Answer("EX");
+  CacheMarks marks = keys.MarksOf(meta.key);
+  if (marks.placeholder) meta.Expire('N');
+  if (!meta.flags.Has('p')) {
+    marks.claimed_until_ms = until;
+    keys.SetMarks(meta.key, marks);
+  }
+  meta.Answer("HD");
+}
+
 void RunMetaGet(CommandCall& call) {
   MetaCall meta = MetaCallOf(call, 2);
-  if (!meta.Begin(call.spec.role == Role::kWrite ? "bcefhklpqstuvENORT" : "bcefhklpqstuvENOR")) return;
+  if (!meta.Begin(call.spec.role == Role::kWrite ? "bcefhklpqstuvENORT" : "bcefhklpqstuvCENOR")) return;
   if (!call.FindToWrite(call.key(), KeyType::kString).has_value()) return;
+  if (meta.flags.Has('C')) return RenewClaim(meta);
   const CacheMarks marks = call.keys.MarksOf(call.key());
   const bool is_hidden = meta.flags.Has('p') && marks.hidden();
   if (meta.flags.Has('h') || meta.flags.Has('l')) meta.history = call.keys.HistoryOf(call.key());

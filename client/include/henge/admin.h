@@ -372,6 +372,8 @@ struct PlanView {
   // Partitions that have fewer copies than the members can hold, even after the present moves.
   uint32_t short_of_copies = 0;
   std::chrono::milliseconds time_left{0};  // at the recent pace; 0: unknown
+  std::chrono::milliseconds paused_for{0};
+  bool paused_longer = false;  // the pause is older than the node's process, and paused_for counts from its start
 };
 
 absl::StatusOr<PlanView> GetPlan(std::string_view endpoints, const AdminOptions& options);

@@ -22,9 +22,9 @@ struct ComputeOptions {
   std::chrono::seconds ttl{0};  // of the value; 0 = that of the bucket
   // From so long before its expiry on, one caller computes the next value while the others get the present one.
   std::chrono::seconds refresh_before{0};
-  // After so long, another caller computes it. A first value that takes longer is returned, but not stored.
+  // So long after the death of the caller that computes it, another one takes over. A living one renews its claim.
   std::chrono::seconds compute_timeout{5};
-  // For the value of another caller. Then the call ends with DEADLINE_EXCEEDED.
+  // For the value of another caller. Then the call ends with DEADLINE_EXCEEDED. A claim is renewed for nearly as long.
   std::chrono::milliseconds wait_timeout{30'000};
 };
 

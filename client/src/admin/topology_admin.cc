@@ -69,6 +69,8 @@ absl::StatusOr<PlanView> GetPlan(std::string_view endpoints, const AdminOptions&
     view.waits.push_back({.name = wait.name(), .reason = wait.reason(), .partitions = wait.partitions()});
   }
   view.paused = reply.paused();
+  view.paused_for = std::chrono::milliseconds(reply.paused_ms());
+  view.paused_longer = reply.paused_longer();
   view.copies_begun = reply.copies_begun();
   view.copies_left = reply.copies_left();
   view.copy_bytes = reply.copy_bytes();

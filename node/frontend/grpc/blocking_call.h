@@ -5,7 +5,11 @@
 
 #include <grpcpp/support/server_callback.h>
 
+#include <cstdint>
+#include <map>
 #include <memory>
+#include <mutex>
+#include <utility>
 
 #include "core/runtime/client_wait.h"
 #include "node/server/access/client_identity.h"
@@ -13,15 +17,45 @@
 
 namespace henge {
 
+// The waits that clients have given an id. An id is random, so only its client knows it. Thread-safe.
+class NamedWaits {
+ public:
+  // False if another wait has the id.
+  bool Add(uint64_t id, std::shared_ptr<ClientWait> wait) {
+    const std::lock_guard lock(mutex_);
+    return waits_.emplace(id, std::move(wait)).second;
+  }
+  void Remove(uint64_t id) {
+    const std::lock_guard lock(mutex_);
+    waits_.erase(id);
+  }
+  absl::Status End(uint64_t id) {
+    const std::lock_guard lock(mutex_);
+    const auto found = waits_.find(id);
+    if (found == waits_.end()) return absl::NotFoundError("no command waits under this id");
+    found->second->Stop(ClientWait::Reason::kGone);
+    return absl::OkStatus();
+  }
+
+ private:
+  std::mutex mutex_;
+  std::map<uint64_t, std::shared_ptr<ClientWait>> waits_;
+};
+
 class BlockingCall final : public grpc::ServerUnaryReactor {
  public:
-  BlockingCall(const Door& door, const ClientProof& proof) : door_(door), client_(proof, "unary") {}
+  // `named` outlives the call.
+  BlockingCall(const Door& door, const ClientProof& proof, NamedWaits& named, uint64_t id)
+      : door_(door), client_(proof, "unary"), named_(named), id_(id != 0 && named.Add(id, wait_) ? id : 0) {}
 
   const std::shared_ptr<ClientWait>& wait() const { return wait_; }
 
  private:
   void OnCancel() override { wait_->Stop(ClientWait::Reason::kGone); }
-  void OnDone() override { delete this; }
+  void OnDone() override {
+    if (id_ != 0) named_.Remove(id_);
+    delete this;
+  }
 
   // On the dispatcher's loop.
   void CheckClient() {
@@ -31,6 +65,8 @@ class BlockingCall final : public grpc::ServerUnaryReactor {
   const Door& door_;
   ClientIdentity client_;
   const std::shared_ptr<ClientWait> wait_ = std::make_shared<ClientWait>([this] { CheckClient(); });
+  NamedWaits& named_;
+  const uint64_t id_;  // 0: it has none
 };
 
 }  // namespace henge

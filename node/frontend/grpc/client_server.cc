@@ -189,8 +189,8 @@ using SingleWrites = v1::Kv::WithCallbackMethod_Put<v1::Kv::WithCallbackMethod_D
 using SingleCommands = v1::Kv::WithCallbackMethod_Set<
     v1::Kv::WithCallbackMethod_DeleteIf<v1::Kv::WithCallbackMethod_Increment<v1::Kv::WithCallbackMethod_Lock<
         v1::Kv::WithCallbackMethod_Renew<v1::Kv::WithCallbackMethod_Unlock<SingleWrites>>>>>>;
-using SingleCalls = v1::Kv::WithCallbackMethod_Get<v1::Kv::WithCallbackMethod_Scan<
-    v1::Kv::WithCallbackMethod_Watch<v1::Kv::WithCallbackMethod_Execute<SingleCommands>>>>;
+using SingleCalls = v1::Kv::WithCallbackMethod_Get<v1::Kv::WithCallbackMethod_Scan<v1::Kv::WithCallbackMethod_Watch<
+    v1::Kv::WithCallbackMethod_WatchMany<v1::Kv::WithCallbackMethod_Execute<SingleCommands>>>>>;
 
 class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<SingleCalls> {
  public:
@@ -270,6 +270,10 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     return WatchCall::Start(server_.node_, server_.unread_, context, *request, server_.CheckCaller(*context));
   }
 
+  grpc::ServerBidiReactor<v1::WatchOrders, v1::WatchFrame>* WatchMany(grpc::CallbackServerContext* context) override {
+    return ManyWatchesCall::Start(server_.node_, server_.unread_, context, server_.CheckCaller(*context));
+  }
+
   grpc::ServerUnaryReactor* Scan(grpc::CallbackServerContext* context, const v1::ScanPageRequest* request,
                                  v1::ScanPageReply* reply) override {
     server_.figures_.received += request->ByteSizeLong();
@@ -305,6 +309,7 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
   grpc::ServerUnaryReactor* Execute(grpc::CallbackServerContext* context, const v1::ExecuteRequest* request,
                                     v1::ExecuteReply* reply) override {
     server_.figures_.received += request->ByteSizeLong();
+    if (request->ends_wait()) return EndWait(context, request->wait_id(), reply);
     BlockingCall* blocking = nullptr;
     absl::StatusOr<Pass<CommandRequest>> pass = AdmitCommands(*context, *request, &blocking);
     grpc::ServerUnaryReactor* reactor = blocking == nullptr ? context->DefaultReactor() : blocking;
@@ -324,9 +329,20 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
   }
 
  private:
+  grpc::ServerUnaryReactor* EndWait(grpc::CallbackServerContext* context, uint64_t id, v1::ExecuteReply* reply) {
+    ClientIdentity client(ProofOf(*context), "unary");
+    absl::Status status = server_.node_.door().CheckRight(client.By(server_.node_.door()), {"command", Role::kNone});
+    if (status.ok()) status = waits_.End(id);
+    reply->set_code(static_cast<uint32_t>(status.code()));
+    reply->set_message(MessageToWire(status));
+    grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
+    reactor->Finish(grpc::Status::OK);
+    return reactor;
+  }
+
   // Makes the reactor `blocking` if the request may wait, which only its first command can.
   absl::StatusOr<Pass<CommandRequest>> AdmitCommands(const grpc::CallbackServerContext& context,
-                                                     const v1::ExecuteRequest& message, BlockingCall** blocking) const {
+                                                     const v1::ExecuteRequest& message, BlockingCall** blocking) {
     ClientIdentity client(ProofOf(context), "unary");
     const absl::StatusOr<Visit> visit = server_.Enter(context, client.By(server_.node_.door()));
     if (!visit.ok()) return visit.status();
@@ -334,7 +350,7 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     constexpr uint64_t kEndlessUs = kEndlessWait / std::chrono::microseconds(1);
     request.budget = std::chrono::microseconds(std::min(BudgetOf(context, message.budget_us()), kEndlessUs));
     if (!request.transaction && WaitTimeOf(request.commands.front()).has_value()) {
-      *blocking = new BlockingCall(server_.node_.door(), ProofOf(context));
+      *blocking = new BlockingCall(server_.node_.door(), ProofOf(context), waits_, message.wait_id());
       request.wait = (*blocking)->wait();
     }
     return visit->Admit(std::move(request));
@@ -370,6 +386,7 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
   }
 
   ClientServer& server_;
+  NamedWaits waits_;
   SingleCallAllocator<v1::Request, v1::Reply> calls_;
   SingleCallAllocator<v1::ScanPageRequest, v1::ScanPageReply> scans_;
   SingleCallAllocator<v1::ExecuteRequest, v1::ExecuteReply> commands_;

@@ -8,11 +8,6 @@
 #include "proto/codec/wire_util.h"
 
 namespace henge {
-namespace {
-
-// client.proto promises it. A role that was withdrawn ends an idle watch within this time, too.
-constexpr Duration kWatchBeatInterval = std::chrono::seconds(2);
-constexpr size_t kWatchReplyBytes = size_t{256} << 10;
 
 grpc::Status WatchEndOf(const absl::Status& why) {
   return {static_cast<grpc::StatusCode>(why.code()), MessageToWire(why)};
@@ -30,8 +25,6 @@ std::unique_ptr<v1::WatchReply> WatchReplyOf(const WatchNews& news) {
   }
   return reply;
 }
-
-}  // namespace
 
 WatchCall* WatchCall::Start(Node& node, UnreadReplies& unread, grpc::CallbackServerContext* context,
                             const v1::WatchRequest& request, const absl::Status& caller_checked) {

@@ -46,6 +46,8 @@ void ProgressToProto(const ClusterState& state, const MoveProgress& progress, v1
     to->set_partitions(wait.partitions);
   }
   out->set_paused(progress.paused);
+  out->set_paused_ms(static_cast<uint64_t>(std::chrono::ceil<std::chrono::milliseconds>(progress.paused_for).count()));
+  out->set_paused_longer(progress.paused_longer);
   out->set_copies_begun(progress.copies);
   out->set_copies_left(progress.copies_left);
   out->set_copy_bytes(progress.copy_bytes);

@@ -66,8 +66,16 @@ TEST_F(HengedCache, FiveHundredCallersComputeOnceForEachExpiry) {
 
 TEST_F(HengedCache, AWinnerThatHangsOrFailsHoldsNobodyUpForLong) {
   EXPECT_EQ(Get(absl::InternalError("")), "INTERNAL");
-  EXPECT_EQ(Get("slow", [&] { EXPECT_EQ(Get("second"), "second"); }, {.compute_timeout = seconds(1)}), "slow");
+  EXPECT_EQ(Get("slow", [&] { EXPECT_EQ(Get("second"), "second"); },
+                {.compute_timeout = seconds(1), .wait_timeout = seconds(3)}),
+            "slow");
   EXPECT_EQ(Get("unused"), "second");
+}
+
+TEST_F(HengedCache, AWinnerThatIsSlowKeepsItsClaim) {
+  const auto wait_in_vain = [&] { EXPECT_EQ(Get("unused", [] {}, {.wait_timeout = seconds(4)}), "DEADLINE_EXCEEDED"); };
+  EXPECT_EQ(Get("slow", wait_in_vain, {.compute_timeout = seconds(3)}), "slow");
+  EXPECT_EQ(Get("unused"), "slow");
 }
 
 TEST_F(HengedCache, OthersGetTheOldValueMeanwhileAndADeleteBeatsTheNewOne) {

@@ -26,10 +26,10 @@ class PackageTest(SdkTest):
         self.python("-m", "pip", "wheel", "--no-deps", TOP / "client/python")
         for source in f"git+{TOP.as_uri()}#subdirectory=client/python", next(self.folder.glob("*-py3-none-any.whl")):
             self.python("-m", "pip", "uninstall", "--yes", "henge-client")
-            self.python("-m", "pip", "install", "--no-compile", source, "mypy")
+            self.python("-m", "pip", "install", "--no-compile", source, "mypy", "gevent")
             self.assertIn("fencing token", self.python("-c", manual.replace("127.0.0.1:7400", self.nodes.endpoints)))
         self.assertIn("bytes | None", self.python("-m", "mypy", "--strict", "-c", TYPED))
-        for name in "bad_input", "behaviours", "calls", "coordination", "faults":
+        for name in "bad_input", "behaviours", "calls", "coordination", "faults", "servers":
             with self.subTest(name):
                 self.python(Path(__file__).resolve().with_name(f"{name}_test.py"))
 

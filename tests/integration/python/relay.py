@@ -39,6 +39,10 @@ class Relay(grpc.GenericRpcHandler):
         if details.method.endswith("/Session"):
             return grpc.stream_stream_rpc_method_handler(self._session, pb.ClientFrame.FromString,
                                                          pb.ServerFrame.SerializeToString)
+        if details.method.endswith("/WatchMany"):
+            return None  # as a node of release 0.3
+        if details.method.endswith("/Watch"):
+            return grpc.unary_stream_rpc_method_handler(self._watch)
         return grpc.unary_unary_rpc_method_handler(lambda data, context: self._single(details.method, data, context))
 
     def _single(self, method, data, context):
@@ -56,6 +60,12 @@ class Relay(grpc.GenericRpcHandler):
         except grpc.RpcError as error:
             context.abort(error.code(), error.details())
         return context.abort(grpc.StatusCode.UNAVAILABLE, "by the relay") if fault == "lose" else reply
+
+    def _watch(self, data, context):
+        upstream = self._channel.unary_stream("/henge.v1.Kv/Watch")(data)
+        context.add_callback(upstream.cancel)
+        with contextlib.suppress(grpc.RpcError):
+            yield from upstream
 
     def _session(self, frames, context):
         replies, to_lose = queue.SimpleQueue(), set()

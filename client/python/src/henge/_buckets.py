@@ -29,7 +29,7 @@ class BucketSettings(TypedDict, total=False):
 
 
 def _fresh_ring(scope: Scope) -> Steps[Ring]:
-    cluster, attempts = scope.cluster, Attempts((yield from scope.begin()))
+    cluster, attempts = scope.cluster, Attempts((yield from scope.begin()), scope.cluster.quota)
     while True:
         choice, time = cluster.choose((), attempts.tried), min(attempts.deadline - monotonic(), FETCH_S)
         answer = (yield from choice[0].fetch_ring(choice[1], time)) if choice else cluster.why_none()
@@ -73,7 +73,8 @@ def _request(action: pb.BucketAction, name: str, given: BucketSettings) -> pb.Ch
 
 def _change(scope: Scope, request: pb.ChangeBucketRequest, exist_ok: bool = False) -> Steps[None]:
     """Only with `exist_ok` is it harmless to repeat a change that may have been made."""
-    cluster, attempts = scope.cluster, Attempts(max((yield from scope.begin()), monotonic() + CHANGE_S))
+    cluster = scope.cluster
+    attempts = Attempts(max((yield from scope.begin()), monotonic() + CHANGE_S), cluster.quota)
     while True:
         if not (choice := cluster.choose((), attempts.tried)):
             yield from attempts.retry(cluster.why_none())

@@ -1,10 +1,12 @@
 """Values in a cache bucket that only one caller computes at a time (docs/caches.md)."""
 
+import asyncio
 import contextlib
 import functools
 import inspect
 import logging
 import math
+import threading
 from collections.abc import Awaitable, Callable, Coroutine
 from dataclasses import dataclass
 from time import monotonic
@@ -15,13 +17,14 @@ from ._checks import Key, Seconds
 from ._commands import execute
 from ._errors import TRANSIENT, Code, Error, InvalidArgument, Unavailable
 from ._scope import Options, Scope
-from ._steps import Steps, Waker, run, sleep
+from ._steps import Slot, Steps, Waker, run, sleep
 
 P = ParamSpec("P")
 T = TypeVar("T")
 
 TIME_MAX_S = 30 * 86_400  # the meta commands take a greater number for a Unix time
 PAUSE_FIRST_S, PAUSE_MAX_S = 0.005, 0.2
+RENEWALS_PER_CLAIM = 3
 
 
 class Codec(Protocol):
@@ -51,7 +54,8 @@ class _Cached:
         self._ttl, refresh = _whole_seconds(ttl, "ttl"), _whole_seconds(refresh_before, "refresh_before")
         if 0 < self._ttl <= refresh:
             raise InvalidArgument("give a refresh_before below the ttl")
-        self._flags = ("v", "c", "e", f"N{_whole_seconds(compute_timeout, 'compute_timeout', 1)}", f"R{refresh}")
+        self._claim_s = _whole_seconds(compute_timeout, "compute_timeout", 1)
+        self._flags = ("v", "c", "e", f"N{self._claim_s}", f"R{refresh}")
 
     def _key_maker(self, function: Callable[..., object]) -> Callable[..., Key]:
         if not callable(function):
@@ -86,6 +90,17 @@ class _Cached:
             yield sleep(min(pause, deadline - monotonic()))
             pause = min(2 * pause, PAUSE_MAX_S)
 
+    def _renew(self, found: _Found, computed: Slot[bool]) -> Steps[None]:
+        """Shortly before the others would give up, it lets one take over, and keeps the key for whoever is first."""
+        yields_at = monotonic() + self._wait - 2 * self._claim_s
+        while found.claim:
+            yield computed, monotonic() + self._claim_s / RENEWALS_PER_CLAIM
+            if computed.value:
+                return
+            with contextlib.suppress(Error):  # the next one may still be in time
+                yield from execute(self._scope, "META.GET", found.key, found.claim, f"N{self._claim_s}",
+                                   "p" if monotonic() >= yields_at else "u")
+
     def _encode(self, result: Any) -> bytes:
         if self._codec is not None:
             result = self._codec.dumps(result)
@@ -100,7 +115,9 @@ class _Cached:
         """Stores the result, or lets the next caller compute it. An earlier value stands in for an exception."""
         if found.claim and isinstance(result, bytes):
             try:
-                yield from execute(self._scope, "META.SET", found.key, result, found.claim, f"T{self._ttl}")
+                reply = yield from execute(self._scope, "META.SET", found.key, result, found.claim, f"T{self._ttl}")
+                if reply[0] != b"HD":
+                    logging.getLogger("henge").warning("%r is not cached: it has changed meanwhile", found.key)
                 return self._decode(result)
             except Error as error:
                 logging.getLogger("henge").warning("%r is not cached: %s", found.key, error)
@@ -119,8 +136,9 @@ class Cached(_Cached):
     """A decorator that keeps a function's results in a cache bucket. One caller computes each, and the others wait.
 
     `key`: a format string over the arguments, or a function of them. `ttl`: 0 for that of the bucket. In the last
-    `refresh_before` seconds, one caller computes the next value. After `compute_timeout`, another caller takes over.
-    `codec` is for results that are not bytes. Without the cache in reach, each caller computes its own.
+    `refresh_before` seconds, one caller computes the next value. Another caller takes over `compute_timeout` after
+    its death, or shortly before the end of `wait`. `codec` is for results that are not bytes. Without the cache in
+    reach, each caller computes its own.
     """
 
     def __call__(self, function: Callable[P, T]) -> Callable[P, T]:
@@ -133,10 +151,14 @@ class Cached(_Cached):
             found = run(self._find(key(*arguments, **keywords)))
             if found.value is not None and not found.claim:
                 return cast(T, self._decode(found.value))
+            computed: Slot[bool] = Slot()
+            renewal = self._renew(found, computed)
             try:
+                threading.Thread(target=run, args=(renewal,), name="henge claim", daemon=True).start()
                 result: bytes | BaseException = self._encode(function(*arguments, **keywords))
             except BaseException as error:
                 result = error
+            computed.fill(True)
             return cast(T, run(self._settle(found, result)))
 
         return cached
@@ -153,10 +175,12 @@ class AsyncCached(_Cached):
             found = await Waker().run(self._find(key(*arguments, **keywords)))
             if found.value is not None and not found.claim:
                 return cast(T, self._decode(found.value))
+            renewal = asyncio.create_task(Waker().run(self._renew(found, Slot())))
             try:
                 result: bytes | BaseException = self._encode(await function(*arguments, **keywords))
             except BaseException as error:
                 result = error
+            renewal.cancel()
             return cast(T, await Waker().run(self._settle(found, result)))
 
         return cached

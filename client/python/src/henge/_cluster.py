@@ -9,10 +9,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from time import monotonic
 
+from ._bounds import InFlight, RetryQuota
 from ._channel import Dialer
 from ._errors import TRANSIENT, Closed, Code, Forked, WrongCluster, refusal
 from ._link import Link
 from ._node import TRIAL_INTERVAL_S, Node
+from ._process import fit_to_green_threads, forks
 from ._results import Member
 from ._retry import Cause, Failure
 from ._ring import Ring
@@ -24,9 +26,6 @@ CONNECT_POLL_S = 0.005
 FETCH_S = 2.0
 CLOSED = "the client is closed: make a new one"
 
-# gRPC's state belongs to the process, so one connected client spoils a fork for all.
-_connected: set["Cluster"] = set()
-
 
 @dataclass(frozen=True)
 class Settings:
@@ -35,6 +34,8 @@ class Settings:
     cluster: str | None
     connect_timeout: float
     failover_timeout: float
+    in_flight_max: int
+    in_flight_bytes_max: int
 
 
 class Cluster:
@@ -44,6 +45,8 @@ class Cluster:
         self.newest_version = 0  # that any node has named
         self.closed = False
         self.random = random.Random()  # os.urandom() would release the GIL, so that frames leave half full
+        self.quota = RetryQuota()
+        self.in_flight = InFlight(settings.in_flight_max, settings.in_flight_bytes_max)
         self._dialer = dialer
         self._pid = 0  # of the process that has connected
         self._settled = False
@@ -74,25 +77,32 @@ class Cluster:
                 raise WrongCluster(f"{node.failure.message}: check the endpoints")
         if not ready:
             failure = self.why_none()
+            if forks.is_doubtful and not self.closed and not any(node.failure for node in nodes):
+                raise Forked(f"{failure.message}. This process was forked while gRPC may have run, which it doesn't "
+                             "survive: start processes with 'spawn' or 'forkserver'")
             lasting = (node.failure.code for node in nodes if node.failure and node.failure.code not in TRANSIENT)
             raise refusal(next(lasting, failure.code), failure.message)
         self._settled = True
 
     def check_process(self) -> None:
-        if any(cluster._pid != os.getpid() for cluster in _connected.copy()):
+        if forks.is_spoiled():
             raise Forked("this process was forked while a henge client was connected, which gRPC doesn't survive: make "
                          "the first call after the fork, or start processes with 'spawn' or 'forkserver'")
 
     def _start(self) -> None:
         self.check_process()
+        fit_to_green_threads()
+        # gevent may have patched the process since the client was made, as under gunicorn --preload.
+        if self._pid == 0 and not isinstance(self._to_ask, queue.SimpleQueue):
+            self._lock, self._to_ask = threading.Lock(), queue.SimpleQueue()
         with self._lock:
             if self.closed:
                 raise Closed(CLOSED)
             if self._pid == 0:
                 self.random.seed()  # or all workers of a server would draw the same op ids
+                forks.note_connected(self)
                 self._keep(self.settings.endpoints)
                 self._pid = os.getpid()
-                _connected.add(self)
                 atexit.register(self.close)
                 threading.Thread(target=self._follow_ring, name="henge ring", daemon=True).start()
 
@@ -108,7 +118,7 @@ class Cluster:
             if node.thread.is_alive():  # an interrupt may have kept it from starting
                 node.thread.join()
         atexit.unregister(self.close)
-        _connected.discard(self)
+        forks.note_closed(self)
 
     def abandon(self) -> None:
         """Closes it soon. It takes no lock, so the garbage collector may call it."""

@@ -5,18 +5,19 @@ node runs only if it reads.
 """
 
 import contextlib
+import logging
 from collections.abc import Iterable, Mapping, Sequence
 from time import monotonic
 from typing import Any, TypeVar, Unpack
 
 from . import _checks
-from ._errors import Code, CommandError, ConditionFailed, InvalidArgument, NotApplied, OutcomeUnknown
+from ._errors import Code, CommandError, ConditionFailed, Error, InvalidArgument, NotApplied, OutcomeUnknown
 from ._link import Link
 from ._node import Node
 from ._results import Replies
 from ._retry import Attempts, Failure, budget_us, refused
 from ._scope import Options, Scope
-from ._steps import Slot, Steps, any_of
+from ._steps import Interrupted, Slot, Steps, any_of
 from .v1 import client_pb2 as pb
 
 Word = _checks.Key | int | float
@@ -25,6 +26,9 @@ K = TypeVar("K", bound=_checks.Key)
 REQUEST_BYTES_MAX = (8 << 20) - 1024
 ENDLESS_S = 365 * 86_400.0
 PROBE_S = 0.1
+LEAVE_S = 1.0  # so long an interrupted call waits for the end of its blocking command
+LEAVE_PAUSE_S = 0.005
+LOOK_S = 3600.0
 _TIMEOUT_PLACES = {b"blpop": -1, b"brpop": -1, b"blmove": -1, b"brpoplpush": -1, b"bzpopmin": -1, b"bzpopmax": -1,
                    b"blmpop": 1, b"bzmpop": 1}
 
@@ -73,27 +77,75 @@ def wait_of(words: Sequence[bytes]) -> float:
     return min(seconds, ENDLESS_S) if seconds > 0 else 0
 
 
+def _undoing(words: Sequence[bytes], result: Any) -> list[Word]:
+    """The command that puts back what a blocking one has popped. Moves and stream entries stay in the cluster."""
+    name = words[0].lower()
+    if not isinstance(result, list) or not name.startswith(b"b"):
+        return []
+    key, *popped = result
+    if name in (b"bzpopmin", b"bzpopmax", b"bzmpop"):
+        pairs = popped[0] if name == b"bzmpop" else [popped]
+        return [b"ZADD", key, b"NX", *(word for member, score in pairs for word in (score, member))]
+    if name == b"blmpop":
+        return [b"LPUSH" if words[3 + int(words[2])].lower() == b"left" else b"RPUSH", key, *reversed(popped[0])]
+    return [b"LPUSH" if name == b"blpop" else b"RPUSH", key, *popped]
+
+
 class _Round:
     """The attempts for the commands that have no result yet. Only the first of them can block."""
 
     def __init__(self, scope: Scope, request: pb.ExecuteRequest, calls: contextlib.ExitStack) -> None:
-        self._cluster, self._request, self._calls = scope.cluster, request, calls
+        self._scope, self._cluster, self._request, self._calls = scope, scope.cluster, request, calls
         words, ring = request.commands[0].words, scope.cluster.ring
         # Most commands name their key first. A wrong guess costs one hop.
         self._owners = ring.owners(scope.bucket or ring.databases.get(scope.redis_db, ""), b"".join(words[1:2]))
         self._wait = 0 if request.transaction else wait_of(words)
-        self._attempts = Attempts(monotonic() + scope.timeout)
+        self._attempts = Attempts(monotonic() + scope.timeout, scope.cluster.quota)
+        request.wait_id = scope.cluster.random.getrandbits(64) if self._wait else 0
         self._open: dict[Slot[pb.ExecuteReply | Failure], Node] = {}
         self._lost: Failure | None = None
         self._writes = False
 
     def run(self) -> Steps[pb.ExecuteReply]:
+        try:
+            if not self._wait:  # the push that it waits for must get through
+                yield from self._cluster.in_flight.enter(self, self._request.ByteSize(), self._attempts.deadline)
+            return (yield from self._attempt())
+        except Interrupted:
+            if self._request.wait_id:
+                yield from self._leave()
+            raise
+        finally:
+            self._cluster.in_flight.leave(self)
+
+    def _leave(self) -> Steps[None]:
+        """Ends the blocking command, so that it takes no later push. gRPC's cancellation would tell no result."""
+        until, end = monotonic() + LEAVE_S, pb.ExecuteRequest(wait_id=self._request.wait_id, ends_wait=True)
+        for slot, node in self._open.items():
+            while slot.value is None and (left := until - monotonic()) > 0 and (link := node.link):
+                answer = yield from link.ask("Kv/Execute", end, pb.ExecuteReply, left)
+                # NOT_FOUND: this call has overtaken the command. Nodes before release 0.4 refuse it.
+                if isinstance(answer, Failure) or answer.code not in (Code.OK, Code.NOT_FOUND):
+                    break
+                yield any_of([slot]), monotonic() + LEAVE_PAUSE_S if answer.code else until
+            if isinstance(slot.value, pb.ExecuteReply) and slot.value.results:
+                yield from self._give_back(_value(slot.value.results[0]))
+
+    def _give_back(self, result: Any) -> Steps[None]:
+        if words := _undoing(self._request.commands[0].words, result):
+            try:
+                yield from execute(self._scope, *words)
+            except Error as error:
+                logging.getLogger("henge").error("an interrupted pop has taken an item of %r: %s", words[1], error)
+
+    def _attempt(self) -> Steps[pb.ExecuteReply]:
         while True:
             choice = yield from self._choose()
             if choice:
                 self._send(*choice)
             answer = (yield from self._collect()) if self._open else self._cluster.why_none()
             if isinstance(answer, pb.ExecuteReply):
+                self._attempts.succeed()
                 return answer
             if answer and self._writes and self._lost:
                 raise self._attempts.error(self._lost)
@@ -123,7 +175,7 @@ class _Round:
         timeout = self._attempts.stretched(self._cluster.settings.failover_timeout)
         while True:
             begun = monotonic()
-            yield any_of(self._open), begun + timeout
+            yield any_of(self._open), begun + max(timeout, min(self._wait, LOOK_S))
             waited = min(monotonic() - begun, self._wait)
             self._wait -= waited
             self._attempts.deadline += waited

@@ -1,7 +1,6 @@
 """The changes of watched keys, across reconnections. One reader at a time; any thread may close it."""
 
 import collections
-import queue
 import weakref
 from time import monotonic
 
@@ -12,11 +11,11 @@ from ._results import Change
 from ._retry import Cause, Failure
 from ._scope import Scope
 from ._steps import Slot, Steps, any_of
+from ._watch_stream import Answer
 from .v1 import client_pb2 as pb
 
-SILENCE_MAX_S = 6.0
 PAUSE_S, PAUSE_MAX_S = 0.05, 1.0
-Answer = Slot[pb.WatchReply | Failure]
+LOOK_S = 3600.0
 
 
 class _Stream:
@@ -24,16 +23,17 @@ class _Stream:
 
     def __init__(self, link: Link, request: pb.WatchRequest) -> None:
         self._address = link.address
-        self._wanted: queue.SimpleQueue[Answer | None] = queue.SimpleQueue()
+        self._watch = link.watch(request)
         self._next: Answer | None = None  # it outlasts a reader that is cancelled
         self._silent_at = 0.0
-        self.cancel = weakref.finalize(self, link.watch(request, self._wanted))
+        self.cancel = weakref.finalize(self, self._watch.close)
 
     def read(self, until: float, closed: Slot[bool]) -> Steps[pb.WatchReply | Failure]:
         if self._next is None:
-            self._next, self._silent_at = Slot(), monotonic() + SILENCE_MAX_S
-            self._wanted.put(self._next)
-        yield any_of([self._next, closed]), min(self._silent_at, until)
+            self._next, self._silent_at = self._watch.read(), monotonic() + self._watch.patience
+        until = min(self._silent_at, until)
+        while self._next.value is None and not closed.value and (now := monotonic()) < until:
+            yield any_of([self._next, closed]), min(until, now + LOOK_S)
         answer, self._next = self._next.value, None
         return answer or Failure(Cause.SILENT, Code.UNAVAILABLE, f"{self._address}: no answer in time")
 

@@ -3,6 +3,7 @@
 import copy
 import functools
 import inspect
+import sys
 import weakref
 from collections.abc import Callable, Iterable
 from typing import Concatenate, ParamSpec, Self, TypeVar, Unpack
@@ -25,17 +26,21 @@ class Handle:
     def __init__(self, endpoints: str | Iterable[str] = "127.0.0.1:7400", *, tls: Tls | None = None,
                  token: str | None = None, token_file: File | None = None, connect_timeout: Seconds = 3,
                  failover_timeout: Seconds = 0.5, cluster: str | None = None, endpoints_only: bool = False,
-                 use_proxy: bool = False, **options: Unpack[Options]) -> None:
+                 use_proxy: bool = False, in_flight_max: int = 65_536, in_flight_bytes_max: int = 256 << 20,
+                 **options: Unpack[Options]) -> None:
         """`endpoints`: host:port of any nodes, separated by commas. The first call connects.
 
         `failover_timeout`: calls go to another node if theirs has served none for so long. `cluster`: its id; by
         default the client stays with the first that answers. `endpoints_only`: dial no other node. `use_proxy`: heed
-        http_proxy and its kin. `options` are the defaults of all calls.
+        http_proxy and its kin. `in_flight_max` and `in_flight_bytes_max`: further calls wait for their turn. `options`
+        are the defaults of all calls.
         """
         settings = Settings(_checks.endpoints(endpoints), endpoints_only,
                             None if cluster is None else _checks.text(cluster, "cluster"),
                             _checks.seconds(connect_timeout, "connect_timeout", may_be_zero=False),
-                            _checks.seconds(failover_timeout, "failover_timeout", may_be_zero=False))
+                            _checks.seconds(failover_timeout, "failover_timeout", may_be_zero=False),
+                            _checks.integer(in_flight_max, "in_flight_max", 1, sys.maxsize),
+                            _checks.integer(in_flight_bytes_max, "in_flight_bytes_max", 1, sys.maxsize))
         self._scope = Scope(Cluster(settings, Dialer(tls, token, token_file, use_proxy)), _Keepalive()).using(options)
         weakref.finalize(self._scope.keepalive, self._scope.cluster.abandon).atexit = False
 

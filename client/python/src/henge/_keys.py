@@ -46,7 +46,7 @@ def _mutate(scope: Scope, op: pb.Op, key: bytes, context: Bytes | None, blind: b
     deadline = yield from scope.begin()
     if given or blind:
         return (yield from Request(scope, deadline, op, key, context=given, **fields).write())
-    bucket, rounds = scope.known_bucket(), Attempts(deadline)
+    bucket, rounds = scope.known_bucket(), Attempts(deadline, scope.cluster.quota)
     while bucket is None or bucket.kind == "versioned":
         seen = yield from _read_before(scope, deadline, key, may_be_blind=op == pb.OP_PUT)
         if seen is not None and (seen.facts.linearizable or seen.facts.typed):

@@ -1,4 +1,4 @@
-"""One gRPC channel to a node, with its pipelined stream. Owned by the Node's thread; any thread may send.
+"""The gRPC channels to a node, with its pipelined stream. Owned by the Node's thread; any thread may send.
 
 Callers' threads never enter gRPC: a KeyboardInterrupt in there leaves the channel stuck.
 """
@@ -19,12 +19,14 @@ from ._channel import Dialer, failure_of
 from ._errors import Code
 from ._retry import Cause, Failure
 from ._steps import Slot, Steps, filled
+from ._watch_stream import NodeWatch, SingleWatch, WatchStream
 from .v1 import client_pb2 as pb
 
 M = TypeVar("M", bound=Message)
 
 FRAME_REQUESTS_MAX = 1024
 FRAME_BYTES = 1 << 20  # a frame ends with the request that passes this
+CALLS_PER_CHANNEL = 1000  # a node takes 1,024 on one connection, and further ones would wait for blocked commands
 CLOCK_DRIFT_MAX = 1 / 2000
 
 
@@ -32,6 +34,10 @@ class Link:
     def __init__(self, address: str, dialer: Dialer) -> None:
         self.address = address
         self._channel = dialer.dial(address)
+        self._dialer = dialer
+        self._calls: dict[grpc.Channel, set[Any]] = {self._channel: set()}  # the worker adds channels
+        self._watches: WatchStream | None = None
+        self._watching = threading.Lock()
         self._metadata = dialer.metadata()
         self._gone = Failure(Cause.UNSENT, Code.UNAVAILABLE, f"{address}: the connection has ended")
         self._ids = itertools.count(1)
@@ -50,14 +56,27 @@ class Link:
         while task := self._tasks.get():
             task()
         with self._starting:
-            self._channel.close()
+            for channel in self._calls:
+                channel.close()
+        if self._watches:
+            self._watches.end(self._gone)
+        # gRPC ends its threads only once no channel is left, and a fork before that is of no use.
+        self._calls.clear()
+        del self._channel
 
     def close(self) -> None:
         self._closed = True
         self._tasks.put(None)
 
-    def _stub(self, kind: Callable[..., Any], method: str, reply: type[Message]) -> Any:
-        return kind(f"/henge.v1.{method}", response_deserializer=reply.FromString)
+    def _call(self, kind: str, method: str, reply: type[Message], start: Callable[[Any], Any]) -> Any:
+        """On the worker. `start` gets the stub of a channel that has room."""
+        free = (channel for channel, calls in self._calls.items() if len(calls) < CALLS_PER_CHANNEL)
+        channel = next(free, None) or self._dialer.dial(self.address)
+        calls = self._calls.setdefault(channel, set())
+        call = start(getattr(channel, kind)(f"/henge.v1.{method}", response_deserializer=reply.FromString))
+        calls.add(call)
+        call.add_done_callback(calls.discard)
+        return call
 
     def _open(self, start: Callable[[], Any]) -> Callable[[], None]:
         """Has the worker start a call, unless the link closes first. Returns a function that cancels it."""
@@ -72,7 +91,7 @@ class Link:
         data, was_closed = request.SerializeToString(), self._closed
 
         def start() -> Any:
-            call = self._stub(self._channel.unary_unary, method, reply).future(data, timeout, self._metadata)
+            call = self._call("unary_unary", method, reply, lambda stub: stub.future(data, timeout, self._metadata))
             call.add_done_callback(lambda end: slot.fill(
                 end.result() if end.code() == grpc.StatusCode.OK else failure_of(self.address, end)))
             return call
@@ -90,30 +109,30 @@ class Link:
         with self.begin(method, request, reply, timeout) as slot:
             return (yield from filled(slot))
 
-    def watch(self, request: pb.WatchRequest,
-              wanted: queue.SimpleQueue[Slot[pb.WatchReply | Failure] | None]) -> Callable[[], None]:
-        """Reads one reply for each slot in `wanted`, so that the node sees a slow reader. Returns a function that ends
-        the watch, and takes no lock."""
+    def watch(self, request: pb.WatchRequest) -> NodeWatch:
+        with self._watching:
+            if self._watches and self._watches.is_unknown:
+                single = SingleWatch(self.address)
+                single.cancel = self._follow("unary_stream", "Kv/Watch", pb.WatchReply, request.SerializeToString(),
+                                             single.receive)
+                return single
+            while not (watch := self._watches and self._watches.open(request)):
+                self._watches = stream = WatchStream(self.address)
+                if watch := stream.open(request):
+                    self._follow("stream_stream", "Kv/WatchMany", pb.WatchFrame, stream.orders(), stream.receive)
+                    break
+            if self._closed and self._watches:
+                self._watches.end(self._gone)
+            return watch
 
-        def read(stream: Any) -> None:
-            while slot := wanted.get():
-                try:
-                    slot.fill(next(stream, self._gone))
-                except grpc.RpcError as error:
-                    slot.fill(failure_of(self.address, error))
-
+    def _follow(self, kind: str, method: str, reply: type[Message], requests: object,
+                receive: Callable[[Any], None]) -> Callable[[], None]:
         def start() -> Any:
-            stub = self._stub(self._channel.unary_stream, "Kv/Watch", pb.WatchReply)
-            stream = stub(request.SerializeToString(), metadata=self._metadata)
-            threading.Thread(target=read, args=(stream,), name="henge watch", daemon=True).start()
-            return stream
+            call = self._call(kind, method, reply, lambda stub: stub(requests, metadata=self._metadata))
+            threading.Thread(target=receive, args=(call,), name="henge watch", daemon=True).start()
+            return call
 
-        def end() -> None:
-            cancel()
-            wanted.put(None)
-
-        cancel = self._open(start)
-        return end
+        return self._open(start)
 
     def send(self, frame: pb.ClientFrame) -> Slot[pb.Reply | Failure]:
         """Gives the frame's only request an id, and queues it."""
@@ -158,7 +177,7 @@ class Link:
             with self._starting:
                 if self._closed:
                     return self._gone
-                stub = self._stub(self._channel.stream_stream, "Kv/Session", pb.ServerFrame)
+                stub: Any = self._channel.stream_stream("/henge.v1.Kv/Session", None, pb.ServerFrame.FromString)
                 stream = stub(self._frames(), metadata=self._metadata)
             greeting = dict(stream.initial_metadata() or ())
             if greeting.get("henge-cluster") == cluster:

@@ -35,8 +35,9 @@ class Request:
     def __init__(self, scope: Scope, deadline: float, op: pb.Op, key: bytes, **fields: Any) -> None:
         self._scope, self._key, self._writes = scope, key, op != pb.OP_GET
         self._begun = monotonic()
+        self._size = len(key) + len(fields.get("value") or b"") + len(fields.get("context") or b"")
         self._frame = pb.ClientFrame()
-        self.attempts = Attempts(deadline)
+        self.attempts = Attempts(deadline, scope.cluster.quota)
         self.message = self._frame.requests.add(op=op, key=key, bucket=scope.bucket, quorum=scope.quorum,
                                                 mode=int(scope.strict), **fields)
         if self._writes:
@@ -47,11 +48,21 @@ class Request:
         return Receipt(reply.context, reply.siblings, reply.version, reply.facts, self.attempts.count)
 
     def send(self) -> Steps[pb.Reply]:
+        in_flight = self._scope.cluster.in_flight
+        try:
+            if self.message.op not in (pb.OP_RENEW, pb.OP_UNLOCK):  # a lock must not end behind other calls
+                yield from in_flight.enter(self, self._size, self.attempts.deadline)
+            return (yield from self._attempt())
+        finally:
+            in_flight.leave(self)
+
+    def _attempt(self) -> Steps[pb.Reply]:
         cluster, attempts = self._scope.cluster, self.attempts
         while True:
             choice = cluster.choose(cluster.ring.owners(self._scope.bucket, self._key), attempts.tried)
             answer = (yield from self._ask(*choice)) if choice else cluster.why_none()
             if not isinstance(answer, Failure):
+                attempts.succeed()
                 return answer
             if self._writes and answer.may_have_run:
                 attempts.doubt = answer.message

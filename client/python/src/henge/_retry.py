@@ -5,6 +5,7 @@ import random
 from dataclasses import dataclass
 from time import monotonic
 
+from ._bounds import RETRY_COST, RetryQuota
 from ._errors import TRANSIENT, Code, Error, OutcomeUnknown, refusal
 from ._steps import Steps, sleep
 
@@ -12,6 +13,7 @@ BACKOFF_FIRST_S = 0.025
 ATTEMPT_MIN_S = 0.02  # with less time, an attempt would only leave a write in doubt
 RETURN_MAX_S = 0.05
 BUSY_PAUSE_S = 0.02
+QUOTA_PAUSE_S = 0.05
 REFUSALS_BEFORE_PAUSE = 3
 FULL_DISKS_MAX = 3
 DOUBLINGS_MAX = 10
@@ -68,11 +70,12 @@ class Attempts:
     """The history of one call."""
 
     count = 1
+    tokens = 0  # that the last attempt has cost
     slow = 0  # attempts that took too long
     doubt: str | None = None  # why a write may have been applied
 
-    def __init__(self, deadline: float) -> None:
-        self.deadline = deadline
+    def __init__(self, deadline: float, quota: RetryQuota) -> None:
+        self.deadline, self._quota = deadline, quota
         self.tried: list[str] = []  # addresses, in order
 
     def stretched(self, timeout: float) -> float:
@@ -84,10 +87,22 @@ class Attempts:
         pause = pause_after(failure, self.count, self.deadline - monotonic(), random.SystemRandom().random())
         if pause is None:
             raise self.error(failure)
-        self.count += 1
-        self.slow += failure.code == Code.DEADLINE_EXCEEDED
         if pause > 0:
             yield sleep(pause)
+        # Only an attempt that made the cluster work costs tokens. The first move to another node is free.
+        is_failover = self.count == 1 and failure.cause in (Cause.LOST, Cause.SILENT)
+        is_free = is_failover or not failure.may_have_run or failure.code == Code.RESOURCE_EXHAUSTED
+        while not is_free and not self._quota.take(monotonic()):
+            pause = QUOTA_PAUSE_S * (0.5 + random.SystemRandom().random())
+            if monotonic() + pause + ATTEMPT_MIN_S >= self.deadline:
+                raise self.error(failure)
+            yield sleep(pause)
+        self.tokens = 0 if is_free else RETRY_COST
+        self.count += 1
+        self.slow += failure.code == Code.DEADLINE_EXCEEDED
+
+    def succeed(self) -> None:
+        self._quota.refund(1 + 2 * self.tokens)
 
     def error(self, failure: Failure) -> Error:
         message = failure.message + (f" (tried {self.count} times)" if self.count > 1 else "")

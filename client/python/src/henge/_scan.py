@@ -19,7 +19,7 @@ class Scan:
         self.done = False
 
     def next_page(self) -> Steps[list[Item]]:
-        attempts = Attempts((yield from self._scope.begin()))
+        attempts = Attempts((yield from self._scope.begin()), self._scope.cluster.quota)
         while isinstance(page := (yield from self._ask(attempts)), Failure):
             yield from attempts.retry(page)
         cursor, self._request.cursor, self.done = self._request.cursor, page.cursor, page.done

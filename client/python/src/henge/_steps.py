@@ -1,8 +1,8 @@
 """The seam between the two clients and their common core.
 
 Each call is a generator that never blocks. It yields a slot and a time, and is resumed once the slot is filled or the
-time has come. run() waits in the calling thread, and Waker.run() in an event loop. Both close the generator if the
-caller is interrupted.
+time has come. run() waits in the calling thread, and Waker.run() in an event loop. If the caller is interrupted, both
+raise Interrupted in the generator, which may wait a moment more to clean up.
 """
 
 import asyncio
@@ -20,6 +20,10 @@ from ._errors import Error
 T = TypeVar("T")
 BATCH_WINDOW = 256
 TICK_S = 0.004  # waits that end within one tick share a timer of the event loop
+
+
+class Interrupted(BaseException):
+    """The caller no longer waits for the result."""
 
 
 class Slot(Generic[T]):
@@ -84,7 +88,25 @@ def gather(calls: Sequence[Steps[T]]) -> Steps[list[T | Error]]:
     return [results[i] for i in range(len(calls))]
 
 
+def _interrupt(steps: Steps[Any]) -> Steps[None]:
+    with contextlib.suppress(Interrupted):
+        yield steps.throw(Interrupted())
+        yield from steps
+
+
 def run(steps: Steps[T]) -> T:
+    try:
+        return _drive(steps)
+    except Error:
+        raise
+    except BaseException:
+        _drive(_interrupt(steps))
+        raise
+    finally:
+        steps.close()
+
+
+def _drive(steps: Steps[T]) -> T:
     try:
         while True:
             slot, until = next(steps)
@@ -95,8 +117,6 @@ def run(steps: Steps[T]) -> T:
                     woken.get(timeout=max(until - monotonic(), 0))
     except StopIteration as end:
         return cast(T, end.value)
-    finally:
-        steps.close()
 
 
 def _resume(waiter: asyncio.Future[None]) -> None:
@@ -114,6 +134,15 @@ class Waker:
         self._timers: dict[int, tuple[asyncio.TimerHandle, set[asyncio.Future[None]]]] = {}
 
     async def run(self, steps: Steps[T]) -> T:
+        try:
+            return await self._drive(steps)
+        except asyncio.CancelledError:
+            await self._drive(_interrupt(steps))
+            raise
+        finally:
+            steps.close()
+
+    async def _drive(self, steps: Steps[T]) -> T:
         try:
             while True:
                 slot, until = next(steps)
@@ -134,8 +163,6 @@ class Waker:
                             self._end_tick(tick)
         except StopIteration as end:
             return cast(T, end.value)
-        finally:
-            steps.close()
 
     def _end_tick(self, tick: int) -> None:
         timer, waiters = self._timers.pop(tick)

@@ -692,7 +692,7 @@ class PendingHints(_message.Message):
     def __init__(self, target: _Optional[int] = ..., hints: _Optional[int] = ..., bytes: _Optional[int] = ..., since_ms: _Optional[int] = ..., awaited: _Optional[int] = ...) -> None: ...
 
 class PlanReply(_message.Message):
-    __slots__ = ["broken_rules", "copies", "copies_begun", "copies_left", "copy_bytes", "copying", "ending", "left_ms", "members", "paused", "planned", "refusal", "short_of_copies", "state_version", "time_ms", "unkept_rules", "waits"]
+    __slots__ = ["broken_rules", "copies", "copies_begun", "copies_left", "copy_bytes", "copying", "ending", "left_ms", "members", "paused", "paused_longer", "paused_ms", "planned", "refusal", "short_of_copies", "state_version", "time_ms", "unkept_rules", "waits"]
     class OfMember(_message.Message):
         __slots__ = ["data_bytes", "gains", "gains_bytes", "gives", "gives_bytes", "holds_up", "name", "owned_after", "owned_before", "room_bytes", "share_permille", "status", "weight", "zone"]
         DATA_BYTES_FIELD_NUMBER: _ClassVar[int]
@@ -743,6 +743,8 @@ class PlanReply(_message.Message):
     LEFT_MS_FIELD_NUMBER: _ClassVar[int]
     MEMBERS_FIELD_NUMBER: _ClassVar[int]
     PAUSED_FIELD_NUMBER: _ClassVar[int]
+    PAUSED_LONGER_FIELD_NUMBER: _ClassVar[int]
+    PAUSED_MS_FIELD_NUMBER: _ClassVar[int]
     PLANNED_FIELD_NUMBER: _ClassVar[int]
     REFUSAL_FIELD_NUMBER: _ClassVar[int]
     SHORT_OF_COPIES_FIELD_NUMBER: _ClassVar[int]
@@ -760,6 +762,8 @@ class PlanReply(_message.Message):
     left_ms: int
     members: _containers.RepeatedCompositeFieldContainer[PlanReply.OfMember]
     paused: int
+    paused_longer: bool
+    paused_ms: int
     planned: int
     refusal: str
     short_of_copies: int
@@ -767,7 +771,7 @@ class PlanReply(_message.Message):
     time_ms: int
     unkept_rules: _containers.RepeatedScalarFieldContainer[str]
     waits: _containers.RepeatedCompositeFieldContainer[PlanReply.Wait]
-    def __init__(self, state_version: _Optional[int] = ..., refusal: _Optional[str] = ..., copies: _Optional[int] = ..., broken_rules: _Optional[_Iterable[str]] = ..., unkept_rules: _Optional[_Iterable[str]] = ..., members: _Optional[_Iterable[_Union[PlanReply.OfMember, _Mapping]]] = ..., planned: _Optional[int] = ..., copying: _Optional[int] = ..., ending: _Optional[int] = ..., waits: _Optional[_Iterable[_Union[PlanReply.Wait, _Mapping]]] = ..., paused: _Optional[int] = ..., copies_begun: _Optional[int] = ..., copies_left: _Optional[int] = ..., copy_bytes: _Optional[int] = ..., time_ms: _Optional[int] = ..., short_of_copies: _Optional[int] = ..., left_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, state_version: _Optional[int] = ..., refusal: _Optional[str] = ..., copies: _Optional[int] = ..., broken_rules: _Optional[_Iterable[str]] = ..., unkept_rules: _Optional[_Iterable[str]] = ..., members: _Optional[_Iterable[_Union[PlanReply.OfMember, _Mapping]]] = ..., planned: _Optional[int] = ..., copying: _Optional[int] = ..., ending: _Optional[int] = ..., waits: _Optional[_Iterable[_Union[PlanReply.Wait, _Mapping]]] = ..., paused: _Optional[int] = ..., copies_begun: _Optional[int] = ..., copies_left: _Optional[int] = ..., copy_bytes: _Optional[int] = ..., time_ms: _Optional[int] = ..., short_of_copies: _Optional[int] = ..., left_ms: _Optional[int] = ..., paused_ms: _Optional[int] = ..., paused_longer: bool = ...) -> None: ...
 
 class PlanRequest(_message.Message):
     __slots__ = []

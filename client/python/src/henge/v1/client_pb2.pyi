@@ -76,7 +76,7 @@ class ExecuteReply(_message.Message):
     def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., outcome: _Optional[_Union[Outcome, str]] = ..., results: _Optional[_Iterable[_Union[CommandValue, _Mapping]]] = ..., exclusive: bool = ..., state_version: _Optional[int] = ...) -> None: ...
 
 class ExecuteRequest(_message.Message):
-    __slots__ = ["bucket", "budget_us", "commands", "redis_db", "retry", "transaction", "watched"]
+    __slots__ = ["bucket", "budget_us", "commands", "ends_wait", "redis_db", "retry", "transaction", "wait_id", "watched"]
     class Command(_message.Message):
         __slots__ = ["words"]
         WORDS_FIELD_NUMBER: _ClassVar[int]
@@ -92,18 +92,22 @@ class ExecuteRequest(_message.Message):
     BUCKET_FIELD_NUMBER: _ClassVar[int]
     BUDGET_US_FIELD_NUMBER: _ClassVar[int]
     COMMANDS_FIELD_NUMBER: _ClassVar[int]
+    ENDS_WAIT_FIELD_NUMBER: _ClassVar[int]
     REDIS_DB_FIELD_NUMBER: _ClassVar[int]
     RETRY_FIELD_NUMBER: _ClassVar[int]
     TRANSACTION_FIELD_NUMBER: _ClassVar[int]
+    WAIT_ID_FIELD_NUMBER: _ClassVar[int]
     WATCHED_FIELD_NUMBER: _ClassVar[int]
     bucket: str
     budget_us: int
     commands: _containers.RepeatedCompositeFieldContainer[ExecuteRequest.Command]
+    ends_wait: bool
     redis_db: int
     retry: bool
     transaction: bool
+    wait_id: int
     watched: _containers.RepeatedCompositeFieldContainer[ExecuteRequest.Watched]
-    def __init__(self, bucket: _Optional[str] = ..., redis_db: _Optional[int] = ..., commands: _Optional[_Iterable[_Union[ExecuteRequest.Command, _Mapping]]] = ..., transaction: bool = ..., watched: _Optional[_Iterable[_Union[ExecuteRequest.Watched, _Mapping]]] = ..., budget_us: _Optional[int] = ..., retry: bool = ...) -> None: ...
+    def __init__(self, bucket: _Optional[str] = ..., redis_db: _Optional[int] = ..., commands: _Optional[_Iterable[_Union[ExecuteRequest.Command, _Mapping]]] = ..., transaction: bool = ..., watched: _Optional[_Iterable[_Union[ExecuteRequest.Watched, _Mapping]]] = ..., budget_us: _Optional[int] = ..., retry: bool = ..., wait_id: _Optional[int] = ..., ends_wait: bool = ...) -> None: ...
 
 class Facts(_message.Message):
     __slots__ = ["answered", "coordinator", "durable", "fallback_available", "fallbacks", "linearizable", "needed", "primaries", "stale", "state_version", "typed", "without_owner"]
@@ -308,6 +312,40 @@ class WatchChange(_message.Message):
     values: _containers.RepeatedScalarFieldContainer[bytes]
     version: int
     def __init__(self, key: _Optional[bytes] = ..., values: _Optional[_Iterable[bytes]] = ..., version: _Optional[int] = ...) -> None: ...
+
+class WatchFrame(_message.Message):
+    __slots__ = ["items"]
+    class Item(_message.Message):
+        __slots__ = ["code", "id", "message", "reply"]
+        CODE_FIELD_NUMBER: _ClassVar[int]
+        ID_FIELD_NUMBER: _ClassVar[int]
+        MESSAGE_FIELD_NUMBER: _ClassVar[int]
+        REPLY_FIELD_NUMBER: _ClassVar[int]
+        code: int
+        id: int
+        message: str
+        reply: WatchReply
+        def __init__(self, id: _Optional[int] = ..., reply: _Optional[_Union[WatchReply, _Mapping]] = ..., code: _Optional[int] = ..., message: _Optional[str] = ...) -> None: ...
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
+    items: _containers.RepeatedCompositeFieldContainer[WatchFrame.Item]
+    def __init__(self, items: _Optional[_Iterable[_Union[WatchFrame.Item, _Mapping]]] = ...) -> None: ...
+
+class WatchOrders(_message.Message):
+    __slots__ = ["close", "next", "open"]
+    class Open(_message.Message):
+        __slots__ = ["id", "request"]
+        ID_FIELD_NUMBER: _ClassVar[int]
+        REQUEST_FIELD_NUMBER: _ClassVar[int]
+        id: int
+        request: WatchRequest
+        def __init__(self, id: _Optional[int] = ..., request: _Optional[_Union[WatchRequest, _Mapping]] = ...) -> None: ...
+    CLOSE_FIELD_NUMBER: _ClassVar[int]
+    NEXT_FIELD_NUMBER: _ClassVar[int]
+    OPEN_FIELD_NUMBER: _ClassVar[int]
+    close: _containers.RepeatedScalarFieldContainer[int]
+    next: _containers.RepeatedScalarFieldContainer[int]
+    open: _containers.RepeatedCompositeFieldContainer[WatchOrders.Open]
+    def __init__(self, open: _Optional[_Iterable[_Union[WatchOrders.Open, _Mapping]]] = ..., next: _Optional[_Iterable[int]] = ..., close: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class WatchReply(_message.Message):
     __slots__ = ["begins_snapshot", "changes", "ends_snapshot"]

@@ -84,6 +84,11 @@ class KvStub(object):
                 request_serializer=henge_dot_v1_dot_client__pb2.WatchRequest.SerializeToString,
                 response_deserializer=henge_dot_v1_dot_client__pb2.WatchReply.FromString,
                 )
+        self.WatchMany = channel.stream_stream(
+                '/henge.v1.Kv/WatchMany',
+                request_serializer=henge_dot_v1_dot_client__pb2.WatchOrders.SerializeToString,
+                response_deserializer=henge_dot_v1_dot_client__pb2.WatchFrame.FromString,
+                )
         self.Scan = channel.unary_unary(
                 '/henge.v1.Kv/Scan',
                 request_serializer=henge_dot_v1_dot_client__pb2.ScanPageRequest.SerializeToString,
@@ -184,6 +189,13 @@ class KvServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def WatchMany(self, request_iterator, context):
+        """Many watches on one stream, for a client that has thousands. The stream ends with UNAVAILABLE once it has none left.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def Scan(self, request, context):
         """The live records of a bucket in ring order, one page for each call. A page may be empty before the last one.
         """
@@ -263,6 +275,11 @@ def add_KvServicer_to_server(servicer, server):
                     servicer.Watch,
                     request_deserializer=henge_dot_v1_dot_client__pb2.WatchRequest.FromString,
                     response_serializer=henge_dot_v1_dot_client__pb2.WatchReply.SerializeToString,
+            ),
+            'WatchMany': grpc.stream_stream_rpc_method_handler(
+                    servicer.WatchMany,
+                    request_deserializer=henge_dot_v1_dot_client__pb2.WatchOrders.FromString,
+                    response_serializer=henge_dot_v1_dot_client__pb2.WatchFrame.SerializeToString,
             ),
             'Scan': grpc.unary_unary_rpc_method_handler(
                     servicer.Scan,
@@ -514,6 +531,23 @@ class Kv(object):
         return grpc.experimental.unary_stream(request, target, '/henge.v1.Kv/Watch',
             henge_dot_v1_dot_client__pb2.WatchRequest.SerializeToString,
             henge_dot_v1_dot_client__pb2.WatchReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def WatchMany(request_iterator,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.stream_stream(request_iterator, target, '/henge.v1.Kv/WatchMany',
+            henge_dot_v1_dot_client__pb2.WatchOrders.SerializeToString,
+            henge_dot_v1_dot_client__pb2.WatchFrame.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

@@ -1,0 +1,74 @@
+"""The bounds that all calls of a client share. Thread-safe."""
+
+import threading
+from time import monotonic
+
+from ._errors import Code, Unavailable
+from ._steps import Slot, Steps
+
+RETRY_TOKENS = 500
+RETRY_COST = 14
+TOKENS_PER_S = 250  # so that retries never stop for good
+
+
+class RetryQuota:
+    """When most calls fail, the tokens run out. Retries then wait for new ones, and don't feed an overload."""
+
+    def __init__(self) -> None:
+        self._lock = threading.RLock()
+        self._tokens, self._counted_at = float(RETRY_TOKENS), monotonic()
+
+    def take(self, now: float) -> bool:
+        with self._lock:
+            self.refund(max(now - self._counted_at, 0) * TOKENS_PER_S)
+            self._counted_at = now
+            if self._tokens < RETRY_COST:
+                return False
+            self._tokens -= RETRY_COST
+            return True
+
+    def refund(self, tokens: float) -> None:
+        if self._tokens < RETRY_TOKENS:
+            with self._lock:
+                self._tokens = min(self._tokens + tokens, RETRY_TOKENS)
+
+
+class InFlight:
+    """Calls beyond the bounds wait for their turn. One call may always go, however large it is."""
+
+    def __init__(self, calls_max: int, bytes_max: int) -> None:
+        self._calls_max, self._bytes_max = calls_max, bytes_max
+        self._lock = threading.RLock()
+        self._sizes: dict[object, int] = {}  # of the calls in flight
+        self._bytes = 0
+        self._waiting: dict[object, tuple[int, Slot[bool]]] = {}  # the oldest first
+
+    def _admit(self, call: object, size: int) -> bool:
+        if self._sizes and (len(self._sizes) >= self._calls_max or self._bytes + size > self._bytes_max):
+            return False
+        self._sizes[call] = size
+        self._bytes += size
+        return True
+
+    def enter(self, call: object, size: int, deadline: float) -> Steps[None]:
+        """leave() must follow, however this ends."""
+        with self._lock:
+            if not self._waiting and self._admit(call, size):
+                return
+            turn: Slot[bool] = Slot()
+            self._waiting[call] = size, turn
+        while turn.value is None:
+            if monotonic() >= deadline:
+                raise Unavailable(f"{len(self._sizes):,} calls of {self._bytes:,} bytes are in flight: start fewer at "
+                                  "once, or raise in_flight_max or in_flight_bytes_max", Code.RESOURCE_EXHAUSTED)
+            yield turn, deadline
+
+    def leave(self, call: object) -> None:
+        turns = []
+        with self._lock:
+            self._bytes -= self._sizes.pop(call, 0)
+            self._waiting.pop(call, None)
+            while self._waiting and self._admit(first := next(iter(self._waiting)), self._waiting[first][0]):
+                turns.append(self._waiting.pop(first)[1])
+        for turn in turns:
+            turn.fill(True)
