@@ -15,6 +15,10 @@ constexpr int kPauseGrowthMax = 8;
 constexpr size_t kWaitingForEachOfFew = 4;  // with more moves that wait for each ready one, the ready ones are few
 constexpr int kGatherTimesOfFew = 4;
 
+bool HasPausedMoves(const ClusterState& state) {
+  return std::ranges::any_of(state.moves, [](const auto& one) { return one.second.paused; });
+}
+
 }  // namespace
 
 struct MoveDriver::Gathering {
@@ -32,6 +36,12 @@ void MoveDriver::UpdateRing(RingPtr ring) {
   const ClusterState &before = former->state(), &state = ring_->state();
   if (!running_ || state.epochs != before.epochs || state.moves.size() != before.moves.size()) {
     stepped_at_ = home_.clock.Now();
+  }
+  if (!HasPausedMoves(state)) {
+    paused_at_.reset();
+  } else if (!paused_at_.has_value()) {
+    paused_at_ = home_.clock.Now();
+    paused_before_start_ = HasPausedMoves(before);
   }
   CountTheCopies();
   if (running_ || draining_ || !GoesOn(ring_->state())) return;
@@ -182,6 +192,10 @@ Task<void> MoveDriver::RunLook(absl::AnyInvocable<void(MoveProgress)> done) {
   const std::shared_ptr<const MoveReports> reports = co_await Gather();
   MoveProgress progress = ProgressOf(ring_->state(), *reports);
   progress.copies = copies_;
+  if (paused_at_.has_value()) {
+    progress.paused_for = home_.clock.Now() - *paused_at_;
+    progress.paused_longer = paused_before_start_;
+  }
   if (begun_.has_value()) {
     progress.time = home_.clock.Now() - *begun_;
     progress.time_left = pace_.TimeLeft(*begun_, home_.clock.Now(), copies_, progress.copies_left);

@@ -92,6 +92,8 @@ class MoveDriver : public ControlService {
   uint32_t copies_ = 0;
   uint32_t listed_copies_ = 0;  // of these, the ones of moves in the present state
   std::optional<MonotonicTime> begun_;
+  std::optional<MonotonicTime> paused_at_;
+  bool paused_before_start_ = false;
   MovePace pace_;
   MonotonicTime stepped_at_{};                      // it learned of the last steps, whoever took them
   MonotonicTime acted_at_{};                        // it last asked the others, or began to watch the moves

@@ -97,6 +97,8 @@ struct MoveProgress {
   uint32_t copies = 0;
   Duration time{0};
   Duration time_left{0};  // MovePace::TimeLeft
+  Duration paused_for{0};
+  bool paused_longer = false;  // than the node has run
 };
 // The copies that the moves in `state` make or have made.
 uint32_t CountCopies(const ClusterState& state);

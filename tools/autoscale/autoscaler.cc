@@ -180,6 +180,12 @@ Step Autoscaler::BeginGrowth(const ClusterLook& look) {
 Step Autoscaler::GoOn(const ClusterLook& look, MonotonicTime now) {
   const Change& change = *journal_.change;
   if (!change.grows && change.stage < Stage::kCalled) ReturnIfOverloaded(look, now);
+  // A return and the wait for a process go on meanwhile.
+  if (look.paused && change.stage != Stage::kReturning && change.stage != Stage::kCalled) {
+    since_ = now;
+    return Wait("paused", absl::StrCat(change.node, change.grows ? " is to get data" : " is to leave", ", but ",
+                                       kMovesArePaused));
+  }
   switch (change.stage) {
     case Stage::kChosen:
     case Stage::kPlanned:

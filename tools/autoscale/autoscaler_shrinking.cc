@@ -148,6 +148,7 @@ Step Autoscaler::Return(const ClusterLook& look, MonotonicTime now) {
   // First, so that the member isn't removed when its last move ends.
   if (node->status == Status::kLeaving) return {.action = Action::kStay, .node = change.node};
   if (look.moving > 0 && node->owns && !node->owns_later) return {.action = Action::kAbort, .node = change.node};
+  if (look.paused) return Wait("paused", absl::StrCat(change.node, " is to get its data back, but ", kMovesArePaused));
   if (look.moving > 0 || node->status == Status::kJoining) {
     return Wait("returning", absl::StrCat(change.node, " gets its data back: see 'henge cluster status'"));
   }

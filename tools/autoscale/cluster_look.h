@@ -56,6 +56,7 @@ struct ClusterLook {
   uint32_t replicas = 0;
   std::vector<NodeLook> nodes;
   uint32_t moving = 0;  // partitions
+  bool paused = false;  // their moves
   // The next plan; empty while partitions move.
   uint32_t copies_planned = 0;
   std::vector<std::string> broken_rules;

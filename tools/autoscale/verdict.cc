@@ -114,7 +114,9 @@ void AddCommonHolds(const Policy& policy, const ClusterLook& look, const Past& p
   }
   const auto changing = std::find_if(look.nodes.begin(), look.nodes.end(),
                                      [](const NodeLook& node) { return node.status != Status::kMember; });
-  if (look.moving > 0) {
+  if (look.paused) {
+    holds->push_back({"paused", kMovesArePaused});
+  } else if (look.moving > 0) {
     holds->push_back({"other-change", absl::StrCat(look.moving, " partitions are moving by somebody else's order")});
   } else if (changing != look.nodes.end()) {
     holds->push_back({"other-change", absl::StrCat(changing->name, changing->status == Status::kJoining

@@ -20,7 +20,7 @@ const char* NameOf(Wish wish);
 
 struct Hold {
   // nodes-max, nodes-min, replicas, cool-down, other-autoscaler, other-change, staged-change, broken-rule, zones,
-  // not-converged.
+  // not-converged, paused.
   const char* rule;
   std::string text;
 };
@@ -56,6 +56,8 @@ Verdict Judge(const Policy& policy, const Load& load, const ClusterLook& look, c
 // cluster, when the shrinking began. The moves cost CPU time and latency themselves, so these count only with more
 // requests.
 std::string WhyOverloaded(const Policy& policy, const Load& load, std::optional<double> requests_before);
+
+inline constexpr char kMovesArePaused[] = "the moves are paused, and wait for 'henge cluster resume'";
 
 // What an operator has to do about ClusterLook::staged.
 std::string TextOfStaged(const ClusterLook& look);

@@ -7,6 +7,9 @@ from pathlib import Path
 
 from wire import TIMEOUT_S, PortTest, RedisNodes, encode
 
+# isort: split
+from redis_nodes import run
+
 KEYS = int(os.environ.get("KEYS", "20000"))
 STEP_S = 3 * TIMEOUT_S + KEYS // 1000
 DATABASES = {0: "together", 1: "spread"}
@@ -29,8 +32,8 @@ class SmallDiskNodes(RedisNodes):
             return super()._command(i)
         os.makedirs(self._data(i))
         script = 'mount -t tmpfs -o size=256m none "$0"; exec setpriv --pdeathsig KILL "$@"'
-        return ["unshare", "--mount", *(["--map-root-user"] if os.geteuid() else []), "sh", "-ec", script, self._data(i),
-                *super()._command(i), "--store-write-buffer=1MiB", "--store-free-for-writes=16MiB",
+        return ["unshare", "--mount", *(["--map-root-user"] if os.geteuid() else []), "sh", "-ec", script,
+                self._data(i), *super()._command(i), "--store-write-buffer=1MiB", "--store-free-for-writes=16MiB",
                 "--store-free-for-control=4MiB"]
 
     def small_disk(self):
@@ -128,7 +131,10 @@ class MovesTest(PortTest):
         self.assert_whole(3)
         self.commit_plan()
         self.nodes.run(["cluster", "pause"], TIMEOUT_S)
+        self.nodes.await_state()
+        self.assertRegex(run(*self.nodes.henge_command("cluster", "status")), r"are paused since 20\d\d-")
         self.kill_and_bring_back(0, 1, 2, 3)
+        self.assertIn("are paused at least since", run(*self.nodes.henge_command("cluster", "status")))
         self.assert_whole(3)
         self.nodes.run(["cluster", "resume"], TIMEOUT_S)
         self.await_end()

@@ -139,7 +139,7 @@ absl::StatusOr<Verdict> Check(const History& history) {
   });
   if (verdict.promises.empty()) verdict.result = Result::kUndecided;
   for (const auto& [promise, tally] : verdict.promises) verdict.result = std::max(verdict.result, tally.result());
-  if (!std::ranges::all_of(history.observations, &Observation::holds)) verdict.result = Result::kViolated;
+  for (const Observation& seen : history.observations) verdict.result = std::max(verdict.result, ResultOf(seen));
   return verdict;
 }
 

@@ -35,6 +35,11 @@ const char* ClaimOf(Promise promise);
 
 // From the best to the worst.
 enum class Result : uint8_t { kHolds, kUndecided, kViolated };
+
+inline Result ResultOf(const Observation& seen) {
+  if (seen.holds) return Result::kHolds;
+  return seen.too_slow ? Result::kUndecided : Result::kViolated;
+}
 const char* NameOf(Result result);
 
 struct Evidence {

@@ -131,7 +131,11 @@ absl::StatusOr<DrillResult> RunDrill(Cluster& cluster, const DrillOptions& optio
   result.faults = RunUnderLoad(stage, options, &result);
   const bool is_healed = result.faults.ok();
   load.Stop();
-  if (options.drill->keeps_quorum) load.JudgeAvailability();
+  const bool too_slow = load.WasTooSlow(result.began + options.before);
+  if (too_slow) {
+    recorder.Add(Observation{"The machine bears the load", false, "writes timed out before any fault", too_slow});
+  }
+  if (options.drill->keeps_quorum) load.JudgeAvailability(too_slow);
 
   options.on_phase("waiting until the replicas are equal");
   result.convergence = cluster.AwaitRest(is_healed ? options.convergence : std::chrono::seconds(0));
@@ -140,7 +144,8 @@ absl::StatusOr<DrillResult> RunDrill(Cluster& cluster, const DrillOptions& optio
       absl::StrFormat("%.1f s after the heal, %.1f s after the load", InSeconds(result.converged - result.healed),
                       InSeconds(result.converged - result.stopped));
   recorder.Add(Observation{"The cluster converges", result.convergence.ok(),
-                           result.convergence.ok() ? took : absl::StrCat(took, ": ", result.convergence.message())});
+                           result.convergence.ok() ? took : absl::StrCat(took, ": ", result.convergence.message()),
+                           too_slow});
   if (is_healed && options.drill->inspect != nullptr) HENGE_RETURN_IF_ERROR(options.drill->inspect(stage));
 
   // Otherwise a node may still be down, and a write that only waits there would look lost.

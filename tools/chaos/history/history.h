@@ -83,6 +83,7 @@ struct Observation {
   std::string claim;
   bool holds = true;
   std::string detail;
+  bool too_slow = false;  // the machine was so before any fault, which may be why the claim doesn't hold
 };
 
 // Of one server process.

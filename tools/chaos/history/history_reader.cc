@@ -182,7 +182,8 @@ absl::Status HistoryReader::Parse(std::string_view line) {
   } else if (fields.Has("fault")) {
     history_.faults.push_back(TakeFault(fields));
   } else if (fields.Has("observed")) {
-    history_.observations.push_back({fields.Text("observed"), fields.Flag("holds"), fields.OptionalText("detail")});
+    history_.observations.push_back({fields.Text("observed"), fields.Flag("holds"), fields.OptionalText("detail"),
+                                     fields.Has("too_slow") && fields.Flag("too_slow")});
   } else if (fields.Has("usage")) {
     history_.usage.push_back(
         {fields.Text("usage"), fields.Time("time"), fields.Number("memory", 0), fields.Number("descriptors", 0)});

@@ -55,8 +55,9 @@ void Recorder::Add(const FaultSpan& fault) {
 }
 
 void Recorder::Add(const Observation& observation) {
-  Write(absl::StrFormat(R"({"observed":%s,"holds":%s,"detail":%s})", AsJson(observation.claim),
-                        AsJson(observation.holds), AsJson(observation.detail)));
+  Write(absl::StrFormat(R"({"observed":%s,"holds":%s,"detail":%s%s})", AsJson(observation.claim),
+                        AsJson(observation.holds), AsJson(observation.detail),
+                        observation.too_slow ? R"(,"too_slow":true)" : ""));
 }
 
 void Recorder::Add(const UsageSample& sample) {

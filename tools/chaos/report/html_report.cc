@@ -56,7 +56,7 @@ std::string ClaimTables(const History& history, const Verdict& verdict) {
     page += ClaimRow(tally.result(), ClaimOf(promise), tally.Summary());
   if (!history.observations.empty()) page += "</table><h2>Observed during the run</h2><table id=\"observations\">\n";
   for (const Observation& seen : history.observations) {
-    page += ClaimRow(seen.holds ? Result::kHolds : Result::kViolated, seen.claim, seen.detail);
+    page += ClaimRow(ResultOf(seen), seen.claim, seen.detail);
   }
   return page + "</table>\n";
 }
@@ -123,10 +123,13 @@ std::string Circumstances(const History& history) {
 }  // namespace
 
 std::string Conclusion(const History& history, const Verdict& verdict) {
-  const char* const result = verdict.result == Result::kHolds      ? "All promises hold"
-                             : verdict.result == Result::kViolated ? "A promise is violated"
-                             : verdict.promises.empty()            ? "Undecided, since no operation tests a promise"
-                                                                   : "No violation was found, but a check is undecided";
+  const bool too_slow = std::ranges::any_of(history.observations, &Observation::too_slow);
+  const char* const result =
+      verdict.result == Result::kHolds      ? "All promises hold"
+      : verdict.result == Result::kViolated ? "A promise is violated"
+      : too_slow ? "Undecided, since the machine was too slow before any fault (lower --rate or --clients)"
+      : verdict.promises.empty() ? "Undecided, since no operation tests a promise"
+                                 : "No violation was found, but a check is undecided";
   return absl::StrFormat("%s: %d operations, of which %d failed and %d had an unknown outcome.", result,
                          history.operations.size(),
                          std::ranges::count(history.operations, Ending::kFailed, &Operation::ending),

@@ -149,7 +149,11 @@ void Load::ReadAll() {
   }
 }
 
-void Load::JudgeAvailability() {
+bool Load::WasTooSlow(Micros first_fault) const {
+  return std::ranges::any_of(members_, [&](const Member& one) { return one.session.first_timeout() < first_fault; });
+}
+
+void Load::JudgeAvailability(bool too_slow) {
   uint64_t acknowledged = 0;
   uint64_t failed = 0;
   std::string example;
@@ -161,7 +165,7 @@ void Load::JudgeAvailability() {
   }
   if (acknowledged + failed == 0) return;
   recorder_.Add(Observation{"No write to a versioned bucket fails", failed == 0,
-                            absl::StrCat(failed, " of ", acknowledged + failed, " failed", example)});
+                            absl::StrCat(failed, " of ", acknowledged + failed, " failed", example), too_slow});
 }
 
 }  // namespace henge::chaos

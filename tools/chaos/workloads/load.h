@@ -41,10 +41,13 @@ class Load {
   // Returns when all clients have ended their last operation.
   void Stop();
 
+  // After Stop(). Whether writes timed out before `first_fault`, so that the times of the run say nothing.
+  bool WasTooSlow(Micros first_fault) const;
+
   // These come after Stop(), and add their observations to the history.
   // Reads each key through each node.
   void ReadAll();
-  void JudgeAvailability();
+  void JudgeAvailability(bool too_slow = false);
 
  private:
   struct Member {

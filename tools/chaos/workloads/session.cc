@@ -79,6 +79,8 @@ void Session::Record(const Operation& operation) {
   const bool expired = operation.duration > Micros(0) && operation.end - operation.start >= operation.duration;
   if (operation.served() || expired) return;
   ++failed_writes_;
+  if (operation.end - operation.start >= std::chrono::seconds(1))
+    first_timeout_ = std::min(first_timeout_, operation.end);
   last_failure_ = operation.note;
 }
 

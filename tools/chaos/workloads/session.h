@@ -55,6 +55,8 @@ class Session {
   const std::set<std::string>& keys() const { return keys_; }
   uint64_t acknowledged_writes() const { return acknowledged_writes_; }
   uint64_t failed_writes() const { return failed_writes_; }
+  // When a write has first failed after a long wait.
+  Micros first_timeout() const { return first_timeout_; }
   const std::string& last_failure() const { return last_failure_; }
 
  private:
@@ -72,6 +74,7 @@ class Session {
   std::set<std::string> keys_;
   uint64_t acknowledged_writes_ = 0;
   uint64_t failed_writes_ = 0;
+  Micros first_timeout_ = Micros::max();
   std::string last_failure_;
 };
 

@@ -158,6 +158,7 @@ absl::StatusOr<ClusterLook> AutoscaleCluster::Look(const autoscale::Change* endi
   seeds_ = std::move(seeds);
   origin_ = state.origin().value();
   if (ending != nullptr) look.ending_answers = StillAnswers(*ending, options_);
+  look.paused = std::ranges::any_of(state.moves, [](const auto& one) { return one.second.paused; });
   if (look.moving > 0) return look;
   HENGE_ASSIGN_OR_RETURN(PlanView plan, GetPlan(Endpoints(), options_));
   if (plan.state_version != look.version) return absl::AbortedError("the cluster state has changed during the look");

@@ -49,8 +49,7 @@ void PrintVerdictTable(std::ostream& out, const chaos::History& history, const c
   };
   for (const auto& [promise, tally] : verdict.promises) add(tally.result(), ClaimOf(promise), tally.Summary());
   for (const chaos::Observation& seen : history.observations) {
-    add(seen.holds ? chaos::Result::kHolds : chaos::Result::kViolated, seen.claim,
-        seen.detail.empty() ? "observed" : "observed: " + seen.detail);
+    add(ResultOf(seen), seen.claim, seen.detail.empty() ? "observed" : "observed: " + seen.detail);
   }
   table.Print(out);
   for (const auto& [promise, tally] : verdict.promises) {

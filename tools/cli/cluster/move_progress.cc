@@ -7,6 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/progress.h"
@@ -44,11 +46,21 @@ double SecondsLeft(const PlanView& plan) {
   return share > 0 ? std::max(1.0, SecondsOf(plan) * (1 - share) / share) : 0;
 }
 
+// Empty for nodes before release 0.4.
+std::string PausedSince(const PlanView& plan) {
+  if (plan.paused_for.count() == 0) return "";
+  const absl::Time since = absl::Now() - absl::FromChrono(plan.paused_for);
+  return absl::StrCat(plan.paused_longer ? " at least since " : " since ",
+                      absl::FormatTime("%Y-%m-%d %H:%M:%S", since, absl::UTCTimeZone()), " UTC (",
+                      HumanDuration(std::chrono::duration<double>(plan.paused_for).count()), ")");
+}
+
 std::string MovesText(const PlanView& plan) {
   std::string text = absl::StrCat(plan.planned + plan.copying + plan.ending, " partitions are moving: ", plan.planned,
                                   " have not begun, ", plan.copying, " are being copied, ", plan.ending,
                                   " have their new owners and give up the old copies");
-  if (plan.paused > 0) absl::StrAppend(&text, "; ", plan.paused, " are paused, see 'henge cluster resume'");
+  if (plan.paused > 0)
+    absl::StrAppend(&text, "; ", plan.paused, " are paused", PausedSince(plan), ", see 'henge cluster resume'");
   return text;
 }
 
@@ -169,6 +181,7 @@ Json JsonOfMoves(const PlanView& plan) {
           {"partitions_short_of_copies", plan.short_of_copies},
           {"bytes_per_second", BytesPerSecond(plan)},
           {"seconds_left", SecondsLeft(plan)},
+          {"seconds_paused", std::chrono::duration<double>(plan.paused_for).count()},
           {"waits", std::move(waits)}};
 }
 

@@ -135,12 +135,9 @@ absl::StatusOr<CsvSample> ChooseDelimiter(std::string_view head, bool whole, con
   return std::move(samples[0]);
 }
 
-// Whether the cells are words, as the names of columns are. Keys and values mostly have digits or signs.
 bool CouldBeHeader(const CsvRow& row) {
   const std::vector<size_t> filled = row.Filled();
-  return filled.size() >= 2 && std::ranges::all_of(filled, [&row](size_t i) {
-           return row.cells[i].find_first_of("0123456789:/@={[,") == std::string::npos;
-         });
+  return filled.size() >= 2 && std::ranges::all_of(filled, [&row](size_t i) { return CouldNameColumns(row.cells[i]); });
 }
 
 // A row with one cell is a title, or a record with an empty value.
@@ -221,6 +218,10 @@ absl::StatusOr<CsvLayout> FindCsvLayout(std::string_view head, bool whole, const
   if (named.has_value() || options.header == true) layout.header = first.cells;
   layout.first_line = first.line + (layout.header.empty() ? 0 : 1);
   return layout;
+}
+
+bool CouldNameColumns(std::string_view text) {
+  return text.find_first_of("0123456789:/@={[,") == std::string_view::npos;
 }
 
 CsvSigns SignsOfCsv(std::string_view head, bool whole) {

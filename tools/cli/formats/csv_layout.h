@@ -26,6 +26,9 @@ struct CsvLayout {
 // it.
 absl::StatusOr<CsvLayout> FindCsvLayout(std::string_view head, bool whole, const ReadOptions& options);
 
+// Whether it has only words, as the names of columns are. Keys and values mostly have digits or signs.
+bool CouldNameColumns(std::string_view text);
+
 // How much a text looks like CSV.
 enum class CsvSigns : uint8_t { kNone, kColumns, kHeader };
 CsvSigns SignsOfCsv(std::string_view head, bool whole);

@@ -15,6 +15,7 @@ namespace {
 
 // Room for the largest record with many siblings, in base64.
 constexpr uint64_t kRecordLineBytesMax = uint64_t{64} << 20;
+constexpr uint64_t kTitleLinesMax = 5;
 
 absl::StatusOr<ImportRecord> ParsePlainTsvLine(const std::string& line) {
   if (!IsUtf8(line)) return absl::InvalidArgumentError(kNotUtf8);
@@ -39,6 +40,24 @@ absl::StatusOr<ImportRecord> ParseLine(const Reading& reading, const std::string
   return record;
 }
 
+// Tells of a line of TSV that looks like a header, or like a title above one. Returns whether a header may still
+// follow.
+bool NoteHeaderLine(const Reading& reading, const std::string& line, uint64_t number) {
+  const size_t tab = line.find('\t');
+  if (tab == std::string::npos || line.find_first_not_of(" \t", tab) == std::string::npos) {
+    if (tab != std::string::npos) {
+      reading.notes.Add(absl::StrCat(
+          "line ", number,
+          " was read as a record without a value. If it is a title above the names of the columns, use --header"));
+    }
+    return number < kTitleLinesMax;
+  }
+  if (CouldNameColumns(line) || SignsOfCsv(line, /*whole=*/true) == CsvSigns::kHeader) {
+    reading.notes.Add(absl::StrCat("line ", number, " was read as a record. If it names the columns, use --header"));
+  }
+  return false;
+}
+
 }  // namespace
 
 absl::Status ReadLineRecords(const Reading& reading) {
@@ -46,6 +65,7 @@ absl::Status ReadLineRecords(const Reading& reading) {
   TextLines lines(reading.input, kRecordLineBytesMax);
   std::string line;
   bool first = true;
+  bool may_be_header = !reading.skips_first_line;
   bool too_long = false;
   for (uint64_t number = 1; lines.Next(&line, &too_long) || !lines.status().ok(); ++number) {
     if (!lines.status().ok()) {
@@ -53,10 +73,11 @@ absl::Status ReadLineRecords(const Reading& reading) {
     }
     if (line.find_first_not_of(" \t") == std::string::npos) continue;
     const bool is_first = std::exchange(first, false);
-    if (is_first && !json && IsTsvHeading(line)) continue;
-    if (is_first && !json && !reading.skips_first_line && SignsOfCsv(line, /*whole=*/true) == CsvSigns::kHeader) {
-      reading.notes.Add(absl::StrCat("line ", number, " was read as a record. If it names the columns, use --header"));
+    if (is_first && !json && IsTsvHeading(line)) {
+      may_be_header = false;
+      continue;
     }
+    if (!json && may_be_header) may_be_header = NoteHeaderLine(reading, line, number);
     absl::StatusOr<ImportRecord> record =
         too_long ? absl::InvalidArgumentError("it is longer than any record can be") : ParseLine(reading, line);
     if (absl::IsDataLoss(record.status())) {

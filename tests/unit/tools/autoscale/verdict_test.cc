@@ -62,6 +62,13 @@ TEST_F(VerdictTest, EachTargetThatIsPassedCallsForANode) {
   EXPECT_TRUE(Judged().slowed.has_value());
 }
 
+TEST_F(VerdictTest, PausedMovesAreNamed) {
+  load_.cpu = 0.9;
+  look_.moving = 7;
+  look_.paused = true;
+  EXPECT_THAT(Rules(), ElementsAre("paused"));
+}
+
 TEST_F(VerdictTest, ASmallRateKeepsItsDigits) {
   policy_.requests = 0.001;
   load_.requests = 0.25;

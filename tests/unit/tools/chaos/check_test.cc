@@ -370,5 +370,12 @@ TEST_F(HistoryCheckTest, I27AgreesWithATrialOfAllOrders) {
   EXPECT_NEAR(linearizable, 1500, 1000);
 }
 
+TEST_F(HistoryCheckTest, ASlowMachineExcusesOnlyWhatDependsOnIt) {
+  history_.observations = {{.claim = "No write fails", .holds = false, .too_slow = true}};
+  EXPECT_EQ(Check(history_)->result, Result::kUndecided);
+  history_.observations.push_back({.claim = "No node crashes", .holds = false});
+  EXPECT_EQ(Check(history_)->result, Result::kViolated);
+}
+
 }  // namespace check_test
 }  // namespace henge::chaos

@@ -51,6 +51,13 @@ TEST(CsvTest, WhatCouldBeReadInTwoWaysNamesTheFlagThatDecides) {
 TEST(CsvTest, EachGuessIsTold) {
   EXPECT_THAT(ReadAsFile("user:1,a\n").notes, HasSubstr("line 1 was read as a record"));
   EXPECT_THAT(ReadAsFile("name\tvalue\n").notes, HasSubstr("line 1 was read as a record"));
+  EXPECT_THAT(ReadAsFile("id\tname\n1\tAda\n").notes,
+              HasSubstr("line 1 was read as a record. If it names the columns"));
+  const FileRead titled = ReadAsFile("Users\t\nid\tname\n1\tAda\n");
+  EXPECT_EQ(titled.pairs.size(), 3U);
+  EXPECT_THAT(titled.notes, HasSubstr("line 1 was read as a record without a value"));
+  EXPECT_THAT(titled.notes, HasSubstr("line 2 was read as a record. If it names the columns, use --header"));
+  EXPECT_EQ(ReadAsFile("user:1\tAda\nid\tname\n").notes, "");
   EXPECT_THAT(ReadAsFile("key,value\na ,b\n").notes, HasSubstr("1 record has a space"));
   EXPECT_THAT(ReadAsFile("Title\nkey,value\n").notes, HasSubstr("before line 2 was left out"));
   EXPECT_THAT(ReadAsFile("key,value,ttl\na,b,5\n").notes, HasSubstr("left out: 'ttl'"));
