@@ -114,9 +114,9 @@ struct CommitItem {
   // readable records, and `leaf_delta` counts from "absent".
   bool leaf_from_scan = false;
   KeyChange keys;  // what the write changes in the key counts
-  // Deletes the record under `key`; `record` is then empty. ReplicaStore::Erase checks first that the record is still
   // This write has replaced an erasure of the same batch, so its record need not include the stored one.
   bool follows_erase = false;
+  // Deletes the record under `key`; `record` is then empty. ReplicaStore::Erase checks first that the record is still
   // the expected one.
   bool erase = false;
   Sync sync = Sync::kNow;     // of the batch: kNow if one item needs it
