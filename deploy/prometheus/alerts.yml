@@ -249,8 +249,10 @@ groups:
           runbook: docs/runbooks.md#hengeclientsevicted
       - alert: HengeCacheHitRateFalling
         expr: >-
-          sum by (bucket) (rate(henge_cache_hits_total[10m])) / (sum by (bucket) (rate(henge_cache_hits_total[10m])) + sum by (bucket) (rate(henge_cache_misses_total[10m])))
-          < 0.7 * sum by (bucket) (rate(henge_cache_hits_total[6h])) / (sum by (bucket) (rate(henge_cache_hits_total[6h])) + sum by (bucket) (rate(henge_cache_misses_total[6h])))
+          sum by (bucket) (rate(henge_cache_hits_total[10m]))
+          / (sum by (bucket) (rate(henge_cache_hits_total[10m])) + sum by (bucket) (rate(henge_cache_misses_total[10m])))
+          < 0.7 * sum by (bucket) (rate(henge_cache_hits_total[6h]))
+          / (sum by (bucket) (rate(henge_cache_hits_total[6h])) + sum by (bucket) (rate(henge_cache_misses_total[6h])))
           and sum by (bucket) (rate(henge_cache_misses_total[10m])) > 1
         for: 15m
         labels: {severity: ticket}

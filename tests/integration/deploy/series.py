@@ -93,8 +93,8 @@ def dashboard_queries():
 
 
 def alert_queries():
-    """The alerts of the rule file, which is written with one key on each line."""
+    """The alerts of the rule file, which is written with one key on each line. An expression may be folded."""
     with open(ALERTS, encoding="utf-8") as file:
         rules = file.read().split("- alert: ")[1:]
-    return [Query(f"alert {rule.split()[0]}", re.search(r"expr: (.*)", rule).group(1),
+    return [Query(f"alert {rule.split()[0]}", re.search(r"expr: (?:>-)?(.*(?:\n {10}.*)*)", rule).group(1),
                   set(re.findall(r"\$labels\.(\w+)", rule))) for rule in rules]
