@@ -110,7 +110,7 @@ absl::StatusOr<S3ReplyPtr> S3Store::SendOnce(const S3Call& call, bool* corrected
   if (call.method[0] == 'P') request.headers.emplace_back("content-type: application/octet-stream");
   HENGE_ASSIGN_OR_RETURN(HttpReply http, http_.Send(request));
   auto reply = std::make_unique<S3Reply>(std::move(http), /*has_data=*/call.method[0] == 'G' && call.result == nullptr);
-  const absl::Status verdict = reply->Verdict({keys.secret, keys.token});
+  absl::Status verdict = reply->Verdict({keys.secret, keys.token});
   if (verdict.ok() && call.result != nullptr && std::string_view(reply->root().name()) != call.result) {
     return absl::UnavailableError("the reply lacks its result: does the endpoint speak S3?");
   }
@@ -202,7 +202,7 @@ absl::Status S3Store::Delete(std::span<const std::string> keys) {
     absl::Status deleted = Send(call).status();
     // Google's store deletes only one object at a time.
     for (size_t i = first; absl::IsFailedPrecondition(deleted) && i < keys.size(); ++i) {
-      const absl::Status one = Send({.doing = "delete", .method = "DELETE", .key = place_.prefix + keys[i]}).status();
+      absl::Status one = Send({.doing = "delete", .method = "DELETE", .key = place_.prefix + keys[i]}).status();
       if (!one.ok() && !absl::IsNotFound(one)) return one;
       if (i + 1 == keys.size()) return absl::OkStatus();
     }

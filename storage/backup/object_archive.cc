@@ -125,7 +125,7 @@ absl::Status ObjectArchive::AddParts(const std::string& name, std::vector<Backup
   for (const std::string& member : members) {
     const ObjectPart part{*store_, name, member};
     absl::StatusOr<BackupManifest> manifest = part.ReadManifest();
-    const absl::Status status = manifest.status();
+    absl::Status status = manifest.status();
     if (status.ok() || absl::IsDataLoss(status)) {
       parts->push_back(PartOfManifest(name, member, std::move(manifest)));
       continue;

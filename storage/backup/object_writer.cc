@@ -86,7 +86,7 @@ absl::Status ObjectWriter::DropLeftovers() const {
     if (absl::IsNotFound(owner.status())) continue;
     HENGE_RETURN_IF_ERROR(owner.status());
     if (*owner != absl::StrCat(manifest_.store.value())) continue;
-    const absl::Status finished = store_.Get(part.KeyOf(kManifestName)).status();
+    absl::Status finished = store_.Get(part.KeyOf(kManifestName)).status();
     if (!finished.ok() && !absl::IsNotFound(finished)) return finished;
     HENGE_RETURN_IF_ERROR(finished.ok() ? store_.Delete(std::vector{part.MarkKey()}) : part.Delete());
   }

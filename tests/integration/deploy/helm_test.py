@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import signal
 import socket
 import ssl
 import subprocess
@@ -135,6 +136,13 @@ class ReleaseTest(unittest.TestCase):
         self.assertIn("whole", self.henge("backup list"))
 
         self.assertIn("can't change", self.cluster.helm("upgrade", "henge", CHART, "--set=replicas=2").stdout)
+        self.cluster.pods[2][0].send_signal(signal.SIGSTOP)
+        stuck = self.cluster.helm("upgrade", "henge", CHART, "--reuse-values", "--set=nodes=3", "--timeout=40s")
+        self.assertIn("pre-upgrade hooks failed", stuck.stdout)
+        self.assertEqual(len(self.cluster.pods), 5)
+        self.upgrade("nodes=5")
+        self.cluster.pods[2][0].send_signal(signal.SIGCONT)
+        processes.wait_until(lambda: self.has_equal_shares(5), None, "equal shares", WAIT_S, 1)
         self.upgrade("nodes=3")
         self.await_pods(3)
         self.assertTrue(self.has_equal_shares(3))

@@ -39,6 +39,12 @@ def address_of(number):
     return f"127.0.1.{number + 1}"
 
 
+def kill(pod):
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(pod.pid, signal.SIGKILL)
+    pod.wait()
+
+
 class Kubernetes:
     def __init__(self, folder, namespace="shop"):
         self.folder, self.namespace, self.programs = Path(folder), namespace, find_programs()
@@ -96,9 +102,7 @@ class Kubernetes:
         self._stop.set()
         self._thread.join()
         for process in [*(process for process, _ in self.pods.values()), *self._running.values()]:
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(process.pid, signal.SIGKILL)
-            process.wait()
+            kill(process)
         self._servers.stop()
 
     def call(self, path, method="GET", body=None):
@@ -245,9 +249,11 @@ class Kubernetes:
             while not self._stop.is_set():
                 for nodes in self.call(self.path("statefulsets"))["items"]:
                     self._reconcile_set(nodes)
-                for kind in "jobs", "pods":
-                    for task in self.call(self.path(kind))["items"]:
-                        self._reconcile_task(kind, task)
+                tasks = [(kind, task) for kind in ("jobs", "pods") for task in self.call(self.path(kind))["items"]]
+                for uid in self._running.keys() - {task["metadata"]["uid"] for _, task in tasks}:
+                    kill(self._running.pop(uid))
+                for kind, task in tasks:
+                    self._reconcile_task(kind, task)
                 time.sleep(0.2)
         except Exception as error:
             self.failure = error

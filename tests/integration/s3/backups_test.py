@@ -1,9 +1,11 @@
 """Backups to a store that pages, throttles, fails within a success, loses replies, and lies in another region."""
 
 import itertools
+import ssl
+import subprocess
 import unittest
 
-from backup_case import KEY_ID, PREFIX, SECRET, BackupCase
+from backup_case import BUILD, KEY_ID, PREFIX, SECRET, BackupCase
 from fake_s3 import FakeS3, error
 
 LARGE = [f"large{i}" for i in range(120)]
@@ -94,6 +96,33 @@ class BackupsTest(BackupCase):
         self.store.token = "expired"
         self.assertEqual(self.names(nodes), {"first": ""})
         self.assertEqual([role["WebIdentityToken"] for role in self.store.roles], ["a+token", "another"])
+
+    def test_tls_with_the_bucket_in_the_host(self):
+        pki = self.new_folder()
+        for words in ["init"], ["issue", "s3", "--host=backups.localhost"]:
+            subprocess.run([f"{BUILD}/bin/henge", "pki", *words, f"--dir={pki}"], check=True, capture_output=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(pki / "s3.crt", pki / "s3.key")
+        store = self.enterContext(FakeS3(tls))
+        settings = f"https://localhost:{store.server_port}", "--s3-addressing=host"
+        self.assertIn("s3.ca", self.henge(self.start(*settings), "backup list", fails=True))
+        self.henge(self.start(*settings, f"--s3-ca={pki}/clients-ca.crt"), "backup create first")
+        self.assertIn(f"{PREFIX}/first/n1/manifest", store.objects)
+
+    def test_a_wrong_setting_is_refused_without_its_secret(self):
+        for flags, wanted in [
+            (["--backup-dir=s3://key:hush@bucket"], "keys in the environment"),
+            (["--backup-dir=gs://bucket"], "s3://BUCKET/PREFIX"),
+            (["--backup-dir=s3://bucket/a/../b"], "prefix"),
+            (["--backup-dir=s3://bucket", "--s3-endpoint=https://key:hush@host"], "s3.endpoint"),
+            (["--backup-dir=s3://bucket", "--s3-addressing=both"], "auto, path or host"),
+        ]:
+            done = subprocess.run(
+                [f"{BUILD}/bin/henged", "--check-config", *flags], check=False, capture_output=True, text=True
+            )
+            self.assertEqual(done.returncode, 2)
+            self.assertIn(wanted, done.stderr)
+            self.assertNotIn("hush", done.stdout + done.stderr)
 
 
 if __name__ == "__main__":

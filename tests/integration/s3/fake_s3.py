@@ -22,8 +22,10 @@ def error(status, code, **fields):
 class FakeS3(ThreadingHTTPServer):
     """`fault(method, key, query)` returns None, a reply, "drop" to hang up, or "lose" to do so afterwards."""
 
-    def __init__(self):
+    def __init__(self, tls=None):
         super().__init__(("127.0.0.1", 0), Handler)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.endpoint = f"http://127.0.0.1:{self.server_port}"
         self.objects, self.uploads, self.ids, self.lock = {}, {}, itertools.count(1), threading.Lock()
         self.region, self.key_id, self.token, self.roles = "us-east-1", None, None, []
@@ -129,7 +131,9 @@ class Handler(BaseHTTPRequestHandler):
 
     def answer(self):
         url = urllib.parse.urlsplit(self.path)
-        key = urllib.parse.unquote(url.path)[1:].partition("/")[2]
+        key = urllib.parse.unquote(url.path)[1:]
+        if not self.headers["Host"].startswith("backups."):
+            key = key.partition("/")[2]
         query = dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True))
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         reply = fault = self.server.fault(self.command, key, query)

@@ -132,9 +132,6 @@ absl::StatusOr<DrillResult> RunDrill(Cluster& cluster, const DrillOptions& optio
   const bool is_healed = result.faults.ok();
   load.Stop();
   const bool too_slow = load.WasTooSlow(result.began + options.before);
-  if (too_slow) {
-    recorder.Add(Observation{"The machine bears the load", false, "writes timed out before any fault", too_slow});
-  }
   if (options.drill->keeps_quorum) load.JudgeAvailability(too_slow);
 
   options.on_phase("waiting until the replicas are equal");

@@ -123,7 +123,8 @@ std::string Circumstances(const History& history) {
 }  // namespace
 
 std::string Conclusion(const History& history, const Verdict& verdict) {
-  const bool too_slow = std::ranges::any_of(history.observations, &Observation::too_slow);
+  const bool too_slow =
+      std::ranges::any_of(history.observations, [](const Observation& seen) { return seen.too_slow && !seen.holds; });
   const char* const result =
       verdict.result == Result::kHolds      ? "All promises hold"
       : verdict.result == Result::kViolated ? "A promise is violated"

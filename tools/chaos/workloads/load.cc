@@ -150,7 +150,10 @@ void Load::ReadAll() {
 }
 
 bool Load::WasTooSlow(Micros first_fault) const {
-  return std::ranges::any_of(members_, [&](const Member& one) { return one.session.first_timeout() < first_fault; });
+  // Other workloads may wait by design, as for a lock.
+  return std::ranges::any_of(members_, [&](const Member& one) {
+    return one.workload.bucket == BucketUse::kVersioned && one.session.first_delay() < first_fault;
+  });
 }
 
 void Load::JudgeAvailability(bool too_slow) {

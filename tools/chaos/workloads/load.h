@@ -41,7 +41,7 @@ class Load {
   // Returns when all clients have ended their last operation.
   void Stop();
 
-  // After Stop(). Whether writes timed out before `first_fault`, so that the times of the run say nothing.
+  // After Stop(). Whether writes waited for a second before `first_fault`, so that later timeouts say nothing.
   bool WasTooSlow(Micros first_fault) const;
 
   // These come after Stop(), and add their observations to the history.

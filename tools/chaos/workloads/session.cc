@@ -75,12 +75,12 @@ void Session::Record(const Operation& operation) {
   if (!operation.is_final) keys_.insert(operation.key);
   if (operation.reads() && !operation.is_final) return;
   acknowledged_writes_ += operation.ok() && !operation.reads() ? 1 : 0;
+  const Micros delayed_at = operation.start + std::chrono::seconds(1);
+  if (operation.end >= delayed_at) first_delay_ = std::min(first_delay_, delayed_at);
   // The SDK doesn't retry a put whose value has expired meanwhile.
   const bool expired = operation.duration > Micros(0) && operation.end - operation.start >= operation.duration;
   if (operation.served() || expired) return;
   ++failed_writes_;
-  if (operation.end - operation.start >= std::chrono::seconds(1))
-    first_timeout_ = std::min(first_timeout_, operation.end);
   last_failure_ = operation.note;
 }
 

@@ -55,8 +55,8 @@ class Session {
   const std::set<std::string>& keys() const { return keys_; }
   uint64_t acknowledged_writes() const { return acknowledged_writes_; }
   uint64_t failed_writes() const { return failed_writes_; }
-  // When a write has first failed after a long wait.
-  Micros first_timeout() const { return first_timeout_; }
+  // When a write had first waited for a second.
+  Micros first_delay() const { return first_delay_; }
   const std::string& last_failure() const { return last_failure_; }
 
  private:
@@ -74,7 +74,7 @@ class Session {
   std::set<std::string> keys_;
   uint64_t acknowledged_writes_ = 0;
   uint64_t failed_writes_ = 0;
-  Micros first_timeout_ = Micros::max();
+  Micros first_delay_ = Micros::max();
   std::string last_failure_;
 };
 

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/model/backup/restored.h"
 #include "tools/cli/backup/backup_steps.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/output/encoding.h"
@@ -23,7 +24,7 @@ absl::StatusOr<KeptBackups> FindForeignBackups(const BackupNodes& nodes, const L
     const absl::StatusOr<std::vector<BackupManifest>> manifests = ManifestsOf(parts, name);
     if (!manifests.ok()) {
       foreign[name] = "not whole";
-    } else if (manifests->front().state.origin() != state.origin()) {
+    } else if (!IsSameCluster(*manifests, state)) {
       foreign[name] = "of another cluster";
     }
   }
