@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 import series
 from kubernetes import WAIT_S, Kubernetes, address_of, find_programs, processes
@@ -140,8 +141,11 @@ class ReleaseTest(unittest.TestCase):
         stuck = self.cluster.helm("upgrade", "henge", CHART, "--reuse-values", "--set=nodes=3", "--timeout=40s")
         self.assertIn("pre-upgrade hooks failed", stuck.stdout)
         self.assertEqual(len(self.cluster.pods), 5)
-        self.upgrade("nodes=5")
-        self.cluster.pods[2][0].send_signal(signal.SIGCONT)
+        with ThreadPoolExecutor() as pool:
+            back = pool.submit(self.upgrade, "nodes=5")
+            processes.wait_until(lambda: "henge-4 stays" in self.cluster.logs(), None, "the hook", WAIT_S, 0.5)
+            self.cluster.pods[2][0].send_signal(signal.SIGCONT)
+            back.result()
         processes.wait_until(lambda: self.has_equal_shares(5), None, "equal shares", WAIT_S, 1)
         self.upgrade("nodes=3")
         self.await_pods(3)
