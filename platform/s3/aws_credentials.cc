@@ -45,7 +45,12 @@ absl::StatusOr<AwsKeys> AwsCredentials::Find(const S3Place& place) {
   AwsKeys keys{variable_("AWS_ACCESS_KEY_ID"), variable_("AWS_SECRET_ACCESS_KEY"), variable_("AWS_SESSION_TOKEN")};
   if (!keys.id.empty() || !keys.secret.empty()) return TrimmedKeys(std::move(keys), "the environment of the node");
   if (const std::string token_file = variable_("AWS_WEB_IDENTITY_TOKEN_FILE"); !token_file.empty()) {
-    if (absl::Now() >= renew_at_) HENGE_RETURN_IF_ERROR(AssumeRole(place, token_file));
+    if (absl::Now() < renew_at_) return of_role_;
+    if (absl::Status renewed = AssumeRole(place, token_file); !renewed.ok()) {
+      // The present keys outlast an outage of STS.
+      renew_at_ = std::min(absl::Now() + absl::Minutes(1), expiry_);
+      if (absl::Now() >= expiry_) return renewed;
+    }
     return of_role_;
   }
   if (const std::string path = variable_("AWS_SHARED_CREDENTIALS_FILE"); !path.empty()) return ReadProfile(path);
@@ -100,9 +105,8 @@ absl::Status AwsCredentials::AssumeRole(const S3Place& place, const std::string&
                                                "the reply of STS"));
   // Halfway, so that a clock that is somewhat wrong does no harm. Without a time they serve for one request.
   const absl::Time now = absl::Now();
-  absl::Time expiry = now;
-  if (!absl::ParseTime(absl::RFC3339_full, given.child_value("Expiration"), &expiry, nullptr)) expiry = now;
-  renew_at_ = now + (expiry - now) / 2;
+  if (!absl::ParseTime(absl::RFC3339_full, given.child_value("Expiration"), &expiry_, nullptr)) expiry_ = now;
+  renew_at_ = now + (expiry_ - now) / 2;
   return absl::OkStatus();
 }
 

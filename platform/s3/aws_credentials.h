@@ -20,7 +20,7 @@ class AwsCredentials {
   // No error cites a secret. UNAVAILABLE may pass.
   absl::StatusOr<AwsKeys> Find(const S3Place& place);
   // The store says that the temporary keys have expired.
-  void Forget() { renew_at_ = absl::InfinitePast(); }
+  void Forget() { renew_at_ = expiry_ = absl::InfinitePast(); }
 
  private:
   absl::StatusOr<AwsKeys> ReadProfile(const std::string& path) const;
@@ -30,6 +30,7 @@ class AwsCredentials {
   const VariableReader variable_;
   AwsKeys of_role_;
   absl::Time renew_at_ = absl::InfinitePast();
+  absl::Time expiry_ = absl::InfinitePast();
 };
 
 }  // namespace henge

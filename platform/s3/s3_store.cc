@@ -21,7 +21,7 @@
 namespace henge {
 namespace {
 
-// No attempt begins later than this after the first. A command waits for a listing, but a transfer costs a whole
+// No third attempt begins later than this after the first. A command waits for a listing, but a transfer costs a whole
 // backup.
 constexpr absl::Duration kListingPatience = absl::Seconds(5);
 constexpr absl::Duration kTransferPatience = absl::Seconds(20);
@@ -48,7 +48,7 @@ std::string TextOfXml(const pugi::xml_document& xml) {
   return out.str();
 }
 
-std::string Md5InBase64(const std::string& bytes) {
+std::string Md5InBase64(std::string_view bytes) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
   EVP_Digest(bytes.data(), bytes.size(), digest.data(), &size, EVP_md5(), nullptr);
@@ -108,6 +108,8 @@ absl::StatusOr<S3ReplyPtr> S3Store::SendOnce(const S3Call& call, bool* corrected
     absl::StrAppend(&request.url, std::exchange(separator, "&"), name, "=", UrlEncoded(value));
   }
   if (call.method[0] == 'P') request.headers.emplace_back("content-type: application/octet-stream");
+  // A delete of many objects needs it, and so does each write to a bucket with Object Lock.
+  if (!call.body.empty()) request.headers.push_back("content-md5: " + Md5InBase64(call.body));
   HENGE_ASSIGN_OR_RETURN(HttpReply http, http_.Send(request));
   auto reply = std::make_unique<S3Reply>(std::move(http), /*has_data=*/call.method[0] == 'G' && call.result == nullptr);
   absl::Status verdict = reply->Verdict({keys.secret, keys.token});
@@ -134,8 +136,8 @@ absl::StatusOr<S3ReplyPtr> S3Store::Send(const S3Call& call) {
     absl::StatusOr<S3ReplyPtr> reply = SendOnce(call, &corrected);
     if (reply.ok()) return reply;
     if (corrected && !std::exchange(was_corrected, true)) continue;
-    if (!absl::IsUnavailable(reply.status()) ||
-        absl::FromChrono(std::chrono::steady_clock::now() - begun) >= call.patience) {
+    const bool is_late = attempts > 1 && absl::FromChrono(std::chrono::steady_clock::now() - begun) >= call.patience;
+    if (!absl::IsUnavailable(reply.status()) || is_late) {
       return absl::Status(
           reply.status().code(),
           absl::StrCat("can't ", call.doing, " s3://", place_.bucket, "/", call.key.empty() ? place_.prefix : call.key,
@@ -193,12 +195,8 @@ absl::Status S3Store::Delete(std::span<const std::string> keys) {
       list.append_child("Object").append_child("Key").text() = (place_.prefix + key).c_str();
     }
     const std::string body = TextOfXml(xml);
-    const S3Call call{.doing = "delete in",
-                      .method = "POST",
-                      .query = {{"delete", ""}},
-                      .headers = {"content-md5: " + Md5InBase64(body)},
-                      .body = body,
-                      .result = "DeleteResult"};
+    const S3Call call{
+        .doing = "delete in", .method = "POST", .query = {{"delete", ""}}, .body = body, .result = "DeleteResult"};
     absl::Status deleted = Send(call).status();
     // Google's store deletes only one object at a time.
     for (size_t i = first; absl::IsFailedPrecondition(deleted) && i < keys.size(); ++i) {

@@ -140,7 +140,8 @@ absl::Status ObjectArchive::AddParts(const std::string& name, std::vector<Backup
     if (!marked.ok() && !absl::IsNotFound(marked)) return marked;
     if (marked.ok() || files.objects.contains(kHiddenManifestName)) {
       parts->push_back(
-          {name, member, absl::UnavailableError(marked.ok() ? kUnfinishedPart : "this part is being deleted")});
+          {name, member,
+           absl::UnavailableError(marked.ok() ? kUnfinishedPart : "its deletion has not ended: delete it again")});
     } else if (!files.objects.empty()) {  // some stores list a directory that has become empty
       parts->push_back({name, member, absl::DataLossError(store_->UrlOf(part.KeyOf("")) + " has no manifest")});
     }

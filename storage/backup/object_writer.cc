@@ -23,7 +23,11 @@ class ObjectWriter final : public PartWriter {
         part_{store, manifest_.name, manifest_.MemberName()} {}
   ~ObjectWriter() override {
     DropScratch(place_);
-    if (is_unfinished_) part_.Delete().IgnoreError();  // discarded: the mark stays, so the next backup deletes the rest
+    if (!is_unfinished_ || !CheckMark().ok()) return;
+    // MinIO lists an upload only by its exact key.
+    absl::Status deleted = upload_.has_value() ? store_.AbortUploads(upload_->key) : absl::OkStatus();
+    if (deleted.ok()) deleted = part_.Delete();
+    deleted.IgnoreError();  // discarded: the mark stays, so the next backup deletes the rest
   }
   ObjectWriter(const ObjectWriter&) = delete;
   ObjectWriter& operator=(const ObjectWriter&) = delete;
@@ -38,6 +42,8 @@ class ObjectWriter final : public PartWriter {
   // This member's part of it, without the files that are gone. None if that is of no use.
   absl::StatusOr<std::optional<BackupManifest>> ReadBase(const std::string& base) const;
   absl::Status DropLeftovers() const;
+  // NOT_FOUND if the part has no mark, and ALREADY_EXISTS if it has that of another store.
+  absl::Status CheckMark() const;
   absl::Status SendPart(const BackupFile& file);
   absl::Status EndFile();
   absl::Status CheckBases() const;
@@ -93,6 +99,15 @@ absl::Status ObjectWriter::DropLeftovers() const {
   return absl::OkStatus();
 }
 
+// Two clusters with one schedule may choose the same name. Then the one that marks the part last writes it.
+absl::Status ObjectWriter::CheckMark() const {
+  HENGE_ASSIGN_OR_RETURN(const std::string owner, store_.Get(part_.MarkKey()));
+  if (owner == absl::StrCat(manifest_.store.value())) return absl::OkStatus();
+  return absl::AlreadyExistsError(absl::StrCat("another cluster, or a former disk of this node, has begun ",
+                                               store_.UrlOf(part_.KeyOf("")),
+                                               ": choose another name, and give each cluster a prefix of its own"));
+}
+
 absl::Status ObjectWriter::Begin(const std::string& base) {
   HENGE_RETURN_IF_ERROR(DropLeftovers());
   HENGE_ASSIGN_OR_RETURN(const ObjectStore::Listing present, store_.List(part_.KeyOf(""), ObjectStore::Depth::kAll));
@@ -104,6 +119,7 @@ absl::Status ObjectWriter::Begin(const std::string& base) {
   HENGE_ASSIGN_OR_RETURN(const std::optional<BackupManifest> earlier, ReadBase(base));
   HENGE_ASSIGN_OR_RETURN(left_, ListLinkedFiles(place_, earlier.has_value() ? &*earlier : nullptr));
   for (const BackupFile& file : left_) bytes_total_ += file.bytes;
+  if (absl::Status marked = CheckMark(); !marked.ok() && !absl::IsNotFound(marked)) return marked;
   is_unfinished_ = true;
   return store_.Put(part_.MarkKey(), absl::StrCat(manifest_.store.value()));
 }
@@ -120,6 +136,7 @@ absl::Status ObjectWriter::SendPart(const BackupFile& file) {
 absl::Status ObjectWriter::EndFile() {
   BackupFile& file = left_.front();
   if (source_ != nullptr) {
+    HENGE_RETURN_IF_ERROR(CheckMark());
     if (upload_.has_value() && !unsent_.empty()) HENGE_RETURN_IF_ERROR(SendPart(file));
     HENGE_RETURN_IF_ERROR(upload_.has_value() ? store_.EndUpload(*upload_)
                                               : store_.Put(part_.KeyOf(file.path), unsent_));

@@ -102,6 +102,8 @@ and `env`. Its secrets are optional, because a hook may run before they are made
 {{- define "henge.commandPod" -}}
 {{- include "henge.pod" .top }}
 restartPolicy: Never
+# The shell ignores SIGTERM, and a drain that was replaced must not go on.
+terminationGracePeriodSeconds: 1
 containers:
   - name: henge
     {{- include "henge.container" .top | nindent 4 }}

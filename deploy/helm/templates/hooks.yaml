@@ -10,6 +10,8 @@
 {{- end }}
 {{- $env := dict "PREFIX" $name "NODES" .Values.nodes "BUCKETS" (join "\n" $buckets) }}
 {{- $_ := set $env "AWAIT_ZONES" (ternary "yes" "" .Values.zones.enabled) }}
+{{- $before := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 0 | int }}
+{{- $_ := set $env "SHRINKS" (ternary "yes" "" (gt $before (int .Values.nodes))) }}
 {{- range $step, $events := dict "drain" "pre-upgrade,pre-rollback" "settle" "post-install,post-upgrade,post-rollback" }}
 ---
 apiVersion: batch/v1

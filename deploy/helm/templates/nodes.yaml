@@ -32,8 +32,6 @@ metadata:
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ .Values.nodes }}
-  # A rollout takes the next pod only after this one has been ready so long, and clients have found it again.
-  minReadySeconds: 15
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "henge.selector" . | nindent 6 }}
@@ -142,6 +140,8 @@ spec:
             httpGet: {path: /readyz, port: admin}
             periodSeconds: 2
             timeoutSeconds: 2
+            # Clients find the node again before a rollout takes the next. Parallel pods may ignore minReadySeconds.
+            successThreshold: 8
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/henge}

@@ -51,6 +51,7 @@ void ManyWatchesCall::TakeOrders() {
   }
   for (const uint64_t id : orders_.close()) Close(id, absl::OkStatus());
   std::erase_if(due_, [this](uint64_t id) { return !watches_.contains(id); });
+  v1::WatchOrders().Swap(&orders_);  // an idle stream must not keep a large message
   may_end_ = true;
   Pump(/*beats=*/false);
 }

@@ -169,6 +169,17 @@ class ReleaseTest(unittest.TestCase):
         self.assertIn("nothing would move", plan)
         self.assertRegex(plan, r"zone-0 +16384 +16384\nzone-1 +16384 +16384\nzone-2 +16384 +16384")
 
+        def drain_without_an_answer(nodes):
+            hooks = self.cluster.helm("get", "hooks", "db").stdout.split("\n---\n")
+            hook = next(hook for hook in hooks if "name: db-henge-drain" in hook)
+            job = self.cluster.call(self.cluster.path("jobs") + "?dryRun=All", "POST", hook, "application/yaml")
+            spec = job["spec"]["template"]["spec"]
+            for name, value in ("NODES", nodes), ("HENGE_ENDPOINTS", "127.0.0.1:9"):
+                spec["containers"][0]["env"].append({"name": name, "value": value})
+            return self.cluster.run_pod("drain", spec).wait(WAIT_S)
+
+        self.assertEqual([drain_without_an_answer(nodes) for nodes in "43"], [0, 1])
+
 
 if __name__ == "__main__":
     if "IN_NAMESPACES" not in os.environ:

@@ -105,11 +105,11 @@ class Kubernetes:
             kill(process)
         self._servers.stop()
 
-    def call(self, path, method="GET", body=None):
-        kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
+    def call(self, path, method="GET", body=None, kind="application/json"):
+        text = body if isinstance(body, str) else json.dumps(body)
         request = urllib.request.Request(
             SERVER + path,
-            body and json.dumps(body).encode(),
+            body and text.encode(),
             method=method,
             headers={"Authorization": "Bearer secret", "Content-Type": kind},
         )
@@ -210,7 +210,7 @@ class Kubernetes:
     def _reconcile_set(self, nodes):
         name, spec = nodes["metadata"]["name"], nodes["spec"]
         domain, template = f"{spec['serviceName']}.{self.namespace}.svc", spec["template"]
-        hosts = "127.0.0.1 localhost\n" + "".join(
+        hosts = "127.0.0.1 localhost kubernetes.default.svc\n" + "".join(
             f"{address_of(i)} {name}-{i}.{domain}\n" for i in range(spec["replicas"])
         )
         with open(self.folder / "hosts", "r+") as file:  # no pod must find it empty
@@ -242,7 +242,7 @@ class Kubernetes:
                 "conditions": [{"type": end, "status": "True"} for end in ends],
                 **({"failed": 1} if code else {"succeeded": 1, "completionTime": NOW}),
             }
-        self.call(f"{self.path(kind)}/{name}/status", "PATCH", {"status": status})
+        self.call(f"{self.path(kind)}/{name}/status", "PATCH", {"status": status}, "application/merge-patch+json")
 
     def _reconcile(self):
         try:

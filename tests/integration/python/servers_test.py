@@ -84,6 +84,10 @@ class ServersTest(SdkTest):
             except TimeoutError:
                 return None
 
+        async def until_back(read, before):
+            while await client.execute(*read.split()) != before:
+                pass
+
         async def main():
             for i in range(150):
                 self.assertIsNone(await pop_in_vain("BLPOP", "jobs", 0, wait=i % 3 * 0.01))
@@ -101,9 +105,10 @@ class ServersTest(SdkTest):
                 await asyncio.sleep(0)
                 # The loop stands still, so the task is cancelled before it sees its result.
                 self.until("the pop", lambda: self.client.execute(*read.split()) != before)  # noqa: B023
-                task.cancel()
-                await asyncio.wait([task])
-                self.assertEqual(await client.execute(*read.split()), before)
+                while not task.done():  # as anyio does
+                    task.cancel()
+                    await asyncio.sleep(0)
+                await asyncio.wait_for(until_back(read, before), TIMEOUT_S)
 
         asyncio.run(main())
 

@@ -72,6 +72,21 @@ class BackupsTest(BackupCase):
         self.henge(nodes, "backup delete first --yes")
         self.assertEqual(list(self.store.objects.values()), [b"photo"])
 
+    def test_a_part_that_another_cluster_takes_over_is_left_to_it(self):
+        nodes = self.start(self.store.endpoint)
+        self.write(nodes, LARGE)
+        theirs = {f"{PREFIX}/first/n1~partial/store": b"7", f"{PREFIX}/first/n1/data/CURRENT": b"theirs"}
+        self.store.fault = lambda *_: self.store.objects.update(theirs) if self.store.uploads else None
+        self.assertIn("another cluster", self.henge(nodes, "backup create first", fails=True))
+        self.assertLessEqual(theirs.items(), self.store.objects.items())
+
+    def test_prune_waits_for_a_backup_that_was_renamed(self):
+        nodes = self.start(self.store.endpoint)
+        for name in "first", "second --base first", "third":
+            self.henge(nodes, f"backup create {name}")
+        self.store.objects = {key.replace("/second/", "/other/"): data for key, data in self.store.objects.items()}
+        self.assertIn("nothing was deleted", self.henge(nodes, "backup prune --keep-last 1", fails=True))
+
     def test_each_source_of_credentials(self):
         file = self.new_folder() / "file"
         nodes = self.start(self.store.endpoint, variables={})

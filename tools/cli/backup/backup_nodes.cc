@@ -21,6 +21,8 @@ constexpr std::chrono::seconds kStepTimeMin{60};  // a node may first have to wr
 constexpr std::chrono::seconds kHoldTime{15};
 constexpr std::chrono::seconds kLookInterval{5};  // the nodes stop after 30 s in which nobody looked
 constexpr std::chrono::seconds kSilenceMax{20};
+constexpr std::chrono::seconds kFindingTime{25};  // for one backup
+constexpr std::chrono::seconds kListingTime{60};
 constexpr std::chrono::milliseconds kLookPause{200};
 
 // A wait for a silent member ends sooner if --timeout says so.
@@ -84,7 +86,7 @@ absl::StatusOr<std::vector<SeenPart>> BackupNodes::Find(const std::string& name)
   pending.reserve(nodes_.size());
   // A node asks an object store for each manifest, and repeats requests that fail.
   AdminOptions options = context_.ForAdmin();
-  options.timeout = std::max(options.timeout, Bounded(kSilenceMax, context_.flags()));
+  options.timeout = std::max(options.timeout, Bounded(name.empty() ? kListingTime : kFindingTime, context_.flags()));
   for (const Node& node : nodes_) {
     pending.push_back(std::async(std::launch::async, GetBackups, node.address, std::optional(name), options));
   }

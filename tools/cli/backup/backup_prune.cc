@@ -66,6 +66,12 @@ ExitCode PruneBackups(Context& context, const BackupFlags& flags) {
   const BackupNodes nodes(context, ring->state());
   const absl::StatusOr<std::vector<SeenPart>> parts = nodes.Find("");
   if (!parts.ok()) return context.Fail(parts.status());
+  for (const SeenPart& part : *parts) {
+    if (!absl::IsFailedPrecondition(part.view.status)) continue;
+    return context.Fail(
+        absl::FailedPreconditionError(absl::StrCat("nothing was deleted, since nobody can tell which bases backup ",
+                                                   part.view.name, " needs: ", part.view.status.message())));
+  }
   const ListedBackups backups = SumUp(*parts);
   const absl::StatusOr<KeptBackups> foreign = FindForeignBackups(nodes, backups, ring->state());
   if (!foreign.ok()) return context.Fail(foreign.status());

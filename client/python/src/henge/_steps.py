@@ -94,6 +94,17 @@ def _interrupt(steps: Steps[Any]) -> Steps[None]:
         yield from steps
 
 
+def _begun(steps: Steps[None]) -> Steps[None] | None:
+    """Runs them up to their first wait. None if they end without one."""
+
+    def rest(first: Wait) -> Steps[None]:
+        yield first
+        yield from steps
+
+    first = next(steps, None)
+    return None if first is None else rest(first)
+
+
 def run(steps: Steps[T]) -> T:
     try:
         return _drive(steps)
@@ -131,16 +142,25 @@ class Waker:
         self.loop = asyncio.get_running_loop()
         self._due: collections.deque[asyncio.Future[None]] = collections.deque()
         self._posted = False
+        self._clean_ups: set[asyncio.Task[None]] = set()  # the loop keeps only weak references
         self._timers: dict[int, tuple[asyncio.TimerHandle, set[asyncio.Future[None]]]] = {}
 
     async def run(self, steps: Steps[T]) -> T:
+        is_handed_over = False
         try:
             return await self._drive(steps)
         except asyncio.CancelledError:
-            await self._drive(_interrupt(steps))
+            # A second cancellation, as anyio sends one at each await, must not end the clean-up.
+            if (clean_up := _begun(_interrupt(steps))) is not None:
+                task = self.loop.create_task(self.run(clean_up))
+                self._clean_ups.add(task)
+                task.add_done_callback(self._clean_ups.discard)
+                is_handed_over = True
+                await asyncio.shield(task)
             raise
         finally:
-            steps.close()
+            if not is_handed_over:
+                steps.close()
 
     async def _drive(self, steps: Steps[T]) -> T:
         try:
