@@ -21,7 +21,7 @@ inline constexpr char kGenerationsName[] = "generations";
 
 class Generations {
  public:
-  // What tables may still hold of dropped partitions.
+  // The rows of dropped partitions that tables may still hold.
   struct Leftovers {
     uint64_t dropped_at_s = 0;  // Unix time of the last drop; later tables hold none
     uint64_t bytes = 0;         // about

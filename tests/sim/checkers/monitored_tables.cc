@@ -1,4 +1,4 @@
-// What a MonitoredEngine tells the monitor of tables and of dropped partitions, and the bugs that it plants there.
+// A MonitoredEngine reports tables and dropped partitions to the monitor here, and plants its bugs in both.
 #include <utility>
 
 #include "core/model/trees/merkle.h"

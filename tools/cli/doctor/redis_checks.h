@@ -1,4 +1,4 @@
-// What `henge doctor` finds on the Redis and Memcached side of one member, by what it has counted lately. Pure.
+// The checks of `henge doctor` on one member's Redis and Memcached ports. They judge its recent counts. Pure.
 #pragma once
 
 #include <string>

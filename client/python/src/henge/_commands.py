@@ -17,7 +17,7 @@ from ._node import Node
 from ._results import Replies
 from ._retry import Attempts, Failure, budget_us, refused
 from ._scope import Options, Scope
-from ._steps import Interrupted, Slot, Steps, any_of
+from ._steps import LOOK_S, Interrupted, Slot, Steps, any_of
 from .v1 import client_pb2 as pb
 
 Word = _checks.Key | int | float
@@ -28,7 +28,6 @@ ENDLESS_S = 365 * 86_400.0
 PROBE_S = 0.1
 LEAVE_S = 1.0  # so long an interrupted call waits for the end of its blocking command
 LEAVE_PAUSE_S = 0.005
-LOOK_S = 3600.0
 _TIMEOUT_PLACES = {b"blpop": -1, b"brpop": -1, b"blmove": -1, b"brpoplpush": -1, b"bzpopmin": -1, b"bzpopmax": -1,
                    b"blmpop": 1, b"bzmpop": 1}
 

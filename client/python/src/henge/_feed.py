@@ -10,12 +10,11 @@ from ._link import Link
 from ._results import Change
 from ._retry import Cause, Failure
 from ._scope import Scope
-from ._steps import Slot, Steps, any_of
+from ._steps import LOOK_S, Slot, Steps, any_of
 from ._watch_stream import Answer
 from .v1 import client_pb2 as pb
 
 PAUSE_S, PAUSE_MAX_S = 0.05, 1.0
-LOOK_S = 3600.0
 
 
 class _Stream:

@@ -19,6 +19,7 @@ from ._errors import Error
 
 T = TypeVar("T")
 BATCH_WINDOW = 256
+LOOK_S = 3600.0  # a wait without an end is made of waits this long
 TICK_S = 0.004  # waits that end within one tick share a timer of the event loop
 
 
@@ -52,7 +53,7 @@ def sleep(seconds: float) -> Wait:
 def filled(slot: Slot[T]) -> Steps[T]:
     """For a slot whose filler has a deadline of its own."""
     while slot.value is None:
-        yield slot, monotonic() + 3600
+        yield slot, monotonic() + LOOK_S
     return slot.value
 
 
