@@ -1,6 +1,6 @@
 # henge_proto: the messages; henge_proto_grpc: the services. Generated code is compiled without our warnings.
 find_program(HENGE_GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
-set(HENGE_PROTOS client peer admin console)
+set(HENGE_PROTOS client peer admin console sites)
 set(out ${CMAKE_BINARY_DIR}/proto_gen)
 file(MAKE_DIRECTORY ${out})
 foreach(p ${HENGE_PROTOS})

@@ -55,6 +55,7 @@ void FactsToProto(const ReplyFacts& facts, v1::Facts* out) {
   out->set_without_owner(facts.without_owner);
   out->set_linearizable(facts.linearizable);
   out->set_typed(facts.typed);
+  out->set_sites(facts.sites);
 }
 
 ReplyFacts FactsFromProto(const v1::Facts& in) {
@@ -71,6 +72,7 @@ ReplyFacts FactsFromProto(const v1::Facts& in) {
   facts.without_owner = in.without_owner();
   facts.linearizable = in.linearizable();
   facts.typed = in.typed();
+  facts.sites = in.sites();
   return facts;
 }
 
@@ -102,6 +104,7 @@ void ClientRequestToProto(ClientRequest request, v1::Request* out) {
   out->set_delta(request.delta);
   out->set_holder(request.holder);
   out->set_wait(request.wait);
+  out->set_sites(request.sites);
   out->set_retry_age_us(static_cast<uint64_t>(std::chrono::ceil<std::chrono::microseconds>(request.retry_age).count()));
 }
 
@@ -130,6 +133,7 @@ absl::StatusOr<ClientRequest> ClientRequestFromProto(v1::Request* in) {
   request.delta = in->delta();
   request.holder = in->holder();
   request.wait = in->wait();
+  request.sites = in->sites();
   request.retry_age = TimeFromWire(in->retry_age_us()).time_since_epoch();
   return request;
 }

@@ -284,6 +284,8 @@ struct BucketOptions {
   std::optional<int> redis_db = {};               // its number on the Redis port; -1 = none
   std::optional<uint64_t> max_memory_bytes = {};  // of a cache, on each node
   std::string eviction = {};  // of a cache: allkeys-lru, allkeys-lfu, volatile-lru, volatile-ttl or noeviction
+  bool shared = false;        // for CreateBucket only: at all sites (henge/sites.h)
+  std::string writers = {};   // with `shared`: all or home; empty = home for a strict bucket, otherwise all
 };
 
 // Each returns the version of the cluster state that holds the change. A node with an older version goes by the old

@@ -73,6 +73,9 @@ struct CallOptions {
   // For puts without a context: don't read first. The value replaces nothing and becomes a sibling of what is there.
   // Only for keys that are new, or whose concurrent values are wanted.
   bool blind = false;
+  // For writes to a shared bucket: wait until so many other sites have the write, but not beyond the timeout. The write
+  // is OK with fewer, too, since this site has it and goes on shipping it: compare Facts::sites.
+  uint32_t sites = 0;
 };
 
 // The cluster's report on how it served one request.
@@ -90,6 +93,7 @@ struct Facts {
   int attempts = 1;                 // by this client
   bool linearizable = false;        // the bucket is
   bool typed = false;               // likewise
+  uint32_t sites = 0;               // writes with CallOptions::sites: other sites with a durable copy
 };
 
 // The result of a read. `values` has one entry per live sibling, the newest first: none if the key is absent or

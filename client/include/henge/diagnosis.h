@@ -26,7 +26,7 @@ struct NodeDiagnosis {
     bool own = false;   // members differ in it by nature, as in their addresses
   };
   struct Certificate {
-    std::string port;          // client, peer
+    std::string port;          // client, peer, site
     int64_t expires_at_s = 0;  // Unix time; 0: the file can't be read
   };
   std::vector<Setting> settings;

@@ -36,6 +36,8 @@ absl::StatusOr<uint64_t> Propose(std::string_view endpoints, v1::BucketAction ac
   if (bucket.redis_db.has_value()) request.set_redis_db(*bucket.redis_db);
   if (bucket.max_memory_bytes.has_value()) request.set_max_memory_bytes(*bucket.max_memory_bytes);
   request.set_eviction(bucket.eviction);
+  request.set_shared(bucket.shared);
+  request.set_writers(bucket.writers);
   request.set_mode(bucket.mode);
   request.set_durability(bucket.durability);
   if (bucket.read_quorum.has_value()) request.set_read_quorum(*bucket.read_quorum);
@@ -56,6 +58,11 @@ absl::StatusOr<uint64_t> Propose(std::string_view endpoints, v1::BucketAction ac
         "henged: install the same one on all nodes"));
   }
   if (reply.code() != 0) return sdk::StatusOf(reply.code(), reply.message());
+  if (bucket.shared && !reply.shared()) {
+    return absl::UnimplementedError(absl::StrCat(
+        "the bucket \"", bucket.name, "\" is local, because the node that was asked runs a henged without sites: ",
+        "upgrade all nodes, and then run `henge bucket share ", bucket.name, "`"));
+  }
   return reply.state_version();
 }
 

@@ -25,6 +25,19 @@ FIGURE_KIND_COUNTER: FigureKind
 FIGURE_KIND_GAUGE: FigureKind
 FIGURE_KIND_HISTOGRAM: FigureKind
 FIGURE_KIND_UNSPECIFIED: FigureKind
+SITE_ACTION_ADD: SiteAction
+SITE_ACTION_APPLY: SiteAction
+SITE_ACTION_INIT: SiteAction
+SITE_ACTION_INVITE: SiteAction
+SITE_ACTION_JOIN: SiteAction
+SITE_ACTION_LOOK: SiteAction
+SITE_ACTION_MOVE_HOME: SiteAction
+SITE_ACTION_PAUSE: SiteAction
+SITE_ACTION_REMOVE: SiteAction
+SITE_ACTION_RESUME: SiteAction
+SITE_ACTION_SET_ADDRESS: SiteAction
+SITE_ACTION_SHARE: SiteAction
+SITE_ACTION_VERIFY: SiteAction
 TOPOLOGY_ACTION_ABORT: TopologyAction
 TOPOLOGY_ACTION_COMMIT: TopologyAction
 TOPOLOGY_ACTION_LEAVE: TopologyAction
@@ -206,17 +219,19 @@ class BucketKeys(_message.Message):
     def __init__(self, bucket: _Optional[int] = ..., live: _Optional[int] = ..., records: _Optional[int] = ..., estimated: bool = ...) -> None: ...
 
 class ChangeBucketReply(_message.Message):
-    __slots__ = ["code", "message", "state_version"]
+    __slots__ = ["code", "message", "shared", "state_version"]
     CODE_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    SHARED_FIELD_NUMBER: _ClassVar[int]
     STATE_VERSION_FIELD_NUMBER: _ClassVar[int]
     code: int
     message: str
+    shared: bool
     state_version: int
-    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., state_version: _Optional[int] = ...) -> None: ...
+    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., state_version: _Optional[int] = ..., shared: bool = ...) -> None: ...
 
 class ChangeBucketRequest(_message.Message):
-    __slots__ = ["action", "conflict", "displaced", "durability", "eviction", "key_events", "kind", "max_memory_bytes", "mode", "name", "placement", "read_quorum", "redis_db", "ttl_ms", "write_quorum"]
+    __slots__ = ["action", "conflict", "displaced", "durability", "eviction", "key_events", "kind", "max_memory_bytes", "mode", "name", "placement", "read_quorum", "redis_db", "shared", "ttl_ms", "write_quorum", "writers"]
     ACTION_FIELD_NUMBER: _ClassVar[int]
     CONFLICT_FIELD_NUMBER: _ClassVar[int]
     DISPLACED_FIELD_NUMBER: _ClassVar[int]
@@ -230,7 +245,9 @@ class ChangeBucketRequest(_message.Message):
     PLACEMENT_FIELD_NUMBER: _ClassVar[int]
     READ_QUORUM_FIELD_NUMBER: _ClassVar[int]
     REDIS_DB_FIELD_NUMBER: _ClassVar[int]
+    SHARED_FIELD_NUMBER: _ClassVar[int]
     TTL_MS_FIELD_NUMBER: _ClassVar[int]
+    WRITERS_FIELD_NUMBER: _ClassVar[int]
     WRITE_QUORUM_FIELD_NUMBER: _ClassVar[int]
     action: BucketAction
     conflict: str
@@ -245,9 +262,11 @@ class ChangeBucketRequest(_message.Message):
     placement: str
     read_quorum: int
     redis_db: int
+    shared: bool
     ttl_ms: int
     write_quorum: int
-    def __init__(self, action: _Optional[_Union[BucketAction, str]] = ..., name: _Optional[str] = ..., conflict: _Optional[str] = ..., read_quorum: _Optional[int] = ..., write_quorum: _Optional[int] = ..., mode: _Optional[str] = ..., durability: _Optional[str] = ..., ttl_ms: _Optional[int] = ..., kind: _Optional[str] = ..., placement: _Optional[str] = ..., redis_db: _Optional[int] = ..., max_memory_bytes: _Optional[int] = ..., eviction: _Optional[str] = ..., displaced: _Optional[_Iterable[int]] = ..., key_events: _Optional[str] = ...) -> None: ...
+    writers: str
+    def __init__(self, action: _Optional[_Union[BucketAction, str]] = ..., name: _Optional[str] = ..., conflict: _Optional[str] = ..., read_quorum: _Optional[int] = ..., write_quorum: _Optional[int] = ..., mode: _Optional[str] = ..., durability: _Optional[str] = ..., ttl_ms: _Optional[int] = ..., kind: _Optional[str] = ..., placement: _Optional[str] = ..., redis_db: _Optional[int] = ..., max_memory_bytes: _Optional[int] = ..., eviction: _Optional[str] = ..., displaced: _Optional[_Iterable[int]] = ..., key_events: _Optional[str] = ..., shared: bool = ..., writers: _Optional[str] = ...) -> None: ...
 
 class ChangeTopologyReply(_message.Message):
     __slots__ = ["code", "message", "state_version"]
@@ -922,6 +941,118 @@ class RingRequest(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
 
+class SitesReply(_message.Message):
+    __slots__ = ["buckets", "code", "journal_bytes", "journal_bytes_max", "link_address", "message", "now_ms", "reaping_waits_for", "removed_as", "self", "silent_members", "sites", "ticket"]
+    class OfBucket(_message.Message):
+        __slots__ = ["dead_records", "home", "keys", "loading", "name", "next_home", "writers"]
+        DEAD_RECORDS_FIELD_NUMBER: _ClassVar[int]
+        HOME_FIELD_NUMBER: _ClassVar[int]
+        KEYS_FIELD_NUMBER: _ClassVar[int]
+        LOADING_FIELD_NUMBER: _ClassVar[int]
+        NAME_FIELD_NUMBER: _ClassVar[int]
+        NEXT_HOME_FIELD_NUMBER: _ClassVar[int]
+        WRITERS_FIELD_NUMBER: _ClassVar[int]
+        dead_records: int
+        home: str
+        keys: int
+        loading: bool
+        name: str
+        next_home: str
+        writers: str
+        def __init__(self, name: _Optional[str] = ..., writers: _Optional[str] = ..., home: _Optional[str] = ..., next_home: _Optional[str] = ..., loading: bool = ..., keys: _Optional[int] = ..., dead_records: _Optional[int] = ...) -> None: ...
+    class OfSite(_message.Message):
+        __slots__ = ["addresses", "check_shipped", "clock_offset_ms", "connected", "id", "is_first", "is_self", "journal_entries", "lag_ms", "link_error", "marked_segments", "name", "paused", "recovery_point_ms", "round_trip_us", "same_map", "shipped_bytes", "shipped_records", "shipped_until_ms", "silent_ms", "state", "walked_records"]
+        ADDRESSES_FIELD_NUMBER: _ClassVar[int]
+        CHECK_SHIPPED_FIELD_NUMBER: _ClassVar[int]
+        CLOCK_OFFSET_MS_FIELD_NUMBER: _ClassVar[int]
+        CONNECTED_FIELD_NUMBER: _ClassVar[int]
+        ID_FIELD_NUMBER: _ClassVar[int]
+        IS_FIRST_FIELD_NUMBER: _ClassVar[int]
+        IS_SELF_FIELD_NUMBER: _ClassVar[int]
+        JOURNAL_ENTRIES_FIELD_NUMBER: _ClassVar[int]
+        LAG_MS_FIELD_NUMBER: _ClassVar[int]
+        LINK_ERROR_FIELD_NUMBER: _ClassVar[int]
+        MARKED_SEGMENTS_FIELD_NUMBER: _ClassVar[int]
+        NAME_FIELD_NUMBER: _ClassVar[int]
+        PAUSED_FIELD_NUMBER: _ClassVar[int]
+        RECOVERY_POINT_MS_FIELD_NUMBER: _ClassVar[int]
+        ROUND_TRIP_US_FIELD_NUMBER: _ClassVar[int]
+        SAME_MAP_FIELD_NUMBER: _ClassVar[int]
+        SHIPPED_BYTES_FIELD_NUMBER: _ClassVar[int]
+        SHIPPED_RECORDS_FIELD_NUMBER: _ClassVar[int]
+        SHIPPED_UNTIL_MS_FIELD_NUMBER: _ClassVar[int]
+        SILENT_MS_FIELD_NUMBER: _ClassVar[int]
+        STATE_FIELD_NUMBER: _ClassVar[int]
+        WALKED_RECORDS_FIELD_NUMBER: _ClassVar[int]
+        addresses: _containers.RepeatedScalarFieldContainer[str]
+        check_shipped: int
+        clock_offset_ms: int
+        connected: bool
+        id: int
+        is_first: bool
+        is_self: bool
+        journal_entries: int
+        lag_ms: int
+        link_error: str
+        marked_segments: int
+        name: str
+        paused: bool
+        recovery_point_ms: int
+        round_trip_us: int
+        same_map: bool
+        shipped_bytes: int
+        shipped_records: int
+        shipped_until_ms: int
+        silent_ms: int
+        state: str
+        walked_records: int
+        def __init__(self, name: _Optional[str] = ..., id: _Optional[int] = ..., addresses: _Optional[_Iterable[str]] = ..., state: _Optional[str] = ..., is_self: bool = ..., is_first: bool = ..., paused: bool = ..., connected: bool = ..., link_error: _Optional[str] = ..., same_map: bool = ..., silent_ms: _Optional[int] = ..., round_trip_us: _Optional[int] = ..., clock_offset_ms: _Optional[int] = ..., recovery_point_ms: _Optional[int] = ..., shipped_until_ms: _Optional[int] = ..., lag_ms: _Optional[int] = ..., journal_entries: _Optional[int] = ..., marked_segments: _Optional[int] = ..., shipped_records: _Optional[int] = ..., shipped_bytes: _Optional[int] = ..., walked_records: _Optional[int] = ..., check_shipped: _Optional[int] = ...) -> None: ...
+    BUCKETS_FIELD_NUMBER: _ClassVar[int]
+    CODE_FIELD_NUMBER: _ClassVar[int]
+    JOURNAL_BYTES_FIELD_NUMBER: _ClassVar[int]
+    JOURNAL_BYTES_MAX_FIELD_NUMBER: _ClassVar[int]
+    LINK_ADDRESS_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    NOW_MS_FIELD_NUMBER: _ClassVar[int]
+    REAPING_WAITS_FOR_FIELD_NUMBER: _ClassVar[int]
+    REMOVED_AS_FIELD_NUMBER: _ClassVar[int]
+    SELF_FIELD_NUMBER: _ClassVar[int]
+    SILENT_MEMBERS_FIELD_NUMBER: _ClassVar[int]
+    SITES_FIELD_NUMBER: _ClassVar[int]
+    TICKET_FIELD_NUMBER: _ClassVar[int]
+    buckets: _containers.RepeatedCompositeFieldContainer[SitesReply.OfBucket]
+    code: int
+    journal_bytes: int
+    journal_bytes_max: int
+    link_address: str
+    message: str
+    now_ms: int
+    reaping_waits_for: str
+    removed_as: str
+    self: str
+    silent_members: _containers.RepeatedScalarFieldContainer[str]
+    sites: _containers.RepeatedCompositeFieldContainer[SitesReply.OfSite]
+    ticket: bytes
+    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., self: _Optional[str] = ..., removed_as: _Optional[str] = ..., now_ms: _Optional[int] = ..., sites: _Optional[_Iterable[_Union[SitesReply.OfSite, _Mapping]]] = ..., buckets: _Optional[_Iterable[_Union[SitesReply.OfBucket, _Mapping]]] = ..., journal_bytes: _Optional[int] = ..., journal_bytes_max: _Optional[int] = ..., reaping_waits_for: _Optional[str] = ..., silent_members: _Optional[_Iterable[str]] = ..., ticket: _Optional[bytes] = ..., link_address: _Optional[str] = ...) -> None: ...
+
+class SitesRequest(_message.Message):
+    __slots__ = ["action", "addresses", "bucket", "force", "site", "ticket", "writers"]
+    ACTION_FIELD_NUMBER: _ClassVar[int]
+    ADDRESSES_FIELD_NUMBER: _ClassVar[int]
+    BUCKET_FIELD_NUMBER: _ClassVar[int]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
+    SITE_FIELD_NUMBER: _ClassVar[int]
+    TICKET_FIELD_NUMBER: _ClassVar[int]
+    WRITERS_FIELD_NUMBER: _ClassVar[int]
+    action: SiteAction
+    addresses: _containers.RepeatedScalarFieldContainer[str]
+    bucket: str
+    force: bool
+    site: str
+    ticket: bytes
+    writers: str
+    def __init__(self, action: _Optional[_Union[SiteAction, str]] = ..., site: _Optional[str] = ..., addresses: _Optional[_Iterable[str]] = ..., ticket: _Optional[bytes] = ..., force: bool = ..., bucket: _Optional[str] = ..., writers: _Optional[str] = ...) -> None: ...
+
 class UpgradeProgress(_message.Message):
     __slots__ = ["held_by", "left_ms", "next", "release"]
     HELD_BY_FIELD_NUMBER: _ClassVar[int]
@@ -966,4 +1097,7 @@ class BackupAction(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class UpgradeAction(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class SiteAction(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

@@ -94,6 +94,11 @@ class AdminStub(object):
                 request_serializer=henge_dot_v1_dot_admin__pb2.ConvertBucketRequest.SerializeToString,
                 response_deserializer=henge_dot_v1_dot_admin__pb2.ConvertBucketReply.FromString,
                 )
+        self.OrderSites = channel.unary_unary(
+                '/henge.v1.Admin/OrderSites',
+                request_serializer=henge_dot_v1_dot_admin__pb2.SitesRequest.SerializeToString,
+                response_deserializer=henge_dot_v1_dot_admin__pb2.SitesReply.FromString,
+                )
 
 
 class AdminServicer(object):
@@ -209,6 +214,13 @@ class AdminServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def OrderSites(self, request, context):
+        """Joins clusters as sites, shares buckets between them, or tells how far each site is.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_AdminServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -291,6 +303,11 @@ def add_AdminServicer_to_server(servicer, server):
                     servicer.ConvertBucket,
                     request_deserializer=henge_dot_v1_dot_admin__pb2.ConvertBucketRequest.FromString,
                     response_serializer=henge_dot_v1_dot_admin__pb2.ConvertBucketReply.SerializeToString,
+            ),
+            'OrderSites': grpc.unary_unary_rpc_method_handler(
+                    servicer.OrderSites,
+                    request_deserializer=henge_dot_v1_dot_admin__pb2.SitesRequest.FromString,
+                    response_serializer=henge_dot_v1_dot_admin__pb2.SitesReply.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -571,5 +588,22 @@ class Admin(object):
         return grpc.experimental.unary_unary(request, target, '/henge.v1.Admin/ConvertBucket',
             henge_dot_v1_dot_admin__pb2.ConvertBucketRequest.SerializeToString,
             henge_dot_v1_dot_admin__pb2.ConvertBucketReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def OrderSites(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/henge.v1.Admin/OrderSites',
+            henge_dot_v1_dot_admin__pb2.SitesRequest.SerializeToString,
+            henge_dot_v1_dot_admin__pb2.SitesReply.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
