@@ -306,6 +306,7 @@ void DeclareCommands(CLI::App& app, Action& chosen) {
   DeclareBucketCommand(app, chosen);
   DeclareBackupCommand(app, chosen);
   DeclareClusterCommand(app, chosen);
+  DeclareSiteCommand(app, chosen);
   DeclareExplainCommand(app, chosen);
   DeclareEntropyCommands(app, chosen);
   DeclareDebugCommand(app, chosen);

@@ -164,6 +164,17 @@ class FakeNode::AdminService final : public v1::Admin::Service {
     return grpc::Status::OK;
   }
 
+  grpc::Status OrderSites(grpc::ServerContext*, const v1::SitesRequest* request, v1::SitesReply* reply) override {
+    SitesHandler handler;
+    {
+      std::lock_guard lock(node_.mutex_);
+      handler = node_.sites_handler_;
+    }
+    if (handler == nullptr) return {grpc::StatusCode::UNIMPLEMENTED, "not here"};
+    *reply = handler(*request);
+    return grpc::Status::OK;
+  }
+
   grpc::Status Recover(grpc::ServerContext*, const v1::RecoverRequest* request, v1::RecoverReply* reply) override {
     RecoverHandler handler;
     {
@@ -238,6 +249,11 @@ void FakeNode::OnChangeTopology(TopologyHandler handler) {
 void FakeNode::OnBackup(BackupHandler handler) {
   std::lock_guard lock(mutex_);
   backup_handler_ = std::move(handler);
+}
+
+void FakeNode::OnOrderSites(SitesHandler handler) {
+  std::lock_guard lock(mutex_);
+  sites_handler_ = std::move(handler);
 }
 
 void FakeNode::OnBootstrap(BootstrapHandler handler) {

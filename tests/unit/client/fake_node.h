@@ -54,6 +54,9 @@ class FakeNode {
   void OnChangeTopology(TopologyHandler handler);
   using BackupHandler = std::function<v1::BackupReply(const v1::BackupRequest&)>;
   void OnBackup(BackupHandler handler);
+  // Without a handler the node is one of a release without sites.
+  using SitesHandler = std::function<v1::SitesReply(const v1::SitesRequest&)>;
+  void OnOrderSites(SitesHandler handler);
   // Sets the version of the cluster state that later frames name. 0 means none.
   void AnnounceVersion(uint64_t version) { announced_version_ = version; }
   // Sets the running time that later streams and frames name. 0 means none.
@@ -106,6 +109,7 @@ class FakeNode {
   RecoverHandler recover_handler_;
   TopologyHandler topology_handler_;
   BackupHandler backup_handler_;
+  SitesHandler sites_handler_;
   v1::PlanReply plan_;
   std::string state_;
   std::string cluster_;

@@ -26,6 +26,9 @@
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
 #include "tools/cli/output/table.h"
+#include "tools/cli/sites/site_calls.h"
+#include "tools/cli/sites/site_commands.h"
+#include "tools/cli/sites/site_texts.h"
 
 namespace henge::cli {
 namespace {
@@ -44,7 +47,9 @@ struct BucketFlags {
   std::string ttl;
   std::string max_memory;
   std::string eviction;
+  std::string writers;
   std::optional<uint32_t> read_quorum, write_quorum;
+  bool shared = false;
   bool yes = false;
 };
 
@@ -68,7 +73,12 @@ std::string BoundText(const BucketView& bucket) {
   return bucket.kind == "cache" ? HumanBytes(bucket.max_memory_bytes) : "";
 }
 
-Json JsonOf(const BucketView& bucket) {
+std::string SharedText(const BucketView& bucket, const SitesView& sites) {
+  const SitesView::OfBucket* const shared = FindSharedBucket(sites, bucket.name);
+  return shared == nullptr ? "" : SharingText(*shared);
+}
+
+Json JsonOf(const BucketView& bucket, const SitesView& sites) {
   Json json = {{"name", bucket.name},
                {"id", bucket.id},
                {"kind", bucket.kind},
@@ -82,6 +92,8 @@ Json JsonOf(const BucketView& bucket) {
   if (bucket.redis_db.has_value()) json["redis_db"] = *bucket.redis_db;
   if (bucket.kind == "cache")
     json.update({{"max_memory_bytes", bucket.max_memory_bytes}, {"eviction", bucket.eviction}});
+  if (const SitesView::OfBucket* const shared = FindSharedBucket(sites, bucket.name); shared != nullptr)
+    json["shared"] = SharedBucketJson(*shared);
   return json;
 }
 
@@ -89,14 +101,15 @@ ExitCode List(Context& context) {
   if (const absl::Status one = CheckOneCluster(context); !one.ok()) return context.Fail(one);
   auto buckets = ListBuckets(context.flags().endpoints, context.ForAdmin());
   if (!buckets.ok()) return context.Fail(buckets.status());
-  if (context.output() == Output::kJson) {
-    Json json = Json::array();
-    for (const BucketView& bucket : *buckets) json.push_back(JsonOf(bucket));
-    context.out() << PrettyJson(json) << '\n';
-    return ExitCode::kOk;
-  }
   if (context.output() == Output::kRaw) {
     for (const BucketView& bucket : *buckets) context.out() << bucket.name << '\n';
+    return ExitCode::kOk;
+  }
+  const SitesView sites = SitesIfAny(context).value_or(SitesView());
+  if (context.output() == Output::kJson) {
+    Json json = Json::array();
+    for (const BucketView& bucket : *buckets) json.push_back(JsonOf(bucket, sites));
+    context.out() << PrettyJson(json) << '\n';
     return ExitCode::kOk;
   }
   using Align = Table::Align;
@@ -112,12 +125,13 @@ ExitCode List(Context& context) {
                {.title = "PLACEMENT", .only_if_used = true},
                {.title = "REDIS DB", .only_if_used = true},
                {.title = "MAX MEMORY", .only_if_used = true},
-               {.title = "EVICTION", .only_if_used = true}});
+               {.title = "EVICTION", .only_if_used = true},
+               {.title = "SHARED", .only_if_used = true}});
   for (const BucketView& bucket : *buckets) {
     table.AddRow({bucket.name, absl::StrCat(bucket.id), bucket.kind == "typed" ? "merged" : bucket.conflict,
                   QuorumText(bucket.read_quorum), QuorumText(bucket.write_quorum), bucket.mode, bucket.durability,
                   TtlText(bucket.ttl), bucket.kind, bucket.placement, DatabaseText(bucket), BoundText(bucket),
-                  bucket.eviction});
+                  bucket.eviction, SharedText(bucket, sites)});
   }
   table.Print(context.out());
   return ExitCode::kOk;
@@ -132,8 +146,9 @@ ExitCode ShowBucket(Context& context, const std::string& name) {
     return context.Fail(
         absl::NotFoundError(absl::StrCat("there is no bucket '", Escape(name), "': see 'henge bucket list'")));
   }
+  const SitesView sites = SitesIfAny(context).value_or(SitesView());
   if (context.output() == Output::kJson) {
-    context.out() << PrettyJson(JsonOf(*bucket)) << '\n';
+    context.out() << PrettyJson(JsonOf(*bucket, sites)) << '\n';
     return ExitCode::kOk;
   }
   const std::pair<const char*, std::string> rows[] = {{"name", bucket->name},
@@ -147,7 +162,8 @@ ExitCode ShowBucket(Context& context, const std::string& name) {
                                                       {"read quorum", QuorumText(bucket->read_quorum)},
                                                       {"write quorum", QuorumText(bucket->write_quorum)},
                                                       {"durability", bucket->durability},
-                                                      {"ttl", TtlText(bucket->ttl)}};
+                                                      {"ttl", TtlText(bucket->ttl)},
+                                                      {"shared", SharedText(*bucket, sites)}};
   for (const auto& [title, text] : rows) {
     if (!text.empty()) context.out() << absl::StrFormat("%-14s%s\n", title, text);
   }
@@ -170,7 +186,9 @@ absl::StatusOr<BucketOptions> OptionsOf(const BucketFlags& flags) {
                         .durability = flags.durability,
                         .kind = flags.kind,
                         .placement = flags.placement,
-                        .eviction = flags.eviction};
+                        .eviction = flags.eviction,
+                        .shared = flags.shared,
+                        .writers = flags.writers};
   if (!flags.max_memory.empty()) {
     options.max_memory_bytes = ParseByteSize(flags.max_memory);
     if (!options.max_memory_bytes.has_value()) {
@@ -191,7 +209,7 @@ absl::StatusOr<BucketOptions> OptionsOf(const BucketFlags& flags) {
 }
 
 // A usage error, or empty.
-std::string Misuse(const BucketFlags& flags) {
+std::string Misuse(const BucketFlags& flags, bool is_shared) {
   const bool settings = flags.read_quorum.has_value() || flags.write_quorum.has_value() || !flags.mode.empty() ||
                         !flags.durability.empty() || !flags.ttl.empty() || !flags.redis_db.empty() ||
                         !flags.max_memory.empty() || !flags.eviction.empty();
@@ -201,7 +219,8 @@ std::string Misuse(const BucketFlags& flags) {
            "--eviction, --durability or --ttl";
   }
   if (flags.action == "drop" && !flags.yes) {
-    return absl::StrCat("dropping '", flags.name, "' removes all its keys forever: confirm it with --yes");
+    return absl::StrCat("dropping '", flags.name, "' removes all its keys forever", is_shared ? ", at all sites" : "",
+                        ": confirm it with --yes");
   }
   return "";
 }
@@ -220,25 +239,30 @@ std::vector<std::string> Behind(Context& context, uint64_t version) {
 }
 
 ExitCode Change(Context& context, const BucketFlags& flags) {
-  if (std::string misuse = Misuse(flags); !misuse.empty()) return context.UsageError(misuse);
+  const std::optional<SitesView> sites = flags.action == "drop" ? SitesIfAny(context) : std::nullopt;
+  const bool is_shared = flags.shared || (sites.has_value() && FindSharedBucket(*sites, flags.name) != nullptr);
+  if (std::string misuse = Misuse(flags, is_shared); !misuse.empty()) return context.UsageError(misuse);
   auto options = OptionsOf(flags);
   if (!options.ok()) return context.UsageError(std::string(options.status().message()));
+  // A node of an older release would ignore the wish, and make a local bucket.
+  if (const absl::Status site = flags.shared ? LookAtOwnSite(context).status() : absl::OkStatus(); !site.ok())
+    return context.Fail(site);
   const std::string& endpoints = context.flags().endpoints;
   auto version = flags.action == "create" ? CreateBucket(endpoints, *options, context.ForAdmin())
                  : flags.action == "set"  ? SetBucket(endpoints, *options, context.ForAdmin())
                                           : DropBucket(endpoints, flags.name, context.ForAdmin());
   if (!version.ok()) return context.Fail(version.status());
   const std::vector<std::string> behind = Behind(context, *version);
+  Json json = {
+      {"bucket", flags.name}, {"action", flags.action}, {"state_version", *version}, {"members_behind", behind}};
+  if (is_shared) json["sites_behind"] = AwaitSameMap(context);
   if (context.output() == Output::kJson) {
-    context.out() << PrettyJson({{"bucket", flags.name},
-                                 {"action", flags.action},
-                                 {"state_version", *version},
-                                 {"members_behind", behind}})
-                  << '\n';
+    context.out() << PrettyJson(json) << '\n';
     return ExitCode::kOk;
   }
   const char* done = flags.action == "create" ? "created" : flags.action == "set" ? "changed" : "dropped";
-  context.out() << done << " bucket '" << flags.name << "', cluster state version " << *version << '\n';
+  context.out() << done << (is_shared ? " shared" : "") << " bucket '" << flags.name << "', cluster state version "
+                << *version << '\n';
   if (flags.action == "set" && !flags.ttl.empty()) {
     context.Say("the TTL holds for later puts and touches; values that are there keep their expiry");
   }
@@ -275,7 +299,8 @@ void AddBucketSettings(CLI::App& command, BucketFlags& flags) {
 
 void DeclareBucketCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<BucketFlags>();
-  CLI::App& group = AddCommandGroup(app, "bucket", "Create, list, set, convert or drop buckets: namespaces of keys");
+  CLI::App& group =
+      AddCommandGroup(app, "bucket", "Create, list, set, convert, share or drop buckets: namespaces of keys");
   const auto add = [&](const char* action, const char* description) -> CLI::App& {
     CLI::App& command = AddSubcommand(group, action, description, chosen, [flags, action](Context& context) {
       flags->action = action;
@@ -300,6 +325,8 @@ void DeclareBucketCommand(CLI::App& app, Action& chosen) {
                   "Keep concurrent versions as siblings (default), or the last writer's only, which is lossy")
       ->check(CLI::IsMember({"siblings", "lww"}));
   AddBucketSettings(create, *flags);
+  CLI::Option* const shared = create.add_flag("--shared", flags->shared, "All sites get it (docs/sites.md)");
+  AddWritersOption(create, flags->writers)->needs(shared);
   AddSubcommand(group, "list", "Show the buckets and their settings", chosen, List);
   AddSubcommand(group, "show", "Show the settings of one bucket", chosen,
                 [flags](Context& context) { return ShowBucket(context, flags->name); })
@@ -307,6 +334,7 @@ void DeclareBucketCommand(CLI::App& app, Action& chosen) {
       ->required();
   AddBucketSettings(add("set", "Change the settings of a bucket"), *flags);
   DeclareConvertCommand(group, chosen);
+  DeclareSharingCommands(group, chosen);
   add("drop", "Remove a bucket with all its keys")
       .add_flag("--yes", flags->yes, "Confirm that all keys of the bucket are lost");
 }

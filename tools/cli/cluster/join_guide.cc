@@ -1,11 +1,13 @@
 #include "tools/cli/cluster/join_guide.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/output/json.h"
+#include "tools/cli/sites/site_calls.h"
 
 namespace henge::cli {
 namespace {
@@ -42,7 +44,12 @@ ExitCode ShowJoinGuide(Context& context) {
   const auto ring = FetchRing(context);
   if (!ring.ok()) return context.Fail(ring.status());
   const CommonFlags& flags = context.flags();
-  const JoinGuide guide = GuideToJoin(ring->state(), !flags.tls.ca.empty());
+  JoinGuide guide = GuideToJoin(ring->state(), !flags.tls.ca.empty());
+  // Without a link port the new node would ship nothing.
+  const std::optional<SitesView> sites = SitesIfAny(context);
+  if (sites.has_value())
+    guide.options.emplace_back(IsLoopback(sites->link_address) ? "--site-listen=127.0.0.1:0"
+                                                               : "--site-listen=0.0.0.0:7403");
   if (context.output() == Output::kJson) {
     context.out() << PrettyJson(
                          {{"name", guide.name}, {"certificates", guide.certificates}, {"options", guide.options}})
@@ -57,6 +64,8 @@ ExitCode ShowJoinGuide(Context& context) {
   if (!flags.tls.ca.empty() || !flags.token_file.empty()) {
     context.out() << "# if the members have an access file, add --access-file with a copy of it\n";
   }
+  if (sites.has_value())
+    context.out() << "# if the links have certificates, add the --tls-site options of the members\n";
   context.out() << "\n# what the new node would take over\nhenge cluster plan\n";
   return ExitCode::kOk;
 }

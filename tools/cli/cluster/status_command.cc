@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -25,6 +26,8 @@
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
 #include "tools/cli/output/table.h"
+#include "tools/cli/sites/site_calls.h"
+#include "tools/cli/sites/site_texts.h"
 
 namespace henge::cli {
 namespace {
@@ -273,7 +276,7 @@ std::vector<std::string> ProblemLines(const ClusterState& state, const std::vect
 }
 
 void PrintJson(Context& context, const Ring& ring, const std::vector<MemberAnswer>& answers,
-               const ClusterHealth& health) {
+               const ClusterHealth& health, const std::optional<SitesView>& sites) {
   Json json = {{"cluster", Hex(ring.cluster().value())},
                {"state_version", ring.version().value()},
                {"replicas", ring.state().replicas},
@@ -294,6 +297,7 @@ void PrintJson(Context& context, const Ring& ring, const std::vector<MemberAnswe
         {{"bucket", keys.bucket}, {"live", keys.live}, {"records", keys.records}, {"estimated", keys.estimated}});
   }
   json["caches"] = CachesJson(ring.state(), answers);
+  if (sites.has_value()) json["sites"] = SitesJson(*sites);
   json["members"] = Json::array();
   for (const MemberAnswer& answer : answers) {
     Json member = {{"name", answer.member->name},
@@ -311,18 +315,29 @@ void PrintJson(Context& context, const Ring& ring, const std::vector<MemberAnswe
   context.out() << PrettyJson(json) << '\n';
 }
 
+// Only the members of a site have this figure, so other clusters are spared the question.
+std::optional<SitesView> SitesOfMembers(Context& context, const std::vector<MemberAnswer>& answers) {
+  const bool is_site = std::ranges::any_of(answers, [](const MemberAnswer& answer) {
+    return answer.status.ok() && answer.status->figure("henge_site_journal_limit_bytes") > 0;
+  });
+  return is_site ? SitesIfAny(context) : std::nullopt;
+}
+
 ExitCode Show(Context& context, const Ring& ring, const std::vector<MemberAnswer>& answers, bool all_peers) {
   const ClusterHealth health = HealthOf(ring, answers);
+  const std::optional<SitesView> sites = SitesOfMembers(context, answers);
   if (context.output() == Output::kJson)
-    PrintJson(context, ring, answers, health);
+    PrintJson(context, ring, answers, health, sites);
   else
     PrintForPeople(context, ring, answers, health, all_peers);
+  if (context.output() != Output::kJson && sites.has_value()) context.out() << SitesSummary(*sites) << '\n';
   if (context.output() != Output::kJson) PrintCaches(ring.state(), answers, context.out());
   SayProblems(context, ring, answers);
   for (const std::string& line : ProblemLines(ring.state(), answers)) context.Say(line);
   SayMissingCopies(context, ring.state());
   SayReapingWaits(context, ring.state(), answers);
   SayUpgrade(context, answers);
+  for (const std::string& line : SiteProblems(sites.value_or(SitesView()))) context.Say(line);
   return health.whole() ? ExitCode::kOk : ExitCode::kUnavailable;
 }
 

@@ -23,6 +23,7 @@ void DeclareRingCommand(CLI::App& app, Action& chosen);
 void DeclareBucketCommand(CLI::App& app, Action& chosen);
 void DeclareBackupCommand(CLI::App& app, Action& chosen);
 void DeclareClusterCommand(CLI::App& app, Action& chosen);
+void DeclareSiteCommand(CLI::App& app, Action& chosen);
 void DeclareExplainCommand(CLI::App& app, Action& chosen);
 void DeclareEntropyCommands(CLI::App& app, Action& chosen);  // entropy, wait-converged
 void DeclareBenchCommand(CLI::App& app, Action& chosen);

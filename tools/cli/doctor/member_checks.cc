@@ -122,10 +122,12 @@ void CheckCertificates(const MemberAnswer& member, const NodeDiagnosis& diagnosi
     const std::string when = certificate.expires_at_s == 0 ? "can't be read"
                              : left_s <= 0                 ? "has expired"
                                                            : absl::StrCat("expires in ", HumanDuration(left_s));
+    const std::string issued =
+        certificate.port == "site" ? "SITE --site --dir PKI_DIR" : name + " --dir PKI_DIR --host HOST";
     findings->push_back({left < kCertificateCritical ? Urgency::kCritical : Urgency::kWarning, name,
                          absl::StrCat("its certificate for the ", certificate.port, " port ", when),
-                         absl::StrCat("henge pki issue ", name, " --dir PKI_DIR --host HOST, and copy the files to ",
-                                      name, ", which takes them within seconds")});
+                         absl::StrCat("henge pki issue ", issued, ", and copy the files to ", name,
+                                      ", which takes them within seconds")});
   }
 }
 

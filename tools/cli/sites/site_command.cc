@@ -1,0 +1,250 @@
+// site: makes a cluster a site, shows how far the other sites are, and changes or ends the links to them.
+#include <CLI/App.hpp>
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/base/status_macros.h"
+#include "tools/cli/common/cluster_view.h"
+#include "tools/cli/common/commands.h"
+#include "tools/cli/output/encoding.h"
+#include "tools/cli/sites/site_calls.h"
+#include "tools/cli/sites/site_commands.h"
+#include "tools/cli/sites/site_texts.h"
+
+namespace henge::cli {
+namespace {
+
+struct SiteFlags {
+  std::string name;
+  std::vector<std::string> addresses;
+  bool force = false;
+  bool yes = false;
+};
+
+std::string QuotedSite(const SiteFlags& flags) { return absl::StrCat("'", Escape(flags.name), "'"); }
+
+ExitCode InitSite(Context& context, const SiteFlags& flags) {
+  absl::Status done = CheckOneCluster(context);
+  const SitesOrder order{.action = SitesOrder::Action::kInit, .site = flags.name, .addresses = flags.addresses};
+  if (done.ok()) done = OrderOwnSite(context, order).status();
+  if (!done.ok()) return context.Fail(done);
+  return ReportSiteChange(context,
+                          absl::StrCat("this cluster is the site ", QuotedSite(flags),
+                                       " now; 'henge site add' joins another cluster to it"),
+                          {{"site", flags.name}, {"action", "init"}, {"addresses", flags.addresses}});
+}
+
+ExitCode ShowSites(Context& context, const SiteFlags& /*flags*/) {
+  if (const absl::Status one = CheckOneCluster(context); !one.ok()) return context.Fail(one);
+  const absl::StatusOr<SitesView> view = OrderOwnSite(context, {});
+  if (!view.ok()) return context.Fail(view.status());
+  if (context.output() == Output::kJson) {
+    context.out() << PrettyJson(SitesJson(*view)) << '\n';
+  } else if (view->self.empty()) {
+    context.out() << NoSiteText(*view) << '\n';
+  } else {
+    PrintSites(*view, context.out());
+  }
+  for (const std::string& problem : SiteProblems(*view)) context.Say(problem);
+  return ExitCode::kOk;
+}
+
+// What keeps the named site, or any, from having the writes until `until_ms`. A site that is behind never gets them.
+absl::StatusOr<std::string> WhatSitesLack(const SitesView& view, const std::string& name, int64_t until_ms) {
+  if (view.self.empty()) return absl::FailedPreconditionError(NoSiteText(view));
+  const SitesView::OfSite* const self = FindSiteNamed(view, view.self);
+  if (self != nullptr && self->state == "behind") return absl::FailedPreconditionError(LinkTroubleText(*self));
+  HENGE_ASSIGN_OR_RETURN(const std::vector<SitesView::OfSite> sites, LinkedSites(view, name));
+  for (const SitesView::OfSite& site : sites) {
+    if (site.shipped_until_ms >= until_ms) continue;
+    if (site.state == "behind") return absl::FailedPreconditionError(LinkTroubleText(site));
+    if (std::string trouble = LinkTroubleText(site); !trouble.empty()) return trouble;
+    return absl::StrCat("waiting for ", Escape(site.name), ": ", site.journal_entries, " journal entries and ",
+                        site.marked_segments, " marked segments are left");
+  }
+  return "";
+}
+
+// The first look of a command that works on links. An error if there is none, since success would prove nothing.
+absl::StatusOr<SitesView> LookAtLinks(Context& context, const std::string& name) {
+  HENGE_ASSIGN_OR_RETURN(SitesView view, LookAtOwnSite(context));
+  HENGE_ASSIGN_OR_RETURN(const std::vector<SitesView::OfSite> sites, LinkedSites(view, name));
+  if (sites.empty()) return absl::FailedPreconditionError("there is no other site: 'henge site add' joins one");
+  return view;
+}
+
+ExitCode WaitForSites(Context& context, const SiteFlags& flags) {
+  const absl::StatusOr<SitesView> first = LookAtLinks(context, flags.name);
+  if (!first.ok()) return context.Fail(first.status());
+  const absl::StatusOr<SitesView> last =
+      AwaitSites(context, [&](const SitesView& view) { return WhatSitesLack(view, flags.name, first->now_ms); });
+  if (!last.ok()) return context.Fail(last.status());
+  std::vector<std::string> names;
+  const std::vector<SitesView::OfSite> sites = *LinkedSites(*last, flags.name);
+  names.reserve(sites.size());
+  for (const SitesView::OfSite& site : sites) names.push_back(site.name);
+  if (context.output() == Output::kJson) {
+    context.out() << PrettyJson({{"ok", true}, {"sites", names}, {"shipped_until_ms", first->now_ms}}) << '\n';
+  } else {
+    context.out() << Escape(absl::StrJoin(names, " and ")) << (names.size() == 1 ? " has" : " have")
+                  << " all writes that " << Escape(last->self) << " had acknowledged before this command\n";
+  }
+  return ExitCode::kOk;
+}
+
+absl::StatusOr<std::string> WhatCheckLacks(const SitesView& view, const std::string& name, int64_t begun_ms) {
+  HENGE_ASSIGN_OR_RETURN(std::string lacking, WhatSitesLack(view, name, begun_ms));
+  if (!lacking.empty()) return lacking;
+  // Their marks are not in the sums.
+  if (!view.silent_members.empty())
+    return "waiting for an answer of " + Escape(absl::StrJoin(view.silent_members, ", "));
+  HENGE_ASSIGN_OR_RETURN(const std::vector<SitesView::OfSite> sites, LinkedSites(view, name));
+  for (const SitesView::OfSite& site : sites) {
+    if (site.marked_segments == 0) continue;
+    if (std::string trouble = LinkTroubleText(site); !trouble.empty()) return trouble;
+    return absl::StrCat("comparing with ", Escape(site.name), ": ", site.marked_segments, " segments are left");
+  }
+  return "";
+}
+
+ExitCode VerifySites(Context& context, const SiteFlags& flags) {
+  const absl::StatusOr<SitesView> first = LookAtLinks(context, flags.name);
+  if (!first.ok()) return context.Fail(first.status());
+  const absl::StatusOr<SitesView> begun =
+      OrderOwnSite(context, {.action = SitesOrder::Action::kVerify, .site = flags.name});
+  if (!begun.ok()) return context.Fail(begun.status());
+  const int64_t begun_ms = std::max(first->now_ms, begun->now_ms);
+  const absl::StatusOr<SitesView> last =
+      AwaitSites(context, [&](const SitesView& view) { return WhatCheckLacks(view, flags.name, begun_ms); });
+  if (!last.ok()) return context.Fail(last.status());
+  Json json = {{"ok", true}, {"sites", Json::array()}};
+  const std::vector<SitesView::OfSite> sites = *LinkedSites(*last, flags.name);
+  for (const SitesView::OfSite& site : sites) {
+    const SitesView::OfSite* const before = FindSiteNamed(*first, site.name);
+    // A member that has restarted counts from 0 again.
+    const auto growth = [&](uint64_t SitesView::OfSite::*count) {
+      return site.*count - std::min(site.*count, before == nullptr ? 0 : before->*count);
+    };
+    const uint64_t compared = growth(&SitesView::OfSite::walked_records);
+    const uint64_t differed = growth(&SitesView::OfSite::check_shipped);
+    json["sites"].push_back({{"name", site.name}, {"compared", compared}, {"differed", differed}});
+    if (context.output() == Output::kJson) continue;
+    context.out() << Escape(site.name) << ": compared " << compared << " copies of records; "
+                  << (differed == 0 ? "none differed" : absl::StrCat(differed, " differed, and were shipped")) << '\n';
+  }
+  if (context.output() == Output::kJson) context.out() << PrettyJson(json) << '\n';
+  return ExitCode::kOk;
+}
+
+ExitCode ChangeLink(Context& context, const SiteFlags& flags, SitesOrder::Action action, const char* verb,
+                    const std::string& text) {
+  absl::Status done = LookAtOwnSite(context).status();
+  if (done.ok())
+    done = OrderOwnSite(context, {.action = action, .site = flags.name, .addresses = flags.addresses}).status();
+  if (!done.ok()) return context.Fail(done);
+  return ReportSiteChange(context, text, {{"site", flags.name}, {"action", verb}});
+}
+
+ExitCode PauseSite(Context& context, const SiteFlags& flags) {
+  return ChangeLink(context, flags, SitesOrder::Action::kPause, "pause",
+                    absl::StrCat("paused the link to ", QuotedSite(flags), "; writes wait for 'henge site resume'"));
+}
+
+ExitCode ResumeSite(Context& context, const SiteFlags& flags) {
+  return ChangeLink(context, flags, SitesOrder::Action::kResume, "resume", "resumed the link to " + QuotedSite(flags));
+}
+
+ExitCode SetSiteAddress(Context& context, const SiteFlags& flags) {
+  return ChangeLink(
+      context, flags, SitesOrder::Action::kSetAddress, "address",
+      absl::StrCat("the links to ", QuotedSite(flags), " go to ", Escape(absl::StrJoin(flags.addresses, ",")), " now"));
+}
+
+// Empty once the site is removed.
+std::string WhatRemovalLacks(const SitesView& view, const std::string& name) {
+  const SitesView::OfSite* const site = FindSiteNamed(view, name);
+  if (view.self.empty() || site == nullptr || site->state == "removed") return "";
+  const std::string trouble = LinkTroubleText(*site);
+  if (!trouble.empty()) return trouble + "; if it is lost, use --force";
+  return absl::StrCat(Escape(name), " ships its last writes, for which all its members must be up");
+}
+
+ExitCode RemoveSite(Context& context, const SiteFlags& flags) {
+  const absl::StatusOr<SitesView> view = LookAtOwnSite(context);
+  if (!view.ok()) return context.Fail(view.status());
+  const SitesView::OfSite* const site = FindSiteNamed(*view, flags.name);
+  if (site == nullptr) return context.Fail(LinkedSites(*view, flags.name).status());
+  Json json = {{"site", flags.name}, {"action", "remove"}, {"forced", flags.force}};
+  if (site->state == "removed")
+    return ReportSiteChange(context, absl::StrCat("the site ", QuotedSite(flags), " is removed already"), json);
+  const std::string at_risk = site->is_self ? "the writes that it has not shipped yet" : WritesAtRiskText(*view, *site);
+  if (flags.force && !flags.yes) {
+    return context.UsageError(absl::StrCat("removing ", QuotedSite(flags), " by force gives up ", at_risk,
+                                           ", and it can return only empty: confirm it with --yes"));
+  }
+  absl::Status done =
+      OrderOwnSite(context, {.action = SitesOrder::Action::kRemove, .site = flags.name, .force = flags.force}).status();
+  if (done.ok() && !flags.force)
+    done = AwaitSites(context, [&](const SitesView& now) { return WhatRemovalLacks(now, flags.name); }).status();
+  if (!done.ok()) return context.Fail(done);
+  if (flags.force && site->recovery_point_ms != 0) json["recovery_point_ms"] = site->recovery_point_ms;
+  return ReportSiteChange(context,
+                          absl::StrCat("removed the site ", QuotedSite(flags),
+                                       flags.force ? "; the others may lack " + at_risk
+                                                   : "; the others have all its writes, and its buckets are local now"),
+                          std::move(json));
+}
+
+}  // namespace
+
+ExitCode ReportSiteChange(Context& context, const std::string& text, Json document) {
+  if (context.output() != Output::kJson) context.out() << text << '\n' << std::flush;
+  document["sites_behind"] = AwaitSameMap(context);
+  if (context.output() == Output::kJson) context.out() << PrettyJson(std::move(document)) << '\n';
+  return ExitCode::kOk;
+}
+
+void DeclareSiteCommand(CLI::App& app, Action& chosen) {
+  auto flags = std::make_shared<SiteFlags>();
+  CLI::App& group = AddCommandGroup(app, "site", "Link clusters in several data centres, which then share buckets");
+  group.footer("A command that waits has no limit without --timeout. The sites go on if it is interrupted.");
+  const auto add = [&](const char* verb, const char* description, auto run) -> CLI::App& {
+    return AddSubcommand(group, verb, description, chosen,
+                         [flags, run](Context& context) { return run(context, *flags); });
+  };
+  const auto named = [&flags](CLI::App& command) -> CLI::App& {
+    command.add_option("NAME", flags->name, "The site")->required();
+    return command;
+  };
+  const auto add_addresses = [&flags](CLI::App& command, const char* option) {
+    command.add_option(option, flags->addresses, "Where other sites reach its link ports, separated by commas")
+        ->type_name("HOST:PORT")
+        ->delimiter(',')
+        ->allow_extra_args(false)
+        ->required();
+  };
+  add_addresses(named(add("init", "Make this cluster the first site", InitSite)), "--address");
+  DeclareSiteAddCommand(group, chosen);
+  add("status", "Show each site's link, lag and recovery point, and the shared buckets", ShowSites)
+      .footer(
+          "LAG is the age of the oldest write that the site lacks. JOURNAL counts the changes that wait for it, and\n"
+          "MARKS the segments whose records must be compared with its own, both over all members.");
+  for (CLI::App* command :
+       {&add("wait", "Wait until the other sites have all that this one has acknowledged", WaitForSites),
+        &add("verify", "Compare all shared records with the other sites, and ship what differs", VerifySites)}) {
+    command->add_option("NAME", flags->name, "Only this site");
+  }
+  named(add("pause", "Exchange no records with a site for now", PauseSite));
+  named(add("resume", "Exchange records with a paused site again", ResumeSite));
+  add_addresses(named(add("address", "Change the addresses of a site", SetSiteAddress)), "ADDRESSES");
+  CLI::App& remove = named(add("remove", "Remove a site, once it has shipped its writes", RemoveSite));
+  remove.add_flag("--force", flags->force, "The site is lost, and the writes that only it has are given up");
+  remove.add_flag("--yes", flags->yes, "Confirm what --force gives up");
+}
+
+}  // namespace henge::cli
