@@ -15,5 +15,8 @@ foreach(drill kill kill_all pause isolate one_way flapping slow_link full_disk w
               rolling_restart blackouts growth random)
   chaos_test(drill.${drill} chaos ${Python3_EXECUTABLE} drills_test.py DrillTest.test_${drill})
 endforeach()
+foreach(drill wan site_split site_loss site_return site_triangle)
+  chaos_test(drill.${drill} chaos ${Python3_EXECUTABLE} drills_test.py SiteDrillTest.test_${drill})
+endforeach()
 # Debian's packages are only there for its own interpreter.
 chaos_test(report long /usr/bin/python3 report_test.py)

@@ -88,6 +88,52 @@ class DrillTest(DrillCase):
         self.assertTrue(self.faults)
 
 
+class SiteDrillTest(DrillCase):
+    SHARED = PROMISES - {"linearizable", "locks", "watches", "caches"} | {"sessions"}
+    EQUAL, ERASED = "The sites hold equal records", "No deleted record is left"
+
+    def observed(self):
+        return {line["observed"]: line["detail"] for line in self.lines if "observed" in line}
+
+    def test_wan(self):
+        self.assertEqual(set(self.drill("wan", "--tls")), self.SHARED)
+        self.assertIn(self.EQUAL, self.observed())
+        for kind in "versioned", "typed":
+            median = self.observed()[f"A {kind} write is readable at the other site"].split()[1]
+            self.assertGreater(int(median), 40, "the link has no delay")
+        self.assertTrue(any(line.get("shipped") for line in self.lines))
+
+    def test_site_split(self):
+        self.assertEqual(set(self.drill("site-split", seconds=20)), self.SHARED)
+        self.assertLessEqual({self.EQUAL, self.ERASED}, set(self.observed()))
+        split, = (line for line in self.lines if "fault" in line)
+        during = [line for line in self.lines if "op" in line and split["start"] + 5e6 < line["start"] < split["end"] - 2e6]
+        self.assertEqual({line["note"].split()[-1] for line in during if line["op"] == "add" and line["outcome"] == "ok"},
+                         {"east", "west"})
+        self.assertFalse(any(line.get("shipped") for line in during), "the link was not cut")
+
+    def test_site_triangle(self):
+        self.assertEqual(set(self.drill("site-triangle", "--clients", "3")), self.SHARED)
+        self.assertLessEqual({self.EQUAL, self.ERASED, "A typed write is readable at west during the cut"},
+                             set(self.observed()))
+
+    def test_site_return(self):
+        self.assertEqual(set(self.drill("site-return")), self.SHARED)
+        self.assertLessEqual({self.EQUAL, self.ERASED, "The journal overflows, and keeps its limit"}, set(self.observed()))
+        self.assertEqual([self.events(node, "Listening") for node in ("n1", "n3", "n4", "n7")], [1, 2, 2, 1])
+
+    def test_site_loss(self):
+        promises = self.drill("site-loss", seconds=20)
+        self.assertLessEqual({"recovery-point", "shipped", "queues", "counters"}, set(promises))
+        self.assertRegex(promises["recovery-point"]["remark"], r" [1-9]\d* (is|are) lost")
+        loss, = (line for line in self.lines if "lost_site" in line)
+        self.assertTrue(any(line.get("op") == "pop" and line.get("values") and line["start"] > loss["time"]
+                            for line in self.lines), "west serves no queue")
+        loss["recovery_point"] = loss["time"]
+        boasted = self.document("check", "-", stdin="".join(json.dumps(line) + "\n" for line in self.lines), status=1)
+        self.assertEqual(boasted["promises"]["recovery-point"]["result"], "violated")
+
+
 class PorcupineTest(DrillCase):
     def verdicts(self):
         text = "".join(json.dumps(line) + "\n" for line in self.lines)

@@ -1,4 +1,4 @@
-// Banks (docs/chaos-history.md, "Banks"). Both accounts of a transfer count it, so each audit shows how many transfers
+// Banks (docs/chaos/history.md, "Banks"). Both accounts of a transfer count it, so each audit shows how many transfers
 // each pair of accounts has had, and whether they are whole.
 #include <algorithm>
 #include <array>

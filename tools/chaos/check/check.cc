@@ -1,12 +1,14 @@
 #include "tools/chaos/check/check.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "tools/chaos/check/key_history.h"
 #include "tools/chaos/check/linearizability.h"
+#include "tools/chaos/check/site_loss_check.h"
 #include "tools/chaos/history/signature.h"
 
 namespace henge::chaos {
@@ -114,6 +116,8 @@ void CheckModel(const KeyHistory& key, const ClockJumps& clocks, SearchBudget& b
       return CheckCache(key, verdict.promises[Promise::kCaches]);
     case Model::kBank:
       return CheckBank(key, verdict);
+    case Model::kSession:
+      return CheckSession(key, verdict.promises[Promise::kSessions]);
     case Model::kWatch:
       return CheckWatch(key, verdict.promises[Promise::kWatches]);
   }
@@ -125,6 +129,8 @@ absl::StatusOr<Verdict> Check(const History& history) {
   Verdict verdict;
   const ClockJumps clocks(history.faults);
   SearchBudget budget;
+  std::optional<SiteLossCheck> loss;
+  if (history.site_loss.has_value()) loss.emplace(history, *history.site_loss, verdict);
   for (Operations& operations : GroupByKey(history)) {
     KeyHistory key{.operations = std::move(operations)};
     std::ranges::stable_sort(key.operations, {}, &Operation::start);
@@ -132,8 +138,10 @@ absl::StatusOr<Verdict> Check(const History& history) {
     HENGE_RETURN_IF_ERROR(FindFinalRead(key));
     CheckPhantoms(key, verdict.promises[Promise::kNoPhantom]);
     CheckAgreement(key, verdict.promises[Promise::kAgreement]);
+    if (loss.has_value()) loss->JudgeAndExcuse(key);
     CheckModel(key, clocks, budget, verdict);
   }
+  if (loss.has_value()) loss->SumUp();
   std::erase_if(verdict.promises, [](const auto& entry) {
     return entry.second.checked() == 0 && entry.second.result() == Result::kHolds;
   });

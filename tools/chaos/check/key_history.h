@@ -54,6 +54,7 @@ void CheckSet(const KeyHistory& key, Tally& tally);
 void CheckQueue(const KeyHistory& key, Tally& tally);
 void CheckLock(const KeyHistory& key, const ClockJumps& clocks, Tally& tally);
 void CheckCache(const KeyHistory& key, Tally& tally);
+void CheckSession(const KeyHistory& key, Tally& tally);
 void CheckBank(const KeyHistory& key, Verdict& verdict);
 void CheckWatch(const KeyHistory& key, Tally& tally);
 

@@ -84,9 +84,14 @@ void CheckQueue(const KeyHistory& key, Tally& tally) {
   }
   Operations missing = key.Acknowledged(Verb::kPush);
   if (missing.empty() || !key.WasReadAtRest(tally)) return;
+  size_t unanswered = 0;
+  for (const Operation* pop : key.operations) {
+    if (pop->verb != Verb::kPop || pop->ending != Ending::kUnknown) continue;
+    // A pop that a lost site has answered can have taken only the item that it has shown.
+    unanswered += pop->values.empty() ? 1 : 0;
+    for (const std::string& value : pop->values) delivered.try_emplace(value, pop);
+  }
   std::erase_if(missing, [&delivered](const Operation* push) { return delivered.contains(push->value); });
-  const auto unanswered = static_cast<size_t>(std::ranges::count_if(
-      key.operations, [](const Operation* pop) { return pop->verb == Verb::kPop && pop->ending == Ending::kUnknown; }));
   for (size_t i = unanswered; i < missing.size(); ++i) {
     tally.Checked();
     tally.Violated(absl::StrCat(Quote(missing[i]->value), " was never delivered. Missing items: ", missing.size(),

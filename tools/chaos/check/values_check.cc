@@ -1,4 +1,4 @@
-// Keys whose writes name the values that they replace (I1, I4, I7), and whose values may expire.
+// Keys whose writes name the values that they replace (I1, I4, I7), and whose values may expire; and sessions.
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
@@ -125,6 +125,26 @@ void CheckValues(const KeyHistory& key, const ClockJumps& clocks, Verdict& verdi
     });
     if (expired != puts.end()) expiry.Violated(Quote((*expired)->value) + " is shown after its TTL", {*expired, read});
   }
+}
+
+// Other sites may miss the session until the end, so only its renewals and the final reads are judged.
+void CheckSession(const KeyHistory& key, Tally& tally) {
+  const Operation* renewal = nullptr;  // the last one that surely took effect
+  for (const Operation* one : key.operations) {
+    const bool must_live = renewal != nullptr && one->end + kExpiryTolerance < renewal->start + renewal->duration;
+    const bool shows = one->verb == Verb::kTouch ? one->served() : one->is_final && one->ok();
+    if (must_live && shows) {
+      tally.Checked();
+      if (one->reads() ? one->values.empty() : !one->ok())
+        tally.Violated("the session has ended, although its TTL had not passed", {renewal, one});
+    }
+    if (one->reads()) continue;
+    if (one->ok()) renewal = one;
+    // A write with an unknown outcome may have shortened the TTL.
+    if (one->served() ? !one->ok() : one->may_apply() && must_live && one->duration < renewal->duration)
+      renewal = nullptr;
+  }
+  if (renewal != nullptr) key.WasReadAtRest(tally);
 }
 
 }  // namespace henge::chaos

@@ -26,8 +26,11 @@ constexpr std::pair<const char*, const char*> kPromiseTexts[] = {
     {"sums", "The accounts of a bank keep their sum"},
     {"whole-transfers", "No audit shows half of a transfer"},
     {"transfers", "Each acknowledged transfer counts once"},
+    {"sessions", "A session lives while one site renews it"},
+    {"recovery-point", "No write from before the recovery point is lost"},
+    {"shipped", "No write that WAITSITES has confirmed is lost"},
 };
-static_assert(std::size(kPromiseTexts) == static_cast<size_t>(Promise::kTransfers) + 1);
+static_assert(std::size(kPromiseTexts) == static_cast<size_t>(Promise::kShipped) + 1);
 
 }  // namespace
 
@@ -57,7 +60,8 @@ Result Tally::result() const {
 
 std::string Tally::Summary() const {
   const std::string checks = absl::StrCat(checked_, checked_ == 1 ? " check" : " checks");
-  return violations_ == 0 ? checks : absl::StrCat(violations_, " of ", checks, " failed");
+  const std::string counts = violations_ == 0 ? checks : absl::StrCat(violations_, " of ", checks, " failed");
+  return remark_.empty() ? counts : absl::StrCat(counts, "; ", remark_);
 }
 
 }  // namespace henge::chaos

@@ -3,8 +3,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
+#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "tools/chaos/history/history.h"
@@ -28,6 +31,9 @@ enum class Promise : uint8_t {
   kSums,
   kWholeTransfers,
   kTransfers,
+  kSessions,
+  kRecoveryPoint,
+  kShipped,
 };
 // For programs, and for people.
 const char* NameOf(Promise promise);
@@ -56,24 +62,30 @@ class Tally {
   // Null and repeated operations are dropped.
   void Violated(std::string text, std::vector<const Operation*> operations);
   void Undecided(std::string text, const Operation& operation);
+  // What the promise has allowed, but people should know.
+  void Remark(std::string text) { remark_ = std::move(text); }
 
   Result result() const;
   uint64_t checked() const { return checked_; }
   uint64_t violations() const { return violations_; }
   // Of the first violations; if there is none, of why it is undecided.
   const std::vector<Evidence>& evidence() const { return evidence_; }
-  // "3 violations in 120 checks".
+  const std::string& remark() const { return remark_; }
+  // "3 of 120 checks failed", and the remark.
   std::string Summary() const;
 
  private:
   uint64_t checked_ = 0;
   uint64_t violations_ = 0;
   std::vector<Evidence> evidence_;
+  std::string remark_;
 };
 
 struct Verdict {
   std::map<Promise, Tally> promises;  // only those that the history has put to the test
   Result result = Result::kHolds;     // with the history's observations
+  // Stand-ins for the writes that a lost site may have taken with it. Evidence may point to them.
+  std::shared_ptr<std::deque<Operation>> writes_in_doubt;
 };
 
 }  // namespace henge::chaos

@@ -11,7 +11,7 @@ constexpr int kCertificateDays = 10;
 }  // namespace
 
 absl::StatusOr<TlsOptions> MakeAuthorities(const std::string& directory) {
-  for (const char* authority : {"clients-ca", "peers-ca"}) {
+  for (const char* authority : {"clients-ca", "peers-ca", "sites-ca"}) {
     HENGE_RETURN_IF_ERROR(MakeAuthority(directory + "/" + authority, authority, kCertificateDays));
   }
   HENGE_RETURN_IF_ERROR(
@@ -37,6 +37,16 @@ std::vector<std::string> TlsFlagsOf(const std::string& directory, const std::str
           "--tls-peer-ca=" + directory + "/peers-ca.crt",
           "--tls-peer-cert=" + own + "-peer.crt",
           "--tls-peer-key=" + own + "-peer.key"};
+}
+
+absl::Status CertifySiteNode(const std::string& directory, const std::string& name, const std::string& site) {
+  return IssueCertificate(directory + "/sites-ca", directory + "/" + name + "-site", {site, {site}, kCertificateDays});
+}
+
+std::vector<std::string> SiteTlsFlagsOf(const std::string& directory, const std::string& name) {
+  const std::string own = directory + "/" + name;
+  return {"--tls-site-ca=" + directory + "/sites-ca.crt", "--tls-site-cert=" + own + "-site.crt",
+          "--tls-site-key=" + own + "-site.key"};
 }
 
 }  // namespace henge::chaos

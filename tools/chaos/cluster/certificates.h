@@ -16,4 +16,8 @@ TlsOptions ClientFilesIn(const std::string& directory);
 absl::Status CertifyNode(const std::string& directory, const std::string& name, const std::string& host);
 std::vector<std::string> TlsFlagsOf(const std::string& directory, const std::string& name);
 
+// The same for the link port of a node of `site`.
+absl::Status CertifySiteNode(const std::string& directory, const std::string& name, const std::string& site);
+std::vector<std::string> SiteTlsFlagsOf(const std::string& directory, const std::string& name);
+
 }  // namespace henge::chaos

@@ -55,9 +55,9 @@ absl::Status Cluster::AwaitRest(std::chrono::seconds time) {
   return AwaitConverged(ClientAddresses(), now, now + time, tls_);
 }
 
-std::vector<std::string> Servers::ClientAddresses() const {
+std::vector<std::string> Servers::ClientAddressesOf(const Nodes& nodes) const {
   std::vector<std::string> addresses;
-  for (const int node : members()) addresses.push_back(ClientAddress(node));
+  for (const int node : nodes) addresses.push_back(ClientAddress(node));
   std::erase(addresses, "");
   return addresses;
 }

@@ -1,4 +1,4 @@
-// Servers that the harness may break. Nodes count from 0, and are called n1, n2 and so on.
+// Servers that the harness may break. Nodes count from 0, also across sites, and are called n1, n2 and so on.
 #pragma once
 
 #include <chrono>
@@ -35,6 +35,8 @@ class Servers {
   virtual ~Servers() = default;
 
   virtual Nodes members() const = 0;
+  // The members of each site that is not lost. The first one is the home of the shared buckets.
+  virtual std::vector<Nodes> sites() const { return {members()}; }
   // For gRPC; empty if the servers are not Henge.
   virtual std::string ClientAddress(int node) const = 0;
   virtual RespRoute RespPort(int node) const = 0;
@@ -43,7 +45,8 @@ class Servers {
   // False if clients can't reach the addresses that the nodes announce.
   virtual bool is_routable() const { return true; }
 
-  std::vector<std::string> ClientAddresses() const;
+  std::vector<std::string> ClientAddresses() const { return ClientAddressesOf(members()); }
+  std::vector<std::string> ClientAddressesOf(const Nodes& nodes) const;
   const TlsOptions& tls() const { return tls_; }
 
  protected:

@@ -1,5 +1,6 @@
 #include "tools/chaos/cluster/convergence.h"
 
+#include <algorithm>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
@@ -13,6 +14,7 @@ using std::chrono::steady_clock;
 
 constexpr milliseconds kAnswerTimeMax{2000};
 constexpr milliseconds kPollPause{250};
+constexpr std::chrono::seconds kFormingTime{60};
 
 std::string MissingAt(const NodeStatus& status, milliseconds since) {
   if (status.state != "serving") return absl::StrCat("is ", status.state);
@@ -102,6 +104,24 @@ absl::Status AwaitCaughtUp(const std::vector<std::string>& client_addresses, ste
       if (std::string lacks = LacksAt(address, since, {kAnswerTimeMax, tls}); !lacks.empty()) return lacks;
     }
     return std::string();
+  });
+}
+
+absl::Status AwaitFormed(const std::vector<std::string>& client_addresses, const TlsOptions& tls) {
+  return AwaitNodes(client_addresses, kFormingTime, tls, [](const NodeStatus& status) {
+    const bool whole = status.state_version > 1 && status.recovering_partitions == 0;
+    return whole && std::ranges::all_of(status.peers, &PeerView::connected) ? "" : "the cluster has not formed";
+  });
+}
+
+absl::Status AwaitErased(const std::vector<std::string>& client_addresses, steady_clock::duration time,
+                         const TlsOptions& tls) {
+  return AwaitNodes(client_addresses, time, tls, [](const NodeStatus& status) -> std::string {
+    uint64_t left = 0;
+    for (const BucketKeysView& keys : status.keys) left += keys.records - keys.live;
+    if (left == 0) return "";
+    return absl::StrCat(left, " deleted records are left",
+                        status.reaping_waits.empty() ? "" : ": " + status.reaping_waits[0].text);
   });
 }
 

@@ -28,6 +28,12 @@ absl::Status AwaitConverged(const std::vector<std::string>& client_addresses,
 absl::Status AwaitCaughtUp(const std::vector<std::string>& client_addresses, std::chrono::steady_clock::duration time,
                            const TlsOptions& tls);
 
+// Until the first members have bound their stores. Buckets can be made from then on.
+absl::Status AwaitFormed(const std::vector<std::string>& client_addresses, const TlsOptions& tls);
+// Until no node has a deleted or expired record left. No client writes any more.
+absl::Status AwaitErased(const std::vector<std::string>& client_addresses, std::chrono::steady_clock::duration time,
+                         const TlsOptions& tls);
+
 // Asks until `missing` returns an empty text. After `time`, returns DEADLINE_EXCEEDED with the last one.
 absl::Status AwaitCondition(std::chrono::steady_clock::duration time, const std::function<std::string()>& missing);
 // The same for the status of each node.

@@ -19,6 +19,7 @@
 #include "platform/net/listen_address.h"
 #include "platform/os/child_process.h"
 #include "tools/chaos/cluster/certificates.h"
+#include "tools/chaos/cluster/site_orders.h"
 
 namespace henge::chaos {
 namespace {
@@ -48,6 +49,11 @@ absl::Status DiskStatus(const std::string& path, const std::error_code& error) {
 
 }  // namespace
 
+std::string SiteName(int site) {
+  static constexpr std::array<const char*, kLocalSitesMax> kNames = {"east", "west", "north"};
+  return kNames.at(site);
+}
+
 absl::Status LocalCluster::FindPrograms() {
   if (options_.henged.empty()) {
     HENGE_ASSIGN_OR_RETURN(options_.henged,
@@ -70,14 +76,44 @@ absl::Status LocalCluster::Start() {
   if (options_.tls) {
     HENGE_ASSIGN_OR_RETURN(tls_, MakeAuthorities(sandbox_.directory()));
   }
-  std::vector<std::string> peers;
-  while (std::ssize(peers) < options_.nodes) {
-    HENGE_RETURN_IF_ERROR(AddNode());
-    peers.push_back(nodes_.back().peer_address);
+  for (int number = 0; number < options_.sites * options_.nodes; ++number)
+    HENGE_RETURN_IF_ERROR(AddNode(number / options_.nodes));
+  HENGE_RETURN_IF_ERROR(OpenProxies());
+  HENGE_RETURN_IF_ERROR(StartFirstNodes());
+  return options_.sites > 1 ? JoinAsSites(*this) : absl::OkStatus();
+}
+
+Nodes LocalCluster::FirstMembersOf(int site) const {
+  return Without(FirstNodes((site + 1) * options_.nodes), FirstNodes(site * options_.nodes));
+}
+
+absl::Status LocalCluster::OpenProxies() {
+  const auto addresses = [this](int site, std::string LocalNode::*port) {
+    std::vector<std::string> found;
+    for (const int number : FirstMembersOf(site)) found.push_back(nodes_[number].*port);
+    return found;
+  };
+  for (int site = 0; options_.proxies && site < options_.sites; ++site) {
+    HENGE_ASSIGN_OR_RETURN(meshes_.emplace_back(), ProxyMesh::Open(addresses(site, &LocalNode::peer_address)));
   }
-  if (options_.proxies) {
-    HENGE_ASSIGN_OR_RETURN(mesh_, ProxyMesh::Open(peers));
+  if (options_.sites == 1) return absl::OkStatus();
+  HENGE_ASSIGN_OR_RETURN(site_mesh_, ProxyMesh::Open(std::vector<std::string>(options_.sites)));
+  for (const int from : FirstNodes(options_.sites)) {
+    for (const int to : Without(FirstNodes(options_.sites), {from}))
+      site_mesh_->link(from, to).SetTargets(addresses(to, &LocalNode::link_address));
   }
+  MendSiteLinks();
+  return absl::OkStatus();
+}
+
+void LocalCluster::MendSiteLinks() {
+  for (const int from : FirstNodes(options_.sites)) {
+    for (const int to : Without(FirstNodes(options_.sites), {from}))
+      SetSiteLink(from, to, {.cut = MembersOf(from).empty() || MembersOf(to).empty(), .delay = kSiteDelay});
+  }
+}
+
+absl::Status LocalCluster::StartFirstNodes() {
   if (!options_.usual_resp_port || !BindAddress(kUsualRespAddress).ok()) return StartMissing();
   // Another demo may be about to take that port, too.
   const std::string reserved = std::exchange(nodes_.front().resp_address, kUsualRespAddress);
@@ -89,9 +125,9 @@ absl::Status LocalCluster::Start() {
   return StartMissing();
 }
 
-absl::Status LocalCluster::AddNode() {
+absl::Status LocalCluster::AddNode(int site) {
   const int number = static_cast<int>(nodes_.size());
-  LocalNode node{.name = NodeName(number)};
+  LocalNode node{.name = NodeName(number), .site = site};
   for (std::string* address : {&node.client_address, &node.peer_address, &node.resp_address, &node.admin_address}) {
     HENGE_ASSIGN_OR_RETURN(*address, sandbox_.ReserveAddress());
   }
@@ -99,6 +135,10 @@ absl::Status LocalCluster::AddNode() {
     HENGE_ASSIGN_OR_RETURN(node.resp_cluster_address, sandbox_.ReserveAddress());
   }
   if (options_.tls) HENGE_RETURN_IF_ERROR(CertifyNode(sandbox_.directory(), node.name, "127.0.0.1"));
+  if (options_.sites > 1) {
+    HENGE_ASSIGN_OR_RETURN(node.link_address, sandbox_.ReserveAddress());
+    if (options_.tls) HENGE_RETURN_IF_ERROR(CertifySiteNode(sandbox_.directory(), node.name, SiteName(site)));
+  }
   if (options_.machine_faults) HENGE_RETURN_IF_ERROR(SetMachineFaults(number, {}));
   std::lock_guard lock(mutex_);
   nodes_.push_back(std::move(node));
@@ -121,18 +161,28 @@ std::vector<std::string> LocalCluster::ArgumentsOf(int number, int ready_fd) con
   const auto list = [&arguments](const char* flag, const Nodes& nodes, auto entry) {
     arguments.push_back(flag + absl::StrJoin(nodes, ",", [&entry](std::string* out, int i) { *out += entry(i); }));
   };
-  const Nodes first = FirstNodes(options_.nodes);
-  if (number >= options_.nodes) {
+  const Nodes first = FirstMembersOf(node.site);
+  if (number >= options_.sites * options_.nodes) {
     list("--join=", first, [this](int i) { return nodes_[i].peer_address; });
   } else if (options_.nodes > 1) {
     list("--initial-cluster=", first, [this](int i) {
       return absl::StrCat(NodeName(i), "=", nodes_[i].client_address, "/", nodes_[i].peer_address);
     });
-    const auto proxy = [this, number](int i) { return NodeName(i) + "=" + mesh_->address(number, i); };
-    if (mesh_.has_value()) list("--peer-dial=", Without(first, {number}), proxy);
+    const auto proxy = [&](int i) {
+      return NodeName(i) + "=" + meshes_[node.site].address(number - first.front(), i - first.front());
+    };
+    if (!meshes_.empty()) list("--peer-dial=", Without(first, {number}), proxy);
+  }
+  if (options_.sites > 1) {
+    arguments.push_back("--site-listen=" + node.link_address);
+    list("--site-dial=", Without(FirstNodes(options_.sites), {node.site}),
+         [&](int site) { return SiteName(site) + "=" + site_mesh_->address(node.site, site); });
   }
   if (options_.tls) {
     for (const std::string& flag : TlsFlagsOf(sandbox_.directory(), node.name)) arguments.push_back(flag);
+  }
+  if (options_.tls && options_.sites > 1) {
+    for (const std::string& flag : SiteTlsFlagsOf(sandbox_.directory(), node.name)) arguments.push_back(flag);
   }
   arguments.insert(arguments.end(), options_.node_flags.begin(), options_.node_flags.end());
   return arguments;
@@ -181,20 +231,39 @@ absl::Status LocalCluster::Strike(const Nodes& nodes, Blow blow) {
 }
 
 absl::Status LocalCluster::SetLinks(const Nodes& from, const Nodes& to, const LinkRule& rule) {
-  if (!mesh_.has_value()) return absl::FailedPreconditionError("this cluster has no proxies between its nodes");
+  if (meshes_.empty()) return absl::FailedPreconditionError("this cluster has no proxies between its nodes");
   for (const int sender : from) {
-    for (const int receiver : Without(to, {sender})) mesh_->SetRule(sender, receiver, rule);
+    const int site = nodes_[sender].site;
+    for (const int receiver : Without(to, {sender})) {
+      if (nodes_[receiver].site == site)
+        meshes_[site].SetRule(sender % options_.nodes, receiver % options_.nodes, rule);
+    }
   }
   return absl::OkStatus();
 }
 
 absl::Status LocalCluster::Heal() {
-  if (mesh_.has_value()) mesh_->Heal();
+  for (ProxyMesh& mesh : meshes_) mesh.Heal();
+  MendSiteLinks();
   for (const int number : members_) {
     if (options_.machine_faults) HENGE_RETURN_IF_ERROR(SetMachineFaults(number, {}));
     sandbox_.Signal(NodeName(number), SIGCONT);
   }
   return StartMissing();
+}
+
+absl::Status LocalCluster::AwaitRest(std::chrono::seconds time) {
+  if (options_.sites > 1) HENGE_RETURN_IF_ERROR(AwaitShipped(*this, time));
+  return Cluster::AwaitRest(time);
+}
+
+absl::Status LocalCluster::LoseSite(int site) {
+  for (const int other : Without(FirstNodes(options_.sites), {site})) site_mesh_->Part({site}, {other});
+  const Nodes lost = MembersOf(site);
+  HENGE_RETURN_IF_ERROR(Strike(lost, Blow::kKill));
+  const std::lock_guard lock(mutex_);
+  members_ = Without(members_, lost);
+  return absl::OkStatus();
 }
 
 absl::Status LocalCluster::SetMachineFaults(int node, MachineFaults faults) {
@@ -228,8 +297,8 @@ absl::Status LocalCluster::WipeDisk(int node) {
 }
 
 absl::Status LocalCluster::Join() {
-  HENGE_RETURN_IF_ERROR(AddNode());
-  return StartMissing();
+  HENGE_RETURN_IF_ERROR(AddNode(/*site=*/0));
+  return Revive({members_.back()});
 }
 
 absl::Status LocalCluster::Retire(int node) {
@@ -245,15 +314,35 @@ Nodes LocalCluster::members() const {
   return members_;
 }
 
+Nodes LocalCluster::MembersOf(int site) const {
+  const std::lock_guard lock(mutex_);
+  Nodes nodes = members_;
+  std::erase_if(nodes, [&](int number) { return nodes_[number].site != site; });
+  return nodes;
+}
+
+std::vector<Nodes> LocalCluster::sites() const {
+  std::vector<Nodes> living;
+  for (const int site : FirstNodes(options_.sites)) living.push_back(MembersOf(site));
+  std::erase(living, Nodes());
+  return living;
+}
+
 LocalNode LocalCluster::node(int number) const {
   std::lock_guard lock(mutex_);
   return nodes_[number];
 }
 
 Settings LocalCluster::settings() const {
-  return {
-      {"cluster", absl::StrCat(options_.nodes, " nodes of Henge on this machine", options_.tls ? ", with TLS" : "")},
-      {"node flags", absl::StrJoin(options_.node_flags, " ")}};
+  Settings settings = {{"cluster", absl::StrCat(options_.sites * options_.nodes, " nodes of Henge on this machine",
+                                                options_.tls ? ", with TLS" : "")},
+                       {"node flags", absl::StrJoin(options_.node_flags, " ")}};
+  if (options_.sites == 1) return settings;
+  std::string sites;
+  for (const int site : FirstNodes(options_.sites))
+    absl::StrAppend(&sites, SiteName(site), " ", NodeNames(FirstMembersOf(site)), "; ");
+  settings.emplace_back("sites", absl::StrCat(sites, kSiteDelay.count(), " ms each way"));
+  return settings;
 }
 
 }  // namespace henge::chaos

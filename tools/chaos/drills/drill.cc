@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "tools/chaos/cluster/convergence.h"
+#include "tools/chaos/drills/site_drills.h"
 #include "tools/chaos/drills/topology_drills.h"
 
 namespace henge::chaos {
@@ -155,8 +156,9 @@ absl::Status KillAllAgainAndAgain(Stage& stage) {
 // The last node is never the victim: a leak shows only in a process that lives through the whole run.
 absl::Status DrawFaults(Stage& stage) {
   const Micros end = stage.recorder.Now() + stage.length;
+  const auto of_one_site = static_cast<uint64_t>(std::ranges::count(AllDrills(), 1, &Drill::sites));  // they come first
   for (Micros left = stage.length; left > seconds(0); left = end - stage.recorder.Now()) {
-    const Drill& drill = AllDrills()[stage.random.Below(AllDrills().size())];
+    const Drill& drill = AllDrills()[stage.random.Below(of_one_site)];
     if (!drill.is_drawn || drill.needs > stage.offers || (drill.strike == WipeOneDisk && left < kTimeLeftForWipe))
       continue;
     for (size_t i = stage.order.size() - 1; i > 1; --i)
@@ -211,6 +213,42 @@ constexpr Drill kDrills[] = {
      .keeps_votes = false,
      .prepare = PrepareLostDisks,
      .inspect = InspectLostDisks},
+    {.name = "wan",
+     .description = "two sites, 80 ms apart; how soon the other one shows a write",
+     .strike = MeasureSiteDelay,
+     .needs = Needs::kLocal,
+     .prepare = ShareProbeBuckets,
+     .inspect = CompareSites,
+     .sites = 2},
+    {.name = "site-split",
+     .description = "two sites lose their link, and both take writes (long)",
+     .strike = SplitSites,
+     .needs = Needs::kLocal,
+     .inspect = ReapAndCompareSites,
+     .sites = 2},
+    {.name = "site-loss",
+     .description = "the home site is lost, and the other one takes over",
+     .strike = LoseHomeSite,
+     .needs = Needs::kLocal,
+     .sites = 2,
+     .at_home = true,
+     .loses_site = true},
+    {.name = "site-return",
+     .description = "a site is away for longer than the journal, while the other changes (long)",
+     .strike = OutlastJournal,
+     .needs = Needs::kLocal,
+     .prepare = ShareProbeBuckets,
+     .inspect = ReapAndCompareSites,
+     .sites = 2,
+     .at_home = true,
+     .node_flag = "--sites-journal-size=1MiB"},
+    {.name = "site-triangle",
+     .description = "two of three sites lose the link between them (long)",
+     .strike = CutTriangle,
+     .needs = Needs::kLocal,
+     .prepare = ShareProbeBuckets,
+     .inspect = ReapAndCompareSites,
+     .sites = 3},
 };
 
 }  // namespace

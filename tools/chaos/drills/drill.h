@@ -50,6 +50,10 @@ struct Drill {
   int nodes_least = 3;
   Step prepare = nullptr;  // under load, before the measured time
   Step inspect = nullptr;  // when the cluster is at rest
+  int sites = 1;
+  bool at_home = false;             // clients work only at the first site
+  bool loses_site = false;          // only Redis clients go on at the next one
+  const char* node_flag = nullptr;  // a setting that it needs
 };
 
 std::span<const Drill> AllDrills();

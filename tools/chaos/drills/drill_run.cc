@@ -17,8 +17,6 @@
 namespace henge::chaos {
 namespace {
 
-constexpr std::chrono::seconds kFormingTime{60};
-
 // Reports each second of the load, and records what the nodes' processes use.
 class Meter {
  public:
@@ -83,14 +81,6 @@ Settings SettingsOf(const Cluster& cluster, const LoadOptions& load) {
   return settings;
 }
 
-// Buckets can be made once the first members have bound their stores.
-absl::Status AwaitFormed(const Cluster& cluster) {
-  return AwaitNodes(cluster.ClientAddresses(), kFormingTime, cluster.tls(), [](const NodeStatus& status) {
-    const bool whole = status.state_version > 1 && status.recovering_partitions == 0;
-    return whole && std::ranges::all_of(status.peers, &PeerView::connected) ? "" : "the cluster has not formed";
-  });
-}
-
 // Whatever keeps a drill from its end is a finding about the cluster: a node that doesn't start, data that doesn't
 // move.
 absl::Status RunUnderLoad(Stage& stage, const DrillOptions& options, DrillResult* result) {
@@ -115,7 +105,7 @@ absl::Status RunUnderLoad(Stage& stage, const DrillOptions& options, DrillResult
 absl::StatusOr<DrillResult> RunDrill(Cluster& cluster, const DrillOptions& options) {
   options.on_phase("preparing the cluster");
   HENGE_RETURN_IF_ERROR(cluster.Start());
-  HENGE_RETURN_IF_ERROR(AwaitFormed(cluster));
+  HENGE_RETURN_IF_ERROR(AwaitFormed(cluster.ClientAddresses(), cluster.tls()));
   const bool is_henge = !cluster.ClientAddresses().empty();
   DrillResult result{.history_path = cluster.sandbox().PathOf("history.jsonl")};
   Recorder recorder(

@@ -23,6 +23,36 @@ std::string DoomedKey(int i) { return absl::StrCat("doomed-", i); }
 
 }  // namespace
 
+absl::Status WriteAndEraseKeys(const std::vector<std::string>& client_addresses, const TlsOptions& tls,
+                               const std::function<absl::Status()>& between) {
+  absl::StatusOr<Client> client = Client::Connect(absl::StrJoin(client_addresses, ","), {.tls = tls});
+  if (!client.ok()) return client.status();
+  const CallOptions everywhere{.quorum = Quorum::Of(kOwners).Strict(), .blind = true};
+  std::vector<std::string> contexts;
+  for (int i = 0; i < kDoomedKeys; ++i) {
+    WriteResult put = client->Put(DoomedKey(i), "deleted since", "", everywhere);
+    if (!put.ok()) return put.status;
+    contexts.push_back(std::move(put.context));
+  }
+  HENGE_RETURN_IF_ERROR(between());
+  for (int i = 0; i < kDoomedKeys; ++i) {
+    const WriteResult deleted = client->Delete(DoomedKey(i), contexts[static_cast<size_t>(i)], everywhere);
+    if (!deleted.ok()) return deleted.status;
+  }
+  int next = 0;
+  return AwaitCondition(kPhaseTimeMax, [&]() -> std::string {
+    for (; next < kDoomedKeys; ++next) {
+      const auto seen = ExplainKey(client_addresses[0], "default", DoomedKey(next), {kAnswerTime, tls});
+      if (!seen.ok()) return seen.status().ToString();
+      const auto found = [](const ReplicaView& replica) { return replica.found || !replica.status.ok(); };
+      if (!std::any_of(seen->replicas.begin(), seen->replicas.end(), found)) continue;
+      const std::string why = seen->reaping.has_value() ? seen->reaping->text : "an owner has not answered";
+      return absl::StrCat(DoomedKey(next), " is not erased: ", why);
+    }
+    return "";
+  });
+}
+
 LostDisks::LostDisks(LocalCluster& cluster, int old, int wiped)
     : cluster_(cluster), old_(old), wiped_(wiped), clients_(cluster.ClientAddresses()) {}
 
@@ -34,32 +64,9 @@ absl::Status LostDisks::Restart() {
 }
 
 absl::Status LostDisks::Prepare() {
-  absl::StatusOr<Client> client = Client::Connect(absl::StrJoin(clients_, ","), {.tls = cluster_.tls()});
-  if (!client.ok()) return client.status();
-  const CallOptions everywhere{.quorum = Quorum::Of(kOwners).Strict(), .blind = true};
-  std::vector<std::string> contexts;
-  for (int i = 0; i < kDoomedKeys; ++i) {
-    WriteResult put = client->Put(DoomedKey(i), "deleted since", "", everywhere);
-    if (!put.ok()) return put.status;
-    contexts.push_back(std::move(put.context));
-  }
-  HENGE_RETURN_IF_ERROR(cluster_.CopyDisk(old_));
-  HENGE_RETURN_IF_ERROR(Restart());
-  for (int i = 0; i < kDoomedKeys; ++i) {
-    const WriteResult deleted = client->Delete(DoomedKey(i), contexts[static_cast<size_t>(i)], everywhere);
-    if (!deleted.ok()) return deleted.status;
-  }
-  int next = 0;
-  return AwaitCondition(kPhaseTimeMax, [this, &next]() -> std::string {
-    for (; next < kDoomedKeys; ++next) {
-      const auto seen = ExplainKey(clients_[0], "default", DoomedKey(next), Asking());
-      if (!seen.ok()) return seen.status().ToString();
-      const auto found = [](const ReplicaView& replica) { return replica.found || !replica.status.ok(); };
-      if (!std::any_of(seen->replicas.begin(), seen->replicas.end(), found)) continue;
-      const std::string why = seen->reaping.has_value() ? seen->reaping->text : "an owner has not answered";
-      return absl::StrCat(DoomedKey(next), " is not erased: ", why);
-    }
-    return "";
+  return WriteAndEraseKeys(clients_, cluster_.tls(), [this] {
+    HENGE_RETURN_IF_ERROR(cluster_.CopyDisk(old_));
+    return Restart();
   });
 }
 
@@ -69,21 +76,6 @@ absl::Status LostDisks::Replace() {
   HENGE_RETURN_IF_ERROR(Restart());
   HENGE_RETURN_IF_ERROR(cluster_.WipeDisk(wiped_));
   return cluster_.Heal();
-}
-
-absl::Status LostDisks::AwaitErasure(seconds time) {
-  return AwaitCondition(time, [this]() -> std::string {
-    for (const std::string& address : clients_) {
-      const absl::StatusOr<NodeStatus> status = FetchNodeStatus(address, Asking());
-      if (!status.ok()) return status.status().ToString();
-      uint64_t left = 0;
-      for (const BucketKeysView& keys : status->keys) left += keys.records - keys.live;
-      if (left == 0) continue;
-      const std::string why = status->reaping_waits.empty() ? "" : absl::StrCat(": ", status->reaping_waits[0].text);
-      return absl::StrCat(status->name, " has ", left, " deleted records", why);
-    }
-    return "";
-  });
 }
 
 uint64_t LostDisks::discarded() const {

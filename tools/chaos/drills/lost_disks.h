@@ -5,8 +5,8 @@
 // Owned by the run. Other clients may read and write other keys meanwhile.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -15,6 +15,10 @@
 #include "tools/chaos/cluster/local_cluster.h"
 
 namespace henge::chaos {
+
+// Writes some keys to the bucket `default`, runs `between`, deletes them, and waits until they are erased.
+absl::Status WriteAndEraseKeys(const std::vector<std::string>& client_addresses, const TlsOptions& tls,
+                               const std::function<absl::Status()>& between);
 
 class LostDisks {
  public:
@@ -26,8 +30,6 @@ class LostDisks {
   // `old` is down. Starts it with the old copy. Once all nodes hold all that was written before, `wiped` loses its
   // disk.
   absl::Status Replace();
-  // Waits until no node has a deleted or expired record left. No client writes any more.
-  absl::Status AwaitErasure(std::chrono::seconds time);
 
   // Partitions whose old copy `old` has discarded (P24).
   uint64_t discarded() const;

@@ -120,7 +120,7 @@ absl::Status LoseDisks(Stage& stage) {
 
 absl::Status InspectLostDisks(Stage& stage) {
   LostDisks disks = DisksOf(stage);
-  const absl::Status erased = disks.AwaitErasure(kChangeTimeMax);
+  const absl::Status erased = AwaitErased(stage.cluster.ClientAddresses(), kChangeTimeMax, stage.cluster.tls());
   if (erased.ok() && (disks.erased() == 0 || disks.discarded() == 0)) {
     return absl::FailedPreconditionError("nothing was erased since the old copy, so the run shows little: repeat it");
   }

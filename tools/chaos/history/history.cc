@@ -53,7 +53,7 @@ std::string Describe(const Operation& operation) {
   if (operation.duration > Micros(0)) {
     absl::StrAppend(&text, locks ? ", held for " : " with a TTL of ", InSeconds(operation.duration), " s");
   }
-  absl::StrAppend(&text, ": ", NameOf(operation.ending));
+  absl::StrAppend(&text, ": ", NameOf(operation.ending), operation.shipped ? ", and confirmed by another site" : "");
   return operation.note.empty() ? text : absl::StrCat(text, " (", operation.note, ")");
 }
 

@@ -1,4 +1,4 @@
-// A history: what clients sent and saw, and the faults around them. docs/chaos-history.md describes its file.
+// A history: what clients sent and saw, and the faults around them. docs/chaos/history.md describes its file.
 //
 // Plain values.
 #pragma once
@@ -23,9 +23,9 @@ using Micros = std::chrono::microseconds;
 inline double InSeconds(Micros time) { return std::chrono::duration<double>(time).count(); }
 
 // The promises by which a key is judged.
-enum class Model : uint8_t { kValues, kCounter, kSet, kQueue, kRegister, kLock, kWatch, kCache, kBank };
-inline constexpr std::array<std::string_view, 9> kModelNames = {"values", "counter", "set",   "queue", "register",
-                                                                "lock",   "watch",   "cache", "bank"};
+enum class Model : uint8_t { kValues, kCounter, kSet, kQueue, kRegister, kLock, kWatch, kCache, kBank, kSession };
+inline constexpr std::array<std::string_view, 10> kModelNames = {"values", "counter", "set",   "queue", "register",
+                                                                 "lock",   "watch",   "cache", "bank",  "session"};
 
 enum class Verb : uint8_t { kGet, kPut, kDelete, kTouch, kAdd, kRemove, kPush, kPop, kCas, kAcquire, kSee, kTransfer };
 inline constexpr std::array<std::string_view, 12> kVerbNames = {"get",  "put", "delete", "touch",   "add", "remove",
@@ -49,11 +49,12 @@ struct Operation {
   Ending ending = Ending::kOk;
   bool is_final = false;  // a read of a cluster at rest
   bool retried = false;   // so a put may have made two versions (P8)
+  bool shipped = false;   // another site has confirmed all writes that were acknowledged by `end`
   std::string key;
   std::string value;
   std::vector<std::string> values;  // that a read or a pop has shown, or that a write replaces; two accounts
   std::optional<int64_t> number;    // added to a counter, or read; the token of a lock; of a transfer
-  Micros duration{0};               // the TTL of a put; how long after `end` the client relied on a lock
+  Micros duration{0};               // the TTL of a write; how long after `end` the client relied on a lock
   std::string note;                 // for people: the node, the error
   uint64_t line = 0;                // of the file
 
@@ -76,6 +77,13 @@ struct FaultSpan {
   Micros start{0};
   Micros end{0};
   Micros clock_jump{0};  // by which a server's clock was wrong meanwhile
+};
+
+// The site that took all writes until `time` was lost then. Later operations go to a site that has survived.
+struct SiteLoss {
+  std::string site;
+  Micros time{0};
+  Micros recovery_point{0};  // as the survivor has told it
 };
 
 // A finding of the recording program, beyond the operations. No checker can confirm it.
@@ -103,6 +111,7 @@ struct History {
   std::vector<FaultSpan> faults;
   std::vector<Observation> observations;
   std::vector<UsageSample> usage;
+  std::optional<SiteLoss> site_loss;
   Micros origin{0};  // the first start of an operation
 };
 

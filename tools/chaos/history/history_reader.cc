@@ -122,7 +122,8 @@ void TakeArguments(const Signature& names, LineFields& fields, Operation* out) {
   }
   const bool needs_number = (out->model == Model::kCounter && (out->ok() || !out->reads())) || (transfers && out->ok());
   if (needs_number || fields.Has(names.number)) out->number = fields.Number(names.number);
-  const bool needs_duration = out->model == Model::kLock && out->ok();
+  const bool needs_duration =
+      (out->model == Model::kLock && out->ok()) || (out->model == Model::kSession && !out->reads());
   if (needs_duration || fields.Has(names.duration)) out->duration = fields.Time(names.duration);
 }
 
@@ -137,6 +138,7 @@ Operation TakeOperation(LineFields& fields) {
                       .note = fields.OptionalText("note")};
   operation.is_final = operation.reads() && fields.Has("final") && fields.Flag("final");
   operation.retried = fields.Has("retried") && fields.Flag("retried");
+  operation.shipped = !operation.reads() && fields.Has("shipped") && fields.Flag("shipped");
   if (const Signature* signature = SignatureOf(operation); signature != nullptr) {
     TakeArguments(*signature, fields, &operation);
   } else {
@@ -181,6 +183,9 @@ absl::Status HistoryReader::Parse(std::string_view line) {
     if (fields.Has("settings")) history_.settings = fields.Pairs("settings");
   } else if (fields.Has("fault")) {
     history_.faults.push_back(TakeFault(fields));
+  } else if (fields.Has("lost_site")) {
+    if (history_.site_loss.has_value()) fields.Wrong("lost_site", "may stand in one line only");
+    history_.site_loss = SiteLoss{fields.Text("lost_site"), fields.Time("time"), fields.Time("recovery_point")};
   } else if (fields.Has("observed")) {
     history_.observations.push_back({fields.Text("observed"), fields.Flag("holds"), fields.OptionalText("detail"),
                                      fields.Has("too_slow") && fields.Flag("too_slow")});

@@ -42,6 +42,7 @@ void Recorder::Add(const Operation& operation) {
   add("outcome", NameOf(operation.ending));
   if (operation.is_final) add("final", true);
   if (operation.retried) add("retried", true);
+  if (operation.shipped) add("shipped", true);
   if (!operation.note.empty()) add("note", operation.note);
   const std::lock_guard lock(mutex_);
   file_ << line << "}\n";
@@ -52,6 +53,11 @@ void Recorder::Add(const FaultSpan& fault) {
   const int64_t jump = fault.clock_jump.count();
   Write(absl::StrFormat(R"({"fault":%s,"start":%d,"end":%d%s})", AsJson(fault.text), fault.start.count(),
                         fault.end.count(), jump == 0 ? "" : absl::StrCat(R"(,"clock_jump":)", jump)));
+}
+
+void Recorder::Add(const SiteLoss& loss) {
+  Write(absl::StrFormat(R"({"lost_site":%s,"time":%d,"recovery_point":%d})", AsJson(loss.site), loss.time.count(),
+                        loss.recovery_point.count()));
 }
 
 void Recorder::Add(const Observation& observation) {

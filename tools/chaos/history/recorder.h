@@ -23,6 +23,7 @@ class Recorder {
 
   void Add(const Operation& operation);
   void Add(const FaultSpan& fault);
+  void Add(const SiteLoss& loss);
   void Add(const Observation& observation);
   void Add(const UsageSample& sample);
 

@@ -43,6 +43,9 @@ inline constexpr Signature kSignatures[] = {
     {Model::kCache, Verb::kDelete, "delete"},
     {Model::kBank, Verb::kGet, "read", nullptr, "values"},
     {Model::kBank, Verb::kTransfer, "transfer", nullptr, "accounts", "number"},
+    {Model::kSession, Verb::kGet, "read", nullptr, "values"},
+    {Model::kSession, Verb::kPut, "write", "value", nullptr, nullptr, "ttl"},
+    {Model::kSession, Verb::kTouch, "touch", nullptr, nullptr, nullptr, "ttl"},
 };
 
 // Null if the model has no such operation.

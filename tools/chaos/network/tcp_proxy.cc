@@ -141,7 +141,7 @@ absl::StatusOr<std::unique_ptr<TcpProxy>> TcpProxy::Open(const std::string& list
   HENGE_ASSIGN_OR_RETURN(BoundAddress bound, BindAddress(listen_at));
   std::unique_ptr<TcpProxy> proxy(new TcpProxy);
   proxy->address_ = bound.address;
-  proxy->target_ = std::move(target);
+  proxy->SetTarget(std::move(target));
   proxy->listener_ = bound.sockets.front().Release();
   if (fcntl(proxy->listener_, F_SETFL, O_NONBLOCK) != 0 || listen(proxy->listener_, 64) != 0 ||
       pipe2(proxy->wake_, O_CLOEXEC | O_NONBLOCK) != 0) {
@@ -176,9 +176,9 @@ void TcpProxy::SetRuleOfCaller(const std::string& host, LinkWay way, LinkRule ru
   Wake();
 }
 
-void TcpProxy::SetTarget(std::string target) {
+void TcpProxy::SetTargets(std::vector<std::string> targets) {
   std::lock_guard lock(mutex_);
-  target_ = std::move(target);
+  targets_ = std::move(targets);
 }
 
 void TcpProxy::SetRules(LinkRule rule) {
@@ -220,7 +220,8 @@ void TcpProxy::Accept() {
   pipe->fds[1] = MakeSocket();
   pipe->caller = from.sin_addr.s_addr;
   std::lock_guard lock(mutex_);
-  const sockaddr_in to = ToSocketAddress(target_);
+  const sockaddr_in to = ToSocketAddress(targets_.front());
+  std::ranges::rotate(targets_, targets_.begin() + 1);
   const int connected = connect(pipe->fds[1], reinterpret_cast<const sockaddr*>(&to), sizeof(to));
   if (connected == 0 || errno == EINPROGRESS) pipes_.push_back(std::move(pipe));
 }

@@ -14,6 +14,7 @@
 #include <mutex>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -42,7 +43,9 @@ class TcpProxy {
   // Connections from the IPv4 address `host` have rules of their own from now on.
   void SetRuleOfCaller(const std::string& host, LinkWay way, LinkRule rule);
   // For new connections.
-  void SetTarget(std::string target);
+  void SetTarget(std::string target) { SetTargets({std::move(target)}); }
+  // New connections take them in turn, so a caller that tries again gets past one that is down.
+  void SetTargets(std::vector<std::string> targets);
   // Cuts both directions.
   void Cut() { SetRules({.cut = true}); }
   // Removes all rules.
@@ -70,7 +73,7 @@ class TcpProxy {
   std::atomic<bool> stop_ = false;
   std::atomic<int> reset_next_ = 0;
   std::mutex mutex_;
-  std::string target_;                          // under mutex_
+  std::vector<std::string> targets_;            // under mutex_; the next one comes first
   std::map<uint32_t, Rules> rules_of_callers_;  // under mutex_
   Rules rules_;                                 // under mutex_
   bool reset_ = false;                          // under mutex_

@@ -1,4 +1,4 @@
-// Transfers between the accounts of a bank, and audits of all its accounts. docs/chaos-history.md, "Banks", describes
+// Transfers between the accounts of a bank, and audits of all its accounts. docs/chaos/history.md, "Banks", describes
 // the value of an account. A hash tag keeps the accounts of a bank in one partition.
 #include <array>
 #include <chrono>

@@ -7,6 +7,7 @@
 #include "core/base/status_macros.h"
 #include "henge/admin.h"
 #include "tools/chaos/cluster/convergence.h"
+#include "tools/chaos/cluster/site_orders.h"
 
 namespace henge::chaos {
 namespace {
@@ -19,7 +20,8 @@ constexpr std::chrono::seconds kSetUpTime{30};
 }  // namespace
 
 absl::Status Load::CreateBuckets(const std::string& prefix) {
-  const std::string endpoints = absl::StrJoin(servers_.ClientAddresses(), ",");
+  const std::string endpoints = absl::StrJoin(servers_.ClientAddressesOf(servers_.sites().front()), ",");
+  const bool shares = servers_.sites().size() > 1;
   const AdminOptions admin(kSetUpTime, servers_.tls());
   HENGE_ASSIGN_OR_RETURN(const std::vector<BucketView> present, ListBuckets(endpoints, admin));
   int database = kLastDatabase;
@@ -37,9 +39,11 @@ absl::Status Load::CreateBuckets(const std::string& prefix) {
         return absl::FailedPreconditionError("too few Redis databases are free: drop the bucket of one");
       bucket.redis_db = database--;
     }
+    bucket.shared = shares;
     HENGE_ASSIGN_OR_RETURN(version, CreateBucket(endpoints, bucket, admin));
     buckets_[use] = {bucket.name, bucket.redis_db.value_or(0)};
   }
+  if (shares) return AwaitSharedBuckets(servers_, buckets_.size());
   return AwaitNodes(servers_.ClientAddresses(), kSetUpTime, servers_.tls(), [version](const NodeStatus& status) {
     return status.state_version < version ? "it doesn't know the new buckets" : "";
   });
@@ -55,32 +59,40 @@ SessionOptions Load::NewSession(const Workload& workload) {
           .note = NameOf(workload.protocol)};
 }
 
-absl::Status Load::Start() {
+absl::Status Load::AddClients(const Workload& workload) {
   const ClientOptions sdk{.tls = servers_.tls(),
                           .connect_timeout = kSetUpTime,
                           .retry = {.patience = options_.patience},
                           .endpoints_only = !servers_.is_routable()};
-  std::optional<Client> shared;
-  for (const Workload& workload : options_.workloads) {
-    for (int i = 0; i < options_.clients; ++i) {
-      SessionOptions session = NewSession(workload);
-      if (workload.protocol == Protocol::kResp) {
-        session.route = [this, i](int detours) {
-          const Nodes nodes = servers_.members();
-          return servers_.RespPortForWrites(nodes[(i + detours) % std::ssize(nodes)]);
-        };
-      } else {
-        // Watchers that shared connections would all depend on the same node.
-        if (i % kClientsPerSdk == 0 || workload.model == Model::kWatch) {
-          std::vector<std::string> addresses = servers_.ClientAddresses();
-          std::ranges::rotate(addresses, addresses.begin() + i % std::ssize(addresses));
-          HENGE_ASSIGN_OR_RETURN(shared, Client::Connect(absl::StrJoin(addresses, ","), sdk));
-        }
-        session.sdk = shared;
+  // Only the home takes the writes of a strict bucket.
+  const bool at_home = options_.at_home || workload.bucket == BucketUse::kStrict;
+  std::vector<std::optional<Client>> shared(at_home ? 1 : servers_.sites().size());
+  for (int i = 0; i < options_.clients; ++i) {
+    const size_t site = i % shared.size();
+    const auto place = static_cast<int>(i / shared.size());  // among the clients of that site
+    SessionOptions session = NewSession(workload);
+    if (workload.protocol == Protocol::kResp) {
+      session.route = [this, site, place](int detours) {
+        const Nodes nodes = servers_.sites().at(site);
+        return servers_.RespPortForWrites(nodes[(place + detours) % std::ssize(nodes)]);
+      };
+    } else {
+      // Watchers that shared connections would all depend on the same node.
+      if (place % kClientsPerSdk == 0 || workload.model == Model::kWatch) {
+        std::vector<std::string> addresses = servers_.ClientAddressesOf(servers_.sites().at(site));
+        std::ranges::rotate(addresses, addresses.begin() + place % std::ssize(addresses));
+        HENGE_ASSIGN_OR_RETURN(shared[site], Client::Connect(absl::StrJoin(addresses, ","), sdk));
       }
-      HENGE_RETURN_IF_ERROR(members_.emplace_back(workload, std::move(session), recorder_).worker->Prepare());
+      session.sdk = shared[site];
     }
+    if (shared.size() > 1) session.note += " at " + SiteName(static_cast<int>(site));
+    HENGE_RETURN_IF_ERROR(members_.emplace_back(workload, std::move(session), recorder_).worker->Prepare());
   }
+  return absl::OkStatus();
+}
+
+absl::Status Load::Start() {
+  for (const Workload& workload : options_.workloads) HENGE_RETURN_IF_ERROR(AddClients(workload));
   for (Member& member : members_) threads_.emplace_back([this, &member] { Work(member); });
   return absl::OkStatus();
 }
@@ -94,6 +106,7 @@ void Load::Work(Member& member) {
     member.worker->Step();
     rest = beat == Micros(0) ? Micros(options_.pause) : beat - (recorder_.Now() + phase) % beat;
   }
+  member.worker->Finish();
 }
 
 void Load::Stop() {

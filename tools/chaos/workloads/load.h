@@ -27,6 +27,7 @@ struct LoadOptions {
   uint64_t seed = 1;
   Millis patience = RetryPolicy().patience;
   int64_t first_client = 0;  // so that several loads can share a history
+  bool at_home = false;      // all clients work at the first site, instead of in turn at each
 };
 
 class Load {
@@ -35,7 +36,7 @@ class Load {
       : options_(std::move(options)), servers_(servers), recorder_(recorder) {}
   ~Load() { Stop(); }
 
-  // Without this call the clients use the bucket `default` and the database 0.
+  // Without this call the clients use the bucket `default` and the database 0. Sites share the buckets.
   absl::Status CreateBuckets(const std::string& prefix);
   absl::Status Start();
   // Returns when all clients have ended their last operation.
@@ -64,6 +65,7 @@ class Load {
   };
 
   SessionOptions NewSession(const Workload& workload);
+  absl::Status AddClients(const Workload& workload);
   void Work(Member& member);
   absl::Status ReadThrough(int node, const Workload& workload, SessionOptions options) const;
 

@@ -32,6 +32,7 @@ class Session {
  public:
   Session(SessionOptions options, Recorder& recorder);
 
+  int64_t client() const { return options_.client; }
   bool speaks_grpc() const { return options_.sdk.has_value(); }
   Client& sdk() { return *options_.sdk; }
   CallOptions call() const { return {.bucket = options_.bucket}; }

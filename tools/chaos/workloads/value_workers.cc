@@ -1,4 +1,4 @@
-// Carts with siblings, deletes and expiry.
+// Carts with siblings, deletes, expiry, sessions and receipts.
 #include <deque>
 
 #include "tools/chaos/workloads/worker.h"
@@ -8,6 +8,9 @@ namespace {
 
 constexpr Millis kShortTtl{1000};
 constexpr Millis kLongTtl = std::chrono::hours(48);  // beyond the longest run
+constexpr Millis kSessionTtl{3000};                  // far below the length of a split
+constexpr Millis kSiteWaitTime{1000};
+constexpr uint64_t kReceiptsPerWait = 8;
 
 // Clients read a cart's siblings, and replace them all, or delete them. Some don't read first.
 class CartWorker final : public Worker {
@@ -110,6 +113,58 @@ class ExpiryWorker final : public OnceWorker {
   }
 };
 
+// Each client keeps one session alive, and reads that of the client before it, which works at another site. There the
+// session looks expired during a split, and no read may end it for that.
+class SessionWorker final : public Worker {
+ public:
+  using Worker::Worker;
+
+  void Step() override {
+    Renew(kSessionTtl);
+    Read(absl::StrCat(prefix_, session_.client() - 1));
+  }
+
+  // The final reads come much later.
+  void Finish() override { Renew(kLongTtl); }
+
+ private:
+  void Renew(Millis ttl) {
+    const std::string key = absl::StrCat(prefix_, session_.client());
+    Operation write =
+        lives_ ? session_.Begin(Verb::kTouch, key) : session_.Begin(Verb::kPut, key, session_.UniqueValue());
+    write.duration = ttl;
+    const CallOptions call{.bucket = session_.call().bucket, .ttl = ttl, .blind = !lives_};
+    if (session_.speaks_grpc()) {
+      session_.End(write, lives_ ? session_.sdk().Touch(key, call) : session_.sdk().Put(key, write.value, "", call));
+    } else if (lives_) {
+      session_.Send(write, {"PEXPIRE", key, absl::StrCat(ttl.count())});
+    } else {
+      session_.Send(write, {"SET", key, write.value, "PX", absl::StrCat(ttl.count())});
+    }
+    session_.Record(write);
+    if (write.served()) lives_ = write.ok();
+  }
+
+  bool lives_ = false;
+};
+
+// Each key is written once and stays, so the final reads show exactly which writes a lost site has taken with it.
+class ReceiptWorker final : public Worker {
+ public:
+  using Worker::Worker;
+
+  void Step() override {
+    const std::string value = session_.UniqueValue();
+    Operation put = session_.Begin(Verb::kPut, prefix_ + value, value);
+    session_.Send(put, {"SET", put.key, value});
+    if (put.ok() && session_.Below(kReceiptsPerWait) == 0) {
+      Operation unrecorded = session_.Begin(Verb::kPut, put.key);
+      put.shipped = session_.Send(unrecorded, {"WAITSITES", "1", absl::StrCat(kSiteWaitTime.count())}) > 0;
+    }
+    session_.Record(put);
+  }
+};
+
 }  // namespace
 
 std::unique_ptr<Worker> MakeCartWorker(Session& session, int keys) {
@@ -122,6 +177,14 @@ std::unique_ptr<Worker> MakeDeleteWorker(Session& session, int keys) {
 
 std::unique_ptr<Worker> MakeExpiryWorker(Session& session, int keys) {
   return std::make_unique<ExpiryWorker>(session, "expiry:", keys);
+}
+
+std::unique_ptr<Worker> MakeSessionWorker(Session& session, int keys) {
+  return std::make_unique<SessionWorker>(session, "session:", keys);
+}
+
+std::unique_ptr<Worker> MakeReceiptWorker(Session& session, int keys) {
+  return std::make_unique<ReceiptWorker>(session, "receipt:", keys);
 }
 
 }  // namespace henge::chaos

@@ -20,6 +20,8 @@ class Worker {
   virtual void Step() = 0;
   // Reads all of a key. False if that has failed.
   virtual bool Read(const std::string& key) { return session_.Get(key).ok(); }
+  // After its last step.
+  virtual void Finish() {}
   // When the cluster is at rest.
   virtual void Conclude() {}
 
@@ -32,7 +34,7 @@ class Worker {
 };
 
 using WorkerMaker = std::unique_ptr<Worker>(Session& session, int keys);
-WorkerMaker MakeCartWorker, MakeDeleteWorker, MakeExpiryWorker;
+WorkerMaker MakeCartWorker, MakeDeleteWorker, MakeExpiryWorker, MakeSessionWorker, MakeReceiptWorker;
 WorkerMaker MakeCounterWorker, MakeSetWorker, MakeHashCartWorker, MakeQueueWorker, MakeCacheWorker, MakeBankWorker;
 WorkerMaker MakeRegisterWorker, MakeLockWorker, MakeWatchWorker;
 

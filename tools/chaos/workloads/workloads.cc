@@ -33,6 +33,9 @@ std::span<const Workload> AllWorkloads() {
       {"locks", kGrpc, kLinearizable, kLock, MakeLockWorker, 4, "acquire, renew and release, with tokens"},
       {"locks", kResp, kLinearizable, kLock, MakeLockWorker, 4, "SET NX PX, a script that releases"},
       {"watches", kGrpc, kLinearizable, kWatch, MakeWatchWorker, 64, "watch a prefix, and change its keys"},
+      {"sessions", kGrpc, kVersioned, kSession, MakeSessionWorker, 1, "with sites: touch at one, get at another", true},
+      {"sessions", kResp, kTyped, kSession, MakeSessionWorker, 1, "with sites: PEXPIRE at one, GET at another", true},
+      {"receipts", kResp, kTyped, kValues, MakeReceiptWorker, 1, "with sites: SET, and at times WAITSITES 1", true},
   };
   return kWorkloads;
 }

@@ -24,6 +24,7 @@ struct Workload {
   WorkerMaker* make;
   int keys;
   const char* description;
+  bool needs_sites = false;
 };
 
 std::span<const Workload> AllWorkloads();

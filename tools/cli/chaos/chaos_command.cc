@@ -20,21 +20,30 @@ struct ManualFlags {
   std::string delay = "200ms";
 };
 
+// For nodes, or for sites.
+void PrintFaultTable(std::ostream& out, const char* title, const Json& rows) {
+  Table table({{title},
+               {.title = "SITE", .only_if_used = true},
+               {.title = "STATE", .only_if_used = true},
+               {.title = "BLOCKED TO", .only_if_used = true},
+               {.title = "SLOW TO", .only_if_used = true}});
+  for (const Json& node : rows) {
+    std::vector<std::string> delays;
+    for (const auto& link : node["delay_ms_to"].items())
+      delays.push_back(absl::StrCat(link.key(), " ", link.value().dump(), " ms"));
+    table.AddRow({node["name"], node.value("site", ""), node.value("state", ""),
+                  absl::StrJoin(node["blocked_to"].get<std::vector<std::string>>(), ","), absl::StrJoin(delays, ", ")});
+  }
+  table.Print(out);
+}
+
 void PrintFaults(Context& context, const Json& status) {
   if (context.output() == Output::kJson) {
     context.out() << PrettyJson(status) << '\n';
     return;
   }
-  Table table(
-      {{"NODE"}, {"STATE"}, {.title = "BLOCKED TO", .only_if_used = true}, {.title = "SLOW TO", .only_if_used = true}});
-  for (const Json& node : status["nodes"]) {
-    std::vector<std::string> delays;
-    for (const auto& link : node["delay_ms_to"].items())
-      delays.push_back(absl::StrCat(link.key(), " ", link.value().dump(), " ms"));
-    table.AddRow({node["name"], node["state"], absl::StrJoin(node["blocked_to"].get<std::vector<std::string>>(), ","),
-                  absl::StrJoin(delays, ", ")});
-  }
-  table.Print(context.out());
+  PrintFaultTable(context.out(), "NODE", status["nodes"]);
+  if (status.contains("sites")) PrintFaultTable(context.out() << '\n', "SITE", status["sites"]);
 }
 
 ExitCode OrderFault(Context& context, ManualFlags flags) {
@@ -67,14 +76,16 @@ void DeclareChaosCommand(CLI::App& app, Action& chosen) {
   CLI::App* partition = add("partition", "Block the links between groups of the demo's nodes");
   CLI::App* slow = add("slow", "Delay the links between groups of the demo's nodes");
   for (CLI::App* command : {partition, slow}) {
-    command->add_option("GROUPS", flags->order.groups, "Such as n1,n2 n3,n4,n5; a single group faces all other nodes")
+    command
+        ->add_option("GROUPS", flags->order.groups,
+                     "Such as n1,n2 n3,n4,n5, or east west; a single group faces all others")
         ->required();
     command->add_flag("--one-way", flags->order.one_way, "Only what the first group sends");
   }
   slow->add_option("--delay", flags->delay, "In each direction")->type_name("DURATION");
   for (CLI::App* command : {add("pause", "Freeze nodes of the demo, and leave their connections open"),
                             add("kill", "Kill nodes of the demo, as kill -9 does")}) {
-    command->add_option("NODES", flags->order.groups, "Such as n1,n2")->required();
+    command->add_option("NODES", flags->order.groups, "Such as n1,n2, or a site")->required();
   }
   add("heal", "End all faults of the demo, and start the nodes that are down");
   add("status", "Show the faults of the demo");

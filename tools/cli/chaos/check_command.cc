@@ -86,6 +86,7 @@ Json VerdictJson(const chaos::History& history, const chaos::Verdict& verdict) {
                                          {"checks", tally.checked()},
                                          {"violations", tally.violations()},
                                          {"evidence", shown}};
+    if (!tally.remark().empty()) json["promises"][NameOf(promise)]["remark"] = tally.remark();
   }
   for (const chaos::Observation& seen : history.observations) {
     json["observations"].push_back({{"claim", seen.claim}, {"holds", seen.holds}, {"detail", seen.detail}});

@@ -26,6 +26,8 @@ namespace henge::cli {
 namespace {
 
 constexpr int kDrillSecondsMax = 7200;  // the check holds the history in memory
+constexpr int kDrillNodes = 5;
+constexpr int kDrillNodesPerSite = 3;
 constexpr int kDrillClientsMax = 64;
 constexpr int kDrillRateMax = 1'000'000;
 constexpr chaos::Micros kCalmTimeMax = std::chrono::seconds(10);  // before the faults, and after them
@@ -40,7 +42,7 @@ struct DrillFlags {
   std::vector<std::string> redis_settings;
   std::string henged;
   std::string logs;
-  int nodes = 5;
+  int nodes = 0;  // 0: as the drill likes
   int seconds = 20;
   int seed = 1;
   int clients = 0;
@@ -49,6 +51,9 @@ struct DrillFlags {
   VerdictFiles files;
 
   bool on_redis() const { return target == "redis"; }
+  int NodesFor(const chaos::Drill& of) const {
+    return nodes > 0 ? nodes : of.sites > 1 ? kDrillNodesPerSite : kDrillNodes;
+  }
 };
 
 template <class Rows>
@@ -67,6 +72,14 @@ std::string WhyUnfit(const chaos::Workload& workload, const DrillFlags& flags, c
   const std::string protocol = workload.protocol == chaos::Protocol::kGrpc ? "grpc" : "resp";
   if (flags.on_redis() && protocol == "grpc") return "needs gRPC, which Redis doesn't speak";
   if (flags.protocol != "both" && flags.protocol != protocol) return "doesn't run with --protocol " + flags.protocol;
+  if (workload.needs_sites && drill.sites == 1) return "needs a drill with several sites";
+  const bool is_local =
+      workload.bucket == chaos::BucketUse::kLinearizable || workload.bucket == chaos::BucketUse::kCached;
+  if (is_local && drill.sites > 1) return "needs a kind of bucket that sites can't share";
+  if (drill.loses_site && protocol == "grpc")
+    return "needs gRPC, and only Redis clients change their site in this drill";
+  if (drill.loses_site && workload.model == chaos::Model::kBank)
+    return "has no promise after a loss, which may leave half of a transaction";
   const bool votes = workload.bucket != chaos::BucketUse::kVersioned && workload.bucket != chaos::BucketUse::kTyped;
   return votes && !drill.keeps_votes ? "has no promise after an old disk, whose node has forgotten its votes" : "";
 }
@@ -86,6 +99,9 @@ absl::StatusOr<std::vector<chaos::Workload>> ChooseWorkloads(const DrillFlags& f
     if (known == chaos::AllWorkloads().end()) return NoSuchRow("workload", name, chaos::AllWorkloads());
     return absl::InvalidArgumentError(absl::StrCat("the workload ", name, " ", WhyUnfit(*known, flags, drill)));
   }
+  if (chosen.empty())
+    return absl::InvalidArgumentError(
+        absl::StrCat("the drill ", drill.name, " has no workload with --protocol ", flags.protocol));
   return chosen;
 }
 
@@ -106,13 +122,15 @@ absl::StatusOr<chaos::DrillOptions> PlanDrill(const DrillFlags& flags) {
                                                    " needs a local cluster of Henge: leave out ",
                                                    flags.on_redis() ? "--target" : "--compose"));
   }
-  if (flags.nodes < drill->nodes_least) {
+  const int nodes = flags.NodesFor(*drill);
+  if (nodes < drill->nodes_least) {
     return absl::InvalidArgumentError(
         absl::StrCat("the drill ", drill->name, " needs --nodes ", drill->nodes_least, " or more"));
   }
-  options.load = {.clients = flags.clients == 0 ? flags.nodes : flags.clients,
+  options.load = {.clients = flags.clients == 0 ? nodes * (drill->at_home ? 1 : drill->sites) : flags.clients,
                   .rate = flags.rate,
-                  .seed = static_cast<uint64_t>(flags.seed)};
+                  .seed = static_cast<uint64_t>(flags.seed),
+                  .at_home = drill->at_home};
   HENGE_ASSIGN_OR_RETURN(options.load.workloads, ChooseWorkloads(flags, *drill));
   const chaos::Micros whole = std::chrono::seconds(flags.seconds);
   options.before = options.after = std::min(whole / 5, kCalmTimeMax);
@@ -127,17 +145,21 @@ absl::StatusOr<chaos::DrillOptions> PlanDrill(const DrillFlags& flags) {
 
 std::unique_ptr<chaos::Cluster> ClusterFor(const DrillFlags& flags, const chaos::Drill& drill) {
   if (!flags.compose.empty()) return std::make_unique<chaos::ComposeCluster>(flags.compose);
+  const int nodes = flags.NodesFor(drill);
   if (flags.on_redis()) {
     return std::make_unique<chaos::RedisCluster>(
-        chaos::RedisClusterOptions{flags.nodes, chaos::FirstVictim(flags.seed, flags.nodes), flags.redis_settings});
+        chaos::RedisClusterOptions{nodes, chaos::FirstVictim(flags.seed, nodes), flags.redis_settings});
   }
   // The nodes share one machine. With small buffers they also flush and compact within a drill.
-  return std::make_unique<chaos::LocalCluster>(chaos::LocalClusterOptions{
+  chaos::LocalClusterOptions options{
       .henged = flags.henged,
-      .nodes = flags.nodes,
+      .nodes = nodes,
+      .sites = drill.sites,
       .machine_faults = drill.needs == chaos::Needs::kPreload || flags.drill == "random",
       .tls = flags.tls,
-      .node_flags = {"--store-block-cache=8MiB", "--store-record-cache=4MiB", "--store-write-buffer=2MiB"}});
+      .node_flags = {"--store-block-cache=8MiB", "--store-record-cache=4MiB", "--store-write-buffer=2MiB"}};
+  if (drill.node_flag != nullptr) options.node_flags.emplace_back(drill.node_flag);
+  return std::make_unique<chaos::LocalCluster>(std::move(options));
 }
 
 // A line for each second, so that the terminal keeps the whole chart.
@@ -257,7 +279,7 @@ void DeclareDrillCommands(CLI::App& group, Action& chosen) {
       ->delimiter(',')
       ->allow_extra_args(false);
   run.add_option("--protocol", flags->protocol, "What clients speak")->check(CLI::IsMember({"grpc", "resp", "both"}));
-  add_number("--nodes", flags->nodes, "How many nodes", 3, chaos::kClusterNodesMax);
+  add_number("--nodes", flags->nodes, "How many nodes; by default 5, or 3 at each site", 3, chaos::kClusterNodesMax);
   add_number("--seconds", flags->seconds, "How long clients work", 3, kDrillSecondsMax);
   add_number("--seed", flags->seed, "Decides the faults and the clients' choices", 0, INT32_MAX);
   add_number("--clients", flags->clients, "For each workload and protocol; by default one per node", 1,

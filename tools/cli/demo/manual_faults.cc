@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
 
 namespace henge::cli {
@@ -14,18 +15,58 @@ absl::StatusOr<FaultOrder> FaultOrder::FromJson(const Json& json) {
   }
 }
 
-absl::Status ManualFaults::Obey(const FaultOrder& order) {
-  std::vector<chaos::Nodes> groups;
-  chaos::Nodes named;
+void ManualFaults::ForgetLinkFaults() {
+  links_.clear();
+  const chaos::Nodes sites = chaos::FirstNodes(cluster_.site_count());
+  for (const int from : sites) {
+    for (const int to : chaos::Without(sites, {from})) site_links_[{from, to}] = {.delay = chaos::kSiteDelay};
+  }
+}
+
+absl::StatusOr<ManualFaults::Sides> ManualFaults::ReadSides(const FaultOrder& order) const {
+  const chaos::Nodes sites = chaos::FirstNodes(site_links_.empty() ? 0 : cluster_.site_count());
+  Sides sides;
   for (const std::string& names : order.groups) {
-    HENGE_ASSIGN_OR_RETURN(groups.emplace_back(), chaos::ParseNodes(names, cluster_.members()));
-    for (const int node : groups.back()) {
-      if (std::ranges::count(named, node) > 0)
-        return absl::InvalidArgumentError(chaos::NodeName(node) + " is named twice: leave one out");
-      named.push_back(node);
+    chaos::Nodes& group = sides.groups.emplace_back();
+    const std::vector<std::string> parts = absl::StrSplit(names, ',');
+    for (const std::string& part : parts) {
+      if (const auto site = std::ranges::find(sites, part, chaos::SiteName); site != sites.end())
+        group.push_back(*site);
+    }
+    const bool are_sites = !group.empty();
+    if ((are_sites && group.size() < parts.size()) || (!sides.named.empty() && are_sites != sides.are_sites))
+      return absl::InvalidArgumentError("name only sites, or only nodes: 'henge chaos status' shows both");
+    sides.are_sites = are_sites;
+    if (!are_sites) {
+      HENGE_ASSIGN_OR_RETURN(group, chaos::ParseNodes(names, cluster_.members()));
+    }
+    for (const int one : group) {
+      if (std::ranges::count(sides.named, one) > 0) {
+        return absl::InvalidArgumentError((are_sites ? chaos::SiteName(one) : chaos::NodeName(one)) +
+                                          " is named twice: leave one out");
+      }
+      sides.named.push_back(one);
     }
   }
-  if (order.verb == "partition" || order.verb == "slow") return BreakLinks(order, std::move(groups), named);
+  return sides;
+}
+
+// All that have links to those that are named, with these.
+absl::StatusOr<chaos::Nodes> ManualFaults::AllBeside(const Sides& sides) const {
+  if (sides.are_sites) return chaos::FirstNodes(cluster_.site_count());
+  for (chaos::Nodes& site : cluster_.sites()) {
+    if (chaos::Without(sides.named, site).empty()) return std::move(site);
+  }
+  return absl::InvalidArgumentError("these nodes are at different sites: name the sites, as in east west");
+}
+
+absl::Status ManualFaults::Obey(const FaultOrder& order) {
+  HENGE_ASSIGN_OR_RETURN(Sides sides, ReadSides(order));
+  if (order.verb == "partition" || order.verb == "slow") return BreakLinks(order, std::move(sides));
+  chaos::Nodes named = cluster_.members();
+  std::erase_if(named, [&](int node) {
+    return std::ranges::count(sides.named, sides.are_sites ? cluster_.node(node).site : node) == 0;
+  });
   if (order.verb == "pause") {
     paused_.insert(named.begin(), named.end());
     return cluster_.Strike(named, chaos::Blow::kPause);
@@ -35,7 +76,7 @@ absl::Status ManualFaults::Obey(const FaultOrder& order) {
     return cluster_.Strike(named, chaos::Blow::kKill);
   }
   if (order.verb == "heal") {
-    links_.clear();
+    ForgetLinkFaults();
     paused_.clear();
     HENGE_RETURN_IF_ERROR(cluster_.Heal());
     has_killed_ = false;
@@ -45,21 +86,27 @@ absl::Status ManualFaults::Obey(const FaultOrder& order) {
   return absl::OkStatus();
 }
 
-absl::Status ManualFaults::BreakLinks(const FaultOrder& order, std::vector<chaos::Nodes> groups,
-                                      const chaos::Nodes& named) {
-  if (groups.size() < 2) groups.push_back(chaos::Without(cluster_.members(), named));
-  if (groups.back().empty()) {
-    return absl::InvalidArgumentError("all nodes are on one side: put spaces between the sides, as in n1 n2,n3");
+absl::Status ManualFaults::BreakLinks(const FaultOrder& order, Sides sides) {
+  HENGE_ASSIGN_OR_RETURN(const chaos::Nodes all, AllBeside(sides));
+  if (sides.groups.size() < 2) sides.groups.push_back(chaos::Without(all, sides.named));
+  if (sides.groups.back().empty()) {
+    return absl::InvalidArgumentError(sides.are_sites
+                                          ? "all sites are on one side: put spaces between the sides, as in east west"
+                                          : "all nodes are on one side: put spaces between the sides, as in n1 n2,n3");
   }
-  if (order.one_way) groups.resize(1);
+  if (order.one_way) sides.groups.resize(1);
   const bool has_rest = order.groups.size() < 2;
-  for (const chaos::Nodes& side : groups) {
+  for (const chaos::Nodes& side : sides.groups) {
     for (const int from : side) {
-      for (const int to : chaos::Without(has_rest ? cluster_.members() : named, side)) {
-        chaos::LinkRule& rule = links_[{from, to}];
+      for (const int to : chaos::Without(has_rest ? all : sides.named, side)) {
+        chaos::LinkRule& rule = (sides.are_sites ? site_links_ : links_)[{from, to}];
         rule.cut |= order.verb == "partition";
         if (order.verb == "slow") rule.delay = std::chrono::milliseconds(order.delay_ms);
-        HENGE_RETURN_IF_ERROR(cluster_.SetLinks({from}, {to}, rule));
+        if (sides.are_sites) {
+          cluster_.SetSiteLink(from, to, rule);
+        } else {
+          HENGE_RETURN_IF_ERROR(cluster_.SetLinks({from}, {to}, rule));
+        }
       }
     }
   }
@@ -67,27 +114,32 @@ absl::Status ManualFaults::BreakLinks(const FaultOrder& order, std::vector<chaos
 }
 
 Json ManualFaults::Describe() const {
-  Json nodes = Json::array();
+  const auto with_links = [](Json about, const Links& links, int from, std::string (*name_of)(int)) {
+    about.update({{"blocked_to", Json::array()}, {"delay_ms_to", Json::object()}});
+    for (const auto& [link, rule] : links) {
+      if (link.first != from) continue;
+      if (rule.cut) {
+        about["blocked_to"].push_back(name_of(link.second));
+      } else {
+        about["delay_ms_to"][name_of(link.second)] = rule.delay.count();
+      }
+    }
+    return about;
+  };
+  Json json = {{"ok", true}, {"nodes", Json::array()}};
   for (const int node : cluster_.members()) {
     const pid_t pid = cluster_.sandbox().pid(chaos::NodeName(node));
     Json about = {{"name", chaos::NodeName(node)},
                   {"state", pid < 0                  ? "down"
                             : paused_.contains(node) ? "paused"
                                                      : "running"},
-                  {"pid", pid < 0 ? Json() : Json(pid)},
-                  {"blocked_to", Json::array()},
-                  {"delay_ms_to", Json::object()}};
-    for (const auto& [link, rule] : links_) {
-      if (link.first != node) continue;
-      if (rule.cut) {
-        about["blocked_to"].push_back(chaos::NodeName(link.second));
-      } else {
-        about["delay_ms_to"][chaos::NodeName(link.second)] = rule.delay.count();
-      }
-    }
-    nodes.push_back(std::move(about));
+                  {"pid", pid < 0 ? Json() : Json(pid)}};
+    if (!site_links_.empty()) about["site"] = chaos::SiteName(cluster_.node(node).site);
+    json["nodes"].push_back(with_links(std::move(about), links_, node, chaos::NodeName));
   }
-  return {{"ok", true}, {"nodes", std::move(nodes)}};
+  for (int site = 0; !site_links_.empty() && site < cluster_.site_count(); ++site)
+    json["sites"].push_back(with_links({{"name", chaos::SiteName(site)}}, site_links_, site, chaos::SiteName));
+  return json;
 }
 
 }  // namespace henge::cli

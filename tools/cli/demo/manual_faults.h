@@ -15,7 +15,7 @@ namespace henge::cli {
 
 struct FaultOrder {
   std::string verb;                 // partition, slow, pause, kill, heal or status
-  std::vector<std::string> groups;  // each such as "n1,n2"
+  std::vector<std::string> groups;  // each such as "n1,n2", or "east"
   bool one_way = false;
   int64_t delay_ms = 0;
 
@@ -25,7 +25,7 @@ struct FaultOrder {
 
 class ManualFaults {
  public:
-  explicit ManualFaults(chaos::LocalCluster& cluster) : cluster_(cluster) {}
+  explicit ManualFaults(chaos::LocalCluster& cluster) : cluster_(cluster) { ForgetLinkFaults(); }
 
   // After INVALID_ARGUMENT nothing has changed.
   absl::Status Obey(const FaultOrder& order);
@@ -35,10 +35,23 @@ class ManualFaults {
   bool has_killed() const { return has_killed_; }
 
  private:
-  absl::Status BreakLinks(const FaultOrder& order, std::vector<chaos::Nodes> groups, const chaos::Nodes& named);
+  using Links = std::map<std::pair<int, int>, chaos::LinkRule>;  // from, to
+
+  // Nodes, or sites, by their numbers.
+  struct Sides {
+    std::vector<chaos::Nodes> groups;
+    chaos::Nodes named;
+    bool are_sites = false;
+  };
+
+  absl::StatusOr<Sides> ReadSides(const FaultOrder& order) const;
+  absl::StatusOr<chaos::Nodes> AllBeside(const Sides& sides) const;
+  absl::Status BreakLinks(const FaultOrder& order, Sides sides);
+  void ForgetLinkFaults();
 
   chaos::LocalCluster& cluster_;
-  std::map<std::pair<int, int>, chaos::LinkRule> links_;  // from, to
+  Links links_;
+  Links site_links_;  // all of them, since each has a delay
   std::set<int> paused_;
   bool has_killed_ = false;
 };
