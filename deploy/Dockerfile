@@ -47,7 +47,7 @@ ENV HENGE_DATA_DIR=/var/lib/henge \
     HENGE_ADMIN_LISTEN=0.0.0.0:7402
 USER 10001:10001
 VOLUME /var/lib/henge
-EXPOSE 6379 7400 7401 7402
+EXPOSE 6379 7400 7401 7402 7403
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=10s --timeout=6s --start-period=30s CMD ["henge", "health"]
 CMD ["henged"]

@@ -259,3 +259,37 @@ groups:
         annotations:
           summary: "The hit rate of the cache {{ $labels.bucket }} has fallen by more than 30 % of its usual value."
           runbook: docs/runbooks.md#hengecachehitratefalling
+      # Only the nodes of a site have the series below. The label `site` names the other one.
+      - alert: HengeSiteAway
+        expr: max by (site) (henge_site_connected) == 0 unless on (site) henge_site_behind > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "No node reaches the site {{ $labels.site }}. Writes for it wait, and so do dead records of shared buckets and `expired` events."
+          runbook: docs/runbooks.md#hengesiteaway
+      - alert: HengeSiteLags
+        expr: max by (site) (henge_site_lag_seconds) > 60 and on (site) henge_site_connected > 0
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "The site {{ $labels.site }} is in reach, but lacks writes that are over a minute old. A loss of this site would take them."
+          runbook: docs/runbooks.md#hengesitelags
+      - alert: HengeSiteBehind
+        expr: max by (site) (henge_site_behind) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "The site {{ $labels.site }} runs on old disks, and its links have stopped. It must be removed and added again."
+          runbook: docs/runbooks.md#hengesitebehind
+      - alert: HengeSiteClockOff
+        expr: max by (site) (henge_site_clock_offset_milliseconds) > 1000
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The clock of the site {{ $labels.site }} differs from ours by over a second. The wrong one of two writes may win."
+          runbook: docs/runbooks.md#hengesiteclockoff
+      - alert: HengeSitesDiffered
+        expr: sum by (site) (increase(henge_site_check_shipped_total[1h])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "A check has found records that the site {{ $labels.site }} lacked, and has shipped them."
+          runbook: docs/runbooks.md#hengesitesdiffered

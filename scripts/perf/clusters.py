@@ -213,6 +213,11 @@ class HengeCluster(Cluster):
         """HOST:PORT of a node's metrics and health."""
         return f"127.0.0.1:{self.admin_ports[i]}"
 
+    def address_of(self, i: int, protocol: str) -> str:
+        """HOST:PORT of a port that the node has chosen, such as "site". It changes when the node starts again."""
+        with open(self._ready_file(i), encoding="utf-8") as file:
+            return dict(line.split("=", 1) for line in file.read().split())[protocol]
+
     def admin_addresses(self):
         """The same of all nodes, by their names."""
         return {f"n{i + 1}": self.admin_address(i) for i in range(self.size)}

@@ -30,6 +30,7 @@ class PatienceTest(unittest.TestCase):
     def test_nobody_kills_a_node_before_it_has_ended(self):
         self.assert_waits("systemd/henged.service", r"(?m)^TimeoutStopSec=(\d+)s$")
         self.assert_waits("docker-compose.yml", r"stop_grace_period: (\d+)s")
+        self.assert_waits("docker-compose.sites.yml", r"stop_grace_period: (\d+)s")
         self.assert_waits("autoscale/scale-container", r"--stop-timeout (\d+)")
 
     def test_kubernetes_also_waits_for_the_hook(self):
@@ -69,8 +70,7 @@ class PackageTest(unittest.TestCase):
 class AlertTest(unittest.TestCase):
     def test_each_alert_fires_in_a_case(self):
         """`promtool test rules` runs the cases."""
-        with open(os.path.join(series.TOP, "tests/integration/deploy/alerts_test.yml"), encoding="utf-8") as file:
-            cases = re.findall(r"alertname: (\w+)\n +exp_alerts:\n", file.read())
+        cases = re.findall(r"alertname: (\w+)\n +exp_alerts:\n", "".join(map(read, series.ALERT_CASES)))
         self.assertEqual(sorted(set(cases)), sorted(query.place.split()[1] for query in series.alert_queries()))
 
     def test_each_rate_has_two_samples_at_the_default_scrape_interval_of_a_minute(self):

@@ -21,7 +21,7 @@ class PrometheusTest(unittest.TestCase):
         promtool = processes.need_program("promtool", "prometheus")
         for arguments in (["check", "rules", "deploy/prometheus/alerts.yml"],
                           ["check", "config", "deploy/prometheus/prometheus.yml"],
-                          ["test", "rules", "tests/integration/deploy/alerts_test.yml"]):
+                          ["test", "rules", *series.ALERT_CASES]):
             done = subprocess.run([promtool, *arguments], cwd=series.TOP, capture_output=True, text=True, check=False)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 

@@ -8,6 +8,7 @@ from typing import NamedTuple
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../.."))
 DASHBOARD = os.path.join(TOP, "deploy/grafana/dashboards/henge.json")
 ALERTS = os.path.join(TOP, "deploy/prometheus/alerts.yml")
+ALERT_CASES = [os.path.join(TOP, "tests/integration/deploy", name) for name in ("alerts_test.yml", "site_alerts_test.yml")]
 
 # Prometheus makes this series itself, and adds these labels to all.
 SCRAPED = {"up": {}}
