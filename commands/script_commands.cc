@@ -14,7 +14,7 @@ constexpr std::string_view kCommandsOfThePort[] = {
     "acl",          "auth",    "client",   "cluster",  "command",    "config",    "discard",      "evalsha",
     "evalsha_ro",   "exec",    "function", "hello",    "info",       "multi",     "psubscribe",   "pubsub",
     "punsubscribe", "quit",    "reset",    "script",   "ssubscribe", "subscribe", "sunsubscribe", "unsubscribe",
-    "wait",         "waitaof", "monitor",  "sentinel", "slowlog"};
+    "wait",         "waitaof", "monitor",  "sentinel", "slowlog",    "waitsites"};
 
 class CommandsOfScript final : public ScriptHost {
  public:

@@ -8,6 +8,7 @@
 #include "core/base/status_macros.h"
 #include "core/base/text.h"
 #include "core/model/ring/bucket_changes.h"
+#include "core/model/ring/shared_buckets.h"
 #include "core/model/ring/slot.h"
 #include "core/model/versions/read_edge.h"
 
@@ -86,6 +87,11 @@ absl::StatusOr<CheckedRequest> CheckRequest(const ClientRequest& request, const 
   if (bucket == nullptr) return NoSuchBucket(ring.state(), request.bucket);
   HENGE_RETURN_IF_ERROR(CheckTouch(request, *bucket));
   HENGE_RETURN_IF_ERROR(CheckKind(request, *bucket));
+  // The sequencer checks the commands of a job.
+  if (bucket->shared() && !bucket->typed) {
+    const BucketUse use = IsMutation(request.op) ? BucketUse::kWrite : BucketUse::kRead;
+    HENGE_RETURN_IF_ERROR(CheckSiteRole(ring.state(), *bucket, use));
+  }
   checked.linearizable = bucket->linearizable();
   checked.typed = bucket->typed;
   checked.key.bucket = bucket->id;

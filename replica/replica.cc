@@ -169,8 +169,13 @@ void Replica::Impl::ObserveStamp(ConflictPolicy conflict, const Object& incoming
 ReplicaStore::DurableCallback Replica::Impl::AfterMerge(const RecordKey& key, const Object& merged,
                                                         const std::optional<Actor>& minter, MergeFn done) {
   const MergeReply reply{.minter_counter = minter.has_value() ? merged.vv().Get(*minter) : 0};
-  return [this, place = ReapPlaces::PlaceOf(key, TraitsOfRecord(merged)), reply,
-          done = std::move(done)](absl::Status status) mutable {
+  RecordTraits traits = TraitsOfRecord(merged);
+  // No load joins the siblings of a shared typed record, so reaping has to see to that (S26).
+  if (const Bucket* const shared = merged.siblings().size() > 1 ? ring_->state().FindShared(key.bucket) : nullptr) {
+    const int64_t soon_ms = WallMs() + kSiblingsLookMs;
+    if (shared->typed) traits.reap_at_ms = std::min(traits.reap_at_ms.value_or(soon_ms), soon_ms);
+  }
+  return [this, place = ReapPlaces::PlaceOf(key, traits), reply, done = std::move(done)](absl::Status status) mutable {
     if (reaping_ != nullptr) reaping_->places.Note(place);
     done(status.ok() ? absl::StatusOr<MergeReply>(reply) : absl::StatusOr<MergeReply>(std::move(status)));
   };

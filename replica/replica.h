@@ -75,6 +75,10 @@ class Replica : public LocalReplica {
   void OnChanged(ReplicaStore::ChangedCallback changed);
   // As ReplicaStore::OnWrite, but not for the batches of this shard's own sequencer.
   void OnWrite(ReplicaStore::WriteCallback written);
+  // Takes the place of that for the records of other sites.
+  void OnArrival(ReplicaStore::WriteCallback arrived);
+  // As ReplicaStore::OnCommit.
+  void OnCommit(ReplicaStore::CommitCallback committing);
   BatchReplica& batches();
 
   // The partition's present era here.

@@ -36,6 +36,7 @@ const Overwrite* OverwriteAt(const BatchReplica::Merges& merges, size_t index) {
 void Replica::Impl::OnWrite(ReplicaStore::WriteCallback written) {
   written_ = std::move(written);
   store_.OnWrite([this](const RecordKey& key, const Object& object) {
+    if (writes_arrival_) return arrived_(key, object);
     if (!writes_own_batch_) written_(key, object);
   });
 }
@@ -115,6 +116,7 @@ void Replica::Impl::WriteAll(Merges merges, ReplicaStore::BaseAt base_at, std::v
   const RecordKey* overwritten = nullptr;
   size_t merged = 0;
   writes_own_batch_ = merges.own;
+  store_.SetArriving(writes_arrival_ = merges.arrived);
   for (size_t i = 0; i < merges.records.size(); ++i) {
     auto& [key, bytes] = merges.records[i];
     const Overwrite* const overwrite = OverwriteAt(merges, i);
@@ -122,7 +124,7 @@ void Replica::Impl::WriteAll(Merges merges, ReplicaStore::BaseAt base_at, std::v
     if (ring_->state().IsDropped(key.bucket)) continue;
     const KeyKind kind = overwrite == nullptr ? KeyKind::Of(incoming[base]) : overwrite->after.kind;
     // Reaping may go as fast as clients give it work.
-    if (merges.own && reaping_ != nullptr && !kind.lasting()) ++reaping_->deletes;
+    if ((merges.own || merges.arrived) && reaping_ != nullptr && !kind.lasting()) ++reaping_->deletes;
     if (overwrite == nullptr) {
       all->Expect();
       const std::optional<RecordSummary> stored =
@@ -140,6 +142,7 @@ void Replica::Impl::WriteAll(Merges merges, ReplicaStore::BaseAt base_at, std::v
     if (merges.written) merges.written(*stored.key, stored.summary);
   }
   writes_own_batch_ = false;
+  store_.SetArriving(writes_arrival_ = false);
   if (overwritten == nullptr) return all->Take(absl::OkStatus());
   store_.AwaitDurable(*overwritten, [this, all, places = std::move(places)](const absl::Status& status) {
     for (size_t i = 0; reaping_ != nullptr && i < places.size(); ++i) reaping_->places.Note(places[i]);
@@ -156,6 +159,10 @@ std::optional<RecordSummary> Replica::Impl::Summarize(const RecordKey& key, std:
 }
 
 BatchReplica& Replica::batches() { return *impl_; }
+
+void Replica::OnArrival(ReplicaStore::WriteCallback arrived) { impl_->OnArrival(std::move(arrived)); }
+
+void Replica::OnCommit(ReplicaStore::CommitCallback committing) { impl_->OnCommit(std::move(committing)); }
 
 void Replica::OnWrite(ReplicaStore::WriteCallback written) { impl_->OnWrite(std::move(written)); }
 

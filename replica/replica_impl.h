@@ -38,7 +38,11 @@ class Replica::Impl final : public BatchReplica {
     DrawLifetime();
   }
 
-  void UpdateRing(RingPtr ring) { ring_ = std::move(ring); }
+  void UpdateRing(RingPtr ring) {
+    // A site that returns gets its own versions back in new buckets, which would look like amnesia (P7).
+    if (ring->state().sites.self != ring_->state().sites.self) DrawLifetime();
+    ring_ = std::move(ring);
+  }
   const ReplicaFigures& figures() const { return figures_; }
   void RestIfIdle() { store_.RestIfIdle(); }
   void OnChanged(ReplicaStore::ChangedCallback changed) { store_.OnChanged(std::move(changed)); }
@@ -92,6 +96,8 @@ class Replica::Impl final : public BatchReplica {
   bool Expired(MonotonicTime deadline) const { return env_.clock.Now() >= deadline; }
 
   void OnWrite(ReplicaStore::WriteCallback written);
+  void OnArrival(ReplicaStore::WriteCallback arrived) { arrived_ = std::move(arrived); }
+  void OnCommit(ReplicaStore::CommitCallback committing) { store_.OnCommit(std::move(committing)); }
   void ReadAll(const Place& place, std::vector<RecordKey> keys, ReadAllFn done) override;
   void MergeAll(const Place& place, Merges merges, absl::AnyInvocable<void(absl::Status)> done) override;
   uint64_t Root(PartitionId partition) const override { return engine_.ReadRoot(partition); }
@@ -161,8 +167,10 @@ class Replica::Impl final : public BatchReplica {
   HeardFn heard_;
   std::function<void()> stray_;
   ReplicaStore::WriteCallback written_;
+  ReplicaStore::WriteCallback arrived_ = [](const RecordKey&, const Object&) {};
   std::bitset<kPartitionCount> erased_;  // the partitions in which this process has erased records
   bool writes_own_batch_ = false;
+  bool writes_arrival_ = false;
   ReplicaFigures figures_;
   ReplicaStore store_;
   RecordRepair repair_;

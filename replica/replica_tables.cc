@@ -11,8 +11,11 @@ bool Replica::Impl::FitsTable(const RecordKey& key, const Object& object) const 
   const auto is_own = [this](const VersionVector::Entry& entry) {
     return entry.actor.store == minter_.store && entry.actor.lifetime == minter_.lifetime;
   };
-  return key.bucket != kPromiseBucket && CheckKey(key).ok() && !object.empty() && !object.HasDotCollision() &&
-         std::ranges::none_of(object.vv().entries(), is_own) &&
+  // A table makes no entries in the journal. Only an owner that recovers has marks in their place (S12).
+  const bool needs_entry = ring_->state().FindShared(key.bucket) != nullptr && IsOwner(key.partition) &&
+                           (recovery_ == nullptr || !recovery_->IsRecovering(key.partition));
+  return !needs_entry && key.bucket != kPromiseBucket && CheckKey(key).ok() && !object.empty() &&
+         !object.HasDotCollision() && std::ranges::none_of(object.vv().entries(), is_own) &&
          (reaping_ == nullptr || !reaping_->condemned.contains(key));
 }
 

@@ -73,6 +73,12 @@ void Sequencer::OnWrite(const RecordKey& key, const Object& record) {
   parts_->typed.OnWrite(key, record);
 }
 
+void Sequencer::OnArrival(const RecordKey& key, const Object& record) { parts_->typed.OnArrival(key, record); }
+
+void Sequencer::EndTenure(PartitionId partition) {
+  if (const KeyLoaderPtr loader = parts_->typed.tenures().Of(partition); loader != nullptr) loader->tenure().End();
+}
+
 void Sequencer::StartSettling(uint32_t shard, uint32_t shards) { parts_->settler.Start(shard, shards); }
 
 void Sequencer::AwaitApplied(PartitionId partition, MonotonicTime deadline, absl::AnyInvocable<void(bool)> done) {

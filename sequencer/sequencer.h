@@ -46,6 +46,10 @@ class Sequencer final : public LocalSequencer {
   void OnChanged(const RecordKey& key, bool erased);
   // The replica is writing a record that is not of this sequencer's batches.
   void OnWrite(const RecordKey& key, const Object& record);
+  // The same for a record that has come from another site.
+  void OnArrival(const RecordKey& key, const Object& record);
+  // This replica may lack records that a majority has. The next command begins a term, which reads them there (T2).
+  void EndTenure(PartitionId partition);
   // `publish` gets key events and the messages of scripts, once their changes are replicated.
   void OnPublish(std::function<void(std::vector<ChannelMessage>)> publish);
   // Ends the waits for locks, and begins no further attempt.

@@ -165,6 +165,7 @@ Task<std::string> CountDatabase(DispatchCall* call, const Bucket* bucket, const 
 
 // True if the bucket has given way to an empty successor. That is worth its pause only if it has many records.
 Task<absl::StatusOr<bool>> FlushBySwap(DispatchCall* call, const Bucket* bucket) {
+  if (bucket->shared()) co_return false;
   if (!bucket->typed || call->slots() != nullptr || call->core().ring->state().level < kLevelOfSwaps) co_return false;
   Completion<absl::StatusOr<KeyTotals>> counted;
   call->core().cluster.CountKeys(

@@ -122,7 +122,8 @@ absl::Status StatusOfErrorReply(const std::string& error) {
     return absl::FailedPreconditionError(
         "the key holds no string (WRONGTYPE): use the commands of its type, such as HGETALL");
   }
-  if (code == "OOM") return absl::FailedPreconditionError(error);
+  if (code == "OOM" || code == "READONLY") return absl::FailedPreconditionError(error);
+  if (code == "LOADING") return absl::UnavailableError(error);
   if (code == kSdkNoInteger) {
     return absl::FailedPreconditionError(
         "the key's value is no decimal integer of 64 bits, so nothing was added: put a number, or delete the key");

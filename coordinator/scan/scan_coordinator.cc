@@ -12,6 +12,7 @@
 #include "core/model/messages/seek_message.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/scan_position.h"
+#include "core/model/ring/shared_buckets.h"
 #include "core/model/terms/key_state.h"
 #include "core/model/types/stored_key.h"
 #include "core/model/versions/read_edge.h"
@@ -103,6 +104,7 @@ absl::StatusOr<ScanCoordinator::Scan> ScanCoordinator::Check(ScanQuery query) co
   const Bucket* bucket = ring_->state().FindBucket(query.bucket.empty() ? "default" : query.bucket);
   if (bucket == nullptr) return NoSuchBucket(ring_->state(), query.bucket);
   HENGE_RETURN_IF_ERROR(CheckIsStored(*bucket, "be scanned or exported: the Redis command SCAN lists its keys"));
+  HENGE_RETURN_IF_ERROR(CheckSiteRole(ring_->state(), *bucket, BucketUse::kRead));
   Scan scan;
   scan.bucket = bucket->id;
   HENGE_ASSIGN_OR_RETURN(scan.cursor, OpenScanCursor(query.cursor, ring_->cluster()));

@@ -123,8 +123,8 @@ class Gauge {
   Gauge(FigureSet* set, const char* name, const char* help, FigureKind kind = FigureKind::kGauge) {
     set->Declare({kind, name, help, {}}, &cell_);
   }
-  Gauge(FigureSet* set, const char* name, const char* help, FigureLabel label) {
-    set->Declare({FigureKind::kGauge, name, help, std::move(label)}, &cell_);
+  Gauge(FigureSet* set, const char* name, const char* help, FigureLabel label, FigureKind kind = FigureKind::kGauge) {
+    set->Declare({kind, name, help, std::move(label)}, &cell_);
   }
   operator uint64_t() const { return cell_.Get(); }  // NOLINT(google-explicit-constructor): reads like a number
   Gauge& operator=(uint64_t value) {

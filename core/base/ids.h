@@ -51,6 +51,11 @@ using Era = StrongId<struct EraTag, uint32_t>;
 // The time in which one owner is the sequencer of a partition, from 1 (docs/design/0060-linearizable-keys.md).
 using Term = StrongId<struct TermTag, uint32_t>;
 
+// A cluster among those that share buckets: random, drawn when it is added, and never used again (S1).
+using SiteId = StrongId<struct SiteIdTag, uint64_t>;
+// A shared bucket, at all sites: random (S3).
+using ShareId = StrongId<struct ShareIdTag, uint64_t>;
+
 // The identity that a client gives a mutation, kept with the sibling that the mutation made (P8). All zero = none.
 struct OpId {
   uint64_t high = 0;

@@ -50,6 +50,9 @@ inline constexpr ReleaseLevel kLevelOfSwaps{4};
 // From this level on, stores take copies as tables and drop whole partitions, and a Merkle leaf may answer a read.
 inline constexpr ReleaseLevel kLevelOfTables{4};
 
+// From this level on, the cluster may be a site that shares buckets with others.
+inline constexpr ReleaseLevel kLevelOfSites{4};
+
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();
 // The first level after `level` that this release has heard of; none if it is the newest.

@@ -32,8 +32,9 @@ class BatchReplica {
 
   struct Merges {
     std::vector<ScannedRecord> records;
-    bool stores = false;  // else the disk takes them as it takes deletes
-    bool own = false;     // of this shard's sequencer, which need not hear of them
+    bool stores = false;   // else the disk takes them as it takes deletes
+    bool own = false;      // of this shard's sequencer, which need not hear of them
+    bool arrived = false;  // from another site, with heads before their pages
     // Runs last before the writes, in the same step. With an error nothing is written.
     absl::AnyInvocable<absl::Status()> admit;
     // Empty, or one for each record: what it replaces at the time of the call. Such a record is neither merged nor

@@ -8,6 +8,7 @@
 #include "core/model/messages/key_events.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
+#include "core/model/ring/shared_buckets.h"
 
 namespace henge {
 namespace {
@@ -29,6 +30,7 @@ absl::Status DisplaceDatabase(BucketId id, ClusterState* state) {
     return absl::FailedPreconditionError(
         absl::StrCat("no Redis database has the bucket id ", id.value(), ": list the buckets, and try again"));
   }
+  HENGE_RETURN_IF_ERROR(CheckIsLocal(*bucket, "give way to another"));
   std::string name = absl::StrCat("displaced-", id.value());
   if (state->FindBucket(name) != nullptr) {
     return absl::AlreadyExistsError(

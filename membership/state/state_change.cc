@@ -54,6 +54,7 @@ StateChange Rebind(MemberId id, StoreId store) {
     if (member->store == store) {
       return absl::FailedPreconditionError(absl::StrCat("member ", member->name, " is bound to this store already"));
     }
+    if (member->store != StoreId()) next.sites.NoteLoss();
     member->store = store;
     return next;
   };

@@ -136,6 +136,7 @@ StateChange RemoveLost(std::string name) {
     HENGE_ASSIGN_OR_RETURN(const Member* const member, FindNamed(state, name));
     const MemberId lost = member->id;
     ClusterState next = state;
+    next.sites.NoteLoss();
     if (member->store != StoreId()) next.lost_stores.push_back(member->store);
     if (next.lost_stores.size() > kLostStoresMax) next.lost_stores.erase(next.lost_stores.begin());
     std::erase_if(next.members, [lost](const Member& m) { return m.id == lost; });

@@ -13,6 +13,7 @@
 #include "core/base/status_macros.h"
 #include "core/model/backup/backup_set.h"
 #include "core/model/ring/bucket_changes.h"
+#include "core/model/ring/shared_buckets.h"
 #include "core/model/types/stored_key.h"
 #include "core/model/types/typed_value.h"
 #include "core/runtime/timer_await.h"
@@ -218,6 +219,9 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
     if (wanted.into == RestoreInto::kSame && !same) {
       return absl::FailedPreconditionError(
           absl::StrCat("the bucket ", to->name, " is not the one that the backup was taken of"));
+    }
+    if (wanted.into != RestoreInto::kSame) {
+      HENGE_RETURN_IF_ERROR(CheckIsLocal(*to, "take another bucket's records: restore into a new one, and share that"));
     }
     const bool twice = std::any_of(restoring->routes.begin(), restoring->routes.end(), [from, to](const auto& route) {
       return route.first == from->id || route.second.to == to->id;

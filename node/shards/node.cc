@@ -13,6 +13,7 @@
 #include "node/shards/swap_member.h"
 #include "proto/codec/peer_codec.h"
 #include "replica/stamp_reserve.h"
+#include "sites/agent/site_agent.h"
 
 namespace henge {
 namespace {
@@ -99,6 +100,7 @@ absl::Status Node::Start() {
   StartCommands();
   StartSwaps();
   StartCaches();
+  HENGE_RETURN_IF_ERROR(StartSites());
   for (int i = 0; i < shard_count(); ++i) {
     executor(i).Post([this, i] {
       shards_[i]->StartAntiEntropy();
@@ -377,6 +379,7 @@ void Node::Adopt(const RingPtr& before, const RingPtr& ring) {
   seeks_->UpdateRing(ring);
   reaping_->UpdateRing(ring);
   swaps_->Look();
+  sites_->Look();
   if (options_.on_state) options_.on_state(ring);
 }
 
@@ -423,6 +426,7 @@ void Node::CollectFigures(absl::AnyInvocable<void(NodeFigures)> done) {
         sum.figures.Add(watches_->metrics());
         sum.figures.Add(channels_->figures());
         sum.figures.Add(tracker_->metrics());
+        sites_->AddMetrics(&sum.figures);
         sum.figures.Add(leaves_->figures());
         sum.figures.Add(recovery_note_->figures());
         sum.figures.Add(gossip_->figures());
@@ -471,6 +475,7 @@ void Node::DrainShards(Closure idle) {
     channels_->Advertise({});
     reaping_->Stop();
     upgrades_->Stop();
+    sites_->Stop();
     scans_->Drain(one_done);
     moves_->Drain(one_done);
     keeper_->Drain(one_done);

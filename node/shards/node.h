@@ -24,8 +24,10 @@
 #include "coordinator/watch/signal_service.h"
 #include "coordinator/watch/watch_hub.h"
 #include "core/model/ring/ring.h"
+#include "core/model/sites/site_order.h"
 #include "core/runtime/control_plane.h"
 #include "core/runtime/environment.h"
+#include "core/runtime/site_links.h"
 #include "membership/gossip/gossip.h"
 #include "membership/state/bucket_order.h"
 #include "membership/state/state_keeper.h"
@@ -42,6 +44,7 @@
 #include "replica/hints/leaf_service.h"
 #include "replica/reaping/reap_service.h"
 #include "replica/seek_service.h"
+#include "sites/site_options.h"
 #include "storage/records/store_engine.h"
 
 namespace henge {
@@ -51,6 +54,7 @@ class CommandLink;
 class ExpirySweep;
 class KeyCensus;
 class KeyTracker;
+class SiteAgent;
 class SwapMember;
 
 struct NodeOptions {
@@ -91,6 +95,7 @@ struct NodeOptions {
   std::string token;               // of the cluster; newcomers with another one are refused
   bool auto_commit_joins = false;  // membership/topology/auto_committer.h
   UpgradeOptions upgrade;
+  SiteOptions sites = {};
 };
 
 // Everything outlives the node.
@@ -98,6 +103,7 @@ struct NodeEnvironment {
   std::vector<ShardEnvironment> shards;  // at least one
   StoreEngine& engine;
   HintStore* hints = nullptr;  // without: this node keeps no hints
+  SiteLinks* links = nullptr;  // without: this node has no link port, and calls no other site
 };
 
 class Node {
@@ -167,6 +173,17 @@ class Node {
   void CollectFigures(absl::AnyInvocable<void(NodeFigures)> done);
   // SwapDriver::Take. Any thread.
   void OrderConversion(ConversionOrder order, SwapDriver::ReportDone done);
+  // SiteAgent::Take. These four answer on the control loop. Any thread.
+  void OrderSites(SiteOrder order, Duration budget, absl::AnyInvocable<void(absl::StatusOr<SiteReport>)> done);
+  // The sites as this member alone sees them. It asks nobody.
+  void LookAtSites(absl::AnyInvocable<void(SiteReport)> done);
+  // `done` gets the number of the other sites that have the writes, by `wait.until` at the latest.
+  void WaitForSites(SiteWait wait, absl::AnyInvocable<void(uint32_t)> done);
+  // Serves the call of another site. `caller` is the name in its certificate; none on a port without TLS.
+  // INVALID_ARGUMENT: the bytes are no message of a link, and the connection should end. Each other refusal is part of
+  // the reply's bytes.
+  void ServeLink(std::optional<std::string> caller, std::string request,
+                 absl::AnyInvocable<void(absl::StatusOr<std::string>)> reply);
   // UpgradeDriver::Take. Any thread.
   void OrderUpgrade(UpgradeDriver::Order order, UpgradeDriver::Done done);
 
@@ -222,6 +239,7 @@ class Node {
   void StartCommands();
   void StartSwaps();
   void StartCaches();
+  absl::Status StartSites();
   // Control loop only.
   void ProposeDatabase(int number, absl::AnyInvocable<void(absl::Status)> done);
   void ProposeFunctionBucket(absl::AnyInvocable<void(absl::Status)> done);
@@ -285,6 +303,7 @@ class Node {
   std::unique_ptr<KeyTracker> tracker_;
   std::unique_ptr<SwapDriver> swaps_;
   std::unique_ptr<SwapMember> swap_member_;
+  std::unique_ptr<SiteAgent> sites_;
   std::map<int, std::vector<absl::AnyInvocable<void(absl::Status)>>> awaiting_database_;  // control loop only
   std::unique_ptr<Gossip> gossip_;
   std::vector<StateVersion> settled_;  // of each shard: HolderReport::settled. Control loop only

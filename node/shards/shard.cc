@@ -7,6 +7,7 @@
 #include "coordinator/commands/command_dispatcher.h"
 #include "coordinator/commands/own_commands.h"
 #include "sequencer/cache/cache_holder.h"
+#include "sites/shard/site_shard.h"
 
 namespace henge {
 namespace {
@@ -55,7 +56,8 @@ Shard::Shard(CoordinatorOptions options, ShardEnvironment environment, StoreEngi
                                                 AntiEntropyPlace{options.self, shards_, shard_}, environment, engine,
                                                 *replica_, dropping_budget_, ring)),
       coordinator_(std::make_unique<Coordinator>(options, environment, *replica_, ring, keeper_.get())),
-      early_(environment.clock, environment.executor, *this) {
+      early_(environment.clock, environment.executor, *this),
+      budget_default_(options.budget_default) {
   ResumeRecovery(entropy.recovery);
   replica_->HeedRecovery(&recovery_);
   MakeReaping(options.self, environment, engine, ring, reaping);
@@ -184,11 +186,13 @@ void Shard::MarkRecovering(const std::vector<PartitionId>& partitions, RecoveryC
   }
   for (PartitionId partition : mine) recovery_.Lost(partition, cause);
   if (mine.empty()) return;
+  if (sites_ != nullptr) sites_->NoteRecovering(mine);
   lost_(std::move(mine), cause);
   anti_entropy_->Wake();
 }
 
 void Shard::HandleClient(Pass<ClientRequest>&& pass, Coordinator::ReplyFn reply, ReplyOutlet* outlet) {
+  if (pass.request_.sites > 0) reply = AfterSites(&pass.request_, pass.entered_at_, std::move(reply));
   if (dispatcher_ != nullptr) dispatcher_->hot_keys().Note(pass.request_.bucket, pass.request_.key, pass.entered_at_);
   if (dispatcher_ != nullptr && dispatcher_->Takes(pass.request_)) {
     return dispatcher_->HandleOperation(std::move(pass.request_), clock_.Now() - pass.entered_at_, std::move(reply));
@@ -379,6 +383,7 @@ void Shard::UpdateRing(RingPtr ring, Closure settled) {
   reap_member_->UpdateRing(ring);
   reaper_->UpdateRing(ring);
   sequencer_->UpdateRing(ring);
+  if (sites_ != nullptr) sites_->UpdateRing(ring);
   if (dispatcher_ != nullptr) dispatcher_->UpdateRing(ring);
   if (settled)
     settled = [this, settled = std::move(settled)]() mutable { sequencer_->AfterRounds(std::move(settled)); };
@@ -394,6 +399,7 @@ void Shard::UpdateLiveness(LivenessPtr liveness) {
   anti_entropy_->UpdateLiveness(liveness);
   reaper_->UpdateLiveness(liveness);
   sequencer_->UpdateLiveness(liveness);
+  if (sites_ != nullptr) sites_->UpdateLiveness(liveness);
   coordinator_->UpdateLiveness(std::move(liveness));
 }
 
@@ -403,6 +409,7 @@ void Shard::Drain(Closure idle) {
   former_->Stop();
   dropped_->Stop();
   reaper_->Stop();
+  if (sites_ != nullptr) sites_->Stop();
   if (delivery_ != nullptr) {
     delivery_->Stop();
     marks_->Stop();
@@ -425,6 +432,7 @@ NodeFigures Shard::Figures() {
   figures.figures.Add(former_->figures());
   figures.figures.Add(dropped_->figures());
   figures.figures.Add(reaping_figures_);
+  if (sites_ != nullptr) sites_->AddMetrics(&figures.figures);
   figures.hints = std::move(hints.pending);
   figures.peers = anti_entropy_->PeerFigures();
   figures.health = coordinator_->HealthOfPeers();

@@ -36,12 +36,15 @@
 #include "replica/reaping/reaper.h"
 #include "replica/replica.h"
 #include "sequencer/sequencer.h"
+#include "sites/site_options.h"
 #include "storage/records/store_engine.h"
 
 namespace henge {
 
 class CacheMemory;
 class CommandDispatcher;
+class SiteShard;
+struct SiteShardStart;
 
 // Without a store, a shard keeps no hints.
 struct ShardHints {
@@ -104,6 +107,11 @@ class Shard : public PeerHandler {
   }
   // Its part in the conversion of a bucket whose partition it has (swap_member.cc). `done` runs once, perhaps inside.
   void ServeSwap(const SwapCall& call, const Bucket& source, absl::AnyInvocable<void(absl::StatusOr<SwapAnswer>)> done);
+  // Makes its part in the links between sites (node_sites.cc), before the loop runs. `wait` is Node::WaitForSites.
+  using SiteWaitFn = std::function<void(SiteWait, absl::AnyInvocable<void(uint32_t)>)>;
+  void MakeSites(SiteShardStart start, ShardEnvironment environment, StoreEngine& engine, SiteWaitFn wait);
+  SiteShard& sites() { return *sites_; }
+
   // Starts to compare replicas, and to give up records that this node no longer holds.
   void StartAntiEntropy();
   void StartReaping() { reaper_->Start(); }
@@ -144,6 +152,8 @@ class Shard : public PeerHandler {
   void CoordinateJob(SequencedCallPtr call, MonotonicTime entered_at, JobDone done);
 
   void Coordinate(ClientRequest&& request, MonotonicTime entered_at, Coordinator::ReplyFn reply, ReplyOutlet* outlet);
+  // Makes the reply to a mutation wait for the other sites that it names (S14).
+  Coordinator::ReplyFn AfterSites(ClientRequest* request, MonotonicTime entered_at, Coordinator::ReplyFn reply);
   ListServer::Parts PartsForLists();
   void ServeVote(MemberId from, VoteRequest&& vote, MonotonicTime deadline, ListServer::VoteDone done);
   void MakeSequencer(MemberId self, ShardEnvironment environment, StoreId store, size_t loaded_bytes_max);
@@ -197,6 +207,9 @@ class Shard : public PeerHandler {
   ListServer lists_{clock_, executor_, PartsForLists()};
   std::unique_ptr<ReapMember> reap_member_;
   std::unique_ptr<Reaper> reaper_;
+  const Duration budget_default_;
+  SiteWaitFn wait_for_sites_;
+  std::unique_ptr<SiteShard> sites_;  // null in a shard without a node
 };
 
 // The shard that serves `partition`, of `shards` shards.

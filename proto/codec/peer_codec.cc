@@ -17,7 +17,7 @@ namespace henge {
 namespace {
 
 constexpr size_t kScanCursorBytesMax = kKeyBytesMax + 64;
-constexpr auto kControlKindMax = static_cast<uint32_t>(ControlKind::kSwaps);
+constexpr auto kControlKindMax = static_cast<uint32_t>(ControlKind::kSites);
 
 template <class... Ts>
 struct Overloaded : Ts... {

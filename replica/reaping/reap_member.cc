@@ -98,6 +98,7 @@ ReapFacts ReapMember::FactsOf(const ReapRequest& request) {
   if (request.call.phase == ReapPhase::kDrain && parts_.books.eras.Now(partition) == round) {
     facts.drained = facts.drained && drain_entries_(partition, round);
   }
+  if (request.call.phase == ReapPhase::kFlush) facts.flushed = facts.settled && flush_(partition, round);
   return facts;
 }
 
@@ -109,6 +110,9 @@ ReapWait ReapMember::WaitOf(const ReapRequest& request, ReapAnswer answer) const
     case ReapAnswer::kOtherRound:
     case ReapAnswer::kWorking:
       return {};
+    case ReapAnswer::kShipping:
+      wait.why = ReapHold::kSite;
+      break;
     case ReapAnswer::kDraining:
       wait.why = ReapHold::kRequest;
       break;
@@ -198,6 +202,7 @@ bool ReapMember::IsHeld(BucketId bucket, const Object& object) const {
 bool ReapMember::HoldsSame(const ReapRequest& request, const ReapRecord& record,
                            const absl::StatusOr<ReadReply>& read) const {
   if (!read.ok() || !read->found || ring_->state().FindSwap(ListedBucketOf(record.bucket)) != nullptr) return false;
+  if ((ring_->state().FindShared(record.bucket) != nullptr) != (request.call.generation != 0)) return false;
   const ClusterId tree_key = parts_.engine.tree_key();
   if (RecordHash(tree_key, record.bucket, record.key, read->object) != record.hash) return false;
   const absl::StatusOr<Object> object = Object::Decode(read->object);

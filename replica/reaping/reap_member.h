@@ -51,6 +51,9 @@ class ReapMember {
   // `drain` tells whether all pending batches of a partition from before an era are settled (T44).
   void DrainEntriesWith(std::function<bool(PartitionId, Era)> drain) { drain_entries_ = std::move(drain); }
 
+  // `flush` tells whether all sites have what this owner held when it was first asked in this round (S16).
+  void FlushWith(std::function<bool(PartitionId, Era)> flush) { flush_ = std::move(flush); }
+
   // Takes no step of any round until then. A round needs every member, so nothing is erased anywhere meanwhile. A
   // removed member has no such effect.
   void Hold(MonotonicTime until) { held_until_ = until; }
@@ -110,6 +113,7 @@ class ReapMember {
   std::function<void(std::vector<PartitionId>)> recover_;
   std::function<void(PartitionId)> behind_;
   std::function<bool(PartitionId, Era)> drain_entries_ = [](PartitionId, Era) { return true; };
+  std::function<bool(PartitionId, Era)> flush_ = [](PartitionId, Era) { return false; };
   MonotonicTime held_until_;
   MonotonicTime slot_end_;
   size_t slot_records_ = 0;

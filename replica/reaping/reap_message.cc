@@ -17,21 +17,38 @@ absl::Status CorruptReaping() {
 
 Era ReadEra(ByteReader* in) { return Era(static_cast<uint32_t>(in->VarintUpTo(UINT32_MAX))); }
 
+// Of the byte that tells whether the copy took part in the proof: joint eras follow.
+constexpr uint8_t kJointErasBit = 2;
+
 void WriteEras(const PartitionEras& eras, ByteWriter* out) {
+  const bool has_joint = eras.generation != 0 || eras.joint_era != JointEra();
   out->Varint(eras.known.value());
-  out->Byte(eras.proved ? 1 : 0);
+  out->Byte((eras.proved ? 1 : 0) | (has_joint ? kJointErasBit : 0));
   out->Varint(eras.era.value());
   out->Varint(eras.floor.value());
+  if (!has_joint) return;
+  out->Varint(eras.generation);
+  for (const JointEra& joint : {eras.joint_era, eras.joint_floor}) {
+    out->Varint(joint.generation);
+    out->Varint(joint.round.value());
+  }
 }
 
 PartitionEras ReadEras(ByteReader* in) {
   PartitionEras eras;
   eras.known = ReadEra(in);
-  const uint8_t proved = in->Byte();
-  eras.proved = proved == 1;
+  const uint64_t bits = in->VarintUpTo(1 | kJointErasBit);
+  eras.proved = (bits & 1) != 0;
   eras.era = ReadEra(in);
   eras.floor = ReadEra(in);
-  if (proved > 1 || eras.floor > eras.era || eras.era > eras.known) in->Fail();
+  if (eras.floor > eras.era || eras.era > eras.known) in->Fail();
+  if ((bits & kJointErasBit) == 0) return eras;
+  eras.generation = static_cast<uint32_t>(in->VarintUpTo(UINT32_MAX));
+  for (JointEra* const joint : {&eras.joint_era, &eras.joint_floor}) {
+    joint->generation = static_cast<uint32_t>(in->VarintUpTo(UINT32_MAX));
+    joint->round = ReadEra(in);
+  }
+  if (eras.joint_floor > eras.joint_era) in->Fail();
   return eras;
 }
 
@@ -62,6 +79,7 @@ std::string EncodeReapRequest(const ReapRequest& request) {
     out.Fixed64(record.hash);
     out.Byte(record.fold ? 1 : 0);
   }
+  if (request.call.generation != 0) out.Varint(request.call.generation);
   return bytes;
 }
 
@@ -76,7 +94,6 @@ absl::StatusOr<AnyReapRequest> DecodeReapRequest(std::string_view bytes) {
   if (kind != ReapMessageKind::kStep) return CorruptReaping();
   request.state = StateVersion(in.Varint());
   const uint8_t phase = in.Byte();
-  if (phase < static_cast<uint8_t>(ReapPhase::kProve) || phase > static_cast<uint8_t>(ReapPhase::kForget)) in.Fail();
   request.call.phase = static_cast<ReapPhase>(phase);
   request.call.round = ReadEra(&in);
   request.call.leader = ReadEra(&in);
@@ -92,7 +109,12 @@ absl::StatusOr<AnyReapRequest> DecodeReapRequest(std::string_view bytes) {
     if (record.hash == 0 || record.key.empty() || PartitionOf(record.key) != request.partition) in.Fail();
     request.records.push_back(std::move(record));
   }
-  if (!in.AtEnd()) return CorruptReaping();
+  if (in.remaining() > 0) {
+    request.call.generation = static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX));
+    if (request.call.generation == 0) in.Fail();
+  }
+  const ReapPhase last = request.call.generation == 0 ? ReapPhase::kForget : ReapPhase::kJointFloor;
+  if (request.call.phase < ReapPhase::kProve || request.call.phase > last || !in.AtEnd()) return CorruptReaping();
   return request;
 }
 

@@ -24,6 +24,9 @@ struct ReapRecord {
   std::string key;
   uint64_t hash = 0;  // RecordHash() of merkle.h
   bool fold = false;  // it is live: only its version vector loses entries (P40)
+  // Only at the leader of a joint round: its ObjectDigest, which all sites share, and its size.
+  uint64_t digest = 0;
+  size_t bytes = 0;
 
   bool operator==(const ReapRecord&) const = default;
 };

@@ -31,18 +31,14 @@ constexpr size_t kTouchKeysMax = 32;
 // Among the held heads of one Find(). Each failure may take a timeout, during which no round begins in the partition.
 constexpr int kTouchFailuresMax = 2;
 
+// Of the keys of one joint round.
+constexpr size_t kJointKeyBytesMax = size_t{2} << 20;
+
 // A string may have replaced the collection, or a concurrent delete may hide it.
 bool HasLeftItsPages(const Object& head, int64_t now_ms) {
   const absl::StatusOr<TypedValue> value = ReadTypedValue(head, now_ms);
   return value.ok() && !IsCollection(value->type) && !value->in_pieces;
 }
-
-// A removed member keeps nothing for others, and never will again (P19).
-bool TakesPart(const Member& member) { return member.status != MemberStatus::kRemoved; }
-
-// Whether the answer says that the member is at work, or waits for requests, which have a deadline. The leader waits
-// for both, however long they take: a slow disk would otherwise end each round.
-bool ComesToAnEnd(ReapAnswer answer) { return answer == ReapAnswer::kWorking || answer == ReapAnswer::kDraining; }
 
 }  // namespace
 
@@ -59,7 +55,7 @@ Reaper::Reaper(ReapingOptions options, AntiEntropyPlace place, ShardEnvironment 
       budgets_(budgets),
       ring_(std::move(ring)),
       liveness_(std::make_shared<const LivenessSnapshot>()),
-      behind_(std::move(behind)) {}
+      phases_(options_, place.self, environment, member, books, ring_, std::move(behind)) {}
 
 void Reaper::Start() {
   counted_at_ = env_.clock.Now();
@@ -89,6 +85,7 @@ std::optional<ReapWait> Reaper::Hindrance(PartitionId partition) const {
 
 void Reaper::UpdateRing(RingPtr ring) {
   ring_ = std::move(ring);
+  phases_.UpdateRing(ring_);
   for (auto& [partition, wait] : waits_) {
     if (wait.why == ReapHold::kMove && ring_->MoveOf(partition) == nullptr) {
       wait = Hindrance(partition).value_or(ReapWait());
@@ -117,13 +114,15 @@ ReapOutlook Reaper::OutlookOf(PartitionId partition) const {
 
 void Reaper::FillQueue() {
   queue_.clear();
+  ResumeDeferred();
   for (PartitionId partition : books_.places.Due(env_.clock.WallNow().time_since_epoch().count())) {
     // A member that copies the partition may lead there soon.
     if (!ring_->Holds(partition, place_.self)) books_.places.Drop(partition);
     if (Leads(partition)) queue_.push_back(partition);
   }
-  std::erase_if(waits_,
-                [this](const auto& wait) { return !std::binary_search(queue_.begin(), queue_.end(), wait.first); });
+  std::erase_if(waits_, [this](const auto& wait) {
+    return !std::binary_search(queue_.begin(), queue_.end(), wait.first) && !deferred_.contains(wait.first);
+  });
   std::erase_if(setbacks_, [this](const auto& setback) {
     return !std::binary_search(queue_.begin(), queue_.end(), setback.first);
   });
@@ -169,13 +168,14 @@ Task<void> Reaper::Reap(PartitionId partition) {
   bool differs = false;
   while (segments.any() && !stopped_) {
     Found found = co_await Find(partition, segments, cursor);
-    if (found.records.empty() && found.held.empty()) break;
+    if (found.records.empty() && found.shared.empty() && found.held.empty()) break;
     hindrance = Hindrance(partition);  // it may have changed meanwhile
     // Operators learn of the records that wait, and only of those.
     if (hindrance.has_value()) waits_[partition] = *hindrance;
     RoundEnd end = hindrance.has_value() ? RoundEnd::kFailed : RoundEnd::kDone;
     if (!hindrance.has_value()) {
-      if (!found.records.empty()) end = co_await Round(partition, std::move(found.records));
+      if (!found.records.empty()) end = co_await RoundAlone(partition, std::move(found.records));
+      if (!found.shared.empty()) co_await ReapShared(partition, std::move(found.shared));
       co_await TouchHeld(std::move(found.held));
     }
     if (end == RoundEnd::kFailed) {
@@ -189,7 +189,7 @@ Task<void> Reaper::Reap(PartitionId partition) {
     cursor = std::move(found.cursor);
   }
   if (differs) co_return NoteSetback(partition);
-  waits_.erase(partition);
+  if (!deferred_.contains(partition)) waits_.erase(partition);
   setbacks_.erase(partition);
 }
 
@@ -206,7 +206,11 @@ void Reaper::Consider(const RecordKey& key, const StoredRecord& stored, Found* f
   if (!object.ok() || ring_->state().FindBucket(ListedBucketOf(key.bucket)) == nullptr) return;
   const int64_t now_ms = env_.clock.WallNow().time_since_epoch().count();
   const bool reapable = IsReapable(*object, now_ms);
-  if (ring_->state().FindSwap(ListedBucketOf(key.bucket)) != nullptr) {
+  const Bucket* const shared = ring_->state().FindShared(key.bucket);
+  if (shared != nullptr && shared->typed && !reapable && object->siblings().size() > 1) {
+    ConsiderSiblings(key, stored, found);
+    books_.places.Note(ReapPlaces::PlaceOf(key, *object));
+  } else if (ring_->state().FindSwap(ListedBucketOf(key.bucket)) != nullptr) {
     books_.places.Note(ReapPlaces::PlaceOf(key, *object));  // T48: a conversion has to copy the deletes, too
   } else if (member_.IsHeld(key.bucket, *object)) {
     if (reapable || HasLeftItsPages(*object, now_ms)) {
@@ -217,6 +221,7 @@ void Reaper::Consider(const RecordKey& key, const StoredRecord& stored, Found* f
       books_.places.Note(ReapPlaces::PlaceOf(key, *object));
     }
   } else if (reapable || FoldableEntries(*object) >= kFoldEntriesMin) {
+    if (shared != nullptr) return ConsiderShared(key, stored, *object, found);
     const uint64_t hash = RecordHash(engine_.tree_key(), key.bucket, key.key, stored.object);
     found->records.push_back({.bucket = key.bucket, .key = key.key, .hash = hash, .fold = !reapable});
   } else {
@@ -252,7 +257,8 @@ Task<Reaper::Found> Reaper::Find(PartitionId partition, ReapPlaces::Segments seg
       const uint8_t segment = SegmentOf(key.bucket, key.key);
       bytes += stored.object.size();
       if (found.left[segment]) Consider(key, stored, &found);
-      if (found.records.size() + found.held.size() == options_.records_max) {
+      if (found.records.size() + found.held.size() == options_.records_max ||
+          found.shared.size() == options_.joint_records_max || found.shared_key_bytes >= kJointKeyBytesMax) {
         passed(segment);
         found.cursor = StorageKey(key);
         co_return found;
@@ -273,6 +279,7 @@ Task<Reaper::Found> Reaper::Find(PartitionId partition, ReapPlaces::Segments seg
 // A batch that fails is repeated at the next look.
 Task<void> Reaper::TouchHeld(std::vector<RecordKey> held) {
   std::ranges::sort(held);
+  held.erase(std::unique(held.begin(), held.end()), held.end());
   int failures = 0;
   for (size_t next = 0; next < held.size() && failures < kTouchFailuresMax;) {
     const RingPtr ring = ring_;
@@ -342,25 +349,32 @@ bool Reaper::KeepProved(PartitionId partition, const std::vector<uint32_t>& vote
   return differs;
 }
 
-Task<Reaper::RoundEnd> Reaper::Round(PartitionId partition, Records records) {
+Task<Reaper::RoundEnd> Reaper::RoundAlone(PartitionId partition, Records records) {
   co_await AwaitTurn(records.size());
-  if (stopped_) co_return RoundEnd::kFailed;
+  const MonotonicTime until = env_.clock.Now() + options_.patience;
+  while (!stopped_ && env_.clock.Now() < until) {
+    if (phases_.Enter(partition)) {
+      const RoundEnd end = co_await Round(partition, std::move(records));
+      phases_.Leave(partition);
+      co_return end;
+    }
+    co_await SleepUntil(env_.executor, env_.clock.Now() + options_.poll);
+  }
+  co_return RoundEnd::kFailed;
+}
+
+Task<Reaper::RoundEnd> Reaper::Round(PartitionId partition, Records records) {
   const PartitionEras& ours = books_.eras.Of(partition);
   ReapRequest request{.partition = partition, .state = ring_->version()};
   request.call.leader = ours.era;
-  request.call.round = Era(std::max(ours.known, heard_[partition]).value() + 1);
+  request.call.round = Era(phases_.NewestRound(partition).value() + 1);
   const size_t owners = ring_->Owners(partition).size();
   RoundEnd result = RoundEnd::kDone;
   for (std::optional<ReapPhase> phase = ReapPhase::kProve; phase.has_value(); phase = PhaseAfter(*phase)) {
     request.call.phase = *phase;
     request.records.clear();
     if (*phase == ReapPhase::kProve || *phase == ReapPhase::kErase) request.records = records;
-    PhaseEnd end;
-    if (*phase == ReapPhase::kProve) {
-      end = co_await Prove(request);
-    } else {
-      end = co_await Phase(request, AskedIn(request));
-    }
+    const PhaseEnd end = co_await phases_.Run(request);
     if (!end.done) {
       ++figures_.given_up;
       waits_[partition] = end.wait;
@@ -374,100 +388,9 @@ Task<Reaper::RoundEnd> Reaper::Round(PartitionId partition, Records records) {
     if (records.empty()) co_return result == RoundEnd::kDone ? result : RoundEnd::kFailed;
   }
   ++figures_.rounds;
-  heard_.erase(partition);
+  phases_.NoteEnded(partition);
   setbacks_.erase(partition);  // also if some records stay: the next round takes others
   co_return result;
-}
-
-std::vector<MemberId> Reaper::AskedIn(const ReapRequest& request) const {
-  std::vector<MemberId> asked;
-  for (const Member& member : ring_->state().members) {
-    const bool wanted = IsAsked(request.call.phase, ring_->IsOwner(request.partition, member.id));
-    if (wanted && TakesPart(member)) asked.push_back(member.id);
-  }
-  return asked;
-}
-
-Task<Reaper::PhaseEnd> Reaper::Prove(ReapRequest request) {
-  std::vector<MemberId> others = AskedIn(request);
-  std::erase(others, place_.self);
-  PhaseEnd end = co_await Phase(request, std::move(others));
-  if (!end.done) co_return end;
-  std::vector<MemberId> self(1, place_.self);
-  const PhaseEnd own = co_await Phase(request, std::move(self));
-  end.done = own.done;
-  end.wait = own.wait;
-  for (size_t i = 0; i < end.votes.size(); ++i) end.votes[i] += own.votes[i];
-  co_return end;
-}
-
-Task<Reaper::PhaseEnd> Reaper::Phase(ReapRequest request, std::vector<MemberId> missing) {
-  PhaseEnd end{.votes = std::vector<uint32_t>(request.records.size())};
-  // Once some owners have erased, the others should, too.
-  const int patience = request.call.phase >= ReapPhase::kErase ? 4 : 1;
-  MonotonicTime until = env_.clock.Now() + patience * options_.patience;
-  co_await SleepUntil(env_.executor, NextTick(env_.clock.Now()));
-  while (!missing.empty()) {
-    std::vector<Completion<absl::StatusOr<ReapReply>>> answers;
-    answers.reserve(missing.size());
-    for (MemberId member : missing) answers.push_back(Ask(member, request));
-    std::vector<MemberId> again;
-    bool failed = false;
-    for (size_t i = 0; i < answers.size(); ++i) {
-      const absl::StatusOr<ReapReply> reply = co_await answers[i];
-      if (reply.ok()) heard_[request.partition] = std::max(heard_[request.partition], reply->eras.known);
-      if (reply.ok() && ComesToAnEnd(reply->answer)) until = env_.clock.Now() + patience * options_.patience;
-      if (reply.ok() && reply->answer == ReapAnswer::kDone && MayLead(books_.eras.Of(request.partition), reply->eras)) {
-        for (uint32_t index : reply->proved) {
-          if (index < end.votes.size()) ++end.votes[index];
-        }
-      } else if (MayComeRound(missing[i], request, reply, &end.wait)) {
-        again.push_back(missing[i]);
-      } else {
-        failed = true;
-      }
-    }
-    missing = std::move(again);
-    const bool late = !missing.empty() && env_.clock.Now() + options_.poll >= until;
-    if (failed || late || stopped_ || ring_->version() != request.state) co_return end;
-    if (!missing.empty()) co_await SleepUntil(env_.executor, env_.clock.Now() + options_.poll);
-  }
-  end.done = true;
-  co_return end;
-}
-
-Completion<absl::StatusOr<ReapReply>> Reaper::Ask(MemberId member, ReapRequest request) {
-  Completion<absl::StatusOr<ReapReply>> answer;
-  if (member == place_.self) {
-    member_.Serve(std::move(request), [answer](ReapReply reply) mutable { answer.Set(std::move(reply)); });
-    return answer;
-  }
-  env_.transport.Call(member, ControlRequest{ControlKind::kReap, EncodeReapRequest(request)},
-                      env_.clock.Now() + options_.call_time_max, [answer](absl::StatusOr<PeerReply> reply) mutable {
-                        const auto* control = reply.ok() ? std::get_if<ControlReply>(&*reply) : nullptr;
-                        if (control != nullptr) {
-                          answer.Set(DecodeReapReply(control->body));
-                        } else {
-                          answer.Set(reply.ok() ? absl::InternalError("another kind of reply") : reply.status());
-                        }
-                      });
-  return answer;
-}
-
-bool Reaper::MayComeRound(MemberId member, const ReapRequest& request, const absl::StatusOr<ReapReply>& reply,
-                          ReapWait* wait) {
-  if (!reply.ok()) {
-    *wait = {.why = ReapHold::kDown, .member = member};
-    return absl::IsUnavailable(reply.status()) || absl::IsDeadlineExceeded(reply.status());
-  }
-  if (!MayLead(books_.eras.Of(request.partition), reply->eras)) {
-    behind_(request.partition);
-    *wait = {.why = ReapHold::kOldDisk, .member = place_.self};
-    return false;
-  }
-  *wait = reply->wait;
-  return ComesToAnEnd(reply->answer) ||
-         (reply->answer == ReapAnswer::kHints && request.call.phase != ReapPhase::kProve);
 }
 
 }  // namespace henge

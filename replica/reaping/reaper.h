@@ -26,9 +26,11 @@
 #include "core/runtime/task_scope.h"
 #include "replica/antientropy/anti_entropy_options.h"
 #include "replica/background_budget.h"
+#include "replica/reaping/joint_leader.h"
 #include "replica/reaping/reap_member.h"
 #include "replica/reaping/reap_message.h"
 #include "replica/reaping/reaping_options.h"
+#include "replica/reaping/round_phases.h"
 #include "storage/records/store_engine.h"
 
 namespace henge {
@@ -51,9 +53,16 @@ class Reaper {
   using Touch = std::function<Task<absl::Status>(std::string bucket, std::vector<std::string> keys)>;
   void TouchWith(Touch touch) { touch_ = std::move(touch); }
 
+  // Without this call no record of a shared bucket is erased. `joint` outlives all tasks. Call this before Start().
+  void ReapSharedWith(JointLeader* joint) { joint_ = joint; }
+  RoundPhases& phases() { return phases_; }
+
   // Begins with a check of all records.
   void Start();
-  void Stop() { stopped_ = true; }
+  void Stop() {
+    stopped_ = true;
+    phases_.Stop();
+  }
   void UpdateRing(RingPtr ring);
   void UpdateLiveness(LivenessPtr liveness);
 
@@ -64,12 +73,6 @@ class Reaper {
 
  private:
   using Records = std::vector<ReapRecord>;
-  struct PhaseEnd {
-    bool done = false;
-    std::vector<uint32_t> votes;  // kProve: how many owners hold each record in the same form
-    ReapWait wait;                // what the last member that did not finish waits for
-  };
-
   // After a failed round, the partition gets a pause, which grows with each failure.
   struct Setback {
     Duration pause{0};
@@ -78,7 +81,9 @@ class Reaper {
 
   struct Found {
     Records records;
-    std::vector<RecordKey> held;  // heads whose pages are to be given up
+    Records shared = {};
+    size_t shared_key_bytes = 0;
+    std::vector<RecordKey> held;  // heads whose pages are to be given up, or whose siblings are to be joined
     ReapPlaces::Segments left;    // not looked at yet, or only up to `cursor`
     std::string cursor;
   };
@@ -107,15 +112,17 @@ class Reaper {
   // Leaves the records that all `owners` have proved, and notes the others for the next look. Returns whether the
   // owners differ.
   bool KeepProved(PartitionId partition, const std::vector<uint32_t>& votes, size_t owners, Records* records);
-  // The proof: this node's own part comes last (MayLead).
-  Task<PhaseEnd> Prove(ReapRequest request);
-  Task<PhaseEnd> Phase(ReapRequest request, std::vector<MemberId> missing);
-  // The members to ask in the phase.
-  std::vector<MemberId> AskedIn(const ReapRequest& request) const;
-  Completion<absl::StatusOr<ReapReply>> Ask(MemberId member, ReapRequest request);
-  // Whether the member is to be asked again. `wait` becomes what it waits for.
-  bool MayComeRound(MemberId member, const ReapRequest& request, const absl::StatusOr<ReapReply>& reply,
-                    ReapWait* wait);
+  // As Round, once no other round is under way in the partition.
+  Task<RoundEnd> RoundAlone(PartitionId partition, Records records);
+
+  // ---- Shared buckets, in reaper_shared.cc.
+  void ConsiderSiblings(const RecordKey& key, const StoredRecord& stored, Found* found);
+  void ConsiderShared(const RecordKey& key, const StoredRecord& stored, const Object& object, Found* found);
+  // Leaves the record's segment until a joint round may begin.
+  void Defer(PartitionId partition, uint8_t segment);
+  void ResumeDeferred();
+  Task<void> ReapShared(PartitionId partition, Records records);
+
   bool Leads(PartitionId partition) const;
   // The reason why no round in the partition can end at present.
   std::optional<ReapWait> Hindrance(PartitionId partition) const;
@@ -130,9 +137,10 @@ class Reaper {
   const ReapBudgets budgets_;
   RingPtr ring_;
   LivenessPtr liveness_;
-  std::function<void(PartitionId)> behind_;
+  RoundPhases phases_;
+  JointLeader* joint_ = nullptr;
   Touch touch_;
-  std::map<PartitionId, Era> heard_;  // the newest round that a member knows, if the last one did not end
+  std::map<PartitionId, ReapPlaces::Segments> deferred_;  // have shared records that wait for another site
   std::map<PartitionId, ReapWait> waits_;
   std::map<PartitionId, Setback> setbacks_;
   std::deque<PartitionId> queue_;  // to be looked at in this turn of Run()

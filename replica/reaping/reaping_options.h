@@ -23,6 +23,11 @@ struct ReapingOptions {
   size_t rounds_at_once = 64;  // of a shard: they share syncs and frames
   // Of one read. All rounds may read at once, and hints wait behind these reads in the budget for background work.
   size_t page_bytes = size_t{64} << 10;
+
+  // Of shared buckets:
+  size_t joint_records_max = 16'384;                 // of one round, which takes several round trips between the sites
+  Duration join_after = std::chrono::minutes(1);     // then the first site joins the siblings of a typed record (S26)
+  Duration remind_after = std::chrono::minutes(10);  // then another site ships a dead record to it again (S18)
 };
 
 // The cost of one record in a round, for all members together. A copy of so many bytes loads them as much.

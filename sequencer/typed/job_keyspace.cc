@@ -41,7 +41,9 @@ RunLength LengthOfRun(const Tenure& tenure, const CommandJob& job, bool of_cache
 JobKeyspace::JobKeyspace(Tenure& tenure, const CommandJob& job, int64_t now_ms, uint64_t seed, Pauser pause)
     : tenure_(tenure),
       job_(job),
-      write_{tenure.writer(), now_ms},
+      local_writer_(tenure.writer()),
+      shared_writer_(tenure.SharedWriter()),
+      write_{local_writer_, now_ms},
       random_(seed),
       run_(tenure.keys.NewMark()),
       ring_(tenure.core.ring),
@@ -76,8 +78,7 @@ void JobKeyspace::Prefetch(std::span<const CommandWords> commands) {
 
 void JobKeyspace::BeginCommand() {
   database_ = job_.databases.data();
-  bucket_ = first_bucket_;
-  last_ = nullptr;
+  UseBucket(first_bucket_);
   command_ = tenure_.keys.NewMark();
   first_call_ = nullptr;
   first_key_ = nullptr;
@@ -182,9 +183,14 @@ bool JobKeyspace::Select(int number) {
   if (bucket == nullptr || !bucket->typed || (tenure_.alone() && bucket->mode == BucketMode::kStrict)) return false;
   if (bucket != first_bucket_ && (is_cache() || bucket->cache.has_value())) return false;
   database_ = found;
+  UseBucket(bucket);
+  return true;
+}
+
+void JobKeyspace::UseBucket(const Bucket* bucket) {
   bucket_ = bucket;
   last_ = nullptr;
-  return true;
+  write_.writer = bucket != nullptr && bucket->shared() ? shared_writer_ : local_writer_;
 }
 
 void JobKeyspace::Name(const Bucket& bucket, std::string_view key) {
@@ -262,6 +268,7 @@ LoadedKey& JobKeyspace::Held(std::string_view key) {
 
 bool JobKeyspace::MayLapse() const {
   const ClusterState& state = ring_->state();
+  if (bucket_->shared()) return true;
   return !is_cache() && bucket_->mode != BucketMode::kStrict && state.members.size() > 1 &&
          state.level >= kLevelOfWholeBatches;
 }
@@ -274,7 +281,7 @@ LoadedKey& JobKeyspace::Read(std::string_view key) {
     return fields_expire ? WithoutExpiredFields(key, found) : found;
   }
   if (!found.head.lapsed && !MayLapse()) return Open(key);
-  if (!found.head.lapsed && std::cmp_less(changed_bytes_, kLapseBytesMax)) {
+  if (!found.head.lapsed && std::cmp_less(changed_bytes_, kLapseBytesMax) && !AwaitsRenewals(found)) {
     Write(found, [&] { found.head.Lapse(write_); });
     found.paged_before = std::max(found.paged_before, Era(write_.writer.era.value() + 1));
     NotifyExpired(key, *this);
@@ -319,6 +326,7 @@ void JobKeyspace::CheckSize() {
 void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, absl::FunctionRef<void(LoadedKey&)> change) {
   if (bytes > value_bytes_max())
     Abort(absl::StrCat("ERR the value has ", bytes, " bytes, the limit is ", value_bytes_max()));
+  CheckUse(BucketUse::kWrite);
   LoadedKey& found = Open(key);
   if (IsCollection(type) && CheckComplete(found) && found.head.pages == kPagesMax) {
     Abort(absl::StrCat("ERR a collection may have at most ", kPagesMax, " pages: remove members"));
@@ -327,7 +335,7 @@ void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, absl::
   Write(found, [&] {
     if (found.type() != type) {
       if (found.type() != KeyType::kNone) found.Delete(write_);
-      if (found.head.newest == 0) found.head.born = tenure_.core.reaping.eras.Of(tenure_.partition()).floor;
+      if (found.head.newest == 0) found.head.born = tenure_.FloorOf(bucket_->id);
       found.Create(write_, type, bucket_->ttl_ms == 0 ? 0 : now_ms() + static_cast<int64_t>(bucket_->ttl_ms));
     }
     change(found);
@@ -346,6 +354,7 @@ Keyspace::Origin JobKeyspace::OriginOfNextWrite(std::string_view key) {
 
 void JobKeyspace::Delete(std::string_view key) {
   if (Held(key).HeldType() == KeyType::kNone) return;
+  CheckUse(BucketUse::kWrite);
   LoadedKey& found = Open(key);
   Write(found, [&] { found.Delete(write_); });
   CheckSize();

@@ -19,6 +19,7 @@
 #include "absl/functional/function_ref.h"
 #include "commands/disk_need.h"
 #include "commands/keyspace.h"
+#include "core/model/ring/shared_buckets.h"
 #include "core/model/types/text_pieces.h"
 #include "sequencer/typed/tenure.h"
 
@@ -62,6 +63,8 @@ class JobKeyspace final : public Keyspace {
   std::string_view command_name() const { return first_call_ == nullptr ? "" : first_call_->name; }
   bool HasWritten(const LoadedKey& key) const { return key.saved_in > run_; }
   bool wrote() const { return !undo_.empty() || flushes_; }
+  // Whether the siblings of its shared keys are to be joined. The first site's reaper asks for that with WATCH (S26).
+  bool joins_siblings() const { return call_ == "watch" && ring_->state().sites.is_first(); }
   // Whether it has emptied a cache.
   bool flushes() const { return flushes_; }
   // Whether a nearly full disk refuses it.
@@ -77,13 +80,14 @@ class JobKeyspace final : public Keyspace {
   bool Select(int number) override;
   void BeginCall(const CommandSpec& command) override {
     call_ = command.name;
+    if (!Allows(bucket_->role, BucketUse::kConsume)) CheckUse(UseOfCommand(command));
     if (first_call_ == nullptr) first_call_ = &command;
     texts_.clear();
     uses_keys_ = !command.Has(CommandSpec::kOnlyLooks | CommandSpec::kAllKeys);
   }
   KeyType TypeOf(std::string_view key) override { return Read(key).type(); }
   void Delete(std::string_view key) override;
-  void DeleteExpired(std::string_view key) override { Delete(key); }
+  void DeleteExpired(std::string_view key) override;
   bool Flush() override;
   int64_t ExpiresAt(std::string_view key) override;
   void SetExpiry(std::string_view key, int64_t expires_at_ms) override;
@@ -159,6 +163,15 @@ class JobKeyspace final : public Keyspace {
   // Whether another sequencer may renew a key of the selected database, and its head can wait for that.
   bool MayLapse() const;
   LoadedKey& Find(std::string_view key);
+  void UseBucket(const Bucket* bucket);
+
+  // ---- Shared buckets, in job_keyspace_sites.cc.
+  static BucketUse UseOfCommand(const CommandSpec& command);
+  // Aborts unless the selected database allows that at this site (S4).
+  void CheckUse(BucketUse use);
+  // Whether a renewal of this expired key may still be on its way from another site (S28).
+  bool AwaitsRenewals(const LoadedKey& key) const;
+
   // Sets `name_` to a key of `bucket`, but for the partition.
   void Name(const Bucket& bucket, std::string_view key);
   // After an interruption the run has only the keys that it has used.
@@ -184,7 +197,9 @@ class JobKeyspace final : public Keyspace {
 
   Tenure& tenure_;
   const CommandJob& job_;
-  const HeadWrite write_;
+  const CellWriter local_writer_;
+  const CellWriter shared_writer_;
+  HeadWrite write_;  // in the selected database
   uint64_t random_;
   const uint64_t run_;
   const RingPtr ring_;

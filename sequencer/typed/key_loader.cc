@@ -25,6 +25,7 @@ absl::StatusOr<Object> MergeCopies(RecordLoad* load) {
   for (const std::string& bytes : std::exchange(load->objects, {})) {
     if (bytes.empty()) continue;
     HENGE_ASSIGN_OR_RETURN(Object copy, Object::Decode(bytes));
+    load->has_record = true;
     load->has_value = load->has_value || !std::ranges::all_of(copy.siblings(), &Sibling::tombstone);
     all.Merge(std::move(copy));
   }
@@ -183,7 +184,8 @@ absl::Status KeyLoader::Install(RecordLoad* load) {
                                       : load->page == 0 ? InstallHead(*load, *record)
                                                         : key.collection->Absorb(load->page, *record, load->changes);
   if (!is_new.ok()) key.ready = false;
-  if (is_new.ok() && (differs || *is_new)) {
+  // If two sites minted their joins, they would send them to and fro for ever (S24).
+  if (is_new.ok() && (differs || (*is_new && !tenure_->IsShared(key.key.bucket)))) {
     if (load->page != 0) key.collection->Rewrite(load->page);
     tenure_->AddKey(load->key, /*stores=*/false);
   } else {
@@ -194,21 +196,51 @@ absl::Status KeyLoader::Install(RecordLoad* load) {
 
 absl::StatusOr<bool> KeyLoader::InstallHead(const RecordLoad& load, const Object& record) {
   LoadedKey& key = *load.key;
+  HENGE_ASSIGN_OR_RETURN(const bool joined, AbsorbHead(key, record, TypedKey::Pages::kReadAgain));
+  key.ready = key.ready || key.changes == load.changes;
+  return joined;
+}
+
+absl::StatusOr<bool> KeyLoader::AbsorbHead(LoadedKey& key, const Object& record, TypedKey::Pages pages) {
   SequencerCore& core = tenure_->core;
   const bool is_news = !key.vv.Covers(record.vv());
   HENGE_ASSIGN_OR_RETURN(const TypedKey::Absorbed absorbed,
-                         key.AbsorbHead(record, core.env.clock.WallNow().time_since_epoch().count()));
+                         key.AbsorbHead(record, core.env.clock.WallNow().time_since_epoch().count(), pages));
   if (absorbed.type_conflict) {
     ++core.metrics.type_conflicts;
     core.env.tracer.Event(Severity::kDebug, "TypeConflict", {{"key", key.key.key}});
   }
   if (is_news && key.head.pages > 0) {
-    // A member may be one era ahead of this one. A still later era is that of a backup's cluster.
-    const uint32_t latest = core.reaping.eras.Now(tenure_->partition()).value() + 1;
+    // A member may be one era ahead of this one, and another site may have begun any round that is known here. A still
+    // later era is that of a backup's cluster.
+    const PartitionEras& eras = core.reaping.eras.Of(tenure_->partition());
+    const uint32_t latest = tenure_->IsShared(key.key.bucket) ? eras.known.value() : eras.era.value() + 1;
     key.paged_before = Era(std::min(key.head.written.value(), latest) + 1);
   }
-  key.ready = key.ready || key.changes == load.changes;
   return absorbed.joined;
+}
+
+void KeyLoader::TakeArrival(const RecordKey& name, const Object& record) {
+  PageNumber page = 0;
+  LoadedKey* const key = tenure_->keys.PeekOfRecord(name, &page);
+  if (key != nullptr && !JoinInPlace(*key, page, record)) tenure_->keys.OnWrite(name, record);
+}
+
+bool KeyLoader::JoinInPlace(LoadedKey& key, PageNumber page, const Object& record) {
+  // A long job may have to undo its writes.
+  if (key.tenure != tenure_->id() || !key.ready || tenure_->is_reserved() || page > key.head.pages) return false;
+  if (page == 0) {
+    if (!AbsorbHead(key, record, TypedKey::Pages::kKeep).ok()) return false;
+  } else {
+    Collection& collection = *key.collection;
+    // The first read of a page must also ask the other holders, unless this replica has all that they have (T2).
+    if (collection.unread().contains(page) && (!caught_up_ || tenure_->keys.IsTooLarge(key))) return false;
+    if (!collection.Absorb(page, record, collection.news()).ok()) return false;
+  }
+  key.rewritten = true;
+  key.FindRecord(page)->stored.reset();
+  tenure_->keys.Recount(key);
+  return true;
 }
 
 void KeyLoader::CompareRoots(const Votes& votes, std::span<const uint64_t> roots) {

@@ -26,6 +26,7 @@ struct RecordLoad {
   uint64_t changes = 0;                   // by others, when the read began
   std::vector<std::string> objects = {};  // this node's, then those that differ
   bool has_value = false;                 // in any of them
+  bool has_record = false;                // likewise
 };
 
 class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
@@ -57,6 +58,8 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
   void CompareRoots(const Votes& votes, std::span<const uint64_t> roots);
   // This node has got a record from somebody else.
   void DoubtOwnCopy();
+  // This node's replica is writing a record that has come from another site. It is joined in memory if it can be (S25).
+  void TakeArrival(const RecordKey& name, const Object& record);
 
  private:
   struct PageLoad {
@@ -77,6 +80,8 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
   absl::Status Install(RecordLoad* load);
   // Returns whether the result is in no record yet.
   absl::StatusOr<bool> InstallHead(const RecordLoad& load, const Object& record);
+  absl::StatusOr<bool> AbsorbHead(LoadedKey& key, const Object& record, TypedKey::Pages pages);
+  bool JoinInPlace(LoadedKey& key, PageNumber page, const Object& record);
 
   const TenurePtr tenure_;
   std::vector<RecordLoad> wanted_;  // in this turn

@@ -42,6 +42,18 @@ void KeyUpkeep::Consider(const LoadedKeyPtr& key) {
   if (!std::exchange(running_, true)) loader_.tenure().tasks.Spawn(Run(loader_.shared_from_this()));
 }
 
+void KeyUpkeep::MintJoins(const LoadedKeyPtr& key) {
+  Tenure& tenure = loader_.tenure();
+  if (!key->ready || !key->complete() || !tenure.core.local.AdmitWrite(/*tombstone=*/true).ok()) return;
+  size_t pages = 0;
+  for (PageNumber page = 1; page <= key->head.pages && pages < kLoadKeysMax; ++page) {
+    if (!key->FindRecord(page)->unjoined) continue;
+    key->collection->Rewrite(page);
+    ++pages;
+  }
+  if (pages > 0 || key->unjoined) tenure.AddKey(key, /*stores=*/false);
+}
+
 Task<void> KeyUpkeep::Run([[maybe_unused]] KeyLoaderPtr owner) {
   Tenure& tenure = loader_.tenure();
   const ShardEnvironment& env = tenure.core.env;
@@ -88,7 +100,7 @@ Task<void> KeyUpkeep::Step() {
 }
 
 void KeyUpkeep::ChooseRecords(const LoadedKeyPtr& key, size_t pages, std::vector<RecordLoad>* records) {
-  const Era floor = loader_.tenure().core.reaping.eras.Of(key->key.partition).floor;
+  const Era floor = loader_.tenure().FloorOf(key->key.bucket);
   if (AwaitsClear(*key) && floor < key->paged_before) return AskForRound(key->key.bucket);
   const size_t first = records->size();
   records->push_back({key});
@@ -116,12 +128,17 @@ void KeyUpkeep::ChooseRecords(const LoadedKeyPtr& key, size_t pages, std::vector
 Task<absl::Status> KeyUpkeep::Settle(std::span<RecordLoad> records) {
   Tenure& tenure = loader_.tenure();
   KeyLoader::Witnesses all{.members = HoldersOf(*tenure.core.ring, tenure.partition())};
+  const auto shared =
+      std::ranges::find_if(records, [&](const RecordLoad& one) { return tenure.IsShared(one.key->key.bucket); });
+  const Era joint = shared == records.end() ? Era() : tenure.FloorOf(shared->key->key.bucket);
   const absl::StatusOr<Era> floor = co_await loader_.LoadRecords(records, std::move(all));
   if (!floor.ok()) co_return floor.status();
   bool changed = false;
   for (const RecordLoad& record : records) {
     if (absl::Status room = co_await loader_.tenure().AwaitRoom(); !room.ok()) co_return room;
-    changed = SettleRecord(record, *floor);
+    const BucketId bucket = record.key->key.bucket;
+    changed =
+        SettleRecord(record, tenure.IsShared(bucket) ? std::min({*floor, joint, tenure.FloorOf(bucket)}) : *floor);
     if (changed) tenure.AddKey(record.key, /*stores=*/false);
     // The load has written it again, for an owner that was behind.
     if (!changed && record.page != 0 && record.page == record.key->head.pages) Consider(record.key);
@@ -136,19 +153,21 @@ bool KeyUpkeep::SettleRecord(const RecordLoad& record, Era floor) {
   LoadedKey& key = *record.key;
   // No owner has a renewal, and none is on its way.
   if (record.page == 0 && AwaitsClear(key) && floor >= key.paged_before) {
-    key.Expire({.writer = tenure.writer()});
+    key.Expire({.writer = tenure.WriterOf(key.key.bucket)});
     key.collection->Keep();
     Consider(record.key);
     return true;
   }
   if (!key.ready || !key.complete() || record.page > key.head.pages) return false;
-  if (record.page != 0 && record.page == key.head.pages && !record.has_value && floor >= key.paged_before &&
+  // A page that is begun again has forgotten its removals, which another site may have missed (S27).
+  const bool is_gone = tenure.IsShared(key.key.bucket) ? !record.has_record : !record.has_value;
+  if (record.page != 0 && record.page == key.head.pages && is_gone && floor >= key.paged_before &&
       key.collection->IsSpare(record.page)) {
     key.collection->ReleaseLastPage();
     if (key.head.pages == 0) tenure.core.env.tracer.Event(Severity::kDebug, "PagesReleased", {});
     return true;
   }
-  if (!key.Fold(record.page, std::min(floor, tenure.writer().era))) return false;
+  if (!key.Fold(record.page, std::min(floor, tenure.WriterOf(key.key.bucket).era))) return false;
   ++tenure.core.metrics.folds;
   tenure.core.env.tracer.Event(Severity::kDebug, "SubtotalsFolded", {});
   return true;
@@ -157,8 +176,8 @@ bool KeyUpkeep::SettleRecord(const RecordLoad& record, Era floor) {
 // A tombstone makes the partition's leader begin a round. This one is empty, so it would hide no key of that name.
 void KeyUpkeep::AskForRound(BucketId bucket) {
   Tenure& tenure = loader_.tenure();
-  const Era era = tenure.writer().era;
-  if (std::exchange(asked_in_, era) == era) return;
+  const Era era = tenure.WriterOf(bucket).era;
+  if (std::exchange(tenure.IsShared(bucket) ? asked_jointly_in_ : asked_in_, era) == era) return;
   RecordKey name{tenure.partition(), bucket, std::string(PartitionTag(tenure.partition()))};
   absl::StrAppend(&name.key, tenure.core.env.random.Next64());
   tenure.AddKey(tenure.keys.Of(name, tenure.id()), /*stores=*/false);

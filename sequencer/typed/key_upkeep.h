@@ -23,6 +23,8 @@ class KeyUpkeep {
 
   // A job has used the key.
   void Consider(const LoadedKeyPtr& key);
+  // Mints the joins of some of the key's records that have siblings (S26).
+  void MintJoins(const LoadedKeyPtr& key);
 
  private:
   // `owner` keeps this object.
@@ -42,6 +44,7 @@ class KeyUpkeep {
   bool running_ = false;
   MonotonicTime next_read_;  // from all owners
   std::optional<Era> asked_in_;
+  std::optional<Era> asked_jointly_in_;
 };
 
 }  // namespace henge

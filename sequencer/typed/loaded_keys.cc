@@ -49,6 +49,13 @@ std::optional<LoadedKeys::Found> LoadedKeys::FindOfRecord(const RecordKey& key) 
   return Found{found->second, page.has_value() ? page->page : 0};
 }
 
+LoadedKey* LoadedKeys::PeekOfRecord(const RecordKey& record, PageNumber* page) {
+  const std::optional<Found> found = FindOfRecord(record);
+  if (!found.has_value()) return nullptr;
+  *page = found->page;
+  return found->place->get();
+}
+
 void LoadedKeys::OnOwnWrite(const RecordKey& key, uint64_t minter, const std::optional<RecordSummary>& stored) {
   const std::optional<Found> found = FindOfRecord(key);
   if (!found.has_value()) return;
@@ -56,6 +63,7 @@ void LoadedKeys::OnOwnWrite(const RecordKey& key, uint64_t minter, const std::op
   loaded.rewritten = true;
   if (TypedRecord* const record = loaded.FindRecord(found->page); record != nullptr) {
     record->stored = loaded.tenure == minter ? stored : std::nullopt;
+    if (found->page != 0 && record->stored.has_value()) loaded.collection->NoteStored(found->page);
   }
 }
 

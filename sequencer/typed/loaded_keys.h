@@ -79,6 +79,8 @@ class LoadedKeys {
   bool WasUsedIn(uint64_t run, const RecordKey& key) const;
   // Somebody else writes `record` here. Returns false if that is no news.
   bool OnWrite(const RecordKey& key, const Object& record);
+  // The key in memory that the record belongs to, or null. `page` gets the record's number. This counts as no use.
+  LoadedKey* PeekOfRecord(const RecordKey& record, PageNumber* page);
   // This node's replica writes one of the sequencer's records. With `stored`, the tenure `minter` has minted just that.
   void OnOwnWrite(const RecordKey& key, uint64_t minter, const std::optional<RecordSummary>& stored);
   // A key of the present tenure has changed.

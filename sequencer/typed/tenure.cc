@@ -104,6 +104,11 @@ CellWriter Tenure::writer() const {
   return {std::max(core.reaping.eras.Now(partition_), entries.closed()), id()};
 }
 
+Era Tenure::FloorOf(BucketId bucket) const {
+  const PartitionEras& eras = core.reaping.eras.Of(partition_);
+  return IsShared(bucket) ? SharedFloor(eras, core.ring->state().sites.map.generation()) : eras.floor;
+}
+
 void Tenure::AddKey(const LoadedKeyPtr& key, bool stores) {
   HENGE_CHECK(!ended_ && key->tenure == id());
   if (open_.age == nullptr) {

@@ -66,6 +66,12 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   void Reserve();
   void Release();
   CellWriter writer() const;
+  // The heads of shared buckets go by the joint eras (S23).
+  CellWriter SharedWriter() const { return {core.reaping.eras.Of(partition_).joint_era.round, id()}; }
+  bool IsShared(BucketId bucket) const { return core.ring->state().FindShared(bucket) != nullptr; }
+  CellWriter WriterOf(BucketId bucket) const { return IsShared(bucket) ? SharedWriter() : writer(); }
+  // No write of an earlier era can still reach this node.
+  Era FloorOf(BucketId bucket) const;
   void AddKey(const LoadedKeyPtr& key, bool stores);
   void AddResult(OpId id, const std::string& result, bool of_cache);
   // OK once a majority has it and all earlier ones. CANCELLED: it will never be sent.

@@ -115,6 +115,11 @@ Task<void> TenureBook::AwaitMajority(KeyLoaderPtr loader) {
   outages_.ForgetAll();
 }
 
+void TenureBook::OnArrival(const RecordKey& key, const Object& record) {
+  Partition* const known = partitions_.Find(key.partition);
+  if (known != nullptr && known->loader != nullptr) known->loader->TakeArrival(key, record);
+}
+
 void TenureBook::OnWrite(const RecordKey& key, const Object& record) {
   Partition* const known = partitions_.Find(key.partition);
   if (known == nullptr || known->loader == nullptr) return;

@@ -26,6 +26,8 @@ class TenureBook {
 
   // Somebody else writes a record on this shard.
   void OnWrite(const RecordKey& key, const Object& record);
+  // The same for a record from another site.
+  void OnArrival(const RecordKey& key, const Object& record);
 
  private:
   struct Partition {

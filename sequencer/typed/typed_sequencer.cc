@@ -386,6 +386,7 @@ bool TypedSequencer::KeepRun(Job* job, JobKeyspace& keys) {
   if (tenure.alone()) SweepSubtotals(keys);
   bool waits = false;
   for (const JobKeyspace::Use& use : keys.used()) {
+    if (keys.joins_siblings() && tenure.IsShared(use.key->key.bucket)) job->loader->upkeep().MintJoins(use.key);
     if (!keys.is_cache()) {
       const bool is_paged = use.key->head.pages > 0;
       if (keys.HasWritten(*use.key)) tenure.AddKey(use.key, keys.stores());

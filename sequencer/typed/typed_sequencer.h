@@ -34,6 +34,7 @@ class TypedSequencer {
   void CheckWaiters();
 
   void OnWrite(const RecordKey& key, const Object& record);
+  void OnArrival(const RecordKey& key, const Object& record);
   void UseMemory(std::shared_ptr<CollectionMemory> memory) { keys_.UseMemory(std::move(memory)); }
   void UseRoute(BatchEvents::Route route) { events_.UseRoute(std::move(route)); }
   // OK once no job that has begun by now can still change a key of the partition, unless it is pending at a holder.
@@ -98,6 +99,7 @@ class TypedSequencer {
   // ---- Blocking commands, in typed_waits.cc.
   // Ends the job, unless it has to run.
   Task<absl::Status> StandInLine(Job* job, MonotonicTime listen_until);
+  void WakeWaitersOf(const RecordKey& record);
   bool EnterLines(const Job& job, const CommandJob& commands);
   Task<void> ConfirmWhileAwaited(PartitionId partition);
   bool MightEnd(PartitionId partition, const CommandJob& job);

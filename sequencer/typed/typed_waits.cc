@@ -28,8 +28,17 @@ JobResult GoesOnWaiting(bool called) { return {.replies = {""}, .wait = WaitResu
 
 void TypedSequencer::OnWrite(const RecordKey& key, const Object& record) {
   tenures_.OnWrite(key, record);
+  WakeWaitersOf(key);
+}
+
+void TypedSequencer::OnArrival(const RecordKey& key, const Object& record) {
+  tenures_.OnArrival(key, record);
+  WakeWaitersOf(key);
+}
+
+void TypedSequencer::WakeWaitersOf(const RecordKey& record) {
   if (lines_.size() == 0) return;
-  if (const std::optional<PageName> name = ParsePageKey(key); name.has_value()) lines_.OnChange(name->head, {});
+  if (const std::optional<PageName> name = ParsePageKey(record); name.has_value()) lines_.OnChange(name->head, {});
 }
 
 void TypedSequencer::CheckWaiters() {

@@ -18,6 +18,8 @@ struct CommitJob : WorkItem {
   std::vector<CommitItem> items;
   std::string meta_name;  // a metadata note to write instead of items; empty = none
   std::string meta_value;
+  NoteChanges notes;  // the same for several
+  Sync notes_sync = Sync::kLater;
   std::optional<LeafId> rewrite;  // the leaf to compute instead of items; `rewritten` gets the answer
   StoreEngine::RewriteDone rewritten;
   std::optional<LeafId> drop;  // the leaf to delete instead of items, if it still has `drop_hash`

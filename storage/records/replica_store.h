@@ -84,6 +84,13 @@ class ReplicaStore {
   using WriteCallback = absl::AnyInvocable<void(const RecordKey&, const Object&)>;
   void OnWrite(WriteCallback written);
 
+  // `committing` runs for each batch before it goes to the engine, and may give its first item notes. It must not call
+  // this store. Set once.
+  using CommitCallback = absl::AnyInvocable<void(std::span<CommitItem>)>;
+  void OnCommit(CommitCallback committing);
+  // While this is set, each write is one of records from another site (CommitItem::arrived).
+  void SetArriving(bool arriving);
+
   // The durable record of `key`; nullopt if there is none. A broken record answers DATA_LOSS, never "absent".
   using ReadCallback = absl::AnyInvocable<void(absl::StatusOr<std::optional<StoredRecord>>)>;
   void Read(RecordKey key, ReadCallback done);

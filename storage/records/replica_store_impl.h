@@ -99,6 +99,8 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   void OnBroken(BrokenCallback broken) { broken_ = std::move(broken); }
   void OnChanged(ChangedCallback changed) { changed_ = std::move(changed); }
   void OnWrite(WriteCallback written) { written_ = std::move(written); }
+  void OnCommit(CommitCallback committing) { committing_ = std::move(committing); }
+  void SetArriving(bool arriving) { arriving_ = arriving; }
   void HoldBases(std::vector<RecordKey> keys, BasesCallback done);
   void RestIfIdle();
   size_t overlay_size() const { return overlay_.size(); }
@@ -182,7 +184,9 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
     KeyKind kind;
   };
   Delivery delivery_;
+  bool arriving_ = false;
   BrokenCallback broken_;
+  CommitCallback committing_;
   ChangedCallback changed_ = [](const RecordKey&, bool) {};
   WriteCallback written_ = [](const RecordKey&, const Object&) {};
 };

@@ -115,6 +115,8 @@ void ReplicaStore::Impl::AddItem(Batch::Written written, KeyKind kind, CommitIte
   }
   const RecordSummary before = std::exchange(entry.summary, after);
   item.leaf_delta = LeafDelta(before.hash, after.hash);
+  item.hash = after.hash;
+  item.arrived = arriving_;
   item.keys = {before.kind, after.kind};
   item.replaced_bytes = before.bytes == 0 ? 0 : key.key.size() + before.bytes;
   open_deltas_[key.partition] ^= item.leaf_delta;
@@ -125,6 +127,8 @@ void ReplicaStore::Impl::AddItem(Batch::Written written, KeyKind kind, CommitIte
     replaced.record = std::move(item.record);
     replaced.follows_erase = replaced.follows_erase || replaced.erase;
     replaced.erase = item.erase;
+    replaced.hash = item.hash;
+    replaced.arrived = replaced.arrived && item.arrived;
     replaced.unread = replaced.unread && item.unread;
     if (item.sync == Sync::kNow) replaced.sync = Sync::kNow;
     replaced.leaf_delta ^= item.leaf_delta;
@@ -180,6 +184,7 @@ void ReplicaStore::Impl::FlushCommit() {
   std::shared_ptr<Batch> batch = std::exchange(batch_, nullptr);
   std::vector<CommitItem> items = std::exchange(batch->items, {});
   for (const CommitItem& item : items) open_deltas_[item.key.partition] = 0;
+  if (committing_ && !items.empty()) committing_(items);
   engine_.Commit(std::move(items), loop_,
                  [self = weak_from_this(), batch](const absl::Status& status, std::vector<CommitItem> written) {
                    if (auto alive = self.lock()) alive->OnCommitted(*batch, status, std::move(written));
@@ -225,6 +230,10 @@ RecordChange ReplicaStore::Write(RecordKey key, Object object, std::string encod
   return impl_->Write(std::move(object), {.key = std::move(key), .record = {std::move(encoded), mark, now_ms}},
                       std::move(durable), caching);
 }
+
+void ReplicaStore::OnCommit(CommitCallback committing) { impl_->OnCommit(std::move(committing)); }
+
+void ReplicaStore::SetArriving(bool arriving) { impl_->SetArriving(arriving); }
 
 std::optional<uint64_t> ReplicaStore::NewestRoot(PartitionId partition) const { return impl_->NewestRoot(partition); }
 

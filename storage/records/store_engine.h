@@ -105,6 +105,12 @@ struct StoreFigures : FigureSet {
 // second kind, but then also undoes all that was written after it (log_order.h).
 enum class Sync : uint8_t { kNow, kLater };
 
+// Metadata notes that change together. The removals come first.
+struct NoteChanges {
+  std::vector<std::string> removed = {};
+  std::vector<std::pair<std::string, std::string>> written = {};  // names and values
+};
+
 // One record to write or to erase. The items of a batch become durable together or not at all.
 struct CommitItem {
   RecordKey key;
@@ -122,6 +128,9 @@ struct CommitItem {
   Sync sync = Sync::kNow;     // of the batch: kNow if one item needs it
   size_t replaced_bytes = 0;  // of the stored record that this one replaces; the engine frees them later
   bool unread = false;        // all that this item says of that record is the word of another replica (P44)
+  bool arrived = false;       // all that it changes has come from another site (S10)
+  uint64_t hash = 0;          // the RecordHash of `record`
+  std::shared_ptr<const NoteChanges> notes = {};  // only of a batch's first item: they go into the same write
 };
 
 // A copy of another replica's record, for a table (P45).
@@ -159,6 +168,12 @@ class StoreEngine : public MetaStore {
   // items back as they were handed in.
   using CommitDone = absl::AnyInvocable<void(absl::Status, std::vector<CommitItem>)>;
   virtual void Commit(std::vector<CommitItem> items, Executor& loop, CommitDone done) = 0;
+
+  // As CommitMeta, for several notes. With Sync::kLater they are durable once a later synced write of the loop is.
+  virtual void CommitNotes(NoteChanges changes, Sync sync, Executor& loop, MetaDone done) = 0;
+  // These block, as WriteMeta and ReadMeta do. The second gives the notes whose names begin with `prefix`, ascending.
+  virtual absl::Status WriteNotes(const NoteChanges& changes) = 0;
+  virtual absl::StatusOr<std::vector<std::pair<std::string, std::string>>> ReadNotes(std::string_view prefix) = 0;
 
   // Reads one page of a partition's durable records in storage order (segment, bucket id, key), on the scan worker. A
   // broken record is left out, counted and reported as an alarm. A block that can't be read fails the page.

@@ -20,6 +20,25 @@ inline rocksdb::Status PutMeta(std::string_view name, std::string_view value, ro
   return batch->Put(key, std::string(header.bytes()).append(value));
 }
 
+inline rocksdb::Status PutNotes(const NoteChanges& changes, rocksdb::WriteBatch* batch) {
+  for (const std::string& name : changes.removed) {
+    if (rocksdb::Status status = batch->Delete(MetaKey(name)); !status.ok()) return status;
+  }
+  for (const auto& [name, value] : changes.written) {
+    if (rocksdb::Status status = PutMeta(name, value, batch); !status.ok()) return status;
+  }
+  return rocksdb::Status::OK();
+}
+
+// At least what PutNotes adds to a batch.
+inline size_t BytesOfNotes(const NoteChanges& changes) {
+  constexpr size_t kNoteOverheadBytes = 32 + RecordHeader::kBytesMax;
+  size_t bytes = 0;
+  for (const std::string& name : changes.removed) bytes += kNoteOverheadBytes + name.size();
+  for (const auto& [name, value] : changes.written) bytes += kNoteOverheadBytes + name.size() + value.size();
+  return bytes;
+}
+
 inline rocksdb::Status PutLeaf(LeafId leaf, uint64_t hash, rocksdb::ColumnFamilyHandle* family,
                                rocksdb::WriteBatch* batch) {
   if (hash == 0) return batch->Delete(family, LeafKey(leaf));  // an empty leaf takes no space

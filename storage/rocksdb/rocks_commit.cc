@@ -106,7 +106,7 @@ struct LoopAnswers {
 
 Sync SyncOf(std::span<CommitJob* const> jobs) {
   for (const CommitJob* job : jobs) {
-    if (!job->meta_name.empty()) return Sync::kNow;
+    if (!job->meta_name.empty() || job->notes_sync == Sync::kNow) return Sync::kNow;
     for (const CommitItem& item : job->items) {
       if (item.sync == Sync::kNow) return Sync::kNow;
     }
@@ -151,6 +151,10 @@ rocksdb::Status FillBatch(const SortedRecords& records, std::span<CommitJob* con
     if (rocksdb::Status status = PutLeaf(change.leaf, change.hash, family, batch); !status.ok()) return status;
   }
   for (const CommitJob* job : jobs) {
+    if (rocksdb::Status status = PutNotes(job->notes, batch); !status.ok()) return status;
+    if (!job->items.empty() && job->items.front().notes != nullptr) {
+      if (rocksdb::Status status = PutNotes(*job->items.front().notes, batch); !status.ok()) return status;
+    }
     if (job->meta_name.empty()) continue;
     if (rocksdb::Status status = PutMeta(job->meta_name, job->meta_value, batch); !status.ok()) return status;
   }
@@ -166,6 +170,7 @@ CommitJob::CommitJob(std::vector<CommitItem> items_in, Executor* loop_in, StoreE
     bytes += kBatchRecordOverheadBytes + kStorageKeyHeaderBytes + item.key.key.size() + RecordHeader::kBytesMax +
              item.record.object.size();
   }
+  if (!items.empty() && items.front().notes != nullptr) bytes += BytesOfNotes(*items.front().notes);
 }
 
 void RocksEngine::Commit(std::vector<CommitItem> items, Executor& loop, CommitDone done) {

@@ -60,6 +60,9 @@ class RocksEngine final : public StoreEngine {
   absl::StatusOr<std::optional<std::string>> ReadMeta(std::string_view name) override;
   absl::Status WriteMeta(std::string_view name, std::string_view value) override;
   void CommitMeta(std::string name, std::string value, Executor& loop, MetaDone done) override;
+  void CommitNotes(NoteChanges changes, Sync sync, Executor& loop, MetaDone done) override;
+  absl::Status WriteNotes(const NoteChanges& changes) override;
+  absl::StatusOr<std::vector<std::pair<std::string, std::string>>> ReadNotes(std::string_view prefix) override;
   ReleaseLevel level() const override { return parts_.dir->level(); }
   absl::Status WriteLevel(ReleaseLevel level) override;
   void CommitLevel(ReleaseLevel level, Executor& loop, MetaDone done) override;

@@ -256,6 +256,7 @@ ClusterState StateOfSurvivors(const ClusterState& base, const SurvivorWords& wor
                               const std::vector<MemberId>& survivors, uint64_t nonce) {
   ClusterState next = base;
   next.members = MembersOfRecovery(base, words, survivors);
+  next.sites.NoteLoss();
   next.former.push_back(base.cluster);
   // The first id is the origin, to which the stores belong: it stays.
   if (next.former.size() > kFormerClustersMax) next.former.erase(next.former.begin() + 1);

@@ -71,6 +71,8 @@ struct ClientRequest {
 
   // Of a kQuery, only within its node: two runs at one instant have equal replies.
   bool repeatable = false;
+  // Mutations in a shared bucket: the reply waits until so many other sites have it. Only the first node heeds it.
+  uint32_t sites = 0;
 };
 
 // The certainty about a mutation after its reply (P13).
@@ -95,6 +97,7 @@ struct ReplyFacts {
   MemberId coordinator;
   bool linearizable = false;  // the bucket is
   bool typed = false;         // likewise
+  uint32_t sites = 0;         // other sites that have the write, if the request has named some
 };
 
 struct ClientReply {
@@ -289,6 +292,7 @@ enum class ControlKind : uint8_t {
   kKeyCounts = 12,  // how many keys of a bucket a member holds: coordinator/census/key_census.h
   kCaches = 13,     // which keys of a cache a member holds: core/model/cache/cache_message.h
   kSwaps = 14,      // a bucket that gives way to a successor: core/model/swaps/swap_message.h
+  kSites = 15,      // the work of the members for other sites: core/model/sites/member_message.h
 };
 struct ControlRequest {
   ControlKind kind = ControlKind::kGossip;

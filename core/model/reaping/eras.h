@@ -4,11 +4,20 @@
 // A pure value. The member stores it durably, and before it answers anything that depends on it.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "core/base/ids.h"
 
 namespace henge {
+
+// A joint round of all sites (S16). At each of them it is the local round with this number.
+struct JointEra {
+  uint32_t generation = 0;  // of the site map; sites of later generations took no part
+  Era round;
+
+  auto operator<=>(const JointEra&) const = default;
+};
 
 struct PartitionEras {
   Era known;            // the newest round that this member has heard of
@@ -16,8 +25,29 @@ struct PartitionEras {
   Era era;              // stamps what is read or minted here; at most `known`
   Era floor;            // content with an older stamp is refused; at most `era`
 
+  uint32_t generation = 0;    // not 0: the round `known` is a joint one
+  JointEra joint_era = {};    // stamps what is shipped from here, and what is written in shared buckets (S17, S23)
+  JointEra joint_floor = {};  // shipments with an older stamp are refused
+
   bool operator==(const PartitionEras&) const = default;
+
+  // Some member has raised its era to `round`, so all sites have ended the proof if that is a joint one.
+  void Raise(Era round);
 };
+
+// These take the generation in which a site was added. What its members know from before that belongs to a former life.
+inline JointEra ShipmentStamp(const PartitionEras& eras, uint32_t added) {
+  return std::max(eras.joint_era, JointEra{added, Era()});
+}
+inline JointEra ShipmentFloor(const PartitionEras& eras, uint32_t added) {
+  return eras.joint_floor.generation < added ? JointEra() : eras.joint_floor;
+}
+
+// The floor for the heads of shared buckets: no site of a map of this generation has a write from before it that this
+// site lacks (S23).
+inline Era SharedFloor(const PartitionEras& eras, uint32_t generation) {
+  return eras.joint_floor.generation == generation ? eras.joint_floor.round : Era();
+}
 
 // How a member treats content, by its stamp.
 enum class Age : uint8_t {

@@ -22,6 +22,8 @@ struct ReapBooks {
   ReapPlaces places;
   // How many times clients have deleted a record through this shard, or written one that expires.
   uint64_t deletes = 0;
+  // The lowest recovery point of the other sites: all their renewals until then have come (S28).
+  int64_t sites_heard_until_ms = 0;
   // Records that are being erased, by their hashes. Copies that come in meanwhile are not worth storing (P23).
   absl::flat_hash_map<RecordKey, uint64_t> condemned;
 

@@ -21,6 +21,9 @@ namespace henge {
 // A live record is worth a part in a round from so many entries on that its vector can lose.
 inline constexpr size_t kFoldEntriesMin = 16;
 
+// A shared typed record that gets siblings is looked at after so long.
+inline constexpr int64_t kSiblingsLookMs = 30'000;
+
 class ReapPlaces {
  public:
   using Segments = std::bitset<kTreeLeaves>;

@@ -22,9 +22,12 @@ enum class ReapPhase : uint8_t {
   kFloor = 5,   // the owners refuse older content
   kErase = 6,   // the owners erase the condemned records that have not changed
   kForget = 7,  // the owners drop the list of condemned records
+  // Only in a joint round, between the floor and the erasure (S16):
+  kFlush = 8,       // the owners have shipped all that they hold to all sites
+  kJointFloor = 9,  // all members refuse older shipments
 };
 
-// The phase after `phase`; none after the last one.
+// The phase after `phase` in a local round; none after the last one.
 std::optional<ReapPhase> PhaseAfter(ReapPhase phase);
 // Whether the leader asks a member in this phase.
 bool IsAsked(ReapPhase phase, bool owner);
@@ -32,8 +35,9 @@ bool IsAsked(ReapPhase phase, bool owner);
 // The leader's call to a member.
 struct ReapCall {
   ReapPhase phase = ReapPhase::kProve;
-  Era round;   // above all that the leader and the members know, as it begins
-  Era leader;  // the leader's era as the round began
+  Era round;                // above all that the leader and the members know, as it begins
+  Era leader;               // the leader's era as the round began
+  uint32_t generation = 0;  // of the site map in a joint round, else 0
 
   bool operator==(const ReapCall&) const = default;
 };
@@ -43,6 +47,7 @@ struct ReapFacts {
   bool settled = true;  // the partition has the layout that the leader knows, and this copy is whole (P15)
   bool hints = false;   // it holds a hint or a dirty mark of the partition, or is about to write one
   bool drained = true;  // the requests that it began before it raised its era have ended
+  bool flushed = true;  // kFlush: all sites have what it held when it was first asked
 };
 
 enum class ReapAnswer : uint8_t {
@@ -53,8 +58,9 @@ enum class ReapAnswer : uint8_t {
   kOtherRound = 5,  // the member knows a newer round, or took no part in the proof of this one
   kBehind = 6,      // the member's disk went back: it must catch up before it takes part in any round (P24)
   kWorking = 7,     // ask again: the step is under way, and its answer will be there once it has ended
+  kShipping = 8,    // ask again: another site lacks records
 };
-inline constexpr ReapAnswer kReapAnswerLast = ReapAnswer::kWorking;
+inline constexpr ReapAnswer kReapAnswerLast = ReapAnswer::kShipping;
 
 struct ReapStep {
   ReapAnswer answer = ReapAnswer::kDone;

@@ -31,6 +31,8 @@ std::string_view WordOf(ReapHold why) {
       return "difference";
     case ReapHold::kClocks:
       return "clocks";
+    case ReapHold::kSite:
+      return "site";
   }
   return "unknown";
 }
@@ -68,6 +70,8 @@ std::string TextOf(const ReapWait& wait, const ClusterState& state) {
       return "the owners hold different records, which anti-entropy makes equal, or one of them has a slow clock";
     case ReapHold::kClocks:
       return "the value expired less than a minute ago, and some clocks may be behind";
+    case ReapHold::kSite:
+      return "the bucket is shared, and another site has not done its part: see 'henge site status'";
   }
   return "";
 }

@@ -29,8 +29,9 @@ enum class ReapHold : uint8_t {
   kRequest = 10,     // the member has not ended a request that began before the round
   kDifference = 11,  // the owners hold different records
   kClocks = 12,      // the value expired just now, and some clocks may be behind
+  kSite = 13,        // the bucket is shared, and another site has not done its part
 };
-inline constexpr ReapHold kReapHoldLast = ReapHold::kClocks;
+inline constexpr ReapHold kReapHoldLast = ReapHold::kSite;
 
 struct ReapWait {
   ReapHold why = ReapHold::kNothing;

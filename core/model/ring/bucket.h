@@ -40,6 +40,16 @@ struct CacheSettings {
   bool operator==(const CacheSettings&) const = default;
 };
 
+// What clients may do with a bucket at this site (S4, S21). The numbers are those on disk.
+enum class SiteRole : uint8_t {
+  kLocal = 0,       // it is not shared
+  kHome = 1,        // anything, while other sites write, too
+  kOnlyWriter = 2,  // anything, while the others only read
+  kGuest = 3,       // all but pops and changes of streams
+  kReader = 4,
+  kLoading = 5,  // nothing, until the copy is complete
+};
+
 struct Bucket {
   BucketId id;
   std::string name;
@@ -57,10 +67,13 @@ struct Bucket {
   // A cache is a typed, strict bucket whose keys lie only in memory. Whether a bucket is one never changes.
   std::optional<CacheSettings> cache = {};
   BucketId first_id = {};  // of the first bucket in its line, if it is a successor
+  ShareId share = {};      // not 0: other sites have it, too
+  SiteRole role = SiteRole::kLocal;
 
   bool operator==(const Bucket&) const = default;
   // The contexts that clients hold are sealed with it, so they outlast a swap.
   BucketId lasting_id() const { return first_id == BucketId() ? id : first_id; }
+  bool shared() const { return share != ShareId(); }
   bool linearizable() const { return conflict == ConflictPolicy::kNone; }
 };
 

@@ -9,6 +9,7 @@
 #include "core/base/nearest_name.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/databases.h"
+#include "core/model/ring/shared_buckets.h"
 
 namespace henge {
 namespace {
@@ -175,7 +176,18 @@ absl::StatusOr<ClusterState> SetBucket(const ClusterState& state, std::string_vi
         "nothing to change was given: name r, w, mode, durability, ttl, redis-db, max-memory or eviction");
   }
   HENGE_RETURN_IF_ERROR(Apply(settings, state, &*bucket));
-  return next;
+  if (!bucket->shared()) return next;
+  Share& share = *next.sites.map.Find(bucket->share);
+  if (bucket->mode == BucketMode::kStrict && !share.home.value.only_writer) {
+    return absl::FailedPreconditionError(absl::StrCat("all sites write the bucket \"", bucket->name,
+                                                      "\", so it can't be strict: first run 'henge bucket share ",
+                                                      bucket->name, " --writers home'"));
+  }
+  ShareDefaults defaults = share.defaults.value;
+  defaults.ttl_ms = bucket->ttl_ms;
+  if (settings.redis_db.has_value()) defaults.redis_db = bucket->redis_db;
+  share.defaults.Set(next.sites.self, defaults);
+  return FollowSiteMap(std::move(next));
 }
 
 absl::StatusOr<ClusterState> DropBucket(const ClusterState& state, std::string_view name) {
@@ -186,6 +198,10 @@ absl::StatusOr<ClusterState> DropBucket(const ClusterState& state, std::string_v
   ClusterState next = state;
   auto bucket = Find(next, name);
   if (bucket == next.buckets.end()) return NoSuchBucket(state, name);
+  if (bucket->shared()) {
+    next.sites.map.Find(bucket->share)->dropped = true;
+    return FollowSiteMap(std::move(next));
+  }
   std::erase_if(next.swaps, [&bucket](const BucketSwap& swap) { return swap.source == bucket->id; });
   next.buckets.erase(bucket);
   return next;

@@ -98,6 +98,12 @@ const Bucket* ClusterState::FindBucket(BucketId id) const {
   return swap != nullptr && swap->copy.has_value() ? &*swap->copy : nullptr;
 }
 
+const Bucket* ClusterState::FindBucket(ShareId share) const {
+  const auto found =
+      std::find_if(buckets.begin(), buckets.end(), [share](const Bucket& b) { return b.share == share; });
+  return found == buckets.end() || share == ShareId() ? nullptr : &*found;
+}
+
 const BucketSwap* ClusterState::FindSwap(BucketId id) const {
   for (const BucketSwap& swap : swaps) {
     if (swap.source == id || (swap.copy.has_value() && swap.copy->id == id)) return &swap;

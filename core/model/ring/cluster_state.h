@@ -16,6 +16,7 @@
 #include "core/model/ring/bucket.h"
 #include "core/model/ring/partition_move.h"
 #include "core/model/ring/preference_list.h"
+#include "core/model/sites/map/site_map.h"
 
 namespace henge {
 
@@ -85,6 +86,7 @@ struct ClusterState {
   // Redis's notify-keyspace-events. A bucket takes them over when it becomes a database.
   uint32_t key_events = 0;
   std::vector<BucketSwap> swaps = {};  // at most one for each bucket
+  SiteState sites = {};                // clients needn't know it
 
   bool operator==(const ClusterState&) const = default;
 
@@ -107,6 +109,12 @@ struct ClusterState {
   const Bucket* FindBucket(std::string_view name) const;
   // Also finds the copy of a swap.
   const Bucket* FindBucket(BucketId id) const;
+  const Bucket* FindBucket(ShareId share) const;
+  // The shared bucket that the records with this id belong to; null if they are local.
+  const Bucket* FindShared(BucketId id) const {
+    const Bucket* const bucket = sites.is_site() ? FindBucket(ListedBucketOf(id)) : nullptr;
+    return bucket != nullptr && bucket->shared() ? bucket : nullptr;
+  }
   // The swap of which this bucket is the source or the copy; null if there is none.
   const BucketSwap* FindSwap(BucketId id) const;
   // Whether there may be records with this id.

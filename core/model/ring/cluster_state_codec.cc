@@ -6,7 +6,9 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/byte_codec.h"
+#include "core/base/status_macros.h"
 #include "core/model/ring/cluster_state.h"
+#include "core/model/ring/shared_buckets.h"
 
 namespace henge {
 namespace {
@@ -30,8 +32,11 @@ constexpr uint8_t kFormat = 7;
 // Added to any format: typed buckets and databases follow at the end. Clients get them without the release level.
 constexpr uint8_t kTypesBit = 0x80;
 
+bool TellsOfSites(const ClusterState& state) { return state.sites != SiteState(); }
+
 bool TellsOfTypes(const ClusterState& state) {
-  return state.key_events != 0 || std::any_of(state.buckets.begin(), state.buckets.end(), HasTypeFields);
+  return state.key_events != 0 || TellsOfSites(state) ||
+         std::any_of(state.buckets.begin(), state.buckets.end(), HasTypeFields);
 }
 
 bool TellsOfSwaps(const ClusterState& state) {
@@ -242,6 +247,16 @@ absl::Status NotAState(const char* why) {
       absl::StrCat("cannot parse the message as a cluster state: ", why, "; take the state from another member"));
 }
 
+absl::Status ReadSwapsAndSites(ByteReader* in, ClusterState* state) {
+  state->swaps = DecodeSwaps(in, state->next_bucket_id, &state->buckets);
+  if (!in->ok() || (in->AtEnd() && !TellsOfSwaps(*state))) {
+    return NotAState("the successors of buckets are truncated or out of range");
+  }
+  if (in->AtEnd()) return absl::OkStatus();
+  DecodeSites(in, state);
+  return in->ok() && TellsOfSites(*state) ? absl::OkStatus() : NotAState("the sites are truncated or out of range");
+}
+
 }  // namespace
 
 std::string ClusterState::Encode() const {
@@ -294,7 +309,8 @@ std::string ClusterState::Encode() const {
   if (with_types) {
     out.Varint(key_events);
     EncodeTypeFields(buckets, &out);
-    if (TellsOfSwaps(*this)) EncodeSwaps(buckets, swaps, &out);
+    if (TellsOfSwaps(*this) || TellsOfSites(*this)) EncodeSwaps(buckets, swaps, &out);
+    if (TellsOfSites(*this)) EncodeSites(*this, &out);
   }
   return bytes;
 }
@@ -341,10 +357,7 @@ absl::StatusOr<ClusterState> ClusterState::Decode(std::string_view bytes) {
     state.key_events = static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX));
     DecodeTypeFields(&in, &state.buckets);
     if (!in.ok()) return NotAState("the kinds and databases of the buckets are truncated or out of range");
-    if (!in.AtEnd() && state.level >= kLevelOfSwaps) {
-      state.swaps = DecodeSwaps(&in, state.next_bucket_id, &state.buckets);
-      if (!in.ok() || !TellsOfSwaps(state)) return NotAState("the successors of buckets are truncated or out of range");
-    }
+    if (!in.AtEnd() && state.level >= kLevelOfSwaps) HENGE_RETURN_IF_ERROR(ReadSwapsAndSites(&in, &state));
   }
   if (FormatOf(state) != format || TellsOfTypes(state) != with_types)
     return NotAState("its content has another format");

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
+#include "core/model/ring/shared_buckets.h"
 
 namespace henge {
 namespace {
@@ -43,7 +44,8 @@ absl::Status CheckConvertible(const ClusterState& state, std::string_view name) 
   if (!bucket->home.has_value()) {
     return absl::AlreadyExistsError(absl::StrCat("the bucket \"", bucket->name, "\" is spread already"));
   }
-  if (!bucket->cache.has_value()) return absl::OkStatus();
+  if (!bucket->cache.has_value())
+    return CheckIsLocal(*bucket, "be converted: export it, and import it into a spread one");
   return absl::FailedPreconditionError(absl::StrCat(
       "the bucket \"", bucket->name, "\" is a cache, which has no records to copy: drop it, and create a spread one"));
 }
@@ -72,6 +74,7 @@ absl::StatusOr<ClusterState> CancelConversion(const ClusterState& state, std::st
 }
 
 absl::StatusOr<ClusterState> PauseBucket(const ClusterState& state, BucketId source, BucketId copy, uint64_t pause) {
+  if (state.FindShared(source) != nullptr) return absl::AbortedError("the bucket is shared with other sites by now");
   ClusterState next = state;
   const auto swap = std::ranges::find(next.swaps, source, &BucketSwap::source);
   if (swap == next.swaps.end() && copy == BucketId() && state.FindBucket(source) != nullptr) {

@@ -213,6 +213,7 @@ Collection::Grown Collection::Grow() {
   const bool created = number == pages_.size();
   if (created) {
     pages_.push_back({std::make_unique<TypedRecord>()});
+    blind_.insert(number);
     head_.head.pages = number;
   }
   Grown step{ExchangeAll(number, {}), created, std::exchange(pages_[number].early, false), unswept_.contains(number)};

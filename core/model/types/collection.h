@@ -26,6 +26,11 @@ inline constexpr size_t kHeadMembersMax = 64;
 inline constexpr size_t kPageMembersMax = 32;
 inline constexpr size_t kPageFullBytes = 4096;
 
+// The type of the members that a collection with this head shows. The head has its fields.
+inline KeyType IndexTypeOf(const Head& head) {
+  return head.type() == KeyType::kNone ? head.created.second : head.type();
+}
+
 class Collection {
  public:
   // `head` outlives it, and keeps no fields: they are elements here.
@@ -69,6 +74,11 @@ class Collection {
   // Around a join of the head: it has its fields in between. Afterwards all pages are unread.
   void LendFields();
   void TakeFields();
+  // In the place of that, after a join without a new clear or type, if the caller has heard of all writes of the pages.
+  // The pages that were read stay so (S25).
+  void TakeFieldsInPlace();
+  // The store has exactly the page that was minted last.
+  void NoteStored(PageNumber number) { blind_.erase(number); }
   // Somebody else writes this version of a page. If that is news, the page is unread.
   bool NoteWrite(PageNumber number, const VersionVector& vv);
   // Counts such news. A page that was read at `read_at` stays unread if there was any for it since.
@@ -152,6 +162,8 @@ class Collection {
   void Undo(Grown& step);
   bool MustMove(const Element& old, size_t value_bytes) const;
   void DropReplacedSubtotals(std::string_view name);
+  // Makes room for all pages that the head counts. The new ones are unread.
+  void CountPages();
   // Between elements, and the fields of the page's own head.
   void Unpack(PageNumber number);
   void Pack(PageNumber number);
@@ -171,6 +183,8 @@ class Collection {
   absl::btree_set<PageNumber> unread_;
   absl::btree_set<PageNumber> unswept_;  // have lost their hidden members only in memory
   absl::btree_set<PageNumber> crowded_;
+  // Were begun without a read, so the store may have a version that a repair has brought before its head.
+  absl::btree_set<PageNumber> blind_;
 };
 
 }  // namespace henge

@@ -73,15 +73,33 @@ void Collection::LendFields() {
   Unpack(0);
 }
 
-// The new head may hide members. It may also come with a version of a page that was begun here without a read.
-void Collection::TakeFields() {
+void Collection::CountPages() {
   Head& head = head_.head;
   ++news_;
-  while (pages_.size() <= head.pages) pages_.push_back({.record = std::make_unique<TypedRecord>(), .news = news_});
+  while (pages_.size() <= head.pages) {
+    unread_.insert(unread_.end(), static_cast<PageNumber>(pages_.size()));
+    pages_.push_back({.record = std::make_unique<TypedRecord>(), .news = news_});
+  }
   head.pages = static_cast<PageNumber>(pages_.size() - 1);
-  life_ = {.shown = ShownMembers(head.type() == KeyType::kNone ? head.created.second : head.type()),
-           .pages = head.pages + 1};
-  for (PageNumber number = 1; number <= head.pages; ++number) unread_.insert(unread_.end(), number);
+}
+
+// The new head may hide members. It may also come with a version of a page that was begun here without a read.
+void Collection::TakeFields() {
+  const Head& head = head_.head;
+  CountPages();
+  life_ = {.shown = ShownMembers(IndexTypeOf(head)), .pages = head.pages + 1};
+  for (PageNumber number = 1; number <= head.pages; ++number) unread_.insert(number);
+  Pack(0);
+}
+
+void Collection::TakeFieldsInPlace() {
+  for (const PageNumber number : std::exchange(blind_, {})) {
+    if (number >= pages_.size()) continue;
+    pages_[number].news = ++news_;
+    unread_.insert(number);
+  }
+  CountPages();
+  life_.pages = head_.head.pages + 1;
   Pack(0);
 }
 

@@ -51,15 +51,18 @@ bool TypedKey::Fold(PageNumber number, Era era) {
   return true;
 }
 
-absl::StatusOr<TypedKey::Absorbed> TypedKey::AbsorbHead(const Object& record, int64_t now_ms) {
+absl::StatusOr<TypedKey::Absorbed> TypedKey::AbsorbHead(const Object& record, int64_t now_ms, Pages pages) {
   Absorbed absorbed{.joined = Joins(record)};
   if (vv.Covers(record.vv())) return absorbed;
+  const uint64_t cleared = head.cleared;
   if (collection != nullptr) collection->LendFields();
   const absl::Status status = Absorb(record, now_ms);
   absorbed.type_conflict = head.DropHiddenType();
+  const bool in_place = pages == Pages::kKeep && collection != nullptr && head.cleared == cleared &&
+                        !absorbed.type_conflict && IndexTypeOf(head) == collection->members().type();
   if (collection == nullptr && (!head.fields.empty() || head.pages > 0))
     collection = std::make_unique<Collection>(this);
-  if (collection != nullptr) collection->TakeFields();
+  if (collection != nullptr) in_place ? collection->TakeFieldsInPlace() : collection->TakeFields();
   HENGE_RETURN_IF_ERROR(status);
   return absorbed;
 }

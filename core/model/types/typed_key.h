@@ -42,8 +42,10 @@ struct TypedKey : TypedRecord {
     bool joined = false;  // from several versions, so that the result is in no record yet
     bool type_conflict = false;
   };
+  // kKeep: the caller has heard of all writes of the pages. They stay read, unless a clear or a type is new (S25).
+  enum class Pages : uint8_t { kReadAgain, kKeep };
   // Joins the versions of the head's record that are new.
-  absl::StatusOr<Absorbed> AbsorbHead(const Object& record, int64_t now_ms);
+  absl::StatusOr<Absorbed> AbsorbHead(const Object& record, int64_t now_ms, Pages pages = Pages::kReadAgain);
   // Null if the page is not in memory.
   TypedRecord* FindRecord(PageNumber page) {
     if (page == 0) return this;

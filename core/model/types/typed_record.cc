@@ -31,6 +31,7 @@ absl::Status TypedRecord::Absorb(const Object& record, int64_t now_ms) {
       head.Join(theirs);
     }
   }
+  if (!heads.empty() && (record.siblings().size() > 1 || !record.vv().Covers(vv))) unjoined = true;
   vv.Join(record.vv());
   return absl::OkStatus();
 }
@@ -41,6 +42,7 @@ Object TypedRecord::Mint(const Dot& dot, std::span<const Element::Ptr> elements)
   if (fields_end_ms != 0 && (ends_at_ms == 0 || fields_end_ms < ends_at_ms)) ends_at_ms = fields_end_ms;
   const bool expires = !absent && ends_at_ms <= kExpiresAtMsMax;
   vv.Raise(dot.actor, dot.counter);
+  unjoined = false;
   Object record;
   ObjectBuilder::Vv(record) = vv;
   ObjectBuilder::Siblings(record).push_back({.dot = dot,

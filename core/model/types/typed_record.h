@@ -20,6 +20,7 @@ struct TypedRecord {
   // Of the newest record in the sequencer's own replica, if each record that is minted from now on includes it (P44).
   std::optional<RecordSummary> stored = {};
   int64_t fields_end_ms = 0;  // when the last field of a hash expires, if all of them do
+  bool unjoined = false;      // the stored record has siblings, or will have, until the next mint (S26)
 
   // Joins the versions of `record` that are new. After an error nothing has changed.
   absl::Status Absorb(const Object& record, int64_t now_ms);

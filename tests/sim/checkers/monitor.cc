@@ -296,6 +296,10 @@ void MonitoredEngine::CommitMeta(std::string name, std::string value, Executor& 
   engine_->CommitMeta(std::move(name), std::move(value), loop, std::move(done));
 }
 
+void MonitoredEngine::CommitNotes(NoteChanges changes, Sync sync, Executor& loop, MetaDone done) {
+  engine_->CommitNotes(std::move(changes), sync, loop, std::move(done));
+}
+
 absl::Status MonitoredEngine::WriteLevel(ReleaseLevel level) {
   if (bug_ != EngineBug::kForgetLevels) return engine_->WriteLevel(level);
   told_level_ = std::max(told_level_, level);
@@ -371,6 +375,7 @@ void MonitoredEngine::Plant(CommitItem* item) {
 }
 
 void MonitoredEngine::Commit(std::vector<CommitItem> items, Executor& loop, CommitDone done) {
+  if (show_) show_(items);
   std::vector<std::pair<std::string, VersionVector>> written;
   // The other bugs of the engine store what the replica has not written.
   const bool is_honest = bug_ == EngineBug::kNone || bug_ == EngineBug::kIgnoredRoots;

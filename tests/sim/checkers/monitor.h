@@ -213,6 +213,11 @@ class MonitoredEngine : public StoreEngine {
     return engine_->WriteMeta(name, value);
   }
   void CommitMeta(std::string name, std::string value, Executor& loop, MetaDone done) override;
+  void CommitNotes(NoteChanges changes, Sync sync, Executor& loop, MetaDone done) override;
+  absl::Status WriteNotes(const NoteChanges& changes) override { return engine_->WriteNotes(changes); }
+  absl::StatusOr<std::vector<std::pair<std::string, std::string>>> ReadNotes(std::string_view prefix) override {
+    return engine_->ReadNotes(prefix);
+  }
   ReleaseLevel level() const override { return std::max(told_level_, engine_->level()); }
   absl::Status WriteLevel(ReleaseLevel level) override;
   void CommitLevel(ReleaseLevel level, Executor& loop, MetaDone done) override;
@@ -225,6 +230,7 @@ class MonitoredEngine : public StoreEngine {
 
   // Plants a bug for one record: the next commit of `key` stores `object` instead. An empty `object` cancels that.
   void OverwriteNext(const std::string& key, std::string object);
+  void ShowCommits(std::function<void(std::span<const CommitItem>)> show) { show_ = std::move(show); }
 
  private:
   void Plant(CommitItem* item);
@@ -238,6 +244,7 @@ class MonitoredEngine : public StoreEngine {
   Monitor& monitor_;
   const EngineBug bug_;
   const RingFn ring_;
+  std::function<void(std::span<const CommitItem>)> show_;
   std::map<std::string, std::string> overwrites_;
   OverwriteCheck unread_writes_;
   std::map<RecordKey, std::string> of_tables_;  // kRevivingTables

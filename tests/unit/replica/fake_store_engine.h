@@ -43,6 +43,15 @@ class FakeStoreEngine final : public StoreEngine {
   void CommitMeta(std::string name, std::string value, Executor& loop, MetaDone done) override;
   ReleaseLevel level() const override { return level_; }
   absl::Status WriteLevel(ReleaseLevel level) override;
+  void CommitNotes(NoteChanges /*changes*/, Sync /*sync*/, Executor& loop, MetaDone done) override {
+    loop.Post([status = WriteNotes({}), done = std::move(done)]() mutable { done(status); });
+  }
+  absl::Status WriteNotes(const NoteChanges& /*changes*/) override {
+    return absl::UnimplementedError("the fake store keeps no journal");
+  }
+  absl::StatusOr<std::vector<std::pair<std::string, std::string>>> ReadNotes(std::string_view /*prefix*/) override {
+    return std::vector<std::pair<std::string, std::string>>();
+  }
   void CommitLevel(ReleaseLevel level, Executor& loop, MetaDone done) override;
   std::vector<BucketKeys> CountKeys(int64_t now_ms) const override;  // only counts records
   DiskClass disk_class() const override { return disk; }

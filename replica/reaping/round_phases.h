@@ -1,0 +1,79 @@
+// Takes the members of this cluster through the phases of a round of reaping, one phase at a time.
+//
+// Loop-affine, owned by the Reaper of the partition's first owner. Local and joint rounds both use it.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "core/model/reaping/reap_books.h"
+#include "core/model/ring/ring.h"
+#include "core/runtime/environment.h"
+#include "core/runtime/task.h"
+#include "replica/reaping/reap_member.h"
+#include "replica/reaping/reap_message.h"
+#include "replica/reaping/reaping_options.h"
+
+namespace henge {
+
+// A removed member keeps nothing for others, and never will again (P19).
+inline bool TakesPart(const Member& member) { return member.status != MemberStatus::kRemoved; }
+
+struct PhaseEnd {
+  bool done = false;
+  std::vector<uint32_t> votes;  // kProve: how many owners hold each record in the same form
+  ReapWait wait;                // what the last member that did not finish waits for
+};
+
+class RoundPhases {
+ public:
+  // All references outlive it. `behind` runs if a member shows that this node's disk is old (P24).
+  RoundPhases(const ReapingOptions& options, MemberId self, ShardEnvironment environment, ReapMember& member,
+              const ReapBooks& books, RingPtr ring, std::function<void(PartitionId)> behind)
+      : options_(options),
+        self_(self),
+        env_(environment),
+        member_(member),
+        books_(books),
+        ring_(std::move(ring)),
+        behind_(std::move(behind)) {}
+
+  void UpdateRing(RingPtr ring) { ring_ = std::move(ring); }
+  void Stop() { stopped_ = true; }
+
+  // A second round in a partition would end the first. False if one is under way.
+  bool Enter(PartitionId partition) { return in_round_.insert(partition).second; }
+  void Leave(PartitionId partition) { in_round_.erase(partition); }
+
+  // The newest round that any member is known to have heard of.
+  Era NewestRound(PartitionId partition) const;
+  // All members know what this one knows.
+  void NoteEnded(PartitionId partition) { heard_.erase(partition); }
+
+  Task<PhaseEnd> Run(ReapRequest request);
+
+ private:
+  // This node's own part comes last (MayLead).
+  Task<PhaseEnd> Prove(ReapRequest request);
+  Task<PhaseEnd> AskAll(ReapRequest request, std::vector<MemberId> missing);
+  std::vector<MemberId> AskedIn(const ReapRequest& request) const;
+  Completion<absl::StatusOr<ReapReply>> Ask(MemberId member, ReapRequest request);
+  // Whether the member is to be asked again. `wait` becomes what it waits for.
+  bool MayComeRound(MemberId member, const ReapRequest& request, const absl::StatusOr<ReapReply>& reply,
+                    ReapWait* wait);
+
+  const ReapingOptions& options_;
+  const MemberId self_;
+  ShardEnvironment env_;
+  ReapMember& member_;
+  const ReapBooks& books_;
+  RingPtr ring_;
+  std::function<void(PartitionId)> behind_;
+  std::map<PartitionId, Era> heard_;  // the newest round that a member knows, if the last one did not end
+  std::set<PartitionId> in_round_;
+  bool stopped_ = false;
+};
+
+}  // namespace henge

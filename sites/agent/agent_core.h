@@ -1,0 +1,117 @@
+// The state that the parts of one SiteAgent share. Internal to sites/agent; control loop only.
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/model/sites/site_changes.h"
+#include "core/runtime/repeat_guard.h"
+#include "core/runtime/task.h"
+#include "sites/agent/site_agent.h"
+#include "sites/shard/site_shard.h"
+#include "sites/site_calls.h"
+
+namespace henge {
+
+inline constexpr Duration kMemberCallTime = std::chrono::seconds(2);
+inline constexpr Duration kSiteCallTime = std::chrono::seconds(4);
+inline constexpr Duration kSiteChangeTime = std::chrono::seconds(3);
+
+// What this member knows of one other site.
+struct Link {
+  LinkView view = {};
+  size_t address = 0;           // counts the changes to the next one
+  MonotonicTime heard_at = {};  // or the time at which the link began
+  std::string error = {};
+  int64_t clock_offset_ms = 0;
+  RecoveryPoint theirs = {};  // as it has last said
+  RecoveryPoint ours = {};    // as this member tells it
+
+  void NoteFlushed(const RecoveryPoint& point) { ours = {point.site, std::max(ours.at_ms, point.at_ms), point.map}; }
+};
+
+struct AgentCore : SiteAgentParts {
+  explicit AgentCore(SiteAgentParts parts) : SiteAgentParts(std::move(parts)), end{links, env.executor} {}
+
+  MonotonicTime now() const { return env.clock.Now(); }
+  int64_t WallMs() const { return std::max<int64_t>(env.clock.WallNow().time_since_epoch().count(), 0); }
+  int ShardOf(PartitionId partition) const { return partition.value() % shards; }
+  // The first living member does what a site needs to do once. Two that do it are harmless.
+  bool Leads() const;
+  // Those that are not removed.
+  std::vector<MemberId> Members() const;
+  // Whether records are exchanged with it, unless its link is paused or down.
+  bool IsLinked(SiteId site) const;
+
+  template <class Call>
+  Completion<AnswerTo<Call>> AskSite(SiteId site, const Call& call, Duration time = kSiteCallTime) {
+    const auto link = links_to.find(site);
+    if (link != links_to.end()) return end.Ask(ring()->state(), site, link->second.view.target, call, now() + time);
+    Completion<AnswerTo<Call>> none;
+    none.Set(absl::UnavailableError("this member has no link to it yet"));
+    return none;
+  }
+
+  template <class Call>
+  Completion<AnswerTo<Call>> AskMember(MemberId member, const Call& call, Duration time = kMemberCallTime) {
+    Completion<AnswerTo<Call>> answer;
+    call_member(member, MemberRequest(call), now() + time, [answer](absl::StatusOr<PeerReply> reply) mutable {
+      answer.Set(ParseMemberAnswer<Call>(std::move(reply)));
+    });
+    return answer;
+  }
+
+  // The answers are in the order of `members`.
+  template <class Call>
+  Task<std::vector<AnswerTo<Call>>> AskMembers(std::vector<MemberId> members, Call call,
+                                               Duration time = kMemberCallTime) {
+    std::vector<Completion<AnswerTo<Call>>> asked;
+    asked.reserve(members.size());
+    for (const MemberId member : members) asked.push_back(AskMember(member, call, time));
+    return AwaitAll(std::move(asked));
+  }
+
+  // Runs `ask(shard, done)` on the shard's loop.
+  template <class Result, class Ask>
+  Completion<Result> AskShard(int shard, Ask ask) {
+    Completion<Result> answer;
+    on_shard(shard, [&loop = env.executor, answer, ask = std::move(ask)](SiteShard& there) mutable {
+      ask(there, [&loop, answer](Result result) {
+        loop.Post([into = answer, result = std::move(result)]() mutable { into.Set(std::move(result)); });
+      });
+    });
+    return answer;
+  }
+
+  template <class Result>
+  static Task<std::vector<Result>> AwaitAll(std::vector<Completion<Result>> asked) {
+    std::vector<Result> results;
+    results.reserve(asked.size());
+    for (const Completion<Result>& one : asked) {
+      Result result = co_await one;
+      results.push_back(std::move(result));
+    }
+    co_return results;
+  }
+
+  // OK also if there was nothing to change.
+  Completion<absl::Status> Edit(SiteEdit edit, Duration budget = kSiteChangeTime);
+  // Joins the map of another site into this one's.
+  Completion<absl::Status> JoinMap(SiteMap map);
+  Completion<absl::StatusOr<RecordCount>> Count(BucketId bucket);
+  // OK if the shares of `map` would displace no data here (S3).
+  Task<absl::Status> CheckRoomFor(SiteMap map);
+  // This member's own.
+  Task<MemberBacklog> Report();
+
+  const LinkEnd end;
+  std::map<SiteId, Link> links_to;  // each other site that is not removed
+  bool stopped = false;
+  RepeatGuard said;
+  // Of the present map.
+  uint64_t map_digest = 0;
+};
+
+}  // namespace henge

@@ -1,0 +1,161 @@
+#include "sites/agent/distributor.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "core/model/terms/ballots.h"
+#include "core/model/types/head.h"
+#include "core/model/versions/object.h"
+#include "core/runtime/timer_await.h"
+
+namespace henge {
+namespace {
+
+constexpr Duration kDeliveryTime = std::chrono::seconds(3);
+constexpr Duration kMissedPause = std::chrono::milliseconds(500);
+
+bool IsWellFormed(const Object& object, bool typed) {
+  const auto is_head = [](const Sibling& sibling) { return Head::Decode(sibling.value).ok(); };
+  return !object.siblings().empty() && (!typed || std::ranges::all_of(object.siblings(), is_head));
+}
+
+}  // namespace
+
+// The answers of the holders to one shipment.
+struct Distributor::Tally {
+  struct OfParcel {
+    PartitionId partition;
+    bool typed = false;
+    std::vector<MemberId> done = {};
+    std::vector<std::vector<uint32_t>> wanted = {};  // by each of these
+    JointEra floor = {};
+  };
+
+  bool HasQuorum(const OfParcel& parcel, const std::vector<MemberId>& members) const {
+    return IsQuorum(*ring, parcel.partition, members, members);
+  }
+
+  // A record is wanted unless a majority has it.
+  ParcelEnd EndOf(const OfParcel& parcel) const {
+    ParcelEnd end{.done = HasQuorum(parcel, parcel.done), .floor = parcel.floor};
+    std::set<uint32_t> named;
+    for (const std::vector<uint32_t>& wanted : parcel.wanted) named.insert(wanted.begin(), wanted.end());
+    for (const uint32_t record : named) {
+      std::vector<MemberId> equal;
+      for (size_t i = 0; i < parcel.done.size(); ++i) {
+        if (!std::ranges::binary_search(parcel.wanted[i], record)) equal.push_back(parcel.done[i]);
+      }
+      if (end.done && !HasQuorum(parcel, equal)) end.wanted.push_back(record);
+    }
+    return end;
+  }
+
+  // Early if further answers could make it no better.
+  void AnswerIfDecided() {
+    if (done == nullptr) return;
+    Shipment::Reply reply{.ends = {}, .why = why};
+    for (const OfParcel& parcel : parcels) {
+      const ParcelEnd& end = reply.ends.emplace_back(EndOf(parcel));
+      if (unanswered > 0 && (!end.done || !end.wanted.empty())) return;
+    }
+    if (reply.why.empty()) reply.why = "too few of its members answer";
+    std::exchange(done, nullptr)(std::move(reply));
+  }
+
+  RingPtr ring;
+  Done done;
+  std::vector<OfParcel> parcels = {};
+  size_t unanswered = 0;
+  std::string why = {};
+};
+
+bool Distributor::Sift(const ClusterState& state, RoutedParcel* routed) {
+  bool typed = false;
+  std::erase_if(routed->parcel.records, [&](const SharedRecord& record) {
+    const Share* const share = state.sites.map.Find(record.share);
+    const absl::StatusOr<Object> object = Object::Decode(record.object);
+    if (!object.ok() || !IsWellFormed(*object, share != nullptr && share->typed)) {
+      ++metrics_.refused;
+      if (core_.said.MaySay("undecodable", core_.now())) {
+        core_.env.tracer.Event(Severity::kError, "SiteRecordRefused",
+                               {{"partition", uint64_t{routed->parcel.partition.value()}}});
+      }
+      return true;
+    }
+    typed = typed || (share != nullptr && share->typed);
+    routed->stores = routed->stores || !std::ranges::all_of(object->siblings(), &Sibling::tombstone);
+    return false;
+  });
+  return typed;
+}
+
+void Distributor::Take(SiteId from, Shipment shipment, Done done) {
+  const auto tally = std::make_shared<Tally>(Tally{core_.ring(), std::move(done)});
+  const Ring& ring = *tally->ring;
+  Delivery all{from, shipment.is_offer};
+  std::map<MemberId, std::vector<size_t>> of_holders;
+  for (Parcel& parcel : shipment.parcels) {
+    const PartitionId partition = parcel.partition;
+    RoutedParcel& routed =
+        all.parcels.emplace_back(RoutedParcel{std::move(parcel), ring.Epoch(partition), core_.eras(partition).era});
+    tally->parcels.push_back({partition, !shipment.is_offer && Sift(ring.state(), &routed)});
+    for (const MemberId holder : HoldersOf(ring, partition)) {
+      if (core_.is_alive(holder)) of_holders[holder].push_back(all.parcels.size() - 1);
+    }
+  }
+  tally->unanswered = of_holders.size();
+  for (auto& [holder, parcels] : of_holders) {
+    Delivery some{from, shipment.is_offer};
+    const bool gets_all = parcels.size() == all.parcels.size();
+    for (size_t i = 0; !gets_all && i < parcels.size(); ++i) some.parcels.push_back(all.parcels[parcels[i]]);
+    tasks_.Spawn(
+        Deliver(tally, holder, std::move(parcels), core_.AskMember(holder, gets_all ? all : some, kDeliveryTime)));
+  }
+  if (of_holders.empty()) tally->AnswerIfDecided();
+}
+
+Task<void> Distributor::Deliver(TallyPtr tally, MemberId holder, std::vector<size_t> parcels,
+                                Completion<AnswerTo<Delivery>> answer) {
+  AnswerTo<Delivery> reply = co_await answer;
+  for (size_t i = 0; reply.ok() && i < std::min(parcels.size(), reply->ends.size()); ++i) {
+    Tally::OfParcel& parcel = tally->parcels[parcels[i]];
+    ParcelEnd& end = reply->ends[i];
+    parcel.floor = std::max(parcel.floor, end.floor);
+    if (!end.done) continue;
+    parcel.done.push_back(holder);
+    parcel.wanted.push_back(std::move(end.wanted));
+  }
+  if (reply.ok() && !reply->why.empty())
+    tally->why = absl::StrCat(tally->ring->state().NameOf(holder), ": ", reply->why);
+  if (--tally->unanswered == 0) NoteMissed(*tally);
+  tally->AnswerIfDecided();
+}
+
+// The sender repeats a parcel that no majority has.
+void Distributor::NoteMissed(const Tally& tally) {
+  for (const Tally::OfParcel& parcel : tally.parcels) {
+    if (!parcel.typed || !tally.HasQuorum(parcel, parcel.done)) continue;
+    for (const MemberId owner : tally.ring->Owners(parcel.partition)) {
+      if (std::ranges::count(parcel.done, owner) > 0) continue;
+      const auto [place, is_new] = missed_.try_emplace(owner);
+      place->second.insert(parcel.partition);
+      if (is_new) tasks_.Spawn(TellMissed(owner));
+    }
+  }
+}
+
+Task<void> Distributor::TellMissed(MemberId holder) {
+  std::set<PartitionId>& missed = missed_.at(holder);
+  while (!missed.empty() && !core_.stopped && core_.ring()->state().FindMember(holder) != nullptr) {
+    if (core_.is_alive(holder)) {
+      std::set<PartitionId> told = std::exchange(missed, {});
+      const auto telling = core_.AskMember(holder, MissedParcels{{told.begin(), told.end()}});
+      const AnswerTo<MissedParcels> heard = co_await telling;
+      if (!heard.ok()) missed.merge(told);
+    }
+    co_await SleepUntil(core_.env.executor, core_.now() + kMissedPause);
+  }
+  missed_.erase(holder);
+}
+
+}  // namespace henge

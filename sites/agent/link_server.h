@@ -1,0 +1,51 @@
+// Serves the calls of other sites. They reach nothing but the map and the shared buckets (S5).
+//
+// Owned by the SiteAgent; control loop only.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "core/runtime/task_scope.h"
+#include "sites/agent/agent_core.h"
+#include "sites/agent/distributor.h"
+#include "sites/agent/link_watch.h"
+
+namespace henge {
+
+class LinkServer {
+ public:
+  using ReplyFn = ControlService::ReplyFn;
+
+  // All outlive it.
+  LinkServer(AgentCore& core, LinkWatch& watch, Distributor& distributor)
+      : core_(core), watch_(watch), distributor_(distributor) {}
+
+  // Node::ServeLink.
+  void Serve(const std::optional<std::string>& caller, const std::string& request, ReplyFn reply);
+
+ private:
+  using Bytes = absl::StatusOr<std::string>;
+  struct Caller {
+    SiteId site;
+    std::string certificate;  // the name in it
+  };
+
+  absl::Status CheckCaller(const std::optional<std::string>& caller, const LinkMessage& message) const;
+  Task<void> Reply(Caller from, LinkMessage message, size_t bytes, ReplyFn reply);
+  Task<Bytes> Answer(const Caller* from, Probe probe);
+  Task<Bytes> Answer(const Caller* from, Heartbeat heartbeat);
+  Task<Bytes> Answer(const Caller* from, MapExchange exchange);
+  Task<Bytes> Answer(const Caller* from, Shipment shipment);
+  Task<Bytes> Answer(const Caller* from, JointCall call);
+  Task<Bytes> Answer(const Caller* from, ShareCheck check);
+  Task<Bytes> Answer(const Caller* from, HomeChange change);
+
+  AgentCore& core_;
+  LinkWatch& watch_;
+  Distributor& distributor_;
+  size_t bytes_in_progress_ = 0;
+  TaskScope tasks_;
+};
+
+}  // namespace henge

@@ -1,0 +1,134 @@
+#include "sites/agent/member_service.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace henge {
+
+void MemberService::Serve(MemberId from, const std::string& body, ControlService::ReplyFn reply) {
+  if (core_.ring()->state().FindMember(from) == nullptr) return reply(absl::PermissionDeniedError("it is no member"));
+  std::optional<MemberMessage> message = DecodeFields<MemberMessage>(body);
+  if (!message.has_value())
+    return reply(absl::InvalidArgumentError("a message about sites that is truncated or corrupt"));
+  // One that has yet to learn of its site knows no stamp.
+  if (std::holds_alternative<StampCall>(*message) && !core_.ring()->state().sites.is_site()) {
+    return reply(absl::UnavailableError("it has another cluster state"));
+  }
+  tasks_.Spawn(Reply(from, *std::move(message), std::move(reply)));
+}
+
+Task<void> MemberService::Reply(MemberId from, MemberMessage message, ControlService::ReplyFn reply) {
+  Task<std::string> answering = std::visit([&](auto& call) { return Answer(from, std::move(call)); }, message);
+  std::string answer = co_await answering;
+  reply(std::move(answer));
+}
+
+Task<std::string> MemberService::Answer(MemberId /*from*/, Delivery delivery) {
+  std::map<int, std::pair<Delivery, std::vector<size_t>>> of_shards;
+  for (size_t i = 0; i < delivery.parcels.size(); ++i) {
+    auto& [part, places] = of_shards[core_.ShardOf(delivery.parcels[i].parcel.partition)];
+    part.from = delivery.from;
+    part.is_offer = delivery.is_offer;
+    part.parcels.push_back(std::move(delivery.parcels[i]));
+    places.push_back(i);
+  }
+  std::vector<Completion<Shipment::Reply>> asked;
+  asked.reserve(of_shards.size());
+  for (auto& [shard, work] : of_shards) {
+    asked.push_back(
+        core_.AskShard<Shipment::Reply>(shard, [part = std::move(work.first)](SiteShard& there, auto done) mutable {
+          there.Take(std::move(part), std::move(done));
+        }));
+  }
+  std::vector<Shipment::Reply> parts = co_await AgentCore::AwaitAll(std::move(asked));
+  Shipment::Reply reply{std::vector<ParcelEnd>(delivery.parcels.size())};
+  auto part = parts.begin();
+  for (const auto& [shard, work] : of_shards) {
+    for (size_t i = 0; i < work.second.size(); ++i) reply.ends[work.second[i]] = std::move(part->ends[i]);
+    if (reply.why.empty()) reply.why = std::move(part->why);
+    ++part;
+  }
+  co_return EncodeFields(reply);
+}
+
+Task<std::string> MemberService::Answer(MemberId /*from*/, MissedParcels missed) {
+  std::map<int, MissedParcels> of_shards;
+  for (const PartitionId partition : missed.partitions)
+    of_shards[core_.ShardOf(partition)].partitions.push_back(partition);
+  for (auto& [shard, part] : of_shards)
+    core_.on_shard(shard, [its = std::move(part)](SiteShard& there) { there.Take(its); });
+  co_return EncodeFields(NoFields());
+}
+
+Task<std::string> MemberService::Answer(MemberId from, Receipt receipt) {
+  std::vector<Receipt> of_shards(static_cast<size_t>(core_.shards),
+                                 Receipt{receipt.site, receipt.lag_ms, receipt.walks});
+  for (const Receipt::Record& record : receipt.records)
+    of_shards[core_.ShardOf(record.partition)].records.push_back(record);
+  for (int i = 0; i < core_.shards; ++i) {
+    core_.on_shard(i, [from, its = std::move(of_shards[i])](SiteShard& there) { there.Take(from, its); });
+  }
+  co_return EncodeFields(NoFields());
+}
+
+Task<std::string> MemberService::Answer(MemberId /*from*/, FlushOpening /*opening*/) {
+  FlushOpening::Reply reply{core_.settled(), {}};
+  std::vector<Completion<std::vector<MemberId>>> asked;
+  asked.reserve(static_cast<size_t>(core_.shards));
+  for (int i = 0; i < core_.shards; ++i) {
+    asked.push_back(
+        core_.AskShard<std::vector<MemberId>>(i, [](SiteShard& there, auto done) { done(there.HintTargets()); }));
+  }
+  const std::vector<std::vector<MemberId>> parts = co_await AgentCore::AwaitAll(std::move(asked));
+  for (const std::vector<MemberId>& part : parts)
+    reply.hint_targets.insert(reply.hint_targets.end(), part.begin(), part.end());
+  co_return EncodeFields(reply);
+}
+
+Task<std::string> MemberService::Answer(MemberId /*from*/, FlushCall call) {
+  // A member that has restarted may have another number of shards. Their tickets are void then.
+  call.tickets.resize(static_cast<size_t>(core_.shards));
+  std::vector<Completion<FlushCall::Reply>> asked;
+  asked.reserve(call.tickets.size());
+  for (int i = 0; i < core_.shards; ++i) {
+    const FlushCall its{call.site, call.marks, std::vector(1, call.tickets[i])};
+    asked.push_back(
+        core_.AskShard<FlushCall::Reply>(i, [its](SiteShard& there, auto done) { there.Take(its, std::move(done)); }));
+  }
+  const std::vector<FlushCall::Reply> parts = co_await AgentCore::AwaitAll(std::move(asked));
+  FlushCall::Reply reply{.done = std::ranges::all_of(parts, &FlushCall::Reply::done)};
+  for (const FlushCall::Reply& part : parts) reply.tickets.push_back(part.tickets.front());
+  co_return EncodeFields(reply);
+}
+
+Task<std::string> MemberService::Answer(MemberId /*from*/, PointNews news) {
+  if (const auto link = core_.links_to.find(news.point.site); link != core_.links_to.end())
+    link->second.NoteFlushed(news.point);
+  co_return EncodeFields(NoFields());
+}
+
+Task<std::string> MemberService::Answer(MemberId /*from*/, ReportCall /*call*/) {
+  const MemberBacklog report = co_await core_.Report();
+  co_return EncodeFields(report);
+}
+
+// A report that is asked for after this answer shows the marks, since it takes the same way to the shards.
+Task<std::string> MemberService::Answer(MemberId /*from*/, CheckCall call) {
+  for (int i = 0; i < core_.shards; ++i) core_.on_shard(i, [call](SiteShard& there) { there.Take(call); });
+  co_return EncodeFields(NoFields());
+}
+
+Task<std::string> MemberService::Answer(MemberId /*from*/, StampCall call) {
+  co_return EncodeFields(ShipmentStamp(core_.eras(call.partition), core_.ring()->state().sites.own().generation));
+}
+
+Task<std::string> MemberService::Answer(MemberId /*from*/, JointCall call) {
+  const int shard = core_.ShardOf(call.partition);
+  const Completion<JointCall::Reply> asking = core_.AskShard<JointCall::Reply>(
+      shard,
+      [its = std::move(call)](SiteShard& there, auto done) mutable { there.Take(std::move(its), std::move(done)); });
+  const JointCall::Reply reply = co_await asking;
+  co_return EncodeFields(reply);
+}
+
+}  // namespace henge

@@ -1,0 +1,190 @@
+#include "sites/agent/site_orders.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "core/model/ring/bucket_changes.h"
+#include "sites/agent/site_status.h"
+
+namespace henge {
+namespace {
+
+absl::Status SaidBy(const std::string& site, const absl::Status& refusal, const char* if_unreached) {
+  if (!absl::IsUnavailable(refusal))
+    return {refusal.code(), absl::StrCat("the site ", site, " refuses: ", refusal.message())};
+  return absl::UnavailableError(
+      absl::StrCat("the site ", site, " can't be asked: ", refusal.message(), ". ", if_unreached));
+}
+
+}  // namespace
+
+void SiteOrders::Take(SiteOrder order, Duration budget, Done done) {
+  tasks_.Spawn(Run({std::move(order), core_.now() + budget}, std::move(done)));
+}
+
+void SiteOrders::LookAlone(absl::AnyInvocable<void(SiteReport)> done) { tasks_.Spawn(RunLookAlone(std::move(done))); }
+
+Task<void> SiteOrders::RunLookAlone(absl::AnyInvocable<void(SiteReport)> done) {
+  SiteReport report = co_await ReportOnSites(&core_, /*asks_members=*/false);
+  done(std::move(report));
+}
+
+Task<void> SiteOrders::Run(Work work, Done done) {
+  if (work.order.action == SiteOrder::Action::kLook) {
+    SiteReport report = co_await ReportOnSites(&core_, /*asks_members=*/true);
+    co_return done(std::move(report));
+  }
+  absl::Status status = co_await Dispatch(&work);
+  if (!status.ok()) co_return done(std::move(status));
+  const RingPtr ring = core_.ring();
+  const SiteState& sites = ring->state().sites;
+  done(SiteReport{.self = sites.is_site() ? sites.own().name : "",
+                  .removed_as = sites.former_name,
+                  .now_ms = core_.WallMs(),
+                  .ticket = std::move(work.ticket)});
+}
+
+Task<absl::Status> SiteOrders::Dispatch(Work* work) {
+  using Action = SiteOrder::Action;
+  const SiteOrder& order = work->order;
+  switch (order.action) {
+    case Action::kInit:
+      return Init(work);
+    case Action::kInvite:
+      return Invite(work);
+    case Action::kApply:
+      return Apply(work);
+    case Action::kAdd:
+      return Add(work);
+    case Action::kJoin:
+      return Join(work);
+    case Action::kSetAddress:
+      return SetAddress(work);
+    case Action::kRemove:
+      return Edit(work, std::bind_front(&RemoveSite, order.site, order.force));
+    case Action::kPause:
+    case Action::kResume:
+      return Edit(work, std::bind_front(&PauseSite, order.site, order.action == Action::kPause));
+    case Action::kVerify:
+      return Verify(work);
+    case Action::kShare:
+      return Share(work);
+    case Action::kMoveHome:
+      return MoveHome(work);
+    case Action::kLook:
+      break;
+  }
+  return Edit(work, [](ClusterState*) { return absl::InvalidArgumentError("the order names no known action"); });
+}
+
+// An edit that is refused at once needs no majority.
+Task<absl::Status> SiteOrders::Edit(const Work* work, SiteEdit edit) {
+  const absl::Status tried = ApplySiteEdit(core_.ring()->state(), edit).status();
+  if (!tried.ok() && !SaysUnchanged(tried)) co_return tried;
+  const Completion<absl::Status> editing =
+      core_.Edit(std::move(edit), std::max(work->deadline - core_.now(), Duration{0}));
+  co_return co_await editing;
+}
+
+Task<absl::Status> SiteOrders::SetAddress(Work* work) {
+  return Edit(work, [order = work->order](ClusterState* state) -> absl::Status {
+    HENGE_ASSIGN_OR_RETURN(const Site* const site, FindSiteNamed(*state, order.site));
+    HENGE_RETURN_IF_ERROR(CheckSiteAddresses(order.addresses));
+    state->sites.map.Find(site->id)->addresses.Set(state->sites.self, order.addresses);
+    return absl::OkStatus();
+  });
+}
+
+Task<absl::Status> SiteOrders::Verify(Work* work) {
+  const RingPtr ring = core_.ring();
+  if (absl::Status is_site = CheckIsSite(ring->state()); !is_site.ok()) co_return is_site;
+  CheckCall call;
+  if (!work->order.site.empty()) {
+    const absl::StatusOr<const Site*> site = FindSiteNamed(ring->state(), work->order.site);
+    if (!site.ok()) co_return site.status();
+    call.site = (*site)->id;
+    if (!core_.IsLinked(call.site)) {
+      co_return absl::FailedPreconditionError(
+          absl::StrCat("no records go to ", (*site)->name, ": name another site of 'henge site status'"));
+    }
+  }
+  std::vector<MemberId> members = core_.Members();
+  std::erase_if(members, [this](MemberId member) { return !core_.is_alive(member); });
+  Task<std::vector<AnswerTo<CheckCall>>> asking = core_.AskMembers(members, call);
+  const std::vector<AnswerTo<CheckCall>> replies = co_await asking;
+  for (size_t i = 0; i < members.size(); ++i) {
+    if (replies[i].ok()) continue;
+    co_return absl::UnavailableError(absl::StrCat(ring->state().NameOf(members[i]), " has not begun the check (",
+                                                  replies[i].status().message(), "): try again"));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> SiteOrders::Share(Work* work) {
+  const RingPtr ring = core_.ring();
+  const SiteOrder& order = work->order;
+  const Bucket* const there = order.create == nullptr ? ring->state().FindBucket(order.bucket) : nullptr;
+  if (there != nullptr && there->shared()) {
+    if (!order.writers.has_value()) co_return absl::OkStatus();
+    co_return co_await ChangeAtHome(work, there->share, SiteId(), order.writers == ShareWriters::kHome);
+  }
+  const ShareId id(NewId());
+  const SiteEdit edit = std::bind_front(&ShareBucket, order, id);
+  const absl::StatusOr<ClusterState> next = ApplySiteEdit(ring->state(), edit);
+  if (!next.ok()) co_return next.status();
+  ShareCheck check;
+  check.map.shares.push_back(*next->sites.map.Find(id));
+  for (const Site* const site : ring->state().sites.Others()) {
+    const auto asking = core_.AskSite(site->id, check);
+    const AnswerTo<ShareCheck> reply = co_await asking;
+    if (!reply.ok())
+      co_return SaidBy(site->name, reply.status(),
+                       "It may have a bucket of this name: try again when it is back, or remove it");
+  }
+  co_return co_await Edit(work, edit);
+}
+
+Task<absl::Status> SiteOrders::MoveHome(Work* work) {
+  const RingPtr ring = core_.ring();
+  const ClusterState& state = ring->state();
+  const SiteOrder& order = work->order;
+  const absl::StatusOr<const Site*> site = FindSiteNamed(state, order.site);
+  if (!site.ok()) co_return site.status();
+  const Bucket* const bucket = state.FindBucket(order.bucket);
+  if (bucket == nullptr) co_return NoSuchBucket(state, order.bucket);
+  if (!bucket->shared()) {
+    co_return absl::FailedPreconditionError(absl::StrCat("the bucket \"", bucket->name,
+                                                         "\" is local, so it has no home: run 'henge bucket share ",
+                                                         bucket->name, "' first"));
+  }
+  if (bucket->role == SiteRole::kLoading && (*site)->id == state.sites.self) {
+    co_return absl::FailedPreconditionError(absl::StrCat("this site's copy of \"", bucket->name,
+                                                         "\" is not complete: wait for it, or if its source is lost, "
+                                                         "remove that site by force, which serves what has come"));
+  }
+  const bool only_writer = state.sites.map.Find(bucket->share)->home.value.only_writer;
+  if (!order.force) co_return co_await ChangeAtHome(work, bucket->share, (*site)->id, only_writer);
+  const SiteEdit force = std::bind_front(&ChangeHome, bucket->share, (*site)->id, only_writer, /*force=*/true);
+  co_return co_await Edit(work, force);
+}
+
+// If any site could make the change, two could believe at once that the home has handed over to them.
+Task<absl::Status> SiteOrders::ChangeAtHome(const Work* work, ShareId share, SiteId home, bool only_writer) {
+  const RingPtr ring = core_.ring();
+  const SiteState& sites = ring->state().sites;
+  const SiteId present = sites.map.HomeOf(*sites.map.Find(share)).site;
+  const SiteEdit change = std::bind_front(&ChangeHome, share, home, only_writer, /*force=*/false);
+  if (present == sites.self) co_return co_await Edit(work, change);
+  const auto asking = core_.AskSite(present, HomeChange{share, home, only_writer});
+  AnswerTo<HomeChange> reply = co_await asking;
+  if (!reply.ok()) {
+    co_return SaidBy(
+        sites.map.NameOf(present), reply.status(),
+        "It is the bucket's home: try again when it is back, or if it is lost, move the home with --force");
+  }
+  const Completion<absl::Status> joining = core_.JoinMap(std::move(reply->map));
+  co_return co_await joining;
+}
+
+}  // namespace henge

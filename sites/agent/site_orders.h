@@ -1,0 +1,61 @@
+// Carries out the orders of operators about sites and shared buckets (core/model/sites/site_order.h).
+//
+// Owned by the SiteAgent; control loop only. An order makes all its checks before its one change.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/runtime/task_scope.h"
+#include "sites/agent/agent_core.h"
+
+namespace henge {
+
+class SiteOrders {
+ public:
+  using Done = absl::AnyInvocable<void(absl::StatusOr<SiteReport>)>;
+
+  // `core` outlives it.
+  explicit SiteOrders(AgentCore& core) : core_(core) {}
+
+  void Take(SiteOrder order, Duration budget, Done done);
+  void LookAlone(absl::AnyInvocable<void(SiteReport)> done);
+
+ private:
+  struct Work {
+    SiteOrder order;
+    MonotonicTime deadline;
+    std::string ticket = {};  // for the report
+  };
+
+  Task<void> Run(Work work, Done done);
+  Task<void> RunLookAlone(absl::AnyInvocable<void(SiteReport)> done);
+  Task<absl::Status> Dispatch(Work* work);
+  Task<absl::Status> Edit(const Work* work, SiteEdit edit);
+  Site NewSite(const SiteOrder& order);
+  uint64_t NewId() { return core_.env.random.Next64() | 1; }
+
+  // ---- Sites that join, in site_orders_join.cc.
+  Task<absl::Status> Init(Work* work);
+  Task<absl::Status> Invite(Work* work);
+  Task<absl::Status> Apply(Work* work);
+  Task<absl::Status> Add(Work* work);
+  Task<absl::Status> Join(Work* work);
+  Task<absl::Status> CheckLinkPorts();
+  // All addresses must answer, and see a certificate for `own_name`.
+  Task<absl::StatusOr<std::vector<Probe::Reply>>> ProbeAll(std::string site, std::vector<std::string> addresses,
+                                                           std::string own_name);
+
+  // ---- The others.
+  Task<absl::Status> SetAddress(Work* work);
+  Task<absl::Status> Verify(Work* work);
+  Task<absl::Status> Share(Work* work);
+  Task<absl::Status> MoveHome(Work* work);
+  // `home` is 0 if that stays.
+  Task<absl::Status> ChangeAtHome(const Work* work, ShareId share, SiteId home, bool only_writer);
+
+  AgentCore& core_;
+  TaskScope tasks_;
+};
+
+}  // namespace henge

@@ -1,0 +1,111 @@
+#include "sites/shard/arrivals.h"
+
+#include <utility>
+
+#include "core/base/status_macros.h"
+#include "replica/replica.h"
+
+namespace henge {
+namespace {
+
+// Answers when all parcels have ended.
+struct DeliveryEnd {
+  void End(size_t parcel, const absl::Status& status) {
+    reply.ends[parcel].done = status.ok();
+    if (!status.ok() && reply.why.empty()) reply.why = std::string(status.message());
+    Release();
+  }
+  void Release() {
+    if (--open == 0) done(std::move(reply));
+  }
+
+  Shipment::Reply reply;
+  SiteShard::Done<Shipment::Reply> done;
+  size_t open = 0;
+};
+using DeliveryEndPtr = std::shared_ptr<DeliveryEnd>;
+
+absl::Status CheckMayTake(const ShardCore& core, SiteId from, PartitionId partition) {
+  if (core.FeedOf(from) == nullptr) return absl::UnavailableError("a member there exchanges no records with this site");
+  // Its joint floor may be an old one (P24).
+  if (core.books.doubts.Has(partition)) return absl::UnavailableError("a member there has just started");
+  return absl::OkStatus();
+}
+
+// The records of a dropped bucket are left out.
+absl::Status CheckKnowsBuckets(const ShardCore& core, const Parcel& parcel) {
+  const auto is_known = [&core](const SharedRecord& record) { return core.sites().map.Find(record.share) != nullptr; };
+  if (std::ranges::all_of(parcel.records, is_known)) return absl::OkStatus();
+  return absl::UnavailableError("a member there has yet to learn of a shared bucket");
+}
+
+BatchReplica::Place PlaceOfParcel(const ShardCore& core, const RoutedParcel& routed) {
+  const PartitionId partition = routed.parcel.partition;
+  return {partition, routed.epoch, std::max(routed.era, core.books.eras.Now(partition))};
+}
+
+void MergeParcel(ShardCore& core, SiteId from, RoutedParcel routed, size_t index, const DeliveryEndPtr& end) {
+  const PartitionId partition = routed.parcel.partition;
+  BatchReplica::Merges merges{.stores = routed.stores, .arrived = true};
+  for (SharedRecord& record : routed.parcel.records) {
+    std::optional<RecordKey> name = LocalName(core.ring->state(), partition, record);
+    if (name.has_value()) merges.records.push_back({*std::move(name), std::move(record.object)});
+  }
+  // Heads come first, so that a sequencer knows the pages that follow. No record is merged twice.
+  std::ranges::sort(merges.records, {}, &ScannedRecord::key);
+  const auto twins = std::ranges::unique(merges.records, {}, &ScannedRecord::key);
+  merges.records.erase(twins.begin(), twins.end());
+  merges.admit = [&core, from, partition, stamp = routed.parcel.stamp, index, end]() -> absl::Status {
+    HENGE_RETURN_IF_ERROR(CheckMayTake(core, from, partition));
+    if (stamp >= core.FloorOf(partition)) return absl::OkStatus();
+    end->reply.ends[index].floor = core.FloorOf(partition);
+    core.env.tracer.Event(Severity::kDebug, "StaleShipmentRefused", {{"partition", uint64_t{partition.value()}}});
+    return absl::OutOfRangeError("deleted records were erased there since the shipment was read");
+  };
+  core.replica.batches().MergeAll(PlaceOfParcel(core, routed), std::move(merges),
+                                  [index, end](const absl::Status& status) { end->End(index, status); });
+}
+
+void CompareOffer(ShardCore& core, const RoutedParcel& routed, size_t index, const DeliveryEndPtr& end) {
+  std::vector<RecordKey> names;
+  std::vector<std::pair<uint32_t, uint64_t>> offered;  // the places and the digests of these
+  for (size_t i = 0; i < routed.parcel.records.size(); ++i) {
+    const SharedRecord& record = routed.parcel.records[i];
+    std::optional<RecordKey> name = LocalName(core.ring->state(), routed.parcel.partition, record);
+    if (!name.has_value()) continue;
+    names.push_back(*std::move(name));
+    offered.emplace_back(static_cast<uint32_t>(i), record.digest);
+  }
+  auto compare = [index, end, offered = std::move(offered)](const absl::StatusOr<std::vector<std::string>>& objects) {
+    for (size_t i = 0; objects.ok() && i < offered.size(); ++i) {
+      const std::string& object = (*objects)[i];
+      if (object.empty() || ObjectDigest(object) != offered[i].second)
+        end->reply.ends[index].wanted.push_back(offered[i].first);
+    }
+    end->End(index, objects.status());
+  };
+  core.replica.batches().ReadAll(PlaceOfParcel(core, routed), std::move(names), std::move(compare));
+}
+
+}  // namespace
+
+void TakeDelivery(ShardCore& core, Delivery delivery, SiteShard::Done<Shipment::Reply> done) {
+  const size_t count = delivery.parcels.size();
+  const auto end =
+      std::make_shared<DeliveryEnd>(DeliveryEnd{{std::vector<ParcelEnd>(count)}, std::move(done), count + 1});
+  for (size_t i = 0; i < count; ++i) {
+    RoutedParcel& routed = delivery.parcels[i];
+    absl::Status may = CheckMayTake(core, delivery.from, routed.parcel.partition);
+    if (may.ok()) may = CheckKnowsBuckets(core, routed.parcel);
+    if (!may.ok()) {
+      end->End(i, may);
+    } else if (delivery.is_offer) {
+      CompareOffer(core, routed, i, end);
+    } else {
+      MergeParcel(core, delivery.from, std::move(routed), i, end);
+    }
+  }
+  end->Release();
+}
+
+}  // namespace henge

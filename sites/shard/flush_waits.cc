@@ -1,0 +1,68 @@
+#include "sites/shard/flush_waits.h"
+
+#include <utility>
+#include <vector>
+
+#include "core/runtime/timer_await.h"
+
+namespace henge {
+namespace {
+
+constexpr Duration kFlushAnswerTime = std::chrono::seconds(1);
+
+}  // namespace
+
+bool FlushWaits::IsDone(const Waiter& waiter) {
+  const FeedPtr feed = core_.FeedOf(waiter.site);
+  const uint64_t number = waiter.ticket.number;
+  if (feed == nullptr || waiter.ticket.life != keeper_.life() || core_.journal.OldestOpen(feed->lane) <= number)
+    return false;
+  return !feed->MarksOf(MarkKind::kOwn).HasUpTo(number) &&
+         (waiter.marks == MarkKind::kOwn || !feed->MarksOf(MarkKind::kRelay).HasUpTo(number));
+}
+
+Task<void> FlushWaits::Serve(FlushCall call, SiteShard::Done<FlushCall::Reply> done) {
+  const MonotonicTime until = core_.now() + kFlushAnswerTime;
+  Waiter waiter{call.site, call.marks, call.tickets.empty() ? FlushTicket() : call.tickets.front(), {}};
+  if (waiter.ticket.life != keeper_.life()) {
+    // An acknowledged batch makes its entries only when it is applied (T41).
+    Completion<std::vector<PartitionId>> applying;
+    core_.await_applied(until,
+                        [applying](std::vector<PartitionId> pending) mutable { applying.Set(std::move(pending)); });
+    const std::vector<PartitionId> pending = co_await applying;
+    if (!pending.empty()) co_return done({.done = false, .tickets = std::vector(1, FlushTicket())});
+    waiter.ticket = NewTicket();
+  }
+  bool flushed = IsDone(waiter);
+  if (!flushed) {
+    const auto place = waiters_.insert(waiters_.end(), waiter);
+    const CompleteAt<bool> late(core_.env.executor, waiter.done, until, false);
+    flushed = co_await waiter.done;
+    waiters_.erase(place);
+  }
+  done({.done = flushed, .tickets = std::vector(1, waiter.ticket)});
+}
+
+// A waiter leaves the list inside Set().
+void FlushWaits::Look() {
+  std::vector<Completion<bool>> ended;
+  for (const Waiter& waiter : waiters_) {
+    if (IsDone(waiter)) ended.push_back(waiter.done);
+  }
+  for (Completion<bool>& done : ended) done.Set(true);
+}
+
+bool FlushWaits::HasFlushed(PartitionId partition, Era round) {
+  if (core_.feeds.size() != core_.sites().Others().size()) return false;
+  auto& [its_round, ticket] = rounds_[partition];
+  if (std::exchange(its_round, round) != round || ticket.life != keeper_.life()) ticket = NewTicket();
+  for (const auto& [site, feed] : core_.feeds) {
+    if (core_.journal.OldestOpen(feed->lane) <= ticket.number) return false;
+    if (feed->MarksOf(MarkKind::kOwn).HasUpTo(ticket.number, partition)) return false;
+    if (feed->MarksOf(MarkKind::kRelay).HasUpTo(ticket.number, partition)) return false;
+  }
+  rounds_.erase(partition);
+  return true;
+}
+
+}  // namespace henge

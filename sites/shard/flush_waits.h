@@ -1,0 +1,49 @@
+// Tells when another site has all that this shard held at an instant (S14).
+//
+// Owned by the SiteShard, on its loop.
+#pragma once
+
+#include <list>
+#include <map>
+
+#include "core/runtime/task.h"
+#include "core/runtime/task_scope.h"
+#include "sites/shard/journal_keeper.h"
+#include "sites/shard/shard_core.h"
+
+namespace henge {
+
+class FlushWaits {
+ public:
+  // Both outlive it.
+  FlushWaits(ShardCore& core, JournalKeeper& keeper) : core_(core), keeper_(keeper) {}
+
+  // SiteShard::Take.
+  void Take(FlushCall call, SiteShard::Done<FlushCall::Reply> done) {
+    tasks_.Spawn(Serve(std::move(call), std::move(done)));
+  }
+  // ReapMember::FlushWith.
+  bool HasFlushed(PartitionId partition, Era round);
+  // Entries or marks have ended.
+  void Look();
+
+ private:
+  struct Waiter {
+    SiteId site;
+    MarkKind marks;
+    FlushTicket ticket;
+    Completion<bool> done;
+  };
+
+  FlushTicket NewTicket() { return {keeper_.life(), core_.journal.end() - 1, core_.ring->version()}; }
+  bool IsDone(const Waiter& waiter);
+  Task<void> Serve(FlushCall call, SiteShard::Done<FlushCall::Reply> done);
+
+  ShardCore& core_;
+  JournalKeeper& keeper_;
+  std::list<Waiter> waiters_;
+  std::map<PartitionId, std::pair<Era, FlushTicket>> rounds_;  // that wait
+  TaskScope tasks_;
+};
+
+}  // namespace henge

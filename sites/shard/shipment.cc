@@ -1,0 +1,181 @@
+#include "sites/shard/shipment.h"
+
+#include <map>
+#include <utility>
+
+#include "core/model/types/stored_key.h"
+#include "core/runtime/timer_await.h"
+
+namespace henge {
+namespace {
+
+constexpr Duration kShipmentTime = std::chrono::seconds(4);
+constexpr size_t kShipmentBytesOfSecond = size_t{256} << 10;  // a larger one gets more time
+// An answer that is so much later than a heartbeat's has stood in a queue.
+constexpr Duration kQueueTimeMax = std::chrono::milliseconds(500);
+// Records may have grown since their entries were made.
+constexpr size_t kGrownBytesMax = size_t{16} << 20;
+constexpr Duration kCheckPause = std::chrono::seconds(3);
+
+using Failures = std::set<PartitionId>;
+using KeysByPartition = std::map<PartitionId, std::vector<RecordKey>>;
+
+// The parcels of a shipment, with the names that their records have here.
+struct Cargo {
+  Shipment shipment;
+  std::vector<std::vector<RecordKey>> names = {};
+  size_t bytes = 0;
+  size_t records = 0;
+};
+
+KeysByPartition Divide(std::vector<RecordKey> keys) {
+  std::ranges::sort(keys);
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  KeysByPartition divided;
+  for (RecordKey& key : keys) divided[key.partition].push_back(std::move(key));
+  return divided;
+}
+
+void NoteFailure(ShardCore& core, Feed& feed, std::string why) {
+  feed.failure = std::move(why);
+  feed.failed_at = core.now();
+}
+
+// A record that is absent was erased, and so each site had it.
+Task<void> AddToCargo(ShardCore* core, std::vector<RecordKey> keys, std::map<PartitionId, size_t>* places, Cargo* cargo,
+                      Failures* failed) {
+  KeysByPartition divided = Divide(std::move(keys));
+  std::vector<Completion<absl::StatusOr<std::vector<std::string>>>> reads;
+  reads.reserve(divided.size());
+  for (const auto& [partition, names] : divided) reads.push_back(ReadRecords(*core, partition, names));
+  size_t next = 0;
+  for (auto& [partition, names] : divided) {
+    absl::StatusOr<std::vector<std::string>> objects = co_await reads[next++];
+    if (!objects.ok()) failed->insert(partition);
+    for (size_t i = 0; objects.ok() && i < names.size(); ++i) {
+      const Bucket* const bucket = core->ring->state().FindShared(names[i].bucket);
+      std::string& object = (*objects)[i];
+      if (bucket == nullptr || object.empty()) continue;
+      SharedRecord record{bucket->share, IsPageBucket(names[i].bucket), names[i].key};
+      if (cargo->shipment.is_offer) {
+        record.digest = ObjectDigest(object);
+      } else {
+        record.object = std::move(object);
+      }
+      cargo->bytes += record.key.size() + record.object.size();
+      ++cargo->records;
+      cargo->shipment.parcels[places->at(partition)].records.push_back(std::move(record));
+      cargo->names[places->at(partition)].push_back(std::move(names[i]));
+    }
+  }
+}
+
+// A page goes with its head, which is read after it. So the head counts the page, and has seen its writes.
+Task<Cargo> LoadCargo(ShardCore* core, std::vector<RecordKey> keys, bool is_offer, Failures* failed) {
+  Cargo cargo{{.is_offer = is_offer}};
+  std::map<PartitionId, size_t> places;
+  std::vector<RecordKey> pages;
+  std::vector<RecordKey> heads;
+  for (RecordKey& key : keys) {
+    // An old copy may hold what was erased since (P24).
+    if (core->books.doubts.Has(key.partition)) failed->insert(key.partition);
+    if (failed->contains(key.partition)) continue;
+    if (places.try_emplace(key.partition, places.size()).second) {
+      cargo.shipment.parcels.push_back({key.partition, core->StampOf(key.partition)});
+      cargo.names.emplace_back();
+    }
+    const bool is_page = !is_offer && IsPageBucket(key.bucket);
+    if (const std::optional<PageName> name = is_page ? ParsePageKey(key) : std::nullopt) heads.push_back(name->head);
+    (is_page ? pages : heads).push_back(std::move(key));
+  }
+  co_await AddToCargo(core, std::move(pages), &places, &cargo, failed);
+  co_await AddToCargo(core, std::move(heads), &places, &cargo, failed);
+  for (Parcel& parcel : cargo.shipment.parcels) {
+    if (failed->contains(parcel.partition)) parcel.records.clear();
+  }
+  co_return cargo;
+}
+
+// The window doubles with each round trip in which it is used up, and halves when answers are late.
+void AdjustWindow(Feed& feed, size_t bytes, Duration took) {
+  if (took > 2 * feed.link.round_trip + kQueueTimeMax) {
+    feed.window_bytes -= std::min(bytes / 2, feed.window_bytes - kWindowBytesMin);
+  } else {
+    feed.window_bytes = std::min(feed.window_bytes + bytes, kWindowBytesMax);
+  }
+}
+
+// Returns the records that the site wants, with their digests.
+Task<std::map<RecordKey, uint64_t>> SendCargo(ShardCore* core, Feed* feed, Cargo cargo, Failures* failed) {
+  std::map<RecordKey, uint64_t> wanted;
+  if (cargo.records == 0) co_return wanted;
+  const std::vector<Parcel>& parcels = cargo.shipment.parcels;
+  AnswerTo<Shipment> reply = absl::UnavailableError("the link is down");
+  if (core->IsOpen(*feed)) {
+    if (!cargo.shipment.is_offer) feed->metrics.shipped_records += cargo.records;
+    if (!cargo.shipment.is_offer) feed->metrics.shipped_bytes += cargo.bytes;
+    const MonotonicTime sent = core->now();
+    const MonotonicTime deadline = sent + kShipmentTime + std::chrono::seconds(cargo.bytes / kShipmentBytesOfSecond);
+    const auto asking = core->end.Ask(core->ring->state(), feed->site, feed->link.target, cargo.shipment, deadline);
+    reply = co_await asking;
+    AdjustWindow(*feed, cargo.bytes, core->now() - sent);
+  }
+  if (reply.ok() && reply->ends.size() != parcels.size()) reply = absl::UnavailableError("its answer doesn't fit");
+  for (size_t i = 0; i < parcels.size(); ++i) {
+    if (!reply.ok() || !reply->ends[i].done) {
+      failed->insert(parcels[i].partition);
+      NoteFailure(*core, *feed, reply.ok() ? reply->why : std::string(reply.status().message()));
+    }
+    if (!reply.ok() || feed->is_gone) continue;
+    const ParcelEnd& end = reply->ends[i];
+    if (end.floor > core->StampOf(parcels[i].partition)) core->behind({parcels[i].partition, end.floor});
+    for (const uint32_t index : end.wanted) {
+      if (index < parcels[i].records.size())
+        wanted.emplace(std::move(cargo.names[i][index]), parcels[i].records[index].digest);
+    }
+  }
+  co_return wanted;
+}
+
+std::vector<RecordKey> NamesOfWanted(const std::map<RecordKey, uint64_t>& wanted) {
+  std::vector<RecordKey> names;
+  names.reserve(wanted.size());
+  for (const auto& [name, digest] : wanted) names.push_back(name);
+  return names;
+}
+
+Task<std::map<RecordKey, uint64_t>> LoadAndSend(ShardCore* core, Feed* feed, std::vector<RecordKey> keys, bool is_offer,
+                                                Failures* failed) {
+  if (keys.empty() || feed->is_gone) co_return std::map<RecordKey, uint64_t>();
+  Cargo cargo = co_await LoadCargo(core, keys, is_offer, failed);
+  if (cargo.bytes <= kGrownBytesMax || keys.size() == 1)
+    co_return co_await SendCargo(core, feed, std::move(cargo), failed);
+  cargo = {};
+  const auto middle = keys.begin() + std::ssize(keys) / 2;
+  std::vector<RecordKey> first(keys.begin(), middle);
+  keys.erase(keys.begin(), middle);
+  co_await LoadAndSend(core, feed, std::move(first), is_offer, failed);
+  co_return co_await LoadAndSend(core, feed, std::move(keys), is_offer, failed);
+}
+
+}  // namespace
+
+Task<std::set<PartitionId>> ShipRecords(ShardCore* core, FeedPtr feed, std::vector<RecordKey> keys, ShipWay way) {
+  Failures failed;
+  if (way != ShipWay::kAtOnce) {
+    const std::map<RecordKey, uint64_t> wanted =
+        co_await LoadAndSend(core, feed.get(), std::move(keys), /*is_offer=*/true, &failed);
+    keys = NamesOfWanted(wanted);
+    if (way == ShipWay::kCheck && !wanted.empty()) {
+      co_await SleepUntil(core->env.executor, core->now() + kCheckPause + 2 * feed->link.round_trip);
+      const std::map<RecordKey, uint64_t> again =
+          co_await LoadAndSend(core, feed.get(), std::move(keys), /*is_offer=*/true, &failed);
+      keys = NamesOfWanted(again);
+      for (const auto& [name, digest] : again) feed->metrics.check_shipped += wanted.at(name) == digest ? 1 : 0;
+    }
+  }
+  co_await LoadAndSend(core, feed.get(), std::move(keys), /*is_offer=*/false, &failed);
+  co_return failed;
+}
+
+}  // namespace henge

@@ -1,0 +1,211 @@
+#include "sites/shard/site_shard.h"
+
+#include <utility>
+
+#include "core/model/trees/recovery.h"
+#include "replica/reaping/reaper.h"
+#include "replica/replica.h"
+#include "sites/shard/arrivals.h"
+#include "sites/shard/flush_waits.h"
+#include "sites/shard/joint_rounds.h"
+#include "sites/shard/shipper.h"
+#include "sites/shard/walker.h"
+
+namespace henge {
+namespace {
+
+constexpr Duration kStorePause = std::chrono::seconds(1);
+constexpr Duration kFeedFailureShownFor = std::chrono::seconds(10);
+
+bool TakesPops(SiteRole role) { return role == SiteRole::kHome || role == SiteRole::kOnlyWriter; }
+
+bool HasMarks(const Feed& feed) { return !std::ranges::all_of(feed.marks, &Marks::empty); }
+
+}  // namespace
+
+struct SiteShard::Parts {
+  Parts(const SiteShardParts& parts, SiteShardStart& start, RingPtr ring)
+      : core(parts, start, std::move(ring)), keeper(core, std::move(start.stored)) {}
+  ~Parts() {
+    if (timer.has_value()) core.env.executor.Cancel(*timer);
+  }
+  Parts(const Parts&) = delete;
+  Parts& operator=(const Parts&) = delete;
+
+  // An idle shard has no timer.
+  void TickSoon() {
+    if (ticks_soon) return;
+    TickAt(core.now() + core.options.ship_pause);
+    ticks_soon = true;
+  }
+  void TickAt(MonotonicTime when) {
+    if (timer.has_value()) core.env.executor.Cancel(*timer);
+    timer = core.env.executor.RunAt(when, [this] { Tick(); });
+  }
+  void Tick();
+  void FollowLinks();
+  void EndTenuresOfNewHomes(const ClusterState& before);
+
+  ShardCore core;
+  JournalKeeper keeper;
+  Shipper shipper{core};
+  Walker walker{core, keeper};
+  FlushWaits flushes{core, keeper};
+  JointPart joint_part{core};
+  JointRounds joint_rounds{core, keeper, joint_part};
+  std::vector<LinkView> links;
+  std::optional<TimerId> timer;
+  bool ticks_soon = false;
+  MonotonicTime stored_at;
+};
+
+void SiteShard::Parts::Tick() {
+  timer.reset();
+  ticks_soon = false;
+  bool has_work = false;
+  for (const auto& [site, feed] : core.feeds) {
+    if (!core.IsOpen(*feed) || (core.journal.CountOpen(feed->lane) == 0 && !HasMarks(*feed))) continue;
+    has_work = true;
+    walker.Walk(feed);
+    shipper.Ship(feed);
+  }
+  if (core.now() >= stored_at + kStorePause) {
+    stored_at = core.now();
+    keeper.Store();
+  }
+  if (has_work) return TickSoon();
+  if (!ticks_soon && !core.stopped && keeper.has_work()) TickAt(core.now() + kStorePause);
+}
+
+void SiteShard::Parts::FollowLinks() {
+  int64_t heard_until_ms = INT64_MAX;
+  for (const Site* const site : core.sites().Others()) {
+    const auto view = std::ranges::find(links, site->id, &LinkView::site);
+    const FeedPtr feed = core.FeedOf(site->id);
+    if (feed == nullptr) continue;
+    if (view != links.end()) feed->link = *view;
+    heard_until_ms = std::min(heard_until_ms, feed->link.recovery_point_ms);
+    if (core.IsOpen(*feed) && (core.journal.CountOpen(feed->lane) > 0 || HasMarks(*feed))) TickSoon();
+  }
+  core.books.sites_heard_until_ms = heard_until_ms;
+}
+
+// Its own replica may have missed a shipment that a majority has taken (S24).
+void SiteShard::Parts::EndTenuresOfNewHomes(const ClusterState& before) {
+  for (const Bucket& bucket : core.ring->state().buckets) {
+    const Bucket* const former = bucket.typed && bucket.shared() ? before.FindBucket(bucket.id) : nullptr;
+    if (former == nullptr || !former->shared() || former->role == bucket.role) continue;
+    if (former->role != SiteRole::kLoading && (TakesPops(former->role) || !TakesPops(bucket.role))) continue;
+    for (uint32_t p = core.shard; p < kPartitionCount; p += core.shards) {
+      const PartitionId partition(static_cast<uint16_t>(p));
+      if (bucket.home.value_or(partition) == partition) core.end_tenure(partition);
+    }
+  }
+}
+
+SiteShard::SiteShard(SiteShardParts parts, SiteShardStart start, RingPtr ring)
+    : parts_(std::make_unique<Parts>(parts, start, std::move(ring))) {
+  parts.replica.OnCommit(std::bind_front(&JournalKeeper::OnCommit, &parts_->keeper));
+  parts.reaper.ReapSharedWith(&parts_->joint_rounds);
+  parts.reap_member.FlushWith(std::bind_front(&FlushWaits::HasFlushed, &parts_->flushes));
+  parts_->core.on_work = [this] { parts_->TickSoon(); };
+  parts_->core.on_progress = [this] { parts_->flushes.Look(); };
+}
+
+SiteShard::~SiteShard() = default;
+
+void SiteShard::Start() {
+  parts_->keeper.FollowRing();
+  // The last process may have ended between the note of a loss and its marks.
+  std::vector<PartitionId> recovering = parts_->core.recovery.Partitions();
+  std::erase_if(recovering, [this](PartitionId partition) { return !parts_->core.recovery.IsRecovering(partition); });
+  parts_->keeper.NoteRecovering(recovering);
+  parts_->FollowLinks();
+  if (parts_->keeper.has_work()) parts_->TickSoon();
+}
+
+void SiteShard::Stop() { parts_->core.stopped = true; }
+
+void SiteShard::UpdateRing(RingPtr ring) {
+  const RingPtr before = std::exchange(parts_->core.ring, std::move(ring));
+  parts_->keeper.FollowRing();
+  parts_->FollowLinks();
+  parts_->EndTenuresOfNewHomes(before->state());
+}
+
+void SiteShard::UpdateLiveness(LivenessPtr liveness) { parts_->core.liveness = std::move(liveness); }
+
+void SiteShard::UpdateLinks(std::vector<LinkView> links) {
+  parts_->links = std::move(links);
+  parts_->FollowLinks();
+  parts_->keeper.CheckIfDue();
+}
+
+void SiteShard::NoteRecovering(const std::vector<PartitionId>& partitions) {
+  parts_->keeper.NoteRecovering(partitions);
+}
+
+void SiteShard::Take(Delivery delivery, Done<Shipment::Reply> done) {
+  TakeDelivery(parts_->core, std::move(delivery), std::move(done));
+}
+
+void SiteShard::Take(const MissedParcels& missed) {
+  for (const PartitionId partition : missed.partitions) parts_->core.end_tenure(partition);
+}
+
+void SiteShard::Take(MemberId from, const Receipt& receipt) { parts_->shipper.Take(from, receipt); }
+
+void SiteShard::Take(const CheckCall& check) { parts_->keeper.BeginCheck(check.site); }
+
+void SiteShard::Take(JointCall call, Done<JointCall::Reply> done) {
+  parts_->joint_part.Take(std::move(call), std::move(done));
+}
+
+void SiteShard::Take(FlushCall call, Done<FlushCall::Reply> done) {
+  parts_->flushes.Take(std::move(call), std::move(done));
+}
+
+std::vector<MemberId> SiteShard::HintTargets() const { return parts_->core.hint_targets(); }
+
+MemberBacklog SiteShard::Report() {
+  ShardCore& core = parts_->core;
+  MemberBacklog report{.journal_bytes = core.journal.bytes(),
+                       .journal_bytes_max = parts_->keeper.bytes_max(),
+                       .reaping_waits_for = parts_->joint_rounds.WaitsFor()};
+  const MonotonicTime now = core.now();
+  for (const auto& [site, feed] : core.feeds) {
+    const Journal::Entry* const entry = core.journal.Find(core.journal.OldestOpen(feed->lane));
+    const MonotonicTime oldest =
+        std::min(entry == nullptr ? now : entry->at, feed->MarksOf(MarkKind::kOwn).Oldest().value_or(now));
+    const FeedMetrics& metrics = feed->metrics;
+    FeedReport& out = report.Of(site);
+    out = {.site = site,
+           .lag_ms = static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(now - oldest).count()),
+           .entries = core.journal.CountOpen(feed->lane),
+           .shipped_records = metrics.shipped_records,
+           .shipped_bytes = metrics.shipped_bytes,
+           .walked_records = metrics.walked,
+           .check_shipped = metrics.check_shipped,
+           .failure = now < feed->failed_at + kFeedFailureShownFor ? feed->failure : ""};
+    for (const Marks& marks : feed->marks) out.marked_segments += marks.CountSegments();
+  }
+  return report;
+}
+
+void SiteShard::AddMetrics(FigureList* list) {
+  ShardCore& core = parts_->core;
+  if (!core.sites().is_site()) return;
+  const MemberBacklog report = Report();
+  core.metrics.journal_bytes = report.journal_bytes;
+  core.metrics.journal_limit = report.journal_bytes_max;
+  list->Add(core.metrics);
+  for (const FeedReport& feed : report.feeds) {
+    FeedMetrics& metrics = core.FeedOf(feed.site)->metrics;
+    metrics.lag = feed.lag_ms / 1000;
+    metrics.entries = feed.entries;
+    metrics.marks = feed.marked_segments;
+    list->Add(metrics);
+  }
+}
+
+}  // namespace henge

@@ -1,0 +1,55 @@
+// Ends the marks of a shard: it offers the shared records of each marked segment, and ships those that differ (S12).
+//
+// Owned by the SiteShard, on its loop. Each owner walks its own marks, since it may have records that the others lack.
+// But it lets the shipper go first, so that the records cross once.
+#pragma once
+
+#include <deque>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "core/runtime/task.h"
+#include "core/runtime/task_scope.h"
+#include "sites/shard/journal_keeper.h"
+#include "sites/shard/shard_core.h"
+
+namespace henge {
+
+class Walker {
+ public:
+  // Both outlive it.
+  Walker(ShardCore& core, JournalKeeper& keeper) : core_(core), keeper_(keeper) {}
+
+  // Begins a walk for each kind of marks that has none. The feed is open.
+  void Walk(const FeedPtr& feed);
+
+ private:
+  // The records of one offer.
+  struct Chunk {
+    std::vector<RecordKey> keys;
+    size_t bytes = 0;
+    std::vector<std::pair<PartitionId, MarkedSegments>> finished;  // have no records in later chunks
+    Completion<std::set<PartitionId>> failed;
+  };
+  struct Pass {
+    FeedPtr feed;
+    MarkKind kind = MarkKind::kOwn;
+    Chunk open = {};
+    std::deque<Chunk> sent = {};
+    std::set<PartitionId> failed = {};
+  };
+
+  bool IsReady(const Feed& feed, MarkKind kind, PartitionId partition, const Marks::Mark& mark) const;
+  Task<void> Run(FeedPtr feed, MarkKind kind, std::vector<PartitionId> partitions);
+  Task<void> Scan(Pass* pass, PartitionId partition);
+  // Sends the open chunk, and waits until no more than `under_way` are.
+  Task<void> SendOpen(Pass* pass, size_t under_way);
+  Task<void> Offer(FeedPtr feed, MarkKind kind, std::vector<RecordKey> keys, Completion<std::set<PartitionId>> failed);
+
+  ShardCore& core_;
+  JournalKeeper& keeper_;
+  TaskScope tasks_;
+};
+
+}  // namespace henge
