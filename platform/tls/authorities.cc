@@ -72,4 +72,15 @@ std::string CommonNameIn(const std::string& chain) {
   return name;
 }
 
+// A member's name may look like an address.
+bool NamesExactly(const std::string& chain, const std::string& name) {
+  constexpr unsigned kExactly = X509_CHECK_FLAG_NO_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT;
+  const X509Ptr certificate = NextCertificate(BioOver(chain));
+  const bool named =
+      certificate != nullptr && (X509_check_host(certificate.get(), name.data(), name.size(), kExactly, nullptr) == 1 ||
+                                 X509_check_ip_asc(certificate.get(), name.c_str(), kExactly) == 1);
+  ERR_clear_error();
+  return named;
+}
+
 }  // namespace henge

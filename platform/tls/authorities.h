@@ -29,5 +29,7 @@ class Authorities {
 
 // The common name of the first certificate in `chain`; empty if it has none.
 std::string CommonNameIn(const std::string& chain);
+// Whether that certificate has `name` among its alternative names. Neither the common name nor wildcards count.
+bool NamesExactly(const std::string& chain, const std::string& name);
 
 }  // namespace henge

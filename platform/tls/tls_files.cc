@@ -151,15 +151,27 @@ absl::Status CheckMemberTexts(const TlsTexts& texts, const TlsFiles& files) {
       "tls.peer_ca on all members, and remove the old one last"));
 }
 
-// Members heed neither the common name nor wildcards. A member's name may look like an address.
-absl::Status CheckNamesMember(const TlsTexts& texts, const TlsFiles& files, const std::string& member) {
-  constexpr unsigned kExactly = X509_CHECK_FLAG_NO_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT;
+absl::Status CheckSiteTexts(const TlsTexts& texts, const TlsFiles& files) {
+  HENGE_RETURN_IF_ERROR(CheckServerTexts(texts, files));
   const X509Ptr certificate = NextCertificate(BioOver(texts.certificate));
-  if (certificate == nullptr) return NoCertificate(files.certificate);
-  if (X509_check_host(certificate.get(), member.data(), member.size(), kExactly, nullptr) == 1 ||
-      X509_check_ip_asc(certificate.get(), member.c_str(), kExactly) == 1) {
-    return absl::OkStatus();
+  HENGE_RETURN_IF_ERROR(CheckUsage(certificate.get(), files.certificate, X509_PURPOSE_SSL_CLIENT, "a client"));
+  if (const absl::Status trusted = Authorities(texts.authorities).ValidUntil(texts.certificate).status();
+      !trusted.ok()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "sites that trust ", files.authorities, " would refuse the certificate ", files.certificate, ": ",
+        trusted.message(), ". Issue one by their authority, with `henge pki issue --site NAME`. To replace the ",
+        "authority, first add the new one to tls.site_ca at all sites, and remove the old one last"));
   }
+  const std::string site = CommonNameIn(texts.certificate);
+  if (!site.empty() && NamesExactly(texts.certificate, site)) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat("the certificate ", files.certificate,
+                                                    " must have the name of its site as its common name and as ",
+                                                    "an alternative name: use one from `henge pki issue --site NAME`"));
+}
+
+absl::Status CheckNamesMember(const TlsTexts& texts, const TlsFiles& files, const std::string& member) {
+  if (NextCertificate(BioOver(texts.certificate)) == nullptr) return NoCertificate(files.certificate);
+  if (NamesExactly(texts.certificate, member)) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
       "the certificate ", files.certificate, " does not name ", member,
       ", so the other members would refuse it: use one that does, as from `henge pki issue ", member, "`"));

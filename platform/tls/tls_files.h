@@ -37,6 +37,8 @@ absl::Status CheckTlsFiles(const TlsFiles& files);
 absl::Status CheckServerTexts(const TlsTexts& texts, const TlsFiles& files);
 // The same for the peer port. Members also call each other, and have the same authorities.
 absl::Status CheckMemberTexts(const TlsTexts& texts, const TlsFiles& files);
+// The same for the link port. The common name is that of the site, and must be an alternative name, too.
+absl::Status CheckSiteTexts(const TlsTexts& texts, const TlsFiles& files);
 // FAILED_PRECONDITION unless the certificate has `member` among its alternative names.
 absl::Status CheckNamesMember(const TlsTexts& texts, const TlsFiles& files, const std::string& member);
 
