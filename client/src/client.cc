@@ -55,7 +55,10 @@ CallPtr Client::Impl::NewCall(ClientOp op, std::string_view key, const CallOptio
   call->quorum = options.quorum;
   call->started = sdk::SteadyClock::now();
   call->deadline = DeadlineOf(options.timeout, call->started);
-  if (call->is_mutation()) call->op_id = engine_->random().NextOpId();
+  if (call->is_mutation()) {
+    call->op_id = engine_->random().NextOpId();
+    call->sites = options.sites;
+  }
   if (TraitsOf(op).has_expiry) {
     call->expires_at_ms = ToUnixMillis(options.expires_at);
     if (options.ttl.has_value()) call->ttl_ms = options.ttl->count();

@@ -34,7 +34,7 @@ SitesView::OfSite SiteViewOf(const v1::SitesReply::OfSite& in) {
 }
 
 SitesView SitesViewOf(const v1::SitesReply& in) {
-  SitesView view{.self = in.self(),
+  SitesView view{.self = in.site(),
                  .removed_as = in.removed_as(),
                  .now_ms = in.now_ms(),
                  .journal_bytes = in.journal_bytes(),

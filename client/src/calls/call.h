@@ -39,6 +39,7 @@ struct Call {
   // (P14).
   bool may_give_way = false;
   bool if_unchanged = false;  // of a mutation: only if the context covers all versions
+  uint32_t sites = 0;         // of a mutation: other sites that the reply waits for
   bool asks_others = false;   // another node is connected, and gets the next attempt
 
   // For linearizable buckets, as in v1::Request.

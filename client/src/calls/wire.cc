@@ -54,6 +54,7 @@ void FillRequest(const Call& call, SteadyTime now, v1::Request* request) {
   if (call.is_mutation()) {
     if (!call.value.empty()) request->set_value(call.value);
     request->set_retry(call.maybe_applied);
+    request->set_sites(call.sites);
     request->set_if_unchanged(call.if_unchanged);
     request->set_expires_at_ms(call.expires_at_ms);
     if (call.ttl_ms.has_value()) request->set_ttl_ms(static_cast<uint64_t>(*call.ttl_ms));
@@ -124,6 +125,7 @@ Facts FactsOf(const v1::Facts& wire, int attempts) {
   facts.attempts = attempts;
   facts.linearizable = wire.linearizable();
   facts.typed = wire.typed();
+  facts.sites = wire.sites();
   return facts;
 }
 

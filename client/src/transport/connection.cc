@@ -114,7 +114,8 @@ bool Connection::Serves(SteadyTime now) const {
 }
 
 SteadyDuration Connection::Patience(const Call& call) const {
-  if (patience_ == SteadyDuration::max()) return patience_;
+  // A node that waits for other sites is not slow, and another one would have to wait for them, too.
+  if (patience_ == SteadyDuration::max() || call.sites > 0) return SteadyDuration::max();
   const SteadyDuration first =
       struck_.load(std::memory_order_relaxed) ? std::min(patience_, kTrialPatience) : patience_;
   return first * (int64_t{1} << std::min(call.moves, kPatienceDoublingsMax));

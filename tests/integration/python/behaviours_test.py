@@ -90,6 +90,16 @@ class BehaviourTest(SdkTest):
             with self.subTest(name), caller(self.nodes.endpoints, row.get("failover_ms", LONG_MS)) as call:
                 self.check_row(call, direct, f"{row.get('key', '')}{self.id()}:{number}", row)
 
+    def test_a_write_that_waits_for_sites_stays_at_its_node(self):
+        client = self.new_client(failover_timeout=0.05, sites=1)
+        self.assertEqual(client.put("sites", b"1", timeout=2).sites, 0, "the bucket is local")
+        self.nodes.script = script = Script(b"sites", ["silent"])
+        self.assertRaises(henge.OutcomeUnknown, client.put, "sites", b"2", blind=True, timeout=0.5)
+        self.assertEqual([request.sites for _, request in script.requests], [1])
+        self.assertRaisesRegex(henge.InvalidArgument, "WAITSITES", client.increment, "sites", bucket="typed")
+        self.assertRaisesRegex(henge.InvalidArgument, "WAITSITES", client.execute, "SET", "sites", 1)
+        self.assertRaises(henge.InvalidArgument, client.put, "sites", b"3", sites=5)
+
     def test_cpp(self):
         self.check_table(cpp_caller)
 

@@ -33,6 +33,13 @@ TEST(AdminTest, TheClusterStateComesFromTheFirstEndpointThatAnswers) {
   EXPECT_EQ(state->version, cluster.state().version.value());
 }
 
+TEST(AdminTest, ANodeThatKnowsNoSitesIsNotTakenToHaveSharedABucket) {
+  FakeCluster cluster(1, 1);
+  cluster.node(0).OnChangeBucket([](const v1::ChangeBucketRequest&) { return v1::ChangeBucketReply(); });
+  const auto created = CreateBucket(cluster.endpoints(), {.name = "carts", .shared = true}, kTimeout);
+  EXPECT_THAT(created.status().ToString(), HasSubstr("the bucket \"carts\" is local"));
+}
+
 // Takes connections and never says a word, like a node whose process is stopped.
 class SilentPort {
  public:

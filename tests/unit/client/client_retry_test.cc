@@ -67,6 +67,19 @@ TEST_F(ClientRetryTest, AFailedWriteTellsHowFarItCame) {
   EXPECT_GT(write.facts.attempts, 1);
 }
 
+TEST_F(ClientRetryTest, AWriteThatWaitsForSitesStaysAtItsNode) {
+  ClientOptions options = Patient();
+  options.retry.patience = Millis(20);
+  Client client = *Client::Connect(cluster_.endpoints(), options);
+  for (size_t i = 0; i < cluster_.size(); ++i) cluster_.node(i).AwaitStreams(2);
+  cluster_.OnRequest([](const v1::Request&) { return std::nullopt; });
+  const WriteResult write = client.Put(key_, "v", "seen", {.timeout = Millis(400), .sites = 2});
+  EXPECT_EQ(write.facts.attempts, 1);
+  for (size_t i = 0; i < cluster_.size(); ++i) {
+    for (const v1::Request& request : cluster_.node(i).requests()) EXPECT_EQ(request.sites(), 2U);
+  }
+}
+
 TEST_F(ClientRetryTest, AnUnavailableOwnerIsLeftForTheNext) {
   owner(0).OnRequest([](const v1::Request&) { return Failure(kUnavailable, "draining", v1::OUTCOME_NOT_APPLIED); });
   owner(1).OnRequest([](const v1::Request&) { return OkValue("v"); });

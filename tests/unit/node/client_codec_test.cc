@@ -29,6 +29,7 @@ ClientRequest FullRequest() {
   request.budget = std::chrono::milliseconds(1500);
   request.patient = true;
   request.if_unchanged = true;
+  request.sites = 2;
   return request;
 }
 
@@ -45,6 +46,7 @@ ClientReply FullReply() {
   reply.retry_after_ms = 40;
   reply.busy_key = true;
   reply.facts = {StateVersion(7), 2, 3, 1, 2, 1, 3, true, true, MemberId(4)};
+  reply.facts.sites = 1;
   return reply;
 }
 

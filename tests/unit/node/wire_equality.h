@@ -26,6 +26,7 @@ inline void ExpectSame(const ClientRequest& a, const ClientRequest& b) {
   EXPECT_EQ(a.budget, b.budget);
   EXPECT_EQ(a.patient, b.patient);
   EXPECT_EQ(a.if_unchanged, b.if_unchanged);
+  EXPECT_EQ(a.sites, b.sites);
 }
 
 inline void ExpectSame(const ClientReply& a, const ClientReply& b) {
@@ -48,6 +49,7 @@ inline void ExpectSame(const ClientReply& a, const ClientReply& b) {
   EXPECT_EQ(a.facts.durable, b.facts.durable);
   EXPECT_EQ(a.facts.fallback_available, b.facts.fallback_available);
   EXPECT_EQ(a.facts.coordinator, b.facts.coordinator);
+  EXPECT_EQ(a.facts.sites, b.facts.sites);
   EXPECT_EQ(a.facts.without_owner, b.facts.without_owner);
 }
 

@@ -5,6 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/limits.h"
+#include "core/base/quantity.h"
+#include "core/model/sites/map/site_map.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/keys/condition_flags.h"
 #include "tools/cli/output/encoding.h"
@@ -24,12 +26,14 @@ struct PutFlags {
   std::string context;  // base64
   std::string ttl;
   ConditionFlags condition;
+  uint32_t sites = 0;
 };
 
 struct DeleteFlags {
   std::string key;
   std::string context;  // base64
   ConditionFlags condition;
+  uint32_t sites = 0;
 };
 
 struct TouchFlags {
@@ -49,9 +53,21 @@ std::string Copies(const Facts& facts) {
   return text;
 }
 
-ExitCode ReportWrite(Context& context, const std::string& key, const WriteResult& result) {
+std::string OtherSites(uint32_t count) { return absl::StrCat(count, count == 1 ? " other site" : " other sites"); }
+
+void AddSitesFlag(CLI::App& command, uint32_t& sites) {
+  command.add_option("--sites", sites, "In a shared bucket: wait until so many other sites have the write")
+      ->type_name("N")
+      ->transform(CLI::Validator(ReadWholeNumber, ""))
+      ->check(CLI::Range(size_t{0}, kSitesMax - 1));
+}
+
+// `sites`: the other sites that the write should have reached.
+ExitCode ReportWrite(Context& context, const std::string& key, const WriteResult& result, uint32_t sites = 0) {
   if (context.output() == Output::kJson) {
-    context.out() << PrettyJson(WriteJson(context.flags().bucket, key, result)) << '\n';
+    Json json = WriteJson(context.flags().bucket, key, result);
+    if (sites > 0) json["facts"]["sites"] = result.facts.sites;
+    context.out() << PrettyJson(json) << '\n';
   }
   if (!result.ok()) {
     ExitCode code = context.Fail(result.status);
@@ -62,6 +78,7 @@ ExitCode ReportWrite(Context& context, const std::string& key, const WriteResult
   }
   if (context.output() == Output::kTable) {
     context.out() << "ok: " << Copies(result.facts);
+    if (sites > 0) context.out() << ", and at " << OtherSites(result.facts.sites);
     context.out() << (result.facts.linearizable ? absl::StrCat(", version ", result.version) : "") << '\n';
   }
   if (result.blind) {
@@ -75,7 +92,12 @@ ExitCode ReportWrite(Context& context, const std::string& key, const WriteResult
     context.Say(absl::StrCat("the key now has ", result.siblings,
                              " concurrent versions; a put without --blind and --context replaces them all"));
   }
-  return ExitCode::kOk;
+  if (result.facts.sites >= sites) return ExitCode::kOk;
+  context.Say(absl::StrCat(
+      "the write is done at this site, but has reached ", result.facts.sites, " of the ", OtherSites(sites),
+      " that --sites asks for. If the bucket is shared, it is still on its way: 'henge site status' "
+      "shows the links. Don't write it again; give a longer --timeout next time"));
+  return ExitCode::kUnavailable;
 }
 
 // One byte more than a value may have, so that a longer one is refused and not cut.
@@ -115,10 +137,12 @@ ExitCode Put(Context& context, const PutFlags& flags) {
   CallOptions options = context.CallOptionsFor(*client);
   options.ttl = ttl;
   options.blind = flags.blind;
+  options.sites = flags.sites;
   const std::optional<WriteCondition> condition = flags.condition.Condition();
   return ReportWrite(context, flags.key,
                      condition.has_value() ? client->PutIf(flags.key, *value, *condition, options)
-                                           : client->Put(flags.key, *value, *causal, options));
+                                           : client->Put(flags.key, *value, *causal, options),
+                     flags.sites);
 }
 
 ExitCode Delete(Context& context, const DeleteFlags& flags) {
@@ -126,11 +150,13 @@ ExitCode Delete(Context& context, const DeleteFlags& flags) {
   if (!causal.ok()) return context.UsageError(std::string(causal.status().message()));
   auto client = context.Connect();
   if (!client.ok()) return context.Fail(client.status());
-  const CallOptions options = context.CallOptionsFor(*client);
+  CallOptions options = context.CallOptionsFor(*client);
+  options.sites = flags.sites;
   const std::optional<WriteCondition> condition = flags.condition.Condition();
   return ReportWrite(context, flags.key,
                      condition.has_value() ? client->DeleteIf(flags.key, *condition, options)
-                                           : client->Delete(flags.key, *causal, options));
+                                           : client->Delete(flags.key, *causal, options),
+                     flags.sites);
 }
 
 ExitCode Touch(Context& context, const TouchFlags& flags) {
@@ -219,6 +245,7 @@ void DeclareKeyCommands(CLI::App& app, Action& chosen) {
   put->add_option("--ttl", put_flags->ttl, "Expire after this long; none for never, whatever the bucket sets")
       ->type_name("DURATION");
   AddConditionFlags(*put, put_flags->condition, /*with_absent=*/true);
+  AddSitesFlag(*put, put_flags->sites);
   put->callback([&chosen, put_flags, value, literal] {
     using Source = PutFlags::Source;
     if (value->count() > 0 && put_flags->value != "-") put_flags->source = Source::kArgument;
@@ -237,6 +264,7 @@ void DeclareKeyCommands(CLI::App& app, Action& chosen) {
   erase->add_option("--context", delete_flags->context, "Delete only what this context of an earlier read covers")
       ->type_name("BASE64");
   AddConditionFlags(*erase, delete_flags->condition, /*with_absent=*/false);
+  AddSitesFlag(*erase, delete_flags->sites);
   erase->callback([&chosen, delete_flags] {
     chosen = [delete_flags](Context& context) { return Delete(context, *delete_flags); };
   });

@@ -207,6 +207,7 @@ class _Round:
 
 
 def _run(scope: Scope, commands: Iterable[Sequence[Word]], request: pb.ExecuteRequest) -> Steps[Replies]:
+    scope.refuse_sites("Redis commands")
     request.bucket, request.redis_db = scope.bucket, 0 if scope.bucket else scope.redis_db
     for command in commands:
         _checks.several(command, "each command")

@@ -126,6 +126,7 @@ def increment(scope: Scope, key: Key, by: int = 1, *, ttl: Seconds | None = None
               **options: Unpack[Options]) -> Steps[int]:
     """Adds to a counter in a typed or linearizable bucket, and returns the sum. Only a new counter gets `ttl`."""
     scope, raw = scope.using(options), _checks.key(key)
+    scope.refuse_sites("increment()")
     fields = {"delta": _checks.integer(by, "the increment", -2**63, 2**63 - 1), "ttl_ms": _checks.ttl_ms(ttl)}
     deadline = yield from scope.begin()
     return (yield from Request(scope, deadline, pb.OP_INCREMENT, raw, **fields).send()).number

@@ -42,6 +42,8 @@ class Request:
                                                 mode=int(scope.strict), **fields)
         if self._writes:
             self.message.op_id_high, self.message.op_id_low = divmod(scope.cluster.random.getrandbits(128), 1 << 64)
+            if scope.sites and op not in (pb.OP_LOCK, pb.OP_RENEW, pb.OP_UNLOCK):  # a lock stays in one site
+                self.message.sites = scope.sites
 
     def write(self) -> Steps[Receipt]:
         reply = yield from self.send()
@@ -74,7 +76,8 @@ class Request:
             return Failure(Cause.UNSENT, Code.DEADLINE_EXCEEDED, "no time is left for the call: give a longer timeout")
         timeout = cluster.settings.failover_timeout
         timeout = self.attempts.stretched(min(timeout, TRIAL_S) if node.health.suspect else timeout)
-        due = until = min(now + timeout, deadline)
+        # A node that waits for other sites is not slow, and another one would have to wait for them, too.
+        due = until = deadline if message.sites else min(now + timeout, deadline)
         message.budget_us, message.asks_others = budget_us(deadline - now), cluster.has_other(node)
         if self._writes:
             message.valid_until_us = max(int(link.node_time(due) * 1e6), 1)

@@ -76,6 +76,11 @@ class Receipt:
     blind: bool = False  # the key could not be read first, so that the value replaced nothing
     written: bool = True  # false if the function of an update has returned KEEP
 
+    @property
+    def sites(self) -> int:
+        """The other sites that have the write, if the call has named `sites`. They may be fewer than it asked for."""
+        return self.facts.sites
+
 
 class Replies(list[Any]):
     """The results of Redis commands. That of a command which has failed is a CommandError."""

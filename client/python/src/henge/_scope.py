@@ -6,12 +6,13 @@ from typing import TypedDict
 
 from . import _checks
 from ._cluster import Cluster
-from ._errors import Code
+from ._errors import Code, InvalidArgument
 from ._results import Bucket
 from ._steps import Steps
 
 REPLICAS_MAX = 255
 DATABASES = 16
+OTHER_SITES_MAX = 4
 NEW_BUCKET_ATTEMPTS = 6
 
 
@@ -23,6 +24,7 @@ class Options(TypedDict, total=False):
     quorum: int | None  # replicas that must take part; None: as the bucket sets
     strict: bool  # only owners of the key count
     redis_db: int  # for Redis commands without a bucket
+    sites: int  # other sites that a write waits for; Receipt.sites tells how many have it
 
 
 @dataclasses.dataclass(frozen=True)
@@ -34,6 +36,7 @@ class Scope:
     quorum: int | None = None
     strict: bool = False
     redis_db: int = 0
+    sites: int = 0
 
     def using(self, options: Options) -> "Scope":
         if not options:
@@ -46,13 +49,19 @@ class Scope:
                      _checks.bucket(options["bucket"]) if "bucket" in options else self.bucket,
                      None if quorum is None else _checks.integer(quorum, "quorum", 1, REPLICAS_MAX),
                      bool(options.get("strict", self.strict)),
-                     _checks.integer(options.get("redis_db", self.redis_db), "redis_db", 0, DATABASES - 1))
+                     _checks.integer(options.get("redis_db", self.redis_db), "redis_db", 0, DATABASES - 1),
+                     _checks.integer(options.get("sites", self.sites), "sites", 0, OTHER_SITES_MAX))
 
     def begin(self) -> Steps[float]:
         """Returns the deadline."""
         deadline = monotonic() + self.timeout
         yield from self.cluster.connect(deadline)
         return deadline
+
+    def refuse_sites(self, what: str) -> None:
+        """For calls without a Receipt, whose caller could not tell that too few sites have the write."""
+        if self.sites:
+            raise InvalidArgument(f"{what} can't wait for other sites: give sites=0, or use WAITSITES on a Redis port")
 
     def known_bucket(self) -> Bucket | None:
         return self.cluster.ring.buckets.get(self.bucket or "default")

@@ -33,6 +33,22 @@ TEST_F(KeyCommandsTest, TheValueComesFromTheArgumentOrFromInputForADash) {
   EXPECT_THAT(store_.Values("c"), ElementsAre(""));
 }
 
+TEST_F(KeyCommandsTest, FewerSitesThanAskedForAreAFailureThatSaysTheWriteIsDone) {
+  cluster_.OnRequest([](const v1::Request& request) {
+    v1::Reply reply = Ok();
+    reply.mutable_facts()->set_sites(std::min(request.sites(), 1U));
+    return reply;
+  });
+  const CliResult enough = Run({"put", "k", "v", "--sites", "1"});
+  EXPECT_EQ(enough.code, ExitCode::kOk);
+  EXPECT_THAT(enough.out, HasSubstr("and at 1 other site\n"));
+  const CliResult fewer = Run({"delete", "k", "--sites", "2", "-o", "json"});
+  EXPECT_EQ(fewer.code, ExitCode::kUnavailable);
+  EXPECT_THAT(fewer.err, HasSubstr("done at this site, but has reached 1 of the 2 other sites"));
+  EXPECT_EQ(json::parse(fewer.out)["facts"]["sites"], 1);
+  EXPECT_EQ(Run({"put", "k", "v", "--sites", "5"}).code, ExitCode::kUsage);
+}
+
 TEST_F(KeyCommandsTest, AnyValueCanBeGivenAsAnArgument) {
   EXPECT_EQ(Run({"put", "a", "--value=-"}, "input").code, ExitCode::kOk);
   EXPECT_EQ(Run({"put", "b", "--", "-5"}, "input").code, ExitCode::kOk);

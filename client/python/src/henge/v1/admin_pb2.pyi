@@ -942,7 +942,7 @@ class RingRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class SitesReply(_message.Message):
-    __slots__ = ["buckets", "code", "journal_bytes", "journal_bytes_max", "link_address", "message", "now_ms", "reaping_waits_for", "removed_as", "self", "silent_members", "sites", "ticket"]
+    __slots__ = ["buckets", "code", "journal_bytes", "journal_bytes_max", "link_address", "message", "now_ms", "reaping_waits_for", "removed_as", "silent_members", "site", "sites", "ticket"]
     class OfBucket(_message.Message):
         __slots__ = ["dead_records", "home", "keys", "loading", "name", "next_home", "writers"]
         DEAD_RECORDS_FIELD_NUMBER: _ClassVar[int]
@@ -1016,9 +1016,9 @@ class SitesReply(_message.Message):
     NOW_MS_FIELD_NUMBER: _ClassVar[int]
     REAPING_WAITS_FOR_FIELD_NUMBER: _ClassVar[int]
     REMOVED_AS_FIELD_NUMBER: _ClassVar[int]
-    SELF_FIELD_NUMBER: _ClassVar[int]
     SILENT_MEMBERS_FIELD_NUMBER: _ClassVar[int]
     SITES_FIELD_NUMBER: _ClassVar[int]
+    SITE_FIELD_NUMBER: _ClassVar[int]
     TICKET_FIELD_NUMBER: _ClassVar[int]
     buckets: _containers.RepeatedCompositeFieldContainer[SitesReply.OfBucket]
     code: int
@@ -1029,11 +1029,11 @@ class SitesReply(_message.Message):
     now_ms: int
     reaping_waits_for: str
     removed_as: str
-    self: str
     silent_members: _containers.RepeatedScalarFieldContainer[str]
+    site: str
     sites: _containers.RepeatedCompositeFieldContainer[SitesReply.OfSite]
     ticket: bytes
-    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., self: _Optional[str] = ..., removed_as: _Optional[str] = ..., now_ms: _Optional[int] = ..., sites: _Optional[_Iterable[_Union[SitesReply.OfSite, _Mapping]]] = ..., buckets: _Optional[_Iterable[_Union[SitesReply.OfBucket, _Mapping]]] = ..., journal_bytes: _Optional[int] = ..., journal_bytes_max: _Optional[int] = ..., reaping_waits_for: _Optional[str] = ..., silent_members: _Optional[_Iterable[str]] = ..., ticket: _Optional[bytes] = ..., link_address: _Optional[str] = ...) -> None: ...
+    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., site: _Optional[str] = ..., removed_as: _Optional[str] = ..., now_ms: _Optional[int] = ..., sites: _Optional[_Iterable[_Union[SitesReply.OfSite, _Mapping]]] = ..., buckets: _Optional[_Iterable[_Union[SitesReply.OfBucket, _Mapping]]] = ..., journal_bytes: _Optional[int] = ..., journal_bytes_max: _Optional[int] = ..., reaping_waits_for: _Optional[str] = ..., silent_members: _Optional[_Iterable[str]] = ..., ticket: _Optional[bytes] = ..., link_address: _Optional[str] = ...) -> None: ...
 
 class SitesRequest(_message.Message):
     __slots__ = ["action", "addresses", "bucket", "force", "site", "ticket", "writers"]
