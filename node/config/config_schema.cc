@@ -1,13 +1,17 @@
 #include "node/config/config_schema.h"
 
+#include <iterator>
+#include <vector>
+
 #include "absl/strings/ascii.h"
 #include "core/base/limits.h"
-#include "node/config/memory_shares.h"
+#include "node/config/tuning_schema.h"
 
 namespace henge {
 namespace {
 
-constexpr ConfigKey kSchema[] = {
+// Who the node is, where it listens, and which files it uses.
+constexpr ConfigKey kSetupSchema[] = {
     {"name",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.name; },
@@ -99,6 +103,12 @@ constexpr ConfigKey kSchema[] = {
      [](NodeConfig& c) { return &c.memcached_bucket; },
      {},
      "The cache that Memcached clients use."},
+    {"site_listen",
+     ConfigKind::kString,
+     [](NodeConfig& c) { return &c.site_listen; },
+     {},
+     "HOST:PORT of the link port, where the nodes of other sites are served (sites.md); 7403 is usual. Set it on all "
+     "nodes of a site. Empty: nowhere, and this node calls no other site."},
     {"admin_listen",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.admin_listen; },
@@ -137,6 +147,12 @@ constexpr ConfigKey kSchema[] = {
      "Where this node reaches other members, if not at their addresses in the initial cluster: NAME=HOST:PORT, "
      "separated by commas. For address translation, forwarded ports or proxies between the nodes; each node has its "
      "own."},
+    {"site_dial",
+     ConfigKind::kString,
+     [](NodeConfig& c) { return &c.site_dial_text; },
+     {},
+     "Where this node reaches other sites, if not at the addresses that `henge site status` shows: SITE=HOST:PORT, "
+     "separated by commas. As peer_dial."},
     {"client_advertise",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.client_advertise; },
@@ -199,8 +215,8 @@ constexpr ConfigKey kSchema[] = {
      [](NodeConfig& c) { return &c.ready_file; },
      {},
      "A file that is there while the node serves, with its addresses and process id: client=HOST:PORT, peer=HOST:PORT, "
-     "admin=HOST:PORT, pid=NUMBER and, with a Redis port, resp=HOST:PORT, a line each. The node holds a lock (flock) "
-     "on it, which ends with the process."},
+     "admin=HOST:PORT, pid=NUMBER and, with those ports, resp=HOST:PORT and site=HOST:PORT, a line each. The node "
+     "holds a lock (flock) on it, which ends with the process."},
     {"ready_fd",
      ConfigKind::kInteger,
      [](NodeConfig& c) { return &c.ready_fd; },
@@ -253,6 +269,21 @@ constexpr ConfigKey kSchema[] = {
      [](NodeConfig& c) { return &c.peer_tls.authorities; },
      {},
      "PEM file with the authorities that sign the certificates of members. They must sign nothing else."},
+    {"tls.site_cert",
+     ConfigKind::kString,
+     [](NodeConfig& c) { return &c.site_tls.certificate; },
+     {},
+     "As tls.cert, between sites. It must name this node's site. `henge pki issue --site` makes one."},
+    {"tls.site_key",
+     ConfigKind::kString,
+     [](NodeConfig& c) { return &c.site_tls.key; },
+     {},
+     "PEM file with the key of tls.site_cert."},
+    {"tls.site_ca",
+     ConfigKind::kString,
+     [](NodeConfig& c) { return &c.site_tls.authorities; },
+     {},
+     "PEM file with the authorities that sign the certificates of sites. They must sign nothing else."},
     {"s3.endpoint",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.s3.endpoint; },
@@ -278,178 +309,21 @@ constexpr ConfigKey kSchema[] = {
      [](NodeConfig& c) { return &c.s3.ca_file; },
      {},
      "PEM file with the authorities of the store's certificate. Empty: AWS_CA_BUNDLE, or else those of the system."},
-    {"store.block_cache",
-     ConfigKind::kBytes,
-     [](NodeConfig& c) { return &c.store.block_cache_bytes; },
-     {1 << 20, kConfigNoMax},
-     "Cache of blocks that were read from the disk. auto: a sixteenth of the memory that the process may use, from "
-     "32MiB to 4GiB.",
-     FitCache},
-    {"store.record_cache",
-     ConfigKind::kBytes,
-     [](NodeConfig& c) { return &c.node.record_cache_bytes; },
-     {0, kConfigNoMax},
-     "Cache of the records that were read or written last; it answers reads without the store. auto: a sixteenth of "
-     "the memory that the process may use, from 56MiB to 4GiB. 0: none.",
-     FitCache},
-    {"store.write_buffer",
-     ConfigKind::kBytes,
-     [](NodeConfig& c) { return &c.store.write_buffer_bytes; },
-     {1 << 20, int64_t{1} << 32},
-     "Size of a write buffer, which gathers records in memory until they are written as a sorted table. auto: from "
-     "16MiB to 64MiB, so that all write buffers together stay below a sixteenth of the memory and below "
-     "store.free_for_writes.",
-     FitWriteBuffer},
-    {"store.write_buffers",
-     ConfigKind::kInteger,
-     [](NodeConfig& c) { return &c.store.write_buffers_max; },
-     {2, 64},
-     "How many write buffers there may be."},
-    {"store.blob_min",
-     ConfigKind::kBytes,
-     [](NodeConfig& c) { return &c.store.blob_bytes_min; },
-     {256, int64_t{1} << 30},
-     "Values from this size go to files of their own."},
-    {"store.free_for_writes",
-     ConfigKind::kBytes,
-     [](NodeConfig& c) { return &c.store.free_bytes_for_writes; },
-     {0, kConfigNoMax},
-     "With less free space than this on the disk, beside what the next compaction needs, puts are refused; reads and "
-     "deletes go on. With less than twice as much, no copies from other members are taken. Not less than all write "
-     "buffers together."},
-    {"store.free_for_control",
-     ConfigKind::kBytes,
-     [](NodeConfig& c) { return &c.store.free_bytes_for_control; },
-     {0, kConfigNoMax},
-     "With less free space than this, deletes are refused too."},
-    {"hints.bytes_max",
-     ConfigKind::kBytes,
-     [](NodeConfig& c) { return &c.node.hint_bytes_max; },
-     {0, kConfigNoMax},
-     "Size of all hints that this node keeps for members that don't answer; beyond it another node must store them. 0: "
-     "none."},
-    {"background.rate",
-     ConfigKind::kBytes,
-     [](NodeConfig& c) { return &c.node.background.bytes_per_second_max; },
-     {1 << 16, int64_t{1} << 40},
-     "How many bytes per second this node moves at most for hints, repairs and backups. The rate falls while requests "
-     "of clients are slow, at most to 5 %. Moves of partitions may take as much again.",
-     nullptr,
-     /*reloadable=*/true},
-    {"background.move_floor",
-     ConfigKind::kBytes,
-     [](NodeConfig& c) { return &c.node.background.move_floor_bytes_per_second; },
-     {1 << 16, int64_t{1} << 40},
-     "The bytes per second that moves of partitions keep on this node, however slow the requests of clients get. They "
-     "never exceed background.rate.",
-     nullptr,
-     /*reloadable=*/true},
-    {"lww.future_stamps",
-     ConfigKind::kChoice,
-     [](NodeConfig& c) { return &c.node.exceed_future_stamps; },
-     {.choices = "refuse|exceed"},
-     "What becomes of a write in a last-writer-wins bucket if a wrong clock has stamped the key's last version in the "
-     "future. refuse: it fails until that time has passed. exceed: it gets a later stamp still; see clocks.md."},
-    {"scrub.pause",
-     ConfigKind::kDuration,
-     [](NodeConfig& c) { return &c.node.scrub.pause; },
-     {1, 3'600'000},
-     "The pause before each partition whose records are read from the disk and checked. By default a full store takes "
-     "a day."},
-    {"request.timeout",
-     ConfigKind::kDuration,
-     [](NodeConfig& c) { return &c.node.coordinator.budget_default; },
-     {1, 600'000},
-     "The timeout of a request that sets none."},
-    {"request.timeout_max",
-     ConfigKind::kDuration,
-     [](NodeConfig& c) { return &c.node.coordinator.budget_max; },
-     {1, 3'600'000},
-     "The longest timeout that a request may set."},
-    {"gossip.probe_interval",
-     ConfigKind::kDuration,
-     [](NodeConfig& c) { return &c.node.gossip.probe_interval; },
-     {50, 60'000},
-     "How often this node probes one of the other members."},
-    {"gossip.probe_timeout",
-     ConfigKind::kDuration,
-     [](NodeConfig& c) { return &c.node.gossip.probe_timeout; },
-     {10, 60'000},
-     "Timeout of a direct probe, after which other members are asked to probe indirectly. Shorter than "
-     "gossip.probe_interval."},
-    {"gossip.suspicion_min",
-     ConfigKind::kDuration,
-     [](NodeConfig& c) { return &c.node.gossip.suspicion.min; },
-     {50, 3'600'000},
-     "How long a suspected member has to refute the suspicion before it is declared dead, if other members confirm "
-     "it."},
-    {"gossip.suspicion_max",
-     ConfigKind::kDuration,
-     [](NodeConfig& c) { return &c.node.gossip.suspicion.max; },
-     {50, 3'600'000},
-     "The same timeout while no other member has confirmed the suspicion. Not shorter than gossip.suspicion_min."},
-    {"limits.in_flight",
-     ConfigKind::kInteger,
-     [](NodeConfig& c) { return &c.node.coordinator.in_flight_max; },
-     {1, 1 << 20},
-     "Requests of clients at once in one shard; more are answered RESOURCE_EXHAUSTED."},
-    {"limits.in_flight_bytes",
-     ConfigKind::kBytes,
-     [](NodeConfig& c) { return &c.node.coordinator.in_flight_bytes_max; },
-     {1 << 20, kConfigNoMax},
-     "Size of their keys and values, in one shard. The large records that they read may take as much again. auto: a "
-     "32nd of the memory that the process may use, from 16MiB to "
-     "64MiB.",
-     FitQueue},
-    {"limits.peer_queue",
-     ConfigKind::kBytes,
-     [](NodeConfig& c) { return &c.peer_queue_bytes_max; },
-     {1 << 20, int64_t{1} << 32},
-     "What may wait to be sent to one peer. auto: a 32nd of the memory that the process may use, from 8MiB to 32MiB.",
-     FitQueue},
-    {"limits.network_memory",
-     ConfigKind::kBytes,
-     [](NodeConfig& c) { return &c.network_memory_bytes_max; },
-     {16 << 20, kConfigNoMax},
-     "Buffers of all connections of clients together. Those of members, and those of the Redis port, may each take as "
-     "much again. auto: a quarter of the "
-     "memory that the process may use, from 128MiB to 256MiB.",
-     FitNetwork},
-    {"limits.reply_memory",
-     ConfigKind::kBytes,
-     [](NodeConfig& c) { return &c.reply_bytes_max; },
-     {16 << 20, kConfigNoMax},
-     "Replies that clients have not read yet, of all clients together. What scans read at once may take as much again. "
-     "auto: a sixteenth of the memory that the process may use, from 64MiB to 4GiB.",
-     FitCache},
-    {"limits.collection_memory",
-     ConfigKind::kBytes,
-     [](NodeConfig& c) { return &c.node.collection_bytes_max; },
-     {1 << 20, kConfigNoMax},
-     "The large hashes, sets, lists and streams that this node serves. It unloads those that were not used lately, and "
-     "none may grow beyond this. auto: a quarter of the memory that the process may use, at least 64MiB.",
-     FitCollections},
-    {"limits.cache_memory",
-     ConfigKind::kBytes,
-     [](NodeConfig& c) { return &c.node.cache_bytes_max; },
-     {1 << 20, kConfigNoMax},
-     "All cache buckets on this node. If their bounds add up to more, each gets its share of this. auto: a quarter of "
-     "the memory that the process may use, at least 64MiB.",
-     FitCollections},
-    {"limits.connections_per_host",
-     ConfigKind::kInteger,
-     [](NodeConfig& c) { return &c.connections_per_host_max; },
-     {0, 1 << 20},
-     "Connections of clients at once from one host: an IPv4 address, or an IPv6 network of 64 bits. Programs behind "
-     "address translation count as one host. 0: any number."},
 };
 
 }  // namespace
 
-std::span<const ConfigKey> ConfigSchema() { return kSchema; }
+std::span<const ConfigKey> ConfigSchema() {
+  static const std::vector<ConfigKey> kAll = [] {
+    std::vector<ConfigKey> all(std::begin(kSetupSchema), std::end(kSetupSchema));
+    all.insert(all.end(), TuningSchema().begin(), TuningSchema().end());
+    return all;
+  }();
+  return kAll;
+}
 
 const ConfigKey* FindConfigKey(std::string_view name) {
-  for (const ConfigKey& key : kSchema) {
+  for (const ConfigKey& key : ConfigSchema()) {
     if (key.name == name) return &key;
   }
   return nullptr;

@@ -58,6 +58,29 @@ absl::StatusOr<InitialMember> ParseMember(const std::string& entry) {
   return member;
 }
 
+absl::StatusOr<std::map<std::string, std::string>> ParseDial(const char* setting, const char* whom,
+                                                             const std::string& text) {
+  std::map<std::string, std::string> addresses;
+  for (const std::string& part : Split(text, ',')) {
+    const std::string entry = Trimmed(part);
+    if (entry.empty()) continue;
+    const size_t equals = entry.find('=');
+    std::string wrong;
+    if (equals == std::string::npos || equals == 0) {
+      wrong = "no NAME= before the address";
+    } else if (absl::Status status = CheckAddress(Trimmed(entry.substr(equals + 1)), 1); !status.ok()) {
+      wrong = std::string(status.message());
+    } else if (!addresses.emplace(Trimmed(entry.substr(0, equals)), Trimmed(entry.substr(equals + 1))).second) {
+      wrong = absl::StrCat("this ", whom, " has two");
+    }
+    if (!wrong.empty()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat(setting, ", \"", entry, "\": ", wrong, " (expected NAME=HOST:PORT)"));
+    }
+  }
+  return addresses;
+}
+
 }  // namespace
 
 absl::Status CheckAddress(const std::string& address, int port_min) {
@@ -118,25 +141,11 @@ absl::StatusOr<std::vector<std::string>> ParseHosts(const std::string& text) {
 }
 
 absl::StatusOr<std::map<std::string, std::string>> ParsePeerDial(const std::string& text) {
-  std::map<std::string, std::string> addresses;
-  for (const std::string& part : Split(text, ',')) {
-    const std::string entry = Trimmed(part);
-    if (entry.empty()) continue;
-    const size_t equals = entry.find('=');
-    std::string wrong;
-    if (equals == std::string::npos || equals == 0) {
-      wrong = "no NAME= before the address";
-    } else if (absl::Status status = CheckAddress(Trimmed(entry.substr(equals + 1)), 1); !status.ok()) {
-      wrong = std::string(status.message());
-    } else if (!addresses.emplace(Trimmed(entry.substr(0, equals)), Trimmed(entry.substr(equals + 1))).second) {
-      wrong = "this member has two";
-    }
-    if (!wrong.empty()) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("peer_dial, \"", entry, "\": ", wrong, " (expected NAME=HOST:PORT)"));
-    }
-  }
-  return addresses;
+  return ParseDial("peer_dial", "member", text);
+}
+
+absl::StatusOr<std::map<std::string, std::string>> ParseSiteDial(const std::string& text) {
+  return ParseDial("site_dial", "site", text);
 }
 
 }  // namespace henge

@@ -23,6 +23,8 @@ absl::StatusOr<std::vector<std::string>> ParseHosts(const std::string& text);
 
 // Addresses by member's name; empty for an empty text. INVALID_ARGUMENT, naming the entry and what is wrong with it.
 absl::StatusOr<std::map<std::string, std::string>> ParsePeerDial(const std::string& text);
+// The same by the name of a site.
+absl::StatusOr<std::map<std::string, std::string>> ParseSiteDial(const std::string& text);
 
 // Whether `address` is HOST:PORT with a port of at least `port_min`; IPv6 hosts stand in brackets.
 absl::Status CheckAddress(const std::string& address, int port_min);

@@ -21,6 +21,7 @@ constexpr char kSinglePeerListen[] = "127.0.0.1:7401";
 constexpr char kUsualClientPort[] = "7400";
 constexpr char kUsualAdminPort[] = "7402";
 constexpr char kTokenDefault[] = "henge";
+constexpr Duration kSiteAwayMin = std::chrono::seconds(10);
 
 // The rest of what a cluster's member is told; `members` are parsed.
 absl::Status FillMember(NodeConfig* config) {
@@ -118,6 +119,26 @@ absl::Status CheckRespPort(const NodeConfig& config) {
     return absl::InvalidArgumentError(absl::StrCat("resp_listen ", status.message()));
   }
   return CheckAdvertised("resp_advertise", config.resp_advertise);
+}
+
+absl::Status FillSitePort(NodeConfig* config) {
+  HENGE_ASSIGN_OR_RETURN(config->site_dial, ParseSiteDial(config->site_dial_text));
+  const Duration away_max = config->node.sites.away_max;
+  if (away_max != Duration{0} && away_max < kSiteAwayMin) {
+    return absl::InvalidArgumentError(
+        "sites.away_max is less than 10s, so a restart could remove a site for good: give more, or 0 for never");
+  }
+  if (config->site_listen.empty()) {
+    if (config->site_tls.empty() && config->site_dial.empty()) return absl::OkStatus();
+    return absl::InvalidArgumentError(
+        absl::StrCat(config->site_tls.empty() ? "site_dial is" : "certificates of a site are",
+                     " given without site_listen: say where the link port listens"));
+  }
+  if (absl::Status status = CheckAddress(config->site_listen, 0); !status.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat("site_listen ", status.message()));
+  }
+  if (config->site_tls.empty() || !config->site_tls.authorities.empty()) return absl::OkStatus();
+  return absl::InvalidArgumentError("tls.site_cert is given without tls.site_ca: sites must know each other");
 }
 
 // A fixed port beside the usual one. Several nodes on one machine have other ports, and must not take each other's.
@@ -221,6 +242,7 @@ absl::StatusOr<NodeConfig> MakeNodeConfig(const Settings& settings, uint64_t mem
   HENGE_RETURN_IF_ERROR(CheckAdvertised("peer_advertise", config.peer_advertise));
   HENGE_RETURN_IF_ERROR(CheckRespPort(config));
   HENGE_RETURN_IF_ERROR(CheckMemcachedPort(config));
+  HENGE_RETURN_IF_ERROR(FillSitePort(&config));
   if (!config.peer_tls.empty() && config.peer_tls.authorities.empty()) {
     return absl::InvalidArgumentError("tls.peer_cert is given without tls.peer_ca: members must know each other");
   }

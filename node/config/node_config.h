@@ -66,8 +66,12 @@ struct NodeConfig {
   // Where others reach a node that no initial cluster lists; empty = where it listens.
   std::string client_advertise;
   std::string peer_advertise;
-  int shards = 0;                // 0 = by the cores
-  bool batch_scheduling = true;  // platform/os/scheduling.h
+  std::string site_listen;                       // empty: no link port, and the node calls no other site
+  TlsFiles site_tls;                             // between sites; as `peer_tls`, with a third authority
+  std::string site_dial_text;                    // as it was given
+  std::map<std::string, std::string> site_dial;  // site's name -> where this node reaches it instead
+  int shards = 0;                                // 0 = by the cores
+  bool batch_scheduling = true;                  // platform/os/scheduling.h
   Duration drain_timeout = kDrainTimeoutDefault;
   std::string ready_file;
   int ready_fd = -1;
@@ -86,6 +90,7 @@ struct NodeConfig {
   uint64_t memory_bytes = 0;              // what this process may use; settings with "auto" follow it
 
   bool single() const { return members.empty() && seeds.empty(); }
+  bool encrypts() const { return !tls.empty() || !peer_tls.empty() || !site_tls.empty(); }
   // Whether only this machine sees the console: others could do so without the certificate or token that clients need.
   bool console_is_local() const { return !open_console && !(tls.empty() && peer_tls.empty() && access_file.empty()); }
 };

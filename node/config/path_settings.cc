@@ -11,8 +11,9 @@ namespace henge {
 namespace {
 
 constexpr const char* kPathSettings[] = {
-    "data_dir",      "backup_dir",   "access_file", "ready_file",          "log.file", "tls.cert", "tls.key", "tls.ca",
-    "tls.peer_cert", "tls.peer_key", "tls.peer_ca", "s3.credentials_file", "s3.ca"};
+    "data_dir",     "backup_dir",  "access_file",         "ready_file",   "log.file",    "tls.cert",
+    "tls.key",      "tls.ca",      "tls.peer_cert",       "tls.peer_key", "tls.peer_ca", "tls.site_cert",
+    "tls.site_key", "tls.site_ca", "s3.credentials_file", "s3.ca"};
 
 }  // namespace
 

@@ -47,9 +47,9 @@ std::shared_ptr<grpc::Channel> MakePeerChannel(const std::string& address, const
   return grpc::CreateCustomChannel(address, credentials, arguments);
 }
 
-void ConfigureServer(grpc::ServerBuilder* builder, size_t frame_bytes_max, int streams_max) {
+void ConfigureServer(grpc::ServerBuilder* builder, size_t frame_bytes_max, int streams_max, ReceiveWindow window) {
   ShareArguments([builder](const char* name, int value) { builder->AddChannelArgument(name, value); });
-  builder->AddChannelArgument(GRPC_ARG_HTTP2_BDP_PROBE, 0);  // the window is fixed
+  builder->AddChannelArgument(GRPC_ARG_HTTP2_BDP_PROBE, window == ReceiveWindow::kFollowsLink ? 1 : 0);
   // Otherwise a second process could listen on the same port and take half of the connections.
   builder->AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   builder->AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, kPingIntervalMinMs);

@@ -19,8 +19,12 @@ inline constexpr uint32_t kPeerProtocol = 1;
 std::shared_ptr<grpc::Channel> MakePeerChannel(const std::string& address, const std::string& name,
                                                const std::shared_ptr<grpc::ChannelCredentials>& credentials);
 
-// Applies the settings that the listeners of both ports share. `frame_bytes_max` limits what comes in.
-void ConfigureServer(grpc::ServerBuilder* builder, size_t frame_bytes_max, int streams_max);
+// How much a caller may send before it waits for the server. Only a window that grows fills a link between sites.
+enum class ReceiveWindow : uint8_t { kFixed, kFollowsLink };
+
+// Applies the settings that the listeners of all ports share. `frame_bytes_max` limits what comes in.
+void ConfigureServer(grpc::ServerBuilder* builder, size_t frame_bytes_max, int streams_max,
+                     ReceiveWindow window = ReceiveWindow::kFixed);
 
 // Bounds the buffers of all connections of one port. Beyond it, gRPC ends calls on any of them. So each port has a
 // bound of its own: clients can't break the connections between members.

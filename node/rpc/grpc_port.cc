@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/status_macros.h"
 #include "node/grpc_compat/channelz_counts.h"
 #include "node/grpc_compat/oversize_watch.h"
 #include "node/grpc_compat/reset_watch.h"
@@ -127,6 +128,17 @@ class GrpcPort final : public PortProtocol {
 std::unique_ptr<PortProtocol> MakeGrpcPort(std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor,
                                            int64_t message_bytes, const Clock& clock) {
   return std::make_unique<GrpcPort>(std::move(acceptor), message_bytes, clock);
+}
+
+absl::StatusOr<StartedGrpc> StartGrpc(grpc::ServerBuilder* builder, int64_t message_bytes, const TlsFiles& tls,
+                                      ClientCertificate certificate, const Clock& clock) {
+  HENGE_ASSIGN_OR_RETURN(const std::shared_ptr<grpc::ServerCredentials> credentials,
+                         MakeServerCredentials(tls, certificate));
+  using External = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
+  auto acceptor = builder->experimental().AddExternalConnectionAcceptor(External::FROM_FD, credentials);
+  std::unique_ptr<grpc::Server> server = builder->BuildAndStart();
+  if (server == nullptr) return absl::InternalError("gRPC can't start a server: the log has its reason");
+  return StartedGrpc{std::move(server), MakeGrpcPort(std::move(acceptor), message_bytes, clock)};
 }
 
 }  // namespace henge

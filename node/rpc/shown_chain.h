@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include <grpc/grpc_security_constants.h>
 #include <grpcpp/security/auth_context.h>
@@ -17,6 +18,13 @@ inline std::string ChainOf(const grpc::AuthContext* about) {
     for (const grpc::string_ref& pem : about->FindPropertyValues(property)) chain.append(pem.data(), pem.size());
   }
   return chain;
+}
+
+// The common name in that certificate; empty if there is none.
+inline std::string CommonNameOf(const grpc::AuthContext* about) {
+  if (about == nullptr || !about->IsPeerAuthenticated()) return "";
+  const std::vector<grpc::string_ref> names = about->FindPropertyValues(GRPC_X509_CN_PROPERTY_NAME);
+  return names.empty() ? "" : std::string(names[0].data(), names[0].size());
 }
 
 }  // namespace henge

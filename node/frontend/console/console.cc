@@ -50,7 +50,7 @@ void Refuse(const absl::Status& why, httplib::Response* out) {
 }
 
 // An answer that a loop gives later, or never.
-struct PendingKey {
+struct PendingAnswer {
   std::mutex mutex;
   std::condition_variable changed;
   std::optional<absl::StatusOr<std::string>> answer;
@@ -100,6 +100,9 @@ void Console::Register(httplib::Server* server) {
              &out);
   });
   server->Get("/api/v1/key", [this](const Request& in, Response& out) { ShowKey(in, &out); });
+  server->Get("/api/v1/sites", [this](const Request&, Response& out) {
+    ShowLater([](ConsoleSource& source, Answer answer) { source.TellSites(std::move(answer)); }, &out);
+  });
 }
 
 void Console::ShowJson(Reader read, const httplib::Request& in, httplib::Response* out) {
@@ -113,17 +116,21 @@ void Console::ShowJson(Reader read, const httplib::Request& in, httplib::Respons
 void Console::ShowKey(const httplib::Request& in, httplib::Response* out) {
   absl::StatusOr<KeyQuestion> question = QuestionOf(in);
   if (!question.ok()) return Refuse(question.status(), out);
+  ShowLater([&](ConsoleSource& source, Answer answer) { source.TellKey(*std::move(question), std::move(answer)); },
+            out);
+}
+
+void Console::ShowLater(const std::function<void(ConsoleSource&, Answer)>& ask, httplib::Response* out) {
   const int others = looking_.fetch_add(1);
   const std::shared_ptr<void> at_end(nullptr, [this](void*) { --looking_; });
   if (others >= kLooksMax) return Refuse(absl::ResourceExhaustedError("others look at keys now: ask again"), out);
-  auto pending = std::make_shared<PendingKey>();
+  auto pending = std::make_shared<PendingAnswer>();
   const std::string phase = lend_([&](ConsoleSource& source) {
     // A node that ends drops the question. The end of the process then waits for this thread.
-    const std::shared_ptr<PendingKey> asked(pending.get(), [pending](PendingKey* dropped) {
+    const std::shared_ptr<PendingAnswer> asked(pending.get(), [pending](PendingAnswer* dropped) {
       dropped->Answer(absl::UnavailableError("the node is stopping"));
     });
-    source.TellKey(*std::move(question),
-                   [asked](absl::StatusOr<std::string> answer) { asked->Answer(std::move(answer)); });
+    ask(source, [asked](absl::StatusOr<std::string> answer) { asked->Answer(std::move(answer)); });
   });
   if (!phase.empty()) return Refuse(absl::UnavailableError(absl::StrCat("the node is ", phase)), out);
   std::unique_lock lock(pending->mutex);

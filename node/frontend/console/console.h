@@ -32,9 +32,12 @@ class Console {
   using Reader = std::function<absl::StatusOr<std::string>(ConsoleSource&, const ConsoleCaller& caller)>;
   void ShowJson(Reader read, const httplib::Request& in, httplib::Response* out);
   void ShowKey(const httplib::Request& in, httplib::Response* out);
+  using Answer = absl::AnyInvocable<void(absl::StatusOr<std::string>)>;
+  // For an answer that a loop of the node gives.
+  void ShowLater(const std::function<void(ConsoleSource&, Answer)>& ask, httplib::Response* out);
 
   const Lender lend_;
-  std::atomic<int> looking_ = 0;  // at keys
+  std::atomic<int> looking_ = 0;  // threads that wait for a loop
 };
 
 }  // namespace henge

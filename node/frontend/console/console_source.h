@@ -31,6 +31,8 @@ class ConsoleSource {
   // GET /api/v1/key. `done` runs once, or never if the node ends before: UNAUTHENTICATED or PERMISSION_DENIED for a
   // caller who may not read the key, INVALID_ARGUMENT, NOT_FOUND (bucket).
   virtual void TellKey(KeyQuestion question, absl::AnyInvocable<void(absl::StatusOr<std::string>)> done) = 0;
+  // GET /api/v1/sites. `done` runs as above.
+  virtual void TellSites(absl::AnyInvocable<void(absl::StatusOr<std::string>)> done) = 0;
 };
 
 }  // namespace henge

@@ -15,6 +15,10 @@ Need NeedOf(const v1::CompareReplicasRequest&) { return {"CompareReplicas", Role
 Need NeedOf(const v1::ExplainRequest& request) { return {"Explain", Role::kRead, BucketMeant(request.bucket())}; }
 
 Need NeedOf(const v1::ChangeBucketRequest& request) {
+  if (request.shared()) {
+    return {"ChangeBucket", Role::kAdmin, kAllBuckets,
+            absl::StrCat(v1::BucketAction_Name(request.action()), " ", request.name(), " shared")};
+  }
   if (request.action() == v1::BUCKET_ACTION_ADD_KEY_EVENTS || !request.displaced().empty()) {
     return {"ChangeBucket", Role::kAdmin, kAllBuckets,
             absl::StrCat(v1::BucketAction_Name(request.action()), " ", request.name())};
@@ -24,6 +28,17 @@ Need NeedOf(const v1::ChangeBucketRequest& request) {
 Need NeedOf(const v1::ConvertBucketRequest& request) {
   if (request.action() == v1::CONVERSION_ACTION_UNSPECIFIED) return {"ConvertBucket", Role::kRead, request.name()};
   return {"ConvertBucket", Role::kAdmin, request.name(), v1::ConversionAction_Name(request.action())};
+}
+// A shared bucket takes the room and the name at other sites, too. So a role in that bucket alone is not enough.
+Need NeedOf(const v1::SitesRequest& request) {
+  if (request.action() == v1::SITE_ACTION_LOOK) return {"OrderSites"};
+  std::string about = v1::SiteAction_Name(request.action());
+  if (request.force()) about += " with force";
+  for (const std::string& word :
+       {request.bucket(), request.writers(), request.site(), absl::StrJoin(request.addresses(), ",")}) {
+    if (!word.empty()) absl::StrAppend(&about, " ", word);
+  }
+  return {"OrderSites", Role::kAdmin, kAllBuckets, std::move(about)};
 }
 Need NeedOf(const v1::BootstrapRequest& request) {
   return {"Bootstrap", Role::kAdmin, kAllBuckets, absl::StrCat("without ", absl::StrJoin(request.without(), ","))};

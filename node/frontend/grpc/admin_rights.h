@@ -27,6 +27,7 @@ Need NeedOf(const v1::DiagnoseRequest& request);
 Need NeedOf(const v1::UpgradeRequest& request);
 Need NeedOf(const v1::AcknowledgeLossRequest& request);
 Need NeedOf(const v1::ConvertBucketRequest& request);
+Need NeedOf(const v1::SitesRequest& request);
 
 // As RefuseCall(), for each request that has a rule here.
 template <class Request>

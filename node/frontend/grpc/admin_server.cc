@@ -9,15 +9,16 @@
 #include "membership/state/bucket_order.h"
 #include "node/backup/backup_service.h"
 #include "node/frontend/grpc/admin_rights.h"
-#include "node/frontend/grpc/backup_calls.h"
-#include "node/frontend/grpc/conversion_call.h"
 #include "node/frontend/grpc/explain_proto.h"
 #include "node/frontend/grpc/hot_key_report.h"
-#include "node/frontend/grpc/recovery_calls.h"
+#include "node/frontend/grpc/orders/backup_calls.h"
+#include "node/frontend/grpc/orders/conversion_call.h"
+#include "node/frontend/grpc/orders/recovery_calls.h"
+#include "node/frontend/grpc/orders/site_calls.h"
+#include "node/frontend/grpc/orders/topology_calls.h"
+#include "node/frontend/grpc/orders/upgrade_calls.h"
 #include "node/frontend/grpc/ring_proto.h"
 #include "node/frontend/grpc/status_proto.h"
-#include "node/frontend/grpc/topology_calls.h"
-#include "node/frontend/grpc/upgrade_calls.h"
 #include "node/rpc/status_convert.h"
 #include "node/shards/version.h"
 #include "platform/os/process_usage.h"
@@ -105,16 +106,7 @@ void RecoveryToProto(const RecoverResult& result, v1::RecoverReply* out) {
 
 }  // namespace
 
-class AdminServer::Service
-    : public v1::Admin::WithCallbackMethod_GetClusterState<
-          v1::Admin::WithCallbackMethod_GetNodeStatus<v1::Admin::WithCallbackMethod_Explain<
-              v1::Admin::WithCallbackMethod_ChangeBucket<v1::Admin::WithCallbackMethod_CompareReplicas<
-                  v1::Admin::WithCallbackMethod_Bootstrap<v1::Admin::WithCallbackMethod_Recover<
-                      v1::Admin::WithCallbackMethod_GetPlan<v1::Admin::WithCallbackMethod_ChangeTopology<
-                          v1::Admin::WithCallbackMethod_OrderBackup<v1::Admin::WithCallbackMethod_GetBackups<
-                              v1::Admin::WithCallbackMethod_Diagnose<v1::Admin::WithCallbackMethod_OrderUpgrade<
-                                  v1::Admin::WithCallbackMethod_AcknowledgeLoss<v1::Admin::WithCallbackMethod_GetRing<
-                                      v1::Admin::WithCallbackMethod_ConvertBucket<v1::Admin::Service>>>>>>>>>>>>>>>> {
+class AdminServer::Service : public v1::Admin::CallbackService {
  public:
   explicit Service(AdminServer& server) : server_(server) {}
 
@@ -213,11 +205,23 @@ class AdminServer::Service
     absl::StatusOr<BucketOrder> order = OrderFromProto(*request);
     absl::StatusOr<StateChange> change =
         order.ok() ? ChangeOf(*order, server_.node_.cache_bytes_max()) : absl::StatusOr<StateChange>(order.status());
-    if (change.ok()) {
-      server_.node_.ChangeState(*std::move(change), BudgetOf(*context), std::move(answer));
-    } else {
+    if (!change.ok()) {
       answer(change.status());
+    } else if (request->shared() || !request->writers().empty()) {
+      reply->set_shared(request->shared());
+      CreateSharedBucketOf(server_.node_, *request, *std::move(change), BudgetOf(*context), std::move(answer));
+    } else {
+      server_.node_.ChangeState(*std::move(change), BudgetOf(*context), std::move(answer));
     }
+    return reactor;
+  }
+
+  grpc::ServerUnaryReactor* OrderSites(grpc::CallbackServerContext* context, const v1::SitesRequest* request,
+                                       v1::SitesReply* reply) override {
+    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    reply->set_link_address(server_.link_address_);
+    OrderSitesOf(server_.node_, *request, BudgetOf(*context), reply, [reactor] { reactor->Finish(grpc::Status::OK); });
     return reactor;
   }
 

@@ -35,6 +35,8 @@ class AdminServer {
 
   // Set before the first call; it outlives the grpc::Server.
   void ServeBackups(BackupService* backups) { backups_ = backups; }
+  // Where the link port listens, if there is one. Set before the first call.
+  void SetLinkAddress(std::string address) { link_address_ = std::move(address); }
 
   void Register(grpc::ServerBuilder* builder);
 
@@ -72,6 +74,7 @@ class AdminServer {
   Vitals& vitals_;
   const Clock& clock_;
   BackupService* backups_ = nullptr;
+  std::string link_address_;
   const MonotonicTime started_;
   std::function<void(FigureList*)> add_figures_;
   std::function<void(FigureList*)> add_slow_;

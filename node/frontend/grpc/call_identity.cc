@@ -2,9 +2,7 @@
 
 #include <memory>
 #include <string>
-#include <vector>
 
-#include <grpc/grpc_security_constants.h>
 #include <grpcpp/security/auth_context.h>
 
 #include "node/rpc/shown_chain.h"
@@ -15,17 +13,11 @@ namespace {
 
 constexpr char kTokenHeader[] = "authorization";
 
-std::string NameInCertificate(const grpc::CallbackServerContext& context) {
-  const std::shared_ptr<const grpc::AuthContext> about = context.auth_context();
-  if (about == nullptr || !about->IsPeerAuthenticated()) return "";
-  const std::vector<grpc::string_ref> names = about->FindPropertyValues(GRPC_X509_CN_PROPERTY_NAME);
-  return names.empty() ? "" : std::string(names[0].data(), names[0].size());
-}
-
 }  // namespace
 
 ClientProof ProofOf(const grpc::CallbackServerContext& context) {
-  ClientProof proof{context.peer(), NameInCertificate(context), ChainOf(context.auth_context().get())};
+  const std::shared_ptr<const grpc::AuthContext> about = context.auth_context();
+  ClientProof proof{context.peer(), CommonNameOf(about.get()), ChainOf(about.get())};
   const auto& metadata = context.client_metadata();
   const auto found = metadata.find(kTokenHeader);
   if (found != metadata.end()) proof.authorization.emplace(found->second.data(), found->second.size());

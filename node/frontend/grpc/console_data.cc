@@ -19,6 +19,7 @@
 #include "henge/v1/console.pb.h"
 #include "node/frontend/grpc/admin_rights.h"
 #include "node/frontend/grpc/hot_key_report.h"
+#include "node/frontend/grpc/orders/site_calls.h"
 #include "node/server/access/client_identity.h"
 
 namespace henge {
@@ -300,6 +301,14 @@ absl::StatusOr<std::string> ConsoleData::HotKeysJson(const ConsoleCaller& caller
   v1::ConsoleHotKeys hot;
   ReportHotKeys(std::move(keys), ReadableBuckets(door, client.By(door)), hot.mutable_hot_keys());
   return ToJson(hot);
+}
+
+void ConsoleData::TellSites(absl::AnyInvocable<void(absl::StatusOr<std::string>)> done) {
+  node_.LookAtSites([done = std::move(done)](const SiteReport& report) mutable {
+    v1::SitesReply sites;
+    SiteReportToProto(report, &sites);
+    done(ToJson(sites));
+  });
 }
 
 absl::Status ConsoleData::CheckReader(const KeyQuestion& question) const {

@@ -24,6 +24,7 @@ class ConsoleData : public ConsoleSource {
   absl::StatusOr<std::string> RingJson() override;
   absl::StatusOr<std::string> HotKeysJson(const ConsoleCaller& caller, const std::string& authorization) override;
   void TellKey(KeyQuestion question, absl::AnyInvocable<void(absl::StatusOr<std::string>)> done) override;
+  void TellSites(absl::AnyInvocable<void(absl::StatusOr<std::string>)> done) override;
 
  private:
   // OK if the caller may read the key that it asks for.

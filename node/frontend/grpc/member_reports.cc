@@ -7,7 +7,7 @@
 #include <grpcpp/client_context.h>
 
 #include "henge/v1/console.grpc.pb.h"
-#include "node/frontend/grpc/topology_calls.h"
+#include "node/frontend/grpc/orders/topology_calls.h"
 #include "node/rpc/status_convert.h"
 
 namespace henge {

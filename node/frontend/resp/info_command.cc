@@ -22,7 +22,8 @@ namespace {
 struct InfoPage {
   RespSession& session;
   const NodeFigures& node;
-  const SlotMap* slots;  // null unless the client wants the keys of this node's slots
+  const SiteReport& sites;  // empty unless the client wants that section
+  const SlotMap* slots;     // null unless the client wants the keys of this node's slots
   PortContext& port = session.port();
   const RingPtr ring = port.node.ring();
   const PortStats::Report stats = port.stats.Read();
@@ -142,6 +143,32 @@ void InfoOfHenge(InfoPage& page) {
   page.Add("henge_replies_not_exclusive", page.Counted(&RespFigures::not_exclusive));
 }
 
+// As this node alone sees them.
+void InfoOfSites(InfoPage& page) {
+  const SiteReport& report = page.sites;
+  std::vector<SiteStatus> others = report.sites;
+  std::erase_if(others, [](const SiteStatus& site) { return site.is_self || site.state == "removed"; });
+  page.Add("site_name", report.self);
+  page.Add("other_sites", others.size());
+  page.Add("connected_sites", std::ranges::count(others, true, &SiteStatus::connected));
+  page.Add("site_journal_bytes", report.journal_bytes);
+  for (size_t i = 0; i < others.size(); ++i) {
+    const SiteStatus& site = others[i];
+    page.Add(absl::StrCat("site", i),
+             absl::StrFormat("name=%s,state=%s,connected=%d,paused=%d,lag_ms=%d,recovery_point_ms=%d,round_trip_us=%d,"
+                             "journal_entries=%d,marked_segments=%d",
+                             site.name, site.state, site.connected, site.paused, site.lag_ms, site.recovery_point_ms,
+                             site.round_trip_us, site.journal_entries, site.marked_segments));
+  }
+  for (const SharedBucketStatus& shared : report.buckets) {
+    const Bucket* const bucket = page.ring->state().FindBucket(shared.name);
+    if (bucket == nullptr || !bucket->redis_db.has_value() || !page.session.MayRead(*bucket->redis_db)) continue;
+    page.Add(absl::StrCat("shared_db", *bucket->redis_db),
+             absl::StrFormat("home=%s,writers=%s,loading=%d", shared.home,
+                             shared.writers == ShareWriters::kHome ? "home" : "all", shared.loading));
+  }
+}
+
 // An estimate from the number of this node's copies.
 uint64_t KeysOfOwnSlots(const InfoPage& page, const Bucket& bucket, uint64_t copies) {
   if (bucket.home.has_value()) return page.slots->own.PartOf(copies);
@@ -171,13 +198,15 @@ struct InfoSection {
   bool by_default = true;
 };
 
+constexpr InfoSection kInfoOfSites = {"Sites", InfoOfSites, false};
 constexpr InfoSection kInfoSections[] = {
     {"Server", InfoOfServer},     {"Clients", InfoOfClients},
     {"Memory", InfoOfMemory},     {"Persistence", InfoOfPersistence},
     {"Stats", InfoOfStats},       {"Replication", InfoOfReplication},
     {"CPU", InfoOfCpu},           {"Commandstats", InfoOfCommands, false},
     {"Errorstats", InfoOfErrors}, {"Cluster", InfoOfCluster},
-    {"Henge", InfoOfHenge},       {"Keyspace", InfoOfKeyspace},
+    {"Henge", InfoOfHenge},       kInfoOfSites,
+    {"Keyspace", InfoOfKeyspace},
 };
 
 bool IsAskedFor(const InfoSection& section, const CommandWords& words) {
@@ -189,9 +218,10 @@ bool IsAskedFor(const InfoSection& section, const CommandWords& words) {
   });
 }
 
-void CollectInfo(RespSession& session, CommandWords words, SlotMapPtr slots) {
-  auto write = [words = std::move(words), slots = std::move(slots)](RespSession& caller, const NodeFigures& figures) {
-    InfoPage page{caller, figures, slots.get()};
+void CollectInfoWith(RespSession& session, CommandWords words, SlotMapPtr slots, SiteReport sites) {
+  auto write = [words = std::move(words), slots = std::move(slots), sites = std::move(sites)](
+                   RespSession& caller, const NodeFigures& figures) {
+    InfoPage page{caller, figures, sites, slots.get()};
     for (const InfoSection& section : kInfoSections) {
       if (!IsAskedFor(section, words)) continue;
       absl::StrAppend(&page.text, page.text.empty() ? "" : "\r\n", "# ", section.title, "\r\n");
@@ -200,6 +230,14 @@ void CollectInfo(RespSession& session, CommandWords words, SlotMapPtr slots) {
     caller.reply().Verbatim(page.text);
   };
   session.port().node.CollectFigures(session.Await<NodeFigures>(std::move(write)));
+}
+
+void CollectInfo(RespSession& session, CommandWords words, SlotMapPtr slots) {
+  if (!IsAskedFor(kInfoOfSites, words)) return CollectInfoWith(session, std::move(words), std::move(slots), {});
+  auto then = [words = std::move(words), slots = std::move(slots)](RespSession& caller, SiteReport sites) mutable {
+    CollectInfoWith(caller, std::move(words), std::move(slots), std::move(sites));
+  };
+  session.port().node.LookAtSites(session.Await<SiteReport>(std::move(then)));
 }
 
 // Health checks and connecting clients send INFO, so it must not wait for a silent member.

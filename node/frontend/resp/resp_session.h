@@ -66,6 +66,8 @@ class RespSession final : public PortSession {
   ReplyWriter push() { return {state_.protocol, &output_}; }
   // Answers the running command, which a passing condition keeps from its work, with an error that clients retry.
   void RefuseForNow(const absl::Status& why);
+  // The running command has only waited so far, which doesn't make it a slow one.
+  void ForgetTimeWaited() { began_at_ = port_.clock.Now(); }
   void SetReplyMode(ReplyMode mode);
   void Reset();
 

@@ -1,10 +1,12 @@
 // Small questions about the server, which clients and exporters ask.
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 
 #include "commands/arguments.h"
 #include "core/model/ring/databases.h"
 #include "node/frontend/resp/resp_session.h"
+#include "node/frontend/sockets/reply_receipts.h"
 
 namespace henge {
 namespace {
@@ -71,6 +73,42 @@ void AnswerWaitAof(RespSession& session, CommandWords& words) {
   out.Integer(is_cache ? 0 : CopiesOfWrite(*ring, bucket) - 1);
 }
 
+// A longer wait is made of several, so that it ends soon after its client has left, or its node has begun to drain.
+constexpr Duration kSiteWaitSlice = std::chrono::seconds(1);
+// Far enough, and safe to add to a time.
+constexpr std::chrono::milliseconds kSiteWaitForever = std::chrono::years(100);
+
+void AwaitSites(RespSession& session, SiteWait whole) {
+  SiteWait slice = whole;
+  slice.until = std::min(whole.until, session.port().clock.Now() + kSiteWaitSlice);
+  const auto then = [whole, slice](RespSession& caller, uint32_t sites) {
+    PortContext& port = caller.port();
+    const MonotonicTime now = port.clock.Now();
+    caller.ForgetTimeWaited();
+    if (sites >= whole.sites || now >= whole.until) return caller.reply().Integer(sites);
+    // As after a blocking command: what follows the wait never runs, and the client may repeat it at another node.
+    if (port.winds_down || HasHungUp(caller.facts().descriptor)) return caller.End();
+    // The node has found that waiting is of no use.
+    if (now < slice.until) return caller.reply().Integer(sites);
+    AwaitSites(caller, whole);
+  };
+  session.port().node.WaitForSites(slice, session.Await<uint32_t>(then));
+}
+
+void AnswerWaitSites(RespSession& session, CommandWords& words) {
+  ReplyWriter out = session.reply();
+  if (!CheckWaitArguments(out, words)) return;
+  const RingPtr ring = session.port().node.ring();
+  const Bucket* const bucket = FindDatabase(ring->state(), session.state().database);
+  if (bucket == nullptr || !bucket->shared()) return out.Integer(0);
+  const auto sites = static_cast<uint32_t>(std::clamp<int64_t>(ParseRedisInteger(words[1]).value_or(0), 0, INT32_MAX));
+  std::chrono::milliseconds timeout(ParseRedisInteger(words[2]).value_or(0));
+  if (timeout.count() == 0 || timeout > kSiteWaitForever) timeout = kSiteWaitForever;
+  if (session.in_exec()) timeout = {};
+  const MonotonicTime now = session.port().clock.Now();
+  AwaitSites(session, {.sites = sites, .since = now, .until = now + timeout});
+}
+
 void AnswerWhoAmI(RespSession& session, CommandWords&) { session.reply().Bulk(session.user()); }
 
 // As a Redis whose latency monitor is turned off, which CONFIG GET says.
@@ -86,6 +124,8 @@ constexpr PortCommand kServerRows[] = {
       "Returns at once how many further disks each acknowledged write has reached at least."}, AnswerWait},
     {{"waitaof", 4, "noscript", {}, Role::kNone, "local replicas timeout",
       "Returns at once 1 and the same number: each acknowledged write is synced."}, AnswerWaitAof},
+    {{"waitsites", 3, "noscript", {}, Role::kNone, "numsites timeout",
+      "Waits until so many other sites have all acknowledged writes, and returns how many have."}, AnswerWaitSites},
     {{"acl", -2, "", {}, Role::kNone, "", "Users are in the access file of each node."}},
     {{"acl|whoami", 2, "noscript loading", {}, Role::kNone, "", "The client's name, by its token or certificate."},
      AnswerWhoAmI},

@@ -1,5 +1,6 @@
 #include "node/server/process/node_ports.h"
 
+#include <numeric>
 #include <optional>
 #include <string>
 #include <utility>
@@ -42,6 +43,14 @@ absl::StatusOr<NodePorts> BindNodePorts(const NodePortParts& parts, NodeConfig* 
   }
   const ListenerLimits for_peers = LimitsForPeers(files.peer_bound, /*encrypted=*/!config->peer_tls.empty());
   ports.peer = std::make_unique<Listener>(std::move(peers), for_peers, parts.clock, parts.tracer, on_broken);
+  if (!config->site_listen.empty()) {
+    HENGE_ASSIGN_OR_RETURN(BoundAddress sites, parts.own_name.Listen(config->site_listen, BindAddress));
+    config->site_listen = sites.address;
+    // It may face the internet, so it has the limits of clients, and can't take the descriptors of the members.
+    const ListenerLimits for_sites = LimitsForClients(std::midpoint(files.client_bound, files.peer_bound),
+                                                      config->connections_per_host_max, !config->site_tls.empty());
+    ports.site = std::make_unique<Listener>(std::move(sites), for_sites, parts.clock, parts.tracer, on_broken);
+  }
   parts.tracer.Event(Severity::kInfo, "OpenFiles",
                      {{"most", parts.files_max},
                       {"for_clients", static_cast<uint64_t>(files.client_bound)},

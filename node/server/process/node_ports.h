@@ -21,6 +21,7 @@ struct NodePorts {
   std::unique_ptr<Listener> resp;          // null if the node has none
   std::unique_ptr<Listener> resp_cluster;  // likewise
   std::unique_ptr<Listener> memcached;     // likewise
+  std::unique_ptr<Listener> site;          // likewise
 };
 
 // All outlive the ports.

@@ -1,6 +1,7 @@
 #include "node/server/process/node_process.h"
 
 #include <algorithm>
+#include <functional>
 #include <future>
 #include <mutex>
 #include <optional>
@@ -10,7 +11,6 @@
 
 #include <grpcpp/ext/proto_server_reflection_plugin.h>
 #include <grpcpp/health_check_service_interface.h>
-#include <grpcpp/security/server_credentials.h>
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
 
@@ -25,6 +25,7 @@
 #include "node/frontend/memcached/memcached_server.h"
 #include "node/frontend/resp/resp_server.h"
 #include "node/grpc_compat/poller_limit.h"
+#include "node/peer/links/link_port.h"
 #include "node/peer/peer_hub.h"
 #include "node/peer/peer_server.h"
 #include "node/peer/socket_callers.h"
@@ -34,6 +35,7 @@
 #include "node/server/health/service_signals.h"
 #include "node/server/health/vitals.h"
 #include "node/server/listeners/connection_limits.h"
+#include "node/server/process/backup_archive.h"
 #include "node/server/process/node_layout.h"
 #include "node/server/process/node_ports.h"
 #include "node/server/process/process_figures.h"
@@ -51,10 +53,8 @@
 #include "platform/runtime/batch_worker_thread.h"
 #include "platform/runtime/loop_executor.h"
 #include "platform/runtime/os_random.h"
-#include "platform/s3/s3_store.h"
 #include "platform/tls/credentials.h"
 #include "platform/tls/tls_files.h"
-#include "storage/backup/object_archive.h"
 
 namespace henge {
 namespace {
@@ -71,11 +71,6 @@ constexpr Duration kServersEndTime = std::chrono::seconds(5);
 constexpr Duration kBackupsEndTime = std::chrono::seconds(2);
 // For the end of the loops and the stores where something else holds up the end.
 constexpr Duration kForcedCloseTime = std::chrono::seconds(2);
-
-std::unique_ptr<BackupArchive> MakeArchive(const NodeConfig& config) {
-  if (!config.s3_place.has_value()) return MakeFolderArchive(config.backups);
-  return MakeObjectArchive(config.backups, MakeS3Store(*config.s3_place, ReadProcessVariable));
-}
 
 }  // namespace
 
@@ -136,6 +131,7 @@ class NodeProcess::Impl {
   SocketThreads threads_{.shards = {}, .handshaker = &handshaker_};
   PeerIdentity identity_;
   std::unique_ptr<PeerHub> hub_;
+  std::unique_ptr<LinkPort> links_;  // null without a link port
   std::unique_ptr<Node> node_;
   std::unique_ptr<BackupService> backups_;
   std::unique_ptr<PeerServer> peers_;
@@ -280,6 +276,11 @@ absl::Status NodeProcess::Impl::MakeNode(StartPoint start) {
     stop.Set({.text = "the cluster was recovered under another id", .restart = true});
   };
   NodeEnvironment environment{{}, *engine_, hints_.get()};
+  if (ports_.site != nullptr) {
+    links_ = std::make_unique<LinkPort>(
+        LinkPortOptions{security_.link_security(), config_.site_dial, config_.network_memory_bytes_max}, clock_);
+    environment.links = &links_->links();
+  }
   for (size_t i = 0; i < loops_.size(); ++i) {
     environment.shards.push_back({clock_, *loops_[i], *randoms_[i], hub_->transport(static_cast<int>(i)), tracer_});
   }
@@ -325,9 +326,11 @@ void NodeProcess::Impl::MakeServers() {
   backups_ = std::make_unique<BackupService>(MakeArchive(config_),
                                              BackupService::Parts{*node_, *engine_, *hints_, home, workers_});
   admin_->ServeBackups(backups_.get());
+  admin_->SetLinkAddress(config_.site_listen);
   const auto add_ports = [this](FigureList* sum) {
     sum->Add(ports_.client->figures());
     sum->Add(ports_.peer->figures());
+    if (ports_.site != nullptr) sum->Add(ports_.site->figures());
     clients_->AddFigures(sum);
     if (resp_ != nullptr) resp_->AddFigures(sum);
     if (memcached_ != nullptr) memcached_->AddFigures(sum);
@@ -371,6 +374,8 @@ absl::Status NodeProcess::Impl::Listen() {
                          StartServer(&clients, *ports_.client, kClientFrameBytesMax, security_.client_tls(),
                                      tokens ? ClientCertificate::kOptional : ClientCertificate::kRequired));
   signals_.Attach(*client_listener_, *peer_listener_);
+  if (links_ != nullptr)
+    HENGE_RETURN_IF_ERROR(links_->Serve(*ports_.site, std::bind_front(&Node::ServeLink, node_.get())));
   if (memcached_ != nullptr) HENGE_RETURN_IF_ERROR(memcached_->Start());
   return resp_ == nullptr ? absl::OkStatus() : resp_->Start();
 }
@@ -379,16 +384,10 @@ absl::StatusOr<std::unique_ptr<grpc::Server>> NodeProcess::Impl::StartServer(grp
                                                                              Listener& port, int64_t message_bytes,
                                                                              const TlsFiles& tls,
                                                                              ClientCertificate certificate) {
-  HENGE_ASSIGN_OR_RETURN(const std::shared_ptr<grpc::ServerCredentials> credentials,
-                         MakeServerCredentials(tls, certificate));
-  using External = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
-  auto acceptor = builder->experimental().AddExternalConnectionAcceptor(External::FROM_FD, credentials);
-  std::unique_ptr<grpc::Server> server = builder->BuildAndStart();
-  if (server == nullptr) return absl::InternalError(absl::StrCat("gRPC can't serve ", port.address()));
-  std::unique_ptr<PortProtocol> protocol = MakeGrpcPort(std::move(acceptor), message_bytes, clock_);
-  if (&port == ports_.peer.get()) protocol = callers_->MakePort(std::move(protocol));
-  HENGE_RETURN_IF_ERROR(port.Start(std::move(protocol)));
-  return server;
+  HENGE_ASSIGN_OR_RETURN(StartedGrpc started, StartGrpc(builder, message_bytes, tls, certificate, clock_));
+  if (&port == ports_.peer.get()) started.protocol = callers_->MakePort(std::move(started.protocol));
+  HENGE_RETURN_IF_ERROR(port.Start(std::move(started.protocol)));
+  return std::move(started.server);
 }
 
 NodeView NodeProcess::Impl::View() {
@@ -448,6 +447,7 @@ void NodeProcess::Impl::StopServers() {
     client_listener_->Shutdown(std::chrono::system_clock::now() + kServerShutdownTime);
     client_listener_.reset();
   }
+  if (links_ != nullptr) links_->Stop();
   if (hub_ != nullptr) hub_->Stop();
   if (ports_.peer != nullptr) ports_.peer->Stop();
   handshaker_.Stop();
@@ -484,6 +484,7 @@ const std::string& NodeProcess::resp_listen() const { return impl_->config().res
 
 const std::string& NodeProcess::resp_cluster_listen() const { return impl_->config().resp_cluster_listen; }
 const std::string& NodeProcess::memcached_listen() const { return impl_->config().memcached_listen; }
+const std::string& NodeProcess::site_listen() const { return impl_->config().site_listen; }
 std::string NodeProcess::client_address() const { return ReachableAddress(client_listen()); }
 std::string NodeProcess::peer_address() const { return ReachableAddress(peer_listen()); }
 

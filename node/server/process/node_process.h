@@ -37,6 +37,7 @@ class NodeProcess {
   const std::string& resp_listen() const;          // empty: it has no Redis port
   const std::string& resp_cluster_listen() const;  // likewise
   const std::string& memcached_listen() const;     // likewise
+  const std::string& site_listen() const;          // likewise
   // Where it can be reached, also if it listens on all interfaces.
   std::string client_address() const;
   std::string peer_address() const;

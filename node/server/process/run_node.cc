@@ -174,6 +174,7 @@ void KeepPorts(const NodeProcess& process, NodeConfig* config) {
   config->resp_listen = process.resp_listen();
   config->resp_cluster_listen = process.resp_cluster_listen();
   config->memcached_listen = process.memcached_listen();
+  config->site_listen = process.site_listen();
 }
 
 }  // namespace
@@ -181,7 +182,7 @@ void KeepPorts(const NodeProcess& process, NodeConfig* config) {
 int RunNode(const NodeConfig& config, ReadyFile& ready, const SettingsReader& read_settings) {
   HoldSignals();
   umask(umask(kOthersMayNothing) | kOthersMayNothing);
-  if (!config.tls.empty() || !config.peer_tls.empty()) {
+  if (config.encrypts()) {
     if (absl::Status status = RequireTls13(); !status.ok()) return Fail(config, status, nullptr);
   }
   StopEvent stop;
@@ -240,6 +241,7 @@ int RunNode(const NodeConfig& config, ReadyFile& ready, const SettingsReader& re
                {"admin_address", now.admin_listen},
                {"resp_address", now.resp_listen},
                {"memcached_address", now.memcached_listen},
+               {"site_address", now.site_listen},
                {"release", std::string(kHengeVersion)}});
     supervision.Started();
     const std::optional<int> status = RunToTheEnd(*std::move(process), config, stop, **http, live, log);

@@ -39,6 +39,24 @@ absl::StatusOr<TlsTexts> ReadForMembers(const TlsFiles& files, const std::string
   return texts;
 }
 
+absl::StatusOr<TlsTexts> ReadForSites(const TlsFiles& files) {
+  HENGE_ASSIGN_OR_RETURN(TlsTexts texts, ReadTlsFiles(files));
+  HENGE_RETURN_IF_ERROR(CheckSiteTexts(texts, files));
+  return texts;
+}
+
+// A client with the name of a site would pass for it, and another site could join as a member.
+absl::Status CheckSiteAuthoritiesDiffer(const NodeConfig& config) {
+  const std::string of_sites = ReadFile(config.site_tls.authorities, kBundleBytesMax).value_or("");
+  for (const auto& [setting, files] : {std::pair("tls.ca", &config.tls), std::pair("tls.peer_ca", &config.peer_tls)}) {
+    if (of_sites.empty() || of_sites != ReadFile(files->authorities, kBundleBytesMax).value_or("")) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("tls.site_ca has the same authorities as ", setting, ", so sites could not be told from others: ",
+                     "give it one that signs nothing else, such as sites-ca.crt of `henge pki`"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CheckAccessFile(const std::string& path) {
   HENGE_ASSIGN_OR_RETURN(const std::string text, ReadFile(path, kAccessFileBytesMax));
   return ParseAccessFile(text, path).status();
@@ -55,6 +73,10 @@ std::vector<absl::Status> CheckSecurityFiles(const NodeConfig& config) {
   std::vector<absl::Status> errors;
   if (!config.tls.empty()) errors.push_back(ReadForClients(config.tls).status());
   if (!config.peer_tls.empty()) errors.push_back(ReadForMembers(config.peer_tls, ConfiguredName(config)).status());
+  if (!config.site_tls.empty()) {
+    errors.push_back(ReadForSites(config.site_tls).status());
+    errors.push_back(CheckSiteAuthoritiesDiffer(config));
+  }
   if (!config.access_file.empty()) errors.push_back(CheckAccessFile(config.access_file));
   std::erase(errors, absl::OkStatus());
   return errors;
@@ -86,6 +108,7 @@ absl::StatusOr<std::unique_ptr<SecurityFiles>> SecurityFiles::Open(const NodeCon
     HENGE_RETURN_IF_ERROR(files->OpenPort(config.peer_tls, files->member_texts_, &files->members_));
     files->groups_.push_back({"certificates between members", [raw, name](bool) { return raw->RefreshMembers(name); }});
   }
+  if (!config.site_tls.empty()) HENGE_RETURN_IF_ERROR(files->OpenSites(config));
   WarnOfSharedAuthorities(config, tracer);
   HENGE_RETURN_IF_ERROR(files->OpenAccess(config.access_file));
   if (!files->groups_.empty()) files->thread_ = std::thread([raw] { raw->Run(); });
@@ -140,6 +163,31 @@ absl::StatusOr<bool> SecurityFiles::RefreshMembers(const std::string& configured
   member_texts_ = std::move(texts);
   if (!accepted.ok()) return accepted;
   return changed;
+}
+
+absl::Status SecurityFiles::OpenSites(const NodeConfig& config) {
+  HENGE_ASSIGN_OR_RETURN(site_texts_, ReadForSites(config.site_tls));
+  HENGE_RETURN_IF_ERROR(CheckSiteAuthoritiesDiffer(config));
+  sites_.server = std::make_unique<TlsServer>(ClientCertificate::kRequired);
+  groups_.push_back({"certificates between sites", [this](bool) { return RefreshSites(); }});
+  return OpenPort(config.site_tls, site_texts_, &sites_);
+}
+
+absl::StatusOr<bool> SecurityFiles::RefreshSites() {
+  HENGE_ASSIGN_OR_RETURN(TlsTexts texts, ReadForSites(sites_.source));
+  HENGE_ASSIGN_OR_RETURN(const bool changed, Take(texts, &sites_));
+  std::lock_guard lock(mutex_);
+  site_texts_ = std::move(texts);
+  return changed;
+}
+
+LinkSecurity SecurityFiles::link_security() {
+  if (sites_.copy == nullptr) return {};
+  const auto texts = [this] {
+    std::lock_guard lock(mutex_);
+    return site_texts_;
+  };
+  return {FilesOf(sites_), texts, CheckBy(sites_.watch.get())};
 }
 
 absl::Status SecurityFiles::TryWithPeers(const TlsTexts& texts, const TlsFiles& files) {
@@ -203,7 +251,9 @@ void SecurityFiles::Reload() {
 }
 
 CertificateExpiries SecurityFiles::Expiries() const {
-  return {{"client", ExpiryForMetrics(client_tls())}, {"peer", ExpiryForMetrics(peer_tls())}};
+  CertificateExpiries expiries = {{"client", ExpiryForMetrics(client_tls())}, {"peer", ExpiryForMetrics(peer_tls())}};
+  if (sites_.copy != nullptr) expiries["site"] = ExpiryForMetrics(FilesOf(sites_));
+  return expiries;
 }
 
 void SecurityFiles::AddFigures(FigureList* sum) const {

@@ -23,6 +23,7 @@
 #include "core/runtime/tracer.h"
 #include "node/config/node_config.h"
 #include "node/frontend/http/metrics_page.h"
+#include "node/peer/links/link_security.h"
 #include "node/peer/peer_link.h"
 #include "node/peer/peer_probe.h"
 #include "node/server/access/audit_log.h"
@@ -53,6 +54,8 @@ class SecurityFiles {
   const TlsServer* client_tls_server() const { return clients_.server.get(); }
   // The same for the sockets between members, in both directions; it follows peer_tls().
   const TlsServer* peer_tls_server() const { return members_.server.get(); }
+  // For the links to other sites. Works as long as this object.
+  LinkSecurity link_security();
   CertificateExpiries Expiries() const;
   // Works as long as this object. Without an access file, everybody may do everything.
   DoorAccess access();
@@ -98,6 +101,8 @@ class SecurityFiles {
   static absl::StatusOr<bool> Take(const TlsTexts& texts, Port* port);
   absl::StatusOr<bool> RefreshClients();
   absl::StatusOr<bool> RefreshMembers(const std::string& configured_name);
+  absl::Status OpenSites(const NodeConfig& config);
+  absl::StatusOr<bool> RefreshSites();
   // Whether the other members would take `texts`, which come from `files`.
   absl::Status TryWithPeers(const TlsTexts& texts, const TlsFiles& files);
   absl::Status OpenAccess(const std::string& path);
@@ -111,6 +116,7 @@ class SecurityFiles {
   Figures figures_;
   Port clients_;
   Port members_;
+  Port sites_;
   std::atomic<AccessRulesPtr> rules_;  // null: there is no access file
   // The thread's:
   std::vector<Group> groups_;
@@ -123,6 +129,7 @@ class SecurityFiles {
   std::string name_;
   std::vector<ProbedPeer> peers_;
   TlsTexts member_texts_;  // as in `members_`
+  TlsTexts site_texts_;    // as in `sites_`
   bool reload_ = false;
   bool ended_ = false;
   std::thread thread_;

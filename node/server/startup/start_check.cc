@@ -40,7 +40,8 @@ absl::Status CheckPortsDiffer(const NodeConfig& config) {
                                                     {"peer_listen", SplitHostPort(config.peer_listen)},
                                                     {"resp_listen", SplitHostPort(config.resp_listen)},
                                                     {"resp_cluster_listen", SplitHostPort(config.resp_cluster_listen)},
-                                                    {"memcached_listen", SplitHostPort(config.memcached_listen)}};
+                                                    {"memcached_listen", SplitHostPort(config.memcached_listen)},
+                                                    {"site_listen", SplitHostPort(config.site_listen)}};
   for (size_t i = 0; i < std::size(ports); ++i) {
     const auto& [name, one] = ports[i];
     for (const auto& [other_name, other] : std::span(ports).subspan(i + 1)) {
@@ -71,8 +72,9 @@ std::vector<absl::Status> CheckSurroundings(const NodeConfig& config, const Hold
   errors.push_back(CheckOthersCanReach(config.members, config.name, config.client_listen, config.peer_listen));
   errors.push_back(IsExposed(config, log).status());
   errors.push_back(ShareFiles(RaiseFileLimit(), config.members.size(), ShardCount(config)).status());
-  for (const std::string* address : {&config.admin_listen, &config.client_listen, &config.peer_listen,
-                                     &config.resp_listen, &config.resp_cluster_listen, &config.memcached_listen}) {
+  for (const std::string* address :
+       {&config.admin_listen, &config.client_listen, &config.peer_listen, &config.resp_listen,
+        &config.resp_cluster_listen, &config.memcached_listen, &config.site_listen}) {
     if (!address->empty()) errors.push_back(CheckPort(*address, holds_port, log));
   }
   errors.push_back(CheckPortsDiffer(config));
@@ -93,7 +95,7 @@ absl::Status CheckFitsStore(const NodeConfig& config, StoreNotes notes, bool ask
 }
 
 std::vector<absl::Status> CheckStart(const NodeConfig& config) {
-  if (!config.tls.empty() || !config.peer_tls.empty()) {
+  if (config.encrypts()) {
     if (absl::Status status = RequireTls13(); !status.ok()) return {status};
   }
   SystemClock clock;

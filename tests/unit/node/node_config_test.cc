@@ -62,6 +62,23 @@ TEST(NodeConfig, OtherMachinesSeeNoConsoleOfANodeThatKnowsItsClients) {
   }
 }
 
+TEST(NodeConfig, TheSettingsOfSitesNeedALinkPortAndAnAuthority) {
+  const auto config = ConfigOf({"--site-listen=h:7403", "--site-dial=west=proxy:7", "--sites-journal-size=1MiB",
+                                "--sites-away-max=1h", "--sites-check-interval=1m"});
+  ASSERT_TRUE(config.ok()) << config.status();
+  EXPECT_EQ(config->site_dial.at("west"), "proxy:7");
+  EXPECT_EQ(config->node.sites.journal_bytes_max, 1U << 20);
+  EXPECT_EQ(config->node.sites.away_max, std::chrono::hours(1));
+  EXPECT_EQ(config->node.sites.check_interval, std::chrono::minutes(1));
+  EXPECT_THAT(ErrorOf({"--site-listen=7403"}), HasSubstr("site_listen"));
+  EXPECT_THAT(ErrorOf({"--tls-site-ca=a"}), HasSubstr("without site_listen"));
+  EXPECT_THAT(ErrorOf({"--site-dial=west=h:1"}), HasSubstr("without site_listen"));
+  EXPECT_THAT(ErrorOf({"--site-listen=h:1", "--site-dial=west=h:1,west=h:2"}), HasSubstr("this site has two"));
+  EXPECT_THAT(ErrorOf({"--site-listen=h:1", "--tls-site-cert=a", "--tls-site-key=b"}),
+              HasSubstr("without tls.site_ca"));
+  EXPECT_THAT(ErrorOf({"--sites-away-max=1s"}), HasSubstr("could remove a site for good"));
+}
+
 TEST(NodeConfig, AMemberListensWhereTheInitialClusterSays) {
   auto config = ConfigOf({"--name", "n2", "--initial-cluster", kThree});
   ASSERT_TRUE(config.ok()) << config.status();

@@ -21,6 +21,7 @@ import {
   oldestDifference,
 } from './repair.js';
 import { Ring } from './ring.js';
+import { showSites } from './sites.js';
 import { warningsView } from './warnings.js';
 
 const pauseMs = 2000;
@@ -120,6 +121,7 @@ function showDetails(cluster) {
   show(byId('cluster'), BigInt(cluster.cluster).toString(16).padStart(16, '0').slice(0, 8));
   keys.update(cluster);
   showHotKeys(cluster);
+  showSites();
 }
 
 function showAge(cluster) {

@@ -35,6 +35,7 @@ class FakeSource : public ConsoleSource {
     if (question.authorization != "Bearer secret") return done(absl::PermissionDeniedError("no role"));
     done(question.bucket + "/" + question.key);
   }
+  void TellSites(absl::AnyInvocable<void(absl::StatusOr<std::string>)> done) override { done("sites"); }
 
   void AwaitSlow(size_t count) {
     std::unique_lock lock(mutex_);
@@ -96,6 +97,8 @@ TEST_F(ConsoleTest, ThePageAndItsFilesAreInTheProgram) {
     EXPECT_THAT(answer->body, testing::MatchesRegex("[^\n]+\n")) << none << ": an error has one line of text";
   }
 }
+
+TEST_F(ConsoleTest, TheSitesHaveARouteOfTheirOwn) { EXPECT_EQ(Get("/api/v1/sites")->body, "sites"); }
 
 // The policy forbids what the page must not contain, or it would not work.
 TEST_F(ConsoleTest, ThePageHasNoInlineScriptsOrStyles) {

@@ -1,4 +1,4 @@
-#include "node/frontend/grpc/backup_calls.h"
+#include "node/frontend/grpc/orders/backup_calls.h"
 
 #include <algorithm>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "node/frontend/grpc/recovery_calls.h"
+#include "node/frontend/grpc/orders/recovery_calls.h"
 
 #include <algorithm>
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "node/frontend/grpc/topology_calls.h"
+#include "node/frontend/grpc/orders/topology_calls.h"
 
 #include <string>
 #include <utility>

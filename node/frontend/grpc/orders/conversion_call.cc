@@ -1,4 +1,4 @@
-#include "node/frontend/grpc/conversion_call.h"
+#include "node/frontend/grpc/orders/conversion_call.h"
 
 #include <utility>
 

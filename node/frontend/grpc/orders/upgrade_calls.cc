@@ -1,9 +1,10 @@
-#include "node/frontend/grpc/upgrade_calls.h"
+#include "node/frontend/grpc/orders/upgrade_calls.h"
 
 #include <chrono>
 #include <utility>
 
 #include "core/model/ring/databases.h"
+#include "core/model/ring/shared_buckets.h"
 #include "core/model/swaps/swap_changes.h"
 #include "node/rpc/status_convert.h"
 #include "node/shards/node.h"
@@ -50,7 +51,7 @@ void ProgressToProto(const UpgradeProgress& progress, v1::UpgradeProgress* out) 
 }
 
 std::string EncodeForClients(ClusterState state, const v1::ClusterStateRequest& request) {
-  state = WithoutSwaps(std::move(state));
+  state = WithoutSites(WithoutSwaps(std::move(state)));
   state.level = kLevelFirst;
   if (request.knows_caches()) return state.Encode();
   for (Bucket& bucket : state.buckets) bucket.cache.reset();

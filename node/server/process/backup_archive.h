@@ -1,0 +1,13 @@
+// The place of a node's backups, as its settings name it: a folder, or a bucket in S3.
+#pragma once
+
+#include <memory>
+
+#include "node/config/node_config.h"
+#include "storage/backup/backup_files.h"
+
+namespace henge {
+
+std::unique_ptr<BackupArchive> MakeArchive(const NodeConfig& config);
+
+}  // namespace henge
