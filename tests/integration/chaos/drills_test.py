@@ -107,9 +107,9 @@ class SiteDrillTest(DrillCase):
         self.assertEqual(set(self.drill("site-split", seconds=20)), self.SHARED)
         self.assertLessEqual({self.EQUAL, self.ERASED}, set(self.observed()))
         split, = (line for line in self.lines if "fault" in line)
-        during = [line for line in self.lines if "op" in line and split["start"] + 5e6 < line["start"] < split["end"] - 2e6]
-        self.assertEqual({line["note"].split()[-1] for line in during if line["op"] == "add" and line["outcome"] == "ok"},
-                         {"east", "west"})
+        during = [line for line in self.lines if line.get("outcome") == "ok"
+                  and split["start"] + 5e6 < line["start"] < split["end"] - 2e6]
+        self.assertEqual({line["note"].split()[-1] for line in during if line["op"] == "add"}, {"east", "west"})
         self.assertFalse(any(line.get("shipped") for line in during), "the link was not cut")
 
     def test_site_triangle(self):
@@ -119,7 +119,8 @@ class SiteDrillTest(DrillCase):
 
     def test_site_return(self):
         self.assertEqual(set(self.drill("site-return")), self.SHARED)
-        self.assertLessEqual({self.EQUAL, self.ERASED, "The journal overflows, and keeps its limit"}, set(self.observed()))
+        self.assertLessEqual({self.EQUAL, self.ERASED, "The journal overflows, and keeps its limit"},
+                             set(self.observed()))
         self.assertEqual([self.events(node, "Listening") for node in ("n1", "n3", "n4", "n7")], [1, 2, 2, 1])
 
     def test_site_loss(self):

@@ -10,6 +10,6 @@ endforeach()
 add_test(NAME redis.suite_stress COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/suite_test.py)
 set_tests_properties(redis.suite_stress PROPERTIES LABELS long TIMEOUT 7200
   ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR};STRESS=1")
-set_tests_properties(redis.job_queues redis.job_queue_outages redis.large_collections
+set_tests_properties(redis.job_queues redis.job_queue_outages redis.job_queue_sites redis.large_collections
   PROPERTIES LABELS long TIMEOUT 1800)
 set_tests_properties(redis.suite PROPERTIES TIMEOUT 1200)

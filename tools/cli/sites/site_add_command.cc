@@ -94,7 +94,7 @@ absl::Status JoinNewcomer(Context& context, const SiteAddFlags& flags, const New
   HENGE_ASSIGN_OR_RETURN(step, newcomer.Order({.action = kApply, .site = flags.name, .ticket = step.ticket}));
   HENGE_ASSIGN_OR_RETURN(
       step, OrderOwnSite(context, {.action = kAdd, .site = flags.name, .addresses = addresses, .ticket = step.ticket}));
-  const absl::Status joined = newcomer.Order({.action = kJoin, .site = flags.name, .ticket = step.ticket}).status();
+  absl::Status joined = newcomer.Order({.action = kJoin, .site = flags.name, .ticket = step.ticket}).status();
   if (joined.ok()) return joined;
   return absl::Status(joined.code(), absl::StrCat(joined.message(), ". This site expects '", Escape(flags.name),
                                                   "' now: repeat the command, or take it back with 'henge site remove ",

@@ -1,4 +1,4 @@
-// Arguments: `work PORT`, `feed PORT`, or `add PORT JOBS`.
+// Arguments: `work PORT`, `stand-by PORT`, `feed PORT`, or `add PORT JOBS`.
 import assert from "node:assert/strict";
 import { appendFileSync, existsSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
@@ -19,6 +19,9 @@ if (role === "work") {
     // An outage breaks connections, and may outlast the lock of a job, which BullMQ then runs again.
     if (!/ECONN|EPIPE|Connection is closed|lock for job/.test(error.message)) process.exit(1);
   });
+} else if (role === "stand-by") {
+  // A site that is not the home refuses the worker, which tries again until the home moves.
+  new Worker("jobs", double, { connection, concurrency: 4, runRetryDelay: 1000 }).on("error", console.error);
 } else if (role === "feed") {
   const queue = new Queue("jobs", { connection }).on("error", console.error);
   for (let number = 0; !existsSync("enough"); number++) {

@@ -28,7 +28,7 @@ class AcceptedOptionsTest : public CliTest {
   std::string Refusal(const CLI::App& command, const CLI::Option& option) {
     std::vector<std::string> words = {option.get_name() + (option.get_items_expected_max() > 0 ? "=1" : "")};
     for (const CLI::Option* argument : command.get_options()) {
-      if (argument->get_required()) words.emplace_back("x");
+      if (argument->get_required()) words.push_back(argument->get_positional() ? "x" : argument->get_name() + "=x");
     }
     words.insert(words.end(), {command.get_name(), command.get_parent()->get_name()});  // in reverse order
     app_.parse(words);
@@ -63,7 +63,8 @@ TEST_F(AcceptedOptionsTest, EachSubcommandHasItsOwnHelp) {
   EXPECT_THAT(help, Not(HasSubstr("--survivor")));
   EXPECT_THAT(Run({"cluster", "--help"}).out, AllOf(HasSubstr("  commit "), Not(HasSubstr("--force"))));
   EXPECT_THAT(Run({"cluster", "comit"}).err, HasSubstr("no command 'cluster comit'; did you mean commit?"));
-  EXPECT_THAT(Run({"bucket"}).err, HasSubstr("one of these commands: create, list, show, set, convert, drop"));
+  EXPECT_THAT(Run({"bucket"}).err,
+              HasSubstr("one of these commands: create, list, show, set, convert, share, home, drop"));
 }
 
 TEST_F(AcceptedOptionsTest, OptionsMayComeBeforeTheSubcommandAndNamesMayBeThoseOfCommands) {

@@ -21,7 +21,7 @@ constexpr int64_t kNowMs = 1'800'000'000'000;  // 2027-01-15 08:00:00 UTC
 class SiteCommandsTest : public AdminCommandsTest {
  protected:
   SiteCommandsTest() {
-    own_.set_self("east");
+    own_.set_site("east");
     own_.set_now_ms(kNowMs);
     AddSite(own_, "east", 1).set_is_self(true);
     AddSite(own_, "west", 2).set_recovery_point_ms(kNowMs - 2000);
@@ -83,7 +83,7 @@ TEST_F(SiteCommandsTest, AddPassesTheTicketsOnAndWaitsForTheCopy) {
   on_order_ = [this](const v1::SitesRequest& order) {
     if (order.action() != v1::SITE_ACTION_JOIN) return;
     AddSite(own_, "north", 3);
-    other_.set_self("north");
+    other_.set_site("north");
     AddSite(other_, "north", 3).set_is_self(true);
     *other_.add_buckets() = bucket();
     other_.mutable_buckets(0)->set_loading(true);
