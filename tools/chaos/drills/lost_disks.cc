@@ -94,6 +94,7 @@ uint64_t LostDisks::erased() const {
 
 absl::Status LostDisks::Judge() const {
   std::vector<std::string> keys;
+  keys.reserve(kDoomedKeys);
   for (int i = 0; i < kDoomedKeys; ++i) keys.push_back(DoomedKey(i));
   for (const std::string& address : clients_) {
     absl::StatusOr<Client> client = Client::Connect(address, {.tls = cluster_.tls(), .endpoints_only = true});

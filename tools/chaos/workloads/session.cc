@@ -114,9 +114,11 @@ int64_t Session::SendByGrpc(Operation& operation, const std::vector<std::string>
 
 absl::Status Session::Connect() {
   HENGE_ASSIGN_OR_RETURN(const RespRoute route, options_.route(detours_));
-  HENGE_ASSIGN_OR_RETURN(RespConnection connection, RespConnection::Open(route, kRespConnectTime));
+  // All clients shake hands at once. On a small machine those that gave up early would keep each other from it.
+  const std::chrono::seconds patience = route.tls.ca.empty() ? kRespConnectTime : kRespReplyTime;
+  HENGE_ASSIGN_OR_RETURN(RespConnection connection, RespConnection::Open(route, patience));
   HENGE_ASSIGN_OR_RETURN(const RespValue selected,
-                         connection.Call({"SELECT", absl::StrCat(options_.database)}, kRespConnectTime));
+                         connection.Call({"SELECT", absl::StrCat(options_.database)}, patience));
   if (selected.kind == RespValue::Kind::kError) return absl::UnavailableError(selected.text);
   connection_ = std::move(connection);
   connected_at_ = Now();

@@ -180,7 +180,8 @@ std::unique_ptr<Worker> MakeExpiryWorker(Session& session, int keys) {
 }
 
 std::unique_ptr<Worker> MakeSessionWorker(Session& session, int keys) {
-  return std::make_unique<SessionWorker>(session, "session:", keys);
+  // The two protocols work in different buckets, which a history doesn't tell apart.
+  return std::make_unique<SessionWorker>(session, session.speaks_grpc() ? "login:" : "session:", keys);
 }
 
 std::unique_ptr<Worker> MakeReceiptWorker(Session& session, int keys) {
