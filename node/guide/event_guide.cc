@@ -338,7 +338,6 @@ constexpr EventRow kEventRows[] = {
     {"PeerQualified", Severity::kInfo, "A member that was late is quick again.", kNothing},
     {"ReachedByOthers", Severity::kInfo, "Others reach a member that this node doesn't reach. Logged as `debug`.",
      "Check the network between the two."},
-    {"SiteConnected", Severity::kInfo, "The site answers this node.", kNothing},
 };
 
 }  // namespace

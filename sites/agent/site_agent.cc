@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "core/base/status_macros.h"
-#include "sites/agent/link_server.h"
+#include "sites/agent/link_service.h"
 #include "sites/agent/member_service.h"
 #include "sites/agent/site_duties.h"
 #include "sites/agent/site_orders.h"
@@ -20,7 +20,7 @@ struct SiteAgent::Parts {
   AgentCore core;
   LinkWatch watch;
   Distributor distributor{core};
-  LinkServer server{core, watch, distributor};
+  LinkService server{core, watch, distributor};
   MemberService members{core};
   SiteFlushes flushes{core};
   SiteDuties duties{core, flushes};

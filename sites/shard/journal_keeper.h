@@ -34,7 +34,7 @@ class JournalKeeper {
   void NoteWalked() { is_ledger_stale_ = true; }
   // To be called every second while there is work: it removes the rows whose entries have left.
   void Store();
-  bool has_work() const { return is_ledger_stale_ || !rows_.empty(); }
+  bool has_work() const { return is_ledger_stale_ || !rows_.empty() || core_.journal.bytes() > 0; }
   // To be called now and then.
   void CheckIfDue();
 

@@ -14,3 +14,4 @@ henge_program(henge-sim COLD SOURCES henge_sim_main.cc
 add_subdirectory(gossip)
 add_subdirectory(entropy)
 add_subdirectory(growth)
+add_subdirectory(sites)

@@ -23,7 +23,8 @@ ClusterState StateOf(const SceneOptions& options) {
 
 Scene::Scene(SceneOptions options)
     : options_(options),
-      scheduler_(options.seed, options.events_max),
+      own_scheduler_(options.seed, options.events_max),
+      scheduler_(options.scheduler != nullptr ? *options.scheduler : own_scheduler_),
       random_(options.seed),
       network_(scheduler_, random_.Split("network"), options.link),
       ring_(std::make_shared<Ring>(StateOf(options))),
@@ -53,6 +54,8 @@ void Scene::AddNode(SimNodeOptions n) {
   n.watch = options_.watch;
   n.backups = options_.backups;
   n.background = options_.background;
+  n.sites = options_.sites;
+  n.extras = options_.extras;
   nodes_.push_back(std::make_unique<SimNode>(scheduler_, network_, random_, monitor_, serious_, std::move(n), [] {}));
   nodes_.back()->ShowLines([this](const std::string& line) { lines_.push_back(line); });
   Start(static_cast<int>(nodes_.size()));

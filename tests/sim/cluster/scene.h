@@ -44,6 +44,10 @@ struct SceneOptions {
   uint64_t events_max = uint64_t{50} * 1000 * 1000;
   SimBackupFolder* backups = nullptr;  // outlives the scene; null: the nodes make none
   BackgroundBudgetOptions background;
+  // For one of several clusters. Both outlive the scene.
+  SimScheduler* scheduler = nullptr;
+  NodeExtras* extras = nullptr;
+  SiteOptions sites = {};
 };
 
 // The options of a client's request.
@@ -123,6 +127,7 @@ class Scene {
   // How often `node` logged `event`; 0 = any node.
   int Count(const std::string& event, int node = 0) const;
   void Forget() { lines_.clear(); }
+  const std::vector<std::string>& lines() const { return lines_; }
   // All alarms except the event `planned`, and the violations that the monitor found.
   std::vector<std::string> Troubles(const std::string& planned = "") const;
 
@@ -130,7 +135,8 @@ class Scene {
   void AddNode(SimNodeOptions options);
 
   const SceneOptions options_;
-  SimScheduler scheduler_;
+  SimScheduler own_scheduler_;
+  SimScheduler& scheduler_;
   SimRandom random_;
   SimNetwork network_;
   Monitor monitor_;

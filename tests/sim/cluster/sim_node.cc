@@ -195,6 +195,7 @@ absl::Status SimNode::Start() {
   NodeEnvironment environment{{}, *engine_, hints_.get()};
   for (int s = 0; s < shards; ++s) environment.shards.push_back(process_->environment(s));
   PlantTransports(&environment);
+  if (options_.extras != nullptr) AddExtras(&environment);
   node_ = std::make_unique<Node>(OptionsOfNode(), std::move(environment));
   if (absl::Status started = node_->Start(); !started.ok()) {
     StopProcess(SimNetwork::StopKind::kProcess);
@@ -206,6 +207,7 @@ absl::Status SimNode::Start() {
                                                  OnClientRequest(std::move(request), std::move(reply));
                                                });
   if (options_.backups != nullptr) ServeBackups();
+  if (options_.extras != nullptr) options_.extras->OnStart(*this);
   PumpBackground();
   return absl::OkStatus();
 }
@@ -226,29 +228,13 @@ NodeOptions SimNode::OptionsOfNode() {
                 .auto_commit_joins = options_.auto_commit_joins,
                 .upgrade = options_.upgrade};
   o.upgrade.levels = levels_;
+  o.sites = options_.sites;
   if (options_.planted == PlantedBug::kHastyRefusals) o.coordinator.persisting_max = 0;
   o.on_state = [this](const RingPtr& ring) {
     if (options_.watch != nullptr) options_.watch->OnState(static_cast<int>(options_.member.value()), ring);
   };
   o.on_recovered = [this] { AfterInThisLife(Duration(1), [this] { StartAgain(); }); };
   return o;
-}
-
-void SimNode::OnClientRequest(ClientRequest request, SimClientServer::ReplyFn reply) {
-  PlantInRequest(options_.planted, static_cast<uint64_t>(scheduler_.now().time_since_epoch().count()), &request);
-  const bool is_read = request.op == ClientOp::kGet;
-  if (options_.planted == (is_read ? PlantedBug::kSloppyStrictReads : PlantedBug::kSloppyStrictWrites)) {
-    request.consistency.mode = QuorumMode::kSloppy;
-  }
-  if (options_.planted == PlantedBug::kFallbackAsPrimary && !is_read) {
-    reply = [reply = std::move(reply)](ClientReply answer) mutable {
-      answer.facts.primaries += std::exchange(answer.facts.fallbacks, 0);
-      reply(std::move(answer));
-    };
-  }
-  absl::StatusOr<Pass<ClientRequest>> pass = node_->door().Admit({"simulated", ""}, std::move(request));
-  if (!pass.ok()) return reply({.status = pass.status(), .outcome = MutationOutcome::kNotApplied});
-  node_->Serve(*std::move(pass), std::move(reply));
 }
 
 void SimNode::PumpBackground() {

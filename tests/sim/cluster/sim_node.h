@@ -18,6 +18,7 @@
 #include "tests/sim/checkers/monitor.h"
 #include "tests/sim/checkers/state_watch.h"
 #include "tests/sim/checkers/wall_log.h"
+#include "tests/sim/cluster/node_extras.h"
 #include "tests/sim/cluster/planted_bug.h"
 #include "tests/sim/cluster/sim_archive.h"
 #include "tests/sim/cluster/sim_client.h"
@@ -67,6 +68,8 @@ struct SimNodeOptions {
   Duration background_interval = std::chrono::milliseconds(2);  // between two background jobs of the store
   bool exceed_future_stamps = false;
   bool auto_commit_joins = false;
+  SiteOptions sites = {};
+  NodeExtras* extras = nullptr;  // null: it has no link port
 };
 
 class SimNode {
@@ -184,6 +187,7 @@ class SimNode {
  private:
   NodeOptions OptionsOfNode();
   void ServeBackups();
+  void AddExtras(NodeEnvironment* environment);
   void PlantTransports(NodeEnvironment* environment);
   PeerHandler* HandlerOf(int shard);
   PeerHandler* PlantedHandlerOf(int shard);

@@ -9,6 +9,47 @@
 
 namespace henge::sim {
 
+namespace {
+
+class ExtrasHandler final : public PeerHandler {
+ public:
+  ExtrasHandler(PeerHandler& inner, SimNode& node, NodeExtras& extras) : inner_(inner), node_(node), extras_(extras) {}
+
+  void Handle(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply) override {
+    extras_.OnPeerRequest(node_, &request);
+    inner_.Handle(from, std::move(request), deadline, std::move(reply));
+  }
+
+ private:
+  PeerHandler& inner_;
+  SimNode& node_;
+  NodeExtras& extras_;
+};
+
+}  // namespace
+
+void SimNode::OnClientRequest(ClientRequest request, SimClientServer::ReplyFn reply) {
+  PlantInRequest(options_.planted, static_cast<uint64_t>(scheduler_.now().time_since_epoch().count()), &request);
+  const bool is_read = request.op == ClientOp::kGet;
+  if (options_.planted == (is_read ? PlantedBug::kSloppyStrictReads : PlantedBug::kSloppyStrictWrites)) {
+    request.consistency.mode = QuorumMode::kSloppy;
+  }
+  if (options_.planted == PlantedBug::kFallbackAsPrimary && !is_read) {
+    reply = [reply = std::move(reply)](ClientReply answer) mutable {
+      answer.facts.primaries += std::exchange(answer.facts.fallbacks, 0);
+      reply(std::move(answer));
+    };
+  }
+  absl::StatusOr<Pass<ClientRequest>> pass = node_->door().Admit({"simulated", ""}, std::move(request));
+  if (!pass.ok()) return reply({.status = pass.status(), .outcome = MutationOutcome::kNotApplied});
+  node_->Serve(*std::move(pass), std::move(reply));
+}
+
+void SimNode::AddExtras(NodeEnvironment* environment) {
+  environment->links = &options_.extras->LinksOf(*this);
+  engine_->ShowCommits([this](std::span<const CommitItem> items) { options_.extras->OnCommit(*this, items); });
+}
+
 void SimNode::ServeBackups() {
   const auto copy = [this] {
     return std::make_shared<SimEnv>(files_->DurableCopy(), random_.Split("backup").seed(), [] { return uint64_t{1}; });
@@ -50,6 +91,9 @@ void SimNode::PlantTransports(NodeEnvironment* environment) {
 
 PeerHandler* SimNode::HandlerOf(int number) {
   PeerHandler* const handler = PlantedHandlerOf(number);
+  if (options_.extras != nullptr) {
+    return handlers_.emplace_back(std::make_unique<ExtrasHandler>(*handler, *this, *options_.extras)).get();
+  }
   if (levels_ != kFirstRelease) return handler;
   handlers_.push_back(std::make_unique<FirstReleaseHandler>(*handler));
   return handlers_.back().get();

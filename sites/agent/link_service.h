@@ -13,12 +13,12 @@
 
 namespace henge {
 
-class LinkServer {
+class LinkService {
  public:
   using ReplyFn = ControlService::ReplyFn;
 
   // All outlive it.
-  LinkServer(AgentCore& core, LinkWatch& watch, Distributor& distributor)
+  LinkService(AgentCore& core, LinkWatch& watch, Distributor& distributor)
       : core_(core), watch_(watch), distributor_(distributor) {}
 
   // Node::ServeLink.

@@ -1,4 +1,4 @@
-#include "sites/agent/link_server.h"
+#include "sites/agent/link_service.h"
 
 #include <utility>
 
@@ -14,7 +14,7 @@ constexpr size_t kLinkCallOverheadBytes = 4096;
 
 }  // namespace
 
-void LinkServer::Serve(const std::optional<std::string>& caller, const std::string& request, ReplyFn reply) {
+void LinkService::Serve(const std::optional<std::string>& caller, const std::string& request, ReplyFn reply) {
   std::optional<LinkMessage> message = DecodeFields<LinkMessage>(request);
   if (!message.has_value())
     return reply(absl::InvalidArgumentError("the bytes are no message of a link between sites"));
@@ -27,7 +27,7 @@ void LinkServer::Serve(const std::optional<std::string>& caller, const std::stri
   tasks_.Spawn(Reply(std::move(from), *std::move(message), request.size() + kLinkCallOverheadBytes, std::move(reply)));
 }
 
-absl::Status LinkServer::CheckCaller(const std::optional<std::string>& caller, const LinkMessage& message) const {
+absl::Status LinkService::CheckCaller(const std::optional<std::string>& caller, const LinkMessage& message) const {
   const RingPtr ring = core_.ring();
   const SiteState& sites = ring->state().sites;
   const LinkHeader& header = message.header;
@@ -59,7 +59,7 @@ absl::Status LinkServer::CheckCaller(const std::optional<std::string>& caller, c
                                   : absl::UnavailableError("one of the two sites is joining or behind");
 }
 
-Task<void> LinkServer::Reply(Caller from, LinkMessage message, size_t bytes, ReplyFn reply) {
+Task<void> LinkService::Reply(Caller from, LinkMessage message, size_t bytes, ReplyFn reply) {
   bytes_in_progress_ += bytes;
   Task<Bytes> answering = std::visit([&](auto& call) { return Answer(&from, std::move(call)); }, message.call);
   const Bytes answered = co_await answering;
@@ -69,23 +69,23 @@ Task<void> LinkServer::Reply(Caller from, LinkMessage message, size_t bytes, Rep
       absl::IsPermissionDenied(answered.status()) ? absl::UnavailableError(answered.status().message()) : answered));
 }
 
-Task<LinkServer::Bytes> LinkServer::Answer(const Caller* from, Probe /*probe*/) {
+Task<LinkService::Bytes> LinkService::Answer(const Caller* from, Probe /*probe*/) {
   const RingPtr ring = core_.ring();
   co_return EncodeFields(Probe::Reply{ClusterIdentity(ring->state()), ring->state().sites.self, from->certificate});
 }
 
-Task<LinkServer::Bytes> LinkServer::Answer(const Caller* from, Heartbeat /*heartbeat*/) {
+Task<LinkService::Bytes> LinkService::Answer(const Caller* from, Heartbeat /*heartbeat*/) {
   co_return EncodeFields(watch_.Answer(from->site));
 }
 
-Task<LinkServer::Bytes> LinkServer::Answer(const Caller* /*from*/, MapExchange exchange) {
+Task<LinkService::Bytes> LinkService::Answer(const Caller* /*from*/, MapExchange exchange) {
   const Completion<absl::Status> joining = core_.JoinMap(std::move(exchange.map));
   const absl::Status joined = co_await joining;
   if (!joined.ok()) co_return joined;
   co_return EncodeFields(MapExchange{core_.ring()->state().sites.map});
 }
 
-Task<LinkServer::Bytes> LinkServer::Answer(const Caller* from, Shipment shipment) {
+Task<LinkService::Bytes> LinkService::Answer(const Caller* from, Shipment shipment) {
   Completion<Shipment::Reply> stored;
   distributor_.Take(from->site, std::move(shipment),
                     [stored](Shipment::Reply reply) mutable { stored.Set(std::move(reply)); });
@@ -93,20 +93,20 @@ Task<LinkServer::Bytes> LinkServer::Answer(const Caller* from, Shipment shipment
   co_return EncodeFields(reply);
 }
 
-Task<LinkServer::Bytes> LinkServer::Answer(const Caller* /*from*/, JointCall call) {
+Task<LinkService::Bytes> LinkService::Answer(const Caller* /*from*/, JointCall call) {
   const auto asking = core_.AskMember(core_.ring()->Owners(call.partition).front(), call);
   const AnswerTo<JointCall> reply = co_await asking;
   if (!reply.ok()) co_return absl::UnavailableError("a member is down or does not answer");
   co_return EncodeFields(*reply);
 }
 
-Task<LinkServer::Bytes> LinkServer::Answer(const Caller* /*from*/, ShareCheck check) {
+Task<LinkService::Bytes> LinkService::Answer(const Caller* /*from*/, ShareCheck check) {
   const absl::Status room = co_await core_.CheckRoomFor(std::move(check.map));
   if (!room.ok()) co_return room;
   co_return EncodeFields(NoFields());
 }
 
-Task<LinkServer::Bytes> LinkServer::Answer(const Caller* /*from*/, HomeChange change) {
+Task<LinkService::Bytes> LinkService::Answer(const Caller* /*from*/, HomeChange change) {
   const Completion<absl::Status> changing = core_.Edit([change](ClusterState* state) {
     return ChangeHome(change.share, change.home, change.only_writer, /*force=*/false, state);
   });

@@ -1,0 +1,50 @@
+// Random runs with two and three sites, and the bugs that their checkers must find.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "absl/strings/str_replace.h"
+#include "tests/sim/sites/site_bugs.h"
+#include "tests/sim/sites/site_world.h"
+
+namespace henge::sim::site_seeds_test {
+
+constexpr uint64_t kSeedsToFindMax = 30;
+
+class SiteSeedsTest : public ::testing::TestWithParam<uint64_t> {};
+
+TEST_P(SiteSeedsTest, AllSitesKeepTheirPromises) {
+  const SitePlan plan = PlanOfSeed(GetParam());
+  const SiteRun run = RunSites(plan);
+  for (const Violation& found : run.violations)
+    ADD_FAILURE() << found.invariant << ": " << found.what << "\n" << Describe(plan);
+  EXPECT_GT(run.acks, 0U);
+}
+
+INSTANTIATE_TEST_SUITE_P(Few, SiteSeedsTest, ::testing::Range<uint64_t>(1, 5));
+INSTANTIATE_TEST_SUITE_P(Many, SiteSeedsTest, ::testing::Range<uint64_t>(5, 25));
+
+TEST(SiteReplayTest, TwoRunsOfOneSeedAreEqual) {
+  EXPECT_EQ(RunSites(PlanOfSeed(2)).fingerprint, RunSites(PlanOfSeed(2)).fingerprint);
+}
+
+class SitePlantedTest : public ::testing::TestWithParam<size_t> {};
+
+TEST_P(SitePlantedTest, ItsCheckerFindsItAndNothingWithoutIt) {
+  const SiteBugRow& row = SiteBugs()[GetParam()];
+  for (uint64_t seed = 1; seed <= kSeedsToFindMax; ++seed) {
+    SitePlan plan = HabitatOf(row.bug, seed);
+    if (std::ranges::count(RunSites(plan).violations, row.invariant, &Violation::invariant) == 0) continue;
+    plan.bug = SiteBug::kNone;
+    for (const Violation& found : RunSites(plan).violations) ADD_FAILURE() << found.invariant << ": " << found.what;
+    return;
+  }
+  FAIL() << "no seed shows a violation of " << row.invariant;
+}
+
+INSTANTIATE_TEST_SUITE_P(Rules, SitePlantedTest, ::testing::Range<size_t>(0, SiteBugs().size()), [](const auto& one) {
+  return absl::StrReplaceAll(std::string(SiteBugs()[one.param].name), {{"-", "_"}});
+});
+
+}  // namespace henge::sim::site_seeds_test

@@ -1,0 +1,228 @@
+// Two sites, directed by hand.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "absl/strings/str_cat.h"
+#include "core/model/types/stored_key.h"
+#include "tests/sim/sites/site_rest.h"
+
+namespace henge::sim::sites_test {
+
+using std::chrono::milliseconds;
+using std::chrono::minutes;
+using std::chrono::seconds;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::StartsWith;
+using ::testing::UnorderedElementsAre;
+using Action = SiteOrder::Action;
+
+constexpr int kEast = 0;
+constexpr int kWest = 1;
+
+class SitesTest : public ::testing::Test {
+ protected:
+  void Begin(const SceneOptions& options = SmallSite()) {
+    sites_.Found("east", options);
+    sites_.Found("west", options);
+    ASSERT_EQ(sites_.Init(kEast), absl::OkStatus());
+    ASSERT_EQ(sites_.Add(kWest, kEast), absl::OkStatus());
+    ASSERT_EQ(sites_.CreateShared(kEast, {.name = "carts"}), absl::OkStatus());
+    ASSERT_EQ(sites_.CreateShared(kEast, {.name = "web", .kind = "typed"}), absl::OkStatus());
+    Rest();
+  }
+
+  void TearDown() override {
+    for (int site = 0; site < sites_.size(); ++site) EXPECT_THAT(sites_.at(site).Troubles(), IsEmpty());
+  }
+
+  void Rest() {
+    const auto unrest = [this] { return UnrestOf(sites_, {kEast, kWest}, /*erased=*/true); };
+    for (int look = 0; look < 100 && !unrest().empty(); ++look) sites_.Run(seconds(1));
+    ASSERT_EQ(unrest(), "");
+  }
+
+  RespValue Web(int site, CommandWords words) { return sites_.Command(site, "web", std::move(words)); }
+  ClientReply Get(int site, const std::string& key) { return sites_.at(site).Get(1, key, {.bucket = "carts"}); }
+  void Put(int site, const std::string& key, const std::string& value) {
+    ASSERT_EQ(sites_.at(site).Put(1, key, value, {.bucket = "carts"}).status, absl::OkStatus());
+  }
+  void Delete(int site, const std::string& key, const char* bucket = "carts") {
+    const std::string context = sites_.at(site).Get(1, key, {.bucket = bucket}).context;
+    ASSERT_EQ(sites_.at(site).Delete(1, key, {.context = context, .bucket = bucket}).status, absl::OkStatus());
+  }
+
+  SiteScenes sites_{1, {}};
+};
+
+TEST_F(SitesTest, I42AfterASplitOfTenMinutesBeyondTheJournalBothHaveAllAndNothingDeleted) {
+  SceneOptions options = SmallSite();
+  options.sites.journal_bytes_max = 4096;
+  Begin(options);
+  Put(kEast, "old", "value");
+  Web(kEast, {"SET", "login", "yes", "EX", "30"});
+  Rest();
+  sites_.links().CutBoth(kEast, kWest);
+  Delete(kEast, "old");
+  for (const int site : {kEast, kWest}) Put(site, "cart", sites_.NameOf(site));
+  for (int step = 0; step < 60; ++step) {
+    for (const int site : {kEast, kWest}) Web(site, {"INCR", "hits"}), Put(site, absl::StrCat(site, "-", step), "v");
+    ASSERT_EQ(Web(kEast, {"EXPIRE", "login", "30"}).integer, 1);
+    Web(kWest, {"GET", "login"});
+    sites_.Run(seconds(10));
+  }
+  const SiteReport report = *sites_.Order(kEast, {});
+  EXPECT_LE(report.journal_bytes, 4096U);
+  EXPECT_GT(sites_.StatusOf(kWest, kEast).marked_segments, 0U);
+  EXPECT_EQ(report.reaping_waits_for, "west is away");
+  Web(kEast, {"PERSIST", "login"});
+  sites_.links().Heal();
+  Rest();
+  for (const int site : {kEast, kWest}) {
+    EXPECT_EQ(Web(site, {"GET", "hits"}).text, "120");
+    EXPECT_EQ(Web(site, {"GET", "login"}).text, "yes");
+    EXPECT_THAT(Get(site, "cart").values, UnorderedElementsAre("east", "west"));
+    EXPECT_THAT(Get(site, "0-0").values, ElementsAre("v"));
+    EXPECT_TRUE(sites_.CopiesOf(site, {"carts", false, "old"}).front().empty());
+  }
+}
+
+TEST_F(SitesTest, I44WhileASiteIsAwayTheOtherReplacesADiskGrowsAndReapsItsLocalBuckets) {
+  Begin();
+  Scene& east = sites_.at(kEast);
+  sites_.links().CutBoth(kEast, kWest);
+  for (int i = 0; i < 40; ++i) Put(kEast, absl::StrCat(i), "v");
+  Delete(kEast, "0");
+  ASSERT_TRUE(east.Put(1, "0", "local").status.ok());
+  Delete(kEast, "0", "default");
+  EXPECT_TRUE(sites_.Until([&] { return east.Erased("0"); }, seconds(30)));
+  EXPECT_FALSE(sites_.CopiesOf(kEast, {"carts", false, "0"}).front().empty());
+
+  east.node(2).PowerLoss();
+  east.node(2).Wipe();
+  east.Start(2);
+  sites_.Run(seconds(5));
+  ASSERT_TRUE(sites_.Until([&] { return east.Settled(); }, minutes(1)));
+  ASSERT_TRUE(east.Join(1).ok());
+  const auto has_grown = [&] { return east.Settled() && sites_.RingOf(kEast)->IsOwner(PartitionOf("0"), MemberId(4)); };
+  sites_.Until(has_grown, seconds(30));
+  EXPECT_EQ(sites_.RingOf(kEast)->state().FindMember(MemberId(4))->status, MemberStatus::kMember);
+  sites_.links().Heal();
+  Rest();
+  for (int i = 0; i < 40; ++i) EXPECT_EQ(Get(kWest, absl::StrCat(i)).values.size(), i == 0 ? 0U : 1U) << i;
+}
+
+TEST_F(SitesTest, S10AWriteCrossesOnceAndIdleSitesExchangeOnlyHeartbeats) {
+  Begin();
+  const LinkFigures before = sites_.links().figures();
+  Put(kEast, "key", "v");
+  Web(kWest, {"INCR", "hits"});
+  sites_.Run(seconds(5));
+  const LinkFigures written = sites_.links().figures();
+  EXPECT_EQ(written.shipped_records - before.shipped_records, 2U);
+  EXPECT_EQ(written.offered_records, before.offered_records);
+  for (const int site : {kEast, kWest}) EXPECT_EQ(Web(site, {"GET", "hits"}).text, "1");
+  sites_.Run(seconds(40));
+  EXPECT_EQ(sites_.links().figures().other_calls, written.other_calls);
+}
+
+TEST_F(SitesTest, S25WritesAtBothSitesToALargeSortedSetLoadNoPage) {
+  Begin();
+  for (int chunk = 0; chunk < 10; ++chunk) {
+    CommandWords add = {"ZADD", "board"};
+    for (int i = 0; i < 200; ++i) add.insert(add.end(), {"0", absl::StrCat(chunk * 200 + i)});
+    Web(kEast, std::move(add));
+  }
+  sites_.Run(seconds(2));
+  for (const int site : {kEast, kWest}) ASSERT_EQ(Web(site, {"ZCARD", "board"}).integer, 2000);
+  const auto loads = [this] {
+    uint64_t sum = 0;
+    for (const int site : {kEast, kWest}) {
+      for (const auto& node : sites_.at(site).nodes()) sum += node->node().shard(0).sequencer().metrics().page_loads;
+    }
+    return sum;
+  };
+  const uint64_t before = loads();
+  ASSERT_GT(before, 0U);
+  for (int step = 0; step < 200; ++step) {
+    for (const int site : {kEast, kWest}) Web(site, {"ZINCRBY", "board", "1", absl::StrCat(step % 20 * 97)});
+    sites_.Run(milliseconds(5));
+  }
+  sites_.Run(seconds(1));
+  for (const int site : {kEast, kWest}) EXPECT_EQ(Web(site, {"ZCOUNT", "board", "20", "20"}).integer, 20);
+  EXPECT_EQ(loads(), before);
+}
+
+TEST_F(SitesTest, S4OnlyTheHomePopsAlsoInScriptsAndAWaitingClientGetsTheOtherSitesPush) {
+  Begin();
+  for (const CommandWords& pop : std::vector<CommandWords>{{"LPOP", "queue"},
+                                                           {"BLPOP", "queue", "1"},
+                                                           {"XADD", "log", "*", "a", "b"},
+                                                           {"XREADGROUP", "GROUP", "g", "c", "STREAMS", "log", ">"},
+                                                           {"EVAL", "return redis.call('SPOP', KEYS[1])", "1", "s"}}) {
+    EXPECT_THAT(Web(kWest, pop).text, StartsWith("READONLY the bucket 'web' takes pops")) << pop[0];
+  }
+  std::optional<CommandEnd> popped;
+  SendCommands(sites_.scheduler(), sites_.at(kEast).node(2),
+               {.bucket = "web", .commands = {{"BLPOP", "queue", "0"}}, .budget = seconds(3)},
+               [&popped](CommandEnd end) { popped = std::move(end); });
+  sites_.Run(milliseconds(100));
+  EXPECT_EQ(Web(kWest, {"RPUSH", "queue", "job"}).integer, 1);
+  sites_.Run(milliseconds(200));
+  ASSERT_TRUE(popped.has_value());
+  ASSERT_EQ(popped->value.elements.size(), 2U);
+  EXPECT_EQ(popped->value.elements[1].text, "job");
+}
+
+TEST_F(SitesTest, S14APutThatNamesSitesSaysHowManyHaveIt) {
+  Begin();
+  Scene& east = sites_.at(kEast);
+  ClientRequest put = east.RequestOf(ClientOp::kPut, "key", "v", {.bucket = "carts"});
+  put.sites = 1;
+  EXPECT_EQ(east.Call(1, put, seconds(3)).facts.sites, 1U);
+  sites_.links().CutBoth(kEast, kWest);
+  EXPECT_THAT(Get(kWest, "key").values, ElementsAre("v"));
+  put.key = "late";
+  const ClientReply late = east.Call(1, put, seconds(3));
+  EXPECT_TRUE(late.status.ok());
+  EXPECT_EQ(late.facts.sites, 0U);
+}
+
+TEST_F(SitesTest, S28AnExpiredKeyIsErasedAtBothSites) {
+  Begin();
+  Web(kWest, {"SET", "session", "v", "PX", "500"});
+  sites_.Run(seconds(1));
+  const SharedName name{"web", false, StoredKey(*sites_.RingOf(kEast)->state().FindBucket("web"), "session").key};
+  EXPECT_FALSE(sites_.CopiesOf(kEast, name).front().empty());
+  sites_.Run(seconds(90));
+  for (const int site : {kEast, kWest}) EXPECT_TRUE(sites_.CopiesOf(site, name).front().empty());
+}
+
+TEST_F(SitesTest, S3ABucketWithDataAtTheOtherSiteIsNotReplacedAndADropHoldsAtBoth) {
+  Begin();
+  ASSERT_TRUE(sites_.at(kWest).Put(1, "key", "v").status.ok());
+  sites_.Run(seconds(1));
+  EXPECT_THAT(sites_.Order(kEast, {.action = Action::kShare, .bucket = "default"}).status().message(),
+              HasSubstr("has data"));
+  ASSERT_TRUE(sites_.at(kWest).Change(1, *ChangeOf({.action = BucketOrder::Action::kDrop, .name = "carts"})).ok());
+  EXPECT_TRUE(
+      sites_.Until([this] { return sites_.RingOf(kEast)->state().FindBucket("carts") == nullptr; }, seconds(5)));
+  EXPECT_THAT(sites_.at(kWest).Get(1, "key").values, ElementsAre("v"));
+}
+
+TEST_F(SitesTest, S20ASiteThatIsAwayForTooLongIsRemovedAndReapingGoesOn) {
+  SceneOptions options = SmallSite();
+  options.sites.away_max = seconds(20);
+  Begin(options);
+  Put(kWest, "key", "v");
+  for (const auto& node : sites_.at(kEast).nodes()) node->PowerLoss();
+  Delete(kWest, "key");
+  sites_.Run(seconds(15));
+  EXPECT_EQ(sites_.StatusOf(kEast, kWest).state, "member");
+  sites_.Run(seconds(30));
+  EXPECT_EQ(sites_.at(kWest).Count("SiteGivenUp"), 1);
+  EXPECT_TRUE(sites_.CopiesOf(kWest, {"carts", false, "key"}).front().empty());
+}
+
+}  // namespace henge::sim::sites_test

@@ -1,0 +1,98 @@
+// The planted bugs of joint rounds, stamps and removals (S16 to S20).
+#include <numeric>
+
+#include "core/model/sites/member_message.h"
+#include "sites/site_calls.h"
+#include "tests/sim/sites/site_bugs.h"
+
+namespace henge::sim {
+namespace {
+
+constexpr JointEra kNewestEra{INT32_MAX, Era(INT32_MAX)};
+
+template <class Reply>
+void ChangeReply(absl::StatusOr<std::string>* bytes, void (*change)(Reply*)) {
+  std::optional<Reply> reply = bytes->ok() ? DecodeFields<Reply>(**bytes) : std::nullopt;
+  if (!reply.has_value()) return;
+  change(&*reply);
+  *bytes = EncodeFields(*reply);
+}
+
+class ReapingBug final : public PlantedSiteBug {
+ public:
+  ReapingBug(SiteBug bug, SiteScenes* sites) : bug_(bug), sites_(sites) {}
+
+  std::optional<std::string> OnSend(LinkTrip* trip) override {
+    if (bug_ == SiteBug::kLocalStamp) Restamp(trip);
+    auto* const call = std::get_if<JointCall>(&trip->message.call);
+    if (call == nullptr) return std::nullopt;
+    if (bug_ == SiteBug::kNoBehind) call->floor = {};
+    // With local stamps the old site needs no joint round, and gets none.
+    if (bug_ == SiteBug::kLocalStamp && HasGoneBack(trip->to.site)) return EncodeFields(JointCall::Reply());
+    if (bug_ != SiteBug::kOwnProof) return std::nullopt;
+    JointCall::Reply reply{.answer = JointCall::Reply::Answer::kDone};
+    reply.proved.resize(call->records.size());
+    std::iota(reply.proved.begin(), reply.proved.end(), 0);
+    return EncodeFields(reply);
+  }
+
+  void OnArrival(LinkTrip* trip) override {
+    if (bug_ == SiteBug::kNoFloor || bug_ == SiteBug::kLateStamp) Restamp(trip);
+    const RingPtr ring = sites_->RingOf(trip->to.site);
+    if (bug_ != SiteBug::kDeafToRemoval || ring == nullptr) return;
+    const Site* const caller = ring->state().sites.map.Find(trip->message.header.from);
+    if (caller == nullptr || !caller->is_removed()) return;
+    if (std::holds_alternative<MapExchange>(trip->message.call)) trip->message.call = Probe();
+    // It passes for the third site of this bug's habitat.
+    trip->from.site = 3 - trip->from.site - trip->to.site;
+    trip->message.header.from = sites_->RingOf(trip->from.site)->state().sites.self;
+  }
+
+  void OnReply(const LinkTrip& trip, absl::StatusOr<std::string>* bytes) override {
+    if (bug_ != SiteBug::kNoBehind && bug_ != SiteBug::kLocalStamp && bug_ != SiteBug::kOwnProof) return;
+    if (std::holds_alternative<Heartbeat>(trip.message.call)) {
+      ChangeReply<Heartbeat::Reply>(bytes, [](Heartbeat::Reply* reply) { reply->floors.clear(); });
+    }
+    if (!std::holds_alternative<Shipment>(trip.message.call)) return;
+    ChangeReply<Shipment::Reply>(bytes, [](Shipment::Reply* reply) {
+      for (ParcelEnd& end : reply->ends) end.floor = {};
+    });
+  }
+
+  void OnPeerRequest(int /*site*/, SimNode& /*node*/, PeerRequest* request) override {
+    const auto* const control = std::get_if<ControlRequest>(request);
+    if (bug_ != SiteBug::kRawForward || control == nullptr || control->kind != ControlKind::kSites) return;
+    std::optional<MemberMessage> message = DecodeFields<MemberMessage>(control->body);
+    auto* const delivery = message.has_value() ? std::get_if<Delivery>(&*message) : nullptr;
+    if (delivery == nullptr) return;
+    for (RoutedParcel& routed : delivery->parcels) routed.parcel.stamp = kNewestEra;
+    *request = MemberRequest(*delivery);
+  }
+
+ private:
+  // Nothing else restarts a node in these habitats.
+  bool HasGoneBack(int site) const { return sites_->at(site).node(1).starts() > 1; }
+
+  void Restamp(LinkTrip* trip) const {
+    auto* const shipment = std::get_if<Shipment>(&trip->message.call);
+    SimNode& sender = sites_->at(trip->from.site).node(trip->from.node);
+    if (shipment == nullptr || !sender.running()) return;
+    for (Parcel& parcel : shipment->parcels) {
+      const PartitionEras& eras = sender.node().eras()[parcel.partition.value()];
+      if (bug_ == SiteBug::kNoFloor) parcel.stamp = kNewestEra;
+      if (bug_ == SiteBug::kLateStamp) parcel.stamp = std::max(parcel.stamp, eras.joint_era);
+      if (bug_ == SiteBug::kLocalStamp) parcel.stamp.round = eras.era;
+    }
+  }
+
+  const SiteBug bug_;
+  SiteScenes* const sites_;
+};
+
+}  // namespace
+
+std::unique_ptr<PlantedSiteBug> PlantReapingBug(SiteBug bug, SiteScenes* sites) {
+  return std::make_unique<ReapingBug>(bug, sites);
+}
+
+}  // namespace henge::sim

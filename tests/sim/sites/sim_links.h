@@ -1,0 +1,120 @@
+// The network between the clusters of a simulated world, at the level of link messages.
+//
+// Owned by SiteScenes. Sites are numbered from 0, their nodes from 1.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "core/model/sites/link_message.h"
+#include "core/runtime/site_links.h"
+#include "tests/sim/cluster/sim_node.h"
+
+namespace henge::sim {
+
+struct SitePlace {
+  int site = 0;
+  int node = 1;
+
+  auto operator<=>(const SitePlace&) const = default;
+};
+
+std::string LinkAddressOf(SitePlace place);
+
+struct WanOptions {
+  Duration delay = std::chrono::milliseconds(80);  // each way
+  // Chances for each message.
+  double loss = 0;
+  double reorder = 0;    // it takes up to a second longer
+  double late_copy = 0;  // a request comes again, up to `late_max` later
+  Duration late_max = std::chrono::seconds(12);
+};
+
+// A call on its way.
+struct LinkTrip {
+  SitePlace from;
+  SitePlace to;
+  LinkMessage message;
+  bool is_late = false;
+};
+
+// Sees each call, and may change it.
+class LinkTap {
+ public:
+  virtual ~LinkTap() = default;
+
+  // With a result the call goes nowhere, and has that reply.
+  virtual std::optional<std::string> OnSend(LinkTrip* /*trip*/) { return std::nullopt; }
+  virtual void OnArrival(LinkTrip* /*trip*/) {}
+  // As it reaches the caller.
+  virtual void OnReply(const LinkTrip& /*trip*/, absl::StatusOr<std::string>* /*reply*/) {}
+};
+
+struct LinkFigures {
+  uint64_t heartbeats = 0;
+  uint64_t other_calls = 0;
+  uint64_t shipped_records = 0;
+  uint64_t offered_records = 0;
+  uint64_t bytes = 0;
+};
+
+class SimLinks {
+ public:
+  struct Directory {
+    std::function<SimNode*(SitePlace)> node;  // null if there is none
+    std::function<std::string(int)> name;     // in the site's certificate
+  };
+
+  SimLinks(SimScheduler& scheduler, SimRandom random, WanOptions options, Directory directory);
+  ~SimLinks();
+  SimLinks(const SimLinks&) = delete;
+  SimLinks& operator=(const SimLinks&) = delete;
+
+  SiteLinks& EndAt(SitePlace place);
+  // Sends a request whose reply nobody awaits.
+  void Inject(LinkTrip trip, Duration delay);
+
+  // Faults of one direction. They add up, and each needs its own end.
+  void Cut(int from, int to) { cuts_.insert({from, to}); }
+  void Mend(int from, int to) { cuts_.extract({from, to}); }
+  void CutBoth(int a, int b) { Cut(a, b), Cut(b, a); }
+  // Shipments are lost, and small calls pass.
+  void Stall(int from, int to) { stalls_.insert({from, to}); }
+  void Unstall(int from, int to) { stalls_.extract({from, to}); }
+  bool IsCut(int from, int to) const { return cuts_.contains({from, to}); }
+  // Only the delay stays.
+  void Heal();
+
+  void Tap(LinkTap* tap) { tap_ = tap; }
+  const LinkFigures& figures() const { return figures_; }
+
+ private:
+  class End;
+  struct Caller;
+  using TripPtr = std::shared_ptr<LinkTrip>;
+
+  void Send(SitePlace from, const LinkTarget& to, const std::string& request, const std::weak_ptr<Caller>& caller);
+  void Arrive(const TripPtr& trip, const std::weak_ptr<Caller>& caller);
+  void Return(const TripPtr& trip, absl::StatusOr<std::string> answer, const std::weak_ptr<Caller>& caller);
+  bool Passes(int from, int to) { return !IsCut(from, to) && !random_.Chance(options_.loss); }
+  Duration DrawDelay();
+  void Count(const LinkMessage& message, size_t bytes);
+
+  SimScheduler& scheduler_;
+  SimRandom random_;
+  WanOptions options_;
+  const Directory directory_;
+  std::map<SitePlace, std::unique_ptr<End>> ends_;
+  std::multiset<std::pair<int, int>> cuts_;
+  std::multiset<std::pair<int, int>> stalls_;
+  LinkTap no_tap_;
+  LinkTap* tap_ = &no_tap_;
+  LinkFigures figures_;
+};
+
+}  // namespace henge::sim

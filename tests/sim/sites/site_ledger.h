@@ -1,0 +1,81 @@
+// What the clients of all sites were told, and what each site must therefore hold in the end (I42, I46).
+//
+// A plain value, owned by the world. All times are wall times in milliseconds.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tests/sim/checkers/checkers.h"
+
+namespace henge::sim {
+
+// One write of a client.
+struct SiteEffect {
+  enum class End : uint8_t { kUnknown, kAcked, kRefused };
+
+  int site = 0;
+  End end = End::kUnknown;
+  int64_t acked_ms = 0;
+};
+
+// Something that is added once and may be removed: a key, a member of a set, an item of a cart, or a job.
+struct SiteItem {
+  enum class Kind : uint8_t { kValue, kString, kMember, kCartItem, kJob };
+
+  Kind kind = Kind::kValue;
+  std::string key;
+  std::string name;  // the value or the member
+  uint64_t id = 0;
+  SiteEffect added = {};
+  std::deque<SiteEffect> removals = {};
+};
+
+class SiteLedger {
+ public:
+  using Count = std::pair<std::string, std::string>;  // a key, and a field or a member
+
+  // What these return stays in its place.
+  SiteItem& NewItem(SiteItem::Kind kind, std::string key, int site);
+  SiteEffect& NewIncrement(const Count& count, int site) { return counts_[count].emplace_back(SiteEffect{site}); }
+  SiteEffect& NewPop(int site) { return pops_.emplace_back(SiteEffect{site}); }
+  void NotePopped(const std::string& job, const SiteEffect& pop);
+
+  // Of the site's writes, only those are promised that it had acknowledged by then.
+  void NoteLost(int site, int64_t recovery_point_ms);
+  // Two sites may pop one job from now on, and the new home may lack some.
+  void NoteForcedHome() { is_home_forced_ = true; }
+
+  bool IsLost(int site) const { return lost_.contains(site); }
+  bool IsSure(const SiteEffect& effect) const;
+  bool MustBePresent(const SiteItem& item) const;
+  bool MustBeAbsent(const SiteItem& item) const;
+
+  std::deque<SiteItem>& items() { return items_; }
+  std::vector<Count> counts() const;
+
+  // These judge what a site holds at rest.
+  void CheckItems(const std::string& site, const std::set<std::string>& present);
+  void CheckCount(const std::string& site, const Count& count, int64_t value);
+
+  void Report(std::string invariant, std::string what) {
+    violations_.push_back({std::move(invariant), std::move(what)});
+  }
+  const Violations& violations() const { return violations_; }
+
+ private:
+  std::deque<SiteItem> items_;
+  std::map<std::string, SiteItem*> jobs_;
+  std::map<Count, std::deque<SiteEffect>> counts_;
+  std::deque<SiteEffect> pops_;
+  std::map<int, int64_t> lost_;
+  bool is_home_forced_ = false;
+  Violations violations_;
+};
+
+}  // namespace henge::sim

@@ -1,0 +1,72 @@
+#include "tests/sim/sites/site_plan.h"
+
+#include <array>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace henge::sim {
+namespace {
+
+constexpr std::array<const char*, kSiteFaults> kSiteFaultNames = {"split",     "absence",   "stall", "pause",
+                                                                  "check",     "move-home", "crash", "blackout",
+                                                                  "isolation", "freeze",    "wipe",  "growth"};
+constexpr std::array<const char*, kSiteFates> kSiteFateNames = {"none", "forced-home", "leaves",
+                                                                "lost", "outcast",     "old-disks"};
+
+// Each run has only some kinds, so that these meet often.
+std::vector<SiteFault> DrawFaults(SimRandom& random) {
+  std::vector<SiteFault> kinds = {SiteFault::kSplit};
+  for (int kind = 0; kind < kSiteFaults; ++kind) {
+    const auto fault = static_cast<SiteFault>(kind);
+    if (random.OneIn(fault >= SiteFault::kWipe ? 6 : 2)) kinds.push_back(fault);
+  }
+  std::vector<SiteFault> faults(random.Below(14));
+  for (SiteFault& fault : faults) fault = kinds[random.Below(kinds.size())];
+  return faults;
+}
+
+}  // namespace
+
+SitePlan PlanOfSeed(uint64_t seed) {
+  using std::chrono::milliseconds;
+  // Each node costs time, so three sites are smaller than two.
+  constexpr std::array<int, 7> kSizes = {1, 1, 1, 2, 3, 3, 4};
+  SimRandom random = SimRandom(seed).Split("plan");
+  SitePlan plan;
+  plan.seed = seed;
+  plan.nodes.resize(2 + seed % 2);
+  for (int& nodes : plan.nodes) nodes = kSizes[plan.nodes.size() == 2 ? random.Between(2, 6) : random.Between(0, 5)];
+  if (random.OneIn(10)) plan.copies_max = 1;
+  plan.shards = random.OneIn(4) ? 2 : 1;
+  plan.wan = {.delay = random.Between(Duration(milliseconds(5)), Duration(milliseconds(150))),
+              .loss = random.OneIn(3) ? 0.02 : 0,
+              .reorder = random.OneIn(2) ? 0.05 : 0,
+              .late_copy = random.OneIn(2) ? 0.1 : 0};
+  if (random.OneIn(3)) plan.journal_bytes = 2048;
+  plan.is_spread = random.OneIn(3);
+  for (int work = 0; work < kSiteWorks; ++work) {
+    if (!random.OneIn(3)) plan.works.push_back(static_cast<SiteWork>(work));
+  }
+  if (plan.works.empty()) plan.works.push_back(SiteWork::kCounts);
+  plan.ends_tenures = random.OneIn(3);
+  plan.faults = DrawFaults(random);
+  plan.shares_late = random.OneIn(5);
+  plan.joins_late = random.OneIn(4);
+  if (random.OneIn(2)) plan.fate = static_cast<SiteFate>(random.Between(1, kSiteFates - 1));
+  plan.fated = static_cast<int>(random.Below(plan.nodes.size() - (plan.joins_late ? 1 : 0)));
+  plan.is_replaced = plan.fate >= SiteFate::kLeaves && random.OneIn(3);
+  return plan;
+}
+
+std::string Describe(const SitePlan& plan) {
+  const auto name = [](std::string* out, SiteFault fault) { out->append(kSiteFaultNames[static_cast<size_t>(fault)]); };
+  return absl::StrCat("nodes ", absl::StrJoin(plan.nodes, "+"), ", shards ", plan.shards, ", journal ",
+                      plan.journal_bytes, plan.copies_max == 1 ? ", single copies" : "",
+                      plan.is_spread ? ", spread" : "", plan.ends_tenures ? ", short tenures" : "",
+                      plan.shares_late ? ", shares late" : "", plan.joins_late ? ", joins late" : "", ", fate of site ",
+                      plan.fated, ": ", kSiteFateNames[static_cast<size_t>(plan.fate)],
+                      plan.is_replaced ? " and replaced" : "", ", faults: ", absl::StrJoin(plan.faults, " ", name));
+}
+
+}  // namespace henge::sim

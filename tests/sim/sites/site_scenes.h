@@ -1,0 +1,105 @@
+// Several clusters that a test directs by hand, in one virtual time, with links between them.
+//
+// Every call that waits lets virtual time pass, so no event may make one. Clusters are numbered from 0.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/model/sites/site_order.h"
+#include "membership/state/bucket_order.h"
+#include "tests/sim/cluster/command_client.h"
+#include "tests/sim/cluster/scene.h"
+#include "tests/sim/sites/sim_links.h"
+
+namespace henge::sim {
+
+// Also sees what happens in the nodes, as NodeExtras does.
+class SiteTap : public LinkTap {
+ public:
+  virtual void OnStart(int /*site*/, SimNode& /*node*/) {}
+  virtual void OnCommit(int /*site*/, SimNode& /*node*/, std::span<const CommitItem> /*items*/) {}
+  virtual void OnPeerRequest(int /*site*/, SimNode& /*node*/, PeerRequest* /*request*/) {}
+};
+
+// A record by a name that holds at all sites.
+struct SharedName {
+  std::string bucket;
+  bool is_page = false;
+  std::string key;
+
+  auto operator<=>(const SharedName&) const = default;
+};
+
+// Three nodes that reap within seconds.
+SceneOptions SmallSite();
+
+class SiteScenes {
+ public:
+  SiteScenes(uint64_t seed, WanOptions wan);
+  ~SiteScenes();
+  SiteScenes(const SiteScenes&) = delete;
+  SiteScenes& operator=(const SiteScenes&) = delete;
+
+  SimScheduler& scheduler() { return scheduler_; }
+  SimLinks& links() { return links_; }
+  // The tap outlives the scenes.
+  void Tap(SiteTap* tap);
+
+  // Starts a cluster that is no site yet. Its certificate has the name.
+  int Found(std::string name, SceneOptions options = SmallSite());
+  int size() const { return static_cast<int>(scenes_.size()); }
+  Scene& at(int site) { return *scenes_[static_cast<size_t>(site)]; }
+  const std::string& NameOf(int site) const { return names_[static_cast<size_t>(site)]; }
+
+  void Run(Duration time) { scheduler_.RunFor(time); }
+  // `done` is asked ten times a second, and may wait itself.
+  bool Until(const std::function<bool()>& done, Duration limit);
+  int64_t WallMs() const;
+
+  // ---- What operators do. Each asks one running member.
+  absl::StatusOr<SiteReport> Order(int site, SiteOrder order);
+  absl::Status Init(int site);
+  absl::Status Add(int site, int sponsor);
+  absl::Status CreateLocal(int site, const BucketOrder& bucket);
+  absl::Status CreateShared(int site, const BucketOrder& bucket, std::optional<ShareWriters> writers = {});
+  // What `site` says of `other`; an empty name if it says nothing.
+  SiteStatus StatusOf(int other, int site);
+
+  // At the first running member.
+  RespValue Command(int site, const std::string& bucket, CommandWords words);
+
+  // ---- What is there.
+  // Null if none runs.
+  SimNode* AnyRunning(int site);
+  // The newest that a running member has; null if none runs.
+  RingPtr RingOf(int site);
+  // Whether each running member has the bucket, and serves it.
+  bool Serves(int site, const std::string& bucket);
+  // Of all records that any node has written in a shared bucket, with the size of the largest form.
+  const std::map<SharedName, size_t>& written() const { return written_; }
+  // That of each owner. All of them run.
+  std::vector<Object> CopiesOf(int site, const SharedName& name);
+
+ private:
+  class Extras;
+
+  SimNode* NodeAt(SitePlace place);
+  std::vector<std::string> AddressesOf(int site);
+
+  const uint64_t seed_;
+  SimScheduler scheduler_;
+  SimLinks links_;
+  SiteTap no_tap_;
+  SiteTap* tap_ = &no_tap_;
+  std::vector<std::string> names_;
+  std::map<SharedName, size_t> written_;
+  std::vector<std::unique_ptr<Extras>> extras_;
+  std::vector<std::unique_ptr<Scene>> scenes_;
+  uint64_t orders_ = 0;
+};
+
+}  // namespace henge::sim

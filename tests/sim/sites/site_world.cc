@@ -1,0 +1,413 @@
+#include "tests/sim/sites/site_world.h"
+
+#include <algorithm>
+#include <array>
+#include <deque>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "tests/sim/sites/site_bugs.h"
+#include "tests/sim/sites/site_rest.h"
+#include "tests/sim/sites/site_watch.h"
+
+namespace henge::sim {
+namespace {
+
+using Action = SiteOrder::Action;
+
+constexpr std::array<const char*, 3> kSiteNames = {"east", "west", "north"};
+// For all that operators have yet to do when the faults end.
+constexpr Duration kChoresTime = std::chrono::seconds(120);
+// Of the key of a rate limit. It gains a few bytes in each period, until a joint round lets it be folded.
+constexpr size_t kLimitBytesMax = size_t{12} << 10;
+
+absl::Status OkIf(bool holds, const char* awaited) {
+  return holds ? absl::OkStatus() : absl::UnavailableError(absl::StrCat("it awaits ", awaited));
+}
+
+class SiteWorld {
+ public:
+  explicit SiteWorld(const SitePlan& plan) : plan_(plan) {
+    sites_.Tap(bug_.get());
+    clients_.OnAck(std::bind_front(&SiteWatch::NoteAck, &watch_));
+  }
+
+  SiteRun Run(bool keeps_log);
+
+ private:
+  // What an operator does. Each is repeated until it succeeds, and then the next one begins.
+  using Chore = std::function<absl::Status()>;
+
+  void Later(Chore chore) { chores_.push_back(std::move(chore)); }
+  // It has to come true soon after the faults have ended.
+  void Expect(const char* invariant, const char* what, std::function<bool()> holds);
+  void Idle(Duration time);
+  bool DoChores();
+  void FinishChores();
+  int Found(const std::string& name, int nodes);
+  BucketOrder OrderOf(const std::string& bucket) const;
+  void PlanBeginning();
+  void PlanSharing();
+  void PlanJoin(std::string name, int nodes);
+  void PlanFate();
+  void PlanRemoval();
+  void PlanReturn();
+  void PlanOldDisks();
+  void Play();
+  void Resume();
+  bool AllServe();
+  // Whether all nodes of the sites of the map run, and know that the fated one is removed.
+  bool AllKnowOfRemoval();
+  bool IsBehindForSure();
+  int Survivor() const {
+    return *std::ranges::find_if(members_, [this](int site) { return site != plan_.fated; });
+  }
+  void GiveUpFated();
+  void StopClientsOfLeaver();
+
+  const SitePlan plan_;
+  SimRandom random_ = SimRandom(plan_.seed).Split("world");
+  SiteLedger ledger_;
+  std::vector<int> members_;
+  std::unique_ptr<PlantedSiteBug> bug_ = PlantSiteBug(plan_.bug, &sites_);
+  SiteScenes sites_{plan_.seed, plan_.wan};
+  SiteClients clients_{sites_, ledger_, random_.Split("clients"), plan_.works,
+                       [this](CommandWords* words) { bug_->OnCommand(words); }};
+  SiteNemesis nemesis_{sites_, plan_, ledger_};
+  SiteWatch watch_{sites_, ledger_, nemesis_, members_, random_.Split("watch")};
+  std::deque<Chore> chores_;
+  absl::Status last_refusal_;
+  SiteId fated_id_;
+  bool is_playing_ = false;
+};
+
+// ---- Operators ----
+
+bool SiteWorld::DoChores() {
+  for (; !chores_.empty(); chores_.pop_front()) {
+    if (last_refusal_ = chores_.front()(); !last_refusal_.ok()) return false;
+  }
+  return true;
+}
+
+void SiteWorld::Expect(const char* invariant, const char* what, std::function<bool()> holds) {
+  Later([this, invariant, what, holds = std::move(holds), until = SimTime::max()]() mutable {
+    if (holds()) return absl::OkStatus();
+    if (!is_playing_) until = std::min(until, sites_.scheduler().now() + kChoresTime / 4);
+    if (sites_.scheduler().now() < until) return absl::UnavailableError(what);
+    ledger_.Report(invariant, absl::StrCat("it is not true that ", what));
+    return absl::OkStatus();
+  });
+}
+
+void SiteWorld::Idle(Duration time) {
+  Later([this, time, until = SimTime::max()]() mutable {
+    until = std::min(until, sites_.scheduler().now() + time);
+    return OkIf(sites_.scheduler().now() >= until, "its time");
+  });
+}
+
+void SiteWorld::FinishChores() {
+  if (sites_.Until([this] { return DoChores(); }, kChoresTime)) return;
+  ledger_.Report("chores", absl::StrCat("an operator never succeeds: ", last_refusal_.message()));
+}
+
+int SiteWorld::Found(const std::string& name, int nodes) {
+  SceneOptions options = SmallSite();
+  options.nodes = nodes;
+  options.replicas = static_cast<uint32_t>(std::min(nodes, plan_.copies_max));
+  options.shards = plan_.shards;
+  options.sites.journal_bytes_max = plan_.journal_bytes;
+  bug_->OnFounding(&options);
+  return sites_.Found(name, std::move(options));
+}
+
+BucketOrder SiteWorld::OrderOf(const std::string& bucket) const {
+  BucketOrder order{.name = bucket};
+  if (bucket == kLastBucket) order.conflict = "lww";
+  if (bucket == kWebBucket || bucket == kJobsBucket) order.kind = "typed";
+  if (bucket == kWebBucket && plan_.is_spread) order.placement = "spread";
+  if (bucket == kJobsBucket) order.mode = "strict";
+  return order;
+}
+
+bool SiteWorld::AllServe() {
+  return std::ranges::all_of(members_, [this](int site) {
+    const auto serves = [&](const char* bucket) { return sites_.Serves(site, bucket); };
+    return sites_.AnyRunning(site) != nullptr && std::ranges::all_of(kSharedBuckets, serves);
+  });
+}
+
+void SiteWorld::PlanBeginning() {
+  members_ = {Found(kSiteNames[0], plan_.nodes[0])};
+  Later([this] { return sites_.Init(0); });
+  for (size_t site = 1; site + (plan_.joins_late ? 1 : 0) < plan_.nodes.size(); ++site) {
+    PlanJoin(kSiteNames[site], plan_.nodes[site]);
+  }
+  for (const char* const bucket : kSharedBuckets) {
+    Later([this, bucket] {
+      return plan_.shares_late ? sites_.CreateLocal(0, OrderOf(bucket)) : sites_.CreateShared(0, OrderOf(bucket));
+    });
+  }
+  Later([this] { return OkIf(plan_.shares_late || AllServe(), "the shared buckets"); });
+}
+
+void SiteWorld::PlanSharing() {
+  for (const char* const bucket : kSharedBuckets) {
+    Later([this, bucket] { return sites_.Order(0, {.action = Action::kShare, .bucket = bucket}).status(); });
+  }
+}
+
+void SiteWorld::PlanJoin(std::string name, int nodes) {
+  Later([this, name = std::move(name), nodes, site = -1]() mutable {
+    if (site < 0) site = Found(name, nodes);
+    const int64_t since_ms = sites_.WallMs();
+    const int sponsor = members_[random_.Below(members_.size())];
+    // Two sites must not add one name at once, so an operator waits until all know of an earlier attempt.
+    const auto has_its_map = [&](int one) {
+      return sites_.RingOf(one) != nullptr && sites_.RingOf(sponsor) != nullptr &&
+             sites_.RingOf(one)->state().sites.map == sites_.RingOf(sponsor)->state().sites.map;
+    };
+    HENGE_RETURN_IF_ERROR(OkIf(std::ranges::all_of(members_, has_its_map), "equal maps"));
+    const bool has_joined = sites_.RingOf(site)->state().sites.is_site();
+    HENGE_RETURN_IF_ERROR(sites_.Add(site, sponsor));
+    members_.push_back(site);
+    if (is_playing_) clients_.Start(site, plan_.pause, has_joined ? 0 : since_ms);
+    return absl::OkStatus();
+  });
+}
+
+// ---- The fate of a site ----
+
+void SiteWorld::PlanFate() {
+  if (plan_.fate == SiteFate::kNone) return;
+  Later([this] {
+    HENGE_RETURN_IF_ERROR(OkIf(AllServe(), "the copies"));
+    fated_id_ = sites_.RingOf(plan_.fated)->state().sites.self;
+    return absl::OkStatus();
+  });
+  if (plan_.fate == SiteFate::kOldDisks) PlanOldDisks();
+  Later([this] {
+    if (plan_.fate == SiteFate::kLeaves) StopClientsOfLeaver();
+    if (plan_.fate == SiteFate::kOutcast) {
+      for (const int site : members_) sites_.links().CutBoth(site, plan_.fated);
+      GiveUpFated();
+    }
+    if (plan_.fate != SiteFate::kLost) return absl::OkStatus();
+    nemesis_.Abandon(plan_.fated);
+    for (const auto& node : sites_.at(plan_.fated).nodes()) node->TakeAway();
+    GiveUpFated();
+    return absl::OkStatus();
+  });
+  if (plan_.fate == SiteFate::kForcedHome || plan_.fate == SiteFate::kLost) {
+    Later([this] {
+      ledger_.NoteForcedHome();
+      const std::string& heir = sites_.NameOf(Survivor());
+      return sites_.Order(Survivor(), {.action = Action::kMoveHome, .site = heir, .force = true, .bucket = kJobsBucket})
+          .status();
+    });
+  }
+  if (plan_.fate != SiteFate::kForcedHome) PlanRemoval();
+}
+
+// What a survivor has been told is all that is promised of the site's writes.
+void SiteWorld::GiveUpFated() {
+  ledger_.NoteLost(plan_.fated, sites_.WallMs());
+  std::erase(members_, plan_.fated);
+  int64_t point_ms = 0;
+  for (const int site : members_) {
+    if (plan_.copies_max > 1) point_ms = std::max(point_ms, sites_.StatusOf(plan_.fated, site).recovery_point_ms);
+  }
+  ledger_.NoteLost(plan_.fated, point_ms);
+}
+
+// Once it has left, its buckets are local and take writes again.
+void SiteWorld::StopClientsOfLeaver() {
+  const RingPtr ring = sites_.RingOf(plan_.fated);
+  const bool is_leaving =
+      ring != nullptr && (!ring->state().sites.is_site() || ring->state().sites.own().phase >= SitePhase::kLeaving);
+  if (is_leaving) return clients_.Stop(plan_.fated);
+  sites_.scheduler().After(std::chrono::milliseconds(100), [this] { StopClientsOfLeaver(); });
+}
+
+bool SiteWorld::AllKnowOfRemoval() {
+  const auto knows = [this](const std::unique_ptr<SimNode>& node) {
+    const Site* const site = node->running() ? node->node().ring()->state().sites.map.Find(fated_id_) : nullptr;
+    return site != nullptr && site->is_removed();
+  };
+  return std::ranges::all_of(
+      members_, [&](int site) { return site == plan_.fated || std::ranges::all_of(sites_.at(site).nodes(), knows); });
+}
+
+void SiteWorld::PlanRemoval() {
+  Later([this] {
+    const SiteOrder order{
+        .action = Action::kRemove, .site = sites_.NameOf(plan_.fated), .force = plan_.fate != SiteFate::kLeaves};
+    const absl::Status removed = sites_.Order(Survivor(), order).status();
+    return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
+  });
+  Later([this] {
+    HENGE_RETURN_IF_ERROR(OkIf(AllKnowOfRemoval(), "the removal"));
+    std::erase(members_, plan_.fated);
+    return absl::OkStatus();
+  });
+  if (plan_.fate != SiteFate::kLost) PlanReturn();
+  if (plan_.is_replaced) PlanJoin(sites_.NameOf(plan_.fated), 1 + 2 * static_cast<int>(random_.Below(2)));
+}
+
+// What the removed site writes now must reach no other, and it must find out that it is none any more (S20).
+void SiteWorld::PlanReturn() {
+  Later([this] {
+    SiteItem& stray = ledger_.NewItem(SiteItem::Kind::kValue, "", plan_.fated);
+    stray.added.end = SiteEffect::End::kRefused;
+    sites_.at(plan_.fated).Put(1, stray.key, stray.name, {.bucket = kCartsBucket});
+    for (const int site : plan_.fate == SiteFate::kOutcast ? members_ : std::vector<int>()) {
+      sites_.links().Mend(site, plan_.fated);
+      sites_.links().Mend(plan_.fated, site);
+    }
+    return absl::OkStatus();
+  });
+  Expect("S20", "the removed site finds that out", [this] {
+    const RingPtr ring = sites_.RingOf(plan_.fated);
+    return ring != nullptr && !ring->state().sites.is_site();
+  });
+}
+
+// Whether a joint round has ended since the disks were copied.
+bool SiteWorld::IsBehindForSure() {
+  SimNode* const witness = sites_.AnyRunning(Survivor());
+  for (size_t p = 0; witness != nullptr && p < kPartitionCount; ++p) {
+    const auto is_older = [&](const std::unique_ptr<SimNode>& node) {
+      const SiteState& own = node->node().ring()->state().sites;
+      return own.is_site() &&
+             ShipmentStamp(node->node().eras()[p], own.own().generation) < witness->node().eras()[p].joint_floor;
+    };
+    if (std::ranges::all_of(sites_.at(plan_.fated).nodes(), is_older)) return true;
+  }
+  return false;
+}
+
+void SiteWorld::PlanOldDisks() {
+  const auto is_behind = std::make_shared<bool>(false);
+  Later([this] {
+    for (const auto& node : sites_.at(plan_.fated).nodes()) node->CopyDisk();
+    return absl::OkStatus();
+  });
+  Idle(plan_.duration / 3);
+  Later([this, is_behind] {
+    Scene& scene = sites_.at(plan_.fated);
+    nemesis_.Abandon(plan_.fated);
+    for (const auto& node : scene.nodes()) {
+      if (node->running()) node->PowerLoss();
+      node->GoBackToCopy();
+      node->NoteRemoved();
+    }
+    GiveUpFated();
+    for (int node = 1; node <= scene.size(); ++node) scene.Start(node);
+    *is_behind = IsBehindForSure();
+    return absl::OkStatus();
+  });
+  // This offers all old values to the other sites.
+  Later([this] {
+    const absl::Status begun = sites_.Order(plan_.fated, {.action = Action::kVerify}).status();
+    return absl::IsFailedPrecondition(begun) ? absl::OkStatus() : begun;
+  });
+  Idle(plan_.duration / 3);
+  Expect("S19", "old disks are noticed",
+         [this, is_behind] { return !*is_behind || sites_.StatusOf(plan_.fated, Survivor()).state == "behind"; });
+}
+
+// ---- The run ----
+
+void SiteWorld::Play() {
+  is_playing_ = true;
+  for (const int site : members_) clients_.Start(site, plan_.pause, /*since_ms=*/0);
+  if (plan_.fate != SiteFate::kLeaves || plan_.fated != 0) clients_.KeepLogin(0);
+  watch_.Start();
+  if (plan_.ends_tenures) nemesis_.EndTenures();
+  std::vector<Duration> times(plan_.faults.size());
+  for (Duration& time : times) time = random_.Between(Duration(0), plan_.duration);
+  std::ranges::sort(times);
+
+  const SimTime begun = sites_.scheduler().now();
+  const Duration chores_from = random_.Between(plan_.duration / 8, plan_.duration / 2);
+  for (size_t next = 0; sites_.scheduler().now() < begun + plan_.duration && !sites_.scheduler().exhausted();) {
+    for (; next < times.size() && begun + times[next] <= sites_.scheduler().now(); ++next) {
+      nemesis_.Act(plan_.faults[next], members_);
+    }
+    if (sites_.scheduler().now() >= begun + chores_from) DoChores();
+    sites_.Run(std::chrono::milliseconds(100));
+  }
+}
+
+void SiteWorld::Resume() {
+  chores_.emplace_front([this] {
+    for (int site = 0; site < sites_.size(); ++site) {
+      const RingPtr ring = sites_.RingOf(site);
+      for (const SiteId paused : ring == nullptr ? std::vector<SiteId>() : ring->state().sites.paused) {
+        const SiteOrder order{.action = Action::kResume, .site = ring->state().sites.map.NameOf(paused)};
+        HENGE_RETURN_IF_ERROR(sites_.Order(site, order).status());
+      }
+    }
+    return absl::OkStatus();
+  });
+}
+
+std::vector<std::string> LogOf(SiteScenes& sites) {
+  std::vector<std::pair<double, std::string>> lines;
+  for (int site = 0; site < sites.size(); ++site) {
+    for (const std::string& line : sites.at(site).lines()) {
+      lines.emplace_back(std::strtod(line.c_str(), nullptr), absl::StrCat("site ", site, " ", line));
+    }
+  }
+  std::ranges::stable_sort(lines, {}, &std::pair<double, std::string>::first);
+  std::vector<std::string> log;
+  log.reserve(lines.size());
+  for (auto& [time, line] : lines) log.push_back(std::move(line));
+  return log;
+}
+
+SiteRun SiteWorld::Run(bool keeps_log) {
+  PlanBeginning();
+  FinishChores();
+  if (plan_.shares_late) PlanSharing();
+  if (plan_.joins_late) PlanJoin(kSiteNames[plan_.nodes.size() - 1], plan_.nodes.back());
+  PlanFate();
+  if (ledger_.violations().empty()) Play();
+  nemesis_.Heal();
+  // An order that has timed out may still take effect.
+  sites_.Run(std::chrono::seconds(1));
+  Resume();
+  is_playing_ = false;
+  clients_.StopAll();
+  sites_.Run(std::chrono::seconds(2));
+  Resume();
+  FinishChores();
+  if (chores_.empty()) JudgeAtRest(sites_, members_, clients_.login_lives(), &ledger_);
+  watch_.Stop();
+  for (const auto& [name, bytes] : sites_.written()) {
+    if (name.key.ends_with("limit") && bytes > kLimitBytesMax)
+      ledger_.Report("I45", absl::StrCat("a head had ", bytes, " bytes"));
+  }
+
+  for (int site = 0; site < sites_.size(); ++site) {
+    const bool went_back = plan_.fate == SiteFate::kOldDisks && site == plan_.fated;
+    const char* const planned = went_back ? "SiteBehind" : plan_.copies_max == 1 ? "PartitionsLost" : "";
+    for (const std::string& trouble : sites_.at(site).Troubles(planned)) {
+      ledger_.Report("node", absl::StrCat("site ", site, ": ", absl::CHexEscape(trouble)));
+    }
+  }
+  return {.violations = ledger_.violations(),
+          .fingerprint = sites_.scheduler().Unseed(),
+          .acks = clients_.acks(),
+          .checks = watch_.checks(),
+          .time = sites_.scheduler().now().time_since_epoch(),
+          .links = sites_.links().figures(),
+          .log = keeps_log ? LogOf(sites_) : std::vector<std::string>()};
+}
+
+}  // namespace
+
+SiteRun RunSites(const SitePlan& plan, bool keeps_log) { return SiteWorld(plan).Run(keeps_log); }
+
+}  // namespace henge::sim

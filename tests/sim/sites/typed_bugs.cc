@@ -1,0 +1,128 @@
+// The planted bugs of typed buckets, homes and new sites (S4, S21, S23 to S29).
+#include <algorithm>
+#include <set>
+
+#include "absl/strings/ascii.h"
+#include "core/model/types/stored_key.h"
+#include "core/model/types/typed_value.h"
+#include "replica/reaping/reap_member.h"
+#include "replica/replica.h"
+#include "tests/sim/sites/site_bugs.h"
+
+namespace henge::sim {
+namespace {
+
+constexpr Duration kOwnRoundPause = std::chrono::milliseconds(500);
+constexpr char kDeleteIfThere[] = "if redis.call('EXISTS', KEYS[1]) == 1 then redis.call('DEL', KEYS[1]) end";
+constexpr char kDeleteIfExpired[] = "if not redis.call('GET', KEYS[1]) then redis.call('DEL', KEYS[1]) end";
+
+std::optional<PageName> PageOf(const Parcel& parcel, const SharedRecord& record) {
+  return record.is_page ? ParsePageKey({parcel.partition, PageBucketOf(BucketId(1)), record.key}) : std::nullopt;
+}
+
+class TypedBug final : public PlantedSiteBug {
+ public:
+  TypedBug(SiteBug bug, SiteScenes* sites) : bug_(bug), sites_(sites) {}
+
+  void OnFounding(SceneOptions* options) override {
+    if (bug_ == SiteBug::kNobodyJoins) options->reaping.join_after = std::chrono::hours(1000);
+    if (bug_ == SiteBug::kOwnEras) options->reaping.enabled = false;
+  }
+
+  void OnStart(int site, SimNode& node) override {
+    if (bug_ == SiteBug::kOwnEras && site == 0) sites_->scheduler().After(kOwnRoundPause, [this] { RaiseOwnEras(); });
+    node.OnEachShard([bug = bug_](Shard& shard) {
+      if (bug == SiteBug::kNoFlush) shard.reaping().FlushWith([](PartitionId, Era) { return true; });
+      if (bug == SiteBug::kStaleIndex) shard.replica().OnArrival([](const RecordKey&, const Object&) {});
+    });
+  }
+
+  void OnCommand(CommandWords* words) override {
+    const std::string key = (*words)[1];
+    if (bug_ == SiteBug::kIdleDelete && words->front() == "DEL") *words = {"EVAL", kDeleteIfThere, "1", key};
+    if (bug_ == SiteBug::kEagerExpiry && words->front() == "GET") *words = {"EVAL", kDeleteIfExpired, "1", key};
+  }
+
+  void OnCommit(int site, SimNode& node, std::span<const CommitItem> items) override {
+    const auto is_count = [](const CommitItem& item) { return item.arrived && item.key.key.ends_with("hits"); };
+    if (bug_ != SiteBug::kMintJoins || std::ranges::none_of(items, is_count)) return;
+    sites_->scheduler().After(Duration(0), [this, site, member = static_cast<int>(node.member().value())] {
+      CommandRequest mint{.bucket = kWebBucket, .commands = {{"EXPIRE", "hits", "100000"}}, .budget = kOwnRoundPause};
+      SendCommands(sites_->scheduler(), sites_->at(site).node(member), std::move(mint), [](const CommandEnd&) {});
+    });
+  }
+
+  std::optional<std::string> OnSend(LinkTrip* trip) override {
+    if (auto* const shipment = std::get_if<Shipment>(&trip->message.call); shipment != nullptr && !shipment->is_offer) {
+      for (Parcel& parcel : shipment->parcels) Thin(trip->to.site, &parcel);
+    }
+    const auto* const round = std::get_if<JointCall>(&trip->message.call);
+    // A sequencer asks for a round by deleting a key that ends in a random number.
+    const auto is_request = [](const SharedRecord& record) { return absl::ascii_isdigit(record.key.back()); };
+    if (bug_ == SiteBug::kCountWriters && round != nullptr && std::ranges::any_of(round->records, is_request)) {
+      return EncodeFields(JointCall::Reply{.answer = JointCall::Reply::Answer::kDone});
+    }
+    const auto* const change = std::get_if<HomeChange>(&trip->message.call);
+    if (bug_ != SiteBug::kTwoHomes || change == nullptr) return std::nullopt;
+    MapExchange reply{sites_->RingOf(trip->from.site)->state().sites.map};
+    reply.map.Find(change->share)->home.Set(trip->message.header.to, {change->home, SiteId(), change->only_writer});
+    return EncodeFields(reply);
+  }
+
+  void OnReply(const LinkTrip& trip, absl::StatusOr<std::string>* bytes) override {
+    if (bug_ != SiteBug::kEarlyServing || !bytes->ok() || !std::holds_alternative<Heartbeat>(trip.message.call)) return;
+    Heartbeat::Reply reply = DecodeFields<Heartbeat::Reply>(**bytes).value_or(Heartbeat::Reply());
+    reply.point = {trip.message.header.from, std::max<int64_t>(reply.point.at_ms, 1), reply.map};
+    *bytes = EncodeFields(reply);
+  }
+
+ private:
+  // The sites count alike, so that none takes the other's disks for old ones.
+  void RaiseOwnEras() {
+    own_era_ = Era(own_era_.value() + 1);
+    for (int site = 0; site < sites_->size(); ++site) {
+      const RingPtr ring = sites_->RingOf(site);
+      const Bucket* const bucket = ring->state().FindBucket(kWebBucket);
+      if (bucket == nullptr) continue;
+      const PartitionId partition = StoredKey(*bucket, "hits").partition;
+      PartitionEras eras = sites_->at(site).node(1).node().eras()[partition.value()];
+      eras.joint_floor = {ring->state().sites.map.generation(), own_era_};
+      sites_->at(site).node(1).OnEachShard([=](Shard& shard) { shard.reaping().Learn({{partition, {.eras = eras}}}); });
+    }
+    sites_->scheduler().After(kOwnRoundPause, [this] { RaiseOwnEras(); });
+  }
+
+  void Thin(int receiver, Parcel* parcel) {
+    std::set<std::string> paged;
+    for (const SharedRecord& record : parcel->records) {
+      if (const std::optional<PageName> page = PageOf(*parcel, record); page.has_value()) paged.insert(page->head.key);
+    }
+    const auto is_left_out = [&](const SharedRecord& record) {
+      const Object object = Object::Decode(record.object).value_or(Object());
+      const std::optional<PageName> page = PageOf(*parcel, record);
+      if (page.has_value()) {
+        if (bug_ == SiteBug::kEarlyRelease) return page->page > pages_[{receiver, page->head.key}];
+        return bug_ == SiteBug::kUnerasedRelease && std::ranges::all_of(object.siblings(), &Sibling::tombstone);
+      }
+      return bug_ == SiteBug::kHeadless && paged.contains(record.key);
+    };
+    std::erase_if(parcel->records, is_left_out);
+    for (const SharedRecord& record : parcel->records) {
+      const absl::StatusOr<TypedValue> head = ReadTypedValue(Object::Decode(record.object).value_or(Object()), 0);
+      if (!record.is_page && head.ok()) pages_[{receiver, record.key}] = head->pages;
+    }
+  }
+
+  const SiteBug bug_;
+  SiteScenes* const sites_;
+  Era own_era_;
+  std::map<std::pair<int, std::string>, uint32_t> pages_;  // of the last head that went to a site
+};
+
+}  // namespace
+
+std::unique_ptr<PlantedSiteBug> PlantTypedBug(SiteBug bug, SiteScenes* sites) {
+  return std::make_unique<TypedBug>(bug, sites);
+}
+
+}  // namespace henge::sim
