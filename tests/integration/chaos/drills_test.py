@@ -113,7 +113,8 @@ class SiteDrillTest(DrillCase):
         self.assertFalse(any(line.get("shipped") for line in during), "the link was not cut")
 
     def test_site_triangle(self):
-        self.assertEqual(set(self.drill("site-triangle", "--clients", "3")), self.SHARED)
+        self.assertEqual(set(self.drill("site-triangle", "--clients", "3", seconds=30)), self.SHARED)
+        self.assertGreater(self.events("n1", "SiteAway site=north"), 0)
         self.assertLessEqual({self.EQUAL, self.ERASED, "A typed write is readable at west during the cut"},
                              set(self.observed()))
 

@@ -73,13 +73,15 @@ class FailoverTest(unittest.TestCase):
             self.assertEqual(connection.call("WAITSITES", 1, 30_000), b":1\r\n")
         seen_at_ms = {}
 
-        def note_jobs():
+        def has_noted(count):
             for number in self.numbers("east", "acknowledged"):
                 seen_at_ms.setdefault(number, time.time() * 1000)
-            return len(seen_at_ms) >= len(confirmed) + JOBS
+            return len(seen_at_ms) >= count
 
-        self.until("further jobs", note_jobs)
+        self.until("further jobs", lambda: has_noted(len(confirmed) + JOBS))
         self.henge("east", "chaos partition east west")
+        before_cut = self.numbers("east", "acknowledged")
+        self.until("jobs that are lost", lambda: has_noted(len(before_cut) + 10))
         self.henge("east", "chaos kill east")
         self.end(producer)
 
@@ -87,6 +89,7 @@ class FailoverTest(unittest.TestCase):
         point_ms, = (site["recovery_point_ms"] for site in status["sites"] if site["name"] == "east")
         covered = {number for number, time_ms in seen_at_ms.items() if time_ms <= point_ms}
         self.assertGreater(covered, confirmed)
+        self.assertLessEqual(covered, before_cut)
         self.assertIn("west may lack the writes", self.henge("west", "bucket home web west --force"))
         self.until("the jobs", lambda: covered <= self.numbers("east", "ran") | self.numbers("west", "ran"))
         self.assertIsNone(standby.poll())

@@ -10,10 +10,7 @@ add_test(NAME tools.coordination COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURREN
 set_tests_properties(tools.coordination PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
 add_test(NAME tools.typed COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/typed_test.py)
 set_tests_properties(tools.typed PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
-add_test(NAME tools.sites COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/sites_test.py CommandsTest DemoTest)
+add_test(NAME tools.sites COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/sites_test.py)
 set_tests_properties(tools.sites PROPERTIES LABELS cluster TIMEOUT 300 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
-# It waits for rounds of reaping.
-add_test(NAME tools.old_site COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/sites_test.py OldDisksTest)
-set_tests_properties(tools.old_site PROPERTIES LABELS long TIMEOUT 600 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
 add_test(NAME tools.collections COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/collections_test.py)
 set_tests_properties(tools.collections PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")

@@ -26,7 +26,7 @@ Observation JudgeJournal(const JournalPeak& peak) {
 
 Observation JudgeComparison(uint64_t compared, uint64_t differed) {
   return {"The sites hold equal records", compared > 0 && differed == 0,
-          absl::StrCat(differed, " of ", compared, " compared copies differed")};
+          absl::StrCat(differed, " of ", compared, " comparisons found a difference")};
 }
 
 }  // namespace henge::chaos

@@ -22,7 +22,7 @@ absl::Status AwaitSharedBuckets(const Servers& servers, size_t count);
 absl::Status AwaitShipped(const Servers& servers, std::chrono::seconds time);
 
 struct SiteComparison {
-  uint64_t compared = 0;  // copies of records
+  uint64_t compared = 0;  // records, from each side of each link
   uint64_t differed = 0;
 };
 // Has each site compare all shared records with the others. No client writes meanwhile.

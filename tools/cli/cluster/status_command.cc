@@ -315,14 +315,6 @@ void PrintJson(Context& context, const Ring& ring, const std::vector<MemberAnswe
   context.out() << PrettyJson(json) << '\n';
 }
 
-// Only the members of a site have this figure, so other clusters are spared the question.
-std::optional<SitesView> SitesOfMembers(Context& context, const std::vector<MemberAnswer>& answers) {
-  const bool is_site = std::ranges::any_of(answers, [](const MemberAnswer& answer) {
-    return answer.status.ok() && answer.status->figure("henge_site_journal_limit_bytes") > 0;
-  });
-  return is_site ? SitesIfAny(context) : std::nullopt;
-}
-
 ExitCode Show(Context& context, const Ring& ring, const std::vector<MemberAnswer>& answers, bool all_peers) {
   const ClusterHealth health = HealthOf(ring, answers);
   const std::optional<SitesView> sites = SitesOfMembers(context, answers);

@@ -11,6 +11,8 @@
 #include "tools/cli/doctor/examination.h"
 #include "tools/cli/doctor/machine_checks.h"
 #include "tools/cli/doctor/member_diagnoses.h"
+#include "tools/cli/sites/site_calls.h"
+#include "tools/cli/sites/site_texts.h"
 
 namespace henge::cli {
 namespace {
@@ -42,6 +44,10 @@ Examination ExamineCluster(Context& context) {
   const std::vector<MemberAnswer> answers = AskMembers(ring->state(), context.ForAdmin());
   const MemberDiagnoses diagnoses = DiagnoseMembers(answers, {.time_disk = true}, context.ForAdmin());
   Examination examination = Examine({*ring, answers, diagnoses, std::chrono::system_clock::now()});
+  for (const std::string& problem : SiteProblems(SitesOfMembers(context, answers).value_or(SitesView()))) {
+    examination.findings.push_back(
+        {Urgency::kWarning, "sites", problem, "henge site status, here and at the other sites"});
+  }
   if (const std::string foreign = ForeignEndpoint(context, ring->state()); !foreign.empty()) {
     examination.findings.insert(examination.findings.begin(),
                                 Finding{Urgency::kCritical, "this machine",

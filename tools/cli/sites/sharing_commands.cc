@@ -85,8 +85,8 @@ ExitCode MoveBucketHome(Context& context, const SharingFlags& flags) {
     // Each site has a recovery point of its own, and this command knows only that of the site which it has asked.
     absl::StrAppend(&text, "\n", Escape(former->is_self ? flags.site : view->self), " may lack ",
                     former->is_self ? "the last writes of this site" : WritesAtRiskText(*view, *former),
-                    ". They merge once ", Escape(former->name),
-                    " is in reach; an element that was popped since then may be handed out again");
+                    ".\nThey merge once ", Escape(former->name),
+                    " is in reach. An element that it has popped since then may be handed out again.");
     json["recovery_point_ms"] = former->recovery_point_ms == 0 ? Json() : Json(former->recovery_point_ms);
   }
   return ReportSiteChange(context, text, std::move(json));

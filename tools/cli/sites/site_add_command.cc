@@ -7,12 +7,10 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
 #include "tools/cli/output/encoding.h"
-#include "tools/cli/output/progress.h"
 #include "tools/cli/sites/site_calls.h"
 #include "tools/cli/sites/site_commands.h"
 #include "tools/cli/sites/site_texts.h"
@@ -126,8 +124,7 @@ class CopyWatch {
     const std::string counts = absl::StrCat(site.walked_records, " records compared, ", site.shipped_records,
                                             " shipped (", HumanBytes(site.shipped_bytes), ")");
     if (site.marked_segments == 0) return absl::StrCat(counts, "; the sites confirm the copy");
-    const double share = 1 - static_cast<double>(site.marked_segments) / static_cast<double>(marks_most_);
-    return absl::StrFormat("%s %3.0f %%  %s", ProgressBar(share), share * 100, counts);
+    return absl::StrCat(WalkBar(site.marked_segments, marks_most_), "  ", counts);
   }
 
  private:

@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
-#include "tools/cli/common/cluster_view.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/progress.h"
 #include "tools/cli/sites/site_texts.h"
@@ -33,7 +32,7 @@ absl::StatusOr<SitesView> OrderSitesAt(const std::string& endpoints, const Sites
   return absl::FailedPreconditionError(
       absl::StrCat("the node at ", Escape(endpoints),
                    " runs an older release, which knows no sites: upgrade all members of its cluster first "
-                   "(docs/upgrade.md)"));
+                   "(docs/upgrade.md). Or that address is no client port"));
 }
 
 absl::StatusOr<SitesView> OrderOwnSite(Context& context, const SitesOrder& order) {
@@ -51,6 +50,14 @@ std::optional<SitesView> SitesIfAny(Context& context) {
   absl::StatusOr<SitesView> view = OrderOwnSite(context, {});
   if (!view.ok() || view->self.empty()) return std::nullopt;
   return *std::move(view);
+}
+
+// Only the members of a site have this figure, so other clusters are spared the question.
+std::optional<SitesView> SitesOfMembers(Context& context, const std::vector<MemberAnswer>& answers) {
+  const bool is_site = std::ranges::any_of(answers, [](const MemberAnswer& answer) {
+    return answer.status.ok() && answer.status->figure("henge_site_journal_limit_bytes") > 0;
+  });
+  return is_site ? SitesIfAny(context) : std::nullopt;
 }
 
 const SitesView::OfSite* FindSiteNamed(const SitesView& view, const std::string& name) {

@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "henge/sites.h"
+#include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/context.h"
 
 namespace henge::cli {
@@ -21,6 +22,8 @@ absl::StatusOr<SitesView> OrderOwnSite(Context& context, const SitesOrder& order
 absl::StatusOr<SitesView> LookAtOwnSite(Context& context);
 // For commands that only mention sites: nothing if the cluster is none, or doesn't say.
 std::optional<SitesView> SitesIfAny(Context& context);
+// The same for a command that has asked the members.
+std::optional<SitesView> SitesOfMembers(Context& context, const std::vector<MemberAnswer>& answers);
 
 // A name may have had several sites, of which all but one are removed. That one is preferred. Null if there is none.
 const SitesView::OfSite* FindSiteNamed(const SitesView& view, const std::string& name);

@@ -97,19 +97,23 @@ ExitCode WaitForSites(Context& context, const SiteFlags& flags) {
   return ExitCode::kOk;
 }
 
-absl::StatusOr<std::string> WhatCheckLacks(const SitesView& view, const std::string& name, int64_t begun_ms) {
+// `marks_most` is the greatest number of marks so far, of which the progress is a share.
+absl::StatusOr<std::string> WhatCheckLacks(const SitesView& view, const std::string& name, int64_t begun_ms,
+                                           uint64_t& marks_most) {
   HENGE_ASSIGN_OR_RETURN(std::string lacking, WhatSitesLack(view, name, begun_ms));
-  if (!lacking.empty()) return lacking;
   // Their marks are not in the sums.
   if (!view.silent_members.empty())
     return "waiting for an answer of " + Escape(absl::StrJoin(view.silent_members, ", "));
   HENGE_ASSIGN_OR_RETURN(const std::vector<SitesView::OfSite> sites, LinkedSites(view, name));
+  uint64_t marks = 0;
   for (const SitesView::OfSite& site : sites) {
-    if (site.marked_segments == 0) continue;
-    if (std::string trouble = LinkTroubleText(site); !trouble.empty()) return trouble;
-    return absl::StrCat("comparing with ", Escape(site.name), ": ", site.marked_segments, " segments are left");
+    marks += site.marked_segments;
+    std::string trouble = LinkTroubleText(site);
+    if (site.state == "behind") return absl::FailedPreconditionError(trouble);
+    if (site.marked_segments > 0 && !trouble.empty()) return trouble;
   }
-  return "";
+  marks_most = std::max(marks_most, marks);
+  return marks == 0 ? lacking : WalkBar(marks, marks_most) + "  comparing";
 }
 
 ExitCode VerifySites(Context& context, const SiteFlags& flags) {
@@ -119,8 +123,9 @@ ExitCode VerifySites(Context& context, const SiteFlags& flags) {
       OrderOwnSite(context, {.action = SitesOrder::Action::kVerify, .site = flags.name});
   if (!begun.ok()) return context.Fail(begun.status());
   const int64_t begun_ms = std::max(first->now_ms, begun->now_ms);
-  const absl::StatusOr<SitesView> last =
-      AwaitSites(context, [&](const SitesView& view) { return WhatCheckLacks(view, flags.name, begun_ms); });
+  uint64_t marks_most = 0;
+  const absl::StatusOr<SitesView> last = AwaitSites(
+      context, [&](const SitesView& view) { return WhatCheckLacks(view, flags.name, begun_ms, marks_most); });
   if (!last.ok()) return context.Fail(last.status());
   Json json = {{"ok", true}, {"sites", Json::array()}};
   const std::vector<SitesView::OfSite> sites = *LinkedSites(*last, flags.name);
@@ -134,7 +139,7 @@ ExitCode VerifySites(Context& context, const SiteFlags& flags) {
     const uint64_t differed = growth(&SitesView::OfSite::check_shipped);
     json["sites"].push_back({{"name", site.name}, {"compared", compared}, {"differed", differed}});
     if (context.output() == Output::kJson) continue;
-    context.out() << Escape(site.name) << ": compared " << compared << " copies of records; "
+    context.out() << Escape(site.name) << ": compared " << compared << " records; "
                   << (differed == 0 ? "none differed" : absl::StrCat(differed, " differed, and were shipped")) << '\n';
   }
   if (context.output() == Output::kJson) context.out() << PrettyJson(json) << '\n';

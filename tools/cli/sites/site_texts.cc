@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "tools/cli/output/encoding.h"
+#include "tools/cli/output/progress.h"
 #include "tools/cli/output/table.h"
 
 namespace henge::cli {
@@ -171,6 +172,11 @@ std::string SitesSummary(const SitesView& view) {
   return Escape(absl::StrCat(
       "site ", view.self, links.empty() ? ", the only one" : ", linked to ", absl::StrJoin(links, ", "),
       view.buckets.empty() ? "; no bucket is shared" : "; shared buckets: ", absl::StrJoin(view.buckets, ", ", name)));
+}
+
+std::string WalkBar(uint64_t marks, uint64_t marks_most) {
+  const double share = 1 - static_cast<double>(marks) / static_cast<double>(marks_most);
+  return absl::StrFormat("%s %3.0f %%", ProgressBar(share), share * 100);
 }
 
 std::vector<std::string> SiteProblems(const SitesView& view) {

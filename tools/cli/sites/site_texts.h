@@ -1,6 +1,7 @@
 // The sites of a cluster, for people and for programs. Pure.
 #pragma once
 
+#include <cstdint>
 #include <ostream>
 #include <string>
 #include <vector>
@@ -20,6 +21,8 @@ std::string LinkTroubleText(const SitesView::OfSite& site);
 std::string SharingText(const SitesView::OfBucket& bucket);
 // "site east, linked to west (lag 12 ms); shared buckets: web, carts"
 std::string SitesSummary(const SitesView& view);
+// "[======>    ]  31 %", for a walk that had `marks_most` marked segments, which is not 0.
+std::string WalkBar(uint64_t marks, uint64_t marks_most);
 // A sentence for each thing that an operator should know.
 std::vector<std::string> SiteProblems(const SitesView& view);
 

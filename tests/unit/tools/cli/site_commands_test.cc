@@ -162,7 +162,7 @@ TEST_F(SiteCommandsTest, VerifyCountsOnlyWhatItsOwnCheckHasShipped) {
     west().set_check_shipped(looks < 3 ? 5 : 7);
     west().set_walked_records(40);
   };
-  EXPECT_EQ(Henge("site verify").out, "west: compared 40 copies of records; 2 differed, and were shipped\n");
+  EXPECT_EQ(Henge("site verify").out, "west: compared 40 records; 2 differed, and were shipped\n");
   EXPECT_THAT(orders_, ElementsAre("own VERIFY"));
 }
 
@@ -229,6 +229,8 @@ TEST_F(SiteCommandsTest, ListAndStatusMentionSitesOnlyWhereThereAreAny) {
   SetFigure(statuses_.data(), "henge_site_journal_limit_bytes", 1);
   cluster_.node(0).SetStatus(statuses_[0]);
   EXPECT_THAT(Henge("status").out, HasSubstr("\nsite east, linked to west (lag 0 ms); shared buckets: default\n"));
+  west().set_connected(false);
+  EXPECT_THAT(Henge("doctor").out, HasSubstr("warning  sites: west has not answered"));
   EXPECT_THAT(Henge("bucket list").out, HasSubstr("only the home writes; home west\n"));
   EXPECT_EQ(json::parse(Henge("bucket list -o json").out)[0]["shared"]["home"], "west");
   EXPECT_THAT(Henge("bucket drop default").err, HasSubstr("forever, at all sites"));
