@@ -26,6 +26,8 @@ std::span<const GoldenFormat> MessageFormats();
 // The same for typed buckets and caches.
 std::span<const GoldenFormat> TypedDiskFormats();
 std::span<const GoldenFormat> TypedMessageFormats();
+// What sites store and send.
+std::span<const GoldenFormat> SiteFormats();
 
 // For a type with Encode() and Decode().
 template <class T>

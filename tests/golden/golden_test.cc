@@ -31,12 +31,13 @@ namespace fs = std::filesystem;
 struct GoldenFile {
   const char* name;
   std::span<const GoldenFormat> (*formats)();
-  bool typed = false;  // releases before 0.3 have no such file
+  int since = 1;  // the minor number of the first release that has the file
 };
 constexpr GoldenFile kFiles[] = {{"disk", DiskFormats},
                                  {"messages", MessageFormats},
-                                 {"typed-disk", TypedDiskFormats, true},
-                                 {"typed-messages", TypedMessageFormats, true}};
+                                 {"typed-disk", TypedDiskFormats, 3},
+                                 {"typed-messages", TypedMessageFormats, 3},
+                                 {"sites", SiteFormats, 4}};
 
 // Formats that the present release reads from a release, and writes in another form: "0.1/disk/object".
 const std::set<std::string> kWrittenAnew = {};
@@ -102,9 +103,8 @@ TEST(GoldenTest, EachReleaseIsReadAndWrittenAlike) {
   }
   EXPECT_THAT(releases, testing::IsSupersetOf({"0.1", "0.2", "0.3"}));
   for (const std::string& release : releases) {
-    const bool has_types = release != "0.1" && release != "0.2";
     for (const GoldenFile& file : kFiles) {
-      if (has_types || !file.typed) ReadAgain(release, file);
+      if (!release.starts_with("0.") || std::stoi(release.substr(2)) >= file.since) ReadAgain(release, file);
     }
   }
 }

@@ -1,0 +1,168 @@
+// What sites store and send (docs/FORMAT.md, "Sites").
+#include "core/model/ring/cluster_state.h"
+#include "core/model/sites/journal_notes.h"
+#include "core/model/sites/member_message.h"
+#include "core/model/sites/site_changes.h"
+#include "replica/reaping/reap_message.h"
+#include "tests/golden/golden_format.h"
+
+namespace henge::golden {
+namespace site_formats {
+
+constexpr SiteId kEast(0xea57);
+constexpr SiteId kWest(0x3e57);
+constexpr ShareId kWeb(0x3eb);
+constexpr PartitionId kPartition(300);
+constexpr JointEra kJoint{2, Era(7)};
+
+SiteMap Map() {
+  const Site west{kWest, "west", 2, SitePhase::kLeaving, true, 3, {1, kEast, {"w1:7403", "w2:7403"}}};
+  const Site east{kEast, "east", 1, SitePhase::kMember, false, 0, {0, SiteId(), {"e1:7403"}}};
+  Share web{.id = kWeb, .name = "web", .typed = true, .partition = kPartition, .origin = kEast, .generation = 1};
+  web.had_data = true;
+  web.defaults.Set(kWest, {60'000, 3});
+  web.home.Set(kEast, {kEast, kWest, true});
+  return {{west, east}, {web}};
+}
+
+std::string State() {
+  ClusterState state = *MakeInitialState("golden", 1, {{"n1", "n1:7400", "n1:7401", "", 100}});
+  state.level = kLevelOfSites;
+  state.version = StateVersion(2);
+  state.members[0].store = StoreId(9);
+  const SiteEdit edit = [](ClusterState* next) {
+    next->sites = {.self = kEast, .map = Map(), .paused = {kWest}};
+    return absl::OkStatus();
+  };
+  return ApplySiteEdit(state, edit)->Encode();
+}
+
+std::string Eras() {
+  const PartitionEras eras{Era(9), true, Era(8), Era(7), 2, {2, Era(8)}, kJoint};
+  return EncodeEras({&eras, 1});
+}
+
+absl::StatusOr<std::string> ErasAgain(const std::string& bytes) {
+  const absl::StatusOr<std::vector<PartitionEras>> eras = DecodeEras(bytes, 1);
+  if (!eras.ok()) return eras.status();
+  return EncodeEras(*eras);
+}
+
+std::string ReapStep() {
+  return EncodeReapRequest({kPartition, StateVersion(5), {ReapPhase::kFlush, Era(8), Era(7), 2}, {}});
+}
+
+absl::StatusOr<std::string> ReapStepAgain(const std::string& bytes) {
+  const absl::StatusOr<AnyReapRequest> request = DecodeReapRequest(bytes);
+  if (!request.ok()) return request.status();
+  const auto* const step = std::get_if<ReapRequest>(&*request);
+  if (step == nullptr) return absl::InvalidArgumentError("it is another question");
+  return EncodeReapRequest(*step);
+}
+
+template <class T>
+absl::StatusOr<std::string> FieldsAgain(const std::string& bytes) {
+  const std::optional<T> value = DecodeFields<T>(bytes);
+  if (!value.has_value()) return absl::InvalidArgumentError("it is truncated or corrupt");
+  return EncodeFields(*value);
+}
+
+absl::StatusOr<std::string> AnswerAgain(const std::string& bytes) {
+  const absl::StatusOr<std::string> answer = DecodeLinkAnswer(bytes);
+  if (!answer.ok()) return answer.status();
+  return EncodeLinkAnswer(answer);
+}
+
+template <auto kMake>
+std::string Plain() {
+  return EncodeFields(kMake());
+}
+
+template <auto kMake>
+constexpr GoldenFormat Alone(const char* name) {
+  return {name, Plain<kMake>, FieldsAgain<decltype(kMake())>};
+}
+
+template <auto kMake>
+constexpr GoldenFormat OfLink(const char* name) {
+  return {name, [] { return EncodeLinkCall({kLevelOfSites, kEast, kWest}, kMake()); }, FieldsAgain<LinkMessage>};
+}
+
+template <auto kMake>
+constexpr GoldenFormat OfMember(const char* name) {
+  return {name, [] { return EncodeMemberCall(kMake()); }, FieldsAgain<MemberMessage>};
+}
+
+RecoveryPoint Point() { return {kWest, 1'700'000'000'000, 0xd16e57}; }
+Parcel Records() { return {kPartition, kJoint, {{kWeb, false, "key", "bytes"}, {kWeb, true, "page", "", 77}}}; }
+JointCall Step() { return {kPartition, JointStep::kProve, Era(8), 0xd16e57, kJoint, Records().records, {1}}; }
+std::vector<FlushTicket> Tickets() { return {{11, 12, StateVersion(5)}}; }
+JournalRow Row() { return {{{BucketId(2), "key", 40}}}; }
+JournalLedger Ledger() {
+  return {2, {kPartition}, {5, 6}, 1'700'000'000'000, {{kWest, MarkKind::kRelay, kPartition, PackSegments(5)}}};
+}
+MemberBacklog Backlog() {
+  return {true, 1, 2, {{kWest, 3, 4, 5, 6, 7, 8, 9, true, 10, 11, "failure"}}, "west is away"};
+}
+
+constexpr GoldenFormat kFormats[] = {
+    {"state-with-sites", State, DecodeAndEncode<ClusterState>},
+    {"joint-eras", Eras, ErasAgain},
+    {"joint-reap-step", ReapStep, ReapStepAgain},
+    Alone<Row>("journal-row"),
+    Alone<Ledger>("journal-ledger"),
+    Alone<[] { return std::vector{Point()}; }>("site-points"),
+    {"link-answer", [] { return EncodeLinkAnswer("reply"); }, AnswerAgain},
+    OfLink<[] { return Probe(); }>("link-probe"),
+    Alone<[] {
+      return Probe::Reply{4, kWest, "east"};
+    }>("link-probe-reply"),
+    OfLink<[] { return Heartbeat(); }>("link-heartbeat"),
+    Alone<[] {
+      return Heartbeat::Reply{4, 5, Point(), {{kPartition, kJoint}}};
+    }>("link-heartbeat-reply"),
+    OfLink<[] { return MapExchange{Map()}; }>("link-map"),
+    OfLink<[] {
+      return Shipment{false, {Records()}};
+    }>("link-shipment"),
+    Alone<[] {
+      return Shipment::Reply{{{true, {1}, kJoint}}, "why"};
+    }>("link-shipment-reply"),
+    OfLink<Step>("link-step"),
+    Alone<[] {
+      return JointCall::Reply{JointCall::Reply::Answer::kDone, Era(8), kJoint, {0}, "why"};
+    }>("link-step-reply"),
+    OfLink<[] { return ShareCheck{Map()}; }>("link-share-check"),
+    OfLink<[] {
+      return HomeChange{kWeb, kWest, true};
+    }>("link-home"),
+    OfMember<[] {
+      return Delivery{kWest, false, {{Records(), LayoutEpoch(3), Era(8), true}}};
+    }>("site-delivery"),
+    OfMember<[] { return MissedParcels{{kPartition}}; }>("site-missed"),
+    OfMember<[] {
+      return Receipt{kWest, 20, true, {{kPartition, 77}}};
+    }>("site-receipt"),
+    OfMember<[] { return FlushOpening(); }>("site-flush-opening"),
+    Alone<[] {
+      return FlushOpening::Reply{StateVersion(5), {MemberId(2)}};
+    }>("site-flush-opening-reply"),
+    OfMember<[] {
+      return FlushCall{kWest, MarkKind::kRelay, Tickets()};
+    }>("site-flush"),
+    Alone<[] {
+      return FlushCall::Reply{true, Tickets()};
+    }>("site-flush-reply"),
+    OfMember<[] { return PointNews{Point()}; }>("site-point"),
+    OfMember<[] { return ReportCall(); }>("site-report"),
+    Alone<Backlog>("site-report-reply"),
+    OfMember<[] { return CheckCall{kWest}; }>("site-check"),
+    OfMember<[] { return StampCall{kPartition}; }>("site-stamp"),
+    OfMember<Step>("site-step"),
+};
+
+}  // namespace site_formats
+
+std::span<const GoldenFormat> SiteFormats() { return site_formats::kFormats; }
+
+}  // namespace henge::golden
