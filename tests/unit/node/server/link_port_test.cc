@@ -166,15 +166,15 @@ TEST(LinkPortTest, ALargeMessageOnANarrowLinkIsNotTakenForACut) {
   EXPECT_EQ(east.Ask(way->address(), "count" + Noise(300'000)), "300005");
 }
 
-// A window of 64 KiB would need 40 s.
+// It takes about one second, and nine with the fixed window of the other ports.
 TEST(LinkPortTest, TheWindowGrowsToFillALongLink) {
   Site east, west;
   const auto way = TcpProxy::Open(FreeAddress(), west.address()).value();
   for (const LinkWay one : {LinkWay::kForward, LinkWay::kBackward}) way->SetRule(one, {.delay = milliseconds(80)});
-  const std::string request = "count" + Noise(256 << 10);
+  const std::string request = "count" + Noise(8 << 10);
   std::vector<std::future<Reply>> replies;
-  replies.reserve(64);
-  for (int i = 0; i < 64; ++i) replies.push_back(east.Begin(way->address(), request, seconds(10)));
+  replies.reserve(1000);
+  for (int i = 0; i < 1000; ++i) replies.push_back(east.Begin(way->address(), request, seconds(6)));
   for (std::future<Reply>& reply : replies) ASSERT_EQ(reply.get().status(), absl::OkStatus());
 }
 
