@@ -34,7 +34,7 @@ class SitesTest : public ::testing::Test {
   }
 
   void TearDown() override {
-    for (int site = 0; site < sites_.size(); ++site) EXPECT_THAT(sites_.at(site).Troubles(), IsEmpty());
+    for (int site = 0; site < sites_.size(); ++site) EXPECT_THAT(sites_.at(site).Troubles(planned_alarm_), IsEmpty());
   }
 
   void Rest() {
@@ -54,6 +54,7 @@ class SitesTest : public ::testing::Test {
   }
 
   SiteScenes sites_{1, {}};
+  std::string planned_alarm_;
 };
 
 TEST_F(SitesTest, I42AfterASplitOfTenMinutesBeyondTheJournalBothHaveAllAndNothingDeleted) {
@@ -224,5 +225,89 @@ TEST_F(SitesTest, S20ASiteThatIsAwayForTooLongIsRemovedAndReapingGoesOn) {
   EXPECT_EQ(sites_.at(kWest).Count("SiteGivenUp"), 1);
   EXPECT_TRUE(sites_.CopiesOf(kWest, {"carts", false, "key"}).front().empty());
 }
+
+TEST_F(SitesTest, S3TheDefaultBucketCanBeShared) {
+  Begin();
+  ASSERT_TRUE(sites_.at(kEast).Put(1, "key", "v").status.ok());
+  ASSERT_TRUE(sites_.Order(kEast, {.action = Action::kShare, .bucket = "default"}).ok());
+  sites_.Run(seconds(15));
+  EXPECT_THAT(sites_.at(kWest).Get(1, "key").values, ElementsAre("v"));
+  EXPECT_EQ(sites_.RingOf(kWest)->state().buckets.size(), sites_.RingOf(kEast)->state().buckets.size());
+}
+
+TEST_F(SitesTest, AFlushOfADatabaseEmptiesItAtBothSites) {
+  Begin();
+  for (int i = 0; i < 300; ++i) Web(i % 2, {"SET", absl::StrCat(i), "v"});
+  Rest();
+  EXPECT_EQ(Web(kWest, {"FLUSHDB"}).text, "OK");
+  Rest();
+  for (const int site : {kEast, kWest}) EXPECT_EQ(Web(site, {"KEYS", "*"}).elements.size(), 0U);
+}
+
+TEST_F(SitesTest, ASiteWithFullDisksSaysSoAndCatchesUpOnceItHasRoom) {
+  Begin();
+  for (const auto& node : sites_.at(kWest).nodes()) node->LeaveFree(kSimFreeBytesForWrites / 2);
+  // A node looks at its free space as it writes.
+  Put(kEast, "first", "v");
+  sites_.Run(seconds(3));
+  Put(kEast, "key", "v");
+  const int64_t acked_ms = sites_.WallMs();
+  sites_.Run(seconds(3));
+  EXPECT_THAT(sites_.StatusOf(kWest, kEast).link_error, HasSubstr("disk"));
+  EXPECT_LT(sites_.StatusOf(kEast, kWest).recovery_point_ms, acked_ms);
+  for (const auto& node : sites_.at(kWest).nodes()) node->LeaveFree(kSimDiskBytes);
+  Rest();
+  EXPECT_THAT(Get(kWest, "key").values, ElementsAre("v"));
+  planned_alarm_ = "DiskClassChanged";
+}
+
+// Changes one byte in some calls and replies, as far as they can still be decoded.
+class Garbler final : public SiteTap {
+ public:
+  explicit Garbler(uint64_t seed) : random_(seed) {}
+
+  void OnArrival(LinkTrip* trip) override {
+    std::optional<LinkMessage> other = DecodeFields<LinkMessage>(Garbled(EncodeFields(trip->message)));
+    if (other.has_value()) trip->message = *std::move(other);
+  }
+  void OnReply(const LinkTrip& /*trip*/, absl::StatusOr<std::string>* reply) override {
+    if (reply->ok()) *reply = Garbled(**reply);
+  }
+
+ private:
+  std::string Garbled(std::string bytes) {
+    if (random_.OneIn(3))
+      bytes[random_.Below(bytes.size())] = static_cast<char>(random_.Below(random_.OneIn(2) ? 4 : 256));
+    return bytes;
+  }
+
+  SimRandom random_;
+};
+
+class GarbledLinkTest : public ::testing::TestWithParam<uint64_t> {};
+
+TEST_P(GarbledLinkTest, NoCallOfAnotherSiteEndsANodeOrReachesItsLocalBuckets) {
+  Garbler garbler(GetParam());
+  SiteScenes sites(GetParam(), {.delay = milliseconds(5)});
+  SceneOptions options = SmallSite();
+  options.nodes = 1;
+  options.replicas = 1;
+  for (const char* const name : {"east", "west"}) sites.Found(name, options);
+  ASSERT_TRUE(sites.Init(kEast).ok() && sites.Add(kWest, kEast).ok());
+  ASSERT_TRUE(sites.CreateShared(kEast, {.name = kCartsBucket}).ok());
+  ASSERT_TRUE(sites.CreateShared(kEast, {.name = kWebBucket, .kind = "typed"}).ok());
+  ASSERT_TRUE(sites.at(kWest).Put(1, "own", "v").status.ok());
+  SiteLedger ledger;
+  SiteClients clients(sites, ledger, SimRandom(GetParam()),
+                      {SiteWork::kValues, SiteWork::kCounts, SiteWork::kMembers, SiteWork::kChurn},
+                      [](CommandWords*) {});
+  for (const int site : {kEast, kWest}) clients.Start(site, milliseconds(10), 0);
+  sites.Tap(&garbler);
+  sites.Run(seconds(15));
+  EXPECT_GT(sites.links().figures().shipped_records, 100U);
+  EXPECT_THAT(sites.at(kWest).Get(1, "own").values, ElementsAre("v"));
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, GarbledLinkTest, ::testing::Range<uint64_t>(1, 4));
 
 }  // namespace henge::sim::sites_test

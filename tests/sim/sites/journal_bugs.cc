@@ -53,8 +53,9 @@ class JournalBug final : public PlantedSiteBug {
   }
 
   std::optional<std::string> OnSend(LinkTrip* trip) override {
-    const auto* const shipment = std::get_if<Shipment>(&trip->message.call);
+    auto* const shipment = std::get_if<Shipment>(&trip->message.call);
     if (shipment == nullptr) return std::nullopt;
+    if (bug_ == SiteBug::kNoWalk) LeaveOutRelayed(*trip, shipment);
     if (shipment->is_offer) return OffersNothing(*trip) ? std::optional(AllDone(*shipment)) : std::nullopt;
     if (bug_ != SiteBug::kEarlyAck) return std::nullopt;
     sites_->links().Inject(*trip, WanOptions().delay);
@@ -97,10 +98,19 @@ class JournalBug final : public PlantedSiteBug {
     if (newest != newest_.end() && node.running()) EndEntry(node, newest->second);
   }
 
+  // Only a walk ships a record in which the sender has no version.
+  void LeaveOutRelayed(const LinkTrip& trip, Shipment* shipment) const {
+    const StoreId own = sites_->at(trip.from.site).node(trip.from.node).store_id();
+    const auto is_relayed = [own](const SharedRecord& record) {
+      const Object object = Object::Decode(record.object).value_or(Object());
+      return !object.empty() &&
+             std::ranges::none_of(object.siblings(), [own](const Sibling& s) { return s.dot.actor.store == own; });
+    };
+    for (Parcel& parcel : shipment->parcels) std::erase_if(parcel.records, is_relayed);
+  }
+
   bool OffersNothing(const LinkTrip& trip) const {
     const RingPtr ring = sites_->RingOf(trip.from.site);
-    const std::vector<Site>& sites = ring->state().sites.map.sites;
-    if (bug_ == SiteBug::kNoWalk) return std::ranges::any_of(sites, &Site::is_removed);
     if (bug_ == SiteBug::kUnannouncedLoss) return ring->state().sites.map.Find(trip.message.header.to)->losses > 0;
     // In this bug's habitat each site begins with one node.
     return bug_ == SiteBug::kSilentCopy && trip.from.node > 1;

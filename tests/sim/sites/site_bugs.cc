@@ -13,7 +13,7 @@ constexpr auto kSiteBugRows = std::to_array<SiteBugRow>({
     {SiteBug::kDropOverflow, "drop-overflow", "I41"},
     {SiteBug::kSilentCopy, "silent-copy", "I41"},
     {SiteBug::kEcho, "echo", "I41"},
-    {SiteBug::kNeverJournalLink, "never-journal-link", "I41"},
+    {SiteBug::kNeverJournalLink, "never-journal-link", "I43"},
     {SiteBug::kNoWalk, "no-walk", "I41"},
     {SiteBug::kUnannouncedLoss, "unannounced-loss", "I41"},
     {SiteBug::kOwnProof, "own-proof", "I41"},
@@ -82,8 +82,10 @@ void ShapeForTypedBug(SitePlan* plan) {
   const SiteBug bug = plan->bug;
   plan->nodes = {1, 1};
   plan->works = {SiteWork::kCounts, SiteWork::kMembers, SiteWork::kStrings};
-  plan->faults.assign(4, bug == kNoFlush ? SiteFault::kStall : SiteFault::kSplit);
+  plan->faults.assign(bug == kNoFlush ? 8 : 4, bug == kNoFlush ? SiteFault::kStall : SiteFault::kSplit);
   plan->ends_tenures = bug == kOwnEras || bug == kNoFlush;
+  if (plan->ends_tenures) plan->works = {SiteWork::kCounts, SiteWork::kOwn};
+  if (bug == kEarlyRelease) plan->pause *= 20;
   if (bug == kEagerExpiry) plan->faults = {SiteFault::kAbsence};
   if (bug == kCountWriters) {
     plan->works = {SiteWork::kLimit};

@@ -20,7 +20,7 @@ enum class SiteBug : uint8_t {
   kSilentCopy,        // a new owner offers nothing of what it has copied
   kEcho,              // a shipment that changes nothing is sent back
   kNeverJournalLink,  // a record with versions of another site gets no entry
-  kNoWalk,            // nothing is offered after the removal of a site
+  kNoWalk,            // the writes of a removed site are not passed on
   kUnannouncedLoss,   // nothing is offered to a site that has lost a disk
   kOwnProof,          // the first site erases without the others
   kNoFloor,           // a shipment is taken whatever its stamp

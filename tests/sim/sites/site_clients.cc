@@ -302,10 +302,12 @@ void SiteClients::PushOrPop(int site) {
 void SiteClients::KeepLogin(int site) {
   login_site_ = renewal_.site = site;
   const int64_t sent_ms = sites_.WallMs();
-  Command(site, kWebBucket, {"SET", "login", "yes", "PX", absl::StrCat(kLoginMs)}, nullptr,
-          [this, sent_ms](const RespValue&) {
-            renewal_ = {login_site_, End::kAcked, sent_ms};
-          });
+  CommandRequest login{.bucket = kWebBucket,
+                       .commands = {{"SET", "login", "yes", "PX", absl::StrCat(kLoginMs)}},
+                       .budget = kSiteRequestTime};
+  SendCommands(sites_.scheduler(), DrawNode(site), std::move(login), [this, sent_ms](const CommandEnd& end) {
+    if (end.exclusive && end.value.text == "OK") renewal_ = {login_site_, End::kAcked, sent_ms};
+  });
   sites_.scheduler().After(kRenewalPause, [this] { Renew(); });
 }
 
@@ -317,13 +319,18 @@ void SiteClients::Renew() {
   if (login_in_doubt_) return;
   const bool is_last = has_stopped_;
   login_in_doubt_ = is_last;
-  Command(login_site_, kWebBucket, {"PEXPIRE", "login", absl::StrCat(is_last ? 1000 * kLoginMs : kLoginMs)}, nullptr,
-          [this, sent_ms, is_last](const RespValue& renewed) {
-            // An owner without a majority may not have the key. The end tells whether it has lived.
-            if (renewed.integer != 1) return;
-            renewal_.acked_ms = std::max(renewal_.acked_ms, sent_ms);
-            if (is_last) login_in_doubt_ = false;
-          });
+  CommandRequest renewal{.bucket = kWebBucket,
+                         .commands = {{"PEXPIRE", "login", absl::StrCat(is_last ? 1000 * kLoginMs : kLoginMs)}},
+                         .budget = kSiteRequestTime};
+  SendCommands(sites_.scheduler(), DrawNode(login_site_), std::move(renewal), [=, this](const CommandEnd& end) {
+    if (end.kind != CommandEnd::Kind::kAnswered || end.value.kind == RespValue::Kind::kError) return;
+    // An owner without a majority may lack the key, or keep the renewal to itself.
+    if (!end.exclusive) renewal_.end = End::kUnknown;
+    if (!ledger_.IsSure(renewal_)) return;
+    if (end.value.integer != 1) return ledger_.Report("S28", "the login has ended, although it was renewed in time");
+    renewal_.acked_ms = std::max(renewal_.acked_ms, sent_ms);
+    if (is_last) login_in_doubt_ = false;
+  });
   for (const auto& [site, since_ms] : active_) Command(site, kWebBucket, {"GET", "login"}, nullptr);
   if (!is_last) sites_.scheduler().After(kRenewalPause, [this] { Renew(); });
 }

@@ -161,9 +161,10 @@ std::string UnrestOf(SiteScenes& sites, const std::vector<int>& members, bool er
         if (copy != *first)
           return absl::StrCat(ShowName(name), " is ", ShowRecord(copy), " at site ", site, ", not ",
                               ShowRecord(*first));
-        if (erased && IsDead(name, copy, sites.WallMs())) return absl::StrCat(ShowName(name), " is not erased");
       }
     }
+    if (erased && IsDead(name, first.value_or(Object()), sites.WallMs()))
+      return absl::StrCat(ShowName(name), " is not erased");
   }
   return "";
 }

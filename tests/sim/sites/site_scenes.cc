@@ -9,6 +9,8 @@ namespace henge::sim {
 namespace {
 
 constexpr Duration kOrderTime = std::chrono::seconds(8);
+// After an order. The next one goes to another member, which has heard of its change by then, unless a fault is in the way.
+constexpr Duration kTypingTime = std::chrono::milliseconds(5);
 constexpr uint64_t kSiteEventsMax = uint64_t{400} * 1000 * 1000;
 
 }  // namespace
@@ -137,6 +139,7 @@ absl::StatusOr<SiteReport> SiteScenes::Order(int site, SiteOrder order) {
   node->node().OrderSites(std::move(order), kOrderTime,
                           [end](absl::StatusOr<SiteReport> report) { *end = std::move(report); });
   scheduler_.RunUntilTrue([end] { return end->has_value(); }, scheduler_.now() + 2 * kOrderTime);
+  Run(kTypingTime);
   return end->value_or(absl::DeadlineExceededError("the order does not end"));
 }
 

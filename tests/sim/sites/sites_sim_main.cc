@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <iostream>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,7 +21,7 @@
 namespace henge::sim {
 namespace {
 
-constexpr size_t kViolationsShown = 5;
+constexpr int kViolationsShown = 3;  // of each invariant
 
 struct Sweep {
   uint64_t first = 0;
@@ -54,8 +55,10 @@ bool RunSeed(const Sweep& sweep, uint64_t seed) {
   std::cout << "seed " << seed << (run.violations.empty() ? " is clean: " : " FAILS: ") << run.acks << " acks, "
             << run.checks << " checks, " << run.links.shipped_records << " records shipped, "
             << std::chrono::duration_cast<std::chrono::seconds>(run.time).count() << " s; " << Describe(plan) << "\n";
-  for (size_t i = 0; i < std::min(run.violations.size(), kViolationsShown); ++i) {
-    std::cout << "  " << run.violations[i].invariant << ": " << run.violations[i].what << "\n";
+  std::map<std::string, int> shown;
+  for (const Violation& found : run.violations) {
+    if (++shown[found.invariant] <= kViolationsShown)
+      std::cout << "  " << found.invariant << ": " << found.what << "\n";
   }
   return run.violations.empty();
 }

@@ -26,7 +26,6 @@ class TypedBug final : public PlantedSiteBug {
 
   void OnFounding(SceneOptions* options) override {
     if (bug_ == SiteBug::kNobodyJoins) options->reaping.join_after = std::chrono::hours(1000);
-    if (bug_ == SiteBug::kOwnEras) options->reaping.enabled = false;
   }
 
   void OnStart(int site, SimNode& node) override {
@@ -59,7 +58,10 @@ class TypedBug final : public PlantedSiteBug {
     const auto* const round = std::get_if<JointCall>(&trip->message.call);
     // A sequencer asks for a round by deleting a key that ends in a random number.
     const auto is_request = [](const SharedRecord& record) { return absl::ascii_isdigit(record.key.back()); };
-    if (bug_ == SiteBug::kCountWriters && round != nullptr && std::ranges::any_of(round->records, is_request)) {
+    // These rounds run again in the end, so that only the size of the head gives the bug away.
+    const bool is_early = sites_->scheduler().now().time_since_epoch() < HabitatOf(bug_, 0).duration;
+    if (bug_ == SiteBug::kCountWriters && is_early && round != nullptr &&
+        std::ranges::any_of(round->records, is_request)) {
       return EncodeFields(JointCall::Reply{.answer = JointCall::Reply::Answer::kDone});
     }
     const auto* const change = std::get_if<HomeChange>(&trip->message.call);
@@ -77,19 +79,18 @@ class TypedBug final : public PlantedSiteBug {
   }
 
  private:
-  // The sites count alike, so that none takes the other's disks for old ones.
+  // The floor of local rounds counts as a joint one. Both sites take the lower, or one would seem to have old disks.
   void RaiseOwnEras() {
-    own_era_ = Era(own_era_.value() + 1);
-    for (int site = 0; site < sites_->size(); ++site) {
-      const RingPtr ring = sites_->RingOf(site);
-      const Bucket* const bucket = ring->state().FindBucket(kWebBucket);
-      if (bucket == nullptr) continue;
-      const PartitionId partition = StoredKey(*bucket, "hits").partition;
-      PartitionEras eras = sites_->at(site).node(1).node().eras()[partition.value()];
-      eras.joint_floor = {ring->state().sites.map.generation(), own_era_};
+    sites_->scheduler().After(kOwnRoundPause, [this] { RaiseOwnEras(); });
+    if (sites_->size() < 2 || !sites_->Serves(1, kWebBucket)) return;
+    const RingPtr ring = sites_->RingOf(1);
+    const PartitionId partition = StoredKey(*ring->state().FindBucket(kWebBucket), "hits").partition;
+    const auto eras_at = [&](int site) { return sites_->at(site).node(1).node().eras()[partition.value()]; };
+    for (const int site : {0, 1}) {
+      PartitionEras eras = eras_at(site);
+      eras.joint_floor = {ring->state().sites.map.generation(), std::min(eras_at(0).floor, eras_at(1).floor)};
       sites_->at(site).node(1).OnEachShard([=](Shard& shard) { shard.reaping().Learn({{partition, {.eras = eras}}}); });
     }
-    sites_->scheduler().After(kOwnRoundPause, [this] { RaiseOwnEras(); });
   }
 
   void Thin(int receiver, Parcel* parcel) {
@@ -115,7 +116,6 @@ class TypedBug final : public PlantedSiteBug {
 
   const SiteBug bug_;
   SiteScenes* const sites_;
-  Era own_era_;
   std::map<std::pair<int, std::string>, uint32_t> pages_;  // of the last head that went to a site
 };
 
