@@ -99,8 +99,8 @@ class SiteDrillTest(DrillCase):
         self.assertEqual(set(self.drill("wan", "--tls")), self.SHARED)
         self.assertIn(self.EQUAL, self.observed())
         for kind in "versioned", "typed":
-            median = self.observed()[f"A {kind} write is readable at the other site"].split()[1]
-            self.assertGreater(int(median), 40, "the link has no delay")
+            self.assertRegex(self.observed()[f"A {kind} write is readable at the other site"], r"^p50 \d+ ms, p99 ")
+        self.assertGreaterEqual(int(self.observed()["The link is up"].split()[0]), 160)
         self.assertTrue(any(line.get("shipped") for line in self.lines))
 
     def test_site_split(self):

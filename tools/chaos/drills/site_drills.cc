@@ -192,6 +192,12 @@ absl::Status ShareProbeBuckets(Stage& stage) {
 
 absl::Status MeasureSiteDelay(Stage& stage) {
   ProbeSites(stage, {{{kEast, kWest}, {kWest, kEast}}}, "the other site");
+  HENGE_ASSIGN_OR_RETURN(const SitesView view, OrderSite(stage.cluster, stage.local().MembersOf(kEast), {}));
+  for (const SitesView::OfSite& site : view.sites) {
+    if (site.is_self) continue;
+    stage.recorder.Add(
+        Observation{"The link is up", site.connected, absl::StrCat(site.round_trip_us / 1000, " ms for a round trip")});
+  }
   return absl::OkStatus();
 }
 

@@ -172,7 +172,7 @@ TEST_F(SiteCommandsTest, RemoveWaitsOrNeedsAConfirmation) {
   EXPECT_THAT(asked.err, HasSubstr("gives up the writes that west has acknowledged after 2027-01-15 07:59:58.000"));
   EXPECT_EQ(Henge("site remove west --force --yes").code, ExitCode::kOk);
   on_look_ = [this](int looks) { west().set_state(orders_.size() == 2 && looks > 2 ? "removed" : "leaving"); };
-  EXPECT_THAT(Henge("site remove west").out, HasSubstr("the others have all its writes"));
+  EXPECT_THAT(Henge("site remove west --timeout 20s").out, HasSubstr("the others have all its writes"));
   EXPECT_EQ(west().state(), "removed");
   EXPECT_THAT(orders_, ElementsAre("own REMOVE west force", "own REMOVE west"));
 }
