@@ -35,6 +35,8 @@ Task<void> FlushWaits::Serve(FlushCall call, SiteShard::Done<FlushCall::Reply> d
   }
   bool flushed = IsDone(waiter);
   if (!flushed) {
+    // A client may be waiting.
+    if (const FeedPtr feed = core_.FeedOf(call.site); feed != nullptr) feed->fresh_from = {};
     const auto place = waiters_.insert(waiters_.end(), waiter);
     const CompleteAt<bool> late(core_.env.executor, waiter.done, until, false);
     flushed = co_await waiter.done;

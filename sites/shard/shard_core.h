@@ -39,6 +39,7 @@ struct Feed {
   size_t bytes_in_flight = 0;
   std::map<uint64_t, MonotonicTime> first_attempts = {};  // under way, by their oldest entries
   uint64_t next_fresh = 0;                                // the entries before it had their first attempt
+  MonotonicTime fresh_from = {};                          // until then new entries gather, unless the link is idle
   uint64_t next_overdue = 0;
   MonotonicTime overdue_from = {};  // the next pass over the open entries begins no sooner
   MonotonicTime told_at = {};       // the other owners heard how far this one is

@@ -12,12 +12,15 @@ constexpr Duration kProgressPause = std::chrono::milliseconds(500);
 constexpr Duration kProgressHolds = std::chrono::seconds(2);
 constexpr Duration kOverduePause = std::chrono::milliseconds(50);
 constexpr Duration kPauseAfterFailure = std::chrono::milliseconds(300);
+// A call costs as much as a hundred small records. So while one is under way, the next one waits for a quarter of the
+// round trip, but no longer than this.
+constexpr Duration kBusyPauseMax = std::chrono::milliseconds(40);
 constexpr size_t kRecordOverheadBytes = 32;
 
 }  // namespace
 
 void Shipper::Ship(const FeedPtr& feed) {
-  ShipFresh(feed);
+  if (feed->first_attempts.empty() || core_.now() >= feed->fresh_from) ShipFresh(feed);
   OfferOverdue(feed);
   if (core_.now() >= feed->told_at + kProgressPause) TellProgress(*feed);
 }
@@ -29,6 +32,7 @@ void Shipper::ShipFresh(const FeedPtr& feed) {
   while (feed->bytes_in_flight < feed->window_bytes) {
     Load load = TakeLoad(*feed, &feed->next_fresh, MonotonicTime::max(), is_mine);
     if (load.numbers.empty()) return;
+    feed->fresh_from = core_.now() + std::min(kBusyPauseMax, feed->link.round_trip / 4);
     tasks_.Spawn(Send(feed, std::move(load), ShipWay::kAtOnce));
   }
 }

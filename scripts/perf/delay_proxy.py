@@ -1,0 +1,67 @@
+"""A port on loopback that passes connections on to another, late, and counts their bytes."""
+
+import asyncio
+import contextlib
+import multiprocessing
+import os
+import socket
+import time
+from typing import Self
+
+CHUNK_BYTES = 1 << 18
+
+
+class DelayProxy:
+    """A context manager. It runs in a process of its own, so that it doesn't wait for the script's threads."""
+
+    def __init__(self, delay_s: float) -> None:
+        self._delay_s = delay_s
+        self._listener = socket.create_server(("127.0.0.1", 0))
+        self._target = multiprocessing.Value("i", 0)
+        self._bytes = multiprocessing.Value("q", 0)
+        self._process = multiprocessing.get_context("fork").Process(target=lambda: asyncio.run(self._serve()), daemon=True)
+        self.address = f"127.0.0.1:{self._listener.getsockname()[1]}"
+
+    def __enter__(self) -> Self:
+        self._process.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._process.kill()
+        self._listener.close()
+
+    def lead_to(self, port: int) -> None:
+        self._target.value = port
+
+    def pin(self, core: int) -> None:
+        os.sched_setaffinity(self._process.pid or 0, {core})
+
+    def passed_bytes(self) -> int:
+        """In both directions."""
+        return int(self._bytes.value)
+
+    async def _serve(self) -> None:
+        await (await asyncio.start_server(self._connect, sock=self._listener)).serve_forever()
+
+    async def _connect(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        with contextlib.suppress(OSError), contextlib.closing(writer):
+            far_reader, far_writer = await asyncio.open_connection("127.0.0.1", self._target.value)
+            await asyncio.gather(self._pass_on(reader, far_writer), self._pass_on(far_reader, writer))
+
+    async def _pass_on(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        late: asyncio.Queue[tuple[float, bytes]] = asyncio.Queue()
+
+        async def deliver() -> None:
+            with contextlib.closing(writer):
+                while (chunk := await late.get())[1]:
+                    await asyncio.sleep(chunk[0] - time.monotonic())
+                    writer.write(chunk[1])
+
+        writer.get_extra_info("socket").setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        delivering = asyncio.create_task(deliver())
+        with contextlib.suppress(OSError):
+            while data := await reader.read(CHUNK_BYTES):
+                self._bytes.value += len(data)
+                late.put_nowait((time.monotonic() + self._delay_s, data))
+        late.put_nowait((0, b""))
+        await delivering
