@@ -27,7 +27,10 @@ namespace {
 
 constexpr int kDrillSecondsMax = 7200;  // the check holds the history in memory
 constexpr int kDrillNodes = 5;
+// Several clusters share the machine, and an overload of it would hide the delay of their links.
 constexpr int kDrillNodesPerSite = 3;
+constexpr int kDrillClientsPerSite = 2;
+constexpr int kSiteDrillRate = 200;
 constexpr int kDrillClientsMax = 64;
 constexpr int kDrillRateMax = 1'000'000;
 constexpr chaos::Micros kCalmTimeMax = std::chrono::seconds(10);  // before the faults, and after them
@@ -47,6 +50,7 @@ struct DrillFlags {
   int seed = 1;
   int clients = 0;
   int rate = 600;
+  bool rate_given = false;
   bool tls = false;
   VerdictFiles files;
 
@@ -127,8 +131,9 @@ absl::StatusOr<chaos::DrillOptions> PlanDrill(const DrillFlags& flags) {
     return absl::InvalidArgumentError(
         absl::StrCat("the drill ", drill->name, " needs --nodes ", drill->nodes_least, " or more"));
   }
-  options.load = {.clients = flags.clients == 0 ? nodes * (drill->at_home ? 1 : drill->sites) : flags.clients,
-                  .rate = flags.rate,
+  const int usual_clients = drill->sites == 1 || drill->at_home ? nodes : kDrillClientsPerSite * drill->sites;
+  options.load = {.clients = flags.clients == 0 ? usual_clients : flags.clients,
+                  .rate = flags.rate_given || drill->sites == 1 ? flags.rate : kSiteDrillRate,
                   .seed = static_cast<uint64_t>(flags.seed),
                   .at_home = drill->at_home};
   HENGE_ASSIGN_OR_RETURN(options.load.workloads, ChooseWorkloads(flags, *drill));
@@ -282,9 +287,11 @@ void DeclareDrillCommands(CLI::App& group, Action& chosen) {
   add_number("--nodes", flags->nodes, "How many nodes; by default 5, or 3 at each site", 3, chaos::kClusterNodesMax);
   add_number("--seconds", flags->seconds, "How long clients work", 3, kDrillSecondsMax);
   add_number("--seed", flags->seed, "Decides the faults and the clients' choices", 0, INT32_MAX);
-  add_number("--clients", flags->clients, "For each workload and protocol; by default one per node", 1,
+  add_number("--clients", flags->clients, "For each workload and protocol; by default one per node, or two per site", 1,
              kDrillClientsMax);
-  add_number("--rate", flags->rate, "Steps per second of all clients together; 0 for no limit", 0, kDrillRateMax);
+  add_number("--rate", flags->rate, "Steps per second of all clients together, 200 with sites; 0 for no limit", 0,
+             kDrillRateMax);
+  run.get_option("--rate")->each([flags](const std::string&) { flags->rate_given = true; });
   run.add_option("--history", flags->files.history, "Keep the history of all operations")->type_name("FILE");
   AddVerdictOptions(run, flags->files);
   run.add_option("--logs", flags->logs, "Keep the nodes' logs")->type_name("DIR");
