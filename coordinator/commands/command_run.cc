@@ -13,6 +13,7 @@
 #include "coordinator/commands/job_waves.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
+#include "core/model/ring/shared_buckets.h"
 #include "core/model/swaps/swap_changes.h"
 
 namespace henge {
@@ -201,6 +202,7 @@ Task<void> CommandRun::RunOnDatabase(DatabaseCommand command) {
     if (!resumed.ok()) Answer(call_.Fail(resumed));
     co_return;
   }
+  if (!Allows(bucket_->role, BucketUse::kRead)) co_return Answer(ErrorReply(SiteRefusal(ring_->state(), *bucket_)));
   const absl::Status status = call_.reply().status;
   const bool in_doubt = call_.reply().in_doubt;
   std::string reply = co_await command(&call_, bucket_, &request_.commands[next()]);

@@ -12,6 +12,7 @@
 #include "coordinator/commands/job_waves.h"
 #include "coordinator/commands/key_walk.h"
 #include "coordinator/commands/whole_cache.h"
+#include "core/model/ring/shared_buckets.h"
 #include "core/model/types/stored_key.h"
 
 namespace henge {
@@ -183,6 +184,12 @@ Task<absl::StatusOr<bool>> FlushBySwap(DispatchCall* call, const Bucket* bucket)
 
 Task<std::string> FlushBuckets(DispatchCall* call, std::vector<Bucket> buckets) {
   const CommandSpec* const del = FindKeyCommand("del");
+  for (const Bucket& bucket : buckets) {
+    const ClusterState& state = call->core().ring->state();
+    const Bucket* const shared = state.FindShared(bucket.id);
+    if (shared != nullptr && !Allows(shared->role, BucketUse::kWrite))
+      co_return ErrorReply(SiteRefusal(state, *shared));
+  }
   bool deleted_any = false;
   const auto failure = [&](const std::string& error) { return deleted_any ? call->FailInPart(error) : error; };
   for (Bucket& bucket : buckets) {

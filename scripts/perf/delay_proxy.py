@@ -19,7 +19,8 @@ class DelayProxy:
         self._listener = socket.create_server(("127.0.0.1", 0))
         self._target = multiprocessing.Value("i", 0)
         self._bytes = multiprocessing.Value("q", 0)
-        self._process = multiprocessing.get_context("fork").Process(target=lambda: asyncio.run(self._serve()), daemon=True)
+        forking = multiprocessing.get_context("fork")
+        self._process = forking.Process(target=lambda: asyncio.run(self._serve()), daemon=True)
         self.address = f"127.0.0.1:{self._listener.getsockname()[1]}"
 
     def __enter__(self) -> Self:

@@ -281,7 +281,7 @@ LoadedKey& JobKeyspace::Read(std::string_view key) {
     return fields_expire ? WithoutExpiredFields(key, found) : found;
   }
   if (!found.head.lapsed && !MayLapse()) return Open(key);
-  if (!found.head.lapsed && std::cmp_less(changed_bytes_, kLapseBytesMax) && !AwaitsRenewals(found)) {
+  if (!found.head.lapsed && std::cmp_less(changed_bytes_, kLapseBytesMax) && MayLapseHere(found)) {
     Write(found, [&] { found.head.Lapse(write_); });
     found.paged_before = std::max(found.paged_before, Era(write_.writer.era.value() + 1));
     NotifyExpired(key, *this);

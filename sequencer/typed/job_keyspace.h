@@ -169,8 +169,8 @@ class JobKeyspace final : public Keyspace {
   static BucketUse UseOfCommand(const CommandSpec& command);
   // Aborts unless the selected database allows that at this site (S4).
   void CheckUse(BucketUse use);
-  // Whether a renewal of this expired key may still be on its way from another site (S28).
-  bool AwaitsRenewals(const LoadedKey& key) const;
+  // Only the home lets an expired key lapse, once no renewal can be on its way from another site (S28).
+  bool MayLapseHere(const LoadedKey& key) const;
 
   // Sets `name_` to a key of `bucket`, but for the partition.
   void Name(const Bucket& bucket, std::string_view key);

@@ -25,9 +25,10 @@ void JobKeyspace::CheckUse(BucketUse use) {
   if (!Allows(bucket_->role, use)) Abort(SiteRefusal(ring_->state(), *bucket_));
 }
 
-bool JobKeyspace::AwaitsRenewals(const LoadedKey& key) const {
-  return bucket_->shared() && bucket_->role != SiteRole::kOnlyWriter &&
-         tenure_.core.reaping.sites_heard_until_ms < key.head.expires_at_ms();
+// One site does it for all, so that its listeners get each event.
+bool JobKeyspace::MayLapseHere(const LoadedKey& key) const {
+  if (!bucket_->shared() || bucket_->role == SiteRole::kOnlyWriter) return true;
+  return bucket_->role == SiteRole::kHome && tenure_.core.reaping.sites_heard_until_ms >= key.head.expires_at_ms();
 }
 
 // Another site may have the key, and so a logout must leave its clear (S29).

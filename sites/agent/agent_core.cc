@@ -29,6 +29,19 @@ bool AgentCore::IsLinked(SiteId id) const {
   return site != nullptr && id != sites.self && site->is_linked() && !sites.own().behind;
 }
 
+absl::Status AgentCore::CheckMayHandOver(SiteId heir) const {
+  const RingPtr present = ring();
+  const SiteState& sites = present->state().sites;
+  if (heir == SiteId() || heir == sites.self) return absl::OkStatus();
+  for (const auto& [site, link] : links_to) {
+    if (!IsLinked(site) || (link.view.is_up && !sites.IsPaused(site))) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("the home must first ship its writes to all sites, and its link to ", sites.map.NameOf(site),
+                     " is down or paused: try again when that is back, remove that site, or give --force"));
+  }
+  return absl::OkStatus();
+}
+
 Completion<absl::Status> AgentCore::Edit(SiteEdit edit, Duration budget) {
   Completion<absl::Status> decided;
   propose([edit = std::move(edit)](const ClusterState& state) { return ApplySiteEdit(state, edit); }, budget,

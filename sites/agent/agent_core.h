@@ -19,6 +19,11 @@ inline constexpr Duration kMemberCallTime = std::chrono::seconds(2);
 inline constexpr Duration kSiteCallTime = std::chrono::seconds(4);
 inline constexpr Duration kSiteChangeTime = std::chrono::seconds(3);
 
+// A recovery point only rises. But one that lies in the future has come from a wrong clock, and gives way.
+inline int64_t LaterPoint(int64_t held_ms, int64_t told_ms, int64_t now_ms) {
+  return held_ms > now_ms ? told_ms : std::max(held_ms, told_ms);
+}
+
 // What this member knows of one other site.
 struct Link {
   LinkView view = {};
@@ -29,7 +34,9 @@ struct Link {
   RecoveryPoint theirs = {};  // as it has last said
   RecoveryPoint ours = {};    // as this member tells it
 
-  void NoteFlushed(const RecoveryPoint& point) { ours = {point.site, std::max(ours.at_ms, point.at_ms), point.map}; }
+  void NoteFlushed(const RecoveryPoint& point, int64_t now_ms) {
+    ours = {point.site, LaterPoint(ours.at_ms, point.at_ms, now_ms), point.map};
+  }
 };
 
 struct AgentCore : SiteAgentParts {
@@ -44,6 +51,9 @@ struct AgentCore : SiteAgentParts {
   std::vector<MemberId> Members() const;
   // Whether records are exchanged with it, unless its link is paused or down.
   bool IsLinked(SiteId site) const;
+
+  // For an order that makes `heir` the home. Nobody would pop while the present one waits for a site that is away.
+  absl::Status CheckMayHandOver(SiteId heir) const;
 
   template <class Call>
   Completion<AnswerTo<Call>> AskSite(SiteId site, const Call& call, Duration time = kSiteCallTime) {

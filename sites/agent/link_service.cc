@@ -107,6 +107,7 @@ Task<LinkService::Bytes> LinkService::Answer(const Caller* /*from*/, ShareCheck 
 }
 
 Task<LinkService::Bytes> LinkService::Answer(const Caller* /*from*/, HomeChange change) {
+  if (absl::Status may = core_.CheckMayHandOver(change.home); !may.ok()) co_return may;
   const Completion<absl::Status> changing = core_.Edit([change](ClusterState* state) {
     return ChangeHome(change.share, change.home, change.only_writer, /*force=*/false, state);
   });

@@ -107,7 +107,7 @@ void LinkWatch::NoteAnswer(Link& link, const Heartbeat::Reply& reply, Duration r
   link.error.clear();
   view.same_map = reply.map == core_.map_digest;
   link.theirs = reply.point;
-  view.recovery_point_ms = std::max(view.recovery_point_ms, reply.point.at_ms);
+  view.recovery_point_ms = LaterPoint(view.recovery_point_ms, reply.point.at_ms, reply.now_ms);
   if (core_.now() >= stored_at_ + kPointsStorePause) StorePoints();
   for (const FloorOfPartition& floor : reply.floors) CheckBehind(floor);
 }

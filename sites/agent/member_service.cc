@@ -103,7 +103,7 @@ Task<std::string> MemberService::Answer(MemberId /*from*/, FlushCall call) {
 
 Task<std::string> MemberService::Answer(MemberId /*from*/, PointNews news) {
   if (const auto link = core_.links_to.find(news.point.site); link != core_.links_to.end())
-    link->second.NoteFlushed(news.point);
+    link->second.NoteFlushed(news.point, core_.WallMs());
   co_return EncodeFields(NoFields());
 }
 

@@ -122,8 +122,8 @@ Task<absl::Status> SiteDuties::HandOver() {
     heirs.insert(home.next);
   }
   if (!leaves && moving.empty()) co_return absl::OkStatus();
+  // Not only the heirs: one of them may pass the home on, and it ships only its own pops.
   for (const Site* const other : sites.Others()) {
-    if (!leaves && !heirs.contains(other->id)) continue;
     if (!other->is_linked() && !heirs.contains(other->id)) continue;
     // A home that has taken writes again meanwhile must begin anew.
     if (core_.ring()->state().sites.map != sites.map) co_return absl::AbortedError("the map has changed");

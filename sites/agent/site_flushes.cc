@@ -84,7 +84,7 @@ Task<void> SiteFlushes::Run(SiteId site, bool tells_members) {
   flushes.advances = flushes.advances && !tells_members;
   if (!flushed || !core_.links_to.contains(site)) co_return;
   flushes.flushed = std::max(flushes.flushed.value_or(begun), begun);
-  core_.links_to.at(site).NoteFlushed(point);
+  core_.links_to.at(site).NoteFlushed(point, core_.WallMs());
   for (const MemberId member : tells_members ? core_.Members() : std::vector<MemberId>()) {
     if (member != core_.self && core_.is_alive(member)) core_.AskMember(member, PointNews{point});
   }
@@ -128,7 +128,8 @@ Task<void> SiteFlushes::Open(Attempt* attempt) {
 
 Task<void> SiteFlushes::Poll(std::shared_ptr<Attempt> attempt, MemberId member) {
   const StateVersion version = attempt->ring->version();
-  FlushCall call{attempt->site};
+  // A site that stops may be the last one with the writes of a lost site (S13).
+  FlushCall call{attempt->site, attempt->by_all ? MarkKind::kRelay : MarkKind::kOwn};
   FlushTally& tally = attempt->tally;
   while (!attempt->end.is_set()) {
     const auto asking = core_.AskMember(member, call);

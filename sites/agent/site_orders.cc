@@ -72,6 +72,8 @@ Task<absl::Status> SiteOrders::Dispatch(Work* work) {
       return Share(work);
     case Action::kMoveHome:
       return MoveHome(work);
+    case Action::kRenumber:
+      return Renumber(work);
     case Action::kLook:
       break;
   }
@@ -133,16 +135,37 @@ Task<absl::Status> SiteOrders::Share(Work* work) {
   const SiteEdit edit = std::bind_front(&ShareBucket, order, id);
   const absl::StatusOr<ClusterState> next = ApplySiteEdit(ring->state(), edit);
   if (!next.ok()) co_return next.status();
+  const absl::Status room = co_await CheckRoomElsewhere(*next->sites.map.Find(id));
+  if (!room.ok()) co_return room;
+  co_return co_await Edit(work, edit);
+}
+
+Task<absl::Status> SiteOrders::Renumber(Work* work) {
+  const SiteEdit edit = [change = work->order.create](ClusterState* state) -> absl::Status {
+    HENGE_ASSIGN_OR_RETURN(*state, change(*state));
+    return absl::OkStatus();
+  };
+  const absl::StatusOr<ClusterState> next = ApplySiteEdit(core_.ring()->state(), edit);
+  if (!next.ok()) co_return SaysUnchanged(next.status()) ? absl::OkStatus() : next.status();
+  const Bucket* const bucket = next->FindBucket(work->order.bucket);
+  absl::Status room;
+  if (bucket != nullptr && bucket->shared()) room = co_await CheckRoomElsewhere(*next->sites.map.Find(bucket->share));
+  if (!room.ok()) co_return room;
+  co_return co_await Edit(work, edit);
+}
+
+Task<absl::Status> SiteOrders::CheckRoomElsewhere(henge::Share share) {
+  const RingPtr ring = core_.ring();
   ShareCheck check;
-  check.map.shares.push_back(*next->sites.map.Find(id));
+  check.map.shares.push_back(std::move(share));
   for (const Site* const site : ring->state().sites.Others()) {
     const auto asking = core_.AskSite(site->id, check);
     const AnswerTo<ShareCheck> reply = co_await asking;
-    if (!reply.ok())
-      co_return SaidBy(site->name, reply.status(),
-                       "It may have a bucket of this name: try again when it is back, or remove it");
+    if (reply.ok()) continue;
+    co_return SaidBy(site->name, reply.status(),
+                     "It may have a bucket of this name or number: try again when it is back, or remove it");
   }
-  co_return co_await Edit(work, edit);
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> SiteOrders::MoveHome(Work* work) {
@@ -175,7 +198,10 @@ Task<absl::Status> SiteOrders::ChangeAtHome(const Work* work, ShareId share, Sit
   const SiteState& sites = ring->state().sites;
   const SiteId present = sites.map.HomeOf(*sites.map.Find(share)).site;
   const SiteEdit change = std::bind_front(&ChangeHome, share, home, only_writer, /*force=*/false);
-  if (present == sites.self) co_return co_await Edit(work, change);
+  if (present == sites.self) {
+    if (absl::Status may = core_.CheckMayHandOver(home); !may.ok()) co_return may;
+    co_return co_await Edit(work, change);
+  }
   const auto asking = core_.AskSite(present, HomeChange{share, home, only_writer});
   AnswerTo<HomeChange> reply = co_await asking;
   if (!reply.ok()) {

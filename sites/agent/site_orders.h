@@ -50,6 +50,9 @@ class SiteOrders {
   Task<absl::Status> SetAddress(Work* work);
   Task<absl::Status> Verify(Work* work);
   Task<absl::Status> Share(Work* work);
+  Task<absl::Status> Renumber(Work* work);
+  // OK if the share would displace no data at any other site (S3).
+  Task<absl::Status> CheckRoomElsewhere(henge::Share share);
   Task<absl::Status> MoveHome(Work* work);
   // `home` is 0 if that stays.
   Task<absl::Status> ChangeAtHome(const Work* work, ShareId share, SiteId home, bool only_writer);

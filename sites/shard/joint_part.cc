@@ -58,7 +58,7 @@ std::variant<JointPart::RoundPtr, JointPart::Reply> JointPart::Begin(JointCall c
   const PartitionId partition = call.partition;
   const auto found = rounds_.find(partition);
   RoundPtr round = found == rounds_.end() ? nullptr : found->second;
-  const bool is_same = round != nullptr && round->request.call.round == call.round;
+  const bool is_same = round != nullptr && round->request.call.round == call.round && round->list == call.list;
   if (is_same && round->step == call.step) return round;
   if (call.step == JointStep::kRelease) {
     if (is_same && round->result.has_value()) Release(round);
@@ -67,7 +67,7 @@ std::variant<JointPart::RoundPtr, JointPart::Reply> JointPart::Begin(JointCall c
   if (const absl::Status fits = CheckCall(call); !fits.ok()) return JointRefusal(std::string(fits.message()));
   const Era known = core_.reaper.phases().NewestRound(partition);
   if (call.step == JointStep::kProve) {
-    if (round != nullptr && round->result.has_value() && round->request.call.round < call.round) Release(round);
+    if (round != nullptr && round->result.has_value() && round->request.call.round <= call.round) Release(round);
     if (!core_.reaper.phases().Enter(partition)) {
       const Era taken = round == nullptr ? known : std::max(known, round->request.call.round);
       return Reply{.answer = JointAnswer::kAgain, .known = taken, .why = "another round is under way"};
@@ -75,6 +75,7 @@ std::variant<JointPart::RoundPtr, JointPart::Reply> JointPart::Begin(JointCall c
     const ReapCall first{ReapPhase::kProve, call.round, core_.books.eras.Now(partition),
                          core_.sites().map.generation()};
     round = rounds_[partition] = std::make_shared<Round>(Round{{partition, core_.ring->version(), first, {}}});
+    round->list = call.list;
     round->held_until = core_.now() + kJointHoldTime;
     tasks_.Spawn(ReleaseWhenSilent(round));
   } else {

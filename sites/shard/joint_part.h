@@ -31,7 +31,8 @@ class JointPart {
   struct Round {
     ReapRequest request;  // without a phase and records
     std::map<uint32_t, ReapRecord> records =
-        {};  // that this site holds in the leader's form, by their places in its call
+        {};             // that this site holds in the leader's form, by their places in its call
+    uint64_t list = 0;  // as in the call
     JointStep step = JointStep::kProve;
     std::optional<Reply> result = {};  // none while the step runs
     std::vector<Completion<bool>> waiting = {};

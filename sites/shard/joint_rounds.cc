@@ -35,6 +35,7 @@ Task<JointEnd> JointRounds::Lead(PartitionId partition, std::vector<ReapRecord> 
   JointEnd end{.wait = {.why = ReapHold::kSite}};
   if (!MayBegin()) co_return end;
   JointCall call{.partition = partition, .map = core_.sites().map.Digest(), .floor = core_.FloorOf(partition)};
+  call.list = core_.env.random.Next64();
   for (ReapRecord& record : records) {
     const Bucket* const bucket = core_.ring->state().FindShared(record.bucket);
     if (record.fold) call.chosen.push_back(static_cast<uint32_t>(call.records.size()));
@@ -59,7 +60,7 @@ Task<JointEnd> JointRounds::Lead(PartitionId partition, std::vector<ReapRecord> 
     const std::vector<Reply> replies = co_await Step(sites, call);
     end.done = AreDone(replies);
   }
-  const JointCall release{.partition = partition, .step = JointStep::kRelease, .round = call.round};
+  const JointCall release{.partition = partition, .step = JointStep::kRelease, .round = call.round, .list = call.list};
   for (const SiteId site : sites) tasks_.Spawn(StepAt(site, release, {}));
   ++(end.done ? core_.metrics.rounds : core_.metrics.given_up);
   if (!end.done) co_return end;

@@ -95,7 +95,7 @@ constexpr GoldenFormat OfMember(const char* name) {
 
 RecoveryPoint Point() { return {kWest, 1'700'000'000'000, 0xd16e57}; }
 Parcel Records() { return {kPartition, kJoint, {{kWeb, false, "key", "bytes"}, {kWeb, true, "page", "", 77}}}; }
-JointCall Step() { return {kPartition, JointStep::kProve, Era(8), 0xd16e57, kJoint, Records().records, {1}}; }
+JointCall Step() { return {kPartition, JointStep::kProve, Era(8), 0xd16e57, kJoint, Records().records, {1}, 99}; }
 std::vector<FlushTicket> Tickets() { return {{11, 12, StateVersion(5)}}; }
 JournalRow Row() { return {{{BucketId(2), "key", 40}}}; }
 JournalLedger Ledger() {

@@ -37,7 +37,8 @@ absl::StatusOr<ClusterState> CreateDatabase(const ClusterState& state, int numbe
   const std::string name = DefaultDatabaseName(number);
   const Bucket* there = state.FindBucket(name);
   if (there == nullptr) return CreateTypedBucket(state, name, BucketPlacement::kTogether, {.redis_db = number});
-  if (there->typed && !there->redis_db.has_value()) return SetBucket(state, name, {.redis_db = number});
+  if (there->typed && !there->redis_db.has_value() && !there->shared())
+    return SetBucket(state, name, {.redis_db = number});
   return absl::FailedPreconditionError(
       absl::StrCat("database ", number, " has no bucket, and the name \"", name,
                    "\" is in use: make one with 'henge bucket create NAME --kind typed --redis-db ", number, "'"));

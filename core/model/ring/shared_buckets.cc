@@ -63,6 +63,15 @@ void NameSharedBuckets(ClusterState* state) {
   }
 }
 
+// Two sites may have invited one cluster. It has taken one of the entries, and the other would wait for ever.
+void RemoveUntakenEntries(SiteMap* map) {
+  for (Site& site : map->sites) {
+    const auto has_its_name = [&site](const Site& other) { return other.name == site.name && other.is_linked(); };
+    if (site.phase == SitePhase::kJoining && std::ranges::any_of(map->sites, has_its_name))
+      site.phase = SitePhase::kRemoved;
+  }
+}
+
 }  // namespace
 
 ClusterState WithoutSites(ClusterState state) {
@@ -82,6 +91,7 @@ absl::StatusOr<ClusterState> FollowSiteMap(ClusterState state) {
     state.sites = std::move(former);
     return state;
   }
+  RemoveUntakenEntries(&sites.map);
   std::erase_if(state.buckets, [&](const Bucket& one) { return one.shared() && sites.map.Find(one.share)->dropped; });
   for (const Share& share : sites.map.shares) {
     if (share.dropped || state.FindBucket(share.id) != nullptr) continue;

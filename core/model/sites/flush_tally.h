@@ -19,9 +19,11 @@ class FlushTally {
     for (const Member& member : state.members) {
       if (member.status == MemberStatus::kMember || member.status == MemberStatus::kLeaving) open_.insert(member.id);
     }
-    const size_t owners = state.owners.front().size();
+    // The lists differ while the cluster grows to N members, and after it has lost one.
+    size_t owners = SIZE_MAX;
+    for (const auto& list : state.owners) owners = std::min(owners, list.size());
     has_fallbacks_ = open_.size() > owners;
-    size_t copies = by_all ? 1 : owners / 2 + 1;
+    size_t copies = by_all || state.copies_lost ? 1 : owners / 2 + 1;
     for (const Bucket& bucket : state.buckets) {
       if (bucket.shared() && bucket.write_quorum != 0) copies = std::min<size_t>(copies, bucket.write_quorum);
     }

@@ -7,6 +7,8 @@
 namespace henge {
 namespace {
 
+constexpr uint64_t kGrowthSlackBytes = 1024;
+
 // With its place in the table of hashes.
 size_t MemoryOfEntry(const Journal::Entry& entry) { return sizeof(entry) + 32 + entry.key.key.size(); }
 
@@ -17,7 +19,12 @@ bool Journal::Add(Entry entry, uint64_t before, MonotonicTime merge_until) {
   if (replaced != by_hash_.end()) {
     const uint64_t number = replaced->second;
     Entry& old = *Find(number);
-    if (old.at <= merge_until && old.open == entry.open && old.busy == 0 && old.key == entry.key) {
+    const bool has_grown = entry.bytes > 2 * uint64_t{old.bytes} + kGrowthSlackBytes;
+    // A shipment reads the newest form, and must know what that takes. So must one after a restart, by a new row.
+    for (Entry* earlier = &old; has_grown && earlier != nullptr; earlier = Find(earlier->previous))
+      earlier->bytes = entry.bytes;
+    entry.bytes = std::min(entry.bytes, old.bytes);
+    if (!has_grown && old.at <= merge_until && old.open == entry.open && old.busy == 0 && old.key == entry.key) {
       by_hash_.erase(replaced);
       old.hash = entry.hash;
       old.bytes = entry.bytes;

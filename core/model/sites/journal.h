@@ -24,8 +24,8 @@ class Journal {
 
   struct Entry {
     RecordKey key;
-    uint64_t hash = 0;  // the RecordHash after the change; 0 if the other sites may well have the record
-    uint32_t bytes = 0;
+    uint64_t hash = 0;   // the RecordHash after the change; 0 if the other sites may well have the record
+    uint32_t bytes = 0;  // of the record's newest form, which may be up to about twice as large
     MonotonicTime at = {};
     Lanes open = 0;
     Lanes busy = 0;         // a shipment is under way, whose read may lack later changes (S8)

@@ -16,6 +16,15 @@ uint64_t CauseId(const char* what, uint64_t id, uint64_t count = 0) {
   return Hash64(absl::StrCat(what, " ", count), id);
 }
 
+// One entry for each record, with the size of its largest form.
+void KeepLargest(std::vector<JournalRow::Entry>* entries) {
+  const auto name = [](const JournalRow::Entry& entry) { return std::tie(entry.bucket, entry.key); };
+  std::ranges::sort(*entries, std::greater(),
+                    [](const JournalRow::Entry& entry) { return JournalRow::Entry::Fields(entry); });
+  const auto twins = std::ranges::unique(*entries, {}, name);
+  entries->erase(twins.begin(), twins.end());
+}
+
 void DivideLedger(JournalLedger ledger, std::vector<StoredJournal>* shards) {
   const auto of = [shards](PartitionId p) -> JournalLedger& { return (*shards)[p.value() % shards->size()].ledger; };
   for (const PartitionId partition : ledger.owned) of(partition).owned.push_back(partition);
@@ -72,6 +81,7 @@ std::vector<StoredJournal> DivideJournal(const std::vector<std::pair<std::string
     DivideLedger(*std::move(ledger), &divided);
   }
   for (StoredJournal& shard : divided) {
+    KeepLargest(&shard.row.entries);
     shard.ledger.shards = shards;
     if (!damaged && ledgers == expected) shard.ledger.causes = heeded;
   }

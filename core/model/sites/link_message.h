@@ -117,7 +117,10 @@ struct JointCall {
   JointEra floor = {};                     // the highest that the leader has heard of (S19)
   std::vector<SharedRecord> records = {};  // of kProve
   std::vector<uint32_t> chosen = {};       // of these. kProve: the live ones, to be folded. kErase: the proved ones
-  static auto Fields(auto& m) { return std::tie(m.partition, m.step, m.round, m.map, m.floor, m.records, m.chosen); }
+  uint64_t list = 0;  // random; a leader that has given a round up may use its number for other records
+  static auto Fields(auto& m) {
+    return std::tie(m.partition, m.step, m.round, m.map, m.floor, m.records, m.chosen, m.list);
+  }
 };
 
 // Asks whether the one share of this map could be created there without displacing any data (S3).

@@ -19,7 +19,7 @@ namespace henge {
 // The more urgent ones come first. The numbers are those on disk.
 enum class MarkKind : uint8_t {
   kOwn = 0,    // it may lack writes that this site has acknowledged
-  kRelay = 1,  // it may lack those of another site (S13). Only joint rounds wait for these
+  kRelay = 1,  // it may lack those of another site (S13). Clients don't wait for these
   kCheck = 2,  // it should lack nothing
   kLast = kCheck
 };

@@ -31,6 +31,8 @@ struct SiteOrder {
     kVerify,      // `site`, or all: marks all records. The check has ended when the marks are gone
     kShare,       // `bucket`, `writers`, perhaps `create`. For a shared bucket it changes the writers
     kMoveHome,    // `bucket`, `site`, `force`. Without force it only begins: the old home first ships what it has
+    kRenumber,    // `bucket`, `create`: a change that gives a shared bucket a Redis number, which all sites must have
+                  // free
   };
   Action action = Action::kLook;
   std::string site = {};

@@ -199,7 +199,13 @@ class AdminServer::Service : public v1::Admin::CallbackService {
 
   grpc::ServerUnaryReactor* ChangeBucket(grpc::CallbackServerContext* context, const v1::ChangeBucketRequest* request,
                                          v1::ChangeBucketReply* reply) override {
-    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
+    // A change of a shared bucket may hold at all sites, so it needs the role that sharing does.
+    const RingPtr ring = server_.node_.ring();
+    const Bucket* const present = ring->state().FindBucket(request->name());
+    const bool is_shared = present != nullptr && present->shared();
+    v1::ChangeBucketRequest judged = *request;
+    if (is_shared) judged.set_shared(true);
+    if (auto* refused = Refuse(server_.node_.door(), context, judged)) return refused;
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     auto answer = VersionAnswer(reactor, reply);
     absl::StatusOr<BucketOrder> order = OrderFromProto(*request);
@@ -210,6 +216,8 @@ class AdminServer::Service : public v1::Admin::CallbackService {
     } else if (request->shared() || !request->writers().empty()) {
       reply->set_shared(request->shared());
       CreateSharedBucketOf(server_.node_, *request, *std::move(change), BudgetOf(*context), std::move(answer));
+    } else if (is_shared && order->redis_db.value_or(-1) >= 0 && order->redis_db != present->redis_db) {
+      RenumberSharedBucketOf(server_.node_, *request, *std::move(change), BudgetOf(*context), std::move(answer));
     } else {
       server_.node_.ChangeState(*std::move(change), BudgetOf(*context), std::move(answer));
     }

@@ -306,6 +306,8 @@ TEST_F(HengedSites, OnlyAnAdministratorOfAllBucketsChangesSites) {
     EXPECT_TRUE(absl::IsInvalidArgument(CreateBucket(east_.clients, wrong, operates).status())) << wrong.writers;
   }
   EXPECT_EQ(ListBuckets(east_.clients, operates)->size(), 1U);
+  ASSERT_EQ(CreateBucket(east_.clients, {.name = "carts", .shared = true}, operates).status(), absl::OkStatus());
+  EXPECT_TRUE(absl::IsPermissionDenied(DropBucket(east_.clients, "carts", owner).status()));
 }
 
 TEST_F(HengedSites, ANodeRefusesALinkPortThatOthersCouldMisuse) {

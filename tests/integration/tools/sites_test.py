@@ -13,6 +13,7 @@ TOP = Path(__file__).resolve().parents[3]
 PROGRAMS = Path(os.environ.get("BUILD_FOLDER", TOP / "build"), "bin")
 sys.path.insert(0, str(TOP / "scripts"))
 from perf import processes  # noqa: E402
+from perf.redis_connection import Connection  # noqa: E402
 
 ERROR, USAGE, NOT_FOUND, UNAVAILABLE = 1, 2, 3, 4
 WAIT_S = 120
@@ -62,7 +63,7 @@ class Node(Operator):
         self.client, self.peer, self.admin, self.link = (f"127.0.0.1:{port}" for port in ports)
         super().__init__(self.client, folder)
         self.children, self.disk = children, folder / "data"
-        folder.mkdir()
+        (folder / "backups").mkdir(parents=True)
         self.start()
 
     def start(self):
@@ -71,8 +72,13 @@ class Node(Operator):
         self.process = self.children.start(
             [str(PROGRAMS / "henged"), f"--data-dir={self.disk}", f"--client-listen={self.client}",
              f"--peer-listen={self.peer}", f"--admin-listen={self.admin}", f"--site-listen={self.link}",
-             "--resp-listen=127.0.0.1:0", f"--ready-file={ready}"], self.folder / "log")
+             "--resp-listen=127.0.0.1:0", f"--backup-dir={self.folder / 'backups'}", f"--ready-file={ready}"],
+            self.folder / "log")
         processes.wait_until(ready.exists, self.children, "the node", WAIT_S)
+
+    def redis(self):
+        ready = dict(line.split("=") for line in (self.folder / "ready").read_text().split())
+        return Connection(int(ready["resp"].split(":")[1]))
 
     def kill(self):
         self.process.kill()
@@ -155,6 +161,48 @@ class CommandsTest(TwoSitesCase):
         west("put -b carts late write")
         self.refuses(east, self.add_west, "carts")
         self.assertEqual(east.attempt("get -b carts late").returncode, NOT_FOUND)
+
+
+class NeighboursTest(TwoSitesCase):
+    def test_a_rebuilt_site_restores_its_local_buckets_and_leaves_the_shared_ones(self):
+        east, west = self.east, self.west
+        east("bucket create carts --shared")
+        east(self.add_west)
+        west("bucket create own")
+        for bucket in "own", "carts":
+            west(f"put -b {bucket} k old")
+        west("backup create night")
+        west("delete -b carts k")
+        west("backup restore night --merge")
+        west("site wait")
+        west.kill()
+        east("site remove west --force --yes")
+        shutil.rmtree(west.disk)
+        west.start()
+        east(self.add_west)
+        self.refuses(west, "backup restore night --into carts", "carts is shared")
+        self.assertIn("left out: bucket carts is shared", west.attempt("backup restore night").stderr)
+        self.assertEqual(west("get -b own k"), "old")
+        for node in east, west:
+            self.assertEqual(node.attempt("get -b carts k").returncode, NOT_FOUND)
+
+    def test_a_redis_number_displaces_no_data_and_the_home_tells_of_expired_keys(self):
+        east, west = self.east, self.west
+        east("bucket create web --kind typed --shared")
+        east(self.add_west)
+        with west.redis() as client:
+            self.assertEqual(client.pipeline([("SELECT", 3), ("SET", "k", "v")]), [b"+OK\r\n"] * 2)
+        west.await_that("the count of the key", lambda: any(
+            keys["live"] for keys in json.loads(west("status -o json"))["keys"]))
+        self.refuses(east, "bucket set web --redis-db 3", "west.*has data")
+        east("bucket set web --redis-db 5")
+        west.await_that("the number", lambda: json.loads(west("bucket show web -o json")).get("redis_db") == 5)
+        with east.redis() as listener, west.redis() as client:
+            listener.call("CONFIG", "SET", "notify-keyspace-events", "Ex")
+            listener.call("SUBSCRIBE", "__keyevent@5__:expired")
+            client.pipeline([("SELECT", 5), ("SET", "session", "v", "PX", 300)])
+            west.await_that("the expiry", lambda: client.call("EXISTS", "session") == b":0\r\n")
+            self.assertIn(b"session", listener.read())
 
 
 class OldDisksTest(TwoSitesCase):

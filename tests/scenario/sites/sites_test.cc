@@ -261,6 +261,100 @@ TEST_F(SitesTest, ASiteWithFullDisksSaysSoAndCatchesUpOnceItHasRoom) {
   planned_alarm_ = "DiskClassChanged";
 }
 
+TEST_F(SitesTest, S15ARecoveryPointOfAWrongClockGivesWayOnceTheClockIsRight) {
+  Begin();
+  for (const int hours : {24, -24}) {
+    for (const auto& node : sites_.at(kEast).nodes()) node->JumpClock(std::chrono::hours(hours));
+    sites_.Run(seconds(4));
+  }
+  EXPECT_NEAR(sites_.StatusOf(kEast, kWest).recovery_point_ms, sites_.WallMs() - 1000, 1000);
+}
+
+TEST_F(SitesTest, S21ALoadingCopyRefusesCommandsOnAllKeysAtOnceAndSoDoesAReaderAFlush) {
+  Begin();
+  ASSERT_TRUE(sites_.CreateLocal(kEast, {.name = "jobs", .kind = "typed"}).ok());
+  sites_.Command(kEast, "jobs", {"SET", "key", "v"});
+  sites_.links().Stall(kEast, kWest);
+  ASSERT_TRUE(sites_.Order(kEast, {.action = Action::kShare, .bucket = "jobs", .writers = ShareWriters::kHome}).ok());
+  sites_.Run(seconds(3));
+  for (const CommandWords& words : std::vector<CommandWords>{{"GET", "key"}, {"SCAN", "0"}, {"DBSIZE"}, {"FLUSHDB"}}) {
+    EXPECT_THAT(sites_.Command(kWest, "jobs", words).text, StartsWith("LOADING")) << words[0];
+  }
+  sites_.links().Heal();
+  Rest();
+  EXPECT_THAT(sites_.Command(kWest, "jobs", {"FLUSHDB"}).text, StartsWith("READONLY"));
+  EXPECT_EQ(sites_.Command(kWest, "jobs", {"DBSIZE"}).integer, 1);
+}
+
+TEST_F(SitesTest, S3ASharedBucketTakesNoRedisNumberThatHasDataAtAnotherSite) {
+  Begin();
+  ASSERT_TRUE(sites_.CreateLocal(kWest, {.name = "own", .kind = "typed", .redis_db = 3}).ok());
+  sites_.Command(kWest, "own", {"SET", "key", "v"});
+  sites_.Run(seconds(1));
+  const auto renumber = [this](int number) {
+    const StateChange change = *ChangeOf({.action = BucketOrder::Action::kSet, .name = "web", .redis_db = number});
+    return sites_.Order(kEast, {.action = Action::kRenumber, .bucket = "web", .create = change}).status();
+  };
+  EXPECT_THAT(renumber(3).message(), HasSubstr("has data"));
+  EXPECT_EQ(renumber(4), absl::OkStatus());
+  Rest();
+  EXPECT_EQ(sites_.RingOf(kWest)->state().FindBucket("web")->redis_db, 4);
+  EXPECT_EQ(sites_.RingOf(kWest)->state().FindBucket("own")->redis_db, 3);
+}
+
+class ThreeSitesTest : public SitesTest {
+ protected:
+  static constexpr int kNorth = 2;
+
+  void SetUp() override {
+    SceneOptions options = SmallSite();
+    options.nodes = 1;
+    options.replicas = 1;
+    Begin(options);
+    ASSERT_EQ(sites_.Add(sites_.Found("north", options), kEast), absl::OkStatus());
+    sites_.Run(seconds(6));
+    ASSERT_TRUE(sites_.Serves(kNorth, "web"));
+  }
+
+  absl::Status MoveHome(int from, int to) {
+    return sites_.Order(from, {.action = Action::kMoveHome, .site = sites_.NameOf(to), .bucket = "web"}).status();
+  }
+};
+
+TEST_F(ThreeSitesTest, S4AHomeThatIsPassedOnTwiceHasThePopsOfTheFirst) {
+  Web(kEast, {"RPUSH", "queue", "one", "two"});
+  sites_.Run(seconds(1));
+  sites_.links().Stall(kEast, kNorth);
+  EXPECT_EQ(Web(kEast, {"LPOP", "queue"}).text, "one");
+  ASSERT_EQ(MoveHome(kEast, kWest), absl::OkStatus());
+  sites_.Run(seconds(5));
+  ASSERT_EQ(MoveHome(kWest, kNorth), absl::OkStatus());
+  sites_.Run(seconds(5));
+  EXPECT_THAT(Web(kNorth, {"LPOP", "queue"}).text, StartsWith("READONLY"));
+  sites_.links().Heal();
+  sites_.Run(seconds(12));
+  EXPECT_EQ(Web(kNorth, {"LPOP", "queue"}).text, "two");
+
+  sites_.links().CutBoth(kNorth, kWest);
+  sites_.Run(seconds(6));
+  EXPECT_THAT(MoveHome(kNorth, kEast).message(), HasSubstr("its link to west is down"));
+}
+
+TEST_F(ThreeSitesTest, S13ASiteThatLeavesFirstPassesOnTheWritesOfALostOne) {
+  sites_.links().CutBoth(kEast, kWest);
+  Put(kEast, "key", "v");
+  sites_.Run(seconds(1));
+  sites_.at(kEast).node(1).PowerLoss();
+  sites_.links().Stall(kNorth, kWest);
+  ASSERT_TRUE(sites_.Order(kNorth, {.action = Action::kRemove, .site = "east", .force = true}).ok());
+  ASSERT_TRUE(sites_.Order(kNorth, {.action = Action::kRemove, .site = "north"}).ok());
+  sites_.Run(seconds(8));
+  sites_.links().Heal();
+  sites_.Run(seconds(15));
+  EXPECT_EQ(sites_.StatusOf(kNorth, kWest).state, "removed");
+  EXPECT_THAT(Get(kWest, "key").values, ElementsAre("v"));
+}
+
 // Changes one byte in some calls and replies, as far as they can still be decoded.
 class Garbler final : public SiteTap {
  public:

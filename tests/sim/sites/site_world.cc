@@ -163,12 +163,6 @@ void SiteWorld::PlanJoin(std::string name, int nodes) {
     if (site < 0) site = Found(name, nodes);
     const int64_t since_ms = sites_.WallMs();
     const int sponsor = members_[random_.Below(members_.size())];
-    // Two sites must not add one name at once, so an operator waits until all know of an earlier attempt.
-    const auto has_its_map = [&](int one) {
-      return sites_.RingOf(one) != nullptr && sites_.RingOf(sponsor) != nullptr &&
-             sites_.RingOf(one)->state().sites.map == sites_.RingOf(sponsor)->state().sites.map;
-    };
-    HENGE_RETURN_IF_ERROR(OkIf(std::ranges::all_of(members_, has_its_map), "equal maps"));
     const bool has_joined = sites_.RingOf(site)->state().sites.is_site();
     HENGE_RETURN_IF_ERROR(sites_.Add(site, sponsor));
     members_.push_back(site);

@@ -13,6 +13,7 @@
 #include "tools/cli/backup/backup_steps.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/output/encoding.h"
+#include "tools/cli/sites/site_calls.h"
 
 namespace henge::cli {
 namespace {
@@ -131,6 +132,12 @@ absl::StatusOr<TakenBackup> TakeOnce(Context& context, const BackupNodes& nodes,
 ExitCode CreateBackup(Context& context, const BackupFlags& flags) {
   BackupFlags named = flags;
   if (named.name.empty()) named.name = absl::FormatTime("%Y%m%d-%H%M%S", absl::Now(), absl::UTCTimeZone());
+  const SitesView sites = SitesIfAny(context).value_or(SitesView());
+  for (const SitesView::OfBucket& bucket : sites.buckets) {
+    if (!bucket.loading) continue;
+    context.Say(
+        absl::StrCat("this site is still copying bucket ", bucket.name, ", so the backup has only a part of it"));
+  }
   const auto begun = std::chrono::steady_clock::now();
   absl::StatusOr<TakenBackup> taken = absl::AbortedError("");
   size_t members = 0;

@@ -18,6 +18,7 @@
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/giving_way.h"
 #include "tools/cli/output/encoding.h"
+#include "tools/cli/sites/site_calls.h"
 #include "tools/cli/transfer/all_buckets.h"
 
 namespace henge::cli {
@@ -74,6 +75,28 @@ std::vector<std::string> LeaveOutDropped(const ClusterState& now, std::vector<Wa
   }
   std::erase_if(*wanted, is_dropped);
   return names;
+}
+
+// A shared bucket takes only the records of its own backup (S22). Its drop, or a change of its settings, would hold at
+// all sites.
+absl::Status LeaveOutShared(Context& context, const ClusterState& now, bool same_cluster, bool all_buckets,
+                            std::vector<WantedBucket>* wanted) {
+  const SitesView sites = SitesIfAny(context).value_or(SitesView());
+  for (auto bucket = wanted->begin(); bucket != wanted->end();) {
+    const Bucket* const there = now.FindBucket(bucket->to);
+    if (there == nullptr || FindSharedBucket(sites, bucket->to) == nullptr ||
+        (same_cluster && there->id == bucket->from->id)) {
+      ++bucket;
+      continue;
+    }
+    const std::string why =
+        absl::StrCat("bucket ", bucket->to, " is shared with other sites, and is not the one that the ",
+                     "backup was taken of. --into ", bucket->from->name, "=NAME restores into a new bucket");
+    if (!all_buckets || wanted->size() == 1) return absl::FailedPreconditionError(why);
+    context.Say(absl::StrCat("left out: ", why));
+    bucket = wanted->erase(bucket);
+  }
+  return absl::OkStatus();
 }
 
 // Chooses where the records of one bucket go. An error if that could lose or bring back anything unasked.
@@ -353,6 +376,8 @@ ExitCode RestoreBackup(Context& context, const BackupFlags& flags) {
   const bool same_cluster = IsSameCluster(*manifests, state);
   BucketNews buckets;
   if (flags.merge && same_cluster && flags.buckets.empty()) buckets.left_out = LeaveOutDropped(state, &*wanted);
+  const absl::Status is_local = LeaveOutShared(context, state, same_cluster, flags.buckets.empty(), &*wanted);
+  if (!is_local.ok()) return context.Fail(is_local);
   auto routes = ChooseRoutes(context, state, *wanted, same_cluster, flags.merge);
   if (!routes.ok()) return context.Fail(routes.status());
   BackupStep step{.action = BackupStep::Action::kRestore, .name = flags.name, .buckets = *std::move(routes)};

@@ -17,6 +17,7 @@
 #include "tools/cli/common/giving_way.h"
 #include "tools/cli/common/libraries.h"
 #include "tools/cli/output/output_file.h"
+#include "tools/cli/sites/site_calls.h"
 
 namespace henge::cli {
 namespace {
@@ -224,6 +225,13 @@ absl::Status BringBucket(Context& context, BucketOptions bucket) {
   const auto present = std::find_if(buckets.begin(), buckets.end(),
                                     [&bucket](const BucketView& view) { return view.name == bucket.name; });
   if (present == buckets.end()) return BringNewBucket(context, bucket);
+  // A drop, or a new TTL or number, would hold at all sites.
+  if (FindSharedBucket(SitesIfAny(context).value_or(SitesView()), bucket.name) != nullptr) {
+    if (present->placement == bucket.placement && present->conflict == bucket.conflict) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        absl::StrCat("bucket '", bucket.name,
+                     "' is shared with other sites, and of another kind than the file's: import into a new one"));
+  }
   if (present->placement != bucket.placement) {
     HENGE_ASSIGN_OR_RETURN(const auto giving_way, BucketsGivingWay(context, ring.state(), bucket.name, std::nullopt));
     if (!giving_way.empty()) return BringNewBucket(context, bucket);

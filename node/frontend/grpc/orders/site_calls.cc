@@ -73,6 +73,15 @@ void SharedBucketToProto(const SharedBucketStatus& bucket, v1::SitesReply::OfBuc
   out->set_dead_records(bucket.dead_records);
 }
 
+void OrderChange(Node& node, SiteOrder order, Duration budget,
+                 absl::AnyInvocable<void(absl::StatusOr<StateVersion>)> done) {
+  node.OrderSites(std::move(order), budget,
+                  [&node, done = std::move(done)](const absl::StatusOr<SiteReport>& report) mutable {
+                    if (!report.ok()) return done(report.status());
+                    done(node.ring()->version());
+                  });
+}
+
 }  // namespace
 
 void SiteReportToProto(const SiteReport& report, v1::SitesReply* out) {
@@ -111,13 +120,16 @@ void CreateSharedBucketOf(Node& node, const v1::ChangeBucketRequest& request, St
   }
   const absl::StatusOr<std::optional<ShareWriters>> writers = WritersOf(request.writers());
   if (!writers.ok()) return done(writers.status());
-  SiteOrder order{
-      .action = SiteOrder::Action::kShare, .bucket = request.name(), .writers = *writers, .create = std::move(create)};
-  node.OrderSites(std::move(order), budget,
-                  [&node, done = std::move(done)](const absl::StatusOr<SiteReport>& report) mutable {
-                    if (!report.ok()) return done(report.status());
-                    done(node.ring()->version());
-                  });
+  OrderChange(
+      node,
+      {.action = SiteOrder::Action::kShare, .bucket = request.name(), .writers = *writers, .create = std::move(create)},
+      budget, std::move(done));
+}
+
+void RenumberSharedBucketOf(Node& node, const v1::ChangeBucketRequest& request, StateChange change, Duration budget,
+                            absl::AnyInvocable<void(absl::StatusOr<StateVersion>)> done) {
+  OrderChange(node, {.action = SiteOrder::Action::kRenumber, .bucket = request.name(), .create = std::move(change)},
+              budget, std::move(done));
 }
 
 }  // namespace henge

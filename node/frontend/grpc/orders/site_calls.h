@@ -17,6 +17,9 @@ void OrderSitesOf(Node& node, const v1::SitesRequest& request, Duration budget, 
 // Makes the bucket of `request` by `create`, and shares it in the same change. `done` gets a version that holds both.
 void CreateSharedBucketOf(Node& node, const v1::ChangeBucketRequest& request, StateChange create, Duration budget,
                           absl::AnyInvocable<void(absl::StatusOr<StateVersion>)> done);
+// Gives a shared bucket a Redis number by `change`, unless that would displace data at another site.
+void RenumberSharedBucketOf(Node& node, const v1::ChangeBucketRequest& request, StateChange change, Duration budget,
+                            absl::AnyInvocable<void(absl::StatusOr<StateVersion>)> done);
 
 void SiteReportToProto(const SiteReport& report, v1::SitesReply* out);
 

@@ -3,9 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "core/model/ring/slot.h"
 #include "core/model/sites/flush_tally.h"
 #include "core/model/sites/journal_notes.h"
-#include "core/model/ring/slot.h"
 
 namespace henge::journal_test {
 
@@ -42,6 +42,18 @@ TEST(JournalTest, S8AnOldEntryStandsForLaterChangesUnlessItsRecordWasRead) {
   EXPECT_EQ(journal.OldestOpen(1), 2U);
 }
 
+TEST(JournalTest, ARecordThatGrowsGetsANewRowAndItsEarlierEntriesKnowItsSize) {
+  Journal journal;
+  int rows = 0;
+  for (uint32_t step = 1; step <= 1000; ++step) {
+    Journal::Entry change = Change("a", step);
+    change.bytes = 1000 * step;
+    rows += journal.Add(change, step - 1, MonotonicTime::max()) ? 1 : 0;
+  }
+  EXPECT_LE(rows, 11);
+  EXPECT_GT(journal.Find(1)->bytes, 490'000U);
+}
+
 TEST(JournalTest, S12OnlyOpenEntriesBeyondTheLimitOverflow) {
   Journal journal;
   for (uint64_t hash = 1; hash <= 4; ++hash) journal.Add(Change("a", hash), 0, kNever);
@@ -76,12 +88,13 @@ class JournalNotesTest : public ::testing::Test {
   std::vector<std::pair<std::string, std::string>> notes_ = {
       {LedgerName(0), EncodeFields(JournalLedger{2, {PartitionId(4)}, {1, 2}})},
       {LedgerName(1), EncodeFields(JournalLedger{2, {PartitionId(5)}, {2, 3}, 0, {mark_}})},
-      {RowName(1, 7), EncodeFields(JournalRow{{{BucketId(2), "key", 3}}})}};
+      {RowName(1, 7), EncodeFields(JournalRow{{{BucketId(2), "key", 3}, {BucketId(2), "key", 900}}})}};
 };
 
 TEST_F(JournalNotesTest, AnotherNumberOfShardsGetsAllEntriesAndMarks) {
   const std::vector<StoredJournal> shards = DivideJournal(notes_, 3);
-  EXPECT_EQ(shards[PartitionOf("key").value() % 3].row.entries.size(), 1U);
+  EXPECT_THAT(shards[PartitionOf("key").value() % 3].row.entries,
+              ElementsAre(::testing::Field(&JournalRow::Entry::bytes, 900)));
   EXPECT_THAT(shards[1].ledger.owned, ElementsAre(PartitionId(4)));
   ASSERT_EQ(shards[2].ledger.marks.size(), 1U);
   EXPECT_EQ(UnpackSegments(shards[2].ledger.marks[0].segments), MarkedSegments(0b110));
@@ -109,6 +122,16 @@ TEST(FlushTallyTest, S14AllMembersButOneLessThanWMustFlush) {
   EXPECT_FALSE(tally.IsMet() || tally.IsHopeless());
   tally.NoteFlushed(MemberId(4));
   EXPECT_TRUE(tally.IsMet());
+
+  ClusterState bereft = state;
+  bereft.copies_lost = true;
+  ClusterState growing = state;
+  growing.owners.back().resize(1);
+  for (const ClusterState* const thin : {&bereft, &growing}) {
+    FlushTally of_thin(*thin, /*by_all=*/false);
+    of_thin.Exclude(MemberId(1));
+    EXPECT_TRUE(of_thin.IsHopeless());
+  }
 
   state.buckets[0].share = ShareId(1);
   state.buckets[0].role = SiteRole::kHome;

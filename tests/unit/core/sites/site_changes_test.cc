@@ -74,6 +74,16 @@ TEST_F(SiteChangesTest, S2ChangesAtBothSitesJoinToOneMapInEitherOrder) {
   EXPECT_EQ(DecodeFields<SiteMap>(EncodeFields(east_.sites.map)), east_.sites.map);
 }
 
+TEST_F(SiteChangesTest, S2OfTwoInvitationsOfOneSiteTheUntakenOneEnds) {
+  ClusterState north = NewCluster();
+  Apply(&east_, std::bind_front(&AddSite, Named(SiteId(30), "north")));
+  Apply(&west_, std::bind_front(&AddSite, Named(SiteId(40), "north")));
+  Apply(&north, std::bind_front(&JoinAsSite, "north", west_.sites.map));
+  Hear(&east_, north);
+  EXPECT_EQ(east_.sites.map.FindByName("north")->id, SiteId(40));
+  EXPECT_EQ(east_.sites.Others().size(), 2U);
+}
+
 TEST_F(SiteChangesTest, S3TwoBucketsThatWereSharedUnderOneNameBothStay) {
   AddBucket(&west_, {.name = "web"});
   Apply(&east_, Sharing("web", 7));
