@@ -76,6 +76,8 @@ absl::Status Node::StartSites() {
           },
       .ring = [this] { return ring(); },
       .is_alive = [this](MemberId member) { return member == self() || IsAlive(member); },
+      .is_dead =
+          [this](MemberId member) { return member != self() && gossip_->liveness()->Of(member) == Liveness::kDead; },
       .settled = [this] { return std::ranges::min(settled_); },
       .eras = [this](PartitionId partition) -> const PartitionEras& { return eras()[partition.value()]; },
       .call_member = std::bind_front(&ReplicaCaller::Call, &replicas()),

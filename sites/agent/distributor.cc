@@ -100,7 +100,9 @@ void Distributor::Take(SiteId from, Shipment shipment, Done done) {
         all.parcels.emplace_back(RoutedParcel{std::move(parcel), ring.Epoch(partition), core_.eras(partition).era});
     tally->parcels.push_back({partition, !shipment.is_offer && Sift(ring.state(), &routed)});
     for (const MemberId holder : HoldersOf(ring, partition)) {
-      if (core_.is_alive(holder)) of_holders[holder].push_back(all.parcels.size() - 1);
+      // A sequencer that misses records has to load its keys again, so a suspect gets them, too.
+      if (shipment.is_offer ? core_.is_alive(holder) : !core_.is_dead(holder))
+        of_holders[holder].push_back(all.parcels.size() - 1);
     }
   }
   tally->unanswered = of_holders.size();

@@ -43,6 +43,7 @@ struct SiteAgentParts {
   std::function<void(int, absl::AnyInvocable<void(SiteShard&)>)> on_shard;
   std::function<RingPtr()> ring;
   std::function<bool(MemberId)> is_alive;
+  std::function<bool(MemberId)> is_dead;  // a suspect is neither
   // The newest state under whose predecessors no request of this node runs any more (P25).
   std::function<StateVersion()> settled;
   std::function<const PartitionEras&(PartitionId)> eras;

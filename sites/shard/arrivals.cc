@@ -8,6 +8,11 @@
 namespace henge {
 namespace {
 
+constexpr size_t kTurnRecordsMax = 256;
+constexpr size_t kWaitingRecordsMax = 32'768;
+// Lets the loop look at its sockets in between.
+constexpr Duration kLinePause = std::chrono::milliseconds(1);
+
 // Answers when all parcels have ended.
 struct DeliveryEnd {
   void End(size_t parcel, const absl::Status& status) {
@@ -66,6 +71,20 @@ void MergeParcel(ShardCore& core, SiteId from, RoutedParcel routed, size_t index
                                   [index, end](const absl::Status& status) { end->End(index, status); });
 }
 
+void ServeLine(ShardCore& core) {
+  ArrivalLine& line = core.arrivals;
+  line.timer.reset();
+  if (line.waiting.empty()) return;
+  for (size_t taken = 0; taken < kTurnRecordsMax && !line.waiting.empty();) {
+    ArrivalLine::Waiting next = std::move(line.waiting.front());
+    line.waiting.pop_front();
+    line.records -= next.records;
+    taken += next.records;
+    next.merge();
+  }
+  line.timer = core.env.executor.RunAt(core.now() + kLinePause, [&core] { ServeLine(core); });
+}
+
 void CompareOffer(ShardCore& core, const RoutedParcel& routed, size_t index, const DeliveryEndPtr& end) {
   std::vector<RecordKey> names;
   std::vector<std::pair<uint32_t, uint64_t>> offered;  // the places and the digests of these
@@ -101,10 +120,18 @@ void TakeDelivery(ShardCore& core, Delivery delivery, SiteShard::Done<Shipment::
       end->End(i, may);
     } else if (delivery.is_offer) {
       CompareOffer(core, routed, i, end);
+    } else if (core.arrivals.records > kWaitingRecordsMax) {
+      end->End(i, absl::UnavailableError("a member there has too many records to merge"));
     } else {
-      MergeParcel(core, delivery.from, std::move(routed), i, end);
+      const size_t records = routed.parcel.records.size();
+      core.arrivals.records += records;
+      core.arrivals.waiting.push_back(
+          {records, [&core, from = delivery.from, routed = std::move(routed), i, end]() mutable {
+             MergeParcel(core, from, std::move(routed), i, end);
+           }});
     }
   }
+  if (!core.arrivals.timer.has_value()) ServeLine(core);
   end->Release();
 }
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
 #include <map>
 #include <memory>
 #include <string>
@@ -61,6 +62,18 @@ struct Feed {
 };
 using FeedPtr = std::shared_ptr<Feed>;
 
+// The parcels that wait for their merge. A turn takes only a few, or a burst would hold up clients and gossip.
+struct ArrivalLine {
+  struct Waiting {
+    size_t records = 0;
+    absl::AnyInvocable<void()> merge;
+  };
+
+  std::deque<Waiting> waiting;
+  size_t records = 0;  // of these
+  std::optional<TimerId> timer;
+};
+
 struct ShardCore : SiteShardParts {
   ShardCore(const SiteShardParts& parts, const SiteShardStart& start, RingPtr first_ring)
       : SiteShardParts(parts),
@@ -105,6 +118,7 @@ struct ShardCore : SiteShardParts {
   LivenessPtr liveness = std::make_shared<const LivenessSnapshot>();
   bool stopped = false;
   Journal journal;
+  ArrivalLine arrivals;
   std::map<SiteId, FeedPtr> feeds;
   SiteShardMetrics metrics;
   std::function<void()> on_work = [] {};      // there are new entries or marks

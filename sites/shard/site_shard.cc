@@ -28,6 +28,7 @@ struct SiteShard::Parts {
       : core(parts, start, std::move(ring)), keeper(core, std::move(start.stored)) {}
   ~Parts() {
     if (timer.has_value()) core.env.executor.Cancel(*timer);
+    if (core.arrivals.timer.has_value()) core.env.executor.Cancel(*core.arrivals.timer);
   }
   Parts(const Parts&) = delete;
   Parts& operator=(const Parts&) = delete;

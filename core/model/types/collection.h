@@ -165,8 +165,13 @@ class Collection {
   // Makes room for all pages that the head counts. The new ones are unread.
   void CountPages();
   // Between elements, and the fields of the page's own head.
-  void Unpack(PageNumber number);
-  void Pack(PageNumber number);
+  // With `shown`, members that lie in no other page stay in the index, and go there. Pack() then keeps those whose
+  // cells are the same (S25).
+  void Unpack(PageNumber number, std::vector<Element::Ptr>* shown = nullptr);
+  void Pack(PageNumber number, std::vector<Element::Ptr> shown = {});
+  // Puts the equal ones of `shown` in the place of `elements`, and takes the others out of the index. Both are in the
+  // order of their names. Returns which elements it has replaced.
+  std::vector<bool> KeepEqual(std::vector<Element::Ptr> shown, std::vector<Element::Ptr>* elements);
   // Returns whether the head has changed.
   bool NoteFilled();
 

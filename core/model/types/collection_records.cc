@@ -23,17 +23,40 @@ void Collection::TakeChanges(Taker take) {
   changed_bytes_ = 0;
 }
 
-void Collection::Unpack(PageNumber number) {
+void Collection::Unpack(PageNumber number, std::vector<Element::Ptr>* shown) {
   Head& page = RecordOf(number).head;
-  for (const Element::Ptr& element : ExchangeAll(number, {})) {
-    if (std::ranges::count(life_.shown.CopiesOf(element->name()), element.get()) > 0) Show(element.get(), nullptr);
+  for (Element::Ptr& element : ExchangeAll(number, {})) {
     Cell& cell = page.fields[FieldName(element->type(), element->name())];
     element->Unpack(&cell);
     cell.Compute(page.resets);
+    const ShownMembers::Copies copies = life_.shown.CopiesOf(element->name());
+    if (std::ranges::count(copies, element.get()) == 0) continue;
+    if (shown != nullptr && copies.size() == 1) {
+      shown->push_back(std::move(element));
+    } else {
+      Show(element.get(), nullptr);
+    }
   }
+  if (shown != nullptr) std::ranges::sort(*shown, {}, &Element::name);
 }
 
-void Collection::Pack(PageNumber number) {
+std::vector<bool> Collection::KeepEqual(std::vector<Element::Ptr> shown, std::vector<Element::Ptr>* elements) {
+  std::vector<bool> kept(elements->size());
+  auto old = shown.begin();
+  for (size_t i = 0; i < elements->size(); ++i) {
+    Element::Ptr& element = (*elements)[i];
+    if (element->type() != members().type()) continue;
+    while (old != shown.end() && (*old)->name() < element->name()) ++old;
+    kept[i] = old != shown.end() && (*old)->IsEqualTo(*element);
+    if (kept[i]) element = std::move(*old++);
+  }
+  for (const Element::Ptr& outdated : shown) {
+    if (outdated != nullptr) Show(outdated.get(), nullptr);
+  }
+  return kept;
+}
+
+void Collection::Pack(PageNumber number, std::vector<Element::Ptr> shown) {
   Head& head = head_.head;
   Head& page = RecordOf(number).head;
   std::vector<Element::Ptr> elements;
@@ -55,11 +78,12 @@ void Collection::Pack(PageNumber number) {
   page.fields.clear();
   if (!elements.empty()) GrowTo(number);
   pages_[number].early = false;
-  for (const Element::Ptr& element : elements) {
-    if (element->type() == members().type()) {
-      Show(nullptr, element.get());
-    } else {
+  const std::vector<bool> kept = KeepEqual(std::move(shown), &elements);
+  for (size_t i = 0; i < elements.size(); ++i) {
+    if (elements[i]->type() != members().type()) {
       pages_[number].early = true;
+    } else if (!kept[i]) {
+      Show(nullptr, elements[i].get());
     }
   }
   ExchangeAll(number, std::move(elements));
@@ -117,9 +141,10 @@ absl::StatusOr<bool> Collection::Absorb(PageNumber number, const Object& record,
   const bool joins = page.Joins(record);
   unread_.insert(number);
   GrowTo(number);
-  Unpack(number);
+  std::vector<Element::Ptr> shown;
+  Unpack(number, &shown);
   const absl::Status absorbed = page.Absorb(record, /*now_ms=*/0);
-  Pack(number);
+  Pack(number, std::move(shown));
   HENGE_RETURN_IF_ERROR(absorbed);
   if (pages_[number].news <= read_at) unread_.erase(number);
   return NoteFilled() || joins;

@@ -45,6 +45,10 @@ class Element {
   void Unpack(Cell* cell) const;
   // At most its size in a record.
   size_t bytes() const { return size_t{name_bytes_} + value_bytes_ + parts_bytes_ + expires_ * sizeof(int64_t); }
+  bool IsEqualTo(const Element& other) const {
+    return name() == other.name() && value() == other.value() && parts() == other.parts() && page_ == other.page_ &&
+           type_ == other.type_ && expires_at_ms() == other.expires_at_ms();
+  }
 
  private:
   Element() = default;

@@ -147,6 +147,8 @@ TEST_F(SitesTest, S25WritesAtBothSitesToALargeSortedSetLoadNoPage) {
   const uint64_t before = loads();
   ASSERT_GT(before, 0U);
   for (int step = 0; step < 200; ++step) {
+    // A joint round runs meanwhile.
+    if (step % 50 == 0) Web(kWest, {"DEL", absl::StrCat(step)});
     for (const int site : {kEast, kWest}) Web(site, {"ZINCRBY", "board", "1", absl::StrCat(step % 20 * 97)});
     sites_.Run(milliseconds(5));
   }
