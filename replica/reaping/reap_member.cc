@@ -16,6 +16,8 @@ namespace {
 
 // Clients' requests wait while records are read and erased. So this shard takes only so many in each slot.
 constexpr size_t kRecordsOfSlot = 8;
+// Of one round. If each slot waited for the one before, a partition would erase only 8 records with each write.
+constexpr size_t kRecordsUnderWay = 32 * kRecordsOfSlot;
 constexpr double kStepsWithRecords = 2;                      // of a round: the proof and the erasure
 constexpr double kSecondsForAll = 0.4;                       // that wait
 constexpr Duration kLateMax = std::chrono::milliseconds(2);  // of a timer, which the next slots make up for
@@ -236,11 +238,11 @@ Task<void> ReapMember::AwaitSlot(size_t records) {
 Task<std::vector<uint32_t>> ReapMember::Prove(ReapRequest request) {
   std::vector<uint32_t> proved;
   waiting_ += request.records.size();
-  for (size_t begin = 0; begin < request.records.size(); begin += kRecordsOfSlot) {
-    const size_t end = std::min(request.records.size(), begin + kRecordsOfSlot);
-    co_await AwaitSlot(end - begin);
+  for (size_t begin = 0; begin < request.records.size(); begin += kRecordsUnderWay) {
+    const size_t end = std::min(request.records.size(), begin + kRecordsUnderWay);
     std::vector<Completion<absl::StatusOr<ReadReply>>> reads(end - begin);
     for (size_t i = begin; i < end; ++i) {
+      if (i % kRecordsOfSlot == 0) co_await AwaitSlot(std::min(kRecordsOfSlot, end - i));
       const ReapRecord& record = request.records[i];
       parts_.replica.ReadStored(
           {request.partition, record.bucket, record.key},
@@ -275,11 +277,13 @@ Task<bool> ReapMember::Erase(ReapRequest request) {
   bool all = true;
   uint64_t erased = 0;
   waiting_ += request.records.size();
-  for (size_t begin = 0; begin < request.records.size(); begin += kRecordsOfSlot) {
-    const size_t end = std::min(request.records.size(), begin + kRecordsOfSlot);
-    co_await AwaitSlot(end - begin);
+  for (size_t begin = 0; begin < request.records.size(); begin += kRecordsUnderWay) {
+    const size_t end = std::min(request.records.size(), begin + kRecordsUnderWay);
     std::vector<Completion<absl::StatusOr<bool>>> ends;
-    for (size_t i = begin; i < end; ++i) ends.push_back(EraseOne(request.partition, request.records[i]));
+    for (size_t i = begin; i < end; ++i) {
+      if (i % kRecordsOfSlot == 0) co_await AwaitSlot(std::min(kRecordsOfSlot, end - i));
+      ends.push_back(EraseOne(request.partition, request.records[i]));
+    }
     for (size_t i = begin; i < end; ++i) {
       const absl::StatusOr<bool> done = co_await ends[i - begin];
       all = all && done.ok();

@@ -34,6 +34,10 @@ void Reaper::ConsiderShared(const RecordKey& key, const StoredRecord& stored, co
     if (std::abs(now_ms - since_ms) >= WholeMs(options_.remind_after)) joint_->ShipAgain(key, stored.object.size());
     return books_.places.Note(ReapPlaces::Place{key.partition, segment, now_ms + WholeMs(options_.remind_after)});
   }
+  // The owners would not prove it yet (I26), and it would take the place of one that they do.
+  if (IsReapable(object, now_ms) && !IsReapable(object, now_ms - kExpiryMarginMs)) {
+    return books_.places.Note(ReapPlaces::PlaceOf(key, object));
+  }
   if (!joint_->MayBegin() || deferred_.contains(key.partition)) return Defer(key.partition, segment);
   found->shared_key_bytes += key.key.size();
   found->shared.push_back({.bucket = key.bucket,
@@ -59,9 +63,14 @@ Task<void> Reaper::ReapShared(PartitionId partition, Records records) {
   JointEnd end;
   if (!stopped_) end = co_await joint_->Lead(partition, records);
   for (size_t i = 0; i < records.size(); ++i) {
-    if (end.done && end.proved[i]) continue;
-    Defer(partition, SegmentOf(records[i].bucket, records[i].key));
-    if (end.done) joint_->ShipAgain({partition, records[i].bucket, records[i].key}, records[i].bytes);
+    const uint8_t segment = SegmentOf(records[i].bucket, records[i].key);
+    if (!end.done) {
+      Defer(partition, segment);
+    } else if (!end.proved[i]) {
+      // A few busy records must not delay the rest of the partition.
+      books_.places.Note(ReapPlaces::Place{partition, segment});
+      joint_->ShipAgain({partition, records[i].bucket, records[i].key}, records[i].bytes);
+    }
   }
   if (!end.done) waits_[partition] = end.wait;
 }
