@@ -196,7 +196,7 @@ void SiteClients::WriteOwn(int site) {
   const Bucket* const web = ring == nullptr ? nullptr : ring->state().FindBucket(kWebBucket);
   if (web == nullptr) return;
   const std::string key =
-      std::string(PartitionTag(StoredKey(*web, "hits").partition)) + std::to_string(random_.Below(50));
+      std::string(PartitionTag(StoredKey(*web, "hits").partition)) + absl::StrCat("own", random_.Below(50));
   Call(site, RequestFor(ClientOp::kGet, kOwnBucket, key), nullptr, [this, site, key](const ClientReply& got) {
     ClientRequest write = RequestFor(got.values.empty() ? ClientOp::kPut : ClientOp::kDelete, kOwnBucket, key);
     write.context = got.context;
@@ -326,7 +326,7 @@ void SiteClients::Renew() {
     if (end.kind != CommandEnd::Kind::kAnswered || end.value.kind == RespValue::Kind::kError) return;
     // An owner without a majority may lack the key, or keep the renewal to itself.
     if (!end.exclusive) renewal_.end = End::kUnknown;
-    if (!ledger_.IsSure(renewal_)) return;
+    if (!ledger_.IsSure(renewal_) || ledger_.IsLost(login_site_)) return;
     if (end.value.integer != 1) return ledger_.Report("S28", "the login has ended, although it was renewed in time");
     renewal_.acked_ms = std::max(renewal_.acked_ms, sent_ms);
     if (is_last) login_in_doubt_ = false;

@@ -13,11 +13,11 @@
 #include "core/model/messages/key_events.h"
 #include "core/model/ring/cluster_state.h"
 #include "henge/backups.h"
+#include "henge/sites.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/giving_way.h"
 #include "tools/cli/common/libraries.h"
 #include "tools/cli/output/output_file.h"
-#include "tools/cli/sites/site_calls.h"
 
 namespace henge::cli {
 namespace {
@@ -225,8 +225,10 @@ absl::Status BringBucket(Context& context, BucketOptions bucket) {
   const auto present = std::find_if(buckets.begin(), buckets.end(),
                                     [&bucket](const BucketView& view) { return view.name == bucket.name; });
   if (present == buckets.end()) return BringNewBucket(context, bucket);
-  // A drop, or a new TTL or number, would hold at all sites.
-  if (FindSharedBucket(SitesIfAny(context).value_or(SitesView()), bucket.name) != nullptr) {
+  // A node of an older release has no sites, and refuses the question.
+  const SitesView sites = OrderSites(endpoints, {}, context.ForAdmin()).value_or(SitesView());
+  if (std::ranges::count(sites.buckets, bucket.name, &SitesView::OfBucket::name) > 0) {
+    // A drop, or a new TTL or number, would hold at all sites.
     if (present->placement == bucket.placement && present->conflict == bucket.conflict) return absl::OkStatus();
     return absl::FailedPreconditionError(
         absl::StrCat("bucket '", bucket.name,
