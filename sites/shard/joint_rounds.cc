@@ -46,6 +46,7 @@ Task<JointEnd> JointRounds::Lead(PartitionId partition, std::vector<ReapRecord> 
                             record.digest});
   }
   std::vector<SiteId> sites;
+  sites.reserve(core_.feeds.size() + 1);
   for (const auto& [site, feed] : core_.feeds) sites.push_back(site);
   const SiteId self = core_.sites().self;
   const std::optional<std::vector<uint32_t>> proved = co_await Prove(sites, &call);

@@ -39,7 +39,9 @@ MarkedSegments Marks::Walked(PartitionId partition) const {
 
 void Marks::End(PartitionId partition, const MarkedSegments& segments) {
   const auto found = walked_.find(partition);
-  if (found != walked_.end() && (found->second.segments &= ~segments).none()) walked_.erase(found);
+  if (found == walked_.end()) return;
+  found->second.segments &= ~segments;
+  if (found->second.segments.none()) walked_.erase(found);
 }
 
 void Marks::EndWalk() {

@@ -14,7 +14,8 @@ bool IsPossible(const SiteEffect& effect) { return effect.end != SiteEffect::End
 SiteItem& SiteLedger::NewItem(SiteItem::Kind kind, std::string key, int site) {
   const uint64_t id = items_.size() + 1;
   const std::string name = absl::StrCat("i", id);
-  SiteItem& item = items_.emplace_back(SiteItem{kind, key.empty() ? name : std::move(key), name, id, {site}});
+  if (key.empty()) key = name;
+  SiteItem& item = items_.emplace_back(SiteItem{kind, std::move(key), name, id, {site}});
   if (kind == SiteItem::Kind::kJob) jobs_[name] = &item;
   return item;
 }

@@ -67,7 +67,8 @@ void WriteShare(const Share& share, ByteWriter* out) {
   out->Byte(share.dropped ? 1 : 0);
   WriteChanges(share.defaults, out);
   out->Varint(share.defaults.value.ttl_ms);
-  out->Varint(static_cast<uint64_t>(share.defaults.value.redis_db.value_or(-1) + 1));
+  const std::optional<int> number = share.defaults.value.redis_db;
+  out->Varint(number.has_value() ? static_cast<uint64_t>(*number) + 1 : 0);
   WriteChanges(share.home, out);
   out->Fixed64(share.home.value.site.value());
   out->Fixed64(share.home.value.next.value());
