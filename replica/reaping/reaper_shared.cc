@@ -34,10 +34,6 @@ void Reaper::ConsiderShared(const RecordKey& key, const StoredRecord& stored, co
     if (std::abs(now_ms - since_ms) >= WholeMs(options_.remind_after)) joint_->ShipAgain(key, stored.object.size());
     return books_.places.Note(ReapPlaces::Place{key.partition, segment, now_ms + WholeMs(options_.remind_after)});
   }
-  // The owners would not prove it yet (I26), and it would take the place of one that they do.
-  if (IsReapable(object, now_ms) && !IsReapable(object, now_ms - kExpiryMarginMs)) {
-    return books_.places.Note(ReapPlaces::PlaceOf(key, object));
-  }
   if (!joint_->MayBegin() || deferred_.contains(key.partition)) return Defer(key.partition, segment);
   found->shared_key_bytes += key.key.size();
   found->shared.push_back({.bucket = key.bucket,
