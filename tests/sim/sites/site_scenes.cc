@@ -9,7 +9,8 @@ namespace henge::sim {
 namespace {
 
 constexpr Duration kOrderTime = std::chrono::seconds(8);
-// After an order. The next one goes to another member, which has heard of its change by then, unless a fault is in the way.
+// After an order. The next one goes to another member, which has heard of its change by then, unless a fault is in the
+// way.
 constexpr Duration kTypingTime = std::chrono::milliseconds(5);
 constexpr uint64_t kSiteEventsMax = uint64_t{400} * 1000 * 1000;
 
