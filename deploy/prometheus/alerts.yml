@@ -67,6 +67,14 @@ groups:
         annotations:
           summary: "More than 5 % of the requests at {{ $labels.instance }} fail."
           runbook: docs/runbooks.md#hengerequestsfail
+      - alert: HengeDiskFilling
+        # The seconds that the free space lasts. The long range evens out compactions.
+        expr: henge_disk_free_bytes / -(deriv(henge_disk_free_bytes[3h]) < 0) < 24 * 3600
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "At the present pace, the disk of {{ $labels.instance }} is full in {{ $value | humanizeDuration }}."
+          runbook: docs/runbooks.md#hengediskfilling
       - alert: HengeDiskFull
         expr: henge_disk_refuses == 1
         labels: {severity: page}

@@ -149,6 +149,22 @@ tests:
             exp_annotations:
               summary: b lets no client in. `henge status` gives the reason.
               runbook: docs/runbooks.md#hengenodenotserving
+  - name: one disk fills within a day, and one slowly; one stays as it is, and one gets emptier
+    interval: 1m
+    input_series:
+      - {series: 'henge_disk_free_bytes{instance="a"}', values: "4320050-6000x130"}
+      - {series: 'henge_disk_free_bytes{instance="b"}', values: "4320050-60x130"}
+      - {series: 'henge_disk_free_bytes{instance="c"}', values: "4320050x130"}
+      - {series: 'henge_disk_free_bytes{instance="d"}', values: "4320050+6000x130"}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: HengeDiskFilling, exp_alerts: []}
+      - eval_time: 2h
+        alertname: HengeDiskFilling
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: At the present pace, the disk of a is full in 10h 0m 0s.
+              runbook: docs/runbooks.md#hengediskfilling
   - name: one disk is nearly full, and refuses puts but not deletes
     interval: 10s
     input_series:
