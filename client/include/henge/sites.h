@@ -53,7 +53,7 @@ struct SitesView {
     // The rest is only of other sites that are not removed.
     bool paused = false;
     bool connected = false;       // some member has a working link to it
-    std::string link_error = {};  // why the answering member has none
+    std::string link_error = {};  // why the answering member has none, or why a shipment has failed lately
     bool same_map = false;        // it knows the same changes of sites and shared buckets as this site
     uint64_t silent_ms = 0;       // since its last answer, or since the start of the member
     uint64_t round_trip_us = 0;

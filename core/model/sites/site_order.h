@@ -57,7 +57,7 @@ struct SiteStatus {
   // The rest is only of other sites that are not removed.
   bool paused = false;
   bool connected = false;       // some member has a working link to it
-  std::string link_error = {};  // why the answering member has none
+  std::string link_error = {};  // why the answering member has none, or why a shipment has failed lately
   bool same_map = false;        // it knows all changes of sites and shared buckets that this site knows, and no others
   uint64_t silent_ms = 0;       // since its last answer, or since the start of the member
   uint64_t round_trip_us = 0;

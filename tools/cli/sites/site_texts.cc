@@ -185,8 +185,8 @@ std::vector<std::string> SiteProblems(const SitesView& view) {
     if (std::string trouble = LinkTroubleText(site); !trouble.empty()) {
       problems.push_back(std::move(trouble));
     } else if (HasLink(site) && !site.link_error.empty()) {
-      problems.push_back(absl::StrCat("the member that has answered has no link to ", Escape(site.name), " (",
-                                      Escape(site.link_error), "), but others have"));
+      problems.push_back(absl::StrCat(
+          Escape(site.name), " is in reach, but some calls to it fail, and are repeated: ", Escape(site.link_error)));
     }
     if (HasLink(site) && site.connected && std::abs(site.clock_offset_ms) > kSiteClockOffMaxMs) {
       problems.push_back(absl::StrCat("the clock of ", Escape(site.name), " is ",

@@ -132,6 +132,12 @@ TEST_F(SiteCommandsTest, StatusSaysWhatALossWouldTakeByTheOtherSitesClock) {
   EXPECT_TRUE(site["shipped_until_ms"].is_null());
 }
 
+TEST_F(SiteCommandsTest, StatusDoesNotBlameTheLinkForARefusedShipment) {
+  west().set_link_error("n1: the disk is nearly full");
+  EXPECT_THAT(Henge("site status").err,
+              HasSubstr("west is in reach, but some calls to it fail, and are repeated: n1: the disk is nearly full"));
+}
+
 TEST_F(SiteCommandsTest, WaitEndsAtTheTimeOfItsFirstLook) {
   on_look_ = [this](int looks) {
     own_.set_now_ms(kNowMs + int64_t{1000} * looks);
