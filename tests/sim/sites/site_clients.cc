@@ -228,7 +228,9 @@ void SiteClients::SetString(int site) {
 // The key need not have reached this site (S29).
 void SiteClients::DeleteString(int site) {
   for (SiteItem* const item : DrawItems(Kind::kString, 1)) {
-    if (sites_.WallMs() < item->added.acked_ms + kStampsApartMs) return removable_[Kind::kString].push_back(item);
+    const int64_t stamped_ms = item->added.acked_ms + sites_.AheadMs(item->added.site);
+    if (sites_.WallMs() + sites_.AheadMs(site) < stamped_ms + kStampsApartMs)
+      return removable_[Kind::kString].push_back(item);
     Command(site, kWebBucket, {"DEL", item->key}, &item->removals.emplace_back(SiteEffect{site}));
   }
 }

@@ -27,6 +27,7 @@ void SiteNemesis::After(Duration span, std::function<void()> end) {
 void SiteNemesis::Act(SiteFault fault, const std::vector<int>& among) {
   const size_t place = random_.Below(among.size());
   const int site = among[place];
+  if (fault == SiteFault::kFullDisk) return FillDisks(site);
   if (fault >= SiteFault::kCrash) {
     const int number = 1 + static_cast<int>(random_.Below(static_cast<uint64_t>(sites_.at(site).size())));
     return fault >= SiteFault::kWipe ? Reshape(fault, site, number) : ActOnNode(fault, site, number);
@@ -98,6 +99,20 @@ void SiteNemesis::ActOnNode(SiteFault fault, int site, int number) {
   }
 }
 
+// The nodes refuse puts, or all writes (P37), but keep room for their own notes.
+void SiteNemesis::FillDisks(int site) {
+  filled_.insert(site);
+  troubled_until_[site] = sites_.scheduler().now() + 2 * kLongestSpan;
+  const auto& nodes = sites_.at(site).nodes();
+  const bool fills_all = random_.OneIn(2);
+  const size_t chosen = random_.Below(nodes.size());
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    if (!fills_all && i != chosen) continue;
+    nodes[i]->LeaveFree(kSimFreeBytesForWrites / (random_.OneIn(2) ? 2 : 5));
+    After(Span(), [node = nodes[i].get()] { node->LeaveFree(kSimDiskBytes); });
+  }
+}
+
 // A disk is lost only while all writes of its site have their copies.
 void SiteNemesis::Reshape(SiteFault fault, int site, int number) {
   Scene& scene = sites_.at(site);
@@ -106,7 +121,9 @@ void SiteNemesis::Reshape(SiteFault fault, int site, int number) {
   if (reshaped_.contains(site) || will_go_back || !scene.node(number).running() || scene.node(number).paused()) return;
   if (fault == SiteFault::kGrowth && is_calm) {
     reshaped_.insert(site);
-    scene.Join(number).IgnoreError();  // discarded: without the new node the run is as valid
+    // Without the new node the run is as valid.
+    const absl::StatusOr<int> joined = scene.Join(number);
+    if (joined.ok()) scene.node(*joined).JumpClock(std::chrono::milliseconds(sites_.AheadMs(site)));
   } else if (is_calm && scene.size() >= 3) {
     reshaped_.insert(site);
     if (plan_.copies_max == 1) {
@@ -124,7 +141,11 @@ void SiteNemesis::RestartLater(int site, int number) {
 }
 
 void SiteNemesis::Restart(int site, int number) {
-  if (!abandoned_.contains(site) && !sites_.at(site).node(number).running()) sites_.at(site).Start(number);
+  SimNode& node = sites_.at(site).node(number);
+  if (abandoned_.contains(site) || node.running()) return;
+  // A start would wait for room.
+  node.LeaveFree(kSimDiskBytes);
+  sites_.at(site).Start(number);
 }
 
 void SiteNemesis::EndTenures() {
@@ -150,6 +171,7 @@ void SiteNemesis::Heal() {
       SimNode& node = sites_.at(site).node(number);
       if (node.paused()) node.Resume();
       node.set_paused(false);
+      node.LeaveFree(kSimDiskBytes);
       Restart(site, number);
     }
   }

@@ -26,6 +26,7 @@ class SiteNemesis {
 
   // Whether a record there may have fewer copies than were acknowledged.
   bool HasMovedOrLostCopies(int site) const { return reshaped_.contains(site); }
+  bool HasFilledDisks(int site) const { return filled_.contains(site); }
 
  private:
   Duration Span();
@@ -35,6 +36,7 @@ class SiteNemesis {
   void TryOrder(int site, SiteOrder order);
   void ActOnLinks(SiteFault fault, int site, int other, const std::vector<int>& among);
   void ActOnNode(SiteFault fault, int site, int number);
+  void FillDisks(int site);
   void Reshape(SiteFault fault, int site, int number);
   void RestartLater(int site, int number);
   void Restart(int site, int number);
@@ -45,6 +47,7 @@ class SiteNemesis {
   SimRandom random_;
   std::set<int> abandoned_;
   std::set<int> reshaped_;
+  std::set<int> filled_;
   std::map<int, SimTime> troubled_until_;
   bool healed_ = false;
 };

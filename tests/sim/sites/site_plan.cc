@@ -8,9 +8,9 @@
 namespace henge::sim {
 namespace {
 
-constexpr std::array<const char*, kSiteFaults> kSiteFaultNames = {"split",     "absence",   "stall", "pause",
-                                                                  "check",     "move-home", "crash", "blackout",
-                                                                  "isolation", "freeze",    "wipe",  "growth"};
+constexpr std::array<const char*, kSiteFaults> kSiteFaultNames = {
+    "split", "absence",  "stall",     "pause",  "check", "move-home", "full-disk",
+    "crash", "blackout", "isolation", "freeze", "wipe",  "growth"};
 constexpr std::array<const char*, kSiteFates> kSiteFateNames = {"none", "forced-home", "leaves",
                                                                 "lost", "outcast",     "old-disks"};
 
@@ -43,7 +43,7 @@ SitePlan PlanOfSeed(uint64_t seed) {
               .loss = random.OneIn(3) ? 0.02 : 0,
               .reorder = random.OneIn(2) ? 0.05 : 0,
               .late_copy = random.OneIn(2) ? 0.1 : 0};
-  if (random.OneIn(3)) plan.journal_bytes = 2048;
+  if (random.OneIn(3)) plan.journal_bytes = kTinyJournalBytes;
   plan.is_spread = random.OneIn(3);
   for (int work = 0; work < kSiteWorks; ++work) {
     if (!random.OneIn(3)) plan.works.push_back(static_cast<SiteWork>(work));
@@ -54,8 +54,11 @@ SitePlan PlanOfSeed(uint64_t seed) {
   plan.shares_late = random.OneIn(5);
   plan.joins_late = random.OneIn(4);
   if (random.OneIn(2)) plan.fate = static_cast<SiteFate>(random.Between(1, kSiteFates - 1));
-  plan.fated = static_cast<int>(random.Below(plan.nodes.size() - (plan.joins_late ? 1 : 0)));
+  const size_t first_sites = plan.nodes.size() - (plan.joins_late ? 1 : 0);
+  plan.fated = static_cast<int>(random.Below(first_sites));
   plan.is_replaced = plan.fate >= SiteFate::kLeaves && random.OneIn(3);
+  if (random.OneIn(4)) plan.clock_ahead_max = std::chrono::seconds(8);
+  if (!plan.shares_late) plan.login_site = static_cast<int>(random.Below(first_sites));
   return plan;
 }
 
@@ -63,10 +66,11 @@ std::string Describe(const SitePlan& plan) {
   const auto name = [](std::string* out, SiteFault fault) { out->append(kSiteFaultNames[static_cast<size_t>(fault)]); };
   return absl::StrCat("nodes ", absl::StrJoin(plan.nodes, "+"), ", shards ", plan.shards, ", journal ",
                       plan.journal_bytes, plan.copies_max == 1 ? ", single copies" : "",
-                      plan.is_spread ? ", spread" : "", plan.ends_tenures ? ", short tenures" : "",
-                      plan.shares_late ? ", shares late" : "", plan.joins_late ? ", joins late" : "", ", fate of site ",
-                      plan.fated, ": ", kSiteFateNames[static_cast<size_t>(plan.fate)],
-                      plan.is_replaced ? " and replaced" : "", ", faults: ", absl::StrJoin(plan.faults, " ", name));
+                      plan.is_spread ? ", spread" : "", plan.clock_ahead_max > Duration{0} ? ", wrong clocks" : "",
+                      plan.ends_tenures ? ", short tenures" : "", plan.shares_late ? ", shares late" : "",
+                      plan.joins_late ? ", joins late" : "", ", fate of site ", plan.fated, ": ",
+                      kSiteFateNames[static_cast<size_t>(plan.fate)], plan.is_replaced ? " and replaced" : "",
+                      ", faults: ", absl::StrJoin(plan.faults, " ", name));
 }
 
 }  // namespace henge::sim

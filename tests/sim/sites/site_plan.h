@@ -17,6 +17,7 @@ enum class SiteFault : uint8_t {
   kPause,      // by an operator
   kCheck,      // 'henge site verify'
   kMoveHome,   // as planned
+  kFullDisk,   // of one node, or of all nodes of a site
   kCrash,      // of one node: a kill, a power loss or a clean restart
   kBlackout,   // of a site
   kIsolation,  // of one node within its site
@@ -24,7 +25,7 @@ enum class SiteFault : uint8_t {
   kWipe,       // of one disk
   kGrowth,     // a node joins, and partitions move
 };
-inline constexpr int kSiteFaults = 12;
+inline constexpr int kSiteFaults = 13;
 
 // At most one of these befalls one site.
 enum class SiteFate : uint8_t {
@@ -37,6 +38,9 @@ enum class SiteFate : uint8_t {
 };
 inline constexpr int kSiteFates = 6;
 
+// It overflows in most splits.
+inline constexpr uint64_t kTinyJournalBytes = 2048;
+
 enum class SiteBug : uint8_t;  // site_bugs.h
 
 struct SitePlan {
@@ -46,12 +50,14 @@ struct SitePlan {
   int shards = 1;
   WanOptions wan;
   uint64_t journal_bytes = uint64_t{1} << 20;
-  bool is_spread = false;  // the typed bucket
+  bool is_spread = false;       // the typed bucket
+  Duration clock_ahead_max{0};  // each site draws its own offset
 
   Duration duration = std::chrono::seconds(16);
   Duration pause = std::chrono::milliseconds(60);  // between two requests at a site
   std::vector<SiteWork> works;
   bool ends_tenures = false;  // all the time, so that heads have many writers
+  int login_site = 0;         // it renews the login; the home is site 0
 
   std::vector<SiteFault> faults;  // they come in this order
   bool shares_late = false;       // the buckets have data by then

@@ -70,6 +70,7 @@ void SiteScenes::Tap(SiteTap* tap) {
 int SiteScenes::Found(std::string name, SceneOptions options) {
   const int site = size();
   names_.push_back(std::move(name));
+  ahead_ms_.push_back(0);
   options.seed = SimRandom(seed_).Split("site", static_cast<uint64_t>(site)).seed();
   options.scheduler = &scheduler_;
   options.extras = extras_.emplace_back(std::make_unique<Extras>(*this, site)).get();
@@ -92,6 +93,11 @@ bool SiteScenes::Until(const std::function<bool()>& done, Duration limit) {
 }
 
 int64_t SiteScenes::WallMs() const { return RightWallMs(scheduler_.now()); }
+
+void SiteScenes::AdvanceClocks(int site, std::chrono::milliseconds by) {
+  ahead_ms_[static_cast<size_t>(site)] += by.count();
+  for (const auto& node : at(site).nodes()) node->JumpClock(by);
+}
 
 SimNode* SiteScenes::AnyRunning(int site) {
   for (const auto& node : at(site).nodes()) {

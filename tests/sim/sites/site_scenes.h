@@ -58,7 +58,11 @@ class SiteScenes {
   void Run(Duration time) { scheduler_.RunFor(time); }
   // `done` is asked ten times a second, and may wait itself.
   bool Until(const std::function<bool()>& done, Duration limit);
+  // By a clock that is right.
   int64_t WallMs() const;
+  // Sets the clocks of the site's present nodes forward.
+  void AdvanceClocks(int site, std::chrono::milliseconds by);
+  int64_t AheadMs(int site) const { return ahead_ms_[static_cast<size_t>(site)]; }
 
   // ---- What operators do. Each asks one running member.
   absl::StatusOr<SiteReport> Order(int site, SiteOrder order);
@@ -96,6 +100,7 @@ class SiteScenes {
   SiteTap no_tap_;
   SiteTap* tap_ = &no_tap_;
   std::vector<std::string> names_;
+  std::vector<int64_t> ahead_ms_;
   std::map<SharedName, size_t> written_;
   std::vector<std::unique_ptr<Extras>> extras_;
   std::vector<std::unique_ptr<Scene>> scenes_;

@@ -68,12 +68,13 @@ void SiteWatch::CheckReport(int site, const SiteReport& report) {
     const auto status = std::ranges::find(report.sites, ring->state().sites.self.value(), &SiteStatus::id);
     if (status == report.sites.end()) continue;
     const std::vector<Write>& writes = acked_[origin];
+    const int64_t point_ms = status->recovery_point_ms - sites_.AheadMs(origin);
     size_t& next = checked_[{origin, site}];
-    for (; next < writes.size() && writes[next].effect->acked_ms <= status->recovery_point_ms; ++next) {
+    for (; next < writes.size() && writes[next].effect->acked_ms <= point_ms; ++next) {
       if (Has(site, writes[next])) continue;
-      ledger_.Report("I43", absl::StrCat("site ", site, " lacks a write of ", writes[next].item->key, " at site ",
-                                         origin, ", from ", status->recovery_point_ms - writes[next].effect->acked_ms,
-                                         " ms before its recovery point"));
+      ledger_.Report(
+          "I43", absl::StrCat("site ", site, " lacks a write of ", writes[next].item->key, " at site ", origin,
+                              ", from ", point_ms - writes[next].effect->acked_ms, " ms before its recovery point"));
     }
   }
 }

@@ -5,6 +5,7 @@
 #include <deque>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "tests/sim/sites/site_bugs.h"
 #include "tests/sim/sites/site_rest.h"
@@ -119,7 +120,12 @@ int SiteWorld::Found(const std::string& name, int nodes) {
   options.shards = plan_.shards;
   options.sites.journal_bytes_max = plan_.journal_bytes;
   bug_->OnFounding(&options);
-  return sites_.Found(name, std::move(options));
+  const int site = sites_.Found(name, std::move(options));
+  if (plan_.clock_ahead_max > Duration{0}) {
+    const Duration ahead = random_.Between(Duration{0}, plan_.clock_ahead_max);
+    sites_.AdvanceClocks(site, std::chrono::floor<std::chrono::milliseconds>(ahead));
+  }
+  return site;
 }
 
 BucketOrder SiteWorld::OrderOf(const std::string& bucket) const {
@@ -212,7 +218,7 @@ void SiteWorld::GiveUpFated() {
   for (const int site : members_) {
     if (plan_.copies_max > 1) point_ms = std::max(point_ms, sites_.StatusOf(plan_.fated, site).recovery_point_ms);
   }
-  ledger_.NoteLost(plan_.fated, point_ms);
+  ledger_.NoteLost(plan_.fated, point_ms - sites_.AheadMs(plan_.fated));
 }
 
 // Once it has left, its buckets are local and take writes again.
@@ -294,6 +300,7 @@ void SiteWorld::PlanOldDisks() {
     for (const auto& node : scene.nodes()) {
       if (node->running()) node->PowerLoss();
       node->GoBackToCopy();
+      node->LeaveFree(kSimDiskBytes);
       node->NoteRemoved();
     }
     GiveUpFated();
@@ -316,7 +323,7 @@ void SiteWorld::PlanOldDisks() {
 void SiteWorld::Play() {
   is_playing_ = true;
   for (const int site : members_) clients_.Start(site, plan_.pause, /*since_ms=*/0);
-  if (plan_.fate != SiteFate::kLeaves || plan_.fated != 0) clients_.KeepLogin(0);
+  if (plan_.fate != SiteFate::kLeaves || plan_.fated != plan_.login_site) clients_.KeepLogin(plan_.login_site);
   watch_.Start();
   if (plan_.ends_tenures) nemesis_.EndTenures();
   std::vector<Duration> times(plan_.faults.size());
@@ -377,7 +384,7 @@ SiteRun SiteWorld::Run(bool keeps_log) {
   sites_.Run(std::chrono::seconds(2));
   Resume();
   FinishChores();
-  if (chores_.empty()) JudgeAtRest(sites_, members_, clients_.login_lives(), &ledger_);
+  if (chores_.empty()) JudgeAtRest(sites_, members_, clients_.login_lives(), plan_.journal_bytes, &ledger_);
   watch_.Stop();
   for (const auto& [name, bytes] : sites_.written()) {
     if (name.key.ends_with("limit") && bytes > kLimitBytesMax)
@@ -388,6 +395,7 @@ SiteRun SiteWorld::Run(bool keeps_log) {
     const bool went_back = plan_.fate == SiteFate::kOldDisks && site == plan_.fated;
     const char* const planned = went_back ? "SiteBehind" : plan_.copies_max == 1 ? "PartitionsLost" : "";
     for (const std::string& trouble : sites_.at(site).Troubles(planned)) {
+      if (nemesis_.HasFilledDisks(site) && absl::StrContains(trouble, "DiskClassChanged")) continue;
       ledger_.Report("node", absl::StrCat("site ", site, ": ", absl::CHexEscape(trouble)));
     }
   }
