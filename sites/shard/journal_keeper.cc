@@ -60,9 +60,10 @@ void JournalKeeper::OnCommit(std::span<CommitItem> items) {
   const MonotonicTime now = core_.now();
   const ClusterState& state = core_.ring->state();
   JournalRow row;
-  for (const CommitItem& item : items) {
+  for (CommitItem& item : items) {
     if (item.erase || item.arrived || !owned_[item.key.partition.value()]) continue;
     if (state.FindShared(item.key.bucket) == nullptr) continue;
+    item.read_soon = core_.ShipperOf(item.key.partition) == core_.self;
     const auto bytes = static_cast<uint32_t>(item.record.object.size());
     const bool is_new =
         core_.journal.Add({.key = item.key, .hash = item.hash, .bytes = bytes, .at = now, .open = lanes_},

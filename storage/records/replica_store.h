@@ -84,8 +84,8 @@ class ReplicaStore {
   using WriteCallback = absl::AnyInvocable<void(const RecordKey&, const Object&)>;
   void OnWrite(WriteCallback written);
 
-  // `committing` runs for each batch before it goes to the engine, and may give its first item notes. It must not call
-  // this store. Set once.
+  // `committing` runs for each batch before it goes to the engine. It may give the first item notes, and set
+  // `read_soon` in any. It must not call this store. Set once.
   using CommitCallback = absl::AnyInvocable<void(std::span<CommitItem>)>;
   void OnCommit(CommitCallback committing);
   // While this is set, each write is one of records from another site (CommitItem::arrived).

@@ -203,7 +203,9 @@ void ReplicaStore::Impl::OnCommitted(Batch& batch, const absl::Status& status, s
         continue;
       }
       entry.batch = nullptr;
-      if (items[i].erase || (written.caching == Caching::kIfCached && written.last_seen == RecordCache::kNoPlace)) {
+      const bool is_wanted =
+          items[i].read_soon || written.caching == Caching::kAlways || written.last_seen != RecordCache::kNoPlace;
+      if (items[i].erase || !is_wanted) {
         cache_.Erase(key);
       } else {
         cache_.Put(key, std::move(items[i].record), written.last_seen);

@@ -328,6 +328,20 @@ TEST_P(ReplicaStoreTest, ACopyReplacesACachedRecordAndAddsNone) {
   EXPECT_EQ(Durable("copied"), "not answered");
 }
 
+TEST_P(ReplicaStoreTest, ARecordThatIsReadSoonGoesIntoTheCache) {
+  store->OnCommit([](std::span<CommitItem> items) { items.front().read_soon = true; });
+  caching = Caching::kIfCached;
+  for (int i = 0; i < 4000; ++i) Mint(absl::StrCat("k", i), "v");  // enough for a flush
+  sim.loop.RunTurn();
+  sim.Settle();
+  for (int i = 0; i < 3; ++i) {  // the engine flushes, and empties its own cache
+    sim.engine->RestIfIdle();
+    sim.Settle();
+  }
+  EXPECT_EQ(Durable("k0"), GetParam() == 0 ? "not answered" : "v");
+  EXPECT_EQ(Durable("k1"), "not answered");
+}
+
 TEST_P(ReplicaStoreTest, AtRestTheCacheIsEmpty) {
   PushToDisk("k", "old");
   // The engine's own cache is empty at each of these reads.
