@@ -141,6 +141,8 @@ Task<void> Reaper::Run() {
     for (const Completion<bool>& end : ends) co_await end;
     figures_.due = waits_.size();
     rest = std::min<Duration>(env_.clock.Now() - next_look_, kRestMax);
+    // A full round would find no more records after a rest.
+    if (std::exchange(has_backlog_, false)) rest = Duration{0};
   }
 }
 

@@ -150,6 +150,7 @@ class Reaper {
   MonotonicTime next_group_;    // no group of rounds begins sooner
   MonotonicTime joined_until_;  // rounds join the last group until then
   size_t group_records_ = 0;
+  bool has_backlog_ = false;  // a joint round was full in this turn of Run()
   bool stopped_ = false;
   TaskScope scope_;
 };

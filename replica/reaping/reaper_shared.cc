@@ -68,6 +68,7 @@ Task<void> Reaper::ReapShared(PartitionId partition, Records records) {
       joint_->ShipAgain({partition, records[i].bucket, records[i].key}, records[i].bytes);
     }
   }
+  if (end.done && records.size() == options_.joint_records_max) has_backlog_ = true;
   if (!end.done) waits_[partition] = end.wait;
 }
 

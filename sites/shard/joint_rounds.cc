@@ -48,9 +48,8 @@ Task<JointEnd> JointRounds::Lead(PartitionId partition, std::vector<ReapRecord> 
   std::vector<SiteId> sites;
   sites.reserve(core_.feeds.size() + 1);
   for (const auto& [site, feed] : core_.feeds) sites.push_back(site);
-  const SiteId self = core_.sites().self;
+  sites.push_back(core_.sites().self);
   const std::optional<std::vector<uint32_t>> proved = co_await Prove(sites, &call);
-  sites.push_back(self);
   call.records.clear();
   call.chosen.clear();
   end.done = proved.has_value();
@@ -71,17 +70,17 @@ Task<JointEnd> JointRounds::Lead(PartitionId partition, std::vector<ReapRecord> 
   co_return end;
 }
 
-// This site comes last, so that it knows the floors of all others before it takes part (S19).
-Task<std::optional<std::vector<uint32_t>>> JointRounds::Prove(std::vector<SiteId> others, JointCall* call) {
-  const std::vector<SiteId> self(1, core_.sites().self);
+// A proof raises no era, so all sites can do it at once. Each compares its era with all floors before the fence (S19).
+Task<std::optional<std::vector<uint32_t>>> JointRounds::Prove(std::vector<SiteId> sites, JointCall* call) {
   for (int attempt = 0; attempt < kProofAttemptsMax; ++attempt) {
     if (attempt > 1) co_await SleepUntil(core_.env.executor, core_.now() + kProofPause);
     call->round = Era(std::max(call->round, core_.reaper.phases().NewestRound(call->partition)).value() + 1);
-    std::vector<Reply> replies = co_await Step(others, *call);
+    const std::vector<Reply> replies = co_await Step(sites, *call);
     for (const Reply& reply : replies) call->floor = std::max(call->floor, reply.floor);
-    if (AreDone(replies)) {
-      std::vector<Reply> own = co_await Step(self, *call);
-      replies.push_back(std::move(own.front()));
+    // The dead records of old disks may all fail the proof, and then no fence would show it.
+    if (core_.sites().is_site() && core_.StampOf(call->partition) < call->floor) {
+      core_.behind({call->partition, call->floor});
+      break;
     }
     if (AreDone(replies)) {
       std::vector<uint32_t> proved(call->records.size());

@@ -29,7 +29,7 @@ class JointRounds final : public JointLeader {
   using Reply = JointCall::Reply;
 
   // Raises the call's round until all sites take it. Returns the records that all have proved; none after a failure.
-  Task<std::optional<std::vector<uint32_t>>> Prove(std::vector<SiteId> others, JointCall* call);
+  Task<std::optional<std::vector<uint32_t>>> Prove(std::vector<SiteId> sites, JointCall* call);
   // The sites work at the same time. Their answers are in the same order.
   Task<std::vector<Reply>> Step(std::vector<SiteId> sites, JointCall call);
   Task<void> StepAt(SiteId site, JointCall call, Completion<Reply> end);
