@@ -223,6 +223,8 @@ std::optional<RecordSummary> Replica::Impl::MergeInto(BaseRecord&& base, MergeRe
   if (!collided && merged.HasDotCollision()) CountCollision();
   ReplicaStore::DurableCallback durable = AfterMerge(request.key, merged, request.minter, std::move(done));
   const Caching caching = request.cause == MergeCause::kExchange ? Caching::kIfCached : Caching::kAlways;
+  // A result that differs from the shipment goes back. The sender may have erased or folded what this site adds (S10).
+  if (writes_arrival_) store_.SetArriving(incoming_wins);
   const RecordChange change = store_.Write(std::move(request.key), std::move(merged), std::move(encoded), base.mark,
                                            WallMs(), std::move(durable), caching);
   return incoming_wins ? std::optional(change.after) : std::nullopt;

@@ -116,7 +116,7 @@ void Replica::Impl::WriteAll(Merges merges, ReplicaStore::BaseAt base_at, std::v
   const RecordKey* overwritten = nullptr;
   size_t merged = 0;
   writes_own_batch_ = merges.own;
-  store_.SetArriving(writes_arrival_ = merges.arrived);
+  writes_arrival_ = merges.arrived;
   for (size_t i = 0; i < merges.records.size(); ++i) {
     auto& [key, bytes] = merges.records[i];
     const Overwrite* const overwrite = OverwriteAt(merges, i);

@@ -21,6 +21,16 @@ using Action = SiteOrder::Action;
 constexpr int kEast = 0;
 constexpr int kWest = 1;
 
+// Keeps the last step of each joint round from the other sites.
+class LostErasures final : public SiteTap {
+ public:
+  std::optional<std::string> OnSend(LinkTrip* trip) override {
+    const auto* const call = std::get_if<JointCall>(&trip->message.call);
+    if (call == nullptr || call->step != JointStep::kErase) return std::nullopt;
+    return EncodeFields(JointCall::Reply{.answer = JointCall::Reply::Answer::kRefused});
+  }
+};
+
 class SitesTest : public ::testing::Test {
  protected:
   void Begin(const SceneOptions& options = SmallSite()) {
@@ -53,6 +63,7 @@ class SitesTest : public ::testing::Test {
     ASSERT_EQ(sites_.at(site).Delete(1, key, {.context = context, .bucket = bucket}).status, absl::OkStatus());
   }
 
+  LostErasures lost_erasures_;
   SiteScenes sites_{1, {}};
   std::string planned_alarm_;
 };
@@ -126,6 +137,20 @@ TEST_F(SitesTest, S10AWriteCrossesOnceAndIdleSitesExchangeOnlyHeartbeats) {
   for (const int site : {kEast, kWest}) EXPECT_EQ(Web(site, {"GET", "hits"}).text, "1");
   sites_.Run(seconds(40));
   EXPECT_EQ(sites_.links().figures().other_calls, written.other_calls);
+}
+
+TEST_F(SitesTest, S10AKeyThatIsWrittenAgainAfterOnlyOneSiteHasErasedItBecomesEqualAtBoth) {
+  Begin();
+  sites_.Tap(&lost_erasures_);
+  Put(kEast, "key", "old");
+  Delete(kEast, "key");
+  const SharedName name{"carts", false, "key"};
+  const auto is_erased = [&] { return std::ranges::all_of(sites_.CopiesOf(kEast, name), &Object::empty); };
+  ASSERT_TRUE(sites_.Until(is_erased, seconds(30)));
+  ASSERT_FALSE(sites_.CopiesOf(kWest, name).front().empty());
+  Put(kEast, "key", "new");
+  Rest();
+  for (const int site : {kEast, kWest}) EXPECT_THAT(Get(site, "key").values, ElementsAre("new"));
 }
 
 TEST_F(SitesTest, S25WritesAtBothSitesToALargeSortedSetLoadNoPage) {
