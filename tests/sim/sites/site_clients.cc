@@ -13,6 +13,7 @@ namespace {
 using End = SiteEffect::End;
 
 constexpr Duration kSiteRequestTime = std::chrono::seconds(1);
+constexpr Duration kReusePauseMax = std::chrono::seconds(3);
 constexpr int64_t kLoginMs = 3000;
 constexpr Duration kRenewalPause = std::chrono::milliseconds(500);
 // Stamps order a write and a delete that comes so much later.
@@ -149,10 +150,19 @@ std::vector<SiteItem*> SiteClients::DrawItems(Kind kind, size_t count) {
   return drawn;
 }
 
+void SiteClients::ReuseKey(int site, const SiteItem& deleted) {
+  if (random_.OneIn(2)) return;
+  sites_.scheduler().After(random_.Between(kSiteRequestTime, kReusePauseMax), [this, site, &deleted] {
+    if (!active_.contains(site)) return;
+    if (deleted.kind == Kind::kValue) return PutValue(site, deleted.key);
+    SetString(site, deleted.key);
+  });
+}
+
 // ---- Versioned buckets ----
 
-void SiteClients::PutValue(int site) {
-  SiteItem& item = ledger_.NewItem(Kind::kValue, "", site);
+void SiteClients::PutValue(int site, std::string key) {
+  SiteItem& item = ledger_.NewItem(Kind::kValue, std::move(key), site);
   ClientRequest put = RequestFor(ClientOp::kPut, kCartsBucket, item.key, item.name);
   put.op_id = {7, item.id};
   Call(site, std::move(put), &item.added, [this, &item](const ClientReply&) {
@@ -172,14 +182,17 @@ void SiteClients::DeleteValue(int site) {
          [this, site, old](const ClientReply& got) { CheckCopy(site, *old, !got.values.empty()); });
   }
   for (SiteItem* const item : DrawItems(Kind::kValue, 1)) {
-    Call(
-        site, RequestFor(ClientOp::kGet, kCartsBucket, item->key), nullptr, [this, site, item](const ClientReply& got) {
-          if (got.values.empty()) return removable_[Kind::kValue].push_back(item);
-          ClientRequest erase = RequestFor(ClientOp::kDelete, kCartsBucket, item->key);
-          erase.context = got.context;
-          SiteEffect* const removal = &item->removals.emplace_back(SiteEffect{site});
-          Call(site, std::move(erase), removal, [this, item, removal](const ClientReply&) { acked_(*item, *removal); });
-        });
+    Call(site, RequestFor(ClientOp::kGet, kCartsBucket, item->key), nullptr,
+         [this, site, item](const ClientReply& got) {
+           if (std::ranges::count(got.values, item->name) == 0) return removable_[Kind::kValue].push_back(item);
+           ClientRequest erase = RequestFor(ClientOp::kDelete, kCartsBucket, item->key);
+           erase.context = got.context;
+           SiteEffect* const removal = &item->removals.emplace_back(SiteEffect{site});
+           Call(site, std::move(erase), removal, [this, site, item, removal](const ClientReply&) {
+             acked_(*item, *removal);
+             ReuseKey(site, *item);
+           });
+         });
   }
 }
 
@@ -217,8 +230,8 @@ void SiteClients::AddToCart(int site) {
 
 // ---- Typed buckets ----
 
-void SiteClients::SetString(int site) {
-  SiteItem& item = ledger_.NewItem(Kind::kString, "", site);
+void SiteClients::SetString(int site, std::string key) {
+  SiteItem& item = ledger_.NewItem(Kind::kString, std::move(key), site);
   Command(site, kWebBucket, {"SET", item.key, item.name}, &item.added, [this, &item](const RespValue&) {
     if (random_.Chance(0.7)) removable_[Kind::kString].push_back(&item);
     acked_(item, item.added);
@@ -231,7 +244,8 @@ void SiteClients::DeleteString(int site) {
     const int64_t stamped_ms = item->added.acked_ms + sites_.AheadMs(item->added.site);
     if (sites_.WallMs() + sites_.AheadMs(site) < stamped_ms + kStampsApartMs)
       return removable_[Kind::kString].push_back(item);
-    Command(site, kWebBucket, {"DEL", item->key}, &item->removals.emplace_back(SiteEffect{site}));
+    Command(site, kWebBucket, {"DEL", item->key}, &item->removals.emplace_back(SiteEffect{site}),
+            [this, site, item](const RespValue&) { ReuseKey(site, *item); });
   }
 }
 

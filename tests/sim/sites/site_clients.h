@@ -23,10 +23,10 @@ inline constexpr char kOwnBucket[] = "default";
 inline constexpr std::array<const char*, 4> kSharedBuckets = {kCartsBucket, kLastBucket, kWebBucket, kJobsBucket};
 
 enum class SiteWork : uint8_t {
-  kValues,    // versioned keys, each put once and perhaps deleted
+  kValues,    // versioned keys, each put once, and perhaps deleted and put again
   kCarts,     // one versioned key that all read, change and write
   kLastWins,  // one key with the last writer's value
-  kStrings,   // typed keys, each set once and perhaps deleted
+  kStrings,   // typed keys, likewise
   kCounts,    // of a string, a hash and a sorted set with pages
   kMembers,   // of a set that grows by pages and shrinks again
   kChurn,     // keys that are deleted, expire and change their type. Only their equality is judged
@@ -73,11 +73,14 @@ class SiteClients {
   // A few that were acknowledged, and that nobody has tried to remove.
   std::vector<SiteItem*> DrawItems(Kind kind, size_t count);
 
-  void PutValue(int site);
+  // Some deleted keys get a new item, at about the time at which the sites erase them.
+  void ReuseKey(int site, const SiteItem& deleted);
+  // Without a key, these two take a new one.
+  void PutValue(int site, std::string key = "");
+  void SetString(int site, std::string key = "");
   void DeleteValue(int site);
   void CheckCopy(int site, const SiteItem& item, bool is_there);
   void AddToCart(int site);
-  void SetString(int site);
   void DeleteString(int site);
   void Increment(int site);
   void AddMembers(int site);

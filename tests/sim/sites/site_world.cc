@@ -381,7 +381,8 @@ SiteRun SiteWorld::Run(bool keeps_log) {
   Resume();
   is_playing_ = false;
   clients_.StopAll();
-  sites_.Run(std::chrono::seconds(2));
+  // A key with a short life must have expired by the slowest clock, too.
+  sites_.Run(std::chrono::seconds(2) + plan_.clock_ahead_max);
   Resume();
   FinishChores();
   if (chores_.empty()) JudgeAtRest(sites_, members_, clients_.login_lives(), plan_.journal_bytes, &ledger_);
