@@ -7,10 +7,11 @@ import tempfile
 import unittest
 
 import series
+from equipped_cluster import equipped_cluster
 
 sys.path.insert(0, os.path.join(series.TOP, "scripts"))
 from deployment.prometheus import Prometheus  # noqa: E402
-from perf import clusters, processes  # noqa: E402
+from perf import processes  # noqa: E402
 
 BUILD = os.environ.get("BUILD_FOLDER", os.path.join(series.TOP, "build"))
 VICTIM = 2
@@ -26,7 +27,7 @@ class PrometheusTest(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_a_killed_node_raises_its_alert(self):
-        with tempfile.TemporaryDirectory() as folder, clusters.HengeCluster(folder, BUILD) as cluster:
+        with tempfile.TemporaryDirectory() as folder, equipped_cluster(folder, BUILD) as cluster:
             nodes = cluster.admin_addresses()
             with Prometheus(folder, nodes) as prometheus:
                 prometheus.await_scrapes(len(nodes))

@@ -9,12 +9,12 @@ import urllib.error
 import urllib.request
 
 import series
+from equipped_cluster import equipped_cluster
 
 sys.path.insert(0, os.path.join(series.TOP, "scripts"))
 from perf import clusters  # noqa: E402
 
 BUILD = os.environ.get("BUILD_FOLDER", os.path.join(series.TOP, "build"))
-PORTS = ("--resp-listen=127.0.0.1:0", "--memcached-listen=127.0.0.1:0", "--site-listen=127.0.0.1:0")
 
 PAGE = """\
 # HELP henge_members Members.
@@ -66,13 +66,7 @@ class QueryTest(unittest.TestCase):
 class DeployedQueriesTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        with (tempfile.TemporaryDirectory() as folder, clusters.HengeCluster(folder, BUILD, settings=PORTS) as cluster,
-              clusters.HengeCluster(os.path.join(folder, "west"), BUILD, size=1, settings=PORTS) as west):
-            cluster.run(["site", "init", "east", "--address", cluster.address_of(0, "site")], 60)
-            cluster.run(["site", "add", "west", "--at", west.endpoints], 60)
-            cluster.run(["bucket", "create", "pages", "--kind=cache", "--max-memory=1MiB"], 60)
-            cluster.await_that("the cache", lambda: cluster.figure(0, "henge_cache_hits_total") is not None, 60)
-            cluster.await_that("the link", lambda: cluster.figure(0, "henge_site_connected") is not None, 60)
+        with tempfile.TemporaryDirectory() as folder, equipped_cluster(folder, BUILD) as cluster:
             with urllib.request.urlopen(f"http://{cluster.admin_address(0)}/metrics", timeout=10) as page:
                 cls.series = series.parse_page(page.read().decode())
 
