@@ -7,7 +7,7 @@ import sys
 import series
 
 sys.path.insert(0, os.path.join(series.TOP, "scripts"))
-from perf import clusters  # noqa: E402
+from perf import clusters
 
 PORTS = ("--resp-listen=127.0.0.1:0", "--memcached-listen=127.0.0.1:0", "--site-listen=127.0.0.1:0")
 
