@@ -226,8 +226,9 @@ absl::Status BringBucket(Context& context, BucketOptions bucket) {
                                     [&bucket](const BucketView& view) { return view.name == bucket.name; });
   if (present == buckets.end()) return BringNewBucket(context, bucket);
   // A node of an older release has no sites, and refuses the question.
-  const SitesView sites = OrderSites(endpoints, {}, context.ForAdmin()).value_or(SitesView());
-  if (std::ranges::count(sites.buckets, bucket.name, &SitesView::OfBucket::name) > 0) {
+  const absl::StatusOr<SitesView> sites = OrderSites(endpoints, {}, context.ForAdmin());
+  if (!sites.ok() && !absl::IsUnimplemented(sites.status())) return sites.status();
+  if (sites.ok() && std::ranges::count(sites->buckets, bucket.name, &SitesView::OfBucket::name) > 0) {
     // A drop, or a new TTL or number, would hold at all sites.
     if (present->placement == bucket.placement && present->conflict == bucket.conflict) return absl::OkStatus();
     return absl::FailedPreconditionError(

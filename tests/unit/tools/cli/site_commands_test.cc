@@ -138,6 +138,16 @@ TEST_F(SiteCommandsTest, StatusDoesNotBlameTheLinkForARefusedShipment) {
               HasSubstr("west is in reach, but some calls to it fail, and are repeated: n1: the disk is nearly full"));
 }
 
+TEST_F(SiteCommandsTest, AnImportStopsIfItCannotLearnWhetherItsBucketIsShared) {
+  own_.set_code(static_cast<int>(absl::StatusCode::kUnavailable));
+  own_.set_message("the node is shutting down");
+  const CliResult imported = Run({"import", "--format", "jsonl"},
+                                 R"({"bucket":"default","conflict":"siblings","read_quorum":0,"write_quorum":0,)"
+                                 R"("mode":"sloppy","durability":"fsync","ttl_ms":0})");
+  EXPECT_NE(imported.code, ExitCode::kOk);
+  EXPECT_THAT(imported.err, HasSubstr("the node is shutting down"));
+}
+
 TEST_F(SiteCommandsTest, WaitEndsAtTheTimeOfItsFirstLook) {
   on_look_ = [this](int looks) {
     own_.set_now_ms(kNowMs + int64_t{1000} * looks);
