@@ -14,6 +14,9 @@ constexpr std::array<const char*, kSiteFaults> kSiteFaultNames = {
 constexpr std::array<const char*, kSiteFates> kSiteFateNames = {"none", "forced-home", "leaves",
                                                                 "lost", "outcast",     "old-disks"};
 
+// It overflows in most splits. It takes only a few reminders at a time, so dead records may be slow to go (S18).
+constexpr uint64_t kTinyJournalBytes = 2048;
+
 // Each run has only some kinds, so that these meet often.
 std::vector<SiteFault> DrawFaults(SimRandom& random) {
   std::vector<SiteFault> kinds = {SiteFault::kSplit};

@@ -38,9 +38,6 @@ enum class SiteFate : uint8_t {
 };
 inline constexpr int kSiteFates = 6;
 
-// It overflows in most splits.
-inline constexpr uint64_t kTinyJournalBytes = 2048;
-
 enum class SiteBug : uint8_t;  // site_bugs.h
 
 struct SitePlan {

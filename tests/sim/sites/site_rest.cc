@@ -8,14 +8,11 @@
 #include "absl/strings/str_cat.h"
 #include "core/model/types/stored_key.h"
 #include "core/model/types/typed_value.h"
-#include "tests/sim/sites/site_plan.h"
 
 namespace henge::sim {
 namespace {
 
 constexpr Duration kRestTime = std::chrono::seconds(120);
-// Such a journal takes only four reminders of dead records at a time, and the others wait for the next turn (S18).
-constexpr Duration kTinyJournalRestTime = 5 * kRestTime;
 constexpr Duration kRestPause = std::chrono::seconds(2);
 
 // What clients read at one site: the words of each key.
@@ -63,8 +60,8 @@ std::string BacklogOf(SiteScenes& sites, int site) {
   return std::ranges::any_of(report->buckets, moves) ? "has a bucket that is loading, or whose home moves" : "";
 }
 
-void AwaitRest(SiteScenes& sites, const std::vector<int>& members, bool erased, Duration limit, SiteLedger* ledger) {
-  const SimTime until = sites.scheduler().now() + limit;
+void AwaitRest(SiteScenes& sites, const std::vector<int>& members, bool erased, SiteLedger* ledger) {
+  const SimTime until = sites.scheduler().now() + kRestTime;
   for (;;) {
     const std::string why = UnrestOf(sites, members, erased);
     if (why.empty()) return;
@@ -172,10 +169,8 @@ std::string UnrestOf(SiteScenes& sites, const std::vector<int>& members, bool er
   return "";
 }
 
-void JudgeAtRest(SiteScenes& sites, const std::vector<int>& members, bool login_lives, uint64_t journal_bytes,
-                 SiteLedger* ledger) {
-  const Duration limit = journal_bytes <= kTinyJournalBytes ? kTinyJournalRestTime : kRestTime;
-  AwaitRest(sites, members, /*erased=*/true, limit, ledger);
+void JudgeAtRest(SiteScenes& sites, const std::vector<int>& members, bool login_lives, SiteLedger* ledger) {
+  AwaitRest(sites, members, /*erased=*/true, ledger);
   ExcuseTwins(sites, ledger);
   std::vector<SiteView> views;
   for (const int site : members) {
@@ -197,7 +192,7 @@ void JudgeAtRest(SiteScenes& sites, const std::vector<int>& members, bool login_
     }
     sites.Run(kRestPause);
   }
-  AwaitRest(sites, members, /*erased=*/false, limit, ledger);
+  AwaitRest(sites, members, /*erased=*/false, ledger);
 }
 
 }  // namespace henge::sim

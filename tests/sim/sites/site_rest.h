@@ -13,8 +13,7 @@ namespace henge::sim {
 // Why the sites are not at rest with equal records; empty if they are. With `erased`, no dead record may be left.
 std::string UnrestOf(SiteScenes& sites, const std::vector<int>& members, bool erased);
 
-// Reports to the ledger. `journal_bytes` is the limit of each node.
-void JudgeAtRest(SiteScenes& sites, const std::vector<int>& members, bool login_lives, uint64_t journal_bytes,
-                 SiteLedger* ledger);
+// Reports to the ledger.
+void JudgeAtRest(SiteScenes& sites, const std::vector<int>& members, bool login_lives, SiteLedger* ledger);
 
 }  // namespace henge::sim

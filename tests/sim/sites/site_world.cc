@@ -385,7 +385,7 @@ SiteRun SiteWorld::Run(bool keeps_log) {
   sites_.Run(std::chrono::seconds(2) + plan_.clock_ahead_max);
   Resume();
   FinishChores();
-  if (chores_.empty()) JudgeAtRest(sites_, members_, clients_.login_lives(), plan_.journal_bytes, &ledger_);
+  if (chores_.empty()) JudgeAtRest(sites_, members_, clients_.login_lives(), &ledger_);
   watch_.Stop();
   for (const auto& [name, bytes] : sites_.written()) {
     if (name.key.ends_with("limit") && bytes > kLimitBytesMax)
