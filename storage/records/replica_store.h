@@ -88,7 +88,7 @@ class ReplicaStore {
   // `read_soon` in any. It must not call this store. Set once.
   using CommitCallback = absl::AnyInvocable<void(std::span<CommitItem>)>;
   void OnCommit(CommitCallback committing);
-  // While this is set, each write is one of records from another site (CommitItem::arrived).
+  // While this is set, each written record equals a shipment from another site (CommitItem::arrived).
   void SetArriving(bool arriving);
 
   // The durable record of `key`; nullopt if there is none. A broken record answers DATA_LOSS, never "absent".

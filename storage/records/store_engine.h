@@ -128,7 +128,7 @@ struct CommitItem {
   Sync sync = Sync::kNow;     // of the batch: kNow if one item needs it
   size_t replaced_bytes = 0;  // of the stored record that this one replaces; the engine frees them later
   bool unread = false;        // all that this item says of that record is the word of another replica (P44)
-  bool arrived = false;       // all that it changes has come from another site (S10)
+  bool arrived = false;       // each of its writes stored exactly what another site had shipped (S10)
   bool read_soon = false;     // the record goes into the cache, however it was written
   uint64_t hash = 0;          // the RecordHash of `record`
   std::shared_ptr<const NoteChanges> notes = {};  // only of a batch's first item: they go into the same write
