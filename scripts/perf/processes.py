@@ -5,11 +5,15 @@ import ctypes
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import time
+
+from .ports import PortPool
+
+# Its claims belong to the process, so all callers share it.
+_PORTS = PortPool()
 
 
 class Failure(Exception):
@@ -161,17 +165,11 @@ class Load:
 
 
 def free_ports(count):
-    """Free ports of the loopback interface, below the range of outgoing connections."""
-    found = []
-    candidates = list(range(21000, 32000))
-    start = (os.getpid() * 37) % len(candidates)
-    for port in candidates[start:] + candidates[:start]:
-        with socket.socket() as probe, contextlib.suppress(OSError):
-            probe.bind(("127.0.0.1", port))
-            found.append(port)
-        if len(found) == count:
-            return found
-    raise Failure("no free ports on 127.0.0.1")
+    """Free ports of the loopback interface. No other caller gets them while this process lives."""
+    found = _PORTS.take(count)
+    if len(found) < count:
+        raise Failure("no free ports on 127.0.0.1")
+    return found
 
 
 def wait_until(ready, processes, what, timeout_s=30.0, pause_s=0.05):

@@ -45,8 +45,7 @@ class HengeRedisCluster(clusters.HengeCluster):
 
     def __init__(self, folder: str, build: str) -> None:
         clusters.HengeCluster.__init__(self, folder, build)
-        # The cluster takes the free ports before these.
-        self.redis_ports: list[int] = processes.free_ports(4 * self.size)[-self.size:]
+        self.redis_ports: list[int] = processes.free_ports(self.size)
 
     def _command(self, i: int) -> list[str]:
         return [*clusters.HengeCluster._command(self, i), "--resp-listen", f"127.0.0.1:{self.redis_ports[i]}"]

@@ -98,7 +98,7 @@ class Relay(grpc.GenericRpcHandler):
 class RelayedNodes(RedisNodes):
     def __enter__(self):
         self.script = Script()
-        self.direct = [f"127.0.0.1:{port}" for port in processes.free_ports(4 * self.size)[-self.size:]]
+        self.direct = [f"127.0.0.1:{port}" for port in processes.free_ports(self.size)]
         self._relays = contextlib.ExitStack()
         return super().__enter__()
 

@@ -77,7 +77,7 @@ class FixedPortNodes(RedisNodes):
     """Each node keeps its Redis port through restarts."""
 
     def __enter__(self):
-        self._resp_ports = processes.free_ports(4 * self.size)[-self.size:]
+        self._resp_ports = processes.free_ports(self.size)
         return super().__enter__()
 
     def resp_port(self, i):
