@@ -151,7 +151,11 @@ class MovesTest(PortTest):
         with self.assertRaisesRegex(OSError, "No space"), filler.open("wb", buffering=0) as file:
             while True:
                 file.write(bytes(1 << 20))
-        self.nodes.await_that("the full disk", lambda: self.nodes.figure(3, "henge_disk_free_bytes") < 4 << 20, STEP_S)
+
+        def is_full():
+            free = self.nodes.figure(3, "henge_disk_free_bytes")
+            return free is not None and free < 4 << 20
+        self.nodes.await_that("the full disk", is_full, STEP_S)
         self.assertEqual(self.connect()("SET", "meanwhile", 1), "+OK")
         self.assert_whole(0)
         filler.unlink()
