@@ -28,6 +28,7 @@ class Nodes:
         self.names = [f"n{i + 1}" for i in range(size)]
         self.token = token
         self.all_ports = all_ports
+        self.flags: list[str] = []  # further ones for each node
         self.redis_port, self.memcached_port, *ports = processes.free_ports(2 + 3 * size)
         addresses = [f"{host}:{port}" for port in ports]
         self.client, self.peer, self.admin = (dict(zip(self.names, addresses[i::3], strict=True))
@@ -58,7 +59,7 @@ class Nodes:
             self._running[name] = self._processes.start(
                 [os.path.join(self.programs, "henged"), "--name", name, "--data-dir", name, "--initial-cluster", members,
                  "--cluster-token", self.token, "--admin-listen", self.admin[name], "--ready-file", f"{name}.ready",
-                 "--backup-dir", os.path.join(self.folder, "backups"), *flags],
+                 "--backup-dir", os.path.join(self.folder, "backups"), *flags, *self.flags],
                 os.path.join(self.folder, f"{name}.log"), cwd=self.folder)
         ready = [os.path.join(self.folder, f"{name}.ready") for name in self._running]
         processes.wait_until(lambda: all(map(os.path.exists, ready)), self._processes, "the cluster", WAIT_S)

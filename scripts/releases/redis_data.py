@@ -14,15 +14,18 @@ Command = tuple[object, ...]
 # Database 0 is made by its first use.
 BUCKETS = ("stock --kind typed --mode strict --placement spread --redis-db 1",
            "control --kind linearizable --redis-db 2",
-           "pages --kind cache --max-memory 1MiB --eviction allkeys-lfu --redis-db 3")
-TYPED, LINEARIZABLE = (0, 1), 2
+           "pages --kind cache --max-memory 1MiB --eviction allkeys-lfu --redis-db 3",
+           "converted --kind typed --redis-db 4")
+TYPED, LINEARIZABLE, CONVERTED = (0, 1), 2, 4
+LIBRARY = "#!lua name=pinned\nredis.register_function('read_key', function(keys) return redis.call('GET', keys[1]) end)"
+FAR_BIT = 100_000_000  # such a bitmap lies in pages
 SIZES = {"small": 8, "paged": 150}
 PARTED_SIZE = 1100  # an export gives such a collection several lines
 EXPIRES_AT_MS = 4_300_000_000_000
 READS: dict[bytes, list[Command]] = {
     b"+none\r\n": [],
     b"+string\r\n": [("GET",)],
-    b"+hash\r\n": [("HGETALL",)],
+    b"+hash\r\n": [("HGETALL",), ("HPEXPIRETIME", "FIELDS", 3, "m0", "m1", "m2")],
     b"+set\r\n": [("SORT", "ALPHA")],
     b"+zset\r\n": [("ZRANGE", 0, -1, "WITHSCORES")],
     b"+list\r\n": [("LRANGE", 0, -1)],
@@ -42,6 +45,8 @@ def strings(name: str) -> Iterator[Command]:
 def collections(prefix: str, size: int) -> Iterator[Command]:
     members = [f"m{i}" for i in range(size)]
     yield "HSET", f"{prefix}:hash", *(word for i, member in enumerate(members) for word in (member, i))
+    yield "HPEXPIREAT", f"{prefix}:hash", EXPIRES_AT_MS, "FIELDS", 1, "m1"
+    yield "HPEXPIRE", f"{prefix}:hash", 1, "FIELDS", 1, "m2"
     yield "SADD", f"{prefix}:set", b"\xff", *members
     yield "ZADD", f"{prefix}:zset", *(word for i, member in enumerate(members) for word in (i / 2, member))
     yield "RPUSH", f"{prefix}:list", *members
@@ -103,8 +108,12 @@ def create_buckets(nodes: Nodes) -> None:
 
 def write_round(nodes: Nodes, name: str) -> None:
     """`name` is "early", and after a restart "late"."""
-    for database in TYPED:
-        run(nodes, [("SELECT", database), *typed_keys(name)])
+    for database in (*TYPED, CONVERTED):
+        bits = [("SETBIT", "far", FAR_BIT + len(name), 1), ("SETBIT", "far", len(name), 1)]
+        run(nodes, [("SELECT", database), *typed_keys(name), *bits])
+    if name == "early":
+        run(nodes, [("FUNCTION", "LOAD", LIBRARY)])
+        nodes.henge("bucket", "convert", "converted", "--placement", "spread")
     run(nodes, [("SELECT", LINEARIZABLE), *strings(name)])
     nodes.henge("put", "-b", "control", f"{name}:schema", "v1", "--if-absent")
     nodes.henge("put", "-b", "control", f"{name}:schema", "v2", "--if-value", "v1")
@@ -115,8 +124,9 @@ def read_all(nodes: Nodes) -> list[tuple[Command, str]]:
     written = [*typed_keys("early"), *typed_keys("late")]
     keys = sorted({str(command[1]) for command in written if command[0] not in ("XGROUP", "XREADGROUP")})
     reads: list[Command] = []
-    for database in TYPED:
-        reads.append(("SELECT", database))
+    for database in (*TYPED, CONVERTED):
+        reads += [("SELECT", database), ("FCALL", "read_key", 1, "counter")]
+        reads += [("STRLEN", "far"), ("BITCOUNT", "far"), ("BITPOS", "far", 1), ("BITPOS", "far", 1, 1)]
         kinds = run(nodes, [("SELECT", database), *(("TYPE", key) for key in keys)])[1:]
         for key, kind in zip(keys, kinds, strict=True):
             reads += [(verb, key, *rest) for verb, *rest in [("TYPE",), ("PEXPIRETIME",), *READS[kind]]]

@@ -8,13 +8,14 @@ import tempfile
 import unittest
 
 from pinned import EARLIER, GOLDEN, PROGRAMS, read
-from releases import redis_data
+from releases import redis_data, site_data
 from releases.nodes import Nodes
 
 # Of each of two rounds: 59 keys in each bucket, and four more in `default`. One further key was deleted.
 RECORDS = 2 * (3 * 59 + 4) - 1
 VERSIONED = ("default", "carts", "ledger")
 WITHOUT_REDIS = ("0.1", "0.2")
+WITHOUT_SITES = (*WITHOUT_REDIS, "0.3")
 
 
 def contents(export):
@@ -105,6 +106,31 @@ class StoredTest(unittest.TestCase):
                 nodes.henge("backup", "restore", "increment")
                 self.assert_whole(nodes)
         self.each_release(check)
+
+    def test_stopped_sites_ship_their_journals_and_pending_entries(self):
+        releases = [release for release in EARLIER if release not in WITHOUT_SITES]
+        self.assertTrue(releases)
+        for release in releases:
+            with self.subTest(release), tempfile.TemporaryDirectory() as folder:
+                with tarfile.open(os.path.join(GOLDEN, release, "sites.tar.xz")) as archive:
+                    archive.extractall(folder)
+                with site_data.two_sites(PROGRAMS, folder) as sites:
+                    self.assert_sites_meet(*sites)
+                self.assertIn("BatchAdopted", read(folder, "east", "n1.log"))
+
+    def assert_sites_meet(self, east, west):
+        east.flags.append("--log-level=debug")
+        east.start()
+        west.start()
+        self.assertEqual(redis_data.run(east, [("GET", "pending:b")]), [b"$1\r\n2\r\n"])
+        for site in (east, west):
+            site.henge("site", "wait")
+        reads = [("GET", "counter"), ("SCARD", "members"), ("EXISTS", "east:deleted", "west:deleted"),
+                 ("EXISTS", "east:text", "west:text", "pending:a", "pending:b")]
+        for site in (east, west):
+            self.assertEqual(redis_data.run(site, reads), [b"$2\r\n21\r\n", b":300\r\n", b":0\r\n", b":4\r\n"])
+            for name in site_data.NAMES:
+                self.assertEqual(site.henge("get", "-b", "carts", "-o", "raw", name), f"of {name}")
 
     def test_an_export_is_imported(self):
         def check(folder):
