@@ -66,6 +66,8 @@ void Monitor::OnHintRemoval(int node, const HintKey& key) {
 
 void Monitor::OnHintRemovalEnd(int node, const HintKey& key, bool removed, const Ring& ring) {
   hints_.OnRemovalEnd(node, key, removed, [&](const VersionVector& vv) {
+    // P34: a target that knows of the drop acknowledges the record without storing it.
+    if (IsDropped(key.record)) return true;
     const auto has = [&](MemberId member) { return HeldEver(member, key.record, vv); };
     const std::span<const MemberId> owners = ring.Owners(key.record.partition);
     // P18: if the target has lost the partition, the owners of now get the hint.
@@ -85,7 +87,7 @@ void Monitor::OnHintMarkEnd(int node, const HintKey& key, bool marked, uint32_t 
   hints_.OnMarkEnd(node, key, marked, needed, [this, &key](const VersionVector& vv) {
     uint32_t holders = 0;
     for (const auto& [place, held] : durable_ever_) {
-      holders += place.second == key.record.key && held.Covers(vv) ? 1 : 0;
+      holders += place.second == NameOf(key.record) && held.Covers(vv) ? 1 : 0;
     }
     return holders;
   });
@@ -96,18 +98,23 @@ void Monitor::OnDrop(int node, const std::set<RecordKey>& keys, const Ring& ring
     if (ring.Holds(key.partition, MemberId(static_cast<uint32_t>(node)))) {
       violations_.push_back(
           {"P46", absl::StrCat("node ", node, " drops ", key.key, " with a partition that it holds")});
-    } else if (!newest_[{node, key.key}].empty() && buckets_[{node, key.key}] == key.bucket) {
+    } else if (!newest_[{node, NameOf(key)}].empty()) {
       OnErase(node, key, ring);
     }
   }
 }
 
-void Monitor::NoteBucket(int node, const RecordKey& key) {
-  keys_[{node, key.partition}].insert(key);
-  BucketId& bucket = buckets_.try_emplace({node, key.key}, key.bucket).first->second;
-  if (std::exchange(bucket, key.bucket) == key.bucket) return;
-  newest_.erase({node, key.key});
-  durable_.erase({node, key.key});
+std::string Monitor::NameOf(const RecordKey& key) const {
+  const BucketId first = first_buckets_.try_emplace(key.key, key.bucket).first->second;
+  return first == key.bucket ? key.key : absl::StrCat(key.key, " of bucket ", key.bucket.value());
+}
+
+void Monitor::OnState(const RingPtr& ring) {
+  if (newest_ring_ == nullptr || ring->version() > newest_ring_->version()) newest_ring_ = ring;
+}
+
+bool Monitor::IsDropped(const RecordKey& key) const {
+  return newest_ring_ != nullptr && newest_ring_->state().IsDropped(key.bucket);
 }
 
 void Monitor::OnCommit(int node, const std::string& key, const Object& object) {
@@ -140,11 +147,11 @@ void Monitor::CheckExpired(const NodeKey& place) {
 }
 
 void Monitor::OnErase(int node, const RecordKey& key, const Ring& ring) {
-  if (ring.state().IsDropped(key.bucket)) return;  // P34: anybody may erase it
-  const NodeKey place{node, key.key};
+  if (ring.state().IsDropped(key.bucket) || IsDropped(key)) return;  // P34: anybody may erase it
+  const NodeKey place{node, NameOf(key)};
   if (ring.Holds(key.partition, MemberId(static_cast<uint32_t>(node)))) {
     CheckExpired(place);
-    reaped_[key.key].Merge(deleted_[place]);
+    reaped_[place.second].Merge(deleted_[place]);
   } else {
     for (MemberId owner : ring.Owners(key.partition)) {
       if (HeldEver(owner, key, newest_[place])) continue;
@@ -168,8 +175,8 @@ VersionVector Monitor::ImageAt(int node, const RecordKey& key) const {
 }
 
 bool Monitor::Holds(int node, const RecordKey& key, const VersionVector& wanted) const {
-  VersionVector held = ReapedOf(key.key).vv();
-  held.Join(DurableAt(node, key.key));
+  VersionVector held = ReapedOf(NameOf(key)).vv();
+  held.Join(DurableAt(node, NameOf(key)));
   if (held.Covers(wanted)) return true;
   held.Join(ImageAt(node, key));
   return held.Covers(wanted);
@@ -178,7 +185,7 @@ bool Monitor::Holds(int node, const RecordKey& key, const VersionVector& wanted)
 // Whether the member has held all of `vv` durably at some time, also on a disk that was lost since.
 bool Monitor::HeldEver(MemberId member, const RecordKey& key, const VersionVector& vv) const {
   const int node = static_cast<int>(member.value());
-  const auto at = durable_ever_.find({node, key.key});
+  const auto at = durable_ever_.find({node, NameOf(key)});
   return (at != durable_ever_.end() && at->second.Covers(vv)) || Holds(node, key, vv);
 }
 
@@ -283,7 +290,7 @@ std::set<MutationId> Monitor::TombstonesCovered(const std::string& key, const Ve
 
 std::vector<StoreEngine::ReadResult> MonitoredEngine::ReadCached(std::span<const RecordKey* const> keys) {
   std::vector<ReadResult> results = engine_->ReadCached(keys);
-  for (size_t i = 0; i < keys.size(); ++i) NoteRead(keys[i]->key, results[i]);
+  for (size_t i = 0; i < keys.size(); ++i) NoteRead(*keys[i], results[i]);
   Spoil(&results);
   return results;
 }
@@ -312,10 +319,7 @@ void MonitoredEngine::CommitLevel(ReleaseLevel level, Executor& loop, MetaDone d
 }
 
 void MonitoredEngine::ReadBlocking(std::vector<RecordKey> keys, Executor& loop, ReadDone done) {
-  std::vector<std::string> names;
-  names.reserve(keys.size());
-  for (const RecordKey& key : keys) names.push_back(key.key);
-  auto noted = [this, names = std::move(names), done = std::move(done)](std::vector<ReadResult> results) mutable {
+  auto noted = [this, names = keys, done = std::move(done)](std::vector<ReadResult> results) mutable {
     for (size_t i = 0; i < names.size(); ++i) NoteRead(names[i], results[i]);
     Spoil(&results);
     done(std::move(results));
@@ -333,10 +337,10 @@ StoreFigures MonitoredEngine::figures() const {
 }
 
 // A record that can be read is durable, even if the process died before it heard of the commit.
-void MonitoredEngine::NoteRead(const std::string& key, const ReadResult& result) {
+void MonitoredEngine::NoteRead(const RecordKey& key, const ReadResult& result) {
   if (!result.ok() || !result->has_value()) return;
   absl::StatusOr<Object> object = Object::Decode((*result)->object);
-  if (object.ok()) monitor_.OnDurable(node_, key, object->vv());
+  if (object.ok()) monitor_.OnDurable(node_, monitor_.NameOf(key), object->vv());
 }
 
 void MonitoredEngine::Spoil(std::vector<ReadResult>* results) const {
@@ -390,9 +394,8 @@ void MonitoredEngine::Commit(std::vector<CommitItem> items, Executor& loop, Comm
     absl::StatusOr<Object> object = Object::Decode(item.record.object);
     if (!object.ok()) continue;
     if (monitor_.IsRemoved(node_) && IsSlot(item.key.bucket, item.key.key)) continue;
-    monitor_.NoteBucket(node_, item.key);
-    monitor_.OnCommit(node_, item.key.key, *object);
-    written.emplace_back(item.key.key, object->vv());
+    monitor_.NoteKey(node_, item.key);
+    monitor_.OnCommit(node_, written.emplace_back(monitor_.NameOf(item.key), object->vv()).first, *object);
     if (bug_ != EngineBug::kNone) Plant(&item);
   }
   auto durable = [this, written = std::move(written)] {

@@ -33,8 +33,12 @@ class Monitor {
   const std::set<RecordKey>& KeysOf(int node, PartitionId partition) { return keys_[{node, partition}]; }
   // The node has dropped these records, which it had when it began to, by the ring of that time (P46).
   void OnDrop(int node, const std::set<RecordKey>& keys, const Ring& ring);
-  // The key's next record is in this bucket. If the last one was in another, I6 doesn't compare the two.
-  void NoteBucket(int node, const RecordKey& key);
+  void NoteKey(int node, const RecordKey& key) { keys_[{node, key.partition}].insert(key); }
+  // The `key` of the other methods. Conversions and restores put one key into several buckets at once, so only the
+  // record of its first bucket has the plain name.
+  std::string NameOf(const RecordKey& key) const;
+  // A node has adopted this cluster state.
+  void OnState(const RingPtr& ring);
   // A record was handed to the node's commit worker.
   void OnCommit(int node, const std::string& key, const Object& object);
   // The node reports that record as durable.
@@ -110,6 +114,8 @@ class Monitor {
                           const std::map<NodeKey, VersionVector>& durable) const;
   bool HeldEver(MemberId member, const RecordKey& key, const VersionVector& vv) const;
   void CheckExpired(const NodeKey& place);
+  // Whether any node knows that its bucket is dropped.
+  bool IsDropped(const RecordKey& key) const;
 
   std::map<Dot, Minting> dots_;
   std::map<MutationId, std::vector<Dot>> dots_of_;
@@ -122,7 +128,8 @@ class Monitor {
   std::map<std::string, Object> reaped_;
   std::set<NodeKey> reaped_at_;  // I6 no longer holds there
   std::map<NodeKey, VersionVector> newest_;
-  std::map<NodeKey, BucketId> buckets_;
+  mutable std::map<std::string, BucketId> first_buckets_;
+  RingPtr newest_ring_;
   std::map<std::pair<int, PartitionId>, std::set<RecordKey>> keys_;
   std::map<NodeKey, VersionVector> durable_;
   std::map<NodeKey, VersionVector> durable_ever_;  // including disks that were wiped since
@@ -236,7 +243,7 @@ class MonitoredEngine : public StoreEngine {
   void Plant(CommitItem* item);
   void ReviveFromTable(CommitItem* erasure);
   void DropAgain(const std::vector<CommitItem>& items, Executor& loop);
-  void NoteRead(const std::string& key, const ReadResult& result);
+  void NoteRead(const RecordKey& key, const ReadResult& result);
   void Spoil(std::vector<ReadResult>* results) const;
 
   std::unique_ptr<StoreEngine> engine_;

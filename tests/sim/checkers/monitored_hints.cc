@@ -23,7 +23,7 @@ std::string LastVersionOf(const std::string& bytes) {
 void MonitoredHintStore::NoteRead(const HintKey& key, const StoredHint& hint) {
   absl::StatusOr<Object> object = Object::Decode(hint.object);
   if (!object.ok()) return;
-  monitor_.OnHintDurable(node_, key.target, key.record.key, object->vv());
+  monitor_.OnHintDurable(node_, key.target, monitor_.NameOf(key.record), object->vv());
   monitor_.hints().OnSeen(node_, key, object->vv());
 }
 
@@ -70,7 +70,7 @@ void MonitoredHintStore::Commit(std::vector<HintChange> changes, Executor& loop,
     absl::StatusOr<Object> object = Object::Decode(change.hint.object);
     if (!object.ok()) continue;
     step.vv = object->vv();
-    monitor_.OnHint(change.key.record.key, *object);
+    monitor_.OnHint(monitor_.NameOf(change.key.record), *object);
     monitor_.hints().OnPut(node_, change.key, step.vv);
   }
   auto noted = [this, steps = std::move(steps),
@@ -81,7 +81,7 @@ void MonitoredHintStore::Commit(std::vector<HintChange> changes, Executor& loop,
       if (kind == HintChange::Kind::kRemove) monitor_.OnHintRemovalEnd(node_, key, took_effect, *ring_());
       if (kind == HintChange::Kind::kMark) monitor_.OnHintMarkEnd(node_, key, took_effect, needed);
       if (kind != HintChange::Kind::kPut || !took_effect || vv.empty()) continue;
-      monitor_.OnHintDurable(node_, key.target, key.record.key, vv);
+      monitor_.OnHintDurable(node_, key.target, monitor_.NameOf(key.record), vv);
       monitor_.hints().OnPutDurable(node_, key, vv);
     }
     done(std::move(effects));

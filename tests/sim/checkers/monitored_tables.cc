@@ -18,9 +18,9 @@ void MonitoredEngine::Ingest(std::vector<TableRecord> records, int64_t now_ms, E
       if (record.is_left) continue;
       if (bug_ == EngineBug::kRevivingTables) of_tables_.try_emplace(record.key, record.object);
       unread_writes_.Forget(record.key);
-      monitor_.NoteBucket(node_, record.key);
-      monitor_.OnCommit(node_, record.key.key, *object);
-      monitor_.OnDurable(node_, record.key.key, object->vv());
+      monitor_.NoteKey(node_, record.key);
+      monitor_.OnCommit(node_, monitor_.NameOf(record.key), *object);
+      monitor_.OnDurable(node_, monitor_.NameOf(record.key), object->vv());
     }
     done(std::move(status), std::move(back));
   };

@@ -231,6 +231,7 @@ NodeOptions SimNode::OptionsOfNode() {
   o.sites = options_.sites;
   if (options_.planted == PlantedBug::kHastyRefusals) o.coordinator.persisting_max = 0;
   o.on_state = [this](const RingPtr& ring) {
+    monitor_.OnState(ring);
     if (options_.watch != nullptr) options_.watch->OnState(static_cast<int>(options_.member.value()), ring);
   };
   o.on_recovered = [this] { AfterInThisLife(Duration(1), [this] { StartAgain(); }); };
