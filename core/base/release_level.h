@@ -29,7 +29,7 @@ struct LevelRange {
 };
 
 // Those of this release. docs/upgrade.md says what it brings.
-inline constexpr LevelRange kKnownLevels{ReleaseLevel(1), ReleaseLevel(4)};
+inline constexpr LevelRange kKnownLevels{ReleaseLevel(1), ReleaseLevel(5)};
 
 // From this level on, nodes take a lease on a key before they make a conditional version in a strict bucket (P43).
 inline constexpr ReleaseLevel kLevelOfLeases{2};
@@ -52,6 +52,13 @@ inline constexpr ReleaseLevel kLevelOfTables{4};
 
 // From this level on, the cluster may be a site that shares buckets with others.
 inline constexpr ReleaseLevel kLevelOfSites{4};
+
+// From this level on, large messages travel in pieces, and members announce large work (T50).
+inline constexpr ReleaseLevel kLevelOfLargeWork{5};
+// From this level on, each part of a backup says which batches it has (T52).
+inline constexpr ReleaseLevel kLevelOfCuts{5};
+// From this level on, an owner that serves alone marks the stream entries that it adds or delivers (T53).
+inline constexpr ReleaseLevel kLevelOfStreamMarks{5};
 
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();

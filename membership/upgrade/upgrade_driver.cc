@@ -158,6 +158,11 @@ GateClock::Verdict UpgradeDriver::Look(const LevelReports& reports) {
   view_ = LookAtGate(ring_->state(), reports, options_.levels);
   const MonotonicTime now = home_.clock.Now();
   const GateClock::Verdict verdict = clock_.Note(view_, now);
+  if (IsAheadOfUnfinalizedUpgrade(ring_->state().level, reports, options_.levels) &&
+      !std::exchange(has_warned_, true)) {
+    home_.tracer.Event(Severity::kWarning, "UpgradeNotFinalized",
+                       {{"release", ReleaseOf(options_.levels.newest)}, {"cluster_version", ReleaseOf(view_.level)}});
+  }
   told_due_.reset();
   for (const auto& [member, levels] : reports) {
     if (!levels.left_s.has_value()) continue;

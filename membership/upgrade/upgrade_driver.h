@@ -118,7 +118,8 @@ class UpgradeDriver : public ControlService {
   GateClock clock_;
   std::optional<MonotonicTime> told_due_;  // when the first member raises the level, as of the last look
   std::optional<ReleaseLevel> founding_level_;
-  ReleaseLevel begun_;  // the level that this node has last begun to raise the cluster to
+  ReleaseLevel begun_;       // the level that this node has last begun to raise the cluster to
+  bool has_warned_ = false;  // of an earlier upgrade that is not finalized
   bool running_ = false;
   bool stopped_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -322,6 +322,10 @@ constexpr EventRow kEventRows[] = {
      "The node gave up a partition, and could not read a part of it. The owners hold the partition, so nothing is "
      "lost.",
      kCheckDisk},
+    {"UpgradeNotFinalized", Severity::kWarning,
+     "This node has got a further release before the last upgrade was finalized, and runs beside an earlier one.",
+     "Run `henge cluster upgrade finish` before you upgrade another node. If a member is two releases behind, install "
+     "the release in between on all nodes first ([upgrade.md](upgrade.md))."},
     {"UpgradeReady", Severity::kWarning,
      "All members have the new release. It becomes the cluster version in `in_s` seconds, and then no member can be "
      "downgraded.",

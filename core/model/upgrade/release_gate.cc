@@ -51,6 +51,11 @@ std::string TextOf(const GateView::Hold& hold, ReleaseLevel next, const ClusterS
   return name;
 }
 
+bool IsAheadOfUnfinalizedUpgrade(ReleaseLevel level, const LevelReports& reports, LevelRange known) {
+  const auto is_earlier = [known](const auto& report) { return report.second.known.newest < known.newest; };
+  return level < known.newest && LevelAfter(level) < known.newest && std::ranges::any_of(reports, is_earlier);
+}
+
 GateClock::Verdict GateClock::Note(const GateView& view, MonotonicTime now) {
   const auto holds = [&view](GateHold why) {
     return std::any_of(view.holds.begin(), view.holds.end(), [why](const auto& hold) { return hold.why == why; });

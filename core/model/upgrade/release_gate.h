@@ -50,6 +50,10 @@ GateView LookAtGate(const ClusterState& state, const LevelReports& reports, Leve
 // A sentence without its end: "n3 runs an older release: install 0.2 there".
 std::string TextOf(const GateView::Hold& hold, ReleaseLevel next, const ClusterState& state);
 
+// Whether a program that knows `known` runs beside an earlier release, in a cluster whose `level` is two or more
+// behind. Only two adjacent releases at the level of the earlier one are tested together.
+bool IsAheadOfUnfinalizedUpgrade(ReleaseLevel level, const LevelReports& reports, LevelRange known);
+
 // Counts the time until the gate opens.
 class GateClock {
  public:

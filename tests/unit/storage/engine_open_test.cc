@@ -73,7 +73,7 @@ TEST(StoreOpenTest, AStoreOfALaterReleaseIsRefusedAndLeftAsItWas) {
   store.options.levels = {kLevelFirst, kLevelFirst};
   EXPECT_THAT(
       ExpectRefusal(&store, absl::StatusCode::kFailedPrecondition),
-      AllOf(HasSubstr("is at cluster version 0.4"), HasSubstr("nothing was changed. Install henged 0.4 again")));
+      AllOf(HasSubstr("is at cluster version 0.5"), HasSubstr("nothing was changed. Install henged 0.5 again")));
   store.options.levels = kKnownLevels;
   ASSERT_TRUE(store.Open().ok());
   EXPECT_EQ(store.engine->level(), kKnownLevels.newest);

@@ -40,6 +40,15 @@ TEST(ReleaseLevelTest, ItsNumberIsThatOfTheRelease) {
   EXPECT_EQ(AllLevels().back(), kKnownLevels.newest);
 }
 
+TEST(ReleaseLevelTest, ARollingUpgradeNeedsTheLastOneFinalized) {
+  const LevelRange newest{kLevelFirst, ReleaseLevel(5)};
+  LevelReports reports = All({.known = newest});
+  EXPECT_FALSE(IsAheadOfUnfinalizedUpgrade(ReleaseLevel(3), reports, newest)) << "all were stopped for it";
+  reports[MemberId(2)].known.newest = ReleaseLevel(4);
+  EXPECT_TRUE(IsAheadOfUnfinalizedUpgrade(ReleaseLevel(3), reports, newest));
+  EXPECT_FALSE(IsAheadOfUnfinalizedUpgrade(ReleaseLevel(4), reports, newest));
+}
+
 TEST(ReleaseLevelTest, WhatAProgramCannotFollowNamesTheReleaseToInstall) {
   EXPECT_TRUE(CheckLevel("x", kLevelFirst, kKnownLevels).ok());
   EXPECT_TRUE(CheckLevel("x", kNext, kKnownLevels).ok());
