@@ -28,6 +28,7 @@ LoopExecutor::~LoopExecutor() {
 
 void LoopExecutor::Start() {
   HENGE_CHECK(OnLoop() && !loop_.ended() && !thread_.joinable());
+  started_ = true;
   home_.store(std::thread::id(), std::memory_order_relaxed);
   thread_ = std::thread([this] { Run(); });
 }
@@ -49,8 +50,9 @@ void LoopExecutor::Join() {
   DestroyPending();
 }
 
+// Before the start a closure goes through the inbox, since a turn runs that first: later ones must not overtake it.
 void LoopExecutor::Post(Closure closure) {
-  if (OnLoop()) {
+  if (OnLoop() && started_) {
     loop_.Post(std::move(closure));
     return;
   }
@@ -65,10 +67,7 @@ void LoopExecutor::Post(Closure closure) {
 }
 
 void LoopExecutor::PostAndHelp(size_t items, Closure closure) {
-  if (OnLoop()) {
-    loop_.Post(std::move(closure));
-    return;
-  }
+  if (OnLoop()) return Post(std::move(closure));
   {
     std::unique_lock lock(mutex_);
     if (closed_) return;

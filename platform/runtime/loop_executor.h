@@ -105,6 +105,7 @@ class LoopExecutor final : public Executor {
 
   std::atomic<std::thread::id> home_;
   std::thread thread_;
+  bool started_ = false;  // set before the thread exists
 };
 
 }  // namespace henge

@@ -44,6 +44,15 @@ TEST_F(LoopExecutorTest, RunsPostsOfManyThreadsOnceEachAndInTheirOrder) {
 }
 
 // The loop's own thread runs the closure until it sleeps. After that the helping thread runs it.
+TEST_F(LoopExecutorTest, APostFromBeforeTheStartIsNotOvertaken) {
+  bool first_has_run = false;
+  std::promise<bool> in_order;
+  loop_.Post([&] { first_has_run = true; });
+  std::thread([&] { loop_.Post([&] { in_order.set_value(first_has_run); }); }).join();
+  loop_.Start();
+  EXPECT_TRUE(in_order.get_future().get());
+}
+
 TEST_F(LoopExecutorTest, AHelperRunsTheTurnOfASleepingLoop) {
   loop_.Start();
   std::atomic<bool> helped = false;
