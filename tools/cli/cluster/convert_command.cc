@@ -1,6 +1,7 @@
 #include "tools/cli/cluster/convert_command.h"
 
 #include <chrono>
+#include <istream>
 #include <memory>
 #include <string>
 #include <thread>
@@ -33,6 +34,7 @@ struct ConvertFlags {
   bool dry_run = false;
   bool cancel = false;
   bool no_wait = false;
+  bool yes = false;
 };
 
 absl::StatusOr<ConversionView> OrderConversion(Context& context, const ConvertFlags& flags, ConversionAction action) {
@@ -119,6 +121,17 @@ ExitCode AwaitConversion(Context& context, const ConvertFlags& flags, Conversion
       absl::StrCat("bucket '", flags.name, "' is spread now, after ", HumanDuration(progress.seconds())));
 }
 
+// A script gets no question, since it could not answer.
+bool AgreesToConvert(Context& context, const ConvertFlags& flags) {
+  const Terminal& terminal = context.terminal();
+  if (flags.yes || !terminal.in_is_terminal || !terminal.err_is_terminal) return true;
+  terminal.err << "Convert bucket '" << Escape(flags.name) << "' all the same? [y/N] " << std::flush;
+  std::string answer;
+  std::getline(terminal.in, answer);
+  answer = absl::AsciiStrToLower(absl::StripAsciiWhitespace(answer));
+  return answer == "y" || answer == "yes";
+}
+
 ExitCode RunConvert(Context& context, const ConvertFlags& flags) {
   if (flags.cancel) {
     const absl::StatusOr<ConversionView> view = OrderConversion(context, flags, ConversionAction::kCancel);
@@ -140,6 +153,9 @@ ExitCode RunConvert(Context& context, const ConvertFlags& flags) {
     };
     context.Say(absl::StrCat("clients have lately sent ", absl::StrJoin(before->cross_slot, ", ", name),
                              " across slots, which will fail then: see --dry-run, and stop with --cancel"));
+    if (before->phase == "together" && !AgreesToConvert(context, flags)) {
+      return context.Fail(absl::CancelledError("nothing was changed"));
+    }
   }
   absl::StatusOr<ConversionView> begun = OrderConversion(context, flags, ConversionAction::kBegin);
   if (!begun.ok()) return context.Fail(begun.status());
@@ -160,6 +176,7 @@ void DeclareConvertCommand(CLI::App& group, Action& chosen) {
                                                 "Only name the commands that clients have lately sent across slots");
   command.add_flag("--cancel", flags->cancel, "Stop the conversion, and drop the copy")->excludes(dry_run);
   command.add_flag("--no-wait", flags->no_wait, "Return at once; the cluster goes on in any case");
+  command.add_flag("--yes", flags->yes, "Don't ask at a terminal if commands of clients will fail afterwards");
 }
 
 }  // namespace henge::cli
