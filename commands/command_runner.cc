@@ -10,7 +10,7 @@ namespace henge {
 namespace {
 
 WorkBudget BudgetFor(Keyspace& keys) {
-  return {keys.length(), [&keys] { return keys.Pause(); }};
+  return {keys.length(), [&keys] { return keys.Pause(); }, keys.command_bytes_max()};
 }
 
 // Null after an error reply, which begins with `prefix`.

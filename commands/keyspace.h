@@ -119,6 +119,8 @@ class Keyspace {
     std::optional<MemberId> alone;  // this node, if it serves without a majority (T7)
   };
   virtual Origin OriginOfNextWrite(std::string_view /*key*/) { return {}; }
+  // Whether it serves alone, and marks the stream entries that it adds and delivers (T53).
+  virtual bool marks_streams() const { return false; }
 
   // The functions after this one are only for a cache. Each new value resets the marks, and has a new `cas`.
   virtual bool is_cache() const { return false; }
@@ -137,6 +139,8 @@ class Keyspace {
   virtual bool aborted() const = 0;
 
   virtual RunLength length() const { return RunLength::kOnly; }
+  // For BoundForCommandSize.
+  virtual size_t command_bytes_max() const { return kLongJobBytesMax; }
   // As Abort, for a bound that depends on the length. A long run may follow.
   virtual void Exceed(std::string error) { Abort(std::move(error)); }
   // Only in a long run: it may let the loop do other work. No key changes meanwhile. False after an abort.

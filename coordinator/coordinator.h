@@ -19,6 +19,7 @@
 #include "core/base/figures.h"
 #include "core/model/membership/liveness.h"
 #include "core/model/messages/client_op.h"
+#include "core/model/messages/command_message.h"
 #include "core/model/messages/messages.h"
 #include "core/model/reaping/reap_books.h"
 #include "core/model/ring/ring.h"
@@ -48,6 +49,8 @@ struct CoordinatorOptions {
   // At most this many requests whose quorum is out of reach may ask again at the same time. Further ones fail early.
   // This limits the load that they add to an overloaded cluster.
   int persisting_max = 1024;
+  // Up to so many records, a flush deletes the keys one by one. Beyond, the bucket gives way to an empty successor.
+  int flush_deletes_max = 2000;
 };
 
 // How many requests came for each operation.

@@ -17,6 +17,7 @@
 #include "core/model/versions/context.h"
 #include "core/model/versions/read_edge.h"
 #include "core/model/versions/touch.h"
+#include "core/runtime/client_presence.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {
@@ -331,6 +332,7 @@ absl::StatusOr<FoundOp> Touched(const CoordinatorCore& core, const ClientRequest
   }
   // Another node may have made the touch. Later writes and touches must then stay.
   if (core.env.clock.Now() >= checked.apply_by) return TooLateError();
+  if (IsAbandoned(request, core.env.clock.Now())) return AbandonedError();
   if (request.if_unchanged && HasUnseen(round.merged(), checked.context.vv)) return ChangedError();
   const int64_t now_ms = WallMs(core);
   const int64_t expires_at_ms = request.op == ClientOp::kPersist ? 0 : ExpiryOf(request, checked, core);

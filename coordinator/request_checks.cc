@@ -11,6 +11,7 @@
 #include "core/model/ring/shared_buckets.h"
 #include "core/model/ring/slot.h"
 #include "core/model/versions/read_edge.h"
+#include "core/runtime/client_presence.h"
 
 namespace henge {
 namespace {
@@ -111,6 +112,7 @@ absl::StatusOr<CheckedRequest> CheckRequest(const ClientRequest& request, const 
   HENGE_ASSIGN_OR_RETURN(checked.deadline, DeadlineOf(request, options, now));
   checked.apply_by = std::min(checked.deadline, request.valid_until.value_or(checked.deadline));
   if (IsMutation(request.op) && checked.apply_by <= now) return TooLateError();
+  if (!IsJobOp(request.op) && IsAbandoned(request, now)) return AbandonedError();
   return checked;
 }
 

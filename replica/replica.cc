@@ -124,6 +124,10 @@ void Replica::Impl::Merge(MergeRequest request, MergeFn done, bool given_up, Rea
           done(std::move(disk));
           return;
         }
+        if (check_repair_ != nullptr && request.cause != MergeCause::kWrite &&
+            !RecordIncludes(ring_->ConflictOf(request.key.bucket), base->object, incoming)) {
+          if (absl::Status may = check_repair_(request.key, request.cause); !may.ok()) return done(std::move(may));
+        }
         if (const size_t kept = KeptBytes(base->object, incoming.vv(), *ring_, request.key.bucket); kept > 0) {
           if (!merging_.Cover(&room, kept)) return AwaitRoom(std::move(request), kept, std::move(done), given_up);
           done = WithRoomUntilMerged(std::move(room), std::move(done));

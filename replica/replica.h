@@ -77,6 +77,9 @@ class Replica : public LocalReplica {
   void OnWrite(ReplicaStore::WriteCallback written);
   // Takes the place of that for the records of other sites.
   void OnArrival(ReplicaStore::WriteCallback arrived);
+  // Runs before a hint, a repair or a copy changes a record. An error refuses that.
+  using RepairCheck = std::function<absl::Status(const RecordKey&, MergeCause)>;
+  void CheckRepairsWith(RepairCheck check);
   // As ReplicaStore::OnCommit.
   void OnCommit(ReplicaStore::CommitCallback committing);
   BatchReplica& batches();

@@ -164,6 +164,8 @@ void Replica::OnArrival(ReplicaStore::WriteCallback arrived) { impl_->OnArrival(
 
 void Replica::OnCommit(ReplicaStore::CommitCallback committing) { impl_->OnCommit(std::move(committing)); }
 
+void Replica::CheckRepairsWith(RepairCheck check) { impl_->CheckRepairsWith(std::move(check)); }
+
 void Replica::OnWrite(ReplicaStore::WriteCallback written) { impl_->OnWrite(std::move(written)); }
 
 }  // namespace henge

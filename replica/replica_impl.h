@@ -96,6 +96,7 @@ class Replica::Impl final : public BatchReplica {
   bool Expired(MonotonicTime deadline) const { return env_.clock.Now() >= deadline; }
 
   void OnWrite(ReplicaStore::WriteCallback written);
+  void CheckRepairsWith(RepairCheck check) { check_repair_ = std::move(check); }
   void OnArrival(ReplicaStore::WriteCallback arrived) { arrived_ = std::move(arrived); }
   void OnCommit(ReplicaStore::CommitCallback committing) { store_.OnCommit(std::move(committing)); }
   void ReadAll(const Place& place, std::vector<RecordKey> keys, ReadAllFn done) override;
@@ -167,6 +168,7 @@ class Replica::Impl final : public BatchReplica {
   HeardFn heard_;
   std::function<void()> stray_;
   ReplicaStore::WriteCallback written_;
+  RepairCheck check_repair_;
   ReplicaStore::WriteCallback arrived_ = [](const RecordKey&, const Object&) {};
   std::bitset<kPartitionCount> erased_;  // the partitions in which this process has erased records
   bool writes_own_batch_ = false;

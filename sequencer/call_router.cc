@@ -25,6 +25,8 @@ constexpr Duration kPassesForImpatient = milliseconds(100);
 // owner never sends one there: its own election finds out who answers. Nor does a waiter go there: it would stay
 // so long that the owner in reach forgets the outage.
 constexpr Duration kSilentOwnersSpared = milliseconds(2500);
+// For so many passes a call stays with an owner that answers and is busy. Then the holders say whether they hear it.
+constexpr int kPassesAtBusyOwner = 3;
 // Of one shard.
 constexpr uint64_t kLockCallsMax = 16'384;
 constexpr int64_t kLockCallsRetryAfterMs = 100;
@@ -54,6 +56,8 @@ bool AsksToRunAlone(const SequencedCall& call) { return call.typed && absl::IsFa
 
 Task<void> CallRouter::Serve(SequencedCallPtr call) {
   if (!Begin(*call)) co_return;
+  const LargeWork::Token large = core_.large.Begin(call->key.partition, call->bytes);
+  if (large != nullptr) co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + kLargeWorkHeadStart);
   const MonotonicTime begun = core_.env.clock.Now();
   Search search{begun, WaitUntil(*call, begun)};
   for (;; ++search.pass) {
@@ -94,6 +98,7 @@ bool CallRouter::Begin(SequencedCall& call) {
   }
   if (request.op == ClientOp::kLock) core_.metrics.lock_waiters = ++lock_calls_;
   if (IsLockOp(request.op)) request.valid_until.reset();
+  call.bytes = call.job.Bytes() + request.value.size();
   if (MustRunOnce(request.op)) call.write_id = WriteIdOf(request);
   if (request.retry) call.first_sent = FirstSent(request, core_.env.clock.Now());
   call.maybe_alone = request.retry && MayRunAlone(call);
@@ -158,7 +163,8 @@ CallRouter::Next CallRouter::AfterAttempt(SequencedCall& call, MemberId owner, S
   search->loads = search->loads || failure == StillLoadingError();
   const bool tells_more = is_own || absl::IsResourceExhausted(failure);
   if (why.ok() || (tells_more && !absl::IsDeadlineExceeded(failure))) why = std::move(failure);
-  return Next::kNextOwner;
+  const bool stays = std::exchange(call.met_busy_owner, false) && search->pass < kPassesAtBusyOwner;
+  return stays ? Next::kNextPass : Next::kNextOwner;
 }
 
 std::optional<MonotonicTime> CallRouter::AfterPass(SequencedCall& call, Search* search) {
@@ -212,6 +218,7 @@ absl::Status CallRouter::CheckGoesOn(const SequencedCall& call) const {
     return NoSuchBucket(core_.ring->state(), call.request.bucket);
   }
   const MonotonicTime now = core_.env.clock.Now();
+  if (IsAbandoned(call, now)) return AbandonedError();
   if (now >= call.deadline) return absl::DeadlineExceededError("the time ran out before a sequencer was found");
   return now < call.request.valid_until.value_or(call.deadline) ? absl::OkStatus() : TooLateError();
 }

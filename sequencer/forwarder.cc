@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/model/terms/job_failures.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {
@@ -16,6 +17,8 @@ constexpr int kBeginQuarters = 3;
 // A long job may have to wait for another one, and for its keys.
 constexpr Duration kLongJobBeginTime = std::chrono::seconds(10);
 constexpr int64_t kFullQueueRetryAfterMs = 20;
+// A large job must arrive before it can begin. This suffices for 70 Mbit/s, and each further pass doubles it.
+constexpr Duration kTransferTimeOfKiB = std::chrono::microseconds(160);
 
 // The owner must not begin a write from `valid_until` on.
 ForwardTerms TermsOf(const SequencedCall& call, MonotonicTime valid_until, bool alone) {
@@ -63,13 +66,16 @@ Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
   const MonotonicTime latest = std::min(request.valid_until.value_or(call->deadline), call->deadline);
   // A client that asks other nodes gives each more time than the last.
   const bool by_client = !request.patient && request.valid_until.has_value();
-  Duration timeout = std::max(PeerReach::kSilence * (1 << std::min(attempt.pass, kTimeoutDoublingsMax)),
-                              by_client ? (latest - sent) / 2 : Duration{0});
+  const int growth = 1 << std::min(attempt.pass, kTimeoutDoublingsMax);
+  const bool is_large = call->bytes >= kLargeMessageBytes;
+  const size_t bytes_ahead = is_large ? large_bytes_[attempt.owner] += call->bytes : 0;
+  const Duration transfer = kTransferTimeOfKiB * static_cast<int64_t>(bytes_ahead >> 10) * growth;
+  Duration timeout = std::max(PeerReach::kSilence * growth + transfer, by_client ? (latest - sent) / 2 : Duration{0});
   MonotonicTime valid_until = std::min(sent + timeout * kBeginQuarters / 4, latest);
   // Only the end of the connection tells that the owner of a long job is gone.
   if (call->job.is_long) {
     timeout = call->deadline - sent;
-    valid_until = std::min(sent + kLongJobBeginTime, latest);
+    valid_until = std::min(sent + kLongJobBeginTime + transfer, latest);
   }
   const Duration wait = std::max(attempt.wait_until - sent, Duration{0});
   ForwardTerms terms = TermsOf(*call, valid_until, attempt.alone);
@@ -82,8 +88,10 @@ Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
   Send(call, attempt.owner, terms, std::min(sent + wait + timeout, call->deadline), answered);
   const absl::Status status = co_await answered;
   if (WaitsAtSequencer(request)) waits_.erase(number);
+  if (is_large) large_bytes_[attempt.owner] -= call->bytes;
   NoteEnd(*call, attempt, sent, status);
-  if (MustWaitOut(request) && !status.ok()) co_await SleepUntil(core_.env.executor, valid_until);
+  if (MustWaitOut(request) && !status.ok() && !IsQueueFull(status))
+    co_await SleepUntil(core_.env.executor, valid_until);
 }
 
 // An attempt that has stopped waiting may have lost its call.
@@ -96,7 +104,7 @@ void Forwarder::Send(SequencedCall* call, MemberId owner, const ForwardTerms& te
                                     });
   }
   core_.lists.Add(
-      {owner, ListKind::kJobs, call->key.partition, deadline, terms.valid_until},
+      {owner, ListKind::kJobs, call->key.partition, deadline, terms.valid_until, call->bytes},
       [&](ByteWriter* out) { WriteJobItem(*call, terms, out); },
       [call, answered = std::move(answered)](MemberId, const absl::StatusOr<std::string_view>& reply) mutable {
         if (answered.is_awaited()) answered.Set(reply.ok() ? ReadJobReply(*reply, &call->reply) : reply.status());
@@ -104,12 +112,17 @@ void Forwarder::Send(SequencedCall* call, MemberId owner, const ForwardTerms& te
 }
 
 void Forwarder::NoteEnd(SequencedCall& call, const Attempt& attempt, MonotonicTime sent, const absl::Status& answered) {
-  // The owner is there, but a queue between the nodes is full. The reader has to slow down, and no term has to change.
-  if (call.request.op == ClientOp::kQuery && absl::IsResourceExhausted(answered)) {
+  const bool was_busy =
+      (!answered.ok() || !call.reply.status.ok()) && core_.env.transport.BusyUntil(attempt.owner) > sent;
+  // The owner is there, but a queue between the nodes is full. The sender has to slow down, and no term has to change.
+  const bool is_unsent = was_busy && IsQueueFull(answered) && !call.in_doubt;
+  if (is_unsent || (call.request.op == ClientOp::kQuery && absl::IsResourceExhausted(answered))) {
     Refuse(call, answered);
     call.reply.retry_after_ms = kFullQueueRetryAfterMs;
     return;
   }
+  call.met_busy_owner =
+      was_busy && (answered.ok() ? IsPassing(call.reply.status) : absl::IsResourceExhausted(answered));
   if (answered.ok()) {
     core_.reach.NoteAnswer(attempt.owner);
   } else {

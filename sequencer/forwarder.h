@@ -43,6 +43,7 @@ class Forwarder {
   SequencerCore& core_;
   std::map<uint64_t, Answered> waits_;  // by the number of the attempt
   uint64_t attempts_ = 0;
+  std::map<MemberId, size_t> large_bytes_;  // of the large attempts under way, by their owners
 };
 
 }  // namespace henge

@@ -32,15 +32,18 @@ void Sequencer::Vote(MemberId from, VoteRequest&& request, MonotonicTime deadlin
                      absl::AnyInvocable<void(absl::StatusOr<VoteReply>)> done) {
   if (parts_->router.stopping().TakeNotice(from, request)) return done(VoteReply());
   parts_->core.reach.NoteAnswer(from);
+  if (parts_->core.large.TakeNotice(from, request)) return done(VoteReply());
   parts_->core.voter.Handle(from, std::move(request), deadline, std::move(done));
 }
 
 void Sequencer::UpdateRing(RingPtr ring) {
+  const auto has_gone = [&ring](const Bucket& bucket) { return bucket.typed && ring->state().IsDropped(bucket.id); };
+  const bool bucket_has_gone = std::ranges::any_of(parts_->core.ring->state().buckets, has_gone);
   parts_->core.voter.UpdateRing(ring);
   parts_->core.ring = std::move(ring);
   parts_->settler.UpdateRing();
   parts_->queues.WakeAll();
-  parts_->typed.CheckWaiters();
+  parts_->typed.CheckWaiters(bucket_has_gone);
   parts_->typed.cross_slot_log().ForgetDropped(parts_->core.ring->state());
 }
 
@@ -77,6 +80,23 @@ void Sequencer::OnArrival(const RecordKey& key, const Object& record) { parts_->
 
 void Sequencer::EndTenure(PartitionId partition) {
   if (const KeyLoaderPtr loader = parts_->typed.tenures().Of(partition); loader != nullptr) loader->tenure().End();
+}
+
+void Sequencer::FollowBatches(MonotonicTime until) { parts_->core.voter.entries().FollowBatches(until); }
+
+std::vector<BatchSpan> Sequencer::BatchSpans() { return parts_->core.voter.entries().Spans(); }
+
+// A read needs its repair, and a new copy needs all records. The others come again.
+absl::Status Sequencer::AdmitRepair(const RecordKey& key, MergeCause cause) {
+  SequencerCore& core = parts_->core;
+  BatchSpan* const span = core.voter.entries().FollowedSpan(key.partition);
+  if (span == nullptr || !IsCutByBatches(core.ring->state(), key.bucket)) return absl::OkStatus();
+  if (cause != MergeCause::kReadRepair && core.ring->IsOwner(key.partition, core.self) &&
+      core.voter.IsWhole(key.partition)) {
+    return absl::UnavailableError("a backup is beginning, and repairs of typed keys wait for that");
+  }
+  span->needs = BatchSpan::kUnordered;
+  return absl::OkStatus();
 }
 
 void Sequencer::StartSettling(uint32_t shard, uint32_t shards) { parts_->settler.Start(shard, shards); }

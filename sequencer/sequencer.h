@@ -9,6 +9,7 @@
 #include <memory>
 #include <vector>
 
+#include "core/model/entries/cut.h"
 #include "core/model/membership/liveness.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/ring/ring.h"
@@ -61,6 +62,12 @@ class Sequencer final : public LocalSequencer {
   void AwaitAllApplied(MonotonicTime deadline, absl::AnyInvocable<void(std::vector<PartitionId>)> done);
   int FirstPending(PartitionId from) const;
   bool DrainEntries(PartitionId partition, Era era);
+
+  // For cuts (T52). sequencer/terms/entry_holder.h describes the first two.
+  void FollowBatches(MonotonicTime until);
+  std::vector<BatchSpan> BatchSpans();
+  // The replica is about to take a record that comes without its batch.
+  absl::Status AdmitRepair(const RecordKey& key, MergeCause cause);
 
   // For swaps. sequencer/typed/typed_sequencer.h describes the first.
   void AwaitQuiet(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);

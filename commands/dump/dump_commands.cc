@@ -135,7 +135,7 @@ bool ReadRestoreOptions(CommandCall& call, RestoreOptions* options) {
 // In a transaction, a command that fails must leave the others alone. So the payload is read once without a write.
 bool CheckPayload(CommandCall& call, const RdbPayload& payload) {
   bool has_row = false;
-  const std::string error = payload.Read(kLongJobBytesMax, [&](RdbSection /*section*/, const RdbRow& row) {
+  const std::string error = payload.Read(call.keys.command_bytes_max(), [&](RdbSection /*section*/, const RdbRow& row) {
     has_row = true;
     return call.Spend(StepsOfRow(row));
   });
@@ -212,7 +212,7 @@ void RunRestore(CommandCall& call) {
     return;
   }
   if (exists) call.keys.Delete(key);
-  payload->Read(kLongJobBytesMax,
+  payload->Read(call.keys.command_bytes_max(),
                 [&call](RdbSection section, RdbRow row) { return RestoreRow(call, section, std::move(row)); });
   if (call.keys.aborted() || call.keys.TypeOf(key) == KeyType::kNone) return;
   if (*ttl != 0) call.keys.SetExpiry(key, *at_ms);

@@ -7,11 +7,15 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/base/time.h"
 
 namespace henge {
 
 // Errors name a library so.
 inline constexpr const char* kLibraryChunkName = "@user_function";
+
+// For the body of one library. Its loop does nothing else meanwhile.
+inline constexpr Duration kLibraryTimeMax = std::chrono::milliseconds(250);
 
 struct LibraryFunction {
   std::string name;

@@ -15,7 +15,9 @@ constexpr std::string_view kTooMuchMemory =
 constexpr int kInstructionsPerHook = 32;
 constexpr int64_t kStepsPerClockReading = 1024;
 // With such a string or table a single instruction may be slow, so each hook reads the clock.
-constexpr size_t kLargeBlockBytes = size_t{256} << 10;
+constexpr size_t kLargeBlockBytes = size_t{64} << 10;
+// With a huge one the hook comes sooner: before the instructions can have compared more than this.
+constexpr size_t kComparedBytesOfHook = size_t{32} << 20;
 
 // The compiler walks its list of open jumps for each one that it adds.
 uint64_t StepsToCompile(std::string_view code) {
@@ -43,6 +45,7 @@ bool LuaSandbox::Enter(ScriptRun& run, lua_CFunction body, void* data) {
   added_bytes_ = 0;
   clock_due_at_step_ = 0;
   has_large_block_ = false;
+  instructions_of_hook_ = kInstructionsPerHook;
   // Coroutines inherit the hook. Since it also sees calls, a stopped script can't begin another pcall.
   lua_sethook(lua_, Hook, LUA_MASKCOUNT | LUA_MASKCALL, kInstructionsPerHook);
   const int status = lua_cpcall(lua_, body, data);
@@ -82,7 +85,8 @@ void LuaSandbox::NeedRoom(lua_State* lua, uint64_t bytes) {
 void LuaSandbox::AddRoom(lua_State* lua, uint64_t bytes) {
   LuaSandbox& self = Of(lua);
   if (self.run_->budget.length() != RunLength::kLong) return;
-  const size_t more = std::min<uint64_t>(bytes, kLongScriptMemoryBytesMax - kScriptMemoryBytesMax - self.added_bytes_);
+  const size_t bytes_max = BoundForCommandSize(kLongScriptMemoryBytesMax, self.run_->budget.command_bytes_max());
+  const size_t more = std::min<uint64_t>(bytes, bytes_max - kScriptMemoryBytesMax - self.added_bytes_);
   self.added_bytes_ += more;
   self.used_bytes_max_ += more;
 }
@@ -127,6 +131,12 @@ void* LuaSandbox::Allocate(void* self, void* block, size_t old_bytes, size_t new
     // This also pays for filling and collecting the block. The next hook acts on it.
     box.run_->budget.Spend(4 * (kStepsOfLuaValue + StepsToCopy(more)));
     box.has_large_block_ = box.has_large_block_ || new_bytes >= kLargeBlockBytes;
+    if (new_bytes > kComparedBytesOfHook / kInstructionsPerHook) {
+      box.instructions_of_hook_ =
+          std::clamp(static_cast<int>(kComparedBytesOfHook / new_bytes), 2, box.instructions_of_hook_);
+      lua_sethook(box.lua_, Hook, LUA_MASKCOUNT | LUA_MASKCALL, box.instructions_of_hook_);
+      box.clock_due_at_step_ = 0;
+    }
   }
   void* moved = std::realloc(block, new_bytes);
   if (moved != nullptr) box.used_bytes_ += new_bytes - old_bytes;
@@ -137,7 +147,10 @@ void LuaSandbox::Hook(lua_State* lua, lua_Debug* event) {
   if (event->event != LUA_HOOKCOUNT) return Spend(lua, kStepsOfLuaValue + lua_gettop(lua) / 2);
   LuaSandbox& self = Of(lua);
   if (self.has_large_block_) self.clock_due_at_step_ = 0;
-  Spend(lua, kInstructionsPerHook);
+  const int instructions = lua_gethookcount(lua);
+  if (instructions != self.instructions_of_hook_)
+    lua_sethook(lua, Hook, LUA_MASKCOUNT | LUA_MASKCALL, self.instructions_of_hook_);
+  Spend(lua, instructions);
 }
 
 }  // namespace henge

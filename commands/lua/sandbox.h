@@ -86,6 +86,7 @@ class LuaSandbox {
   size_t used_bytes_max_ = 0;
   size_t added_bytes_ = 0;
   int64_t clock_due_at_step_ = 0;
+  int instructions_of_hook_ = 0;
   bool has_large_block_ = false;
   bool uninterrupted_ = false;
   bool has_refused_memory_ = false;

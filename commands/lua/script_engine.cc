@@ -238,12 +238,14 @@ absl::StatusOr<FunctionLibrary> ScriptEngine::ReadLibrary(std::string_view text)
   HENGE_ASSIGN_OR_RETURN(const LibraryText read, ReadLibraryText(text));
   HostOfLibrary host;
   WorkBudget budget(RunLength::kShort, nullptr);
+  budget.AllowTime(kLibraryTimeMax);
   ScriptRun run{budget, &host};
   const ScriptCall call{text, read.code, {}, {}};
   ScriptEntry entry{.call = call, .compiled = compiled_, .library = {std::string(read.name)}};
   if (absl::Status ended = Enter(run, ReadLibraryEntry, &entry); !ended.ok()) {
-    return budget.exhausted() ? absl::AbortedError("ERR Error registering functions: ERR FUNCTION LOAD timeout")
-                              : ended;
+    return budget.exhausted()
+               ? absl::DeadlineExceededError("ERR Error registering functions: ERR FUNCTION LOAD timeout")
+               : ended;
   }
   if (entry.reply.kind == RespValue::Kind::kError) return absl::InvalidArgumentError(entry.reply.text);
   if (entry.library.functions.empty()) return absl::InvalidArgumentError("ERR No functions registered");

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "commands/member_access.h"
 #include "commands/queues/ranked_members.h"
+#include "commands/queues/stream_marks.h"
 #include "core/base/byte_codec.h"
 #include "core/base/text.h"
 
@@ -37,6 +38,7 @@ void ConsumerGroup::SetCursor(const GroupCursor& cursor) const {
 void ConsumerGroup::Destroy() const {
   stream_.SetFacts(stream_.Facts());
   stream_.Erase(NameOfCursor());
+  ForgetMarksOfGroup(*this);
   EraseRanks(stream_.call(), stream_.key(), {ConsumerRanks(), stream_.Ranks(pending_prefix_), OwnedRanks()});
 }
 

@@ -6,6 +6,7 @@
 #include "commands/member_access.h"
 #include "commands/queues/consumer_group.h"
 #include "commands/queues/ranked_members.h"
+#include "commands/queues/stream_marks.h"
 
 namespace henge {
 namespace {
@@ -94,7 +95,7 @@ void RunXGroupSetId(CommandCall& call) {
   const std::string& word = call.words[4];
   const std::optional<StreamId> last = word == "$" ? group.stream().Facts().last : ReadStreamIdOrEnd(call, word);
   if (!last) return;
-  group.SetCursor({*last, read});
+  MoveCursor(group, {*last, read});
   call.reply.Ok();
   call.Notify('t', "xgroup-setid", call.words[2]);
 }
@@ -147,10 +148,10 @@ bool CheckStreamOfInfo(CommandCall& call) {
 }
 
 void DescribeCursor(CommandCall& call, const ConsumerGroup& group) {
-  const GroupCursor cursor = group.Cursor();
+  const GroupCursor cursor = ShownCursor(group);
   InfoText(call, "last-delivered-id", cursor.last.Text());
   InfoNumber(call, "entries-read", cursor.read);
-  InfoNumber(call, "lag", group.stream().Extent().Lag(cursor));
+  InfoNumber(call, "lag", ShownLag(group));
 }
 
 // Redis has no such option, and no bound on a reply either.

@@ -4,6 +4,7 @@
 #include "commands/command_table.h"
 #include "commands/queues/ranked_members.h"
 #include "commands/queues/stream_key.h"
+#include "commands/queues/stream_marks.h"
 
 namespace henge {
 namespace {
@@ -73,7 +74,9 @@ size_t TrimStream(const StreamKey& stream, const TrimOptions& options) {
   if (count == 0) return 0;
   stream.SetFacts(stream.Facts());
   const size_t begin = stream.EntryRanks().begin;
+  const StreamId last = DecodeStreamId(stream.members().At(begin + count - 1).name().substr(1));
   EraseRanks(stream.call(), stream.key(), {{begin, begin + count}});
+  ForgetMarks(stream, {kLeastStreamId, last});
   stream.call().Notify('t', "xtrim", stream.key());
   return count;
 }
@@ -125,6 +128,7 @@ void RunXAdd(CommandCall& call) {
   if (!id) return;
   stream.SetFacts({*id, SaturatedIncrement(facts.added), facts.greatest_deleted});
   if (!stream.Write(StreamKey::NameOfEntry(*id), EncodeEntryFields(rest.subspan(1)))) return;
+  NoteAddedEntry(stream, *id);
   call.reply.Bulk(id->Text());
   call.NotifyWrite(*exists, 't', "xadd");
   if (options.trims()) TrimStream(stream, options);
@@ -167,6 +171,7 @@ void RunXDel(CommandCall& call) {
     const Element* entry = stream.Entry(id).member;
     if (entry == nullptr) continue;
     if (!stream.Erase(entry->name())) return;
+    ForgetMarks(stream, {id, id});
     facts.greatest_deleted = std::max(facts.greatest_deleted, id);
     ++deleted;
   }

@@ -7,6 +7,9 @@
 //   entry      3 id                                    (string(field) string(value))+
 //   pending    4 string(group) id                      number(delivered at) number(deliveries) string(consumer)
 //   owned      5 string(group) string(consumer) id     empty
+//   stray      6 id                                    empty; stream_marks.h explains this and the next two
+//   owed       7 string(group) id                      empty
+//   given      8 string(group) id                      empty
 //
 //   id := number(ms) number(sequence)      string := varint(size) bytes
 //   number := its size in one byte, then its bytes, big-endian and without leading zeros
@@ -27,7 +30,17 @@
 
 namespace henge {
 
-enum class StreamMember : uint8_t { kFacts = 0, kGroup = 1, kConsumer = 2, kEntry = 3, kPending = 4, kOwned = 5 };
+enum class StreamMember : uint8_t {
+  kFacts = 0,
+  kGroup = 1,
+  kConsumer = 2,
+  kEntry = 3,
+  kPending = 4,
+  kOwned = 5,
+  kStray = 6,
+  kOwed = 7,
+  kGiven = 8,
+};
 
 std::string StreamPrefix(StreamMember kind, std::initializer_list<std::string_view> strings = {});
 std::string WithStreamId(std::string prefix, StreamId id);

@@ -3,6 +3,7 @@
 
 #include "commands/command_table.h"
 #include "commands/queues/consumer_group.h"
+#include "commands/queues/stream_marks.h"
 #include "core/base/text.h"
 
 namespace henge {
@@ -117,17 +118,13 @@ bool ReadStreamStart(CommandCall& call, std::string_view key, std::string_view w
 }
 
 std::vector<StreamEntry> DeliverNewEntries(const ConsumerGroup& group, const StreamRead& read) {
-  GroupCursor cursor = group.Cursor();
-  std::vector<StreamEntry> entries = group.stream().Entries(StreamIdRange::After(cursor.last), read.most);
+  std::vector<StreamEntry> entries = TakeNewEntries(group, read.most);
   if (entries.empty()) return entries;
   group.SeeConsumer(read.consumer);
-  const StreamExtent extent = group.stream().Extent();
   const int64_t now_ms = group.stream().call().keys.now_ms();
   for (const StreamEntry& entry : entries) {
-    extent.Advance(&cursor, entry.id);
     if (!read.no_ack && !group.SetPending({entry.id, now_ms, 1, read.consumer})) break;
   }
-  group.SetCursor(cursor);
   return entries;
 }
 

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "core/base/time.h"
+#include "core/model/messages/command_message.h"
 
 namespace henge {
 
@@ -60,7 +61,8 @@ class WorkBudget {
  public:
   WorkBudget() = default;
   // A long run calls `pause` again and again, until that returns false.
-  WorkBudget(RunLength length, std::function<bool()> pause) : length_(length), pause_(std::move(pause)) {
+  WorkBudget(RunLength length, std::function<bool()> pause, size_t command_bytes_max = kLongJobBytesMax)
+      : length_(length), command_bytes_max_(command_bytes_max), pause_(std::move(pause)) {
     if (length == RunLength::kShort) steps_max_ = kShortStepsMax;
     if (length == RunLength::kLong) pause_due_ = 0;
   }
@@ -83,22 +85,31 @@ class WorkBudget {
     }
     return Spend(steps);
   }
+  // Of a short run.
+  void AllowTime(Duration time) { short_time_max_ = time; }
   // The time counts from the first call.
   void NoteTime(MonotonicTime now) {
     if (!begun_) begun_ = now;
     Duration allowed = kScriptTimeMax + spent_ * kTimeAddedByStep + on_keys_ * kTimeAddedByKeyStep;
-    if (length_ == RunLength::kShort) allowed = kShortScriptTimeMax;
+    if (length_ == RunLength::kShort) allowed = short_time_max_;
+    // Slow instructions count few steps, and must not keep a long run from its next pause.
+    if (length_ == RunLength::kLong && now - std::exchange(noted_, now) > kSlowStepsTime) pause_due_ = spent_;
     is_exhausted_ = is_exhausted_ || now - *begun_ > std::min(allowed, kLongScriptTimeMax);
   }
 
   RunLength length() const { return length_; }
   int64_t spent() const { return spent_; }
+  size_t command_bytes_max() const { return command_bytes_max_; }
   bool exhausted() const { return is_exhausted_; }
 
  private:
   static constexpr int64_t kStepsBetweenPauses = 4096;
+  static constexpr Duration kSlowStepsTime = std::chrono::microseconds(100);
 
   RunLength length_ = RunLength::kOnly;
+  size_t command_bytes_max_ = kLongJobBytesMax;
+  Duration short_time_max_ = kShortScriptTimeMax;
+  MonotonicTime noted_;
   bool is_exhausted_ = false;
   int64_t spent_ = 0;
   int64_t on_keys_ = 0;  // only of a long run

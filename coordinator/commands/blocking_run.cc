@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "commands/reply_writer.h"
+#include "coordinator/commands/command_routes.h"
 #include "coordinator/commands/give_back.h"
 #include "coordinator/commands/held_job.h"
 #include "coordinator/commands/job_sending.h"
@@ -41,14 +42,36 @@ bool Needs(const SequencedReply& reply, JobResult::Need need) { return reply.sta
 
 absl::Status ClientGoneError() { return absl::CancelledError("the client has stopped waiting"); }
 
+// Sends the job to the bucket into which its own was converted. False if that was flushed or dropped instead.
+bool FollowConversion(const ClusterState& state, ClientRequest* envelope, CommandJob* job) {
+  const Bucket* const bucket = state.FindBucket(envelope->bucket);
+  if (bucket == nullptr || bucket->first_id == BucketId() || bucket->home.has_value()) return false;
+  std::vector<std::string_view> keys;
+  AppendKeys(*FindKeyCommand(job->commands[0][0]), job->commands[0], &keys);
+  const std::string_view route = RouteOf(*bucket, keys.front());
+  if (route == envelope->key) return false;  // it was spread before
+  envelope->key = route;
+  job->databases[0].bucket = bucket->id;
+  return true;
+}
+
 // `job` and `envelope` are those of the blocking command, and `reply` is what its client has missed.
 Task<void> GiveBackElements(DispatchCore* core, ClientRequest envelope, CommandJob job, std::string reply) {
   job.commands = CommandsToGiveBack(job.commands.front(), reply);
   if (job.commands.empty()) co_return;
   job.wait.reset();
   job.transaction = true;
-  const SequencedReply answer =
-      co_await SendJob(core, &envelope, &job, core->env.clock.Now() + kGiveBackBudget, Duration{0});
+  const MonotonicTime deadline = core->env.clock.Now() + kGiveBackBudget;
+  const auto may_wait = [core, deadline] { return core->env.clock.Now() < deadline; };
+  SequencedReply answer;
+  do {
+    const ClusterState& state = core->ring->state();
+    if (state.IsDropped(job.databases[0].bucket) && !FollowConversion(state, &envelope, &job)) co_return;
+    answer = co_await SendJob(core, &envelope, &job, deadline, Duration{0});
+    if (!Needs(answer, JobResult::Need::kSuccessor)) break;
+    Task<absl::Status> waiting = AwaitEndOfPause(core, &job, may_wait);
+    answer.status = co_await waiting;
+  } while (answer.status.ok());
   if (answer.status.ok()) co_return;
   core->env.tracer.Event(Severity::kInfo, "GiveBackFailed", {{"why", std::string(answer.status.message())}});
 }
@@ -79,23 +102,26 @@ BlockingRun::~BlockingRun() {
   core_.waits.erase(routed_.job.wait->number);
 }
 
-Task<std::optional<std::string>> BlockingRun::Run() {
-  const MonotonicTime begun = core_.env.clock.Now();
-  JobResult result = co_await Try(WaitStep::kFirst);
-  if (result.replies.empty()) co_return std::nullopt;
-  std::string first_reply = std::move(result.replies.front());
-  if (!result.wait.has_value()) {
-    const bool at_once = core_.env.clock.Now() < begun + kPromptReplyTime;
-    co_return co_await Deliver(std::move(first_reply), at_once);
+Task<std::optional<std::string>> BlockingRun::Run(BlockedState* state) {
+  JobResult result = NotCalledYet();
+  if (!state->place.has_value()) {
+    result = co_await Try(WaitStep::kFirst);
+    if (result.replies.empty()) co_return std::nullopt;
+    if (!result.wait.has_value()) {
+      const bool at_once = core_.env.clock.Now() < state->begun + kPromptReplyTime;
+      co_return co_await Deliver(std::move(result.replies.front()), at_once);
+    }
+    state->timed_out = std::move(result.replies.front());
+    state->place = result.wait;
   }
-  BlockedCommand& blocked = result.wait->command;
-  const MonotonicTime until = begun + TimeToWait(blocked);
-  routed_.job.wait->ticket = result.wait->ticket;
-  routed_.job.wait->keys = std::move(blocked.keys);
-  if (!blocked.again.empty()) routed_.job.commands.front() = std::move(blocked.again);
+  const BlockedCommand& blocked = state->place->command;
+  const MonotonicTime until = state->begun + TimeToWait(blocked);
+  routed_.job.wait->ticket = state->place->ticket;
+  routed_.job.wait->keys = blocked.keys;
+  if (!blocked.again.empty()) routed_.job.commands.front() = blocked.again;
   while (result.wait.has_value()) {
     if (wait_->IsGone()) wait_->Stop(ClientWait::Reason::kGone);
-    if (std::optional<std::string> reply = ReplyIfStopped(first_reply); reply.has_value()) {
+    if (std::optional<std::string> reply = ReplyIfStopped(state->timed_out); reply.has_value()) {
       SendAside(WaitStep::kLeave);
       co_return *std::move(reply);
     }
@@ -152,6 +178,7 @@ bool BlockingRun::IsDisplaced() const {
 Task<JobResult> BlockingRun::Try(WaitStep step) {
   call_.RenewDeadline();
   ClientRequest envelope = Prepare(step);
+  if (step == WaitStep::kFirst) call_.NameClient(&envelope);
   CommandJob job = routed_.job;  // a leave may be prepared meanwhile
   SequencedReply reply;
   do {
@@ -164,7 +191,7 @@ Task<JobResult> BlockingRun::Try(WaitStep step) {
   if (Needs(reply, JobResult::Need::kSuccessor)) co_return co_await AwaitSuccessor();
   const bool may_have_written = routed_.writes && reply.outcome != MutationOutcome::kNotApplied;
   // The reason for the stop decides the reply.
-  const bool stopped = step != WaitStep::kFirst && (wait_->reason() != ClientWait::Reason::kNone || IsDisplaced());
+  const bool stopped = IsDisplaced() || (step != WaitStep::kFirst && wait_->reason() != ClientWait::Reason::kNone);
   if (stopped && !reply.status.ok() && !may_have_written) co_return NotCalledYet();
   co_return ResultOf(std::move(reply), may_have_written);
 }

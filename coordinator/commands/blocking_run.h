@@ -13,6 +13,14 @@
 
 namespace henge {
 
+// What a blocking command keeps when its bucket gives way to another, so that its client notices nothing.
+struct BlockedState {
+  MonotonicTime begun;
+  // From the first step that has found nothing:
+  std::optional<WaitResult> place = {};
+  std::string timed_out = {};  // the reply for a wait that ends without a change
+};
+
 class BlockingRun {
  public:
   // `routed` has one command, for the typed bucket `bucket`. `wait` may be null.
@@ -21,8 +29,8 @@ class BlockingRun {
   BlockingRun(const BlockingRun&) = delete;
   BlockingRun& operator=(const BlockingRun&) = delete;
 
-  // The command's reply. Once. None if it has had no effect, and must begin again in its database's new bucket.
-  Task<std::optional<std::string>> Run();
+  // The command's reply. Once. None if it has had no effect, and must go on from `state` in its database's new bucket.
+  Task<std::optional<std::string>> Run(BlockedState* state);
 
  private:
   using Answer = Completion<std::optional<SequencedReply>>;

@@ -27,7 +27,8 @@ ClientRequest EnvelopeOfOperation(const ClientRequest& request, const Bucket& bu
           .patient = request.patient,
           .valid_until = request.valid_until,
           .retry_age = request.retry_age,
-          .repeatable = !mutates};
+          .repeatable = !mutates,
+          .client = request.client};
 }
 
 }  // namespace

@@ -188,7 +188,8 @@ Task<void> CommandRun::RunBlocking(Routed command) {
   RoutedJob routed{std::string(command.route), call_.JobIn(*bucket_)};
   routed.Add(*command.spec, CommandWords(request_.commands[next()]));
   BlockingRun run(call_, *bucket_, std::move(routed), request_.wait);
-  std::optional<std::string> reply = co_await run.Run();
+  if (!blocked_.has_value()) blocked_.emplace().begun = call_.core().env.clock.Now();
+  std::optional<std::string> reply = co_await run.Run(&*blocked_);
   if (!reply.has_value()) co_return;  // it is still the next command
   Answer(*std::move(reply));
   wait_failed_ = !call_.reply().status.ok();

@@ -12,6 +12,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "commands/command_spec.h"
+#include "coordinator/commands/blocking_run.h"
 #include "coordinator/commands/database_commands.h"
 #include "coordinator/commands/dispatch_call.h"
 
@@ -63,6 +64,7 @@ class CommandRun {
 
   DispatchCall call_;
   CommandRequest request_;
+  std::optional<BlockedState> blocked_;  // only the first command of a request may block
   RingPtr ring_;
   const Bucket* bucket_ = nullptr;  // in ring_; null unless it serves commands
   size_t reply_bytes_ = 0;

@@ -172,8 +172,8 @@ Task<absl::StatusOr<bool>> FlushBySwap(DispatchCall* call, const Bucket* bucket)
   call->core().cluster.CountKeys(
       bucket->id, [counted](absl::StatusOr<KeyTotals> totals) mutable { counted.Set(std::move(totals)); });
   const absl::StatusOr<KeyTotals> totals = co_await counted;
-  if (!totals.ok() || totals->records <= (bucket->home.has_value() ? kDeletedTogetherMax : kDeletedSpreadMax))
-    co_return false;
+  const int deletes_max = call->core().options.flush_deletes_max / (bucket->home.has_value() ? 1 : kSpreadFlushDivisor);
+  if (!totals.ok() || std::cmp_less_equal(totals->records, deletes_max) || call->IsAbandoned()) co_return false;
   Completion<absl::StatusOr<bool>> swapped;
   call->core().cluster.SwapForEmpty(bucket->id,
                                     [swapped](absl::StatusOr<bool> done) mutable { swapped.Set(std::move(done)); });

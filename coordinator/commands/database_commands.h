@@ -14,9 +14,8 @@ namespace henge {
 // Up to so many records, DBSIZE counts the keys one by one. In a spread bucket each may cost a round trip.
 inline constexpr uint64_t kExactSizeTogetherMax = 10'000;
 inline constexpr uint64_t kExactSizeSpreadMax = 200;
-// Up to so many records, a flush deletes the keys one by one. Beyond, the bucket gives way to an empty successor.
-inline constexpr uint64_t kDeletedTogetherMax = 2000;
-inline constexpr uint64_t kDeletedSpreadMax = 200;
+// A flush deletes the keys of a spread bucket one by one up to this share of CoordinatorOptions::flush_deletes_max.
+inline constexpr int kSpreadFlushDivisor = 10;
 
 // Returns the reply. The words and the role have been checked. The pointers last until the task has ended.
 using DatabaseCommand = Task<std::string> (*)(DispatchCall* call, const Bucket* bucket, const CommandWords* words);

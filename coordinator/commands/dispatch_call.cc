@@ -55,10 +55,13 @@ DispatchCall::DispatchCall(DispatchCore& core, const CommandRights& rights, cons
       deadline_(CommandDeadline(core, request.budget, waited)),
       wait_(request.wait),
       slots_(request.slots),
-      step_began_(core.env.clock.Now()) {}
+      step_began_(core.env.clock.Now()),
+      client_(request.client) {}
 
 void DispatchCall::NoteProgress(bool exclusive) {
   reply_.exclusive = reply_.exclusive && exclusive;
+  const MonotonicTime now = core_.env.clock.Now();
+  if (client_ == nullptr || !client_->HasLeft(now - ready_at_)) ready_at_ = now;
   if (!one_deadline_ && !core_.draining) RenewDeadline();
 }
 
@@ -73,7 +76,11 @@ void DispatchCall::AllowLongJob() {
 }
 
 Task<absl::Status> DispatchCall::AwaitSuccessor(const CommandJob* job) {
-  const auto may_wait = [this] { return ClientWaits() && (MayWait() || core_.env.clock.Now() < deadline_); };
+  const auto may_wait = [this, job] {
+    // A client that has only ended its input waits through a short pause.
+    const bool is_there = job->wait.has_value() || client_ == nullptr ? ClientWaits() : !IsAbandoned();
+    return is_there && (MayWait() || core_.env.clock.Now() < deadline_);
+  };
   Task<absl::Status> waiting = AwaitEndOfPause(&core_, job, may_wait);
   absl::Status status = co_await waiting;
   if (status.ok() && MayWait()) deadline_ = core_.env.clock.Now() + core_.options.budget_default;

@@ -15,6 +15,7 @@
 #include "coordinator/commands/command_rights.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/ring/slot_share.h"
+#include "core/runtime/client_presence.h"
 
 namespace henge {
 
@@ -53,6 +54,13 @@ class DispatchCall {
   // Whether the present step may go on waiting for the end of an outage, and whether its client still does.
   bool MayWait() const;
   bool ClientWaits() const;
+  // Whether the present step was held up, and its client has left (T51).
+  bool IsAbandoned() const { return client_ != nullptr && client_->HasLeft(core_.env.clock.Now() - ready_at_); }
+  // Lets the sequencer ask the same before a write begins.
+  void NameClient(ClientRequest* envelope) const {
+    if (IsMutation(envelope->op)) envelope->client = client_;
+    envelope->ready_at = ready_at_;
+  }
   // For a step that has failed without an effect. True, after a pause and with a new deadline, if it should be
   // repeated.
   Task<bool> PauseToRepeat(absl::Status why);
@@ -83,6 +91,8 @@ class DispatchCall {
   const std::shared_ptr<ClientWait> wait_;  // may be null
   const std::shared_ptr<const SlotShare> slots_;
   MonotonicTime step_began_;
+  const std::shared_ptr<const ClientPresence> client_;  // may be null
+  MonotonicTime ready_at_ = step_began_ - waited_;      // the last progress while its client was there
   CommandReply reply_;
 };
 

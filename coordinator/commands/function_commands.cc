@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -44,14 +45,15 @@ Task<std::string> ChangeLibraries(DispatchCall* call, LibrariesChange change, st
   co_return call->Fail(absl::UnavailableError("other clients keep changing the functions"));
 }
 
-absl::StatusOr<NewLibraries> ReadNewLibraries(std::vector<std::string> texts) {
+Task<absl::StatusOr<NewLibraries>> ReadNewLibraries(DispatchCall* call, std::vector<std::string> texts) {
   NewLibraries libraries;
-  ScriptEngine engine(nullptr);
+  LibraryReader reader(call->core().env);
   for (std::string& text : texts) {
-    HENGE_ASSIGN_OR_RETURN(FunctionLibrary library, engine.ReadLibrary(text));
-    libraries.push_back(std::make_shared<StoredLibrary>(StoredLibrary{std::move(text), std::move(library)}));
+    absl::StatusOr<FunctionLibrary> library = co_await reader.Read(text);
+    if (!library.ok()) co_return library.status();
+    libraries.push_back(std::make_shared<StoredLibrary>(StoredLibrary{std::move(text), *std::move(library)}));
   }
-  return libraries;
+  co_return libraries;
 }
 
 // A client of Redis Cluster sends each change to all nodes, so at the cluster port it may find its own change made.
@@ -65,14 +67,16 @@ absl::Status AddNewLibraries(const NewLibraries& added, bool replaces, bool may_
     }
   }
   size_t bytes = 0;
+  std::set<std::string> names;
+  for (const auto& [name, other] : *libraries) {
+    bytes += other->text.size();
+    for (const LibraryFunction& function : other->library.functions) names.insert(absl::AsciiStrToLower(function.name));
+  }
   for (const std::shared_ptr<const StoredLibrary>& one : added) {
-    bytes = one->text.size();
-    for (const auto& [name, other] : *libraries) {
-      bytes += other->text.size();
-      for (const LibraryFunction& function : one->library.functions) {
-        if (other->library.Find(function.name) == nullptr) continue;
-        return absl::AlreadyExistsError(absl::StrCat("ERR Function ", function.name, " already exists"));
-      }
+    bytes += one->text.size();
+    for (const LibraryFunction& function : one->library.functions) {
+      if (names.insert(absl::AsciiStrToLower(function.name)).second) continue;
+      return absl::AlreadyExistsError(absl::StrCat("ERR Function ", function.name, " already exists"));
     }
     (*libraries)[one->library.name] = one;
   }
@@ -86,7 +90,8 @@ Task<std::string> LoadLibrary(DispatchCall* call, const CommandWords* words) {
     if (!IsWord((*words)[at], "replace"))
       co_return ErrorReply("ERR Unknown option given: " + (*words)[at].substr(0, 128));
   }
-  const absl::StatusOr<NewLibraries> added = ReadNewLibraries(std::vector(1, words->back()));
+  std::vector<std::string> texts(1, words->back());
+  const absl::StatusOr<NewLibraries> added = co_await ReadNewLibraries(call, std::move(texts));
   if (!added.ok()) co_return ReplyOfRefusal(added.status());
   std::string reply;
   ReplyWriter(call->protocol(), &reply).Bulk(added->front()->library.name);
@@ -102,7 +107,7 @@ Task<std::string> RestoreLibraries(DispatchCall* call, const CommandWords* words
   }
   absl::StatusOr<std::vector<std::string>> texts = ReadFunctionPayload((*words)[2], kLibrariesBytesMax);
   if (!texts.ok()) co_return ReplyOfRefusal(texts.status());
-  const absl::StatusOr<NewLibraries> added = ReadNewLibraries(*std::move(texts));
+  const absl::StatusOr<NewLibraries> added = co_await ReadNewLibraries(call, *std::move(texts));
   if (!added.ok()) co_return ReplyOfRefusal(added.status());
   LibrariesChange change = [&](Libraries* libraries) {
     if (policy == "flush") libraries->clear();
@@ -210,6 +215,10 @@ Task<std::string> ShowLibraries(DispatchCall* call, const CommandWords* words) {
 Task<std::string> RunFunctionCommand(DispatchCall* call, const CommandWords* words) {
   const std::string what = absl::AsciiStrToLower((*words)[1]);
   const bool has_argument = words->size() > 2;
+  if (what == "load" || what == "restore" || what == "flush" || what == "delete") {
+    const absl::Status allowed = call->rights().Check({"function", Role::kWrite, kFunctionBucket});
+    if (!allowed.ok()) co_return call->Fail(allowed);
+  }
   if (what == "load" && has_argument) co_return co_await LoadLibrary(call, words);
   if (what == "restore" && has_argument) co_return co_await RestoreLibraries(call, words);
   if (what == "flush" || (what == "delete" && has_argument)) co_return co_await DeleteLibraries(call, words);

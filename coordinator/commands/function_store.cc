@@ -48,19 +48,30 @@ Task<absl::StatusOr<std::vector<RespValue>>> RunOnFunctions(DispatchCall* call, 
 }
 
 // Whoever may write the bucket can put anything there. What is no library is left out.
-Libraries LibrariesOf(std::vector<RespValue> fields, const FunctionCatalog* former) {
+Task<absl::StatusOr<Libraries>> LibrariesOf(DispatchCore* core, std::vector<RespValue> fields) {
+  const FunctionCatalogPtr former = core->functions;
   Libraries libraries;
-  ScriptEngine engine(nullptr);
+  LibraryReader reader(core->env);
   for (size_t at = 1; at < fields.size(); at += 2) {
     const std::string& name = fields[at - 1].text;
     std::string& text = fields[at].text;
     if (former != nullptr && former->libraries.contains(name) && former->libraries.at(name)->text == text) {
       libraries[name] = former->libraries.at(name);
-    } else if (absl::StatusOr<FunctionLibrary> read = engine.ReadLibrary(text); read.ok() && read->name == name) {
+      continue;
+    }
+    // On a busy machine a sound library may run out of time once.
+    absl::StatusOr<FunctionLibrary> read = co_await reader.Read(text);
+    if (absl::IsDeadlineExceeded(read.status())) read = co_await reader.Read(text);
+    if (absl::IsResourceExhausted(read.status())) {
+      // The next command goes on from here.
+      core->functions = std::make_shared<const FunctionCatalog>(FunctionCatalog{BucketId(), 0, std::move(libraries)});
+      co_return AsReply(ErrorReply("TRYAGAIN this node has not read all libraries of functions yet"));
+    }
+    if (read.ok() && read->name == name) {
       libraries[name] = std::make_shared<StoredLibrary>(StoredLibrary{std::move(text), *std::move(read)});
     }
   }
-  return libraries;
+  co_return libraries;
 }
 
 Task<absl::Status> OpenFunctionBucket(DispatchCall* call) {
@@ -76,6 +87,26 @@ Task<absl::Status> OpenFunctionBucket(DispatchCall* call) {
 }
 
 }  // namespace
+
+Task<absl::StatusOr<FunctionLibrary>> LibraryReader::Read(std::string_view text) {
+  constexpr Duration kSlice = std::chrono::milliseconds(5);
+  if (time_ > kTimeMax || bytes_ > kRegisteredBytesMax) {
+    co_return absl::ResourceExhaustedError(
+        "ERR the libraries take too much time or memory together: load fewer at once");
+  }
+  if (time_ - time_at_pause_ > kSlice) {
+    time_at_pause_ = time_;
+    co_await SleepUntil(env_.executor, env_.clock.Now() + kSlice);
+  }
+  const MonotonicTime begun = env_.clock.Now();
+  absl::StatusOr<FunctionLibrary> library = engine_.ReadLibrary(text);
+  time_ += env_.clock.Now() - begun;
+  for (size_t i = 0; library.ok() && i < library->functions.size(); ++i) {
+    const LibraryFunction& function = library->functions[i];
+    bytes_ += sizeof(function) + function.name.size() + function.description.value_or("").size();
+  }
+  co_return library;
+}
 
 std::pair<const StoredLibrary*, const LibraryFunction*> FunctionCatalog::Find(std::string_view function) const {
   for (const auto& [name, stored] : libraries) {
@@ -103,8 +134,10 @@ Task<absl::StatusOr<FunctionCatalogPtr>> ReadFunctions(DispatchCall* call, Durat
     read = co_await RunOnFunctions(call, commands, {});
     if (read.ok() && read->size() != commands.size()) read = AsReply(ErrorReply("ERR the libraries could not be read"));
     if (read.ok()) {
-      catalog = std::make_shared<const FunctionCatalog>(FunctionCatalog{
-          id, read->front().integer, LibrariesOf(std::move(read->back().elements), core.functions.get())});
+      absl::StatusOr<Libraries> libraries = co_await LibrariesOf(&core, std::move(read->back().elements));
+      if (!libraries.ok()) co_return libraries.status();
+      catalog =
+          std::make_shared<const FunctionCatalog>(FunctionCatalog{id, read->front().integer, *std::move(libraries)});
     }
   }
   if (!read.ok()) co_return read.status();
@@ -125,8 +158,6 @@ Task<absl::StatusOr<bool>> WriteFunctions(DispatchCall* call, const FunctionCata
     if (!stays) commands.push_back({"hset", kLibrariesKey, name, stored->text});
   }
   if (commands.empty()) co_return true;
-  const absl::Status allowed = call->rights().Check({"function", Role::kWrite, kFunctionBucket});
-  if (!allowed.ok()) co_return AsReply(call->Fail(allowed));
   if (absl::Status opened = co_await OpenFunctionBucket(call); !opened.ok()) co_return opened;
   std::vector<KeyVersion> watched(1, {-1, kLibrariesKey, before->version});
   const absl::StatusOr<std::vector<RespValue>> written =

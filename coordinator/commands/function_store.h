@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "commands/lua/function_library.h"
+#include "commands/lua/script_engine.h"
 #include "coordinator/commands/dispatch_call.h"
 
 namespace henge {
@@ -26,6 +27,26 @@ struct StoredLibrary {
   FunctionLibrary library;
 };
 using Libraries = std::map<std::string, std::shared_ptr<const StoredLibrary>>;  // by name
+
+// Runs the bodies of the libraries that one command reads, within one budget. The loop serves others between them.
+class LibraryReader {
+ public:
+  static constexpr Duration kTimeMax = std::chrono::seconds(2);
+  // Of the names and descriptions that they register.
+  static constexpr size_t kRegisteredBytesMax = size_t{32} << 20;
+
+  explicit LibraryReader(const ShardEnvironment& env) : env_(env), engine_([&env] { return env.clock.Now(); }) {}
+
+  // The message of an error is the reply's text. RESOURCE_EXHAUSTED: the budget is used up.
+  Task<absl::StatusOr<FunctionLibrary>> Read(std::string_view text);
+
+ private:
+  const ShardEnvironment& env_;
+  ScriptEngine engine_;
+  Duration time_{0};
+  Duration time_at_pause_{0};
+  size_t bytes_ = 0;
+};
 
 // Immutable.
 struct FunctionCatalog {

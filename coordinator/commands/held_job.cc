@@ -82,8 +82,8 @@ Task<SequencedReply> HoldJob(DispatchCall* call, ClientRequest envelope, const C
   // The client of a cache has a better way than to wait.
   const Bucket* const bucket = core.ring->state().FindBucket(envelope.bucket);
   const bool holds = bucket != nullptr && !bucket->cache.has_value();
-  Duration begin_time = job->is_long ? core.options.budget_default : kHeldJobBeginTime;
-  const Duration budget = job->is_long ? core.options.budget_max : core.options.budget_default;
+  Duration begin_time = TakesLong(*job) ? core.options.budget_max / 2 : kHeldJobBeginTime;
+  const Duration budget = TakesLong(*job) ? core.options.budget_max : core.options.budget_default;
   while (holds && IsPassingReply(reply)) {
     if (IsMutation(envelope.op) && reply.outcome != MutationOutcome::kNotApplied && !envelope.retry) {
       if (!MayAwaitOutcome(*job, reply)) break;
@@ -101,7 +101,7 @@ Task<SequencedReply> HoldJob(DispatchCall* call, ClientRequest envelope, const C
       first_sent = now;
     }
     reply = co_await SendJob(&core, &envelope, job, now + budget, Duration{0});
-    begin_time = std::min(2 * begin_time, core.options.budget_default);
+    begin_time = std::min(2 * begin_time, budget);
   }
   if (envelope.retry && !reply.status.ok()) reply.outcome = MutationOutcome::kUnknown;
   // An overload passes, unlike the full disk that has the same code.

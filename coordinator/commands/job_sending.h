@@ -18,6 +18,8 @@ Task<SequencedReply> RepeatWhileRefused(DispatchCore* core, const ClientRequest*
 Task<SequencedReply> SendJob(DispatchCore* core, const ClientRequest* envelope, const CommandJob* job,
                              MonotonicTime deadline, Duration waited);
 
+// Whether it gets the time of a long job: it is one, or its bytes take long on a slow link.
+inline bool TakesLong(const CommandJob& job) { return job.is_long || job.Bytes() > 2 * kValueBytesMax; }
 size_t RepliesOwed(const CommandJob& job);
 // Takes the result out of the reply, unless that is a failure. It has at most as many replies as `job` can have.
 absl::StatusOr<JobResult> ResultOfJob(const CommandJob& job, SequencedReply* reply);

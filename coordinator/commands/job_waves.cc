@@ -92,6 +92,7 @@ void JobWave::FillEnvelope(const RoutedJob& routed, ClientRequest* envelope) con
   envelope->bucket = bucket_.name;
   envelope->key = routed.route;
   envelope->patient = true;
+  call_.NameClient(envelope);
   envelope->repeatable = !routed.writes && routed.shares_read;
 }
 
@@ -99,7 +100,7 @@ void JobWave::Send(RoutedJob* routed) {
   auto sent = std::make_shared<SequencedCall>();
   FillEnvelope(*routed, &sent->request);
   NameJob(call_.core(), &sent->request);
-  if (routed->job.is_long) call_.AllowLongJob();
+  if (TakesLong(routed->job)) call_.AllowLongJob();
   sent->job = std::move(routed->job);
   SendCall(call_.core(), std::move(sent), call_.deadline(), call_.TakeWaited(),
            [this, routed](SequencedCall& ended) { OnReply(routed, ended); });
@@ -149,7 +150,8 @@ Task<void> JobWave::Advance(RoutedJob* routed, ClientRequest envelope, std::opti
       reply = co_await RepeatWhileRefused(core, &envelope, &job, sent, call_.deadline(), std::move(reply));
     } else {
       NameJob(*core, &envelope);
-      if (job.is_long) call_.AllowLongJob();
+      call_.NameClient(&envelope);
+      if (TakesLong(job)) call_.AllowLongJob();
       reply = co_await SendJob(core, &envelope, &job, call_.deadline(), Duration{0});
     }
     if (!reply.status.ok()) reply = co_await HoldJob(&call_, envelope, &job, sent, std::move(reply));

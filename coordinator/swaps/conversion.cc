@@ -18,11 +18,12 @@ namespace henge {
 namespace {
 
 constexpr uint32_t kConversionPageBytes = uint32_t{128} << 10;
-constexpr size_t kChangedBytesOfRead = size_t{8} << 20;
+constexpr size_t kChangedBytesOfRead = size_t{2} << 20;
 constexpr Duration kConversionCallTime = std::chrono::seconds(10);
 constexpr Duration kConversionRetryPause = std::chrono::milliseconds(250);
-// The pause begins once a round has found no more changes than this.
+// The pause begins once a round has found no more changes than this, and has copied them within this time.
 constexpr uint64_t kChangesOfPauseMax = 1024;
+constexpr Duration kRoundBeforePauseMax = std::chrono::seconds(1);
 // A pause that has failed has cost the clients much, so the next one waits.
 constexpr Duration kTimeBetweenPauses = std::chrono::seconds(10);
 constexpr Duration kLastChangesTime = kPauseTimeMax - std::chrono::milliseconds(750);
@@ -65,10 +66,11 @@ Task<absl::Status> Conversion::Run() {
     if (status.ok() && !has_read_all_) {
       status = co_await CopyNextPage();
     } else if (status.ok()) {
-      const absl::StatusOr<uint64_t> changes =
-          co_await CopyChanges(SwapStep::kChanges, clock.Now() + kConversionCallTime);
+      const MonotonicTime begun = clock.Now();
+      const absl::StatusOr<uint64_t> changes = co_await CopyChanges(SwapStep::kChanges);
       status = changes.status();
-      is_close = changes.ok() && *changes <= kChangesOfPauseMax;
+      if (status.ok()) status = co_await fence_.EndTerms(StepDeadline());
+      is_close = status.ok() && *changes <= kChangesOfPauseMax && clock.Now() - begun <= kRoundBeforePauseMax;
     }
     if (is_close && clock.Now() >= next_pause_) {
       const absl::StatusOr<bool> swapped = co_await Finish();
@@ -82,9 +84,13 @@ Task<absl::Status> Conversion::Run() {
   }
 }
 
+MonotonicTime Conversion::StepDeadline(MonotonicTime latest) const {
+  return std::min(parts_.env.clock.Now() + kConversionCallTime, latest);
+}
+
 // T48: all owners note changes before the first record is read.
 Task<absl::Status> Conversion::Track() {
-  const MonotonicTime deadline = parts_.env.clock.Now() + kConversionCallTime;
+  const MonotonicTime deadline = StepDeadline();
   for (const Owner& owner : owners_) {
     const auto asking = parts_.Ask(owner.id, {SwapStep::kTrack, source_.id, number_}, deadline);
     const absl::StatusOr<SwapAnswer> answer = co_await asking;
@@ -101,7 +107,7 @@ Task<absl::Status> Conversion::Track() {
 
 // From all owners, since one of them may have served alone.
 Task<absl::Status> Conversion::CopyNextPage() {
-  const MonotonicTime deadline = parts_.env.clock.Now() + kConversionCallTime;
+  const MonotonicTime deadline = StepDeadline();
   const ScanRequest scan{.partition = home_,
                          .epoch = epoch_,
                          .cursor = cursor_,
@@ -125,20 +131,22 @@ Task<absl::Status> Conversion::CopyNextPage() {
   if (merged->undecodable > 0)
     co_return absl::DataLossError("an owner has a damaged record, which has yet to be repaired");
   // This also shows that no owner has restarted, perhaps on an old disk, before it gave the page.
-  const absl::StatusOr<uint64_t> changes = co_await CopyChanges(SwapStep::kChanges, deadline);
+  const absl::StatusOr<uint64_t> changes = co_await CopyChanges(SwapStep::kChanges);
   if (!changes.ok()) co_return changes.status();
   uint32_t segments = KeySelection::kSegments;
   if (!merged->done)
     segments = merged->records.empty() ? progress_.segments
                                        : SegmentOf(merged->records.back().key.bucket, merged->records.back().key.key);
-  if (absl::Status sent = co_await Send(std::move(merged->records), deadline); !sent.ok()) co_return sent;
+  if (absl::Status sent = co_await Send(std::move(merged->records), StepDeadline()); !sent.ok()) co_return sent;
   cursor_ = std::move(merged->cursor);
   has_read_all_ = merged->done;
   progress_.segments = segments;
   co_return absl::OkStatus();
 }
 
-Task<absl::StatusOr<uint64_t>> Conversion::CopyChanges(SwapStep step, MonotonicTime deadline) {
+Task<absl::StatusOr<uint64_t>> Conversion::CopyChanges(SwapStep step, MonotonicTime latest) {
+  if (absl::Status copied = co_await CopyNotedChanges(latest); !copied.ok()) co_return copied;
+  const MonotonicTime deadline = StepDeadline(latest);
   std::vector<Completion<absl::StatusOr<SwapAnswer>>> questions;
   questions.reserve(owners_.size());
   for (const Owner& owner : owners_)
@@ -152,43 +160,59 @@ Task<absl::StatusOr<uint64_t>> Conversion::CopyChanges(SwapStep step, MonotonicT
     answers.push_back(*std::move(answer));
   }
   progress_.behind = count;
-  std::map<RecordKey, std::vector<MemberId>> changed;
   for (size_t i = 0; i < owners_.size(); ++i) {
-    for (const RecordKey& key : answers[i].changed) changed[key].push_back(owners_[i].id);
+    for (const RecordKey& key : answers[i].changed) changed_[key].push_back(owners_[i].id);
+    owners_[i].taken += answers[i].changed.size();
   }
-  while (!changed.empty()) {
-    absl::StatusOr<std::vector<MergedRecord>> records = co_await ReadChanged(&changed, deadline);
-    if (!records.ok()) co_return records.status();
-    if (absl::Status sent = co_await Send(*std::move(records), deadline); !sent.ok()) co_return sent;
-  }
-  for (size_t i = 0; i < owners_.size(); ++i) owners_[i].taken += answers[i].changed.size();
+  if (absl::Status copied = co_await CopyNotedChanges(latest); !copied.ok()) co_return copied;
   co_return count;
 }
 
-// Each record may be large, so their number follows the size of the last ones.
-Task<absl::StatusOr<std::vector<MergedRecord>>> Conversion::ReadChanged(
-    std::map<RecordKey, std::vector<MemberId>>* changed, MonotonicTime deadline) {
-  std::vector<MergedRecord> records;
-  std::vector<std::pair<size_t, Completion<absl::StatusOr<PeerReply>>>> reads;
-  while (!changed->empty() && records.size() < records_of_read_) {
-    auto entry = changed->extract(changed->begin());
-    const ReadRequest read{.key = entry.key(), .epoch = epoch_, .known_digest = {}, .era = parts_.era(home_)};
-    for (const MemberId owner : entry.mapped()) reads.emplace_back(records.size(), parts_.Call(owner, read, deadline));
-    records.push_back({std::move(entry.key()), Object()});
-  }
-  size_t bytes = 0;
-  for (const auto& [index, read] : reads) {
-    const absl::StatusOr<PeerReply> reply = co_await read;
-    const auto* const found = reply.ok() ? std::get_if<ReadReply>(&*reply) : nullptr;
-    if (found == nullptr) {
+Task<absl::Status> Conversion::CopyNotedChanges(MonotonicTime latest) {
+  while (!changed_.empty()) {
+    absl::StatusOr<std::vector<MergedRecord>> records = co_await ReadChanged(StepDeadline(latest));
+    absl::Status status = records.status();
+    const size_t count = records.ok() ? records->size() : 0;
+    if (status.ok()) status = co_await Send(*std::move(records), StepDeadline(latest));
+    if (!status.ok()) {
       records_of_read_ = 1;
-      co_return absl::UnavailableError(reply.status().message());
+      co_return status;
     }
-    if (!found->found) continue;
-    absl::StatusOr<Object> copy = Object::Decode(found->object);
-    if (!copy.ok()) co_return copy.status();
-    bytes += found->object.size();
-    records[index].object.Merge(*std::move(copy));
+    changed_.erase(changed_.begin(), std::next(changed_.begin(), static_cast<std::ptrdiff_t>(count)));
+    progress_.behind -= std::min<uint64_t>(progress_.behind, count);
+  }
+  co_return absl::OkStatus();
+}
+
+// Each record may be large, so their number follows the size of the last ones. The leader is the first owner, and the
+// others send only the records that differ from its own.
+Task<absl::StatusOr<std::vector<MergedRecord>>> Conversion::ReadChanged(MonotonicTime deadline) {
+  std::vector<MergedRecord> records;
+  for (auto at = changed_.begin(); at != changed_.end() && records.size() < records_of_read_; ++at) {
+    records.push_back({at->first, Object()});
+  }
+  std::vector<std::optional<uint64_t>> digests(records.size());
+  size_t bytes = 0;
+  for (const bool own : {true, false}) {
+    std::vector<std::pair<size_t, Completion<absl::StatusOr<PeerReply>>>> reads;
+    for (size_t i = 0; i < records.size(); ++i) {
+      const ReadRequest read{
+          .key = records[i].key, .epoch = epoch_, .known_digest = digests[i], .era = parts_.era(home_)};
+      for (const MemberId owner : changed_.at(read.key)) {
+        if ((owner == parts_.self) == own) reads.emplace_back(i, parts_.Call(owner, read, deadline));
+      }
+    }
+    for (const auto& [index, read] : reads) {
+      const absl::StatusOr<PeerReply> reply = co_await read;
+      const auto* const found = reply.ok() ? std::get_if<ReadReply>(&*reply) : nullptr;
+      if (found == nullptr) co_return absl::UnavailableError(reply.status().message());
+      if (!found->found || found->same) continue;
+      if (own) digests[index] = ObjectDigest(found->object);
+      absl::StatusOr<Object> copy = Object::Decode(found->object);
+      if (!copy.ok()) co_return copy.status();
+      bytes += found->object.size();
+      records[index].object.Merge(*std::move(copy));
+    }
   }
   records_of_read_ = bytes > kChangedBytesOfRead ? std::max<size_t>(records_of_read_ / 4, 1)
                                                  : std::min<size_t>(2 * records_of_read_, kChangesOfPauseMax);
@@ -234,6 +258,7 @@ Task<absl::Status> Conversion::Send(std::vector<MergedRecord> records, Monotonic
     const bool is_safe =
         IsMajorityOf(ring->Owners(sending.partition), have) && IsMajorityOf(ring->Others(sending.partition), have);
     if (!is_safe) status.Update(absl::UnavailableError(failure.message()));
+    if (is_safe) fence_.NoteDelivered({sending.partition, copy_, ""}, have);
   }
   if (status.ok()) progress_.records += all.size();
   co_return status;
@@ -278,7 +303,8 @@ Task<absl::Status> Conversion::CopyLastChanges(uint64_t pause) {
     if (!changes.ok()) co_return changes.status();
     if (*changes == 0) break;
   }
-  absl::Status status = CheckGoesOn();
+  absl::Status status = co_await fence_.EndTerms(deadline);
+  status.Update(CheckGoesOn());
   status.Update(CheckNoEmptyKey());
   co_return status;
 }

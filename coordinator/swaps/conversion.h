@@ -11,6 +11,7 @@
 
 #include "coordinator/scan/scan_merge.h"
 #include "coordinator/swaps/swap_parts.h"
+#include "core/runtime/term_fence.h"
 
 namespace henge {
 
@@ -32,11 +33,13 @@ class Conversion {
   absl::Status CheckGoesOn() const;
   Task<absl::Status> Track();
   Task<absl::Status> CopyNextPage();
-  // Copies some of the records that have changed. Returns how many there were, with those that are left.
-  Task<absl::StatusOr<uint64_t>> CopyChanges(SwapStep step, MonotonicTime deadline);
-  // Takes some of `changed`, and reads each from the owners at which it has changed.
-  Task<absl::StatusOr<std::vector<MergedRecord>>> ReadChanged(std::map<RecordKey, std::vector<MemberId>>* changed,
-                                                              MonotonicTime deadline);
+  // Copies some of the records that have changed. Returns how many there were, with those that are left. Each of its
+  // steps has its own time, up to `latest`, and none is repeated after a later one has failed.
+  Task<absl::StatusOr<uint64_t>> CopyChanges(SwapStep step, MonotonicTime latest = MonotonicTime::max());
+  Task<absl::Status> CopyNotedChanges(MonotonicTime latest);
+  MonotonicTime StepDeadline(MonotonicTime latest = MonotonicTime::max()) const;
+  // Reads the first of the noted records, each from the owners at which it has changed.
+  Task<absl::StatusOr<std::vector<MergedRecord>>> ReadChanged(MonotonicTime deadline);
   Task<absl::Status> Send(std::vector<MergedRecord> records, MonotonicTime deadline);
   absl::Status CheckNoEmptyKey() const;
   // True after the swap.
@@ -51,6 +54,8 @@ class Conversion {
   const uint64_t number_;
   ConversionProgress& progress_;
   std::vector<Owner> owners_;
+  std::map<RecordKey, std::vector<MemberId>> changed_;  // taken from these owners, and not copied yet
+  TermFence fence_{parts_.ring, std::bind_front(&ReplicaCaller::Call, &parts_.members)};
   std::string cursor_;
   bool has_read_all_ = false;
   size_t records_of_read_ = 16;

@@ -9,6 +9,7 @@
 #include "absl/functional/any_invocable.h"
 #include "core/model/messages/sequenced_request.h"
 #include "core/model/terms/key_commands.h"
+#include "core/runtime/client_presence.h"
 #include "core/runtime/task.h"
 
 namespace henge {
@@ -21,12 +22,19 @@ struct SequencedCall : SequencedRequest {
 
   // The rest is the sequencer's.
   OpId write_id;
+  size_t bytes = 0;             // of its job or its value
+  bool met_busy_owner = false;  // its last attempt has failed only because large work took its time (T50)
   // Set if an attempt may have been applied, here or before the request came: none was sent earlier (T8).
   std::optional<MonotonicTime> first_sent;
   bool in_doubt = false;     // an attempt of this node may have been applied
   bool maybe_alone = false;  // an attempt that may have been applied was allowed to run without a term (T7)
   std::optional<Completion<CommandResult>> turn;  // of the attempt that waits for its linearizable key
 };
+// Whether the call must not begin any more (T51). A blocking command in doubt goes on, to give back what it has taken.
+inline bool IsAbandoned(const SequencedCall& call, MonotonicTime now) {
+  return IsAbandoned(call.request, now) && !(call.job.wait.has_value() && call.first_sent.has_value());
+}
+
 using SequencedCallPtr = std::shared_ptr<SequencedCall>;
 
 // Runs once a job has its reply.

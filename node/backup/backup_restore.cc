@@ -14,6 +14,7 @@
 #include "core/model/backup/backup_set.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/shared_buckets.h"
+#include "core/model/ring/slot.h"
 #include "core/model/types/stored_key.h"
 #include "core/model/types/typed_value.h"
 #include "core/runtime/timer_await.h"
@@ -57,6 +58,7 @@ struct BackupService::Restoring {
     RestoreInto into = RestoreInto::kNew;
     std::optional<PartitionId> home = {};  // of `to`
     bool typed = false;
+    bool converted = false;  // `to` is the same bucket, but spread by now
   };
   struct Batch {
     std::vector<BackupReader::Record> pages;  // of the heads in `records`, or in a later batch
@@ -80,6 +82,7 @@ struct BackupService::Restoring {
   int shares = 1;
   bool found = false;  // a record of the partition
   int64_t begun_ms = 0;
+  std::vector<Era> eras;                   // of each partition: the oldest in any part
   std::deque<BackupReader::Record> heads;  // from the last read, waiting for their pages
   uint32_t pages_done = 0;                 // of the first one
 
@@ -205,7 +208,9 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
     if (from->cache.has_value() != to->cache.has_value()) {
       return CheckIsStored(from->cache.has_value() ? *from : *to, "be restored");
     }
-    if (from->typed != to->typed || from->home.has_value() != to->home.has_value()) {
+    const bool converted = wanted.into == RestoreInto::kSame && MayBeConverted(*from, *to);
+    if (converted) HENGE_RETURN_IF_ERROR(CheckConverted(then, *from, ring->state(), *to));
+    if (!converted && (from->typed != to->typed || from->home.has_value() != to->home.has_value())) {
       return absl::FailedPreconditionError(absl::StrCat(
           "the bucket ", from->name, " of the backup is ", KindOf(*from), " and ", PlacementOf(*from), ", and ",
           to->name, " of this cluster is ", KindOf(*to), " and ", PlacementOf(*to), ": restore into a new bucket"));
@@ -215,7 +220,7 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
           absl::StrCat("the buckets ", from->name, " of the backup and ", to->name,
                        " of this cluster resolve conflicts in different ways: restore into a new bucket"));
     }
-    const bool same = IsSameCluster(*parts, ring->state()) && from->id == to->id;
+    const bool same = IsSameCluster(*parts, ring->state()) && (from->id == to->id || converted);
     if (wanted.into == RestoreInto::kSame && !same) {
       return absl::FailedPreconditionError(
           absl::StrCat("the bucket ", to->name, " is not the one that the backup was taken of"));
@@ -228,7 +233,11 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
     });
     if (twice)
       return absl::InvalidArgumentError(absl::StrCat("bucket ", from->name, " or ", to->name, " is named twice"));
-    restoring->routes[from->id] = {.to = to->id, .into = wanted.into, .home = to->home, .typed = to->typed};
+    restoring->routes[from->id] = {to->id, wanted.into, to->home, to->typed, converted};
+  }
+  restoring->eras = parts->front().eras;
+  for (const BackupManifest& part : *parts) {
+    std::ranges::transform(restoring->eras, part.eras, restoring->eras.begin(), std::ranges::min);
   }
   absl::StatusOr<std::unique_ptr<BackupReader>> reader = archive_->Read(*std::move(parts));
   if (!reader.ok()) return reader.status();
@@ -262,7 +271,7 @@ std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& resto
     const auto route = restoring.routes.find(ListedBucketOf(record.key.bucket));
     std::optional<PageName> name = ParsePageKey(record.key);
     if (route == restoring.routes.end() || !name.has_value()) continue;
-    const auto [to, into, home, typed] = route->second;
+    const auto [to, into, home, typed, converted] = route->second;
     const bool live = record.object.HasLiveValue(WallMs()) || restoring.BringsPages(record);
     if (into != RestoreInto::kSame) {
       // Where nothing is, nothing needs to be deleted.
@@ -271,6 +280,14 @@ std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& resto
       if (ring->ConflictOf(to) == ConflictPolicy::kNone) record.object = BeforeAllTerms(std::move(record.object));
     }
     name->head.bucket = to;
+    // A delete may have been erased in the former partition, or in the present one.
+    const bool stale = converted && record.era < parts_.node.eras()[record.key.partition.value()].era;
+    if (converted) {
+      if (name->head.key.erase(0, kPartitionTagBytes).empty()) continue;  // the conversion has waited for its delete
+      name->head.partition = PartitionOf(name->head.key);
+      record.object = WithOtherStores(record.object, cluster, to);
+      record.era = restoring.eras[name->head.partition.value()];
+    }
     if (home.has_value()) {
       name->head.partition = *home;
       name->head.key.replace(0, kPartitionTagBytes, PartitionTag(*home));
@@ -280,7 +297,8 @@ std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& resto
     sending.push_back({.key = std::move(record.key),
                        .object = record.object.Encode(),
                        .era = RestoreStamp(into, record.era, now),
-                       .live = live});
+                       .live = live,
+                       .stale = stale});
   }
   return sending;
 }
@@ -289,6 +307,8 @@ Task<void> BackupService::Restore(std::shared_ptr<Restoring> restoring) {
   work_->total = kPartitionCount;
   absl::Status status;
   using Batch = Restoring::Batch;
+  TermFence fence([this] { return parts_.node.ring(); },
+                  std::bind_front(&ReplicaCaller::Call, &parts_.node.replicas()));
   Completion<absl::StatusOr<Batch>> coming = Do<absl::StatusOr<Batch>>([restoring] { return restoring->Next(); });
   for (bool all = false; status.ok() && !all;) {
     absl::StatusOr<Batch> batch = co_await coming;
@@ -305,8 +325,8 @@ Task<void> BackupService::Restore(std::shared_ptr<Restoring> restoring) {
       parts_.node.HoldReaping(parts_.home.clock.Now() + kReapingPause, [] {});
       std::vector<Sending> records = ToSend(*restoring, std::move(batch->records));
       std::vector<Sending> pages = ToSend(*restoring, std::move(batch->pages));
-      if (!pages.empty()) status = co_await Send(std::move(pages));
-      if (status.ok()) status = co_await Send(std::move(records));
+      if (!pages.empty()) status = co_await Send(std::move(pages), &fence);
+      if (status.ok()) status = co_await Send(std::move(records), &fence);
     } else {
       work_->records += batch->records.size();
       work_->bytes += bytes;
@@ -316,6 +336,8 @@ Task<void> BackupService::Restore(std::shared_ptr<Restoring> restoring) {
     // A restore that is stopped first brings the head of the pages that it has sent.
     if (status.ok() && (!batch->amid_collection || closed_)) status = CheckAsked();
   }
+  const absl::Status fenced = co_await EndOutdatedTerms(&fence);
+  status.Update(fenced);
   const bool sent = restoring->sends;
   Completion<bool> ending = Do<bool>([restoring = std::move(restoring)]() mutable {
     restoring.reset();
@@ -324,6 +346,14 @@ Task<void> BackupService::Restore(std::shared_ptr<Restoring> restoring) {
   co_await ending;
   if (sent) parts_.node.HoldReaping(parts_.home.clock.Now(), [] {});
   EndWork(std::move(status));
+}
+
+Task<absl::Status> BackupService::EndOutdatedTerms(TermFence* fence) {
+  for (const MonotonicTime give_up_at = parts_.home.clock.Now() + kSendPatience;;) {
+    absl::Status ended = co_await fence->EndTerms(parts_.home.clock.Now() + kCallTimeout);
+    if (ended.ok() || parts_.home.clock.Now() >= give_up_at || !CheckAsked().ok()) co_return ended;
+    co_await SleepUntil(parts_.home.executor, parts_.home.clock.Now() + kRetryPause);
+  }
 }
 
 void BackupService::NoteDamaged(uint64_t records, const std::vector<PartitionId>& partitions) {
@@ -401,7 +431,7 @@ Task<void> BackupService::SendOnce(std::shared_ptr<std::vector<Sending>> all, bo
 }
 
 // Anti-entropy brings the records to the holders that are down.
-Task<absl::Status> BackupService::Send(std::vector<Sending> records) {
+Task<absl::Status> BackupService::Send(std::vector<Sending> records, TermFence* fence) {
   const auto all = std::make_shared<std::vector<Sending>>(std::move(records));
   const MonotonicTime give_up_at = parts_.home.clock.Now() + kSendPatience;
   for (;;) {
@@ -423,6 +453,7 @@ Task<absl::Status> BackupService::Send(std::vector<Sending> records) {
   for (const Sending& record : *all) {
     if (record.stale) ++work_->stale;
     if (IsSafe(record)) {
+      fence->NoteDelivered(record.key, record.have);
       ++work_->records;
       work_->bytes += record.object.size();
     } else if (record.live) {

@@ -191,6 +191,12 @@ Task<absl::Status> BackupService::Hold(BackupOrder order) {
   co_await held;
   const MonotonicTime applied_by = parts_.home.clock.Now() + kPendingBatchesWait;
   held_pending_ = co_await parts_.node.pending_batches().AwaitApplied(std::nullopt, applied_by);
+  const RingPtr ring = parts_.node.ring();
+  const auto has_batches = [&ring](const Bucket& bucket) { return IsCutByBatches(ring->state(), bucket.id); };
+  cuts_ = ring->state().level >= kLevelOfCuts && std::ranges::any_of(ring->state().buckets, has_batches);
+  const auto unsure = parts_.node.unsure();
+  held_unsure_.assign(unsure.begin(), unsure.end());
+  if (cuts_) co_await parts_.node.pending_batches().FollowBatches(held_until_);
   // Not together with the links, because the folder may hang.
   Completion<absl::Status> checked = Do<absl::Status>([archive = archive_.get()] { return archive->Check(); });
   absl::Status status = co_await checked;
@@ -211,7 +217,12 @@ Task<void> BackupService::DropHeld(uint64_t number) {
   DropLinks();
 }
 
+void BackupService::EndCut() {
+  if (std::exchange(cuts_, false)) tasks_.Spawn(parts_.node.pending_batches().FollowBatches(MonotonicTime::min()));
+}
+
 void BackupService::DropLinks() {
+  EndCut();
   auto job = std::make_unique<BackupJob>();
   job->run = [archive = archive_.get()] { archive->DropLinks(); };
   worker_->Submit(std::move(job));
@@ -241,6 +252,25 @@ BackupManifest BackupService::HeadOf(const BackupOrder& order) const {
   return head;
 }
 
+Task<absl::Status> BackupService::LinkRecords(BackupManifest* head) {
+  PendingBatches& batches = parts_.node.pending_batches();
+  std::vector<PartitionId> unordered;
+  if (cuts_) {
+    // Hints and repairs from before the last member's first step may hold a piece of such a batch.
+    unordered = co_await batches.AwaitApplied(std::nullopt, parts_.home.clock.Now() + kPendingBatchesWait);
+    head->spans = co_await batches.Spans();
+  }
+  Completion<absl::Status> linking = Link([this] { return archive_->LinkRecords(parts_.engine); });
+  absl::Status linked = co_await linking;
+  if (head->spans.empty()) co_return linked;
+  const std::vector<BatchSpan> after = co_await batches.Spans();
+  EndCut();
+  for (size_t p = 0; p < after.size(); ++p) head->spans[p].needs = after[p].needs;
+  unordered.insert(unordered.end(), held_unsure_.begin(), held_unsure_.end());
+  for (const PartitionId partition : unordered) head->spans[partition.value()].needs = BatchSpan::kUnordered;
+  co_return linked;
+}
+
 Task<absl::Status> BackupService::Take(BackupOrder order) {
   held_ = 0;
   absl::Status state = CheckState(order.state);
@@ -248,8 +278,7 @@ Task<absl::Status> BackupService::Take(BackupOrder order) {
   // The stamps must not be newer than the records.
   BackupManifest head = HeadOf(order);
   const int64_t begun_ms = head.begun_ms;
-  Completion<absl::Status> linking = Link([this] { return archive_->LinkRecords(parts_.engine); });
-  absl::Status linked = co_await linking;
+  absl::Status linked = co_await LinkRecords(&head);
   if (!linked.ok()) co_return linked;
   head.has_pages = std::ranges::any_of(parts_.engine.CountKeys(begun_ms), [](const BucketKeys& keys) {
     return IsPageBucket(keys.bucket) && keys.records > 0;

@@ -22,6 +22,7 @@
 #include "core/runtime/batch_worker.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/task_scope.h"
+#include "core/runtime/term_fence.h"
 #include "node/backup/backup_note.h"
 #include "node/backup/backup_order.h"
 #include "node/shards/node.h"
@@ -90,6 +91,9 @@ class BackupService {
   // Runs `link` on the worker unless the service is closed.
   Completion<absl::Status> Link(absl::AnyInvocable<absl::Status()> link);
   Task<absl::Status> Take(BackupOrder order);
+  // Links the records, and notes in `head` which batches they have (T52).
+  Task<absl::Status> LinkRecords(BackupManifest* head);
+  void EndCut();
   Task<absl::Status> BeginCheck(BackupOrder order);
   Task<absl::Status> BeginRestore(BackupOrder order);
   // Does all of it, paced as other background work, unless its command goes or stops it.
@@ -104,7 +108,8 @@ class BackupService {
   absl::Status FindRoutes(const BackupOrder& order, Restoring* restoring) const;
   // The records of `page` as the owners get them.
   std::vector<Sending> ToSend(const Restoring& restoring, std::vector<BackupReader::Record> records);
-  Task<absl::Status> Send(std::vector<Sending> records);
+  Task<absl::Status> Send(std::vector<Sending> records, TermFence* fence);
+  Task<absl::Status> EndOutdatedTerms(TermFence* fence);
   // One round of calls to all holders that may lack a record.
   Task<void> SendOnce(std::shared_ptr<std::vector<Sending>> all, bool stale);
   void SendTo(const std::shared_ptr<std::vector<Sending>>& all, size_t index, MemberId holder,
@@ -142,6 +147,8 @@ class BackupService {
   StateVersion held_in_;
   MonotonicTime held_until_;
   std::vector<PartitionId> held_pending_;  // may lack acknowledged batches, which no majority was there to settle
+  bool cuts_ = false;                      // the shards follow their batches
+  std::vector<PartitionId> held_unsure_;   // were still being copied when they began to
   TaskScope tasks_;
 };
 

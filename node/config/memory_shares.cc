@@ -37,6 +37,11 @@ int64_t FitWriteBuffer(const NodeConfig& config, int64_t least) {
   return Bounded(all / static_cast<uint64_t>(config.store.write_buffers_max), least, kWriteBufferBytesMax);
 }
 
+int64_t FitCommand(const NodeConfig& config, int64_t most) {
+  constexpr uint64_t kCommandShare = 32;
+  return Bounded(config.memory_bytes / kCommandShare, static_cast<int64_t>(kJobBytesMax), most);
+}
+
 int64_t FitQueue(const NodeConfig& config, int64_t most) {
   return Bounded(config.memory_bytes / kQueueShare, most / 4, most);
 }

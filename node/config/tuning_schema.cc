@@ -174,6 +174,19 @@ constexpr ConfigKey kTuningSchema[] = {
      "The large hashes, sets, lists and streams that this node serves. It unloads those that were not used lately, and "
      "none may grow beyond this. auto: a quarter of the memory that the process may use, at least 64MiB.",
      FitCollections},
+    {"limits.command_size",
+     ConfigKind::kBytes,
+     [](NodeConfig& c) { return &c.node.command_bytes_max; },
+     {kJobBytesMax, kLongJobBytesMax},
+     "One Redis command. Its changes, its reply and the memory of its script are bounded in proportion. auto: 1/32 of "
+     "the memory that the process may use, from 16MiB to 128MiB.",
+     FitCommand},
+    {"limits.flush_deletes",
+     ConfigKind::kInteger,
+     [](NodeConfig& c) { return &c.node.coordinator.flush_deletes_max; },
+     {0, 1 << 30},
+     "The records that FLUSHDB deletes one by one; a tenth of it in a spread bucket. A larger bucket is swapped for an "
+     "empty one."},
     {"limits.cache_memory",
      ConfigKind::kBytes,
      [](NodeConfig& c) { return &c.node.cache_bytes_max; },

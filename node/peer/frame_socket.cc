@@ -58,6 +58,7 @@ void FrameSocket::Close(const absl::Status& why) {
 
 void FrameSocket::Finish(const absl::Status& why) {
   if (!is_open()) return;
+  while (!large_.empty()) large_.WriteNextPiece([this](auto header, auto body) { Write(header, body); });
   Write(LastFrame(why), {});
   if (!is_open()) return;
   state_ = State::kFinishing;
@@ -72,6 +73,7 @@ void FrameSocket::Finish(const absl::Status& why) {
 void FrameSocket::Pause(bool paused) {
   if (!is_open() || std::exchange(paused_, paused) == paused) return;
   UpdateWatch();
+  WritePieces();
   if (!paused) HandOverLater();
 }
 
@@ -85,7 +87,10 @@ void FrameSocket::UpdateWatch() {
 
 void FrameSocket::OnReady(uint64_t /*tag*/, uint32_t events) {
   if (state_ == State::kClosed) return;
-  if ((events & EPOLLOUT) != 0) WriteUnsent();
+  if ((events & EPOLLOUT) != 0) {
+    WriteUnsent();
+    WritePieces();
+  }
   const bool has_ended = (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
   if (paused_ && has_ended) Close(absl::UnavailableError("the peer has closed the connection"));
   bool readable = has_ended || (events & EPOLLIN) != 0;
@@ -121,9 +126,18 @@ void FrameSocket::HandOverFrames() {
     const absl::StatusOr<std::optional<std::string_view>> frame = reader_.Next();
     if (absl::IsInvalidArgument(frame.status())) user_->OnBadFrame(frame.status());
     if (!frame.ok()) return Finish(frame.status());
+    HearPieces();
     if (!frame->has_value()) return;
     if (const absl::Status taken = user_->OnFrame(**frame); !taken.ok()) Finish(taken);
   }
+}
+
+void FrameSocket::HearPieces() {
+  const FrameReader::PieceNews news = reader_.TakePieceNews();
+  if (news.received == 0 && !news.confirmed.has_value()) return;
+  uses_pieces_ = true;
+  if (const size_t bytes = large_.Hear(news, clock_.Now()); bytes > 0) Write(PieceReceipt(bytes), {});
+  WritePieces();
 }
 
 void FrameSocket::HandOverLater() {
@@ -140,6 +154,23 @@ void FrameSocket::Send(std::string_view frame) {
   has_sent_ = true;
   const std::array<char, kFrameHeaderBytes> header = FrameHeader(frame.size());
   Write({header.data(), header.size()}, frame);
+}
+
+void FrameSocket::SendLarge(std::string frame) {
+  if (!uses_pieces_ || !is_open()) return Send(frame);
+  large_.Add(std::move(frame), clock_.Now());
+  WritePieces();
+}
+
+void FrameSocket::UsePieces() {
+  if (is_open() && !std::exchange(uses_pieces_, true)) Write(PieceReceipt(0), {});
+}
+
+// A paused socket reads no receipts, so only TCP holds its pieces back.
+void FrameSocket::WritePieces() {
+  while (is_open() && !large_.empty() && (large_.is_window_open() || (paused_ && unsent_.empty()))) {
+    large_.WriteNextPiece([this](auto header, auto body) { Write(header, body); });
+  }
 }
 
 size_t FrameSocket::waiting_bytes() const {

@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "core/runtime/clock.h"
+#include "node/peer/large_frames.h"
 #include "node/peer/peer_framing.h"
 #include "node/server/listeners/handshaker.h"
 #include "platform/runtime/loop_executor.h"
@@ -51,6 +52,12 @@ class FrameSocket final : public SocketWatcher, public std::enable_shared_from_t
   // Writes at once what the system takes, and keeps the rest. The user bounds waiting_bytes(). Nothing is sent unless
   // is_open().
   void Send(std::string_view frame);
+  // The same for a frame that those of Send() may overtake, if the other side takes pieces.
+  void SendLarge(std::string frame);
+  // The other side takes pieces. It then learns that this one does, too.
+  void UsePieces();
+  bool uses_pieces() const { return uses_pieces_; }
+  const LargeFrames& large_frames() const { return large_; }
   // While paused, it hands over no frame and reads nothing.
   void Pause(bool paused);
   // Sends what waits and then `why`, and closes once the other side has, or after an interval.
@@ -58,8 +65,8 @@ class FrameSocket final : public SocketWatcher, public std::enable_shared_from_t
   void Close(const absl::Status& why);
 
   bool is_open() const { return state_ == State::kOpen; }
-  size_t unsent_bytes() const { return unsent_bytes_; }
-  // The unsent bytes behind the frames that are being written.
+  size_t unsent_bytes() const { return unsent_bytes_ + large_.unsent_bytes(); }
+  // The unsent bytes behind the frames that are being written, without those of large_frames().
   size_t waiting_bytes() const;
   size_t unparsed_bytes() const { return reader_.held_bytes(); }
 
@@ -76,6 +83,8 @@ class FrameSocket final : public SocketWatcher, public std::enable_shared_from_t
   void WriteRaw(std::string_view header, std::string_view body);
   size_t WriteSome(std::string_view header, std::string_view body);
   void WriteUnsent();
+  void WritePieces();
+  void HearPieces();
   void UpdateWatch();
   void TickLater();
   void Tick();
@@ -90,6 +99,8 @@ class FrameSocket final : public SocketWatcher, public std::enable_shared_from_t
   std::deque<std::string> unsent_;  // in pieces of whole frames, by the rule of frame_size.h
   size_t sent_of_first_ = 0;
   size_t unsent_bytes_ = 0;
+  LargeFrames large_;
+  bool uses_pieces_ = false;
   State state_ = State::kOpen;
   absl::Status why_ = absl::UnavailableError("this node is shutting down");
   bool paused_ = false;

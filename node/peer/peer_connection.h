@@ -34,6 +34,9 @@ class PeerConnection {
     // A frame of a shard's socket, on the loop of that shard.
     virtual void OnAnswersOfShard(int shard, v1::PeerFrame* frame) = 0;
     virtual void OnWaitingBytes(const PeerConnection& connection, size_t bytes) = 0;
+    // Large frames have made progress.
+    virtual void NoteBusy(MonotonicTime until) = 0;
+    virtual bool TakesPieces() const = 0;
     virtual void OnEnded(std::shared_ptr<PeerConnection> connection, const absl::Status& why) = 0;
   };
 
@@ -57,6 +60,8 @@ class PeerConnection {
   virtual bool FindsNobody() const = 0;
   // After OnUp(), on the loop of `shard`.
   virtual FrameSender::Result Append(int shard, std::string_view fragment) = 0;
+  // The same for a fragment that others may overtake. It takes the bytes only if it returns kOk.
+  virtual FrameSender::Result AppendLarge(int shard, std::string* fragment) { return Append(shard, *fragment); }
   // Ends it soon, and never inside this call.
   virtual void Cancel() = 0;
 

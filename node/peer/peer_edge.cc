@@ -88,6 +88,7 @@ void PeerEdge::Send(const Waiting& answered, absl::StatusOr<PeerReply>&& reply) 
   std::string& fragment = gatherer_.Add(answered.stream, answered.bytes, size, answered.items);
   if (fragment.empty()) AppendVarintField(v1::PeerFrame::kTimeUsFieldNumber, TimeToWire(clock_.Now()), &fragment);
   AppendField(v1::PeerFrame::kAnswersFieldNumber, *message, size, &fragment);
+  if (size > kSharedFrameBytesMax) v1::PeerAnswer().Swap(message);  // it would keep its memory
 }
 
 v1::PeerAnswer& PeerEdge::Encode(absl::StatusOr<PeerReply>&& reply, uint64_t id) {

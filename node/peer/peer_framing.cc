@@ -4,12 +4,30 @@
 #include "core/base/byte_codec.h"
 #include "core/base/check.h"
 #include "core/base/limits.h"
+#include "core/base/status_macros.h"
 #include "proto/codec/wire_util.h"
 
 namespace henge {
 namespace {
 
 constexpr uint32_t kLastFrameBit = uint32_t{1} << 31;
+constexpr uint32_t kPieceBit = uint32_t{1} << 30;
+constexpr uint32_t kOthersWaitBit = uint32_t{1} << 31;
+constexpr uint32_t kPieceRestBytes = 4;
+constexpr uint32_t kReceiptHeader = uint32_t{1} << 29 | 4;
+
+bool IsPieceHeader(uint32_t header) {
+  return header > kPieceBit + kPieceRestBytes && header <= kPieceBit + kPieceRestBytes + kPieceBytesMax;
+}
+
+std::string TwoFixed32(size_t first, size_t second) {
+  std::string bytes;
+  ByteWriter out(&bytes);
+  out.Fixed32(static_cast<uint32_t>(first));
+  out.Fixed32(static_cast<uint32_t>(second));
+  return bytes;
+}
+
 constexpr size_t kReaderBytesKept = size_t{256} << 10;
 
 // RFC 8446: a record is its type, a version (2 bytes), a length (2 bytes, big-endian) and the content.
@@ -66,6 +84,13 @@ std::array<char, kFrameHeaderBytes> FrameHeader(size_t body_bytes) {
   return header;
 }
 
+std::string PieceHeader(size_t bytes, size_t rest, bool others_wait) {
+  HENGE_CHECK(bytes > 0 && bytes <= kPieceBytesMax && rest < kOthersWaitBit);
+  return TwoFixed32(kPieceBit + kPieceRestBytes + bytes, rest | (others_wait ? kOthersWaitBit : 0));
+}
+
+std::string PieceReceipt(size_t bytes) { return TwoFixed32(kReceiptHeader, bytes); }
+
 std::string LastFrame(const absl::Status& why) {
   const std::string text = MessageToWire(why).substr(0, kHelloBytesMax - 1);
   std::string frame;
@@ -88,12 +113,35 @@ void FrameReader::DropTaken() {
   if (buffer_.empty() && buffer_.capacity() > kReaderBytesKept) buffer_.shrink_to_fit();
 }
 
+absl::StatusOr<bool> FrameReader::AddPiece(std::string_view body) {
+  const uint32_t word = ByteReader(body).Fixed32();
+  const size_t rest = word & ~kOthersWaitBit;
+  body.remove_prefix(kPieceRestBytes);
+  if (rest_ == 0) rest_ = std::min(body.size() + rest, kSocketFrameBytesMax);
+  if (body.size() + rest != rest_) {
+    return absl::InvalidArgumentError(
+        "the pieces of a frame don't fit together, or are too many: the connection is closed");
+  }
+  // Pages that are not written yet take no memory.
+  if (pieces_.empty() && body.size() == kPieceBytesMax) pieces_.reserve(rest_);
+  pieces_.append(body);
+  rest_ = rest;
+  news_.received += body.size();
+  news_.more_follow = word != 0;
+  return rest == 0;
+}
+
 absl::StatusOr<std::optional<std::string_view>> FrameReader::Next() {
-  while (held_bytes() >= kFrameHeaderBytes) {
+  if (rest_ == 0 && !pieces_.empty()) std::string().swap(pieces_);
+  while (buffer_.size() - taken_ >= kFrameHeaderBytes) {
     ByteReader in(std::string_view(buffer_).substr(taken_));
     const uint32_t header = in.Fixed32();
     const bool is_last = (header & kLastFrameBit) != 0;
-    const size_t size = header & ~kLastFrameBit;
+    const bool is_piece = has_hello_ && IsPieceHeader(header);
+    const bool is_receipt = has_hello_ && header == kReceiptHeader;
+    size_t size = header & ~kLastFrameBit;
+    if (is_piece) size -= kPieceBit;
+    if (is_receipt) size = sizeof(uint32_t);
     const size_t size_max = has_hello_ && !is_last ? kSocketFrameBytesMax : kHelloBytesMax;
     if (size > size_max) {
       return absl::InvalidArgumentError(
@@ -103,7 +151,12 @@ absl::StatusOr<std::optional<std::string_view>> FrameReader::Next() {
     const std::string_view body = in.Raw(size);
     if (is_last) return StatusOfLastFrame(body);
     taken_ += kFrameHeaderBytes + size;
-    if (body.empty()) continue;
+    if (is_receipt) news_.confirmed = news_.confirmed.value_or(0) + ByteReader(body).Fixed32();
+    if (is_piece) {
+      HENGE_ASSIGN_OR_RETURN(const bool is_whole, AddPiece(body));
+      if (is_whole) return std::optional<std::string_view>(pieces_);
+    }
+    if (body.empty() || is_piece || is_receipt) continue;
     has_hello_ = true;
     return std::optional(body);
   }

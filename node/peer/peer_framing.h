@@ -1,8 +1,10 @@
 // The bytes on a socket between two members, inside TLS if their port has it (docs/FORMAT.md). Pure.
 //
-//   each direction := greeting frame* last?
+//   each direction := greeting (frame | piece | receipt)* last?
 //   greeting       := "henge/1" shard:byte                of the caller; 0 from the callee
 //   frame          := length:fixed32 PeerFrame            an empty one says only that its sender lives
+//   piece          := (2^30 + length):fixed32 rest:fixed32 bytes   of a large frame; rest + 2^31 if further ones wait
+//   receipt        := (2^29 + 4):fixed32 bytes:fixed32    of the pieces that have come since the last one
 //   last           := (2^31 + length):fixed32 code:byte text      why its sender ends the connection
 #pragma once
 
@@ -12,6 +14,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -36,6 +39,10 @@ std::string SocketGreeting(int shard);
 std::optional<int> TakeSocketGreeting(std::string* received);
 
 std::array<char, kFrameHeaderBytes> FrameHeader(size_t body_bytes);
+inline constexpr size_t kPieceBytesMax = size_t{64} << 10;
+// `rest`: the bytes of its frame behind this piece. `others_wait`: further large frames follow.
+std::string PieceHeader(size_t bytes, size_t rest, bool others_wait);
+std::string PieceReceipt(size_t bytes);
 // With its header.
 std::string LastFrame(const absl::Status& why);
 
@@ -48,14 +55,27 @@ class FrameReader {
   // ends the connection. It is that of the other side's last frame, or INVALID_ARGUMENT for a frame that is too long.
   absl::StatusOr<std::optional<std::string_view>> Next();
 
-  size_t held_bytes() const { return buffer_.size() - taken_; }
+  size_t held_bytes() const { return buffer_.size() - taken_ + pieces_.size(); }
+
+  // The pieces and receipts that Next() has passed.
+  struct PieceNews {
+    size_t received = 0;
+    bool more_follow = false;         // as the last piece has said
+    std::optional<size_t> confirmed;  // by receipts
+  };
+  PieceNews TakePieceNews() { return std::exchange(news_, {}); }
 
  private:
   void DropTaken();
+  // True if it was the last one of its frame.
+  absl::StatusOr<bool> AddPiece(std::string_view body);
 
   std::string buffer_;
   size_t taken_ = 0;
   bool has_hello_ = false;
+  std::string pieces_;  // of one large frame
+  size_t rest_ = 0;     // that it lacks
+  PieceNews news_;
 };
 
 }  // namespace henge

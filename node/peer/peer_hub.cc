@@ -64,6 +64,9 @@ void PeerHub::SetPeers(std::vector<PeerAddress> peers) {
 
 void PeerHub::SetLevel(ReleaseLevel level) {
   std::lock_guard lock(mutex_);
+  if (level >= kLevelOfLargeWork && !std::exchange(uses_pieces_, true)) {
+    for (const auto& [number, peer] : peers_) peer.link->UsePieces();
+  }
   if (level < kLevelOfSockets || std::exchange(uses_sockets_, true)) return;
   for (const auto& [number, peer] : peers_) peer.link->UseSockets();
 }
@@ -92,6 +95,7 @@ void PeerHub::Add(PeerAddress peer, std::vector<std::shared_ptr<ShardTransport::
                                           *threads_.shards[0], clock_, tracer_);
   for (size_t i = 0; i < transports_.size(); ++i) transports_[i]->PostPeer(number, added.link, added.figures[i]);
   if (uses_sockets_) added.link->UseSockets();
+  if (uses_pieces_) added.link->UsePieces();
   if (connecting_) added.link->Connect();
 }
 

@@ -142,6 +142,7 @@ class PeerHub : private PeerLinkEvents {
   std::map<int, Peer> peers_;                        // by number
   std::map<int, std::shared_ptr<PeerLink>> ending_;  // links whose last callback may still run; their numbers are taken
   bool uses_sockets_ = false;
+  bool uses_pieces_ = false;
   bool connecting_ = false;
   bool stopped_ = false;
 };

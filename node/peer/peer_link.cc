@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/model/ring/fence.h"
+#include "core/runtime/transport.h"
 #include "node/peer/grpc_connection.h"
 #include "node/peer/socket_connection.h"
 #include "node/rpc/channel_settings.h"
@@ -159,7 +160,12 @@ std::shared_ptr<PeerConnection> PeerLink::Current() {
   return current_;
 }
 
-absl::Status PeerLink::Send(int shard, std::string_view fragment, uint64_t* stream) {
+void PeerLink::NoteBusy(MonotonicTime until) {
+  std::lock_guard lock(mutex_);
+  busy_until_ = std::max(busy_until_.load(), until);
+}
+
+absl::Status PeerLink::Send(int shard, std::string* fragment, bool is_large, uint64_t* stream) {
   std::shared_ptr<PeerConnection> current;
   auto result = FrameSender::Result::kClosed;
   // A stream may retire between the two steps.
@@ -167,14 +173,14 @@ absl::Status PeerLink::Send(int shard, std::string_view fragment, uint64_t* stre
     std::shared_ptr<PeerConnection> newest = Current();
     if (newest == nullptr || newest == current) break;
     current = std::move(newest);
-    result = current->Append(shard, fragment);
+    result = is_large ? current->AppendLarge(shard, fragment) : current->Append(shard, *fragment);
   }
   switch (result) {
     case FrameSender::Result::kOk:
       *stream = current->number();
       return absl::OkStatus();
     case FrameSender::Result::kFull:
-      return absl::ResourceExhaustedError(
+      return QueueFullError(
           absl::StrCat("more than ", options_.waiting_bytes_max, " bytes wait to be sent to ", options_.name));
     case FrameSender::Result::kClosed:
       break;

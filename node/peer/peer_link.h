@@ -75,6 +75,11 @@ class PeerLink : private PeerConnection::Owner {
   // From now on it dials sockets. A gRPC stream serves until they are up, and then ends without failing a call. Any
   // thread.
   void UseSockets();
+  // From now on its sockets carry large frames in pieces. Any thread.
+  void UsePieces() { takes_pieces_ = true; }
+  // As those of the Transport. Any thread.
+  MonotonicTime busy_until() const { return connected() ? busy_until_.load() : MonotonicTime::min(); }
+  void NoteBusy(MonotonicTime until) override;
   // Breaks the connection, if there is one; it is dialled again. Any thread.
   void Drop();
   // Ends the connection soon and dials no more. Any thread.
@@ -97,8 +102,8 @@ class PeerLink : private PeerConnection::Owner {
   StoreId peer_store() const { return StoreId(peer_store_.load(std::memory_order_relaxed)); }
 
   // Sends a fragment of calls, on the loop of `shard`. `*stream` gets the number of the connection. UNAVAILABLE: there
-  // is none. RESOURCE_EXHAUSTED: too many bytes wait.
-  absl::Status Send(int shard, std::string_view fragment, uint64_t* stream);
+  // is none. RESOURCE_EXHAUSTED: too many bytes wait. It may take the bytes of a large one.
+  absl::Status Send(int shard, std::string* fragment, bool is_large, uint64_t* stream);
 
  private:
   // Leads what waits on the timer loop back to the link. Stop() clears it, because the loop may run the timer after the
@@ -131,6 +136,7 @@ class PeerLink : private PeerConnection::Owner {
 
   absl::Status CheckHello(const v1::PeerHello& hello) const override;
   void OnUp(PeerConnection& connection, const v1::PeerFrame& frame) override;
+  bool TakesPieces() const override { return takes_pieces_; }
   void OnAnswers(v1::PeerFrame* frame) override;
   void OnAnswersOfShard(int shard, v1::PeerFrame* frame) override;
   void OnWaitingBytes(const PeerConnection& connection, size_t bytes) override;
@@ -145,6 +151,8 @@ class PeerLink : private PeerConnection::Owner {
   std::atomic<uint64_t> current_number_ = 0;  // of current_; 0: there is none
   std::atomic<size_t> waiting_bytes_ = 0;
   std::atomic<uint64_t> peer_store_ = 0;
+  std::atomic<bool> takes_pieces_ = false;
+  std::atomic<MonotonicTime> busy_until_ = MonotonicTime::min();
   const std::shared_ptr<TimerTarget> timer_target_;
 
   std::mutex mutex_;

@@ -27,6 +27,7 @@ class PendingCalls {
     uint16_t peer = 0;
     uint8_t kind = 0;  // the alternative of PeerRequest
     bool used = false;
+    bool has_last_part = false;  // of the answer to a list; it has overtaken a large one
   };
 
   explicit PendingCalls(int shard) : shard_(static_cast<uint64_t>(shard)) {}
@@ -50,6 +51,7 @@ class PendingCalls {
     call.peer = static_cast<uint16_t>(peer);
     call.kind = static_cast<uint8_t>(kind);
     call.used = true;
+    call.has_last_part = false;
     return shard_ << 56 | uint64_t{call.generation} << 24 | place;
   }
 

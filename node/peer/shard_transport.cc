@@ -14,6 +14,8 @@ namespace {
 
 // Deadlines are looked at together, so a call may end this much late.
 constexpr Duration kSweepGrain = std::chrono::milliseconds(5);
+// A sweep that comes so late follows a stall of this loop, during which answers may have come.
+constexpr Duration kOwnStallMin = std::chrono::milliseconds(50);
 constexpr size_t kOutFragmentBytesKept = size_t{1} << 20;
 
 }  // namespace
@@ -53,7 +55,7 @@ void ShardTransport::Call(MemberId to, PeerRequest request, MonotonicTime deadli
   } else if (budget <= Duration::zero()) {
     refusal = absl::DeadlineExceededError("no time was left to ask the peer");
   } else if (peers_[peer].under_way >= calls_max_ || link.waiting_bytes() > link.options().waiting_bytes_max) {
-    refusal = absl::ResourceExhaustedError(absl::StrCat("too much waits for ", link.options().name));
+    refusal = QueueFullError(absl::StrCat("too much waits for ", link.options().name));
   }
   if (!refusal.ok()) {
     ++peers_[peer].figures->failures;
@@ -68,6 +70,15 @@ void ShardTransport::Call(MemberId to, PeerRequest request, MonotonicTime deadli
 bool ShardTransport::IsConnected(MemberId to) const {
   const int peer = IndexOf(to);
   return peer >= 0 && peers_[peer].link->connected();
+}
+
+MonotonicTime ShardTransport::BusyUntil(MemberId peer) const {
+  const int index = IndexOf(peer);
+  return index < 0 ? MonotonicTime::min() : peers_[index].link->busy_until();
+}
+
+void ShardTransport::NoteBusy(MemberId peer, MonotonicTime until) {
+  if (const int index = IndexOf(peer); index >= 0) peers_[index].link->NoteBusy(until);
 }
 
 int ShardTransport::IndexOf(MemberId member) const {
@@ -92,14 +103,17 @@ void ShardTransport::Encode(int peer, uint64_t id, PeerRequest&& request, Durati
     *until = peers_[peer].link->PeerTimeAt(**until);
   }
   v1::PeerCall& message = scratch_[request.index()];
+  const size_t large_from = BytesOfLargeCall(request);
   PeerRequestToProto(std::move(request), budget, &message);
   message.set_id(id);
   const size_t size = message.ByteSizeLong();
-  if (!FitsBeside(out.fragment.size(), size)) SendTo(peer);
+  const bool is_large = size >= large_from;
+  if (!out.ids.empty() && (is_large || !FitsBeside(out.fragment.size(), size))) SendTo(peer);
   AppendField(v1::PeerFrame::kCallsFieldNumber, message, size, &out.fragment);
+  if (size > kOutFragmentBytesKept) v1::PeerCall().Swap(&message);  // it would keep its memory
   out.ids.push_back(id);
-  if (out.fragment.size() >= kSharedFrameBytesMax) {
-    SendTo(peer);
+  if (is_large || out.fragment.size() >= kSharedFrameBytesMax) {
+    SendTo(peer, is_large);
   } else if (!flush_deferred_) {
     flush_deferred_ = true;
     loop_.AtTurnEnd(TurnPhase::kSend, [this] { Flush(); });
@@ -113,10 +127,10 @@ void ShardTransport::Flush() {
   }
 }
 
-void ShardTransport::SendTo(int peer) {
+void ShardTransport::SendTo(int peer, bool is_large) {
   Outgoing& out = peers_[peer].out;
   uint64_t stream = 0;
-  const absl::Status sent = peers_[peer].link->Send(shard_, out.fragment, &stream);
+  const absl::Status sent = peers_[peer].link->Send(shard_, &out.fragment, is_large, &stream);
   for (uint64_t id : out.ids) {
     PendingCalls::Call* call = pending_.Find(id);
     if (call == nullptr) continue;
@@ -149,6 +163,10 @@ void ShardTransport::Complete(uint64_t id, absl::StatusOr<PeerReply>&& reply) {
   if (call == nullptr) return;  // it has failed already
   if (reply.ok() && reply->index() != call->kind) {
     reply = absl::InternalError("a peer's answer is of another kind than the call");
+  }
+  if (auto* const part = reply.ok() ? std::get_if<ListReply>(&*reply) : nullptr) {
+    call->has_last_part = call->has_last_part || part->last;
+    part->last = call->has_last_part && part->answers.size() >= call->items;
   }
   if (EarlyPartOf(reply) != nullptr) return TakePart(id, std::move(reply));
   Transport::Callback done = Take(call, reply.ok());
@@ -204,10 +222,15 @@ void ShardTransport::ArmSweep(MonotonicTime deadline) {
 void ShardTransport::Sweep() {
   sweep_armed_ = false;
   const MonotonicTime now = clock_.Now();
-  std::vector<Callback> late = TakeAll([now](const PendingCalls::Call& call) { return call.deadline <= now; });
+  sweep_was_put_off_ = !sweep_was_put_off_ && now - sweep_at_ >= kOwnStallMin;
+  if (sweep_was_put_off_) return ArmSweep(now + kBusyLookPause);
+  std::vector<Callback> late = TakeAll([this, now](const PendingCalls::Call& call) {
+    return call.deadline <= now && !WaitsForBusyPeer(call.deadline, peers_[call.peer].link->busy_until(), now);
+  });
   for (Callback& done : late) done(absl::DeadlineExceededError("the peer did not answer in time"));
   // The callbacks may have armed it for a newer call, which need not be the earliest.
-  if (const MonotonicTime next = pending_.EarliestDeadline(); next != MonotonicTime::max()) ArmSweep(next);
+  const MonotonicTime next = pending_.EarliestDeadline();
+  if (next != MonotonicTime::max()) ArmSweep(next > now ? next : now + kBusyLookPause);
 }
 
 }  // namespace henge

@@ -41,6 +41,8 @@ class ShardTransport : public Transport {
 
   void Call(MemberId to, PeerRequest request, MonotonicTime deadline, Callback done) override;
   bool IsConnected(MemberId to) const override;
+  MonotonicTime BusyUntil(MemberId peer) const override;
+  void NoteBusy(MemberId peer, MonotonicTime until) override;
 
   // Those that this shard's own socket has brought.
   void TakeAnswers(v1::PeerFrame* frame);
@@ -68,7 +70,7 @@ class ShardTransport : public Transport {
   void Complete(uint64_t id, absl::StatusOr<PeerReply>&& reply);
   void TakePart(uint64_t id, absl::StatusOr<PeerReply>&& part);
   void Flush();
-  void SendTo(int peer);
+  void SendTo(int peer, bool is_large = false);
   Callback Take(PendingCalls::Call* call, bool ok);
   template <class Matches>
   std::vector<Callback> TakeAll(Matches matches);
@@ -86,6 +88,7 @@ class ShardTransport : public Transport {
   // One per alternative: reused, so that its parts are allocated once.
   std::array<v1::PeerCall, std::variant_size_v<PeerRequest>> scratch_;
   bool sweep_armed_ = false;
+  bool sweep_was_put_off_ = false;
   TimerId sweep_timer_{0};
   MonotonicTime sweep_at_;
 };

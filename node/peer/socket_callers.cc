@@ -137,8 +137,14 @@ class SocketCallers::Stream final : public ReplyStream,
     if (ended()) return absl::OkStatus();
     absl::Status status = session_.OnFrame(parser_.Parse<v1::PeerFrame>(bytes), shared_from_this());
     parser_.Clear();
-    socket_->Pause(!HasRoom());
+    socket_->Pause(!MayRead());
     return status;
+  }
+
+  // A few large answers don't hold up the small calls behind them (T50).
+  bool MayRead() const {
+    return SmallWaitingBytes() <= limits_.waiting_bytes_to_pause && waiting_bytes() <= limits_.records_bytes_max &&
+           calls_in_flight_.load(std::memory_order_acquire) <= limits_.calls_to_pause;
   }
 
   void OnBadFrame(const absl::Status& why) override { session_.NoteMistake(why); }
@@ -147,9 +153,10 @@ class SocketCallers::Stream final : public ReplyStream,
     if (socket_ == nullptr) return;
     if (!socket_->is_open()) ended_.store(true, std::memory_order_release);
     waiting_in_socket_.store(socket_->waiting_bytes(), std::memory_order_relaxed);
+    large_waiting_.store(socket_->large_frames().waiting_bytes(), std::memory_order_relaxed);
     const size_t unsent = socket_->unsent_bytes() + posted_bytes_.load(std::memory_order_relaxed);
     if (unsent != unread_->bytes()) unread_->Hold(unsent);
-    socket_->Pause(!HasRoom());
+    socket_->Pause(!MayRead());
     const size_t input = socket_->unparsed_bytes() / kHeldInputGrain * kHeldInputGrain;
     if (input == input_->bytes()) return;
     input_->Hold(input);
@@ -164,12 +171,13 @@ class SocketCallers::Stream final : public ReplyStream,
     callers_.Forget(shared_from_this());
   }
 
-  size_t waiting_bytes() const override {
+  size_t waiting_bytes() const override { return SmallWaitingBytes() + large_waiting_.load(std::memory_order_relaxed); }
+  size_t SmallWaitingBytes() const {
     return waiting_in_socket_.load(std::memory_order_relaxed) + posted_bytes_.load(std::memory_order_relaxed);
   }
 
   bool Send(std::string_view fragment) override {
-    const size_t waiting = waiting_bytes();
+    const size_t waiting = fragment.size() < kLargeMessageBytes ? SmallWaitingBytes() : waiting_bytes();
     if (waiting > 0 && waiting + fragment.size() > limits_.waiting_bytes_max) return false;
     if (loop_.OnLoop()) {
       SendHere(fragment);
@@ -184,7 +192,12 @@ class SocketCallers::Stream final : public ReplyStream,
   }
 
   void SendHere(std::string_view fragment) {
-    if (socket_ != nullptr) socket_->Send(fragment);
+    if (socket_ == nullptr) return;
+    if (fragment.size() >= kLargeMessageBytes && socket_->uses_pieces()) {
+      socket_->SendLarge(std::string(fragment));
+    } else {
+      socket_->Send(fragment);
+    }
     OnProgress();
   }
 
@@ -195,6 +208,7 @@ class SocketCallers::Stream final : public ReplyStream,
   SocketCallers& callers_;
   LoopExecutor& loop_;
   std::atomic<size_t> waiting_in_socket_ = 0;
+  std::atomic<size_t> large_waiting_ = 0;
   std::atomic<size_t> posted_bytes_ = 0;  // of other shards, on their way to the loop
   // The loop's:
   PeerSession session_;

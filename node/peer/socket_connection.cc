@@ -51,6 +51,12 @@ class SocketConnection::ShardSocket final : public FrameSocket::User {
   void OnProgress() override {
     // Only a callee has last words that are worth waiting for.
     if (!socket->is_open()) socket->Close(absl::CancelledError());
+    const LargeFrames& large = socket->large_frames();
+    if (std::exchange(busy_until_, large.busy_until()) != large.busy_until()) connection_->owner_.NoteBusy(busy_until_);
+    if (large.waiting_bytes() != large_waiting_bytes_) {
+      connection_->large_waiting_bytes_ += large.waiting_bytes() - large_waiting_bytes_;
+      large_waiting_bytes_ = large.waiting_bytes();
+    }
     const size_t waiting = socket->waiting_bytes();
     if (waiting == waiting_bytes_) return;
     const size_t change = waiting - std::exchange(waiting_bytes_, waiting);  // wraps around for a decrease
@@ -70,7 +76,9 @@ class SocketConnection::ShardSocket final : public FrameSocket::User {
   const int shard_;
   FrameParser parser_;
   bool greeted_ = false;
-  size_t waiting_bytes_ = 0;  // as the connection has counted them
+  size_t waiting_bytes_ = 0;        // as the connection has counted them
+  size_t large_waiting_bytes_ = 0;  // likewise
+  MonotonicTime busy_until_ = MonotonicTime::min();
 };
 
 SocketConnection::SocketConnection(Options options, Owner& owner, Target target, SocketThreads threads,
@@ -87,14 +95,29 @@ void SocketConnection::Start() {
   PostToHandshaker([this] { LookUp(); });
 }
 
-FrameSender::Result SocketConnection::Append(int shard, std::string_view fragment) {
+FrameSender::Result SocketConnection::Prepare(int shard, size_t waiting, size_t bytes) {
   ShardSocket* const own = sockets_[shard];
   if (own == nullptr || !own->socket->is_open()) return FrameSender::Result::kClosed;
-  const size_t waiting = waiting_bytes_.load(std::memory_order_relaxed);
-  if (waiting > 0 && waiting + fragment.size() > options_.waiting_bytes_max) return FrameSender::Result::kFull;
-  own->socket->Send(fragment);
-  own->OnProgress();
+  if (waiting > 0 && waiting + bytes > options_.waiting_bytes_max) return FrameSender::Result::kFull;
+  if (owner_.TakesPieces()) own->socket->UsePieces();
   return FrameSender::Result::kOk;
+}
+
+FrameSender::Result SocketConnection::Append(int shard, std::string_view fragment) {
+  const FrameSender::Result result = Prepare(shard, waiting_bytes_.load(std::memory_order_relaxed), fragment.size());
+  if (result != FrameSender::Result::kOk) return result;
+  sockets_[shard]->socket->Send(fragment);
+  sockets_[shard]->OnProgress();
+  return result;
+}
+
+FrameSender::Result SocketConnection::AppendLarge(int shard, std::string* fragment) {
+  if (!owner_.TakesPieces()) return Append(shard, *fragment);
+  const FrameSender::Result result = Prepare(shard, large_waiting_bytes_, fragment->size());
+  if (result != FrameSender::Result::kOk) return result;
+  sockets_[shard]->socket->SendLarge(std::exchange(*fragment, {}));
+  sockets_[shard]->OnProgress();
+  return result;
 }
 
 // ---- Dialling ----

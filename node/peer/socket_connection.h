@@ -35,6 +35,7 @@ class SocketConnection final : public PeerConnection, public std::enable_shared_
   void Start() override;
   bool FindsNobody() const override { return finds_nobody_; }
   FrameSender::Result Append(int shard, std::string_view fragment) override;
+  FrameSender::Result AppendLarge(int shard, std::string* fragment) override;
   void Cancel() override { End(absl::CancelledError("this node has ended the connection")); }
 
  private:
@@ -49,6 +50,8 @@ class SocketConnection final : public PeerConnection, public std::enable_shared_
 
   // On the loop of `shard`.
   void Adopt(int shard, OpenSocket socket);
+  // kOk if the socket takes `bytes` more behind the `waiting` ones.
+  FrameSender::Result Prepare(int shard, size_t waiting, size_t bytes);
   void OnGreeted(int shard, const v1::PeerFrame& frame);
 
   // Any thread.
@@ -64,6 +67,7 @@ class SocketConnection final : public PeerConnection, public std::enable_shared_
   const Clock& clock_;
   std::vector<ShardSocket*> sockets_;  // each belongs to the loop of its shard; null unless it is open
   std::atomic<size_t> waiting_bytes_ = 0;
+  std::atomic<size_t> large_waiting_bytes_ = 0;  // bounded by themselves, so that they keep no small frame out
   std::atomic<size_t> greeted_ = 0;
   std::atomic<bool> finds_nobody_ = false;
   // The Handshaker's loop's:

@@ -37,7 +37,7 @@ void ListServer::ServeVote(MemberId from, const ListItem& item, MonotonicTime de
   absl::StatusOr<VoteRequest> vote = ReadVoteItem(item);
   if (!vote.ok()) return place.Fail(vote.status());
   parts_.vote(from, *std::move(vote), deadline, [place](const absl::StatusOr<VoteReply>& reply) {
-    place.Answer([&reply](ByteWriter* out) {
+    place.Answer(reply.ok() ? reply->object.size() : 0, [&reply](ByteWriter* out) {
       WriteStatus(reply.status(), out);
       if (reply.ok()) WriteVoteReply(*reply, out);
     });
@@ -52,7 +52,7 @@ void ListServer::ServeJob(const ListItem& item, std::optional<MonotonicTime> val
   Duration& budget = call->request.budget;
   budget = budget == Duration{0} ? left : std::min(budget, left);
   parts_.job(std::move(call), *as_fallback ? Via::kAsFallback : Via::kForwarded, [place](const SequencedCall& ended) {
-    place.Answer([&ended](ByteWriter* out) {
+    place.Answer(ended.reply.result.ReplyBytes(), [&ended](ByteWriter* out) {
       WriteStatus(absl::OkStatus(), out);
       WriteJobReply(ended.reply, out);
     });
@@ -69,21 +69,24 @@ void ListServer::PassOn(MemberId from, ListRequest part, MonotonicTime deadline,
       return;
     }
     std::get<ListReply>(*reply).answers.ForEach([list](const ListItem& answer) {
-      ItemPlace{list, answer.number, answer.partition}.Answer([&answer](ByteWriter* out) { out->Raw(answer.body); });
+      ItemPlace{list, answer.number, answer.partition}.Answer(answer.body.size(),
+                                                              [&answer](ByteWriter* out) { out->Raw(answer.body); });
     });
   });
 }
 
-void ListServer::ItemPlace::Answer(ItemList::BodyWriter write) const {
+void ListServer::ItemPlace::Answer(size_t bytes, ItemList::BodyWriter write) const {
   HENGE_CHECK(list->unanswered > 0);
-  if (list->answers.full()) list->reply(PeerReply(ListReply{std::exchange(list->answers, {}), /*last=*/false}));
+  if (list->answers.full() || (bytes >= kListBytesUsual && !list->answers.empty())) {
+    list->reply(PeerReply(ListReply{std::exchange(list->answers, {}), /*last=*/false}));
+  }
   list->answers.Add(number, partition, write);
   --list->unanswered;
   list->server.SendSoon(*list);
 }
 
 void ListServer::ItemPlace::Fail(const absl::Status& why) const {
-  Answer([&why](ByteWriter* out) { WriteStatus(why, out); });
+  Answer(0, [&why](ByteWriter* out) { WriteStatus(why, out); });
 }
 
 void ListServer::SendSoon(OpenList& list) {

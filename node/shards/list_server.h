@@ -55,7 +55,8 @@ class ListServer {
     uint32_t number = 0;
     PartitionId partition;
 
-    void Answer(ItemList::BodyWriter write) const;
+    // An answer of many `bytes` gets a part of its own, so that it holds up no other (T50).
+    void Answer(size_t bytes, ItemList::BodyWriter write) const;
     void Fail(const absl::Status& why) const;
   };
 

@@ -123,7 +123,8 @@ absl::Status Node::Start() {
 }
 
 void Node::MakeShards(const RingPtr& ring, uint64_t stamp_floor) {
-  const auto collections = std::make_shared<CollectionMemory>(options_.collection_bytes_max, shard_count());
+  const auto collections =
+      std::make_shared<CollectionMemory>(options_.collection_bytes_max, shard_count(), options_.command_bytes_max);
   for (const ShardEnvironment& shard : environment_.shards) {
     const StampStart stamps{.shard = static_cast<int>(shards_.size()),
                             .floor = stamp_floor,

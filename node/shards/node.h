@@ -66,6 +66,7 @@ struct NodeOptions {
   SwimSettings gossip;
   size_t record_cache_bytes = size_t{56} << 20;  // of all shards together
   size_t collection_bytes_max = size_t{64} << 20;
+  size_t command_bytes_max = kLongJobBytesMax;
   size_t cache_bytes_max = size_t{64} << 20;
   uint64_t hint_bytes_max = uint64_t{1} << 30;  // as well
   BackgroundBudgetOptions background;           // of all shards together

@@ -47,6 +47,29 @@ Task<std::vector<PartitionId>> PendingBatches::AwaitApplied(std::optional<Partit
   co_return pending;
 }
 
+Task<void> PendingBatches::FollowBatches(MonotonicTime until) {
+  std::vector<Completion<bool>> waits;
+  waits.reserve(node_.shard_count());
+  for (int shard = 0; shard < node_.shard_count(); ++shard) {
+    waits.push_back(AskSequencer<bool>(node_, shard, [until](Sequencer& sequencer, auto answer) {
+      sequencer.FollowBatches(until);
+      answer(true);
+    }));
+  }
+  for (const Completion<bool>& waiting : waits) co_await waiting;
+}
+
+Task<std::vector<BatchSpan>> PendingBatches::Spans() {
+  std::vector<BatchSpan> all(kPartitionCount, {.needs = BatchSpan::kUnordered});
+  for (int shard = 0; shard < node_.shard_count(); ++shard) {
+    const Completion<std::vector<BatchSpan>> asking = AskSequencer<std::vector<BatchSpan>>(
+        node_, shard, [](Sequencer& sequencer, auto answer) { answer(sequencer.BatchSpans()); });
+    const std::vector<BatchSpan> spans = co_await asking;
+    for (size_t p = shard; p < spans.size(); p += node_.shard_count()) all[p] = spans[p];
+  }
+  co_return all;
+}
+
 void PendingBatches::Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) {
   const absl::StatusOr<SeekAsk> ask = SeekAsk::Decode(body);
   const RingPtr ring = node_.ring();

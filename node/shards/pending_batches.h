@@ -10,6 +10,7 @@
 #include "absl/functional/any_invocable.h"
 #include "core/base/ids.h"
 #include "core/base/time.h"
+#include "core/model/entries/cut.h"
 #include "core/runtime/control_plane.h"
 #include "core/runtime/task_scope.h"
 
@@ -25,6 +26,10 @@ class PendingBatches : public ControlService {
   // Waits until the store shows the batches that it holds by now, in one partition or in all. Returns the partitions in
   // which it doesn't by `deadline`.
   Task<std::vector<PartitionId>> AwaitApplied(std::optional<PartitionId> partition, MonotonicTime deadline);
+
+  // As those of sequencer/terms/entry_holder.h, for all shards.
+  Task<void> FollowBatches(MonotonicTime until);
+  Task<std::vector<BatchSpan>> Spans();
 
   // Serves a seek, which stops at the first partition with a pending batch. The scan then waits there.
   void Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) override;

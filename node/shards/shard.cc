@@ -136,6 +136,7 @@ void Shard::MakeSequencer(MemberId self, ShardEnvironment environment, StoreId s
       VoterPlace{self, store, *replica_, replica_->batches(), ask_replica, recovery_, books_}, environment, ring_,
       loaded_bytes_max);
   coordinator_->UseSequencer(sequencer_.get());
+  replica_->CheckRepairsWith(std::bind_front(&Sequencer::AdmitRepair, sequencer_.get()));
   reap_member_->DrainEntriesWith(std::bind_front(&Sequencer::DrainEntries, sequencer_.get()));
   replica_->OnChanged([this](const RecordKey& key, bool erased) { OnChanged(key, erased); });
   replica_->OnWrite([this](const RecordKey& key, const Object& record) { sequencer_->OnWrite(key, record); });

@@ -187,7 +187,10 @@ bool EntrySettler::IsDue(PartitionId partition, const Unsettled& unsettled) cons
   const std::span<const MemberId> owners = core_.ring->Owners(partition);
   const auto self = std::ranges::find(owners, core_.self);
   if (self == owners.end() || !holder().IsLoaded(partition)) return false;
-  const Duration patience = unsettled.waiters.empty() ? kOrphanAfter : PeerReach::kSilence;
+  Duration patience = unsettled.waiters.empty() ? kOrphanAfter : PeerReach::kSilence;
+  if (std::ranges::any_of(owners, [this](MemberId owner) { return core_.large.IsBusy(owner); })) {
+    patience += kOrphanAfter;
+  }
   return core_.env.clock.Now() >= unsettled.since + patience + kOwnerHeadStart * (self - owners.begin());
 }
 

@@ -203,6 +203,7 @@ CommandResult KeyTurn::RunOne(SequencedCall& call, const CommandContext& context
   if (std::optional<CommandResult> earlier = FindEarlierAttempt(call); earlier.has_value()) return *std::move(earlier);
   const MonotonicTime now = core_.env.clock.Now();
   if (now >= request.valid_until.value_or(MonotonicTime::max())) return {NotRun(TooLateError())};
+  if (IsAbandoned(call, now)) return {NotRun(AbandonedError())};
   if (absl::Status room = core_.local.AdmitWrite(!StoresValue(request.op)); !room.ok())
     return {NotRun(std::move(room))};
   CommandResult result = Apply(call, context);

@@ -90,6 +90,38 @@ void EntryHolder::NoteKnown(PartitionId partition, uint64_t index) {
   Partition& known = partitions_[partition];
   if (index > known.unbroken_until || !known.unbroken_since.has_value()) known.unbroken_since = clock_.Now();
   known.unbroken_until = std::max(known.unbroken_until, index + 1);
+  if (BatchSpan* const span = FollowedSpan(partition)) {
+    uint64_t& next = followed_[partition.value()].next;
+    if (index > next) span->needs = std::max(span->needs, index);
+    next = std::max(next, index + 1);
+  }
+}
+
+// The entries before the newest one are committed, so the copies of any majority will have their batches.
+void EntryHolder::FollowBatches(MonotonicTime until) {
+  follows_until_ = until;
+  followed_ = std::vector<Followed>(clock_.Now() < until ? kPartitionCount : 0);
+  for (size_t p = 0; p < followed_.size(); ++p) {
+    const Partition* const known = partitions_.Find(PartitionId(static_cast<uint16_t>(p)));
+    if (known == nullptr) continue;
+    followed_[p].span.has = followed_[p].next = std::max(known->slots.newest().index, known->unbroken_until);
+  }
+}
+
+BatchSpan* EntryHolder::FollowedSpan(PartitionId partition) {
+  return followed_.empty() || clock_.Now() >= follows_until_ ? nullptr : &followed_[partition.value()].span;
+}
+
+std::vector<BatchSpan> EntryHolder::Spans() {
+  std::vector<BatchSpan> spans(clock_.Now() < follows_until_ ? followed_.size() : 0);
+  for (size_t p = 0; p < spans.size(); ++p) {
+    spans[p] = followed_[p].span;
+    // A pending batch that later entries have replaced is missed, too.
+    const Partition* const known = partitions_.Find(PartitionId(static_cast<uint16_t>(p)));
+    const uint64_t newest = known == nullptr ? 0 : known->slots.newest().index;
+    if (newest > followed_[p].next + 1) spans[p].needs = std::max(spans[p].needs, newest - 1);
+  }
+  return spans;
 }
 
 // An earlier process may have closed any era up to the present one.
@@ -179,7 +211,10 @@ void EntryHolder::Take(const Place& place, Offer offer, absl::AnyInvocable<void(
   // The next entry may come before this one is written, if the other holders are faster.
   const std::shared_ptr<Held> held = Hold(partition, std::move(offer.message.entry));
   Write(place, std::move(merges), std::move(previous),
-        [this, partition, held, complete, done = std::move(done)](absl::Status stored) mutable {
+        [this, partition, header, held, complete, done = std::move(done)](absl::Status stored) mutable {
+          BatchSpan* const span = FollowedSpan(partition);
+          if (span != nullptr && stored.ok() && !header.opens && header.previous.empty())
+            span->has = std::max(span->has, header.index);
           if (stored.ok()) return done(complete);
           // A batch that the disk has refused must not get in with the next entry.
           if (held != nullptr && held->writes == 0) std::erase(partitions_[partition].held, held);
@@ -228,6 +263,8 @@ void EntryHolder::Write(const Place& place, BatchReplica::Merges merges, std::sh
     Partition& known = partitions_[partition];
     if (committed != nullptr) {
       --committed->writes;
+      BatchSpan* const span = FollowedSpan(partition);
+      if (span != nullptr && stored.ok()) span->has = std::max(span->has, committed->index + 1);
       if (stored.ok() && known.erasures == erasures) known.applied = std::max(known.applied, committed->name.id);
     }
     DropUnneeded(partition);

@@ -16,6 +16,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "core/base/partition_table.h"
+#include "core/model/entries/cut.h"
 #include "core/model/entries/entry_message.h"
 #include "core/model/types/batch_log.h"
 #include "core/runtime/clock.h"
@@ -57,6 +58,14 @@ class EntryHolder {
   // Takes no new batch from before `era` any more, unless an older one may yet be applied (T44). Returns whether it
   // does.
   bool Close(PartitionId partition, Era era);
+
+  // Follows the batches of all partitions from now on, for a cut (T52). The slots are loaded. A past time ends that.
+  void FollowBatches(MonotonicTime until);
+  // Null unless it follows them.
+  BatchSpan* FollowedSpan(PartitionId partition);
+  // Of all partitions; empty unless it follows them. A copy has what this says before it is made, and needs what this
+  // says afterwards.
+  std::vector<BatchSpan> Spans();
 
   struct Offer {
     EntryMessage message;
@@ -113,6 +122,12 @@ class EntryHolder {
   std::function<void(PartitionId)> changed_ = [](PartitionId) {};
   LoadedKeysLink loaded_keys_;
   PartitionTable<Partition> partitions_;
+  struct Followed {
+    BatchSpan span;
+    uint64_t next = 0;  // the index that would leave no gap
+  };
+  std::vector<Followed> followed_;  // by partition
+  MonotonicTime follows_until_;
 };
 
 }  // namespace henge

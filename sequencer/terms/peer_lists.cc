@@ -46,28 +46,49 @@ PeerLists::OpenList& PeerLists::ListFor(const Item& item) {
     if (!list.deadlines.Admits(item.deadline)) continue;
     if (!item.valid_until.has_value() || list.validities.Admits(*item.valid_until)) return list;
   }
-  if (open_.empty()) {
-    loop_.AtTurnEnd(TurnPhase::kSend, [this] {
-      // No answer comes inside a call, so nothing is added meanwhile.
-      for (OpenList& list : open_) Send(std::move(list));
-      open_.clear();
-    });
-  }
+  if (open_.empty()) loop_.AtTurnEnd(TurnPhase::kSend, [this] { SendOpen(); });
   OpenList& list = open_.emplace_back(OpenList{item.to, item.kind});
   list.waiting.reserve(kListItemsUsual);
   return list;
 }
 
-void PeerLists::Add(const Item& item, ItemList::BodyWriter write, Answered answered) {
-  OpenList& list = ListFor(item);
-  list.deadlines.Add(item.deadline);
-  if (item.valid_until.has_value()) list.validities.Add(*item.valid_until);
-  list.items.Add(static_cast<uint32_t>(list.waiting.size()), item.partition, write);
-  list.waiting.push_back(std::move(answered));
+void PeerLists::OpenList::Add(const Item& item, ItemList::BodyWriter write, Answered answered) {
+  deadlines.Add(item.deadline);
+  if (item.valid_until.has_value()) validities.Add(*item.valid_until);
+  items.Add(static_cast<uint32_t>(waiting.size()), item.partition, write);
+  waiting.push_back(std::move(answered));
 }
 
-void PeerLists::Send(OpenList list) {
-  ListRequest request{list.kind, std::move(list.items)};
+void PeerLists::Add(const Item& item, ItemList::BodyWriter write, Answered answered) {
+  if (item.bytes >= kLargeMessageBytes || (item.keeps_order && ordered_.contains({item.to, item.partition}))) {
+    return SendLarge(item, write, std::move(answered));
+  }
+  ListFor(item).Add(item, write, std::move(answered));
+}
+
+void PeerLists::SendLarge(const Item& item, ItemList::BodyWriter write, Answered answered) {
+  if (item.keeps_order) {
+    const std::pair line(item.to, item.partition);
+    ++ordered_[line];
+    answered = [this, line, answered = std::move(answered)](MemberId from,
+                                                            absl::StatusOr<std::string_view> reply) mutable {
+      if (--ordered_[line] == 0) ordered_.erase(line);
+      answered(from, std::move(reply));
+    };
+  }
+  OpenList list{item.to, item.kind};
+  list.Add(item, write, std::move(answered));
+  Send(std::move(list), /*is_large=*/true);
+}
+
+// No answer comes inside a call, so nothing is added meanwhile.
+void PeerLists::SendOpen() {
+  for (OpenList& list : open_) Send(std::move(list), /*is_large=*/false);
+  open_.clear();
+}
+
+void PeerLists::Send(OpenList list, bool is_large) {
+  ListRequest request{.kind = list.kind, .items = std::move(list.items), .is_large = is_large};
   if (list.validities.earliest != MonotonicTime::max()) request.valid_until = list.validities.earliest;
   transport_.Call(list.to, std::move(request), list.deadlines.earliest,
                   [from = list.to, waiting = std::move(list.waiting)](const absl::StatusOr<PeerReply>& answer) mutable {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <chrono>
+#include <map>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -29,6 +30,9 @@ class PeerLists {
     PartitionId partition;
     MonotonicTime deadline;
     std::optional<MonotonicTime> valid_until = {};
+    size_t bytes = 0;  // roughly
+    // It overtakes no earlier such item of its partition. A holder would miss a large batch that the next one passes.
+    bool keeps_order = false;
   };
   // Runs once, never inside Add. The reply lasts until it returns.
   using Answered = absl::AnyInvocable<void(MemberId from, absl::StatusOr<std::string_view> reply)>;
@@ -50,14 +54,20 @@ class PeerLists {
     TimeSpan validities = {};
     ItemList items = {};
     std::vector<Answered> waiting = {};  // by the numbers of the items
+
+    void Add(const Item& item, ItemList::BodyWriter write, Answered answered);
   };
 
   OpenList& ListFor(const Item& item);
-  void Send(OpenList list);
+  void SendOpen();
+  void Send(OpenList list, bool is_large);
+  void SendLarge(const Item& item, ItemList::BodyWriter write, Answered answered);
 
   Executor& loop_;
   Transport& transport_;
   std::vector<OpenList> open_;  // of this turn
+  // The unanswered items that keep their order and travel as large messages.
+  std::map<std::pair<MemberId, PartitionId>, int> ordered_;
 };
 
 }  // namespace henge

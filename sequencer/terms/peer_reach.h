@@ -30,6 +30,7 @@ class PeerReach {
 
   // A call that was sent at `sent` has no answer yet.
   void NoteLate(MemberId peer, MonotonicTime sent, MonotonicTime now) {
+    if (now < transport_.BusyUntil(peer)) return;
     Lateness& late = late_[peer];
     if (now - late.noted >= kLateFor) late.since = sent;
     late.noted = now;
@@ -42,10 +43,12 @@ class PeerReach {
 
   // Whether `peer` is out of reach, or has been late for `span` or longer.
   bool IsSilent(MemberId peer, Duration span, MonotonicTime now) const {
-    if (!transport_.IsConnected(peer) || (liveness_->Of(peer) == Liveness::kDead && !back_.contains(peer))) return true;
+    if (!transport_.IsConnected(peer)) return true;
+    const bool is_dead = liveness_->Of(peer) == Liveness::kDead && !back_.contains(peer);
     const auto late = late_.find(peer);
-    return late != late_.end() && now - late->second.noted < kLateFor &&
-           late->second.noted - late->second.since >= span;
+    const bool is_late =
+        late != late_.end() && now - late->second.noted < kLateFor && late->second.noted - late->second.since >= span;
+    return (is_dead || is_late) && now >= transport_.BusyUntil(peer);
   }
 
  private:

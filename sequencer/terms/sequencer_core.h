@@ -13,6 +13,7 @@
 #include "core/model/terms/key_commands.h"
 #include "core/runtime/local_sequencer.h"
 #include "sequencer/cache/holder_processes.h"
+#include "sequencer/terms/large_work.h"
 #include "sequencer/terms/peer_lists.h"
 #include "sequencer/terms/peer_reach.h"
 #include "sequencer/terms/sequencer_metrics.h"
@@ -32,7 +33,9 @@ struct SequencerCore {
         ring(std::move(first_ring)),
         voter(place, environment, ring),
         reach(environment.transport),
-        lists(environment.executor, environment.transport) {}
+        lists(environment.executor, environment.transport) {
+    voter.AskWhoIsBusy([this](MemberId member) { return large.IsBusy(member); });
+  }
 
   bool SendsLists() const { return ring->state().level >= kLevelOfLists; }
 
@@ -56,6 +59,7 @@ struct SequencerCore {
   Voter voter;
   PeerReach reach;
   PeerLists lists;
+  LargeWork large{self, env, ring};
   HolderProcesses processes;
   SequencerMetrics metrics;
   RequestAges rounds;                                 // a new age for each ring (P25)

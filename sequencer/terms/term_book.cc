@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/model/terms/ballots.h"
+#include "core/runtime/timer_await.h"
 #include "sequencer/terms/vote_round.h"
 
 namespace henge {
@@ -13,6 +14,11 @@ namespace {
 
 // The term ends here, which leaves room for the turns that are under way.
 constexpr uint32_t kBallotNumberMax = UINT32_MAX - (1U << 24);
+// Two candidates that take the term from each other get nothing done. From the second term in a row that was lost
+// within this time, a candidate waits before it stands again, and each time up to twice as long (T50).
+constexpr Duration kContestedTermTime = std::chrono::seconds(1);
+constexpr Duration kFirstElectionBackoff = std::chrono::milliseconds(20);
+constexpr int kElectionBackoffDoublingsMax = 4;
 
 }  // namespace
 
@@ -25,7 +31,7 @@ TermBook::Held* TermBook::Of(PartitionId partition) {
     return &held;
   }
   if (held.epoch == core_.ring->Epoch(partition) && core_.voter.Promised(partition) > held.term)
-    ++core_.metrics.terms_lost;
+    NoteLoss(*known, core_.voter.Promised(partition));
   held = {};
   return nullptr;
 }
@@ -34,8 +40,14 @@ void TermBook::End(PartitionId partition, Term term, Term seen) {
   Partition& known = partitions_[partition];
   known.seen = std::max(known.seen, seen);
   if (known.held.term != term) return;
+  if (term != Term()) NoteLoss(known, seen);
   known.held = {};
-  if (term != Term()) ++core_.metrics.terms_lost;
+}
+
+void TermBook::NoteLoss(Partition& known, Term by) {
+  ++core_.metrics.terms_lost;
+  const bool is_contested = by > known.held.term && core_.env.clock.Now() - known.won_at < kContestedTermTime;
+  known.contested = is_contested ? known.contested + 1 : 0;
 }
 
 absl::Status TermBook::CheckMayStand(PartitionId partition) const {
@@ -56,6 +68,12 @@ Completion<absl::Status> TermBook::Stand(PartitionId partition) {
 }
 
 Task<void> TermBook::Elect(PartitionId partition) {
+  const Partition& known = partitions_[partition];
+  if (known.contested > 1 && core_.env.clock.Now() - known.won_at < 2 * kContestedTermTime) {
+    const Duration most = kFirstElectionBackoff * (1 << std::min(known.contested - 2, kElectionBackoffDoublingsMax));
+    const Duration pause(core_.env.random.Below(static_cast<uint64_t>(most.count())));
+    co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + pause);
+  }
   const absl::Status won = co_await AskForTerm(partition);
   ++(won.ok() ? core_.metrics.terms_won : core_.metrics.terms_failed);
   for (Completion<absl::Status>& ended : std::exchange(partitions_[partition].waiting, {})) ended.Set(won);
@@ -78,6 +96,7 @@ Task<absl::Status> TermBook::AskForTerm(PartitionId partition) {
   const Votes promised = co_await promising;
   if (!promised.status.ok()) co_return promised.status;
   HENGE_CHECK(known.held.term == Term());
+  known.won_at = core_.env.clock.Now();
   known.held = {request.term, promised.ring->Epoch(partition), BallotOf(request.term, 0)};
   core_.env.tracer.Event(Severity::kDebug, "TermBegun",
                          {{"partition", uint64_t{partition.value()}}, {"term", uint64_t{request.term.value()}}});

@@ -37,10 +37,14 @@ class TermBook {
   struct Partition {
     Held held;
     Term seen;
+    MonotonicTime won_at;
+    int contested = 0;                              // terms in a row that another candidate has taken soon after
     std::vector<Completion<absl::Status>> waiting;  // for the election under way
   };
 
   absl::Status CheckMayStand(PartitionId partition) const;
+  // The node has lost `held`, and `by` is the newest term that it knows.
+  void NoteLoss(Partition& known, Term by);
   Task<void> Elect(PartitionId partition);
   Task<absl::Status> AskForTerm(PartitionId partition);
 

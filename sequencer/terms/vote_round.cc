@@ -104,7 +104,7 @@ void VoteRound::SendPrevious(size_t index) {
 
 void VoteRound::Send(size_t index, const VoteRequest& request) {
   const MemberId member = holders_[index].member;
-  const MonotonicTime deadline = begun_ + wishes_.timeout;
+  const MonotonicTime deadline = deadline_;
   if (index == 0) {
     return core_.voter.Handle(
         member, request, deadline,
@@ -118,7 +118,7 @@ void VoteRound::Send(size_t index, const VoteRequest& request) {
                                     });
   }
   core_.lists.Add(
-      {member, ListKind::kVotes, request.key.partition, deadline},
+      {member, ListKind::kVotes, request.key.partition, deadline, std::nullopt, request.object.size(), CarriesBatch()},
       [&request](ByteWriter* out) { WriteVoteItem(request, out); },
       [self = shared_from_this()](MemberId from, const absl::StatusOr<std::string_view>& reply) {
         self->OnPeerAnswer(from, reply.ok() ? ReadVoteReply(*reply) : reply.status());
@@ -138,8 +138,17 @@ void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply>&& reply) {
   if (index == 0 && wishes_.own_answer) std::exchange(wishes_.own_answer, nullptr)(reply.ok() && reply->granted);
   if (index != 0 && !reply.ok() && holder.state != State::kAgreed && wishes_.missed) wishes_.missed(holder.member);
   if (finished_ || holder.state == State::kAgreed) return;
+  // The queue to a busy holder makes room, so it is asked again.
+  if (IsQueueFull(reply.status()) && core_.large.IsBusy(holder.member)) {
+    holder.state = State::kNotAsked;
+    return;
+  }
+  // Only the process that has taken the entry is known to have it.
+  if (std::exchange(holder.reports, false) && reply.ok() && reply->remembers < core_.env.clock.Now() - begun_) {
+    return Ask(index);
+  }
   // The round's own timer is due, too, and notes all who are late.
-  const MonotonicTime due = begun_ + wishes_.timeout - PeerLists::kDeadlineSpread;
+  const MonotonicTime due = deadline_ - PeerLists::kDeadlineSpread;
   if (absl::IsDeadlineExceeded(reply.status()) && core_.env.clock.Now() >= due) return;
   if (reply.ok() && request_.kind == VoteKind::kAsk) votes_.heard.push_back(holder.member);
   if (reply.ok()) votes_.promised = std::max(votes_.promised, reply->promised);
@@ -176,7 +185,14 @@ void VoteRound::OnBatchTaken(size_t index) {
   for (size_t i = 1; i < holders_.size(); ++i) {
     Holder& holder = holders_[i];
     const bool is_old = holder.state == State::kAgreed && now - holder.agreed_at > kEarlyAckLife;
-    if (is_old && !std::exchange(holder.asked_twice, true)) Ask(i);
+    if (!is_old || std::exchange(holder.asked_twice, true)) continue;
+    holder.reports = request_.kind == VoteKind::kEntry && request_.object.size() >= kLargeMessageBytes;
+    if (holder.reports) {
+      holder.state = State::kAsked;
+      Send(i, WithoutBody(VoteKind::kReport));
+    } else {
+      Ask(i);
+    }
   }
   if (holders_[0].state == State::kNotAsked) Ask(0);
 }
@@ -216,7 +232,7 @@ void VoteRound::Decide() {
 void VoteRound::WakeAfter(Duration pause) {
   if (timer_.has_value()) core_.env.executor.Cancel(*timer_);
   pause_ = pause;
-  const MonotonicTime when = std::min(core_.env.clock.Now() + pause, begun_ + wishes_.timeout);
+  const MonotonicTime when = std::min(core_.env.clock.Now() + pause, deadline_);
   timer_ = core_.env.executor.RunAt(when, [self = shared_from_this()] {
     self->timer_.reset();
     self->OnDue();
@@ -228,14 +244,46 @@ void VoteRound::OnDue() {
   for (size_t i = 1; i < holders_.size(); ++i) {
     if (holders_[i].state == State::kAsked) core_.reach.NoteLate(holders_[i].member, begun_, now);
   }
-  if (lingers_ || now >= begun_ + wishes_.timeout) return Finish(lingers_);
+  const bool is_slow = AwaitsBusyHolder() && now < begun_ + wishes_.timeout + kBusyExtensionMax;
+  if (is_slow) deadline_ = std::max(deadline_, now + kBusyAfterProgress);
+  if (lingers_ || now >= deadline_) return Finish(lingers_);
   const bool waits_for_own = request_.kind == VoteKind::kPromise && holders_[0].state != State::kAgreed;
   for (size_t i = 1; i < holders_.size() && !waits_for_own; ++i) {
-    const State state = holders_[i].state;
-    if (state == State::kAsked && request_.object.size() > kRepeatedBytesMax) continue;
-    if (state == State::kNotAsked || (state != State::kAgreed && pause_ >= kAskAgainDelay)) Ask(i);
+    if (ShouldAskAgain(holders_[i])) Ask(i);
   }
-  WakeAfter(std::max(2 * pause_, kAskAgainDelay));
+  if (request_.object.size() >= kLargeMessageBytes && AwaitsBusyHolder(/*first=*/1)) {
+    core_.large.NoteSlowTransfer(request_.key.partition);
+  }
+  // A candidate has no term to confirm.
+  if (is_slow && request_.term != Term() && request_.kind != VoteKind::kPromise) ConfirmTerm();
+  WakeAfter(is_slow ? kAskAgainDelay : std::max(2 * pause_, kAskAgainDelay));
+}
+
+// This node counts only once it was asked: its own work must not hide that nobody answers.
+bool VoteRound::AwaitsBusyHolder(size_t first) const {
+  return std::any_of(holders_.begin() + first, holders_.end(), [this](const Holder& holder) {
+    const bool is_open =
+        holder.state == State::kAsked || (holder.state == State::kNotAsked && holder.member != core_.self);
+    return is_open && core_.large.IsBusy(holder.member);
+  });
+}
+
+bool VoteRound::ShouldAskAgain(const Holder& holder) const {
+  if (holder.state == State::kNotAsked) return true;
+  if (holder.state == State::kAgreed || pause_ < kAskAgainDelay) return false;
+  const bool is_large = request_.object.size() > kRepeatedBytesMax;
+  // A holder that has refused a large batch would only fill the link with it again, while the others wait.
+  if (holder.state == State::kFailed) return request_.object.size() < kLargeMessageBytes || !AwaitsBusyHolder();
+  return !is_large && !core_.large.IsBusy(holder.member);
+}
+
+void VoteRound::ConfirmTerm() {
+  const MonotonicTime deadline = core_.env.clock.Now() + kBusyAfterProgress;
+  core_.voter.Handle(core_.self, WithoutBody(VoteKind::kConfirm), deadline, [](const absl::StatusOr<VoteReply>&) {});
+  for (size_t i = 1; i < holders_.size(); ++i) {
+    core_.env.transport.Call(holders_[i].member, WithoutBody(VoteKind::kConfirm), deadline,
+                             [](const absl::StatusOr<PeerReply>&) {});
+  }
 }
 
 void VoteRound::Finish(bool met) {
@@ -245,7 +293,7 @@ void VoteRound::Finish(bool met) {
   votes_.agreed = static_cast<uint32_t>(std::ranges::count(holders_, State::kAgreed, &Holder::state));
   if (!met) votes_.status = absl::UnavailableError(Describe());
   // Calls to silent holders keep this object for a while.
-  request_.object = std::string();
+  std::string().swap(request_.object);
   age_.reset();
   if (!met) wishes_.own_answer = nullptr;
   std::exchange(done_, nullptr)(std::move(votes_));

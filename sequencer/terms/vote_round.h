@@ -63,6 +63,7 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
     absl::Status why = absl::OkStatus();  // it has failed
     MonotonicTime agreed_at = {};         // to a batch, for the first time
     bool asked_twice = false;
+    bool reports = false;           // it was asked for a kReport, in place of a second copy of a large entry
     bool gets_large_batch = false;  // by a kSettle that is on its way
   };
   using State = Holder::State;
@@ -83,6 +84,13 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
   void Decide();
   void WakeAfter(Duration pause);
   void OnDue();
+  bool AwaitsBusyHolder(size_t first = 0) const;
+  bool ShouldAskAgain(const Holder& holder) const;
+  // Keeps the holders from following another candidate.
+  void ConfirmTerm();
+  VoteRequest WithoutBody(VoteKind kind) const {
+    return {request_.key, request_.epoch, request_.era, kind, request_.term};
+  }
   void Finish(bool met);
   std::string Describe() const;
 
@@ -90,6 +98,7 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
   VoteRequest request_;
   RoundWishes wishes_;
   const MonotonicTime begun_;
+  MonotonicTime deadline_ = begun_ + wishes_.timeout;  // moves on while a holder is busy (T50)
   RequestAges::Token age_;
   absl::InlinedVector<Holder, 4> holders_;  // this node first
   Votes votes_;

@@ -17,6 +17,8 @@ namespace {
 
 // For so long after its last request, a sequencer is not replaced by an owner that comes after it in the list (T6).
 constexpr Duration kSequencerHeardFor = std::chrono::milliseconds(250);
+// The same while it is busy (T50). This has a bound, since a node whose disk hangs may seem busy for ever.
+constexpr Duration kBusySequencerHeardFor = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -130,7 +132,9 @@ VoteReply Voter::ReplyTo(const Vote& vote, bool granted) const {
 
 bool Voter::HearsAnother(MemberId candidate, PartitionId partition) {
   const Partition& known = partitions_[partition];
-  if (known.sequencer == MemberId() || env_.clock.Now() - known.served_at >= kSequencerHeardFor) return false;
+  if (known.sequencer == MemberId()) return false;
+  const Duration heard_for = is_busy_(known.sequencer) ? kBusySequencerHeardFor : kSequencerHeardFor;
+  if (env_.clock.Now() - known.served_at >= heard_for) return false;
   if (known.sequencer != place_.self && !env_.transport.IsConnected(known.sequencer)) return false;
   const std::span<const MemberId> owners = ring_->Owners(partition);
   return std::ranges::find(owners, known.sequencer) < std::ranges::find(owners, candidate);

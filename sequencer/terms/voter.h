@@ -29,6 +29,8 @@ class Voter {
   void Handle(MemberId from, VoteRequest request, MonotonicTime deadline, Done done);
 
   void UpdateRing(RingPtr ring);
+  // `is_busy` is LargeWork::IsBusy.
+  void AskWhoIsBusy(std::function<bool(MemberId)> is_busy) { is_busy_ = std::move(is_busy); }
   // The replica has written or erased the partition's promise, or erased a linearizable key.
   void OnPromiseChanged(PartitionId partition);
   void OnErased(const RecordKey& key) { writes_.NoteErasure(key, env_.clock.Now()); }
@@ -100,6 +102,7 @@ class Voter {
   const VoterPlace place_;
   ShardEnvironment env_;
   RingPtr ring_;
+  std::function<bool(MemberId)> is_busy_ = [](MemberId) { return false; };
   WriteLog writes_;
   BatchLog batches_{env_.clock.Now()};
   CacheHolder caches_{place_.self, env_, ring_};

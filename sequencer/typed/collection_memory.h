@@ -7,13 +7,17 @@
 #include <atomic>
 #include <cstddef>
 
+#include "core/model/messages/command_message.h"
+
 namespace henge {
 
 struct CollectionMemory {
-  CollectionMemory(size_t limit, size_t shards) : bytes_max(limit), share(limit / shards) {}
+  CollectionMemory(size_t limit, size_t shards, size_t command_limit = kLongJobBytesMax)
+      : bytes_max(limit), share(limit / shards), command_bytes_max(command_limit) {}
 
   const size_t bytes_max;
   const size_t share;
+  const size_t command_bytes_max;  // the bounds of a long job follow from it
   std::atomic<size_t> bytes = 0;
 };
 

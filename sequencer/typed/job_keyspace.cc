@@ -90,6 +90,8 @@ void JobKeyspace::BeginCommand() {
 
 bool JobKeyspace::EndCommand(std::string reply, JobResult* result) {
   CheckSize();
+  const size_t reply_bytes_max = 2 * command_bytes_max();
+  if (reply.size() > reply_bytes_max) Abort(BeyondCommandSize("the reply", reply_bytes_max));
   if (is_cache()) {
     CheckCacheRoom();
   } else {
@@ -143,8 +145,11 @@ void JobKeyspace::Exceed(std::string error) {
 bool JobKeyspace::Pause() {
   if (aborted()) return false;
   std::optional<absl::Status> resumed = pause_();
-  if (!resumed.has_value()) return true;
-  interruption_ = *std::move(resumed);
+  return !resumed.has_value() || Resume(*std::move(resumed));
+}
+
+bool JobKeyspace::Resume(absl::Status may_go_on) {
+  interruption_ = std::move(may_go_on);
   // A repair has brought a record of a key that the run has read.
   if (interruption_.ok() && std::exchange(news_, tenure_.keys.news()) != news_ && !lacks_keys_) {
     lacks_keys_ = !std::ranges::all_of(used_, [this](const Use& use) { return tenure_.keys.IsLoaded(*use.key); });
@@ -214,18 +219,29 @@ LoadedKey& JobKeyspace::Find(std::string_view key) {
     // A key that the command has seen must not vanish under it.
     Exceed(absl::StrCat("ERR a command, transaction or script may use at most ", keys_max, " keys"));
   } else {
-    const LoadedKeyPtr& loaded = tenure_.keys.Of(name_, tenure_.id());
-    if (std::exchange(loaded->used_in, run_) != run_) {
-      if (is_cache()) tenure_.caches.Open(loaded);
-      used_.push_back({loaded, database_});
-      if (flushes_) DeleteFlushed(*loaded);
-    }
-    NoteSlotOf(*loaded);
-    if (tenure_.keys.IsLoaded(*loaded)) return *loaded;
-    lacks_keys_ = true;
-    return stand_ins_[name_];
+    return UseNamedKey();
   }
   return stand_ins_[RecordKey()];
+}
+
+LoadedKey& JobKeyspace::UseNamedKey() {
+  const LoadedKeyPtr& found = tenure_.keys.Of(name_, tenure_.id());
+  LoadedKey& key = *found;
+  if (leaves_cold_keys_ && !tenure_.keys.IsLoaded(key)) {
+    Need(JobResult::Need::kLongJob, 0);
+    return stand_ins_[name_];
+  }
+  if (std::exchange(key.used_in, run_) != run_) {
+    if (is_cache()) tenure_.caches.Open(found);
+    used_.push_back({found, database_});
+    if (flushes_) DeleteFlushed(key);
+    const bool loads = load_ != nullptr && !lacks_keys_ && !tenure_.keys.IsLoaded(key);
+    if (loads && !Resume(load_(used_.back().key))) return stand_ins_[name_];
+  }
+  NoteSlotOf(key);
+  if (tenure_.keys.IsLoaded(key)) return key;
+  lacks_keys_ = true;
+  return stand_ins_[name_];
 }
 
 // The table of the loaded keys may have those of a later tenure by now.
@@ -315,10 +331,11 @@ void JobKeyspace::CheckGrowth() {
 
 void JobKeyspace::CheckSize() {
   const bool is_long = length_ == RunLength::kLong;
-  const size_t bytes_max = is_long ? kLongJobChangeBytesMax : kJobBytesMax;
-  if (std::cmp_less_equal(changed_bytes_, bytes_max) && held_bytes_ <= (is_long ? kLongUndoBytesMax : kUndoBytesMax)) {
-    return;
-  }
+  const size_t bytes_max = is_long ? BoundForCommandSize(kLongJobChangeBytesMax, command_bytes_max()) : kJobBytesMax;
+  const size_t held_max = is_long ? BoundForCommandSize(kLongUndoBytesMax, command_bytes_max()) : kUndoBytesMax;
+  if (std::cmp_less_equal(changed_bytes_, bytes_max) && held_bytes_ <= held_max) return;
+  if (is_long && bytes_max < kLongJobChangeBytesMax)
+    return Abort(BeyondCommandSize("the command's changes", bytes_max));
   Exceed(absl::StrCat("ERR a command, transaction or script may change at most ", bytes_max >> 20,
                       " MiB: nothing was changed"));
 }

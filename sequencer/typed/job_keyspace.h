@@ -40,6 +40,12 @@ class JobKeyspace final : public Keyspace {
 
   // Each key misses the processor's caches several times. In one tight loop these misses overlap.
   void Prefetch(std::span<const CommandWords> commands);
+  // A script that stops at each absent key finds only one further key in each run (T37). So a short run may ask for a
+  // long one at the next key that is not loaded, and a long run may wait while `load` loads it.
+  void LeaveColdKeysToLongRun() { leaves_cold_keys_ = length_ == RunLength::kShort; }
+  using ColdKeyLoader = std::function<absl::Status(const LoadedKeyPtr&)>;
+  void LoadColdKeysWith(ColdKeyLoader load) { load_ = std::move(load); }
+
   void BeginCommand();
   // Adds the reply, or the error of a command that was aborted. False if the job has to end here.
   bool EndCommand(std::string reply, JobResult* result);
@@ -120,6 +126,7 @@ class JobKeyspace final : public Keyspace {
   void DeleteMember(std::string_view key, std::string_view name) override;
   void SetFieldExpiry(std::string_view key, std::string_view name, int64_t expires_at_ms) override;
   Origin OriginOfNextWrite(std::string_view key) override;
+  bool marks_streams() const override { return tenure_.alone() && ring_->state().level >= kLevelOfStreamMarks; }
   bool is_cache() const override { return cache_ != nullptr; }
   CacheMarks MarksOf(std::string_view key) override;
   void SetMarks(std::string_view key, const CacheMarks& marks) override;
@@ -129,6 +136,7 @@ class JobKeyspace final : public Keyspace {
   void Abort(std::string error) override;
   bool aborted() const override { return error_.has_value(); }
   RunLength length() const override { return length_; }
+  size_t command_bytes_max() const override { return tenure_.keys.command_bytes_max(); }
   void Exceed(std::string error) override;
   bool Pause() override;
 
@@ -163,6 +171,10 @@ class JobKeyspace final : public Keyspace {
   // Whether another sequencer may renew a key of the selected database, and its head can wait for that.
   bool MayLapse() const;
   LoadedKey& Find(std::string_view key);
+  // For `name_`, which the run may use.
+  LoadedKey& UseNamedKey();
+  // The loop has run in between. `may_go_on` is what the pause has returned.
+  bool Resume(absl::Status may_go_on);
   void UseBucket(const Bucket* bucket);
 
   // ---- Shared buckets, in job_keyspace_sites.cc.
@@ -209,6 +221,8 @@ class JobKeyspace final : public Keyspace {
   const Pauser pause_;
   const RunLength length_;
   absl::Status interruption_;
+  bool leaves_cold_keys_ = false;
+  ColdKeyLoader load_;
   uint64_t news_;  // of the loaded keys, at the last pause
   size_t writes_ = 0;
   uint64_t hits_ = 0;

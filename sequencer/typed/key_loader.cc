@@ -19,6 +19,17 @@ constexpr int kPageLanes = 2;
 // Then other keys have their turn.
 constexpr size_t kPagesOfTurn = 8;
 
+// As many as one load takes, from `next` on, which it moves behind them.
+std::vector<RecordLoad> UnreadPages(const LoadedKeyPtr& key, PageNumber* next) {
+  std::vector<RecordLoad> pages;
+  const absl::btree_set<PageNumber>& unread = key->collection->unread();
+  for (auto at = unread.lower_bound(*next); at != unread.end() && pages.size() < kLoadKeysMax; ++at) {
+    pages.push_back({key, *at});
+    *next = *at + 1;
+  }
+  return pages;
+}
+
 // The newer of two copies replaces the older one, as on a replica.
 absl::StatusOr<Object> MergeCopies(RecordLoad* load) {
   Object all;
@@ -72,13 +83,8 @@ Ending KeyLoader::LoadPages(const LoadedKeyPtr& key) {
 
 Task<void> KeyLoader::RunLane([[maybe_unused]] KeyLoaderPtr self, LoadedKeyPtr key, PageLoad* load) {
   while (load->status.ok() && key->ready && !tenure_->keys.IsLoaded(*key)) {
-    std::vector<RecordLoad> pages;
-    const absl::btree_set<PageNumber>& unread = key->collection->unread();
-    for (auto at = unread.lower_bound(load->next); at != unread.end() && pages.size() < kLoadKeysMax; ++at) {
-      pages.push_back({key, *at});
-    }
+    std::vector<RecordLoad> pages = UnreadPages(key, &load->next);
     if (pages.empty()) break;
-    load->next = pages.back().page + 1;
     Task<absl::StatusOr<Era>> loading = LoadRecords(pages, {});
     const absl::StatusOr<Era> loaded = co_await loading;
     load->status.Update(loaded.status());
@@ -88,7 +94,19 @@ Task<void> KeyLoader::RunLane([[maybe_unused]] KeyLoaderPtr self, LoadedKeyPtr k
   TellAll(&ended.waiting, ended.status);
 }
 
-Task<absl::StatusOr<Era>> KeyLoader::LoadRecords(std::span<RecordLoad> records, Witnesses witnesses) {
+Task<absl::Status> KeyLoader::LoadForLongJob(LoadedKeyPtr key) {
+  tenure_->HoldBatches();
+  std::vector<RecordLoad> records(1, {key});
+  for (PageNumber next = 1; !records.empty();) {
+    Task<absl::StatusOr<Era>> loading = LoadRecords(records, {}, /*awaits_room=*/false);
+    const absl::StatusOr<Era> loaded = co_await loading;
+    if (!loaded.ok() || !key->ready || tenure_->keys.IsLoaded(*key)) co_return loaded.status();
+    records = UnreadPages(key, &next);
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<Era>> KeyLoader::LoadRecords(std::span<RecordLoad> records, Witnesses witnesses, bool awaits_room) {
   if (absl::Status holds = tenure_->Check(); !holds.ok()) co_return holds;
   SequencerCore& core = tenure_->core;
   const PartitionId partition = tenure_->partition();
@@ -116,7 +134,8 @@ Task<absl::StatusOr<Era>> KeyLoader::LoadRecords(std::span<RecordLoad> records, 
   for (size_t i = 0; i < records.size() && status.ok(); ++i) {
     const bool pauses = records[i].page != 0 && (i + 1) % kPagesOfTurn == 0;
     if (pauses) co_await SleepUntil(core.env.executor, core.env.clock.Now());
-    if (pauses || !tenure_->HasRoom()) status = co_await tenure_->AwaitRoom();
+    if (pauses) status = tenure_->Check();
+    if (awaits_room && !tenure_->HasRoom()) status = co_await tenure_->AwaitRoom();
     if (status.ok()) status = Install(&records[i]);
   }
   tenure_->keys.Trim();

@@ -42,6 +42,9 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
   // The pages that a head counts. All who wait for a collection share one load, which goes on if they give up.
   Ending LoadPages(const LoadedKeyPtr& key);
 
+  // The head and the pages of one key, for the long job that has reserved the tenure and has not used the key yet.
+  Task<absl::Status> LoadForLongJob(LoadedKeyPtr key);
+
   // Holders that a load must hear, in the same process that was running at `since`.
   struct Witnesses {
     std::vector<MemberId> members;
@@ -52,7 +55,7 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
 
   // At most kLoadKeysMax records; a page comes after its head, unless that is ready. Returns the lowest floor of those
   // who have answered.
-  Task<absl::StatusOr<Era>> LoadRecords(std::span<RecordLoad> records, Witnesses witnesses);
+  Task<absl::StatusOr<Era>> LoadRecords(std::span<RecordLoad> records, Witnesses witnesses, bool awaits_room = true);
 
   // The roots that holders have named after their promises. If a majority's equal this node's, loads stay local.
   void CompareRoots(const Votes& votes, std::span<const uint64_t> roots);

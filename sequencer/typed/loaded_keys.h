@@ -90,6 +90,7 @@ class LoadedKeys {
   // No collection grows beyond this. But a merge may pass it, so a load gives up only some way above it.
   size_t collection_bytes_max() const { return memory_->bytes_max; }
   bool IsTooLarge(const LoadedKey& key) const { return key.member_bytes() > memory_->bytes_max / 4 * 5; }
+  size_t command_bytes_max() const { return memory_->command_bytes_max; }
   // Whether a job may use it. Of a collection that is too large, that may use only the head.
   bool IsLoaded(const LoadedKey& key) const { return key.ready && (key.complete() || IsTooLarge(key)); }
 

@@ -87,6 +87,7 @@ void Tenure::Reserve() {
 
 void Tenure::Release() {
   is_reserved_ = false;
+  if (std::exchange(holds_batches_, false)) SendSoon();
   core.env.executor.Post(
       [waiting = std::exchange(awaiting_release_, {})]() mutable { TellAll(&waiting, absl::OkStatus()); });
 }
@@ -156,6 +157,19 @@ void Tenure::SendSoon() {
 
 void Tenure::SendOpen() {
   if (!Check().ok()) return;
+  if (holds_batches_ && !open_.keys.empty()) {
+    sending_ = false;
+    return;
+  }
+  if (open_.large == nullptr) {
+    open_.large = core.large.Begin(partition_, open_.bytes);
+    sends_large_batch_ = open_.large != nullptr;
+    if (sends_large_batch_) {
+      core.env.executor.RunAt(core.env.clock.Now() + kLargeWorkHeadStart,
+                              [self = shared_from_this()] { self->SendOpen(); });
+      return;
+    }
+  }
   const uint64_t number = open_.message.number;
   HENGE_CHECK(sending_ && committed_ + 1 == number);  // T5: a majority has all earlier batches
   open_.era = writer().era;
@@ -214,6 +228,7 @@ Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std:
   }
   if (status.ok()) {
     committed_ = number;
+    sends_large_batch_ = false;
     sending_ = false;
     SendSoon();
   } else {

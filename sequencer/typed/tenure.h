@@ -57,6 +57,8 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
 
   // ---- The open batch.
   bool HasRoom() const;
+  // A write that ran now would wait so long for a majority that its outcome could stay unknown (T50).
+  bool sends_large_batch() const { return sends_large_batch_; }
   // Ends when it is worth asking again.
   Ending NextRoom();
   // OK once it has.
@@ -65,6 +67,9 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   bool is_reserved() const { return is_reserved_; }
   void Reserve();
   void Release();
+  // Until the release no batch leaves, because its keys may be in the middle of the long job.
+  void HoldBatches() { holds_batches_ = true; }
+  size_t open_bytes() const { return open_.bytes; }
   CellWriter writer() const;
   // The heads of shared buckets go by the joint eras (S23).
   CellWriter SharedWriter() const { return {core.reaping.eras.Of(partition_).joint_era.round, id()}; }
@@ -107,6 +112,7 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
     size_t bytes = 0;
     Era era;
     RequestAges::Token age;  // from its first key on (P21)
+    LargeWork::Token large;
     Endings waiting;
   };
 
@@ -136,6 +142,8 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   uint64_t mints_ = 0;
   bool ended_ = false;
   bool is_reserved_ = false;
+  bool holds_batches_ = false;
+  bool sends_large_batch_ = false;
   Endings awaiting_release_;
   Batch open_{.message = {.number = 1}};
   uint64_t committed_ = 0;

@@ -85,7 +85,8 @@ Task<absl::Status> TenureEntries::Append(Addition addition, RoundWishes wishes) 
   }
   sent->message.stores = addition.stored.stores;
   sent->message.caches = std::move(addition.caches);
-  sent->records = std::move(addition.stored.records);
+  // A holder that misses a very large batch gets it by anti-entropy.
+  if (entry.body.size() <= kJobBytesMax) sent->records = std::move(addition.stored.records);
   sent->minted = std::move(addition.minted);
   sent->keys = std::move(addition.keys);
   return Send(sent, std::move(wishes));
@@ -128,6 +129,8 @@ Task<absl::Status> TenureEntries::Send(std::shared_ptr<Sent> sent, RoundWishes w
     };
   }
   wishes.timeout += kRoundTimeOfMiB * static_cast<int64_t>(bytes >> 20);
+  // The batches of earlier terms have had no notice yet.
+  const LargeWork::Token large = tenure_.core.large.Begin(tenure_.partition(), sent->keys == nullptr ? bytes : 0);
   const Completion<Votes> round = VoteRound::Start(tenure_.core, std::move(request), std::move(wishes));
   const Votes votes = co_await round;
   // A call to a silent holder outlasts the round, and must not hold up reaping.

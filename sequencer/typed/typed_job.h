@@ -42,6 +42,8 @@ struct TypedJob {
   Effect effect = Effect::kNone;
   std::optional<Ending> awaited = {};
   size_t commands_max = SIZE_MAX;  // that a run begins
+  int cold_runs = 0;               // that have met keys which were not loaded
+  size_t keys_of_cold_runs = 0;
   // The same in each run, so that a script asks for the same keys again.
   int64_t now_ms = 0;
   uint64_t seed = 0;

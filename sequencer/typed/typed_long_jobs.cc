@@ -11,6 +11,8 @@
 namespace henge {
 namespace {
 
+constexpr size_t kJobLoadedBytesMax = size_t{128} << 20;
+constexpr size_t kLongJobLoadedBytesMax = size_t{512} << 20;
 constexpr Duration kLongJobSlice = std::chrono::milliseconds(4);
 // A slice also ends after so many chances to pause, since a simulated clock stands still.
 constexpr int kPausesOfSlice = 512;
@@ -37,10 +39,13 @@ class SlicedRun {
   }
   bool has_ended() const { return fiber_.has_ended(); }
 
-  // These two are for the body. The time stands still between slices.
+  // These three are for the body. The time stands still between slices.
   MonotonicTime Now() const { return MonotonicTime() + run_time_ + (clock_.Now() - slice_began_); }
   std::optional<absl::Status> Pause() {
     if (++pauses_ < kPausesOfSlice && clock_.Now() - slice_began_ < kLongJobSlice) return std::nullopt;
+    return EndSlice();
+  }
+  absl::Status EndSlice() {
     fiber_.Yield();
     return may_go_on_;
   }
@@ -68,7 +73,9 @@ Task<absl::Status> TypedSequencer::RunLong(Job* job) {
   tenure.Reserve();
   // The records of an open batch are taken from its keys, which must not be in the middle of a run then.
   absl::Status status = co_await Await(tenure.Commit(), job);
+  if (IsAbandoned(*job->call, core_.env.clock.Now())) status.Update(AbandonedError());
   if (status.ok() && tenure.Check().ok() && !NeedsSuccessor(*job)) status = co_await RunInSlices(job);
+  core_.large.Begin(tenure.partition(), job->result().ReplyBytes());
   tenure.Release();
   runs_long_job_ = false;
   core_.env.executor.Post(
@@ -78,6 +85,20 @@ Task<absl::Status> TypedSequencer::RunLong(Job* job) {
   co_return status;
 }
 
+size_t TypedSequencer::LoadedBytesMax(const Job& job) const {
+  if (!job.commands().is_long) return kJobLoadedBytesMax;
+  return std::max(BoundForCommandSize(kLongJobLoadedBytesMax, keys_.command_bytes_max()), kJobLoadedBytesMax);
+}
+
+absl::Status TypedSequencer::CheckLongRun(const Job& job) const {
+  HENGE_RETURN_IF_ERROR(job.loader->tenure().Check());
+  if (core_.draining) return absl::UnavailableError("this node is shutting down: ask another one");
+  if (core_.env.clock.Now() >= job.call->deadline) {
+    return absl::DeadlineExceededError("the time ran out while the command ran, and it was undone");
+  }
+  return NeedsSuccessor(job) ? absl::AbortedError("its bucket is paused") : absl::OkStatus();
+}
+
 Task<absl::Status> TypedSequencer::RunInSlices(Job* job) {
   Tenure& tenure = job->loader->tenure();
   ++core_.metrics.long_jobs;
@@ -85,17 +106,27 @@ Task<absl::Status> TypedSequencer::RunInSlices(Job* job) {
   SlicedRun* run = nullptr;
   CommandRunner runner([&run] { return run->Now(); });
   JobKeyspace keys(tenure, job->commands(), job->now_ms, job->seed, [&run] { return run->Pause(); });
+  LoadedKeyPtr cold;
+  size_t loaded_bytes = 0;
+  // The first run finds the keys that can be loaded together. Beyond the bounds the run ends, as one that lacks keys.
+  if (job->cold_runs > 0) {
+    keys.LoadColdKeysWith([&](const LoadedKeyPtr& key) {
+      if (loaded_bytes > LoadedBytesMax(*job) || tenure.open_bytes() > kJobBytesMax) return absl::OkStatus();
+      cold = key;
+      return run->EndSlice();
+    });
+  }
   SlicedRun sliced(core_.env.clock, [&] { RunJob(job, runner, keys); });
   run = &sliced;
   for (sliced.RunSlice(absl::OkStatus()); !sliced.has_ended();) {
+    absl::Status may_go_on;
+    if (cold != nullptr) {
+      may_go_on = co_await job->loader->LoadForLongJob(cold);
+      loaded_bytes += std::exchange(cold, nullptr)->counted_bytes;
+    }
     co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + Duration{1});
     HENGE_CHECK(tenure.is_reserved());  // T46: nobody else changes its keys
-    absl::Status may_go_on = tenure.Check();
-    if (core_.draining) may_go_on.Update(absl::UnavailableError("this node is shutting down: ask another one"));
-    if (core_.env.clock.Now() >= job->call->deadline) {
-      may_go_on.Update(absl::DeadlineExceededError("the time ran out while the command ran, and it was undone"));
-    }
-    if (NeedsSuccessor(*job)) may_go_on.Update(absl::AbortedError("its bucket is paused"));
+    may_go_on.Update(CheckLongRun(*job));
     sliced.RunSlice(std::move(may_go_on));
   }
   if (keys.interruption().ok()) co_return KeepOrUndo(job, keys);

@@ -22,8 +22,9 @@ namespace {
 
 // No further command of a job begins after so long, so that other clients get their turn.
 constexpr Duration kJobSlice = std::chrono::milliseconds(5);
-constexpr size_t kJobLoadedBytesMax = size_t{128} << 20;
-constexpr size_t kLongJobLoadedBytesMax = size_t{512} << 20;
+// After so many runs that have lacked keys, or a few that have used so many, a job goes on as a long one.
+constexpr int kColdRunsMax = 32;
+constexpr size_t kKeysOfColdRunsMax = 8192;
 // Fields that expire within this time go together.
 constexpr int64_t kFieldExpiryStepMs = 100;
 // The sweep finds keys that expire later.
@@ -166,7 +167,7 @@ Task<absl::Status> TypedSequencer::FindEarlierAttempt(Job* job) {
 
 Task<absl::Status> TypedSequencer::LoadKeys(Job* job) {
   size_t bytes = 0;
-  size_t bytes_max = job->commands().is_long ? kLongJobLoadedBytesMax : kJobLoadedBytesMax;
+  size_t bytes_max = LoadedBytesMax(*job);
   for (size_t next = 0; next < job->held.size() && bytes <= bytes_max;) {
     std::vector<LoadedKeyPtr> page;
     const size_t first = next;
@@ -199,7 +200,9 @@ Task<absl::Status> TypedSequencer::LoadKeys(Job* job) {
 }
 
 absl::Status TypedSequencer::CheckMayRun(const Job& job) const {
-  if (core_.env.clock.Now() >= job.BeginBy()) return TooLateError();
+  const MonotonicTime now = core_.env.clock.Now();
+  if (now >= job.BeginBy()) return TooLateError();
+  if (IsAbandoned(*job.call, now)) return AbandonedError();
   const ClusterState& state = core_.ring->state();
   const auto is_unknown = [&state](const JobDatabase& database) { return database.bucket >= state.next_bucket_id; };
   const BucketId bucket = job.commands().databases[0].bucket;
@@ -242,7 +245,7 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
     job->AwaitMajority(tenure.Commit());
     return absl::OkStatus();
   }
-  if (!tenure.HasRoom()) {
+  if (!tenure.HasRoom() || (job->mutates() && tenure.sends_large_batch())) {
     job->stage = Stage::kLacksRoom;
     return absl::OkStatus();
   }
@@ -261,6 +264,9 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
     return absl::OkStatus();
   }
   JobKeyspace keys(tenure, job->commands(), job->now_ms, job->seed);
+  if (job->cold_runs >= kColdRunsMax || (job->cold_runs > 2 && job->keys_of_cold_runs > kKeysOfColdRunsMax)) {
+    keys.LeaveColdKeysToLongRun();
+  }
   RunJob(job, core_.runner, keys);
   return KeepOrUndo(job, keys);
 }
@@ -321,6 +327,8 @@ absl::Status TypedSequencer::KeepOrUndo(Job* job, JobKeyspace& keys) {
   job->result() = {};
   if (keys.lacks_keys()) {
     ++core_.metrics.reruns;
+    ++job->cold_runs;
+    job->keys_of_cold_runs += keys.used().size();
     job->overdue.assign(keys.overdue().begin(), keys.overdue().end());
     job->stage = job->overdue.empty() ? Stage::kLacksKeys : Stage::kHasOverdue;
   }

@@ -30,8 +30,9 @@ class TypedSequencer {
   // Fills in the reply by the call's deadline. FAILED_PRECONDITION: it could run alone, but the sender has not allowed
   // that. The listener of a blocked command waits until `listen_until`.
   Task<void> Run(SequencedCallPtr call, MonotonicTime listen_until = {});
-  // Sends away the waiters of the partitions that this node has stopped serving.
-  void CheckWaiters();
+  // Sends away the waiters of the partitions that this node has stopped serving. If a bucket has gone, all ask again,
+  // and so find its successor at once.
+  void CheckWaiters(bool bucket_has_gone = false);
 
   void OnWrite(const RecordKey& key, const Object& record);
   void OnArrival(const RecordKey& key, const Object& record);
@@ -93,6 +94,8 @@ class TypedSequencer {
   // ---- Long jobs, in typed_long_jobs.cc.
   Task<absl::Status> RunLong(Job* job);
   Task<absl::Status> RunInSlices(Job* job);
+  absl::Status CheckLongRun(const Job& job) const;
+  size_t LoadedBytesMax(const Job& job) const;
   // Keeps the holders from following another candidate while `busy` lives.
   Task<void> ConfirmWhileBusy(KeyLoaderPtr loader, std::weak_ptr<void> busy);
 

@@ -41,9 +41,9 @@ void TypedSequencer::WakeWaitersOf(const RecordKey& record) {
   if (const std::optional<PageName> name = ParsePageKey(record); name.has_value()) lines_.OnChange(name->head, {});
 }
 
-void TypedSequencer::CheckWaiters() {
+void TypedSequencer::CheckWaiters(bool bucket_has_gone) {
   for (const PartitionId partition : awaited_) {
-    if (core_.draining || tenures_.Of(partition) == nullptr) lines_.Dismiss(partition);
+    if (bucket_has_gone || core_.draining || tenures_.Of(partition) == nullptr) lines_.Dismiss(partition);
   }
 }
 

@@ -92,6 +92,8 @@ struct BackupReader::Part {
   // It also passes dropped records.
   absl::Status PassDamage(LeafId last);
   absl::Status SeekBehindDamage(LeafId last);
+  // Whether its records of this bucket count in the present partition (T52).
+  bool Counts(BucketId bucket) const { return is_of_cut || !IsCutByBatches(manifest.state, bucket); }
 
   std::string findings;  // must outlive the databases
   BackupManifest manifest;
@@ -101,6 +103,7 @@ struct BackupReader::Part {
   Generations generations;
   bool whole = true;       // if not, any partition may have records that can't be read
   bool whole_here = true;  // the same for the present partition, as far as it was read
+  bool is_of_cut = true;   // of the present partition
   std::string end;         // of the present partition
   rocksdb::Slice end_slice;
   std::unique_ptr<rocksdb::Iterator> at;  // null if the part says nothing more about the partition
@@ -289,9 +292,10 @@ absl::Status BackupReader::ReadHints(Part& part, PartitionId partition) {
 bool BackupReader::IsUnreadable(PartitionId partition) const {
   std::vector<const BackupManifest*> whole;
   for (const std::unique_ptr<Part>& part : parts_) {
-    if (part->whole_here) whole.push_back(&part->manifest);
+    if (part->whole_here && part->is_of_cut) whole.push_back(&part->manifest);
   }
-  return whole.size() < parts_.size() && MayLackWrites(parts_.front()->manifest.state, partition, whole);
+  return !std::ranges::all_of(parts_, &Part::whole_here) &&
+         MayLackWrites(parts_.front()->manifest.state, partition, whole);
 }
 
 absl::StatusOr<int> BackupReader::NextUsed(int partition) {
@@ -329,6 +333,10 @@ absl::StatusOr<int> BackupReader::NextUsed(int partition) {
 absl::Status BackupReader::Enter(PartitionId partition) {
   partition_ = partition.value();
   hints_->by_key.clear();
+  std::vector<const BackupManifest*> manifests;
+  for (const std::unique_ptr<Part>& part : parts_) manifests.push_back(&part->manifest);
+  const std::optional<std::vector<bool>> cut = parts_.empty() ? std::nullopt : PartsOfCut(partition, manifests);
+  for (size_t i = 0; i < parts_.size(); ++i) parts_[i]->is_of_cut = !cut.has_value() || (*cut)[i];
   for (const std::unique_ptr<Part>& part : parts_) {
     part->whole_here = part->whole;
     if (part->hints != nullptr) HENGE_RETURN_IF_ERROR(ReadHints(*part, partition));
@@ -351,7 +359,7 @@ absl::StatusOr<BackupReader::Record> BackupReader::FindPage(const RecordKey& key
   const auto hint = hints_->of_pages.find(wanted);
   Record record = hint == hints_->of_pages.end() ? Record{.key = key} : hint->second;
   for (const std::unique_ptr<Part>& part : parts_) {
-    if (part->manifest.behind[key.partition.value()]) continue;
+    if (part->manifest.behind[key.partition.value()] || !part->Counts(key.bucket)) continue;
     const RangeReader at(*part->data, wanted + '\0');
     at->Seek(wanted);
     absl::Status read = FromRocksRead(at->status(), kReadingRecords);
@@ -380,7 +388,9 @@ absl::StatusOr<BackupReader::Page> BackupReader::Read(PartitionId partition, siz
       break;
     }
     Record record;
+    bool counts = false;
     if (const auto hint = hints_->by_key.find(least); hint != hints_->by_key.end()) {
+      counts = true;
       record = std::move(hint->second);
       hints_->by_key.erase(hint);
     }
@@ -391,6 +401,8 @@ absl::StatusOr<BackupReader::Page> BackupReader::Read(PartitionId partition, siz
       absl::StatusOr<Object> object = SavedObject(least, part->at->value());
       part->at->Next();
       HENGE_RETURN_IF_ERROR(part->PassDamage(LeafOfKey(least)));
+      if (key.ok() && !part->Counts(key->bucket)) continue;
+      counts = true;
       if (!key.ok()) continue;
       record.key = *std::move(key);
       // If it was damaged before the backup was made, other parts may have it.
@@ -400,6 +412,7 @@ absl::StatusOr<BackupReader::Page> BackupReader::Read(PartitionId partition, siz
         damaged.push_back(part.get());
       }
     }
+    if (!counts) continue;
     if (record.object.empty()) {
       ++page.damaged[ListedBucketOf(record.key.bucket)];
       continue;

@@ -11,6 +11,7 @@ henge_test(grpc_transport_contract_test
   SOURCES transport_contract.cc grpc_transport_world.cc peer_link_test.cc socket_upgrade_test.cc
   DEPS henge_socket_member LABELS contract-grpc)
 henge_test(socket_transport_contract_test SOURCES transport_contract.cc socket_transport_world.cc peer_sockets_test.cc
+  large_frames_test.cc
   DEPS henge_socket_member LABELS threads)
 henge_test(file_system_contract_test SOURCES file_system_contract_test.cc
   DEPS henge_sim_seams LABELS contract)

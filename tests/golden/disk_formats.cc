@@ -307,6 +307,14 @@ std::string SampleManifest() {
   return manifest.Encode();
 }
 
+std::string SampleManifestOfCut() {
+  BackupManifest manifest = *BackupManifest::Decode(SampleManifest());
+  manifest.spans.resize(kPartitionCount);
+  manifest.spans[6] = {.needs = 3, .has = 8};
+  manifest.spans[7].needs = BatchSpan::kUnordered;
+  return manifest.Encode();
+}
+
 std::string RecordOfLock(const KeyState& state) {
   return state.ToRecord({PartitionOf("lock"), BucketId(2), "lock"}, 1'700'000'000'000).Encode();
 }
@@ -382,6 +390,7 @@ constexpr GoldenFormat kFormats[] = {
     {"free-lock", SampleFreeLock, LockAgain},
     {"promise", SamplePromise, [](const std::string&) { return absl::StatusOr<std::string>(SamplePromise()); }},
     {"places", SamplePlaces, PlacesAgain},
+    {"backup-manifest-of-cut", SampleManifestOfCut, DecodeAndEncode<BackupManifest>},
 };
 
 }  // namespace disk_formats

@@ -12,6 +12,7 @@ namespace {
 
 constexpr uint8_t kManifestVersion = 1;
 constexpr uint8_t kPagedManifestVersion = 2;
+constexpr uint8_t kCutManifestVersion = 3;
 constexpr uint64_t kManifestSeed = 0x6261636b75706d00;
 constexpr size_t kManifestChecksumBytes = 8;
 constexpr size_t kFileBytesMin = 1 + 1 + 8 + 8 + 1;
@@ -78,7 +79,8 @@ uint64_t BackupManifest::BytesHere() const {
 std::string BackupManifest::Encode() const {
   std::string bytes;
   ByteWriter out(&bytes);
-  out.Byte(has_pages ? kPagedManifestVersion : kManifestVersion);
+  const uint8_t without_spans = has_pages ? kPagedManifestVersion : kManifestVersion;
+  out.Byte(spans.empty() ? without_spans : kCutManifestVersion);
   out.String(name);
   out.Fixed64(number);
   out.Varint(member.value());
@@ -88,6 +90,10 @@ std::string BackupManifest::Encode() const {
   out.String(state.Encode());
   WriteRuns(eras, &out, [&out](Era era) { out.Varint(era.value()); });
   WriteRuns(behind, &out, [&out](bool is) { out.Byte(is ? 1 : 0); });
+  WriteRuns(spans, &out, [&out](const BatchSpan& span) {
+    out.Varint(span.needs);
+    out.Varint(span.has);
+  });
   out.Varint(files.size());
   for (const BackupFile& file : files) {
     out.String(file.path);
@@ -108,13 +114,13 @@ absl::StatusOr<BackupManifest> BackupManifest::Decode(std::string_view bytes) {
   }
   ByteReader in(body);
   const int version = in.Byte();
-  if (version != kManifestVersion && version != kPagedManifestVersion) {
+  if (version < kManifestVersion || version > kCutManifestVersion) {
     return absl::FailedPreconditionError(absl::StrCat("the backup has format ", version,
-                                                      ", this program knows formats up to ", kPagedManifestVersion,
+                                                      ", this program knows formats up to ", kCutManifestVersion,
                                                       ": use the henged version that wrote it"));
   }
   BackupManifest out;
-  out.has_pages = version == kPagedManifestVersion;
+  out.has_pages = version >= kPagedManifestVersion;
   out.name = std::string(in.String());
   out.number = in.Fixed64();
   out.member = MemberId(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)));
@@ -124,6 +130,9 @@ absl::StatusOr<BackupManifest> BackupManifest::Decode(std::string_view bytes) {
   HENGE_ASSIGN_OR_RETURN(out.state, ClusterState::Decode(in.String()));
   out.eras = ReadRuns<Era>(&in, [&in] { return Era(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX))); });
   out.behind = ReadRuns<bool>(&in, [&in] { return in.Byte() != 0; });
+  if (version == kCutManifestVersion) {
+    out.spans = ReadRuns<BatchSpan>(&in, [&in] { return BatchSpan{in.Varint(), in.VarintUpTo(INT64_MAX)}; });
+  }
   out.files.resize(in.Count(kFileBytesMin));
   for (BackupFile& file : out.files) {
     file.path = std::string(in.String());

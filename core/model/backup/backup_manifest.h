@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
+#include "core/model/entries/cut.h"
 #include "core/model/ring/cluster_state.h"
 
 namespace henge {
@@ -40,6 +41,9 @@ struct BackupManifest {
   // The store has pages of collections. The manifest then has a format of its own, so that a node which would restore
   // only their heads refuses the part.
   bool has_pages = false;
+  // kPartitionCount, from kLevelOfCuts on and with typed buckets; otherwise empty. Such a manifest counts as one with
+  // pages.
+  std::vector<BatchSpan> spans = {};
 
   std::string MemberName() const { return state.NameOf(member); }
   // The bytes of all files, and of those that lie in this part.

@@ -71,6 +71,37 @@ bool MayLackWrites(const ClusterState& state, PartitionId partition, std::span<c
   return MayLackHints(state, members - std::min(members, parts.size()));
 }
 
+std::optional<std::vector<bool>> PartsOfCut(PartitionId partition, std::span<const BackupManifest* const> parts) {
+  const PreferenceList& owners = parts.front()->state.owners[partition.value()];
+  std::vector<size_t> places;
+  std::vector<BatchSpan> copies;
+  for (size_t i = 0; i < parts.size(); ++i) {
+    const BackupManifest& part = *parts[i];
+    if (part.spans.empty() || part.behind[partition.value()] || std::ranges::count(owners, part.member) == 0) continue;
+    places.push_back(i);
+    copies.push_back(part.spans[partition.value()]);
+  }
+  if (copies.empty() || copies.size() < CopiesOfCut(owners.size())) return std::vector(parts.size(), true);
+  const std::optional<std::vector<bool>> cut = ChooseCut(copies, CopiesOfCut(owners.size()));
+  if (!cut.has_value()) return std::nullopt;
+  std::vector<bool> chosen(parts.size());
+  for (size_t i = 0; i < places.size(); ++i) chosen[places[i]] = (*cut)[i];
+  return chosen;
+}
+
+absl::Status CheckCuts(std::span<const BackupManifest> parts) {
+  std::vector<const BackupManifest*> all;
+  for (const BackupManifest& part : parts) {
+    if (!part.spans.empty()) all.push_back(&part);
+  }
+  for (uint16_t p = 0; p < kPartitionCount && !all.empty(); ++p) {
+    if (PartsOfCut(PartitionId(p), all).has_value()) continue;
+    return absl::DataLossError(absl::StrCat("the parts may hold half of a transaction in partition ", p,
+                                            ", because its owners missed writes while they took them"));
+  }
+  return absl::OkStatus();
+}
+
 std::string TextOfRanges(std::span<const ThinRange> ranges) {
   std::string text;
   for (size_t i = 0; i < std::min(ranges.size(), kRangesShownMax); ++i) {

@@ -4,6 +4,7 @@
 // write.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -44,6 +45,12 @@ bool MayLackHints(const ClusterState& state, size_t missing);
 std::vector<ThinRange> ThinRanges(std::span<const BackupManifest> parts);
 // Whether acknowledged writes of `partition` may be missing if only `parts` can be read there.
 bool MayLackWrites(const ClusterState& state, PartitionId partition, std::span<const BackupManifest* const> parts);
+// For each of `parts`, whether its typed records of `partition` belong to the cut (T52). All do if the parts name no
+// batches, or are too few. None if they make no cut.
+std::optional<std::vector<bool>> PartsOfCut(PartitionId partition, std::span<const BackupManifest* const> parts);
+// DATA_LOSS if the parts make no cut of some partition.
+absl::Status CheckCuts(std::span<const BackupManifest> parts);
+
 // "partitions 0 to 5460: 1 copy, 2 needed; partition 7000: ..."; empty without ranges. Long lists are cut short.
 std::string TextOfRanges(std::span<const ThinRange> ranges);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "core/base/byte_codec.h"
 #include "core/base/hash.h"
 #include "core/model/versions/object_builder.h"
@@ -41,6 +42,28 @@ bool IsSameCluster(std::span<const BackupManifest> parts, const ClusterState& no
     const bool follows = !part.state.changes.empty() && std::ranges::count(now.changes, part.state.changes.back()) > 0;
     return follows || now.FindMemberByStore(part.store) != nullptr;
   });
+}
+
+bool MayBeConverted(const Bucket& from, const Bucket& to) {
+  return from.name == to.name && from.typed && to.typed && from.home.has_value() && !to.home.has_value() &&
+         !to.cache.has_value();
+}
+
+absl::Status DroppedSinceBackup(const std::string& bucket) {
+  return absl::NotFoundError(absl::StrCat("bucket ", bucket, " was dropped since the backup"));
+}
+
+absl::Status CheckConverted(const ClusterState& then, const Bucket& from, const ClusterState& now, const Bucket& to) {
+  if (from.lasting_id() != to.lasting_id()) return DroppedSinceBackup(from.name);
+  const BucketSwap* const swap = then.FindSwap(from.id);
+  bool is_certain = swap == nullptr || !swap->copy.has_value() || swap->copy->id == to.id;
+  for (uint32_t id = then.next_bucket_id.value(); is_certain && id < to.id.value(); ++id) {
+    is_certain = !now.IsDropped(BucketId(id)) || std::ranges::count(now.buckets, BucketId(id), &Bucket::first_id) > 0;
+  }
+  if (is_certain) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "bucket ", from.name, " was converted since the backup, and may have been flushed too, so a merge could ",
+      "bring deleted keys back. --into ", from.name, "=NAME restores it into a new bucket"));
 }
 
 Object WithOtherStores(const Object& object, ClusterId cluster, BucketId bucket) {

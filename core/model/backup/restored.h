@@ -32,6 +32,13 @@ Era RestoreStamp(RestoreInto into, Era read, Era now);
 // another one: none of its members has an old store.
 bool IsSameCluster(std::span<const BackupManifest> parts, const ClusterState& now);
 
+// Whether `to` looks like the bucket `from` of a backup after its conversion. Clients can't tell more.
+bool MayBeConverted(const Bucket& from, const Bucket& to);
+// OK if `to` has got all records of `from` by a conversion, and no flush came before or after. A flush takes an id that
+// is dropped by now, so that is certain only if no id in between is. NOT_FOUND if `from` was dropped.
+absl::Status CheckConverted(const ClusterState& then, const Bucket& from, const ClusterState& now, const Bucket& to);
+absl::Status DroppedSinceBackup(const std::string& bucket);
+
 // The same versions, minted by other stores: for all buckets but the one that they are from. There no node has minted
 // them. One that met versions of its present run would conclude that it has lost data (P7). All records of a bucket get
 // the same other stores, so that their merges stay what they were.

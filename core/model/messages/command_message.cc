@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
+
 namespace henge {
 namespace {
 
@@ -91,6 +93,12 @@ bool KeySelection::Includes(const KeySelection& other) const {
   const auto has = [this](const std::string& pattern) { return std::ranges::count(patterns, pattern) > 0; };
   const bool has_patterns = patterns.empty() || (!other.patterns.empty() && std::ranges::all_of(other.patterns, has));
   return has_patterns && first <= other.first && other.end <= end;
+}
+
+std::string BeyondCommandSize(const char* what, size_t bytes_max) {
+  return absl::StrCat("OOM ", what, " would exceed ", bytes_max >> 20,
+                      " MiB, and nothing was changed: divide the command, or give the nodes more memory "
+                      "(limits.command_size)");
 }
 
 size_t CommandJob::Bytes() const {

@@ -34,6 +34,13 @@ inline constexpr size_t kJobBytesMax = size_t{16} << 20;
 // The same for a long job (docs/design/0075-long-jobs.md).
 inline constexpr size_t kLongJobBytesMax = size_t{128} << 20;
 inline constexpr size_t kLongJobChangeBytesMax = size_t{192} << 20;
+// A node with little memory takes smaller commands than kLongJobBytesMax. Each `bound` of a long job shrinks in
+// proportion.
+constexpr size_t BoundForCommandSize(size_t bound, size_t command_bytes_max) {
+  return bound * command_bytes_max / kLongJobBytesMax;
+}
+// The text of the error reply if `what` ("the reply") passes such a bound.
+std::string BeyondCommandSize(const char* what, size_t bytes_max);
 
 // A key under WATCH. The command "WATCH key" answers with its version, as an integer.
 struct KeyVersion {
@@ -44,6 +51,7 @@ struct KeyVersion {
   bool operator==(const KeyVersion&) const = default;
 };
 
+class ClientPresence;
 class ClientWait;
 struct SlotShare;
 
@@ -60,6 +68,7 @@ struct CommandRequest {
   std::shared_ptr<ClientWait> wait = {};  // lets the front end stop a blocking command; may be null
   // Unless it is null, a command about all keys covers only those of these slots. Not for a transaction.
   std::shared_ptr<const SlotShare> slots = {};
+  std::shared_ptr<const ClientPresence> client = {};  // may be null
 };
 
 struct CommandReply {
@@ -176,6 +185,11 @@ struct JobResult {
   KeySelection wanted = {};  // only with a mark
 
   bool operator==(const JobResult&) const = default;
+  size_t ReplyBytes() const {
+    size_t bytes = 0;
+    for (const std::string& reply : replies) bytes += reply.size();
+    return bytes;
+  }
   // As those of CommandJob.
   void Write(ByteWriter* out) const;
   void Read(ByteReader* in);

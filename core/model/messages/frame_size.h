@@ -11,6 +11,9 @@ namespace henge {
 // The most bytes of several items in one message. It is well below kClientFrameBytesMax and kPeerFrameBytesMax.
 inline constexpr size_t kSharedFrameBytesMax = size_t{1} << 20;
 
+// Between members, a message of this size is large: it shares no list with others, and they may overtake it (T50).
+inline constexpr size_t kLargeMessageBytes = size_t{64} << 10;
+
 // Whether an item of `item` bytes may join a message that holds `packed` bytes of others.
 constexpr bool FitsBeside(size_t packed, size_t item) { return packed == 0 || packed + item <= kSharedFrameBytesMax; }
 

@@ -61,6 +61,7 @@ struct ListRequest {
   ItemList items;  // at least one
   // As in ClientRequest, for those jobs that say so.
   std::optional<MonotonicTime> valid_until = {};
+  bool is_large = false;  // it keeps its place among the large messages, whatever its size; not sent
 };
 
 struct ListReply {

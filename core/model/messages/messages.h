@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -37,6 +38,8 @@ struct Consistency {
   bool has_quorum = false;
   QuorumMode mode = QuorumMode::kSloppy;
 };
+
+class ClientPresence;
 
 struct ClientRequest {
   ClientOp op = ClientOp::kGet;
@@ -73,6 +76,9 @@ struct ClientRequest {
   bool repeatable = false;
   // Mutations in a shared bucket: the reply waits until so many other sites have it. Only the first node heeds it.
   uint32_t sites = 0;
+  // Only within its node: its client, if the front end can tell when that leaves, and since when it could begin (T51).
+  std::shared_ptr<const ClientPresence> client = {};
+  MonotonicTime ready_at = {};
 };
 
 // The certainty about a mutation after its reply (P13).

@@ -59,6 +59,9 @@ std::string RdbInput::CompressedString() {
   const uint64_t packed_bytes = Length();
   const uint64_t bytes = Length();
   if (bytes > string_bytes_max_) return Raw(bytes);
+  if (bytes > unpacked_left_) Fail("the compressed strings are too large together");
+  if (!ok()) return "";
+  unpacked_left_ -= bytes;
   std::optional<std::string> text = UnpackLzf(Raw(packed_bytes), bytes);
   if (!text.has_value()) Fail("a compressed string is damaged");
   return std::move(text).value_or("");
@@ -80,7 +83,8 @@ std::optional<std::string> UnpackLzf(std::string_view packed, size_t bytes) {
     const size_t distance = ((control & 0x1f) << 8 | in.Byte()) + 1;
     if (distance > text.size()) return std::nullopt;
     // The copy may overlap what it appends.
-    for (size_t i = 0; i < length + 2; ++i) text.push_back(text[text.size() - distance]);
+    const size_t from = text.size() - distance;
+    for (const size_t end = text.size() + length + 2; text.size() < end;) text.append(text, from, end - text.size());
   }
   if (!in.AtEnd() || text.size() != bytes) return std::nullopt;
   return text;

@@ -21,6 +21,10 @@ class RdbInput {
   // A longer string is an error.
   RdbInput(Source source, size_t string_bytes_max) : source_(std::move(source)), string_bytes_max_(string_bytes_max) {}
 
+  size_t string_bytes_max() const { return string_bytes_max_; }
+  // It is an error if its compressed strings have more bytes together.
+  void LimitUnpacked(uint64_t bytes) { unpacked_left_ = bytes; }
+
   bool ok() const { return error_.empty(); }
   // What is wrong, as a phrase.
   const std::string& error() const { return error_; }
@@ -46,6 +50,7 @@ class RdbInput {
   const size_t string_bytes_max_;
   std::string_view ready_;
   uint64_t offset_ = 0;
+  uint64_t unpacked_left_ = UINT64_MAX;
   uint64_t checksum_ = 0;
   std::string error_;
 };

@@ -16,6 +16,8 @@ namespace {
 
 constexpr char kDamagedPacking[] = "a packed collection is damaged";
 constexpr size_t kRawStreamIdBytes = 16;
+// As much as the largest XADD may take.
+constexpr size_t kEntryRowBytesMax = size_t{128} << 20;
 
 int64_t AsCount(uint64_t number) { return static_cast<int64_t>(std::min<uint64_t>(number, INT64_MAX)); }
 
@@ -148,9 +150,14 @@ class StreamDecoder : CollectionDecoder {
     return {};
   }
 
-  static std::vector<std::string> TakeWords(PackedWords& words, int64_t count, int times) {
+  // A word of two bytes takes many times that in memory. The row of an entry has a name and a value for each field.
+  std::vector<std::string> TakeWords(PackedWords& words, int64_t count, int times) {
     std::vector<std::string> taken;
-    for (; count > 0 && words.ok(); --count) {
+    if (count > 0 &&
+        static_cast<size_t>(count) > std::min(in_.string_bytes_max(), kEntryRowBytesMax) / (2 * sizeof(std::string))) {
+      in_.Fail("a stream's entry has too many fields");
+    }
+    for (; count > 0 && words.ok() && in_.ok(); --count) {
       for (int i = 0; i < times; ++i) taken.push_back(words.Take());
     }
     return taken;
@@ -326,6 +333,7 @@ std::optional<RdbPayload> RdbPayload::Open(std::string_view payload) {
 
 std::string RdbPayload::Read(size_t string_bytes_max, absl::FunctionRef<bool(RdbSection, RdbRow)> goes_on) const {
   RdbInput in([rest = value]() mutable { return std::exchange(rest, {}); }, string_bytes_max);
+  in.LimitUnpacked(2 * std::min(string_bytes_max, SIZE_MAX / 2));
   ReadRdbValue(in, in.Byte(), version, [&](RdbSection section, RdbRow row) {
     if (!goes_on(section, std::move(row))) in.Fail("the reading was stopped");
   });

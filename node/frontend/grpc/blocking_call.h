@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "core/runtime/client_wait.h"
+#include "node/frontend/grpc/held_calls.h"
 #include "node/server/access/client_identity.h"
 #include "node/shards/door.h"
 
@@ -42,7 +43,7 @@ class NamedWaits {
   std::map<uint64_t, std::shared_ptr<ClientWait>> waits_;
 };
 
-class BlockingCall final : public grpc::ServerUnaryReactor {
+class BlockingCall final : public CancellableCall {
  public:
   // `named` outlives the call.
   BlockingCall(const Door& door, const ClientProof& proof, NamedWaits& named, uint64_t id)
@@ -51,7 +52,10 @@ class BlockingCall final : public grpc::ServerUnaryReactor {
   const std::shared_ptr<ClientWait>& wait() const { return wait_; }
 
  private:
-  void OnCancel() override { wait_->Stop(ClientWait::Reason::kGone); }
+  void OnCancel() override {
+    CancellableCall::OnCancel();
+    wait_->Stop(ClientWait::Reason::kGone);
+  }
   void OnDone() override {
     if (id_ != 0) named_.Remove(id_);
     delete this;

@@ -54,9 +54,11 @@ uint64_t BudgetOf(const grpc::CallbackServerContext& context, uint64_t named_us)
   return static_cast<uint64_t>(std::max<int64_t>((left - for_the_answer).count(), 1));
 }
 
-absl::StatusOr<Pass<ClientRequest>> DecodeAndAdmit(const Visit& visit, v1::Request* message) {
+absl::StatusOr<Pass<ClientRequest>> DecodeAndAdmit(const Visit& visit, v1::Request* message,
+                                                   std::shared_ptr<const ClientPresence> client = nullptr) {
   absl::StatusOr<ClientRequest> request = ClientRequestFromProto(message);
   if (!request.ok()) return request.status();
+  request->client = std::move(client);
   return visit.Admit(*std::move(request));
 }
 
@@ -209,6 +211,7 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     SetMessageAllocatorFor_Unlock(&calls_);
     SetMessageAllocatorFor_Scan(&scans_);
     SetMessageAllocatorFor_Execute(&commands_);
+    stalls_->Start();
   }
 
   grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>* Session(grpc::CallbackServerContext* context) override {
@@ -310,9 +313,9 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
                                     v1::ExecuteReply* reply) override {
     server_.figures_.received += request->ByteSizeLong();
     if (request->ends_wait()) return EndWait(context, request->wait_id(), reply);
-    BlockingCall* blocking = nullptr;
-    absl::StatusOr<Pass<CommandRequest>> pass = AdmitCommands(*context, *request, &blocking);
-    grpc::ServerUnaryReactor* reactor = blocking == nullptr ? context->DefaultReactor() : blocking;
+    CancellableCall* call = nullptr;
+    absl::StatusOr<Pass<CommandRequest>> pass = AdmitCommands(*context, *request, &call);
+    grpc::ServerUnaryReactor* reactor = call == nullptr ? context->DefaultReactor() : call;
     if (!pass.ok()) {
       ++server_.figures_.refused;
       CommandReplyToProto(*request, {.status = pass.status()}, reply);
@@ -320,11 +323,12 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
       return reactor;
     }
     reply->set_state_version(server_.node_.ring()->version().value());
-    server_.node_.Serve(*std::move(pass), [context, reactor, request, reply](const CommandReply& answer) {
+    auto finish = [context, reactor, request, reply](const CommandReply& answer) {
       CommandReplyToProto(*request, answer, reply);
       SingleCall<v1::ExecuteRequest, v1::ExecuteReply>::CountReply(context);
       reactor->Finish(grpc::Status::OK);
-    });
+    };
+    stalls_->Pass([this, finish, pass = *std::move(pass)]() mutable { server_.node_.Serve(std::move(pass), finish); });
     return reactor;
   }
 
@@ -340,9 +344,9 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     return reactor;
   }
 
-  // Makes the reactor `blocking` if the request may wait, which only its first command can.
+  // Makes the reactor `call`: a blocking one if the request may wait, which only its first command can.
   absl::StatusOr<Pass<CommandRequest>> AdmitCommands(const grpc::CallbackServerContext& context,
-                                                     const v1::ExecuteRequest& message, BlockingCall** blocking) {
+                                                     const v1::ExecuteRequest& message, CancellableCall** call) {
     ClientIdentity client(ProofOf(context), "unary");
     const absl::StatusOr<Visit> visit = server_.Enter(context, client.By(server_.node_.door()));
     if (!visit.ok()) return visit.status();
@@ -350,9 +354,13 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     constexpr uint64_t kEndlessUs = kEndlessWait / std::chrono::microseconds(1);
     request.budget = std::chrono::microseconds(std::min(BudgetOf(context, message.budget_us()), kEndlessUs));
     if (!request.transaction && WaitTimeOf(request.commands.front()).has_value()) {
-      *blocking = new BlockingCall(server_.node_.door(), ProofOf(context), waits_, message.wait_id());
-      request.wait = (*blocking)->wait();
+      auto* const blocking = new BlockingCall(server_.node_.door(), ProofOf(context), waits_, message.wait_id());
+      request.wait = blocking->wait();
+      *call = blocking;
+    } else {
+      *call = new CancellableCall();
     }
+    request.client = (*call)->presence();
     return visit->Admit(std::move(request));
   }
 
@@ -360,7 +368,7 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
   grpc::ServerUnaryReactor* Unary(grpc::CallbackServerContext* context, const v1::Request* request, v1::Reply* reply,
                                   v1::Op op) {
     server_.figures_.received += request->ByteSizeLong();
-    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    auto* const reactor = new CancellableCall();
     const uint64_t id = request->id();
     v1::Request message = *request;
     message.set_op(op);
@@ -368,7 +376,8 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     ClientIdentity client(ProofOf(*context), "unary");
     const Caller& caller = client.By(server_.node_.door());
     const absl::StatusOr<Visit> visit = server_.Enter(*context, caller);
-    absl::StatusOr<Pass<ClientRequest>> pass = visit.ok() ? DecodeAndAdmit(*visit, &message) : visit.status();
+    absl::StatusOr<Pass<ClientRequest>> pass =
+        visit.ok() ? DecodeAndAdmit(*visit, &message, reactor->presence()) : visit.status();
     if (!pass.ok()) {
       ++server_.figures_.refused;
       *reply = Refusal(message, pass.status());
@@ -381,12 +390,15 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
       SingleCall<v1::Request, v1::Reply>::CountReply(context);
       reactor->Finish(grpc::Status::OK);
     };
-    server_.node_.Serve(*std::move(pass), finish, &server_.unread_);
+    stalls_->Pass([this, finish, pass = *std::move(pass)]() mutable {
+      server_.node_.Serve(std::move(pass), finish, &server_.unread_);
+    });
     return reactor;
   }
 
   ClientServer& server_;
   NamedWaits waits_;
+  const std::shared_ptr<StallGate> stalls_ = std::make_shared<StallGate>(server_.node_);
   SingleCallAllocator<v1::Request, v1::Reply> calls_;
   SingleCallAllocator<v1::ScanPageRequest, v1::ScanPageReply> scans_;
   SingleCallAllocator<v1::ExecuteRequest, v1::ExecuteReply> commands_;

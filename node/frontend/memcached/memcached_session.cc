@@ -98,8 +98,8 @@ void MemcachedSession::Submit() {
   const size_t count = unsent_.size();
   const RingPtr ring = port_.node.ring();
   const Bucket* const bucket = ring->state().FindBucket(port_.bucket);
-  absl::StatusOr<Pass<CommandRequest>> pass =
-      port_.node.door().Admit(caller(), CommandRequest{.bucket = port_.bucket, .commands = std::exchange(unsent_, {})});
+  absl::StatusOr<Pass<CommandRequest>> pass = port_.node.door().Admit(
+      caller(), CommandRequest{.bucket = port_.bucket, .commands = std::exchange(unsent_, {}), .client = client()});
   // Clients turn to another server when a connection ends, and pass an error on to their application.
   if (absl::IsUnavailable(pass.status())) return End();
   if (pass.ok() && (bucket == nullptr || !bucket->cache.has_value())) {

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/frontend/resp/command_room.h"
 #include "node/frontend/resp/key_service.h"
 #include "node/frontend/resp/monitors.h"
 #include "node/frontend/resp/port_command.h"
@@ -35,6 +36,7 @@ struct RespOptions {
   size_t input_bytes_max = 0;      // of the commands that all connections have sent, and that don't run yet
   const TlsServer* tls = nullptr;  // null: no encryption
   Duration outage_wait{0};
+  size_t command_bytes_max = kLongJobBytesMax;
   NodeSigns signs = {};
 };
 
@@ -62,6 +64,7 @@ struct PortContext {
   Clock& clock;
   UnreadReplies& unread;
   UnreadReplies input{options.input_bytes_max};
+  CommandRoom room{options.command_bytes_max};
   const MonotonicTime started_at = clock.Now();
   const PortCommandTable table = {};
   PortStats stats{static_cast<size_t>(node.shard_count()), table.all().size()};

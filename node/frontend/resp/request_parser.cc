@@ -91,9 +91,10 @@ RequestParser::Result RequestParser::Next(bool stranger, CommandWords* words) {
       goes_on = bulk_left_.has_value() ? ReadBulk() : ReadLength(stranger);
     }
     if (!goes_on || words_left_ > 0) continue;
-    if (std::exchange(skips_, false)) return Result::kTooLarge;
+    if (skips_.has_value()) return *std::exchange(skips_, std::nullopt);
     if (words_.empty()) continue;
     *words = std::exchange(words_, {});
+    parsed_.TakeOver(begun_);
     words_bytes_ = 0;
     return Result::kCommand;
   }
@@ -156,20 +157,24 @@ bool RequestParser::ReadLength(bool stranger) {
   if (length < 0 || length > kRespBulkBytesMax) return Fail("invalid bulk length");
   if (stranger && length > kStrangerBulkBytesMax) return Fail("unauthenticated bulk length");
   bulk_left_ = static_cast<size_t>(length);
+  if (skips_.has_value()) return true;
+  words_.emplace_back();
   words_bytes_ += sizeof(std::string);
-  skips_ = skips_ || words_bytes_ + *bulk_left_ > kLongJobBytesMax;
-  if (skips_) {
-    words_ = CommandWords();
-    words_bytes_ = 0;
-  } else {
-    words_.emplace_back();
-  }
+  if (words_bytes_ + *bulk_left_ > command_bytes_max_) Skip(Result::kTooLarge);
   return true;
+}
+
+void RequestParser::Skip(Result why) {
+  skips_ = why;
+  words_ = CommandWords();
+  words_bytes_ = 0;
+  begun_.Release();
 }
 
 bool RequestParser::ReadBulk() {
   const size_t bytes = std::min(*bulk_left_, unparsed_bytes());
-  if (!skips_) {
+  if (!skips_.has_value() && !begun_.GrowTo(words_bytes_ + bytes)) Skip(Result::kNoRoom);
+  if (!skips_.has_value()) {
     words_.back().append(buffer_, at_, bytes);
     words_bytes_ += bytes;
   }

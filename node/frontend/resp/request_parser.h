@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/model/messages/command_message.h"
+#include "node/frontend/resp/command_room.h"
 
 namespace henge {
 
@@ -31,10 +32,19 @@ class RequestParser {
   enum class Result : uint8_t {
     kIncomplete,
     kCommand,
-    kTooLarge,  // a command above kLongJobBytesMax was skipped
+    kTooLarge,  // a command above the largest size was skipped
+    kNoRoom,    // a command was skipped, because other large ones fill the room
     kBroken,    // for good: error() says why
   };
 
+  // `room` outlives it. Without one, a command may have kLongJobBytesMax.
+  explicit RequestParser(CommandRoom* room = nullptr)
+      : command_bytes_max_(room == nullptr ? kLongJobBytesMax : room->command_bytes_max()),
+        begun_(room),
+        parsed_(room) {}
+
+  // All commands that Next() has given have ended.
+  void ReleaseRoom() { parsed_.Release(); }
   void Append(std::string_view bytes);
   // `stranger`: the client has yet to authenticate.
   Result Next(bool stranger, CommandWords* words);
@@ -55,9 +65,13 @@ class RequestParser {
   bool ReadLength(bool stranger);
   bool ReadBulk();
   bool Fail(std::string_view what);
+  void Skip(Result why);
   // With its '\r', if it has one.
   std::optional<std::string_view> TakeLine(std::string_view if_too_long);
 
+  const size_t command_bytes_max_;
+  CommandRoom::Share begun_;
+  CommandRoom::Share parsed_;
   std::string buffer_;
   size_t at_ = 0;
   size_t searched_ = 0;  // bytes from at_ on that hold no line end
@@ -66,7 +80,7 @@ class RequestParser {
   size_t words_bytes_ = 0;
   int64_t words_left_ = 0;
   std::optional<size_t> bulk_left_;
-  bool skips_ = false;
+  std::optional<Result> skips_;  // why
   std::string error_;
   std::vector<CommandWords> spare_;  // each is empty
 };

@@ -128,6 +128,7 @@ bool RespSession::Advance(size_t room) {
     if (!in_exec_ && (!waiting_ || blocked_)) WriteInvalidations(*this);
     if (!in_exec_ && state_.monitor != nullptr) WriteMonitoredCommands(*this);
     if (waiting_ || phase_ != Phase::kOpen) break;
+    if (!next_.has_value()) parser_.ReleaseRoom();
     if (output_.size() >= room || step == kStepsOfTurnMax) return true;
     if (!rest_.empty()) {
       Submit({.database = state_.database, .commands = std::exchange(rest_, {})});
@@ -159,7 +160,12 @@ bool RespSession::Peek() {
     next_.emplace().words = std::move(words);
     next_->command = port_.table.Resolve(next_->words, &next_->error);
   } else if (result == RequestParser::Result::kTooLarge) {
-    next_.emplace().error = absl::StrCat("ERR a command has at most ", kLongJobBytesMax >> 20, " MiB: divide it");
+    const size_t bytes_max = port_.room.command_bytes_max();
+    next_.emplace().error = bytes_max < kLongJobBytesMax
+                                ? BeyondCommandSize("the command", bytes_max)
+                                : absl::StrCat("ERR a command has at most ", bytes_max >> 20, " MiB: divide it");
+  } else if (result == RequestParser::Result::kNoRoom) {
+    next_.emplace().error = BeyondCommandSize("the large commands of all clients together", port_.room.bytes_max());
   }
   return next_.has_value();
 }
@@ -333,6 +339,7 @@ void RespSession::Submit(CommandRequest request) {
   const absl::StatusOr<Visit> visit = port_.node.door().Enter(caller());
   if (!visit.ok()) return End();
   request.protocol = state_.protocol;
+  request.client = client();
   request.wait = wait_ != nullptr ? wait_ : presence_;
   const size_t replies = request.transaction ? 1 : request.commands.size();
   began_at_ = port_.clock.Now();

@@ -135,7 +135,7 @@ class RespSession final : public PortSession {
   PortContext& port_;
   PortTally& tally_;
   ClientState state_;
-  RequestParser parser_;
+  RequestParser parser_{&port_.room};
   std::optional<PortCall> next_;
   ReplyMode reply_mode_ = ReplyMode::kOn;
   const std::shared_ptr<ClientWait> presence_;  // for all requests but blocking commands

@@ -106,18 +106,38 @@ void PortConnection::Decrypt(std::string_view bytes) {
   session_->Receive(plain);
 }
 
+bool PortConnection::Advance() {
+  using Work = HeldInput::Work;
+  awaits_client_ = false;
+  if (session_->waiting() || session_->phase() != PortSession::Phase::kOpen) return session_->Advance(Room());
+  held_.BeginTurn(port_.clock.Now());
+  const HeldInput::Verdict verdict = held_.Judge(unsent_bytes_ > 0 || !session_->output().empty());
+  if (verdict != HeldInput::Verdict::kRun && session_->held_bytes() > 0) {
+    awaits_client_ = verdict == HeldInput::Verdict::kWait;
+    if (!awaits_client_) session_->End();
+    return false;
+  }
+  const bool more = session_->Advance(Room());
+  Work work = Work::kGoesOn;
+  if (!more && !session_->waiting()) work = session_->held_bytes() > 0 ? Work::kPartOfCommand : Work::kNone;
+  // Further commands of a client that has left may still lie in the socket.
+  if (verdict == HeldInput::Verdict::kRun) held_.EndTurn(work);
+  return more;
+}
+
 bool PortConnection::Turn() {
   if (is_over() || lingers_until_.has_value()) return false;
   if (std::shared_ptr<ClientWait> delivery = session_->TakeDelivery(); delivery != nullptr) {
     Write();
     receipts_.Expect(std::move(delivery), unsent_bytes_);
   }
-  const bool more = session_->Advance(Room());
+  const bool more = Advance();
   if (is_over()) return false;
   if (input_over_ || session_->phase() != PortSession::Phase::kOpen) session_->StopWait(ClientWait::Reason::kGone);
   Write();
   KeepBounds();
-  const bool answered_all = session_->phase() == PortSession::Phase::kEnding || (input_over_ && !more);
+  const bool answered_all =
+      session_->phase() == PortSession::Phase::kEnding || (input_over_ && !more && !awaits_client_);
   if (answered_all && !session_->waiting() && unsent_.empty() && !is_over()) Close();
   return more && Room() > 0;
 }

@@ -14,6 +14,7 @@
 #include <span>
 #include <string>
 
+#include "node/frontend/sockets/held_input.h"
 #include "node/frontend/sockets/port_session.h"
 #include "node/frontend/sockets/reply_receipts.h"
 #include "platform/os/file_descriptor.h"
@@ -36,6 +37,9 @@ class PortConnection {
   // Reads once, by way of `buffer`. True if the socket may have more.
   bool Read(std::span<char> buffer);
   void NoteWritable() { blocked_ = false; }
+  HeldInput& held_input() { return held_; }
+  // It needs another turn soon, to see whether its client still reads.
+  bool awaits_client() const { return awaits_client_; }
   // Runs commands and sends replies. True if it needs another turn without an event.
   bool Turn();
   // About once a second.
@@ -50,6 +54,8 @@ class PortConnection {
  private:
   void Decrypt(std::string_view bytes);
   size_t Room() const;
+  // As PortSession::Advance, unless the client has left its commands behind.
+  bool Advance();
   void Write();
   // Keeps what the socket does not take.
   void Send(std::string_view bytes);
@@ -63,6 +69,8 @@ class PortConnection {
   ReplyReceipts receipts_{socket_.get()};
   std::optional<TlsSession> tls_;
   const std::unique_ptr<PortSession> session_;
+  HeldInput held_{socket_.get(), *session_->client(), receipts_};
+  bool awaits_client_ = false;
   std::list<std::string> unsent_;
   size_t sent_of_first_ = 0;
   size_t unsent_bytes_ = 0;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "node/frontend/sockets/reply_receipts.h"
 
 namespace henge {
 
@@ -13,6 +14,7 @@ PortSession::PortSession(std::string_view protocol, const Door& door, SessionHos
       protocol_(protocol),
       door_(door),
       evicted_(evicted),
+      client_(std::make_shared<ClientPresence>([socket = facts_.descriptor] { return HasHungUp(socket); })),
       proof_{absl::StrCat(facts_.remote.starts_with('[') ? "ipv6:" : "ipv4:", facts_.remote)} {
   Identify();
 }

@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "absl/functional/any_invocable.h"
+#include "core/runtime/client_presence.h"
 #include "core/runtime/client_wait.h"
 #include "node/server/access/client_identity.h"
 #include "node/server/listeners/handshaker.h"
@@ -89,7 +90,7 @@ class PortSession {
   };
 
   PortSession(std::string_view protocol, const Door& door, SessionHost& host, ConnectionFacts facts, Counter& evicted);
-  virtual ~PortSession() = default;
+  virtual ~PortSession() { client_->NoteEnded(); }
   PortSession(const PortSession&) = delete;
   PortSession& operator=(const PortSession&) = delete;
 
@@ -118,6 +119,7 @@ class PortSession {
   bool waiting() const { return waiting_; }
   SessionHost& host() { return host_; }
   const ConnectionFacts& facts() const { return facts_; }
+  const std::shared_ptr<ClientPresence>& client() const { return client_; }
   void End() { phase_ = Phase::kEnding; }
   void Abort() { phase_ = Phase::kAborted; }
   // Aborts it for the memory that it holds.
@@ -148,6 +150,7 @@ class PortSession {
   const std::string_view protocol_;
   const Door& door_;
   Counter& evicted_;
+  const std::shared_ptr<ClientPresence> client_;
   ClientProof proof_;
   std::optional<ClientIdentity> identity_;
 };

@@ -69,12 +69,13 @@ void PortWorker::Remove(uint64_t id) {
 
 void PortWorker::SweepLater() {
   if (slots_.empty() || std::exchange(sweep_armed_, true)) return;
-  loop_.RunAt(port_.clock.Now() + kPortSweepInterval, [this] {
+  sweep_at_ = port_.clock.Now() + kPortSweepInterval;
+  loop_.RunAt(sweep_at_, [this] {
     sweep_armed_ = false;
     const MonotonicTime now = port_.clock.Now();
     for (auto& [id, slot] : slots_) {
       slot.connection->Sweep(now);
-      if (slot.connection->is_over()) ServeSoon(id, slot);
+      if (slot.connection->is_over() || slot.connection->awaits_client()) ServeSoon(id, slot);
     }
     SweepLater();
   });
@@ -91,7 +92,10 @@ void PortWorker::OnReady(uint64_t id, uint32_t events) {
   PortConnection& connection = *slot->connection;
   if ((events & (EPOLLERR | EPOLLHUP)) != 0) connection.session().Abort();
   if ((events & EPOLLOUT) != 0) connection.NoteWritable();
+  if ((events & EPOLLRDHUP) != 0) connection.held_input().NoteHangUp();
   if ((events & EPOLLIN) != 0) {
+    const MonotonicTime now = port_.clock.Now();
+    connection.held_input().NoteReadable(now, /*stalled_for=*/now - sweep_at_);
     for (int reads = 0; reads < kReadsOfTurnMax && connection.wants_input() && connection.Read(buffer_); ++reads) {
       connection.Turn();
     }
@@ -102,7 +106,8 @@ void PortWorker::OnReady(uint64_t id, uint32_t events) {
 void PortWorker::Serve(uint64_t id, Slot& slot) {
   PortConnection& connection = *slot.connection;
   if (connection.Turn()) ServeSoon(id, slot);
-  const uint32_t events = (connection.wants_input() ? EPOLLIN : 0U) | (connection.is_blocked() ? EPOLLOUT : 0U);
+  const uint32_t events = (connection.wants_input() ? EPOLLIN : 0U) | (connection.is_blocked() ? EPOLLOUT : 0U) |
+                          (connection.held_input().has_hung_up() ? 0U : EPOLLRDHUP);
   if (connection.is_over() || !slot.watch->Want(events)) Remove(id);
   if (has_evicted_.load(std::memory_order_relaxed)) CloseEvicted();
 }

@@ -79,6 +79,7 @@ class PortWorker final : public SessionHost, private SocketWatcher {
   std::vector<OfSessions<Pass<CommandRequest>>> requests_;  // by shard
   std::vector<char> buffer_;
   bool sweep_armed_ = false;
+  MonotonicTime sweep_at_;
   State state_ = State::kOpen;
   std::promise<void> finished_;
 

@@ -36,9 +36,11 @@ void ReplyReceipts::Expect(std::shared_ptr<ClientWait> wait, size_t unsent_bytes
   open_.push_back({std::move(wait), sent_ + unsent_bytes});
 }
 
+uint64_t ReplyReceipts::Acknowledged() const { return SentBeyond(SIOCOUTQ); }
+
 void ReplyReceipts::DropAcknowledged() {
   if (open_.empty()) return;
-  const uint64_t acknowledged = SentBeyond(SIOCOUTQ);
+  const uint64_t acknowledged = Acknowledged();
   while (!open_.empty() && open_.front().end <= acknowledged) open_.pop_front();
 }
 

@@ -25,6 +25,9 @@ class ReplyReceipts {
   ReplyReceipts& operator=(const ReplyReceipts&) = delete;
 
   void NoteSent(size_t bytes) { sent_ += bytes; }
+  uint64_t sent() const { return sent_; }
+  // Of those, the bytes that the client's system has taken.
+  uint64_t Acknowledged() const;
   // The socket tells its error only once.
   void NoteError(int error);
   // The reply of `wait` ends after `unsent_bytes` more.

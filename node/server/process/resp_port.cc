@@ -50,7 +50,8 @@ RespOptions RespOptionsOf(const NodeConfig& config, int connections_max, const T
           .connections_max = connections_max,
           .input_bytes_max = config.network_memory_bytes_max,
           .tls = tls,
-          .outage_wait = config.resp_outage_wait};
+          .outage_wait = config.resp_outage_wait,
+          .command_bytes_max = config.node.command_bytes_max};
 }
 
 }  // namespace henge

@@ -35,7 +35,7 @@ class SwapScenario : public DispatcherScene {
 };
 
 TEST_F(SwapScenario, T47AFlushSwapsOnlyIfAllMembersKnowItsPause) {
-  Fill(kDeletedTogetherMax + 1);
+  Fill(CoordinatorOptions().flush_deletes_max + 1);
   const BucketId first = Database().id;
   scene_.Isolate(other_);
   EXPECT_EQ(Do(owners_[0], {"FLUSHDB"}), "+OK\r\n");
@@ -43,7 +43,7 @@ TEST_F(SwapScenario, T47AFlushSwapsOnlyIfAllMembersKnowItsPause) {
   EXPECT_EQ(Do(owners_[1], {"KEYS", "*"}), "*0\r\n");
   scene_.Heal();
   scene_.Run(seconds(30));
-  Fill(kDeletedTogetherMax + 1);
+  Fill(CoordinatorOptions().flush_deletes_max + 1);
   const Client waiting = Block(other_);
   EXPECT_EQ(Do(owners_[0], {"FLUSHDB"}), "+OK\r\n");
   EXPECT_NE(Database().id, first);

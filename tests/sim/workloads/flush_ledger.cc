@@ -27,7 +27,8 @@ TypedStep FlushLedger::Change(SimRandom& random) {
   const bool is_full = !rounds_.empty() && (flushes_.empty() || flushes_.back().sent < rounds_.back().sent);
   if (is_full && random.OneIn(3)) return Record(&flushes_, {"FLUSHDB"});
   CommandWords words = {"MSET"};
-  for (uint64_t number = 0; number <= (is_full ? 0 : kDeletedSpreadMax); ++number) {
+  const uint64_t deletes_max = CoordinatorOptions().flush_deletes_max / kSpreadFlushDivisor;
+  for (uint64_t number = 0; number <= (is_full ? 0 : deletes_max); ++number) {
     words.insert(words.end(), {KeyOfRound(rounds_.size(), number), "v"});
   }
   return Record(&rounds_, std::move(words));

@@ -89,6 +89,7 @@ ExitCode VerifyBackup(Context& context, const BackupFlags& flags) {
         absl::DataLossError(absl::StrCat("the bytes are sound, but the parts of ", names,
                                          " are missing, and acknowledged writes with them (", thin, ")")));
   }
+  if (absl::Status cut = CheckCuts(*manifests); !cut.ok()) return context.Fail(cut);
   if (absl::Status whole = VerifyRecords(context, nodes, *parts, flags.name); !whole.ok()) return context.Fail(whole);
   uint64_t bytes = 0;
   for (const SeenPart& part : *parts) bytes += part.view.bytes;

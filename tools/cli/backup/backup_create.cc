@@ -83,6 +83,17 @@ absl::Status HoldAll(const BackupNodes& nodes, const ClusterState& state, const 
   return refused;
 }
 
+// ABORTED if the finished parts make no cut of some partition (T52).
+absl::Status CheckTakenParts(const BackupNodes& nodes, const ClusterState& state, const std::string& name) {
+  if (std::ranges::none_of(state.buckets, &Bucket::typed)) return absl::OkStatus();
+  HENGE_ASSIGN_OR_RETURN(const std::vector<SeenPart> parts, nodes.Find(name));
+  HENGE_ASSIGN_OR_RETURN(const std::vector<BackupManifest> manifests, ManifestsOf(parts, name));
+  const absl::Status cut = CheckCuts(manifests);
+  if (cut.ok()) return absl::OkStatus();
+  return absl::AbortedError(
+      absl::StrCat("there is no backup: ", cut.message(), ". Check the links between the members"));
+}
+
 // One attempt. ABORTED: the cluster changes just now, and the next attempt may succeed.
 absl::StatusOr<TakenBackup> TakeOnce(Context& context, const BackupNodes& nodes, const ClusterState& state,
                                      const BackupFlags& flags) {
@@ -120,7 +131,8 @@ absl::StatusOr<TakenBackup> TakeOnce(Context& context, const BackupNodes& nodes,
     taken.bytes += works[i].total;
     if (!works[i].status.ok()) Lack(nodes.nodes()[working[i]], works[i].status, &taken);
   }
-  const absl::Status enough = TooFew(state, taken);
+  absl::Status enough = TooFew(state, taken);
+  if (enough.ok()) enough = CheckTakenParts(nodes, state, step.name);
   if (!enough.ok()) TakeBack(context, nodes, working, step);
   HENGE_RETURN_IF_ERROR(enough);
   taken.rest = TextOfRest(state, taken.without.size());

@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
@@ -30,7 +31,8 @@ constexpr size_t kDamagedPartitionsShown = 20;
 
 // Whether it matters what the bucket holds now. If not, a member may be down.
 bool DependsOnKeys(const WantedBucket& wanted, const Bucket* there, bool same_cluster, bool merge) {
-  return there != nullptr && !(merge && same_cluster && there->id == wanted.from->id);
+  return there != nullptr &&
+         !(merge && same_cluster && (there->id == wanted.from->id || MayBeConverted(*wanted.from, *there)));
 }
 
 absl::StatusOr<std::vector<WantedBucket>> WantedBuckets(const ClusterState& then, const BackupFlags& flags) {
@@ -68,7 +70,10 @@ struct BucketNews {
 
 // A drop is a delete of all keys, and --merge undoes no delete. Only --into brings such a bucket back.
 std::vector<std::string> LeaveOutDropped(const ClusterState& now, std::vector<WantedBucket>* wanted) {
-  const auto is_dropped = [&now](const WantedBucket& bucket) { return now.IsDropped(bucket.from->id); };
+  const auto is_dropped = [&now](const WantedBucket& bucket) {
+    const Bucket* const there = now.FindBucket(bucket.to);
+    return now.IsDropped(bucket.from->id) && (there == nullptr || !MayBeConverted(*bucket.from, *there));
+  };
   std::vector<std::string> names;
   for (const WantedBucket& bucket : *wanted) {
     if (is_dropped(bucket)) names.push_back(bucket.to);
@@ -105,9 +110,10 @@ absl::StatusOr<RestoreInto> ChooseInto(const WantedBucket& wanted, const Bucket*
   if (there == nullptr) return RestoreInto::kNew;
   HENGE_RETURN_IF_ERROR(CheckIsStored(*there, "take a backup's records: restore into a new bucket"));
   const std::string elsewhere = absl::StrCat("--into ", wanted.from->name, "=NAME restores into a new bucket");
+  if (!DependsOnKeys(wanted, there, same_cluster, merge)) return RestoreInto::kSame;
   if (same_cluster && there->id == wanted.from->id) {
     // Keys that are only deleted would stay so, and the command would seem to have restored them.
-    if (merge || keys.records == 0) return RestoreInto::kSame;
+    if (keys.records == 0) return RestoreInto::kSame;
     const std::string has = keys.live == 0 ? "deleted or expired keys" : absl::StrCat(keys.live, " keys or more");
     return absl::AlreadyExistsError(absl::StrCat("bucket ", there->name, " has ", has,
                                                  ". --merge restores over them: what was ",
@@ -212,6 +218,32 @@ std::vector<BackupWorkView> Distribute(const BackupNodes& nodes, const std::vect
   return works;
 }
 
+// Only the nodes can tell a converted bucket from a new one of its name. They refuse that before they send a record.
+std::vector<BackupWorkView> RestoreUndropped(const BackupNodes& nodes, const std::vector<size_t>& with_all,
+                                             BackupStep step, bool all_buckets, BucketNews* news) {
+  for (;;) {
+    std::vector<BackupWorkView> works = Distribute(nodes, with_all, step);
+    const auto dropped = std::ranges::find_if(step.buckets, [&works](const BackupStep::OfBucket& bucket) {
+      return absl::StrContains(works.front().status.message(), DroppedSinceBackup(bucket.to).message());
+    });
+    if (!all_buckets || dropped == step.buckets.end()) return works;
+    news->left_out.push_back(dropped->to);
+    step.buckets.erase(dropped);
+  }
+}
+
+// FAILED_PRECONDITION unless the parts hold each acknowledged write, and whole transactions.
+absl::Status CheckComplete(const std::vector<BackupManifest>& parts) {
+  std::string flaw(CheckCuts(parts).message());
+  if (const std::string thin = TextOfRanges(ThinRanges(parts)); !thin.empty()) {
+    flaw = absl::StrCat("the backup lacks the parts of ", parts.front().state.NamesOf(MissingMembers(parts)),
+                        ", so that acknowledged writes may be missing (", thin, ")");
+  }
+  if (flaw.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(flaw, ". Bring the parts, or restore what there is with --incomplete"));
+}
+
 // What no part has whole.
 struct Damage {
   uint64_t records = 0;              // damaged in every part that has them
@@ -266,7 +298,7 @@ std::string TextOfDamage(const Damage& damage) {
 void SayBucketNews(Context& context, const BucketNews& buckets) {
   for (const std::string& name : buckets.created) context.Say(absl::StrCat("bucket ", name, " was created"));
   for (const std::string& name : buckets.left_out) {
-    context.Say(absl::StrCat("bucket ", name, " was dropped since the backup, and stays out. --into ", name,
+    context.Say(absl::StrCat("bucket ", name, " was dropped since the backup, or flushed, and stays out. --into ", name,
                              "=NAME restores it"));
   }
 }
@@ -365,12 +397,8 @@ ExitCode RestoreBackup(Context& context, const BackupFlags& flags) {
   const auto manifests = ManifestsOf(*parts, flags.name);
   if (!manifests.ok()) return context.Fail(manifests.status());
   const ClusterState& then = manifests->front().state;
-  if (const std::string thin = TextOfRanges(ThinRanges(*manifests)); !thin.empty() && !flags.incomplete) {
-    return context.Fail(absl::FailedPreconditionError(
-        absl::StrCat("the backup lacks the parts of ", then.NamesOf(MissingMembers(*manifests)),
-                     ", so that acknowledged writes may be missing (", thin,
-                     "). Bring the parts, or restore what there is with --incomplete")));
-  }
+  if (const absl::Status whole = CheckComplete(*manifests); !whole.ok() && !flags.incomplete)
+    return context.Fail(whole);
   auto wanted = WantedBuckets(then, flags);
   if (!wanted.ok()) return context.Fail(wanted.status());
   const bool same_cluster = IsSameCluster(*manifests, state);
@@ -407,8 +435,11 @@ ExitCode RestoreBackup(Context& context, const BackupFlags& flags) {
     if (!made.ok()) return context.Fail(made);
     if (into == RestoreInto::kNew) buckets.created.push_back(step.buckets[i].to);
     buckets.all_same = buckets.all_same && into == RestoreInto::kSame;
+    // Without --merge an empty bucket is to get all records, whatever was erased in its partitions.
+    if (into == RestoreInto::kEmpty && !flags.merge) step.buckets[i].into = static_cast<uint32_t>(RestoreInto::kNew);
   }
-  const std::vector<BackupWorkView> works = Distribute(nodes, *with_all, std::move(step));
+  const std::vector<BackupWorkView> works =
+      RestoreUndropped(nodes, *with_all, std::move(step), flags.buckets.empty(), &buckets);
   const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count();
   return ReportRestore(context, flags, works, buckets, seconds);
 }

@@ -1,0 +1,71 @@
+#include "node/frontend/sockets/held_input.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace henge {
+namespace {
+
+// An end that follows the last bytes so soon is no timeout.
+constexpr Duration kHalfCloseGapMax = std::chrono::milliseconds(50);
+
+// How long ago the system has got the client's last bytes, and its last packet of any kind.
+struct InputAges {
+  Duration of_bytes{0};
+  Duration of_packet{0};
+};
+
+InputAges AgesOfInput(int socket) {
+  tcp_info info{};
+  socklen_t size = sizeof(info);
+  if (getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
+  return {std::chrono::milliseconds(info.tcpi_last_data_recv), std::chrono::milliseconds(info.tcpi_last_ack_recv)};
+}
+
+}  // namespace
+
+void HeldInput::NoteReadable(MonotonicTime now, Duration stalled_for) {
+  const std::optional<MonotonicTime> before = std::exchange(active_at_, now);
+  // Bytes that the connection has left unread by itself count by its turns.
+  const Duration idle = before.has_value() ? now - *before : Duration::max();
+  if (idle >= kClosedClientGrace) NoteHeld(std::min(idle, std::max(AgesOfInput(socket_).of_bytes, stalled_for)));
+}
+
+void HeldInput::NoteHangUp() {
+  if (std::exchange(has_hung_up_, true)) return;
+  const InputAges ages = AgesOfInput(socket_);
+  if (ages.of_bytes - ages.of_packet <= kHalfCloseGapMax) client_.NoteHalfClose();
+}
+
+void HeldInput::NoteHeld(Duration time) {
+  if (time < kClosedClientGrace) return;
+  held_for_ = std::max(held_for_, time);
+  sent_before_ = receipts_.sent();
+}
+
+void HeldInput::BeginTurn(MonotonicTime now) {
+  if (std::exchange(has_work_, false)) {
+    NoteHeld(now - turn_at_);
+    active_at_ = now;
+  }
+  turn_at_ = now;
+}
+
+// The end of a client may lie behind the rest of a large command, which its own system has kept.
+void HeldInput::EndTurn(Work work) {
+  has_work_ = work == Work::kGoesOn;
+  if (work != Work::kPartOfCommand) held_for_ = Duration{0};
+}
+
+HeldInput::Verdict HeldInput::Judge(bool has_output) {
+  if (!client_.HasLeft(held_for_)) return Verdict::kRun;
+  NoteHangUp();
+  if (!client_.HasLeft(held_for_) || receipts_.Acknowledged() > sent_before_) return Verdict::kRun;
+  return has_output || receipts_.sent() > sent_before_ ? Verdict::kWait : Verdict::kDrop;
+}
+
+}  // namespace henge
