@@ -2,12 +2,14 @@
 # whole clusters on them, their clients, faults and checkers. A main() lives in a file named *_main.cc.
 file(GLOB SIM_SEAMS CONFIGURE_DEPENDS seams/*.cc)
 file(GLOB SIM_SOURCES CONFIGURE_DEPENDS checkers/*.cc cluster/*.cc workloads/*.cc *.cc)
+file(GLOB SIM_EVERYTHING CONFIGURE_DEPENDS everything/*.cc)
 list(FILTER SIM_SOURCES EXCLUDE REGEX "_main\\.cc$")
 henge_library(henge_sim_seams COLD SOURCES ${SIM_SEAMS} DEPS henge_runtime henge_wire ${HENGE_ROCKSDB}
   PRIVATE_DEPS PkgConfig::XXHASH)
 henge_library(henge_sim_world COLD SOURCES ${SIM_SOURCES} DEPS henge_sim_seams henge_storage henge_node henge_node_backup
   PRIVATE_DEPS henge_client_decisions PkgConfig::XXHASH)
-henge_library(henge_sim_search COLD SOURCES search/bug_habitat.cc search/shrink.cc DEPS henge_sim_world)
+henge_library(henge_sim_search COLD SOURCES search/bug_habitat.cc search/shrink.cc ${SIM_EVERYTHING}
+  DEPS henge_sim_world)
 
 henge_program(henge-sim COLD SOURCES henge_sim_main.cc
   DEPS henge_sim_search henge_process Henge::allocator)

@@ -9,6 +9,7 @@
 //   henge-sim ... --profile typed            clients run Redis commands on a typed bucket
 //   henge-sim ... --profile collections      the same, on sets, sorted sets, lists and streams
 //   henge-sim ... --profile caches           the same, on a cache that evicts
+//   henge-sim ... --profile everything       all kinds of bucket, operators' tasks and faults meet, and bytes take time
 //   henge-sim ... --plant BUG                plants a bug: the sweep must then report violations
 //   henge-sim ... --plant BUG --find N       runs the seeds that can show it, in its profile, until N have
 //   henge-sim --bugs                         lists the bugs
@@ -39,6 +40,7 @@
 #include "absl/strings/str_split.h"
 #include "core/base/check.h"
 #include "platform/os/usable_cpu.h"
+#include "tests/sim/everything/everything.h"
 #include "tests/sim/hazard_marks.h"
 #include "tests/sim/search/bug_habitat.h"
 #include "tests/sim/search/shrink.h"
@@ -80,6 +82,7 @@ struct Totals {
   TypedCounts typed;
   uint64_t crashed = 0;                       // seeds whose process ended before its run did
   uint64_t marked[kHazardMarks.size()] = {};  // seeds that hit each mark
+  Meetings meetings = {};
 
   void Add(const Totals& o) {
     seeds += o.seeds, acked += o.acked, mutations += o.mutations, reads += o.reads, events += o.events;
@@ -100,6 +103,7 @@ struct Totals {
     sequenced.unknown += o.sequenced.unknown, sequenced.grants += o.sequenced.grants;
     sequenced.watched_changes += o.sequenced.watched_changes;
     typed.Add(o.typed);
+    meetings.Add(o.meetings);
     for (size_t i = 0; i < kHazardMarks.size(); ++i) marked[i] += o.marked[i];
   }
 };
@@ -114,6 +118,7 @@ std::optional<Profile> ParseProfile(std::string_view name) {
   if (name == "collections") return Profile::kCollections;
   if (name == "caches") return Profile::kCaches;
   if (name == "swaps") return Profile::kSwaps;
+  if (name == "everything") return Profile::kEverything;
   return std::nullopt;
 }
 
@@ -166,9 +171,18 @@ WorldOptions OptionsOf(const Arguments& args, uint64_t seed) {
   return options;
 }
 
+RunResult RunProfile(const WorldOptions& options, std::function<void(const std::string&)> show = nullptr) {
+  if (!options.is_everything) return RunWorld(options, std::move(show));
+  return RunEverything(EverythingPlan::FromSeed(options.seed, options.bug), std::move(show));
+}
+
+std::string Describe(const WorldOptions& options) {
+  return options.is_everything ? EverythingPlan::FromSeed(options.seed, options.bug).Describe() : options.Describe();
+}
+
 void ShowViolations(const RunResult& result, const WorldOptions& options, const Arguments& args) {
   std::printf("seed %lu: %zu violation(s)\n  options: %s\n", result.seed, result.violations.size(),
-              options.Describe().c_str());
+              Describe(options).c_str());
   constexpr int kShownMax = 3;  // of each invariant
   std::map<std::string, int> shown;
   for (const Violation& v : result.violations) {
@@ -184,7 +198,7 @@ void ShowViolations(const RunResult& result, const WorldOptions& options, const 
 Totals RunSeed(const Arguments& args, uint64_t seed) {
   const WorldOptions options = OptionsOf(args, seed);
   MarkCollector marks;
-  const RunResult r = RunWorld(options, [&marks, verbose = args.verbose](const std::string& line) {
+  const RunResult r = RunProfile(options, [&marks, verbose = args.verbose](const std::string& line) {
     marks.OnLine(line);
     if (verbose) std::fprintf(stderr, "%s\n", line.c_str());
   });
@@ -227,10 +241,11 @@ Totals RunSeed(const Arguments& args, uint64_t seed) {
            r.sequenced,
            r.typed};
   for (size_t i = 0; i < kHazardMarks.size(); ++i) t.marked[i] = marks.Hit(i) ? 1 : 0;
+  t.meetings = r.meetings;
   if (!r.violations.empty()) ShowViolations(r, options, args);
-  if (args.single) std::printf("seed %lu: %s\nfingerprint %016lx\n", seed, options.Describe().c_str(), r.fingerprint);
+  if (args.single) std::printf("seed %lu: %s\nfingerprint %016lx\n", seed, Describe(options).c_str(), r.fingerprint);
   if (args.single || seed % kDoubleRunEvery == 0) {
-    const RunResult again = RunWorld(options);
+    const RunResult again = RunProfile(options);
     if (again.fingerprint != r.fingerprint) {
       std::printf("seed %lu: not deterministic: fingerprints %016lx and %016lx\n", seed, r.fingerprint,
                   again.fingerprint);
@@ -312,12 +327,17 @@ int ShowMarks(const Totals& all) {
   return missed;
 }
 
-int Sweep(const Arguments& args) {
-  const auto started = std::chrono::steady_clock::now();
-  const Totals all = RunSeeds(args);
-  const double took = std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count();
-  std::printf("%lu of %lu seeds in %.1f s: %.1f seeds/s on %d jobs\n", all.seeds, args.last - args.first + 1, took,
-              static_cast<double>(all.seeds) / took, args.jobs);
+// Returns how many pairs have never met.
+int ShowEverything(const Totals& all) {
+  const std::vector<std::string> pairs = all.meetings.NeverMet();
+  std::printf("%lu of %lu commands answered; %lu backups, %lu restores, %lu moves; %lu events\n", all.acked,
+              all.mutations, all.backups, all.backups_restored, all.plans, all.events);
+  std::printf("pairs that never met: %s\n", pairs.empty() ? "none" : absl::StrJoin(pairs, " ").c_str());
+  return static_cast<int>(pairs.size());
+}
+
+// Returns how many hazards were not reached.
+int ShowTotals(const Totals& all) {
   std::printf("acked %lu of %lu mutations, %lu reads (%lu with siblings), %lu minted twice, %lu events\n", all.acked,
               all.mutations, all.reads, all.siblings, all.double_mints, all.events);
   std::printf(
@@ -347,7 +367,16 @@ int Sweep(const Arguments& args) {
       "%lu long jobs; %lu swaps\n",
       all.typed.exclusive, all.typed.alone, all.typed.refused, all.typed.unknown, all.typed.folds, all.typed.hits,
       all.typed.long_jobs, all.typed.swaps);
-  const int missed = ShowMarks(all);
+  return ShowMarks(all);
+}
+
+int Sweep(const Arguments& args) {
+  const auto started = std::chrono::steady_clock::now();
+  const Totals all = RunSeeds(args);
+  const double took = std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count();
+  std::printf("%lu of %lu seeds in %.1f s: %.1f seeds/s on %d jobs\n", all.seeds, args.last - args.first + 1, took,
+              static_cast<double>(all.seeds) / took, args.jobs);
+  const int missed = ParseProfile(args.profile) == Profile::kEverything ? ShowEverything(all) : ShowTotals(all);
   std::printf("seeds with violations: %lu, not deterministic: %lu, crashed: %lu\n", all.violations,
               all.nondeterministic, all.crashed);
   if (all.crashed > 0) return kExitCrash;
@@ -369,7 +398,7 @@ std::vector<std::string> ViolatedBy(const WorldOptions& options) {
   HENGE_CHECK(pid >= 0);
   if (pid == 0) {
     std::set<std::string> told;
-    for (const Violation& v : RunWorld(options).violations) {
+    for (const Violation& v : RunProfile(options).violations) {
       if (told.insert(v.invariant).second) dprintf(ends[1], "%s ", v.invariant.c_str());
     }
     _exit(0);
@@ -425,14 +454,14 @@ int Main(int argc, char** argv) {
   if (argc == 2 && argv[1] == std::string_view("--bugs")) return std::puts(PlantedBugNames().c_str()) < 0;
   Arguments args;
   if (!Parse(argc, argv, &args)) {
-    std::fprintf(
-        stderr,
-        "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] "
-        "[--profile churn|hot-keys|updates|linearizable|typed|collections|caches|swaps] [--plant BUG [--find N]] "
-        "[--require-coverage] [--reduce NAMES]\n"
-        "       henge-sim --seed N ... --shrink\n"
-        "  BUG: %s\n",
-        PlantedBugNames().c_str());
+    std::fprintf(stderr,
+                 "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] "
+                 "[--profile churn|hot-keys|updates|linearizable|typed|collections|caches|swaps|everything] [--plant "
+                 "BUG [--find N]] "
+                 "[--require-coverage] [--reduce NAMES]\n"
+                 "       henge-sim --seed N ... --shrink\n"
+                 "  BUG: %s\n",
+                 PlantedBugNames().c_str());
     return kExitUsage;
   }
   if (args.single) args.jobs = 1;

@@ -12,6 +12,7 @@
 #include "core/model/membership/swim.h"
 #include "core/model/ring/cluster_state.h"
 #include "tests/sim/checkers/checkers.h"
+#include "tests/sim/checkers/meetings.h"
 #include "tests/sim/checkers/monitor.h"
 #include "tests/sim/cluster/handoff_check.h"
 #include "tests/sim/cluster/planted_bug.h"
@@ -63,6 +64,7 @@ enum class Profile : uint8_t {
   kCollections,   // the same, mostly on collections with pages (I33, I34)
   kCaches,        // the same on a cache that evicts (I35)
   kSwaps,         // the same while buckets are converted and flushed, with long jobs, bitmaps and fields that expire
+  kEverything,    // all kinds of bucket, tasks and faults at once: RunEverything, which takes only the seed and the bug
 };
 
 struct WorldOptions {
@@ -90,6 +92,8 @@ struct WorldOptions {
   uint64_t hint_bytes_max = uint64_t{1} << 30;  // of a node; some runs have room for a few only (P17)
   int open_files_max = -1;     // of a store; with a limit, it opens most tables only when it reads them
   bool inspect_images = true;  // at some acks, read the version back from the disks' durable images (I12)
+
+  bool is_everything = false;
 
   static WorldOptions FromSeed(uint64_t seed, Profile profile = Profile::kDrawn);
   // Whether partitions may move.
@@ -127,6 +131,7 @@ struct RunResult {
   uint64_t double_mints = 0;        // mutations that a retry minted again (P8)
   uint64_t releases_installed = 0;  // by operators, to and fro
   BackupFigures backups;
+  Meetings meetings;
 };
 
 // `show` gets each line of the nodes' logs, if set.

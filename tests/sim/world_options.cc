@@ -251,6 +251,8 @@ WorldOptions WorldOptions::FromSeed(uint64_t seed, Profile profile) {
   SimRandom random = SimRandom(seed).Split("options");
   WorldOptions o;
   o.seed = seed;
+  o.is_everything = profile == Profile::kEverything;
+  if (o.is_everything) return o;
   const bool calm = random.Chance(0.5);
   // With more nodes than owners there are fallbacks.
   SimRandom nodes = SimRandom(seed).Split("nodes");

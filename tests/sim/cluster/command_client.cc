@@ -12,6 +12,8 @@ namespace {
 
 constexpr Duration kCommandGrace = std::chrono::milliseconds(100);
 
+}  // namespace
+
 CommandEnd EndOfCommands(const CommandReply& reply) {
   using Kind = CommandEnd::Kind;
   const absl::StatusOr<RespValue> value = ParseRespValue(reply.replies.at(0));
@@ -19,8 +21,6 @@ CommandEnd EndOfCommands(const CommandReply& reply) {
   const Kind failure = reply.in_doubt ? Kind::kUnknown : Kind::kRefused;
   return {reply.status.ok() ? Kind::kAnswered : failure, reply.status.ok() && reply.exclusive, *value};
 }
-
-}  // namespace
 
 void SendCommands(SimScheduler& scheduler, SimNode& node, CommandRequest request,
                   std::function<void(CommandEnd)> done) {

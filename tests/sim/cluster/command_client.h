@@ -16,6 +16,7 @@ struct CommandEnd {
   RespValue value = {};  // the first reply
 };
 
+CommandEnd EndOfCommands(const CommandReply& reply);
 // `request` has a budget. `done` runs once, as an event of the scheduler, also if the node's process ends.
 void SendCommands(SimScheduler& scheduler, SimNode& node, CommandRequest request, std::function<void(CommandEnd)> done);
 // The same, and lets time pass until then.

@@ -77,6 +77,10 @@ enum class PlantedBug : uint8_t {
   kRepeatedWrites,       // a retry is taken for a new write (T8 absent)
   kSharedLocks,          // a lock does not tell its holders apart
   kEarlyExpiry,          // values and locks end after half of their TTL (T24 absent)
+  kUnfencedCopies,       // a sequencer that has missed a conversion or a restore keeps its term (T49 absent)
+  kFixedTimeouts,        // no peer counts as busy, and small messages wait behind large ones (T50 absent)
+  kIgnoredDepartures,    // a command that was held up begins although its client has left (T51 absent)
+  kUncutBackups,         // a restore merges all parts, whichever batches they have (T52 absent)
 };
 
 enum class EngineBug : uint8_t;  // monitor.h

@@ -56,8 +56,13 @@ void Scene::AddNode(SimNodeOptions n) {
   n.background = options_.background;
   n.sites = options_.sites;
   n.extras = options_.extras;
+  n.speeds = options_.speeds;
+  n.coordinator = options_.coordinator;
   nodes_.push_back(std::make_unique<SimNode>(scheduler_, network_, random_, monitor_, serious_, std::move(n), [] {}));
-  nodes_.back()->ShowLines([this](const std::string& line) { lines_.push_back(line); });
+  nodes_.back()->ShowLines([this](const std::string& line) {
+    lines_.push_back(line);
+    if (options_.show) options_.show(line);
+  });
   Start(static_cast<int>(nodes_.size()));
 }
 

@@ -48,6 +48,9 @@ struct SceneOptions {
   SimScheduler* scheduler = nullptr;
   NodeExtras* extras = nullptr;
   SiteOptions sites = {};
+  NodeSpeeds speeds = {};
+  CoordinatorOptions coordinator = {};
+  std::function<void(const std::string&)> show = {};  // gets each line of the logs
 };
 
 // The options of a client's request.

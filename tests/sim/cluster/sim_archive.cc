@@ -82,6 +82,7 @@ void SimArchive::DropLinks() {
 absl::StatusOr<std::unique_ptr<PartWriter>> SimArchive::Write(BackupManifest head, const std::string& /*base*/) {
   if (folder_.Has(head.name, head.member)) return absl::AlreadyExistsError("there is such a part already");
   if (hints_ == nullptr || records_ == nullptr) return absl::InternalError("the stores were not linked");
+  if (bug_ == PlantedBug::kUncutBackups) head.spans.clear();
   return std::make_unique<Writer>(folder_, SimBackupFolder::Part{std::move(head), records_, hints_});
 }
 

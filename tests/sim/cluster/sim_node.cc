@@ -163,6 +163,9 @@ absl::Status SimNode::Start() {
                       .name = name()};
   p.clock.monotonic_origin = std::chrono::hours(1 + 7 * options_.member.value() + incarnation_);
   p.clock.wall_offset = wall_offset_;
+  p.loop.bytes_per_second = options_.speeds.of_loop;
+  p.worker.disk_bytes_per_second = options_.speeds.of_disk;
+  p.transport.heeds_progress = options_.planted != PlantedBug::kFixedTimeouts;
   const int shards = options_.shards;
   p.transport.shard_of = [shards](MemberId, PartitionId partition) { return ShardOf(partition, shards); };
   process_ = std::make_shared<SimProcess>(scheduler_, network_, random_, serious_, std::move(p));
@@ -195,7 +198,7 @@ absl::Status SimNode::Start() {
   NodeEnvironment environment{{}, *engine_, hints_.get()};
   for (int s = 0; s < shards; ++s) environment.shards.push_back(process_->environment(s));
   PlantTransports(&environment);
-  if (options_.extras != nullptr) AddExtras(&environment);
+  AddExtras(&environment);
   node_ = std::make_unique<Node>(OptionsOfNode(), std::move(environment));
   if (absl::Status started = node_->Start(); !started.ok()) {
     StopProcess(SimNetwork::StopKind::kProcess);
@@ -215,6 +218,7 @@ absl::Status SimNode::Start() {
 NodeOptions SimNode::OptionsOfNode() {
   NodeOptions o{.self = options_.member,
                 .state = options_.state,
+                .coordinator = options_.coordinator,
                 .gossip = options_.gossip,
                 .record_cache_bytes = kRecordCacheBytes,
                 .cache_bytes_max = options_.cache_bytes_max,

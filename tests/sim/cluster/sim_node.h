@@ -43,6 +43,12 @@ BlankDisk MakeBlankDisk(const SimRandom& random, uint64_t name);
 // The levels that a program of release 0.1 knows.
 inline constexpr LevelRange kFirstRelease{kLevelFirst, kLevelFirst};
 
+// The bytes that a node handles in a second. At 0 they take no time.
+struct NodeSpeeds {
+  uint64_t of_loop = 0;
+  uint64_t of_disk = 0;
+};
+
 struct SimNodeOptions {
   MemberId member;
   ClusterState state;
@@ -70,6 +76,8 @@ struct SimNodeOptions {
   bool auto_commit_joins = false;
   SiteOptions sites = {};
   NodeExtras* extras = nullptr;  // null: it has no link port
+  NodeSpeeds speeds = {};
+  CoordinatorOptions coordinator = {};
 };
 
 class SimNode {

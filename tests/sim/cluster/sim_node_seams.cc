@@ -11,6 +11,22 @@ namespace henge::sim {
 
 namespace {
 
+// Grants the promise of a fence, and forgets it. Those of candidates come in lists.
+class UnfencedHandler final : public PeerHandler {
+ public:
+  explicit UnfencedHandler(PeerHandler& inner) : inner_(inner) {}
+
+  void Handle(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply) override {
+    const auto* const vote = std::get_if<VoteRequest>(&request);
+    if (vote == nullptr || vote->kind != VoteKind::kPromise)
+      return inner_.Handle(from, std::move(request), deadline, std::move(reply));
+    reply(PeerReply(VoteReply{.granted = true, .whole = true, .promised = vote->term}));
+  }
+
+ private:
+  PeerHandler& inner_;
+};
+
 class ExtrasHandler final : public PeerHandler {
  public:
   ExtrasHandler(PeerHandler& inner, SimNode& node, NodeExtras& extras) : inner_(inner), node_(node), extras_(extras) {}
@@ -46,8 +62,11 @@ void SimNode::OnClientRequest(ClientRequest request, SimClientServer::ReplyFn re
 }
 
 void SimNode::AddExtras(NodeEnvironment* environment) {
-  environment->links = &options_.extras->LinksOf(*this);
-  engine_->ShowCommits([this](std::span<const CommitItem> items) { options_.extras->OnCommit(*this, items); });
+  if (options_.extras != nullptr) environment->links = &options_.extras->LinksOf(*this);
+  engine_->ShowCommits([this](std::span<const CommitItem> items) {
+    for (const CommitItem& item : items) process_->workers().OccupyDisk(item.record.object.size());
+    if (options_.extras != nullptr) options_.extras->OnCommit(*this, items);
+  });
 }
 
 void SimNode::ServeBackups() {
@@ -107,6 +126,8 @@ PeerHandler* SimNode::PlantedHandlerOf(int number) {
         shard, [this](PartitionId p) { return node_->ring()->IsOwner(p, options_.member); }));
   } else if (bug == PlantedBug::kForgetFloor) {
     handlers_.push_back(std::make_unique<FloorlessHandler>(shard, shard.replica()));
+  } else if (bug == PlantedBug::kUnfencedCopies) {
+    handlers_.push_back(std::make_unique<UnfencedHandler>(shard));
   } else if (bug == PlantedBug::kSharedLeases) {
     handlers_.push_back(std::make_unique<GenerousHandler>(shard));
   } else if (bug == PlantedBug::kHastyMoves) {

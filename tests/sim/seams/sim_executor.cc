@@ -61,6 +61,11 @@ void SimExecutor::Arrange() {
 }
 
 void SimExecutor::RunTurn() {
+  if (scheduler_.now() < free_at_) {
+    turn_for_work_ = true;
+    turn_ = scheduler_.At(free_at_, [this] { RunTurn(); });
+    return;
+  }
   turn_.reset();
   scheduler_.trace().Add(scheduler_.now(), "Turn", id_);
   in_turn_ = true;

@@ -18,6 +18,7 @@ struct SimLoopOptions {
   Duration wake_delay_mean = std::chrono::microseconds(20);  // and this much more on average
   Duration timer_late_max = std::chrono::microseconds(200);  // how late a timer may run
   uint64_t turn_closures_max = 64;
+  uint64_t bytes_per_second = 0;  // of the messages that it sends and gets; 0: they take no time
 };
 
 // Owned by the simulated process (sim_process.h). The scheduler and the clock outlive it.
@@ -42,6 +43,11 @@ class SimExecutor final : public Executor {
   // SIGSTOP and SIGCONT: nothing runs in between, while time goes on.
   void Pause();
   void Resume();
+  bool paused() const { return paused_; }
+  // Its next turn waits for as long as it takes to handle these bytes.
+  void Occupy(size_t bytes) {
+    free_at_ = std::max(free_at_, scheduler_.now()) + TimeOfBytes(bytes, options_.bytes_per_second);
+  }
 
   // Makes the process slower or faster from the next turn on.
   void SetOptions(SimLoopOptions options) { options_ = options; }
@@ -64,6 +70,7 @@ class SimExecutor final : public Executor {
   TurnLoop loop_;
   std::optional<SimScheduler::EventId> turn_;  // the next one, if it is scheduled
   bool turn_for_work_ = false;                 // turn_ was scheduled for posted work, not for a timer
+  SimTime free_at_;
   bool in_turn_ = false;
   bool paused_ = false;
 };

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "core/runtime/transport.h"
 
 namespace henge::sim {
 namespace {
@@ -40,7 +41,7 @@ ConnectionId SimNetwork::ConnectionBetween(HostId a, HostId b) {
   return connection;
 }
 
-ConnectionId SimNetwork::Send(SimAddress from, SimAddress to, std::string bytes, ConnectionId only_on) {
+ConnectionId SimNetwork::Send(SimAddress from, SimAddress to, std::string bytes, ConnectionId only_on, bool is_large) {
   const ConnectionId connection = ConnectionBetween(from.host, to.host);
   if (only_on != 0 && only_on != connection) return 0;
   ++figures_.sent;
@@ -65,6 +66,10 @@ ConnectionId SimNetwork::Send(SimAddress from, SimAddress to, std::string bytes,
     Trace("NetCut", message);
     return connection;
   }
+  if (link.bytes_per_second != 0) {
+    Enqueue(std::move(message), is_large);
+    return connection;
+  }
   if (lost) {
     ++figures_.lost;
     Trace("NetLose", message);
@@ -77,6 +82,59 @@ ConnectionId SimNetwork::Send(SimAddress from, SimAddress to, std::string bytes,
   }
   scheduler_.After(delay, [this, message = std::move(message)]() mutable { Deliver(std::move(message)); });
   return connection;
+}
+
+void SimNetwork::Enqueue(Message message, bool is_large) {
+  const Direction direction{message.from.host, message.to.host};
+  Wire& wire = wires_[direction];
+  if (is_large && wire.large.empty()) wire.large_since = scheduler_.now();
+  (is_large ? wire.large : wire.small).push_back(std::move(message));
+  if (!wire.is_sending) Transmit(direction);
+}
+
+void SimNetwork::DeliverFirst(std::deque<Message>* queue, Duration delay) {
+  scheduler_.After(delay, [this, message = std::move(queue->front())]() mutable { Deliver(std::move(message)); });
+  queue->pop_front();
+}
+
+void SimNetwork::Transmit(Direction direction) {
+  Wire& wire = wires_[direction];
+  wire.is_sending = !wire.small.empty() || !wire.large.empty();
+  if (!wire.is_sending) return;
+  Duration time{0};
+  if (wire.small.empty()) {
+    time = TransmitPiece(direction, wire);
+  } else {
+    const SimLinkOptions& link = LinkOf(direction);
+    time = TimeOfBytes(wire.small.front().bytes.size(), link.bytes_per_second);
+    DeliverFirst(&wire.small, time + link.delay_min);
+  }
+  scheduler_.After(time, [this, direction] { Transmit(direction); });
+}
+
+Duration SimNetwork::TransmitPiece(Direction direction, Wire& wire) {
+  const Message& message = wire.large.front();
+  const auto [from, to] = direction;
+  const SimLinkOptions& link = LinkOf(direction);
+  const size_t bytes = std::min(message.bytes.size() - wire.sent_of_large, kLargeMessageBytes);
+  const Duration time = TimeOfBytes(bytes, link.bytes_per_second);
+  const bool stands =
+      message.connection == ConnectionBetween(from, to) && ports_.contains(message.from) && ports_.contains(message.to);
+  if (stands) {
+    SimPort& sender = *ports_.at(message.from);
+    SimPort& receiver = *ports_.at(message.to);
+    if (sender.IsFrozen() || receiver.IsFrozen() || IsCut(from, to) || IsCut(to, from))
+      return std::chrono::milliseconds(10);
+    if (scheduler_.now() - wire.large_since >= kTransferNoticedAfter) {
+      sender.OnProgress(to);
+      receiver.OnProgress(from);
+    }
+    wire.sent_of_large += bytes;
+    if (wire.sent_of_large < message.bytes.size()) return time;
+  }
+  wire.sent_of_large = 0;
+  DeliverFirst(&wire.large, time + link.delay_min);
+  return time;
 }
 
 void SimNetwork::Deliver(Message message) {

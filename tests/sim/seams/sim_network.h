@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <set>
@@ -45,6 +46,10 @@ class SimPort {
   virtual void OnMessage(SimAddress from, ConnectionId connection, std::string bytes) = 0;
   // `connection` to `host` is gone: what was sent on it and not answered may or may not have arrived.
   virtual void OnReset(HostId host, ConnectionId connection) = 0;
+  // Large messages to or from `host` have been on their way for a while, and a further piece has arrived.
+  virtual void OnProgress([[maybe_unused]] HostId host) {}
+  // Its process neither sends nor confirms pieces.
+  virtual bool IsFrozen() const { return false; }
 };
 
 // How one direction between two hosts treats messages.
@@ -55,6 +60,9 @@ struct SimLinkOptions {
   double duplicate = 0;
   double reorder = 0;  // delayed by up to reorder_delay_max more, so that later messages overtake it
   Duration reorder_delay_max = std::chrono::milliseconds(20);
+  // Not 0: bytes take time, and then `delay_min`. Small messages keep their order, and so do large ones, between whose
+  // pieces the small ones pass. Only a cut loses any.
+  uint64_t bytes_per_second = 0;
 };
 
 struct SimNetworkFigures {
@@ -79,7 +87,8 @@ class SimNetwork {
   ConnectionId ConnectionBetween(HostId a, HostId b);
   // Sends on the present connection. `only_on`, for answers: drops the message if that connection is gone. Returns the
   // connection that the message was sent on, or 0.
-  ConnectionId Send(SimAddress from, SimAddress to, std::string bytes, ConnectionId only_on = 0);
+  ConnectionId Send(SimAddress from, SimAddress to, std::string bytes, ConnectionId only_on = 0, bool is_large = false);
+  bool HasBandwidth(HostId from, HostId to) const { return LinkOf({from, to}).bytes_per_second != 0; }
 
   // ---- for the world: hosts ----------------------------------------------------------------------------------------
 
@@ -122,6 +131,20 @@ class SimNetwork {
     std::string bytes;
   };
 
+  // One direction of a link with a bandwidth.
+  struct Wire {
+    std::deque<Message> small;
+    std::deque<Message> large;
+    size_t sent_of_large = 0;
+    SimTime large_since;
+    bool is_sending = false;
+  };
+
+  void Enqueue(Message message, bool is_large);
+  void Transmit(Direction direction);
+  // Returns how long the wire is taken.
+  Duration TransmitPiece(Direction direction, Wire& wire);
+  void DeliverFirst(std::deque<Message>* queue, Duration delay);
   HostState StateOf(HostId host) const;
   const SimLinkOptions& LinkOf(Direction direction) const;
   Duration DelayOf(Direction direction);
@@ -139,6 +162,7 @@ class SimNetwork {
   std::map<SimAddress, SimPort*> ports_;
   std::map<HostId, HostState> hosts_;
   std::map<Direction, ConnectionId> connections_;  // by (lower host, higher host)
+  std::map<Direction, Wire> wires_;
   std::set<Direction> cuts_;
   std::map<Direction, SimTime> clogs_;
   Filter filter_;

@@ -15,4 +15,9 @@ struct SimTimeTag {
 // Nanoseconds since the start of the run.
 using SimTime = SimTimeTag::time_point;
 
+// How long so many bytes take. At a rate of 0 they take no time.
+constexpr Duration TimeOfBytes(size_t bytes, uint64_t bytes_per_second) {
+  return Duration(bytes_per_second == 0 ? 0 : static_cast<int64_t>(bytes * uint64_t{1'000'000'000} / bytes_per_second));
+}
+
 }  // namespace henge::sim

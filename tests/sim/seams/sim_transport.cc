@@ -35,6 +35,7 @@ void SimTransport::Call(MemberId to, PeerRequest request, MonotonicTime deadline
   if (const auto* list = std::get_if<ListRequest>(&request)) {
     list->items.ForEach([&items](const ListItem& item) { items.insert(item.number); });
   }
+  const size_t large_from = SendsPiecesTo(HostOf(to)) ? BytesOfLargeCall(request) : SIZE_MAX;
   v1::PeerCall call;
   PeerRequestToProto(std::move(request), deadline - clock_.Now(), &call);
   const size_t bytes = call.ByteSizeLong();
@@ -51,18 +52,50 @@ void SimTransport::Call(MemberId to, PeerRequest request, MonotonicTime deadline
   PeerLoad& load = load_[to];
   ++load.calls;
   load.bytes += bytes;
-  const TimerId timer = loop_.RunAt(
-      deadline, [this, id, to] { Complete(id, absl::DeadlineExceededError("no answer in time from " + NameOf(to))); });
+  const TimerId timer = loop_.RunAt(deadline, [this, id, deadline] { OnDeadline(id, deadline); });
   pending_.emplace(id, PendingCall{to, 0, bytes, timer, std::move(done), std::move(items)});
   const int shard = options_.shard_of(to, partition);
-  calls_out_[SimAddress{HostOf(to), static_cast<uint32_t>(shard)}].push_back(std::move(call));
+  const SimAddress address{HostOf(to), static_cast<uint32_t>(shard)};
+  if (bytes >= large_from) {
+    v1::PeerFrame frame;
+    *frame.add_calls() = std::move(call);
+    return SendFrame(address, frame, 0, /*is_large=*/true);
+  }
+  calls_out_[address].push_back(std::move(call));
   FlushLater();
+}
+
+void SimTransport::OnDeadline(uint64_t id, MonotonicTime deadline) {
+  PendingCall& call = pending_.at(id);
+  if (!WaitsForBusyPeer(deadline, BusyUntil(call.to), clock_.Now())) {
+    return Complete(id, absl::DeadlineExceededError("no answer in time from " + NameOf(call.to)));
+  }
+  call.timer = loop_.RunAt(clock_.Now() + kBusyLookPause, [this, id, deadline] { OnDeadline(id, deadline); });
+}
+
+MonotonicTime SimTransport::BusyUntil(MemberId peer) const {
+  const auto found = options_.busy->find(peer);
+  return found == options_.busy->end() ? MonotonicTime::min() : found->second;
+}
+
+void SimTransport::NoteBusy(MemberId peer, MonotonicTime until) {
+  if (options_.heeds_progress) options_.busy->insert_or_assign(peer, std::max(BusyUntil(peer), until));
+}
+
+void SimTransport::SendFrame(SimAddress to, const v1::PeerFrame& frame, ConnectionId only_on, bool is_large) {
+  std::string bytes = frame.SerializeAsString();
+  loop_.Occupy(bytes.size());
+  const ConnectionId connection = network_.Send(here(), to, std::move(bytes), only_on, is_large);
+  for (const v1::PeerCall& call : frame.calls()) {
+    if (const auto pending = pending_.find(call.id()); pending != pending_.end())
+      pending->second.connection = connection;
+  }
 }
 
 absl::Status SimTransport::Refusal(MemberId to, size_t bytes) {
   const PeerLoad& load = load_[to];
   if (load.calls >= options_.calls_max || load.bytes + bytes > options_.bytes_max) {
-    return absl::ResourceExhaustedError("the queue to " + NameOf(to) + " is full");
+    return QueueFullError("the queue to " + NameOf(to) + " is full");
   }
   if (clock_.Now() < load.connect_again_at) return absl::UnavailableError("no connection to " + NameOf(to));
   return absl::OkStatus();
@@ -102,7 +135,7 @@ std::vector<v1::PeerFrame> SimTransport::MakeFrames(std::vector<Item> items, App
   std::vector<v1::PeerFrame> frames;
   size_t bytes = 0;
   for (Item& item : items) {
-    if (frames.empty() || one_by_one || bytes > kFrameBytesSoftMax) {
+    if (frames.empty() || one_by_one || bytes + item.ByteSizeLong() > kFrameBytesSoftMax) {
       frames.emplace_back();
       bytes = 0;
     }
@@ -116,24 +149,21 @@ void SimTransport::Flush() {
   for (auto& [to, calls] : std::exchange(calls_out_, {})) {
     const auto append = [](v1::PeerFrame* frame, v1::PeerCall call) { *frame->add_calls() = std::move(call); };
     for (const v1::PeerFrame& frame : MakeFrames(std::move(calls), append)) {
-      const ConnectionId connection = network_.Send(here(), to, frame.SerializeAsString());
-      for (const v1::PeerCall& call : frame.calls()) {
-        if (const auto pending = pending_.find(call.id()); pending != pending_.end()) {
-          pending->second.connection = connection;
-        }
-      }
+      SendFrame(to, frame, 0, /*is_large=*/false);
     }
   }
   for (auto& [route, answers] : std::exchange(answers_out_, {})) {
     const auto append = [](v1::PeerFrame* frame, v1::PeerAnswer answer) { *frame->add_answers() = std::move(answer); };
     for (v1::PeerFrame& frame : MakeFrames(std::move(answers), append)) {
       frame.set_time_us(TimeToWire(clock_.Now()));
-      network_.Send(here(), route.first, frame.SerializeAsString(), route.second);
+      SendFrame(route.first, frame, route.second,
+                SendsPiecesTo(route.first.host) && frame.ByteSizeLong() >= kLargeMessageBytes);
     }
   }
 }
 
 void SimTransport::OnMessage(SimAddress from, ConnectionId connection, std::string bytes) {
+  loop_.Occupy(bytes.size());
   v1::PeerFrame frame;
   if (!frame.ParseFromString(bytes)) {
     ++figures_.bad_frames;
@@ -179,6 +209,7 @@ void SimTransport::Answer(AnswerRoute route, uint64_t id, absl::StatusOr<PeerRep
 
 void SimTransport::OnReset(HostId host, ConnectionId connection) {
   clocks_.erase(connection);
+  options_.busy->erase(MemberId(host));
   loop_.Post([this, host, connection] {
     const MemberId peer(host);
     load_[peer].connect_again_at = clock_.Now() + random_.Between(Duration(0), options_.reconnect_delay_max);

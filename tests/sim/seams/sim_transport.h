@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <set>
 #include <utility>
 #include <vector>
@@ -35,6 +36,10 @@ struct SimTransportOptions {
   size_t calls_max = 4096;  // unanswered, for each peer; beyond: RESOURCE_EXHAUSTED
   size_t bytes_max = size_t{64} << 20;
   Duration reconnect_delay_max = std::chrono::milliseconds(50);  // after a reset, calls fail at once for up to this
+  bool heeds_progress = true;  // if not, no peer is ever busy, and small messages wait behind large ones
+  // Copies of these options share it, as the shards of a node do.
+  using BusyPeers = std::map<MemberId, MonotonicTime>;
+  std::shared_ptr<BusyPeers> busy = std::make_shared<BusyPeers>();
 };
 
 struct SimTransportFigures {
@@ -60,6 +65,10 @@ class SimTransport final : public Transport, public SimPort {
 
   void OnMessage(SimAddress from, ConnectionId connection, std::string bytes) override;
   void OnReset(HostId host, ConnectionId connection) override;
+  MonotonicTime BusyUntil(MemberId peer) const override;
+  void NoteBusy(MemberId peer, MonotonicTime until) override;
+  void OnProgress(HostId host) override { NoteBusy(MemberId(host), clock_.Now() + kBusyAfterProgress); }
+  bool IsFrozen() const override { return loop_.paused(); }
 
   const SimTransportFigures& figures() const { return figures_; }
 
@@ -91,6 +100,10 @@ class SimTransport final : public Transport, public SimPort {
   void Complete(uint64_t id, absl::StatusOr<PeerReply> reply);
   void ServeCall(AnswerRoute route, IncomingCall call);
   void Answer(AnswerRoute route, uint64_t id, absl::StatusOr<PeerReply> reply);
+  void OnDeadline(uint64_t id, MonotonicTime deadline);
+  bool SendsPiecesTo(HostId host) const { return options_.heeds_progress && network_.HasBandwidth(here().host, host); }
+  // Notes the connection of its calls.
+  void SendFrame(SimAddress to, const v1::PeerFrame& frame, ConnectionId only_on, bool is_large);
   void FlushLater();
   void Flush();
   // Splits the messages for one address into frames, by the seed's choice and by size.

@@ -54,7 +54,7 @@ class SimWorkerFactory::Worker final : public BatchWorker {
     const SimWorkerOptions& options = factory_.options_;
     if (!serving_.empty()) {
       const Duration service = options.service_time_min + random_.Exponential(options.service_time_mean);
-      step_ = scheduler().After(service, [this] {
+      step_ = scheduler().At(std::max(factory_.disk_free_at_, scheduler().now()) + service, [this] {
         step_.reset();
         Handle(std::exchange(serving_, {}));
         Arrange();

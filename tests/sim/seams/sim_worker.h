@@ -17,6 +17,7 @@ struct SimWorkerOptions {
   Duration wake_delay_mean = std::chrono::microseconds(20);     // from a Submit until an idle worker takes its batch
   Duration service_time_min = std::chrono::microseconds(50);    // from taking a batch until its handler runs: this,
   Duration service_time_mean = std::chrono::microseconds(300);  // and this much more on average
+  uint64_t disk_bytes_per_second = 0;                           // 0: bytes take no time
 };
 
 // Owned by the process; outlives the workers' owners. Kill() is the crash.
@@ -34,6 +35,10 @@ class SimWorkerFactory final : public WorkerFactory {
   void Pause();
   void Resume();
   void SetOptions(SimWorkerOptions options) { options_ = options; }
+  // No worker begins a batch until the disk has written these bytes.
+  void OccupyDisk(size_t bytes) {
+    disk_free_at_ = std::max(disk_free_at_, scheduler_.now()) + TimeOfBytes(bytes, options_.disk_bytes_per_second);
+  }
 
  private:
   class Worker;
@@ -45,6 +50,7 @@ class SimWorkerFactory final : public WorkerFactory {
   SimWorkerOptions options_;
   std::vector<Worker*> workers_;  // in order of creation; a worker removes itself
   uint64_t made_ = 0;
+  SimTime disk_free_at_;
   bool killed_ = false;
   bool paused_ = false;
 };

@@ -5,6 +5,11 @@ namespace henge::sim {
 Profile ProfileFor(PlantedBug bug) {
   using enum PlantedBug;
   switch (bug) {
+    case kUnfencedCopies:
+    case kFixedTimeouts:
+    case kIgnoredDepartures:
+    case kUncutBackups:
+      return Profile::kEverything;
     case kHastyMoves:
     case kDropUnsent:
     case kOverwritingTables:

@@ -1,0 +1,184 @@
+// The clients of the profile `everything` that don't block: banks, single writers of keys, and large values.
+#include "absl/strings/numbers.h"
+#include "tests/sim/everything/actors.h"
+
+namespace henge::sim {
+namespace {
+
+constexpr int kBankAccounts = 10;
+constexpr int64_t kOpeningBalance = 1000;
+// An attempt that a node has forwarded before its client left may begin for so long (T8).
+constexpr Duration kAttemptLifeMax = std::chrono::seconds(5);
+
+int64_t NumberIn(const RespValue& value) {
+  int64_t number = 0;
+  return absl::SimpleAtoi(value.text, &number) ? number : 0;
+}
+
+Task<void> Think(Stage* stage, int mean_ms) {
+  return stage->Sleep(stage->random.Exponential(std::chrono::milliseconds(mean_ms)));
+}
+
+// The last account gets no transfers, so only a copy can bring it to a replica.
+std::string OnAllAccounts(const char* command, const std::string& tag, const std::string& suffix = "") {
+  std::string words = command;
+  for (int account = 0; account <= kBankAccounts; ++account)
+    absl::StrAppend(&words, " ", tag, "account", account, suffix);
+  return words;
+}
+
+void CheckBank(Stage* stage, const std::string& name, const RespValue& accounts) {
+  int64_t sum = 0;
+  for (const RespValue& account : accounts.elements) {
+    if (account.kind == RespValue::Kind::kNull) return stage->Report("I31", "an account of " + name + " is absent");
+    sum += NumberIn(account) - kOpeningBalance;
+  }
+  if (sum != 0) stage->Report("I36", absl::StrCat("the sum of ", name, " is off by ", sum));
+}
+
+// Some transfers add, and some write what they have computed under WATCH.
+Task<void> UseBank(Stage* stage, std::string bucket) {
+  PortClient client{std::move(bucket), stage->AnyNode()};
+  while (stage->clients_work()) {
+    co_await Think(stage, 30);
+    const std::string tag = stage->random.OneIn(2) ? stage->tags.back() : stage->AnyTag();
+    const std::string from = absl::StrCat(tag, "account", stage->random.Below(kBankAccounts));
+    const std::string credit = absl::StrCat(";incrby ", tag, "account", stage->random.Below(kBankAccounts), " 7");
+    const uint64_t dice = stage->random.Below(8);
+    std::string commands = absl::StrCat("decrby ", from, " 7", credit);
+    if (dice == 0) commands = absl::StrCat("watch ", from, ";get ", from);
+    if (dice > 5) commands = OnAllAccounts("mget", tag);
+    const Stage::Reply reply = co_await stage->Call(&client, commands);
+    if (reply.has_value() && dice > 5) CheckBank(stage, client.bucket + tag, *reply);
+    if (!reply.has_value() || dice != 0) continue;
+    const std::vector<KeyVersion> watched(1, {-1, from, reply->elements.at(0).integer});
+    commands = absl::StrCat("set ", from, " ", NumberIn(reply->elements.at(1)) - 7, credit);
+    co_await stage->Call(&client, commands, watched);
+  }
+}
+
+// The writes of the only client of a key, which are numbered from 1.
+struct OwnWrites {
+  void Check(Stage* stage, const std::string& name, int64_t seen) const {
+    if (seen >= acked && seen <= sent) return;
+    const auto left = may_begin_until.find(seen);
+    if (left != may_begin_until.end() && acked_sent_at < left->second) return;
+    stage->Report(left == may_begin_until.end() ? "I31" : "I48",
+                  absl::StrCat(name, " shows write ", seen, " after write ", acked, " was acknowledged"));
+  }
+
+  int64_t sent = 0;
+  int64_t acked = 0;
+  SimTime acked_sent_at;
+  std::map<int64_t, SimTime> may_begin_until;  // of those without an answer
+};
+
+Task<void> UseOwnKey(Stage* stage, std::string bucket, std::string key) {
+  PortClient client{std::move(bucket), stage->AnyNode()};
+  OwnWrites writes;
+  while (stage->clients_work()) {
+    co_await Think(stage, 100);
+    const Stage::Reply read = co_await stage->Call(&client, "get " + key);
+    const bool is_miss = read.has_value() && read->kind == RespValue::Kind::kNull && client.bucket == kPagesBucket;
+    if (read.has_value() && !is_miss) writes.Check(stage, client.bucket + key, NumberIn(*read));
+    if (stage->random.OneIn(3)) client.node = stage->AnyNode();
+    const SimNode& node = stage->scene.node(client.node);
+    const bool was_frozen = node.paused();
+    const SimTime sent_at = stage->now();
+    const std::string command = absl::StrCat("set ", key, " ", ++writes.sent);
+    const Stage::Reply written = co_await stage->Call(&client, command);
+    if (written.has_value()) {
+      writes.acked = writes.sent;
+      writes.acked_sent_at = sent_at;
+    } else {
+      // A node that has stood still all the time has forwarded nothing.
+      writes.may_begin_until[writes.sent] = was_frozen && node.paused() ? sent_at : stage->now() + kAttemptLifeMax;
+    }
+  }
+}
+
+Task<std::optional<ClientReply>> AskVersioned(Stage* stage, ClientOp op, std::string key) {
+  ClientRequest request =
+      stage->scene.RequestOf(op, key, op == ClientOp::kPut ? key : "", {.patience = std::chrono::seconds(5)});
+  request.patient = true;
+  const auto asking =
+      stage->AskNode<ClientReply>(stage->AnyNode(), request.budget, [&request](SimNode& node, auto answer) {
+        absl::StatusOr<Pass<ClientRequest>> pass = node.node().door().Admit({"simulated", ""}, std::move(request));
+        if (pass.ok()) node.node().Serve(*std::move(pass), answer);
+      });
+  std::optional<ClientReply> reply = co_await asking;
+  if (reply.has_value() && reply->status.ok()) co_return reply;
+  if (!stage->plan.has_faults()) stage->Report("I47", "a request has failed without a fault: " + key);
+  co_return std::nullopt;
+}
+
+Task<void> PutVersions(Stage* stage) {
+  for (int number = 0; stage->clients_work(); ++number) {
+    co_await Think(stage, 200);
+    const std::string key = absl::StrCat(stage->AnyTag(), "version", number);
+    const std::optional<ClientReply> put = co_await AskVersioned(stage, ClientOp::kPut, key);
+    if (put.has_value()) stage->versioned_keys.push_back(key);
+  }
+}
+
+}  // namespace
+
+Task<void> FillBuckets(Stage* stage) {
+  const std::array buckets = {kBankBucket, kWideBucket};
+  for (const char* const bucket : buckets) {
+    PortClient client{bucket};
+    for (const std::string& tag : stage->tags) {
+      const std::string command = OnAllAccounts("mset", tag, absl::StrCat(" ", kOpeningBalance));
+      co_await stage->Insist(&client, command);
+    }
+  }
+  PortClient client{kJobsBucket};
+  co_await stage->Insist(&client, "xgroup create jobs workers 0 mkstream");
+}
+
+void StartClients(Stage* stage) {
+  for (const char* const bucket : {kBankBucket, kWideBucket}) stage->Start("a teller", UseBank(stage, bucket));
+  for (const char* const bucket : {kBankBucket, kWideBucket, kPagesBucket, kControlBucket}) {
+    const std::string& tag = std::string_view(bucket) == kControlBucket ? stage->tags.front() : stage->AnyTag();
+    stage->Start("a writer", UseOwnKey(stage, bucket, tag + "own"));
+  }
+  stage->Start("the puts", PutVersions(stage));
+  StartWaitingClients(stage);
+}
+
+Task<void> WriteLargeValue(Stage* stage, int node) {
+  const std::array buckets = {kBankBucket, kWideBucket, kJobsBucket};
+  PortClient client{buckets[stage->random.Below(buckets.size())], node, std::chrono::seconds(10)};
+  const std::string key = absl::StrCat(stage->AnyTag(), "large", ++stage->names);
+  const std::string value(stage->plan.large_bytes, 'v');
+  std::string command = absl::StrCat("set ", key, " ", value);
+  const Stage::Reply written = co_await stage->Call(&client, std::move(command));
+  if (!written.has_value()) co_return;
+  client.node = stage->AnyNode();
+  const RespValue read = co_await stage->Insist(&client, "get " + key);
+  const bool may_be_alone = client.bucket == kJobsBucket && stage->plan.has_faults();
+  if (read.text != value && !may_be_alone) stage->Report("I31", "the large value " + key + " is lost");
+}
+
+Task<void> AuditBanks(Stage* stage, std::string bucket) {
+  PortClient client{std::move(bucket), stage->AnyNode(), std::chrono::seconds(1)};
+  for (const std::string& tag : stage->tags) {
+    const std::string command = OnAllAccounts("mget", tag);
+    const RespValue accounts = co_await stage->Insist(&client, command);
+    CheckBank(stage, client.bucket + tag, accounts);
+  }
+}
+
+Task<void> JudgeBuckets(Stage* stage) {
+  while (stage->scene.Hints() > 0) co_await stage->Sleep(std::chrono::milliseconds(200));
+  co_await AuditBanks(stage, kBankBucket);
+  co_await AuditBanks(stage, kWideBucket);
+  for (const std::string& key : stage->versioned_keys) {
+    std::optional<ClientReply> read;
+    while (!read.has_value()) read = co_await AskVersioned(stage, ClientOp::kGet, key);
+    if (read->values != std::vector(1, key)) stage->Report("I1", "the put of " + key + " is lost");
+  }
+  co_await JudgeWaitingClients(stage);
+}
+
+}  // namespace henge::sim

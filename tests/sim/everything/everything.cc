@@ -1,0 +1,123 @@
+#include "tests/sim/everything/everything.h"
+
+#include <algorithm>
+
+#include "absl/strings/match.h"
+#include "tests/sim/everything/actors.h"
+
+namespace henge::sim {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+constexpr uint64_t kHundredMegabits = 12'500'000;
+// For the clients and tasks that are under way when the last fault ends.
+constexpr Duration kTimeToEnd = seconds(180);
+
+bool IsFault(Happening what) { return what >= Happening::kCrash; }
+
+Task<void> RunEvent(Stage* stage, EverythingPlan::Event event) {
+  co_await stage->Sleep(event.at);
+  const std::string name = absl::StrCat(kHappeningNames[static_cast<size_t>(event.what)], " at n", event.node);
+  stage->Log("Begins", name);
+  stage->result.meetings.Begin(event.what);
+  if (event.what == Happening::kLargeValue) {
+    co_await WriteLargeValue(stage, event.node);
+  } else if (IsFault(event.what)) {
+    co_await RunFault(stage, event);
+  } else {
+    co_await RunTask(stage, event.what, event.node);
+  }
+  stage->result.meetings.End(event.what);
+  stage->Log("Ends", name);
+}
+
+Task<void> SetUp(Stage* stage) {
+  co_await CreateBuckets(stage);
+  co_await FillBuckets(stage);
+  if (!stage->plan.Has(Happening::kRestore)) co_return;
+  co_await RunTask(stage, Happening::kBackup, /*node=*/0);
+  stage->restored.insert(stage->backups.back());  // no client has written beside it
+}
+
+Task<void> Judge(Stage* stage) {
+  co_await JudgeBuckets(stage);
+  co_await RestoreRemainingBackups(stage);
+}
+
+}  // namespace
+
+EverythingPlan EverythingPlan::FromSeed(uint64_t seed, PlantedBug bug) {
+  SimRandom random = SimRandom(seed).Split("everything");
+  EverythingPlan plan{.seed = seed, .bug = bug};
+  plan.nodes = static_cast<int>(3 + random.Below(3));
+  plan.shards = static_cast<int>(1 + random.Below(2));
+  // Most seeds scale the largest value and the links down together, which takes the same virtual time.
+  const uint64_t scale = random.OneIn(12) ? 1 : 16;
+  plan.large_bytes = kTypedValueBytesMax / scale;
+  plan.link_bytes_per_second = kHundredMegabits / scale * (random.OneIn(4) ? 10 : 1);
+  plan.speeds = {.of_loop = random.Between(100, 1000) << 20, .of_disk = random.Between(30, 300) << 20};
+  plan.flush_deletes_max = random.OneIn(4) ? 2000 : 0;
+  plan.duration = random.Between(milliseconds(1000), milliseconds(2500));
+  plan.client_timeout = random.Between(milliseconds(200), milliseconds(1500));
+  const bool is_calm = random.OneIn(4);
+  for (size_t kind = 0; kind < kHappeningNames.size(); ++kind) {
+    const auto what = static_cast<Happening>(kind);
+    double chance = IsFault(what) ? 0.4 : 0.6;
+    if (what == Happening::kMove) chance = plan.nodes > kReplicasDefault ? 0.25 : 0;
+    if (is_calm && IsFault(what)) chance = 0;
+    for (int count = 0; count < 2 && random.Chance(chance); ++count, chance /= 2) {
+      plan.events.push_back({what, random.Between(Duration{0}, plan.duration),
+                             random.Between(milliseconds(300), milliseconds(3000)),
+                             static_cast<int>(1 + random.Below(plan.nodes))});
+    }
+  }
+  return plan;
+}
+
+bool EverythingPlan::Has(Happening what) const { return std::ranges::count(events, what, &Event::what) > 0; }
+
+bool EverythingPlan::has_faults() const { return std::ranges::any_of(events, IsFault, &Event::what); }
+
+std::string EverythingPlan::Describe() const {
+  std::string text =
+      absl::StrCat("nodes=", nodes, " shards=", shards, " link=", link_bytes_per_second, " large=", large_bytes,
+                   " flush_deletes=", flush_deletes_max, " timeout_ms=", client_timeout / milliseconds(1), " |");
+  for (const Event& event : events) {
+    absl::StrAppend(&text, " ", kHappeningNames[static_cast<size_t>(event.what)], ":n", event.node, "@",
+                    event.at / milliseconds(1));
+    if (IsFault(event.what)) absl::StrAppend(&text, "+", event.lasts / milliseconds(1));
+  }
+  return text;
+}
+
+RunResult RunEverything(const EverythingPlan& plan, std::function<void(const std::string&)> show) {
+  Stage stage(plan, std::move(show));
+  stage.Start("the set-up", SetUp(&stage));
+  if (stage.AwaitActors(kTimeToEnd)) {
+    Duration busy = plan.duration;
+    for (const EverythingPlan::Event& event : plan.events) {
+      stage.Start(kHappeningNames[static_cast<size_t>(event.what)], RunEvent(&stage, event));
+      busy = std::max(busy, event.at + (IsFault(event.what) ? event.lasts : milliseconds(500)));
+    }
+    stage.clients_until = stage.now() + busy + milliseconds(300);
+    StartClients(&stage);
+    stage.scene.Run(busy + milliseconds(100));
+    StartStoppedNodes(&stage);
+    if (stage.AwaitActors(kTimeToEnd)) {
+      stage.Start("the last reads", Judge(&stage));
+      stage.AwaitActors(kTimeToEnd);
+    }
+  }
+  const bool fills_disk = plan.Has(Happening::kFullDisk);
+  for (const std::string& trouble : stage.scene.Troubles(fills_disk ? "DiskClassChanged" : "")) {
+    if (!fills_disk || !absl::StrContains(trouble, "StoreFailed")) stage.Report("I5", trouble);
+  }
+  stage.result.seed = plan.seed;
+  stage.result.events = stage.scene.scheduler().executed();
+  stage.result.fingerprint = stage.scene.scheduler().Unseed();
+  return stage.result;
+}
+
+}  // namespace henge::sim

@@ -1,0 +1,42 @@
+// The profile `everything`: all kinds of bucket in the same partitions, while operators' tasks and faults are drawn
+// independently, so that any two meet. Links, disks and loops take time for each byte (docs/TESTING.md).
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "tests/sim/world.h"
+
+namespace henge::sim {
+
+struct EverythingPlan {
+  struct Event {
+    Happening what = Happening::kFlush;
+    Duration at{0};
+    Duration lasts{0};  // of a fault
+    int node = 1;
+  };
+
+  uint64_t seed = 0;
+  PlantedBug bug = PlantedBug::kNone;
+  int nodes = 3;
+  int shards = 1;
+  uint64_t link_bytes_per_second = 0;
+  NodeSpeeds speeds = {};
+  size_t large_bytes = 0;
+  int flush_deletes_max = 0;
+  Duration duration{0};  // within which the events begin
+  Duration client_timeout{0};
+  std::vector<Event> events = {};
+
+  static EverythingPlan FromSeed(uint64_t seed, PlantedBug bug = PlantedBug::kNone);
+  bool Has(Happening what) const;
+  bool has_faults() const;
+  std::string Describe() const;
+};
+
+// `show` gets each line of the logs, if set.
+RunResult RunEverything(const EverythingPlan& plan, std::function<void(const std::string&)> show = nullptr);
+
+}  // namespace henge::sim

@@ -1,0 +1,210 @@
+// The operators of the profile `everything`. They give the orders that the command `henge` gives.
+#include <algorithm>
+#include <numeric>
+
+#include "core/model/backup/backup_set.h"
+#include "core/model/ring/bucket_changes.h"
+#include "core/model/ring/databases.h"
+#include "core/model/types/stored_key.h"
+#include "membership/topology/topology_changes.h"
+#include "membership/topology/topology_plan.h"
+#include "tests/sim/everything/actors.h"
+
+namespace henge::sim {
+namespace {
+
+constexpr Duration kOrderTimeout = std::chrono::seconds(5);
+constexpr Duration kOperatorPause = std::chrono::milliseconds(100);
+// One node gets the orders of a backup so much later than the others.
+constexpr Duration kLateOrder = std::chrono::milliseconds(300);
+
+// Whether it is known to be decided.
+Task<bool> ProposeChange(Stage* stage, StateChange change) {
+  const auto asking =
+      stage->AskNode<absl::Status>(stage->AnyNode(), kOrderTimeout / 2, [&change](SimNode& node, auto answer) {
+        node.ChangeState(std::move(change), kOrderTimeout / 2,
+                         [answer](const auto& version) { answer(version.status()); });
+      });
+  const std::optional<absl::Status> decided = co_await asking;
+  stage->Log("Proposed", decided.value_or(absl::DeadlineExceededError("")).ToString());
+  co_await stage->Sleep(kOperatorPause);
+  co_return decided.has_value() && decided->ok();
+}
+
+absl::StatusOr<ClusterState> WithTypedBucket(const ClusterState& state, const std::string& name, bool together,
+                                             BucketMode mode = BucketMode::kStrict) {
+  const BucketPlacement placement = together ? BucketPlacement::kTogether : BucketPlacement::kSpread;
+  HENGE_ASSIGN_OR_RETURN(ClusterState next, CreateTypedBucket(state, name, placement, {.mode = mode}));
+  if (together) next.buckets.back().home = HomeOfBucket(kBankBucket);
+  return next;
+}
+
+absl::StatusOr<ClusterState> WithAllBuckets(const ClusterState& state) {
+  HENGE_ASSIGN_OR_RETURN(ClusterState next, WithTypedBucket(state, kBankBucket, /*together=*/true));
+  HENGE_ASSIGN_OR_RETURN(next, WithTypedBucket(next, kWideBucket, /*together=*/false));
+  HENGE_ASSIGN_OR_RETURN(next, WithTypedBucket(next, kJobsBucket, /*together=*/true, BucketMode::kSloppy));
+  HENGE_ASSIGN_OR_RETURN(next, WithTypedBucket(next, kScratchBucket, /*together=*/true));
+  HENGE_ASSIGN_OR_RETURN(next,
+                         CreateCache(next, kPagesBucket, BucketPlacement::kSpread, {.bytes_max = kCacheBoundMin}));
+  return CreateBucket(next, kControlBucket, ConflictPolicy::kNone, {});
+}
+
+// I40: a key whose only write was acknowledged before the flush is gone after it.
+Task<void> FlushScratch(Stage* stage, int node) {
+  PortClient client{kScratchBucket, node, std::chrono::seconds(3)};
+  std::string key;
+  for (Stage::Reply written; !written.has_value();) {
+    key = absl::StrCat("flushed", ++stage->names);
+    written = co_await stage->Call(&client, "set " + key + " value");
+    co_await stage->Sleep(stage->random.Exponential(kOperatorPause / 10));
+  }
+  co_await stage->Insist(&client, "flushdb");
+  client.node = stage->AnyNode();
+  const RespValue read = co_await stage->Insist(&client, "get " + key);
+  if (read.kind != RespValue::Kind::kNull) stage->Report("I40", key + " has outlasted a flush");
+}
+
+Task<void> ConvertBank(Stage* stage, int node) {
+  for (int looks = 0; stage->ring()->state().FindBucket(kBankBucket)->home.has_value(); ++looks) {
+    if (looks % 10 == 0 && stage->scene.node(node).running()) {
+      stage->scene.node(node).node().OrderConversion(
+          {ConversionOrder::Action::kBegin, kBankBucket}, [stage](const absl::StatusOr<ConversionReport>& report) {
+            stage->Log("Conversion", report.ok() ? report->progress.waits_for : report.status().ToString());
+          });
+    }
+    if (looks % 10 == 0) node = stage->NodeAfter(node);
+    co_await stage->Sleep(kOperatorPause);
+  }
+  co_await AuditBanks(stage, kBankBucket);
+}
+
+Task<void> MovePartitions(Stage* stage, int node) {
+  stage->has_moved = true;
+  const std::string name = stage->scene.node(node).name();
+  const StateChange lighten = SetMember(name, {.weight = 50});
+  while (stage->ring()->state().FindMember(MemberId(node))->weight != 50) co_await ProposeChange(stage, lighten);
+  for (;;) {
+    while (!stage->ring()->state().moves.empty()) co_await stage->Sleep(kOperatorPause);
+    absl::StatusOr<TopologyPlan> plan = PlanTopology(stage->ring()->state());
+    if (!plan.ok() || plan->copies == 0) break;
+    const StateChange commit = CommitPlan(*std::move(plan), /*force=*/true);
+    const bool is_committed = co_await ProposeChange(stage, commit);
+    stage->result.moves_committed += is_committed ? 1 : 0;
+  }
+}
+
+Completion<std::optional<absl::Status>> SendOrder(Stage* stage, int node, const BackupOrder& order) {
+  return stage->AskNode<absl::Status>(node, kOrderTimeout,
+                                      [&order](SimNode& at, auto answer) { at.backups().Serve(order, answer); });
+}
+
+// Leaves those of `nodes` that have done it. False if one has refused.
+Task<bool> OrderAll(Stage* stage, BackupOrder order, int late, std::vector<int>* nodes) {
+  std::map<int, Completion<std::optional<absl::Status>>> answers;
+  for (const int node : *nodes) {
+    if (node != late) answers.emplace(node, SendOrder(stage, node, order));
+  }
+  if (std::ranges::count(*nodes, late) > 0) {
+    co_await stage->Sleep(kLateOrder);
+    answers.emplace(late, SendOrder(stage, late, order));
+  }
+  bool is_refused = false;
+  for (const auto& [node, answer] : answers) {
+    const std::optional<absl::Status> done = co_await answer;
+    if (done.has_value() && done->ok()) continue;
+    stage->Log("OrderFailed", done.value_or(absl::DeadlineExceededError("")).ToString());
+    is_refused = is_refused || done.has_value();
+    std::erase(*nodes, node);
+  }
+  co_return !is_refused;
+}
+
+Task<bool> AwaitWork(Stage* stage, int node, std::string name) {
+  for (;;) {
+    const auto looking = stage->AskNode<std::optional<BackupWork>>(node, kOrderTimeout, [](SimNode& at, auto answer) {
+      at.backups().Look(std::nullopt, [answer](const auto& view) { answer(view.ok() ? view->work : std::nullopt); });
+    });
+    const std::optional<std::optional<BackupWork>> seen = co_await looking;
+    const BackupWork work = seen.value_or(std::nullopt).value_or(BackupWork());
+    if (work.name != name) co_return false;
+    if (!work.running) co_return work.status.ok() && work.refused == 0;
+    co_await stage->Sleep(kOperatorPause / 5);
+  }
+}
+
+Task<void> TakeBackup(Stage* stage, int late) {
+  // A node with a bad link is the one that misses batches.
+  const auto bad = std::ranges::find(stage->plan.events, Happening::kBadLink, &EverythingPlan::Event::what);
+  if (late != 0 && bad != stage->plan.events.end()) late = bad->node;
+  for (;;) {
+    const uint64_t number = ++stage->names;
+    BackupOrder order{BackupOrder::Action::kHold, absl::StrCat("backup", number), number, stage->ring()->version()};
+    std::vector<int> nodes(stage->plan.nodes);
+    std::iota(nodes.begin(), nodes.end(), 1);
+    bool is_taken = co_await OrderAll(stage, order, /*late=*/0, &nodes);
+    order.action = BackupOrder::Action::kTake;
+    if (is_taken) is_taken = co_await OrderAll(stage, order, late, &nodes);
+    for (const int node : nodes) co_await AwaitWork(stage, node, order.name);
+    const std::vector<BackupManifest> parts = stage->folder.Load(order.name);
+    if (is_taken && !parts.empty() && ThinRanges(parts).empty()) {
+      const absl::Status cut = CheckCuts(parts);
+      stage->Log("Cut", cut.ToString());
+      ++stage->result.backups.taken;
+      if (cut.ok()) co_return stage->backups.push_back(order.name);
+    }
+    order.action = BackupOrder::Action::kStop;
+    for (int node = 1; node <= stage->plan.nodes; ++node) SendOrder(stage, node, order);
+    stage->folder.Delete(order.name, number);
+    co_await stage->Sleep(stage->random.Between(kOperatorPause, 10 * kOperatorPause));
+  }
+}
+
+// I25, I36: both banks come back whole, into new buckets in the same partitions.
+Task<void> RestoreBanks(Stage* stage, std::string backup, int node) {
+  stage->restored.insert(backup);
+  const bool together = stage->folder.Load(backup).front().state.FindBucket(kBankBucket)->home.has_value();
+  const std::string bank = absl::StrCat("bank", ++stage->names);
+  const std::string wide = absl::StrCat("wide", stage->names);
+  const StateChange create = [=](const ClusterState& state) -> absl::StatusOr<ClusterState> {
+    HENGE_ASSIGN_OR_RETURN(const ClusterState next, WithTypedBucket(state, bank, together));
+    return WithTypedBucket(next, wide, /*together=*/false);
+  };
+  while (stage->ring()->state().FindBucket(bank) == nullptr) co_await ProposeChange(stage, create);
+  BackupOrder order{BackupOrder::Action::kRestore, backup};
+  order.buckets = {{kBankBucket, bank}, {kWideBucket, wide}};
+  for (bool is_done = false; !is_done; node = stage->NodeAfter(node)) {
+    std::vector<int> nodes(1, node);
+    co_await OrderAll(stage, order, /*late=*/0, &nodes);
+    if (!nodes.empty()) is_done = co_await AwaitWork(stage, node, backup);
+    if (!is_done) co_await stage->Sleep(kOperatorPause);
+  }
+  ++stage->result.backups.restored;
+  co_await AuditBanks(stage, bank);
+  co_await AuditBanks(stage, wide);
+}
+
+}  // namespace
+
+Task<void> CreateBuckets(Stage* stage) {
+  stage->tags.emplace_back(PartitionTag(HomeOfBucket(kBankBucket)));
+  while (stage->tags.size() < 4)
+    stage->tags.push_back(absl::StrCat("{", stage->tags.size(), "-", stage->random.Below(1000), "}"));
+  while (stage->ring()->state().FindBucket(kBankBucket) == nullptr) co_await ProposeChange(stage, WithAllBuckets);
+  co_await stage->Sleep(5 * kOperatorPause);
+}
+
+Task<void> RunTask(Stage* stage, Happening what, int node) {
+  if (what == Happening::kFlush) co_return co_await FlushScratch(stage, node);
+  if (what == Happening::kConversion) co_return co_await ConvertBank(stage, node);
+  if (what == Happening::kMove) co_return co_await MovePartitions(stage, node);
+  if (what == Happening::kBackup) co_return co_await TakeBackup(stage, node);
+  co_await RestoreBanks(stage, stage->backups.back(), node);
+}
+
+Task<void> RestoreRemainingBackups(Stage* stage) {
+  for (const std::string& backup : stage->backups) {
+    if (!stage->restored.contains(backup)) co_await RestoreBanks(stage, backup, stage->AnyNode());
+  }
+}
+
+}  // namespace henge::sim

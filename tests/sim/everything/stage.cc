@@ -1,0 +1,119 @@
+#include "tests/sim/everything/stage.h"
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "core/runtime/client_presence.h"
+#include "core/runtime/client_wait.h"
+
+namespace henge::sim {
+namespace {
+
+// Of a client in a run without faults, where no command may fail.
+constexpr Duration kCalmTimeout = std::chrono::seconds(30);
+constexpr size_t kShownCommandBytes = 90;
+
+}  // namespace
+
+Stage::Stage(const EverythingPlan& run_plan, std::function<void(const std::string&)> show)
+    : plan(run_plan),
+      random(SimRandom(plan.seed).Split("stage")),
+      scene(OptionsOfScene(show)),
+      tracer(scene.scheduler(), "world", serious) {
+  tracer.ShowLines(std::move(show));
+}
+
+SceneOptions Stage::OptionsOfScene(std::function<void(const std::string&)> show) {
+  using std::chrono::milliseconds;
+  SceneOptions options{.seed = plan.seed, .nodes = plan.nodes, .shards = plan.shards, .planted = plan.bug};
+  options.link = {.delay_min = std::chrono::microseconds(300), .bytes_per_second = plan.link_bytes_per_second};
+  options.reaping.enabled = true;
+  options.reaping.interval = milliseconds(1000);
+  options.background_interval = milliseconds(20);
+  options.moves.pause = options.moves.gather_time = milliseconds(150);
+  options.watch = &watch;
+  options.backups = &folder;
+  options.speeds = plan.speeds;
+  options.coordinator.flush_deletes_max = plan.flush_deletes_max;
+  options.show = [this, show = std::move(show)](const std::string& line) {
+    if (show) show(line);
+    CheckTerm(line);
+  };
+  return options;
+}
+
+// "1.5s n2 debug TermBegun partition=7 term=3"
+void Stage::CheckTerm(const std::string& line) {
+  if (!absl::StrContains(line, " TermBegun ") || has_moved || plan.has_faults()) return;
+  const std::vector<std::string> words = absl::StrSplit(line, ' ');
+  const auto [first, is_new] = sequencers.try_emplace(words[4], words[1]);
+  // An owner takes no restored record while a backup begins. Its term then ends, and it wins the next one (T49).
+  const bool is_fenced = first->second == words[1] && plan.Has(Happening::kBackup) && plan.Has(Happening::kRestore);
+  if (!is_new && !is_fenced) Report("I47", "a second term without a fault: " + line);
+}
+
+void Stage::Report(const char* invariant, const std::string& what) {
+  Log("Violation", what);
+  result.violations.push_back({invariant, what});
+}
+
+Task<void> Stage::Act(std::string name, Task<void> actor) {
+  const auto place = acting_.insert(std::move(name));
+  co_await actor;
+  acting_.erase(place);
+}
+
+bool Stage::AwaitActors(Duration limit) {
+  if (scene.Until([this] { return acting_.empty() || !result.violations.empty(); }, limit)) return acting_.empty();
+  Report("I47", "these don't end: " + absl::StrJoin(acting_, ", "));
+  return false;
+}
+
+Task<void> Stage::Sleep(Duration time) {
+  Completion<bool> over;
+  scene.scheduler().After(time, [over]() mutable { over.Set(true); });
+  co_await over;
+}
+
+Task<Stage::Reply> Stage::Call(PortClient* client, std::string commands, std::vector<KeyVersion> watched) {
+  CommandRequest request{.bucket = client->bucket, .watched = std::move(watched)};
+  for (const absl::string_view command : absl::StrSplit(commands, ';'))
+    request.commands.push_back(absl::StrSplit(command, ' '));
+  request.transaction = request.commands.size() > 1;
+  commands = absl::StrCat(client->bucket, " at n", client->node, ": ", commands.substr(0, kShownCommandBytes));
+  const auto closed = std::make_shared<bool>(false);
+  const auto has_closed = [closed] { return *closed; };
+  Closure blocked = [closed, tell = client->blocked] {
+    if (!*closed && tell) tell();
+  };
+  request.wait = std::make_shared<ClientWait>(std::move(blocked), ClientWait::Connection{2 * kCalmTimeout, has_closed});
+  if (plan.bug != PlantedBug::kIgnoredDepartures) request.client = std::make_shared<ClientPresence>(has_closed);
+  const Duration timeout = client->extra_time + (plan.has_faults() ? plan.client_timeout : kCalmTimeout);
+  const auto asking = AskNode<CommandEnd>(client->node, timeout, [&request](SimNode& node, auto answer) {
+    absl::StatusOr<Pass<CommandRequest>> pass = node.node().door().Admit({"simulated", ""}, std::move(request));
+    if (!pass.ok()) return answer({CommandEnd::Kind::kRefused});
+    node.node().Serve(*std::move(pass), [answer](const CommandReply& reply) { answer(EndOfCommands(reply)); });
+  });
+  std::optional<CommandEnd> end = co_await asking;
+  *closed = true;
+  ++result.mutations;
+  absl::StrAppend(&commands, " -> ", end.has_value() ? end->value.text.substr(0, 3 * kShownCommandBytes) : "timeout");
+  Log("Command", commands);
+  if (end.has_value() && end->kind == CommandEnd::Kind::kAnswered && end->value.kind != RespValue::Kind::kError) {
+    ++result.acked;
+    co_return std::move(end->value);
+  }
+  if (!plan.has_faults()) Report("I47", "a command has failed without a fault: " + commands);
+  client->node = NodeAfter(client->node);
+  co_return std::nullopt;
+}
+
+Task<RespValue> Stage::Insist(PortClient* client, std::string commands) {
+  for (;;) {
+    Reply reply = co_await Call(client, commands);
+    if (reply.has_value()) co_return *std::move(reply);
+    co_await Sleep(std::chrono::milliseconds(100));
+  }
+}
+
+}  // namespace henge::sim
