@@ -33,6 +33,8 @@ class Meetings {
   }
   void End(Happening what) { --under_way_[static_cast<size_t>(what)]; }
 
+  bool IsUnderWay(Happening what) const { return under_way_[static_cast<size_t>(what)] > 0; }
+
   void Add(const Meetings& run) {
     for (size_t one = 0; one < kKinds; ++one) {
       for (size_t other = 0; other < kKinds; ++other) met_[one][other] += run.met_[one][other];

@@ -40,7 +40,7 @@ void CheckBank(Stage* stage, const std::string& name, const RespValue& accounts)
 Task<void> UseBank(Stage* stage, std::string bucket) {
   PortClient client{std::move(bucket), stage->AnyNode()};
   while (stage->clients_work()) {
-    co_await Think(stage, 30);
+    co_await Think(stage, stage->result.meetings.IsUnderWay(Happening::kBadLink) ? 10 : 30);
     const std::string tag = stage->random.OneIn(2) ? stage->tags.back() : stage->AnyTag();
     const std::string from = absl::StrCat(tag, "account", stage->random.Below(kBankAccounts));
     const std::string credit = absl::StrCat(";incrby ", tag, "account", stage->random.Below(kBankAccounts), " 7");

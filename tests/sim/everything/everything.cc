@@ -73,6 +73,11 @@ EverythingPlan EverythingPlan::FromSeed(uint64_t seed, PlantedBug bug) {
                              static_cast<int>(1 + random.Below(plan.nodes))});
     }
   }
+  // By chance a link seldom breaks between the parts of a backup.
+  const auto backup = std::ranges::find(plan.events, Happening::kBackup, &Event::what);
+  if (!is_calm && backup != plan.events.end() && random.OneIn(2)) {
+    plan.events.push_back({Happening::kBadLink, backup->at + milliseconds(30), milliseconds(300), backup->node});
+  }
   return plan;
 }
 

@@ -133,9 +133,6 @@ Task<bool> AwaitWork(Stage* stage, int node, std::string name) {
 }
 
 Task<void> TakeBackup(Stage* stage, int late) {
-  // A node with a bad link is the one that misses batches.
-  const auto bad = std::ranges::find(stage->plan.events, Happening::kBadLink, &EverythingPlan::Event::what);
-  if (late != 0 && bad != stage->plan.events.end()) late = bad->node;
   for (;;) {
     const uint64_t number = ++stage->names;
     BackupOrder order{BackupOrder::Action::kHold, absl::StrCat("backup", number), number, stage->ring()->version()};
