@@ -12,7 +12,7 @@ chaos_test(redis chaos ${Python3_EXECUTABLE} drills_test.py RedisTest)
 chaos_test(forgetful_nodes chaos ${Python3_EXECUTABLE} drills_test.py ForgetfulNodesTest)
 # The other drills are those of PorcupineTest and of tests/chaos.
 foreach(drill kill kill_all pause isolate one_way flapping slow_link full_disk wiped_disk old_disk clock_jump
-              rolling_restart blackouts growth random)
+              rolling_restart blackouts growth random everything)
   chaos_test(drill.${drill} chaos ${Python3_EXECUTABLE} drills_test.py DrillTest.test_${drill})
 endforeach()
 foreach(drill wan site_split site_loss site_return site_triangle)

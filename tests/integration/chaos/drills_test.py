@@ -48,6 +48,11 @@ class DrillTest(DrillCase):
         for node in "n1", "n2", "n3":
             self.assertEqual(self.events(node, "Listening"), len(self.faults) + 1)
 
+    def test_everything(self):
+        self.assertEqual(set(self.drill("everything", "--nodes", "4", seconds=40)), PROMISES)
+        self.assertEqual(sum(line.get("detail", "").startswith("rounds: ") for line in self.lines), 5)
+        self.assertTrue(any(line.get("disk") for line in self.lines))
+
     def test_pause(self):
         self.holds("pause", "n2", "PeerDisqualified peer=n1")
 

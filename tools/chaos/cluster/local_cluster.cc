@@ -79,6 +79,10 @@ absl::Status LocalCluster::Start() {
   for (int number = 0; number < options_.sites * options_.nodes; ++number)
     HENGE_RETURN_IF_ERROR(AddNode(number / options_.nodes));
   HENGE_RETURN_IF_ERROR(OpenProxies());
+  HENGE_RETURN_IF_ERROR(MendLinks());
+  std::error_code error;
+  if (options_.backups) std::filesystem::create_directory(sandbox_.PathOf("backups"), error);
+  HENGE_RETURN_IF_ERROR(DiskStatus(sandbox_.PathOf("backups"), error));
   HENGE_RETURN_IF_ERROR(StartFirstNodes());
   return options_.sites > 1 ? JoinAsSites(*this) : absl::OkStatus();
 }
@@ -104,6 +108,12 @@ absl::Status LocalCluster::OpenProxies() {
   }
   MendSiteLinks();
   return absl::OkStatus();
+}
+
+absl::Status LocalCluster::MendLinks() {
+  for (ProxyMesh& mesh : meshes_) mesh.Heal();
+  const Nodes first = FirstNodes(options_.sites * options_.nodes);
+  return options_.link_bytes_per_second == 0 ? absl::OkStatus() : SetLinks(first, first, {});
 }
 
 void LocalCluster::MendSiteLinks() {
@@ -158,6 +168,7 @@ std::vector<std::string> LocalCluster::ArgumentsOf(int number, int ready_fd) con
                                         absl::StrCat("--ready-fd=", ready_fd),
                                         "--log-format=text"};
   if (options_.resp_cluster_ports) arguments.push_back("--resp-cluster-listen=" + node.resp_cluster_address);
+  if (options_.backups) arguments.push_back("--backup-dir=" + sandbox_.PathOf("backups"));
   const auto list = [&arguments](const char* flag, const Nodes& nodes, auto entry) {
     arguments.push_back(flag + absl::StrJoin(nodes, ",", [&entry](std::string* out, int i) { *out += entry(i); }));
   };
@@ -232,18 +243,20 @@ absl::Status LocalCluster::Strike(const Nodes& nodes, Blow blow) {
 
 absl::Status LocalCluster::SetLinks(const Nodes& from, const Nodes& to, const LinkRule& rule) {
   if (meshes_.empty()) return absl::FailedPreconditionError("this cluster has no proxies between its nodes");
+  LinkRule limited = rule;
+  if (rule.bytes_per_second == 0) limited.bytes_per_second = options_.link_bytes_per_second;
   for (const int sender : from) {
     const int site = nodes_[sender].site;
     for (const int receiver : Without(to, {sender})) {
       if (nodes_[receiver].site == site)
-        meshes_[site].SetRule(sender % options_.nodes, receiver % options_.nodes, rule);
+        meshes_[site].SetRule(sender % options_.nodes, receiver % options_.nodes, limited);
     }
   }
   return absl::OkStatus();
 }
 
 absl::Status LocalCluster::Heal() {
-  for (ProxyMesh& mesh : meshes_) mesh.Heal();
+  HENGE_RETURN_IF_ERROR(MendLinks());
   MendSiteLinks();
   for (const int number : members_) {
     if (options_.machine_faults) HENGE_RETURN_IF_ERROR(SetMachineFaults(number, {}));

@@ -48,6 +48,8 @@ struct LocalClusterOptions {
   bool usual_resp_port = false;  // n1 takes 6379 if it is free
   bool resp_cluster_ports = false;
   std::vector<std::string> node_flags;
+  uint64_t link_bytes_per_second = 0;  // of each connection through a proxy, also without a fault; 0: no limit
+  bool backups = false;                // the nodes share a backup directory
 };
 
 class LocalCluster final : public Cluster {
@@ -96,6 +98,7 @@ class LocalCluster final : public Cluster {
   absl::Status OpenProxies();
   absl::Status StartFirstNodes();
   void MendSiteLinks();
+  absl::Status MendLinks();
   Nodes FirstMembersOf(int site) const;
   std::vector<std::string> ArgumentsOf(int number, int ready_fd) const;
   // Returns a pipe that says when the node serves.

@@ -82,6 +82,7 @@ void Sandbox::Remove() {
   const std::lock_guard lock(mutex_);
   if (std::exchange(removed_, true)) return;
   for (const auto& [name, child] : children_) kill(child.pid, SIGKILL);
+  for (const pid_t task : tasks_) kill(task, SIGKILL);
   for (const auto& [name, child] : std::exchange(children_, {})) AwaitChild(child.pid);
   lifeline_ = {};
   if (janitor_ >= 0) AwaitChild(janitor_);
@@ -165,6 +166,24 @@ std::vector<std::string> Sandbox::TakeEnded() {
 std::string Sandbox::EndOfLog(const std::string& name) const {
   const std::string text = TextOfFile(PathOf(name + ".log"));
   return text.substr(text.size() - std::min(text.size(), kLogShownBytes));
+}
+
+absl::Status Sandbox::RunTask(const std::string& name, std::vector<std::string> arguments, std::chrono::seconds limit) {
+  const auto until = std::chrono::steady_clock::now() + limit;
+  std::unique_lock lock(mutex_);
+  HENGE_ASSIGN_OR_RETURN(const pid_t pid, Launch({.arguments = std::move(arguments), .output = PathOf(name + ".log")}));
+  tasks_.push_back(pid);
+  int status = 0;
+  while (waitpid(pid, &status, WNOHANG) == 0) {
+    if (std::chrono::steady_clock::now() >= until) kill(pid, SIGKILL);
+    lock.unlock();
+    std::this_thread::sleep_for(kChildLookInterval);
+    lock.lock();
+  }
+  std::erase(tasks_, pid);
+  lock.unlock();
+  if (status == 0) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat("the ", name, " ", HowEnded(status), ": ", EndOfLog(name)));
 }
 
 absl::StatusOr<std::string> Sandbox::Run(std::vector<std::string> arguments) {

@@ -1,11 +1,12 @@
 // A temporary directory, ports and child processes, all of which go when this process does, even after SIGKILL.
 //
 // A shell waits on a pipe that this process and its children hold open, and cleans up when the last of them has ended.
-// One thread uses it, and must outlive the children. Any thread may call Remove() and pid().
+// One thread uses it, and must outlive the children. Any thread may call Remove(), pid() and RunTask().
 #pragma once
 
 #include <sys/types.h>
 
+#include <chrono>
 #include <map>
 #include <mutex>
 #include <string>
@@ -51,6 +52,8 @@ class Sandbox {
 
   // Runs a program to its end, even if this process dies meanwhile. Returns its output, or an error with it.
   absl::StatusOr<std::string> Run(std::vector<std::string> arguments);
+  // Runs a program, and kills it after `limit` or at the clean-up. Its output goes to NAME.log.
+  absl::Status RunTask(const std::string& name, std::vector<std::string> arguments, std::chrono::seconds limit);
 
  private:
   // These need mutex_.
@@ -68,6 +71,7 @@ class Sandbox {
   // Under mutex_:
   mutable std::map<std::string, Child> children_;
   mutable std::vector<std::string> ended_;
+  std::vector<pid_t> tasks_;
   FileDescriptor lifeline_;
   pid_t janitor_ = -1;
   bool removed_ = false;

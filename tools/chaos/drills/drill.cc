@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "tools/chaos/cluster/convergence.h"
+#include "tools/chaos/drills/everything_drill.h"
 #include "tools/chaos/drills/site_drills.h"
 #include "tools/chaos/drills/topology_drills.h"
 
@@ -156,7 +157,9 @@ absl::Status KillAllAgainAndAgain(Stage& stage) {
 // The last node is never the victim: a leak shows only in a process that lives through the whole run.
 absl::Status DrawFaults(Stage& stage) {
   const Micros end = stage.recorder.Now() + stage.length;
-  const auto of_one_site = static_cast<uint64_t>(std::ranges::count(AllDrills(), 1, &Drill::sites));  // they come first
+  // Further drills come behind those of sites, so that a seed keeps its faults.
+  const auto of_one_site =
+      static_cast<uint64_t>(std::ranges::find(AllDrills(), 2, &Drill::sites) - AllDrills().begin());
   for (Micros left = stage.length; left > seconds(0); left = end - stage.recorder.Now()) {
     const Drill& drill = AllDrills()[stage.random.Below(of_one_site)];
     if (!drill.is_drawn || drill.needs > stage.offers || (drill.strike == WipeOneDisk && left < kTimeLeftForWipe))
@@ -166,6 +169,18 @@ absl::Status DrawFaults(Stage& stage) {
     stage.length = std::min(left, Between(stage, seconds(1), seconds(8)));
     HENGE_RETURN_IF_ERROR(drill.strike(stage));
     std::this_thread::sleep_for(std::min(Between(stage, seconds(1), seconds(3)), end - stage.recorder.Now()));
+  }
+  return absl::OkStatus();
+}
+
+// The pauses let a task end that needs all nodes. Here, too, the last node is never the victim.
+absl::Status DrawFaultsForTasks(Stage& stage) {
+  constexpr Drill::Step kFaults[] = {KillOne, PauseOne, Isolate, Split, CutOneWay, Flap, FillDisk};
+  for (const Micros end = stage.recorder.Now() + stage.length; stage.recorder.Now() < end;) {
+    stage.length = Between(stage, seconds(1), seconds(4));
+    HENGE_RETURN_IF_ERROR(kFaults[stage.random.Below(std::size(kFaults))](stage));
+    std::swap(stage.order[0], stage.order[stage.random.Below(stage.order.size() - 1)]);
+    std::this_thread::sleep_for(std::min(Between(stage, seconds(1), seconds(20)), end - stage.recorder.Now()));
   }
   return absl::OkStatus();
 }
@@ -249,6 +264,12 @@ constexpr Drill kDrills[] = {
      .prepare = ShareProbeBuckets,
      .inspect = ReapAndCompareSites,
      .sites = 3},
+    {.name = "everything",
+     .description = "flushes, conversions, backups, moves and faults meet, at 100 Mbit/s (long)",
+     .strike = [](Stage& stage) { return RunTasksBeside(stage, DrawFaultsForTasks); },
+     .needs = Needs::kPreload,
+     .nodes_least = 4,
+     .link_bytes_per_second = 12'500'000},
 };
 
 }  // namespace

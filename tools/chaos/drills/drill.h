@@ -51,9 +51,10 @@ struct Drill {
   Step prepare = nullptr;  // under load, before the measured time
   Step inspect = nullptr;  // when the cluster is at rest
   int sites = 1;
-  bool at_home = false;             // clients work only at the first site
-  bool loses_site = false;          // only Redis clients go on at the next one
-  const char* node_flag = nullptr;  // a setting that it needs
+  bool at_home = false;                // clients work only at the first site
+  bool loses_site = false;             // only Redis clients go on at the next one
+  const char* node_flag = nullptr;     // a setting that it needs
+  uint64_t link_bytes_per_second = 0;  // between its nodes; 0: no limit
 };
 
 std::span<const Drill> AllDrills();

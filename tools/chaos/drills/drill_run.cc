@@ -52,6 +52,12 @@ class Meter {
          file.increment(error)) {
       ++sample.descriptors;
     }
+    for (std::filesystem::recursive_directory_iterator file(cluster_.sandbox().PathOf(name), error), end;
+         !error && file != end; file.increment(error)) {
+      std::error_code no_file;
+      const uintmax_t bytes = file->file_size(no_file);
+      if (!no_file) sample.disk_bytes += static_cast<int64_t>(bytes);
+    }
     recorder_.Add(sample);
   }
 

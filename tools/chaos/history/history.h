@@ -100,6 +100,7 @@ struct UsageSample {
   Micros time{0};
   int64_t memory_bytes = 0;
   int64_t descriptors = 0;
+  int64_t disk_bytes = 0;  // of its data directory; 0: not known
 };
 
 using Settings = std::vector<std::pair<std::string, std::string>>;

@@ -190,8 +190,8 @@ absl::Status HistoryReader::Parse(std::string_view line) {
     history_.observations.push_back({fields.Text("observed"), fields.Flag("holds"), fields.OptionalText("detail"),
                                      fields.Has("too_slow") && fields.Flag("too_slow")});
   } else if (fields.Has("usage")) {
-    history_.usage.push_back(
-        {fields.Text("usage"), fields.Time("time"), fields.Number("memory", 0), fields.Number("descriptors", 0)});
+    history_.usage.push_back({fields.Text("usage"), fields.Time("time"), fields.Number("memory", 0),
+                              fields.Number("descriptors", 0), fields.Has("disk") ? fields.Number("disk", 0) : 0});
   } else if (fields.Has("complete")) {
     complete_ = fields.Flag("complete");
   } else {

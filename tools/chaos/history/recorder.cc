@@ -67,8 +67,8 @@ void Recorder::Add(const Observation& observation) {
 }
 
 void Recorder::Add(const UsageSample& sample) {
-  Write(absl::StrFormat(R"({"usage":%s,"time":%d,"memory":%d,"descriptors":%d})", AsJson(sample.node),
-                        sample.time.count(), sample.memory_bytes, sample.descriptors));
+  Write(absl::StrFormat(R"({"usage":%s,"time":%d,"memory":%d,"descriptors":%d,"disk":%d})", AsJson(sample.node),
+                        sample.time.count(), sample.memory_bytes, sample.descriptors, sample.disk_bytes));
 }
 
 SecondRow Recorder::TakeRow() {

@@ -147,6 +147,9 @@ std::string HtmlReport(const History& history, const Verdict& verdict) {
                    NameOf(verdict.result), "\">", Conclusion(history, verdict), "</p>\n",
                    LoadCharts(history, timeline, seconds), ClaimTables(history, verdict));
   for (const auto& [promise, tally] : verdict.promises) page += EvidenceSection(history, promise, tally);
+  if (std::ranges::any_of(history.usage, [](const UsageSample& sample) { return sample.disk_bytes > 0; })) {
+    page += UsageChart(history, seconds, "Data directory in MiB", &UsageSample::disk_bytes, 1 << 20);
+  }
   return absl::StrCat(page, UsageChart(history, seconds, "Resident memory in MiB", &UsageSample::memory_bytes, 1 << 20),
                       UsageChart(history, seconds, "Open descriptors", &UsageSample::descriptors, 1),
                       Circumstances(history), "</html>\n");

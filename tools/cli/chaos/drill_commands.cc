@@ -164,6 +164,8 @@ std::unique_ptr<chaos::Cluster> ClusterFor(const DrillFlags& flags, const chaos:
       .tls = flags.tls,
       .node_flags = {"--store-block-cache=8MiB", "--store-record-cache=4MiB", "--store-write-buffer=2MiB"}};
   if (drill.node_flag != nullptr) options.node_flags.emplace_back(drill.node_flag);
+  options.link_bytes_per_second = drill.link_bytes_per_second;
+  options.backups = true;
   return std::make_unique<chaos::LocalCluster>(std::move(options));
 }
 
