@@ -32,10 +32,11 @@ def events_until_the_mark(subscriber):
 
 class Comparing(unittest.TestCase):
     program = None
+    settings = ()
 
     @classmethod
     def setUpClass(cls):
-        cls.nodes = cls.enterClassContext(three_nodes())
+        cls.nodes = cls.enterClassContext(three_nodes(*cls.settings))
         os.environ["LC_ALL"] = "C"  # for SORT ALPHA in Redis
         # In this encoding Redis keeps the order of members, as Henge always does.
         cls.redis_port = cls.enterClassContext(redis_server("--hash-max-listpack-value", "10000",
@@ -108,6 +109,25 @@ class DifferentialTest(Comparing):
                 with self.subTest(seed=seed, protocol=protocol):
                     for _ in range(ROUNDS):
                         self.compare(pair, [command for _ in range(15) for command in chance.scripts()])
+
+
+class LargeFlushTest(Comparing):
+    """Each flush swaps the bucket, as one of a large database does."""
+
+    settings = ("--limits-flush-deletes=0",)
+
+    def test_commands_and_events_after_a_flush(self):
+        for family in random_commands, random_sets, random_queues:
+            self.compare_commands(family, SEEDS[0], 3, spilled=False)
+
+    def test_flushes_among_commands(self):
+        for seed, family in zip(itertools.cycle(SEEDS), (random_commands, random_sets, random_queues)):
+            chance, pair = RandomCommands(f"{seed} flushes", family), self.connect(seed, 2)
+            for flush in ["FLUSHALL"], ["FLUSHDB"], ["FLUSHDB", "ASYNC"]:
+                watched = "absent" if len(flush) == 1 else "present"
+                self.compare(pair, [["SET", "present", "v"], ["WATCH", watched], flush,
+                                    ["MULTI"], ["DBSIZE"], ["EXEC"], ["RANDOMKEY"], ["SCAN", "0"],
+                                    *(command for _ in range(100) for command in chance.commands())], family)
 
 
 if __name__ == "__main__":

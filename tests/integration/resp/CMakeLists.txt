@@ -1,12 +1,16 @@
 # The Redis and Memcached ports of real nodes, by plain sockets. Each NAME_test.py is the test resp.NAME.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-foreach(name access bad_input blocking caches cluster cluster_port convert large moves newer operators memcached restore outage long_outage)
+foreach(name access bad_input blocking caches cluster cluster_port convert large moves newer operators memcached restore outage long_outage
+             budgets left_clients swaps slow_links)
   add_test(NAME resp.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(resp.${name} PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
 endforeach()
 set_tests_properties(resp.moves PROPERTIES TIMEOUT 600)
-set_tests_properties(resp.long_outage PROPERTIES LABELS long TIMEOUT 600)
+set_tests_properties(resp.long_outage resp.slow_links PROPERTIES LABELS long TIMEOUT 600)
 add_test(NAME resp.export COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/export_test.py ExportTest)
 add_test(NAME resp.export_long COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/export_test.py LongExportTest)
-set_tests_properties(resp.export PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
-set_tests_properties(resp.export_long PROPERTIES LABELS long TIMEOUT 600 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
+add_test(NAME resp.broken_links
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/broken_links_test.py MissedCopyTest SplitStreamTest)
+add_test(NAME resp.cuts COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/broken_links_test.py CutTest)
+set_tests_properties(resp.export resp.broken_links PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
+set_tests_properties(resp.export_long resp.cuts PROPERTIES LABELS long TIMEOUT 600 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")

@@ -96,5 +96,18 @@ class PortTest(unittest.TestCase):
     def connect(self, node=0, tls=None):
         return self.enterContext(contextlib.closing(Client(self.nodes.resp_port(node), tls)))
 
+    def select(self, database, node=0):
+        client = self.connect(node)
+        self.assertEqual(client("SELECT", database), "+OK")
+        return client
+
+    def new_database(self, number, flags=""):
+        """A client of the new bucket dbNUMBER."""
+        self.nodes.change_bucket(f"create db{number} --kind typed --redis-db {number} {flags}")
+        return self.select(number)
+
+    def run_henge(self, line):
+        return self.nodes.run(line.split(), 4 * TIMEOUT_S)
+
     def until(self, what, ready):
         self.nodes.await_that(what, ready, TIMEOUT_S, 0.01)

@@ -7,6 +7,7 @@
 #include <iostream>
 #include <string>
 
+#include "tests/sim/everything/everything.h"
 #include "tests/sim/world.h"
 
 namespace henge::sim {
@@ -36,6 +37,33 @@ TEST(TypedSeedsTest, BucketsAreSwappedWhileClientsWork) {
   }
   EXPECT_GT(all.swaps, 3U);
   EXPECT_GT(all.long_jobs, 0U);
+}
+
+bool SomeSeedOfEverythingShows(PlantedBug bug, const std::string& invariant) {
+  for (uint64_t seed = 1; seed <= 200; ++seed) {
+    const EverythingPlan plan = EverythingPlan::FromSeed(seed, bug);
+    if (plan.has_faults() == (bug == PlantedBug::kFixedTimeouts)) continue;
+    if (std::ranges::count(RunEverything(plan).violations, invariant, &Violation::invariant) > 0) {
+      return RunEverything(EverythingPlan::FromSeed(seed)).violations.empty();
+    }
+  }
+  return false;
+}
+
+TEST(EverythingSeedsTest, T49UnfencedCopiesAreFound) {
+  EXPECT_TRUE(SomeSeedOfEverythingShows(PlantedBug::kUnfencedCopies, "I31"));
+}
+
+TEST(EverythingSeedsTest, T50FixedTimeoutsAreFound) {
+  EXPECT_TRUE(SomeSeedOfEverythingShows(PlantedBug::kFixedTimeouts, "I47"));
+}
+
+TEST(EverythingSeedsTest, T51IgnoredDeparturesAreFound) {
+  EXPECT_TRUE(SomeSeedOfEverythingShows(PlantedBug::kIgnoredDepartures, "I48"));
+}
+
+TEST(EverythingSeedsTest, T52UncutBackupsAreFound) {
+  EXPECT_TRUE(SomeSeedOfEverythingShows(PlantedBug::kUncutBackups, "I36"));
 }
 
 struct Planted {

@@ -1,5 +1,6 @@
 // The commands and options that came after Redis 7.0, and DUMP and RESTORE.
 #include "core/model/rdb/rdb_format.h"
+#include "core/model/rdb/value_reader.h"
 #include "tests/unit/commands/memory_keyspace.h"
 
 namespace henge::newer_commands_test {
@@ -69,6 +70,20 @@ TEST_F(NewerCommands, RestoreHeedsItsOptions) {
   EXPECT_EQ(Words({"RESTORE", "m", "0", payload, "FREQ", "1", "IDLETIME", "1"}), "-ERR syntax error");
   EXPECT_EQ(Words({"RESTORE", "l", "1", payload, "REPLACE", "ABSTTL"}), "+OK");
   EXPECT_EQ(Line("EXISTS l m"), ":0");
+}
+
+TEST_F(NewerCommands, TheFieldsOfAnEntryAreCountedBeforeTheyAreUnpacked) {
+  CommandWords words = {"XADD", "x", "1-1"};
+  words.resize(words.size() + 2000, "1");
+  Words(words);
+  const std::string payload = Dump("x");
+  const auto read = [&payload](size_t bytes_max) {
+    return RdbPayload::Open(payload).value_or(RdbPayload()).Read(bytes_max, [](RdbSection, const RdbRow&) {
+      return true;
+    });
+  };
+  EXPECT_EQ(read(4 * payload.size()), "a stream's entry has too many fields");
+  EXPECT_EQ(read(1 << 20), "");
 }
 
 TEST_F(NewerCommands, ABadPayloadLeavesTheKeyAlone) {

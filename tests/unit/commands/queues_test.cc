@@ -174,7 +174,7 @@ TEST_F(Queues, TheKeysOfAReadFollowItsOptions) {
 TEST_F(Queues, TheStoredFormatOfAStream) {
   Do("XADD k 1-2 a b; XADD k 256-0 f v; XDEL k 1-2");
   EXPECT_EQ(keys_.merge, "greatest");
-  Do("XGROUP CREATE k g 0; XGROUP CREATE k h 0; XREADGROUP GROUP g c STREAMS k >");
+  Do("XGROUP CREATE k g 0; XREADGROUP GROUP g c STREAMS k >; XGROUP CREATE k h 0");
   EXPECT_EQ(keys_.merge, "greatest");
   EXPECT_THAT(StoredInHex(),
               ElementsAre("00 02010000010201010102", "0167 020100000102", "0168 0000", "02016763 030f4240",

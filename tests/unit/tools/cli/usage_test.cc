@@ -167,7 +167,7 @@ TEST_F(UsageTest, AnOptionWithoutAUseIsIgnoredWithANote) {
       {{"-b", "default", "ring"}, "--bucket means nothing to 'ring'"},
       {{"explain", "k", "-c", "2"}, "--consistency means nothing to 'explain'"},
       {{"bucket", "list", "--direct"}, "--direct means nothing to 'bucket list'"},
-      {{"bucket", "list", "--yes"}, "--yes belongs to 'bucket drop'"},
+      {{"bucket", "list", "--yes"}, "--yes belongs to 'bucket convert', 'bucket drop'"},
       {{"entropy", "--partitions", "-o", "json"}, "--partitions means nothing with -o json"},
       {{"status", "--peers", "-o", "json"}, "--peers means nothing with -o json"},
       {{"put", "k", "v", "-o", "raw"}, "-o raw means nothing to 'put', which prints only table or json"},
