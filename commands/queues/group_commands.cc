@@ -83,7 +83,7 @@ void RunXGroupCreate(CommandCall& call) {
   if (group.Exists()) return call.reply.Error("BUSYGROUP Consumer Group name already exists");
   if (group.stream().members().empty()) call.Notify('n', "new", call.words[2]);
   group.Destroy();
-  group.SetCursor({*last, read});
+  StartCursor(group, {*last, read});
   call.reply.Ok();
   call.Notify('t', "xgroup-create", call.words[2]);
 }

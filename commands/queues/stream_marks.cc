@@ -11,6 +11,9 @@ namespace {
 // Of one command that adds or reads entries. A long outage leaves more than one command can change.
 constexpr size_t kSettledStraysMax = 1024;
 
+// The value of a given mark that only says where a new group begins on its side.
+constexpr std::string_view kStartMark = "s";
+
 // The marks of one kind, and of one group unless they are strays.
 class EntryMarks {
  public:
@@ -27,8 +30,11 @@ class EntryMarks {
                            [this](auto* mark) { return DecodeStreamId(mark->name().substr(prefix_.size())); });
     return ids;
   }
-  bool Has(StreamId id) const { return stream_.Find(WithStreamId(prefix_, id)) != nullptr; }
-  void Add(StreamId id) const { stream_.Write(WithStreamId(prefix_, id), ""); }
+  bool Has(StreamId id) const {
+    const Element* const mark = stream_.Find(WithStreamId(prefix_, id));
+    return mark != nullptr && mark->value() != kStartMark;
+  }
+  void Add(StreamId id, std::string_view value = "") const { stream_.Write(WithStreamId(prefix_, id), value); }
   void Erase(StreamIdRange range = {}) const {
     for (const StreamId id : Ids(range, SIZE_MAX)) {
       if (!stream_.Erase(WithStreamId(prefix_, id))) return;
@@ -115,7 +121,29 @@ void TakeLaterEntries(const ConsumerGroup& group, size_t most, std::optional<Str
   if (!alone && cursor.last != from) group.SetCursor(cursor);
 }
 
+size_t EntriesAfter(const StreamKey& stream, StreamId id) {
+  return stream.Ranks(StreamPrefix(StreamMember::kEntry), StreamIdRange::After(id)).size();
+}
+
+// Each side has counted only its own entries. The lag follows from this count once the marks are gone.
+void RecountReadEntries(const ConsumerGroup& group) {
+  const GroupCursor cursor = group.Cursor();
+  const int64_t read = group.stream().Facts().added - static_cast<int64_t>(EntriesAfter(group.stream(), cursor.last));
+  if (cursor.read != read) group.SetCursor({cursor.last, read});
+}
+
 }  // namespace
+
+void StartCursor(const ConsumerGroup& group, const GroupCursor& cursor) {
+  const StreamKey& stream = group.stream();
+  if (!ServesAlone(stream)) return group.SetCursor(cursor);
+  const std::vector<StreamId> strays = EntryMarks(stream).Ids({kLeastStreamId, cursor.last}, 1);
+  if (strays.empty()) return group.SetCursor(cursor);
+  // The other side may have a group of this name too, so the cursor stays at the last entry that both know.
+  const std::vector<StreamEntry> known = stream.Entries({kLeastStreamId, strays.front()}, 2, /*backwards=*/true);
+  group.SetCursor({known.size() == 2 ? known.back().id : kLeastStreamId, std::nullopt});
+  EntryMarks(group, StreamMember::kGiven).Add(cursor.last, kStartMark);
+}
 
 void NoteAddedEntry(const StreamKey& stream, StreamId id) {
   if (ServesAlone(stream)) return EntryMarks(stream).Add(id);
@@ -147,6 +175,7 @@ std::vector<StreamEntry> TakeNewEntries(const ConsumerGroup& group, size_t most)
     const EntryMarks given(group, StreamMember::kGiven);
     const std::vector<StreamId> passed = given.Ids({kLeastStreamId, group.Cursor().last}, kSettledStraysMax);
     if (!passed.empty()) given.Erase({passed.front(), passed.back()});
+    RecountReadEntries(group);
   }
   return taken;
 }
@@ -166,10 +195,11 @@ std::optional<int64_t> ShownLag(const ConsumerGroup& group) {
   const StreamKey& stream = group.stream();
   const GroupCursor cursor = group.Cursor();
   if (!HasMarks(stream)) return stream.Extent().Lag(cursor);
+  if (ServesAlone(stream)) return static_cast<int64_t>(EntriesAfter(stream, ShownCursor(group).last));
   const StreamIdRange passed{kLeastStreamId, cursor.last};
   const StreamIdRange later = StreamIdRange::After(cursor.last);
   const EntryMarks given(group, StreamMember::kGiven);
-  const size_t behind = stream.Ranks(StreamPrefix(StreamMember::kEntry), later).size();
+  const size_t behind = EntriesAfter(stream, cursor.last);
   const size_t strays = EntryMarks(stream).Count(passed);
   return static_cast<int64_t>(behind - std::min(behind, given.Count(later)) + strays -
                               std::min(strays, given.Count(passed)) +

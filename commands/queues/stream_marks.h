@@ -23,6 +23,8 @@ std::vector<StreamEntry> TakeNewEntries(const ConsumerGroup& group, size_t most)
 // The cursor and the lag as clients see them.
 GroupCursor ShownCursor(const ConsumerGroup& group);
 std::optional<int64_t> ShownLag(const ConsumerGroup& group);
+// For XGROUP CREATE.
+void StartCursor(const ConsumerGroup& group, const GroupCursor& cursor);
 // For XGROUP SETID. A step back leaves the owed entries owed.
 void MoveCursor(const ConsumerGroup& group, const GroupCursor& cursor);
 // Before the group is created or destroyed.
