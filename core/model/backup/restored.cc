@@ -60,10 +60,13 @@ absl::Status CheckConverted(const ClusterState& then, const Bucket& from, const 
   for (uint32_t id = then.next_bucket_id.value(); is_certain && id < to.id.value(); ++id) {
     is_certain = !now.IsDropped(BucketId(id)) || std::ranges::count(now.buckets, BucketId(id), &Bucket::first_id) > 0;
   }
-  if (is_certain) return absl::OkStatus();
+  return is_certain ? absl::OkStatus() : PerhapsFlushedSinceBackup(from.name);
+}
+
+absl::Status PerhapsFlushedSinceBackup(const std::string& bucket) {
   return absl::FailedPreconditionError(absl::StrCat(
-      "bucket ", from.name, " was converted since the backup, and may have been flushed too, so a merge could ",
-      "bring deleted keys back. --into ", from.name, "=NAME restores it into a new bucket"));
+      "bucket ", bucket, " was converted since the backup, and may have been flushed too, so a merge could ",
+      "bring deleted keys back. --into ", bucket, "=NAME restores it into a new bucket"));
 }
 
 Object WithOtherStores(const Object& object, ClusterId cluster, BucketId bucket) {

@@ -38,6 +38,7 @@ bool MayBeConverted(const Bucket& from, const Bucket& to);
 // is dropped by now, so that is certain only if no id in between is. NOT_FOUND if `from` was dropped.
 absl::Status CheckConverted(const ClusterState& then, const Bucket& from, const ClusterState& now, const Bucket& to);
 absl::Status DroppedSinceBackup(const std::string& bucket);
+absl::Status PerhapsFlushedSinceBackup(const std::string& bucket);
 
 // The same versions, minted by other stores: for all buckets but the one that they are from. There no node has minted
 // them. One that met versions of its present run would conclude that it has lost data (P7). All records of a bucket get

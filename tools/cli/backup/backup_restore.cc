@@ -221,14 +221,24 @@ std::vector<BackupWorkView> Distribute(const BackupNodes& nodes, const std::vect
 // Only the nodes can tell a converted bucket from a new one of its name. They refuse that before they send a record.
 std::vector<BackupWorkView> RestoreUndropped(const BackupNodes& nodes, const std::vector<size_t>& with_all,
                                              BackupStep step, bool all_buckets, BucketNews* news) {
+  absl::Status refusal;
   for (;;) {
     std::vector<BackupWorkView> works = Distribute(nodes, with_all, step);
-    const auto dropped = std::ranges::find_if(step.buckets, [&works](const BackupStep::OfBucket& bucket) {
-      return absl::StrContains(works.front().status.message(), DroppedSinceBackup(bucket.to).message());
+    absl::Status& status = works.front().status;
+    const auto says = [&status](const absl::Status& why) { return absl::StrContains(status.message(), why.message()); };
+    const auto unfit = std::ranges::find_if(step.buckets, [&says](const BackupStep::OfBucket& bucket) {
+      return says(DroppedSinceBackup(bucket.to)) || says(PerhapsFlushedSinceBackup(bucket.to));
     });
-    if (!all_buckets || dropped == step.buckets.end()) return works;
-    news->left_out.push_back(dropped->to);
-    step.buckets.erase(dropped);
+    if (!all_buckets || unfit == step.buckets.end()) {
+      status.Update(refusal);
+      return works;
+    }
+    if (says(DroppedSinceBackup(unfit->to))) {
+      news->left_out.push_back(unfit->to);
+    } else {
+      refusal = PerhapsFlushedSinceBackup(unfit->to);
+    }
+    step.buckets.erase(unfit);
   }
 }
 
@@ -344,6 +354,7 @@ ExitCode ReportRestore(Context& context, const BackupFlags& flags, const std::ve
                             ? "Repeat the command"
                             : "Before you repeat the command, drop the buckets that it has filled. 'default' "
                               "can't be dropped: restore it with --into default=NAME";
+    if (flags.merge && absl::IsFailedPrecondition(sum.status)) again = "What was merged stays";
     return context.Fail(
         absl::Status(sum.status.code(), absl::StrCat("the restore is incomplete, it ended after ", sum.records,
                                                      " records: ", sum.status.message(), ". ", again)));
