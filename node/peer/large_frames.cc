@@ -8,7 +8,7 @@
 namespace henge {
 
 void LargeFrames::Add(std::string frame, MonotonicTime now) {
-  if (empty() && unconfirmed_ < kPieceBytesMax) sending_since_ = now;
+  if (empty() && unconfirmed_ < kPieceBytesMax) timed_since_ = sending_since_ = now;
   bytes_ += frames_.emplace_back(std::move(frame)).size();
 }
 
@@ -25,12 +25,26 @@ void LargeFrames::WriteNextPiece(absl::FunctionRef<void(std::string_view, std::s
 
 size_t LargeFrames::Hear(const FrameReader::PieceNews& news, MonotonicTime now) {
   if (const size_t confirmed = std::min(news.confirmed.value_or(0), unconfirmed_); confirmed > 0) {
-    unconfirmed_ -= confirmed;
+    NoteReceipt(confirmed, now);
     NoteProgress(&sending_since_, !empty() || unconfirmed_ >= kPieceBytesMax, now);
   }
   if (news.received > 0) NoteProgress(&receiving_since_, news.more_follow, now);
   received_ += news.received;
   return received_ < kPieceBytesMax ? 0 : std::exchange(received_, 0);
+}
+
+void LargeFrames::NoteReceipt(size_t bytes, MonotonicTime now) {
+  // A longer time has rather passed in a stall of the peer.
+  constexpr Duration kRoundTripMax = std::chrono::milliseconds(100);
+  if (timed_since_.has_value()) round_trip_ = std::min(round_trip_.value_or(kRoundTripMax), now - *timed_since_);
+  timed_since_.reset();
+  unconfirmed_ -= bytes;
+  bytes_of_round_trip_ += bytes;
+  receipts_.emplace_back(now, bytes);
+  while (now - receipts_.front().first > round_trip_.value_or(Duration{0})) {
+    bytes_of_round_trip_ -= receipts_.front().second;
+    receipts_.pop_front();
+  }
 }
 
 // Frames that a fast link carries at once excuse nobody.

@@ -15,7 +15,8 @@
 
 namespace henge {
 
-// A small frame waits for at most so many bytes of large ones: 42 ms at 100 Mbit/s.
+// A small frame waits for at most so many bytes of large ones: 42 ms at 100 Mbit/s. The bytes that fill a long link
+// come on top, since they wait in no queue.
 inline constexpr size_t kPieceWindowBytes = size_t{512} << 10;
 
 class LargeFrames {
@@ -23,7 +24,7 @@ class LargeFrames {
   // `frame` is not empty.
   void Add(std::string frame, MonotonicTime now);
   bool empty() const { return frames_.empty(); }
-  bool is_window_open() const { return unconfirmed_ < kPieceWindowBytes; }
+  bool is_window_open() const { return unconfirmed_ < kPieceWindowBytes + bytes_of_round_trip_; }
   // There is a frame.
   void WriteNextPiece(absl::FunctionRef<void(std::string_view header, std::string_view body)> write);
 
@@ -38,7 +39,12 @@ class LargeFrames {
 
  private:
   void NoteProgress(std::optional<MonotonicTime>* since, bool goes_on, MonotonicTime now);
+  void NoteReceipt(size_t bytes, MonotonicTime now);
 
+  std::optional<MonotonicTime> timed_since_;               // the first piece on an idle link
+  std::optional<Duration> round_trip_;                     // the shortest of such a piece
+  std::deque<std::pair<MonotonicTime, size_t>> receipts_;  // within that time before the last one
+  size_t bytes_of_round_trip_ = 0;                         // their sum
   std::deque<std::string> frames_;
   size_t bytes_ = 0;
   size_t sent_of_first_ = 0;
