@@ -23,8 +23,9 @@ void SparseText::Append(CommandCall& call, std::string_view block) {
     kept_bytes_ += runs_.emplace_back(size_ + at, piece).second.size();
   }
   size_ += block.size();
-  if (call.Spend(2 * StepsToCopy(block.size())) && kept_bytes_ > kLongJobChangeBytesMax) {
-    call.keys.Abort(absl::StrCat("ERR a command may write at most ", kLongJobChangeBytesMax >> 20,
+  const size_t bytes_max = BoundForCommandSize(kLongJobChangeBytesMax, call.keys.command_bytes_max());
+  if (call.Spend(2 * StepsToCopy(block.size())) && kept_bytes_ > bytes_max) {
+    call.keys.Abort(absl::StrCat("ERR a command may write at most ", bytes_max >> 20,
                                  " MiB of a string that are not zeros: nothing was changed"));
   }
 }

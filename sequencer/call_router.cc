@@ -218,7 +218,7 @@ absl::Status CallRouter::CheckGoesOn(const SequencedCall& call) const {
     return NoSuchBucket(core_.ring->state(), call.request.bucket);
   }
   const MonotonicTime now = core_.env.clock.Now();
-  if (IsAbandoned(call, now)) return AbandonedError();
+  if (core_.HasClientLeft(call)) return AbandonedError();
   if (now >= call.deadline) return absl::DeadlineExceededError("the time ran out before a sequencer was found");
   return now < call.request.valid_until.value_or(call.deadline) ? absl::OkStatus() : TooLateError();
 }

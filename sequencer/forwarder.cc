@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/model/terms/ballots.h"
 #include "core/model/terms/job_failures.h"
 #include "core/runtime/timer_await.h"
 
@@ -17,6 +18,7 @@ constexpr int kBeginQuarters = 3;
 // A long job may have to wait for another one, and for its keys.
 constexpr Duration kLongJobBeginTime = std::chrono::seconds(10);
 constexpr int64_t kFullQueueRetryAfterMs = 20;
+constexpr Duration kClientLookPause = std::chrono::milliseconds(10);
 // A large job must arrive before it can begin. This suffices for 70 Mbit/s, and each further pass doubles it.
 constexpr Duration kTransferTimeOfKiB = std::chrono::microseconds(160);
 
@@ -67,7 +69,8 @@ Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
   // A client that asks other nodes gives each more time than the last.
   const bool by_client = !request.patient && request.valid_until.has_value();
   const int growth = 1 << std::min(attempt.pass, kTimeoutDoublingsMax);
-  const bool is_large = call->bytes >= kLargeMessageBytes;
+  const bool takes_notices = core_.ring->state().level >= kLevelOfLargeWork;
+  const bool is_large = takes_notices && call->bytes >= kLargeMessageBytes;
   const size_t bytes_ahead = is_large ? large_bytes_[attempt.owner] += call->bytes : 0;
   const Duration transfer = kTransferTimeOfKiB * static_cast<int64_t>(bytes_ahead >> 10) * growth;
   Duration timeout = std::max(PeerReach::kSilence * growth + transfer, by_client ? (latest - sent) / 2 : Duration{0});
@@ -86,7 +89,12 @@ Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
     waits_.emplace(number, answered);
   }
   Send(call, attempt.owner, terms, std::min(sent + wait + timeout, call->deadline), answered);
+  // An SDK names its operations itself, and may repeat one at another node after it has left this one.
+  const bool is_command = request.client != nullptr && request.ready_at != MonotonicTime();
+  std::optional<TimerId> watching;
+  if (takes_notices && is_command && SequencerCore::MayBeginLate(*call)) WatchClient(call, attempt.owner, &watching);
   const absl::Status status = co_await answered;
+  if (watching.has_value()) core_.env.executor.Cancel(*watching);
   if (WaitsAtSequencer(request)) waits_.erase(number);
   if (is_large) large_bytes_[attempt.owner] -= call->bytes;
   NoteEnd(*call, attempt, sent, status);
@@ -109,6 +117,19 @@ void Forwarder::Send(SequencedCall* call, MemberId owner, const ForwardTerms& te
       [call, answered = std::move(answered)](MemberId, const absl::StatusOr<std::string_view>& reply) mutable {
         if (answered.is_awaited()) answered.Set(reply.ok() ? ReadJobReply(*reply, &call->reply) : reply.status());
       });
+}
+
+void Forwarder::WatchClient(const SequencedCall* call, MemberId owner, std::optional<TimerId>* timer) {
+  const MonotonicTime now = core_.env.clock.Now();
+  if (!IsAbandoned(*call, now)) {
+    *timer = core_.env.executor.RunAt(now + kClientLookPause, [=, this] { WatchClient(call, owner, timer); });
+    return;
+  }
+  timer->reset();
+  const PartitionId partition = call->key.partition;
+  VoteRequest notice{.key = PromiseKey(partition), .epoch = core_.ring->Epoch(partition)};
+  notice.object = WithdrawnJobs::NoticeOf(call->write_id);
+  core_.env.transport.Call(owner, std::move(notice), call->deadline, [](const absl::StatusOr<PeerReply>&) {});
 }
 
 void Forwarder::NoteEnd(SequencedCall& call, const Attempt& attempt, MonotonicTime sent, const absl::Status& answered) {

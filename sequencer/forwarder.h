@@ -38,6 +38,8 @@ class Forwarder {
   using Answered = Completion<absl::Status>;
 
   void Send(SequencedCall* call, MemberId owner, const ForwardTerms& terms, MonotonicTime deadline, Answered answered);
+  // Looks again and again whether the client has left, until `timer` is cancelled.
+  void WatchClient(const SequencedCall* call, MemberId owner, std::optional<TimerId>* timer);
   void NoteEnd(SequencedCall& call, const Attempt& attempt, MonotonicTime sent, const absl::Status& answered);
 
   SequencerCore& core_;

@@ -32,7 +32,8 @@ void Sequencer::Vote(MemberId from, VoteRequest&& request, MonotonicTime deadlin
                      absl::AnyInvocable<void(absl::StatusOr<VoteReply>)> done) {
   if (parts_->router.stopping().TakeNotice(from, request)) return done(VoteReply());
   parts_->core.reach.NoteAnswer(from);
-  if (parts_->core.large.TakeNotice(from, request)) return done(VoteReply());
+  if (parts_->core.large.TakeNotice(from, request) || parts_->core.withdrawn.TakeNotice(request))
+    return done(VoteReply());
   parts_->core.voter.Handle(from, std::move(request), deadline, std::move(done));
 }
 

@@ -2,6 +2,7 @@
 // its work beforehand. The function itself is the guard's upvalue.
 #include <algorithm>
 
+#include "absl/strings/str_split.h"
 #include "commands/lua/libraries.h"
 #include "commands/lua/sandbox.h"
 
@@ -54,6 +55,22 @@ int GuardJsonEncode(lua_State* lua) {
   return CallJson(lua);
 }
 
+// Lua may take quadratic time to make many long and similar strings. Here that can be stopped, and in cjson it can't.
+void RehearseJsonStrings(lua_State* lua, std::string_view text) {
+  constexpr size_t kRehearsedTextBytesMin = size_t{256} << 10;
+  constexpr size_t kRehearsedStringBytesMin = 32;
+  if (text.size() < kRehearsedTextBytesMin) return;
+  lua_newtable(lua);
+  int count = 0;
+  for (const absl::string_view piece : absl::StrSplit(absl::string_view(text.data(), text.size()), '"')) {
+    if (piece.size() < kRehearsedStringBytesMin) continue;
+    LuaSandbox::Spend(lua, kStepsOfLuaValue);
+    lua_pushlstring(lua, piece.data(), piece.size());
+    lua_rawseti(lua, -2, ++count);
+  }
+  lua_pop(lua, 1);
+}
+
 int GuardJsonDecode(lua_State* lua) {
   luaL_argcheck(lua, lua_gettop(lua) == 1, 1, "expected 1 argument");
   const std::string_view text = LuaText(lua, 1);
@@ -61,6 +78,7 @@ int GuardJsonDecode(lua_State* lua) {
       std::ranges::count_if(text, [](char c) { return c == '[' || c == '{' || c == ',' || c == ':'; });
   LuaSandbox::Spend(lua, text.size() + 2 * kStepsOfLuaValue * values);
   LuaSandbox::NeedRoom(lua, 2 * text.size() + kJsonDecodedValueBytes * values);
+  RehearseJsonStrings(lua, text);
   return CallJson(lua);
 }
 

@@ -17,8 +17,8 @@ namespace henge {
 // TCP doesn't tell a client that has left from one that has only ended its input and still reads, as netcat does. So a
 // command of a closed connection begins unless it was held up for this long.
 inline constexpr Duration kClosedClientGrace = std::chrono::milliseconds(100);
-// The same if the end came right behind the last command, and so was no timeout.
-inline constexpr Duration kHalfClosedClientGrace = std::chrono::seconds(1);
+// The same if the end came right behind the last command, and so was no timeout. Its commands may take long themselves.
+inline constexpr Duration kHalfClosedClientGrace = std::chrono::seconds(5);
 
 class ClientPresence {
  public:

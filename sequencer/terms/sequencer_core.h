@@ -18,6 +18,7 @@
 #include "sequencer/terms/peer_reach.h"
 #include "sequencer/terms/sequencer_metrics.h"
 #include "sequencer/terms/voter.h"
+#include "sequencer/terms/withdrawn_jobs.h"
 
 namespace henge {
 
@@ -37,6 +38,11 @@ struct SequencerCore {
     voter.AskWhoIsBusy([this](MemberId member) { return large.IsBusy(member); });
   }
 
+  // As IsAbandoned, also for a call that another node has sent.
+  bool HasClientLeft(const SequencedCall& call) const {
+    return IsAbandoned(call, env.clock.Now()) || (MayBeginLate(call) && withdrawn.Has(call.write_id));
+  }
+  static bool MayBeginLate(const SequencedCall& call) { return call.job.is_long || call.bytes >= kLargeMessageBytes; }
   bool SendsLists() const { return ring->state().level >= kLevelOfLists; }
 
   // Runs the closures of `settling` whose rounds have ended.
@@ -60,6 +66,7 @@ struct SequencerCore {
   PeerReach reach;
   PeerLists lists;
   LargeWork large{self, env, ring};
+  WithdrawnJobs withdrawn;
   HolderProcesses processes;
   SequencerMetrics metrics;
   RequestAges rounds;                                 // a new age for each ring (P25)

@@ -208,16 +208,19 @@ LoadedKey& JobKeyspace::Find(std::string_view key) {
   name_.partition = bucket_->home.has_value() ? *bucket_->home : PartitionOf(key);
   Name(*bucket_, key);
   if (length_ == RunLength::kLong && aborted()) return FindUsed();
-  const size_t keys_max = length_ == RunLength::kLong ? kLongJobKeysMax : kJobKeysMax;
+  size_t keys_max = length_ == RunLength::kShort ? kShortJobKeysMax : kJobKeysMax;
+  if (length_ == RunLength::kLong)
+    keys_max = std::max(keys_max, BoundForCommandSize(kLongJobKeysMax, command_bytes_max()));
   if (key.size() > key_bytes_max) {
     Abort(absl::StrCat("ERR the key has ", key.size(), " bytes, the limit is ", key_bytes_max));
   } else if (name_.key.empty()) {
     Abort("ERR a key of a spread bucket can't be empty");
   } else if (name_.partition != tenure_.partition()) {
     Abort("CROSSSLOT Keys in request don't hash to the same slot");
-  } else if (used_.size() >= keys_max && !tenure_.keys.WasUsedIn(run_, name_)) {
+  } else if (counted_keys_ >= keys_max && !tenure_.keys.WasUsedIn(run_, name_)) {
     // A key that the command has seen must not vanish under it.
-    Exceed(absl::StrCat("ERR a command, transaction or script may use at most ", keys_max, " keys"));
+    Exceed(absl::StrCat("ERR a command, transaction or script may use at most ", keys_max, " keys",
+                        counted_keys_ > used_.size() ? ", and fewer with long names" : ""));
   } else {
     return UseNamedKey();
   }
@@ -234,6 +237,7 @@ LoadedKey& JobKeyspace::UseNamedKey() {
   if (std::exchange(key.used_in, run_) != run_) {
     if (is_cache()) tenure_.caches.Open(found);
     used_.push_back({found, database_});
+    counted_keys_ += 1 + name_.key.size() / kNameBytesOfKey;
     if (flushes_) DeleteFlushed(key);
     const bool loads = load_ != nullptr && !lacks_keys_ && !tenure_.keys.IsLoaded(key);
     if (loads && !Resume(load_(used_.back().key))) return stand_ins_[name_];

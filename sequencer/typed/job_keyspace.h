@@ -28,6 +28,10 @@ namespace henge {
 // Of one command, transaction or script.
 inline constexpr size_t kJobKeysMax = 131'072;
 inline constexpr size_t kLongJobKeysMax = 400'000;
+// A long name is in memory several times. It counts as a further key for each stretch of this size.
+inline constexpr size_t kNameBytesOfKey = 512;
+// Of a run that a long one may follow.
+inline constexpr size_t kShortJobKeysMax = 16'384;
 
 class JobKeyspace final : public Keyspace {
  public:
@@ -221,6 +225,7 @@ class JobKeyspace final : public Keyspace {
   const Pauser pause_;
   const RunLength length_;
   absl::Status interruption_;
+  size_t counted_keys_ = 0;  // of `used_`, with their names
   bool leaves_cold_keys_ = false;
   ColdKeyLoader load_;
   uint64_t news_;  // of the loaded keys, at the last pause

@@ -54,6 +54,8 @@ struct TypedJob {
 
   std::shared_ptr<void> busy = {};  // from the beginning of a long run on
 
+  LargeWork::Token large = {};  // once that has used many keys
+  bool has_long_turn = false;
   // For the waiting lines:
   std::shared_ptr<void> claim = {};                      // until a claim has run
   MonotonicTime gives_way_until = MonotonicTime::max();  // set when it first does

@@ -13,6 +13,8 @@ namespace {
 
 constexpr size_t kJobLoadedBytesMax = size_t{128} << 20;
 constexpr size_t kLongJobLoadedBytesMax = size_t{512} << 20;
+// A key holds up the loops of its owners for as long as so many bytes do (T50).
+constexpr size_t kWorkBytesOfKey = 512;
 constexpr Duration kLongJobSlice = std::chrono::milliseconds(4);
 // A slice also ends after so many chances to pause, since a simulated clock stands still.
 constexpr int kPausesOfSlice = 512;
@@ -68,21 +70,26 @@ Task<absl::Status> TypedSequencer::RunLong(Job* job) {
     job->busy = std::make_shared<bool>();
     tasks_.Spawn(ConfirmWhileBusy(job->loader, job->busy));
   }
-  if (runs_long_job_) co_return co_await Await(awaiting_long_turn_.emplace_back(), job);
-  runs_long_job_ = true;
+  if (runs_long_job_ && !job->has_long_turn) co_return co_await Await(awaiting_long_turn_.emplace_back(), job);
+  runs_long_job_ = job->has_long_turn = true;
   tenure.Reserve();
   // The records of an open batch are taken from its keys, which must not be in the middle of a run then.
   absl::Status status = co_await Await(tenure.Commit(), job);
-  if (IsAbandoned(*job->call, core_.env.clock.Now())) status.Update(AbandonedError());
+  if (core_.HasClientLeft(*job->call)) status.Update(AbandonedError());
   if (status.ok() && tenure.Check().ok() && !NeedsSuccessor(*job)) status = co_await RunInSlices(job);
   core_.large.Begin(tenure.partition(), job->result().ReplyBytes());
   tenure.Release();
-  runs_long_job_ = false;
-  core_.env.executor.Post(
-      [waiting = std::exchange(awaiting_long_turn_, {})]() mutable { TellAll(&waiting, absl::OkStatus()); });
+  // The keys of several such jobs together would have no bound.
+  if (job->stage != Stage::kLacksKeys || job->held.size() <= kShortJobKeysMax) EndLongTurn(job);
   const bool was_undone = job->stage != Stage::kNew && !job->HasRun();
   if (status.ok() && was_undone) status = co_await AwaitNextRun(job);
   co_return status;
+}
+
+void TypedSequencer::EndLongTurn(Job* job) {
+  runs_long_job_ = job->has_long_turn = false;
+  core_.env.executor.Post(
+      [waiting = std::exchange(awaiting_long_turn_, {})]() mutable { TellAll(&waiting, absl::OkStatus()); });
 }
 
 size_t TypedSequencer::LoadedBytesMax(const Job& job) const {
@@ -118,7 +125,12 @@ Task<absl::Status> TypedSequencer::RunInSlices(Job* job) {
   }
   SlicedRun sliced(core_.env.clock, [&] { RunJob(job, runner, keys); });
   run = &sliced;
+  size_t announced_keys = job->large == nullptr ? 0 : job->held.size() / 2;
   for (sliced.RunSlice(absl::OkStatus()); !sliced.has_ended();) {
+    if (keys.used().size() > 2 * announced_keys) {
+      announced_keys = keys.used().size();
+      job->large = core_.large.Begin(tenure.partition(), announced_keys * kWorkBytesOfKey);
+    }
     absl::Status may_go_on;
     if (cold != nullptr) {
       may_go_on = co_await job->loader->LoadForLongJob(cold);

@@ -77,6 +77,7 @@ Task<void> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until
     status = TryToRun(&job);
     if (status.ok() && !job.HasRun()) status = co_await AwaitNextRun(&job);
   }
+  if (job.has_long_turn) EndLongTurn(&job);
   if (!status.ok()) co_return Reply(&job, status);
   job.held.clear();
   keys_.Trim();
@@ -200,9 +201,8 @@ Task<absl::Status> TypedSequencer::LoadKeys(Job* job) {
 }
 
 absl::Status TypedSequencer::CheckMayRun(const Job& job) const {
-  const MonotonicTime now = core_.env.clock.Now();
-  if (now >= job.BeginBy()) return TooLateError();
-  if (IsAbandoned(*job.call, now)) return AbandonedError();
+  if (core_.env.clock.Now() >= job.BeginBy()) return TooLateError();
+  if (core_.HasClientLeft(*job.call)) return AbandonedError();
   const ClusterState& state = core_.ring->state();
   const auto is_unknown = [&state](const JobDatabase& database) { return database.bucket >= state.next_bucket_id; };
   const BucketId bucket = job.commands().databases[0].bucket;

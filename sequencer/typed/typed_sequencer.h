@@ -95,6 +95,7 @@ class TypedSequencer {
   Task<absl::Status> RunLong(Job* job);
   Task<absl::Status> RunInSlices(Job* job);
   absl::Status CheckLongRun(const Job& job) const;
+  void EndLongTurn(Job* job);
   size_t LoadedBytesMax(const Job& job) const;
   // Keeps the holders from following another candidate while `busy` lives.
   Task<void> ConfirmWhileBusy(KeyLoaderPtr loader, std::weak_ptr<void> busy);

@@ -2,6 +2,7 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -12,6 +13,15 @@ namespace {
 
 // An end that follows the last bytes so soon is no timeout.
 constexpr Duration kHalfCloseGapMax = std::chrono::milliseconds(50);
+
+// A client that keeps sending, or says QUIT, also ends right behind its last bytes. After this time it may have given
+// up.
+constexpr Duration kClientTimeoutMin = std::chrono::milliseconds(300);
+// The client's own commands don't hold up the loop for so long.
+constexpr Duration kOwnStepTimeMax = std::chrono::seconds(1);
+constexpr Duration kReadAheadTime = std::chrono::milliseconds(150);
+// Less than fills the smallest usual window of TCP.
+constexpr int kBulkInputBytes = 32 << 10;
 
 // How long ago the system has got the client's last bytes, and its last packet of any kind.
 struct InputAges {
@@ -32,13 +42,20 @@ void HeldInput::NoteReadable(MonotonicTime now, Duration stalled_for) {
   const std::optional<MonotonicTime> before = std::exchange(active_at_, now);
   // Bytes that the connection has left unread by itself count by its turns.
   const Duration idle = before.has_value() ? now - *before : Duration::max();
-  if (idle >= kClosedClientGrace) NoteHeld(std::min(idle, std::max(AgesOfInput(socket_).of_bytes, stalled_for)));
+  if (idle < kClosedClientGrace) return;
+  const Duration unread_for = std::min(idle, std::max(AgesOfInput(socket_).of_bytes, stalled_for));
+  NoteHeld(unread_for);
+  if (unread_for < (has_work_ ? kOwnStepTimeMax : kClientTimeoutMin)) return;
+  was_stalled_ = true;
+  int bytes = 0;
+  if (ioctl(socket_, FIONREAD, &bytes) == 0 && bytes >= kBulkInputBytes) reads_ahead_until_ = now + kReadAheadTime;
 }
 
-void HeldInput::NoteHangUp() {
+void HeldInput::NoteHangUp(MonotonicTime now) {
   if (std::exchange(has_hung_up_, true)) return;
   const InputAges ages = AgesOfInput(socket_);
-  if (ages.of_bytes - ages.of_packet <= kHalfCloseGapMax) client_.NoteHalfClose();
+  const bool has_waited = has_work_ && now - ages.of_packet - turn_at_ >= kOwnStepTimeMax;
+  if (!has_waited && ages.of_bytes - ages.of_packet <= kHalfCloseGapMax) client_.NoteHalfClose();
 }
 
 void HeldInput::NoteHeld(Duration time) {
@@ -47,7 +64,9 @@ void HeldInput::NoteHeld(Duration time) {
   sent_before_ = receipts_.sent();
 }
 
-void HeldInput::BeginTurn(MonotonicTime now) {
+void HeldInput::BeginTurn(MonotonicTime now, size_t input_bytes) {
+  // A large command may keep the loop from the event of its client's end.
+  if (input_bytes >= kBulkInputBytes && !has_hung_up_ && HasHungUp(socket_)) NoteHangUp(now);
   if (std::exchange(has_work_, false)) {
     NoteHeld(now - turn_at_);
     active_at_ = now;
@@ -58,13 +77,17 @@ void HeldInput::BeginTurn(MonotonicTime now) {
 // The end of a client may lie behind the rest of a large command, which its own system has kept.
 void HeldInput::EndTurn(Work work) {
   has_work_ = work == Work::kGoesOn;
-  if (work != Work::kPartOfCommand) held_for_ = Duration{0};
+  if (work == Work::kPartOfCommand) return;
+  held_for_ = Duration{0};
+  was_stalled_ = false;
 }
 
 HeldInput::Verdict HeldInput::Judge(bool has_output) {
-  if (!client_.HasLeft(held_for_)) return Verdict::kRun;
-  NoteHangUp();
-  if (!client_.HasLeft(held_for_) || receipts_.Acknowledged() > sent_before_) return Verdict::kRun;
+  if (reads_ahead()) return Verdict::kWait;
+  const Duration held_for = was_stalled_ ? Duration::max() : held_for_;
+  if (!client_.HasLeft(held_for)) return Verdict::kRun;
+  NoteHangUp(turn_at_);
+  if (!client_.HasLeft(held_for) || receipts_.Acknowledged() > sent_before_) return Verdict::kRun;
   return has_output || receipts_.sent() > sent_before_ ? Verdict::kWait : Verdict::kDrop;
 }
 

@@ -18,6 +18,8 @@ constexpr size_t kHeldBytesGrain = 4096;
 // A larger buffer is given back as soon as it is empty.
 constexpr size_t kKeptBufferBytes = size_t{16} << 10;
 constexpr size_t kUnsentPieceBytes = size_t{64} << 10;
+// More than the buffers of both systems usually hold.
+constexpr size_t kReadAheadBytesMax = size_t{12} << 20;
 constexpr Duration kPortLingerTime = std::chrono::seconds(1);
 constexpr int kKeepAliveIdleS = 60;
 constexpr int kKeepAliveIntervalS = 10;
@@ -69,6 +71,7 @@ PortConnection::PortConnection(SocketPort& port, SessionHost& host, size_t threa
 
 bool PortConnection::wants_input() const {
   if (is_over() || (input_over_ && !lingers_until_.has_value())) return false;
+  if (held_.reads_ahead() && session_->unparsed_bytes() < kReadAheadBytesMax) return true;
   // The end of a blocked client shows only behind all that it has sent.
   return session_->phase() != PortSession::Phase::kOpen || session_->blocked() ||
          session_->unparsed_bytes() <= std::max(kPortBacklogBytes, unsent_bytes_);
@@ -110,7 +113,7 @@ bool PortConnection::Advance() {
   using Work = HeldInput::Work;
   awaits_client_ = false;
   if (session_->waiting() || session_->phase() != PortSession::Phase::kOpen) return session_->Advance(Room());
-  held_.BeginTurn(port_.clock.Now());
+  held_.BeginTurn(port_.clock.Now(), session_->held_bytes());
   const HeldInput::Verdict verdict = held_.Judge(unsent_bytes_ > 0 || !session_->output().empty());
   if (verdict != HeldInput::Verdict::kRun && session_->held_bytes() > 0) {
     awaits_client_ = verdict == HeldInput::Verdict::kWait;

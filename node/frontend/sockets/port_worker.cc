@@ -8,7 +8,9 @@ namespace {
 constexpr size_t kReadBytes = size_t{128} << 10;
 // Enough for the largest value, so that many large commands don't all lie half read in memory.
 constexpr int kReadsOfTurnMax = 10;
-constexpr Duration kPortSweepInterval = std::chrono::seconds(1);
+// A late tick shows that the loop has stood still.
+constexpr Duration kPortTickInterval = std::chrono::milliseconds(200);
+constexpr uint64_t kTicksOfPortSweep = 5;
 
 }  // namespace
 
@@ -69,12 +71,14 @@ void PortWorker::Remove(uint64_t id) {
 
 void PortWorker::SweepLater() {
   if (slots_.empty() || std::exchange(sweep_armed_, true)) return;
-  sweep_at_ = port_.clock.Now() + kPortSweepInterval;
+  sweep_at_ = port_.clock.Now() + kPortTickInterval;
   loop_.RunAt(sweep_at_, [this] {
     sweep_armed_ = false;
     const MonotonicTime now = port_.clock.Now();
+    const bool sweeps = ++ticks_ % kTicksOfPortSweep == 0;
+    if (!std::exchange(awaits_clients_, false) && !sweeps) return SweepLater();
     for (auto& [id, slot] : slots_) {
-      slot.connection->Sweep(now);
+      if (sweeps) slot.connection->Sweep(now);
       if (slot.connection->is_over() || slot.connection->awaits_client()) ServeSoon(id, slot);
     }
     SweepLater();
@@ -92,7 +96,7 @@ void PortWorker::OnReady(uint64_t id, uint32_t events) {
   PortConnection& connection = *slot->connection;
   if ((events & (EPOLLERR | EPOLLHUP)) != 0) connection.session().Abort();
   if ((events & EPOLLOUT) != 0) connection.NoteWritable();
-  if ((events & EPOLLRDHUP) != 0) connection.held_input().NoteHangUp();
+  if ((events & EPOLLRDHUP) != 0) connection.held_input().NoteHangUp(port_.clock.Now());
   if ((events & EPOLLIN) != 0) {
     const MonotonicTime now = port_.clock.Now();
     connection.held_input().NoteReadable(now, /*stalled_for=*/now - sweep_at_);
@@ -106,6 +110,7 @@ void PortWorker::OnReady(uint64_t id, uint32_t events) {
 void PortWorker::Serve(uint64_t id, Slot& slot) {
   PortConnection& connection = *slot.connection;
   if (connection.Turn()) ServeSoon(id, slot);
+  if (connection.awaits_client()) awaits_clients_ = true;
   const uint32_t events = (connection.wants_input() ? EPOLLIN : 0U) | (connection.is_blocked() ? EPOLLOUT : 0U) |
                           (connection.held_input().has_hung_up() ? 0U : EPOLLRDHUP);
   if (connection.is_over() || !slot.watch->Want(events)) Remove(id);

@@ -80,6 +80,8 @@ class PortWorker final : public SessionHost, private SocketWatcher {
   std::vector<char> buffer_;
   bool sweep_armed_ = false;
   MonotonicTime sweep_at_;
+  uint64_t ticks_ = 0;
+  bool awaits_clients_ = false;  // some connection needs a turn at the next tick
   State state_ = State::kOpen;
   std::promise<void> finished_;
 

@@ -88,7 +88,7 @@ absl::Status Operator::CreateDatabase(const std::string& bucket, int database) {
     HENGE_RETURN_IF_ERROR(Insist([&]() -> absl::Status {
       HENGE_ASSIGN_OR_RETURN(const std::vector<BucketView> known, ListBuckets(node, admin));
       if (std::ranges::count(known, bucket, &BucketView::name) > 0) return absl::OkStatus();
-      HENGE_RETURN_IF_ERROR(CreateBucket(node, options, admin).status());
+      if (const auto created = CreateBucket(node, options, admin); !created.ok()) return created.status();
       return absl::UnavailableError(absl::StrCat(node, " doesn't know the bucket ", bucket));
     }));
   }
@@ -209,13 +209,14 @@ absl::Status Operator::BackUpAndRestore() {
   }));
   // A restore that has failed has left some records, so the next one gets a new bucket.
   std::string into = bucket;
-  HENGE_RETURN_IF_ERROR(Insist([&] {
+  const auto restore = [&] {
     absl::Status restored = RunHenge({"backup", "restore", backup, absl::StrCat("--into=", kLedgerBucket, "=", into)});
     if (restored.ok()) return restored;
     HENGE_RETURN_IF_ERROR(DropDatabase(std::exchange(into, NewName())));
     HENGE_RETURN_IF_ERROR(CreateDatabase(into, kRestoredDatabase));
     return restored;
-  }));
+  };
+  HENGE_RETURN_IF_ERROR(Insist(restore));
   HENGE_RETURN_IF_ERROR(CheckAccounts(kRestoredDatabase, "the restore of " + backup));
   // discarded: this only saves room until the clean-up.
   RunHenge({"backup", "delete", backup, "--yes"}).IgnoreError();
