@@ -111,7 +111,7 @@ class LinkTest(PortTest):
         cls.nodes.run(["wait-converged", "--timeout=60s"], TIMEOUT_S)
 
     def owners_and_others(self, bucket):
-        """Of a together bucket."""
-        shown = self.nodes.run_at(0, ["ring", "key", f"--bucket={bucket}", "--output=json"])
+        """Of a together bucket, which lies in the partition of its name."""
+        shown = self.nodes.run_at(0, ["ring", bucket, "--output=json"])
         owners = [int(name[1:]) - 1 for name in json.loads(shown)["owners"]]
         return owners, [node for node in range(self.nodes.size) if node not in owners]

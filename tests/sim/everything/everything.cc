@@ -67,7 +67,7 @@ EverythingPlan EverythingPlan::FromSeed(uint64_t seed, PlantedBug bug) {
     double chance = IsFault(what) ? 0.4 : 0.6;
     if (what == Happening::kMove) chance = plan.nodes > kReplicasDefault ? 0.25 : 0;
     if (is_calm && IsFault(what)) chance = 0;
-    for (int count = 0; count < 2 && random.Chance(chance); ++count, chance /= 2) {
+    for (int count = 0; count < 2 && random.Chance(chance / (count + 1)); ++count) {
       plan.events.push_back({what, random.Between(Duration{0}, plan.duration),
                              random.Between(milliseconds(300), milliseconds(3000)),
                              static_cast<int>(1 + random.Below(plan.nodes))});
