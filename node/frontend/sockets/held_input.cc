@@ -38,6 +38,12 @@ InputAges AgesOfInput(int socket) {
 
 }  // namespace
 
+bool HasClosedForGood(int socket) {
+  if (!HasHungUp(socket)) return false;
+  const InputAges ages = AgesOfInput(socket);
+  return ages.of_bytes - ages.of_packet > kHalfCloseGapMax || ages.of_bytes >= kOwnStepTimeMax;
+}
+
 void HeldInput::NoteReadable(MonotonicTime now, Duration stalled_for) {
   const std::optional<MonotonicTime> before = std::exchange(active_at_, now);
   // Bytes that the connection has left unread by itself count by its turns.
@@ -56,6 +62,7 @@ void HeldInput::NoteHangUp(MonotonicTime now) {
   const InputAges ages = AgesOfInput(socket_);
   const bool has_waited = has_work_ && now - ages.of_packet - turn_at_ >= kOwnStepTimeMax;
   if (!has_waited && ages.of_bytes - ages.of_packet <= kHalfCloseGapMax) client_.NoteHalfClose();
+  client_.NoteEnded();
 }
 
 void HeldInput::NoteHeld(Duration time) {
@@ -85,7 +92,7 @@ void HeldInput::EndTurn(Work work) {
 HeldInput::Verdict HeldInput::Judge(bool has_output) {
   if (reads_ahead()) return Verdict::kWait;
   const Duration held_for = was_stalled_ ? Duration::max() : held_for_;
-  if (!client_.HasLeft(held_for)) return Verdict::kRun;
+  if (held_for < kClosedClientGrace || !HasHungUp(socket_)) return Verdict::kRun;
   NoteHangUp(turn_at_);
   if (!client_.HasLeft(held_for) || receipts_.Acknowledged() > sent_before_) return Verdict::kRun;
   return has_output || receipts_.sent() > sent_before_ ? Verdict::kWait : Verdict::kDrop;

@@ -13,6 +13,9 @@
 
 namespace henge {
 
+// For a connection whose loop has not seen its client's end yet. A fresh half-close is left to that loop. Any thread.
+bool HasClosedForGood(int socket);
+
 class HeldInput {
  public:
   // All outlive it.

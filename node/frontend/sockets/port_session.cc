@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "node/frontend/sockets/reply_receipts.h"
+#include "node/frontend/sockets/held_input.h"
 
 namespace henge {
 
@@ -14,7 +14,7 @@ PortSession::PortSession(std::string_view protocol, const Door& door, SessionHos
       protocol_(protocol),
       door_(door),
       evicted_(evicted),
-      client_(std::make_shared<ClientPresence>([socket = facts_.descriptor] { return HasHungUp(socket); })),
+      client_(std::make_shared<ClientPresence>([socket = facts_.descriptor] { return HasClosedForGood(socket); })),
       proof_{absl::StrCat(facts_.remote.starts_with('[') ? "ipv6:" : "ipv4:", facts_.remote)} {
   Identify();
 }

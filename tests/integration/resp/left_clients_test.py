@@ -1,6 +1,7 @@
 """A write that was held up does not begin after its client has left (T51)."""
 
 import contextlib
+import os
 import select
 import signal
 import socket
@@ -23,6 +24,7 @@ class LeftClientTest(PortTest):
         try:
             for node in nodes:
                 self.nodes.nodes[node].send_signal(signal.SIGSTOP)
+                os.waitid(os.P_PID, self.nodes.nodes[node].pid, os.WSTOPPED)
             yield
         finally:
             for node in nodes:
