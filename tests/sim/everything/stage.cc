@@ -47,8 +47,11 @@ void Stage::CheckTerm(const std::string& line) {
   if (!absl::StrContains(line, " TermBegun ") || has_moved || plan.has_faults()) return;
   const std::vector<std::string> words = absl::StrSplit(line, ' ');
   const auto [first, is_new] = sequencers.try_emplace(words[4], words[1]);
-  // An owner takes no restored record while a backup begins. Its term then ends, and it wins the next one (T49).
-  const bool is_fenced = first->second == words[1] && plan.Has(Happening::kBackup) && plan.Has(Happening::kRestore);
+  // An owner takes no copied record before it has heard of the conversion, and no restored one while a backup begins.
+  // Its term then ends, but doesn't change hands (T49).
+  const bool may_miss =
+      plan.Has(Happening::kConversion) || (plan.Has(Happening::kBackup) && plan.Has(Happening::kRestore));
+  const bool is_fenced = may_miss && first->second == words[1];
   if (!is_new && !is_fenced) Report("I47", "a second term without a fault: " + line);
 }
 
