@@ -13,7 +13,7 @@
 
 namespace henge {
 
-// What a blocking command keeps when its bucket gives way to another, so that its client notices nothing.
+// A blocking command keeps this state when its bucket gives way to another, so that its client notices nothing.
 struct BlockedState {
   MonotonicTime begun;
   // From the first step that has found nothing:

@@ -14,8 +14,8 @@ namespace {
 
 // The term ends here, which leaves room for the turns that are under way.
 constexpr uint32_t kBallotNumberMax = UINT32_MAX - (1U << 24);
-// Two candidates that take the term from each other get nothing done. From the second term in a row that was lost
-// within this time, a candidate waits before it stands again, and each time up to twice as long (T50).
+// Two candidates that take the term from each other get nothing done. A term is contested if it is lost within this
+// time. After two such terms in a row, a candidate waits before it stands. Each further one doubles the wait (T50).
 constexpr Duration kContestedTermTime = std::chrono::seconds(1);
 constexpr Duration kFirstElectionBackoff = std::chrono::milliseconds(20);
 constexpr int kElectionBackoffDoublingsMax = 4;

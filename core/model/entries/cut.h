@@ -28,7 +28,7 @@ struct BatchSpan {
 // How many of a partition's `owners` meet each majority.
 constexpr size_t CopiesOfCut(size_t owners) { return owners - owners / 2; }
 
-// Which of the `copies` make the latest cut. None if no `needed` of them make one.
+// Marks the `copies` that make the latest cut. None if no `needed` of them make one.
 std::optional<std::vector<bool>> ChooseCut(std::span<const BatchSpan> copies, size_t needed);
 
 // Whether a cut has all acknowledged records of this bucket, or of its pages. With a lower W than a majority, an owner

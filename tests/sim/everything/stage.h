@@ -1,4 +1,4 @@
-// What the actors of one run of the profile `everything` share: the cluster, their connections to it, and the checker
+// The actors of one run of the profile `everything` share this: the cluster, their connections to it, and the checker
 // of progress (I47).
 #pragma once
 
