@@ -27,7 +27,9 @@ class FaultTest(SdkTest):
         first = typed.owners("k")[0]
         key = next(str(i) for i in range(100, 1000) if self.client.owners(str(i))[0] == first)
         process = self.nodes.nodes[first.id - 1]
-        process.send_signal(signal.SIGSTOP)
+        # The client learns of the freeze only from a read that it sends to this node.
+        self.until("its link", lambda: self.client.get(key).facts.coordinator == first.id)
+        self.nodes.freeze(first.id - 1)
         self.addCleanup(process.send_signal, signal.SIGCONT)
         self.assertEqual(typed.execute("GET", "k"), b"v")
         self.assertEqual([typed.execute("INCR", "n") for _ in range(3)], [1, 2, 3])
@@ -45,7 +47,7 @@ class FaultTest(SdkTest):
         for member in slow, frozen:
             nodes[member.address].health.suspect = True
         process = self.nodes.nodes[frozen.id - 1]
-        process.send_signal(signal.SIGSTOP)
+        self.nodes.freeze(frozen.id - 1)
         self.addCleanup(process.send_signal, signal.SIGCONT)
         with unittest.mock.patch("henge._commands.PROBE_S", 0):
             self.assertEqual(typed.execute("INCR", "passed"), 1)

@@ -21,7 +21,7 @@ class LeftClientTest(SdkTest):
         for node in range(3):
             frozen, other = self.caller(node), self.caller((node + 1) % 3)
             frozen(b"SET order new")
-            self.nodes.nodes[node].send_signal(signal.SIGSTOP)
+            self.nodes.freeze(node)
             try:
                 self.assertRaises(grpc.RpcError, frozen, b"SET order pending", 1)
                 self.until("a write", lambda other=other: b"OK" in other(b"SET order paid"))

@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import signal
 import subprocess
 import sys
 import tempfile
@@ -40,6 +41,11 @@ class RedisNodes(clusters.HengeCluster):
             status = self.nodes[i].wait(TIMEOUT_S)
             assert status == 0, processes.tail(self._log(i))
             self.kill(i)
+
+    def freeze(self, i):
+        """Returns once all its threads stand still. On a busy machine some go on serving after the signal is sent."""
+        self.nodes[i].send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.nodes[i].pid, os.WSTOPPED)
 
     def bring_back(self, *nodes):
         for i in nodes:

@@ -57,7 +57,7 @@ class BadInputTest(PortTest):
         self.assertLess(self.number("used_memory") - before, 32 * MIB)
 
     def test_a_client_that_closes_its_side_at_once_gets_the_replies_to_its_whole_commands(self):
-        self.nodes.nodes[0].send_signal(signal.SIGSTOP)
+        self.nodes.freeze(0)
         client = self.connect()
         client.send(b"GET kept\r\n" + encode("SET", "kept", "no")[:-2])
         client.socket.shutdown(socket.SHUT_WR)

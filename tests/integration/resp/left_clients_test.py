@@ -1,7 +1,6 @@
 """A write that was held up does not begin after its client has left (T51)."""
 
 import contextlib
-import os
 import select
 import signal
 import socket
@@ -23,8 +22,7 @@ class LeftClientTest(PortTest):
     def frozen(self, *nodes):
         try:
             for node in nodes:
-                self.nodes.nodes[node].send_signal(signal.SIGSTOP)
-                os.waitid(os.P_PID, self.nodes.nodes[node].pid, os.WSTOPPED)
+                self.nodes.freeze(node)
             yield
         finally:
             for node in nodes:

@@ -65,8 +65,8 @@ class LongOutageTest(OutageCase):
         self.begin()
         # KEYS ends once the write is applied, so the increment waits neither for a load nor behind an entry.
         self.assertEqual(self.connect().lines("SET n 0", "KEYS *"), ["+OK", ["n"]])
-        for node in self.nodes.nodes[1:]:
-            node.send_signal(signal.SIGSTOP)
+        for i, node in enumerate(self.nodes.nodes[1:], 1):
+            self.nodes.freeze(i)
             self.addCleanup(node.send_signal, signal.SIGCONT)
         client = self.sending("INCR n", "GET k")
         self.assertRegex(client.read(), "^-ERR the outcome is unknown")
@@ -86,7 +86,7 @@ class LongOutageTest(OutageCase):
         client.send(b"LPOP large\r\n")
         self.assert_silent([client], 0.1)
         # The pause makes the load outlast the command on any machine.
-        self.nodes.nodes[0].send_signal(signal.SIGSTOP)
+        self.nodes.freeze(0)
         self.assert_silent([client], 5)
         self.nodes.nodes[0].send_signal(signal.SIGCONT)
         self.assertRegex(client.read(), "^-LOADING the command had no effect: a large key is still being loaded")
