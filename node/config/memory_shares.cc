@@ -37,6 +37,11 @@ int64_t FitWriteBuffer(const NodeConfig& config, int64_t least) {
   return Bounded(all / static_cast<uint64_t>(config.store.write_buffers_max), least, kWriteBufferBytesMax);
 }
 
+int64_t FitLargeCommands(const NodeConfig& config, int64_t /*usual*/) {
+  constexpr uint64_t kLargeCommandsShare = 16;
+  return Bounded(config.memory_bytes / kLargeCommandsShare, static_cast<int64_t>(2 * kJobBytesMax), INT64_MAX);
+}
+
 int64_t FitCommand(const NodeConfig& config, int64_t most) {
   constexpr uint64_t kCommandShare = 32;
   return Bounded(config.memory_bytes / kCommandShare, static_cast<int64_t>(kJobBytesMax), most);

@@ -85,6 +85,7 @@ struct NodeConfig {
   NodeOptions node;                 // without what the process learns at its start: `self`, `state` and the callbacks
   size_t peer_queue_bytes_max = kPeerQueueBytesDefault;
   size_t network_memory_bytes_max = size_t{128} << 20;
+  size_t command_memory_bytes_max = size_t{256} << 20;
   uint64_t reply_bytes_max = uint64_t{64} << 20;
   int connections_per_host_max = 16'384;  // of clients; 0 = any number
   uint64_t memory_bytes = 0;              // what this process may use; settings with "auto" follow it

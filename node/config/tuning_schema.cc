@@ -181,6 +181,13 @@ constexpr ConfigKey kTuningSchema[] = {
      "One Redis command. Its changes, its reply and the memory of its script are bounded in proportion. auto: 1/32 of "
      "the memory that the process may use, from 16MiB to 128MiB.",
      FitCommand},
+    {"limits.command_memory",
+     ConfigKind::kBytes,
+     [](NodeConfig& c) { return &c.command_memory_bytes_max; },
+     {kJobBytesMax, kConfigNoMax},
+     "The Redis commands above 8MiB of all clients together, until their replies. auto: 1/16 of the memory that the "
+     "process may use, at least 32MiB.",
+     FitLargeCommands},
     {"limits.flush_deletes",
      ConfigKind::kInteger,
      [](NodeConfig& c) { return &c.node.coordinator.flush_deletes_max; },

@@ -3,6 +3,7 @@
 // Owned by the port; thread-safe. A share belongs to one connection.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <utility>
@@ -13,15 +14,15 @@ namespace henge {
 
 // A smaller command takes no share. It has room for the largest value, which other bounds let wait for its turn.
 inline constexpr size_t kLargeCommandBytes = kTypedValueBytesMax + (size_t{64} << 10);
-// So many commands of the largest size fit at once.
-inline constexpr size_t kLargestCommandsMax = 2;
 
 class CommandRoom {
  public:
-  explicit CommandRoom(size_t command_bytes_max) : command_bytes_max_(command_bytes_max) {}
+  // The largest command always fits alone.
+  CommandRoom(size_t command_bytes_max, size_t bytes_max)
+      : command_bytes_max_(command_bytes_max), bytes_max_(std::max(bytes_max, command_bytes_max)) {}
 
   size_t command_bytes_max() const { return command_bytes_max_; }
-  size_t bytes_max() const { return kLargestCommandsMax * command_bytes_max_; }
+  size_t bytes_max() const { return bytes_max_; }
 
   class Share {
    public:
@@ -52,6 +53,7 @@ class CommandRoom {
 
  private:
   const size_t command_bytes_max_;
+  const size_t bytes_max_;
   std::atomic<size_t> taken_ = 0;
 };
 

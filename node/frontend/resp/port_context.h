@@ -37,6 +37,7 @@ struct RespOptions {
   const TlsServer* tls = nullptr;  // null: no encryption
   Duration outage_wait{0};
   size_t command_bytes_max = kLongJobBytesMax;
+  size_t large_commands_bytes_max = 0;  // of all connections together
   NodeSigns signs = {};
 };
 
@@ -64,7 +65,7 @@ struct PortContext {
   Clock& clock;
   UnreadReplies& unread;
   UnreadReplies input{options.input_bytes_max};
-  CommandRoom room{options.command_bytes_max};
+  CommandRoom room{options.command_bytes_max, options.large_commands_bytes_max};
   const MonotonicTime started_at = clock.Now();
   const PortCommandTable table = {};
   PortStats stats{static_cast<size_t>(node.shard_count()), table.all().size()};

@@ -49,6 +49,13 @@ bool TakeInlineWord(std::string_view& rest, std::string* word) {
   return !quote.has_value();
 }
 
+// A string that only doubled would end up to twice as large as its word. `left` includes `bytes`.
+void AppendToBulk(std::string_view bytes, size_t left, std::string* word) {
+  const bool grows = word->size() + bytes.size() > word->capacity();
+  if (grows && left <= 4 * word->size()) word->reserve(word->size() + left);
+  word->append(bytes);
+}
+
 // Of a line such as "$5\r".
 std::optional<int64_t> LengthIn(std::string_view line) {
   if (line.size() < 2 || line.back() != '\r') return std::nullopt;
@@ -175,7 +182,7 @@ bool RequestParser::ReadBulk() {
   const size_t bytes = std::min(*bulk_left_, unparsed_bytes());
   if (!skips_.has_value() && !begun_.GrowTo(words_bytes_ + bytes)) Skip(Result::kNoRoom);
   if (!skips_.has_value()) {
-    words_.back().append(buffer_, at_, bytes);
+    AppendToBulk(std::string_view(buffer_).substr(at_, bytes), *bulk_left_, &words_.back());
     words_bytes_ += bytes;
   }
   at_ += bytes;

@@ -45,6 +45,11 @@ class RequestParser {
 
   // All commands that Next() has given have ended.
   void ReleaseRoom() { parsed_.Release(); }
+  // A command that has not grown since the last call leaves its room to others, until more of it comes. The port's
+  // bound on input still covers its bytes.
+  void ReleaseRoomIfStalled() {
+    if (std::exchange(words_bytes_seen_, words_bytes_) == words_bytes_) begun_.Release();
+  }
   void Append(std::string_view bytes);
   // `stranger`: the client has yet to authenticate.
   Result Next(bool stranger, CommandWords* words);
@@ -78,6 +83,7 @@ class RequestParser {
   // Of the command that has begun:
   CommandWords words_;
   size_t words_bytes_ = 0;
+  size_t words_bytes_seen_ = 0;  // by ReleaseRoomIfStalled
   int64_t words_left_ = 0;
   std::optional<size_t> bulk_left_;
   std::optional<Result> skips_;  // why

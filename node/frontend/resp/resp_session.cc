@@ -165,7 +165,9 @@ bool RespSession::Peek() {
                                 ? BeyondCommandSize("the command", bytes_max)
                                 : absl::StrCat("ERR a command has at most ", bytes_max >> 20, " MiB: divide it");
   } else if (result == RequestParser::Result::kNoRoom) {
-    next_.emplace().error = BeyondCommandSize("the large commands of all clients together", port_.room.bytes_max());
+    next_.emplace().error =
+        absl::StrCat("OOM the large commands of all clients together would exceed ", port_.room.bytes_max() >> 20,
+                     " MiB, and nothing was changed: try again, or give the nodes more memory (limits.command_memory)");
   }
   return next_.has_value();
 }

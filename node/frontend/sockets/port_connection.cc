@@ -229,6 +229,7 @@ void PortConnection::Sweep(MonotonicTime now) {
   receipts_.DropAcknowledged();
   if (awaits_receipts_until_.has_value() && !lingers_until_.has_value() && !is_over()) Close();
   session_->ShrinkInput(0);
+  session_->Sweep();
   session_->output().shrink_to_fit();
 }
 

@@ -98,6 +98,8 @@ class PortSession {
   virtual size_t unparsed_bytes() const = 0;
   // Gives the memory of parsed bytes back, if the buffer is larger than `kept_bytes`.
   virtual void ShrinkInput(size_t kept_bytes) = 0;
+  // Runs about once a second.
+  virtual void Sweep() {}
   // The memory of its commands, without those that a shard has.
   virtual size_t held_bytes() const = 0;
   // Runs commands until one has to wait, or the output has `room` bytes, or others should have a turn. True in the last

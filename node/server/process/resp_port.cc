@@ -51,7 +51,8 @@ RespOptions RespOptionsOf(const NodeConfig& config, int connections_max, const T
           .input_bytes_max = config.network_memory_bytes_max,
           .tls = tls,
           .outage_wait = config.resp_outage_wait,
-          .command_bytes_max = config.node.command_bytes_max};
+          .command_bytes_max = config.node.command_bytes_max,
+          .large_commands_bytes_max = config.command_memory_bytes_max};
 }
 
 }  // namespace henge

@@ -5,7 +5,7 @@ import hashlib
 import os
 import unittest
 
-from wire import PortTest
+from wire import TIMEOUT_S, PortTest, encode
 
 MIB = 1 << 20
 COLD_KEYS = int(os.environ.get("KEYS", "4000"))
@@ -18,7 +18,7 @@ while one < other do end"""
 class SmallNodeTest(PortTest):
     @classmethod
     def setUpClass(cls):
-        cls.start("--limits-command-size=16MiB")
+        cls.start("--limits-command-size=16MiB", "--limits-command-memory=32MiB")
 
     def test_what_does_not_fit_is_refused_by_name(self):
         client, item = self.connect(), "v" * 7 * MIB
@@ -40,9 +40,19 @@ class SmallNodeTest(PortTest):
             replies = list(pool.map(push, range(10)))
         self.assertIn((3, 1), replies)
         for reply, deleted in set(replies) - {(3, 1)}:
-            self.assertRegex(reply, "^-OOM .*limits.command_size")
+            self.assertRegex(reply, "^-OOM .*limits.command_memory")
             self.assertEqual(deleted, 0)
         self.assertEqual(push(10), (3, 1))
+
+    def test_stalled_clients_leave_their_room_to_others(self):
+        items, stalled, other = ["v" * 5 * MIB] * 3, [self.connect(), self.connect()], self.connect()
+        command = encode("RPUSH", "stalled", *items)
+        for client in stalled:
+            client.socket.sendall(command[:-10])
+        self.nodes.await_that("room", lambda: other("RPUSH", "other", *items) == 3, TIMEOUT_S)
+        for client, length in zip(stalled, (3, 6), strict=True):
+            client.socket.sendall(command[-10:])
+            self.assertEqual(client.read(), length)
 
 
 class LibraryTest(PortTest):
