@@ -70,9 +70,11 @@ Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
   const bool by_client = !request.patient && request.valid_until.has_value();
   const int growth = 1 << std::min(attempt.pass, kTimeoutDoublingsMax);
   const bool takes_notices = core_.ring->state().level >= kLevelOfLargeWork;
-  const bool is_large = takes_notices && call->bytes >= kLargeMessageBytes;
-  const size_t bytes_ahead = is_large ? large_bytes_[attempt.owner] += call->bytes : 0;
-  const Duration transfer = kTransferTimeOfKiB * static_cast<int64_t>(bytes_ahead >> 10) * growth;
+  const bool is_bulk = takes_notices && call->bytes >= kBulkItemBytes;
+  const size_t bytes_ahead = is_bulk ? large_bytes_[attempt.owner] += call->bytes : 0;
+  const bool is_large = call->bytes >= kLargeMessageBytes || bytes_ahead > kBulkBacklogBytes;
+  const Duration transfer =
+      is_large ? kTransferTimeOfKiB * static_cast<int64_t>(bytes_ahead >> 10) * growth : Duration{0};
   Duration timeout = std::max(PeerReach::kSilence * growth + transfer, by_client ? (latest - sent) / 2 : Duration{0});
   MonotonicTime valid_until = std::min(sent + timeout * kBeginQuarters / 4, latest);
   // Only the end of the connection tells that the owner of a long job is gone.
@@ -92,11 +94,11 @@ Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
   // An SDK names its operations itself, and may repeat one at another node after it has left this one.
   const bool is_command = request.client != nullptr && request.ready_at != MonotonicTime();
   std::optional<TimerId> watching;
-  if (takes_notices && is_command && SequencerCore::MayBeginLate(*call)) WatchClient(call, attempt.owner, &watching);
+  if (takes_notices && is_command && (is_large || call->job.is_long)) WatchClient(call, attempt.owner, &watching);
   const absl::Status status = co_await answered;
   if (watching.has_value()) core_.env.executor.Cancel(*watching);
   if (WaitsAtSequencer(request)) waits_.erase(number);
-  if (is_large) large_bytes_[attempt.owner] -= call->bytes;
+  if (is_bulk) large_bytes_[attempt.owner] -= call->bytes;
   NoteEnd(*call, attempt, sent, status);
   if (MustWaitOut(request) && !status.ok() && !IsQueueFull(status))
     co_await SleepUntil(core_.env.executor, valid_until);

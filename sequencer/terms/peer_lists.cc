@@ -60,7 +60,16 @@ void PeerLists::OpenList::Add(const Item& item, ItemList::BodyWriter write, Answ
 }
 
 void PeerLists::Add(const Item& item, ItemList::BodyWriter write, Answered answered) {
-  if (item.bytes >= kLargeMessageBytes || (item.keeps_order && ordered_.contains({item.to, item.partition}))) {
+  bool is_large = item.bytes >= kLargeMessageBytes;
+  if (!is_large && item.bytes >= kBulkItemBytes) {
+    is_large = (bulk_bytes_[item.to] += item.bytes) > kBulkBacklogBytes;
+    answered = [this, bytes = item.bytes, answered = std::move(answered)](
+                   MemberId from, absl::StatusOr<std::string_view> reply) mutable {
+      bulk_bytes_[from] -= bytes;
+      answered(from, std::move(reply));
+    };
+  }
+  if (is_large || (item.keeps_order && ordered_.contains({item.to, item.partition}))) {
     return SendLarge(item, write, std::move(answered));
   }
   ListFor(item).Add(item, write, std::move(answered));

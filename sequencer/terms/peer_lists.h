@@ -17,6 +17,11 @@
 
 namespace henge {
 
+// Many items of this size fill a slow link as a large one does. So they travel as large messages, too, while so many of
+// their bytes are unanswered (T50).
+inline constexpr size_t kBulkItemBytes = size_t{4} << 10;
+inline constexpr size_t kBulkBacklogBytes = size_t{512} << 10;
+
 class PeerLists {
  public:
   // Items share a list if their times lie so close together. The earliest one then holds for all.
@@ -68,6 +73,7 @@ class PeerLists {
   std::vector<OpenList> open_;  // of this turn
   // The unanswered items that keep their order and travel as large messages.
   std::map<std::pair<MemberId, PartitionId>, int> ordered_;
+  std::map<MemberId, size_t> bulk_bytes_;  // that are unanswered
 };
 
 }  // namespace henge

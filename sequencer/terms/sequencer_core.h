@@ -42,7 +42,7 @@ struct SequencerCore {
   bool HasClientLeft(const SequencedCall& call) const {
     return IsAbandoned(call, env.clock.Now()) || (MayBeginLate(call) && withdrawn.Has(call.write_id));
   }
-  static bool MayBeginLate(const SequencedCall& call) { return call.job.is_long || call.bytes >= kLargeMessageBytes; }
+  static bool MayBeginLate(const SequencedCall& call) { return call.job.is_long || call.bytes >= kBulkItemBytes; }
   bool SendsLists() const { return ring->state().level >= kLevelOfLists; }
 
   // Runs the closures of `settling` whose rounds have ended.

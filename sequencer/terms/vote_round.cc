@@ -186,7 +186,7 @@ void VoteRound::OnBatchTaken(size_t index) {
     Holder& holder = holders_[i];
     const bool is_old = holder.state == State::kAgreed && now - holder.agreed_at > kEarlyAckLife;
     if (!is_old || std::exchange(holder.asked_twice, true)) continue;
-    holder.reports = request_.kind == VoteKind::kEntry && request_.object.size() >= kLargeMessageBytes;
+    holder.reports = request_.kind == VoteKind::kEntry && request_.object.size() >= kBulkItemBytes;
     if (holder.reports) {
       holder.state = State::kAsked;
       Send(i, WithoutBody(VoteKind::kReport));
@@ -251,7 +251,7 @@ void VoteRound::OnDue() {
   for (size_t i = 1; i < holders_.size() && !waits_for_own; ++i) {
     if (ShouldAskAgain(holders_[i])) Ask(i);
   }
-  if (request_.object.size() >= kLargeMessageBytes && AwaitsBusyHolder(/*first=*/1)) {
+  if (request_.object.size() >= kBulkItemBytes && AwaitsBusyHolder(/*first=*/1)) {
     core_.large.NoteSlowTransfer(request_.key.partition);
   }
   // A candidate has no term to confirm.

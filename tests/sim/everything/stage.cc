@@ -1,6 +1,7 @@
 #include "tests/sim/everything/stage.h"
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/runtime/client_presence.h"
@@ -51,7 +52,11 @@ void Stage::CheckTerm(const std::string& line) {
   // Its term then ends, but doesn't change hands (T49).
   const bool may_miss =
       plan.Has(Happening::kConversion) || (plan.Has(Happening::kBackup) && plan.Has(Happening::kRestore));
-  const bool is_fenced = may_miss && first->second == words[1];
+  uint32_t term = 0;
+  HENGE_CHECK(absl::SimpleAtoi(words[5].substr(words[5].find('=') + 1), &term));
+  // Nobody serves in the term of a fence, so its number is left out.
+  const bool skips_term = term > std::exchange(terms[words[4]], term) + 1;
+  const bool is_fenced = may_miss && skips_term && first->second == words[1];
   if (!is_new && !is_fenced) Report("I47", "a second term without a fault: " + line);
 }
 

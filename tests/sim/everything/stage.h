@@ -81,6 +81,7 @@ class Stage {
   SimBackupFolder folder;
   bool has_moved = false;
   std::map<std::string, std::string> sequencers;  // of the partitions, as the logs name both
+  std::map<std::string, uint32_t> terms;          // the last of each
   std::vector<SeriousEvent> serious;
   Scene scene;
   SimTracer tracer;
