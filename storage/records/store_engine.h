@@ -190,6 +190,25 @@ class StoreEngine : public MetaStore {
   virtual void ScanKeys(PartitionId partition, BucketId only, std::string cursor, size_t bytes_max, Executor& loop,
                         ScanDone done) = 0;
 
+  // The records as the batches leave them that Commit() has got by now. While it lives, the disk keeps those that are
+  // replaced. It may outlive the engine. Null if the store has failed.
+  using Snapshot = std::shared_ptr<const void>;
+  virtual void TakeSnapshot(Executor& loop, absl::AnyInvocable<void(Snapshot)> done) {
+    loop.Post([done = std::move(done)]() mutable { done(nullptr); });
+  }
+  // As Scan. With `keys`, the page has the first of these instead, and an absent one has no bytes. A partition that is
+  // dropped meanwhile reads as empty.
+  struct SnapshotRead {
+    Snapshot snapshot;
+    PartitionId partition;
+    size_t bytes_max = 0;
+    std::vector<RecordKey> keys = {};
+    std::string cursor = {};
+  };
+  virtual void ReadSnapshot(SnapshotRead /*read*/, Executor& loop, ScanDone done) {
+    loop.Post([done = std::move(done)]() mutable { done(absl::UnimplementedError("this store has no snapshots")); });
+  }
+
   // Looks for the first partition from `from` on with a durable record of `bucket` whose key begins with `prefix`. A
   // deleted or broken record counts, too. Runs on the scan worker. Answers kPartitionCount if there is none, or an
   // earlier partition if the search takes too long. No partition before the answer has such a record.

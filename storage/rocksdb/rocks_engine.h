@@ -43,6 +43,8 @@ class RocksEngine final : public StoreEngine {
   void ScanKeys(PartitionId partition, BucketId only, std::string cursor, size_t bytes_max, Executor& loop,
                 ScanDone done) override;
   void Seek(PartitionId from, BucketId bucket, std::string prefix, Executor& loop, SeekDone done) override;
+  void TakeSnapshot(Executor& loop, absl::AnyInvocable<void(Snapshot)> done) override;
+  void ReadSnapshot(SnapshotRead read, Executor& loop, ScanDone done) override;
   absl::Status OpenTrees(ClusterId cluster) override;
   ClusterId tree_key() const override { return tree_key_; }
   uint64_t ReadRoot(PartitionId partition) const override { return leaves_.Root(partition); }
@@ -93,10 +95,12 @@ class RocksEngine final : public StoreEngine {
   enum class Blocking { kNo, kYes };
   rocksdb::ColumnFamilyHandle* leaves_family() const { return parts_.leaves.get(); }
   // `storage_key` is a buffer for the key's bytes.
-  ReadResult ReadRecord(const RecordKey& key, Blocking blocking, std::string* storage_key);
+  ReadResult ReadRecord(const RecordKey& key, Blocking blocking, std::string* storage_key,
+                        const rocksdb::Snapshot* snapshot = nullptr);
   // FromRocksRead, and counts a block that can't be read.
   absl::Status ReadStatus(const rocksdb::Status& status, std::string_view doing);
   absl::StatusOr<Page> ReadPage(const ScanJob& job);
+  absl::StatusOr<Page> ReadNamed(ScanJob& job);
   absl::StatusOr<int> FindPartition(const SeekJob& job);
   // The places of a bucket, from its note at first. With their mutex held.
   BucketPlaces& PlacesOf(BucketId bucket);

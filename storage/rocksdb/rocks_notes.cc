@@ -20,6 +20,15 @@ void RocksEngine::CommitNotes(NoteChanges changes, Sync sync, Executor& loop, Me
   parts_.commit_worker->Submit(std::move(job));
 }
 
+void RocksEngine::TakeSnapshot(Executor& loop, absl::AnyInvocable<void(Snapshot)> done) {
+  auto job = std::make_unique<CommitJob>(std::vector<CommitItem>(), nullptr, nullptr);
+  job->step = [this, &loop, done = std::move(done)]() mutable {
+    Snapshot taken = parts_.sticky->ok() ? parts_.snapshots->Take(*parts_.db) : nullptr;
+    loop.Post([done = std::move(done), taken = std::move(taken)]() mutable { done(std::move(taken)); });
+  };
+  parts_.commit_worker->Submit(std::move(job));
+}
+
 absl::Status RocksEngine::WriteNotes(const NoteChanges& changes) {
   if (!parts_.sticky->ok()) return parts_.sticky->Get();
   rocksdb::WriteBatch batch;

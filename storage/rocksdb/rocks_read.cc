@@ -149,6 +149,8 @@ struct RocksEngine::ScanJob : ReadWork {
   ScanDone done;
   bool skips_pages = false;
   BucketId only;
+  std::shared_ptr<const rocksdb::Snapshot> snapshot;
+  std::vector<RecordKey> keys;
 };
 
 struct RocksEngine::SeekJob : ReadWork {
@@ -189,13 +191,15 @@ std::vector<StoreEngine::ReadResult> RocksEngine::ReadCached(std::span<const Rec
 
 // Never with MultiGet. In RocksDB 7.8 it reads from the disk in spite of the tier. And if one key of its batch fails,
 // it answers the others with the place of a large value instead of the value.
-StoreEngine::ReadResult RocksEngine::ReadRecord(const RecordKey& key, Blocking blocking, std::string* storage_key) {
+StoreEngine::ReadResult RocksEngine::ReadRecord(const RecordKey& key, Blocking blocking, std::string* storage_key,
+                                                const rocksdb::Snapshot* snapshot) {
   storage_key->clear();
   AppendStorageKey(key, storage_key);
   rocksdb::ReadOptions options;
+  options.snapshot = snapshot;
   std::optional<OnlyPageCache> page_cache;
   if (blocking == Blocking::kYes) {
-    ++figures_.worker_reads;
+    if (snapshot == nullptr) ++figures_.worker_reads;
   } else if (parts_.page_cache_env != nullptr) {
     page_cache.emplace();
   } else {
@@ -286,6 +290,26 @@ void RocksEngine::ScanKeys(PartitionId partition, BucketId only, std::string cur
   parts_.scan_worker->Submit(std::move(job));
 }
 
+void RocksEngine::ReadSnapshot(SnapshotRead read, Executor& loop, ScanDone done) {
+  uses_.fetch_add(1, std::memory_order_relaxed);
+  auto job = std::make_unique<ScanJob>(read.partition, std::move(read.cursor), read.bytes_max, loop, std::move(done));
+  job->snapshot = std::static_pointer_cast<const rocksdb::Snapshot>(read.snapshot);
+  job->keys = std::move(read.keys);
+  parts_.scan_worker->Submit(std::move(job));
+}
+
+absl::StatusOr<StoreEngine::Page> RocksEngine::ReadNamed(ScanJob& job) {
+  Page page;
+  std::string storage_key;
+  for (size_t i = 0, bytes = 0; i < job.keys.size() && bytes < job.bytes_max; ++i) {
+    ReadResult record = ReadRecord(job.keys[i], Blocking::kYes, &storage_key, job.snapshot.get());
+    if (!record.ok()) return record.status();
+    bytes += RecordBytes(record);
+    page.items.emplace_back(std::move(job.keys[i]), std::move(*record).value_or(StoredRecord()));
+  }
+  return page;
+}
+
 void RocksEngine::Seek(PartitionId from, BucketId bucket, std::string prefix, Executor& loop, SeekDone done) {
   uses_.fetch_add(1, std::memory_order_relaxed);
   auto job = std::make_unique<SeekJob>();
@@ -325,7 +349,7 @@ void RocksEngine::RunReads(std::vector<std::unique_ptr<WorkItem>> work) {
         break;
       case ReadKind::kPage: {
         auto& job = static_cast<ScanJob&>(*item);
-        absl::StatusOr<Page> page = ReadPage(job);
+        absl::StatusOr<Page> page = job.keys.empty() ? ReadPage(job) : ReadNamed(job);
         pages.Add(job.loop, std::move(job.done), std::move(page));
         break;
       }
@@ -355,7 +379,7 @@ absl::StatusOr<StoreEngine::Page> RocksEngine::ReadPage(const ScanJob& job) {
   if (!job.cursor.empty() && (job.cursor < begin || job.cursor >= end)) {
     return absl::InvalidArgumentError("the cursor is not of this partition: start the scan of it without one");
   }
-  const RangeReader at(*parts_.db, end);
+  const RangeReader at(*parts_.db, end, job.snapshot.get());
   Page page;
   page.cursor = job.cursor;
   // Else the scan would pass all records of a dropped partition that compactions have left.

@@ -26,7 +26,10 @@ inline std::unique_ptr<rocksdb::Iterator> OpenIterator(rocksdb::DB& db, rocksdb:
 class RangeReader {
  public:
   // Ends before the key `end`.
-  RangeReader(rocksdb::DB& db, std::string end) : db_(db), end_(std::move(end)), end_slice_(end_) { Renew(); }
+  RangeReader(rocksdb::DB& db, std::string end, const rocksdb::Snapshot* snapshot = nullptr)
+      : db_(db), end_(std::move(end)), end_slice_(end_), snapshot_(snapshot) {
+    Renew();
+  }
   RangeReader(const RangeReader&) = delete;
   RangeReader& operator=(const RangeReader&) = delete;
 
@@ -36,6 +39,7 @@ class RangeReader {
     rocksdb::ReadOptions options;
     options.iterate_upper_bound = &end_slice_;
     options.fill_cache = false;
+    options.snapshot = snapshot_;
     at_ = OpenIterator(db_, options);
   }
 
@@ -45,6 +49,7 @@ class RangeReader {
   rocksdb::DB& db_;
   const std::string end_;
   const rocksdb::Slice end_slice_;
+  const rocksdb::Snapshot* const snapshot_;
   std::unique_ptr<rocksdb::Iterator> at_;
 };
 

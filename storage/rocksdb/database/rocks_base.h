@@ -17,6 +17,7 @@
 #include "storage/records/store_engine.h"
 #include "storage/rocksdb/database/data_dir.h"
 #include "storage/rocksdb/database/disk_watch.h"
+#include "storage/rocksdb/database/open_snapshots.h"
 #include "storage/rocksdb/database/sticky_status.h"
 #include "storage/rocksdb/database/synced_mark.h"
 
@@ -53,7 +54,8 @@ struct RocksBase {
   std::unique_ptr<DiskWatch> disk;
   CompactionRoom* room = nullptr;         // that of `disk`
   std::shared_ptr<SpaceReclaimer> space;  // started by the store
-  std::unique_ptr<rocksdb::DB> db;        // null once closed
+  std::shared_ptr<OpenSnapshots> snapshots = std::make_shared<OpenSnapshots>();
+  std::unique_ptr<rocksdb::DB> db;  // null once closed
   // The column family of the Merkle leaves, null in a store without trees. All else lies in the default family of `db`.
   std::unique_ptr<rocksdb::ColumnFamilyHandle> leaves;
   std::unique_ptr<BatchWorker> commit_worker;

@@ -189,6 +189,12 @@ class MonitoredEngine : public StoreEngine {
   void Seek(PartitionId from, BucketId bucket, std::string prefix, Executor& loop, SeekDone done) override {
     engine_->Seek(from, bucket, std::move(prefix), loop, std::move(done));
   }
+  void TakeSnapshot(Executor& loop, absl::AnyInvocable<void(Snapshot)> done) override {
+    engine_->TakeSnapshot(loop, std::move(done));
+  }
+  void ReadSnapshot(SnapshotRead read, Executor& loop, ScanDone done) override {
+    engine_->ReadSnapshot(std::move(read), loop, std::move(done));
+  }
   absl::Status OpenTrees(ClusterId cluster) override { return engine_->OpenTrees(cluster); }
   ClusterId tree_key() const override { return engine_->tree_key(); }
   uint64_t ReadRoot(PartitionId partition) const override { return engine_->ReadRoot(partition); }
