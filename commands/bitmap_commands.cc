@@ -201,6 +201,7 @@ void CombineBitmaps(CommandCall& call, Combine combine, bool unary = false) {
     result.Append(call, block);
   }
   const std::string& target = call.words[2];
+  if (call.keys.TypeOf(target) == KeyType::kNone) call.keys.DeleteUnseen(target);
   call.reply.Integer(static_cast<int64_t>(size));
   if (size > 0) {
     if (call.keys.TypeOf(target) == KeyType::kNone) {

@@ -47,6 +47,8 @@ void RunExpire(CommandCall& call) {
   const std::string& key = call.key();
   const bool applies = call.keys.TypeOf(key) != KeyType::kNone && conditions.Allow(call.keys.ExpiresAt(key), *at_ms);
   if (applies) call.Expire(key, *at_ms);
+  const bool deletes_in_any_case = call.words.size() == 3 && *at_ms <= call.keys.now_ms();
+  if (!applies && deletes_in_any_case) call.keys.DeleteUnseen(key);
   call.reply.Integer(applies);
 }
 

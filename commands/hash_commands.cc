@@ -86,7 +86,7 @@ void RunHIncrByFloat(CommandCall& call) {
   call.reply.Bulk(*sum);
   const Element* const field = call.keys.Members(call.key()).Find(call.words[2]);
   const int64_t expires_at_ms = field == nullptr ? 0 : field->expires_at_ms();
-  SetFieldNamedAt(call, 2, *sum);
+  if (!call.keys.AddUpTo(call.key(), KeyType::kHash, call.words[2], *sum)) SetFieldNamedAt(call, 2, *sum);
   if (expires_at_ms != 0) call.keys.SetFieldExpiry(call.key(), call.words[2], expires_at_ms);
   call.NotifyWrite(*exists, 'h', "hincrbyfloat");
 }

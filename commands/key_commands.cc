@@ -68,6 +68,8 @@ std::optional<bool> CopyKeyTo(CommandCall& call, int database, std::string_view 
   if (call.keys.TypeOf(target) != KeyType::kNone) {
     if (!replace) return false;
     call.keys.Delete(target);
+  } else if (replace) {
+    call.keys.DeleteUnseen(target);
   }
   if (source != database) call.keys.Select(source);
   CopiedValue value = CopyOfValue(call, call.key());

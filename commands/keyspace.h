@@ -44,6 +44,13 @@ class Keyspace {
   virtual void Delete(std::string_view key) = 0;
   // The key is absent. If it has only expired, it now stays away even if another side has renewed it (T18).
   virtual void DeleteExpired(std::string_view /*key*/) {}
+  // Whether other sites write the selected database. A command that changes nothing here may have to outlast their
+  // writes, so it is written all the same (S29).
+  virtual bool others_write() const { return false; }
+  // For a command that would have deleted or replaced the key, and finds it absent.
+  void DeleteUnseen(std::string_view key) {
+    if (others_write()) DeleteExpired(key);
+  }
   // Deletes all keys of the selected database. False if the caller has to delete them one by one.
   virtual bool Flush() { return false; }
   // Of a key that exists; 0 = never. A new key has the expiry that its bucket gives it.
@@ -96,8 +103,9 @@ class Keyspace {
   // is its score as a decimal number. An index is valid until its key changes, its elements until the command ends.
   // As they are here, these functions fit a database that holds only strings.
   virtual const MemberIndex& Members(std::string_view /*key*/) { return no_members_; }
-  // Of concurrent values the newest wins, or that with the greatest bytes.
-  enum class Winner : uint8_t { kNewest, kGreatest };
+  // Of concurrent values the newest wins, that with the greatest bytes, or the highest or lowest score. The last two
+  // are as the first unless sites share the database.
+  enum class Winner : uint8_t { kNewest, kGreatest, kHighest, kLowest };
   virtual void SetMember(std::string_view /*key*/, KeyType /*type*/, std::string_view /*name*/,
                          std::string_view /*value*/, Winner /*winner*/) {
     RefuseCollections();
@@ -105,6 +113,12 @@ class Keyspace {
   // The member is absent, or an integer in its shortest form, and the sum fits. Concurrent increments add up.
   virtual void AddToMember(std::string_view /*key*/, KeyType /*type*/, std::string_view /*name*/, int64_t /*delta*/) {
     RefuseCollections();
+  }
+  // Takes a number to `sum` by an increment that adds up with concurrent ones. A string has no `name`. False if it
+  // can't, and the caller has to set the value.
+  virtual bool AddUpTo(std::string_view /*key*/, KeyType /*type*/, std::string_view /*name*/,
+                       std::string_view /*sum*/) {
+    return false;
   }
   virtual void DeleteMember(std::string_view /*key*/, std::string_view /*name*/) {}
   // Of a field that a hash has; the time lies ahead, or is 0 for never. A new value ends it, but an increment doesn't.

@@ -19,7 +19,9 @@ std::optional<bool> ReplyWithText(CommandCall& call) {
 void RunGet(CommandCall& call) { ReplyWithText(call); }
 
 void RunGetDel(CommandCall& call) {
-  if (ReplyWithText(call) == true) call.Remove(call.key());
+  const std::optional<bool> exists = ReplyWithText(call);
+  if (exists == true) call.Remove(call.key());
+  if (exists == false) call.keys.DeleteUnseen(call.key());
 }
 
 void RunDelIfEq(CommandCall& call) {
@@ -113,7 +115,13 @@ void RunGetEx(CommandCall& call) {
   }
   const std::optional<bool> exists = call.FindToRead(call.key(), KeyType::kString);
   if (!exists) return;
-  if (!*exists) return call.reply.Null();
+  if (!*exists) {
+    // Redis doesn't look at the time then, so a bad one is no error.
+    const int64_t time =
+        options->form && options->form->absolute ? ParseRedisInteger(call.words[options->time_at]).value_or(0) : 0;
+    if (time > 0 && time <= call.keys.now_ms() / options->form->unit_ms) call.keys.DeleteUnseen(call.key());
+    return call.reply.Null();
+  }
   const std::optional<int64_t> at_ms = options->form ? ReadExpiry(call, options->time_at, *options->form, 1) : 0;
   if (!at_ms) return;
   call.reply.Bulk(call.keys.Text(call.key()));
@@ -235,7 +243,7 @@ void RunIncrByFloat(CommandCall& call) {
   std::optional<std::string> sum = FloatSum(call, *old, *delta);
   if (!sum) return;
   call.reply.Bulk(*sum);
-  call.keys.SetText(call.key(), std::move(*sum));
+  if (!call.keys.AddUpTo(call.key(), KeyType::kString, "", *sum)) call.keys.SetText(call.key(), std::move(*sum));
   call.NotifyWrite(*exists, '$', "incrbyfloat");
 }
 

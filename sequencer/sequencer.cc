@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/model/sites/shared_records.h"
+#include "core/model/sites/staged_cuts.h"
 #include "sequencer/call_router.h"
 #include "sequencer/entries/entry_settler.h"
 
@@ -64,7 +66,7 @@ void Sequencer::AfterRounds(Closure settled) {
 void Sequencer::UpdateLiveness(LivenessPtr liveness) { parts_->core.reach.UpdateLiveness(std::move(liveness)); }
 
 void Sequencer::OnChanged(const RecordKey& key, bool erased) {
-  if (IsSlot(key.bucket, key.key)) return;
+  if (IsSlot(key.bucket, key.key) || IsStaged(key)) return;
   if (key.bucket == kPromiseBucket) return parts_->core.voter.OnPromiseChanged(key.partition);
   if (!erased) return parts_->queues.OnChanged(key);
   if (parts_->core.ring->ConflictOf(key.bucket) == ConflictPolicy::kNone) parts_->core.voter.OnErased(key);
@@ -83,6 +85,8 @@ void Sequencer::EndTenure(PartitionId partition) {
   if (const KeyLoaderPtr loader = parts_->typed.tenures().Of(partition); loader != nullptr) loader->tenure().End();
 }
 
+uint64_t Sequencer::CountGaps(PartitionId partition) { return parts_->core.voter.entries().CountGaps(partition); }
+
 void Sequencer::FollowBatches(MonotonicTime until) { parts_->core.voter.entries().FollowBatches(until); }
 
 std::vector<BatchSpan> Sequencer::BatchSpans() { return parts_->core.voter.entries().Spans(); }
@@ -90,6 +94,7 @@ std::vector<BatchSpan> Sequencer::BatchSpans() { return parts_->core.voter.entri
 // A read needs its repair, and a new copy needs all records. The others come again.
 absl::Status Sequencer::AdmitRepair(const RecordKey& key, MergeCause cause) {
   SequencerCore& core = parts_->core;
+  if (IsTypedShare(core.ring->state(), key.bucket)) core.voter.entries().NoteGap(key.partition);
   BatchSpan* const span = core.voter.entries().FollowedSpan(key.partition);
   if (span == nullptr || !IsCutByBatches(core.ring->state(), key.bucket)) return absl::OkStatus();
   if (cause != MergeCause::kReadRepair && core.ring->IsOwner(key.partition, core.self) &&

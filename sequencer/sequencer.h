@@ -63,7 +63,8 @@ class Sequencer final : public LocalSequencer {
   int FirstPending(PartitionId from) const;
   bool DrainEntries(PartitionId partition, Era era);
 
-  // For cuts (T52). sequencer/terms/entry_holder.h describes the first two.
+  // For cuts (T52). sequencer/terms/entry_holder.h describes the first three.
+  uint64_t CountGaps(PartitionId partition);
   void FollowBatches(MonotonicTime until);
   std::vector<BatchSpan> BatchSpans();
   // The replica is about to take a record that comes without its batch.

@@ -24,6 +24,11 @@ AnswerTo<Call> ParseAnswer(const absl::StatusOr<std::string>& bytes) {
   return *std::move(reply);
 }
 
+// The further time that a site gets to store so many bytes at its members. It suffices for links of 100 Mbit/s.
+constexpr Duration TimeToStore(size_t bytes) {
+  return std::chrono::milliseconds(500) * static_cast<int64_t>(bytes >> 20);
+}
+
 // One end of the links, on one loop.
 struct LinkEnd {
   SiteLinks* links;  // null: this node has no link port

@@ -14,6 +14,7 @@ struct SiteOptions {
   Duration check_interval = std::chrono::hours(24 * 7);
   Duration heartbeat = std::chrono::seconds(1);
   Duration ship_pause = std::chrono::milliseconds(10);  // between two shipments of a shard to one site
+  size_t cut_part_bytes = size_t{1} << 20;  // a larger cut is staged at the other site, in parts of about this size
 };
 
 // A client's wait until other sites have the writes that this site has acknowledged (S14).

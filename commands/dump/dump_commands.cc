@@ -207,6 +207,7 @@ void RunRestore(CommandCall& call) {
   if (!CheckPayload(call, *payload)) return;
   call.reply.Ok();
   const int64_t now_ms = call.keys.now_ms();
+  if (!exists && options.replace) call.keys.DeleteUnseen(key);
   if (*ttl != 0 && *at_ms <= now_ms) {
     if (exists) call.Remove(key);
     return;

@@ -16,14 +16,19 @@ constexpr double kExactScores = 0x1p53;
 
 bool IsExactInteger(double score) { return std::abs(score) < kExactScores && score == std::trunc(score); }
 
-// Only increments of integers are commutative, so only these add up after a network partition.
-void WriteScore(CommandCall& call, const ScoredName& given, const Element* old, double score, bool increment) {
-  if (increment && IsExactInteger(given.score) && IsExactInteger(score) &&
+void WriteScore(CommandCall& call, const ScoredName& given, const Element* old, double score,
+                const ScoreOptions& options) {
+  if (options.increment && IsExactInteger(given.score) && IsExactInteger(score) &&
       (old == nullptr || (IsExactInteger(old->score()) && ParseRedisInteger(old->value())))) {
     call.keys.AddToMember(call.key(), KeyType::kSortedSet, given.name, static_cast<int64_t>(given.score));
-  } else {
-    call.keys.SetMember(call.key(), KeyType::kSortedSet, given.name, StoredScore(score), Keyspace::Winner::kNewest);
+    return;
   }
+  const std::string stored = StoredScore(score);
+  if (options.increment && call.keys.AddUpTo(call.key(), KeyType::kSortedSet, given.name, stored)) return;
+  Keyspace::Winner winner = Keyspace::Winner::kNewest;
+  if (options.only_greater) winner = Keyspace::Winner::kHighest;
+  if (options.only_less) winner = Keyspace::Winner::kLowest;
+  call.keys.SetMember(call.key(), KeyType::kSortedSet, given.name, stored, winner);
 }
 
 }  // namespace
@@ -67,8 +72,9 @@ void AddScores(CommandCall& call, std::span<const ScoredName> members, const Sco
     if (std::isnan(score)) return call.reply.Error("ERR resulting score is not a number (NaN)");
     if ((options.only_greater && score <= before) || (options.only_less && score >= before)) continue;
     accepted = score;
+    if (score != before || (!options.increment && call.keys.others_write()))
+      WriteScore(call, member, old, score, options);
     if (score == before) continue;
-    WriteScore(call, member, old, score, options.increment);
     ++written;
     if (old == nullptr) ++added;
   }
@@ -82,8 +88,9 @@ bool ClearDestination(CommandCall& call, std::string_view key, size_t members) {
   call.reply.Integer(static_cast<int64_t>(members));
   if (call.keys.TypeOf(key) != KeyType::kNone) {
     members > 0 ? call.keys.Delete(key) : call.Remove(key);
-  } else if (members > 0) {
-    call.Notify('n', "new", key);
+  } else {
+    call.keys.DeleteUnseen(key);
+    if (members > 0) call.Notify('n', "new", key);
   }
   return members > 0;
 }

@@ -16,9 +16,10 @@ int64_t AddWordsToSet(CommandCall& call, std::string_view key, size_t first) {
   if (call.keys.TypeOf(key) == KeyType::kNone) call.Notify('n', "new", key);
   int64_t added = 0;
   for (size_t at = first; at < call.words.size() && call.Spend(kStepsOfMemberWrite); ++at) {
-    if (call.keys.Members(key).Find(call.words[at]) != nullptr) continue;
+    const bool is_new = call.keys.Members(key).Find(call.words[at]) == nullptr;
+    if (!is_new && !call.keys.others_write()) continue;
     call.keys.SetMember(key, KeyType::kSet, call.words[at], "", Keyspace::Winner::kNewest);
-    ++added;
+    if (is_new) ++added;
   }
   if (added > 0) call.Notify('s', "sadd", key);
   return added;

@@ -59,6 +59,8 @@ inline constexpr ReleaseLevel kLevelOfLargeWork{5};
 inline constexpr ReleaseLevel kLevelOfCuts{5};
 // From this level on, an owner that serves alone marks the stream entries that it adds or delivers (T53).
 inline constexpr ReleaseLevel kLevelOfStreamMarks{5};
+// Once all sites have this level, typed records cross in cuts, large calls in pieces, and further writes merge (S6).
+inline constexpr ReleaseLevel kLevelOfSiteCuts{5};
 
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();

@@ -32,7 +32,10 @@ void Shard::MakeSites(SiteShardStart start, ShardEnvironment environment, StoreE
                              .budget = background_,
                              .await_applied = std::bind_front(&Sequencer::AwaitAllApplied, sequencer_.get()),
                              .end_tenure = std::bind_front(&Sequencer::EndTenure, sequencer_.get()),
-                             .hint_targets = hint_targets};
+                             .hint_targets = hint_targets,
+                             .sequencer = *sequencer_,
+                             .count_gaps = std::bind_front(&Sequencer::CountGaps, sequencer_.get()),
+                             .await_partition = std::bind_front(&Sequencer::AwaitApplied, sequencer_.get())};
   sites_ = std::make_unique<SiteShard>(parts, std::move(start), ring_);
   replica_->OnArrival([this](const RecordKey& key, const Object& record) { sequencer_->OnArrival(key, record); });
 }
@@ -60,6 +63,9 @@ absl::Status Node::StartSites() {
     SiteShardStart start{
         .options = options_.sites, .links = environment_.links, .stored = std::move(stored[i]), .behind = {}};
     start.behind = [this](FloorOfPartition floor) { control().Post([this, floor] { sites_->CheckBehind(floor); }); };
+    start.stalled = [this](SiteId site, std::string address) {
+      control().Post([this, site, address = std::move(address)] { sites_->LeaveAddress(site, address); });
+    };
     shard(i).MakeSites(std::move(start), environment_.shards[i], engine, std::bind_front(&Node::WaitForSites, this));
     executor(i).Post([this, i] { shard(i).sites().Start(); });
   }

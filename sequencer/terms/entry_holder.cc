@@ -25,6 +25,7 @@ void EntryHolder::OnWrite(const RecordKey& key, const Object& record) {
     known.unbroken_since.reset();
     known.held.clear();
     ++known.erasures;
+    ++known.gaps;
   } else {
     known.slots.Merge(EntryHeader::Of(record));
     DropUnneeded(key.partition);
@@ -88,7 +89,10 @@ EntryReport EntryHolder::Report(PartitionId partition, std::string recall) {
 
 void EntryHolder::NoteKnown(PartitionId partition, uint64_t index) {
   Partition& known = partitions_[partition];
-  if (index > known.unbroken_until || !known.unbroken_since.has_value()) known.unbroken_since = clock_.Now();
+  if (index > known.unbroken_until || !known.unbroken_since.has_value()) {
+    known.unbroken_since = clock_.Now();
+    ++known.gaps;
+  }
   known.unbroken_until = std::max(known.unbroken_until, index + 1);
   if (BatchSpan* const span = FollowedSpan(partition)) {
     uint64_t& next = followed_[partition.value()].next;
@@ -242,6 +246,14 @@ absl::Status EntryHolder::AddBatch(PartitionId partition, const Held& committed,
   std::ranges::move(merges->overwrites, std::back_inserter(overwrites));
   merges->records = std::move(batch.records);
   merges->overwrites = std::move(overwrites);
+  merges->arrived = batch.arrived;
+  // The sequencer has minted none of these records.
+  if (batch.arrived && merges->written) {
+    merges->written = [written = std::move(merges->written)](const RecordKey& key,
+                                                             const std::optional<RecordSummary>& stored) mutable {
+      if (IsSlot(key.bucket, key.key)) written(key, stored);
+    };
+  }
   merges->admit = [this, partition, era = committed.name.era, index = committed.index,
                    results = std::move(batch.results), admit = std::move(merges->admit)]() mutable {
     if (era < place_.reaping.eras.Of(partition).floor) {

@@ -67,6 +67,10 @@ class EntryHolder {
   // says afterwards.
   std::vector<BatchSpan> Spans();
 
+  // Rises whenever this store may have got something of a batch without all that came before it (S30).
+  uint64_t CountGaps(PartitionId partition) { return partitions_[partition].gaps; }
+  void NoteGap(PartitionId partition) { ++partitions_[partition].gaps; }
+
   struct Offer {
     EntryMessage message;
     bool own = false;                          // of this shard's sequencer
@@ -90,6 +94,7 @@ class EntryHolder {
     std::array<std::optional<RecordSummary>, kEntrySlots> stored;  // of a slot's record, if this object wrote it last
     bool loaded = false;
     uint32_t erasures = 0;
+    uint32_t gaps = 0;
     uint64_t applied = 0;  // the newest batch that this process has applied, durably
     std::optional<Era> closed;
     uint64_t unbroken_until = 0;  // as in EntryReport

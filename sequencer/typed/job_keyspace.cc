@@ -243,7 +243,11 @@ LoadedKey& JobKeyspace::UseNamedKey() {
     if (loads && !Resume(load_(used_.back().key))) return stand_ins_[name_];
   }
   NoteSlotOf(key);
-  if (tenure_.keys.IsLoaded(key)) return key;
+  if (!tenure_.half_filled.empty() && MustAwaitCut(key)) {
+    awaits_cut_ = true;
+  } else if (tenure_.keys.IsLoaded(key)) {
+    return key;
+  }
   lacks_keys_ = true;
   return stand_ins_[name_];
 }
@@ -298,7 +302,7 @@ LoadedKey& JobKeyspace::Read(std::string_view key) {
   LoadedKey& found = Held(key);
   if (!found.head.HasExpired(now_ms()) || found.HeldType() == KeyType::kNone) {
     const bool fields_expire = found.collection != nullptr && found.collection->members().expiring() > 0;
-    return fields_expire ? WithoutExpiredFields(key, found) : found;
+    return fields_expire || found.hides_fields() ? WithoutExpiredFields(key, found) : found;
   }
   if (!found.head.lapsed && !MayLapse()) return Open(key);
   if (!found.head.lapsed && std::cmp_less(changed_bytes_, kLapseBytesMax) && MayLapseHere(found)) {
@@ -354,10 +358,13 @@ void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, absl::
   }
   if (aborted()) return;
   Write(found, [&] {
+    const int64_t expires_at_ms = bucket_->ttl_ms == 0 ? 0 : now_ms() + static_cast<int64_t>(bucket_->ttl_ms);
+    // The key is new to the client, but another site may yet renew its fields.
+    if (found.hides_all_fields()) found.head.SetExpiry(write_, expires_at_ms);
     if (found.type() != type) {
       if (found.type() != KeyType::kNone) found.Delete(write_);
       if (found.head.newest == 0) found.head.born = tenure_.FloorOf(bucket_->id);
-      found.Create(write_, type, bucket_->ttl_ms == 0 ? 0 : now_ms() + static_cast<int64_t>(bucket_->ttl_ms));
+      found.Create(write_, type, expires_at_ms);
     }
     change(found);
     if (is_cache()) found.marks = {.cas = tenure_.caches.NextBallot()};

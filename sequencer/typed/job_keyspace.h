@@ -62,6 +62,8 @@ class JobKeyspace final : public Keyspace {
   // If one of them is not loaded, the run has taken it for absent.
   std::span<const Use> used() const { return used_; }
   bool lacks_keys() const { return lacks_keys_; }
+  // It lacks one because a cut of another site is half applied (S32).
+  bool awaits_cut() const { return awaits_cut_; }
   // The keys in which the run has met too many expired fields. It has taken them for absent.
   std::span<const Use> overdue() const { return overdue_; }
   // In place of a command: removes some of them.
@@ -98,6 +100,7 @@ class JobKeyspace final : public Keyspace {
   KeyType TypeOf(std::string_view key) override { return Read(key).type(); }
   void Delete(std::string_view key) override;
   void DeleteExpired(std::string_view key) override;
+  bool others_write() const override { return bucket_->role == SiteRole::kHome || bucket_->role == SiteRole::kGuest; }
   bool Flush() override;
   int64_t ExpiresAt(std::string_view key) override;
   void SetExpiry(std::string_view key, int64_t expires_at_ms) override;
@@ -127,6 +130,7 @@ class JobKeyspace final : public Keyspace {
   void SetMember(std::string_view key, KeyType type, std::string_view name, std::string_view value,
                  Winner winner) override;
   void AddToMember(std::string_view key, KeyType type, std::string_view name, int64_t delta) override;
+  bool AddUpTo(std::string_view key, KeyType type, std::string_view name, std::string_view sum) override;
   void DeleteMember(std::string_view key, std::string_view name) override;
   void SetFieldExpiry(std::string_view key, std::string_view name, int64_t expires_at_ms) override;
   Origin OriginOfNextWrite(std::string_view key) override;
@@ -187,6 +191,11 @@ class JobKeyspace final : public Keyspace {
   void CheckUse(BucketUse use);
   // Only the home lets an expired key lapse, once no renewal can be on its way from another site (S28).
   bool MayLapseHere(const LoadedKey& key) const;
+  // The same for fields: those that have expired by then are removed, and the others only hidden.
+  int64_t FieldsLapseUntil() const;
+  // Whether all sites of the selected database know fractions, bounds of scores and renewals (S6).
+  bool SitesKnowAllParts() const { return bucket_->shared() && ring_->state().sites.uses_cuts(); }
+  bool MustAwaitCut(const LoadedKey& key) const;
 
   // Sets `name_` to a key of `bucket`, but for the partition.
   void Name(const Bucket& bucket, std::string_view key);
@@ -242,6 +251,7 @@ class JobKeyspace final : public Keyspace {
   std::map<RecordKey, LoadedKey> stand_ins_;                                             // for keys that are not loaded
   absl::flat_hash_map<std::pair<BucketId, std::string_view>, LoadedKey*> used_by_name_;  // of FindUsed
   bool lacks_keys_ = false;
+  bool awaits_cut_ = false;
   std::vector<Use> overdue_;
   std::map<int, ListedKeys> listed_;  // by database
   bool stores_ = false;

@@ -1,6 +1,7 @@
 // The part of a job's keyspace that keeps the rules of shared buckets (docs/design/0090-sites.md).
 #include <algorithm>
 
+#include "core/model/types/decimal.h"
 #include "sequencer/typed/job_keyspace.h"
 
 namespace henge {
@@ -31,11 +32,46 @@ bool JobKeyspace::MayLapseHere(const LoadedKey& key) const {
   return bucket_->role == SiteRole::kHome && tenure_.core.reaping.sites_heard_until_ms >= key.head.expires_at_ms();
 }
 
+int64_t JobKeyspace::FieldsLapseUntil() const {
+  if (!bucket_->shared() || bucket_->role == SiteRole::kOnlyWriter) return now_ms();
+  if (bucket_->role != SiteRole::kHome || tenure_.alone()) return 0;
+  return std::min(now_ms(), tenure_.core.reaping.sites_heard_until_ms);
+}
+
+// Where all sites write, the keys merge one by one. Only a list or a stream could show a gap.
+bool JobKeyspace::MustAwaitCut(const LoadedKey& key) const {
+  if (std::ranges::count(tenure_.half_filled, bucket_->id) == 0) return false;
+  return !others_write() || key.head.created.second == KeyType::kList || key.head.created.second == KeyType::kStream;
+}
+
+// The increment is the exact difference of the two texts, so one writer gets the digits that Redis would have (S33).
+bool JobKeyspace::AddUpTo(std::string_view key, KeyType type, std::string_view name, std::string_view sum) {
+  if (!SitesKnowAllParts()) return false;
+  const auto exact = [](std::string_view text) {
+    const std::optional<Decimal> number = Decimal::Parse(text);
+    return number.has_value() && number->Text().size() <= kExactDigitsMax ? number : std::nullopt;
+  };
+  const auto present = [&]() -> std::string_view {
+    if (type == KeyType::kString) return TypeOf(key) == KeyType::kNone ? "0" : Text(key);
+    const Element* const member = Members(key).Find(name);
+    return member == nullptr ? "0" : member->value();
+  };
+  const std::optional<Decimal> wanted = exact(sum);
+  const std::optional<Decimal> old = exact(present());
+  if (!wanted.has_value() || !old.has_value()) return false;
+  const std::string fraction = (*wanted - *old).Text();
+  Store(key, type, name.size(), [&](LoadedKey& found) {
+    if (type == KeyType::kString) return found.head.Add(write_, 0, fraction);
+    found.collection->Add(write_, name, 0, fraction);
+  });
+  // Earlier increments of integers may have wrapped around.
+  return aborted() || present() == wanted->Text();
+}
+
 // Another site may have the key, and so a logout must leave its clear (S29).
 void JobKeyspace::DeleteExpired(std::string_view key) {
-  const bool others_write = bucket_->role == SiteRole::kHome || bucket_->role == SiteRole::kGuest;
   LoadedKey& found = Held(key);
-  if (!others_write || found.HeldType() != KeyType::kNone) return Delete(key);
+  if (!others_write() || found.HeldType() != KeyType::kNone) return Delete(key);
   if (aborted()) return;
   Write(found, [&] {
     if (found.head.newest == 0) found.head.born = tenure_.FloorOf(bucket_->id);

@@ -80,7 +80,9 @@ const MemberIndex& JobKeyspace::Members(std::string_view key) {
 
 void JobKeyspace::SetMember(std::string_view key, KeyType type, std::string_view name, std::string_view value,
                             Winner winner) {
-  const PartKind kind = winner == Winner::kGreatest ? PartKind::kGreatest : PartKind::kValue;
+  PartKind kind = winner == Winner::kGreatest ? PartKind::kGreatest : PartKind::kValue;
+  if (winner == Winner::kHighest && SitesKnowAllParts()) kind = PartKind::kHighest;
+  if (winner == Winner::kLowest && SitesKnowAllParts()) kind = PartKind::kLowest;
   Store(key, type, std::max(name.size(), value.size()),
         [&](LoadedKey& found) { found.collection->Set(write_, name, kind, value); });
 }
@@ -110,15 +112,21 @@ void JobKeyspace::SetFieldExpiry(std::string_view key, std::string_view name, in
   const Element* const field = Members(key).Find(name);
   if (field == nullptr || field->expires_at_ms() == expires_at_ms) return;
   held_bytes_ += field->bytes();
-  Store(key, KeyType::kHash, 0, [&](LoadedKey& found) { found.collection->SetExpiry(write_, name, expires_at_ms); });
+  Store(key, KeyType::kHash, 0, [&](LoadedKey& found) {
+    if (others_write() && SitesKnowAllParts() && !tenure_.alone())
+      return found.collection->Renew(write_, name, expires_at_ms);
+    found.collection->SetExpiry(write_, name, expires_at_ms);
+  });
 }
 
 LoadedKey& JobKeyspace::WithoutExpiredFields(std::string_view key, LoadedKey& found) {
-  const size_t count = found.complete() ? found.collection->members().CountExpired(now_ms()) : 0;
-  if (count == 0) return found;
+  if (!found.complete()) return found;
+  found.collection->ShowExpired(FieldsLapseUntil());
+  const size_t count = found.collection->members().CountExpired(FieldsLapseUntil());
   if (count <= kExpiredFieldsOfStep || is_cache()) {
-    RemoveExpiredFields(key, found, count);
-    return found;
+    if (count > 0) RemoveExpiredFields(key, found, count);
+    found.collection->HideExpired(now_ms());
+    return found.hides_all_fields() ? stand_ins_[RecordKey()] : found;
   }
   const auto is_it = [&found](const Use& use) { return use.key.get() == &found; };
   if (std::ranges::none_of(overdue_, is_it)) overdue_.push_back(*std::ranges::find_if(used_, is_it));
@@ -134,7 +142,7 @@ void JobKeyspace::RemoveExpiredFields(std::string_view key, LoadedKey& found, si
     for (size_t i = 0; i < count; ++i) found.collection->Remove(write_, fields.ExpiringAt(0).name());
     if (is_cache()) found.marks = {.cas = tenure_.caches.NextBallot()};
   });
-  NotifyExpiredFields(key, /*was_last=*/fields.empty(), *this);
+  NotifyExpiredFields(key, /*was_last=*/found.type() == KeyType::kNone, *this);
 }
 
 void JobKeyspace::RemoveOverdueFields(const Use& use) {
@@ -143,7 +151,7 @@ void JobKeyspace::RemoveOverdueFields(const Use& use) {
   const std::string_view key = ClientKey(*bucket_, use.key->key.key);
   LoadedKey& found = Held(key);
   if (found.type() != KeyType::kHash || !found.complete()) return;
-  const size_t count = std::min(found.collection->members().CountExpired(now_ms()), kExpiredFieldsOfStep);
+  const size_t count = std::min(found.collection->members().CountExpired(FieldsLapseUntil()), kExpiredFieldsOfStep);
   if (count > 0) RemoveExpiredFields(key, found, count);
 }
 

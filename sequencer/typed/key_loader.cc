@@ -130,6 +130,11 @@ Task<absl::StatusOr<Era>> KeyLoader::LoadRecords(std::span<RecordLoad> records, 
   }
   absl::StatusOr<Era> floor = Era();
   if (asks) floor = co_await AskHolders(records, std::move(witnesses));
+  // Another holder may show a cut that the keys in memory have yet to get (S31).
+  if (awaits_room && std::ranges::any_of(records, [](const RecordLoad& one) { return one.objects.size() > 1; })) {
+    const Ending applying = tenure_->AwaitArrivals();
+    if (absl::Status applied = co_await applying; !applied.ok()) co_return applied;
+  }
   absl::Status status = floor.ok() ? tenure_->Check() : floor.status();
   for (size_t i = 0; i < records.size() && status.ok(); ++i) {
     const bool pauses = records[i].page != 0 && (i + 1) % kPagesOfTurn == 0;
@@ -204,7 +209,7 @@ absl::Status KeyLoader::Install(RecordLoad* load) {
                                                         : key.collection->Absorb(load->page, *record, load->changes);
   if (!is_new.ok()) key.ready = false;
   // If two sites minted their joins, they would send them to and fro for ever (S24).
-  if (is_new.ok() && (differs || (*is_new && !tenure_->IsShared(key.key.bucket)))) {
+  if (is_new.ok() && (differs || key.has_ended_life || (*is_new && !tenure_->IsShared(key.key.bucket)))) {
     if (load->page != 0) key.collection->Rewrite(load->page);
     tenure_->AddKey(load->key, /*stores=*/false);
   } else {
@@ -258,6 +263,8 @@ bool KeyLoader::JoinInPlace(LoadedKey& key, PageNumber page, const Object& recor
   }
   key.rewritten = true;
   key.FindRecord(page)->stored.reset();
+  if (key.has_ended_life && tenure_->Check().ok())
+    tenure_->AddKey(tenure_->keys.Of(key.key, key.tenure), /*stores=*/false);
   tenure_->keys.Recount(key);
   return true;
 }

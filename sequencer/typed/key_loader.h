@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "sequencer/terms/vote_round.h"
+#include "sequencer/typed/cut_receiver.h"
 #include "sequencer/typed/key_upkeep.h"
 #include "sequencer/typed/tenure.h"
 
@@ -35,6 +36,8 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
 
   Tenure& tenure() { return *tenure_; }
   KeyUpkeep& upkeep() { return upkeep_; }
+  CutReceiver& cuts() { return cuts_; }
+  bool caught_up() const { return caught_up_; }
 
   // The heads of at most kLoadKeysMax keys. The loads of one turn share their messages. A key that somebody else writes
   // meanwhile doesn't become ready.
@@ -93,6 +96,7 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
   std::vector<uint64_t> own_roots_;  // the last ones
   std::map<RecordKey, PageLoad> page_loads_;
   KeyUpkeep upkeep_{*this};
+  CutReceiver cuts_{*tenure_};
 };
 using KeyLoaderPtr = std::shared_ptr<KeyLoader>;
 

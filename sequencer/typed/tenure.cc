@@ -70,6 +70,11 @@ void Tenure::End(Term seen) {
   for (const auto& [id, result] : open_.message.results) core.voter.batches().NoteUnsent(id);
   for (const auto& [id, result] : open_.pending.results) core.voter.batches().NoteUnsent(id);
   entries.End();
+  for (const std::shared_ptr<Batch>& batch : std::exchange(arrivals_, {})) {
+    std::ranges::move(batch->waiting, std::back_inserter(open_.waiting));
+  }
+  std::ranges::move(std::exchange(awaiting_apply_, std::nullopt).value_or(Endings()),
+                    std::back_inserter(open_.waiting));
   // Later, so that the caller finds everything as it has left it.
   core.env.executor.Post([waiting = std::exchange(open_, {}).waiting]() mutable {
     TellAll(&waiting, absl::CancelledError("the sequencer's term has ended"));
@@ -148,8 +153,32 @@ Ending Tenure::Commit() {
   return committed;
 }
 
+Tenure::Age Tenure::BeginAge() {
+  return {std::max(core.reaping.eras.Now(partition_), entries.closed()), core.reaping.requests.Begin()};
+}
+
+Ending Tenure::AddArrivals(std::vector<ScannedRecord> records, bool stores, Age age) {
+  HENGE_CHECK(!ended_ && uses_entries_);
+  Batch& batch = *arrivals_.emplace_back(std::make_shared<Batch>());
+  for (const ScannedRecord& record : records) batch.bytes += record.object.size();
+  batch.pending = {.stores = stores, .records = std::move(records), .arrived = true};
+  batch.needs_entry = true;
+  batch.era = age.era;
+  batch.age = std::move(age.token);
+  batch.large = core.large.Begin(partition_, batch.bytes);
+  SendSoon();
+  return batch.waiting.emplace_back();
+}
+
+Ending Tenure::AwaitArrivals() {
+  if (awaiting_apply_.has_value()) return awaiting_apply_->emplace_back();
+  Ending none;
+  none.Set(absl::OkStatus());
+  return none;
+}
+
 void Tenure::SendSoon() {
-  const bool has_work = !open_.keys.empty() || !open_.waiting.empty() || open_.needs_entry;
+  const bool has_work = HasOpenWork() || !arrivals_.empty();
   if (sending_ || own_writes_ >= kOwnWritesMax || !has_work) return;
   sending_ = true;
   core.env.executor.AtTurnEnd(TurnPhase::kCommit, [self = shared_from_this()] { self->SendOpen(); });
@@ -157,6 +186,13 @@ void Tenure::SendSoon() {
 
 void Tenure::SendOpen() {
   if (!Check().ok()) return;
+  has_sent_arrivals_ = !arrivals_.empty() && open_.large == nullptr && !(has_sent_arrivals_ && HasOpenWork());
+  if (has_sent_arrivals_) {
+    std::shared_ptr<Batch> batch = std::move(arrivals_.front());
+    arrivals_.pop_front();
+    tasks.Spawn(Replicate(shared_from_this(), std::move(batch)));
+    return;
+  }
   if (holds_batches_ && !open_.keys.empty()) {
     sending_ = false;
     return;
@@ -194,6 +230,8 @@ void Tenure::MintRecords(Batch* batch) {
       RecordKey name = PageKey(key->key, page);
       if (alone() && rejoined.empty() && unshared.size() < kUnsharedKeysMax) unshared.insert(name);
       const uint8_t segment = SegmentOf(name.bucket, name.key);
+      if (!record.head.resets.empty() && core.ring->state().sites.uses_cuts())
+        record.head.CloseSubtotals(id(), elements);
       const Object minted = record.Mint({actor_, ++mints_}, elements);
       all.push_back({segment, {std::move(name), minted.Encode()}, {key.get(), page, TraitsOfRecord(minted)}});
     });
@@ -213,7 +251,8 @@ void Tenure::MintRecords(Batch* batch) {
 }
 
 Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std::shared_ptr<Batch> batch) {
-  const uint64_t number = batch->message.number;
+  const bool has_arrivals = batch->pending.arrived;
+  const uint64_t number = has_arrivals ? committed_ : batch->message.number;
   absl::Status status;
   if (alone()) {
     VoteRequest request = Vote(VoteKind::kAlone);
@@ -223,6 +262,14 @@ Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std:
   } else if (batch->needs_entry) {
     status = co_await SendEntry(batch);
     RestLater();
+    // This entry has applied the arrivals of the last one, and its own need a further one.
+    const Endings applied = std::exchange(awaiting_apply_, std::nullopt).value_or(Endings());
+    if (has_arrivals) status.Update(Check());
+    if (has_arrivals && status.ok()) {
+      awaiting_apply_ = std::exchange(batch->waiting, {});
+      open_.needs_entry = open_.needs_entry || arrivals_.empty();
+    }
+    batch->waiting.insert(batch->waiting.end(), applied.begin(), applied.end());
   } else {
     status = co_await AskMajority(batch);
   }
@@ -253,7 +300,9 @@ Task<absl::Status> Tenure::SendEntry(const std::shared_ptr<Batch>& batch) {
   TenureEntries::Addition addition{
       .stored = std::move(batch->pending), .minted = std::move(batch->minted), .era = batch->era, .keys = batch};
   if (HasContent(batch->message)) addition.caches = std::exchange(batch->message, {}).Encode();
-  return entries.Append(std::move(addition), {.own_answer = AwaitOwnWrite(batch)});
+  RoundWishes wishes{.own_answer = AwaitOwnWrite(batch)};
+  if (awaiting_apply_.has_value()) wishes.required.push_back(core.self);
+  return entries.Append(std::move(addition), std::move(wishes));
 }
 
 void Tenure::CancelRest() {

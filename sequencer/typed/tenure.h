@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <list>
 #include <memory>
 #include <optional>
 #include <set>
@@ -91,6 +92,20 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   // Sends an entry now unless the chain is at rest, without a batch if there is none.
   void ComeToRest();
 
+  // ---- Records of other sites (S31).
+
+  // To be taken before the reads on which such a batch rests.
+  struct Age {
+    Era era;
+    RequestAges::Token token;
+  };
+  Age BeginAge();
+  // They go in an entry of their own, in the order of the calls. OK once this node and a majority have applied it.
+  Ending AddArrivals(std::vector<ScannedRecord> records, bool stores, Age age);
+  // Ends once this node has applied those that any other holder has by now.
+  Ending AwaitArrivals();
+  std::vector<BucketId> half_filled;  // by a staged cut that is being applied
+
   TenureCaches caches{*this};
   TenureEntries entries{*this};
 
@@ -118,6 +133,7 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
 
   void SendSoon();
   void SendOpen();
+  bool HasOpenWork() const { return !open_.keys.empty() || !open_.waiting.empty() || open_.needs_entry; }
   // Fills in the records of the batch from its keys.
   void MintRecords(Batch* batch);
   // `self` keeps this object.
@@ -147,9 +163,12 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   Endings awaiting_release_;
   Batch open_{.message = {.number = 1}};
   uint64_t committed_ = 0;
-  bool sending_ = false;   // a batch is on its way, or leaves in this turn
-  int own_writes_ = 0;     // batches that this node's replica has yet to store
-  bool confirms_ = false;  // in this turn
+  std::list<std::shared_ptr<Batch>> arrivals_;  // take turns with the open batch
+  bool has_sent_arrivals_ = false;              // last
+  std::optional<Endings> awaiting_apply_;       // if the last committed entry has arrivals
+  bool sending_ = false;                        // a batch is on its way, or leaves in this turn
+  int own_writes_ = 0;                          // batches that this node's replica has yet to store
+  bool confirms_ = false;                       // in this turn
   Endings confirming_;
 };
 using TenurePtr = std::shared_ptr<Tenure>;

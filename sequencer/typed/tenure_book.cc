@@ -66,7 +66,11 @@ Task<void> TenureBook::RunOpening(PartitionId partition) {
   if (held != nullptr && Of(partition) == nullptr) {
     const auto loader = std::make_shared<KeyLoader>(std::make_shared<Tenure>(parts_, partition, held->term));
     known.loader = loader;
-    const absl::Status settled = co_await SettleEarlierTerms(loader);
+    absl::Status settled = co_await SettleEarlierTerms(loader);
+    if (settled.ok()) {
+      Task<absl::Status> opening = loader->cuts().Open(loader, loader->caught_up());
+      settled = co_await opening;
+    }
     status = settled.ok() ? settled : absl::UnavailableError(settled.message());
     if (!status.ok()) loader->tenure().End();
     known.serves = known.loader != nullptr;

@@ -23,6 +23,7 @@ struct TypedJob {
     kNew,
     kLacksRoom,       // in the open batch
     kLacksKeys,       // those in `held` have to be loaded (T37)
+    kAwaitsCut,       // it has met a key that a cut of another site may have filled only in part (S32)
     kHasOverdue,      // the expired fields of those in `overdue` have to go
     kIsLong,          // it may begin its long run
     kGivesWay,        // until `awaited`: it has met a key that is reserved for a waiter

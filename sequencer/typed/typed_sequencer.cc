@@ -25,11 +25,6 @@ constexpr Duration kJobSlice = std::chrono::milliseconds(5);
 // After so many runs that have lacked keys, or a few that have used so many, a job goes on as a long one.
 constexpr int kColdRunsMax = 32;
 constexpr size_t kKeysOfColdRunsMax = 8192;
-// Fields that expire within this time go together.
-constexpr int64_t kFieldExpiryStepMs = 100;
-// The sweep finds keys that expire later.
-constexpr int64_t kTimedExpiryMsMax = 86'400'000;
-constexpr Duration kExpiryTimeout = std::chrono::seconds(5);
 // Of one job. The upkeep sweeps further pages.
 constexpr size_t kSubtotalPagesMax = 1024;
 
@@ -68,6 +63,7 @@ Task<void> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until
     status = CheckAlone(*call);
   }
   if (!status.ok()) co_return Refuse(*call, std::move(status));
+  if (!call->job.cut.empty()) co_return co_await TakeCut(&job);
   if (job.mutates() && (call->first_sent.has_value() || core_.voter.batches().Find(call->write_id) != nullptr)) {
     status = co_await FindEarlierAttempt(&job);
   }
@@ -105,6 +101,7 @@ Task<void> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until
 Task<absl::Status> TypedSequencer::AwaitNextRun(Job* job) {
   if (job->stage == Stage::kGivesWay) return AwaitFreeKey(job);
   if (job->stage == Stage::kLacksKeys) return LoadKeys(job);
+  if (job->stage == Stage::kAwaitsCut) return AwaitCut(job);
   if (job->stage == Stage::kHasOverdue) return RemoveOverdueFields(job);
   if (job->stage == Stage::kIsLong) return RunLong(job);
   HENGE_CHECK(job->stage == Stage::kLacksRoom);
@@ -331,6 +328,7 @@ absl::Status TypedSequencer::KeepOrUndo(Job* job, JobKeyspace& keys) {
     job->keys_of_cold_runs += keys.used().size();
     job->overdue.assign(keys.overdue().begin(), keys.overdue().end());
     job->stage = job->overdue.empty() ? Stage::kLacksKeys : Stage::kHasOverdue;
+    if (keys.awaits_cut()) job->stage = Stage::kAwaitsCut;
   }
   job->held.clear();
   for (const JobKeyspace::Use& use : keys.used()) job->held.push_back(use.key);
@@ -399,7 +397,8 @@ bool TypedSequencer::KeepRun(Job* job, JobKeyspace& keys) {
       const bool is_paged = use.key->head.pages > 0;
       if (keys.HasWritten(*use.key)) tenure.AddKey(use.key, keys.stores());
       if (keys.HasWritten(*use.key) || is_paged) job->loader->upkeep().Consider(use.key);
-      if (use.database->key_events != 0 || is_paged || use.key->FirstFieldExpiry() != 0) TimeExpiry(use, job->now_ms);
+      const bool fields_expire = use.key->FirstFieldExpiry() != 0 || use.key->hides_fields();
+      if (use.database->key_events != 0 || is_paged || fields_expire) TimeExpiry(use, job->now_ms);
     }
     waits = waits || !tenure.IsCommitted(*use.key);
   }
@@ -432,41 +431,6 @@ void TypedSequencer::NoteIfCrossed(const CommandJob& job, size_t command, const 
   const Bucket* const bucket = core_.ring->state().FindBucket(job.databases[0].bucket);
   if (bucket != nullptr)
     cross_slot_log_.Note(*bucket, job.transaction ? "exec" : keys.command_name(), core_.env.clock.Now());
-}
-
-void TypedSequencer::TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms) {
-  LoadedKey& key = *use.key;
-  int64_t expires_at_ms = key.type() == KeyType::kNone ? 0 : key.head.expires_at_ms();
-  if (const int64_t of_field = key.type() == KeyType::kNone ? 0 : key.FirstFieldExpiry(); of_field != 0) {
-    const int64_t step_end = of_field - of_field % kFieldExpiryStepMs + kFieldExpiryStepMs;
-    if (expires_at_ms == 0 || step_end < expires_at_ms) expires_at_ms = step_end;
-  }
-  if (std::exchange(key.timed_expiry_ms, expires_at_ms) == expires_at_ms) return;
-  if (key.expiry_timer.has_value()) core_.env.executor.Cancel(*std::exchange(key.expiry_timer, std::nullopt));
-  if (expires_at_ms == 0 || expires_at_ms > now_ms + kTimedExpiryMsMax) return;
-  const JobDatabase database{use.database->number, use.database->bucket, Role::kRead};
-  const std::chrono::milliseconds left(std::max(expires_at_ms, now_ms) - now_ms + 1);
-  // The timer ends with the key's place in memory.
-  key.expiry_timer = core_.env.executor.RunAt(core_.env.clock.Now() + left, [this, &key, database] {
-    key.expiry_timer.reset();
-    key.timed_expiry_ms = 0;
-    if (!core_.draining && tenures_.Of(key.key.partition) != nullptr) tasks_.Spawn(Expire(key.key, database));
-  });
-}
-
-// Any use of a key ends it once it has expired. If this one fails, the sweep makes another.
-Task<void> TypedSequencer::Expire(RecordKey key, JobDatabase database) {
-  const Bucket* const bucket = core_.ring->state().FindBucket(key.bucket);
-  if (bucket == nullptr) co_return;
-  database.key_events = bucket->key_events;
-  const auto call = std::make_shared<SequencedCall>();
-  call->request.op = ClientOp::kQuery;
-  call->job.databases.push_back(std::move(database));
-  call->job.commands.emplace_back(1, "watch").emplace_back(ClientKey(*bucket, key.key));
-  call->key = std::move(key);
-  call->typed = true;
-  call->deadline = core_.env.clock.Now() + kExpiryTimeout;
-  co_await Run(call);
 }
 
 void TypedSequencer::Reply(Job* job, const absl::Status& status) {

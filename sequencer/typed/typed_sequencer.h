@@ -87,9 +87,15 @@ class TypedSequencer {
   bool KeepRun(Job* job, JobKeyspace& keys);
   void RunCommands(const Job& job, CommandRunner& runner, JobKeyspace& keys, JobResult* result);
   void NoteIfCrossed(const CommandJob& job, size_t command, const JobKeyspace& keys);
+  void Reply(Job* job, const absl::Status& status);
+
+  // ---- The timers of expiries, in typed_expiry.cc.
   void TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms);
   Task<void> Expire(RecordKey key, JobDatabase database);
-  void Reply(Job* job, const absl::Status& status);
+
+  // ---- Cuts of other sites, in typed_cuts.cc.
+  Task<void> TakeCut(Job* job);
+  Task<absl::Status> AwaitCut(Job* job);
 
   // ---- Long jobs, in typed_long_jobs.cc.
   Task<absl::Status> RunLong(Job* job);

@@ -100,7 +100,8 @@ Task<MemberBacklog> AgentCore::Report() {
     report.Of(site).Add({.site = site,
                          .connected = link.view.is_up,
                          .recovery_point_ms = link.view.recovery_point_ms,
-                         .shipped_until_ms = link.ours.at_ms});
+                         .shipped_until_ms = link.ours.at_ms,
+                         .failure = now() < link.refusal_shown_until ? link.refusal : ""});
   }
   co_return report;
 }

@@ -24,12 +24,19 @@ inline int64_t LaterPoint(int64_t held_ms, int64_t told_ms, int64_t now_ms) {
   return held_ms > now_ms ? told_ms : std::max(held_ms, told_ms);
 }
 
+inline absl::Status LeftClusterError() {
+  return absl::UnavailableError("the node there has left its cluster: name the others by 'henge site address'");
+}
+
 // What this member knows of one other site.
 struct Link {
   LinkView view = {};
   size_t address = 0;           // counts the changes to the next one
   MonotonicTime heard_at = {};  // or the time at which the link began
   std::string error = {};
+  // Of an address that has refused a heartbeat lately. The link may work through another one.
+  std::string refusal = {};
+  MonotonicTime refusal_shown_until = {};
   int64_t clock_offset_ms = 0;
   RecoveryPoint theirs = {};  // as it has last said
   RecoveryPoint ours = {};    // as this member tells it

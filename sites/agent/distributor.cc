@@ -7,6 +7,7 @@
 #include "core/model/types/head.h"
 #include "core/model/versions/object.h"
 #include "core/runtime/timer_await.h"
+#include "sites/shard/site_shard.h"
 
 namespace henge {
 namespace {
@@ -89,12 +90,25 @@ bool Distributor::Sift(const ClusterState& state, RoutedParcel* routed) {
   return typed;
 }
 
+Completion<CutPart::End> Distributor::Take(SiteId from, CutPart part) {
+  RoutedParcel sifted{.parcel = std::move(part.parcel), .epoch = {}, .era = {}};
+  Sift(core_.ring()->state(), &sifted);
+  part.parcel = std::move(sifted.parcel);
+  part.site = from;
+  const int shard = core_.ShardOf(part.parcel.partition);
+  return core_.AskShard<CutPart::End>(shard, [its = std::move(part)](SiteShard& there, auto done) mutable {
+    there.Take(std::move(its), std::move(done));
+  });
+}
+
 void Distributor::Take(SiteId from, Shipment shipment, Done done) {
   const auto tally = std::make_shared<Tally>(Tally{core_.ring(), std::move(done)});
   const Ring& ring = *tally->ring;
   Delivery all{from, shipment.is_offer};
   std::map<MemberId, std::vector<size_t>> of_holders;
+  size_t bytes = 0;
   for (Parcel& parcel : shipment.parcels) {
+    bytes += parcel.bytes();
     const PartitionId partition = parcel.partition;
     RoutedParcel& routed =
         all.parcels.emplace_back(RoutedParcel{std::move(parcel), ring.Epoch(partition), core_.eras(partition).era});
@@ -110,8 +124,8 @@ void Distributor::Take(SiteId from, Shipment shipment, Done done) {
     Delivery some{from, shipment.is_offer};
     const bool gets_all = parcels.size() == all.parcels.size();
     for (size_t i = 0; !gets_all && i < parcels.size(); ++i) some.parcels.push_back(all.parcels[parcels[i]]);
-    tasks_.Spawn(
-        Deliver(tally, holder, std::move(parcels), core_.AskMember(holder, gets_all ? all : some, kDeliveryTime)));
+    tasks_.Spawn(Deliver(tally, holder, std::move(parcels),
+                         core_.AskMember(holder, gets_all ? all : some, kDeliveryTime + TimeToStore(bytes))));
   }
   if (of_holders.empty()) tally->AnswerIfDecided();
 }

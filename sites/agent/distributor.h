@@ -27,6 +27,8 @@ class Distributor {
 
   // `done` runs once, perhaps inside the call.
   void Take(SiteId from, Shipment shipment, Done done);
+  // This goes to the partition's sequencer instead (S31).
+  Completion<CutPart::End> Take(SiteId from, CutPart part);
   const DistributorMetrics& metrics() const { return metrics_; }
 
  private:

@@ -14,17 +14,37 @@ constexpr size_t kLinkCallOverheadBytes = 4096;
 
 }  // namespace
 
-void LinkService::Serve(const std::optional<std::string>& caller, const std::string& request, ReplyFn reply) {
+void LinkService::Serve(const std::optional<std::string>& caller, const std::string& request, ReplyFn reply,
+                        bool was_in_pieces) {
   std::optional<LinkMessage> message = DecodeFields<LinkMessage>(request);
   if (!message.has_value())
     return reply(absl::InvalidArgumentError("the bytes are no message of a link between sites"));
   absl::Status may = CheckCaller(caller, *message);
-  if (may.ok() && bytes_in_progress_ > kLinkBytesInProgressMax && !std::holds_alternative<Heartbeat>(message->call)) {
+  const bool is_heartbeat = std::holds_alternative<Heartbeat>(message->call);
+  // Pieces have a bound of their own, and their bytes have crossed already when their call runs.
+  const bool counts = !is_heartbeat && !std::holds_alternative<CallPiece>(message->call) && !was_in_pieces;
+  if (may.ok() && bytes_in_progress_ > kLinkBytesInProgressMax && counts) {
     may = absl::UnavailableError("the node there has too many shipments to store");
   }
   if (!may.ok()) return reply(EncodeLinkAnswer(may));
-  Caller from{message->header.from, caller.value_or("")};
+  if (is_heartbeat) pieces_.DropAbandoned();
+  if (!std::holds_alternative<Probe>(message->call)) tasks_.Spawn(NoteLevel(message->header));
+  Caller from{message->header.from, caller};
   tasks_.Spawn(Reply(std::move(from), *std::move(message), request.size() + kLinkCallOverheadBytes, std::move(reply)));
+}
+
+Task<void> LinkService::NoteLevel(LinkHeader header) {
+  const auto is_news = [header](const ClusterState& state) {
+    return std::min(header.level, state.level) >= kLevelOfSiteCuts && state.sites.self == header.to &&
+           !state.sites.uses_cuts() && std::ranges::count(state.sites.upgraded, header.from) == 0;
+  };
+  if (!is_news(core_.ring()->state()) || std::exchange(notes_level_, true)) co_return;
+  const Completion<absl::Status> noting = core_.Edit([is_news, header](ClusterState* state) {
+    if (is_news(*state)) state->sites.upgraded.push_back(header.from);
+    return absl::OkStatus();
+  });
+  [[maybe_unused]] const absl::Status noted = co_await noting;  // the next call repeats it
+  notes_level_ = false;
 }
 
 absl::Status LinkService::CheckCaller(const std::optional<std::string>& caller, const LinkMessage& message) const {
@@ -34,7 +54,13 @@ absl::Status LinkService::CheckCaller(const std::optional<std::string>& caller, 
   if (core_.stopped) return absl::UnavailableError("the node there is shutting down");
   HENGE_RETURN_IF_ERROR(
       CheckFeature("a link between sites", kLevelOfSites, std::min(header.level, ring->state().level)));
-  if (std::holds_alternative<Probe>(message.call)) return absl::OkStatus();
+  const Member* const self = ring->state().FindMember(core_.self);
+  if (self == nullptr || self->status == MemberStatus::kRemoved) return LeftClusterError();
+  if (std::holds_alternative<Probe>(message.call)) {
+    if (!sites.is_site() || header.level >= sites.level) return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat("the sites have records of release ", ReleaseOf(sites.level),
+                                                      ": upgrade the new cluster, finalize that, and add it then"));
+  }
   if (sites.self != header.to || !sites.is_site()) {
     return absl::FailedPreconditionError(
         absl::StrCat("the cluster at this address is ",
@@ -49,7 +75,11 @@ absl::Status LinkService::CheckCaller(const std::optional<std::string>& caller, 
                                                    "'"));
   }
   if (site->is_removed()) return absl::PermissionDeniedError(absl::StrCat("the site ", site->name, " was removed"));
-  if (!std::holds_alternative<Shipment>(message.call) && !std::holds_alternative<JointCall>(message.call))
+  const bool needs_cuts =
+      std::holds_alternative<CutShipment>(message.call) || std::holds_alternative<CallPiece>(message.call);
+  if (needs_cuts) HENGE_RETURN_IF_ERROR(CheckFeature("a cut", kLevelOfSiteCuts, ring->state().level));
+  if (!needs_cuts && !std::holds_alternative<Shipment>(message.call) &&
+      !std::holds_alternative<JointCall>(message.call))
     return absl::OkStatus();
   if (sites.IsPaused(site->id)) {
     return absl::UnavailableError(
@@ -71,7 +101,8 @@ Task<void> LinkService::Reply(Caller from, LinkMessage message, size_t bytes, Re
 
 Task<LinkService::Bytes> LinkService::Answer(const Caller* from, Probe /*probe*/) {
   const RingPtr ring = core_.ring();
-  co_return EncodeFields(Probe::Reply{ClusterIdentity(ring->state()), ring->state().sites.self, from->certificate});
+  co_return EncodeFields(
+      Probe::Reply{ClusterIdentity(ring->state()), ring->state().sites.self, from->certificate.value_or("")});
 }
 
 Task<LinkService::Bytes> LinkService::Answer(const Caller* from, Heartbeat /*heartbeat*/) {
@@ -91,6 +122,24 @@ Task<LinkService::Bytes> LinkService::Answer(const Caller* from, Shipment shipme
                     [stored](Shipment::Reply reply) mutable { stored.Set(std::move(reply)); });
   const Shipment::Reply reply = co_await stored;
   co_return EncodeFields(reply);
+}
+
+Task<LinkService::Bytes> LinkService::Answer(const Caller* from, CutShipment shipment) {
+  std::vector<Completion<CutPart::End>> asked;
+  asked.reserve(shipment.parts.size());
+  for (CutPart& part : shipment.parts) asked.push_back(distributor_.Take(from->site, std::move(part)));
+  std::vector<CutPart::End> ends = co_await AgentCore::AwaitAll(std::move(asked));
+  co_return EncodeFields(CutShipment::Reply{std::move(ends)});
+}
+
+Task<LinkService::Bytes> LinkService::Answer(const Caller* from, CallPiece piece) {
+  Task<AnswerTo<CallPiece>> taking =
+      pieces_.Take(from->site, std::move(piece), [this, from](const std::string& request, ReplyFn reply) {
+        Serve(from->certificate, request, std::move(reply), /*was_in_pieces=*/true);
+      });
+  const AnswerTo<CallPiece> reply = co_await taking;
+  if (!reply.ok()) co_return reply.status();
+  co_return EncodeFields(*reply);
 }
 
 Task<LinkService::Bytes> LinkService::Answer(const Caller* /*from*/, JointCall call) {

@@ -8,6 +8,7 @@
 
 #include "core/runtime/task_scope.h"
 #include "sites/agent/agent_core.h"
+#include "sites/agent/call_pieces.h"
 #include "sites/agent/distributor.h"
 #include "sites/agent/link_watch.h"
 
@@ -22,13 +23,14 @@ class LinkService {
       : core_(core), watch_(watch), distributor_(distributor) {}
 
   // Node::ServeLink.
-  void Serve(const std::optional<std::string>& caller, const std::string& request, ReplyFn reply);
+  void Serve(const std::optional<std::string>& caller, const std::string& request, ReplyFn reply,
+             bool was_in_pieces = false);
 
  private:
   using Bytes = absl::StatusOr<std::string>;
   struct Caller {
     SiteId site;
-    std::string certificate;  // the name in it
+    std::optional<std::string> certificate;  // the name in it
   };
 
   absl::Status CheckCaller(const std::optional<std::string>& caller, const LinkMessage& message) const;
@@ -40,11 +42,17 @@ class LinkService {
   Task<Bytes> Answer(const Caller* from, JointCall call);
   Task<Bytes> Answer(const Caller* from, ShareCheck check);
   Task<Bytes> Answer(const Caller* from, HomeChange change);
+  Task<Bytes> Answer(const Caller* from, CutShipment shipment);
+  Task<Bytes> Answer(const Caller* from, CallPiece piece);
+  // Notes in the cluster state that the caller's site is upgraded, unless that is known (S6).
+  Task<void> NoteLevel(LinkHeader header);
 
   AgentCore& core_;
   LinkWatch& watch_;
   Distributor& distributor_;
   size_t bytes_in_progress_ = 0;
+  CallPieces pieces_{core_};
+  bool notes_level_ = false;
   TaskScope tasks_;
 };
 

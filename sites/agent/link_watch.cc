@@ -11,6 +11,7 @@ constexpr Duration kHeartbeatTime = std::chrono::seconds(2);
 // After a failure while the link still counts as up.
 constexpr Duration kHeartbeatRetryPause = std::chrono::milliseconds(200);
 constexpr int kSilentHeartbeatsMax = 3;
+constexpr Duration kRefusalShownFor = std::chrono::minutes(1);
 // The other members leave a map that differs to the leading one for so many heartbeats.
 constexpr int kMapPatience = 3;
 constexpr size_t kFloorsOfHeartbeat = 64;
@@ -114,6 +115,10 @@ void LinkWatch::NoteAnswer(Link& link, const Heartbeat::Reply& reply, Duration r
 
 void LinkWatch::NoteFailure(Link& link, const absl::Status& why) {
   link.error = std::string(why.message());
+  if (why == LeftClusterError()) {
+    link.error = link.refusal = absl::StrCat("through ", link.view.target.address, ": ", why.message());
+    link.refusal_shown_until = core_.now() + kRefusalShownFor;
+  }
   ++link.address;
   Aim(link);
   if (!link.view.is_up || core_.now() < link.heard_at + kSilentHeartbeatsMax * core_.options.heartbeat) return;
@@ -122,6 +127,19 @@ void LinkWatch::NoteFailure(Link& link, const absl::Status& why) {
   core_.env.tracer.Event(Severity::kWarning, "SiteAway", {{"site", link.view.target.site}, {"why", link.error}});
   // The site may be lost, and its recovery point is then all that tells what is missing.
   StorePoints();
+}
+
+void LinkWatch::LeaveAddress(SiteId site, const std::string& address) {
+  const auto found = core_.links_to.find(site);
+  if (found == core_.links_to.end() || found->second.view.target.address != address) return;
+  Link& link = found->second;
+  if (core_.said.MaySay("stalled", core_.now())) {
+    core_.env.tracer.Event(Severity::kWarning, "SiteAddressLeft",
+                           {{"site", link.view.target.site}, {"address", address}});
+  }
+  ++link.address;
+  Aim(link);
+  TellShards();
 }
 
 void LinkWatch::StorePoints() {

@@ -24,6 +24,7 @@ class LinkWatch {
   Heartbeat::Reply Answer(SiteId caller);
   // SiteAgent::CheckBehind.
   void CheckBehind(const FloorOfPartition& floor);
+  void LeaveAddress(SiteId site, const std::string& address);
   void StorePoints();
   void AddMetrics(FigureList* list) const;
 

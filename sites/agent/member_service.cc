@@ -122,6 +122,22 @@ Task<std::string> MemberService::Answer(MemberId /*from*/, StampCall call) {
   co_return EncodeFields(ShipmentStamp(core_.eras(call.partition), core_.ring()->state().sites.own().generation));
 }
 
+Task<std::string> MemberService::Answer(MemberId /*from*/, RootCall call) {
+  std::map<int, RootCall> of_shards;
+  for (const PartitionId partition : call.partitions)
+    of_shards[core_.ShardOf(partition)].partitions.push_back(partition);
+  std::vector<Completion<RootCall::Reply>> asked;
+  asked.reserve(of_shards.size());
+  for (auto& [shard, part] : of_shards) {
+    asked.push_back(core_.AskShard<RootCall::Reply>(
+        shard, [its = std::move(part)](SiteShard& there, auto done) { done(there.Take(its)); }));
+  }
+  const std::vector<RootCall::Reply> parts = co_await AgentCore::AwaitAll(std::move(asked));
+  RootCall::Reply roots;
+  for (const RootCall::Reply& part : parts) roots.insert(roots.end(), part.begin(), part.end());
+  co_return EncodeFields(roots);
+}
+
 Task<std::string> MemberService::Answer(MemberId /*from*/, JointCall call) {
   const int shard = core_.ShardOf(call.partition);
   const Completion<JointCall::Reply> asking = core_.AskShard<JointCall::Reply>(

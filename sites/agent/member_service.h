@@ -29,6 +29,7 @@ class MemberService {
   Task<std::string> Answer(MemberId from, CheckCall call);
   Task<std::string> Answer(MemberId from, StampCall call);
   Task<std::string> Answer(MemberId from, JointCall call);
+  Task<std::string> Answer(MemberId from, RootCall call);
 
   AgentCore& core_;
   TaskScope tasks_;

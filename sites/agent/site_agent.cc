@@ -89,6 +89,8 @@ void SiteAgent::Wait(SiteWait wait, absl::AnyInvocable<void(uint32_t)> done) {
 
 void SiteAgent::CheckBehind(const FloorOfPartition& floor) { parts_->watch.CheckBehind(floor); }
 
+void SiteAgent::LeaveAddress(SiteId site, const std::string& address) { parts_->watch.LeaveAddress(site, address); }
+
 void SiteAgent::AddMetrics(FigureList* list) {
   if (!parts_->core.ring()->state().sites.is_site()) return;
   parts_->watch.AddMetrics(list);

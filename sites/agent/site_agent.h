@@ -73,6 +73,8 @@ class SiteAgent : public ControlService {
 
   // Finds out whether all disks of this site are older than that floor of another one (S19).
   void CheckBehind(const FloorOfPartition& floor);
+  // Shipments make no progress there, so this member calls the site's next address (S35).
+  void LeaveAddress(SiteId site, const std::string& address);
 
   void AddMetrics(FigureList* list);
 

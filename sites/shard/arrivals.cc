@@ -3,11 +3,13 @@
 #include <utility>
 
 #include "core/base/status_macros.h"
+#include "core/model/types/stored_key.h"
 #include "replica/replica.h"
 
 namespace henge {
 namespace {
 
+constexpr Duration kCutJobTime = std::chrono::seconds(3);
 constexpr size_t kTurnRecordsMax = 256;
 constexpr size_t kWaitingRecordsMax = 32'768;
 // Lets the loop look at its sockets in between.
@@ -37,13 +39,6 @@ absl::Status CheckMayTake(const ShardCore& core, SiteId from, PartitionId partit
   return absl::OkStatus();
 }
 
-// The records of a dropped bucket are left out.
-absl::Status CheckKnowsBuckets(const ShardCore& core, const Parcel& parcel) {
-  const auto is_known = [&core](const SharedRecord& record) { return core.sites().map.Find(record.share) != nullptr; };
-  if (std::ranges::all_of(parcel.records, is_known)) return absl::OkStatus();
-  return absl::UnavailableError("a member there has yet to learn of a shared bucket");
-}
-
 BatchReplica::Place PlaceOfParcel(const ShardCore& core, const RoutedParcel& routed) {
   const PartitionId partition = routed.parcel.partition;
   return {partition, routed.epoch, std::max(routed.era, core.books.eras.Now(partition))};
@@ -51,23 +46,18 @@ BatchReplica::Place PlaceOfParcel(const ShardCore& core, const RoutedParcel& rou
 
 void MergeParcel(ShardCore& core, SiteId from, RoutedParcel routed, size_t index, const DeliveryEndPtr& end) {
   const PartitionId partition = routed.parcel.partition;
-  BatchReplica::Merges merges{.stores = routed.stores, .arrived = true};
-  for (SharedRecord& record : routed.parcel.records) {
-    std::optional<RecordKey> name = LocalName(core.ring->state(), partition, record);
-    if (name.has_value()) merges.records.push_back({*std::move(name), std::move(record.object)});
-  }
-  // Heads come first, so that a sequencer knows the pages that follow. No record is merged twice.
-  std::ranges::sort(merges.records, {}, &ScannedRecord::key);
-  const auto twins = std::ranges::unique(merges.records, {}, &ScannedRecord::key);
-  merges.records.erase(twins.begin(), twins.end());
-  merges.admit = [&core, from, partition, stamp = routed.parcel.stamp, index, end]() -> absl::Status {
+  const BatchReplica::Place place = PlaceOfParcel(core, routed);
+  const JointEra stamp = routed.parcel.stamp;
+  BatchReplica::Merges merges{
+      .records = LocalRecords(core.ring->state(), std::move(routed.parcel)), .stores = routed.stores, .arrived = true};
+  merges.admit = [&core, from, partition, stamp, index, end]() -> absl::Status {
     HENGE_RETURN_IF_ERROR(CheckMayTake(core, from, partition));
     if (stamp >= core.FloorOf(partition)) return absl::OkStatus();
     end->reply.ends[index].floor = core.FloorOf(partition);
     core.env.tracer.Event(Severity::kDebug, "StaleShipmentRefused", {{"partition", uint64_t{partition.value()}}});
     return absl::OutOfRangeError("deleted records were erased there since the shipment was read");
   };
-  core.replica.batches().MergeAll(PlaceOfParcel(core, routed), std::move(merges),
+  core.replica.batches().MergeAll(place, std::move(merges),
                                   [index, end](const absl::Status& status) { end->End(index, status); });
 }
 
@@ -115,7 +105,7 @@ void TakeDelivery(ShardCore& core, Delivery delivery, SiteShard::Done<Shipment::
   for (size_t i = 0; i < count; ++i) {
     RoutedParcel& routed = delivery.parcels[i];
     absl::Status may = CheckMayTake(core, delivery.from, routed.parcel.partition);
-    if (may.ok()) may = CheckKnowsBuckets(core, routed.parcel);
+    if (may.ok()) may = CheckKnowsBuckets(core.ring->state(), routed.parcel);
     if (!may.ok()) {
       end->End(i, may);
     } else if (delivery.is_offer) {
@@ -133,6 +123,28 @@ void TakeDelivery(ShardCore& core, Delivery delivery, SiteShard::Done<Shipment::
   }
   if (!core.arrivals.timer.has_value()) ServeLine(core);
   end->Release();
+}
+
+// It may run twice, so it is a query. As a long job it has its whole time, and no owner counts as silent meanwhile.
+Task<void> TakeCutPart(ShardCore* core, CutPart part, SiteShard::Done<CutPart::End> done) {
+  const PartitionId partition = part.parcel.partition;
+  const Bucket* const bucket = FindTypedShareIn(core->ring->state(), partition);
+  if (bucket == nullptr)
+    co_return done({.answer = CutPart::Answer::kLost, .why = "a member there knows no such bucket"});
+  const auto call = std::make_shared<SequencedCall>();
+  call->key = {partition, bucket->id, std::string(PartitionTag(partition))};
+  call->request = {.op = ClientOp::kQuery, .bucket = bucket->name, .key = call->key.key};
+  call->request.consistency.mode = QuorumMode::kStrict;
+  call->request.patient = true;
+  call->job.databases.push_back({-1, bucket->id, Role::kRead});
+  call->job.is_long = true;
+  call->job.cut = EncodeFields(std::exchange(part, {}));
+  call->typed = true;
+  call->deadline = core->now() + kCutJobTime + TimeToStore(call->job.cut.size());
+  co_await core->sequencer.Serve(call);
+  const std::vector<std::string>& replies = call->reply.result.replies;
+  const std::optional<CutPart::End> end = replies.empty() ? std::nullopt : DecodeFields<CutPart::End>(replies.front());
+  done(end.value_or(CutPart::End{.why = std::string(call->reply.status.message())}));
 }
 
 }  // namespace henge

@@ -11,4 +11,7 @@ namespace henge {
 // `done` gets this holder's answer for each parcel, once that is durable. It may run inside the call.
 void TakeDelivery(ShardCore& core, Delivery delivery, SiteShard::Done<Shipment::Reply> done);
 
+// Brings the part to the sequencer of its partition (S31).
+Task<void> TakeCutPart(ShardCore* core, CutPart part, SiteShard::Done<CutPart::End> done);
+
 }  // namespace henge

@@ -17,7 +17,7 @@ bool FlushWaits::IsDone(const Waiter& waiter) {
   const uint64_t number = waiter.ticket.number;
   if (feed == nullptr || waiter.ticket.life != keeper_.life() || core_.journal.OldestOpen(feed->lane) <= number)
     return false;
-  return !feed->MarksOf(MarkKind::kOwn).HasUpTo(number) &&
+  return !feed->MarksOf(MarkKind::kOwn).HasUpTo(number) && !feed->cut_marks.HasUpTo(number) &&
          (waiter.marks == MarkKind::kOwn || !feed->MarksOf(MarkKind::kRelay).HasUpTo(number));
 }
 
@@ -36,7 +36,7 @@ Task<void> FlushWaits::Serve(FlushCall call, SiteShard::Done<FlushCall::Reply> d
   bool flushed = IsDone(waiter);
   if (!flushed) {
     // A client may be waiting.
-    if (const FeedPtr feed = core_.FeedOf(call.site); feed != nullptr) feed->fresh_from = {};
+    if (const FeedPtr feed = core_.FeedOf(call.site); feed != nullptr) feed->fresh_from = feed->cuts_from = {};
     const auto place = waiters_.insert(waiters_.end(), waiter);
     const CompleteAt<bool> late(core_.env.executor, waiter.done, until, false);
     flushed = co_await waiter.done;
@@ -61,6 +61,7 @@ bool FlushWaits::HasFlushed(PartitionId partition, Era round) {
   for (const auto& [site, feed] : core_.feeds) {
     if (core_.journal.OldestOpen(feed->lane) <= ticket.number) return false;
     if (feed->MarksOf(MarkKind::kOwn).HasUpTo(ticket.number, partition)) return false;
+    if (feed->cut_marks.HasUpTo(ticket.number, partition)) return false;
     if (feed->MarksOf(MarkKind::kRelay).HasUpTo(ticket.number, partition)) return false;
   }
   rounds_.erase(partition);

@@ -42,9 +42,12 @@ JournalKeeper::JournalKeeper(ShardCore& core, StoredJournal stored)
   for (JournalRow::Entry& entry : stored.row.entries) {
     const PartitionId partition = PartitionOf(entry.key);
     const Journal::Lanes open = core_.ring->IsOwner(partition, core_.self) ? lanes_ : 0;
-    core_.journal.Add(
-        {.key = {partition, entry.bucket, std::move(entry.key)}, .bytes = entry.bytes, .at = core_.now(), .open = open},
-        /*before=*/0, MonotonicTime::min());
+    core_.journal.Add({.key = {partition, entry.bucket, std::move(entry.key)},
+                       .bytes = entry.bytes,
+                       .at = core_.now(),
+                       .open = open,
+                       .typed = IsTypedShare(core_.ring->state(), entry.bucket)},
+                      /*before=*/0, MonotonicTime::min());
   }
   if (!stored.row.entries.empty()) rows_.push_back(stored.row.entries.size());
   for (const JournalLedger::Mark& mark : stored.ledger.marks) {
@@ -62,12 +65,14 @@ void JournalKeeper::OnCommit(std::span<CommitItem> items) {
   JournalRow row;
   for (CommitItem& item : items) {
     if (item.erase || item.arrived || !owned_[item.key.partition.value()]) continue;
-    if (state.FindShared(item.key.bucket) == nullptr) continue;
-    item.read_soon = core_.ShipperOf(item.key.partition) == core_.self;
+    const Bucket* const bucket = state.FindShared(item.key.bucket);
+    if (bucket == nullptr) continue;
+    const bool is_cut = bucket->typed && state.sites.uses_cuts();
+    item.read_soon = !is_cut && core_.ShipperOf(item.key.partition) == core_.self;
     const auto bytes = static_cast<uint32_t>(item.record.object.size());
-    const bool is_new =
-        core_.journal.Add({.key = item.key, .hash = item.hash, .bytes = bytes, .at = now, .open = lanes_},
-                          item.follows_erase ? 0 : item.hash ^ item.leaf_delta, now - kMergeEntriesAfter);
+    const bool is_new = core_.journal.Add(
+        {.key = item.key, .hash = item.hash, .bytes = bytes, .at = now, .open = lanes_, .typed = bucket->typed},
+        item.follows_erase ? 0 : item.hash ^ item.leaf_delta, now - kMergeEntriesAfter);
     if (is_new) row.entries.push_back({item.key.bucket, item.key.key, bytes});
   }
   if (row.entries.empty()) return;
@@ -81,7 +86,11 @@ void JournalKeeper::OnCommit(std::span<CommitItem> items) {
 void JournalKeeper::OfferAgain(const RecordKey& key, size_t bytes) {
   // A reminder must not push out an entry of a write.
   if (lanes_ == 0 || !owned_[key.partition.value()] || core_.journal.bytes() > bytes_max() / 2) return;
-  core_.journal.Add({.key = key, .bytes = static_cast<uint32_t>(bytes), .at = core_.now(), .open = lanes_},
+  core_.journal.Add({.key = key,
+                     .bytes = static_cast<uint32_t>(bytes),
+                     .at = core_.now(),
+                     .open = lanes_,
+                     .typed = IsTypedShare(core_.ring->state(), key.bucket)},
                     /*before=*/0, MonotonicTime::min());
   core_.on_work();
 }
@@ -91,7 +100,12 @@ void JournalKeeper::Trim() {
     Marks::Mark mark{{}, number, entry.at};
     mark.segments.set(SegmentOf(entry.key.bucket, entry.key.key));
     for (const auto& [site, feed] : core_.feeds) {
-      if ((entry.open & feed->bit()) != 0) feed->MarksOf(MarkKind::kOwn).Add(entry.key.partition, mark);
+      if ((entry.open & feed->bit()) == 0) continue;
+      if (entry.typed && core_.sites().uses_cuts()) {
+        MarkForCut(*feed, entry.key.partition, mark);
+      } else {
+        feed->MarksOf(MarkKind::kOwn).Add(entry.key.partition, mark);
+      }
     }
     ++core_.metrics.overflows;
     is_ledger_stale_ = true;
@@ -102,6 +116,13 @@ void JournalKeeper::Trim() {
 
 void JournalKeeper::FollowRing() {
   FollowSites();
+  // The stored marks, and those from before the cuts, stand for records of both kinds.
+  if (!std::exchange(has_cut_marks_, core_.sites().uses_cuts())) {
+    for (const auto& [site, feed] : core_.feeds) {
+      for (const auto& [partition, segments] : feed->MarksOf(MarkKind::kOwn).All())
+        MarkForCut(*feed, partition, {segments, 0, core_.now()});
+    }
+  }
   if (core_.feeds.empty() && !has_ledger_) return;
   const bool owners_differ = FollowOwners();
   if (!FollowCauses() && !owners_differ) return;
@@ -126,7 +147,7 @@ void JournalKeeper::FollowSites() {
   });
   for (const Site& site : sites.map.sites) {
     if (!is_linked(site.id) || core_.feeds.contains(site.id)) continue;
-    const auto feed = std::make_shared<Feed>(site, static_cast<size_t>(std::countr_one(lanes_)));
+    const auto feed = std::make_shared<Feed>(core_, site, static_cast<size_t>(std::countr_one(lanes_)));
     core_.feeds.emplace(site.id, feed);
     lanes_ |= feed->bit();
   }
@@ -145,6 +166,7 @@ bool JournalKeeper::FollowOwners() {
       for (size_t p = 0; p < lost.size(); ++p) {
         if (!lost[p]) continue;
         for (Marks& marks : feed->marks) marks.Drop(PartitionId(static_cast<uint16_t>(p)));
+        feed->cut_marks.Drop(PartitionId(static_cast<uint16_t>(p)));
       }
     }
   }
@@ -213,9 +235,18 @@ void JournalKeeper::Mark(SiteId site, MarkKind kind, const std::vector<Partition
   const Marks::Mark mark{MarkedSegments().set(), core_.journal.end() - 1, core_.now()};
   for (const auto& [id, feed] : core_.feeds) {
     if (site != SiteId() && site != id) continue;
-    for (const PartitionId partition : partitions) feed->MarksOf(kind).Add(partition, mark);
+    for (const PartitionId partition : partitions) {
+      feed->MarksOf(kind).Add(partition, mark);
+      if (kind == MarkKind::kOwn) MarkForCut(*feed, partition, mark);
+    }
   }
   is_ledger_stale_ = is_ledger_stale_ || !partitions.empty();
+}
+
+void JournalKeeper::MarkForCut(Feed& feed, PartitionId partition, const Marks::Mark& mark) const {
+  if (!core_.sites().uses_cuts() || FindTypedShareIn(core_.ring->state(), partition) == nullptr) return;
+  feed.cut_marks.Add(partition, mark);
+  feed.newly_marked.insert(partition);
 }
 
 // ---- The store ----
@@ -227,6 +258,9 @@ JournalLedger JournalKeeper::Ledger() const {
     if (owned_[p]) ledger.owned.emplace_back(static_cast<uint16_t>(p));
   }
   for (const auto& [site, feed] : core_.feeds) {
+    for (const auto& [partition, segments] : feed->cut_marks.All()) {
+      ledger.marks.push_back({site, MarkKind::kOwn, partition, PackSegments(segments)});
+    }
     for (size_t kind = 0; kind < kMarkKinds; ++kind) {
       for (const auto& [partition, segments] : feed->marks[kind].All()) {
         ledger.marks.push_back({site, static_cast<MarkKind>(kind), partition, PackSegments(segments)});

@@ -52,6 +52,8 @@ class JournalKeeper {
   // Those of `among` in which the bucket, or any shared one, may have records.
   std::vector<PartitionId> WithSharedRecords(const Partitions& among, ShareId only = {}) const;
   void Mark(SiteId site, MarkKind kind, const std::vector<PartitionId>& partitions);
+  // Of kOwn. It does nothing in a partition without a shared typed bucket, or before the sites use cuts.
+  void MarkForCut(Feed& feed, PartitionId partition, const Marks::Mark& mark) const;
   void Trim();
   JournalLedger Ledger() const;
   int64_t WallMs() const { return core_.env.clock.WallNow().time_since_epoch().count(); }
@@ -64,6 +66,7 @@ class JournalKeeper {
   std::deque<uint64_t> rows_;  // in the store
   bool has_ledger_ = false;    // likewise
   bool is_ledger_stale_ = false;
+  bool has_cut_marks_ = false;  // the marks from before were copied
   uint64_t life_ = 0;
 };
 

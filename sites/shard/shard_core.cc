@@ -1,17 +1,33 @@
 #include "sites/shard/shard_core.h"
 
-#include "core/model/ring/fence.h"
+#include "absl/strings/str_cat.h"
 #include "core/model/ring/slot.h"
+#include "core/runtime/timer_await.h"
 #include "replica/replica.h"
 
 namespace henge {
 
-std::optional<RecordKey> LocalName(const ClusterState& state, PartitionId partition, const SharedRecord& record) {
-  const Bucket* const bucket = state.FindBucket(record.share);
-  if (bucket == nullptr || (record.is_page && !bucket->typed)) return std::nullopt;
-  const BucketId id = record.is_page ? PageBucketOf(bucket->id) : bucket->id;
-  if (!CheckKeyIn(id, record.key).ok() || PartitionOf(record.key) != partition) return std::nullopt;
-  return RecordKey{partition, id, record.key};
+// A node may answer heartbeats and yet reach none of its members. Trying another one costs nothing.
+void ShardCore::NoteEnd(Feed& feed, const std::string& address, const std::string& failure) const {
+  constexpr Duration kStalledAfter = std::chrono::seconds(2);
+  if (failure.empty()) return feed.failing_since.reset();
+  feed.failure =
+      failure.find(address) != std::string::npos ? failure : absl::StrCat("through ", address, ": ", failure);
+  feed.failed_at = now();
+  if (address != feed.link.target.address || !IsOpen(feed)) return feed.failing_since.reset();
+  if (!feed.failing_since.has_value()) feed.failing_since = now();
+  if (now() < *feed.failing_since + kStalledAfter) return;
+  feed.failing_since.reset();
+  stalled(feed.site, address);
+}
+
+Task<bool> AwaitOpenLink(ShardCore* core, const Feed* feed, Duration pause) {
+  const MonotonicTime until = core->now() + kOutageBridgedMax;
+  while (!feed->is_gone && !core->stopped && core->now() < until) {
+    co_await SleepUntil(core->env.executor, core->now() + pause);
+    if (core->IsOpen(*feed)) co_return true;
+  }
+  co_return false;
 }
 
 Completion<absl::StatusOr<std::vector<std::string>>> ReadRecords(ShardCore& core, PartitionId partition,

@@ -6,46 +6,62 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "core/model/reaping/reap_books.h"
 #include "core/model/sites/journal.h"
 #include "core/model/sites/marks.h"
+#include "core/model/sites/shared_records.h"
 #include "core/runtime/batch_replica.h"
 #include "core/runtime/task_scope.h"
+#include "sites/shard/link_pipe.h"
 #include "sites/shard/site_metrics.h"
 #include "sites/shard/site_shard.h"
 
 namespace henge {
 
-inline constexpr size_t kWindowBytesMin = size_t{64} << 10;
-inline constexpr size_t kWindowBytesMax = size_t{8} << 20;
+// Of a feed's shipments in memory, beyond its window.
+inline constexpr size_t kPassedBytesMax = size_t{32} << 20;
+// A large shipment or cut goes on where it was if the link is back within this time.
+inline constexpr Duration kOutageBridgedMax = std::chrono::minutes(2);
 
 // All that this shard has for one other site. Its tasks share it, and go on for a moment after the site is gone.
-struct Feed {
-  Feed(const Site& other, size_t its_lane) : site(other.id), lane(its_lane), metrics(other.name) {}
+struct Feed : std::enable_shared_from_this<Feed> {
+  Feed(ShardCore& core, const Site& other, size_t its_lane)
+      : site(other.id), lane(its_lane), metrics(other.name), pipe(core, *this) {}
 
   Journal::Lanes bit() const { return Journal::BitOf(lane); }
   Marks& MarksOf(MarkKind kind) { return marks[static_cast<size_t>(kind)]; }
+  // Whether a further shipment would keep the link busy, and not only wait.
+  bool HasRoom() const {
+    return bytes_in_flight < pipe.window_bytes() + std::min(pipe.passed_bytes(), kPassedBytesMax);
+  }
 
   const SiteId site;
   const size_t lane;
   bool is_gone = false;
   LinkView link = {};
   std::array<Marks, kMarkKinds> marks = {};
+  // Once the sites use cuts, the marks of kOwn stand only for versioned records, and these for the typed ones.
+  Marks cut_marks = {};
+  std::set<PartitionId> newly_marked = {};  // there, since the CutSender has looked
   FeedMetrics metrics;
 
   // ---- Shipments.
-  size_t window_bytes = size_t{512} << 10;
+  LinkPipe pipe;
   size_t bytes_in_flight = 0;
   std::map<uint64_t, MonotonicTime> first_attempts = {};  // under way, by their oldest entries
   uint64_t next_fresh = 0;                                // the entries before it had their first attempt
   MonotonicTime fresh_from = {};                          // until then new entries gather, unless the link is idle
+  MonotonicTime cuts_from = {};                           // likewise
   uint64_t next_overdue = 0;
   MonotonicTime overdue_from = {};  // the next pass over the open entries begins no sooner
   MonotonicTime told_at = {};       // the other owners heard how far this one is
   std::string failure = {};
   MonotonicTime failed_at = {};
+  std::optional<MonotonicTime> failing_since = {};  // without a success
+  MonotonicTime cuts_since = MonotonicTime::max();  // of the oldest change that this owner is about to bring in a cut
 
   // ---- Walks.
   std::array<bool, kMarkKinds> walks = {};
@@ -80,6 +96,7 @@ struct ShardCore : SiteShardParts {
         options(start.options),
         end{start.links, env.executor},
         behind(start.behind),
+        stalled(start.stalled),
         ring(std::move(first_ring)) {}
 
   const SiteState& sites() const { return ring->state().sites; }
@@ -103,6 +120,10 @@ struct ShardCore : SiteShardParts {
   BatchReplica::Place PlaceOf(PartitionId partition) const {
     return {partition, ring->Epoch(partition), books.eras.Now(partition)};
   }
+  LinkHeader HeaderFor(const Feed& feed) const { return {ring->state().level, sites().self, feed.site}; }
+  bool TravelsInCuts(BucketId bucket) const { return sites().uses_cuts() && IsTypedShare(ring->state(), bucket); }
+  // To be called for each shipment; `failure` is empty if all of it has arrived.
+  void NoteEnd(Feed& feed, const std::string& address, const std::string& failure) const;
   // These need a site (S17).
   JointEra StampOf(PartitionId partition) const {
     return ShipmentStamp(books.eras.Of(partition), sites().own().generation);
@@ -114,6 +135,7 @@ struct ShardCore : SiteShardParts {
   const SiteOptions options;
   const LinkEnd end;
   const std::function<void(FloorOfPartition)> behind;
+  const std::function<void(SiteId, std::string)> stalled;
   RingPtr ring;  // read again after every wait
   LivenessPtr liveness = std::make_shared<const LivenessSnapshot>();
   bool stopped = false;
@@ -123,10 +145,12 @@ struct ShardCore : SiteShardParts {
   SiteShardMetrics metrics;
   std::function<void()> on_work = [] {};      // there are new entries or marks
   std::function<void()> on_progress = [] {};  // some have ended
+  // CutSender::Include.
+  std::function<Completion<bool>(const FeedPtr&, std::vector<RecordKey>)> include_in_cut;
 };
 
-// The record's name at this site. None if its bucket is dropped or not known yet, or if it can't be a record's.
-std::optional<RecordKey> LocalName(const ClusterState& state, PartitionId partition, const SharedRecord& record);
+// Waits for `pause`, and then until the feed is open. False if that takes too long, or will never be.
+Task<bool> AwaitOpenLink(ShardCore* core, const Feed* feed, Duration pause);
 
 // As BatchReplica::ReadAll.
 Completion<absl::StatusOr<std::vector<std::string>>> ReadRecords(ShardCore& core, PartitionId partition,

@@ -9,10 +9,6 @@
 namespace henge {
 namespace {
 
-constexpr Duration kShipmentTime = std::chrono::seconds(4);
-constexpr size_t kShipmentBytesOfSecond = size_t{256} << 10;  // a larger one gets more time
-// An answer that is so much later than a heartbeat's has stood in a queue.
-constexpr Duration kQueueTimeMax = std::chrono::milliseconds(500);
 // Records may have grown since their entries were made.
 constexpr size_t kGrownBytesMax = size_t{16} << 20;
 constexpr Duration kCheckPause = std::chrono::seconds(3);
@@ -34,11 +30,6 @@ KeysByPartition Divide(std::vector<RecordKey> keys) {
   KeysByPartition divided;
   for (RecordKey& key : keys) divided[key.partition].push_back(std::move(key));
   return divided;
-}
-
-void NoteFailure(ShardCore& core, Feed& feed, std::string why) {
-  feed.failure = std::move(why);
-  feed.failed_at = core.now();
 }
 
 // A record that is absent was erased, and so each site had it.
@@ -96,35 +87,27 @@ Task<Cargo> LoadCargo(ShardCore* core, std::vector<RecordKey> keys, bool is_offe
   co_return cargo;
 }
 
-// The window doubles with each round trip in which it is used up, and halves when answers are late.
-void AdjustWindow(Feed& feed, size_t bytes, Duration took) {
-  if (took > 2 * feed.link.round_trip + kQueueTimeMax) {
-    feed.window_bytes -= std::min(bytes / 2, feed.window_bytes - kWindowBytesMin);
-  } else {
-    feed.window_bytes = std::min(feed.window_bytes + bytes, kWindowBytesMax);
-  }
-}
-
 // Returns the records that the site wants, with their digests.
 Task<std::map<RecordKey, uint64_t>> SendCargo(ShardCore* core, Feed* feed, Cargo cargo, Failures* failed) {
   std::map<RecordKey, uint64_t> wanted;
   if (cargo.records == 0) co_return wanted;
   const std::vector<Parcel>& parcels = cargo.shipment.parcels;
   AnswerTo<Shipment> reply = absl::UnavailableError("the link is down");
+  const std::string address = feed->link.target.address;
   if (core->IsOpen(*feed)) {
     if (!cargo.shipment.is_offer) feed->metrics.shipped_records += cargo.records;
     if (!cargo.shipment.is_offer) feed->metrics.shipped_bytes += cargo.bytes;
-    const MonotonicTime sent = core->now();
-    const MonotonicTime deadline = sent + kShipmentTime + std::chrono::seconds(cargo.bytes / kShipmentBytesOfSecond);
-    const auto asking = core->end.Ask(core->ring->state(), feed->site, feed->link.target, cargo.shipment, deadline);
-    reply = co_await asking;
-    AdjustWindow(*feed, cargo.bytes, core->now() - sent);
+    Task<absl::StatusOr<std::string>> asking =
+        feed->pipe.Exchange(EncodeLinkCall(core->HeaderFor(*feed), cargo.shipment));
+    const absl::StatusOr<std::string> answer = co_await asking;
+    reply = ParseAnswer<Shipment>(answer);
   }
   if (reply.ok() && reply->ends.size() != parcels.size()) reply = absl::UnavailableError("its answer doesn't fit");
+  std::string failure;
   for (size_t i = 0; i < parcels.size(); ++i) {
     if (!reply.ok() || !reply->ends[i].done) {
       failed->insert(parcels[i].partition);
-      NoteFailure(*core, *feed, reply.ok() ? reply->why : std::string(reply.status().message()));
+      failure = reply.ok() ? reply->why : std::string(reply.status().message());
     }
     if (!reply.ok() || feed->is_gone) continue;
     const ParcelEnd& end = reply->ends[i];
@@ -134,6 +117,8 @@ Task<std::map<RecordKey, uint64_t>> SendCargo(ShardCore* core, Feed* feed, Cargo
         wanted.emplace(std::move(cargo.names[i][index]), parcels[i].records[index].digest);
     }
   }
+  // A node may compare offers, and fail to store the records.
+  if (!failure.empty() || !cargo.shipment.is_offer) core->NoteEnd(*feed, address, failure);
   co_return wanted;
 }
 
@@ -174,7 +159,18 @@ Task<std::set<PartitionId>> ShipRecords(ShardCore* core, FeedPtr feed, std::vect
       for (const auto& [name, digest] : again) feed->metrics.check_shipped += wanted.at(name) == digest ? 1 : 0;
     }
   }
+  const auto is_typed = [core](const RecordKey& key) { return core->TravelsInCuts(key.bucket); };
+  std::vector<RecordKey> typed;
+  std::ranges::copy_if(keys, std::back_inserter(typed), is_typed);
+  std::erase_if(keys, is_typed);
+  std::map<PartitionId, Completion<bool>> cuts;
+  for (auto& [partition, names] : Divide(std::move(typed)))
+    cuts[partition] = core->include_in_cut(feed, std::move(names));
   co_await LoadAndSend(core, feed.get(), std::move(keys), /*is_offer=*/false, &failed);
+  for (const auto& [partition, cut] : cuts) {
+    const bool is_applied = co_await cut;
+    if (!is_applied) failed.insert(partition);
+  }
   co_return failed;
 }
 

@@ -7,15 +7,14 @@ namespace henge {
 namespace {
 
 // The other owners leave an entry to the shipper for three round trips, and at least so long.
-constexpr Duration kShipperTimeMin = std::chrono::milliseconds(250);
+constexpr Duration kShipperTimeMin = std::chrono::milliseconds(500);
+// From this lag on it tells them that it is at work.
+constexpr Duration kToldLagMin = kShipperTimeMin / 2;
+// The link of the shipper may come up so many heartbeats later.
+constexpr int kLateHeartbeatsMax = 3;
 constexpr Duration kProgressPause = std::chrono::milliseconds(500);
 constexpr Duration kProgressHolds = std::chrono::seconds(2);
 constexpr Duration kOverduePause = std::chrono::milliseconds(50);
-constexpr Duration kPauseAfterFailure = std::chrono::milliseconds(300);
-// A call costs as much as a hundred small records. So while one is under way, the next one waits for a quarter of the
-// round trip, but no longer than this.
-constexpr Duration kBusyPauseMax = std::chrono::milliseconds(40);
-constexpr size_t kRecordOverheadBytes = 32;
 
 }  // namespace
 
@@ -29,7 +28,7 @@ void Shipper::ShipFresh(const FeedPtr& feed) {
   const auto is_mine = [this](const Journal::Entry& entry) {
     return entry.hash != 0 && core_.ShipperOf(entry.key.partition) == core_.self;
   };
-  while (feed->bytes_in_flight < feed->window_bytes) {
+  while (feed->HasRoom()) {
     Load load = TakeLoad(*feed, &feed->next_fresh, MonotonicTime::max(), is_mine);
     if (load.numbers.empty()) return;
     feed->fresh_from = core_.now() + std::min(kBusyPauseMax, feed->link.round_trip / 4);
@@ -40,11 +39,14 @@ void Shipper::ShipFresh(const FeedPtr& feed) {
 MonotonicTime Shipper::OverdueBefore(const Feed& feed) const {
   const MonotonicTime now = core_.now();
   const Duration patience = std::max(kShipperTimeMin, 3 * feed.link.round_trip);
-  // The link of the shipper may come up a heartbeat later.
-  if (now < feed.link.up_since + core_.options.heartbeat + patience) return MonotonicTime::min();
+  if (now < feed.link.up_since + kLateHeartbeatsMax * core_.options.heartbeat + patience) return MonotonicTime::min();
   Duration lag{0};
   for (const auto& [member, progress] : feed.others) {
-    if (now < progress.lags_until) lag = std::max(lag, progress.lag);
+    if (now >= progress.lags_until) continue;
+    // A long shipment is still under way, or else its receipt has ended the entries.
+    const Duration since_told =
+        progress.lag >= kToldLagMin ? now - (progress.lags_until - kProgressHolds) : Duration{0};
+    lag = std::max(lag, progress.lag + since_told);
   }
   return now - patience - lag;
 }
@@ -53,7 +55,7 @@ void Shipper::OfferOverdue(const FeedPtr& feed) {
   if (core_.now() < feed->overdue_from) return;
   const MonotonicTime before = OverdueBefore(*feed);
   const auto any = [](const Journal::Entry&) { return true; };
-  while (feed->bytes_in_flight < feed->window_bytes) {
+  while (feed->HasRoom()) {
     Load load = TakeLoad(*feed, &feed->next_overdue, before, any);
     if (load.numbers.empty()) {
       feed->next_overdue = 0;
@@ -68,11 +70,12 @@ void Shipper::OfferOverdue(const FeedPtr& feed) {
 Shipper::Load Shipper::TakeLoad(const Feed& feed, uint64_t* next, MonotonicTime until,
                                 absl::FunctionRef<bool(const Journal::Entry&)> wants) {
   Journal& journal = core_.journal;
-  const size_t bytes_max = std::min(kShipmentBytesMax, feed.window_bytes / 2);
+  const size_t bytes_max = std::min(kShipmentBytesMax, feed.pipe.window_bytes() / 2);
   Load load;
   for (*next = std::max(*next, journal.OldestOpen(feed.lane)); *next < journal.end(); ++*next) {
     Journal::Entry& entry = *journal.Find(*next);
     if (entry.at > until || load.numbers.size() == kShipmentRecordsMax || load.bytes >= bytes_max) break;
+    if (entry.typed && core_.sites().uses_cuts()) continue;
     if ((entry.open & ~entry.busy & feed.bit()) == 0 || !wants(entry)) continue;
     entry.busy |= feed.bit();
     if (load.numbers.empty()) load.oldest = entry.at;
@@ -114,6 +117,7 @@ Receipt Shipper::ReceiptFor(Feed& feed) {
   MonotonicTime oldest = now;
   if (const Journal::Entry* const next = core_.journal.Find(feed.next_fresh); next != nullptr) oldest = next->at;
   if (!feed.first_attempts.empty()) oldest = std::min(oldest, feed.first_attempts.begin()->second);
+  oldest = std::min(oldest, feed.cuts_since);
   const int64_t lag_ms = std::chrono::duration_cast<std::chrono::milliseconds>(now - oldest).count();
   return {feed.site, static_cast<uint32_t>(std::min<int64_t>(lag_ms, INT32_MAX)), now < feed.walked_until};
 }
@@ -131,7 +135,7 @@ void Shipper::TellOwners(Feed& feed, const std::vector<Receipt::Record>& shipped
 
 void Shipper::TellProgress(Feed& feed) {
   const Receipt progress = ReceiptFor(feed);
-  if (!progress.walks && std::chrono::milliseconds(progress.lag_ms) < kShipperTimeMin + feed.link.round_trip) return;
+  if (!progress.walks && std::chrono::milliseconds(progress.lag_ms) < kToldLagMin) return;
   feed.told_at = core_.now();
   for (const Member& member : core_.ring->state().members) {
     if (member.id != core_.self) Tell(member.id, progress);

@@ -13,6 +13,12 @@
 
 namespace henge {
 
+// A call costs as much as a hundred small records. So while one is under way, the next one waits for a quarter of the
+// round trip, but no longer than this.
+inline constexpr Duration kBusyPauseMax = std::chrono::milliseconds(40);
+inline constexpr Duration kPauseAfterFailure = std::chrono::milliseconds(300);
+inline constexpr size_t kRecordOverheadBytes = 32;
+
 class Shipper {
  public:
   // `core` outlives it.
@@ -21,6 +27,10 @@ class Shipper {
   // Begins the shipments that are due, as far as the window allows. The feed is open.
   void Ship(const FeedPtr& feed);
   void Take(MemberId from, const Receipt& receipt);
+
+  // The entries from before it are overdue.
+  MonotonicTime OverdueBefore(const Feed& feed) const;
+  void TellOwners(Feed& feed, const std::vector<Receipt::Record>& shipped);
 
  private:
   // The entries of one shipment.
@@ -34,8 +44,6 @@ class Shipper {
 
   void ShipFresh(const FeedPtr& feed);
   void OfferOverdue(const FeedPtr& feed);
-  // The entries from before it are overdue.
-  MonotonicTime OverdueBefore(const Feed& feed) const;
   // Takes the open entries from `*next` on that `wants`, until the load is full or an entry is newer than `until`.
   Load TakeLoad(const Feed& feed, uint64_t* next, MonotonicTime until,
                 absl::FunctionRef<bool(const Journal::Entry&)> wants);
@@ -43,7 +51,6 @@ class Shipper {
 
   // Says how far this owner is.
   Receipt ReceiptFor(Feed& feed);
-  void TellOwners(Feed& feed, const std::vector<Receipt::Record>& shipped);
   void TellProgress(Feed& feed);
   void Tell(MemberId member, const Receipt& receipt);
 

@@ -6,6 +6,7 @@
 #include "replica/reaping/reaper.h"
 #include "replica/replica.h"
 #include "sites/shard/arrivals.h"
+#include "sites/shard/cut_sender.h"
 #include "sites/shard/flush_waits.h"
 #include "sites/shard/joint_rounds.h"
 #include "sites/shard/shipper.h"
@@ -19,7 +20,7 @@ constexpr Duration kFeedFailureShownFor = std::chrono::seconds(10);
 
 bool TakesPops(SiteRole role) { return role == SiteRole::kHome || role == SiteRole::kOnlyWriter; }
 
-bool HasMarks(const Feed& feed) { return !std::ranges::all_of(feed.marks, &Marks::empty); }
+bool HasMarks(const Feed& feed) { return !std::ranges::all_of(feed.marks, &Marks::empty) || !feed.cut_marks.empty(); }
 
 }  // namespace
 
@@ -45,11 +46,16 @@ struct SiteShard::Parts {
   }
   void Tick();
   void FollowLinks();
+  CutSender& CutsFor(const FeedPtr& feed) {
+    return cuts.try_emplace(feed, core, keeper, shipper, copies, feed).first->second;
+  }
   void EndTenuresOfNewHomes(const ClusterState& before);
 
   ShardCore core;
   JournalKeeper keeper;
   Shipper shipper{core};
+  GaplessCopies copies{core};
+  std::map<FeedPtr, CutSender> cuts;
   Walker walker{core, keeper};
   FlushWaits flushes{core, keeper};
   JointPart joint_part{core};
@@ -58,6 +64,7 @@ struct SiteShard::Parts {
   std::optional<TimerId> timer;
   bool ticks_soon = false;
   MonotonicTime stored_at;
+  TaskScope arriving_cuts;
 };
 
 void SiteShard::Parts::Tick() {
@@ -68,6 +75,7 @@ void SiteShard::Parts::Tick() {
     if (!core.IsOpen(*feed) || (core.journal.CountOpen(feed->lane) == 0 && !HasMarks(*feed))) continue;
     has_work = true;
     walker.Walk(feed);
+    if (core.sites().uses_cuts()) CutsFor(feed).Send();
     shipper.Ship(feed);
   }
   if (core.now() >= stored_at + kStorePause) {
@@ -79,6 +87,8 @@ void SiteShard::Parts::Tick() {
 }
 
 void SiteShard::Parts::FollowLinks() {
+  for (auto at = cuts.begin(); at != cuts.end();)
+    at = at->first->is_gone && at->second.Close() ? cuts.erase(at) : std::next(at);
   int64_t heard_until_ms = INT64_MAX;
   for (const Site* const site : core.sites().Others()) {
     const auto view = std::ranges::find(links, site->id, &LinkView::site);
@@ -106,7 +116,13 @@ void SiteShard::Parts::EndTenuresOfNewHomes(const ClusterState& before) {
 
 SiteShard::SiteShard(SiteShardParts parts, SiteShardStart start, RingPtr ring)
     : parts_(std::make_unique<Parts>(parts, start, std::move(ring))) {
-  parts.replica.OnCommit(std::bind_front(&JournalKeeper::OnCommit, &parts_->keeper));
+  parts.replica.OnCommit([this](std::span<CommitItem> items) {
+    parts_->keeper.OnCommit(items);
+    parts_->copies.OnCommit(items);
+  });
+  parts_->core.include_in_cut = [this](const FeedPtr& feed, std::vector<RecordKey> keys) {
+    return parts_->CutsFor(feed).Include(std::move(keys));
+  };
   parts.reaper.ReapSharedWith(&parts_->joint_rounds);
   parts.reap_member.FlushWith(std::bind_front(&FlushWaits::HasFlushed, &parts_->flushes));
   parts_->core.on_work = [this] { parts_->TickSoon(); };
@@ -166,6 +182,12 @@ void SiteShard::Take(FlushCall call, Done<FlushCall::Reply> done) {
   parts_->flushes.Take(std::move(call), std::move(done));
 }
 
+RootCall::Reply SiteShard::Take(const RootCall& call) const { return parts_->copies.Answer(call); }
+
+void SiteShard::Take(CutPart part, Done<CutPart::End> done) {
+  parts_->arriving_cuts.Spawn(TakeCutPart(&parts_->core, std::move(part), std::move(done)));
+}
+
 std::vector<MemberId> SiteShard::HintTargets() const { return parts_->core.hint_targets(); }
 
 MemberBacklog SiteShard::Report() {
@@ -177,7 +199,8 @@ MemberBacklog SiteShard::Report() {
   for (const auto& [site, feed] : core.feeds) {
     const Journal::Entry* const entry = core.journal.Find(core.journal.OldestOpen(feed->lane));
     const MonotonicTime oldest =
-        std::min(entry == nullptr ? now : entry->at, feed->MarksOf(MarkKind::kOwn).Oldest().value_or(now));
+        std::min({entry == nullptr ? now : entry->at, feed->MarksOf(MarkKind::kOwn).Oldest().value_or(now),
+                  feed->cut_marks.Oldest().value_or(now)});
     const FeedMetrics& metrics = feed->metrics;
     FeedReport& out = report.Of(site);
     out = {.site = site,
@@ -189,6 +212,7 @@ MemberBacklog SiteShard::Report() {
            .check_shipped = metrics.check_shipped,
            .failure = now < feed->failed_at + kFeedFailureShownFor ? feed->failure : ""};
     for (const Marks& marks : feed->marks) out.marked_segments += marks.CountSegments();
+    out.marked_segments += feed->cut_marks.CountSegments();
   }
   return report;
 }

@@ -15,6 +15,7 @@
 #include "core/model/sites/journal_notes.h"
 #include "core/model/sites/member_message.h"
 #include "core/runtime/environment.h"
+#include "core/runtime/local_sequencer.h"
 #include "sites/site_calls.h"
 #include "sites/site_options.h"
 
@@ -38,6 +39,8 @@ struct SiteShardStart {
   StoredJournal stored;
   // Another site has this joint floor, and this node's stamp lies below it (S19).
   std::function<void(FloorOfPartition)> behind;
+  // Shipments to this address of a site keep failing (S35).
+  std::function<void(SiteId, std::string)> stalled = {};
 };
 
 // The other parts of the shard. They outlive it.
@@ -57,6 +60,10 @@ struct SiteShardParts {
   std::function<void(MonotonicTime, absl::AnyInvocable<void(std::vector<PartitionId>)>)> await_applied;
   std::function<void(PartitionId)> end_tenure;
   std::function<std::vector<MemberId>()> hint_targets;
+  LocalSequencer& sequencer;
+  // These are Sequencer::CountGaps and Sequencer::AwaitApplied.
+  std::function<uint64_t(PartitionId)> count_gaps;
+  std::function<void(PartitionId, MonotonicTime, absl::AnyInvocable<void(bool)>)> await_partition;
 };
 
 class SiteShard {
@@ -88,6 +95,9 @@ class SiteShard {
   void Take(JointCall call, Done<JointCall::Reply> done);
   // The call has this shard's ticket or none, and so has the reply.
   void Take(FlushCall call, Done<FlushCall::Reply> done);
+  RootCall::Reply Take(const RootCall& call) const;
+  // From another site. It goes to the partition's sequencer, which may be on another member.
+  void Take(CutPart part, Done<CutPart::End> done);
   std::vector<MemberId> HintTargets() const;
   MemberBacklog Report();
 

@@ -69,6 +69,10 @@ Task<void> Walker::Scan(Pass* pass, PartitionId partition) {
   const PartitionTree tree = core_.engine.ReadTree(partition);
   for (size_t segment = 0; segment < left.size(); ++segment)
     empty[segment] = tree.leaf(static_cast<uint8_t>(segment)) == 0;
+  // Typed records have marks of their own for this, which a cut ends.
+  const bool skips_typed = pass->kind == MarkKind::kOwn && core_.sites().uses_cuts();
+  const auto is_versioned = [](const Bucket& bucket) { return bucket.shared() && !bucket.typed; };
+  if (skips_typed && std::ranges::none_of(core_.ring->state().buckets, is_versioned)) empty.set();
   pass->open.finished.emplace_back(partition, left & empty);
   left &= ~empty;
   std::string cursor;
@@ -85,6 +89,7 @@ Task<void> Walker::Scan(Pass* pass, PartitionId partition) {
     for (auto& [key, record] : page->items) {
       bytes += key.key.size() + record.object.size();
       if (!left[SegmentOf(key.bucket, key.key)] || core_.ring->state().FindShared(key.bucket) == nullptr) continue;
+      if (skips_typed && core_.TravelsInCuts(key.bucket)) continue;
       pass->open.bytes += key.key.size() + record.object.size();
       pass->open.keys.push_back(std::move(key));
     }
@@ -92,7 +97,8 @@ Task<void> Walker::Scan(Pass* pass, PartitionId partition) {
     const MarkedSegments passed = page->done ? left : left & SegmentsBelow(LeafOfKey(cursor).segment);
     if (passed.any()) pass->open.finished.emplace_back(partition, passed);
     left &= ~passed;
-    const size_t bytes_max = std::min(kShipmentBytesMax, pass->feed->window_bytes / kChunksUnderWayMax);
+    const size_t bytes_max =
+        std::min(kShipmentBytesMax, std::max(pass->feed->pipe.window_bytes() / 4, kWalkPageBytes / 2));
     if (pass->open.keys.size() >= kShipmentRecordsMax || pass->open.bytes >= bytes_max)
       co_await SendOpen(pass, kChunksUnderWayMax);
     const Duration wait = core_.budget.Take(bytes, core_.now());

@@ -17,6 +17,7 @@ constexpr uint8_t kSelectedListing = 3;
 constexpr uint8_t kNeedsSelectedListing = 4;
 // Added to the byte that tells a transaction.
 constexpr uint8_t kLongJobFlag = 2;
+constexpr uint8_t kCutJobFlag = 4;
 
 void WriteStrings(const std::vector<std::string>& strings, ByteWriter* out) {
   out->Varint(strings.size());
@@ -102,7 +103,7 @@ std::string BeyondCommandSize(const char* what, size_t bytes_max) {
 }
 
 size_t CommandJob::Bytes() const {
-  size_t bytes = 2 * kVarintBytesMax;
+  size_t bytes = 2 * kVarintBytesMax + cut.size();
   for (const CommandWords& words : commands) bytes += EncodedSizeOf(words);
   for (const KeyVersion& key : watched) bytes += 2 * kVarintBytesMax + key.key.size();
   for (const JobDatabase& database : databases) {
@@ -114,7 +115,8 @@ size_t CommandJob::Bytes() const {
 void CommandJob::Write(ByteWriter* out) const {
   out->Byte(kJobFormat);
   out->Byte(protocol == RespVersion::kThree ? 1 : 0);
-  out->Byte((transaction ? 1 : 0) + (is_long ? kLongJobFlag : 0));
+  out->Byte((transaction ? 1 : 0) + (is_long ? kLongJobFlag : 0) + (cut.empty() ? 0 : kCutJobFlag));
+  if (!cut.empty()) out->String(cut);
   out->Varint(databases.size());
   for (const JobDatabase& database : databases) {
     WriteDatabaseNumber(database.number, out);
@@ -145,9 +147,11 @@ void CommandJob::Write(ByteWriter* out) const {
 void CommandJob::Read(ByteReader* in) {
   if (in->Byte() != kJobFormat) in->Fail();
   protocol = in->VarintUpTo(1) == 1 ? RespVersion::kThree : RespVersion::kTwo;
-  const uint64_t form = in->VarintUpTo(1 + kLongJobFlag);
+  const uint64_t form = in->VarintUpTo(kLongJobFlag + kCutJobFlag);
   transaction = form % kLongJobFlag == 1;
-  is_long = form >= kLongJobFlag;
+  is_long = (form & kLongJobFlag) != 0;
+  if (form >= kCutJobFlag) cut = in->String();
+  if (form >= kCutJobFlag && cut.empty()) in->Fail();
   databases.resize(in->VarintUpTo(kRedisDatabases + 1));
   for (JobDatabase& database : databases) {
     database.number = ReadDatabaseNumber(in);

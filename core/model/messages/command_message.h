@@ -154,6 +154,7 @@ struct CommandJob {
   RespVersion protocol = RespVersion::kTwo;
   std::optional<JobWait> wait = {};  // only with a single command
   bool is_long = false;              // likewise, or with a transaction
+  std::string cut = {};  // in place of commands: a CutPart from another site (core/model/sites/link_message.h)
 
   bool operator==(const CommandJob&) const = default;
   // About what Encode() would give.

@@ -63,6 +63,13 @@ void NameSharedBuckets(ClusterState* state) {
   }
 }
 
+void RaiseLevelOfSites(SiteState* sites) {
+  const auto is_upgraded = [sites](const Site* site) { return std::ranges::count(sites->upgraded, site->id) > 0; };
+  if (sites->upgraded.empty() || !std::ranges::all_of(sites->Others(), is_upgraded)) return;
+  sites->level = kLevelOfSiteCuts;
+  sites->upgraded.clear();
+}
+
 // Two sites may have invited one cluster. It has taken one of the entries, and the other would wait for ever.
 void RemoveUntakenEntries(SiteMap* map) {
   for (Site& site : map->sites) {
@@ -86,12 +93,16 @@ ClusterState WithoutSites(ClusterState state) {
 absl::StatusOr<ClusterState> FollowSiteMap(ClusterState state) {
   SiteState& sites = state.sites;
   if (sites.own().is_removed()) {
-    SiteState former{.self = SiteId(), .former_name = sites.own().name, .former_generation = sites.map.generation()};
+    SiteState former{.self = SiteId(),
+                     .former_name = sites.own().name,
+                     .former_generation = sites.map.generation(),
+                     .level = sites.level};
     state = WithoutSites(std::move(state));
     state.sites = std::move(former);
     return state;
   }
   RemoveUntakenEntries(&sites.map);
+  RaiseLevelOfSites(&sites);
   std::erase_if(state.buckets, [&](const Bucket& one) { return one.shared() && sites.map.Find(one.share)->dropped; });
   for (const Share& share : sites.map.shares) {
     if (share.dropped || state.FindBucket(share.id) != nullptr) continue;
@@ -151,6 +162,10 @@ void EncodeSites(const ClusterState& state, ByteWriter* out) {
     out->Byte(static_cast<uint8_t>(bucket.role));
     if (bucket.shared()) out->Fixed64(bucket.share.value());
   }
+  if (!state.sites.uses_cuts() && state.sites.upgraded.empty()) return;
+  out->Varint(state.sites.level.value());
+  out->Varint(state.sites.upgraded.size());
+  for (const SiteId site : state.sites.upgraded) out->Fixed64(site.value());
 }
 
 void DecodeSites(ByteReader* in, ClusterState* state) {
@@ -165,6 +180,12 @@ void DecodeSites(ByteReader* in, ClusterState* state) {
     bucket.share = ShareId(in->Fixed64());
     if (map.Find(bucket.share) == nullptr) in->Fail();
   }
+  if (in->remaining() == 0) return;
+  SiteState& sites = state->sites;
+  sites.level = ReleaseLevel(static_cast<uint32_t>(in->VarintUpTo(state->level.value())));
+  sites.upgraded.resize(in->VarintUpTo(kSiteEntriesMax));
+  for (SiteId& site : sites.upgraded) site = SiteId(in->Fixed64());
+  if (!sites.uses_cuts() && sites.upgraded.empty()) in->Fail();
 }
 
 }  // namespace henge

@@ -30,6 +30,7 @@ class Journal {
     Lanes open = 0;
     Lanes busy = 0;         // a shipment is under way, whose read may lack later changes (S8)
     uint64_t previous = 0;  // the entry of the record that this change has replaced
+    bool typed = false;     // its bucket is
   };
 
   // `before` is the hash of the replaced record. Returns false if that record's entry stands for this change, too. It

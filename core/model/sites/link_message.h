@@ -69,6 +69,12 @@ struct Parcel {
   PartitionId partition;
   JointEra stamp;  // from before they were read (S17)
   std::vector<SharedRecord> records = {};
+
+  size_t bytes() const {
+    size_t sum = 0;
+    for (const SharedRecord& record : records) sum += record.key.size() + record.object.size();
+    return sum;
+  }
   static auto Fields(auto& m) { return std::tie(m.partition, m.stamp, m.records); }
 };
 
@@ -88,6 +94,62 @@ struct Shipment {
   bool is_offer = false;  // it has digests instead of records
   std::vector<Parcel> parcels = {};
   static auto Fields(auto& m) { return std::tie(m.is_offer, m.parcels); }
+};
+
+// A cut is all that a site lacks of the typed records which an owner of one partition had at an instant. It takes
+// effect as a whole (S30).
+struct CutPart {
+  enum class Answer : uint8_t {
+    kFailed,   // ask again
+    kDone,     // it is staged; after the last part, the cut is applied
+    kWorking,  // the cut is complete, and is being applied
+    kMissing,  // send this part again
+    kLost,     // make a new cut
+    kLast = kLost
+  };
+  struct End {
+    Answer answer = Answer::kFailed;
+    JointEra floor = {};  // not 0: the stamp lies below it
+    std::string why = {};
+    static auto Fields(auto& m) { return std::tie(m.answer, m.floor, m.why); }
+  };
+
+  SiteId site;
+  MemberId sender;
+  uint64_t cut = 0;    // random
+  uint64_t after = 0;  // not 0: it leaves out the records of that cut, which has to come first
+  uint32_t index = 0;
+  bool is_last = false;
+  bool only_asks = false;  // what has become of it. It has no records, and all earlier parts are done
+  Parcel parcel = {};
+
+  bool is_whole() const { return index == 0 && is_last; }
+  static auto Fields(auto& m) {
+    return std::tie(m.site, m.sender, m.cut, m.after, m.index, m.is_last, m.only_asks, m.parcel);
+  }
+};
+
+struct CutShipment {
+  struct Reply {
+    std::vector<CutPart::End> ends;  // one for each part
+    static auto Fields(auto& m) { return std::tie(m.ends); }
+  };
+  std::vector<CutPart> parts;
+  static auto Fields(auto& m) { return std::tie(m.parts); }
+};
+
+// Some bytes of a call that is too large to travel at once (S35). One without bytes has the call run, and asks for its
+// answer.
+struct CallPiece {
+  struct Reply {
+    std::string answer;  // as EncodeLinkAnswer gives it; empty until there is one
+    static auto Fields(auto& m) { return std::tie(m.answer); }
+  };
+  uint64_t call = 0;  // random
+  uint64_t size = 0;  // of the call
+  uint64_t offset = 0;
+  std::string bytes = {};
+  static auto Fields(auto& m) { return std::tie(m.call, m.size, m.offset, m.bytes); }
 };
 
 // The last one follows each round, however that has ended. It frees the partition for local rounds.
@@ -148,7 +210,7 @@ struct LinkHeader {
 
 struct LinkMessage {
   LinkHeader header;
-  std::variant<Probe, Heartbeat, MapExchange, Shipment, JointCall, ShareCheck, HomeChange> call;
+  std::variant<Probe, Heartbeat, MapExchange, Shipment, JointCall, ShareCheck, HomeChange, CutShipment, CallPiece> call;
   static auto Fields(auto& m) { return std::tie(m.header, m.call); }
 };
 

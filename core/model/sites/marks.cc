@@ -48,6 +48,15 @@ void Marks::EndWalk() {
   for (const auto& [partition, mark] : std::exchange(walked_, {})) Add(partition, mark);
 }
 
+const Marks::Mark* Marks::Waiting(PartitionId partition) const {
+  const auto found = waiting_.find(partition);
+  return found == waiting_.end() ? nullptr : &found->second;
+}
+
+void Marks::EndWalk(PartitionId partition) {
+  if (const auto left = walked_.extract(partition)) Add(partition, left.mapped());
+}
+
 bool Marks::HasUpTo(uint64_t number) const {
   const auto is_old = [number](const ByPartition::value_type& one) { return one.second.number <= number; };
   return std::ranges::any_of(waiting_, is_old) || std::ranges::any_of(walked_, is_old);

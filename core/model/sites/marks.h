@@ -49,6 +49,10 @@ class Marks {
   void End(PartitionId partition, const MarkedSegments& segments);
   // What it has not ended waits again.
   void EndWalk();
+  // For walks of one partition each. Null if it has no mark that waits.
+  const Mark* Waiting(PartitionId partition) const;
+  void BeginWalk(PartitionId partition) { walked_.insert(waiting_.extract(partition)); }
+  void EndWalk(PartitionId partition);
 
   bool empty() const { return waiting_.empty() && walked_.empty(); }
   bool HasUpTo(uint64_t number) const;

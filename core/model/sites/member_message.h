@@ -139,8 +139,20 @@ struct StampCall {
   static auto Fields(auto& m) { return std::tie(m.partition); }
 };
 
+// Asks for the Merkle roots of partitions (S30).
+struct RootCall {
+  struct Root {
+    PartitionId partition;
+    uint64_t hash = 0;
+    static auto Fields(auto& m) { return std::tie(m.partition, m.hash); }
+  };
+  using Reply = std::vector<Root>;  // of those that the callee owns, and has lost nothing of
+  std::vector<PartitionId> partitions;
+  static auto Fields(auto& m) { return std::tie(m.partitions); }
+};
+
 using MemberMessage = std::variant<Delivery, MissedParcels, Receipt, FlushOpening, FlushCall, PointNews, ReportCall,
-                                   CheckCall, StampCall, JointCall>;
+                                   CheckCall, StampCall, JointCall, RootCall>;
 
 // With it, the next two give the bytes of a message without a copy of its call.
 template <class Variant, class Call, size_t kIndex = 0>

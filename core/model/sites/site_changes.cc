@@ -121,7 +121,7 @@ absl::Status InitSite(Site site, ClusterState* state) {
   }
   site.generation = sites.former_generation + 1;
   site.phase = SitePhase::kMember;
-  sites = {.self = site.id, .map = {.sites = {std::move(site)}, .shares = {}}};
+  sites = {.self = site.id, .map = {.sites = {std::move(site)}, .shares = {}}, .level = sites.level};
   return absl::OkStatus();
 }
 

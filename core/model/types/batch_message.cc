@@ -7,6 +7,7 @@ namespace henge {
 namespace {
 
 constexpr size_t kBatchKeyBytesMin = 3;
+constexpr uint8_t kArrivedBatchFlag = 2;
 constexpr size_t kBatchItemHeaderBytes = 24;
 
 void WriteBatchKey(const RecordKey& key, ByteWriter* out) {
@@ -36,7 +37,7 @@ std::string RecordBatch::Encode() const {
   bytes.reserve(size);
   ByteWriter out(&bytes);
   out.Varint(number);
-  out.Byte(stores ? 1 : 0);
+  out.Byte((stores ? 1 : 0) + (arrived ? kArrivedBatchFlag : 0));
   out.Varint(records.size());
   for (const ScannedRecord& record : records) {
     WriteBatchKey(record.key, &out);
@@ -54,7 +55,10 @@ std::string RecordBatch::Encode() const {
 
 absl::StatusOr<RecordBatch> RecordBatch::Decode(std::string_view bytes, PartitionId partition) {
   ByteReader in(bytes);
-  RecordBatch batch{.number = in.Varint(), .stores = in.VarintUpTo(1) == 1};
+  RecordBatch batch{.number = in.Varint()};
+  const uint64_t flags = in.VarintUpTo(1 + kArrivedBatchFlag);
+  batch.stores = flags % kArrivedBatchFlag == 1;
+  batch.arrived = flags >= kArrivedBatchFlag;
   const size_t records = in.Count(kBatchItemHeaderBytes);
   // A holder adds the record of an entry.
   if (records > 0) batch.records.reserve(records + 1);

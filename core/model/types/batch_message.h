@@ -26,6 +26,7 @@ struct RecordBatch {
   std::vector<ScannedRecord> records = {};
   std::vector<std::pair<OpId, std::string>> results = {};  // of its jobs; empty: too large to keep (T8)
   CacheBatch caches = {};
+  bool arrived = false;  // its records have come from another site, with heads before their pages (S31)
 
   std::string Encode() const;
   static absl::StatusOr<RecordBatch> Decode(std::string_view bytes, PartitionId partition);

@@ -35,7 +35,14 @@ enum class PartKind : uint8_t {
   kSum = 3,        // the subtotals before the era `since`, under the identity of the newest (T14)
   kRegisters = 4,  // as kBits, for a HyperLogLog whose registers were only raised
   kGreatest = 5,   // a value that gives way to concurrent ones with greater bytes
+  // Scores that give way to higher or lower concurrent ones. `since` is the stamp of the plain value that they follow.
+  kHighest = 6,
+  kLowest = 7,
+  kRenewal = 8,  // only an expiry, for the subtotals that have begun by `since`. It goes with the last of them (S28)
 };
+
+// The first stamp of a millisecond.
+uint64_t StampAt(int64_t unix_ms);
 
 // The expiry of a hash's field, as a register: the greater stamp wins.
 struct FieldExpiry {
@@ -50,22 +57,30 @@ struct CellPart {
   CellWriter writer;
   PartKind kind = PartKind::kValue;
   uint64_t since = 0;
-  uint64_t total = 0;  // modulo 2^64
-  uint64_t place = 0;  // of a field, in the order of creation
-  std::string bytes = {};
+  uint64_t total = 0;       // modulo 2^64
+  uint64_t place = 0;       // of a field, in the order of creation
+  std::string bytes = {};   // of increments: empty, or a Decimal that comes on top of `total` (S33)
   FieldExpiry expiry = {};  // as its writer has left it
 
   auto operator<=>(const CellPart&) const = default;
   std::pair<uint64_t, CellWriter> identity() const { return {stamp, writer}; }
-  bool adds() const { return kind == PartKind::kSubtotal || kind == PartKind::kSum; }
+  bool adds() const { return kind == PartKind::kSubtotal || kind == PartKind::kSum || kind == PartKind::kRenewal; }
+  bool is_bound() const { return kind == PartKind::kHighest || kind == PartKind::kLowest; }
+  // The stamp of its first write; 0 if that is forgotten.
+  uint64_t begun() const;
 };
 
 // A subtotal as another writer saw it when it replaced the cell. If it goes on elsewhere, it counts from here (T12).
 struct SubtotalReset {
+  // With this bit in `since` it says instead that the writer goes on with no subtotal that has begun from there to
+  // before `total`. The resets of these can go (S34).
+  static constexpr uint64_t kClosed = uint64_t{1} << 63;
+
   CellWriter writer;
   uint64_t since = 0;
   uint64_t stamp = 0;
   uint64_t total = 0;
+  std::string fraction = {};  // the bytes of the subtotal
 
   auto operator<=>(const SubtotalReset&) const = default;
   std::pair<CellWriter, uint64_t> subtotal() const { return {writer, since}; }
@@ -92,10 +107,14 @@ struct Cell {
   }
   // The index of the first part after the newest value. Only these increments count.
   size_t FirstCounted() const;
+  // Not 0 if a field was created anew after the parts before this one had expired. Those don't count (T54).
+  size_t FirstLiving() const;
+  void DropFormerLives() { parts.erase(parts.begin(), parts.begin() + FirstLiving()); }
   // The newest of those that the newest value and the increments after it carry. A value without one removes older
   // ones, so the stamp is that of the value then.
   FieldExpiry Expiry() const;
-  // To be called after each change of `parts`. `resets` ascend.
+  // To be called after each change of `parts`. `resets` ascend. It removes the renewals that have nothing left to
+  // renew.
   void Compute(std::span<const SubtotalReset> resets);
   void Fold(Era settled, std::span<const SubtotalReset> resets);
 };

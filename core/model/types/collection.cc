@@ -12,6 +12,24 @@ constexpr size_t kLongValueBytes = 1024;
 constexpr size_t kGrownPageBytesMax = size_t{64} << 10;
 constexpr size_t kJournalStepsKept = 4;
 
+// The stamp of the last plain value of a member, which may be null.
+uint64_t LastPlainWriteOf(const Element* member) {
+  Cell cell;
+  if (member != nullptr) member->Unpack(&cell);
+  uint64_t stamp = 0;
+  for (const CellPart& part : cell.parts) {
+    if (!part.adds()) stamp = std::max(stamp, part.is_bound() ? part.since : part.stamp);
+  }
+  return stamp;
+}
+
+// Stamps may run ahead of the clock. The subtotal that renews a field must not look like a new life of it then.
+void SetExpiryOfCounter(int64_t expires_at_ms, Cell* cell) {
+  const FieldExpiry expiry = cell->parts.back().expiry = {cell->parts.back().stamp, expires_at_ms};
+  if (cell->FirstLiving() == 0) return;
+  for (CellPart& part : cell->parts) part.expiry = expiry;
+}
+
 bool IsPlainValue(const Element& element) {
   Cell cell;
   element.Unpack(&cell);
@@ -40,11 +58,30 @@ bool Collection::MustMove(const Element& old, size_t value_bytes) const {
 }
 
 void Collection::Set(const HeadWrite& write, std::string_view name, PartKind kind, std::string_view value) {
-  SetPart(write, name, kind, value, [](CellPart&) {});
+  RemoveIfHidden(write, name);
+  const bool is_bound = kind == PartKind::kHighest || kind == PartKind::kLowest;
+  const uint64_t since = is_bound ? LastPlainWriteOf(members().Find(name)) : 0;
+  SetPart(write, name, kind, value, [since](CellPart& part) { part.since = since; });
 }
 
-void Collection::Add(const HeadWrite& write, std::string_view name, int64_t delta) {
-  AddPart(write, name, delta, [](CellPart&) {});
+void Collection::Add(const HeadWrite& write, std::string_view name, int64_t delta, std::string_view fraction) {
+  RemoveIfHidden(write, name);
+  AddPart(write, name, delta, fraction, std::nullopt);
+}
+
+void Collection::RemoveIfHidden(const HeadWrite& write, std::string_view name) {
+  if (hidden() != nullptr && hidden()->Find(name) != nullptr) Remove(write, name);
+}
+
+void Collection::Renew(const HeadWrite& write, std::string_view name, int64_t expires_at_ms) {
+  if (life_.shown.CopiesOf(name).size() > 1) DropReplacedSubtotals(name);
+  for (const Element* const copy : life_.shown.CopiesOf(name)) {
+    Write(copy->page(), name, copy, [&](Head& page, Cell* cell) {
+      head_.head.NextStamp(write);
+      page.Renew(write, expires_at_ms, cell);
+      head_.head.newest = std::max(head_.head.newest, page.newest);
+    });
+  }
 }
 
 void Collection::SetExpiry(const HeadWrite& write, std::string_view name, int64_t expires_at_ms) {
@@ -52,7 +89,7 @@ void Collection::SetExpiry(const HeadWrite& write, std::string_view name, int64_
   const auto finish = [expires_at_ms](CellPart& part) { part.expiry = {part.stamp, expires_at_ms}; };
   Cell cell;
   field.Unpack(&cell);
-  if (cell.parts.back().adds()) return AddPart(write, name, 0, finish);
+  if (cell.parts.back().adds()) return AddPart(write, name, 0, {}, expires_at_ms);
   SetPart(write, name, PartKind::kValue, field.value(), finish);
 }
 
@@ -84,7 +121,8 @@ void Collection::SetPart(const HeadWrite& write, std::string_view name, PartKind
   });
 }
 
-void Collection::AddPart(const HeadWrite& write, std::string_view name, int64_t delta, Finisher finish) {
+void Collection::AddPart(const HeadWrite& write, std::string_view name, int64_t delta, std::string_view fraction,
+                         std::optional<int64_t> expires_at_ms) {
   ShownMembers::Copies copies = life_.shown.CopiesOf(name);
   if (copies.size() > 1) {
     DropReplacedSubtotals(name);
@@ -94,8 +132,8 @@ void Collection::AddPart(const HeadWrite& write, std::string_view name, int64_t 
   const PageNumber number = old != nullptr ? old->page() : PageFor(name.size());
   const uint64_t place = old != nullptr ? old->place() : head_.head.NewPlace(members().type());
   Write(number, name, old, [&](Head& page, Cell* cell) {
-    page.AddTo(write, delta, place, cell);
-    finish(cell->parts.back());
+    page.AddTo(write, delta, place, cell, fraction);
+    if (expires_at_ms.has_value()) SetExpiryOfCounter(*expires_at_ms, cell);
     if (number != 0) head_.head.NotePaged(write, members().type(), cell->parts.back());
   });
 }
@@ -104,11 +142,12 @@ void Collection::AddPart(const HeadWrite& write, std::string_view name, int64_t 
 void Collection::DropReplacedSubtotals(std::string_view name) {
   Cell joined;
   members().Find(name)->Unpack(&joined);
-  if (joined.FirstCounted() == 0) return;
-  const CellPart& value = joined.parts[joined.FirstCounted() - 1];
+  const size_t living = joined.FirstLiving();
+  if (joined.FirstCounted() == 0 && living == 0) return;
+  const CellPart& first = joined.parts[living > 0 ? living : joined.FirstCounted() - 1];
   for (const Element* const copy : life_.shown.CopiesOf(name)) {
-    Write(copy->page(), name, copy, [&value](Head& page, Cell* cell) {
-      cell->RemoveParts([&value](const CellPart& part) { return part.adds() && part < value; });
+    Write(copy->page(), name, copy, [&](Head& page, Cell* cell) {
+      cell->RemoveParts([&](const CellPart& part) { return (part.adds() || living > 0) && part < first; });
       cell->Compute(page.resets);
     });
   }
@@ -280,7 +319,7 @@ void Collection::Keep() {
 bool Collection::NoteFilled() {
   if (!complete()) return false;
   Head& head = head_.head;
-  const bool filled = members().size() > pages_[0].elements.size();
+  const bool filled = members().size() + (hidden() == nullptr ? 0 : hidden()->size()) > pages_[0].elements.size();
   if (head.PagedType() == (filled ? members().type() : KeyType::kNone)) return false;
   head.filled = {filled ? head.newest : 0, filled ? members().type() : KeyType::kNone};
   return true;

@@ -40,14 +40,20 @@ class Collection {
   // In memory: of the members, and of all.
   size_t member_bytes() const { return life_.shown.bytes(); }
   size_t bytes() const;
+  // As those of ShownMembers. They change no record. A write of a hidden field creates it anew.
+  const MemberIndex* hidden() const { return life_.shown.hidden(); }
+  void HideExpired(int64_t by_ms) { life_.shown.HideExpired(by_ms); }
+  void ShowExpired(int64_t by_ms) { life_.shown.ShowExpired(by_ms); }
 
   // ---- Writes. All but Clear need a complete collection.
   // There is no member.
   void SetType(KeyType type);
   void Set(const HeadWrite& write, std::string_view name, PartKind kind, std::string_view value);
-  void Add(const HeadWrite& write, std::string_view name, int64_t delta);
+  void Add(const HeadWrite& write, std::string_view name, int64_t delta, std::string_view fraction = {});
   // Of a field that a hash has. It is a write of the field: an increment by 0 of a counter, or else its value again.
   void SetExpiry(const HeadWrite& write, std::string_view name, int64_t expires_at_ms);
+  // The same as Head::Renew does it. Nobody may remove an expired field while such a renewal can be on its way.
+  void Renew(const HeadWrite& write, std::string_view name, int64_t expires_at_ms);
   // Of a string. With `only_sets_bits` it joins with concurrent writes of that kind on the same bytes.
   void SetPiece(const HeadWrite& write, std::string_view name, std::string_view bytes, bool only_sets_bits);
   void Remove(const HeadWrite& write, std::string_view name);
@@ -142,7 +148,9 @@ class Collection {
   // `finish` completes the new part.
   using Finisher = absl::FunctionRef<void(CellPart&)>;
   void SetPart(const HeadWrite& write, std::string_view name, PartKind kind, std::string_view value, Finisher finish);
-  void AddPart(const HeadWrite& write, std::string_view name, int64_t delta, Finisher finish);
+  void AddPart(const HeadWrite& write, std::string_view name, int64_t delta, std::string_view fraction,
+               std::optional<int64_t> expires_at_ms);
+  void RemoveIfHidden(const HeadWrite& write, std::string_view name);
   // Lets `change` work on the cell of `name` in that page, where `old` is its element or null.
   void Write(PageNumber number, std::string_view name, const Element* old,
              absl::FunctionRef<void(Head&, Cell*)> change);

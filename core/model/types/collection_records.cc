@@ -9,7 +9,7 @@
 namespace henge {
 
 void Collection::TakeChanges(Taker take) {
-  const MemberIndex& index = members();
+  const MemberIndex& index = members().empty() && hidden() != nullptr ? *hidden() : members();
   const bool all_expire = complete() && !index.empty() && index.expiring() == index.size();
   head_.fields_end_ms = all_expire ? index.ExpiringAt(index.size() - 1).expires_at_ms() : 0;
   take(0, head_, pages_[0].elements);

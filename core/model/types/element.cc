@@ -14,6 +14,7 @@ namespace {
 // In the byte of a part's kind: its bytes are the element's value, and are not repeated.
 constexpr uint8_t kPartIsTheValue = 0x80;
 constexpr uint8_t kPartHasExpiry = 0x40;
+constexpr uint8_t kPartHasFraction = 0x20;
 
 bool IsTheValue(const Cell& cell, const CellPart& part) {
   return !cell.computed.has_value() && &part == &cell.parts.back();
@@ -23,19 +24,22 @@ size_t PackedBytesOf(const Cell& cell, const CellPart& part) {
   size_t bytes = VarintSize(part.place) + 1 + 2 * sizeof(uint64_t) + VarintSize(part.writer.era.value());
   if (part.expiry.stamp != 0) bytes += 2 * sizeof(uint64_t);
   if (part.kind != PartKind::kValue) bytes += VarintSize(part.since);
-  if (part.adds()) return bytes + VarintSize(part.total);
+  if (part.adds()) bytes += VarintSize(part.total);
+  if (part.adds() && part.bytes.empty()) return bytes;
   return IsTheValue(cell, part) ? bytes : bytes + VarintSize(part.bytes.size()) + part.bytes.size();
 }
 
 char* PackPart(const Cell& cell, const CellPart& part, char* to) {
   to = PutVarint(to, part.place);
   *to++ = static_cast<char>(static_cast<uint8_t>(part.kind) | (IsTheValue(cell, part) ? kPartIsTheValue : 0) |
-                            (part.expiry.stamp != 0 ? kPartHasExpiry : 0));
+                            (part.expiry.stamp != 0 ? kPartHasExpiry : 0) |
+                            (part.adds() && !part.bytes.empty() ? kPartHasFraction : 0));
   if (part.expiry.stamp != 0)
     to = PutFixed64(PutFixed64(to, part.expiry.stamp), static_cast<uint64_t>(part.expiry.at_ms));
   to = PutFixed64(PutVarint(PutFixed64(to, part.stamp), part.writer.era.value()), part.writer.id);
   if (part.kind != PartKind::kValue) to = PutVarint(to, part.since);
-  if (part.adds()) return PutVarint(to, part.total);
+  if (part.adds()) to = PutVarint(to, part.total);
+  if (part.adds() && part.bytes.empty()) return to;
   return IsTheValue(cell, part) ? to : std::ranges::copy(part.bytes, PutVarint(to, part.bytes.size())).out;
 }
 
@@ -82,14 +86,15 @@ void Element::Unpack(Cell* cell) const {
     CellPart& part = count < cell->parts.size() ? cell->parts[count] : cell->parts.emplace_back();
     part.place = in.Varint();
     const uint8_t kind = in.Byte();
-    part.kind = static_cast<PartKind>(kind & ~(kPartIsTheValue | kPartHasExpiry));
+    part.kind = static_cast<PartKind>(kind & ~(kPartIsTheValue | kPartHasExpiry | kPartHasFraction));
     part.expiry = {};
     if ((kind & kPartHasExpiry) != 0) part.expiry = {in.Fixed64(), static_cast<int64_t>(in.Fixed64())};
     part.stamp = in.Fixed64();
     part.writer = {Era(static_cast<uint32_t>(in.Varint())), in.Fixed64()};
     part.since = part.kind == PartKind::kValue ? 0 : in.Varint();
     part.total = part.adds() ? in.Varint() : 0;
-    part.bytes = part.adds() ? std::string_view() : (kind & kPartIsTheValue) != 0 ? value() : in.String();
+    const bool has_no_bytes = part.adds() && (kind & kPartHasFraction) == 0;
+    part.bytes = has_no_bytes ? std::string_view() : (kind & kPartIsTheValue) != 0 ? value() : in.String();
   }
   while (cell->parts.size() > count) cell->parts.pop_back();
   std::reverse(cell->parts.begin(), cell->parts.end());

@@ -1,8 +1,10 @@
 #include "core/model/types/head.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 
+#include "core/model/types/decimal.h"
 #include "core/model/versions/hlc.h"
 
 namespace henge {
@@ -11,8 +13,28 @@ namespace {
 constexpr size_t kUnfoldedWritersMax = 8;
 constexpr size_t kUnfoldedResetsMax = 128;
 
-uint64_t StampAt(int64_t unix_ms) {
-  return static_cast<uint64_t>(std::max<int64_t>(unix_ms, 0)) << HybridClock::kLogicalBits;
+bool IsClosedRange(const SubtotalReset& reset) { return reset.since >= SubtotalReset::kClosed; }
+
+// Unites the closed ranges that touch, and drops the resets within them. A writer's ranges follow its resets.
+void DropClosedResets(std::vector<SubtotalReset>* resets) {
+  std::vector<SubtotalReset> ranges;
+  for (const SubtotalReset& range : *resets) {
+    if (!IsClosedRange(range)) continue;
+    const bool touches = !ranges.empty() && ranges.back().writer == range.writer &&
+                         range.since - SubtotalReset::kClosed <= ranges.back().total;
+    if (!touches) ranges.push_back(range);
+    ranges.back().total = std::max(ranges.back().total, range.total);
+    ranges.back().stamp = std::max(ranges.back().stamp, range.stamp);
+  }
+  if (ranges.empty()) return;
+  std::erase_if(*resets, [&ranges](const SubtotalReset& reset) {
+    if (IsClosedRange(reset)) return true;
+    const auto next = std::ranges::upper_bound(ranges, std::pair(reset.writer, reset.since + SubtotalReset::kClosed),
+                                               {}, &SubtotalReset::subtotal);
+    return next != ranges.begin() && next[-1].writer == reset.writer && reset.since < next[-1].total;
+  });
+  resets->insert(resets->end(), ranges.begin(), ranges.end());
+  std::ranges::sort(*resets);
 }
 
 template <class List, class Predicate>
@@ -82,7 +104,7 @@ bool Head::HasSeen(const CellPart& part) const {
 void Head::Empty(const HeadWrite& write, Cell* cell) {
   for (const CellPart& part : cell->parts) {
     const bool may_go_on = part.kind == PartKind::kSubtotal && part.writer.id != write.writer.id;
-    if (may_go_on) NoteReset({part.writer, part.since, part.stamp, part.total});
+    if (may_go_on) NoteReset({part.writer, part.since, part.stamp, part.total, part.bytes});
   }
   *cell = Cell();
 }
@@ -131,7 +153,8 @@ void Head::Assign(const HeadWrite& write, PartKind kind, std::string value, uint
   part.bytes = std::move(value);
 }
 
-void Head::AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* cell) {
+void Head::AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* cell, std::string_view fraction) {
+  cell->DropFormerLives();
   CellPart part = NewPart(write, PartKind::kSubtotal);
   part.since = part.stamp;
   part.total = static_cast<uint64_t>(delta);
@@ -139,16 +162,36 @@ void Head::AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* ce
   const bool has_expiry = std::ranges::any_of(cell->parts, [](const CellPart& old) { return old.expiry.stamp != 0; });
   if (has_expiry) part.expiry = cell->Expiry();
   for (size_t i = cell->FirstCounted(); i < cell->parts.size(); ++i) {
-    if (cell->parts[i].writer != part.writer) continue;
+    if (cell->parts[i].writer != part.writer || cell->parts[i].kind == PartKind::kRenewal) continue;
     part.since = cell->parts[i].since;
     part.total += cell->parts[i].total;
+    part.bytes = cell->parts[i].bytes;
   }
+  if (!fraction.empty()) part.bytes = (Decimal::Of(part.bytes) + Decimal::Of(fraction)).Text();
   cell->RemoveParts([&part](const CellPart& old) { return old.adds() && old.writer == part.writer; });
   cell->parts.push_back(std::move(part));
   cell->Compute(resets);
 }
 
-void Head::Add(const HeadWrite& write, int64_t delta) { AddTo(write, delta, /*place=*/0, &string); }
+void Head::Add(const HeadWrite& write, int64_t delta, std::string_view fraction) {
+  AddTo(write, delta, /*place=*/0, &string, fraction);
+}
+
+// A value keeps its identity, and a join takes its later expiry. A subtotal's next increment would replace that.
+void Head::Renew(const HeadWrite& write, int64_t expires_at, Cell* cell) {
+  cell->DropFormerLives();
+  if (const size_t first = cell->FirstCounted(); first > 0) {
+    cell->parts[first - 1].expiry = {NextStamp(write), expires_at};
+  } else {
+    CellPart renewal = NewPart(write, PartKind::kRenewal);
+    renewal.since = std::ranges::max_element(cell->parts, {}, &CellPart::begun)->begun();
+    renewal.place = cell->parts.back().place;
+    renewal.expiry = {renewal.stamp, expires_at};
+    cell->RemoveParts([](const CellPart& old) { return old.kind == PartKind::kRenewal; });
+    cell->parts.push_back(std::move(renewal));
+  }
+  cell->Compute(resets);
+}
 
 void Head::NotePaged(const HeadWrite& write, KeyType of, const CellPart& part) {
   written = std::max(written, write.writer.era);
@@ -212,15 +255,55 @@ void Head::Join(const Head& other) {
   Tidy();
 }
 
+bool Head::ClearUpTo(uint64_t stamp) {
+  if (stamp <= cleared) return false;
+  const auto is_cleared = [stamp](const CellPart& part) { return part.stamp <= stamp; };
+  bool found = string.RemoveParts(is_cleared) || pages > 0;
+  for (auto& [name, cell] : fields) found = cell.RemoveParts(is_cleared) || found;
+  if (found) cleared = stamp;
+  Tidy();
+  return found;
+}
+
+void Head::CloseSubtotals(uint64_t writer, std::span<const Element::Ptr> elements) {
+  // The beginnings of the subtotals that go on, for each of its eras with a reset.
+  std::map<CellWriter, std::set<uint64_t>> open;
+  for (const SubtotalReset& reset : resets) {
+    if (reset.writer.id == writer && !IsClosedRange(reset)) open[reset.writer].insert(newest + 1);
+  }
+  if (open.empty()) return;
+  const auto note = [&open](const Cell& cell) {
+    for (const CellPart& part : cell.parts) {
+      if (part.kind == PartKind::kSubtotal && open.contains(part.writer)) open[part.writer].insert(part.since);
+    }
+  };
+  note(string);
+  for (const auto& [name, cell] : fields) note(cell);
+  Cell unpacked;
+  for (const Element::Ptr& element : elements) {
+    element->Unpack(&unpacked);
+    note(unpacked);
+  }
+  for (const SubtotalReset& reset : std::vector(resets)) {
+    const auto begun = open.find(reset.writer);
+    if (begun == open.end() || reset.since > newest || begun->second.contains(reset.since)) continue;
+    const auto next = begun->second.upper_bound(reset.since);
+    const uint64_t from = next == begun->second.begin() ? 0 : *std::prev(next) + 1;
+    NoteReset({reset.writer, SubtotalReset::kClosed + from, newest, *next});
+  }
+  DropClosedResets(&resets);
+}
+
 void Head::Tidy() {
   const auto is_settled = [this](const CellWriter& writer, uint64_t stamp) {
     return writer.era < settled.first && stamp <= settled.second;
   };
   RemoveFromList(seen, [&](const auto& one) { return one.second <= cleared || is_settled(one.first, one.second); });
   RemoveFromList(resets, [&](const SubtotalReset& reset) { return is_settled(reset.writer, reset.stamp); });
-  std::erase_if(fields, [](const Fields::value_type& field) { return field.second.empty(); });
+  DropClosedResets(&resets);
   string.Compute(resets);
   for (auto& [name, cell] : fields) cell.Compute(resets);
+  std::erase_if(fields, [](const Fields::value_type& field) { return field.second.empty(); });
 }
 
 bool Head::DropHiddenType() {

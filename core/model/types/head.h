@@ -84,7 +84,8 @@ struct Head : HeadCore {
   void Raise(const HeadWrite& write, PartKind kind, std::string text);
   // As SetText, but it leaves the pieces of the string alone.
   void Overwrite(const HeadWrite& write, std::string text);
-  void Add(const HeadWrite& write, int64_t delta);
+  // `fraction` is empty, or a Decimal that is added, too.
+  void Add(const HeadWrite& write, int64_t delta, std::string_view fraction = {});
   void SetExpiry(const HeadWrite& write, int64_t expires_at);
   void Delete(const HeadWrite& write);
   // Hides a key whose time is over. It stays whole, since another side may have renewed it.
@@ -94,7 +95,9 @@ struct Head : HeadCore {
 
   // Writes to one of its cells, which the caller keeps. A removal needs only a stamp, and clears nothing (T17).
   void Assign(const HeadWrite& write, PartKind kind, std::string value, uint64_t place, Cell* cell);
-  void AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* cell);
+  void AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* cell, std::string_view fraction = {});
+  // Gives a field an expiry, and writes no value that could outlast a concurrent removal (S28).
+  void Renew(const HeadWrite& write, int64_t expires_at, Cell* cell);
   // For a value that is removed or goes elsewhere. Notes the subtotals that other writers may continue (T12).
   void Empty(const HeadWrite& write, Cell* cell);
   uint64_t NextStamp(const HeadWrite& write);
@@ -104,6 +107,10 @@ struct Head : HeadCore {
   void NotePaged(const HeadWrite& write, KeyType of, const CellPart& part);
 
   void Join(const Head& other);
+  // Removes the parts up to `stamp`, which lies below the newest one. Returns whether there may have been any.
+  bool ClearUpTo(uint64_t stamp);
+  // Notes which subtotals the writer with this id has ended, and drops their resets. `elements` are further fields.
+  void CloseSubtotals(uint64_t writer, std::span<const Element::Ptr> elements);
   // After concurrent creations of two types, removes the older one. Returns whether there was one (T19).
   bool DropHiddenType();
   // Whether it has to tell so many writers apart that it should be folded.

@@ -18,6 +18,9 @@ constexpr char kPagedHeadFormat = 3;
 constexpr char kLapsedHeadFlag = 4;
 // Added to the kind of a part that has an expiry.
 constexpr uint8_t kExpiringPartFlag = 8;
+// Likewise for increments with a fraction, and in place of the kind's own fourth bit.
+constexpr uint8_t kFractionPartFlag = 16;
+constexpr uint8_t kHighKindFlag = 32;
 constexpr size_t kHeadCoreBytes = 64;
 
 // Stamps are written as their distance from the newest one, and each writer once.
@@ -37,12 +40,16 @@ class HeadEncoder : public ByteWriter {
   void Parts(const Cell& cell) {
     Varint(cell.parts.size());
     for (const CellPart& part : cell.parts) {
-      Byte(static_cast<uint8_t>(part.kind) + (part.expiry.stamp != 0 ? kExpiringPartFlag : 0));
+      const auto kind = static_cast<uint8_t>(part.kind);
+      const bool has_fraction = part.adds() && !part.bytes.empty();
+      Byte(kind % kExpiringPartFlag + kind / kExpiringPartFlag * kHighKindFlag +
+           (part.expiry.stamp != 0 ? kExpiringPartFlag : 0) + (has_fraction ? kFractionPartFlag : 0));
       Stamp(part.stamp);
       Who(part.writer);
       Varint(part.place);
       if (part.kind != PartKind::kValue) Varint(part.since);
       part.adds() ? Varint(part.total) : String(part.bytes);
+      if (has_fraction) String(part.bytes);
       if (part.expiry.stamp == 0) continue;
       Stamp(part.expiry.stamp);
       Varint(static_cast<uint64_t>(part.expiry.at_ms));
@@ -82,9 +89,9 @@ class HeadDecoder : public ByteReader {
   Cell Parts() {
     Cell cell;
     for (size_t left = Count(1); left > 0 && ok(); --left) {
-      const uint64_t first = VarintUpTo(static_cast<uint64_t>(PartKind::kGreatest) + kExpiringPartFlag);
-      const auto kind = static_cast<PartKind>(first % kExpiringPartFlag);
-      if (kind > PartKind::kGreatest) Fail();
+      const uint64_t first = VarintUpTo(kHighKindFlag + kExpiringPartFlag);
+      const auto kind = static_cast<PartKind>(first % kExpiringPartFlag + first / kHighKindFlag * kExpiringPartFlag);
+      if (kind > PartKind::kRenewal) Fail();
       CellPart part{.stamp = Stamp(), .writer = Who(), .kind = kind, .place = Varint()};
       if (kind != PartKind::kValue) part.since = Varint();
       if (part.adds()) {
@@ -92,7 +99,11 @@ class HeadDecoder : public ByteReader {
       } else {
         part.bytes = String();
       }
-      if (first >= kExpiringPartFlag) {
+      if ((first & kFractionPartFlag) != 0) {
+        part.bytes = String();
+        if (!part.adds() || part.bytes.empty()) Fail();
+      }
+      if ((first & kExpiringPartFlag) != 0) {
         part.expiry = {Stamp(), static_cast<int64_t>(VarintUpTo(INT64_MAX))};
         if (part.expiry.stamp == 0) Fail();
       }
@@ -117,6 +128,10 @@ char FormatOf(const Head& head, std::span<const Element::Ptr> elements) {
       std::ranges::any_of(head.fields, [](const auto& field) { return TypeOfField(field.first) != KeyType::kHash; }) ||
       std::ranges::any_of(elements, [](const Element::Ptr& element) { return element->type() != KeyType::kHash; });
   return needs_types ? kTypedHeadFormat : kHashHeadFormat;
+}
+
+bool HasResetFractions(const Head& head) {
+  return std::ranges::any_of(head.resets, [](const SubtotalReset& reset) { return !reset.fraction.empty(); });
 }
 
 bool CountsPages(const Sibling& head) {
@@ -187,6 +202,9 @@ std::string Head::Encode(std::span<const Element::Ptr> elements) const {
     element->Unpack(&unpacked);
     add_field(element->type(), element->name(), unpacked);
   }
+  if (HasResetFractions(*this)) {
+    for (const SubtotalReset& reset : resets) out.String(reset.fraction);
+  }
   return encoded;
 }
 
@@ -219,6 +237,10 @@ absl::StatusOr<Head> Head::Decode(std::string_view bytes) {
     if (of == KeyType::kNone) in.Fail();
     std::string name = FieldName(of, in.String());
     head.fields.emplace_hint(head.fields.end(), std::move(name), in.Parts());
+  }
+  if (in.remaining() > 0) {
+    for (SubtotalReset& reset : head.resets) reset.fraction = in.String();
+    if (!HasResetFractions(head)) in.Fail();
   }
   if (!in.AtEnd()) {
     return absl::DataLossError("cannot parse the record as a typed key: it is damaged, or of a later release");

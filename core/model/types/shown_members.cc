@@ -36,9 +36,29 @@ size_t MemoryOf(const Element& element) {
   return sizeof(Element) + element.bytes() + kElementSlackBytes + trees * kTreeEntryBytes;
 }
 
+void ShownMembers::HideExpired(int64_t by_ms) {
+  for (size_t left = index_.CountExpired(by_ms); left > 0; --left) {
+    if (hidden_ == nullptr) hidden_ = std::make_unique<MemberIndex>(KeyType::kHash);
+    const Element& field = index_.ExpiringAt(0);
+    hidden_->Put(field);
+    index_.Erase(field);
+  }
+}
+
+void ShownMembers::ShowExpired(int64_t by_ms) {
+  while (hidden_ != nullptr && hidden_->ExpiringAt(0).expires_at_ms() <= by_ms) ShowAgain(hidden_->ExpiringAt(0));
+}
+
+void ShownMembers::ShowAgain(const Element& field) {
+  index_.Put(field);
+  hidden_->Erase(field);
+  if (hidden_->empty()) hidden_.reset();
+}
+
 ShownMembers::Copies ShownMembers::CopiesOf(std::string_view name) const {
   if (const auto found = scattered_.find(name); found != scattered_.end()) return found->second.copies;
-  const Element* const only = index_.Find(name);
+  const Element* only = index_.Find(name);
+  if (only == nullptr) only = FindHidden(name);
   return only == nullptr ? Copies() : Copies(1, only);
 }
 
@@ -46,6 +66,7 @@ Element::Ptr ShownMembers::Exchange(const Element* old, const Element* fresh, Re
   if (fresh != nullptr) bytes_ += MemoryOf(*fresh);
   if (old != nullptr) bytes_ -= MemoryOf(*old);
   const Element& either = fresh != nullptr ? *fresh : *old;
+  if (const Element* const field = FindHidden(either.name()); field != nullptr) ShowAgain(*field);
   auto found = scattered_.find(either.name());
   if (found == scattered_.end()) {
     if (fresh == nullptr) index_.Erase(either);

@@ -29,6 +29,12 @@ class ShownMembers {
   const MemberIndex& index() const { return index_; }
   size_t bytes() const { return bytes_; }
 
+  // Fields that have expired here, and that another site may have renewed, wait outside the index (S28). A change of
+  // such a field brings it back. Null if there is none.
+  const MemberIndex* hidden() const { return hidden_.get(); }
+  void HideExpired(int64_t by_ms);
+  void ShowExpired(int64_t by_ms);
+
   // The last one has the newest part.
   using Copies = absl::InlinedVector<const Element*, 2>;
   Copies CopiesOf(std::string_view name) const;
@@ -43,7 +49,11 @@ class ShownMembers {
     Element::Ptr joined;
   };
 
+  const Element* FindHidden(std::string_view name) const { return hidden_ == nullptr ? nullptr : hidden_->Find(name); }
+  void ShowAgain(const Element& field);
+
   MemberIndex index_;
+  std::unique_ptr<MemberIndex> hidden_;
   std::map<std::string, Scattered, std::less<>> scattered_;
   size_t bytes_ = 0;
 };

@@ -13,7 +13,7 @@ constexpr size_t kBareRecordBytes = 64;
 KeyType TypedKey::HeldType() const {
   if (!head.string.empty()) return KeyType::kString;
   if (collection == nullptr) return KeyType::kNone;
-  if (!collection->members().empty()) return collection->members().type();
+  if (!collection->members().empty() || hides_fields()) return collection->members().type();
   return complete() ? KeyType::kNone : head.PagedType();
 }
 

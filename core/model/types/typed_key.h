@@ -23,6 +23,8 @@ struct TypedKey : TypedRecord {
   KeyType type() const { return head.lapsed ? KeyType::kNone : HeldType(); }
   // Also of a key that has lapsed, until a clear.
   KeyType HeldType() const;
+  bool hides_fields() const { return collection != nullptr && collection->hidden() != nullptr; }
+  bool hides_all_fields() const { return hides_fields() && collection->members().empty(); }
   bool complete() const { return collection == nullptr || collection->complete(); }
   // About the size of the head's record, and of all that TakeChanges would give if keys have `key_bytes`.
   size_t head_bytes() const { return head.string.bytes() + (collection == nullptr ? 0 : collection->head_bytes()); }

@@ -10,6 +10,12 @@
 namespace henge {
 namespace {
 
+// The stamp of the expiry of `head`, if `other` has created the key after that; otherwise 0.
+uint64_t EndOfLifeBefore(const Head& head, const Head& other) {
+  const uint64_t end = StampAt(head.expires_at_ms());
+  return other.created.first >= end && other.created.first > head.expiry.first ? end : 0;
+}
+
 // Owners erase a dead record at different times, so it can meet the key's next life as a sibling. It is the older of
 // the two, even if a fast clock has stamped it. A head with pages is never erased.
 bool IsOfFormerLife(const Head& head, const Head& other, int64_t now_ms) {
@@ -28,7 +34,9 @@ absl::Status TypedRecord::Absorb(const Object& record, int64_t now_ms) {
     if (head.newest == 0 || IsOfFormerLife(head, theirs, now_ms)) {
       head = std::move(theirs);
     } else if (!IsOfFormerLife(theirs, head, now_ms)) {
+      const uint64_t end = std::max(EndOfLifeBefore(head, theirs), EndOfLifeBefore(theirs, head));
       head.Join(theirs);
+      if (head.ClearUpTo(end)) has_ended_life = true;
     }
   }
   if (!heads.empty() && (record.siblings().size() > 1 || !record.vv().Covers(vv))) unjoined = true;
@@ -43,6 +51,7 @@ Object TypedRecord::Mint(const Dot& dot, std::span<const Element::Ptr> elements)
   const bool expires = !absent && ends_at_ms <= kExpiresAtMsMax;
   vv.Raise(dot.actor, dot.counter);
   unjoined = false;
+  has_ended_life = false;
   Object record;
   ObjectBuilder::Vv(record) = vv;
   ObjectBuilder::Siblings(record).push_back({.dot = dot,

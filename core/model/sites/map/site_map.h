@@ -12,6 +12,7 @@
 
 #include "core/base/byte_codec.h"
 #include "core/base/ids.h"
+#include "core/base/release_level.h"
 #include "core/model/versions/conflict.h"
 
 namespace henge {
@@ -135,10 +136,14 @@ struct SiteState {
   // If the cluster was a site before:
   std::string former_name = {};
   uint32_t former_generation = 0;
+  // All sites know the records and calls of this level. It never falls, so no older site is added afterwards (S6).
+  ReleaseLevel level = kLevelOfSites;
+  std::vector<SiteId> upgraded = {};  // have named the next level
 
   bool operator==(const SiteState&) const = default;
 
   bool is_site() const { return self != SiteId(); }
+  bool uses_cuts() const { return level >= kLevelOfSiteCuts; }
   // Only of a site.
   const Site& own() const { return *map.Find(self); }
   bool is_first() const { return is_site() && map.First()->id == self; }

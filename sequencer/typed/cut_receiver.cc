@@ -1,0 +1,358 @@
+#include "sequencer/typed/cut_receiver.h"
+
+#include <algorithm>
+
+#include "core/model/sites/shared_records.h"
+#include "core/model/terms/ballots.h"
+#include "core/model/versions/conflict.h"
+#include "core/runtime/timer_await.h"
+#include "sequencer/terms/vote_round.h"
+
+namespace henge {
+namespace {
+
+// A part waits so long for one that it has overtaken, and the last part for its cut to be applied.
+constexpr Duration kCutWaitMax = std::chrono::milliseconds(1500);
+constexpr size_t kTakenCutsKept = 64;
+// One part may take minutes on a slow link.
+constexpr int64_t kStagedCutLifeMs = 3'600'000;
+constexpr Duration kStagedCutLookPause = std::chrono::minutes(1);
+constexpr Duration kFullDiskPause = std::chrono::seconds(1);
+constexpr uint32_t kPartsFreedAtOnce = 8;
+
+int64_t UnixMsOf(const Tenure& tenure) {
+  return std::max<int64_t>(tenure.core.env.clock.WallNow().time_since_epoch().count(), 0);
+}
+
+Completion<absl::StatusOr<std::vector<std::string>>> ReadOwnRecords(Tenure& tenure, std::vector<RecordKey> keys) {
+  SequencerCore& core = tenure.core;
+  const PartitionId partition = tenure.partition();
+  Completion<absl::StatusOr<std::vector<std::string>>> read;
+  core.batches.ReadAll({partition, core.ring->Epoch(partition), core.reaping.eras.Now(partition)}, std::move(keys),
+                       [read](auto objects) mutable { read.Set(std::move(objects)); });
+  return read;
+}
+
+// A nearly full disk still takes deletes.
+bool NeedsDiskRoom(const Parcel& parcel) {
+  return std::ranges::any_of(parcel.records, [](const SharedRecord& record) {
+    const absl::StatusOr<Object> object = Object::Decode(record.object);
+    return object.ok() && !std::ranges::all_of(object->siblings(), &Sibling::tombstone);
+  });
+}
+
+}  // namespace
+
+Task<absl::Status> CutReceiver::Open(Owner owner, bool is_caught_up) {
+  const ClusterState& state = tenure_.core.ring->state();
+  if (state.level < kLevelOfSiteCuts || (!state.sites.is_site() && state.sites.former_name.empty()))
+    co_return absl::OkStatus();
+  Task<absl::StatusOr<std::string>> reading = ReadStaged(StagedListKey(tenure_.partition()), !is_caught_up);
+  const absl::StatusOr<std::string> list = co_await reading;
+  if (!list.ok() || std::exchange(is_open_, true)) co_return list.status();
+  staged_ = DecodeFields<std::vector<StagedCut>>(*list).value_or(std::vector<StagedCut>());
+  ShowDueBuckets();
+  BeginWork(std::move(owner));
+  co_return absl::OkStatus();
+}
+
+absl::Status CutReceiver::CheckMayTake(const CutPart& part) {
+  HENGE_RETURN_IF_ERROR(tenure_.Check());
+  const ClusterState& state = tenure_.core.ring->state();
+  const Site* const site = state.sites.map.Find(part.site);
+  if (!is_open_ || site == nullptr || !site->is_linked() || state.sites.own().behind) {
+    return absl::UnavailableError("a member there exchanges no records with this site");
+  }
+  // Its joint floor may be an old one (P24).
+  if (tenure_.core.reaping.doubts.Has(tenure_.partition()))
+    return absl::UnavailableError("a member there has just started");
+  return CheckKnowsBuckets(state, part.parcel);
+}
+
+JointEra CutReceiver::Floor() const {
+  const SiteState& sites = tenure_.core.ring->state().sites;
+  return ShipmentFloor(tenure_.core.reaping.eras.Of(tenure_.partition()), sites.is_site() ? sites.own().generation : 0);
+}
+
+bool CutReceiver::HasPredecessor(const CutPart& part) {
+  if (part.index > 0) return CountStaged(part) >= part.index;
+  return part.after == 0 || std::ranges::count(taken_, part.after) > 0;
+}
+
+Task<void> CutReceiver::AwaitChange(MonotonicTime until) {
+  waiting_.erase(std::remove_if(waiting_.begin(), waiting_.end(), std::mem_fn(&Ending::is_set)), waiting_.end());
+  const Ending change = NextChange();
+  const CompleteAt<absl::Status> late(tenure_.core.env.executor, change, until, absl::OkStatus());
+  [[maybe_unused]] const absl::Status changed = co_await change;
+}
+
+void CutReceiver::NoteChange() {
+  if (waiting_.empty()) return;
+  tenure_.core.env.executor.Post(
+      [waiting = std::exchange(waiting_, {})]() mutable { TellAll(&waiting, absl::OkStatus()); });
+}
+
+void CutReceiver::NoteTaken(uint64_t cut) {
+  if (taken_.size() == kTakenCutsKept) taken_.erase(taken_.begin());
+  taken_.push_back(cut);
+  NoteChange();
+}
+
+Task<absl::StatusOr<CutPart::End>> CutReceiver::Take(Owner owner, CutPart part) {
+  if (!tenure_.uses_entries()) co_return absl::UnavailableError("too few of its members answer");
+  // The cluster has become a site, or was upgraded, within this tenure.
+  if (!is_open_) {
+    const absl::Status opened = co_await Open(owner, /*is_caught_up=*/false);
+    if (!opened.ok()) co_return opened;
+  }
+  const Clock& clock = tenure_.core.env.clock;
+  const MonotonicTime until = clock.Now() + kCutWaitMax;
+  while (!HasPredecessor(part) && !part.only_asks && clock.Now() < until) co_await AwaitChange(until);
+  if (absl::Status may = CheckMayTake(part); !may.ok()) co_return may;
+  const JointEra stamp = part.parcel.stamp;
+  absl::StatusOr<Answer> answer = Answer::kLost;
+  if (stamp >= Floor() && HasPredecessor(part)) {
+    Task<absl::StatusOr<Answer>> taking =
+        part.is_whole() ? TakeWhole(std::move(part)) : TakeStaged(owner, std::move(part));
+    answer = co_await taking;
+  } else if (stamp >= Floor() && part.index > 0 && !part.only_asks) {
+    answer = Answer::kMissing;
+  }
+  if (!answer.ok()) co_return answer.status();
+  CutPart::End end{.answer = *answer};
+  if (end.answer == Answer::kLost && stamp < Floor()) {
+    end.floor = Floor();
+    end.why = "deleted records were erased there since the shipment was read";
+  }
+  co_return end;
+}
+
+// The holders check no stamp. But a round erases only what all owners hold, so this node has the record that would hide
+// an old value, and that goes in its place (S9).
+Task<absl::StatusOr<std::vector<ScannedRecord>>> CutReceiver::Prepare(Parcel parcel) {
+  std::vector<ScannedRecord> records = LocalRecords(tenure_.core.ring->state(), std::move(parcel));
+  std::vector<RecordKey> names(records.size());
+  std::ranges::transform(records, names.begin(), &ScannedRecord::key);
+  const auto reading = ReadOwnRecords(tenure_, std::move(names));
+  absl::StatusOr<std::vector<std::string>> own = co_await reading;
+  if (!own.ok()) co_return own.status();
+  for (size_t i = 0; i < records.size(); ++i) {
+    const absl::StatusOr<Object> theirs = Object::Decode(records[i].object);
+    if (!theirs.ok()) co_return theirs.status();
+    if ((*own)[i].empty()) continue;
+    const absl::StatusOr<Object> ours = Object::Decode((*own)[i]);
+    if (ours.ok() && RecordIncludes(ConflictPolicy::kSiblings, *ours, *theirs))
+      records[i].object = std::move((*own)[i]);
+  }
+  if (absl::Status holds = tenure_.Check(); !holds.ok()) co_return holds;
+  co_return records;
+}
+
+Task<absl::StatusOr<CutPart::Answer>> CutReceiver::TakeWhole(CutPart part) {
+  const bool stores = NeedsDiskRoom(part.parcel);
+  if (absl::Status room = tenure_.core.local.AdmitWrite(/*tombstone=*/!stores); !room.ok()) co_return room;
+  Tenure::Age age = tenure_.BeginAge();
+  const JointEra stamp = part.parcel.stamp;
+  absl::StatusOr<std::vector<ScannedRecord>> records = co_await Prepare(std::move(part.parcel));
+  if (!records.ok()) co_return records.status();
+  if (stamp < Floor()) co_return Answer::kLost;
+  const Ending applying = tenure_.AddArrivals(*std::move(records), stores, std::move(age));
+  NoteTaken(part.cut);
+  if (absl::Status applied = co_await applying; !applied.ok()) co_return applied;
+  co_return Answer::kDone;
+}
+
+// ---- Staging ----
+
+StagedCut* CutReceiver::Find(SiteId site, MemberId sender) {
+  for (StagedCut& cut : staged_) {
+    if (cut.site == site && cut.sender == sender) return &cut;
+  }
+  return nullptr;
+}
+
+uint32_t CutReceiver::CountStaged(const CutPart& part) {
+  const StagedCut* const cut = Find(part.site, part.sender);
+  return cut != nullptr && cut->cut == part.cut ? cut->parts : 0;
+}
+
+Task<absl::StatusOr<CutPart::Answer>> CutReceiver::TakeStaged(Owner owner, CutPart part) {
+  const auto is_due = [&] {
+    const StagedCut* const cut = Find(part.site, part.sender);
+    return cut != nullptr && cut->is_due();
+  };
+  if (part.index == CountStaged(part)) {
+    if (is_due()) co_return Answer::kWorking;
+    if (part.only_asks) co_return Answer::kMissing;
+    if (absl::Status room = tenure_.core.local.AdmitWrite(!NeedsDiskRoom(part.parcel)); !room.ok()) co_return room;
+    const Ending staging = Stage(part);
+    part.parcel.records.clear();
+    BeginWork(std::move(owner));
+    if (absl::Status staged = co_await staging; !staged.ok()) co_return staged;
+    if (!part.is_last) co_return Answer::kDone;
+  }
+  const Clock& clock = tenure_.core.env.clock;
+  const MonotonicTime until = clock.Now() + kCutWaitMax;
+  while (part.is_last && is_due() && clock.Now() < until) co_await AwaitChange(until);
+  if (absl::Status holds = tenure_.Check(); !holds.ok()) co_return holds;
+  if (part.index >= CountStaged(part)) co_return Answer::kLost;
+  if (part.is_last && is_due()) co_return Answer::kWorking;
+  // The list in memory is ahead of the disks.
+  const Ending catching_up = tenure_.AddArrivals({}, /*stores=*/false, {});
+  if (absl::Status durable = co_await catching_up; !durable.ok()) co_return durable;
+  co_return Answer::kDone;
+}
+
+Ending CutReceiver::Stage(const CutPart& part) {
+  StagedCut* cut = Find(part.site, part.sender);
+  if (cut == nullptr) cut = &staged_.emplace_back();
+  if (part.index == 0) *cut = {.site = part.site, .sender = part.sender, .cut = part.cut, .stored = cut->stored};
+  cut->stored = std::max(cut->stored, ++cut->parts);
+  cut->is_complete = part.is_last;
+  cut->changed_at_ms = UnixMsOf(tenure_);
+  for (const SharedRecord& record : part.parcel.records) {
+    const Bucket* const bucket = tenure_.core.ring->state().FindBucket(record.share);
+    // The only writer gets back what it has, or the late writes of a former home.
+    if (bucket == nullptr || bucket->role == SiteRole::kOnlyWriter) continue;
+    if (std::ranges::count(cut->buckets, bucket->id) == 0) cut->buckets.push_back(bucket->id);
+  }
+  std::vector<ScannedRecord> records;
+  records.push_back(MakeRecord(StagedPartKey(tenure_.partition(), *cut, part.index), EncodeFields(part)));
+  NoteChange();
+  return Store(std::move(records), NeedsDiskRoom(part.parcel), tenure_.BeginAge());
+}
+
+ScannedRecord CutReceiver::MakeRecord(RecordKey key, std::string value) {
+  Sibling version;
+  version.value = std::move(value);
+  // As entries are: a promise may have the same ballot.
+  const RecordKey minter{key.partition, BucketId(kPageBucketBit), ""};
+  const Object record = RecordUnder(tenure_.terms.NextBallot(key.partition), minter, std::move(version));
+  return {std::move(key), record.Encode()};
+}
+
+Ending CutReceiver::Store(std::vector<ScannedRecord> records, bool stores, Tenure::Age age) {
+  records.push_back(MakeRecord(StagedListKey(tenure_.partition()), EncodeFields(staged_)));
+  return tenure_.AddArrivals(std::move(records), stores, std::move(age));
+}
+
+Task<absl::StatusOr<std::string>> CutReceiver::ReadStaged(RecordKey key, bool asks_holders) {
+  const auto reading = ReadOwnRecords(tenure_, std::vector(1, key));
+  absl::StatusOr<std::vector<std::string>> copies = co_await reading;
+  if (!copies.ok()) co_return copies.status();
+  if (absl::Status holds = tenure_.Check(); !holds.ok()) co_return holds;
+  if (asks_holders) {
+    const LoadRequest load{std::vector(1, key), std::vector(1, ObjectDigest(copies->front()))};
+    const Completion<Votes> round = VoteRound::Start(tenure_.core, tenure_.Vote(VoteKind::kLoad, load.Encode()));
+    const Votes votes = co_await round;
+    if (!votes.status.ok()) co_return votes.status;
+    for (const Votes::Answer& answer : votes.answers) {
+      absl::StatusOr<LoadReply> reply = LoadReply::Decode(answer.reply.object);
+      if (!reply.ok()) co_return reply.status();
+      copies->push_back(std::move(reply->objects.front()).value_or(""));
+    }
+  }
+  Object newest;
+  for (const std::string& bytes : *copies) {
+    absl::StatusOr<Object> copy = bytes.empty() ? Object() : Object::Decode(bytes);
+    if (!copy.ok()) co_return copy.status();
+    if (copy->MaxHlc() > newest.MaxHlc()) newest = *std::move(copy);
+  }
+  co_return newest.siblings().empty() ? std::string() : newest.siblings().front().value;
+}
+
+// ---- Applying ----
+
+void CutReceiver::BeginWork(Owner owner) {
+  if (!staged_.empty() && !std::exchange(works_, true)) tenure_.tasks.Spawn(Work(std::move(owner)));
+}
+
+void CutReceiver::ShowDueBuckets() {
+  std::vector<BucketId> buckets;
+  for (const StagedCut& cut : staged_) {
+    if (cut.is_due()) buckets.insert(buckets.end(), cut.buckets.begin(), cut.buckets.end());
+  }
+  if (std::exchange(tenure_.half_filled, buckets) != buckets) NoteChange();
+}
+
+Task<void> CutReceiver::Work([[maybe_unused]] Owner owner) {
+  SequencerCore& core = tenure_.core;
+  const auto is_idle = [this](const StagedCut& cut) {
+    return std::abs(UnixMsOf(tenure_) - cut.changed_at_ms) > kStagedCutLifeMs;
+  };
+  while (!staged_.empty() && !core.draining && tenure_.Check().ok()) {
+    ShowDueBuckets();
+    const auto due = std::ranges::find_if(staged_, &StagedCut::is_due);
+    const auto idle = std::ranges::find_if(staged_, is_idle);
+    absl::Status status;
+    if (!core.local.AdmitWrite(/*tombstone=*/true).ok()) {
+      co_await AwaitChange(core.env.clock.Now() + kFullDiskPause);
+    } else if (due != staged_.end()) {
+      Task<absl::Status> applying = ApplyNextPart(*due);
+      status = co_await applying;
+    } else if (idle != staged_.end()) {
+      const Ending freeing = Free(*idle);
+      status = co_await freeing;
+    } else {
+      co_await AwaitChange(core.env.clock.Now() + kStagedCutLookPause);
+    }
+    if (!status.ok()) tenure_.End();
+  }
+  works_ = false;
+  NoteChange();
+}
+
+Task<absl::Status> CutReceiver::ApplyNextPart(StagedCut cut) {
+  SequencerCore& core = tenure_.core;
+  const RecordKey key = StagedPartKey(tenure_.partition(), cut, cut.applied);
+  // The last parts may still be on their way to the disks.
+  if (cut.applied == 0) {
+    const Ending catching_up = tenure_.AddArrivals({}, /*stores=*/false, {});
+    if (absl::Status durable = co_await catching_up; !durable.ok()) co_return durable;
+  }
+  const absl::StatusOr<std::string> bytes = co_await ReadStaged(key, /*asks_holders=*/true);
+  if (!bytes.ok()) co_return bytes.status();
+  CutPart part = DecodeFields<CutPart>(*bytes).value_or(CutPart());
+  const JointEra stamp = part.parcel.stamp;
+  Tenure::Age age = tenure_.BeginAge();
+  absl::StatusOr<std::vector<ScannedRecord>> records = co_await Prepare(std::move(part.parcel));
+  if (!records.ok()) co_return records.status();
+  StagedCut* const present = Find(cut.site, cut.sender);
+  HENGE_CHECK(present != nullptr && present->cut == cut.cut);  // S32: nothing replaces a complete cut
+  if (part.cut != cut.cut) {
+    // Only the loss of a majority's disks does that. The sender makes a new cut.
+    core.env.tracer.Event(Severity::kError, "StagedCutLost", {{"partition", uint64_t{key.partition.value()}}});
+    *present = {.site = cut.site, .sender = cut.sender, .stored = cut.stored};
+    co_return absl::OkStatus();
+  }
+  // A joint round has waited for these records by another way, unless their site was removed. Even then nobody can have
+  // deleted a key of a bucket whose commands all wait.
+  if (stamp < Floor()) {
+    const ClusterState& state = core.ring->state();
+    const Site* const site = state.sites.map.Find(cut.site);
+    std::erase_if(*records, [&](const ScannedRecord& record) {
+      const Bucket* const bucket = state.FindShared(record.key.bucket);
+      if (site == nullptr || !site->is_removed() || bucket == nullptr) return true;
+      return bucket->role != SiteRole::kOnlyWriter || std::ranges::count(cut.buckets, bucket->id) == 0;
+    });
+  }
+  ++present->applied;
+  records->push_back(MakeRecord(key, ""));
+  // The part gives up as much room as its records need.
+  const Ending applying = Store(*std::move(records), /*stores=*/false, std::move(age));
+  if (!present->is_due()) NoteTaken(cut.cut);
+  co_return co_await applying;
+}
+
+Ending CutReceiver::Free(StagedCut& cut) {
+  cut = {.site = cut.site, .sender = cut.sender, .stored = cut.applied == cut.stored ? 0 : cut.stored};
+  std::vector<ScannedRecord> records;
+  while (cut.stored > 0 && records.size() < kPartsFreedAtOnce) {
+    --cut.stored;
+    records.push_back(MakeRecord(StagedPartKey(tenure_.partition(), cut, cut.stored), ""));
+  }
+  std::erase_if(staged_, [](const StagedCut& one) { return one.stored == 0; });
+  return Store(std::move(records), /*stores=*/false, tenure_.BeginAge());
+}
+
+}  // namespace henge

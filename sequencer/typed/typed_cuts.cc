@@ -1,0 +1,36 @@
+// The jobs of a TypedSequencer that bring a cut of another site, or wait for one (S31, S32).
+#include "sequencer/typed/typed_sequencer.h"
+
+namespace henge {
+namespace {
+
+// It may go on after the job has given up.
+Task<void> TakeCutInto(KeyLoaderPtr loader, CutPart part, std::shared_ptr<CutPart::End> end, Ending done) {
+  Task<absl::StatusOr<CutPart::End>> taking = loader->cuts().Take(loader, std::move(part));
+  absl::StatusOr<CutPart::End> taken = co_await taking;
+  if (taken.ok()) *end = *taken;
+  done.Set(taken.status());
+}
+
+}  // namespace
+
+Task<void> TypedSequencer::TakeCut(Job* job) {
+  std::optional<CutPart> part = DecodeFields<CutPart>(job->commands().cut);
+  if (!part.has_value() || part->parcel.partition != job->call->key.partition) {
+    co_return Refuse(*job->call, absl::InvalidArgumentError("cannot parse the job as a part of a cut"));
+  }
+  const auto end = std::make_shared<CutPart::End>();
+  const Ending taken;
+  tasks_.Spawn(TakeCutInto(job->loader, *std::move(part), end, taken));
+  const absl::Status status = co_await Await(taken, job);
+  if (status.ok()) job->result().replies.push_back(EncodeFields(*end));
+  Reply(job, status);
+}
+
+Task<absl::Status> TypedSequencer::AwaitCut(Job* job) {
+  if (job->loader->tenure().half_filled.empty()) co_return absl::OkStatus();
+  const absl::Status changed = co_await Await(job->loader->cuts().NextChange(), job);
+  co_return changed.ok() ? changed : StillLoadingError();
+}
+
+}  // namespace henge

@@ -1,0 +1,232 @@
+#include "sites/shard/cut_transfer.h"
+
+#include <algorithm>
+#include <list>
+
+#include "core/model/ring/slot.h"
+#include "core/model/trees/recovery.h"
+#include "core/runtime/timer_await.h"
+#include "replica/background_budget.h"
+#include "sites/shard/shipper.h"
+#include "storage/records/key_format.h"
+
+namespace henge {
+namespace {
+
+constexpr size_t kCutPartRecordsMax = 4096;
+constexpr size_t kCutStepsUnderWay = 4;
+// A read is smaller than a part, so that the offers run ahead of the parts.
+constexpr size_t kReadsOfPart = 2;
+// Of large records, at most two parts are under way.
+constexpr size_t kCutBytesUnderWayMax = size_t{16} << 20;
+
+class CutTransfer {
+ public:
+  CutTransfer(ShardCore& core, Feed& feed, CutCalls& calls, StoreEngine::Snapshot snapshot, CutPlan plan)
+      : core_(core),
+        feed_(feed),
+        calls_(calls),
+        snapshot_(std::move(snapshot)),
+        plan_(std::move(plan)),
+        open_(plan_.header) {
+    std::vector<RecordKey>& keys = plan_.keys;
+    std::erase_if(keys, [this](const RecordKey& key) { return plan_.segments[SegmentOf(key.bucket, key.key)]; });
+    std::ranges::sort(keys);
+    keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  }
+
+  Task<bool> Run();
+
+ private:
+  using Answer = CutPart::Answer;
+  struct Offer {
+    Parcel parcel;
+    Completion<ParcelEnd> end;
+  };
+  struct Sent {
+    CutPart part;
+    Completion<CutPart::End> end;
+  };
+
+  PartitionId partition() const { return open_.parcel.partition; }
+  bool has_read_all() const { return next_key_ == plan_.keys.size() && plan_.segments.none(); }
+  // Otherwise the store may drop the records of the snapshot.
+  bool OwnsCopy() const {
+    return !feed_.is_gone && core_.ring->IsOwner(partition(), core_.self) && !core_.recovery.IsRecovering(partition());
+  }
+  Task<std::optional<Parcel>> Read();
+  // Each is false if the cut has failed.
+  Task<bool> TakeOldestOffer();
+  Task<bool> Add(std::vector<SharedRecord> records);
+  Task<bool> SendOpen(bool is_last);
+  Task<bool> AwaitOldestPart();
+  // After a failure. Only a cut with staged parts is worth it.
+  Task<bool> AwaitRetry();
+
+  ShardCore& core_;
+  Feed& feed_;
+  CutCalls& calls_;
+  StoreEngine::Snapshot snapshot_;
+  CutPlan plan_;  // its segments are those that are left
+  size_t next_key_ = 0;
+  std::string cursor_;
+  std::list<Offer> offers_;
+  size_t offered_bytes_ = 0;
+  CutPart open_;
+  size_t open_bytes_ = 0;
+  std::list<Sent> sent_;
+  size_t sent_bytes_ = 0;
+  std::optional<MonotonicTime> failing_since_;
+};
+
+Task<bool> CutTransfer::Run() {
+  bool goes_on = snapshot_ != nullptr;
+  while (goes_on && !has_read_all()) {
+    std::optional<Parcel> read = co_await Read();
+    if (!read.has_value()) co_return false;
+    if (!plan_.offers) {
+      goes_on = co_await Add(std::move(read->records));
+    } else if (!read->records.empty()) {
+      const Completion<ParcelEnd> end = calls_.Offer(*read);
+      offered_bytes_ += read->bytes();
+      offers_.push_back({*std::move(read), end});
+    }
+    while (goes_on && (offers_.size() > kCutStepsUnderWay * kReadsOfPart || offered_bytes_ > kCutBytesUnderWayMax))
+      goes_on = co_await TakeOldestOffer();
+  }
+  snapshot_.reset();
+  while (goes_on && !offers_.empty()) goes_on = co_await TakeOldestOffer();
+  // Without offers, the next cut may be waiting for this one at the site.
+  if (!goes_on || (plan_.offers && open_.parcel.records.empty())) co_return goes_on;
+  co_return co_await SendOpen(/*is_last=*/true);
+}
+
+// A record that is absent was erased, and so each site had it.
+Task<std::optional<Parcel>> CutTransfer::Read() {
+  StoreEngine::SnapshotRead read{snapshot_, partition(),
+                                 core_.options.cut_part_bytes / (plan_.offers ? kReadsOfPart : 1)};
+  const auto keys =
+      std::span(plan_.keys).subspan(next_key_, std::min(plan_.keys.size() - next_key_, kCutPartRecordsMax));
+  read.keys.assign(keys.begin(), keys.end());
+  const bool scans = keys.empty();
+  if (scans) {
+    uint8_t segment = 0;
+    while (!plan_.segments[segment]) ++segment;
+    read.cursor = std::max(cursor_, SegmentBegin({partition(), segment}));
+  }
+  Completion<absl::StatusOr<StoreEngine::Page>> reading;
+  core_.engine.ReadSnapshot(
+      std::move(read), core_.env.executor,
+      [reading](absl::StatusOr<StoreEngine::Page> page) mutable { reading.Set(std::move(page)); });
+  absl::StatusOr<StoreEngine::Page> page = co_await reading;
+  if (!page.ok() || !OwnsCopy()) co_return std::nullopt;
+  Parcel parcel = plan_.header.parcel;
+  size_t bytes = 0;
+  for (auto& [key, record] : page->items) {
+    bytes += key.key.size() + record.object.size();
+    const Bucket* const bucket = core_.ring->state().FindShared(key.bucket);
+    if (bucket == nullptr || !bucket->typed || record.object.empty()) continue;
+    if (scans && !plan_.segments[SegmentOf(key.bucket, key.key)]) continue;
+    parcel.records.push_back({bucket->share, IsPageBucket(key.bucket), std::move(key.key), std::move(record.object)});
+  }
+  if (!scans) {
+    next_key_ += page->items.size();
+    co_return parcel;
+  }
+  feed_.metrics.walked += parcel.records.size();
+  cursor_ = std::move(page->cursor);
+  plan_.segments &= page->done ? MarkedSegments() : MarkedSegments().set() << LeafOfKey(cursor_).segment;
+  const Duration wait = core_.budget.Take(bytes, core_.now());
+  if (wait > Duration{0}) co_await SleepUntil(core_.env.executor, core_.now() + wait);
+  co_return parcel;
+}
+
+Task<bool> CutTransfer::AwaitRetry() {
+  if (!failing_since_.has_value()) failing_since_ = core_.now();
+  const bool is_staged = open_.index > 1 || (open_.index == 1 && !open_.is_last);
+  if (!is_staged || core_.now() > *failing_since_ + kOutageBridgedMax || !OwnsCopy()) co_return false;
+  co_return co_await AwaitOpenLink(&core_, &feed_, kPauseAfterFailure);
+}
+
+Task<bool> CutTransfer::TakeOldestOffer() {
+  Offer offer = std::move(offers_.front());
+  offers_.pop_front();
+  offered_bytes_ -= offer.parcel.bytes();
+  ParcelEnd end = co_await offer.end;
+  while (!end.done) {
+    const bool retries = co_await AwaitRetry();
+    if (!retries) co_return false;
+    offer.end = calls_.Offer(offer.parcel);
+    end = co_await offer.end;
+  }
+  failing_since_.reset();
+  std::vector<SharedRecord> wanted;
+  for (uint32_t i = 0; i < offer.parcel.records.size(); ++i) {
+    if (std::ranges::binary_search(end.wanted, i)) wanted.push_back(std::move(offer.parcel.records[i]));
+  }
+  co_return co_await Add(std::move(wanted));
+}
+
+// A part leaves only once a record follows it, so the last one is never empty.
+Task<bool> CutTransfer::Add(std::vector<SharedRecord> records) {
+  for (SharedRecord& record : records) {
+    if (open_bytes_ >= core_.options.cut_part_bytes || open_.parcel.records.size() == kCutPartRecordsMax) {
+      const bool goes_on = co_await SendOpen(/*is_last=*/false);
+      if (!goes_on) co_return false;
+    }
+    open_bytes_ += record.key.size() + record.object.size();
+    open_.parcel.records.push_back(std::move(record));
+  }
+  co_return true;
+}
+
+Task<bool> CutTransfer::SendOpen(bool is_last) {
+  open_.is_last = is_last;
+  std::vector<SharedRecord> records = std::exchange(open_.parcel.records, {});
+  Sent& sent = sent_.emplace_back(Sent{open_, {}});
+  CutPart part = open_;
+  if (!part.is_whole()) sent.part.parcel.records = records;
+  part.parcel.records = std::move(records);
+  sent_bytes_ += sent.part.parcel.bytes();
+  open_bytes_ = 0;
+  ++open_.index;
+  sent.end = calls_.Send(std::move(part));
+  while (sent_.size() > (is_last ? 0 : kCutStepsUnderWay) || (sent_.size() > 1 && sent_bytes_ > kCutBytesUnderWayMax)) {
+    const bool is_done = co_await AwaitOldestPart();
+    if (!is_done) co_return false;
+  }
+  co_return true;
+}
+
+// After a failure it asks first, since the part may have arrived.
+Task<bool> CutTransfer::AwaitOldestPart() {
+  Sent sent = std::move(sent_.front());
+  sent_.pop_front();
+  sent_bytes_ -= sent.part.parcel.bytes();
+  CutPart question = plan_.header;
+  question.index = sent.part.index;
+  question.is_last = sent.part.is_last;
+  question.only_asks = true;
+  for (bool has_asked = false;;) {
+    const CutPart::End end = co_await sent.end;
+    if (!feed_.is_gone && end.floor > core_.StampOf(partition())) core_.behind({partition(), end.floor});
+    if (end.answer == Answer::kDone || end.answer == Answer::kWorking) failing_since_.reset();
+    if (end.answer == Answer::kDone) co_return true;
+    if (end.answer == Answer::kLost || sent.part.is_whole()) co_return false;
+    if (end.answer != Answer::kMissing) {
+      const bool retries = co_await AwaitRetry();
+      if (!retries) co_return false;
+    }
+    has_asked = !(has_asked && end.answer == Answer::kMissing);
+    sent.end = calls_.Send(has_asked ? question : sent.part);
+  }
+}
+
+}  // namespace
+
+Task<bool> TransferCut(ShardCore* core, Feed* feed, CutCalls* calls, StoreEngine::Snapshot snapshot, CutPlan plan) {
+  CutTransfer transfer(*core, *feed, *calls, std::move(snapshot), std::move(plan));
+  co_return co_await transfer.Run();
+}
+
+}  // namespace henge
