@@ -36,6 +36,22 @@ Finding FindingOf(const absl::Status& status, bool encrypts) {
                        encrypts ? "" : ". Nodes that encrypt answer only with --tls-ca FILE")};
 }
 
+void ExamineSites(const SitesView& sites, const ClusterState& state, std::vector<Finding>* findings) {
+  if (sites.self.empty() && !sites.removed_as.empty()) {
+    findings->insert(findings->begin(), Finding{Urgency::kCritical, "sites",
+                                                absl::StrCat("this cluster was removed as the site '", sites.removed_as,
+                                                             "'. It takes writes, and they reach no other site"),
+                                                "send its clients to another site, and fail back as in docs/sites.md; "
+                                                "or keep it by itself: henge site init NAME --address HOST:PORT"});
+  }
+  for (const std::string& problem : SiteProblems(sites)) {
+    findings->push_back({Urgency::kWarning, "sites", problem, "henge site status, here and at the other sites"});
+  }
+  if (std::string unshared = UnsharedFunctionsText(sites, state); !unshared.empty()) {
+    findings->push_back({Urgency::kWarning, "sites", std::move(unshared), kShareFunctionsCommand});
+  }
+}
+
 Examination ExamineCluster(Context& context) {
   const auto ring = FetchRingFrom(context.flags().endpoints, context.ForAdmin());
   if (!ring.ok()) {
@@ -44,10 +60,7 @@ Examination ExamineCluster(Context& context) {
   const std::vector<MemberAnswer> answers = AskMembers(ring->state(), context.ForAdmin());
   const MemberDiagnoses diagnoses = DiagnoseMembers(answers, {.time_disk = true}, context.ForAdmin());
   Examination examination = Examine({*ring, answers, diagnoses, std::chrono::system_clock::now()});
-  for (const std::string& problem : SiteProblems(SitesOfMembers(context, answers).value_or(SitesView()))) {
-    examination.findings.push_back(
-        {Urgency::kWarning, "sites", problem, "henge site status, here and at the other sites"});
-  }
+  ExamineSites(OrderOwnSite(context, {}).value_or(SitesView()), ring->state(), &examination.findings);
   if (const std::string foreign = ForeignEndpoint(context, ring->state()); !foreign.empty()) {
     examination.findings.insert(examination.findings.begin(),
                                 Finding{Urgency::kCritical, "this machine",

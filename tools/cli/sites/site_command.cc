@@ -43,14 +43,21 @@ ExitCode ShowSites(Context& context, const SiteFlags& /*flags*/) {
   if (const absl::Status one = CheckOneCluster(context); !one.ok()) return context.Fail(one);
   const absl::StatusOr<SitesView> view = OrderOwnSite(context, {});
   if (!view.ok()) return context.Fail(view.status());
+  std::vector<std::string> problems = SiteProblems(*view);
+  if (const absl::StatusOr<Ring> ring = FetchRingFrom(context.flags().endpoints, context.ForAdmin()); ring.ok()) {
+    const std::string unshared = UnsharedFunctionsText(*view, ring->state());
+    if (!unshared.empty()) problems.push_back(absl::StrCat(unshared, ": run '", kShareFunctionsCommand, "'"));
+  }
   if (context.output() == Output::kJson) {
-    context.out() << PrettyJson(SitesJson(*view)) << '\n';
+    Json json = SitesJson(*view);
+    json["problems"] = problems;
+    context.out() << PrettyJson(json) << '\n';
   } else if (view->self.empty()) {
     context.out() << NoSiteText(*view) << '\n';
   } else {
     PrintSites(*view, context.out());
   }
-  for (const std::string& problem : SiteProblems(*view)) context.Say(problem);
+  for (const std::string& problem : problems) context.Say(problem);
   return ExitCode::kOk;
 }
 

@@ -8,6 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "core/model/ring/databases.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/progress.h"
 #include "tools/cli/output/table.h"
@@ -133,7 +134,7 @@ std::string NoSiteText(const SitesView& view) {
   }
   return absl::StrCat("this cluster was the site '", Escape(view.removed_as),
                       "', which was removed. Its buckets are local now. To return, it must drop those that were "
-                      "shared, and be added again (docs/sites.md)");
+                      "shared, or delete their keys, and be added again (docs/sites.md)");
 }
 
 std::string WritesAtRiskText(const SitesView& view, const SitesView::OfSite& site) {
@@ -177,6 +178,17 @@ std::string SitesSummary(const SitesView& view) {
 std::string WalkBar(uint64_t marks, uint64_t marks_most) {
   const double share = 1 - static_cast<double>(marks) / static_cast<double>(marks_most);
   return absl::StrFormat("%s %3.0f %%", ProgressBar(share), share * 100);
+}
+
+std::string UnsharedFunctionsText(const SitesView& view, const ClusterState& state) {
+  if (state.FindBucket(kFunctionBucket) == nullptr) return "";
+  bool shares_database = false;
+  for (const SitesView::OfBucket& shared : view.buckets) {
+    if (shared.name == kFunctionBucket) return "";
+    const Bucket* const bucket = state.FindBucket(shared.name);
+    shares_database = shares_database || (bucket != nullptr && bucket->typed);
+  }
+  return shares_database ? "this site's Redis functions are not shared, so FCALL may find none after a failover" : "";
 }
 
 std::vector<std::string> SiteProblems(const SitesView& view) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/model/ring/cluster_state.h"
 #include "henge/sites.h"
 #include "tools/cli/output/json.h"
 
@@ -25,6 +26,9 @@ std::string SitesSummary(const SitesView& view);
 std::string WalkBar(uint64_t marks, uint64_t marks_most);
 // A sentence for each thing that an operator should know.
 std::vector<std::string> SiteProblems(const SitesView& view);
+// Empty unless a Redis database is shared, and the functions are not.
+std::string UnsharedFunctionsText(const SitesView& view, const ClusterState& state);
+inline constexpr char kShareFunctionsCommand[] = "henge bucket share redis-functions";
 
 void PrintSites(const SitesView& view, std::ostream& out);
 Json SitesJson(const SitesView& view);
