@@ -19,6 +19,9 @@ class DelayProxy:
         self._listener = socket.create_server(("127.0.0.1", 0))
         self._target = multiprocessing.Value("i", 0)
         self._bytes = multiprocessing.Value("q", 0)
+        self._rate = multiprocessing.Value("q", 0)
+        self._is_cut = multiprocessing.Value("b", 0)
+        self._busy_until = 0.0
         forking = multiprocessing.get_context("fork")
         self._process = forking.Process(target=lambda: asyncio.run(self._serve()), daemon=True)
         self.address = f"127.0.0.1:{self._listener.getsockname()[1]}"
@@ -33,6 +36,14 @@ class DelayProxy:
 
     def lead_to(self, port: int) -> None:
         self._target.value = port
+
+    def narrow(self, bytes_per_second: int) -> None:
+        """For all connections and both directions together; 0 ends it."""
+        self._rate.value = bytes_per_second
+
+    def set_cut(self, is_cut: bool) -> None:
+        """While it is cut, each connection ends with its next bytes."""
+        self._is_cut.value = is_cut
 
     def pin(self, core: int) -> None:
         os.sched_setaffinity(self._process.pid or 0, {core})
@@ -56,13 +67,17 @@ class DelayProxy:
             with contextlib.closing(writer):
                 while (chunk := await late.get())[1]:
                     await asyncio.sleep(chunk[0] - time.monotonic())
+                    if self._is_cut.value:
+                        return
                     writer.write(chunk[1])
 
         writer.get_extra_info("socket").setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         delivering = asyncio.create_task(deliver())
         with contextlib.suppress(OSError):
-            while data := await reader.read(CHUNK_BYTES):
+            while data := await reader.read(self._rate.value // 50 or CHUNK_BYTES):
                 self._bytes.value += len(data)
-                late.put_nowait((time.monotonic() + self._delay_s, data))
+                rate = self._rate.value
+                self._busy_until = max(self._busy_until, time.monotonic()) + (len(data) / rate if rate else 0)
+                late.put_nowait((self._busy_until + self._delay_s, data))
         late.put_nowait((0, b""))
         await delivering

@@ -1,8 +1,12 @@
 // What sites store and send (docs/FORMAT.md, "Sites").
+#include "core/model/messages/command_message.h"
 #include "core/model/ring/cluster_state.h"
 #include "core/model/sites/journal_notes.h"
 #include "core/model/sites/member_message.h"
 #include "core/model/sites/site_changes.h"
+#include "core/model/sites/staged_cuts.h"
+#include "core/model/types/batch_message.h"
+#include "core/model/types/head.h"
 #include "replica/reaping/reap_message.h"
 #include "tests/golden/golden_format.h"
 
@@ -105,6 +109,43 @@ MemberBacklog Backlog() {
   return {true, 1, 2, {{kWest, 3, 4, 5, 6, 7, 8, 9, true, 10, 11, "failure"}}, "west is away"};
 }
 
+CutPart Part() { return {kEast, MemberId(2), 11, 9, 1, true, false, Records()}; }
+
+std::string UpgradingState() {
+  ClusterState state = *ClusterState::Decode(State());
+  state.level = kLevelOfSiteCuts;
+  state.sites.upgraded = {kWest};
+  return state.Encode();
+}
+
+std::string SharedHead() {
+  const HeadWrite east{{Era(7), 1}, 1'700'000'000'000};
+  const HeadWrite west{{Era(7), 2}, 1'700'000'000'001};
+  Head head;
+  head.Create(east, KeyType::kHash, 0);
+  Cell& counter = head.fields[FieldName(KeyType::kHash, "counter")];
+  for (const HeadWrite& write : {east, west, east}) {
+    head.Empty(write, &counter);
+    head.AddTo(write, 1, 1, &counter, "0.5");
+  }
+  head.Renew(west, 1'800'000'000'000, &counter);
+  head.CloseSubtotals(east.writer.id, {});
+  head.Assign(east, PartKind::kHighest, "9", 0, &head.fields[FieldName(KeyType::kSortedSet, "high")]);
+  head.Assign(east, PartKind::kLowest, "1", 0, &head.fields[FieldName(KeyType::kSortedSet, "low")]);
+  return head.Encode();
+}
+
+std::string CutJob() {
+  return CommandJob{.databases = {{-1, BucketId(2), Role::kRead}}, .is_long = true, .cut = EncodeFields(Part())}
+      .Encode();
+}
+
+absl::StatusOr<std::string> BatchAgain(const std::string& bytes) {
+  const absl::StatusOr<RecordBatch> batch = RecordBatch::Decode(bytes, kPartition);
+  if (!batch.ok()) return batch.status();
+  return batch->Encode();
+}
+
 constexpr GoldenFormat kFormats[] = {
     {"state-with-sites", State, DecodeAndEncode<ClusterState>},
     {"joint-eras", Eras, ErasAgain},
@@ -159,6 +200,25 @@ constexpr GoldenFormat kFormats[] = {
     OfMember<[] { return CheckCall{kWest}; }>("site-check"),
     OfMember<[] { return StampCall{kPartition}; }>("site-stamp"),
     OfMember<Step>("site-step"),
+    {"state-with-upgraded-site", UpgradingState, DecodeAndEncode<ClusterState>},
+    {"shared-head", SharedHead, DecodeAndEncode<Head>},
+    {"cut-job", CutJob, DecodeAndEncode<CommandJob>},
+    {"arrived-batch", [] { return RecordBatch{.arrived = true}.Encode(); }, BatchAgain},
+    OfLink<[] { return CutShipment{{Part()}}; }>("link-cuts"),
+    Alone<[] {
+      return CutShipment::Reply{{{CutPart::Answer::kLost, kJoint, "why"}}};
+    }>("link-cuts-reply"),
+    OfLink<[] {
+      return CallPiece{11, 90, 40, "bytes"};
+    }>("link-piece"),
+    Alone<[] { return CallPiece::Reply{"answer"}; }>("link-piece-reply"),
+    OfMember<[] { return RootCall{{kPartition}}; }>("site-roots"),
+    Alone<[] {
+      return RootCall::Reply{{kPartition, 77}};
+    }>("site-roots-reply"),
+    Alone<[] {
+      return std::vector<StagedCut>{{kEast, MemberId(2), 11, 3, 1, 4, true, 1'700'000'000'000, {BucketId(2)}}};
+    }>("staged-cuts"),
 };
 
 }  // namespace site_formats

@@ -4,6 +4,7 @@ The workers and producers of each site have a folder of their own, so their file
 """
 
 import json
+import random
 import subprocess
 import tempfile
 import time
@@ -11,7 +12,8 @@ import unittest
 from pathlib import Path
 
 import job_queues_test
-from redis_nodes import BUILD, Connection, processes
+from redis_nodes import BUILD, Connection, processes, run
+from two_sites import TwoSites
 
 HENGE = Path(BUILD, "bin/henge")
 WAIT_S = 180  # BullMQ gives the job of a dead worker to another one after a minute
@@ -95,6 +97,50 @@ class FailoverTest(unittest.TestCase):
         self.assertIsNone(standby.poll())
         # Only the jobs that the killed worker had begun may run again.
         self.assertLessEqual(len(self.numbers("east", "ran") & self.numbers("west", "ran")), 4)
+
+
+class CatchUpTest(unittest.TestCase):
+    MISPLACED = """
+        local misplaced = 0
+        for id = 1, redis.call('GET', 'bull:jobs:id') do
+          local places = 0
+          for _, list in ipairs{'wait', 'active'} do
+            if redis.call('LPOS', 'bull:jobs:' .. list, id) then places = places + 1 end
+          end
+          for _, set in ipairs{'completed', 'delayed', 'prioritized'} do
+            if redis.call('ZSCORE', 'bull:jobs:' .. set, id) then places = places + 1 end
+          end
+          if places ~= 1 or redis.call('EXISTS', 'bull:jobs:' .. id) == 0 then misplaced = misplaced + 1 end
+        end
+        return misplaced"""
+    CONFIRMED = 3000
+
+    def fail_over(self, journal, passed_bytes):
+        program, workers = job_queues_test.PROGRAMS["bullmq"], processes.Processes()
+        self.addCleanup(workers.stop, 0)
+
+        def work_until(site, connection, jobs):
+            workers.start([*program, "work", str(site.resp_port(0))], Path(site.folder, "work.log"), cwd=site.folder)
+            site.await_that("the jobs", lambda: int(connection.call("ZCARD", "bull:jobs:completed")[1:]) >= jobs, WAIT_S)
+            workers.stop(0)
+
+        with (TwoSites(f"--sites-journal-size={journal}") as sites, Connection(sites.east.resp_port(0)) as east,
+              Connection(sites.west.resp_port(0)) as west):
+            run(*program, "fill", sites.east.resp_port(0), self.CONFIRMED, timeout=WAIT_S)
+            self.assertEqual(east.call("WAITSITES", 1, 0), b":1\r\n")
+            sites.set_cut(True)
+            work_until(sites.east, east, self.CONFIRMED * 2 // 3)
+            sites.to_west.narrow(250_000)
+            sites.lose_east_after(passed_bytes)
+            self.assertEqual(west.call("EVAL", self.MISPLACED, 0), b":0\r\n")
+            print(f"journal {journal}, lost after {passed_bytes} bytes:", west.call("ZCARD", "bull:jobs:completed"))
+            # BullMQ takes a minute to hand out the jobs that the killed worker had begun.
+            work_until(sites.west, west, self.CONFIRMED - int(west.call("LLEN", "bull:jobs:active")[1:]))
+
+    def test_each_confirmed_job_has_one_place_whenever_the_home_is_lost(self):
+        for journal in ["64MiB", "64KiB"] * 2:
+            with self.subTest(journal=journal):
+                self.fail_over(journal, random.randrange(20_000, 400_000))
 
 
 if __name__ == "__main__":

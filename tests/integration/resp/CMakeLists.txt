@@ -12,5 +12,7 @@ add_test(NAME resp.export_long COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_
 add_test(NAME resp.broken_links
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/broken_links_test.py MissedCopyTest SplitStreamTest)
 add_test(NAME resp.cuts COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/broken_links_test.py CutTest)
-set_tests_properties(resp.export resp.broken_links PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
-set_tests_properties(resp.export_long resp.cuts PROPERTIES LABELS long TIMEOUT 600 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
+add_test(NAME resp.sites COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/sites_test.py MergeTest)
+add_test(NAME resp.sites_long COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/sites_test.py FailoverTest LinkTest)
+set_tests_properties(resp.export resp.broken_links resp.sites PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
+set_tests_properties(resp.export_long resp.cuts resp.sites_long PROPERTIES LABELS long TIMEOUT 600 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")

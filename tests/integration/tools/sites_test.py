@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -59,7 +60,8 @@ class Operator:
 class Node(Operator):
     """A cluster of one node."""
 
-    def __init__(self, folder, children, ports):
+    def __init__(self, folder, children, ports, flags=()):
+        self.flags = flags
         self.client, self.peer, self.admin, self.link = (f"127.0.0.1:{port}" for port in ports)
         super().__init__(self.client, folder)
         self.children, self.disk = children, folder / "data"
@@ -72,7 +74,8 @@ class Node(Operator):
         self.process = self.children.start(
             [str(PROGRAMS / "henged"), f"--data-dir={self.disk}", f"--client-listen={self.client}",
              f"--peer-listen={self.peer}", f"--admin-listen={self.admin}", f"--site-listen={self.link}",
-             "--resp-listen=127.0.0.1:0", f"--backup-dir={self.folder / 'backups'}", f"--ready-file={ready}"],
+             "--resp-listen=127.0.0.1:0", f"--backup-dir={self.folder / 'backups'}", f"--ready-file={ready}",
+             *self.flags],
             self.folder / "log")
         processes.wait_until(ready.exists, self.children, "the node", WAIT_S)
 
@@ -234,6 +237,59 @@ class OldDisksTest(TwoSitesCase):
         east(self.add_west)
         for node in east, west:
             self.assertEqual(node.attempt("get -b carts doomed").returncode, NOT_FOUND)
+
+
+class ManualTest(unittest.TestCase):
+    """Runs the commands of docs/sites.md as they stand there, but for the addresses."""
+
+    def blocks(self, heading):
+        section = (TOP / "docs/sites.md").read_text().split(f"## {heading}\n")[1].split("\n## ")[0]
+        return section.split("```")[1::2]
+
+    def follow(self, commands, at=None):
+        for letter, node in self.nodes.items():
+            commands = re.sub(rf"{letter}1\.example\.org:7403\S*", node.link, commands)
+            commands = re.sub(rf"{letter}1\.example\.org:7400\S*", node.client, commands)
+        environment = {**processes.environment(), "PATH": f"{PROGRAMS}:{os.environ['PATH']}"}
+        if at:
+            environment["HENGE_ENDPOINTS"] = at.client
+        subprocess.run(["bash", "-eo", "pipefail", "-c", commands], check=True, cwd=self.folder, env=environment,
+                       stdin=subprocess.DEVNULL, timeout=WAIT_S)
+
+    def test_from_the_certificates_to_the_return_of_a_removed_site(self):
+        self.folder, children = Path(self.enterContext(tempfile.TemporaryDirectory())), processes.Processes()
+        self.addCleanup(children.stop, 0)
+        self.nodes = {}
+        certificates, setup = self.blocks("Set it up")
+        self.follow(certificates.split("henged")[0])
+        for name in "east", "west":
+            flags = [f"{flag}={self.folder / path.replace('east', name)}"
+                     for flag, path in re.findall(r"(--tls-\S+) (\S+)", certificates)]
+            self.nodes[name[0]] = Node(self.folder / name, children, processes.free_ports(4), flags)
+        east, west = self.nodes.values()
+        east("--escaped put a\\x20key value")
+        self.follow(setup, east)
+
+        with east.redis() as redis:
+            redis.call("FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('seven', function() return 7 end)")
+        advice = "henge bucket share redis-functions"
+        self.assertIn(advice, east.attempt("site status").stderr)
+        self.assertIn(advice, east.attempt("doctor").stdout)
+        self.follow(advice, east)
+        self.assertNotIn(advice, east.attempt("doctor").stdout)
+        west.await_buckets("redis-functions", "default", "web")
+
+        east.kill()
+        self.follow(*self.blocks("Fail over"), west)
+        with west.redis() as redis:
+            self.assertEqual(redis.call("FCALL", "seven", 0), b":7\r\n")
+        east.start()
+        east.await_that("the news of its removal", lambda: east.view()["removed_as"] == "east")
+        examined = east.attempt("doctor")
+        self.assertNotEqual(examined.returncode, 0)
+        self.assertIn("was removed as the site 'east'", examined.stdout)
+        self.follow(*self.blocks("Fail back"), east)
+        self.assertEqual(east("--escaped get a\\x20key"), "value")
 
 
 class DemoTest(unittest.TestCase):

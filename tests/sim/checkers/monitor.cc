@@ -7,6 +7,7 @@
 #include "core/model/entries/entry.h"
 #include "core/model/reaping/reap_places.h"
 #include "core/model/reaping/reapable.h"
+#include "core/model/sites/staged_cuts.h"
 #include "core/model/versions/object_builder.h"
 #include "membership/state/state_store.h"
 #include "replica/reaping/era_note.h"
@@ -393,7 +394,7 @@ void MonitoredEngine::Commit(std::vector<CommitItem> items, Executor& loop, Comm
     if (auto other = overwrites_.extract(item.key.key)) item.record.object = std::move(other.mapped());
     absl::StatusOr<Object> object = Object::Decode(item.record.object);
     if (!object.ok()) continue;
-    if (monitor_.IsRemoved(node_) && IsSlot(item.key.bucket, item.key.key)) continue;
+    if (monitor_.IsRemoved(node_) && (IsSlot(item.key.bucket, item.key.key) || IsStaged(item.key))) continue;
     monitor_.NoteKey(node_, item.key);
     monitor_.OnCommit(node_, written.emplace_back(monitor_.NameOf(item.key), object->vv()).first, *object);
     if (bug_ != EngineBug::kNone) Plant(&item);

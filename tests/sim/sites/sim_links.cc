@@ -72,7 +72,7 @@ SiteLinks& SimLinks::EndAt(SitePlace place) {
 void SimLinks::Heal() {
   cuts_.clear();
   stalls_.clear();
-  options_ = {.delay = options_.delay};
+  options_ = {.delay = options_.delay, .bytes_per_second = options_.bytes_per_second};
 }
 
 Duration SimLinks::DrawDelay() {
@@ -81,9 +81,19 @@ Duration SimLinks::DrawDelay() {
   return options_.delay + random_.Exponential(options_.delay / 50) + detour;
 }
 
+Duration SimLinks::Occupy(int from, int to, size_t bytes) {
+  if (options_.bytes_per_second == 0) return Duration{0};
+  SimTime& until = busy_until_[{from, to}];
+  until = std::max(until, scheduler_.now()) + std::chrono::microseconds(bytes * 1'000'000 / options_.bytes_per_second);
+  return until - scheduler_.now();
+}
+
 void SimLinks::Count(const LinkMessage& message, size_t bytes) {
   figures_.bytes += bytes;
   ++(std::holds_alternative<Heartbeat>(message.call) ? figures_.heartbeats : figures_.other_calls);
+  if (const auto* const cuts = std::get_if<CutShipment>(&message.call); cuts != nullptr) {
+    for (const CutPart& part : cuts->parts) figures_.shipped_records += part.parcel.records.size();
+  }
   const auto* const shipment = std::get_if<Shipment>(&message.call);
   if (shipment == nullptr) return;
   for (const Parcel& parcel : shipment->parcels) {
@@ -103,11 +113,14 @@ void SimLinks::Send(SitePlace from, const LinkTarget& to, const std::string& req
   if (const std::optional<std::string> reply = tap_->OnSend(trip.get()); reply.has_value()) {
     return void(scheduler_.After(DrawDelay(), [caller, reply] { Caller::Answer(caller, EncodeLinkAnswer(*reply)); }));
   }
-  const bool is_stalled =
-      stalls_.contains({from.site, trip->to.site}) && std::holds_alternative<Shipment>(trip->message.call);
+  const auto& call = trip->message.call;
+  const bool ships = std::holds_alternative<Shipment>(call) || std::holds_alternative<CutShipment>(call) ||
+                     std::holds_alternative<CallPiece>(call);
+  const bool is_stalled = ships && stalls_.contains({from.site, trip->to.site});
   if (is_stalled || !Passes(from.site, trip->to.site)) return;
   if (random_.Chance(options_.late_copy)) Inject(*trip, random_.Between(options_.delay, options_.late_max));
-  scheduler_.After(DrawDelay(), [this, trip, caller] { Arrive(trip, caller); });
+  scheduler_.After(DrawDelay() + Occupy(from.site, trip->to.site, request.size()),
+                   [this, trip, caller] { Arrive(trip, caller); });
 }
 
 void SimLinks::Inject(LinkTrip trip, Duration delay) {
@@ -130,7 +143,8 @@ void SimLinks::Arrive(const TripPtr& trip, const std::weak_ptr<Caller>& caller) 
 
 void SimLinks::Return(const TripPtr& trip, absl::StatusOr<std::string> answer, const std::weak_ptr<Caller>& caller) {
   if (!Passes(trip->to.site, trip->from.site)) return;
-  scheduler_.After(DrawDelay(), [this, trip, caller, answer = std::move(answer)] {
+  const Duration delay = DrawDelay() + Occupy(trip->to.site, trip->from.site, answer.ok() ? answer->size() : 0);
+  scheduler_.After(delay, [this, trip, caller, answer = std::move(answer)] {
     if (caller.expired() || IsCut(trip->to.site, trip->from.site)) return;
     if (!answer.ok()) return Caller::Answer(caller, answer);
     absl::StatusOr<std::string> reply = DecodeLinkAnswer(*answer);

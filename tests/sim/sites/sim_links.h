@@ -33,6 +33,7 @@ struct WanOptions {
   double reorder = 0;    // it takes up to a second longer
   double late_copy = 0;  // a request comes again, up to `late_max` later
   Duration late_max = std::chrono::seconds(12);
+  uint64_t bytes_per_second = 0;  // each way, for all nodes of two sites together; 0: bytes take no time
 };
 
 // A call on its way.
@@ -87,9 +88,10 @@ class SimLinks {
   void Stall(int from, int to) { stalls_.insert({from, to}); }
   void Unstall(int from, int to) { stalls_.extract({from, to}); }
   bool IsCut(int from, int to) const { return cuts_.contains({from, to}); }
-  // Only the delay stays.
+  // Only the delay and the bandwidth stay.
   void Heal();
 
+  void Narrow(uint64_t bytes_per_second) { options_.bytes_per_second = bytes_per_second; }
   void Tap(LinkTap* tap) { tap_ = tap; }
   const LinkFigures& figures() const { return figures_; }
 
@@ -103,6 +105,8 @@ class SimLinks {
   void Return(const TripPtr& trip, absl::StatusOr<std::string> answer, const std::weak_ptr<Caller>& caller);
   bool Passes(int from, int to) { return !IsCut(from, to) && !random_.Chance(options_.loss); }
   Duration DrawDelay();
+  // Until these bytes have left, behind all earlier ones.
+  Duration Occupy(int from, int to, size_t bytes);
   void Count(const LinkMessage& message, size_t bytes);
 
   SimScheduler& scheduler_;
@@ -112,6 +116,7 @@ class SimLinks {
   std::map<SitePlace, std::unique_ptr<End>> ends_;
   std::multiset<std::pair<int, int>> cuts_;
   std::multiset<std::pair<int, int>> stalls_;
+  std::map<std::pair<int, int>, SimTime> busy_until_;
   LinkTap no_tap_;
   LinkTap* tap_ = &no_tap_;
   LinkFigures figures_;

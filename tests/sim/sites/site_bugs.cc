@@ -36,6 +36,9 @@ constexpr auto kSiteBugRows = std::to_array<SiteBugRow>({
     {SiteBug::kIdleDelete, "idle-delete", "I42"},
     {SiteBug::kTwoHomes, "two-homes", "I46"},
     {SiteBug::kEarlyServing, "early-serving", "S21"},
+    {SiteBug::kUnstagedCuts, "unstaged-cuts", "I51"},
+    {SiteBug::kUnorderedCuts, "unordered-cuts", "I51"},
+    {SiteBug::kNewestWins, "newest-wins", "I52"},
 });
 
 void ShapeForJournalBug(SitePlan* plan) {
@@ -85,6 +88,12 @@ void ShapeForTypedBug(SitePlan* plan) {
   plan->faults.assign(bug == kNoFlush ? 8 : 4, bug == kNoFlush ? SiteFault::kStall : SiteFault::kSplit);
   plan->ends_tenures = bug == kOwnEras || bug == kNoFlush;
   if (plan->ends_tenures) plan->works = {SiteWork::kCounts, SiteWork::kOwn};
+  // These need records that travel one by one, or resets that only a fold removes.
+  plan->begins_old = bug == kHeadless || bug == kEarlyRelease || bug == kUnerasedRelease || bug == kCountWriters;
+  plan->has_bank = bug == kUnstagedCuts || bug == kUnorderedCuts;
+  if (plan->has_bank) plan->wan.reorder = 0.1;
+  if (bug == kUnstagedCuts) plan->cut_part_bytes = 512;
+  if (bug == kNewestWins) plan->merges = 40;
   if (bug == kEarlyRelease) plan->pause *= 20;
   if (bug == kEagerExpiry) plan->faults = {SiteFault::kAbsence};
   if (bug == kCountWriters) {

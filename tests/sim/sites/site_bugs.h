@@ -42,6 +42,9 @@ enum class SiteBug : uint8_t {
   kIdleDelete,        // DEL leaves a key alone that looks absent
   kTwoHomes,          // a new home begins without the old one
   kEarlyServing,      // a new site serves before its copy is complete
+  kUnstagedCuts,      // each part of a cut takes effect as it comes
+  kUnorderedCuts,     // a cut doesn't wait for the one that it follows
+  kNewestWins,        // fractions, bounds of scores and renewals are plain values
 };
 
 struct SiteBugRow {

@@ -51,6 +51,7 @@ class SiteLedger {
   // Two sites may pop one job from now on, and the new home may lack some.
   void NoteForcedHome() { is_home_forced_ = true; }
 
+  bool is_home_forced() const { return is_home_forced_; }
   bool IsLost(int site) const { return lost_.contains(site); }
   bool IsSure(const SiteEffect& effect) const;
   bool MustBePresent(const SiteItem& item) const;

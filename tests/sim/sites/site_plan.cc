@@ -62,14 +62,25 @@ SitePlan PlanOfSeed(uint64_t seed) {
   plan.is_replaced = plan.fate >= SiteFate::kLeaves && random.OneIn(3);
   if (random.OneIn(4)) plan.clock_ahead_max = std::chrono::seconds(8);
   if (!plan.shares_late) plan.login_site = static_cast<int>(random.Below(first_sites));
+  if (random.OneIn(2)) plan.cut_part_bytes = random.Between(512, 8192);
+  if (random.OneIn(2)) plan.wan.bytes_per_second = random.Between(60'000, 600'000);
+  if (random.OneIn(2)) plan.lan_bytes_per_second = 12'500'000;
+  plan.begins_old = random.OneIn(5);
+  plan.upgrades = plan.begins_old && random.OneIn(2);
+  plan.has_bank = !random.OneIn(3);
+  plan.merges = random.OneIn(2) ? 12 : 0;
+  // A node that joins would have the old release.
+  if (plan.upgrades) std::erase(plan.faults, SiteFault::kGrowth);
   return plan;
 }
 
 std::string Describe(const SitePlan& plan) {
   const auto name = [](std::string* out, SiteFault fault) { out->append(kSiteFaultNames[static_cast<size_t>(fault)]); };
   return absl::StrCat("nodes ", absl::StrJoin(plan.nodes, "+"), ", shards ", plan.shards, ", journal ",
-                      plan.journal_bytes, plan.copies_max == 1 ? ", single copies" : "",
-                      plan.is_spread ? ", spread" : "", plan.clock_ahead_max > Duration{0} ? ", wrong clocks" : "",
+                      plan.journal_bytes, ", parts ", plan.cut_part_bytes, ", link ", plan.wan.bytes_per_second,
+                      plan.begins_old ? ", begins old" : "", plan.upgrades ? ", upgrades" : "",
+                      plan.copies_max == 1 ? ", single copies" : "", plan.is_spread ? ", spread" : "",
+                      plan.clock_ahead_max > Duration{0} ? ", wrong clocks" : "",
                       plan.ends_tenures ? ", short tenures" : "", plan.shares_late ? ", shares late" : "",
                       plan.joins_late ? ", joins late" : "", ", fate of site ", plan.fated, ": ",
                       kSiteFateNames[static_cast<size_t>(plan.fate)], plan.is_replaced ? " and replaced" : "",

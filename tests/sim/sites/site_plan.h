@@ -47,12 +47,18 @@ struct SitePlan {
   int shards = 1;
   WanOptions wan;
   uint64_t journal_bytes = uint64_t{1} << 20;
+  size_t cut_part_bytes = size_t{1} << 20;
+  uint64_t lan_bytes_per_second = 0;
+  bool begins_old = false;      // site 0 has release 0.4
+  bool upgrades = false;        // it gets this one under load
+  size_t merges = 0;            // so many cases of the table of merges follow the run
   bool is_spread = false;       // the typed bucket
   Duration clock_ahead_max{0};  // each site draws its own offset
 
   Duration duration = std::chrono::seconds(16);
   Duration pause = std::chrono::milliseconds(60);  // between two requests at a site
   std::vector<SiteWork> works;
+  bool has_bank = false;      // site_wholeness.h
   bool ends_tenures = false;  // all the time, so that heads have many writers
   int login_site = 0;         // it renews the login; the home is site 0
 

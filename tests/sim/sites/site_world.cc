@@ -8,8 +8,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "tests/sim/sites/site_bugs.h"
+#include "tests/sim/sites/site_merges.h"
 #include "tests/sim/sites/site_rest.h"
 #include "tests/sim/sites/site_watch.h"
+#include "tests/sim/sites/site_wholeness.h"
 
 namespace henge::sim {
 namespace {
@@ -50,12 +52,14 @@ class SiteWorld {
   void PlanBeginning();
   void PlanSharing();
   void PlanJoin(std::string name, int nodes);
+  void PlanUpgrade();
   void PlanFate();
   void PlanRemoval();
   void PlanReturn();
   void PlanOldDisks();
   void Play();
   void Resume();
+  void TryMerges();
   bool AllServe();
   // Whether all nodes of the sites of the map run, and know that the fated one is removed.
   bool AllKnowOfRemoval();
@@ -76,6 +80,7 @@ class SiteWorld {
                        [this](CommandWords* words) { bug_->OnCommand(words); }};
   SiteNemesis nemesis_{sites_, plan_, ledger_};
   SiteWatch watch_{sites_, ledger_, nemesis_, members_, random_.Split("watch")};
+  WholenessClients wholeness_{sites_, plan_, ledger_, members_};
   std::deque<Chore> chores_;
   absl::Status last_refusal_;
   SiteId fated_id_;
@@ -119,6 +124,11 @@ int SiteWorld::Found(const std::string& name, int nodes) {
   options.replicas = static_cast<uint32_t>(std::min(nodes, plan_.copies_max));
   options.shards = plan_.shards;
   options.sites.journal_bytes_max = plan_.journal_bytes;
+  options.sites.cut_part_bytes = plan_.cut_part_bytes;
+  options.link.bytes_per_second = plan_.lan_bytes_per_second;
+  if (plan_.begins_old && sites_.size() == 0) {
+    options.upgrade = {.levels = {kLevelFirst, kLevelOfSites}, .delay = Duration{0}, .pause = std::chrono::seconds(1)};
+  }
   bug_->OnFounding(&options);
   const int site = sites_.Found(name, std::move(options));
   if (plan_.clock_ahead_max > Duration{0}) {
@@ -173,6 +183,19 @@ void SiteWorld::PlanJoin(std::string name, int nodes) {
     HENGE_RETURN_IF_ERROR(sites_.Add(site, sponsor));
     members_.push_back(site);
     if (is_playing_) clients_.Start(site, plan_.pause, has_joined ? 0 : since_ms);
+    return absl::OkStatus();
+  });
+}
+
+void SiteWorld::PlanUpgrade() {
+  Later([this] {
+    for (int number = 1; number <= sites_.at(0).size(); ++number) {
+      SimNode& node = sites_.at(0).node(number);
+      node.Install(kKnownLevels);
+      if (!node.running() || node.paused() || nemesis_.HasFilledDisks(0)) continue;
+      node.Kill();
+      sites_.at(0).Start(number);
+    }
     return absl::OkStatus();
   });
 }
@@ -325,6 +348,7 @@ void SiteWorld::Play() {
   for (const int site : members_) clients_.Start(site, plan_.pause, /*since_ms=*/0);
   if (plan_.fate != SiteFate::kLeaves || plan_.fated != plan_.login_site) clients_.KeepLogin(plan_.login_site);
   watch_.Start();
+  if (plan_.has_bank) wholeness_.Start();
   if (plan_.ends_tenures) nemesis_.EndTenures();
   std::vector<Duration> times(plan_.faults.size());
   for (Duration& time : times) time = random_.Between(Duration(0), plan_.duration);
@@ -354,6 +378,20 @@ void SiteWorld::Resume() {
   });
 }
 
+// The table goes by the times of the writes, so it needs right clocks.
+void SiteWorld::TryMerges() {
+  const auto is_old = [this](int site) { return !sites_.RingOf(site)->state().sites.uses_cuts(); };
+  if (plan_.merges == 0 || members_.size() < 2 || plan_.clock_ahead_max > Duration{0}) return;
+  if (std::ranges::any_of(members_, is_old) && plan_.bug != SiteBug::kNewestWins) return;
+  const std::vector<MergeCase> all = AllMergeCases();
+  std::vector<MergeCase> cases(plan_.merges);
+  for (MergeCase& one : cases) one = all[random_.Below(all.size())];
+  const int home = *std::ranges::find_if(members_, [this](int site) {
+    return sites_.RingOf(site)->state().FindBucket(kWebBucket)->role == SiteRole::kHome;
+  });
+  CheckMerges(sites_, kWebBucket, home, members_[members_[0] == home ? 1 : 0], cases, &ledger_);
+}
+
 std::vector<std::string> LogOf(SiteScenes& sites) {
   std::vector<std::pair<double, std::string>> lines;
   for (int site = 0; site < sites.size(); ++site) {
@@ -373,6 +411,7 @@ SiteRun SiteWorld::Run(bool keeps_log) {
   FinishChores();
   if (plan_.shares_late) PlanSharing();
   if (plan_.joins_late) PlanJoin(kSiteNames[plan_.nodes.size() - 1], plan_.nodes.back());
+  if (plan_.upgrades) PlanUpgrade();
   PlanFate();
   if (ledger_.violations().empty()) Play();
   nemesis_.Heal();
@@ -381,12 +420,15 @@ SiteRun SiteWorld::Run(bool keeps_log) {
   Resume();
   is_playing_ = false;
   clients_.StopAll();
+  wholeness_.Stop();
   // A key with a short life must have expired by the slowest clock, too.
   sites_.Run(std::chrono::seconds(2) + plan_.clock_ahead_max);
   Resume();
   FinishChores();
+  wholeness_.CheckAll();
   if (chores_.empty()) JudgeAtRest(sites_, members_, clients_.login_lives(), &ledger_);
   watch_.Stop();
+  if (ledger_.violations().empty()) TryMerges();
   for (const auto& [name, bytes] : sites_.written()) {
     if (name.key.ends_with("limit") && bytes > kLimitBytesMax)
       ledger_.Report("I45", absl::StrCat("a head had ", bytes, " bytes"));
@@ -403,7 +445,7 @@ SiteRun SiteWorld::Run(bool keeps_log) {
   return {.violations = ledger_.violations(),
           .fingerprint = sites_.scheduler().Unseed(),
           .acks = clients_.acks(),
-          .checks = watch_.checks(),
+          .checks = watch_.checks() + wholeness_.checks(),
           .time = sites_.scheduler().now().time_since_epoch(),
           .links = sites_.links().figures(),
           .log = keeps_log ? LogOf(sites_) : std::vector<std::string>()};

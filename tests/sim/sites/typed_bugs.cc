@@ -26,6 +26,7 @@ class TypedBug final : public PlantedSiteBug {
 
   void OnFounding(SceneOptions* options) override {
     if (bug_ == SiteBug::kNobodyJoins) options->reaping.join_after = std::chrono::hours(1000);
+    if (bug_ == SiteBug::kNewestWins) options->upgrade.levels.newest = kLevelOfSites;
   }
 
   void OnStart(int site, SimNode& node) override {
@@ -54,6 +55,14 @@ class TypedBug final : public PlantedSiteBug {
   std::optional<std::string> OnSend(LinkTrip* trip) override {
     if (auto* const shipment = std::get_if<Shipment>(&trip->message.call); shipment != nullptr && !shipment->is_offer) {
       for (Parcel& parcel : shipment->parcels) Thin(trip->to.site, &parcel);
+    }
+    if (auto* const cuts = std::get_if<CutShipment>(&trip->message.call); cuts != nullptr) {
+      for (CutPart& part : cuts->parts) {
+        if (bug_ == SiteBug::kUnorderedCuts) part.after = 0;
+        if (bug_ != SiteBug::kUnstagedCuts || part.only_asks) continue;
+        part.index = 0;
+        part.is_last = true;
+      }
     }
     const auto* const round = std::get_if<JointCall>(&trip->message.call);
     // A sequencer asks for a round by deleting a key that ends in a random number.

@@ -1,4 +1,4 @@
-// Arguments: `work PORT`, `stand-by PORT`, `feed PORT`, or `add PORT JOBS`.
+// Arguments: `work PORT`, `stand-by PORT`, `feed PORT`, `fill PORT JOBS`, or `add PORT JOBS`.
 import assert from "node:assert/strict";
 import { appendFileSync, existsSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
@@ -22,6 +22,10 @@ if (role === "work") {
 } else if (role === "stand-by") {
   // A site that is not the home refuses the worker, which tries again until the home moves.
   new Worker("jobs", double, { connection, concurrency: 4, runRetryDelay: 1000 }).on("error", console.error);
+} else if (role === "fill") {
+  const queue = new Queue("jobs", { connection });
+  await queue.addBulk(Array.from({ length: Number(count) }, (_, number) => ({ name: "double", data: { number } })));
+  await queue.close();
 } else if (role === "feed") {
   const queue = new Queue("jobs", { connection }).on("error", console.error);
   for (let number = 0; !existsSync("enough"); number++) {

@@ -1,0 +1,242 @@
+// Cuts, merges and narrow links between two sites, directed by hand.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "commands/command_table.h"
+#include "core/model/sites/staged_cuts.h"
+#include "tests/sim/sites/site_merges.h"
+#include "tests/sim/sites/site_rest.h"
+
+namespace henge::sim::standby_test {
+
+using std::chrono::milliseconds;
+using std::chrono::minutes;
+using std::chrono::seconds;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+constexpr int kEast = 0;
+constexpr int kWest = 1;
+constexpr uint64_t kMegabit = 125'000;
+constexpr int kKeys = 200;
+
+class StandbyTest : public ::testing::Test {
+ protected:
+  void Begin(const SceneOptions& options = SmallSite()) {
+    sites_.Found("east", options);
+    sites_.Found("west", options);
+    ASSERT_EQ(sites_.Init(kEast), absl::OkStatus());
+    ASSERT_EQ(sites_.Add(kWest, kEast), absl::OkStatus());
+    ASSERT_EQ(sites_.CreateShared(kEast, {.name = "carts"}), absl::OkStatus());
+    ASSERT_EQ(sites_.CreateShared(kEast, {.name = "web", .kind = "typed"}), absl::OkStatus());
+    ASSERT_EQ(sites_.CreateShared(kEast, {.name = "jobs", .kind = "typed"}, ShareWriters::kHome), absl::OkStatus());
+    ASSERT_TRUE(sites_.Until([this] { return sites_.Serves(kWest, "jobs"); }, minutes(1)));
+    Flush();
+  }
+
+  void TearDown() override {
+    for (int site = 0; site < sites_.size(); ++site) EXPECT_THAT(sites_.at(site).Troubles(), IsEmpty());
+  }
+
+  void Flush() {
+    const int64_t now_ms = sites_.WallMs();
+    ASSERT_TRUE(sites_.Until([&] { return sites_.StatusOf(kEast, kWest).recovery_point_ms >= now_ms; }, minutes(2)));
+  }
+
+  RespValue Jobs(int site, CommandWords words) { return sites_.Command(site, "jobs", std::move(words)); }
+  RespValue Web(int site, CommandWords words) { return sites_.Command(site, "web", std::move(words)); }
+  PartitionId PartitionOfJobs() { return StoredKey(*sites_.RingOf(kWest)->state().FindBucket("jobs"), "").partition; }
+  int OwnerAt(int site, size_t place) {
+    return static_cast<int>(sites_.RingOf(site)->Owners(PartitionOfJobs())[place].value());
+  }
+
+  StagedCut Staged() {
+    const Object list = sites_.at(kWest).node(OwnerAt(kWest, 1)).ReadRecord(StagedListKey(PartitionOfJobs()));
+    const auto cuts = DecodeFields<std::vector<StagedCut>>(list.empty() ? "" : list.siblings()[0].value);
+    return cuts.has_value() && !cuts->empty() ? cuts->front() : StagedCut();
+  }
+
+  // One script writes more keys than the journal holds, during an outage.
+  void BeginLargeCatchUp() {
+    SceneOptions options = SmallSite();
+    options.sites = {.journal_bytes_max = 4096, .cut_part_bytes = 2048};
+    Begin(options);
+    sites_.links().CutBoth(kEast, kWest);
+    Jobs(kEast, {"EVAL", "for i = 1, ARGV[1] do redis.call('SET', i, ARGV[2]) end", "0", absl::StrCat(kKeys),
+                 std::string(1000, 'v')});
+    sites_.Run(seconds(5));
+    sites_.links().Heal();
+  }
+
+  void RunUntil(const std::function<bool()>& holds) {
+    for (int step = 0; step < 10'000 && !holds(); ++step) sites_.Run(milliseconds(2));
+    ASSERT_TRUE(holds());
+  }
+
+  int64_t KeysAtWest() {
+    const CommandWords count = {"EVAL",
+                                "local n = 0 for i = 1, ARGV[1] do n = n + redis.call('EXISTS', i) end return n", "0",
+                                absl::StrCat(kKeys)};
+    RespValue keys;
+    EXPECT_TRUE(
+        sites_.Until([&] { return (keys = Jobs(kWest, count)).kind == RespValue::Kind::kInteger; }, minutes(1)));
+    return keys.integer;
+  }
+
+  void FailOver() {
+    for (const auto& node : sites_.at(kEast).nodes()) node->TakeAway();
+    const SiteOrder order{.action = SiteOrder::Action::kMoveHome, .site = "west", .force = true, .bucket = "jobs"};
+    ASSERT_EQ(sites_.Order(kWest, order).status(), absl::OkStatus());
+  }
+
+  SiteScenes sites_{1, {.delay = milliseconds(20)}};
+};
+
+TEST_F(StandbyTest, S32ACompleteCutIsFinishedAfterTheHomeAndTheSequencerHaveDied) {
+  BeginLargeCatchUp();
+  RunUntil([this] { return Staged().applied > 3; });
+  ASSERT_TRUE(Staged().is_due());
+  sites_.at(kWest).node(OwnerAt(kWest, 0)).PowerLoss();
+  FailOver();
+  EXPECT_EQ(KeysAtWest(), kKeys);
+}
+
+TEST_F(StandbyTest, S32AnIncompleteCutNeverShowsAndIsFreed) {
+  BeginLargeCatchUp();
+  RunUntil([this] { return Staged().parts > 3; });
+  const RecordKey part = StagedPartKey(PartitionOfJobs(), Staged(), 0);
+  FailOver();
+  EXPECT_EQ(KeysAtWest(), 0);
+  sites_.AdvanceClocks(kWest, std::chrono::hours(2));
+  sites_.Run(seconds(70));
+  EXPECT_EQ(sites_.at(kWest).node(1).ReadRecord(part).siblings()[0].value, "");
+  EXPECT_EQ(KeysAtWest(), 0);
+}
+
+TEST_F(StandbyTest, S32ALargeCutGoesOnWhereAnOutageHasStoppedIt) {
+  BeginLargeCatchUp();
+  RunUntil([this] { return Staged().parts > kKeys / 3; });
+  sites_.links().CutBoth(kEast, kWest);
+  sites_.Run(seconds(20));
+  sites_.links().Heal();
+  Flush();
+  EXPECT_EQ(KeysAtWest(), kKeys);
+  EXPECT_LT(sites_.StatusOf(kWest, kEast).shipped_records, kKeys * 12 / 10);
+}
+
+TEST_F(StandbyTest, S30AnOwnerThatHasMissedABatchShipsNoLaterOneWithoutIt) {
+  Begin();
+  sites_.links().CutBoth(kEast, kWest);
+  Scene& east = sites_.at(kEast);
+  east.node(OwnerAt(kEast, 0)).Kill();
+  ASSERT_EQ(Jobs(kEast, {"MSET", "a", "1", "b", "1"}).text, "OK");
+  for (int i = 0; i < 3; ++i) Jobs(kEast, {"INCR", "other"});
+  sites_.Run(seconds(1));
+  // Its hints die with the sequencer.
+  const int third = OwnerAt(kEast, 2);
+  east.node(OwnerAt(kEast, 1)).Kill();
+  east.Start(OwnerAt(kEast, 0));
+  ASSERT_TRUE(sites_.Until([this] { return Jobs(kEast, {"INCR", "a"}).integer > 1; }, seconds(5)));
+  sites_.Run(milliseconds(50));
+  east.node(third).Kill();
+  sites_.links().Heal();
+  sites_.Run(seconds(10));
+  EXPECT_NE(Jobs(kWest, {"EXISTS", "a", "b"}).integer, 1);
+  east.Start(third);
+  Flush();
+  EXPECT_EQ(Jobs(kWest, {"EXISTS", "a", "b"}).integer, 2);
+}
+
+TEST_F(StandbyTest, S35LargeValuesFillANarrowLinkAndCrossItOnce) {
+  Begin();
+  sites_.links().Narrow(kMegabit);
+  const uint64_t sent = sites_.links().figures().bytes;
+  const SimTime begun = sites_.scheduler().now();
+  constexpr uint64_t kBytes = 4'000'000;
+  ASSERT_EQ(Web(kEast, {"SET", "large", std::string(kBytes / 2, 'v')}).text, "OK");
+  for (const char* const key : {"one", "other"}) {
+    ASSERT_EQ(sites_.at(kEast).Put(1, key, std::string(kBytes / 4, 'v'), {.bucket = "carts"}).status, absl::OkStatus());
+  }
+  Flush();
+  EXPECT_LT(sites_.scheduler().now() - begun, seconds(kBytes / kMegabit * 10 / 8));
+  EXPECT_LT(sites_.links().figures().bytes - sent, kBytes * 105 / 100);
+  EXPECT_EQ(sites_.at(kEast).Count("SiteAway"), 0);
+}
+
+TEST_F(StandbyTest, S35SendersLeaveANodeThatReachesNoneOfItsMembers) {
+  Begin();
+  for (const int node : {1, 2}) sites_.at(kWest).node(node).Kill();
+  sites_.Run(seconds(4));
+  sites_.at(kWest).Isolate(3);
+  for (const int node : {1, 2}) sites_.at(kWest).Start(node);
+  ASSERT_EQ(Jobs(kEast, {"SET", "key", "value"}).text, "OK");
+  ASSERT_TRUE(sites_.Until([this] { return Jobs(kWest, {"GET", "key"}).text == "value"; }, seconds(20)));
+  EXPECT_THAT(sites_.StatusOf(kWest, kEast).link_error, HasSubstr(LinkAddressOf({kWest, 3})));
+}
+
+TEST_F(StandbyTest, S34ALeaderboardThatExpiresOftenStaysSmallWhileANodeIsDown) {
+  Begin();
+  sites_.at(kWest).node(3).Kill();
+  constexpr char kScore[] =
+      "for i = 1, 20 do redis.call('ZINCRBY', 'board', 1, i) end redis.call('PEXPIRE', 'board', 300, 'NX')";
+  for (int step = 0; step < 500; ++step) {
+    for (const int site : {kEast, kWest}) Web(site, {"EVAL", kScore, "0"});
+    sites_.Run(milliseconds(100));
+  }
+  for (const auto& [name, bytes] : sites_.written()) EXPECT_LT(bytes, 8000U) << name.key;
+}
+
+TEST_F(StandbyTest, S33OneWriterGetsTheDigitsOfALocalBucket) {
+  Begin();
+  ASSERT_EQ(sites_.CreateLocal(kEast, {.name = "own", .kind = "typed"}), absl::OkStatus());
+  for (const char* const step :
+       {"0.1", "0.2", "-0.3", "1e-17", "3", "1.5e20", "0.7", "-1.5e20", "1e300", "-1e300", "1e-200", "2.5"}) {
+    for (const CommandWords& words : std::vector<CommandWords>{{"INCRBYFLOAT", "s", step},
+                                                               {"GET", "s"},
+                                                               {"INCR", "s"},
+                                                               {"HINCRBYFLOAT", "h", "f", step},
+                                                               {"HGET", "h", "f"},
+                                                               {"ZINCRBY", "z", step, "m"},
+                                                               {"ZSCORE", "z", "m"}}) {
+      EXPECT_EQ(Web(kEast, words).text, sites_.Command(kEast, "own", words).text) << words[0] << " after " << step;
+    }
+  }
+}
+
+TEST_F(StandbyTest, S6NoOlderSiteJoinsOnceAllAreUpgraded) {
+  Begin();
+  SceneOptions old = SmallSite();
+  old.upgrade.levels.newest = kLevelOfSites;
+  EXPECT_THAT(sites_.Add(sites_.Found("north", old), kEast).message(), HasSubstr("upgrade the new cluster"));
+}
+
+TEST_F(StandbyTest, I52EachCaseOfTheTableMergesAsItSays) {
+  SceneOptions options = SmallSite();
+  options.nodes = 1;
+  options.replicas = 1;
+  Begin(options);
+  SiteLedger ledger;
+  CheckMerges(sites_, "web", kEast, kWest, AllMergeCases(), &ledger);
+  for (const Violation& found : ledger.violations()) ADD_FAILURE() << found.what;
+}
+
+TEST(MergeCasesTest, EachWritingCommandHasOne) {
+  // MOVE needs two databases. It is COPY and DEL.
+  std::string used = " move ";
+  for (const MergeCase& one : AllMergeCases()) absl::StrAppend(&used, " ", absl::AsciiStrToLower(one.first), " ");
+  for (const auto rows :
+       {StringRows(), BitmapRows(), SetRows(), SortedSetRows(), SortedRangeRows(), GeoRows(), HyperLogLogRows(),
+        HashRows(), FieldExpiryRows(), ListEndRows(), ListRows(), StreamRows(), StreamReadRows(), GroupRows(),
+        PendingRows(), KeyRows(), ExpiryRows(), SortRows(), DumpRows()}) {
+    for (const CommandRow& row : rows) {
+      if (row.spec.flags.find("write") == std::string_view::npos) continue;
+      const std::string name(row.spec.name.substr(0, row.spec.name.find('|')));
+      EXPECT_TRUE(absl::StrContains(used, " " + name + " ")) << name;
+    }
+  }
+}
+
+}  // namespace henge::sim::standby_test

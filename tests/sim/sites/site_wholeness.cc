@@ -1,0 +1,99 @@
+#include "tests/sim/sites/site_wholeness.h"
+
+#include "absl/strings/str_cat.h"
+
+namespace henge::sim {
+namespace {
+
+constexpr uint64_t kSiteAccounts = 12;
+// Each of these has a page of its own.
+constexpr size_t kLargeEntryBytes = 4200;
+constexpr char kTransferScript[] = R"(
+  redis.call('DECRBY', 'account' .. ARGV[1], 7)
+  redis.call('INCRBY', 'account' .. ARGV[2], 7)
+  redis.call('INCR', 'tasks')
+  redis.call('LPUSH', 'waiting', 'task')
+  redis.call('XADD', 'ledger', '*', redis.call('XLEN', 'ledger') + 1, ARGV[3]))";
+constexpr char kAuditScript[] = R"(
+  local sum = 0
+  for i = 0, ARGV[1] - 1 do sum = sum + (redis.call('GET', 'account' .. i) or 0) end
+  if sum ~= 0 then return 'the accounts add up to ' .. sum end
+  local tasks = tonumber(redis.call('GET', 'tasks') or 0)
+  if redis.call('LLEN', 'waiting') + redis.call('LLEN', 'working') < tasks then return 'a task is in no list' end
+  local last = redis.call('XREVRANGE', 'ledger', '+', '-', 'COUNT', 1)[1]
+  if last and tonumber(last[2][1]) > redis.call('XLEN', 'ledger') then return 'the stream has a gap' end)";
+constexpr char kNumberedPushScript[] = "redis.call('RPUSH', KEYS[1], (redis.call('LLEN', KEYS[1]) + 1) .. ARGV[1])";
+constexpr char kGapScript[] = R"(
+  local last = tonumber(string.match(redis.call('LINDEX', KEYS[1], -1) or '0', '%d+'))
+  if last > redis.call('LLEN', KEYS[1]) then return KEYS[1] .. ' has a gap' end)";
+
+}  // namespace
+
+void WholenessClients::Send(int site, const char* bucket, CommandWords words, std::function<void(CommandEnd)> done) {
+  Scene& scene = sites_.at(site);
+  SimNode& node = scene.node(1 + static_cast<int>(random_.Below(static_cast<uint64_t>(scene.size()))));
+  SendCommands(sites_.scheduler(), node,
+               {.bucket = bucket, .commands = {std::move(words)}, .budget = std::chrono::seconds(1)}, std::move(done));
+}
+
+void WholenessClients::Start() {
+  if (has_stopped_) return;
+  const int site = members_[random_.Below(members_.size())];
+  if (IsPromised(site)) Write(site);
+  CheckAt(site);
+  sites_.scheduler().After(random_.Exponential(plan_.pause), [this] { Start(); });
+}
+
+void WholenessClients::Write(int site) {
+  const std::string filler(random_.OneIn(3) ? kLargeEntryBytes : 1, '.');
+  const auto account = [this] { return absl::StrCat(random_.Below(kSiteAccounts)); };
+  Send(site, kJobsBucket, {"EVAL", kTransferScript, "0", account(), account(), filler}, [](const CommandEnd&) {});
+  if (random_.OneIn(2))
+    return Send(site, kJobsBucket, {"BLMOVE", "waiting", "working", "RIGHT", "LEFT", "0.3"}, [](const CommandEnd&) {});
+  Send(site, kWebBucket, {"EVAL", kNumberedPushScript, "1", absl::StrCat("pushes", site), filler},
+       [this, site](const CommandEnd& end) {
+         if (end.kind != CommandEnd::Kind::kRefused && !end.exclusive) served_alone_.insert(site);
+       });
+}
+
+// Cuts need all sites upgraded. A site that has lost its only copy, or has old disks, promises nothing.
+bool WholenessClients::IsPromised(int site) const {
+  if (plan_.fate == SiteFate::kOldDisks && site == plan_.fated && ledger_.IsLost(site)) return false;
+  for (int other = 0; other < sites_.size(); ++other) {
+    if (plan_.copies_max == 1 && ledger_.IsLost(other)) return false;
+  }
+  return std::ranges::all_of(sites_.at(site).nodes(), [this](const auto& node) {
+    return node->running() ? node->node().ring()->state().sites.uses_cuts() : !plan_.begins_old;
+  });
+}
+
+void WholenessClients::Check(int site, const char* bucket, CommandWords script, std::function<bool()> is_promised) {
+  Send(site, bucket, std::move(script), [this, site, is_promised = std::move(is_promised)](const CommandEnd& end) {
+    if (!end.exclusive || end.value.kind == RespValue::Kind::kError || !IsPromised(site) || !is_promised()) return;
+    ++checks_;
+    if (end.value.text.empty()) return;
+    const auto time =
+        std::chrono::duration_cast<std::chrono::milliseconds>(sites_.scheduler().now().time_since_epoch());
+    ledger_.Report("I51", absl::StrCat("at site ", site, " after ", time.count(), " ms ", end.value.text));
+  });
+}
+
+void WholenessClients::CheckAt(int site) {
+  // After a forced home, the late writes of the old one merge key by key. Only one that is lost without a third site
+  // has none.
+  Check(site, kJobsBucket, {"EVAL_RO", kAuditScript, "0", absl::StrCat(kSiteAccounts)}, [this] {
+    const bool is_forced = ledger_.is_home_forced() || ledger_.IsLost(plan_.fated);
+    return !is_forced ||
+           (plan_.nodes.size() == 2 && (plan_.fate == SiteFate::kLost || plan_.fate == SiteFate::kOutcast));
+  });
+  // Where all sites write, a third one may relay single records.
+  if (plan_.nodes.size() > 2 || site > 1) return;
+  Check(site, kWebBucket, {"EVAL_RO", kGapScript, "1", absl::StrCat("pushes", 1 - site)},
+        [this, site] { return !served_alone_.contains(1 - site); });
+}
+
+void WholenessClients::CheckAll() {
+  for (const int site : members_) CheckAt(site);
+}
+
+}  // namespace henge::sim
