@@ -103,9 +103,9 @@ class Keyspace {
   // is its score as a decimal number. An index is valid until its key changes, its elements until the command ends.
   // As they are here, these functions fit a database that holds only strings.
   virtual const MemberIndex& Members(std::string_view /*key*/) { return no_members_; }
-  // Of concurrent values the newest wins, that with the greatest bytes, or the highest or lowest score. The last two
-  // are as the first unless sites share the database.
-  enum class Winner : uint8_t { kNewest, kGreatest, kHighest, kLowest };
+  // Of concurrent values the newest wins, that with the greatest bytes, or the highest, lowest or first score. The last
+  // three are as kNewest unless sites share the database.
+  enum class Winner : uint8_t { kNewest, kGreatest, kHighest, kLowest, kFirst };
   virtual void SetMember(std::string_view /*key*/, KeyType /*type*/, std::string_view /*name*/,
                          std::string_view /*value*/, Winner /*winner*/) {
     RefuseCollections();
@@ -121,6 +121,8 @@ class Keyspace {
     return false;
   }
   virtual void DeleteMember(std::string_view /*key*/, std::string_view /*name*/) {}
+  // The field is absent. If it has only expired, it now stays away even if another site has renewed it (S29).
+  virtual void DeleteExpiredField(std::string_view /*key*/, std::string_view /*name*/) {}
   // Of a field that a hash has; the time lies ahead, or is 0 for never. A new value ends it, but an increment doesn't.
   virtual void SetFieldExpiry(std::string_view /*key*/, std::string_view /*name*/, int64_t /*expires_at_ms*/) {
     RefuseCollections();

@@ -172,7 +172,10 @@ void RunMemberRemoval(CommandCall& call, KeyType type) {
   if (!call.FindToWrite(call.key(), type)) return;
   int64_t removed = 0;
   for (size_t at = 2; at < call.words.size() && call.Spend(kStepsOfMemberWrite); ++at) {
-    if (call.keys.Members(call.key()).Find(call.words[at]) == nullptr) continue;
+    if (call.keys.Members(call.key()).Find(call.words[at]) == nullptr) {
+      if (type == KeyType::kHash) call.keys.DeleteExpiredField(call.key(), call.words[at]);
+      continue;
+    }
     call.keys.DeleteMember(call.key(), call.words[at]);
     ++removed;
   }

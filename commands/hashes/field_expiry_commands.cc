@@ -234,6 +234,7 @@ void RunHGetEx(CommandCall& call) {
     if (!call.Spend(kStepsOfMemberWrite)) return;
     const Element* const field = FindField(call, name);
     if (field == nullptr) {
+      if (deletes) call.keys.DeleteExpiredField(call.key(), name);
       call.reply.Null();
       continue;
     }

@@ -26,6 +26,7 @@ void WriteScore(CommandCall& call, const ScoredName& given, const Element* old, 
   const std::string stored = StoredScore(score);
   if (options.increment && call.keys.AddUpTo(call.key(), KeyType::kSortedSet, given.name, stored)) return;
   Keyspace::Winner winner = Keyspace::Winner::kNewest;
+  if (options.only_new) winner = Keyspace::Winner::kFirst;
   if (options.only_greater) winner = Keyspace::Winner::kHighest;
   if (options.only_less) winner = Keyspace::Winner::kLowest;
   call.keys.SetMember(call.key(), KeyType::kSortedSet, given.name, stored, winner);

@@ -132,6 +132,7 @@ class JobKeyspace final : public Keyspace {
   void AddToMember(std::string_view key, KeyType type, std::string_view name, int64_t delta) override;
   bool AddUpTo(std::string_view key, KeyType type, std::string_view name, std::string_view sum) override;
   void DeleteMember(std::string_view key, std::string_view name) override;
+  void DeleteExpiredField(std::string_view key, std::string_view name) override;
   void SetFieldExpiry(std::string_view key, std::string_view name, int64_t expires_at_ms) override;
   Origin OriginOfNextWrite(std::string_view key) override;
   bool marks_streams() const override { return tenure_.alone() && ring_->state().level >= kLevelOfStreamMarks; }

@@ -80,4 +80,11 @@ void JobKeyspace::DeleteExpired(std::string_view key) {
   CheckSize();
 }
 
+void JobKeyspace::DeleteExpiredField(std::string_view key, std::string_view name) {
+  LoadedKey& found = Held(key);
+  if (aborted() || !found.complete() || !found.hides_fields() || found.collection->hidden()->Find(name) == nullptr)
+    return;
+  Write(found, [&] { found.collection->Remove(write_, name); });
+}
+
 }  // namespace henge

@@ -83,12 +83,15 @@ void JobKeyspace::SetMember(std::string_view key, KeyType type, std::string_view
   PartKind kind = winner == Winner::kGreatest ? PartKind::kGreatest : PartKind::kValue;
   if (winner == Winner::kHighest && SitesKnowAllParts()) kind = PartKind::kHighest;
   if (winner == Winner::kLowest && SitesKnowAllParts()) kind = PartKind::kLowest;
+  if (winner == Winner::kFirst && SitesKnowAllParts()) kind = PartKind::kFirst;
   Store(key, type, std::max(name.size(), value.size()),
         [&](LoadedKey& found) { found.collection->Set(write_, name, kind, value); });
 }
 
 void JobKeyspace::AddToMember(std::string_view key, KeyType type, std::string_view name, int64_t delta) {
-  Store(key, type, name.size(), [&](LoadedKey& found) { found.collection->Add(write_, name, delta); });
+  // With a fraction of 0 it also adds to a concurrent score that is no integer.
+  const std::string_view fraction = type == KeyType::kSortedSet && others_write() && SitesKnowAllParts() ? "0" : "";
+  Store(key, type, name.size(), [&](LoadedKey& found) { found.collection->Add(write_, name, delta, fraction); });
 }
 
 // The size counts at the end of the command, since further removals may empty the page.

@@ -32,7 +32,7 @@ struct Addends {
     int64_t integer = 0;
     if (fraction.empty() && absl::SimpleAtoi(*text, &integer) && absl::StrCat(integer) == *text) {
       *text = absl::StrCat(static_cast<int64_t>(static_cast<uint64_t>(integer) + total));
-    } else if (const std::optional<Decimal> base = Decimal::Parse(*text); base.has_value()) {
+    } else if (const std::optional<Decimal> base = Decimal::Parse(*text); base.has_value() && !fraction.empty()) {
       *text = (*base + Decimal::Of(absl::StrCat(static_cast<int64_t>(total))) + Decimal::Of(fraction)).Text();
     }
   }
@@ -56,6 +56,7 @@ const CellPart& WinningScoreOf(std::span<const CellPart> parts) {
   const CellPart* winner = nullptr;
   for (const CellPart& part : parts) {
     if (part.adds() || part.stamp < replaced_before) continue;
+    if (winner != nullptr && part.kind == PartKind::kFirst) continue;
     if (winner != nullptr && part.kind == PartKind::kHighest && ScoreOfPart(part) <= ScoreOfPart(*winner)) continue;
     if (winner != nullptr && part.kind == PartKind::kLowest && ScoreOfPart(part) >= ScoreOfPart(*winner)) continue;
     winner = &part;

@@ -39,6 +39,7 @@ enum class PartKind : uint8_t {
   kHighest = 6,
   kLowest = 7,
   kRenewal = 8,  // only an expiry, for the subtotals that have begun by `since`. It goes with the last of them (S28)
+  kFirst = 9,    // a score that gives way to earlier concurrent ones
 };
 
 // The first stamp of a millisecond.
@@ -65,7 +66,7 @@ struct CellPart {
   auto operator<=>(const CellPart&) const = default;
   std::pair<uint64_t, CellWriter> identity() const { return {stamp, writer}; }
   bool adds() const { return kind == PartKind::kSubtotal || kind == PartKind::kSum || kind == PartKind::kRenewal; }
-  bool is_bound() const { return kind == PartKind::kHighest || kind == PartKind::kLowest; }
+  bool is_bound() const { return kind == PartKind::kHighest || kind == PartKind::kLowest || kind == PartKind::kFirst; }
   // The stamp of its first write; 0 if that is forgotten.
   uint64_t begun() const;
 };

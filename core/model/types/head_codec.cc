@@ -91,7 +91,7 @@ class HeadDecoder : public ByteReader {
     for (size_t left = Count(1); left > 0 && ok(); --left) {
       const uint64_t first = VarintUpTo(kHighKindFlag + kExpiringPartFlag);
       const auto kind = static_cast<PartKind>(first % kExpiringPartFlag + first / kHighKindFlag * kExpiringPartFlag);
-      if (kind > PartKind::kRenewal) Fail();
+      if (kind > PartKind::kFirst) Fail();
       CellPart part{.stamp = Stamp(), .writer = Who(), .kind = kind, .place = Varint()};
       if (kind != PartKind::kValue) part.since = Varint();
       if (part.adds()) {

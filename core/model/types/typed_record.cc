@@ -16,6 +16,27 @@ uint64_t EndOfLifeBefore(const Head& head, const Head& other) {
   return other.created.first >= end && other.created.first > head.expiry.first ? end : 0;
 }
 
+// The expiry of a deleted key must not end what `other` has written after the delete, under an expiry that it knew.
+bool OutlivesExpiry(const Head& deleted, const Head& other) {
+  const bool is_unseen = deleted.expiry.first > other.expiry.first && deleted.expires_at_ms() != other.expires_at_ms();
+  return is_unseen && deleted.cleared > deleted.expiry.first && other.newest > deleted.cleared &&
+         deleted.type() == KeyType::kNone;
+}
+
+// Returns whether the result depends on the versions that have met.
+bool JoinLives(const Head& theirs, Head* head) {
+  const uint64_t end = std::max(EndOfLifeBefore(*head, theirs), EndOfLifeBefore(theirs, *head));
+  std::optional<int64_t> kept_expiry;
+  if (OutlivesExpiry(*head, theirs)) kept_expiry = theirs.expires_at_ms();
+  if (OutlivesExpiry(theirs, *head)) kept_expiry = head->expires_at_ms();
+  head->Join(theirs);
+  if (kept_expiry.has_value()) {
+    head->expiry = {head->expiry.first + 1, *kept_expiry};
+    head->lapsed = false;
+  }
+  return head->ClearUpTo(end) || kept_expiry.has_value();
+}
+
 // Owners erase a dead record at different times, so it can meet the key's next life as a sibling. It is the older of
 // the two, even if a fast clock has stamped it. A head with pages is never erased.
 bool IsOfFormerLife(const Head& head, const Head& other, int64_t now_ms) {
@@ -34,9 +55,7 @@ absl::Status TypedRecord::Absorb(const Object& record, int64_t now_ms) {
     if (head.newest == 0 || IsOfFormerLife(head, theirs, now_ms)) {
       head = std::move(theirs);
     } else if (!IsOfFormerLife(theirs, head, now_ms)) {
-      const uint64_t end = std::max(EndOfLifeBefore(head, theirs), EndOfLifeBefore(theirs, head));
-      head.Join(theirs);
-      if (head.ClearUpTo(end)) has_ended_life = true;
+      if (JoinLives(theirs, &head)) has_ended_life = true;
     }
   }
   if (!heads.empty() && (record.siblings().size() > 1 || !record.vv().Covers(vv))) unjoined = true;
