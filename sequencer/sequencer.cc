@@ -76,10 +76,14 @@ void Sequencer::UseMemory(std::shared_ptr<CollectionMemory> memory) { parts_->ty
 
 void Sequencer::OnWrite(const RecordKey& key, const Object& record) {
   if (IsSlot(key.bucket, key.key)) return parts_->core.voter.entries().OnWrite(key, record);
+  if (IsStagedList(key)) return parts_->core.voter.entries().OnStagedList(key.partition, record);
   parts_->typed.OnWrite(key, record);
 }
 
-void Sequencer::OnArrival(const RecordKey& key, const Object& record) { parts_->typed.OnArrival(key, record); }
+void Sequencer::OnArrival(const RecordKey& key, const Object& record) {
+  if (IsStagedList(key)) return parts_->core.voter.entries().OnStagedList(key.partition, record);
+  parts_->typed.OnArrival(key, record);
+}
 
 void Sequencer::EndTenure(PartitionId partition) {
   if (const KeyLoaderPtr loader = parts_->typed.tenures().Of(partition); loader != nullptr) loader->tenure().End();

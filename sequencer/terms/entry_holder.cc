@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
+#include "core/model/sites/staged_cuts.h"
 #include "core/model/terms/ballots.h"
 
 namespace henge {
@@ -31,6 +32,15 @@ void EntryHolder::OnWrite(const RecordKey& key, const Object& record) {
     DropUnneeded(key.partition);
   }
   changed_(key.partition);
+}
+
+void EntryHolder::OnStagedList(PartitionId partition, const Object& record) {
+  const auto staged =
+      DecodeFields<std::vector<StagedCut>>(record.siblings().empty() ? "" : record.siblings().front().value);
+  const bool applies = staged.has_value() && std::ranges::any_of(*staged, &StagedCut::is_due);
+  const bool has_applied = std::exchange(partitions_[partition].applies_cut, applies);
+  BatchSpan* const span = FollowedSpan(partition);
+  if (span != nullptr && (applies || has_applied)) span->needs = BatchSpan::kUnordered;
 }
 
 void EntryHolder::Load(PartitionId partition, Done done) {
@@ -109,6 +119,7 @@ void EntryHolder::FollowBatches(MonotonicTime until) {
     const Partition* const known = partitions_.Find(PartitionId(static_cast<uint16_t>(p)));
     if (known == nullptr) continue;
     followed_[p].span.has = followed_[p].next = std::max(known->slots.newest().index, known->unbroken_until);
+    if (known->applies_cut) followed_[p].span.needs = BatchSpan::kUnordered;
   }
 }
 

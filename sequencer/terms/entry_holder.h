@@ -71,6 +71,9 @@ class EntryHolder {
   uint64_t CountGaps(PartitionId partition) { return partitions_[partition].gaps; }
   void NoteGap(PartitionId partition) { ++partitions_[partition].gaps; }
 
+  // Somebody writes the list of the staged cuts. No copy counts while one of them is half applied (S32).
+  void OnStagedList(PartitionId partition, const Object& record);
+
   struct Offer {
     EntryMessage message;
     bool own = false;                          // of this shard's sequencer
@@ -93,6 +96,7 @@ class EntryHolder {
     EntrySlots slots;
     std::array<std::optional<RecordSummary>, kEntrySlots> stored;  // of a slot's record, if this object wrote it last
     bool loaded = false;
+    bool applies_cut = false;
     uint32_t erasures = 0;
     uint32_t gaps = 0;
     uint64_t applied = 0;  // the newest batch that this process has applied, durably

@@ -45,4 +45,6 @@ inline bool IsStaged(const RecordKey& key) {
   return key.bucket == kPromiseBucket && key.key.size() > kPartitionTagBytes + 1;
 }
 
+inline bool IsStagedList(const RecordKey& key) { return IsStaged(key) && key == StagedListKey(key.partition); }
+
 }  // namespace henge

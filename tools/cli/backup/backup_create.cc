@@ -91,7 +91,8 @@ absl::Status CheckTakenParts(const BackupNodes& nodes, const ClusterState& state
   const absl::Status cut = CheckCuts(manifests);
   if (cut.ok()) return absl::OkStatus();
   return absl::AbortedError(
-      absl::StrCat("there is no backup: ", cut.message(), ". Check the links between the members"));
+      absl::StrCat("there is no backup: ", cut.message(),
+                   ". Check the links between the members; a site that is catching up has to finish that first"));
 }
 
 // One attempt. ABORTED: the cluster changes just now, and the next attempt may succeed.
