@@ -19,6 +19,9 @@ constexpr size_t kUnofferedBytesMax = size_t{64} << 10;
 constexpr Duration kCutTakeOverPause = std::chrono::milliseconds(750);
 // After so many failures in a row the other owners may try.
 constexpr int kCutFailuresExcused = 3;
+// The rounds of a catch-up get shorter. If they go on, the journal overflows during each, and the other owners must
+// end their marks in between, or the recovery point would stand still.
+constexpr int kCatchUpRoundsMax = 3;
 
 void TellIncluded(std::vector<Completion<bool>> waiting, bool is_applied, Executor& loop) {
   if (waiting.empty()) return;
@@ -93,6 +96,14 @@ bool CutSender::IsOwnTurn(PartitionId id, Partition& partition, MonotonicTime ol
   return partition.due_since.has_value() && now >= *partition.due_since + ahead * kCutTakeOverPause;
 }
 
+void CutSender::NoteWalk() {
+  if (rounds_ > kCatchUpRoundsMax) return;
+  feed_->walked_until = core_.now() + kCutTakeOverPause;
+  if (rounds_ > 0 && feed_->cuts_since <= round_began_) return;
+  ++rounds_;
+  round_began_ = core_.now();
+}
+
 void CutSender::Send() {
   const MonotonicTime now = core_.now();
   if (running_ > 0 && now < feed_->cuts_from) return;
@@ -100,6 +111,7 @@ void CutSender::Send() {
   TakeNews();
   feed_->cuts_since = MonotonicTime::max();
   std::vector<std::pair<MonotonicTime, PartitionId>> due;
+  bool walks = false;
   for (auto at = partitions_.begin(); at != partitions_.end();) {
     auto& [id, partition] = *at;
     const std::optional<MonotonicTime> oldest = OldestOf(id, partition);
@@ -107,9 +119,10 @@ void CutSender::Send() {
     if (may_cut && now >= partition.retry_at) due.emplace_back(*oldest, id);
     if (may_cut && partition.failures <= kCutFailuresExcused) feed_->cuts_since = std::min(feed_->cuts_since, *oldest);
     if (!partition.running.empty()) feed_->cuts_since = std::min(feed_->cuts_since, partition.running.front());
-    if (!partition.running.empty() && feed_->cut_marks.Walked(id).any()) feed_->walked_until = now + kCutTakeOverPause;
+    if (!partition.running.empty() && feed_->cut_marks.Walked(id).any()) walks = true;
     at = oldest.has_value() || !partition.running.empty() ? std::next(at) : partitions_.erase(at);
   }
+  if (walks) NoteWalk();
   std::ranges::sort(due);
   std::vector<Cut> cuts;
   for (const auto& [oldest, id] : due) {
@@ -160,6 +173,7 @@ std::optional<CutSender::Cut> CutSender::Plan(PartitionId id, Partition& partiti
     if (entry == nullptr || (entry->open & feed_->bit()) == 0) continue;
     // A shipment from before the cuts has it.
     if ((entry->busy & feed_->bit()) != 0) return std::nullopt;
+    if (entry->is_large_merge) cut.plan.offers = true;
     // A hot key is read once.
     const Journal::Entry* const previous = core_.journal.Find(entry->previous);
     if (previous != nullptr && (previous->open & ~previous->busy & feed_->bit()) != 0) continue;
@@ -223,6 +237,7 @@ Task<void> CutSender::Run(StoreEngine::Snapshot snapshot, Cut cut) {
   if (segments.any()) {
     if (is_applied) feed_->cut_marks.End(id, segments);
     feed_->cut_marks.EndWalk(id);
+    if (feed_->cut_marks.empty()) rounds_ = 0;
     keeper_.NoteWalked();
   }
   EndEntries(id, cut.backlog.entries, is_applied);

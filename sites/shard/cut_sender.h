@@ -55,6 +55,8 @@ class CutSender {
   // None if nothing waits.
   std::optional<MonotonicTime> OldestOf(PartitionId id, Partition& partition);
   bool IsOwnTurn(PartitionId id, Partition& partition, MonotonicTime oldest);
+  // The other owners are told of it, and wait with their marks.
+  void NoteWalk();
   bool RelaysToStandby(PartitionId id, const Backlog& backlog) const;
   // None if it has to wait for the cuts under way.
   std::optional<Cut> Plan(PartitionId id, Partition& partition);
@@ -72,6 +74,8 @@ class CutSender {
   CutCalls calls_{core_, *feed_};
   std::map<PartitionId, Partition> partitions_;  // with a backlog or a cut
   uint64_t next_entry_ = 0;
+  int rounds_ = 0;  // since it had no marks; each ships what was open at its beginning
+  MonotonicTime round_began_ = {};
   size_t running_ = 0;
   size_t small_bytes_ = 0;  // of the cuts under way that others may follow
   size_t other_bytes_ = 0;

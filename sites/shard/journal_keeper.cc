@@ -13,6 +13,12 @@ namespace {
 // An entry that has waited for so long also stands for the later changes of its record.
 constexpr Duration kMergeEntriesAfter = std::chrono::seconds(2);
 
+// A smaller record costs less than the round trip of an offer.
+bool IsLargeMerge(std::string_view record) {
+  constexpr size_t kOfferedMergeBytes = size_t{64} << 10;
+  return record.size() > kOfferedMergeBytes && Object::Decode(record).value_or(Object()).siblings().size() > 1;
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<StoredJournal>> LoadJournal(StoreEngine& engine, uint32_t shards) {
@@ -70,9 +76,15 @@ void JournalKeeper::OnCommit(std::span<CommitItem> items) {
     const bool is_cut = bucket->typed && state.sites.uses_cuts();
     item.read_soon = !is_cut && core_.ShipperOf(item.key.partition) == core_.self;
     const auto bytes = static_cast<uint32_t>(item.record.object.size());
-    const bool is_new = core_.journal.Add(
-        {.key = item.key, .hash = item.hash, .bytes = bytes, .at = now, .open = lanes_, .typed = bucket->typed},
-        item.follows_erase ? 0 : item.hash ^ item.leaf_delta, now - kMergeEntriesAfter);
+    const bool is_new =
+        core_.journal.Add({.key = item.key,
+                           .hash = item.hash,
+                           .bytes = bytes,
+                           .at = now,
+                           .open = lanes_,
+                           .typed = bucket->typed,
+                           .is_large_merge = IsLargeMerge(item.record.object)},
+                          item.follows_erase ? 0 : item.hash ^ item.leaf_delta, now - kMergeEntriesAfter);
     if (is_new) row.entries.push_back({item.key.bucket, item.key.key, bytes});
   }
   if (row.entries.empty()) return;

@@ -26,7 +26,7 @@ void Shipper::Ship(const FeedPtr& feed) {
 
 void Shipper::ShipFresh(const FeedPtr& feed) {
   const auto is_mine = [this](const Journal::Entry& entry) {
-    return entry.hash != 0 && core_.ShipperOf(entry.key.partition) == core_.self;
+    return entry.hash != 0 && !entry.is_large_merge && core_.ShipperOf(entry.key.partition) == core_.self;
   };
   while (feed->HasRoom()) {
     Load load = TakeLoad(*feed, &feed->next_fresh, MonotonicTime::max(), is_mine);

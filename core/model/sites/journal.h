@@ -28,9 +28,10 @@ class Journal {
     uint32_t bytes = 0;  // of the record's newest form, which may be up to about twice as large
     MonotonicTime at = {};
     Lanes open = 0;
-    Lanes busy = 0;         // a shipment is under way, whose read may lack later changes (S8)
-    uint64_t previous = 0;  // the entry of the record that this change has replaced
-    bool typed = false;     // its bucket is
+    Lanes busy = 0;               // a shipment is under way, whose read may lack later changes (S8)
+    uint64_t previous = 0;        // the entry of the record that this change has replaced
+    bool typed = false;           // its bucket is
+    bool is_large_merge = false;  // it has siblings, so the other sites may well get the same record by their own merge
   };
 
   // `before` is the hash of the replaced record. Returns false if that record's entry stands for this change, too. It
