@@ -112,6 +112,20 @@ class LinkTest(SitesCase):
         self.assertTrue(west("GET", "large") == value)
         self.assertLess(passed, 1.2 * len(value))
 
+    def test_large_values_of_both_sites_cross_once(self):
+        sites = self.enterContext(TwoSites(sizes=(1, 1)))
+        clients, size = self.clients(sites, WEB), 8 << 20
+        sites.set_cut(True)
+        for client in clients:
+            self.assertEqual(client("SET", "string", noise(size)), "+OK")
+            for _ in range(3):
+                self.assertEqual(client("HSET", "hash", noise(8), noise(size)), 1)
+        sites.settle()
+        sites.settle()
+        self.assertEqual([client("HLEN", "hash") for client in clients], [6, 6])
+        self.assertTrue(clients[0]("GET", "string") == clients[1]("GET", "string"))
+        self.assertLess(max(sites.to_east.passed_bytes(), sites.to_west.passed_bytes()), 1.2 * 4 * size)
+
     def test_senders_leave_a_node_that_has_left_its_cluster(self):
         sites = self.enterContext(TwoSites(sizes=(1, 4), direct=True))
         east, _ = self.clients(sites, WEB)

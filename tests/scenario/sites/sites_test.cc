@@ -425,7 +425,7 @@ TEST_P(GarbledLinkTest, NoCallOfAnotherSiteEndsANodeOrReachesItsLocalBuckets) {
   for (const int site : {kEast, kWest}) clients.Start(site, milliseconds(10), 0);
   sites.Tap(&garbler);
   sites.Run(seconds(15));
-  EXPECT_GT(sites.links().figures().shipped_records, 100U);
+  EXPECT_TRUE(sites.Until([&sites] { return sites.links().figures().shipped_records > 100; }, minutes(1)));
   EXPECT_THAT(sites.at(kWest).Get(1, "own").values, ElementsAre("v"));
 }
 

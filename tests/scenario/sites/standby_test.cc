@@ -8,6 +8,7 @@
 #include "commands/command_table.h"
 #include "core/model/sites/staged_cuts.h"
 #include "tests/sim/sites/site_merges.h"
+#include "tests/sim/sites/site_operators.h"
 #include "tests/sim/sites/site_rest.h"
 
 namespace henge::sim::standby_test {
@@ -63,6 +64,7 @@ class StandbyTest : public ::testing::Test {
   void BeginLargeCatchUp() {
     SceneOptions options = SmallSite();
     options.sites = {.journal_bytes_max = 4096, .cut_part_bytes = 2048};
+    options.backups = &folder_;
     Begin(options);
     sites_.links().CutBoth(kEast, kWest);
     Jobs(kEast, {"EVAL", "for i = 1, ARGV[1] do redis.call('SET', i, ARGV[2]) end", "0", absl::StrCat(kKeys),
@@ -92,6 +94,14 @@ class StandbyTest : public ::testing::Test {
     ASSERT_EQ(sites_.Order(kWest, order).status(), absl::OkStatus());
   }
 
+  bool BackUpWest(uint64_t number) {
+    std::optional<bool> is_kept;
+    TakeSiteBackup(sites_.at(kWest), folder_, number, [&is_kept](bool kept) { is_kept = kept; });
+    RunUntil([&is_kept] { return is_kept.has_value(); });
+    return is_kept.value_or(false);
+  }
+
+  SimBackupFolder folder_;  // only west takes backups
   SiteScenes sites_{1, {.delay = milliseconds(20)}};
 };
 
@@ -102,6 +112,17 @@ TEST_F(StandbyTest, S32ACompleteCutIsFinishedAfterTheHomeAndTheSequencerHaveDied
   sites_.at(kWest).node(OwnerAt(kWest, 0)).PowerLoss();
   FailOver();
   EXPECT_EQ(KeysAtWest(), kKeys);
+}
+
+TEST_F(StandbyTest, S32NoBackupHasHalfACut) {
+  BeginLargeCatchUp();
+  RunUntil([this] { return Staged().applied > 0; });
+  EXPECT_FALSE(BackUpWest(1));
+  Flush();
+  ASSERT_TRUE(BackUpWest(2));
+  const absl::StatusOr<std::string> copy = RestoreJobs(sites_, kWest, 2);
+  ASSERT_EQ(copy.status(), absl::OkStatus());
+  EXPECT_EQ(sites_.Command(kWest, *copy, {"KEYS", "*"}).elements.size(), size_t{kKeys});
 }
 
 TEST_F(StandbyTest, S32AnIncompleteCutNeverShowsAndIsFreed) {
@@ -125,6 +146,16 @@ TEST_F(StandbyTest, S32ALargeCutGoesOnWhereAnOutageHasStoppedIt) {
   Flush();
   EXPECT_EQ(KeysAtWest(), kKeys);
   EXPECT_LT(sites_.StatusOf(kWest, kEast).shipped_records, kKeys * 12 / 10);
+}
+
+TEST_F(StandbyTest, S30TheRecoveryPointAdvancesWhileTheJournalKeepsOverflowing) {
+  BeginLargeCatchUp();
+  const int64_t healed_ms = sites_.WallMs();
+  const auto writes_and_looks = [&] {
+    Jobs(kEast, {"EVAL", "for i = 1, 40 do redis.call('INCR', 'hot' .. i) end", "0"});
+    return sites_.StatusOf(kEast, kWest).recovery_point_ms >= healed_ms;
+  };
+  EXPECT_TRUE(sites_.Until(writes_and_looks, seconds(40)));
 }
 
 TEST_F(StandbyTest, S30AnOwnerThatHasMissedABatchShipsNoLaterOneWithoutIt) {

@@ -53,6 +53,11 @@ class ReapingBug final : public PlantedSiteBug {
     if (std::holds_alternative<Heartbeat>(trip.message.call)) {
       ChangeReply<Heartbeat::Reply>(bytes, [](Heartbeat::Reply* reply) { reply->floors.clear(); });
     }
+    if (std::holds_alternative<CutShipment>(trip.message.call)) {
+      ChangeReply<CutShipment::Reply>(bytes, [](CutShipment::Reply* reply) {
+        for (CutPart::End& end : reply->ends) end.floor = {};
+      });
+    }
     if (!std::holds_alternative<Shipment>(trip.message.call)) return;
     ChangeReply<Shipment::Reply>(bytes, [](Shipment::Reply* reply) {
       for (ParcelEnd& end : reply->ends) end.floor = {};
@@ -74,15 +79,18 @@ class ReapingBug final : public PlantedSiteBug {
   bool HasGoneBack(int site) const { return sites_->at(site).node(1).starts() > 1; }
 
   void Restamp(LinkTrip* trip) const {
-    auto* const shipment = std::get_if<Shipment>(&trip->message.call);
     SimNode& sender = sites_->at(trip->from.site).node(trip->from.node);
-    if (shipment == nullptr || !sender.running()) return;
-    for (Parcel& parcel : shipment->parcels) {
+    if (!sender.running()) return;
+    const auto restamp = [&](Parcel& parcel) {
       const PartitionEras& eras = sender.node().eras()[parcel.partition.value()];
       if (bug_ == SiteBug::kNoFloor) parcel.stamp = kNewestEra;
       if (bug_ == SiteBug::kLateStamp) parcel.stamp = std::max(parcel.stamp, eras.joint_era);
       if (bug_ == SiteBug::kLocalStamp) parcel.stamp.round = eras.era;
-    }
+    };
+    if (auto* const shipment = std::get_if<Shipment>(&trip->message.call))
+      std::ranges::for_each(shipment->parcels, restamp);
+    if (auto* const cuts = std::get_if<CutShipment>(&trip->message.call))
+      std::ranges::for_each(cuts->parts, restamp, &CutPart::parcel);
   }
 
   const SiteBug bug_;

@@ -69,6 +69,7 @@ SitePlan PlanOfSeed(uint64_t seed) {
   plan.upgrades = plan.begins_old && random.OneIn(2);
   plan.has_bank = !random.OneIn(3);
   plan.merges = random.OneIn(2) ? 12 : 0;
+  plan.has_operators = plan.has_bank && random.OneIn(3);
   // A node that joins would have the old release.
   if (plan.upgrades) std::erase(plan.faults, SiteFault::kGrowth);
   return plan;
@@ -79,8 +80,8 @@ std::string Describe(const SitePlan& plan) {
   return absl::StrCat("nodes ", absl::StrJoin(plan.nodes, "+"), ", shards ", plan.shards, ", journal ",
                       plan.journal_bytes, ", parts ", plan.cut_part_bytes, ", link ", plan.wan.bytes_per_second,
                       plan.begins_old ? ", begins old" : "", plan.upgrades ? ", upgrades" : "",
-                      plan.copies_max == 1 ? ", single copies" : "", plan.is_spread ? ", spread" : "",
-                      plan.clock_ahead_max > Duration{0} ? ", wrong clocks" : "",
+                      plan.has_operators ? ", operators" : "", plan.copies_max == 1 ? ", single copies" : "",
+                      plan.is_spread ? ", spread" : "", plan.clock_ahead_max > Duration{0} ? ", wrong clocks" : "",
                       plan.ends_tenures ? ", short tenures" : "", plan.shares_late ? ", shares late" : "",
                       plan.joins_late ? ", joins late" : "", ", fate of site ", plan.fated, ": ",
                       kSiteFateNames[static_cast<size_t>(plan.fate)], plan.is_replaced ? " and replaced" : "",

@@ -78,14 +78,22 @@ void WholenessClients::Check(int site, const char* bucket, CommandWords script, 
   });
 }
 
+// After a forced home, the late writes of the old one merge key by key. Only one that is lost without a third site has
+// none.
+bool WholenessClients::HasWholeBank(int site) const {
+  if (!IsPromised(site)) return false;
+  if (!ledger_.is_home_forced() && !ledger_.IsLost(plan_.fated)) return true;
+  return plan_.nodes.size() == 2 && (plan_.fate == SiteFate::kLost || plan_.fate == SiteFate::kOutcast);
+}
+
+std::string WholenessClients::Audit(int site, const std::string& bucket) {
+  ++checks_;
+  return sites_.Command(site, bucket, {"EVAL_RO", kAuditScript, "0", absl::StrCat(kSiteAccounts)}).text;
+}
+
 void WholenessClients::CheckAt(int site) {
-  // After a forced home, the late writes of the old one merge key by key. Only one that is lost without a third site
-  // has none.
-  Check(site, kJobsBucket, {"EVAL_RO", kAuditScript, "0", absl::StrCat(kSiteAccounts)}, [this] {
-    const bool is_forced = ledger_.is_home_forced() || ledger_.IsLost(plan_.fated);
-    return !is_forced ||
-           (plan_.nodes.size() == 2 && (plan_.fate == SiteFate::kLost || plan_.fate == SiteFate::kOutcast));
-  });
+  Check(site, kJobsBucket, {"EVAL_RO", kAuditScript, "0", absl::StrCat(kSiteAccounts)},
+        [this, site] { return HasWholeBank(site); });
   // Where all sites write, a third one may relay single records.
   if (plan_.nodes.size() > 2 || site > 1) return;
   Check(site, kWebBucket, {"EVAL_RO", kGapScript, "1", absl::StrCat("pushes", 1 - site)},

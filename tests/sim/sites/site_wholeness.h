@@ -20,6 +20,10 @@ class WholenessClients {
   void Stop() { has_stopped_ = true; }
   // Reads at all sites.
   void CheckAll();
+  // Whether the manual promises that, as things are now.
+  bool HasWholeBank(int site) const;
+  // What is wrong with a copy of the bank, or nothing. Lets time pass.
+  std::string Audit(int site, const std::string& bucket);
   uint64_t checks() const { return checks_; }
 
  private:

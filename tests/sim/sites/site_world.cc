@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "tests/sim/sites/site_bugs.h"
 #include "tests/sim/sites/site_merges.h"
+#include "tests/sim/sites/site_operators.h"
 #include "tests/sim/sites/site_rest.h"
 #include "tests/sim/sites/site_watch.h"
 #include "tests/sim/sites/site_wholeness.h"
@@ -21,6 +22,7 @@ using Action = SiteOrder::Action;
 constexpr std::array<const char*, 3> kSiteNames = {"east", "west", "north"};
 // For all that operators have yet to do when the faults end.
 constexpr Duration kChoresTime = std::chrono::seconds(120);
+constexpr int kBackupsOfRun = 4;
 // Of the key of a rate limit. It gains a few bytes in each period, until a joint round lets it be folded.
 constexpr size_t kLimitBytesMax = size_t{12} << 10;
 
@@ -75,12 +77,15 @@ class SiteWorld {
   SiteLedger ledger_;
   std::vector<int> members_;
   std::unique_ptr<PlantedSiteBug> bug_ = PlantSiteBug(plan_.bug, &sites_);
+  std::deque<SimBackupFolder> folders_;
   SiteScenes sites_{plan_.seed, plan_.wan};
   SiteClients clients_{sites_, ledger_, random_.Split("clients"), plan_.works,
                        [this](CommandWords* words) { bug_->OnCommand(words); }};
   SiteNemesis nemesis_{sites_, plan_, ledger_};
   SiteWatch watch_{sites_, ledger_, nemesis_, members_, random_.Split("watch")};
   WholenessClients wholeness_{sites_, plan_, ledger_, members_};
+  SiteOperators operators_{sites_, folders_, wholeness_, ledger_};
+  int operated_site_ = -1;
   std::deque<Chore> chores_;
   absl::Status last_refusal_;
   SiteId fated_id_;
@@ -129,6 +134,7 @@ int SiteWorld::Found(const std::string& name, int nodes) {
   if (plan_.begins_old && sites_.size() == 0) {
     options.upgrade = {.levels = {kLevelFirst, kLevelOfSites}, .delay = Duration{0}, .pause = std::chrono::seconds(1)};
   }
+  if (plan_.has_operators) options.backups = &folders_.emplace_back();
   bug_->OnFounding(&options);
   const int site = sites_.Found(name, std::move(options));
   if (plan_.clock_ahead_max > Duration{0}) {
@@ -360,6 +366,11 @@ void SiteWorld::Play() {
     for (; next < times.size() && begun + times[next] <= sites_.scheduler().now(); ++next) {
       nemesis_.Act(plan_.faults[next], members_);
     }
+    if (plan_.has_operators && operated_site_ < 0 && sites_.scheduler().now() >= begun + chores_from) {
+      operated_site_ = members_.back();
+      if (random_.OneIn(2)) operators_.BeginConversion(operated_site_);
+      operators_.TakeBackups(operated_site_, kBackupsOfRun);
+    }
     if (sites_.scheduler().now() >= begun + chores_from) DoChores();
     sites_.Run(std::chrono::milliseconds(100));
   }
@@ -429,6 +440,8 @@ SiteRun SiteWorld::Run(bool keeps_log) {
   if (chores_.empty()) JudgeAtRest(sites_, members_, clients_.login_lives(), &ledger_);
   watch_.Stop();
   if (ledger_.violations().empty()) TryMerges();
+  if (std::ranges::count(members_, operated_site_) > 0 && !ledger_.IsLost(operated_site_))
+    operators_.Judge(operated_site_);
   for (const auto& [name, bytes] : sites_.written()) {
     if (name.key.ends_with("limit") && bytes > kLimitBytesMax)
       ledger_.Report("I45", absl::StrCat("a head had ", bytes, " bytes"));
