@@ -60,6 +60,8 @@ JournalKeeper::JournalKeeper(ShardCore& core, StoredJournal stored)
     const FeedPtr feed = core_.FeedOf(mark.site);
     if (feed != nullptr) feed->MarksOf(mark.kind).Add(mark.partition, {UnpackSegments(mark.segments), 0, core_.now()});
   }
+  // The rows may hold more than the limit, since they leave the disk later than their entries end.
+  Trim();
 }
 
 // ---- Entries ----
