@@ -121,7 +121,8 @@ class CatchUpTest(unittest.TestCase):
 
         def work_until(site, connection, jobs):
             workers.start([*program, "work", str(site.resp_port(0))], Path(site.folder, "work.log"), cwd=site.folder)
-            site.await_that("the jobs", lambda: int(connection.call("ZCARD", "bull:jobs:completed")[1:]) >= jobs, WAIT_S)
+            site.await_that("the jobs", lambda: int(connection.call("ZCARD", "bull:jobs:completed")[1:]) >= jobs,
+                            WAIT_S)
             workers.stop(0)
 
         with (TwoSites(f"--sites-journal-size={journal}") as sites, Connection(sites.east.resp_port(0)) as east,

@@ -21,7 +21,8 @@ def noise(size):
 
 class SitesCase(unittest.TestCase):
     def clients(self, sites, database):
-        clients = [self.enterContext(contextlib.closing(Client(site.resp_port(0)))) for site in (sites.east, sites.west)]
+        clients = [self.enterContext(contextlib.closing(Client(site.resp_port(0))))
+                   for site in (sites.east, sites.west)]
         for client in clients:
             client.socket.settimeout(WAIT_S)
             self.assertEqual(client("SELECT", database), "+OK")
@@ -37,7 +38,8 @@ class MergeTest(SitesCase):
         self.assertEqual(home("WAITSITES", 1, 0), 1)
         sites.set_cut(True)
         self.assertEqual(home("HPERSIST", "q", "FIELDS", 1, "f"), [1])
-        east.lines("INCRBY limit 100", "PEXPIRE limit 1", "ZADD best GT 900 m", "HDEL session gone", "HSET session changed new")
+        east.lines("INCRBY limit 100", "PEXPIRE limit 1", "ZADD best GT 900 m",
+                   "HDEL session gone", "HSET session changed new")
         sites.west.await_that("the expiry", lambda: standby("HGET", "q", "f") is None, WAIT_S)
         west.lines("INCR limit", "EXPIRE limit 600", "ZADD best GT 20 m", "HGETEX session EX 600 FIELDS 2 gone changed")
         for client in east, west:
@@ -45,7 +47,8 @@ class MergeTest(SitesCase):
         sites.settle()
         reads = "GET limit", "ZSCORE best m", "HGETALL session", "GET s", "HGET h f", "ZSCORE z m"
         for jobs, web in (home, east), (standby, west):
-            self.assertEqual([jobs("HGET", "q", "f"), *web.lines(*reads)], ["10", "1", "900", ["changed", "new"], "50", "50", "50"])
+            self.assertEqual([jobs("HGET", "q", "f"), *web.lines(*reads)],
+                             ["10", "1", "900", ["changed", "new"], "50", "50", "50"])
 
 
 class FailoverTest(SitesCase):
@@ -142,7 +145,8 @@ class LinkTest(SitesCase):
 
         def is_named():
             self.assertEqual(east.lines("SET key value", "WAITSITES 1 30000"), ["+OK", 1])
-            return any(left in problem and "has left" in problem for problem in sites.east.order("site status")["problems"])
+            problems = sites.east.order("site status")["problems"]
+            return any(left in problem and "has left" in problem for problem in problems)
 
         sites.east.await_that("the name of the node", is_named, WAIT_S, 0.5)
 
