@@ -59,6 +59,7 @@ class CutTransfer {
   Task<bool> TakeOldestOffer();
   Task<bool> Add(std::vector<SharedRecord> records);
   Task<bool> SendOpen(bool is_last);
+  Task<bool> AwaitParts(size_t left_max);
   Task<bool> AwaitOldestPart();
   // After a failure. Only a cut with staged parts is worth it.
   Task<bool> AwaitRetry();
@@ -76,6 +77,7 @@ class CutTransfer {
   size_t open_bytes_ = 0;
   std::list<Sent> sent_;
   size_t sent_bytes_ = 0;
+  bool may_have_gap_ = false;  // the site may lack one of the parts under way
   std::optional<MonotonicTime> failing_since_;
 };
 
@@ -142,6 +144,7 @@ Task<std::optional<Parcel>> CutTransfer::Read() {
 }
 
 Task<bool> CutTransfer::AwaitRetry() {
+  may_have_gap_ = true;
   if (!failing_since_.has_value()) failing_since_ = core_.now();
   const bool is_staged = open_.index > 1 || (open_.index == 1 && !open_.is_last);
   if (!is_staged || core_.now() > *failing_since_ + kOutageBridgedMax || !OwnsCopy()) co_return false;
@@ -181,6 +184,8 @@ Task<bool> CutTransfer::Add(std::vector<SharedRecord> records) {
 }
 
 Task<bool> CutTransfer::SendOpen(bool is_last) {
+  const bool goes_on = co_await AwaitParts(kCutStepsUnderWay);
+  if (!goes_on) co_return false;
   open_.is_last = is_last;
   std::vector<SharedRecord> records = std::exchange(open_.parcel.records, {});
   Sent& sent = sent_.emplace_back(Sent{open_, {}});
@@ -191,10 +196,16 @@ Task<bool> CutTransfer::SendOpen(bool is_last) {
   open_bytes_ = 0;
   ++open_.index;
   sent.end = calls_.Send(std::move(part));
-  while (sent_.size() > (is_last ? 0 : kCutStepsUnderWay) || (sent_.size() > 1 && sent_bytes_ > kCutBytesUnderWayMax)) {
+  co_return co_await AwaitParts(is_last ? 0 : kCutStepsUnderWay);
+}
+
+// The site drops a part that comes behind a gap. So no new one leaves until all earlier ones have arrived.
+Task<bool> CutTransfer::AwaitParts(size_t left_max) {
+  while (sent_.size() > (may_have_gap_ ? 0 : left_max) || (sent_.size() > 1 && sent_bytes_ > kCutBytesUnderWayMax)) {
     const bool is_done = co_await AwaitOldestPart();
     if (!is_done) co_return false;
   }
+  may_have_gap_ = false;
   co_return true;
 }
 
@@ -213,6 +224,7 @@ Task<bool> CutTransfer::AwaitOldestPart() {
     if (end.answer == Answer::kDone || end.answer == Answer::kWorking) failing_since_.reset();
     if (end.answer == Answer::kDone) co_return true;
     if (end.answer == Answer::kLost || sent.part.is_whole()) co_return false;
+    may_have_gap_ = true;
     if (end.answer != Answer::kMissing) {
       const bool retries = co_await AwaitRetry();
       if (!retries) co_return false;
