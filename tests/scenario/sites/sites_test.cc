@@ -405,11 +405,9 @@ class Garbler final : public SiteTap {
   SimRandom random_;
 };
 
-class GarbledLinkTest : public ::testing::TestWithParam<uint64_t> {};
-
-TEST_P(GarbledLinkTest, NoCallOfAnotherSiteEndsANodeOrReachesItsLocalBuckets) {
-  Garbler garbler(GetParam());
-  SiteScenes sites(GetParam(), {.delay = milliseconds(5)});
+void RunWithGarbledLink(uint64_t seed, uint64_t* shipped_records) {
+  Garbler garbler(seed);
+  SiteScenes sites(seed, {.delay = milliseconds(5)});
   SceneOptions options = SmallSite();
   options.nodes = 1;
   options.replicas = 1;
@@ -419,14 +417,27 @@ TEST_P(GarbledLinkTest, NoCallOfAnotherSiteEndsANodeOrReachesItsLocalBuckets) {
   ASSERT_TRUE(sites.CreateShared(kEast, {.name = kWebBucket, .kind = "typed"}).ok());
   ASSERT_TRUE(sites.at(kWest).Put(1, "own", "v").status.ok());
   SiteLedger ledger;
-  SiteClients clients(sites, ledger, SimRandom(GetParam()),
+  SiteClients clients(sites, ledger, SimRandom(seed),
                       {SiteWork::kValues, SiteWork::kCounts, SiteWork::kMembers, SiteWork::kChurn},
                       [](CommandWords*) {});
   for (const int site : {kEast, kWest}) clients.Start(site, milliseconds(10), 0);
   sites.Tap(&garbler);
   sites.Run(seconds(15));
-  EXPECT_TRUE(sites.Until([&sites] { return sites.links().figures().shipped_records > 100; }, minutes(1)));
+  *shipped_records += sites.links().figures().shipped_records;
   EXPECT_THAT(sites.at(kWest).Get(1, "own").values, ElementsAre("v"));
+}
+
+class GarbledLinkTest : public ::testing::TestWithParam<uint64_t> {};
+
+// A garbled floor may leave a site behind for good (S19). New sites then go on, until enough records have met the
+// garbler.
+TEST_P(GarbledLinkTest, NoCallOfAnotherSiteEndsANodeOrReachesItsLocalBuckets) {
+  constexpr uint64_t kRecordsMin = 100;
+  constexpr uint64_t kRunsMax = 8;
+  uint64_t shipped_records = 0;
+  for (uint64_t run = 0; run < kRunsMax && shipped_records <= kRecordsMin; ++run)
+    RunWithGarbledLink(GetParam() + 100 * run, &shipped_records);
+  EXPECT_GT(shipped_records, kRecordsMin);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, GarbledLinkTest, ::testing::Range<uint64_t>(1, 4));

@@ -48,7 +48,7 @@ void TakeSiteBackup(Scene& scene, SimBackupFolder& folder, uint64_t number, std:
 }
 
 absl::StatusOr<std::string> RestoreJobs(SiteScenes& sites, int site, uint64_t number) {
-  const std::string name = SiteBackupName(number);
+  std::string name = SiteBackupName(number);
   HENGE_RETURN_IF_ERROR(sites.CreateLocal(site, {.name = name, .kind = "typed"}));
   const BackupOrder order{
       .action = BackupOrder::Action::kRestore, .name = name, .buckets = {{kJobsBucket, name, RestoreInto::kNew}}};
