@@ -24,7 +24,7 @@ void TypedSequencer::TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms) {
     const int64_t step_end = of_field - of_field % kFieldExpiryStepMs + kFieldExpiryStepMs;
     if (expires_at_ms == 0 || step_end < expires_at_ms) expires_at_ms = step_end;
   }
-  // What has expired in a shared bucket waits until the home has heard the other sites (S28).
+  // In a shared bucket, expired keys and fields stay until the home has heard from the other sites (S28).
   const bool is_over = expires_at_ms != 0 && key.head.HasExpired(now_ms);
   const Bucket* const shared = is_over || key.hides_fields() ? core_.ring->state().FindShared(key.key.bucket) : nullptr;
   if (shared != nullptr && shared->role != SiteRole::kOnlyWriter) {

@@ -21,8 +21,8 @@ struct TypedRecord {
   std::optional<RecordSummary> stored = {};
   int64_t fields_end_ms = 0;  // when the last field of a hash expires, if all of them do
   bool unjoined = false;      // the stored record has siblings, or will have, until the next mint (S26)
-  // A join has cleared what had expired before the key was created anew. That depends on the versions that it has met,
-  // so it has to be minted (T54).
+  // A join has cleared expired contents, or has dropped the expiry of a deleted key. Its result depends on the joined
+  // versions, so the result has to be minted (T54).
   bool has_ended_life = false;
 
   // Joins the versions of `record` that are new. After an error nothing has changed.
