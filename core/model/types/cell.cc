@@ -47,12 +47,24 @@ double ScoreOfPart(const CellPart& part) {
   return score;
 }
 
+// The stamp of the newest plain value that one of the bounds follows.
+uint64_t ReplacedBefore(std::span<const CellPart> parts) {
+  uint64_t stamp = 0;
+  for (const CellPart& part : parts) {
+    if (part.is_bound()) stamp = std::max(stamp, part.since);
+  }
+  return stamp;
+}
+
+size_t EndOfValues(std::span<const CellPart> parts) {
+  size_t end = parts.size();
+  while (end > 0 && parts[end - 1].adds()) --end;
+  return end;
+}
+
 // As if concurrent scores had been written in the order of their stamps. The last part is a bound.
 const CellPart& WinningScoreOf(std::span<const CellPart> parts) {
-  uint64_t replaced_before = 0;
-  for (const CellPart& part : parts) {
-    if (part.is_bound()) replaced_before = std::max(replaced_before, part.since);
-  }
+  const uint64_t replaced_before = ReplacedBefore(parts);
   const CellPart* winner = nullptr;
   for (const CellPart& part : parts) {
     if (part.adds() || part.stamp < replaced_before) continue;
@@ -115,9 +127,18 @@ size_t Cell::bytes() const {
   return sum;
 }
 
+// A bound replaces only the increments that it has seen. The others count as if they had come after it (S33).
 size_t Cell::FirstCounted() const {
-  size_t first = parts.size();
-  while (first > 0 && parts[first - 1].adds()) --first;
+  size_t first = EndOfValues(parts);
+  if (first == 0 || !parts[first - 1].is_bound()) return first;
+  const uint64_t replaced_before = ReplacedBefore(parts);
+  for (size_t i = first; i > 0 && parts[i - 1].stamp >= replaced_before; --i) {
+    if (parts[i - 1].adds()) {
+      first = i - 1;
+    } else if (!parts[i - 1].is_bound()) {
+      break;
+    }
+  }
   return first;
 }
 
@@ -150,10 +171,13 @@ void Cell::Compute(std::span<const SubtotalReset> resets) {
   const size_t living = FirstLiving();
   const size_t first = std::max(FirstCounted(), living);
   if (parts.size() <= 1 && first == parts.size()) return computed.reset();
-  computed = first == living ? "0" : NewestValueOf({parts.data(), first});
+  const size_t values = EndOfValues(parts);
+  computed = values <= living ? "0" : NewestValueOf({parts.data(), values});
   if (first == parts.size()) return;
   Addends addends;
-  for (size_t i = first; i < parts.size(); ++i) addends.Add(parts[i], resets);
+  for (size_t i = first; i < parts.size(); ++i) {
+    if (parts[i].adds()) addends.Add(parts[i], resets);
+  }
   addends.AddTo(&*computed);
 }
 

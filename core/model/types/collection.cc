@@ -144,10 +144,10 @@ void Collection::DropReplacedSubtotals(std::string_view name) {
   members().Find(name)->Unpack(&joined);
   const size_t living = joined.FirstLiving();
   if (joined.FirstCounted() == 0 && living == 0) return;
-  const CellPart& first = joined.parts[living > 0 ? living : joined.FirstCounted() - 1];
+  const CellPart& last = joined.parts[(living > 0 ? living : joined.FirstCounted()) - 1];
   for (const Element* const copy : life_.shown.CopiesOf(name)) {
     Write(copy->page(), name, copy, [&](Head& page, Cell* cell) {
-      cell->RemoveParts([&](const CellPart& part) { return (part.adds() || living > 0) && part < first; });
+      cell->RemoveParts([&](const CellPart& part) { return (part.adds() || living > 0) && part <= last; });
       cell->Compute(page.resets);
     });
   }

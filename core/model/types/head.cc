@@ -162,10 +162,11 @@ void Head::AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* ce
   const bool has_expiry = std::ranges::any_of(cell->parts, [](const CellPart& old) { return old.expiry.stamp != 0; });
   if (has_expiry) part.expiry = cell->Expiry();
   for (size_t i = cell->FirstCounted(); i < cell->parts.size(); ++i) {
-    if (cell->parts[i].writer != part.writer || cell->parts[i].kind == PartKind::kRenewal) continue;
-    part.since = cell->parts[i].since;
-    part.total += cell->parts[i].total;
-    part.bytes = cell->parts[i].bytes;
+    const CellPart& old = cell->parts[i];
+    if (old.writer != part.writer || old.kind == PartKind::kRenewal || old.is_bound()) continue;
+    part.since = old.since;
+    part.total += old.total;
+    part.bytes = old.bytes;
   }
   if (!fraction.empty()) part.bytes = (Decimal::Of(part.bytes) + Decimal::Of(fraction)).Text();
   cell->RemoveParts([&part](const CellPart& old) { return old.adds() && old.writer == part.writer; });
