@@ -60,11 +60,31 @@ std::string BacklogOf(SiteScenes& sites, int site) {
   return std::ranges::any_of(report->buckets, moves) ? "has a bucket that is loading, or whose home moves" : "";
 }
 
+size_t CountUnequalRecords(SiteScenes& sites, const std::vector<int>& members) {
+  size_t count = 0;
+  for (const auto& [name, bytes] : sites.written()) {
+    std::vector<Object> copies;
+    for (const int site : members) std::ranges::copy(sites.CopiesOf(site, name), std::back_inserter(copies));
+    if (std::ranges::adjacent_find(copies, std::not_equal_to()) != copies.end()) ++count;
+  }
+  return count;
+}
+
+// A site that has missed an erasure offers those records again, but only half a journal of them at a time (S18). The
+// smallest journals here take seven, so the wait goes on for as long as the differences get fewer.
 void AwaitRest(SiteScenes& sites, const std::vector<int>& members, bool erased, SiteLedger* ledger) {
-  const SimTime until = sites.scheduler().now() + kRestTime;
+  SimTime until = sites.scheduler().now() + kRestTime;
+  std::optional<size_t> unequal_at_half_time;
   for (;;) {
     const std::string why = UnrestOf(sites, members, erased);
     if (why.empty()) return;
+    if (!unequal_at_half_time.has_value() && sites.scheduler().now() >= until - kRestTime / 2) {
+      unequal_at_half_time = CountUnequalRecords(sites, members);
+    }
+    if (sites.scheduler().now() >= until && CountUnequalRecords(sites, members) < unequal_at_half_time) {
+      until += kRestTime;
+      unequal_at_half_time.reset();
+    }
     if (sites.scheduler().now() >= until || sites.scheduler().exhausted()) {
       return ledger->Report(why.ends_with("is not erased") ? "I45" : "I41", why);
     }
