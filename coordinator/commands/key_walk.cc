@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "coordinator/commands/job_waves.h"
 #include "coordinator/commands/whole_cache.h"
 
 namespace henge {
@@ -28,7 +29,23 @@ void KeyWalk::SkipOtherSlots() {
   query_.cursor = SealScanCursor(CursorAtSegment(next), call_.core().ring->cluster());
 }
 
+// A scan reads past the sequencer, so a job has to wait in its place until a complete cut is applied (S32).
+Task<absl::Status> KeyWalk::AwaitStagedCut() {
+  Bucket silent = bucket_;
+  silent.key_events = 0;
+  CommandWords words(2, "exists");
+  const std::string reply = co_await RunInParts(&call_, &silent, FindKeyCommand("exists"), std::move(words));
+  if (!reply.starts_with('-')) co_return absl::OkStatus();
+  const size_t text = reply.find(' ') + 1;
+  co_return absl::UnavailableError(reply.substr(text, reply.find('\r') - text));
+}
+
 Task<KeyWalk::Page> KeyWalk::Next() {
+  const bool has_one_writer = bucket_.role == SiteRole::kReader || bucket_.role == SiteRole::kOnlyWriter;
+  if (bucket_.shared() && has_one_writer && bucket_.home.has_value()) {
+    const absl::Status is_whole = co_await AwaitStagedCut();
+    if (!is_whole.ok()) co_return is_whole;
+  }
   while (true) {
     Page page = co_await ReadPage();
     if (const SlotShare* const slots = call_.slots(); page.ok() && slots != nullptr) {

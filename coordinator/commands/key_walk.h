@@ -29,6 +29,7 @@ class KeyWalk {
   bool done() const { return segment_ >= kRingSegments; }
 
  private:
+  Task<absl::Status> AwaitStagedCut();
   Task<Page> ReadPage();
   void SkipOtherSlots();
 

@@ -332,7 +332,9 @@ void JobKeyspace::CheckGrowth() {
   const size_t bytes_max = tenure_.keys.collection_bytes_max();
   for (const Undo& before : std::span(undo_).subspan(first_undo_)) {
     if (before.key->member_bytes() > std::max(bytes_max, before.member_bytes)) {
-      Abort(CollectionTooLarge(bytes_max, "remove members"));
+      Abort(CollectionTooLarge(bytes_max, before.key->hides_fields()
+                                              ? "bring back or remove the site for which its expired fields wait"
+                                              : "remove members"));
     }
   }
 }

@@ -114,6 +114,12 @@ TEST_F(StandbyTest, S32ACompleteCutIsFinishedAfterTheHomeAndTheSequencerHaveDied
   EXPECT_EQ(KeysAtWest(), kKeys);
 }
 
+TEST_F(StandbyTest, S32AListingWaitsForTheRestOfACut) {
+  BeginLargeCatchUp();
+  RunUntil([this] { return Staged().applied > 0; });
+  EXPECT_EQ(Jobs(kWest, {"KEYS", "*"}).elements.size(), size_t{kKeys});
+}
+
 TEST_F(StandbyTest, S32NoBackupHasHalfACut) {
   BeginLargeCatchUp();
   RunUntil([this] { return Staged().applied > 0; });
