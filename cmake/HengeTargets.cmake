@@ -27,6 +27,19 @@ function(henge_library name)
   henge_compile_as(${name} "${ARG_PCH}" ${ARG_COLD})
 endfunction()
 
+# henge_model_library(NAME [COLD] DEPS ...): the library of the directory model beside the caller.
+function(henge_model_library name)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS model/*.cc)
+  henge_library(${name} SOURCES ${sources} ${ARGN})
+endfunction()
+
+# henge_sources_without_model(VARIABLE): all other sources in and below the caller's directory.
+function(henge_sources_without_model variable)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cc)
+  list(FILTER sources EXCLUDE REGEX "^model/")
+  set(${variable} ${sources} PARENT_SCOPE)
+endfunction()
+
 # henge_program(NAME [COLD] [PCH target] SOURCES ... DEPS ...): a program with a main() of its own.
 function(henge_program name)
   cmake_parse_arguments(ARG "COLD" "PCH" "SOURCES;DEPS" ${ARGN})

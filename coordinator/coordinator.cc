@@ -18,7 +18,7 @@
 #include "coordinator/request_checks.h"
 #include "coordinator/sequenced_operation.h"
 #include "core/base/check.h"
-#include "core/model/terms/list_items.h"
+#include "core/model/messages/list_items.h"
 #include "core/runtime/task.h"
 #include "core/runtime/task_scope.h"
 

@@ -17,17 +17,17 @@
 #include "absl/functional/any_invocable.h"
 #include "coordinator/error_counters.h"
 #include "core/base/figures.h"
-#include "core/model/membership/liveness.h"
 #include "core/model/messages/client_op.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/messages/messages.h"
-#include "core/model/reaping/reap_books.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/local_hints.h"
 #include "core/runtime/local_replica.h"
 #include "core/runtime/local_sequencer.h"
 #include "core/runtime/read_budget.h"
+#include "membership/model/gossip/liveness.h"
+#include "replica/model/reap_books.h"
 
 namespace henge {
 

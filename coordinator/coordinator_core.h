@@ -17,12 +17,12 @@
 #include "coordinator/pacing/replica_health.h"
 #include "coordinator/pacing/share_budget.h"
 #include "coordinator/version_writers.h"
-#include "core/model/reaping/reap_books.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/local_replica.h"
 #include "core/runtime/repeat_guard.h"
 #include "core/runtime/task_scope.h"
+#include "replica/model/reap_books.h"
 
 namespace henge {
 

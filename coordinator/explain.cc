@@ -3,15 +3,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/model/reaping/reapable.h"
+#include "core/model/messages/ballots.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/slot.h"
-#include "core/model/terms/ballots.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 #include "core/model/versions/conflict.h"
 #include "core/model/versions/hlc.h"
 #include "core/model/versions/object_builder.h"
 #include "core/model/versions/read_edge.h"
+#include "replica/model/reapable.h"
 
 namespace henge {
 namespace {

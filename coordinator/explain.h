@@ -10,13 +10,13 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "coordinator/replica_caller.h"
-#include "core/model/reaping/reap_wait.h"
+#include "core/model/messages/key_state.h"
 #include "core/model/ring/ring.h"
-#include "core/model/terms/key_state.h"
-#include "core/model/types/typed_value.h"
 #include "core/model/versions/object.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/task_scope.h"
+#include "redis/model/types/typed_value.h"
+#include "replica/model/reap_wait.h"
 
 namespace henge {
 
@@ -56,7 +56,7 @@ struct KeyExplanation {
   // If the key is deleted or expired: what the erasure of the record waits for.
   std::optional<ReapOutlook> reaping;
   bool linearizable = false;
-  uint64_t promise = 0;  // the newest among the owners, as a ballot (core/model/terms/ballots.h)
+  uint64_t promise = 0;  // the newest among the owners, as a ballot (core/model/messages/ballots.h)
   bool typed = false;
   TypedValue value = {};  // of a typed key: the join of all copies and hints
 };

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "coordinator/replies.h"
-#include "core/model/terms/key_commands.h"
+#include "core/model/messages/key_commands.h"
 
 namespace henge {
 namespace {

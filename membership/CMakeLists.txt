@@ -1,2 +1,3 @@
-file(GLOB MEMBERSHIP_SOURCES CONFIGURE_DEPENDS gossip/*.cc state/*.cc topology/*.cc upgrade/*.cc)
-henge_library(henge_membership COLD SOURCES ${MEMBERSHIP_SOURCES} DEPS henge_runtime)
+henge_model_library(henge_membership_model COLD DEPS henge_model)
+henge_sources_without_model(MEMBERSHIP_SOURCES)
+henge_library(henge_membership COLD SOURCES ${MEMBERSHIP_SOURCES} DEPS henge_membership_model henge_runtime)

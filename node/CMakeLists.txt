@@ -1,6 +1,7 @@
+henge_model_library(henge_node_model COLD DEPS henge_model)
 file(GLOB NODE_SOURCES CONFIGURE_DEPENDS shards/*.cc)
 henge_library(henge_node SOURCES ${NODE_SOURCES} 
-  DEPS henge_storage henge_coordinator henge_sequencer henge_replica henge_membership henge_sites henge_wire henge_runtime)
+  DEPS henge_node_model henge_storage henge_coordinator henge_sequencer henge_replica henge_membership henge_sites henge_wire henge_runtime)
 add_subdirectory(backup)
 add_subdirectory(frontend/console)
 add_subdirectory(frontend/http)

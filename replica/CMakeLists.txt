@@ -1,2 +1,3 @@
-file(GLOB REPLICA_SOURCES CONFIGURE_DEPENDS *.cc hints/*.cc antientropy/*.cc moving/*.cc reaping/*.cc)
-henge_library(henge_replica SOURCES ${REPLICA_SOURCES} DEPS henge_storage henge_runtime)
+henge_model_library(henge_replica_model DEPS henge_redis_model)
+henge_sources_without_model(REPLICA_SOURCES)
+henge_library(henge_replica SOURCES ${REPLICA_SOURCES} DEPS henge_replica_model henge_storage henge_runtime)

@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/model/reaping/record_traits.h"
 #include "core/model/ring/slot.h"
 #include "replica/merge_marks.h"
+#include "replica/model/record_traits.h"
 #include "replica/replica_impl.h"
 
 namespace henge {

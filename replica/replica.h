@@ -9,13 +9,13 @@
 
 #include "core/base/figures.h"
 #include "core/model/messages/messages.h"
-#include "core/model/reaping/reap_books.h"
 #include "core/model/ring/ring.h"
 #include "core/model/trees/merkle.h"
 #include "core/model/trees/recovery.h"
 #include "core/runtime/batch_replica.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/local_replica.h"
+#include "replica/model/reap_books.h"
 #include "replica/stamp_source.h"
 #include "storage/records/replica_store.h"
 

@@ -2,8 +2,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/model/reaping/reapable.h"
 #include "core/model/trees/merkle.h"
+#include "replica/model/reapable.h"
 #include "replica/replica_impl.h"
 
 namespace henge {

@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/model/messages/ballots.h"
 #include "core/model/ring/bucket_changes.h"
-#include "core/model/terms/ballots.h"
-#include "core/model/terms/job_failures.h"
 #include "core/model/versions/read_edge.h"
 #include "core/runtime/timer_await.h"
 #include "sequencer/cache/missed_job.h"
+#include "sequencer/model/job_failures.h"
 
 namespace henge {
 namespace {

@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
-#include "core/model/terms/ballots.h"
-#include "core/model/terms/job_failures.h"
+#include "core/model/messages/ballots.h"
 #include "core/runtime/timer_await.h"
+#include "sequencer/model/job_failures.h"
 
 namespace henge {
 namespace {

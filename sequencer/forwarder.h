@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <map>
 
-#include "core/model/terms/list_items.h"
+#include "core/model/messages/list_items.h"
 #include "sequencer/terms/sequencer_core.h"
 
 namespace henge {

@@ -2,10 +2,10 @@
 
 #include <utility>
 
-#include "core/model/sites/shared_records.h"
-#include "core/model/sites/staged_cuts.h"
 #include "sequencer/call_router.h"
 #include "sequencer/entries/entry_settler.h"
+#include "sites/model/shared_records.h"
+#include "sites/model/staged_cuts.h"
 
 namespace henge {
 

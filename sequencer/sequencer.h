@@ -9,16 +9,16 @@
 #include <memory>
 #include <vector>
 
-#include "core/model/entries/cut.h"
-#include "core/model/membership/liveness.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/ring/ring.h"
-#include "core/model/swaps/swap_message.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/local_sequencer.h"
+#include "membership/model/gossip/liveness.h"
+#include "sequencer/entries/holder/voter_place.h"
+#include "sequencer/model/swaps/swap_message.h"
 #include "sequencer/terms/sequencer_metrics.h"
-#include "sequencer/terms/voter_place.h"
 #include "sequencer/typed/collection_memory.h"
+#include "storage/model/cut.h"
 
 namespace henge {
 
@@ -63,7 +63,7 @@ class Sequencer final : public LocalSequencer {
   int FirstPending(PartitionId from) const;
   bool DrainEntries(PartitionId partition, Era era);
 
-  // For cuts (T52). sequencer/terms/entry_holder.h describes the first three.
+  // For cuts (T52). sequencer/entries/holder/entry_holder.h describes the first three.
   uint64_t CountGaps(PartitionId partition);
   void FollowBatches(MonotonicTime until);
   std::vector<BatchSpan> BatchSpans();

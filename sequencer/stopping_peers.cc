@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/base/release_level.h"
-#include "core/model/terms/ballots.h"
+#include "core/model/messages/ballots.h"
 
 namespace henge {
 namespace {

@@ -1,3 +1,4 @@
+henge_model_library(henge_site_model DEPS henge_replica_model)
 file(GLOB SITE_SHARD_SOURCES CONFIGURE_DEPENDS *.cc shard/*.cc)
 henge_library(henge_site_shard SOURCES ${SITE_SHARD_SOURCES} DEPS henge_site_model henge_replica)
 file(GLOB SITE_AGENT_SOURCES CONFIGURE_DEPENDS agent/*.cc)

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "core/model/ring/cluster_state.h"
-#include "core/model/sites/member_message.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/site_links.h"
 #include "core/runtime/task.h"
+#include "sites/model/member_message.h"
 
 namespace henge {
 

@@ -9,12 +9,12 @@
 #include <utility>
 
 #include "coordinator/replica_caller.h"
-#include "core/model/cache/cache_message.h"
-#include "core/model/membership/liveness.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/control_plane.h"
 #include "core/runtime/task_scope.h"
+#include "membership/model/gossip/liveness.h"
+#include "sequencer/model/cache/cache_message.h"
 
 namespace henge {
 

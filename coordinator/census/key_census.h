@@ -12,11 +12,11 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "coordinator/replica_caller.h"
-#include "core/model/membership/liveness.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/control_plane.h"
 #include "core/runtime/task_scope.h"
+#include "membership/model/gossip/liveness.h"
 
 namespace henge {
 

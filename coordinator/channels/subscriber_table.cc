@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "commands/glob.h"
 #include "core/base/status_macros.h"
+#include "redis/glob.h"
 
 namespace henge {
 namespace {

@@ -23,12 +23,12 @@
 #include "coordinator/replica_caller.h"
 #include "coordinator/scan/scan_cursor.h"
 #include "coordinator/scan/scan_merge.h"
-#include "core/model/reaping/eras.h"
 #include "core/model/ring/ring.h"
-#include "core/model/types/typed_value.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/executor.h"
 #include "core/runtime/task_scope.h"
+#include "redis/model/types/typed_value.h"
+#include "replica/model/eras.h"
 
 namespace henge {
 

@@ -10,9 +10,9 @@
 #include "core/base/status_macros.h"
 #include "core/model/ring/scan_position.h"
 #include "core/model/ring/slot.h"
-#include "core/model/types/stored_key.h"
-#include "core/model/types/text_pieces.h"
-#include "core/model/types/typed_key.h"
+#include "core/model/ring/stored_key.h"
+#include "redis/model/types/text_pieces.h"
+#include "redis/model/types/typed_key.h"
 
 namespace henge {
 namespace {

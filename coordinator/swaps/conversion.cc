@@ -6,13 +6,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
-#include "core/model/backup/restored.h"
+#include "core/model/messages/ballots.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/ring/slot.h"
-#include "core/model/swaps/swap_changes.h"
-#include "core/model/terms/ballots.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 #include "core/runtime/timer_await.h"
+#include "sequencer/model/swaps/swap_changes.h"
+#include "storage/model/restored.h"
 
 namespace henge {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "coordinator/swaps/conversion.h"
-#include "core/model/swaps/swap_changes.h"
 #include "core/runtime/timer_await.h"
+#include "sequencer/model/swaps/swap_changes.h"
 
 namespace henge {
 namespace {

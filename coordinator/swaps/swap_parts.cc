@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/model/swaps/swap_changes.h"
+#include "sequencer/model/swaps/swap_changes.h"
 
 namespace henge {
 namespace {

@@ -8,9 +8,9 @@
 #include "absl/functional/any_invocable.h"
 #include "coordinator/replica_caller.h"
 #include "core/model/ring/ring.h"
-#include "core/model/swaps/swap_message.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/task.h"
+#include "sequencer/model/swaps/swap_message.h"
 
 namespace henge {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <chrono>
 
-#include "coordinator/commands/own_commands.h"
+#include "coordinator/dispatch/own_commands.h"
 #include "core/model/ring/databases.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 
 namespace henge {
 namespace {

@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "coordinator/commands/command_dispatcher.h"
+#include "coordinator/dispatch/command_dispatcher.h"
 #include "coordinator/watch/signal_feed.h"
 #include "core/base/figures.h"
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/model/signal_message.h"
 #include "coordinator/replica_caller.h"
-#include "core/model/watch/signal_message.h"
 #include "core/runtime/environment.h"
 
 namespace henge {

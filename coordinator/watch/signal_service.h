@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
+#include "coordinator/model/signal_message.h"
 #include "coordinator/watch/watched_buckets.h"
 #include "core/model/ring/record_key.h"
-#include "core/model/watch/signal_message.h"
 #include "core/runtime/control_plane.h"
 #include "core/runtime/environment.h"
 

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/model/ring/slot.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 
 namespace henge {
 namespace {

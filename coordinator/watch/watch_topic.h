@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "coordinator/coordinator.h"
+#include "coordinator/model/watched_keys.h"
 #include "coordinator/scan/scan_coordinator.h"
 #include "coordinator/watch/signal_feed.h"
-#include "core/model/watch/watched_keys.h"
 
 namespace henge {
 

@@ -7,8 +7,8 @@
 #include <optional>
 
 #include "absl/functional/any_invocable.h"
+#include "core/model/messages/key_commands.h"
 #include "core/model/messages/sequenced_request.h"
-#include "core/model/terms/key_commands.h"
 #include "core/runtime/client_presence.h"
 #include "core/runtime/task.h"
 
@@ -45,7 +45,7 @@ class LocalSequencer {
   virtual ~LocalSequencer() = default;
 
   // Runs the request here, or at the owner that holds the term, and fills in its reply by the deadline. The request has
-  // passed CheckCommand (core/model/terms/key_commands.h), unless its bucket is typed.
+  // passed CheckCommand (core/model/messages/key_commands.h), unless its bucket is typed.
   virtual Task<void> Serve(SequencedCallPtr call) = 0;
 };
 

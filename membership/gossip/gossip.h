@@ -1,4 +1,4 @@
-// The failure detector of this node: drives SWIM (core/model/membership/swim.h) with the control loop's clock, timers
+// The failure detector of this node: drives SWIM (membership/model/gossip/swim.h) with the control loop's clock, timers
 // and transport.
 //
 // Owned by the node. Control loop only, except for the constructor and the destructor, which run while no loop runs.
@@ -19,14 +19,14 @@
 #include <set>
 #include <string>
 
-#include "core/model/membership/clock_watch.h"
-#include "core/model/membership/gossip_envelope.h"
-#include "core/model/membership/swim.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/control_plane.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/repeat_guard.h"
 #include "membership/gossip/gossip_figures.h"
+#include "membership/model/gossip/clock_watch.h"
+#include "membership/model/gossip/gossip_envelope.h"
+#include "membership/model/gossip/swim.h"
 
 namespace henge {
 

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/model/agreement/votes.h"
+#include "membership/model/agreement/votes.h"
 
 namespace henge {
 namespace {

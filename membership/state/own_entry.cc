@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/model/agreement/votes.h"
+#include "membership/model/agreement/votes.h"
 #include "membership/state/joining.h"
 
 namespace henge {

@@ -1,6 +1,6 @@
 // Carries out `cluster recover` (P32): asks all members for their accounts, and judges these
-// (core/model/agreement/survivors.h). With `force` it also has the survivors accept the state of a new cluster, and
-// switch to it.
+// (membership/model/agreement/survivors.h). With `force` it also has the survivors accept the state of a new cluster,
+// and switch to it.
 //
 // Owned by the StateKeeper; control loop only. One recovery at a time.
 //
@@ -17,9 +17,9 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "core/model/agreement/survivors.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/task_scope.h"
+#include "membership/model/agreement/survivors.h"
 #include "membership/state/recovery_voter.h"
 #include "membership/state/state_holder.h"
 

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <utility>
 
-#include "core/model/agreement/survivors.h"
+#include "membership/model/agreement/survivors.h"
 #include "membership/state/state_store.h"
 
 namespace henge {

@@ -1,5 +1,5 @@
-// This member's part in the recovery of a lost majority (P32, core/model/agreement/survivors.h): its account, its vote
-// on the new cluster's state, and its switch to that state.
+// This member's part in the recovery of a lost majority (P32, membership/model/agreement/survivors.h): its account, its
+// vote on the new cluster's state, and its switch to that state.
 //
 // Owned by the StateKeeper; control loop only. A vote is durable before it is told.
 //
@@ -20,10 +20,10 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "core/model/agreement/paxos_acceptor.h"
-#include "core/model/agreement/survivor_message.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/meta_store.h"
+#include "membership/model/agreement/paxos_acceptor.h"
+#include "membership/model/agreement/survivor_message.h"
 #include "membership/state/state_holder.h"
 #include "membership/state/state_voter.h"
 

@@ -10,11 +10,11 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/model/agreement/state_message.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/executor.h"
 #include "core/runtime/meta_store.h"
 #include "core/runtime/tracer.h"
+#include "membership/model/agreement/state_message.h"
 
 namespace henge {
 

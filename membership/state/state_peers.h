@@ -8,9 +8,9 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "core/model/agreement/state_message.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/transport.h"
+#include "membership/model/agreement/state_message.h"
 #include "membership/state/state_holder.h"
 
 namespace henge {

@@ -13,11 +13,11 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "core/model/agreement/paxos_proposer.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/executor.h"
 #include "core/runtime/random.h"
 #include "core/runtime/task_scope.h"
+#include "membership/model/agreement/paxos_proposer.h"
 #include "membership/state/state_change.h"
 #include "membership/state/state_holder.h"
 #include "membership/state/state_peers.h"

@@ -8,9 +8,9 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "core/model/agreement/paxos_acceptor.h"
 #include "core/model/ring/cluster_state.h"
 #include "core/runtime/meta_store.h"
+#include "membership/model/agreement/paxos_acceptor.h"
 
 namespace henge {
 

@@ -7,10 +7,10 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "core/model/agreement/paxos_acceptor.h"
-#include "core/model/agreement/state_message.h"
 #include "core/runtime/executor.h"
 #include "core/runtime/meta_store.h"
+#include "membership/model/agreement/paxos_acceptor.h"
+#include "membership/model/agreement/state_message.h"
 #include "membership/state/state_holder.h"
 
 namespace henge {

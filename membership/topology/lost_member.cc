@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/model/agreement/votes.h"
 #include "core/model/ring/cluster_health.h"
+#include "membership/model/agreement/votes.h"
 #include "membership/topology/topology_changes.h"
 
 namespace henge {

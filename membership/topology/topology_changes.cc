@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
-#include "core/model/agreement/votes.h"
 #include "core/model/ring/cluster_health.h"
+#include "membership/model/agreement/votes.h"
 
 namespace henge {
 namespace {

@@ -1,4 +1,4 @@
-// Brings the cluster to the next release level once all members know it (core/model/upgrade/release_gate.h).
+// Brings the cluster to the next release level once all members know it (membership/model/upgrade/release_gate.h).
 //
 // Owned by the node; control loop only. While there is a later level, each node asks all members about it now and then.
 // When the time has run out, the node has each member mark its store, and then has the new level decided. So no member
@@ -19,11 +19,11 @@
 #include "absl/status/statusor.h"
 #include "core/base/figures.h"
 #include "core/model/ring/ring.h"
-#include "core/model/upgrade/release_gate.h"
 #include "core/runtime/control_plane.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/meta_store.h"
 #include "core/runtime/task_scope.h"
+#include "membership/model/upgrade/release_gate.h"
 #include "membership/state/state_proposer.h"
 
 namespace henge {

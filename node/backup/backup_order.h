@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "core/base/ids.h"
-#include "core/model/backup/restored.h"
+#include "storage/model/restored.h"
 
 namespace henge {
 

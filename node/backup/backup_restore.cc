@@ -11,14 +11,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/model/backup/backup_set.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/shared_buckets.h"
 #include "core/model/ring/slot.h"
-#include "core/model/types/stored_key.h"
-#include "core/model/types/typed_value.h"
+#include "core/model/ring/stored_key.h"
 #include "core/runtime/timer_await.h"
 #include "node/backup/backup_jobs.h"
+#include "redis/model/types/typed_value.h"
+#include "storage/model/backup_set.h"
 
 namespace henge {
 namespace {

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "core/model/access/access_rules.h"
+#include "core/model/messages/access_rules.h"
 
 namespace henge {
 

@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "coordinator/commands/command_dispatcher.h"
+#include "coordinator/dispatch/command_dispatcher.h"
 
 namespace henge {
 

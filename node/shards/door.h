@@ -14,10 +14,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "coordinator/commands/command_rights.h"
+#include "coordinator/dispatch/command_rights.h"
 #include "core/base/ids.h"
 #include "core/base/status_macros.h"
-#include "core/model/access/access_rules.h"
+#include "core/model/messages/access_rules.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/messages/messages.h"
 #include "core/runtime/clock.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/check.h"
-#include "core/model/terms/list_items.h"
+#include "core/model/messages/list_items.h"
 
 namespace henge {
 

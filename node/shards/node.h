@@ -24,7 +24,6 @@
 #include "coordinator/watch/signal_service.h"
 #include "coordinator/watch/watch_hub.h"
 #include "core/model/ring/ring.h"
-#include "core/model/sites/site_order.h"
 #include "core/runtime/control_plane.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/site_links.h"
@@ -44,6 +43,7 @@
 #include "replica/hints/leaf_service.h"
 #include "replica/reaping/reap_service.h"
 #include "replica/seek_service.h"
+#include "sites/model/site_order.h"
 #include "sites/site_options.h"
 #include "storage/records/store_engine.h"
 

@@ -7,12 +7,12 @@
 #include "absl/status/status.h"
 #include "coordinator/coordinator.h"
 #include "core/base/figures.h"
-#include "core/model/cache/hot_keys.h"
-#include "core/model/membership/liveness.h"
-#include "core/model/reaping/reap_wait.h"
+#include "membership/model/gossip/liveness.h"
 #include "membership/upgrade/upgrade_driver.h"
 #include "replica/antientropy/anti_entropy_options.h"
 #include "replica/hints/hint_figures.h"
+#include "replica/model/reap_wait.h"
+#include "sequencer/model/cache/hot_keys.h"
 #include "storage/records/store_engine.h"
 
 namespace henge {

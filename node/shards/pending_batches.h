@@ -10,9 +10,9 @@
 #include "absl/functional/any_invocable.h"
 #include "core/base/ids.h"
 #include "core/base/time.h"
-#include "core/model/entries/cut.h"
 #include "core/runtime/control_plane.h"
 #include "core/runtime/task_scope.h"
+#include "storage/model/cut.h"
 
 namespace henge {
 
@@ -27,7 +27,7 @@ class PendingBatches : public ControlService {
   // which it doesn't by `deadline`.
   Task<std::vector<PartitionId>> AwaitApplied(std::optional<PartitionId> partition, MonotonicTime deadline);
 
-  // As those of sequencer/terms/entry_holder.h, for all shards.
+  // As those of sequencer/entries/holder/entry_holder.h, for all shards.
   Task<void> FollowBatches(MonotonicTime until);
   Task<std::vector<BatchSpan>> Spans();
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/commands/command_dispatcher.h"
-#include "coordinator/commands/own_commands.h"
+#include "coordinator/dispatch/command_dispatcher.h"
+#include "coordinator/dispatch/own_commands.h"
 #include "sequencer/cache/cache_holder.h"
 #include "sites/shard/site_shard.h"
 

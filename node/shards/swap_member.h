@@ -5,10 +5,10 @@
 
 #include <string>
 
-#include "core/model/swaps/swap_message.h"
 #include "core/runtime/control_plane.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/task_scope.h"
+#include "sequencer/model/swaps/swap_message.h"
 
 namespace henge {
 

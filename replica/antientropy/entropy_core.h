@@ -3,13 +3,13 @@
 // Loop-affine, owned by AntiEntropy.
 #pragma once
 
-#include "core/model/membership/liveness.h"
 #include "core/model/ring/ring.h"
 #include "core/model/trees/difference_watch.h"
 #include "core/model/trees/recovery.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/repeat_guard.h"
 #include "core/runtime/task_scope.h"
+#include "membership/model/gossip/liveness.h"
 #include "replica/antientropy/anti_entropy_options.h"
 #include "replica/antientropy/repair_pace.h"
 #include "replica/antientropy/shared_partitions.h"

@@ -13,11 +13,11 @@
 #include <set>
 #include <string>
 
-#include "core/model/membership/liveness.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/local_replica.h"
 #include "core/runtime/task_scope.h"
+#include "membership/model/gossip/liveness.h"
 #include "replica/background_budget.h"
 #include "replica/hints/hint_keeper.h"
 #include "replica/hints/hint_route.h"

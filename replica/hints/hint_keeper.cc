@@ -6,11 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/limits.h"
-#include "core/model/reaping/reapable.h"
 #include "core/model/ring/fence.h"
 #include "replica/context_check.h"
 #include "replica/disk_admission.h"
 #include "replica/mint_step.h"
+#include "replica/model/reapable.h"
 #include "replica/peer_answers.h"
 
 namespace henge {

@@ -10,7 +10,6 @@
 #include <memory>
 #include <vector>
 
-#include "core/model/reaping/reap_books.h"
 #include "core/model/ring/ring.h"
 #include "core/model/versions/mint.h"
 #include "core/runtime/environment.h"
@@ -18,6 +17,7 @@
 #include "core/runtime/repeat_guard.h"
 #include "replica/hints/hint_shelf.h"
 #include "replica/hints/last_mints.h"
+#include "replica/model/reap_books.h"
 #include "replica/stamp_source.h"
 #include "storage/hints/hint_store.h"
 

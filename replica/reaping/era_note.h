@@ -12,10 +12,10 @@
 
 #include "absl/status/statusor.h"
 #include "core/base/limits.h"
-#include "core/model/reaping/eras.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/executor.h"
 #include "core/runtime/meta_store.h"
+#include "replica/model/eras.h"
 
 namespace henge {
 

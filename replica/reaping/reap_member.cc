@@ -5,11 +5,11 @@
 
 #include "core/base/hash.h"
 #include "core/model/messages/expired_events.h"
-#include "core/model/reaping/reapable.h"
 #include "core/model/ring/slot.h"
+#include "core/model/ring/stored_key.h"
 #include "core/model/trees/merkle.h"
-#include "core/model/types/stored_key.h"
 #include "core/runtime/timer_await.h"
+#include "replica/model/reapable.h"
 
 namespace henge {
 namespace {

@@ -15,7 +15,6 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
-#include "core/model/reaping/reap_books.h"
 #include "core/model/ring/ring.h"
 #include "core/model/trees/recovery.h"
 #include "core/runtime/environment.h"
@@ -23,6 +22,7 @@
 #include "core/runtime/task_scope.h"
 #include "replica/background_budget.h"
 #include "replica/hints/hint_keeper.h"
+#include "replica/model/reap_books.h"
 #include "replica/reaping/reap_message.h"
 #include "replica/reaping/reaping_options.h"
 #include "replica/replica.h"

@@ -13,8 +13,8 @@
 
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
-#include "core/model/reaping/reap_step.h"
-#include "core/model/reaping/reap_wait.h"
+#include "replica/model/reap_step.h"
+#include "replica/model/reap_wait.h"
 
 namespace henge {
 

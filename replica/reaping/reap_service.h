@@ -2,7 +2,7 @@
 //
 // Owned by the node; control loop only. A disk can only be replaced by an old copy while no process uses it. So after
 // each start the node asks every other member once for its eras (P24). It asks again when a message shows that it has
-// missed a round. Reads wait for such a comparison (core/model/reaping/copy_doubts.h), so it ends without the members
+// missed a round. Reads wait for such a comparison (replica/model/copy_doubts.h), so it ends without the members
 // that don't answer soon. These are asked on until they do.
 #pragma once
 

@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/model/reaping/reapable.h"
 #include "core/model/ring/slot.h"
-#include "core/model/types/stored_key.h"
-#include "core/model/types/typed_value.h"
+#include "core/model/ring/stored_key.h"
 #include "core/runtime/timer_await.h"
+#include "redis/model/types/typed_value.h"
+#include "replica/model/reapable.h"
 #include "storage/records/key_format.h"
 
 namespace henge {

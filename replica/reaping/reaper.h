@@ -17,15 +17,15 @@
 #include <utility>
 #include <vector>
 
-#include "core/model/membership/liveness.h"
-#include "core/model/reaping/reap_books.h"
-#include "core/model/reaping/reap_wait.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/task.h"
 #include "core/runtime/task_scope.h"
+#include "membership/model/gossip/liveness.h"
 #include "replica/antientropy/anti_entropy_options.h"
 #include "replica/background_budget.h"
+#include "replica/model/reap_books.h"
+#include "replica/model/reap_wait.h"
 #include "replica/reaping/joint_leader.h"
 #include "replica/reaping/reap_member.h"
 #include "replica/reaping/reap_message.h"

@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "core/model/messages/messages.h"
-#include "core/model/reaping/reapable.h"
 #include "core/model/ring/slot.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
+#include "replica/model/reapable.h"
 #include "replica/reaping/reaper.h"
 
 namespace henge {

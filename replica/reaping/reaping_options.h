@@ -8,8 +8,8 @@
 #include "core/base/figures.h"
 #include "core/base/ids.h"
 #include "core/base/time.h"
-#include "core/model/reaping/eras.h"
 #include "core/runtime/executor.h"
+#include "replica/model/eras.h"
 
 namespace henge {
 

@@ -8,10 +8,10 @@
 #include <set>
 #include <vector>
 
-#include "core/model/reaping/reap_books.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/task.h"
+#include "replica/model/reap_books.h"
 #include "replica/reaping/reap_member.h"
 #include "replica/reaping/reap_message.h"
 #include "replica/reaping/reaping_options.h"

@@ -8,9 +8,14 @@ from .tree import Finding
 # in a row stands for its subdirectorys too, unless they have rows of their own. Tests may include anything.
 CORE = ("core/base", "core/model", "core/runtime")
 PLATFORM = ("platform/os", "platform/net", "platform/tls", "platform/runtime", "platform/s3")
-STORES = ("storage/records", "storage/hints", "storage/backup", "storage/rocksdb")
+STORES = ("storage/model", "storage/records", "storage/hints", "storage/backup", "storage/rocksdb")
+REDIS = ("redis", "redis/model")
+# A directory named model holds the pure part of its mechanism, which others may use without the rest.
+PURE = ("core/base", "core/model")
+MODELS = ("redis/model", "storage/model", "membership/model", "replica/model", "sites/model", "sequencer/model")
 # What every front end may use, and what those that speak gRPC may use.
-FRONTEND = (*CORE, *PLATFORM, "node/shards", "node/server/listeners", "node/server/access", "node/frontend/common")
+FRONTEND = (*CORE, *PLATFORM, *MODELS, "node/model", "node/shards", "node/server/listeners", "node/server/access",
+            "node/frontend/common")
 GRPC = (*FRONTEND, "proto", "proto/codec", "node/grpc_compat", "node/rpc")
 SERVER = (*GRPC, "membership", "node/backup", "node/config", "node/guide", "node/peer", "node/frontend/console",
           "node/frontend/http")
@@ -18,6 +23,14 @@ LAYERS = {
     "core/base": (),
     "core/model": ("core/base",),
     "core/runtime": ("core/base", "core/model"),
+    "redis/model": PURE,
+    "storage/model": PURE,
+    "membership/model": PURE,
+    "replica/model": (*PURE, "redis/model"),
+    "sites/model": (*PURE, "replica/model"),
+    "sequencer/model": PURE,
+    "coordinator/model": PURE,
+    "node/model": PURE,
     "proto/codec": ("core/base", "core/model", "proto"),
     "platform/os": ("core/base", "core/model"),
     "platform/net": ("core/base", "core/model", "platform/os"),
@@ -26,16 +39,16 @@ LAYERS = {
     "platform/s3": (*CORE, "platform/os"),
     "storage/records": CORE,
     "storage/hints": (*CORE, "storage/records"),
-    "storage/rocksdb": (*CORE, "storage/records", "storage/hints"),
+    "storage/rocksdb": (*CORE, "storage/model", "storage/records", "storage/hints"),
     "storage/backup": (*CORE, *STORES),
-    "commands": ("core/base", "core/model"),
-    "coordinator": (*CORE, "commands"),
-    "sequencer": (*CORE, "commands"),
-    "replica": (*CORE, "storage/records", "storage/hints"),
-    "membership": CORE,
-    "sites": (*CORE, "storage/records", "replica"),
-    "node/shards": (*CORE, *STORES, "coordinator", "sequencer", "replica", "membership", "sites", "proto/codec"),
-    "node/backup": (*CORE, *STORES, "membership", "node/shards"),
+    "redis": (*PURE, "redis/model"),
+    "coordinator": (*CORE, *MODELS, "redis", "coordinator/model"),
+    "sequencer": (*CORE, *MODELS, "redis"),
+    "replica": (*CORE, "replica/model", "redis/model", "membership/model", "storage/records", "storage/hints"),
+    "membership": (*CORE, "membership/model"),
+    "sites": (*CORE, "sites/model", "replica/model", "redis/model", "membership/model", "storage/records", "replica"),
+    "node/shards": (*CORE, *MODELS, *STORES, "coordinator", "sequencer", "replica", "membership", "sites", "proto/codec"),
+    "node/backup": (*CORE, *STORES, "redis/model", "membership", "node/shards"),
     "node/config": (*CORE, *PLATFORM, *STORES, "coordinator", "sites", "node/shards"),
     "node/guide": ("core/base", "core/runtime"),
     "node/server/listeners": (*CORE, *PLATFORM),
@@ -47,11 +60,11 @@ LAYERS = {
     "node/frontend/console": ("core/base", "platform/net"),
     "node/frontend/http": (*FRONTEND, "node/frontend/console"),
     "node/frontend/sockets": FRONTEND,
-    "node/frontend/resp": (*FRONTEND, "node/frontend/sockets", "commands", "coordinator"),
-    "node/frontend/memcached": (*FRONTEND, "node/frontend/sockets", "commands"),
+    "node/frontend/resp": (*FRONTEND, "node/frontend/sockets", *REDIS, "coordinator"),
+    "node/frontend/memcached": (*FRONTEND, "node/frontend/sockets", *REDIS),
     "node/server/startup": SERVER,
     "node/server/health": (*SERVER, "node/server/startup"),
-    "node/frontend/grpc": (*SERVER, "commands", "node/server/health"),
+    "node/frontend/grpc": (*SERVER, *REDIS, "node/server/health"),
     "node/server/process": (*SERVER, "node/server/startup", "node/server/health", "node/frontend/grpc",
                             "node/frontend/resp", "node/frontend/memcached", "storage/backup"),
     "node/server/henged": (*PLATFORM, "node/shards", "node/config", "node/guide", "node/server/startup",
@@ -61,8 +74,9 @@ LAYERS = {
     "tools/autoscale": ("core/base",),
     "tools/chaos": (*CORE, "platform/os", "platform/net", "platform/tls", "client"),
     "tools/cli": ("core/base", "core/model", "platform/os", "platform/net", "platform/tls", "client", "tools/bench",
-                  "tools/autoscale", "tools/chaos"),
+                  "tools/autoscale", "tools/chaos", *MODELS, "node/model"),
 }
+_IMPURE = ("coroutine", "filesystem", "fstream", "iostream", "unistd.h")
 GENERATED = "proto/henge/"
 CLIENT_PUBLIC = "client/include/"
 _SEALED = ("grpc", "google/", "absl/", "rocksdb/", "core/", "client/", "node/")
@@ -109,6 +123,17 @@ def _check_direction(source, sources):
             yield Finding(source.path, line, "direction",
                           f"{layer} may not include {spelling} ({target_layer or 'tests'}); it may use only "
                           f"{', '.join(allowed)}. Move what both need to a lower directory, or pass an interface in")
+
+
+def _check_purity(source, sources):
+    """Holds for each directory named model, whatever its row allows."""
+    if "/model/" not in source.path or source.path.startswith("tests/"):
+        return
+    for line, spelling, _ in source.includes():
+        target = resolve(spelling, sources)
+        if spelling in _IMPURE or not (target is None or target.startswith("core/base/") or "/model/" in target):
+            yield Finding(source.path, line, "purity",
+                          f"{spelling} in a model, which neither waits nor reads or writes files: let its caller do that")
 
 
 def _directory_edges(sources):
@@ -191,6 +216,7 @@ def _check_public_client(source):
 def check(sources):
     for source in sources.values():
         yield from _check_direction(source, sources)
+        yield from _check_purity(source, sources)
         yield from _check_spelling(source, sources)
         yield from _check_rocksdb_leak(source, sources)
         yield from _check_public_client(source)

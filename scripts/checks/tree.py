@@ -4,7 +4,7 @@ import dataclasses
 import os
 import re
 
-SOURCE_FOLDERS = ("proto", "core", "platform", "storage", "commands", "coordinator", "sequencer", "replica", "sites",
+SOURCE_FOLDERS = ("proto", "core", "platform", "storage", "redis", "coordinator", "sequencer", "replica", "sites",
                   "membership", "node", "client", "tools", "tests")
 # The directories of a node that may use gRPC, and all that may use threads, locks and the system's clocks.
 NODE_GRPC = ("node/grpc_compat/", "node/rpc/", "node/peer/", "node/frontend/grpc/", "node/server/startup/",

@@ -7,7 +7,7 @@
 #include <memory>
 #include <mutex>
 
-#include "core/model/cache/cache_table.h"
+#include "sequencer/model/cache/cache_table.h"
 
 namespace henge {
 

@@ -3,8 +3,8 @@
 
 #include <optional>
 
-#include "commands/command_runner.h"
 #include "core/model/messages/sequenced_request.h"
+#include "redis/command_runner.h"
 #include "sequencer/cache/cache_holder.h"
 
 namespace henge {

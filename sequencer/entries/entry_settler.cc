@@ -4,9 +4,9 @@
 #include <chrono>
 #include <utility>
 
-#include "core/model/terms/ballots.h"
+#include "core/model/messages/ballots.h"
 #include "core/runtime/timer_await.h"
-#include "sequencer/terms/slot_reads.h"
+#include "sequencer/entries/slot_reads.h"
 
 namespace henge {
 namespace {

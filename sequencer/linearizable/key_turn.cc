@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
-#include "core/model/terms/ballots.h"
+#include "core/model/messages/ballots.h"
 #include "core/model/versions/read_edge.h"
 #include "sequencer/linearizable/register_job.h"
 

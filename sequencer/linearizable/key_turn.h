@@ -8,7 +8,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/model/terms/key_commands.h"
+#include "core/model/messages/key_commands.h"
 #include "sequencer/terms/sequencer_core.h"
 #include "sequencer/terms/term_book.h"
 #include "sequencer/terms/vote_round.h"

@@ -7,8 +7,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "commands/reply_writer.h"
 #include "core/base/hash.h"
+#include "redis/reply_writer.h"
 
 namespace henge {
 namespace {

@@ -5,9 +5,9 @@
 
 #include <vector>
 
-#include "commands/command_runner.h"
+#include "core/model/messages/key_commands.h"
 #include "core/model/messages/sequenced_request.h"
-#include "core/model/terms/key_commands.h"
+#include "redis/command_runner.h"
 
 namespace henge {
 

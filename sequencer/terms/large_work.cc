@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "core/base/byte_codec.h"
-#include "core/model/terms/ballots.h"
+#include "core/model/messages/ballots.h"
 
 namespace henge {
 namespace {

@@ -11,8 +11,8 @@
 #include "absl/container/flat_hash_set.h"
 #include "core/base/ids.h"
 #include "core/base/time.h"
-#include "core/model/membership/liveness.h"
 #include "core/runtime/transport.h"
+#include "membership/model/gossip/liveness.h"
 
 namespace henge {
 

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "commands/command_runner.h"
-#include "core/model/terms/key_commands.h"
+#include "core/model/messages/key_commands.h"
 #include "core/runtime/local_sequencer.h"
+#include "redis/command_runner.h"
 #include "sequencer/cache/holder_processes.h"
 #include "sequencer/terms/large_work.h"
 #include "sequencer/terms/peer_lists.h"

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
-#include "core/model/terms/ballots.h"
+#include "core/model/messages/ballots.h"
 #include "core/runtime/timer_await.h"
 #include "sequencer/terms/vote_round.h"
 

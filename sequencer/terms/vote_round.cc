@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
-#include "core/model/terms/ballots.h"
-#include "core/model/terms/list_items.h"
+#include "core/model/messages/ballots.h"
+#include "core/model/messages/list_items.h"
 
 namespace henge {
 namespace {

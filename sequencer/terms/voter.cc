@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
+#include "core/model/messages/ballots.h"
+#include "core/model/messages/key_state.h"
 #include "core/model/ring/fence.h"
-#include "core/model/terms/ballots.h"
-#include "core/model/terms/key_state.h"
 
 namespace henge {
 namespace {

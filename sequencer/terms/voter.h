@@ -11,12 +11,12 @@
 #include "absl/status/statusor.h"
 #include "core/base/partition_table.h"
 #include "core/model/ring/ring.h"
-#include "core/model/terms/write_log.h"
-#include "core/model/types/batch_log.h"
 #include "core/runtime/environment.h"
 #include "sequencer/cache/cache_holder.h"
-#include "sequencer/terms/entry_holder.h"
-#include "sequencer/terms/voter_place.h"
+#include "sequencer/entries/holder/entry_holder.h"
+#include "sequencer/entries/holder/voter_place.h"
+#include "sequencer/model/batch_log.h"
+#include "sequencer/model/write_log.h"
 
 namespace henge {
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "core/base/status_macros.h"
+#include "core/model/messages/ballots.h"
 #include "core/model/ring/fence.h"
-#include "core/model/terms/ballots.h"
 #include "sequencer/terms/voter.h"
 
 namespace henge {

@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "core/model/types/batch_message.h"
+#include "sequencer/model/batch_message.h"
 #include "sequencer/terms/vote_round.h"
 
 namespace henge {

@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/model/messages/expired_events.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {

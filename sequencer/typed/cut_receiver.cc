@@ -2,11 +2,12 @@
 
 #include <algorithm>
 
-#include "core/model/sites/shared_records.h"
-#include "core/model/terms/ballots.h"
+#include "core/base/status_macros.h"
+#include "core/model/messages/ballots.h"
 #include "core/model/versions/conflict.h"
 #include "core/runtime/timer_await.h"
 #include "sequencer/terms/vote_round.h"
+#include "sites/model/shared_records.h"
 
 namespace henge {
 namespace {

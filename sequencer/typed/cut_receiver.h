@@ -7,8 +7,8 @@
 #include <memory>
 #include <vector>
 
-#include "core/model/sites/staged_cuts.h"
 #include "sequencer/typed/tenure.h"
+#include "sites/model/staged_cuts.h"
 
 namespace henge {
 

@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "commands/command_runner.h"
-#include "commands/reply_writer.h"
 #include "core/base/hash.h"
 #include "core/model/ring/slot.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 #include "core/model/versions/hlc.h"
+#include "redis/command_runner.h"
+#include "redis/reply_writer.h"
 
 namespace henge {
 namespace {

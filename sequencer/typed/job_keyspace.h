@@ -17,10 +17,10 @@
 
 #include "absl/container/inlined_vector.h"
 #include "absl/functional/function_ref.h"
-#include "commands/disk_need.h"
-#include "commands/keyspace.h"
 #include "core/model/ring/shared_buckets.h"
-#include "core/model/types/text_pieces.h"
+#include "redis/disk_need.h"
+#include "redis/keyspace.h"
+#include "redis/model/types/text_pieces.h"
 #include "sequencer/typed/tenure.h"
 
 namespace henge {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "core/model/ring/slot.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 #include "sequencer/typed/job_keyspace.h"
 
 namespace henge {

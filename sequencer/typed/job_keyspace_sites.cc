@@ -1,7 +1,7 @@
 // The part of a job's keyspace that keeps the rules of shared buckets (docs/design/0090-sites.md).
 #include <algorithm>
 
-#include "core/model/types/decimal.h"
+#include "redis/model/types/decimal.h"
 #include "sequencer/typed/job_keyspace.h"
 
 namespace henge {

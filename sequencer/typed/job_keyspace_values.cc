@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "commands/command_runner.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
+#include "redis/command_runner.h"
 #include "sequencer/typed/job_keyspace.h"
 
 namespace henge {

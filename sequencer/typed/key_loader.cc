@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/model/terms/ballots.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/messages/ballots.h"
+#include "core/model/ring/stored_key.h"
 #include "core/runtime/timer_await.h"
 #include "sequencer/typed/alone_round.h"
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/model/terms/ballots.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/messages/ballots.h"
+#include "core/model/ring/stored_key.h"
 #include "core/runtime/timer_await.h"
 #include "sequencer/typed/key_loader.h"
 

@@ -15,12 +15,12 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
-#include "core/model/cache/cache_entry.h"
-#include "core/model/cache/cache_marks.h"
 #include "core/model/ring/record_key.h"
-#include "core/model/types/key_use.h"
-#include "core/model/types/typed_key.h"
 #include "core/runtime/executor.h"
+#include "redis/model/types/cache_marks.h"
+#include "redis/model/types/key_use.h"
+#include "redis/model/types/typed_key.h"
+#include "sequencer/model/cache/cache_entry.h"
 #include "sequencer/typed/collection_memory.h"
 
 namespace henge {

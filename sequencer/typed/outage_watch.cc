@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "core/model/terms/ballots.h"
+#include "core/model/messages/ballots.h"
 #include "core/runtime/timer_await.h"
 #include "sequencer/typed/alone_round.h"
 

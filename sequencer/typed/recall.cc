@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/base/status_macros.h"
-#include "core/model/terms/ballots.h"
+#include "core/model/messages/ballots.h"
 
 namespace henge {
 namespace {

@@ -6,10 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
-#include "core/model/reaping/record_traits.h"
+#include "core/model/messages/ballots.h"
 #include "core/model/ring/slot.h"
-#include "core/model/terms/ballots.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
+#include "replica/model/record_traits.h"
 #include "sequencer/terms/vote_round.h"
 #include "sequencer/typed/alone_round.h"
 #include "sequencer/typed/missed_batch.h"

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
-#include "core/model/types/batch_message.h"
+#include "sequencer/model/batch_message.h"
 #include "sequencer/terms/sequencer_core.h"
 #include "sequencer/terms/term_book.h"
 #include "sequencer/typed/loaded_keys.h"

@@ -5,7 +5,7 @@
 #include <functional>
 #include <utility>
 
-#include "core/model/terms/ballots.h"
+#include "core/model/messages/ballots.h"
 #include "core/runtime/timer_await.h"
 #include "sequencer/typed/recall.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/model/terms/ballots.h"
-#include "core/model/types/cache_item.h"
+#include "core/model/messages/ballots.h"
+#include "redis/model/types/cache_item.h"
 #include "sequencer/typed/tenure.h"
 
 namespace henge {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
-#include "core/model/cache/cache_message.h"
+#include "sequencer/model/cache/cache_message.h"
 #include "sequencer/terms/vote_round.h"
 #include "sequencer/typed/loaded_keys.h"
 

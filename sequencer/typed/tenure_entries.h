@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "core/model/entries/entry_message.h"
-#include "core/model/types/batch_message.h"
+#include "sequencer/entries/holder/entry_message.h"
+#include "sequencer/model/batch_message.h"
 #include "sequencer/terms/vote_round.h"
 #include "sequencer/typed/loaded_keys.h"
 

@@ -1,7 +1,7 @@
 // The timers by which a TypedSequencer ends the keys and fields in its memory on time.
 #include <algorithm>
 
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 #include "sequencer/typed/typed_sequencer.h"
 
 namespace henge {

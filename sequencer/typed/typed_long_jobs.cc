@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/status_macros.h"
 #include "core/runtime/fiber.h"
 #include "core/runtime/timer_await.h"
 #include "sequencer/typed/typed_sequencer.h"

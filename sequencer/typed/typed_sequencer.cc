@@ -5,15 +5,15 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "commands/reply_writer.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
-#include "core/model/swaps/swap_changes.h"
-#include "core/model/terms/ballots.h"
-#include "core/model/terms/job_failures.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/messages/ballots.h"
+#include "core/model/ring/stored_key.h"
 #include "core/model/versions/read_edge.h"
 #include "core/runtime/timer_await.h"
+#include "redis/reply_writer.h"
+#include "sequencer/model/job_failures.h"
+#include "sequencer/model/swaps/swap_changes.h"
 #include "sequencer/typed/alone_round.h"
 #include "sequencer/typed/recall.h"
 

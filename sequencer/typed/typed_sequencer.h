@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "commands/command_spec.h"
-#include "core/model/swaps/cross_slot_log.h"
-#include "core/model/types/batch_log.h"
+#include "redis/command_spec.h"
+#include "sequencer/model/batch_log.h"
+#include "sequencer/model/swaps/cross_slot_log.h"
 #include "sequencer/typed/batch_events.h"
 #include "sequencer/typed/job_keyspace.h"
 #include "sequencer/typed/tenure_book.h"

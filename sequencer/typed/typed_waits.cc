@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "commands/command_spec.h"
-#include "commands/reply_writer.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 #include "core/runtime/timer_await.h"
+#include "redis/command_spec.h"
+#include "redis/reply_writer.h"
 #include "sequencer/typed/typed_sequencer.h"
 
 namespace henge {

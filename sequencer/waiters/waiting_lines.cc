@@ -4,7 +4,7 @@
 #include <string>
 
 #include "core/model/messages/blocking_words.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 
 namespace henge {
 namespace {

@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "core/model/sites/site_changes.h"
 #include "core/runtime/repeat_guard.h"
 #include "core/runtime/task.h"
 #include "sites/agent/site_agent.h"
+#include "sites/model/site_changes.h"
 #include "sites/shard/site_shard.h"
 #include "sites/site_calls.h"
 

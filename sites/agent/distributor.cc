@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "core/model/terms/ballots.h"
-#include "core/model/types/head.h"
+#include "core/model/messages/ballots.h"
 #include "core/model/versions/object.h"
 #include "core/runtime/timer_await.h"
+#include "redis/model/types/head.h"
 #include "sites/shard/site_shard.h"
 
 namespace henge {

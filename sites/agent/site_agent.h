@@ -11,13 +11,13 @@
 #include <vector>
 
 #include "core/base/figures.h"
-#include "core/model/reaping/eras.h"
 #include "core/model/ring/ring.h"
-#include "core/model/sites/site_order.h"
 #include "core/runtime/control_plane.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/meta_store.h"
 #include "core/runtime/site_links.h"
+#include "replica/model/eras.h"
+#include "sites/model/site_order.h"
 #include "sites/site_options.h"
 
 namespace henge {

@@ -9,9 +9,9 @@
 #include <memory>
 #include <optional>
 
-#include "core/model/sites/flush_tally.h"
 #include "core/runtime/task_scope.h"
 #include "sites/agent/agent_core.h"
+#include "sites/model/flush_tally.h"
 
 namespace henge {
 

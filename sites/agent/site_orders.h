@@ -1,4 +1,4 @@
-// Carries out the orders of operators about sites and shared buckets (core/model/sites/site_order.h).
+// Carries out the orders of operators about sites and shared buckets (sites/model/site_order.h).
 //
 // Owned by the SiteAgent; control loop only. An order makes all its checks before its one change.
 #pragma once

@@ -9,7 +9,7 @@
 #include <span>
 #include <vector>
 
-#include "core/model/sites/journal_notes.h"
+#include "sites/model/journal_notes.h"
 #include "sites/shard/shard_core.h"
 #include "storage/records/store_engine.h"
 

@@ -9,12 +9,12 @@
 #include <set>
 #include <string>
 
-#include "core/model/reaping/reap_books.h"
-#include "core/model/sites/journal.h"
-#include "core/model/sites/marks.h"
-#include "core/model/sites/shared_records.h"
 #include "core/runtime/batch_replica.h"
 #include "core/runtime/task_scope.h"
+#include "replica/model/reap_books.h"
+#include "sites/model/journal.h"
+#include "sites/model/marks.h"
+#include "sites/model/shared_records.h"
 #include "sites/shard/link_pipe.h"
 #include "sites/shard/site_metrics.h"
 #include "sites/shard/site_shard.h"

@@ -3,7 +3,7 @@
 #include <map>
 #include <utility>
 
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {

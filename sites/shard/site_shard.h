@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "core/base/figures.h"
-#include "core/model/membership/liveness.h"
 #include "core/model/ring/ring.h"
-#include "core/model/sites/journal_notes.h"
-#include "core/model/sites/member_message.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/local_sequencer.h"
+#include "membership/model/gossip/liveness.h"
+#include "sites/model/journal_notes.h"
+#include "sites/model/member_message.h"
 #include "sites/site_calls.h"
 #include "sites/site_options.h"
 
@@ -87,7 +87,7 @@ class SiteShard {
   // This node may have lost records of these partitions, and copies them.
   void NoteRecovering(const std::vector<PartitionId>& partitions);
 
-  // The calls of members (core/model/sites/member_message.h), for the partitions of this shard.
+  // The calls of members (sites/model/member_message.h), for the partitions of this shard.
   void Take(Delivery delivery, Done<Shipment::Reply> done);
   void Take(const MissedParcels& missed);
   void Take(MemberId from, const Receipt& receipt);

@@ -12,7 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/model/backup/backup_manifest.h"
+#include "storage/model/backup_manifest.h"
 
 namespace henge {
 

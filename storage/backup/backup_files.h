@@ -18,8 +18,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/model/backup/backup_manifest.h"
 #include "storage/backup/backup_archive.h"
+#include "storage/model/backup_manifest.h"
 
 namespace rocksdb {
 class SequentialFile;

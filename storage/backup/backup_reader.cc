@@ -13,11 +13,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/model/backup/backup_set.h"
 #include "core/model/trees/merkle.h"
 #include "core/model/versions/conflict.h"
 #include "storage/backup/backup_paths.h"
 #include "storage/hints/hint_format.h"
+#include "storage/model/backup_set.h"
 #include "storage/records/generations.h"
 #include "storage/records/key_format.h"
 #include "storage/records/stored_record.h"

@@ -14,10 +14,10 @@
 
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
-#include "core/model/backup/backup_manifest.h"
 #include "core/model/ring/record_key.h"
 #include "core/model/versions/object.h"
 #include "storage/backup/backup_files.h"
+#include "storage/model/backup_manifest.h"
 
 namespace rocksdb {
 class Env;

@@ -9,7 +9,7 @@
 
 #include "core/base/check.h"
 #include "core/base/figures.h"
-#include "core/model/access/access_rules.h"
+#include "core/model/messages/access_rules.h"
 #include "node/shards/door.h"
 #include "platform/runtime/system_clock.h"
 

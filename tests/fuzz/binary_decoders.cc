@@ -1,13 +1,13 @@
 // The formats on disk and between nodes. A new golden format is fuzzed without a change here.
 #include <utility>
 
-#include "commands/queues/stream_format.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
-#include "core/model/reaping/reap_wait.h"
-#include "core/model/types/head.h"
-#include "core/model/types/hyperloglog.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
+#include "redis/model/types/head.h"
+#include "redis/model/types/hyperloglog.h"
+#include "redis/streams/stream_format.h"
+#include "replica/model/reap_wait.h"
 #include "tests/fuzz/decoders.h"
 #include "tests/golden/golden_format.h"
 

@@ -1,16 +1,16 @@
 // The input of Redis and Memcached clients: the protocols, the arguments of commands, and those of our Lua libraries.
 #include <chrono>
 
-#include "commands/command_runner.h"
-#include "commands/lua/script_engine.h"
 #include "core/base/check.h"
 #include "core/model/messages/resp_value.h"
-#include "core/model/rdb/function_payload.h"
-#include "core/model/rdb/rdb_format.h"
 #include "node/frontend/memcached/memcached_parser.h"
 #include "node/frontend/resp/request_parser.h"
+#include "redis/command_runner.h"
+#include "redis/lua/script_engine.h"
+#include "redis/model/rdb/function_payload.h"
+#include "redis/model/rdb/rdb_format.h"
 #include "tests/fuzz/decoders.h"
-#include "tests/unit/commands/memory_keyspace.h"
+#include "tests/unit/redis/memory_keyspace.h"
 
 namespace henge::fuzz {
 namespace {

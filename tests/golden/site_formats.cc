@@ -1,13 +1,13 @@
 // What sites store and send (docs/FORMAT.md, "Sites").
 #include "core/model/messages/command_message.h"
 #include "core/model/ring/cluster_state.h"
-#include "core/model/sites/journal_notes.h"
-#include "core/model/sites/member_message.h"
-#include "core/model/sites/site_changes.h"
-#include "core/model/sites/staged_cuts.h"
-#include "core/model/types/batch_message.h"
-#include "core/model/types/head.h"
+#include "redis/model/types/head.h"
 #include "replica/reaping/reap_message.h"
+#include "sequencer/model/batch_message.h"
+#include "sites/model/journal_notes.h"
+#include "sites/model/member_message.h"
+#include "sites/model/site_changes.h"
+#include "sites/model/staged_cuts.h"
 #include "tests/golden/golden_format.h"
 
 namespace henge::golden {

@@ -3,13 +3,13 @@
 #include <utility>
 #include <vector>
 
-#include "commands/queues/stream_format.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/cluster_state.h"
-#include "core/model/swaps/swap_changes.h"
-#include "core/model/types/hyperloglog.h"
-#include "core/model/types/stored_key.h"
-#include "core/model/types/typed_record.h"
+#include "core/model/ring/stored_key.h"
+#include "redis/model/types/hyperloglog.h"
+#include "redis/model/types/typed_record.h"
+#include "redis/streams/stream_format.h"
+#include "sequencer/model/swaps/swap_changes.h"
 #include "storage/records/key_format.h"
 #include "tests/golden/golden_format.h"
 

@@ -10,9 +10,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/model/membership/gossip_envelope.h"
 #include "core/model/ring/bucket_changes.h"
 #include "henge/v1/peer.pb.h"
+#include "membership/model/gossip/gossip_envelope.h"
 #include "proto/codec/peer_codec.h"
 #include "tests/sim/cluster/liveness_checker.h"
 #include "tests/sim/world.h"

@@ -21,8 +21,8 @@
 #include <string>
 #include <vector>
 
-#include "core/model/agreement/state_message.h"
 #include "core/model/ring/ring.h"
+#include "membership/model/agreement/state_message.h"
 #include "tests/sim/checkers/checkers.h"
 #include "tests/sim/cluster/sim_client.h"
 #include "tests/sim/cluster/sim_node.h"

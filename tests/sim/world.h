@@ -9,8 +9,8 @@
 #include <memory>
 #include <string>
 
-#include "core/model/membership/swim.h"
 #include "core/model/ring/cluster_state.h"
+#include "membership/model/gossip/swim.h"
 #include "tests/sim/checkers/checkers.h"
 #include "tests/sim/checkers/meetings.h"
 #include "tests/sim/checkers/monitor.h"

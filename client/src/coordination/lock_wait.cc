@@ -11,7 +11,7 @@
 #include "client/src/calls/wire.h"
 #include "client/src/transport/grpc_status.h"
 #include "core/base/status_macros.h"
-#include "core/model/terms/key_commands.h"
+#include "core/model/messages/key_commands.h"
 
 namespace henge::sdk {
 namespace {

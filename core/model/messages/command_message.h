@@ -20,7 +20,7 @@
 #include "core/base/ids.h"
 #include "core/base/limits.h"
 #include "core/base/time.h"
-#include "core/model/access/access_rules.h"
+#include "core/model/messages/access_rules.h"
 
 namespace henge {
 
@@ -154,7 +154,7 @@ struct CommandJob {
   RespVersion protocol = RespVersion::kTwo;
   std::optional<JobWait> wait = {};  // only with a single command
   bool is_long = false;              // likewise, or with a transaction
-  std::string cut = {};  // in place of commands: a CutPart from another site (core/model/sites/link_message.h)
+  std::string cut = {};              // in place of commands: a CutPart from another site (sites/model/link_message.h)
 
   bool operator==(const CommandJob&) const = default;
   // About what Encode() would give.

@@ -53,7 +53,7 @@ class ItemList {
   uint32_t size_ = 0;
 };
 
-// The numbers are those on the wire. core/model/terms/list_items.h has the bodies.
+// The numbers are those on the wire. core/model/messages/list_items.h has the bodies.
 enum class ListKind : uint8_t { kVotes = 1, kJobs = 2 };
 
 struct ListRequest {

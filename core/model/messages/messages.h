@@ -284,21 +284,21 @@ struct TreeReply {
 // The kinds of messages that belong to no partition; the control loop of the peer serves them. Each kind has a codec of
 // its own for `body`, with a version.
 enum class ControlKind : uint8_t {
-  kGossip = 1,      // which members are alive: core/model/membership/swim_message.h
+  kGossip = 1,      // which members are alive: membership/model/gossip/swim_message.h
   kState = 2,       // agreement on the cluster state
   kLeaves = 3,      // the hashes of some Merkle leaves of a partition: replica/hints/leaf_message.h
-  kRecover = 4,     // the recovery of a lost majority: core/model/agreement/survivor_message.h
+  kRecover = 4,     // the recovery of a lost majority: membership/model/agreement/survivor_message.h
   kReap = 5,        // rounds of reaping: replica/reaping/reap_message.h
   kSeek = 6,        // where the next record of a bucket lies: core/model/messages/seek_message.h
   kMoves = 7,       // how far a member is with the moves of partitions: membership/topology/move_report.h
-  kLevels = 8,      // which releases a member knows: core/model/upgrade/level_message.h
+  kLevels = 8,      // which releases a member knows: membership/model/upgrade/level_message.h
   kLosses = 9,      // which copies of a member are whole, and which are lost: core/model/trees/recovery_record.h
-  kSignals = 10,    // which watched keys have changed: core/model/watch/signal_message.h
+  kSignals = 10,    // which watched keys have changed: coordinator/model/signal_message.h
   kChannels = 11,   // messages for subscribers, and which members have any
   kKeyCounts = 12,  // how many keys of a bucket a member holds: coordinator/census/key_census.h
-  kCaches = 13,     // which keys of a cache a member holds: core/model/cache/cache_message.h
-  kSwaps = 14,      // a bucket that gives way to a successor: core/model/swaps/swap_message.h
-  kSites = 15,      // the work of the members for other sites: core/model/sites/member_message.h
+  kCaches = 13,     // which keys of a cache a member holds: sequencer/model/cache/cache_message.h
+  kSwaps = 14,      // a bucket that gives way to a successor: sequencer/model/swaps/swap_message.h
+  kSites = 15,      // the work of the members for other sites: sites/model/member_message.h
 };
 struct ControlRequest {
   ControlKind kind = ControlKind::kGossip;

@@ -31,15 +31,15 @@ enum class VoteKind : uint8_t {
   kConfirm = 4,  // have you promised no later term? (T4)
   kWrite = 5,    // store this record, then confirm
   kRewrite = 6,  // the same for a record with no new value, which a disk takes even if it is nearly full
-  // For typed buckets. Each `object` is a message of core/model/types/batch_message.h.
+  // For typed buckets. Each `object` is a message of sequencer/model/batch_message.h.
   kLoad = 7,    // promise this term, then send these records (T3)
   kBatch = 8,   // store these records at once, unless you have promised a later term (T1, T21)
   kRecall = 9,  // promise this term, then say what earlier terms have left in doubt (T8)
   kAlone = 10,  // store these records of an owner that has no term (T7)
-  // For caches. Each `object` is a message of core/model/cache/cache_message.h.
+  // For caches. Each `object` is a message of sequencer/model/cache/cache_message.h.
   kFetch = 11,  // promise this term, then send your copies of these keys (T25)
   kTouch = 12,  // note that these keys were read, then confirm
-  // For typed buckets, from kLevelOfWholeBatches on. Each `object` is a message of core/model/entries.
+  // For typed buckets, from kLevelOfWholeBatches on. Each `object` is a message of sequencer/entries/holder.
   kReport = 13,  // promise this term, then send the last entry that you have taken (T42)
   kEntry = 14,   // store this entry as pending, unless you have promised a later term (T41)
   kSettle = 15,  // a majority has this entry: apply it

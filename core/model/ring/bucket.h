@@ -87,7 +87,7 @@ struct BucketSwap {
   bool operator==(const BucketSwap&) const = default;
 };
 
-// The records of this id are the promises of the partitions (core/model/terms/ballots.h). No cluster state lists it.
+// The records of this id are the promises of the partitions (core/model/messages/ballots.h). No cluster state lists it.
 inline constexpr BucketId kPromiseBucket{UINT32_MAX};
 
 // The pages of a typed bucket's collections have an id of their own, because any bytes are a valid key of a client. No

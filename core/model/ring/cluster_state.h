@@ -16,7 +16,7 @@
 #include "core/model/ring/bucket.h"
 #include "core/model/ring/partition_move.h"
 #include "core/model/ring/preference_list.h"
-#include "core/model/sites/map/site_map.h"
+#include "core/model/ring/site_map.h"
 
 namespace henge {
 
@@ -39,7 +39,7 @@ struct Member {
   uint32_t weight = 100;       // relative share of the data
   StoreId store;               // only votes from it count (P31); none = not bound yet, as in version 1
   MemberStatus status = MemberStatus::kMember;
-  bool votes = true;    // core/model/agreement/votes.h
+  bool votes = true;    // membership/model/agreement/votes.h
   bool is_new = false;  // it has joined, and no committed plan has given it its whole share yet
 
   bool operator==(const Member&) const = default;
@@ -81,7 +81,7 @@ struct ClusterState {
   // the first release level, whose format has no place for it.
   bool copies_lost = false;
   // The release by whose formats and features the cluster works. It only rises, and not before all members know the
-  // next one (core/model/upgrade/release_gate.h). Clients needn't know it.
+  // next one (membership/model/upgrade/release_gate.h). Clients needn't know it.
   ReleaseLevel level = kLevelFirst;
   // Redis's notify-keyspace-events. A bucket takes them over when it becomes a database.
   uint32_t key_events = 0;

@@ -25,7 +25,7 @@
 namespace henge {
 
 // One version. A tombstone is a version whose value is "deleted"; its `value` is empty, except in a
-// linearizable bucket (core/model/terms/key_state.h).
+// linearizable bucket (core/model/messages/key_state.h).
 struct Sibling {
   Dot dot;
   bool tombstone = false;

@@ -5,7 +5,7 @@
 
 #include <grpcpp/server_context.h>
 
-#include "core/model/access/access_rules.h"
+#include "core/model/messages/access_rules.h"
 #include "henge/v1/admin.pb.h"
 #include "node/frontend/grpc/call_identity.h"
 #include "node/shards/door.h"

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "commands/command_spec.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/resp_value.h"
 #include "core/model/ring/bucket.h"
 #include "proto/codec/wire_util.h"
+#include "redis/command_spec.h"
 
 namespace henge {
 namespace {

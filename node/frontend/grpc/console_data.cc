@@ -12,7 +12,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/figure_names.h"
-#include "core/model/health/problems.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/cluster_health.h"
 #include "core/model/ring/cluster_state.h"
@@ -20,6 +19,7 @@
 #include "node/frontend/grpc/admin_rights.h"
 #include "node/frontend/grpc/hot_key_report.h"
 #include "node/frontend/grpc/orders/site_calls.h"
+#include "node/model/problems.h"
 #include "node/server/access/client_identity.h"
 
 namespace henge {

@@ -1,7 +1,7 @@
 #include "node/frontend/grpc/explain_proto.h"
 
 #include "core/base/hash.h"
-#include "core/model/terms/ballots.h"
+#include "core/model/messages/ballots.h"
 #include "node/rpc/status_convert.h"
 
 namespace henge {

@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
-#include "core/model/cache/hot_keys.h"
 #include "henge/v1/admin.pb.h"
 #include "node/shards/door.h"
+#include "sequencer/model/cache/hot_keys.h"
 
 namespace henge {
 

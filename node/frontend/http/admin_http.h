@@ -12,7 +12,7 @@
 //
 // /livez says whether this process works. It never depends on other members: else a supervisor would restart healthy
 // nodes during a partition. /readyz says whether the next node may be stopped
-// (core/model/health/readiness.h), and /readyz?serving whether this one serves clients.
+// (node/model/readiness.h), and /readyz?serving whether this one serves clients.
 #pragma once
 
 #include <functional>

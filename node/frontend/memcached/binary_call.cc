@@ -6,8 +6,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "commands/cache/meta_flags.h"
 #include "core/model/messages/resp_value.h"
+#include "redis/cache/meta_flags.h"
 
 namespace henge {
 namespace {

@@ -6,10 +6,10 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "commands/cache/meta_flags.h"
 #include "core/base/text.h"
 #include "core/model/messages/resp_value.h"
 #include "node/frontend/memcached/binary_call.h"
+#include "redis/cache/meta_flags.h"
 
 namespace henge {
 namespace {

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "absl/strings/str_split.h"
-#include "commands/reply_writer.h"
 #include "core/base/text.h"
 #include "node/frontend/memcached/binary_call.h"
 #include "node/shards/version.h"
+#include "redis/reply_writer.h"
 
 namespace henge {
 namespace {

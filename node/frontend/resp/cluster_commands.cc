@@ -2,13 +2,13 @@
 #include <algorithm>
 #include <map>
 
-#include "commands/arguments.h"
 #include "core/model/messages/resp_value.h"
 #include "core/model/ring/databases.h"
 #include "core/model/ring/slot.h"
 #include "node/frontend/resp/resp_session.h"
 #include "platform/net/host_port.h"
 #include "platform/net/neighbours.h"
+#include "redis/arguments.h"
 
 namespace henge {
 namespace {

@@ -3,13 +3,13 @@
 #include <map>
 
 #include "absl/strings/ascii.h"
-#include "commands/arguments.h"
-#include "commands/glob.h"
 #include "core/base/text.h"
 #include "core/model/messages/key_events.h"
 #include "core/model/ring/bucket_changes.h"
-#include "core/model/terms/job_failures.h"
 #include "node/frontend/resp/resp_session.h"
+#include "redis/arguments.h"
+#include "redis/glob.h"
+#include "sequencer/model/job_failures.h"
 
 namespace henge {
 namespace {

@@ -1,7 +1,7 @@
 // The commands that begin, test and end a connection.
-#include "commands/arguments.h"
 #include "core/base/text.h"
 #include "node/frontend/resp/resp_session.h"
+#include "redis/arguments.h"
 
 namespace henge {
 namespace {

@@ -8,13 +8,13 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_format.h"
-#include "commands/arguments.h"
 #include "core/base/text.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 #include "node/frontend/resp/resp_session.h"
 #include "node/shards/version.h"
 #include "platform/os/process_usage.h"
+#include "redis/arguments.h"
 
 namespace henge {
 namespace {

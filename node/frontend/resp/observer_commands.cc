@@ -4,8 +4,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_format.h"
-#include "commands/arguments.h"
 #include "node/frontend/resp/resp_session.h"
+#include "redis/arguments.h"
 
 namespace henge {
 namespace {

@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "commands/arguments.h"
 #include "core/base/text.h"
+#include "redis/arguments.h"
 
 namespace henge {
 namespace {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "commands/command_spec.h"
+#include "redis/command_spec.h"
 
 namespace henge {
 

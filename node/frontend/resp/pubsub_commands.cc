@@ -3,8 +3,8 @@
 #include <iterator>
 #include <set>
 
-#include "commands/arguments.h"
 #include "node/frontend/resp/resp_session.h"
+#include "redis/arguments.h"
 
 namespace henge {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "commands/arguments.h"
+#include "redis/arguments.h"
 
 namespace henge {
 namespace {

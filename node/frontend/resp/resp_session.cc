@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "coordinator/commands/dispatch_call.h"
+#include "coordinator/dispatch/dispatch_call.h"
 #include "core/base/check.h"
 #include "core/base/text.h"
 #include "core/model/ring/databases.h"

@@ -18,12 +18,12 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
-#include "commands/reply_writer.h"
 #include "core/runtime/client_wait.h"
 #include "node/frontend/resp/client_state.h"
 #include "node/frontend/resp/port_context.h"
 #include "node/frontend/resp/request_parser.h"
 #include "node/frontend/sockets/port_session.h"
+#include "redis/reply_writer.h"
 
 namespace henge {
 

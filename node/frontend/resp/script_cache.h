@@ -12,8 +12,8 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
-#include "commands/lua/script_text.h"
 #include "coordinator/channels/channel_hub.h"
+#include "redis/lua/script_text.h"
 
 namespace henge {
 

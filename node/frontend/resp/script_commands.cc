@@ -2,9 +2,9 @@
 // others.
 #include <set>
 
-#include "commands/arguments.h"
 #include "core/base/text.h"
 #include "node/frontend/resp/resp_session.h"
+#include "redis/arguments.h"
 
 namespace henge {
 namespace {

@@ -3,10 +3,10 @@
 #include <chrono>
 #include <cstdint>
 
-#include "commands/arguments.h"
 #include "core/model/ring/databases.h"
 #include "node/frontend/resp/resp_session.h"
 #include "node/frontend/sockets/reply_receipts.h"
+#include "redis/arguments.h"
 
 namespace henge {
 namespace {

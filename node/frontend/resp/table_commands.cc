@@ -2,10 +2,10 @@
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
-#include "commands/arguments.h"
-#include "commands/glob.h"
 #include "core/base/text.h"
 #include "node/frontend/resp/resp_session.h"
+#include "redis/arguments.h"
+#include "redis/glob.h"
 
 namespace henge {
 namespace {

@@ -5,9 +5,9 @@
 #include <map>
 #include <memory>
 
-#include "commands/arguments.h"
 #include "coordinator/watch/key_tracker.h"
 #include "node/frontend/resp/resp_session.h"
+#include "redis/arguments.h"
 
 namespace henge {
 namespace {

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "core/base/status_macros.h"
-#include "core/model/health/problems.h"
 #include "core/model/ring/cluster_health.h"
 #include "node/guide/event_guide.h"
+#include "node/model/problems.h"
 #include "node/rpc/status_convert.h"
 
 namespace henge {

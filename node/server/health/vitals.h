@@ -10,9 +10,9 @@
 
 #include "absl/status/status.h"
 #include "core/base/figures.h"
-#include "core/model/health/readiness.h"
 #include "core/runtime/clock.h"
 #include "henge/v1/admin.pb.h"
+#include "node/model/readiness.h"
 #include "node/peer/peer_hub.h"
 #include "node/peer/peer_server.h"
 #include "node/server/health/service_signals.h"

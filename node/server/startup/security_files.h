@@ -18,7 +18,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/base/figures.h"
-#include "core/model/access/access_rules.h"
+#include "core/model/messages/access_rules.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/tracer.h"
 #include "node/config/node_config.h"

@@ -14,11 +14,11 @@
 #include <grpcpp/server_builder.h>
 #include <gtest/gtest.h>
 
-#include "core/model/membership/gossip_envelope.h"
-#include "core/model/membership/swim_message.h"
 #include "core/model/messages/messages.h"
 #include "core/model/ring/ring.h"
 #include "henge/v1/peer.grpc.pb.h"
+#include "membership/model/gossip/gossip_envelope.h"
+#include "membership/model/gossip/swim_message.h"
 #include "node/rpc/channel_settings.h"
 #include "tests/integration/harness/henged_cluster.h"
 

@@ -7,8 +7,8 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
-#include "core/model/agreement/state_message.h"
-#include "core/model/membership/swim_table.h"
+#include "membership/model/agreement/state_message.h"
+#include "membership/model/gossip/swim_table.h"
 #include "proto/codec/tree_codec.h"
 #include "replica/antientropy/shared_partitions.h"
 #include "tests/integration/harness/refusal_trace.h"

@@ -3,7 +3,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "core/model/entries/entry.h"
+#include "storage/model/entry.h"
 #include "tests/scenario/backup_command.h"
 #include "tests/scenario/typed/dispatcher_scene.h"
 #include "tests/sim/cluster/command_client.h"

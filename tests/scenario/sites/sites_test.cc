@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 #include "tests/sim/sites/site_rest.h"
 
 namespace henge::sim::sites_test {

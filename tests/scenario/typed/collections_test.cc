@@ -9,7 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/model/ring/bucket_changes.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 #include "tests/sim/cluster/command_client.h"
 #include "tests/sim/cluster/scene.h"
 

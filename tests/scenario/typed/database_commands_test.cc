@@ -2,7 +2,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/commands/database_commands.h"
+#include "coordinator/dispatch/database_commands.h"
 #include "tests/scenario/typed/dispatcher_scene.h"
 
 namespace henge::sim {

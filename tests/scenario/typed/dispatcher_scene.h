@@ -14,7 +14,7 @@
 #include "core/model/messages/key_events.h"
 #include "core/model/messages/resp_value.h"
 #include "core/model/ring/databases.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 #include "core/runtime/client_wait.h"
 #include "tests/sim/cluster/scene.h"
 

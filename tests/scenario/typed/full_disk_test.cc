@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
-#include "commands/disk_need.h"
+#include "redis/disk_need.h"
 #include "tests/scenario/typed/dispatcher_scene.h"
 
 namespace henge::sim {

@@ -3,7 +3,7 @@
 #include <map>
 
 #include "absl/strings/str_cat.h"
-#include "core/model/types/collection.h"
+#include "redis/model/types/collection.h"
 #include "tests/scenario/backup_command.h"
 #include "tests/scenario/typed/dispatcher_scene.h"
 

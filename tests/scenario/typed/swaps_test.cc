@@ -3,9 +3,9 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/commands/database_commands.h"
+#include "coordinator/dispatch/database_commands.h"
 #include "coordinator/swaps/swap_driver.h"
-#include "core/model/swaps/swap_changes.h"
+#include "sequencer/model/swaps/swap_changes.h"
 #include "tests/scenario/typed/dispatcher_scene.h"
 
 namespace henge::sim {

@@ -4,13 +4,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/model/entries/entry.h"
-#include "core/model/reaping/reap_places.h"
-#include "core/model/reaping/reapable.h"
-#include "core/model/sites/staged_cuts.h"
 #include "core/model/versions/object_builder.h"
 #include "membership/state/state_store.h"
+#include "replica/model/reap_places.h"
+#include "replica/model/reapable.h"
 #include "replica/reaping/era_note.h"
+#include "sites/model/staged_cuts.h"
+#include "storage/model/entry.h"
 
 namespace henge::sim {
 namespace {

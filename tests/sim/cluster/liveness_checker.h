@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/model/membership/swim.h"
+#include "membership/model/gossip/swim.h"
 #include "tests/sim/checkers/checkers.h"
 #include "tests/sim/cluster/sim_node.h"
 

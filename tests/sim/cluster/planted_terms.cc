@@ -3,13 +3,13 @@
 #include <memory>
 #include <utility>
 
-#include "core/model/entries/entry_message.h"
-#include "core/model/terms/list_items.h"
-#include "core/model/types/batch_message.h"
-#include "core/model/types/head.h"
-#include "core/model/types/stored_key.h"
+#include "coordinator/model/signal_message.h"
+#include "core/model/messages/list_items.h"
+#include "core/model/ring/stored_key.h"
 #include "core/model/versions/object_builder.h"
-#include "core/model/watch/signal_message.h"
+#include "redis/model/types/head.h"
+#include "sequencer/entries/holder/entry_message.h"
+#include "sequencer/model/batch_message.h"
 
 namespace henge::sim {
 namespace {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "core/model/reaping/reap_step.h"
+#include "replica/model/reap_step.h"
 #include "storage/backup/backup_archive.h"
 #include "storage/backup/backup_reader.h"
 #include "tests/sim/cluster/planted_bug.h"

@@ -2,12 +2,12 @@
 #include <algorithm>
 #include <numeric>
 
-#include "core/model/backup/backup_set.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 #include "membership/topology/topology_changes.h"
 #include "membership/topology/topology_plan.h"
+#include "storage/model/backup_set.h"
 #include "tests/sim/everything/actors.h"
 
 namespace henge::sim {

@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
-#include "core/model/membership/swim.h"
 #include "core/runtime/xoshiro.h"
+#include "membership/model/gossip/swim.h"
 
 namespace henge::sim {
 

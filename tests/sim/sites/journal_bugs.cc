@@ -3,7 +3,7 @@
 #include <deque>
 #include <map>
 
-#include "core/model/sites/member_message.h"
+#include "sites/model/member_message.h"
 #include "sites/shard/site_shard.h"
 #include "tests/sim/sites/site_bugs.h"
 

@@ -1,7 +1,7 @@
 // The planted bugs of joint rounds, stamps and removals (S16 to S20).
 #include <numeric>
 
-#include "core/model/sites/member_message.h"
+#include "sites/model/member_message.h"
 #include "sites/site_calls.h"
 #include "tests/sim/sites/site_bugs.h"
 

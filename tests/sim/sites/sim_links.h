@@ -11,8 +11,8 @@
 #include <string>
 #include <utility>
 
-#include "core/model/sites/link_message.h"
 #include "core/runtime/site_links.h"
+#include "sites/model/link_message.h"
 #include "tests/sim/cluster/sim_node.h"
 
 namespace henge::sim {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 
 namespace henge::sim {
 namespace {

@@ -1,10 +1,10 @@
 #include "tests/sim/sites/site_operators.h"
 
 #include "absl/strings/str_cat.h"
-#include "core/model/backup/backup_set.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 #include "node/backup/backup_service.h"
+#include "storage/model/backup_set.h"
 
 namespace henge::sim {
 namespace {

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "core/model/sites/site_order.h"
 #include "membership/state/bucket_order.h"
+#include "sites/model/site_order.h"
 #include "tests/sim/cluster/command_client.h"
 #include "tests/sim/cluster/scene.h"
 #include "tests/sim/sites/sim_links.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 
 namespace henge::sim {
 namespace {

@@ -3,8 +3,8 @@
 #include <set>
 
 #include "absl/strings/ascii.h"
-#include "core/model/types/stored_key.h"
-#include "core/model/types/typed_value.h"
+#include "core/model/ring/stored_key.h"
+#include "redis/model/types/typed_value.h"
 #include "replica/reaping/reap_member.h"
 #include "replica/replica.h"
 #include "tests/sim/sites/site_bugs.h"

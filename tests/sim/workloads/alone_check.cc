@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "core/model/terms/ballots.h"
+#include "core/model/messages/ballots.h"
 
 namespace henge::sim {
 namespace {

@@ -8,9 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/model/backup/backup_set.h"
 #include "core/model/ring/bucket_changes.h"
 #include "node/backup/backup_service.h"
+#include "storage/model/backup_set.h"
 #include "tests/sim/checkers/session_checker.h"
 
 namespace henge::sim {

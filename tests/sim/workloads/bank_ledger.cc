@@ -5,7 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "commands/work/work_budget.h"
+#include "redis/lua/work_budget.h"
 
 namespace henge::sim {
 namespace {

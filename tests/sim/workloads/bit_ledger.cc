@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/model/types/text_pieces.h"
+#include "redis/model/types/text_pieces.h"
 
 namespace henge::sim {
 

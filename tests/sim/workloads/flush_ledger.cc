@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/commands/database_commands.h"
+#include "coordinator/dispatch/database_commands.h"
 
 namespace henge::sim {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/model/ring/bucket_changes.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 
 namespace henge::sim {
 namespace {

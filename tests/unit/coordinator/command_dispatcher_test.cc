@@ -1,4 +1,4 @@
-#include "coordinator/commands/command_dispatcher.h"
+#include "coordinator/dispatch/command_dispatcher.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,7 +6,7 @@
 #include <deque>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/commands/job_waves.h"
+#include "coordinator/dispatch/job_waves.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 #include "tests/unit/coordinator/fakes.h"

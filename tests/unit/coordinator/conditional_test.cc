@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "coordinator/request_checks.h"
-#include "core/model/reaping/reap_books.h"
 #include "core/model/versions/read_edge.h"
+#include "replica/model/reap_books.h"
 #include "tests/unit/coordinator/fakes.h"
 
 namespace henge::coordinator_test {

@@ -11,9 +11,9 @@
 #include "coordinator/replica_caller.h"
 #include "core/base/limits.h"
 #include "core/model/messages/seek_message.h"
-#include "core/model/reaping/reap_wait.h"
 #include "core/model/ring/scan_position.h"
 #include "core/model/ring/slot.h"
+#include "replica/model/reap_wait.h"
 #include "tests/unit/coordinator/fakes.h"
 
 namespace henge::node_test {

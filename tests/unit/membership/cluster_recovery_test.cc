@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "core/model/agreement/survivors.h"
+#include "membership/model/agreement/survivors.h"
 #include "membership/state/state_change.h"
 #include "tests/unit/membership/state_rig.h"
 

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "core/model/agreement/survivors.h"
+#include "membership/model/agreement/survivors.h"
 #include "membership/state/state_change.h"
 #include "tests/unit/replica/fake_store_engine.h"
 

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/model/terms/ballots.h"
-#include "core/model/terms/list_items.h"
+#include "core/model/messages/ballots.h"
+#include "core/model/messages/list_items.h"
 #include "node/shards/list_server.h"
 #include "sequencer/terms/peer_lists.h"
 #include "tests/unit/coordinator/fakes.h"

@@ -8,7 +8,7 @@
 #include "core/base/limits.h"
 #include "core/model/ring/fence.h"
 #include "core/model/ring/slot.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 #include "tests/unit/node/wire_bytes.h"
 #include "tests/unit/node/wire_equality.h"
 

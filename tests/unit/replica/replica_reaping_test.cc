@@ -2,9 +2,9 @@
 // only in the form that was proved (P23, P40).
 #include <gtest/gtest.h>
 
-#include "core/model/reaping/reap_books.h"
 #include "core/model/trees/merkle.h"
 #include "core/model/versions/object_builder.h"
+#include "replica/model/reap_books.h"
 #include "tests/unit/replica/replica_rig.h"
 
 namespace henge::node_test {

@@ -67,6 +67,11 @@ class DirectionTest(TreeCase):
                     else:
                         self.assert_caught(f"{folder}/planted.cc", text, "direction", folder, header, line=2)
 
+    def test_each_model_is_pure(self):
+        for model in ("sites/model", "membership/model/gossip", "tools/cli/model"):
+            for header in ('"core/runtime/d.h"', '"replica/d.h"', "<coroutine>", "<fstream>"):
+                self.assert_caught(f"{model}/planted.cc", f"#include {header}\n", "purity", "its caller")
+
     def test_a_new_directory_needs_a_row(self):
         self.assert_caught("node/frontend/planted/a.cc", "int x;\n", "direction", "has no row")
 

@@ -11,7 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "core/base/quantity.h"
-#include "core/model/backup/backup_set.h"
+#include "storage/model/backup_set.h"
 #include "tools/cli/backup/backup_list.h"
 #include "tools/cli/backup/backup_nodes.h"
 #include "tools/cli/backup/backup_steps.h"

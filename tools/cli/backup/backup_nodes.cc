@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/model/backup/backup_set.h"
+#include "storage/model/backup_set.h"
 #include "tools/cli/output/progress.h"
 
 namespace henge::cli {

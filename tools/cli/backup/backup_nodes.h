@@ -7,9 +7,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/model/backup/backup_manifest.h"
 #include "core/model/ring/cluster_state.h"
 #include "henge/backups.h"
+#include "storage/model/backup_manifest.h"
 #include "tools/cli/common/context.h"
 
 namespace henge::cli {

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/model/backup/restored.h"
+#include "storage/model/restored.h"
 #include "tools/cli/backup/backup_steps.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/output/encoding.h"

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "core/model/backup/restored.h"
 #include "core/model/ring/cluster_state.h"
+#include "storage/model/restored.h"
 #include "tools/cli/common/context.h"
 
 namespace henge::cli {

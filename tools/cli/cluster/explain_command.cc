@@ -8,7 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "core/model/terms/ballots.h"
+#include "core/model/messages/ballots.h"
 #include "henge/admin.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/commands.h"

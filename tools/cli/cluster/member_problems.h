@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "core/model/health/problems.h"
 #include "henge/admin.h"
+#include "node/model/problems.h"
 
 namespace henge::cli {
 

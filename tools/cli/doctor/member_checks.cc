@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "core/model/membership/clock_watch.h"
+#include "membership/model/gossip/clock_watch.h"
 #include "tools/cli/cluster/cluster_health.h"
 #include "tools/cli/output/encoding.h"
 

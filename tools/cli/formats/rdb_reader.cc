@@ -8,7 +8,7 @@
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
 #include "core/base/text.h"
-#include "core/model/rdb/value_reader.h"
+#include "redis/model/rdb/value_reader.h"
 #include "tools/cli/formats/part_spool.h"
 #include "tools/cli/formats/reading.h"
 

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
-#include "core/model/rdb/function_payload.h"
+#include "redis/model/rdb/function_payload.h"
 
 namespace henge::cli {
 

@@ -9,8 +9,8 @@
 #include <optional>
 #include <string>
 
-#include "core/model/rdb/value_writer.h"
 #include "henge/client.h"
+#include "redis/model/rdb/value_writer.h"
 #include "tools/cli/formats/collection_part.h"
 
 namespace henge::cli {

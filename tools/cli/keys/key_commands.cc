@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/limits.h"
 #include "core/base/quantity.h"
-#include "core/model/sites/map/site_map.h"
+#include "core/model/ring/site_map.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/keys/condition_flags.h"
 #include "tools/cli/output/encoding.h"

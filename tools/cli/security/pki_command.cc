@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/base/quantity.h"
-#include "core/model/sites/map/site_map.h"
+#include "core/model/ring/site_map.h"
 #include "platform/tls/authorities.h"
 #include "platform/tls/authority.h"
 #include "platform/tls/private_file.h"

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "core/model/cache/hot_keys.h"
 #include "core/model/ring/ring.h"
+#include "sequencer/model/cache/hot_keys.h"
 #include "tools/cli/common/cluster_view.h"
 
 namespace henge::cli {

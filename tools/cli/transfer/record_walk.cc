@@ -12,7 +12,7 @@
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/scan_position.h"
-#include "core/model/types/stored_key.h"
+#include "core/model/ring/stored_key.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/size_option.h"
 #include "tools/cli/formats/export_line.h"

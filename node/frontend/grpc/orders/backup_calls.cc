@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/model/backup/backup_set.h"
 #include "node/backup/backup_service.h"
 #include "node/rpc/status_convert.h"
+#include "storage/model/backup_set.h"
 
 namespace henge {
 namespace {

@@ -2,10 +2,10 @@
 #pragma once
 
 #include "absl/functional/any_invocable.h"
-#include "core/model/sites/site_order.h"
 #include "core/runtime/executor.h"
 #include "henge/v1/admin.pb.h"
 #include "membership/state/bucket_order.h"
+#include "sites/model/site_order.h"
 
 namespace henge {
 

@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/model/membership/liveness.h"
 #include "core/model/ring/cluster_health.h"
 #include "core/model/ring/cluster_state.h"
+#include "membership/model/gossip/liveness.h"
 #include "membership/topology/lost_member.h"
 #include "membership/topology/topology_changes.h"
 #include "membership/topology/topology_plan.h"

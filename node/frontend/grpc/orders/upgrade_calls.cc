@@ -5,9 +5,9 @@
 
 #include "core/model/ring/databases.h"
 #include "core/model/ring/shared_buckets.h"
-#include "core/model/swaps/swap_changes.h"
 #include "node/rpc/status_convert.h"
 #include "node/shards/node.h"
+#include "sequencer/model/swaps/swap_changes.h"
 
 namespace henge {
 namespace {

@@ -1,4 +1,4 @@
-#include "core/model/cache/cache_table.h"
+#include "sequencer/model/cache/cache_table.h"
 
 #include <gtest/gtest.h>
 
@@ -6,8 +6,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/model/cache/hot_keys.h"
-#include "core/model/terms/ballots.h"
+#include "core/model/messages/ballots.h"
+#include "sequencer/model/cache/hot_keys.h"
 
 namespace henge {
 namespace cache_table_test {

@@ -1,4 +1,4 @@
-#include "core/model/access/access_rules.h"
+#include "core/model/messages/access_rules.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

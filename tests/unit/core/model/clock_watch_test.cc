@@ -1,4 +1,4 @@
-#include "core/model/membership/clock_watch.h"
+#include "membership/model/gossip/clock_watch.h"
 
 #include <gtest/gtest.h>
 

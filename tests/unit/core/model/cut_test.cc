@@ -1,4 +1,4 @@
-#include "core/model/entries/cut.h"
+#include "storage/model/cut.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "core/model/membership/gossip_envelope.h"
+#include "membership/model/gossip/gossip_envelope.h"
 
 #include <gtest/gtest.h>
 

@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/model/reaping/eras.h"
 #include "core/model/versions/conflict.h"
 #include "core/model/versions/object.h"
+#include "replica/model/eras.h"
 
 namespace henge {
 

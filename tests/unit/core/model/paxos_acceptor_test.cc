@@ -1,4 +1,4 @@
-#include "core/model/agreement/paxos_acceptor.h"
+#include "membership/model/agreement/paxos_acceptor.h"
 
 #include <gtest/gtest.h>
 

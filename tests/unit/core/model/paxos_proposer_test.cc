@@ -1,4 +1,4 @@
-#include "core/model/agreement/paxos_proposer.h"
+#include "membership/model/agreement/paxos_proposer.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "core/model/health/problems.h"
+#include "node/model/problems.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

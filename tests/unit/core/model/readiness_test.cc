@@ -1,4 +1,4 @@
-#include "core/model/health/readiness.h"
+#include "node/model/readiness.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

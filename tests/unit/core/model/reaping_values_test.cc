@@ -9,13 +9,13 @@
 #include <string>
 #include <vector>
 
-#include "core/model/reaping/era_table.h"
-#include "core/model/reaping/reap_places.h"
-#include "core/model/reaping/reapable.h"
-#include "core/model/reaping/request_ages.h"
 #include "core/model/ring/slot.h"
 #include "core/model/versions/context.h"
 #include "core/model/versions/mint.h"
+#include "replica/model/era_table.h"
+#include "replica/model/reap_places.h"
+#include "replica/model/reapable.h"
+#include "replica/model/request_ages.h"
 #include "tests/unit/core/model/model_samples.h"
 
 namespace henge {

@@ -1,4 +1,4 @@
-#include "core/model/upgrade/release_gate.h"
+#include "membership/model/upgrade/release_gate.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

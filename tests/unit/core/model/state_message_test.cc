@@ -1,4 +1,4 @@
-#include "core/model/agreement/state_message.h"
+#include "membership/model/agreement/state_message.h"
 
 #include <gtest/gtest.h>
 

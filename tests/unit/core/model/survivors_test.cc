@@ -1,5 +1,5 @@
 // P32: the choice of the survivors, the state from which they continue, and their partitions.
-#include "core/model/agreement/survivors.h"
+#include "membership/model/agreement/survivors.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

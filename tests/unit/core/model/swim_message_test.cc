@@ -1,4 +1,4 @@
-#include "core/model/membership/swim_message.h"
+#include "membership/model/gossip/swim_message.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "core/model/membership/swim_table.h"
+#include "membership/model/gossip/swim_table.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "core/model/membership/swim.h"
+#include "membership/model/gossip/swim.h"
 
 #include <gtest/gtest.h>
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/model/agreement/paxos_proposer.h"
+#include "membership/model/agreement/paxos_proposer.h"
 
 namespace henge::paxos_test {
 namespace {

@@ -8,10 +8,10 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/hash.h"
-#include "core/model/reaping/reapable.h"
 #include "core/model/versions/conflict.h"
 #include "core/model/versions/mint.h"
 #include "core/model/versions/touch.h"
+#include "replica/model/reapable.h"
 #include "tests/unit/core/model/model_state.h"
 
 namespace henge::reaping_model {

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "core/model/reaping/eras.h"
-#include "core/model/reaping/reap_step.h"
 #include "core/model/versions/object.h"
+#include "replica/model/eras.h"
+#include "replica/model/reap_step.h"
 
 namespace henge::reaping_model {
 

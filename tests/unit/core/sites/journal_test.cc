@@ -1,11 +1,11 @@
-#include "core/model/sites/journal.h"
+#include "sites/model/journal.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "core/model/ring/slot.h"
-#include "core/model/sites/flush_tally.h"
-#include "core/model/sites/journal_notes.h"
+#include "sites/model/flush_tally.h"
+#include "sites/model/journal_notes.h"
 
 namespace henge::journal_test {
 

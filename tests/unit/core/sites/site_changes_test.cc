@@ -1,10 +1,10 @@
-#include "core/model/sites/site_changes.h"
+#include "sites/model/site_changes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "core/model/ring/shared_buckets.h"
-#include "core/model/sites/fields.h"
+#include "sites/model/fields.h"
 
 namespace henge::site_changes_test {
 

@@ -1,4 +1,4 @@
-#include "core/model/terms/key_commands.h"
+#include "core/model/messages/key_commands.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // The record of a linearizable key, and the memory of its writes.
-#include "core/model/terms/key_state.h"
+#include "core/model/messages/key_state.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,9 +7,9 @@
 #include <chrono>
 #include <string>
 
+#include "core/model/messages/ballots.h"
 #include "core/model/ring/slot.h"
-#include "core/model/terms/ballots.h"
-#include "core/model/terms/write_log.h"
+#include "sequencer/model/write_log.h"
 
 namespace henge {
 namespace key_state_test {

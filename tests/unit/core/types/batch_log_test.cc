@@ -1,4 +1,4 @@
-#include "core/model/types/batch_log.h"
+#include "sequencer/model/batch_log.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -9,8 +9,8 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/model/types/stored_key.h"
-#include "core/model/types/typed_key.h"
+#include "core/model/ring/stored_key.h"
+#include "redis/model/types/typed_key.h"
 
 namespace henge {
 namespace collection_test {

@@ -1,4 +1,4 @@
-#include "core/model/types/head.h"
+#include "redis/model/types/head.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,8 +11,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/model/ring/slot.h"
-#include "core/model/types/stored_key.h"
-#include "core/model/types/typed_record.h"
+#include "core/model/ring/stored_key.h"
+#include "redis/model/types/typed_record.h"
 
 namespace henge {
 namespace head_test {

@@ -1,4 +1,4 @@
-#include "core/model/types/key_use.h"
+#include "redis/model/types/key_use.h"
 
 #include <gtest/gtest.h>
 

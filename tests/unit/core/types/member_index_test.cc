@@ -1,4 +1,4 @@
-#include "core/model/types/member_index.h"
+#include "redis/model/types/member_index.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/model/types/cell.h"
+#include "redis/model/types/cell.h"
 
 namespace henge {
 namespace member_index_test {

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "core/model/ring/bucket_changes.h"
-#include "core/model/swaps/changed_records.h"
-#include "core/model/swaps/swap_changes.h"
+#include "sequencer/model/swaps/changed_records.h"
+#include "sequencer/model/swaps/swap_changes.h"
 
 namespace henge {
 namespace swaps_test {

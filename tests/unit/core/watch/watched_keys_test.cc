@@ -1,4 +1,4 @@
-#include "core/model/watch/watched_keys.h"
+#include "coordinator/model/watched_keys.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "core/model/watch/signal_message.h"
+#include "coordinator/model/signal_message.h"
 
 namespace henge {
 namespace watched_keys_test {

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/model/backup/restored.h"
-#include "core/model/reaping/reap_step.h"
 #include "core/model/versions/conflict.h"
 #include "core/model/versions/mint.h"
+#include "replica/model/reap_step.h"
+#include "storage/model/restored.h"
 #include "tests/unit/core/model/model_state.h"
 
 namespace henge::backup_model {

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "core/model/backup/backup_manifest.h"
+#include "storage/model/backup_manifest.h"
 
 namespace henge {
 

@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "core/model/backup/backup_set.h"
-#include "core/model/backup/restored.h"
+#include "storage/model/backup_set.h"
+#include "storage/model/restored.h"
 #include "tests/unit/core/model/model_samples.h"
 #include "tests/unit/storage/backup/backup_samples.h"
 

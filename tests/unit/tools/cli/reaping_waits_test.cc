@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "core/model/reaping/reap_wait.h"
+#include "replica/model/reap_wait.h"
 #include "tests/unit/tools/cli/admin_fixture.h"
 
 namespace henge::cli {

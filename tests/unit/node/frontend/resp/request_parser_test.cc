@@ -5,7 +5,7 @@
 
 #include <random>
 
-#include "commands/reply_writer.h"
+#include "redis/reply_writer.h"
 
 namespace henge::request_parser_test {
 

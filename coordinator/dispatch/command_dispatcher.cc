@@ -1,0 +1,165 @@
+#include "coordinator/dispatch/command_dispatcher.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "coordinator/dispatch/command_run.h"
+#include "coordinator/dispatch/job_sending.h"
+#include "coordinator/dispatch/typed_operation.h"
+#include "coordinator/replies.h"
+#include "core/model/ring/slot.h"
+#include "core/model/ring/stored_key.h"
+#include "core/runtime/client_wait.h"
+
+namespace henge {
+namespace {
+
+// The sequencer knows an earlier attempt by the op id and the key.
+ClientRequest EnvelopeOfOperation(const ClientRequest& request, const Bucket& bucket) {
+  const bool mutates = IsMutation(request.op);
+  return {.op = mutates ? ClientOp::kCommand : ClientOp::kQuery,
+          .bucket = request.bucket,
+          .key = StoredKey(bucket, request.key).key,
+          .op_id = mutates ? request.op_id : OpId(),
+          .retry = request.retry,
+          .consistency = request.consistency,
+          .patient = request.patient,
+          .valid_until = request.valid_until,
+          .retry_age = request.retry_age,
+          .repeatable = !mutates,
+          .client = request.client};
+}
+
+}  // namespace
+
+PartitionId FirstPartitionOf(const CommandRequest& request, const ClusterState& state) {
+  const Bucket* bucket = BucketOfRequest(request, state);
+  if (bucket != nullptr && bucket->home.has_value()) return *bucket->home;
+  if (request.commands.empty() || request.commands.front().empty()) return PartitionId(0);
+  const CommandWords& words = request.commands.front();
+  const CommandSpec* spec = FindKeyCommand(words.front());
+  std::vector<std::string_view> keys;
+  if (!CheckWords(spec, words).has_value()) AppendKeys(*spec, words, &keys);
+  return keys.empty() ? PartitionId(0) : PartitionOf(keys.front());
+}
+
+CommandDispatcher::CommandDispatcher(CoordinatorOptions options, ShardEnvironment environment, CommandCluster& cluster,
+                                     RingPtr ring)
+    : core_{.options = options, .env = environment, .cluster = cluster} {
+  UpdateRing(std::move(ring));
+}
+
+void CommandDispatcher::UpdateRing(RingPtr ring) {
+  const RingPtr before = std::exchange(core_.ring, std::move(ring));
+  for (const Bucket& bucket : core_.ring->state().buckets) {
+    const Bucket* const former = before == nullptr ? nullptr : before->state().FindBucket(bucket.name);
+    const bool may_be_converted = bucket.first_id != BucketId() && (former == nullptr || former->home.has_value());
+    if (may_be_converted && !bucket.home.has_value()) converted_at_[bucket.lasting_id()] = core_.env.clock.Now();
+  }
+  any_typed_ = std::ranges::any_of(core_.ring->state().buckets, &Bucket::typed);
+}
+
+void CommandDispatcher::Drain(Closure idle) {
+  core_.draining = true;
+  for (const auto& [number, wait] : core_.waits) wait->Stop(ClientWait::Reason::kDraining);
+  requests_.Close(std::move(idle));
+}
+
+void CommandDispatcher::Handle(CommandRequest request, std::unique_ptr<const CommandRights> rights, Duration waited,
+                               ReplyFn reply) {
+  if (core_.draining) {
+    DispatchCall call(core_, *rights, request, waited);
+    const size_t replies = request.transaction ? 1 : std::max<size_t>(request.commands.size(), 1);
+    call.reply().replies.assign(replies, call.Fail(DrainingError()));
+    return reply(std::move(call.reply()));
+  }
+  requests_.Spawn(Serve(std::move(request), std::move(rights), waited, std::move(reply)));
+}
+
+Task<void> CommandDispatcher::Serve(CommandRequest request, std::unique_ptr<const CommandRights> rights,
+                                    Duration waited, ReplyFn reply) {
+  CommandRun run(core_, *rights, std::move(request), waited);
+  CommandReply result = co_await run.Run();
+  reply(std::move(result));
+}
+
+bool CommandDispatcher::Takes(const ClientRequest& request) const {
+  const Bucket* bucket = any_typed_ ? core_.ring->state().FindBucket(request.bucket) : nullptr;
+  return bucket != nullptr && bucket->typed;
+}
+
+void CommandDispatcher::HandleOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply) {
+  if (core_.draining) return reply(Refused(request, DrainingError()));
+  requests_.Spawn(ServeOperation(std::move(request), waited, std::move(reply)));
+}
+
+ClientReply CommandDispatcher::Refused(const ClientRequest& request, absl::Status why) const {
+  ClientReply reply{.status = std::move(why), .outcome = MutationOutcome::kNotApplied};
+  reply.facts = {.state_version = core_.ring->version(), .coordinator = core_.options.self, .typed = true};
+  if (request.retry && IsMutation(request.op)) NoteEarlierAttempt(&reply);
+  return reply;
+}
+
+// Only the partition in which the keys lay together could tell what has become of that attempt.
+bool CommandDispatcher::MayHaveRunBeforeConversion(const ClientRequest& request, const Bucket& bucket) const {
+  const auto converted = converted_at_.find(bucket.lasting_id());
+  if (!request.retry || !IsMutation(request.op) || converted == converted_at_.end()) return false;
+  const Duration age = request.retry_age == Duration{0} ? core_.options.budget_max : request.retry_age;
+  return core_.env.clock.Now() - age <= converted->second;
+}
+
+Task<void> CommandDispatcher::ServeOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply) {
+  const MonotonicTime deadline = CommandDeadline(core_, request.budget, waited);
+  std::optional<ClientReply> answer;
+  while (!answer.has_value()) answer = co_await TryOperation(&request, deadline, std::exchange(waited, Duration{0}));
+  reply(*std::move(answer));
+}
+
+Task<std::optional<ClientReply>> CommandDispatcher::TryOperation(const ClientRequest* asked, MonotonicTime deadline,
+                                                                 Duration waited) {
+  const ClientRequest& request = *asked;
+  const RingPtr ring = core_.ring;
+  if (!Takes(request)) co_return Refused(request, absl::NotFoundError("the bucket was dropped"));
+  const auto wall_ms = [this] { return core_.env.clock.WallNow().time_since_epoch().count(); };
+  OperationPlace place{*ring->state().FindBucket(request.bucket), ring->cluster(), wall_ms(), ring->state().replicas,
+                       ring->state().level};
+  if (MayHaveRunBeforeConversion(request, place.bucket)) {
+    co_return Refused(request, absl::UnknownError("the bucket was converted since an earlier attempt: read the key"));
+  }
+  absl::StatusOr<CommandJob> job = JobOfOperation(request, place);
+  if (!job.ok()) co_return Refused(request, job.status());
+  const ClientRequest envelope = EnvelopeOfOperation(request, place.bucket);
+  std::vector<std::string> replies;
+  SequencedReply answer;
+  // A sequencer may answer the commands of a get in several steps.
+  for (bool more = true; more;) {
+    answer = co_await SendJob(&core_, &envelope, &*job, deadline, std::exchange(waited, Duration{0}));
+    absl::StatusOr<JobResult> result = ResultOfJob(*job, &answer);
+    if (!result.ok()) break;
+    if (result->need == JobResult::Need::kSuccessor) {
+      const auto may_wait = [this, deadline] { return core_.env.clock.Now() < deadline; };
+      Task<absl::Status> waiting = AwaitEndOfPause(&core_, &*job, may_wait);
+      absl::Status resumed = co_await waiting;
+      if (resumed.ok()) co_return std::nullopt;
+      co_return Refused(request, std::move(resumed));
+    }
+    if (result->need == JobResult::Need::kLongJob) {
+      co_return Refused(request, absl::FailedPreconditionError("the string has over 16 MiB: read it with GETRANGE"));
+    }
+    if (result->replies.empty()) break;
+    job->commands.erase(job->commands.begin(), job->commands.begin() + std::ssize(result->replies));
+    std::ranges::move(result->replies, std::back_inserter(replies));
+    more = !job->transaction && !job->commands.empty();
+  }
+  place.now_ms = wall_ms();
+  if (answer.status.ok()) {
+    AnswerOperation(request, place, replies, &answer);
+  } else if (request.retry && IsMutation(request.op)) {
+    NoteEarlierAttempt(&answer);
+  }
+  answer.facts.typed = true;
+  co_return std::move(static_cast<ClientReply&>(answer));
+}
+
+}  // namespace henge

@@ -1,0 +1,255 @@
+#include "coordinator/dispatch/database_commands.h"
+
+#include <algorithm>
+#include <iterator>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "coordinator/dispatch/job_waves.h"
+#include "coordinator/dispatch/key_walk.h"
+#include "coordinator/dispatch/whole_cache.h"
+#include "core/model/ring/shared_buckets.h"
+#include "core/model/ring/stored_key.h"
+#include "redis/arguments.h"
+#include "redis/glob.h"
+#include "redis/reply_writer.h"
+
+namespace henge {
+namespace {
+
+// SCAN returns after so many pages, however few keys they held.
+constexpr int kScanPagesMax = 16;
+// A guess, from which COUNT gives the size of the first page.
+constexpr int64_t kScanRecordBytes = 256;
+constexpr int64_t kScanCountMax = 100'000;
+constexpr size_t kFlushKeysOfJob = 1024;
+// Added to the cursors of a together bucket. If that is spread by the next call, the scan has to begin again.
+constexpr uint32_t kTogetherCursorMark = kRingSegments;
+
+// The elements of an array of keys, while their number is not known yet.
+class KeyArray {
+ public:
+  void Add(std::string_view key) {
+    ReplyWriter(RespVersion::kTwo, &elements_).Bulk(key);
+    ++count_;
+  }
+  void Add(const KeyArray& more) {
+    elements_ += more.elements_;
+    count_ += more.count_;
+  }
+  size_t bytes() const { return elements_.size(); }
+  std::string Reply() const { return absl::StrCat("*", count_, "\r\n", elements_); }
+
+ private:
+  std::string elements_;
+  size_t count_ = 0;
+};
+
+uint32_t SegmentOfCursor(uint64_t cursor, const Bucket& bucket) {
+  if (cursor <= kTogetherCursorMark) return static_cast<uint32_t>(cursor);
+  if (cursor >= kTogetherCursorMark + kRingSegments) return kRingSegments;
+  return bucket.home.has_value() ? static_cast<uint32_t>(cursor - kTogetherCursorMark) : 0;
+}
+
+std::string ScanReplyOf(uint32_t segment, bool is_marked, const KeyArray& keys) {
+  const uint32_t cursor = segment >= kRingSegments ? 0 : segment + (is_marked ? kTogetherCursorMark : 0);
+  std::string reply;
+  ReplyWriter out(RespVersion::kTwo, &reply);
+  out.Array(2);
+  out.Bulk(absl::StrCat(cursor));
+  out.Raw(keys.Reply());
+  return reply;
+}
+
+// The cursor is the number of a segment, and a reply holds whole segments. So any node can go on, and no key comes
+// twice.
+Task<std::string> ScanDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* words) {
+  const absl::StatusOr<ScanArguments> asked = ParseScanArguments(*words);
+  if (!asked.ok()) co_return ErrorReply(std::string(asked.status().message()));
+  const uint32_t cursor = SegmentOfCursor(asked->cursor, *bucket);
+  const bool is_marked = bucket->home.has_value() && call->core().ring->state().level >= kLevelOfSwaps;
+  int64_t wanted = std::min(asked->count, kScanCountMax);
+  KeyWalk walk(call, bucket, cursor, static_cast<uint32_t>(wanted * kScanRecordBytes));
+  const uint32_t from = walk.segment();
+  Glob pattern(asked->pattern);
+  KeyArray whole;
+  KeyArray open;  // of the segment `at`
+  uint32_t at = from;
+  for (int pages = 0; !walk.done() && (at == from || pages < kScanPagesMax); ++pages) {
+    const KeyWalk::Page page = co_await walk.Next();
+    if (!page.ok()) co_return call->Fail(page.status());
+    // Whether the reply ends before `segment`.
+    const auto reach = [&](uint32_t segment) {
+      if (std::exchange(at, segment) == segment) return false;
+      whole.Add(std::exchange(open, {}));
+      return wanted <= 0;
+    };
+    for (const ScanRecord& record : *page) {
+      // In a spread bucket each key has cost messages of its own, so none is dropped to be read again.
+      if (reach(RingSegmentOf(StoredKey(*bucket, record.key))) && bucket->home.has_value()) {
+        co_return ScanReplyOf(at, is_marked, whole);
+      }
+      --wanted;
+      if (asked->type.has_value() && !IsWord(*asked->type, NameOf(bucket->typed ? record.type : KeyType::kString)))
+        continue;
+      if (pattern.Matches(record.key)) open.Add(record.key);
+      if (pattern.too_costly()) co_return ErrorReply(kGlobTooCostly);
+    }
+    if (reach(walk.segment())) break;
+    if (open.bytes() > kJoinedReplyBytesMax) co_return ReplyTooLarge("use a narrower pattern");
+  }
+  co_return ScanReplyOf(at, is_marked, whole);
+}
+
+Task<std::string> ListDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* words) {
+  Glob pattern((*words)[1]);
+  KeyArray keys;
+  for (KeyWalk walk(call, bucket); !walk.done();) {
+    const KeyWalk::Page page = co_await walk.Next();
+    if (!page.ok()) co_return call->Fail(page.status());
+    for (const ScanRecord& record : *page) {
+      if (pattern.Matches(record.key)) keys.Add(record.key);
+    }
+    if (pattern.too_costly()) co_return ErrorReply(kGlobTooCostly);
+    if (keys.bytes() > kJoinedReplyBytesMax) co_return ReplyTooLarge("use SCAN");
+  }
+  co_return keys.Reply();
+}
+
+Task<std::string> PickRandomKey(DispatchCall* call, const Bucket* bucket, const CommandWords* /*words*/) {
+  Random& random = call->core().env.random;
+  const uint64_t partition = bucket->home.has_value() ? bucket->home->value() : random.Below(kPartitionCount);
+  const auto middle = static_cast<uint32_t>(partition * kPartitionSegments + random.Below(kPartitionSegments));
+  std::string reply;
+  ReplyWriter out(call->protocol(), &reply);
+  for (int half = 0; half < 2; ++half) {
+    const uint32_t end = half == 0 ? kRingSegments : middle;
+    for (KeyWalk walk(call, bucket, half == 0 ? middle : 0); walk.segment() < end;) {
+      const KeyWalk::Page page = co_await walk.Next();
+      if (!page.ok()) co_return call->Fail(page.status());
+      if (page->empty()) continue;
+      out.Bulk((*page)[random.Below(page->size())].key);
+      co_return reply;
+    }
+  }
+  out.Null();
+  co_return reply;
+}
+
+Task<absl::StatusOr<KeyTotals>> EstimateDatabase(DispatchCall* call, const Bucket* bucket) {
+  if (bucket->cache.has_value()) co_return co_await CountCache(call, bucket);
+  while (true) {
+    Completion<absl::StatusOr<KeyTotals>> counted;
+    call->core().cluster.CountKeys(
+        bucket->id, [counted](absl::StatusOr<KeyTotals> totals) mutable { counted.Set(std::move(totals)); });
+    absl::StatusOr<KeyTotals> totals = co_await counted;
+    const bool repeats = co_await call->PauseToRepeat(totals.status());
+    if (!repeats) co_return totals;
+  }
+}
+
+Task<std::string> CountDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* /*words*/) {
+  const absl::StatusOr<KeyTotals> totals = co_await EstimateDatabase(call, bucket);
+  if (!totals.ok()) co_return call->Fail(totals.status());
+  uint64_t keys = call->slots() == nullptr ? totals->live : call->slots()->PartOf(totals->live);
+  if (totals->records <= (bucket->home.has_value() ? kExactSizeTogetherMax : kExactSizeSpreadMax)) {
+    keys = 0;
+    for (KeyWalk walk(call, bucket); !walk.done();) {
+      const KeyWalk::Page page = co_await walk.Next();
+      if (!page.ok()) co_return call->Fail(page.status());
+      keys += page->size();
+    }
+  }
+  co_return absl::StrCat(":", keys, "\r\n");
+}
+
+// True if the bucket has given way to an empty successor. That is worth its pause only if it has many records.
+Task<absl::StatusOr<bool>> FlushBySwap(DispatchCall* call, const Bucket* bucket) {
+  if (bucket->shared()) co_return false;
+  if (!bucket->typed || call->slots() != nullptr || call->core().ring->state().level < kLevelOfSwaps) co_return false;
+  Completion<absl::StatusOr<KeyTotals>> counted;
+  call->core().cluster.CountKeys(
+      bucket->id, [counted](absl::StatusOr<KeyTotals> totals) mutable { counted.Set(std::move(totals)); });
+  const absl::StatusOr<KeyTotals> totals = co_await counted;
+  const int deletes_max = call->core().options.flush_deletes_max / (bucket->home.has_value() ? 1 : kSpreadFlushDivisor);
+  if (!totals.ok() || std::cmp_less_equal(totals->records, deletes_max) || call->IsAbandoned()) co_return false;
+  Completion<absl::StatusOr<bool>> swapped;
+  call->core().cluster.SwapForEmpty(bucket->id,
+                                    [swapped](absl::StatusOr<bool> done) mutable { swapped.Set(std::move(done)); });
+  absl::StatusOr<bool> result = co_await swapped;
+  call->NoteProgress(/*exclusive=*/true);
+  co_return result;
+}
+
+Task<std::string> FlushBuckets(DispatchCall* call, std::vector<Bucket> buckets) {
+  const CommandSpec* const del = FindKeyCommand("del");
+  for (const Bucket& bucket : buckets) {
+    const ClusterState& state = call->core().ring->state();
+    const Bucket* const shared = state.FindShared(bucket.id);
+    if (shared != nullptr && !Allows(shared->role, BucketUse::kWrite))
+      co_return ErrorReply(SiteRefusal(state, *shared));
+  }
+  bool deleted_any = false;
+  const auto failure = [&](const std::string& error) { return deleted_any ? call->FailInPart(error) : error; };
+  for (Bucket& bucket : buckets) {
+    bucket.key_events = 0;  // as in Redis, a flush has none
+    if (bucket.cache.has_value()) {
+      if (std::string reply = co_await FlushCache(call, &bucket); reply.starts_with('-')) co_return reply;
+      deleted_any = true;
+      continue;
+    }
+    const absl::StatusOr<bool> swapped = co_await FlushBySwap(call, &bucket);
+    if (!swapped.ok()) co_return call->Fail(swapped.status(), /*in_doubt=*/true);
+    deleted_any = deleted_any || *swapped;
+    for (KeyWalk walk(call, &bucket); !*swapped && !walk.done();) {
+      KeyWalk::Page page = co_await walk.Next();
+      if (!page.ok()) co_return failure(call->Fail(page.status()));
+      for (size_t next = 0; next < page->size();) {
+        CommandWords words(1, "del");
+        while (next < page->size() && words.size() <= kFlushKeysOfJob) words.push_back(std::move((*page)[next++].key));
+        const std::string reply = co_await RunInParts(call, &bucket, del, std::move(words));
+        if (reply.starts_with('-')) co_return failure(reply);
+        deleted_any = true;
+      }
+    }
+  }
+  co_return "+OK\r\n";
+}
+
+Task<std::string> FlushDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* words) {
+  if (!AreFlushArguments(*words)) co_return ErrorReply(kSyntaxError);
+  std::vector<Bucket> buckets(1, *bucket);
+  co_return co_await FlushBuckets(call, std::move(buckets));
+}
+
+Task<std::string> FlushAllDatabases(DispatchCall* call, const Bucket* bucket, const CommandWords* words) {
+  if (!AreFlushArguments(*words)) co_return ErrorReply(kSyntaxError);
+  std::vector<Bucket> buckets(1, *bucket);
+  const CommandSpec& spec = *FindKeyCommand(words->front());
+  for (const Bucket& other : call->core().ring->state().buckets) {
+    // A bucket without a number is a server of its own.
+    if (!bucket->redis_db.has_value() || !other.redis_db.has_value() || other.id == bucket->id) continue;
+    const absl::Status allowed = call->rights().Check({spec.name, spec.role, other.name});
+    if (!allowed.ok()) co_return call->Fail(allowed);
+    buckets.push_back(other);
+  }
+  co_return co_await FlushBuckets(call, std::move(buckets));
+}
+
+constexpr std::pair<std::string_view, DatabaseCommand> kDatabaseCommands[] = {
+    {"scan", ScanDatabase},    {"keys", ListDatabase},     {"randomkey", PickRandomKey},
+    {"dbsize", CountDatabase}, {"flushdb", FlushDatabase}, {"flushall", FlushAllDatabases},
+};
+
+}  // namespace
+
+DatabaseCommand FindDatabaseCommand(const CommandSpec& spec) {
+  if (!spec.Has(CommandSpec::kAllKeys)) return nullptr;
+  for (const auto& [name, command] : kDatabaseCommands) {
+    if (name == spec.name) return command;
+  }
+  return nullptr;
+}
+
+}  // namespace henge

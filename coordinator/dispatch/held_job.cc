@@ -1,0 +1,112 @@
+#include "coordinator/dispatch/held_job.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "coordinator/dispatch/job_sending.h"
+#include "core/runtime/timer_await.h"
+#include "redis/command_spec.h"
+#include "sequencer/model/job_failures.h"
+
+namespace henge {
+namespace {
+
+// A held job must begin so soon after the last look at its client, who may give up and send the command again. The time
+// doubles with each attempt, so that a slow sequencer gets enough.
+constexpr Duration kHeldJobBeginTime = std::chrono::milliseconds(300);
+
+bool IsPassingReply(const ClientReply& reply) { return IsPassing(reply.status) || reply.retry_after_ms > 0; }
+
+bool AddsEachTime(const CommandWords& words) { return FindKeyCommand(words[0])->Has(CommandSpec::kAddsEachTime); }
+
+// Many clients repeat a command after a timeout of their own. So one that would add twice tells its doubt at once
+// (T40).
+bool MayAwaitOutcome(const CommandJob& job, const ClientReply& reply) {
+  return WasNeverAlone(reply.status) && (job.transaction || std::ranges::none_of(job.commands, AddsEachTime));
+}
+
+enum class PartitionService : uint8_t { kNone, kAlone, kMajority };
+
+Task<void> ProbePartition(DispatchCore* core, ClientRequest envelope, CommandJob job,
+                          Completion<PartitionService> served) {
+  const MonotonicTime deadline = core->env.clock.Now() + core->options.budget_default;
+  const SequencedReply reply = co_await SendJob(core, &envelope, &job, deadline, Duration{0});
+  if (IsPassingReply(reply)) {
+    served.Set(PartitionService::kNone);
+  } else {
+    served.Set(reply.facts.answered < reply.facts.needed ? PartitionService::kAlone : PartitionService::kMajority);
+  }
+}
+
+// A probe has no effect, so it may outlast the client.
+Completion<PartitionService> BeginProbe(DispatchCore& core, const ClientRequest& envelope, const CommandJob& job) {
+  Completion<PartitionService> served;
+  ClientRequest query{.op = ClientOp::kQuery, .bucket = envelope.bucket, .key = envelope.key, .patient = true};
+  const JobDatabase& database = job.databases.front();
+  CommandJob ping{.databases = {{database.number, database.bucket, database.role}}, .commands = {{"ping"}}};
+  core.jobs.Spawn(ProbePartition(&core, std::move(query), std::move(ping), served));
+  return served;
+}
+
+// False if the wait has to end before the job's partition answers.
+Task<bool> AwaitPartition(DispatchCall* call, const ClientRequest* envelope, const CommandJob* job) {
+  DispatchCore& core = call->core();
+  // An element that was popped for a client who has gone must be found, so that it can be given back.
+  const bool needs_client = !envelope->retry || !job->wait.has_value();
+  const auto may_wait = [call, needs_client] { return call->MayWait() && (!needs_client || call->ClientWaits()); };
+  while (may_wait()) {
+    const Completion<PartitionService> probe = BeginProbe(core, *envelope, *job);
+    do {
+      co_await SleepUntil(core.env.executor, core.env.clock.Now() + kOutageLookPause);
+      if (!may_wait()) co_return false;
+    } while (!probe.is_set());
+    const PartitionService served = co_await probe;
+    // Only a majority can end a doubt. The client's next commands need not wait for that, unless it blocks anyway.
+    if (served == PartitionService::kAlone && envelope->retry && !job->wait.has_value()) co_return false;
+    if (served != PartitionService::kNone) co_return true;
+  }
+  co_return false;
+}
+
+}  // namespace
+
+void NameJob(DispatchCore& core, ClientRequest* envelope) {
+  if (IsMutation(envelope->op)) envelope->op_id = {core.env.random.Next64(), core.env.random.Next64()};
+}
+
+Task<SequencedReply> HoldJob(DispatchCall* call, ClientRequest envelope, const CommandJob* job,
+                             MonotonicTime first_sent, SequencedReply failure) {
+  DispatchCore& core = call->core();
+  SequencedReply reply = std::move(failure);
+  // The client of a cache has a better way than to wait.
+  const Bucket* const bucket = core.ring->state().FindBucket(envelope.bucket);
+  const bool holds = bucket != nullptr && !bucket->cache.has_value();
+  Duration begin_time = TakesLong(*job) ? core.options.budget_max / 2 : kHeldJobBeginTime;
+  const Duration budget = TakesLong(*job) ? core.options.budget_max : core.options.budget_default;
+  while (holds && IsPassingReply(reply)) {
+    if (IsMutation(envelope.op) && reply.outcome != MutationOutcome::kNotApplied && !envelope.retry) {
+      if (!MayAwaitOutcome(*job, reply)) break;
+      envelope.retry = true;
+      envelope.consistency.mode = QuorumMode::kStrict;
+    }
+    const bool answers = co_await AwaitPartition(call, &envelope, job);
+    if (!answers) break;
+    const MonotonicTime now = core.env.clock.Now();
+    if (IsMutation(envelope.op)) envelope.valid_until = now + begin_time;
+    if (envelope.retry) {
+      envelope.retry_age = now + begin_time - first_sent;
+    } else {
+      NameJob(core, &envelope);
+      first_sent = now;
+    }
+    reply = co_await SendJob(&core, &envelope, job, now + budget, Duration{0});
+    begin_time = std::min(2 * begin_time, budget);
+  }
+  if (envelope.retry && !reply.status.ok()) reply.outcome = MutationOutcome::kUnknown;
+  // An overload passes, unlike the full disk that has the same code.
+  if (reply.retry_after_ms > 0 && call->for_redis_port()) reply.status = absl::UnavailableError(reply.status.message());
+  co_return reply;
+}
+
+}  // namespace henge

@@ -1,0 +1,246 @@
+#include "coordinator/dispatch/job_waves.h"
+
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "coordinator/dispatch/command_routes.h"
+#include "coordinator/dispatch/held_job.h"
+#include "coordinator/dispatch/job_needs.h"
+#include "coordinator/dispatch/job_sending.h"
+#include "core/base/check.h"
+#include "redis/arguments.h"
+#include "redis/disk_need.h"
+#include "redis/reply_writer.h"
+#include "sequencer/model/swaps/swap_changes.h"
+
+namespace henge {
+namespace {
+
+// FLUSHALL needs one for each database, and a takeover makes all of them useless.
+constexpr int kListingsOfJobMax = 4 * kRedisDatabases;
+
+void TakeReplies(std::vector<std::string> replies, RoutedJob* routed) {
+  std::vector<CommandWords>& commands = routed->job.commands;
+  if (routed->job.transaction || replies.size() == commands.size()) {
+    routed->spent = std::exchange(commands, {});
+  } else {
+    commands.erase(commands.begin(), commands.begin() + std::ssize(replies));
+  }
+  if (routed->replies.empty()) {
+    routed->replies = std::move(replies);
+  } else {
+    std::ranges::move(replies, std::back_inserter(routed->replies));
+  }
+}
+
+void NoteUsedKeys(DispatchCore& core, const Bucket& bucket, std::span<const CommandWords> commands) {
+  std::vector<std::string_view>& keys = core.keys;
+  keys.clear();
+  for (const CommandWords& words : commands) {
+    const CommandSpec& spec = *FindKeyCommand(words[0]);
+    if (spec.name == "select") break;
+    AppendKeys(spec, words, &keys);
+  }
+  const MonotonicTime now = core.env.clock.Now();
+  for (const std::string_view key : keys) core.hot_keys.Note(bucket.name, key, now);
+}
+
+void FailJob(DispatchCall& call, const absl::Status& why, bool in_doubt, RoutedJob* routed) {
+  const CommandJob& job = routed->job;
+  std::vector<std::string> errors(RepliesOwed(job));
+  for (size_t i = 0; i < errors.size(); ++i) {
+    errors[i] =
+        call.Fail(why, in_doubt && (job.transaction || FindKeyCommand(job.commands[i][0])->role >= Role::kWrite));
+  }
+  TakeReplies(std::move(errors), routed);
+}
+
+// A nearly full disk refuses a whole job for one command that stores data, but the others must go on. Leaves the first
+// command in the job, and those behind it that would be refused with it. False if that is all of them.
+bool SplitForFullDisk(const ClientReply& reply, CommandJob* job, std::vector<CommandWords>* held_back) {
+  const bool is_full = absl::IsResourceExhausted(reply.status) && reply.retry_after_ms == 0;
+  if (!is_full || reply.outcome != MutationOutcome::kNotApplied || job->transaction) return false;
+  std::vector<CommandWords>& commands = job->commands;
+  const auto stores = [](const CommandWords& words) { return StoresData(*FindKeyCommand(words[0])); };
+  const auto rest = std::max(std::ranges::find_if_not(commands, stores), commands.begin() + 1);
+  if (rest == commands.end()) return false;
+  held_back->insert(held_back->begin(), std::make_move_iterator(rest), std::make_move_iterator(commands.end()));
+  commands.erase(rest, commands.end());
+  return true;
+}
+
+}  // namespace
+
+void RoutedJob::Add(const CommandSpec& spec, CommandWords words) {
+  writes = writes || spec.role >= Role::kWrite;
+  shares_read = shares_read && spec.SharesRead(words);
+  job.commands.push_back(std::move(words));
+}
+
+Completion<bool> JobWave::Run() {
+  HENGE_CHECK(!jobs_.empty());
+  begun_ = call_.core().env.clock.Now();
+  for (RoutedJob& routed : jobs_) Send(&routed);
+  return ended_;
+}
+
+void JobWave::FillEnvelope(const RoutedJob& routed, ClientRequest* envelope) const {
+  envelope->op = routed.writes ? ClientOp::kCommand : ClientOp::kQuery;
+  envelope->bucket = bucket_.name;
+  envelope->key = routed.route;
+  envelope->patient = true;
+  call_.NameClient(envelope);
+  envelope->repeatable = !routed.writes && routed.shares_read;
+}
+
+void JobWave::Send(RoutedJob* routed) {
+  auto sent = std::make_shared<SequencedCall>();
+  FillEnvelope(*routed, &sent->request);
+  NameJob(call_.core(), &sent->request);
+  if (TakesLong(routed->job)) call_.AllowLongJob();
+  sent->job = std::move(routed->job);
+  SendCall(call_.core(), std::move(sent), call_.deadline(), call_.TakeWaited(),
+           [this, routed](SequencedCall& ended) { OnReply(routed, ended); });
+}
+
+void JobWave::OnReply(RoutedJob* routed, SequencedCall& sent) {
+  routed->job = std::move(sent.job);
+  SequencedReply& reply = sent.reply;
+  if (reply.status.ok() && reply.result.replies.size() == RepliesOwed(routed->job)) {
+    TakeResult(routed, std::move(reply.result));
+    return EndJob();
+  }
+  call_.core().jobs.Spawn(Continue(routed, sent.request.op_id, std::move(reply)));
+}
+
+void JobWave::TakeResult(RoutedJob* routed, JobResult result) {
+  const CommandJob& job = routed->job;
+  call_.NoteProgress(result.exclusive);
+  NoteUsedKeys(call_.core(), bucket_,
+               std::span(job.commands).first(job.transaction ? job.commands.size() : result.replies.size()));
+  TakeReplies(std::move(result.replies), routed);
+}
+
+// This object may be gone after the last job has ended.
+void JobWave::EndJob() {
+  if (--open_ == 0) Completion<bool>(ended_).Set(true);
+}
+
+Task<void> JobWave::Continue(RoutedJob* routed, OpId id, SequencedReply first) {
+  ClientRequest envelope{.op_id = id};
+  FillEnvelope(*routed, &envelope);
+  co_await Advance(routed, envelope, std::move(first));
+  while (goal_ == Goal::kAllReplies && !routed->job.commands.empty()) co_await Advance(routed, envelope, std::nullopt);
+  EndJob();
+}
+
+Task<void> JobWave::Advance(RoutedJob* routed, ClientRequest envelope, std::optional<SequencedReply> first) {
+  DispatchCore* const core = &call_.core();
+  CommandJob& job = routed->job;
+  std::vector<CommandWords> held_back;
+  int listings = 0;
+  for (const size_t before = routed->replies.size(); routed->replies.size() == before;) {
+    const MonotonicTime sent = first.has_value() ? begun_ : core->env.clock.Now();
+    SequencedReply reply;
+    if (first.has_value()) {
+      reply = *std::exchange(first, std::nullopt);
+      reply = co_await RepeatWhileRefused(core, &envelope, &job, sent, call_.deadline(), std::move(reply));
+    } else {
+      NameJob(*core, &envelope);
+      call_.NameClient(&envelope);
+      if (TakesLong(job)) call_.AllowLongJob();
+      reply = co_await SendJob(core, &envelope, &job, call_.deadline(), Duration{0});
+    }
+    if (!reply.status.ok()) reply = co_await HoldJob(&call_, envelope, &job, sent, std::move(reply));
+    if (SplitForFullDisk(reply, &job, &held_back)) continue;
+    absl::StatusOr<JobResult> result = ResultOfJob(job, &reply);
+    // A node that knows of a swap refuses the job before a sequencer sees it.
+    const bool did_nothing = !routed->writes || reply.outcome == MutationOutcome::kNotApplied;
+    if (absl::IsNotFound(result.status()) && did_nothing &&
+        HasGivenWay(core->ring->state(), job.databases[0].bucket, bucket_.name)) {
+      result = JobResult{.need = JobResult::Need::kSuccessor};
+    }
+    if (!result.ok()) {
+      FailJob(call_, result.status(), routed->writes && reply.outcome != MutationOutcome::kNotApplied, routed);
+      break;
+    }
+    if (!result->replies.empty()) {
+      TakeResult(routed, *std::move(result));
+      break;
+    }
+    if (result->need == JobResult::Need::kSuccessor) {
+      const bool goes_on = co_await FollowSuccessor(routed);
+      if (goes_on) continue;
+      break;
+    }
+    call_.NoteProgress(result->exclusive);
+    // A listing is true only for the command that has asked for it, and a long job has only one.
+    if (result->need != JobResult::Need::kDatabase && RepliesOwed(job) > 1) {
+      std::move(job.commands.begin() + 1, job.commands.end(), std::back_inserter(held_back));
+      job.commands.resize(1);
+    }
+    absl::Status met = absl::AbortedError("keys are written faster than they can be listed: send the command alone");
+    if (result->need != JobResult::Need::kListing || ++listings <= kListingsOfJobMax) {
+      met = co_await MeetNeed(&call_, &bucket_, &*result, &job);
+    }
+    if (!met.ok()) TakeReplies({call_.Fail(met)}, routed);
+  }
+  std::ranges::move(held_back, std::back_inserter(job.commands));
+  job.is_long = false;
+  for (JobDatabase& database : job.databases)
+    database = {database.number, database.bucket, database.role, database.key_events};
+}
+
+Task<bool> JobWave::FollowSuccessor(RoutedJob* routed) {
+  CommandJob& job = routed->job;
+  absl::Status status = co_await call_.AwaitSuccessor(&job);
+  const ClusterState& state = call_.core().ring->state();
+  job.databases.resize(1);
+  if (status.ok() && !state.IsDropped(job.databases[0].bucket)) co_return true;
+  if (status.ok() && goal_ == Goal::kFirstReplies) co_return false;
+  const Bucket* const successor = state.FindBucket(bucket_.name);
+  if (status.ok() && successor != nullptr && successor->lasting_id() == bucket_.lasting_id() &&
+      successor->home == bucket_.home) {
+    job.databases[0] = call_.DatabaseOf(*successor);
+    co_return true;
+  }
+  FailJob(call_, status.ok() ? absl::NotFoundError("the bucket was dropped") : status, /*in_doubt=*/false, routed);
+  co_return false;
+}
+
+Task<void> RunWave(DispatchCall* call, const Bucket* bucket, std::vector<RoutedJob>* jobs) {
+  JobWave wave(*call, *bucket, *jobs, JobWave::Goal::kAllReplies);
+  const Completion<bool> ended = wave.Run();
+  co_await ended;
+}
+
+Task<std::string> RunInParts(DispatchCall* call, const Bucket* bucket, const CommandSpec* spec, CommandWords words) {
+  std::vector<CommandPart> parts = SplitCommand(*bucket, *spec, std::move(words));
+  if (parts.empty()) co_return ErrorReply(WrongArity(spec->name));
+  std::vector<std::string> replies;
+  std::vector<std::string> errors;
+  size_t bytes = 0;
+  for (size_t next = 0; next < parts.size() && errors.empty();) {
+    std::vector<RoutedJob> jobs;
+    for (; next < parts.size() && jobs.size() < kWaveCommandsMax; ++next) {
+      jobs.push_back({parts[next].route, call->JobIn(*bucket)});
+      jobs.back().Add(*spec, std::move(parts[next].words));
+    }
+    co_await RunWave(call, bucket, &jobs);
+    for (RoutedJob& job : jobs) {
+      std::string& reply = job.replies.front();
+      bytes += reply.size();
+      (reply.starts_with('-') ? errors : replies).push_back(std::move(reply));
+    }
+    if (bytes > kJoinedReplyBytesMax) co_return ReplyTooLarge("ask for fewer keys");
+  }
+  if (errors.empty()) co_return JoinReplies(*spec, parts, replies, call->protocol());
+  const bool may_have_written = spec->role >= Role::kWrite && (!replies.empty() || call->reply().in_doubt);
+  if (may_have_written && parts.size() > 1) co_return call->FailInPart(errors.front());
+  co_return std::move(errors.front());
+}
+
+}  // namespace henge

@@ -1,0 +1,88 @@
+#include "coordinator/dispatch/key_walk.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "coordinator/dispatch/job_waves.h"
+#include "coordinator/dispatch/whole_cache.h"
+
+namespace henge {
+
+KeyWalk::KeyWalk(DispatchCall* call, const Bucket* bucket, uint32_t from, uint32_t bytes)
+    : call_(*call),
+      bucket_(*bucket),
+      query_{.bucket = bucket->name,
+             .cursor = SealScanCursor(CursorAtSegment(from), call->core().ring->cluster()),
+             .bytes_max = std::clamp(bytes, kPageBytesMin, kPageBytesMax),
+             .patient = true,
+             .keys_only = true,
+             .any_owner = true},
+      segment_(from) {
+  SkipOtherSlots();
+}
+
+void KeyWalk::SkipOtherSlots() {
+  if (call_.slots() == nullptr || bucket_.home.has_value() || done()) return;
+  const uint32_t next = call_.slots()->NextFrom(segment_ / kPartitionSegments) * kPartitionSegments;
+  if (next <= segment_) return;
+  segment_ = next;
+  query_.cursor = SealScanCursor(CursorAtSegment(next), call_.core().ring->cluster());
+}
+
+// A scan reads past the sequencer, so a job has to wait in its place until a complete cut is applied (S32).
+Task<absl::Status> KeyWalk::AwaitStagedCut() {
+  Bucket silent = bucket_;
+  silent.key_events = 0;
+  CommandWords words(2, "exists");
+  const std::string reply = co_await RunInParts(&call_, &silent, FindKeyCommand("exists"), std::move(words));
+  if (!reply.starts_with('-')) co_return absl::OkStatus();
+  const size_t text = reply.find(' ') + 1;
+  co_return absl::UnavailableError(reply.substr(text, reply.find('\r') - text));
+}
+
+Task<KeyWalk::Page> KeyWalk::Next() {
+  const bool has_one_writer = bucket_.role == SiteRole::kReader || bucket_.role == SiteRole::kOnlyWriter;
+  if (bucket_.shared() && has_one_writer && bucket_.home.has_value()) {
+    const absl::Status is_whole = co_await AwaitStagedCut();
+    if (!is_whole.ok()) co_return is_whole;
+  }
+  while (true) {
+    Page page = co_await ReadPage();
+    if (const SlotShare* const slots = call_.slots(); page.ok() && slots != nullptr) {
+      std::erase_if(*page, [slots](const ScanRecord& record) { return !slots->HasKey(record.key); });
+      SkipOtherSlots();
+    }
+    if (page.ok() || bucket_.cache.has_value()) co_return page;
+    // The node has too many scans under way.
+    if (absl::IsResourceExhausted(page.status()) && call_.for_redis_port()) {
+      page = absl::UnavailableError(page.status().message());
+    }
+    const bool repeats = co_await call_.PauseToRepeat(page.status());
+    if (!repeats) co_return page;
+  }
+}
+
+Task<KeyWalk::Page> KeyWalk::ReadPage() {
+  DispatchCore& core = call_.core();
+  query_.budget = call_.deadline() - core.env.clock.Now();
+  if (query_.budget <= Duration{0}) co_return absl::DeadlineExceededError("the time ran out before all keys were read");
+  if (bucket_.cache.has_value()) {
+    const uint32_t bytes = std::exchange(query_.bytes_max, std::min(2 * query_.bytes_max, kPageBytesMax));
+    co_return co_await ListCache(&call_, &bucket_, bytes / (kPageBytesMax / CacheQuestion::kKeysMax), &segment_);
+  }
+  Completion<absl::StatusOr<ScanResultPage>> read;
+  core.cluster.Scan(query_, [read](absl::StatusOr<ScanResultPage> page) mutable { read.Set(std::move(page)); });
+  absl::StatusOr<ScanResultPage> page = co_await read;
+  if (!page.ok()) co_return page.status();
+  // A scan goes by the name, which another bucket may have by now.
+  if (core.ring->state().IsDropped(bucket_.id)) co_return absl::NotFoundError("the bucket was dropped");
+  call_.NoteProgress(/*exclusive=*/!page->below_quorum);
+  query_.cursor = std::move(page->cursor);
+  // Small pages skip the other buckets of a shared partition at less cost.
+  const uint32_t bytes_max = page->passed_others ? query_.bytes_max : kPageBytesMax;
+  query_.bytes_max = std::min(2 * query_.bytes_max, bytes_max);
+  segment_ = page->segments_done;
+  co_return std::move(page->records);
+}
+
+}  // namespace henge

@@ -1,0 +1,215 @@
+#include "coordinator/dispatch/typed_operation.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "coordinator/dispatch/release_3_jobs.h"
+#include "core/base/status_macros.h"
+#include "core/model/messages/key_commands.h"
+#include "core/model/messages/resp_value.h"
+#include "core/model/versions/context.h"
+#include "redis/arguments.h"
+#include "redis/sessions/sdk_commands.h"
+
+namespace henge {
+namespace {
+
+bool SetsString(ClientOp op) { return op == ClientOp::kPut || op == ClientOp::kSet; }
+bool DeletesKey(ClientOp op) { return op == ClientOp::kDelete || op == ClientOp::kDeleteIf; }
+bool IsWatched(const ClientRequest& request) {
+  return IsMutation(request.op) && request.if_unchanged && !request.context.empty();
+}
+
+// The empty context covers no value.
+KeyCondition ConditionOfOperation(const ClientRequest& request) {
+  const bool expects_none = IsMutation(request.op) && request.if_unchanged && request.context.empty();
+  return request.condition == KeyCondition::kNone && expects_none ? KeyCondition::kAbsent : request.condition;
+}
+
+absl::Status CheckOperationExpiry(const ClientRequest& request, const OperationPlace& place) {
+  HENGE_RETURN_IF_ERROR(CheckTtl(request.ttl_ms.value_or(0)));
+  HENGE_RETURN_IF_ERROR(CheckExpiresAt(request.expires_at_ms));
+  if (request.expires_at_ms == 0) {
+    if (request.op != ClientOp::kTouch || request.ttl_ms.value_or(place.bucket.ttl_ms) != 0) return absl::OkStatus();
+    return absl::InvalidArgumentError(
+        "the touch has no TTL: say how long the key lasts; to keep it forever, use persist");
+  }
+  if (request.ttl_ms.has_value()) {
+    return absl::InvalidArgumentError("the request names both expires_at_ms and ttl_ms: leave one of them out");
+  }
+  if (request.expires_at_ms > place.now_ms) return absl::OkStatus();
+  return absl::OutOfRangeError(absl::StrCat("the value would have expired ", place.now_ms - request.expires_at_ms,
+                                            " ms ago by this node's clock: give a later time, or a TTL"));
+}
+
+absl::Status CheckTypedOperation(const ClientRequest& request, const OperationPlace& place) {
+  HENGE_RETURN_IF_ERROR(CheckKey(request.key));
+  if (IsLockOp(request.op) || request.condition == KeyCondition::kVersion) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        IsLockOp(request.op) ? "a lock" : "a comparison of versions", " needs a linearizable bucket, and '",
+        place.bucket.name, "' is typed: use one from 'henge bucket create NAME --kind linearizable'"));
+  }
+  if (request.consistency.has_quorum && request.consistency.quorum > place.owners / 2 + 1) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the typed bucket '", place.bucket.name,
+                     "' waits for no more than a majority of the owners: leave the quorum out"));
+  }
+  HENGE_RETURN_IF_ERROR(CheckCommand(request));
+  if (ConditionOfOperation(request) != KeyCondition::kNone && !SetsString(request.op) && !DeletesKey(request.op)) {
+    return absl::InvalidArgumentError("if_unchanged needs a context here: pass that of the last read of the key");
+  }
+  HENGE_RETURN_IF_ERROR(CheckValue(request.value));
+  HENGE_RETURN_IF_ERROR(CheckValue(request.expected));
+  return TraitsOf(request.op).has_expiry ? CheckOperationExpiry(request, place) : absl::OkStatus();
+}
+
+CommandWords ExpiryCommand(const ClientRequest& request, const Bucket& bucket) {
+  if (request.expires_at_ms != 0) return {"pexpireat", request.key, absl::StrCat(request.expires_at_ms)};
+  const uint64_t ttl_ms = request.ttl_ms.value_or(bucket.ttl_ms);
+  if (ttl_ms == 0) return {"persist", request.key};
+  return {"pexpire", request.key, absl::StrCat(ttl_ms)};
+}
+
+// The expiry of a new value, as the last words of its command. Without any, the bucket's TTL holds.
+CommandWords WithExpiry(CommandWords words, const ClientRequest& request, const Bucket& bucket) {
+  const uint64_t ttl_ms = request.ttl_ms.value_or(bucket.ttl_ms);
+  if (request.expires_at_ms != 0) {
+    words.insert(words.end(), {"pxat", absl::StrCat(request.expires_at_ms)});
+  } else if (ttl_ms != 0) {
+    words.insert(words.end(), {"px", absl::StrCat(ttl_ms)});
+  } else if (bucket.ttl_ms != 0) {
+    words.emplace_back("persist");
+  }
+  return words;
+}
+
+std::vector<CommandWords> WriteCommands(const ClientRequest& request, const Bucket& bucket) {
+  const std::string& key = request.key;
+  if (const KeyCondition condition = ConditionOfOperation(request); condition != KeyCondition::kNone) {
+    const char* const test = condition == KeyCondition::kValue ? kSdkIfEqual : kSdkIfAbsent;
+    if (!SetsString(request.op)) return {{kSdkDeleteIf, key, test, request.expected}};
+    return {WithExpiry({kSdkSetIf, key, test, request.expected, request.value}, request, bucket)};
+  }
+  if (!SetsString(request.op)) return {{"del", key}};
+  std::vector<CommandWords> commands;
+  commands.push_back(WithExpiry({"set", key, request.value}, request, bucket));
+  // SET has no word for a value that is to outlast its bucket's TTL.
+  if (commands.front().size() == 4) {
+    commands.front().pop_back();
+    commands.push_back({"persist", key});
+  }
+  return commands;
+}
+
+// The reply to the first command tells the outcome of a mutation.
+std::vector<CommandWords> CommandsOfOperation(const ClientRequest& request, const Bucket& bucket) {
+  const std::string& key = request.key;
+  if (request.op == ClientOp::kGet) return {{"watch", key}, {"pexpiretime", key}, {"get", key}};
+  if (request.op == ClientOp::kPersist) return {{"exists", key}, {"persist", key}};
+  if (request.op == ClientOp::kTouch) return {ExpiryCommand(request, bucket)};
+  if (request.op != ClientOp::kIncrement) return WriteCommands(request, bucket);
+  CommandWords increment = {kSdkIncrement, key, absl::StrCat(request.delta)};
+  if (request.expires_at_ms == 0 && !request.ttl_ms.has_value()) return {std::move(increment)};
+  return {WithExpiry(std::move(increment), request, bucket)};
+}
+
+// An error reply begins with its code.
+absl::Status StatusOfErrorReply(const std::string& error) {
+  const std::string_view code = std::string_view(error).substr(0, error.find(' '));
+  if (code == "WRONGTYPE") {
+    return absl::FailedPreconditionError(
+        "the key holds no string (WRONGTYPE): use the commands of its type, such as HGETALL");
+  }
+  if (code == "OOM" || code == "READONLY") return absl::FailedPreconditionError(error);
+  if (code == "LOADING") return absl::UnavailableError(error);
+  if (code == kSdkNoInteger) {
+    return absl::FailedPreconditionError(
+        "the key's value is no decimal integer of 64 bits, so nothing was added: put a number, or delete the key");
+  }
+  if (code == kSdkOverflow) return absl::OutOfRangeError("the sum doesn't fit 64 bits: nothing was added");
+  return absl::InvalidArgumentError(error);
+}
+
+void AnswerTypedGet(const ClientRequest& request, const OperationPlace& place, std::vector<RespValue> values,
+                    ClientReply* reply) {
+  const Context context{.hlc_max = static_cast<uint64_t>(values[0].integer)};
+  reply->context = SealContext(context, place.cluster, place.bucket.lasting_id(), request.key);
+  if (values[2].kind == RespValue::Kind::kNull) {
+    reply->status = absl::NotFoundError("no value under this key");
+    return;
+  }
+  reply->values.push_back(std::move(values[2].text));
+  reply->siblings = 1;
+  if (values[1].integer <= 0) return;
+  reply->expires_at_ms = {std::min(values[1].integer, kExpiresAtMsMax)};
+  reply->now_ms = place.now_ms;
+}
+
+// An error means that nothing was written.
+absl::Status AnswerTypedMutation(const ClientRequest& request, const OperationPlace& place, RespValue value,
+                                 ClientReply* reply) {
+  if (IsWatched(request) && value.kind == RespValue::Kind::kNull) {
+    return absl::AbortedError("the key has changed since it was read, so nothing was written: read it again");
+  }
+  RespValue& first = value.elements.empty() ? value : value.elements.front();
+  if (first.kind == RespValue::Kind::kError) {
+    return StatusOfErrorReply(place.level < kLevelOfWholeBatches ? ErrorOfRelease3(first.text) : first.text);
+  }
+  const KeyCondition condition = ConditionOfOperation(request);
+  if (condition != KeyCondition::kNone && first.kind != RespValue::Kind::kInteger) {
+    if (first.kind == RespValue::Kind::kNull) return absl::AbortedError("the key has no value: nothing was changed");
+    reply->values.push_back(std::move(first.text));
+    reply->siblings = 1;
+    return absl::AbortedError(absl::StrCat("the key has ",
+                                           condition == KeyCondition::kAbsent ? "a value already" : "another value",
+                                           ": nothing was changed"));
+  }
+  if (request.op == ClientOp::kTouch || request.op == ClientOp::kPersist) {
+    if (first.integer == 0) return absl::NotFoundError("no value under this key");
+    reply->context = request.context;
+  }
+  if (request.op == ClientOp::kIncrement) reply->number = ParseRedisInteger(first.text).value_or(first.integer);
+  reply->siblings = DeletesKey(request.op) ? 0 : 1;
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<CommandJob> JobOfOperation(const ClientRequest& request, const OperationPlace& place) {
+  HENGE_RETURN_IF_ERROR(CheckTypedOperation(request, place));
+  const Bucket& bucket = place.bucket;
+  HENGE_ASSIGN_OR_RETURN(const Context context,
+                         OpenContext(request.context, place.cluster, bucket.lasting_id(), request.key));
+  const int number = bucket.redis_db.value_or(-1);
+  const bool mutates = IsMutation(request.op);
+  CommandJob job{.databases = {{number, bucket.id, mutates ? Role::kWrite : Role::kRead, bucket.key_events}},
+                 .commands = CommandsOfOperation(request, bucket)};
+  if (place.level < kLevelOfWholeBatches) job.commands.front() = CommandOfRelease3(std::move(job.commands.front()));
+  if (IsWatched(request)) job.watched.push_back({number, request.key, static_cast<int64_t>(context.hlc_max)});
+  job.transaction = IsWatched(request) || (mutates && job.commands.size() > 1);
+  return job;
+}
+
+void AnswerOperation(const ClientRequest& request, const OperationPlace& place, const std::vector<std::string>& replies,
+                     ClientReply* reply) {
+  *reply = {.facts = reply->facts};
+  std::vector<RespValue> values;
+  for (const std::string& bytes : replies) {
+    if (absl::StatusOr<RespValue> value = ParseRespValue(bytes); value.ok()) values.push_back(*std::move(value));
+  }
+  if (values.size() != (IsMutation(request.op) ? 1 : 3)) {
+    reply->status = absl::DataLossError("the sequencer's replies don't fit the request");
+    reply->outcome = MutationOutcome::kUnknown;
+  } else if (IsMutation(request.op)) {
+    reply->status = AnswerTypedMutation(request, place, std::move(values.front()), reply);
+    if (!reply->status.ok()) reply->outcome = MutationOutcome::kNotApplied;
+  } else if (values.back().kind == RespValue::Kind::kError) {
+    reply->status = StatusOfErrorReply(values.back().text);
+  } else {
+    AnswerTypedGet(request, place, std::move(values), reply);
+  }
+}
+
+}  // namespace henge

@@ -1,0 +1,141 @@
+#include "coordinator/dispatch/whole_cache.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "coordinator/dispatch/job_waves.h"
+#include "core/model/messages/ballots.h"
+#include "core/model/ring/slot.h"
+#include "core/model/ring/stored_key.h"
+
+namespace henge {
+namespace {
+
+// The partitions that a flush or a listing has under way.
+constexpr size_t kCacheWaveJobs = 128;
+
+Completion<CacheAnswers> AskAboutCache(DispatchCall* call, const CacheQuestion& question) {
+  Completion<CacheAnswers> answered;
+  call->core().cluster.AskCaches(question,
+                                 [answered](CacheAnswers answers) mutable { answered.Set(std::move(answers)); });
+  return answered;
+}
+
+size_t SilentOwners(const Ring& ring, PartitionId partition, const CacheAnswers& answers) {
+  return std::ranges::count_if(ring.Owners(partition), [&answers](MemberId owner) { return !answers.contains(owner); });
+}
+
+// A partition is spared only if all its owners, under the same cluster state, say that it is not in use.
+std::vector<PartitionId> PartitionsToFlush(const Ring& ring, CacheAnswers answers) {
+  std::erase_if(answers, [&ring](const auto& answer) { return answer.second.version != ring.version(); });
+  std::vector<bool> in_use(kPartitionCount);
+  for (const auto& [member, contents] : answers) {
+    for (const PartitionId partition : contents.partitions) in_use[partition.value()] = true;
+  }
+  std::vector<PartitionId> partitions;
+  for (uint16_t p = 0; p < kPartitionCount; ++p) {
+    if (in_use[p] || SilentOwners(ring, PartitionId(p), answers) > 0) partitions.emplace_back(p);
+  }
+  return partitions;
+}
+
+absl::Status CacheOutOfReach() {
+  return absl::UnavailableError("too few owners of the cache answer to list it: start those that are missing");
+}
+
+using SegmentKeys = std::set<std::pair<uint32_t, std::string>>;
+
+// The keys that any member holds, up to where all lists are complete.
+absl::StatusOr<SegmentKeys> HeldCacheKeys(const Ring& ring, const Bucket& cache, const CacheAnswers& answers,
+                                          uint32_t* segment) {
+  CacheContents all{.end = kRingSegments};
+  for (const auto& [member, contents] : answers) all.Add(contents);
+  if (all.end <= *segment) return absl::DataLossError("a member's list of a cache's keys ends before it begins");
+  for (uint32_t p = *segment / kPartitionSegments; p <= (all.end - 1) / kPartitionSegments; ++p) {
+    const PartitionId partition = cache.home.value_or(PartitionId(static_cast<uint16_t>(p)));
+    if (SilentOwners(ring, partition, answers) >= QuorumOf(ring, ring.Owners(partition))) return CacheOutOfReach();
+  }
+  SegmentKeys keys;
+  for (const std::string& key : all.keys) {
+    const uint32_t at = RingSegmentOf(RecordKey{PartitionOf(key), cache.id, key});
+    if (at >= *segment && at < all.end) keys.emplace(at, ClientKey(cache, key));
+  }
+  *segment = all.end;
+  return keys;
+}
+
+}  // namespace
+
+Task<absl::StatusOr<KeyTotals>> CountCache(DispatchCall* call, const Bucket* cache) {
+  const Completion<CacheAnswers> asking = AskAboutCache(call, {cache->id});
+  const CacheAnswers answers = co_await asking;
+  std::map<MemberId, KeyTotals> held;
+  for (const auto& [member, contents] : answers) held[member] = {contents.count, contents.count};
+  co_return EstimateKeys(*call->core().ring, *cache, held);
+}
+
+// Only the sequencer can tell whether a copy is a hit.
+Task<absl::StatusOr<std::vector<ScanRecord>>> ListCache(DispatchCall* call, const Bucket* cache, uint32_t keys,
+                                                        uint32_t* segment) {
+  const Completion<CacheAnswers> asking =
+      AskAboutCache(call, {cache->id, *segment, std::min(keys, CacheQuestion::kKeysMax)});
+  const CacheAnswers answers = co_await asking;
+  const absl::StatusOr<SegmentKeys> held = HeldCacheKeys(*call->core().ring, *cache, answers, segment);
+  if (!held.ok()) co_return held.status();
+  const CommandSpec& type = *FindKeyCommand("type");
+  std::vector<ScanRecord> records;
+  for (auto next = held->begin(); next != held->end();) {
+    std::vector<RoutedJob> jobs;
+    auto key = next;
+    for (uint32_t taken = 0; next != held->end() && jobs.size() < kCacheWaveJobs && taken < CacheQuestion::kKeysMax;
+         ++next, ++taken) {
+      const std::string route(PartitionTag(PartitionId(static_cast<uint16_t>(next->first / kPartitionSegments))));
+      if (jobs.empty() || jobs.back().route != route) jobs.push_back({route, call->JobIn(*cache)});
+      jobs.back().Add(type, {"type", next->second});
+    }
+    co_await RunWave(call, cache, &jobs);
+    if (!call->reply().exclusive) co_return CacheOutOfReach();
+    for (const RoutedJob& job : jobs) {
+      for (const std::string& reply : job.replies) {
+        const auto* const name =
+            std::ranges::find_if(kKeyTypeNames, [&reply](std::string_view one) { return reply.find(one) == 1; });
+        if (name == std::end(kKeyTypeNames))
+          co_return call->reply().status.ok() ? CacheOutOfReach() : call->reply().status;
+        if (name != kKeyTypeNames)
+          records.push_back({.key = key->second, .type = static_cast<KeyType>(name - kKeyTypeNames)});
+        ++key;
+      }
+    }
+  }
+  co_return records;
+}
+
+Task<std::string> FlushCache(DispatchCall* call, const Bucket* cache) {
+  std::vector<PartitionId> partitions;
+  if (cache->home.has_value()) {
+    partitions.push_back(*cache->home);
+  } else {
+    const RingPtr ring = call->core().ring;
+    const Completion<CacheAnswers> asking = AskAboutCache(call, {.bucket = cache->id, .asks_partitions = true});
+    partitions = PartitionsToFlush(*ring, co_await asking);
+    if (const SlotShare* const share = call->slots(); share != nullptr) {
+      std::erase_if(partitions, [share](PartitionId partition) { return !share->slots[partition.value()]; });
+    }
+  }
+  const CommandSpec& flush = *FindKeyCommand("flushdb");
+  while (!partitions.empty()) {
+    std::vector<RoutedJob> jobs;
+    for (; !partitions.empty() && jobs.size() < kCacheWaveJobs; partitions.pop_back()) {
+      jobs.push_back({std::string(PartitionTag(partitions.back())), call->JobIn(*cache)});
+      jobs.back().Add(flush, CommandWords(1, "flushdb"));
+    }
+    co_await RunWave(call, cache, &jobs);
+    for (const RoutedJob& job : jobs) {
+      if (job.replies.front().starts_with('-')) co_return call->FailInPart(job.replies.front());
+    }
+  }
+  co_return "+OK\r\n";
+}
+
+}  // namespace henge

@@ -1,0 +1,66 @@
+#include "core/model/messages/ballots.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/model/ring/slot.h"
+#include "core/model/versions/object_builder.h"
+
+namespace henge {
+namespace {
+
+using PromiseKeys = std::array<std::array<char, 2>, kPartitionCount>;
+
+// Each partition has four keys of two bytes, because their CRC is a permutation. The greatest one counts.
+PromiseKeys FindPromiseKeys() {
+  PromiseKeys keys{};
+  for (uint32_t number = 0; number <= UINT16_MAX; ++number) {
+    const std::array<char, 2> key = {static_cast<char>(number >> 8), static_cast<char>(number)};
+    keys[PartitionOf({key.data(), key.size()}).value()] = key;
+  }
+  return keys;
+}
+
+bool HasQuorumIn(const Ring& ring, std::span<const MemberId> list, std::span<const MemberId> agreed) {
+  const auto has_agreed = [agreed](MemberId member) { return std::ranges::find(agreed, member) != agreed.end(); };
+  return static_cast<size_t>(std::ranges::count_if(list, has_agreed)) >= QuorumOf(ring, list);
+}
+
+}  // namespace
+
+// All sequencers of a partition are one actor, so the version vector keeps one entry.
+Object RecordUnder(uint64_t ballot, const RecordKey& key, Sibling version) {
+  const Actor actor{StoreId(1), Lifetime(key.bucket.value()), uint64_t{key.partition.value()} + 1};
+  version.dot = {actor, ballot};
+  version.hlc = ballot;
+  Object record;
+  ObjectBuilder::Add(record, std::move(version));
+  return record;
+}
+
+RecordKey PromiseKey(PartitionId partition) {
+  static const PromiseKeys kKeys = FindPromiseKeys();
+  const std::array<char, 2>& key = kKeys[partition.value()];
+  return {partition, kPromiseBucket, std::string(key.begin(), key.end())};
+}
+
+std::vector<MemberId> HoldersOf(const Ring& ring, PartitionId partition) {
+  std::vector<MemberId> holders(ring.Owners(partition).begin(), ring.Owners(partition).end());
+  for (const MemberId member : ring.Others(partition)) {
+    if (!ring.IsOwner(partition, member)) holders.push_back(member);
+  }
+  return holders;
+}
+
+size_t QuorumOf(const Ring& ring, std::span<const MemberId> list) {
+  return std::min<size_t>(list.size(), ring.state().replicas / 2 + 1);
+}
+
+bool IsQuorum(const Ring& ring, PartitionId partition, std::span<const MemberId> whole, std::span<const MemberId> all) {
+  return HasQuorumIn(ring, ring.Owners(partition), whole) && HasQuorumIn(ring, ring.Others(partition), all);
+}
+
+}  // namespace henge

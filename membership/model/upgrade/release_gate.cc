@@ -1,0 +1,72 @@
+#include "membership/model/upgrade/release_gate.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+
+namespace henge {
+
+GateView LookAtGate(const ClusterState& state, const LevelReports& reports, LevelRange known) {
+  GateView view{.level = state.level};
+  const ReleaseLevel next = LevelAfter(state.level);
+  if (next == ReleaseLevel() || !known.Has(next)) return view;
+  view.next = next;
+  view.marked = true;
+  for (const Member& member : state.members) {
+    if (member.status == MemberStatus::kRemoved) {
+      view.holds.push_back({member.id, GateHold::kRemoved});
+      continue;
+    }
+    const auto found = reports.find(member.id);
+    if (found == reports.end()) {
+      view.holds.push_back({member.id, GateHold::kSilent});
+    } else if (!found->second.known.Has(next)) {
+      view.holds.push_back({member.id, GateHold::kOldRelease});
+    } else if (found->second.holds) {
+      view.holds.push_back({member.id, GateHold::kOperator});
+    }
+    view.marked = view.marked && found != reports.end() && found->second.mark >= next;
+    if (found == reports.end() || !found->second.waited_s.has_value()) continue;
+    const Duration waited = std::chrono::seconds(*found->second.waited_s);
+    view.waited = std::min(view.waited.value_or(waited), waited);
+  }
+  return view;
+}
+
+std::string TextOf(const GateView::Hold& hold, ReleaseLevel next, const ClusterState& state) {
+  std::string name = state.NameOf(hold.member);
+  switch (hold.why) {
+    case GateHold::kOldRelease:
+      return absl::StrCat(name, " runs another release: install henged ", ReleaseOf(next), " there");
+    case GateHold::kSilent:
+      return absl::StrCat(name, " doesn't answer: start it again or, if it is lost for good, 'henge cluster replace ",
+                          name, " NEW --force' or 'henge cluster remove ", name, " --force'");
+    case GateHold::kOperator:
+      return "an operator holds the upgrade: 'henge cluster upgrade resume' ends that";
+    case GateHold::kRemoved:
+      return absl::StrCat(name,
+                          " has left, and has yet to learn that. If it has stopped, the others forget it after an ",
+                          "hour; 'henge cluster remove ", name, " --force' does that at once");
+  }
+  return name;
+}
+
+bool IsAheadOfUnfinalizedUpgrade(ReleaseLevel level, const LevelReports& reports, LevelRange known) {
+  const auto is_earlier = [known](const auto& report) { return report.second.known.newest < known.newest; };
+  return level < known.newest && LevelAfter(level) < known.newest && std::ranges::any_of(reports, is_earlier);
+}
+
+GateClock::Verdict GateClock::Note(const GateView& view, MonotonicTime now) {
+  const auto holds = [&view](GateHold why) {
+    return std::any_of(view.holds.begin(), view.holds.end(), [why](const auto& hold) { return hold.why == why; });
+  };
+  if (view.next != next_ || holds(GateHold::kOldRelease)) since_.reset();
+  next_ = view.next;
+  if (view.next == ReleaseLevel() || !view.holds.empty()) return Verdict::kClosed;
+  const bool ready = !since_.has_value();
+  if (ready) since_ = now - view.waited.value_or(Duration(0));
+  if (view.marked || now >= *since_ + delay_) return Verdict::kDue;
+  return ready ? Verdict::kReady : Verdict::kRuns;
+}
+
+}  // namespace henge

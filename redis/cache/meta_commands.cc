@@ -1,0 +1,255 @@
+// Memcached's meta commands, for caches. The Memcached port and the SDKs send them (docs/caches.md).
+//
+// A reply is an array: the code, the flags with a space before each, and the value if it was asked for.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "redis/cache/meta_flags.h"
+#include "redis/command_table.h"
+
+namespace henge {
+namespace {
+
+struct MetaCall {
+  CommandCall& call;
+  const MetaFlags flags;
+  Keyspace& keys = call.keys;
+  const std::string& key = call.key();
+  CacheHistory history = {};
+
+  bool Begin(std::string_view allowed) {
+    if (!keys.is_cache()) return call.Refuse("ERR this command needs a cache: use a bucket made with --kind cache");
+    const char* const error = flags.Check(allowed);
+    return error == nullptr || call.Refuse(error);
+  }
+  bool exists() const { return keys.TypeOf(key) == KeyType::kString; }
+  bool CasDiffers() const { return flags.Has('C') && flags.Number('C') != keys.MarksOf(key).cas; }
+  char Mode(char otherwise) const {
+    return flags.Has('M') ? absl::ascii_toupper(flags.Token('M')->front()) : otherwise;
+  }
+
+  // The key keeps its expiry, and gets a new cas.
+  void Store(std::string text, CacheMarks marks) {
+    if (text.size() > kValueBytesMax) return keys.Abort("SERVER_ERROR object too large for cache");
+    keys.SetText(key, std::move(text));
+    marks.cas = flags.Number('E', keys.MarksOf(key).cas);
+    keys.SetMarks(key, marks);
+  }
+  void Expire(char letter) {
+    if (flags.Has(letter)) keys.SetExpiry(key, flags.Expiry(letter, keys.now_ms()));
+  }
+  // A new key without a lifetime keeps the TTL of its bucket.
+  void ExpireNew(char letter) {
+    if (flags.Expiry(letter, keys.now_ms()) != 0) Expire(letter);
+  }
+
+  std::optional<std::string> AnswerTo(const std::string& flag) const {
+    if (flag[0] == 'O') return flag.substr(1);
+    if (flag[0] == 'k') return flags.Has('b') ? absl::Base64Escape(key) + " b" : key;
+    if (!exists()) return std::nullopt;
+    switch (flag[0]) {
+      case 'c':
+        return absl::StrCat(keys.MarksOf(key).cas);
+      case 'e':
+        return keys.MarksOf(key).placeholder ? "1" : "0";
+      case 'f':
+        return absl::StrCat(keys.MarksOf(key).flags);
+      case 'h':
+        return history.was_read ? "1" : "0";
+      case 'l':
+        return absl::StrCat(history.idle_s);
+      case 's':
+        return absl::StrCat(keys.Text(key).size());
+      case 't':
+        return absl::StrCat(keys.ExpiresAt(key) == 0 ? -1 : (keys.ExpiresAt(key) - keys.now_ms() + 999) / 1000);
+      default:
+        return std::nullopt;
+    }
+  }
+
+  void Answer(std::string_view code, std::string_view more_flags = "") {
+    std::string answers;
+    for (const std::string& flag : flags.words()) {
+      if (const std::optional<std::string> token = AnswerTo(flag))
+        absl::StrAppend(&answers, " ", flag.substr(0, 1), *token);
+    }
+    const bool has_value = code == "HD" && flags.Has('v');
+    call.reply.Array(has_value ? 3 : 2);
+    call.reply.Bulk(has_value ? "VA" : code);
+    call.reply.Bulk(answers.append(more_flags));
+    if (has_value) call.reply.Bulk(call.TextOrEmpty(key));
+  }
+  // A lifetime that is over ends the key only after the reply has shown it.
+  void ExpireAndAnswer(std::string_view more_flags = "") {
+    const int64_t expiry = flags.Expiry('T', keys.now_ms());
+    const bool ends = expiry != 0 && expiry <= keys.now_ms();
+    if (!ends) Expire('T');
+    Answer("HD", more_flags);
+    if (ends) call.Remove(key);
+  }
+};
+
+MetaCall MetaCallOf(CommandCall& call, size_t first_flag) {
+  return {call, MetaFlags(std::span(call.words).subspan(first_flag))};
+}
+
+// W: this client computes the next value. Z: another one does. X: the value is stale.
+std::string ClaimIfDue(MetaCall& meta) {
+  Keyspace& keys = meta.keys;
+  CacheMarks marks = keys.MarksOf(meta.key);
+  const std::string stale = marks.stale ? " X" : "";
+  if (marks.claimed_until_ms > keys.now_ms()) return " Z" + stale;
+  const int64_t expiry = keys.ExpiresAt(meta.key);
+  const bool ends_soon = expiry != 0 && std::cmp_less(expiry - keys.now_ms(), meta.flags.Number('R') * 1000);
+  const bool wins = (marks.hidden() || ends_soon) && keys.database().role >= Role::kWrite;
+  if (wins) {
+    const int64_t until = meta.flags.Expiry('N', keys.now_ms());
+    marks.claimed_until_ms = until == 0 ? INT64_MAX : until;
+    keys.SetMarks(meta.key, marks);
+  }
+  return stale + (wins ? " W" : "");
+}
+
+// The caller still computes the value. With `p` only the key lasts, and another caller may take the claim over.
+void RenewClaim(MetaCall& meta) {
+  Keyspace& keys = meta.keys;
+  const int64_t until = meta.flags.Expiry('N', keys.now_ms());
+  if (until <= keys.now_ms()) return meta.call.reply.Error("CLIENT_ERROR invalid flag");
+  if (!meta.exists()) return meta.Answer("EN");
+  if (meta.CasDiffers() || keys.database().role < Role::kWrite) return meta.Answer("EX");
+  CacheMarks marks = keys.MarksOf(meta.key);
+  if (marks.placeholder) meta.Expire('N');
+  if (!meta.flags.Has('p')) {
+    marks.claimed_until_ms = until;
+    keys.SetMarks(meta.key, marks);
+  }
+  meta.Answer("HD");
+}
+
+void RunMetaGet(CommandCall& call) {
+  MetaCall meta = MetaCallOf(call, 2);
+  if (!meta.Begin(call.spec.role == Role::kWrite ? "bcefhklpqstuvENORT" : "bcefhklpqstuvCENOR")) return;
+  if (!call.FindToWrite(call.key(), KeyType::kString).has_value()) return;
+  if (meta.flags.Has('C')) return RenewClaim(meta);
+  const CacheMarks marks = call.keys.MarksOf(call.key());
+  const bool is_hidden = meta.flags.Has('p') && marks.hidden();
+  if (meta.flags.Has('h') || meta.flags.Has('l')) meta.history = call.keys.HistoryOf(call.key());
+  if (!meta.flags.Has('u')) call.keys.NoteRead(call.key(), meta.exists() && !is_hidden && !marks.placeholder);
+  if (!meta.exists() && meta.flags.Has('N') && call.keys.database().role >= Role::kWrite) {
+    meta.Store("", {.placeholder = true});
+    meta.ExpireNew('N');
+  }
+  if (!meta.exists() || is_hidden) return meta.Answer("EN");
+  meta.ExpireAndAnswer(meta.flags.Has('p') ? "" : ClaimIfDue(meta));
+}
+
+void RunMetaSet(CommandCall& call) {
+  MetaCall meta = MetaCallOf(call, 3);
+  if (!meta.Begin("bckqsCEFIMNOT")) return;
+  const char mode = meta.Mode('S');
+  const bool extends = mode == 'A' || mode == 'P';
+  if (!extends && mode != 'S' && mode != 'E' && mode != 'R')
+    return call.reply.Error("CLIENT_ERROR invalid mode for ms M token");
+  if (mode != 'S' && !call.FindToWrite(call.key(), KeyType::kString).has_value()) return;
+  const bool exists = meta.exists();
+  if (exists ? mode == 'E' : mode == 'R' || (extends && !meta.flags.Has('N'))) return meta.Answer("NS");
+  if (!exists && meta.flags.Has('C') && mode == 'S') return meta.Answer("NF");
+  const CacheMarks old = call.keys.MarksOf(call.key());
+  const std::string& value = call.words[2];
+  const auto client_flags = static_cast<uint32_t>(meta.flags.Number('F'));
+  if (exists && meta.CasDiffers()) {
+    if (extends || !meta.flags.Has('I') || meta.flags.Number('C') > old.cas) return meta.Answer("EX");
+    meta.Store(value, {.claimed_until_ms = old.claimed_until_ms, .flags = client_flags, .stale = true});
+  } else if (exists && extends) {
+    const std::string text(call.keys.Text(call.key()));
+    meta.Store(mode == 'A' ? text + value : value + text, {.flags = old.flags, .stale = old.stale});
+  } else {
+    if (call.keys.TypeOf(call.key()) != KeyType::kNone) call.keys.Delete(call.key());
+    meta.Store(value, {.flags = client_flags});
+    meta.ExpireNew(extends ? 'N' : 'T');
+  }
+  call.NotifyWrite(exists, '$', "set");
+  meta.Answer("HD");
+}
+
+void RunMetaDelete(CommandCall& call) {
+  MetaCall meta = MetaCallOf(call, 2);
+  if (!meta.Begin("bkqxCEIOT")) return;
+  if (call.keys.TypeOf(call.key()) == KeyType::kNone) return meta.Answer("NF");
+  if (meta.CasDiffers()) return meta.Answer("EX");
+  const bool empties = meta.flags.Has('x');
+  const CacheMarks old = call.keys.MarksOf(call.key());
+  if (meta.exists() && (empties || meta.flags.Has('I'))) {
+    meta.Store(std::string(empties ? "" : call.keys.Text(call.key())),
+               {.flags = empties ? 0 : old.flags, .stale = meta.flags.Has('I'), .placeholder = old.placeholder});
+    if (meta.flags.Has('I')) meta.Expire('T');
+  } else {
+    call.Remove(call.key());
+  }
+  meta.Answer("HD");
+}
+
+// Memcached pads a counter that gets shorter, and clients may store that again. So it takes spaces around the number,
+// and ignores what follows them.
+std::optional<uint64_t> ParseCounter(std::string_view text) {
+  constexpr std::string_view kSpaces = " \t\n\v\f\r";
+  text.remove_prefix(std::min(text.find_first_not_of(kSpaces), text.size()));
+  if (text.starts_with('+')) text.remove_prefix(1);
+  return ParseMetaNumber<uint64_t>(text.substr(0, text.find_first_of(kSpaces)));
+}
+
+// An increment wraps at 64 bits, and a decrement stops at 0.
+void RunMetaIncr(CommandCall& call) {
+  MetaCall meta = MetaCallOf(call, 2);
+  if (!meta.Begin("bckqtvCDEJMNOT") || !call.FindToWrite(call.key(), KeyType::kString).has_value()) return;
+  const char mode = meta.Mode('I');
+  const bool adds = mode == 'I' || mode == '+';
+  if (!adds && mode != 'D' && mode != '-') return call.reply.Error("CLIENT_ERROR invalid mode for ma M token");
+  const bool exists = meta.exists();
+  if (exists) {
+    const std::string_view text = call.keys.Text(call.key());
+    // Memcached refuses an empty value before it compares the cas.
+    if (!text.empty() && meta.CasDiffers()) return meta.Answer("EX");
+    const std::optional<uint64_t> number = ParseCounter(text);
+    if (!number.has_value()) return call.reply.Error("CLIENT_ERROR cannot increment or decrement non-numeric value");
+    const uint64_t delta = meta.flags.Number('D', 1);
+    meta.Store(absl::StrCat(adds ? *number + delta : *number - std::min(delta, *number)),
+               call.keys.MarksOf(call.key()));
+  } else {
+    if (!meta.flags.Has('N')) return meta.Answer("NF");
+    meta.Store(absl::StrCat(meta.flags.Number('J')), {});
+    meta.ExpireNew('N');
+    if (!meta.exists()) return meta.Answer("NS");
+  }
+  call.NotifyWrite(exists, '$', "incrby");
+  meta.ExpireAndAnswer();
+}
+
+// Other reads may tell one caller to compute a value.
+bool IsPlainPeek(const CommandWords& words) {
+  return words.size() > 2 && words[2] == "p" && !MetaFlags(std::span(words).subspan(2)).Has('N');
+}
+
+constexpr CommandRow kMetaRows[] = {
+    {{"meta.delete", -2, "write fast", kOneKey, Role::kWrite, "key [flag ...]", "In a cache: Memcached's md."},
+     RunMetaDelete},
+    {{"meta.get", -2, "readonly noscript fast", kOneKey, Role::kRead, "key [flag ...]",
+      "In a cache: Memcached's mg without the flag T. Tells one writer to compute a missing value.",
+      CommandSpec::kSharesRead, IsPlainPeek},
+     RunMetaGet},
+    {{"meta.incr", -2, "write denyoom fast", kOneKey, Role::kWrite, "key [flag ...]", "In a cache: Memcached's ma."},
+     RunMetaIncr},
+    {{"meta.set", -3, "write denyoom", kOneKey, Role::kWrite, "key value [flag ...]", "In a cache: Memcached's ms."},
+     RunMetaSet},
+    {{"meta.touch", -2, "write fast", kOneKey, Role::kWrite, "key [flag ...]",
+      "In a cache: Memcached's mg with the flag T."},
+     RunMetaGet},
+};
+
+}  // namespace
+
+std::span<const CommandRow> MetaRows() { return kMetaRows; }
+
+}  // namespace henge

@@ -1,0 +1,344 @@
+#include "redis/model/rdb/value_reader.h"
+
+#include <algorithm>
+#include <bit>
+#include <charconv>
+#include <cmath>
+#include <cstdlib>
+#include <map>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "redis/model/rdb/packed_words.h"
+
+namespace henge {
+namespace {
+
+constexpr char kDamagedPacking[] = "a packed collection is damaged";
+constexpr size_t kRawStreamIdBytes = 16;
+// As much as the largest XADD may take.
+constexpr size_t kEntryRowBytesMax = size_t{128} << 20;
+
+int64_t AsCount(uint64_t number) { return static_cast<int64_t>(std::min<uint64_t>(number, INT64_MAX)); }
+
+class CollectionDecoder {
+ public:
+  CollectionDecoder(RdbInput& in, RdbRowSink sink) : in_(in), sink_(sink) {}
+
+  // The reads in the braces of a row run from left to right.
+  void Add(RdbSection section, RdbRow row) {
+    if (in_.ok()) sink_(section, std::move(row));
+  }
+
+  template <class ReadOne>
+  void Repeat(ReadOne read_one) {
+    for (uint64_t left = in_.Length(); left > 0 && in_.ok(); --left) read_one();
+  }
+
+  void AddScore(std::string member, double score) {
+    if (std::isnan(score)) in_.Fail("a score is no number");
+    char digits[32];
+    Add(RdbSection::kScore, {std::move(member), {digits, std::to_chars(digits, std::end(digits), score).ptr}});
+  }
+
+  void AddField(std::string name, std::string value, int64_t expires_at_ms) {
+    RdbRow row = {std::move(name), std::move(value)};
+    if (expires_at_ms > 0) row.push_back(absl::StrCat(expires_at_ms));
+    Add(RdbSection::kField, std::move(row));
+  }
+
+  void ReadSortedSet(bool binary) {
+    Repeat([&] {
+      std::string member = in_.String();
+      AddScore(std::move(member), binary ? std::bit_cast<double>(in_.LittleEndian(8)) : ScoreAsText());
+    });
+  }
+
+  void ReadPacked(Packing packing, RdbSection section, bool with_expiries = false) {
+    const std::string bytes = in_.String();
+    PackedWords words(packing, bytes);
+    while (in_.ok() && !words.empty()) {
+      std::string first = words.Take();
+      const bool is_pair = section == RdbSection::kField || section == RdbSection::kScore;
+      std::string second = is_pair ? words.Take() : "";
+      const int64_t expires_at_ms = with_expiries ? words.TakeInteger() : 0;
+      if (!words.ok()) break;
+      if (section == RdbSection::kField) {
+        AddField(std::move(first), std::move(second), expires_at_ms);
+      } else if (section == RdbSection::kScore) {
+        AddScore(std::move(first), ScoreOfText(second));
+      } else {
+        Add(section, {std::move(first)});
+      }
+    }
+    if (!words.ok()) in_.Fail(kDamagedPacking);
+  }
+
+  void ReadListOfListpacks() {
+    constexpr uint64_t kPlainNode = 1;
+    constexpr uint64_t kPackedNode = 2;
+    Repeat([&] {
+      const uint64_t container = in_.Length();
+      if (container == kPlainNode) return Add(RdbSection::kItem, {in_.String()});
+      if (container != kPackedNode) in_.Fail("a list has a node of an unknown kind");
+      ReadPacked(Packing::kListpack, RdbSection::kItem);
+    });
+  }
+
+  // Each expiry counts from 1 at the earliest one.
+  void ReadHashWithExpiries() {
+    const uint64_t earliest = in_.LittleEndian(8);
+    Repeat([&] {
+      const uint64_t later = in_.Length();
+      std::string name = in_.String();
+      AddField(std::move(name), in_.String(), later == 0 ? 0 : AsCount(earliest + later - 1));
+    });
+  }
+
+  void ReadValkeyHashWithExpiries() {
+    Repeat([&] {
+      std::string name = in_.String();
+      std::string value = in_.String();
+      AddField(std::move(name), std::move(value), static_cast<int64_t>(in_.LittleEndian(8)));
+    });
+  }
+
+ private:
+  static double ScoreOfText(const std::string& text) {
+    char* end = nullptr;
+    const double score = std::strtod(text.c_str(), &end);
+    return !text.empty() && end == text.c_str() + text.size() ? score : NAN;
+  }
+
+  // Three lengths stand for scores without digits.
+  double ScoreAsText() {
+    const uint8_t bytes = in_.Byte();
+    if (bytes < 253) return ScoreOfText(in_.Raw(bytes));
+    if (bytes == 253) return NAN;
+    return bytes == 254 ? HUGE_VAL : -HUGE_VAL;
+  }
+
+  RdbInput& in_;
+  RdbRowSink sink_;
+};
+
+class StreamDecoder : CollectionDecoder {
+ public:
+  StreamDecoder(RdbInput& in, RdbRowSink sink, RdbType type) : CollectionDecoder(in, sink), in_(in), type_(type) {}
+
+  void Read() {
+    Repeat([this] { ReadNode(); });
+    uint64_t added = in_.Length();
+    const RdbStreamId last = std::max(Id(), last_entry_);
+    RdbStreamId deleted;
+    if (type_ != RdbType::kStream1) {
+      Id();  // of the first entry
+      deleted = std::min(Id(), last);
+      added = in_.Length();
+    }
+    Add(RdbSection::kState, {last.Text(), absl::StrCat(AsCount(std::max(added, entries_))), deleted.Text()});
+    Repeat([this, last] { ReadGroup(last); });
+  }
+
+ private:
+  RdbStreamId Id() { return {in_.Length(), in_.Length()}; }
+
+  RdbStreamId IdOfBytes(std::string_view bytes) {
+    if (bytes.size() == kRawStreamIdBytes)
+      return {BigEndianNumber(bytes.substr(0, 8)), BigEndianNumber(bytes.substr(8))};
+    in_.Fail("the id of a stream's entry is damaged");
+    return {};
+  }
+
+  // A word of two bytes takes many times that in memory. The row of an entry has a name and a value for each field.
+  std::vector<std::string> TakeWords(PackedWords& words, int64_t count, int times) {
+    std::vector<std::string> taken;
+    if (count > 0 &&
+        static_cast<size_t>(count) > std::min(in_.string_bytes_max(), kEntryRowBytesMax) / (2 * sizeof(std::string))) {
+      in_.Fail("a stream's entry has too many fields");
+    }
+    for (; count > 0 && words.ok() && in_.ok(); --count) {
+      for (int i = 0; i < times; ++i) taken.push_back(words.Take());
+    }
+    return taken;
+  }
+
+  // A node begins with two counts, and with the names that most of its entries have.
+  void ReadNode() {
+    const RdbStreamId base = IdOfBytes(in_.String());
+    const std::string bytes = in_.String();
+    PackedWords words(Packing::kListpack, bytes);
+    words.TakeInteger();
+    words.TakeInteger();
+    const std::vector<std::string> names = TakeWords(words, words.TakeInteger(), 1);
+    words.TakeInteger();
+    while (in_.ok() && !words.empty()) ReadEntry(base, names, words);
+    if (!words.ok()) in_.Fail(kDamagedPacking);
+  }
+
+  void ReadEntry(RdbStreamId base, const std::vector<std::string>& names, PackedWords& words) {
+    const int64_t flags = words.TakeInteger();
+    const RdbStreamId id{base.ms + static_cast<uint64_t>(words.TakeInteger()),
+                         base.sequence + static_cast<uint64_t>(words.TakeInteger())};
+    const bool has_same_names = (flags & kRdbEntryHasSameNames) != 0;
+    std::vector<std::string> own =
+        has_same_names ? TakeWords(words, std::ssize(names), 1) : TakeWords(words, words.TakeInteger(), 2);
+    words.TakeInteger();  // the number of its words, for reading backwards
+    if (!words.ok() || (flags & kRdbEntryDeleted) != 0) return;
+    if (own.empty() || id <= std::exchange(last_entry_, id)) in_.Fail("a stream's entries are empty or out of order");
+    RdbRow row = {id.Text()};
+    for (size_t i = 0; i < own.size(); ++i) {
+      if (has_same_names) row.push_back(names[i]);
+      row.push_back(std::move(own[i]));
+    }
+    if (++entries_ == 1) first_entry_ = id;
+    Add(RdbSection::kEntry, std::move(row));
+  }
+
+  // Before Redis 7.0 a group didn't count what it had read. That is known only at the stream's ends, and -1 elsewhere.
+  int64_t EstimateRead(RdbStreamId position, RdbStreamId end) const {
+    if (entries_ == 0 || position == end) return static_cast<int64_t>(entries_);
+    if (position > first_entry_) return -1;
+    return position == first_entry_ ? 1 : 0;
+  }
+
+  // The group lists its pending entries, and each consumer then names its own.
+  void ReadGroup(RdbStreamId end) {
+    const std::string group = in_.String();
+    const RdbStreamId last = Id();
+    const int64_t read = type_ == RdbType::kStream1 ? EstimateRead(last, end) : static_cast<int64_t>(in_.Length());
+    Add(RdbSection::kGroup, {group, last.Text(), absl::StrCat(std::max<int64_t>(read, -1))});
+    std::map<RdbStreamId, std::pair<int64_t, int64_t>> pending;
+    Repeat([&] {
+      const RdbStreamId id = IdOfBytes(in_.Raw(kRawStreamIdBytes));
+      pending[id] = {AsCount(in_.LittleEndian(8)), AsCount(in_.Length())};
+    });
+    Repeat([&] {
+      const std::string consumer = in_.String();
+      Add(RdbSection::kConsumer, {group, consumer, absl::StrCat(AsCount(in_.LittleEndian(8)))});
+      if (type_ == RdbType::kStream3) in_.LittleEndian(8);  // when it last got an entry
+      Repeat([&] {
+        const auto entry = pending.extract(IdOfBytes(in_.Raw(kRawStreamIdBytes)));
+        if (entry.empty()) return in_.Fail("a consumer has an entry that its group doesn't list");
+        const auto [delivered_at_ms, deliveries] = entry.mapped();
+        Add(RdbSection::kPending,
+            {group, consumer, entry.key().Text(), absl::StrCat(delivered_at_ms), absl::StrCat(deliveries)});
+      });
+    });
+    if (!pending.empty()) in_.Fail("a pending entry has no consumer");
+  }
+
+  RdbInput& in_;
+  const RdbType type_;
+  RdbStreamId first_entry_;
+  RdbStreamId last_entry_;
+  uint64_t entries_ = 0;
+};
+
+// False if `type` has no packed form.
+bool ReadPackedValue(CollectionDecoder& decoder, RdbType type) {
+  struct Form {
+    RdbType type;
+    Packing packing;
+    RdbSection section;
+  };
+  constexpr Form kForms[] = {{RdbType::kListZiplist, Packing::kZiplist, RdbSection::kItem},
+                             {RdbType::kSetIntset, Packing::kIntset, RdbSection::kMember},
+                             {RdbType::kSetListpack, Packing::kListpack, RdbSection::kMember},
+                             {RdbType::kSortedSetZiplist, Packing::kZiplist, RdbSection::kScore},
+                             {RdbType::kSortedSetListpack, Packing::kListpack, RdbSection::kScore},
+                             {RdbType::kHashZiplist, Packing::kZiplist, RdbSection::kField},
+                             {RdbType::kHashListpack, Packing::kListpack, RdbSection::kField}};
+  const Form* const form = std::ranges::find(kForms, type, &Form::type);
+  if (form == std::end(kForms)) return false;
+  decoder.ReadPacked(form->packing, form->section);
+  return true;
+}
+
+}  // namespace
+
+void ReadRdbValue(RdbInput& in, uint8_t type, int version, RdbRowSink sink) {
+  CollectionDecoder decoder(in, sink);
+  const bool of_valkey = version >= kRdbVersionOfValkey9;
+  switch (const auto known = static_cast<RdbType>(type)) {
+    case RdbType::kString:
+      return decoder.Add(RdbSection::kString, {in.String()});
+    case RdbType::kList:
+      return decoder.Repeat([&] { decoder.Add(RdbSection::kItem, {in.String()}); });
+    case RdbType::kSet:
+      return decoder.Repeat([&] { decoder.Add(RdbSection::kMember, {in.String()}); });
+    case RdbType::kHash:
+      return decoder.Repeat([&] { decoder.Add(RdbSection::kField, {in.String(), in.String()}); });
+    case RdbType::kSortedSetOfTexts:
+    case RdbType::kSortedSet:
+      return decoder.ReadSortedSet(/*binary=*/known == RdbType::kSortedSet);
+    case RdbType::kListOfZiplists:
+      return decoder.Repeat([&] { decoder.ReadPacked(Packing::kZiplist, RdbSection::kItem); });
+    case RdbType::kListOfListpacks:
+      return decoder.ReadListOfListpacks();
+    case RdbType::kStream1:
+    case RdbType::kStream2:
+    case RdbType::kStream3:
+      return StreamDecoder(in, sink, known).Read();
+    case RdbType::kValkeyHashWithExpiries:
+      if (of_valkey) return decoder.ReadValkeyHashWithExpiries();
+      break;
+    case RdbType::kHashWithExpiries:
+      if (!of_valkey) return decoder.ReadHashWithExpiries();
+      break;
+    case RdbType::kHashListpackWithExpiries:
+      if (of_valkey) break;
+      in.LittleEndian(8);  // the earliest expiry
+      return decoder.ReadPacked(Packing::kListpack, RdbSection::kField, /*with_expiries=*/true);
+    case RdbType::kModule:
+      return in.Fail(absl::StrCat("Henge has no type ", SkipRdbModule(in), ", which is that of a module"));
+    default:
+      if (ReadPackedValue(decoder, known)) return;
+  }
+  in.Fail(absl::StrCat("the type ", int{type}, " is unknown"));
+}
+
+// Its id has nine letters of 6 bits each, and a version of 10 bits. Each of its numbers and strings has a mark.
+std::string SkipRdbModule(RdbInput& in) {
+  constexpr std::string_view kLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+  enum Mark : uint8_t { kEnd, kSigned, kUnsigned, kFloat, kDouble, kString };
+  const uint64_t id = in.Length();
+  std::string name;
+  for (int shift = 58; shift >= 10; shift -= 6) name += kLetters[id >> shift & 63];
+  for (uint64_t mark = in.Length(); mark != kEnd; mark = in.Length()) {
+    if (mark == kSigned || mark == kUnsigned) {
+      in.Length();
+    } else if (mark == kFloat || mark == kDouble) {
+      in.Raw(mark == kFloat ? sizeof(float) : sizeof(double));
+    } else if (mark == kString) {
+      in.String();
+    } else {
+      in.Fail("the data of a module are damaged");
+    }
+  }
+  return name;
+}
+
+std::optional<RdbPayload> RdbPayload::Open(std::string_view payload) {
+  constexpr size_t kChecksumBytes = 8;
+  constexpr size_t kVersionBytes = 2;
+  if (payload.size() < kVersionBytes + kChecksumBytes) return std::nullopt;
+  const std::string_view checked = payload.substr(0, payload.size() - kChecksumBytes);
+  const std::string_view value = checked.substr(0, checked.size() - kVersionBytes);
+  const auto version = static_cast<int>(LittleEndianNumber(checked.substr(value.size())));
+  if (version > kRdbVersionOfValkey9) return std::nullopt;
+  if (RdbChecksum(0, checked) != LittleEndianNumber(payload.substr(checked.size()))) return std::nullopt;
+  return RdbPayload{value, version};
+}
+
+std::string RdbPayload::Read(size_t string_bytes_max, absl::FunctionRef<bool(RdbSection, RdbRow)> goes_on) const {
+  RdbInput in([rest = value]() mutable { return std::exchange(rest, {}); }, string_bytes_max);
+  in.LimitUnpacked(2 * std::min(string_bytes_max, SIZE_MAX / 2));
+  ReadRdbValue(in, in.Byte(), version, [&](RdbSection section, RdbRow row) {
+    if (!goes_on(section, std::move(row))) in.Fail("the reading was stopped");
+  });
+  if (!in.AtEnd()) in.Fail("bytes follow the value");
+  return in.error();
+}
+
+}  // namespace henge

@@ -1,0 +1,202 @@
+#include "redis/model/types/cell.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "core/model/versions/hlc.h"
+#include "redis/model/types/decimal.h"
+#include "redis/model/types/hyperloglog.h"
+
+namespace henge {
+namespace {
+
+constexpr size_t kPartHeaderBytes = 24;
+
+// The sum of some increments.
+struct Addends {
+  void Add(const CellPart& part, std::span<const SubtotalReset> resets) {
+    const std::pair subtotal(part.writer, part.since);
+    const auto reset = std::ranges::lower_bound(resets, subtotal, {}, &SubtotalReset::subtotal);
+    const bool was_reset = part.kind == PartKind::kSubtotal && reset != resets.end() && reset->subtotal() == subtotal;
+    total += was_reset ? part.total - reset->total : part.total;
+    if (part.bytes.empty()) return;
+    Decimal sum = Decimal::Of(fraction) + Decimal::Of(part.bytes);
+    if (was_reset) sum = sum - Decimal::Of(reset->fraction);
+    fraction = sum.Text();
+  }
+
+  // A value that is no fitting number hides the increments that were concurrent with it.
+  void AddTo(std::string* text) const {
+    int64_t integer = 0;
+    if (fraction.empty() && absl::SimpleAtoi(*text, &integer) && absl::StrCat(integer) == *text) {
+      *text = absl::StrCat(static_cast<int64_t>(static_cast<uint64_t>(integer) + total));
+    } else if (const std::optional<Decimal> base = Decimal::Parse(*text); base.has_value() && !fraction.empty()) {
+      *text = (*base + Decimal::Of(absl::StrCat(static_cast<int64_t>(total))) + Decimal::Of(fraction)).Text();
+    }
+  }
+
+  uint64_t total = 0;
+  std::string fraction;
+};
+
+double ScoreOfPart(const CellPart& part) {
+  double score = 0;
+  std::from_chars(part.bytes.data(), part.bytes.data() + part.bytes.size(), score);
+  return score;
+}
+
+// The stamp of the newest plain value that one of the bounds follows.
+uint64_t ReplacedBefore(std::span<const CellPart> parts) {
+  uint64_t stamp = 0;
+  for (const CellPart& part : parts) {
+    if (part.is_bound()) stamp = std::max(stamp, part.since);
+  }
+  return stamp;
+}
+
+size_t EndOfValues(std::span<const CellPart> parts) {
+  size_t end = parts.size();
+  while (end > 0 && parts[end - 1].adds()) --end;
+  return end;
+}
+
+// As if concurrent scores had been written in the order of their stamps. The last part is a bound.
+const CellPart& WinningScoreOf(std::span<const CellPart> parts) {
+  const uint64_t replaced_before = ReplacedBefore(parts);
+  const CellPart* winner = nullptr;
+  for (const CellPart& part : parts) {
+    if (part.adds() || part.stamp < replaced_before) continue;
+    if (winner != nullptr && part.kind == PartKind::kFirst) continue;
+    if (winner != nullptr && part.kind == PartKind::kHighest && ScoreOfPart(part) <= ScoreOfPart(*winner)) continue;
+    if (winner != nullptr && part.kind == PartKind::kLowest && ScoreOfPart(part) >= ScoreOfPart(*winner)) continue;
+    winner = &part;
+  }
+  return winner == nullptr ? parts.back() : *winner;
+}
+
+// Whether these increments have all begun after `expiry` had passed, and none has taken an older expiry over.
+bool BeginAfter(const FieldExpiry& expiry, std::span<const CellPart> parts) {
+  if (expiry.at_ms == 0) return false;
+  const uint64_t begun = std::ranges::min_element(parts, {}, &CellPart::begun)->begun();
+  const auto inherits = [begun](const CellPart& part) { return part.expiry.stamp != 0 && part.expiry.stamp < begun; };
+  return begun >= StampAt(expiry.at_ms) && std::ranges::none_of(parts, inherits);
+}
+
+void DropVoidRenewals(Cell* cell) {
+  uint64_t first = UINT64_MAX;
+  for (const CellPart& part : cell->parts) {
+    if (part.kind != PartKind::kRenewal) first = std::min(first, part.begun());
+  }
+  cell->RemoveParts([first](const CellPart& part) { return part.kind == PartKind::kRenewal && part.since < first; });
+}
+
+// The text of the last part, which is a value.
+std::string NewestValueOf(std::span<const CellPart> parts) {
+  const CellPart& newest = parts.back();
+  if (newest.is_bound()) return WinningScoreOf(parts).bytes;
+  std::string text = newest.bytes;
+  for (const CellPart& part : parts.first(parts.size() - 1)) {
+    if (part.kind != newest.kind || part.since != newest.since) continue;
+    if (part.kind == PartKind::kRegisters) text = JoinHyperLogLogs(text, part.bytes);
+    if (part.kind == PartKind::kGreatest && part.bytes > text) text = part.bytes;
+    if (part.kind != PartKind::kBits) continue;
+    text.resize(std::max(text.size(), part.bytes.size()));
+    for (size_t i = 0; i < part.bytes.size(); ++i) text[i] = static_cast<char>(text[i] | part.bytes[i]);
+  }
+  return text;
+}
+
+}  // namespace
+
+// An expiry may lie beyond the times that stamps can tell.
+uint64_t StampAt(int64_t unix_ms) {
+  constexpr int64_t kLatestMs = UINT64_MAX >> HybridClock::kLogicalBits;
+  return static_cast<uint64_t>(std::clamp<int64_t>(unix_ms, 0, kLatestMs)) << HybridClock::kLogicalBits;
+}
+
+uint64_t CellPart::begun() const {
+  if (kind == PartKind::kSum) return 0;
+  return adds() ? since : stamp;
+}
+
+size_t Cell::bytes() const {
+  size_t sum = 0;
+  for (const CellPart& part : parts) sum += kPartHeaderBytes + part.bytes.size();
+  return sum;
+}
+
+// A bound replaces only the increments that it has seen. The others count as if they had come after it (S33).
+size_t Cell::FirstCounted() const {
+  size_t first = EndOfValues(parts);
+  if (first == 0 || !parts[first - 1].is_bound()) return first;
+  const uint64_t replaced_before = ReplacedBefore(parts);
+  for (size_t i = first; i > 0 && parts[i - 1].stamp >= replaced_before; --i) {
+    if (parts[i - 1].adds()) {
+      first = i - 1;
+    } else if (!parts[i - 1].is_bound()) {
+      break;
+    }
+  }
+  return first;
+}
+
+size_t Cell::FirstLiving() const {
+  const size_t first = FirstCounted();
+  size_t living = 0;
+  FieldExpiry newest = first > 0 ? parts[first - 1].expiry : FieldExpiry();
+  for (size_t i = first; i < parts.size(); ++i) {
+    if (BeginAfter(newest, {parts.data() + i, parts.size() - i})) {
+      living = i;
+      newest = {};
+    }
+    const bool is_replaced = first > 0 && parts[i].expiry.stamp < parts[first - 1].stamp;
+    if (!is_replaced) newest = std::max(newest, parts[i].expiry);
+  }
+  return living;
+}
+
+FieldExpiry Cell::Expiry() const {
+  const size_t living = FirstLiving();
+  const size_t first = std::max(FirstCounted(), living);
+  FieldExpiry newest;
+  if (first > living) newest = std::max(parts[first - 1].expiry, {parts[first - 1].stamp, 0});
+  for (size_t i = first; i < parts.size(); ++i) newest = std::max(newest, parts[i].expiry);
+  return newest;
+}
+
+void Cell::Compute(std::span<const SubtotalReset> resets) {
+  DropVoidRenewals(this);
+  const size_t living = FirstLiving();
+  const size_t first = std::max(FirstCounted(), living);
+  if (parts.size() <= 1 && first == parts.size()) return computed.reset();
+  const size_t values = EndOfValues(parts);
+  computed = values <= living ? "0" : NewestValueOf({parts.data(), values});
+  if (first == parts.size()) return;
+  Addends addends;
+  for (size_t i = first; i < parts.size(); ++i) {
+    if (parts[i].adds()) addends.Add(parts[i], resets);
+  }
+  addends.AddTo(&*computed);
+}
+
+// The sum is no new write: a concurrent removal of the cell takes it along.
+void Cell::Fold(Era settled, std::span<const SubtotalReset> resets) {
+  const auto folds = [settled](const CellPart& part) { return part.adds() && part.writer.era < settled; };
+  std::optional<CellPart> sum;
+  Addends addends;
+  DropFormerLives();
+  for (size_t i = FirstCounted(); i < parts.size(); ++i) {
+    const CellPart& part = parts[i];
+    if (!folds(part)) continue;
+    addends.Add(part, resets);
+    const FieldExpiry expiry = std::max(part.expiry, sum.has_value() ? sum->expiry : FieldExpiry());
+    sum = CellPart{part.stamp,    part.writer, PartKind::kSum,   settled.value(),
+                   addends.total, part.place,  addends.fraction, expiry};
+  }
+  RemoveParts(folds);
+  if (sum.has_value()) parts.insert(std::ranges::lower_bound(parts, *sum), *sum);
+}
+
+}  // namespace henge

@@ -1,0 +1,328 @@
+// The writes of a collection, and their undoing.
+#include "redis/model/types/collection.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace henge {
+namespace {
+
+// A long value that grows leaves a record which would get larger than this.
+constexpr size_t kLongValueBytes = 1024;
+constexpr size_t kGrownPageBytesMax = size_t{64} << 10;
+constexpr size_t kJournalStepsKept = 4;
+
+// The stamp of the last plain value of a member, which may be null.
+uint64_t LastPlainWriteOf(const Element* member) {
+  Cell cell;
+  if (member != nullptr) member->Unpack(&cell);
+  uint64_t stamp = 0;
+  for (const CellPart& part : cell.parts) {
+    if (!part.adds()) stamp = std::max(stamp, part.is_bound() ? part.since : part.stamp);
+  }
+  return stamp;
+}
+
+// Stamps may run ahead of the clock. The subtotal that renews a field must not look like a new life of it then.
+void SetExpiryOfCounter(int64_t expires_at_ms, Cell* cell) {
+  const FieldExpiry expiry = cell->parts.back().expiry = {cell->parts.back().stamp, expires_at_ms};
+  if (cell->FirstLiving() == 0) return;
+  for (CellPart& part : cell->parts) part.expiry = expiry;
+}
+
+bool IsPlainValue(const Element& element) {
+  Cell cell;
+  element.Unpack(&cell);
+  return cell.parts.size() == 1 && cell.parts[0].kind == PartKind::kValue;
+}
+
+}  // namespace
+
+Collection::Collection(TypedRecord* head) : head_(*head), pages_(1) { Grow(); }
+
+size_t Collection::bytes() const {
+  return sizeof(*this) + std::max(element_bytes_, member_bytes()) +
+         pages_.size() * (sizeof(Page) + sizeof(TypedRecord));
+}
+
+void Collection::SetType(KeyType type) {
+  if (type == members().type()) return;
+  journal_.emplace_back(members().type());
+  life_.shown = ShownMembers(type);
+}
+
+bool Collection::MustMove(const Element& old, size_t value_bytes) const {
+  const Page& page = pages_[old.page()];
+  return value_bytes > std::max(kLongValueBytes, old.value().size()) && (old.page() == 0 || page.elements.size() > 1) &&
+         page.bytes + value_bytes - old.value().size() > kGrownPageBytesMax;
+}
+
+void Collection::Set(const HeadWrite& write, std::string_view name, PartKind kind, std::string_view value) {
+  RemoveIfHidden(write, name);
+  const bool is_bound = kind == PartKind::kHighest || kind == PartKind::kLowest;
+  const uint64_t since = is_bound ? LastPlainWriteOf(members().Find(name)) : 0;
+  SetPart(write, name, kind, value, [since](CellPart& part) { part.since = since; });
+}
+
+void Collection::Add(const HeadWrite& write, std::string_view name, int64_t delta, std::string_view fraction) {
+  RemoveIfHidden(write, name);
+  AddPart(write, name, delta, fraction, std::nullopt);
+}
+
+void Collection::RemoveIfHidden(const HeadWrite& write, std::string_view name) {
+  if (hidden() != nullptr && hidden()->Find(name) != nullptr) Remove(write, name);
+}
+
+void Collection::Renew(const HeadWrite& write, std::string_view name, int64_t expires_at_ms) {
+  if (life_.shown.CopiesOf(name).size() > 1) DropReplacedSubtotals(name);
+  for (const Element* const copy : life_.shown.CopiesOf(name)) {
+    Write(copy->page(), name, copy, [&](Head& page, Cell* cell) {
+      head_.head.NextStamp(write);
+      page.Renew(write, expires_at_ms, cell);
+      head_.head.newest = std::max(head_.head.newest, page.newest);
+    });
+  }
+}
+
+void Collection::SetExpiry(const HeadWrite& write, std::string_view name, int64_t expires_at_ms) {
+  const Element& field = *members().Find(name);
+  const auto finish = [expires_at_ms](CellPart& part) { part.expiry = {part.stamp, expires_at_ms}; };
+  Cell cell;
+  field.Unpack(&cell);
+  if (cell.parts.back().adds()) return AddPart(write, name, 0, {}, expires_at_ms);
+  SetPart(write, name, PartKind::kValue, field.value(), finish);
+}
+
+void Collection::SetPiece(const HeadWrite& write, std::string_view name, std::string_view bytes, bool only_sets_bits) {
+  Cell old;
+  if (const Element* const piece = members().Find(name); piece != nullptr) piece->Unpack(&old);
+  const uint64_t since = old.empty() ? 0 : old.parts.back().since;
+  SetPart(write, name, PartKind::kBits, bytes,
+          [&](CellPart& part) { part.since = only_sets_bits ? since : part.stamp; });
+}
+
+// A piece gets a page of its own even while it is short, since it will grow.
+void Collection::SetPart(const HeadWrite& write, std::string_view name, PartKind kind, std::string_view value,
+                         Finisher finish) {
+  const ShownMembers::Copies copies = life_.shown.CopiesOf(name);
+  const Element* const old = copies.empty() || MustMove(*copies.back(), value.size()) ? nullptr : copies.back();
+  const bool may_share = copies.empty() && members().type() != KeyType::kString;
+  const PageNumber number = old != nullptr ? old->page() : PageFor(may_share ? name.size() + value.size() : SIZE_MAX);
+  const uint64_t place = !copies.empty() ? copies.back()->place() : head_.head.NewPlace(members().type());
+  for (const Element* const copy : copies) {
+    // A value that has moved leaves an older one behind, since a repair may bring only the old page.
+    if (copy == old || (value.size() > kLongValueBytes && IsPlainValue(*copy))) continue;
+    Write(copy->page(), name, copy, [&write](Head& page, Cell* cell) { page.Empty(write, cell); });
+  }
+  Write(number, name, old, [&](Head& page, Cell* cell) {
+    page.Assign(write, kind, std::string(value), place, cell);
+    finish(cell->parts.back());
+    if (number != 0) head_.head.NotePaged(write, members().type(), cell->parts.back());
+  });
+}
+
+void Collection::AddPart(const HeadWrite& write, std::string_view name, int64_t delta, std::string_view fraction,
+                         std::optional<int64_t> expires_at_ms) {
+  ShownMembers::Copies copies = life_.shown.CopiesOf(name);
+  if (copies.size() > 1) {
+    DropReplacedSubtotals(name);
+    copies = life_.shown.CopiesOf(name);
+  }
+  const Element* const old = copies.empty() ? nullptr : copies.back();
+  const PageNumber number = old != nullptr ? old->page() : PageFor(name.size());
+  const uint64_t place = old != nullptr ? old->place() : head_.head.NewPlace(members().type());
+  Write(number, name, old, [&](Head& page, Cell* cell) {
+    page.AddTo(write, delta, place, cell, fraction);
+    if (expires_at_ms.has_value()) SetExpiryOfCounter(*expires_at_ms, cell);
+    if (number != 0) head_.head.NotePaged(write, members().type(), cell->parts.back());
+  });
+}
+
+// A page doesn't know of the values in other pages. It would go on with such a subtotal, or fold it.
+void Collection::DropReplacedSubtotals(std::string_view name) {
+  Cell joined;
+  members().Find(name)->Unpack(&joined);
+  const size_t living = joined.FirstLiving();
+  if (joined.FirstCounted() == 0 && living == 0) return;
+  const CellPart& last = joined.parts[(living > 0 ? living : joined.FirstCounted()) - 1];
+  for (const Element* const copy : life_.shown.CopiesOf(name)) {
+    Write(copy->page(), name, copy, [&](Head& page, Cell* cell) {
+      cell->RemoveParts([&](const CellPart& part) { return (part.adds() || living > 0) && part <= last; });
+      cell->Compute(page.resets);
+    });
+  }
+}
+
+void Collection::Remove(const HeadWrite& write, std::string_view name) {
+  for (const Element* const copy : life_.shown.CopiesOf(name)) {
+    head_.head.NextStamp(write);
+    Write(copy->page(), name, copy, [&write](Head& page, Cell* cell) { page.Empty(write, cell); });
+  }
+}
+
+void Collection::Clear(const HeadWrite& write) {
+  cleared_by_ = write;
+  if (life_.pages == 1 && pages_[0].elements.empty()) return;
+  journal_.emplace_back(std::make_unique<Life>(std::exchange(life_, {.shown = ShownMembers(members().type())})));
+  journal_.emplace_back(Grow());
+}
+
+// An undone write leaves its stamp in the page. That is harmless, since the page's later stamps lie above it.
+void Collection::Write(PageNumber number, std::string_view name, const Element* old,
+                       absl::FunctionRef<void(Head&, Cell*)> change) {
+  Head& page = RecordOf(number).head;
+  Written step{.old = nullptr, .resets = page.resets, .changed = number == 0 || pages_[number].changed};
+  Cell cell;
+  if (old != nullptr) old->Unpack(&cell);
+  page.newest = std::max(page.newest, head_.head.newest);
+  change(page, &cell);
+  Element::Ptr fresh = cell.empty() ? nullptr : Element::Make(members().type(), name, cell, number);
+  step.fresh = fresh.get();
+  Rewrite(number);
+  step.old = Exchange(number, old, std::move(fresh));
+  journal_.emplace_back(std::move(step));
+}
+
+void Collection::Rewrite(PageNumber number) {
+  if (number == 0 || std::exchange(pages_[number].changed, true)) return;
+  changed_.push_back(number);
+  changed_bytes_ += pages_[number].bytes;
+}
+
+Element::Ptr Collection::Exchange(PageNumber number, const Element* old, Element::Ptr fresh) {
+  Page& page = pages_[number];
+  Show(old, fresh.get());
+  if (fresh != nullptr) Count(page, *fresh, +1);
+  Element::Ptr taken;
+  if (old == nullptr) {
+    page.elements.push_back(std::move(fresh));
+  } else {
+    Count(page, *old, -1);
+    const auto at = std::ranges::find(page.elements, old, &Element::Ptr::get);
+    taken = std::exchange(*at, std::move(fresh));
+    if (*at == nullptr) page.elements.erase(at);
+  }
+  NoteRoom(number);
+  return taken;
+}
+
+void Collection::Show(const Element* old, const Element* fresh) {
+  const auto resets_of = [this](PageNumber number) { return std::span(HeadOf(number).resets); };
+  if (Element::Ptr join = life_.shown.Exchange(old, fresh, resets_of)) outdated_.push_back(std::move(join));
+}
+
+std::vector<Element::Ptr> Collection::ExchangeAll(PageNumber number, std::vector<Element::Ptr> elements) {
+  Page& page = pages_[number];
+  for (const Element::Ptr& element : elements) Count(page, *element, +1);
+  for (const Element::Ptr& element : page.elements) Count(page, *element, -1);
+  return std::exchange(page.elements, std::move(elements));
+}
+
+void Collection::Count(Page& page, const Element& element, int sign) {
+  const auto factor = static_cast<size_t>(sign);  // modulo 2^64
+  page.bytes += static_cast<uint32_t>(factor * element.bytes());
+  element_bytes_ += factor * MemoryOf(element);
+  if (page.changed) changed_bytes_ += factor * element.bytes();
+}
+
+void Collection::NoteRoom(PageNumber number) {
+  const auto note = [this, number](absl::btree_set<PageNumber>& set, bool is_in) {
+    if (is_in && number < life_.pages) {
+      set.insert(number);
+    } else {
+      set.erase(number);
+    }
+  };
+  const Page& page = pages_[number];
+  const size_t members_max = number == 0 ? kHeadMembersMax : kPageMembersMax;
+  note(life_.roomy, page.elements.size() < members_max && page.bytes < kPageFullBytes && !page.early);
+  note(life_.empty, number != 0 && page.elements.empty());
+}
+
+// The first one with room, so that a queue uses the same records again, and the last ones fall empty (T36). A large
+// member gets a page of its own, and is not written again with the changes of others.
+PageNumber Collection::PageFor(size_t bytes) {
+  const absl::btree_set<PageNumber>& fitting = bytes < kPageFullBytes ? life_.roomy : life_.empty;
+  if (fitting.empty()) journal_.emplace_back(Grow());
+  return *fitting.begin();
+}
+
+Collection::Grown Collection::Grow() {
+  const PageNumber number = life_.pages++;
+  const bool created = number == pages_.size();
+  if (created) {
+    pages_.push_back({std::make_unique<TypedRecord>()});
+    blind_.insert(number);
+    head_.head.pages = number;
+  }
+  Grown step{ExchangeAll(number, {}), created, std::exchange(pages_[number].early, false), unswept_.contains(number)};
+  if (number != 0 && !step.hidden.empty()) unswept_.insert(number);
+  step.resets = HeadOf(number).resets;
+  NoteResets(number, step.hidden);
+  NoteRoom(number);
+  return step;
+}
+
+void Collection::GrowTo(PageNumber last) {
+  while (life_.pages <= last) Grow();
+}
+
+// The clear's stamp hides a subtotal only until its writer adds to it (T12).
+void Collection::NoteResets(PageNumber number, std::span<const Element::Ptr> hidden) {
+  Cell cell;
+  for (const Element::Ptr& element : hidden) {
+    if (element->type() != KeyType::kHash && element->type() != KeyType::kSortedSet) continue;
+    element->Unpack(&cell);
+    RecordOf(number).head.Empty(cleared_by_, &cell);
+  }
+}
+
+void Collection::UndoTo(size_t steps) {
+  for (; journal_.size() > steps; journal_.pop_back()) {
+    Step& step = journal_.back();
+    if (auto* written = std::get_if<Written>(&step)) Undo(*written);
+    if (auto* grown = std::get_if<Grown>(&step)) Undo(*grown);
+    if (auto* life = std::get_if<std::unique_ptr<Life>>(&step)) life_ = std::move(**life);
+    if (auto* type = std::get_if<KeyType>(&step)) life_.shown = ShownMembers(*type);
+  }
+}
+
+void Collection::Undo(Written& step) {
+  const PageNumber number = step.fresh != nullptr ? step.fresh->page() : step.old->page();
+  RecordOf(number).head.resets = std::move(step.resets);
+  Exchange(number, step.fresh, std::move(step.old));
+  if (step.changed) return;
+  pages_[number].changed = false;
+  changed_bytes_ -= pages_[number].bytes;
+  changed_.pop_back();
+}
+
+void Collection::Undo(Grown& step) {
+  const PageNumber number = --life_.pages;
+  NoteRoom(number);
+  ExchangeAll(number, std::move(step.hidden));
+  RecordOf(number).head.resets = std::move(step.resets);
+  pages_[number].early = step.early;
+  if (!step.unswept) unswept_.erase(number);
+  if (!step.created) return;
+  pages_.pop_back();
+  unread_.erase(number);
+}
+
+void Collection::Keep() {
+  journal_.clear();
+  if (journal_.capacity() > kJournalStepsKept) journal_.shrink_to_fit();
+  outdated_.clear();
+  NoteFilled();
+}
+
+bool Collection::NoteFilled() {
+  if (!complete()) return false;
+  Head& head = head_.head;
+  const bool filled = members().size() + (hidden() == nullptr ? 0 : hidden()->size()) > pages_[0].elements.size();
+  if (head.PagedType() == (filled ? members().type() : KeyType::kNone)) return false;
+  head.filled = {filled ? head.newest : 0, filled ? members().type() : KeyType::kNone};
+  return true;
+}
+
+}  // namespace henge

@@ -1,0 +1,66 @@
+// An element: one member of a collection in memory, with its value and the parts of its cell, in one allocation.
+//
+// Immutable. Owned by its page; indexes point to it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+#include "redis/model/types/typed_value.h"
+
+namespace henge {
+
+struct Cell;
+
+// Of the records that hold a collection. The head is page 0.
+using PageNumber = uint32_t;
+
+class Element {
+ public:
+  struct Deleter {
+    void operator()(Element* element) const { ::operator delete(element); }
+  };
+  using Ptr = std::unique_ptr<Element, Deleter>;
+
+  // `cell` has a part, and its text is computed. `page` is at most kPagesMax.
+  static Ptr Make(KeyType type, std::string_view name, const Cell& cell, PageNumber page);
+
+  Element(const Element&) = delete;
+  Element& operator=(const Element&) = delete;
+
+  KeyType type() const { return static_cast<KeyType>(type_); }
+  std::string_view name() const { return {tail(), name_bytes_}; }
+  std::string_view value() const { return {tail() + name_bytes_, value_bytes_}; }
+  // The value as a decimal number; 0 if it is none.
+  double score() const;
+  // Of a hash's field, in the order of creation.
+  uint64_t place() const;
+  // Of a hash's field, in Unix time; 0 = never.
+  int64_t expires_at_ms() const;
+  PageNumber page() const { return page_; }
+
+  // Sets the parts, but computes no text.
+  void Unpack(Cell* cell) const;
+  // At most its size in a record.
+  size_t bytes() const { return size_t{name_bytes_} + value_bytes_ + parts_bytes_ + expires_ * sizeof(int64_t); }
+  bool IsEqualTo(const Element& other) const {
+    return name() == other.name() && value() == other.value() && parts() == other.parts() && page_ == other.page_ &&
+           type_ == other.type_ && expires_at_ms() == other.expires_at_ms();
+  }
+
+ private:
+  Element() = default;
+  const char* tail() const { return reinterpret_cast<const char*>(this + 1); }
+  std::string_view parts() const { return {tail() + name_bytes_ + value_bytes_, parts_bytes_}; }
+
+  uint32_t name_bytes_ = 0;
+  uint32_t value_bytes_ = 0;
+  uint32_t parts_bytes_ = 0;
+  uint32_t page_ : 24 = 0;
+  uint32_t type_ : 7 = 0;
+  uint32_t expires_ : 1 = 0;  // the time follows the parts
+};
+
+}  // namespace henge

@@ -1,0 +1,108 @@
+#include "redis/model/types/typed_record.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/base/status_macros.h"
+#include "core/model/versions/object_builder.h"
+
+namespace henge {
+namespace {
+
+// The stamp of the expiry of `head`, if `other` has created the key after that; otherwise 0.
+uint64_t EndOfLifeBefore(const Head& head, const Head& other) {
+  const uint64_t end = StampAt(head.expires_at_ms());
+  return other.created.first >= end && other.created.first > head.expiry.first ? end : 0;
+}
+
+// The expiry of a deleted key must not end what `other` has written after the delete, under an expiry that it knew.
+bool OutlivesExpiry(const Head& deleted, const Head& other) {
+  const bool is_unseen = deleted.expiry.first > other.expiry.first && deleted.expires_at_ms() != other.expires_at_ms();
+  return is_unseen && deleted.cleared > deleted.expiry.first && other.newest > deleted.cleared &&
+         deleted.type() == KeyType::kNone;
+}
+
+// Returns whether the result depends on the versions that have met.
+bool JoinLives(const Head& theirs, Head* head) {
+  const uint64_t end = std::max(EndOfLifeBefore(*head, theirs), EndOfLifeBefore(theirs, *head));
+  std::optional<int64_t> kept_expiry;
+  if (OutlivesExpiry(*head, theirs)) kept_expiry = theirs.expires_at_ms();
+  if (OutlivesExpiry(theirs, *head)) kept_expiry = head->expires_at_ms();
+  head->Join(theirs);
+  if (kept_expiry.has_value()) {
+    head->expiry = {head->expiry.first + 1, *kept_expiry};
+    head->lapsed = false;
+  }
+  return head->ClearUpTo(end) || kept_expiry.has_value();
+}
+
+// Owners erase a dead record at different times, so it can meet the key's next life as a sibling. It is the older of
+// the two, even if a fast clock has stamped it. A head with pages is never erased.
+bool IsOfFormerLife(const Head& head, const Head& other, int64_t now_ms) {
+  return head.written < other.born && head.pages == 0 && (head.type() == KeyType::kNone || head.HasExpired(now_ms));
+}
+
+}  // namespace
+
+absl::Status TypedRecord::Absorb(const Object& record, int64_t now_ms) {
+  absl::InlinedVector<Head, 1> heads;
+  for (const Sibling& sibling : record.siblings()) {
+    if (vv.Covers(sibling.dot)) continue;
+    HENGE_ASSIGN_OR_RETURN(heads.emplace_back(), Head::Decode(sibling.value));
+  }
+  for (Head& theirs : heads) {
+    if (head.newest == 0 || IsOfFormerLife(head, theirs, now_ms)) {
+      head = std::move(theirs);
+    } else if (!IsOfFormerLife(theirs, head, now_ms)) {
+      if (JoinLives(theirs, &head)) has_ended_life = true;
+    }
+  }
+  if (!heads.empty() && (record.siblings().size() > 1 || !record.vv().Covers(vv))) unjoined = true;
+  vv.Join(record.vv());
+  return absl::OkStatus();
+}
+
+Object TypedRecord::Mint(const Dot& dot, std::span<const Element::Ptr> elements) {
+  const bool absent = head.lapsed || (elements.empty() && head.type() == KeyType::kNone);
+  int64_t ends_at_ms = head.expires_at_ms();
+  if (fields_end_ms != 0 && (ends_at_ms == 0 || fields_end_ms < ends_at_ms)) ends_at_ms = fields_end_ms;
+  const bool expires = !absent && ends_at_ms <= kExpiresAtMsMax;
+  vv.Raise(dot.actor, dot.counter);
+  unjoined = false;
+  has_ended_life = false;
+  Object record;
+  ObjectBuilder::Vv(record) = vv;
+  ObjectBuilder::Siblings(record).push_back({.dot = dot,
+                                             .tombstone = absent,
+                                             .value = head.Encode(elements),
+                                             .expires_at_ms = expires ? ends_at_ms : 0,
+                                             .hlc = head.newest});
+  return record;
+}
+
+absl::StatusOr<TypedValue> ReadTypedValue(const Object& record, int64_t now_ms) {
+  TypedRecord joined;
+  HENGE_RETURN_IF_ERROR(joined.Absorb(record, now_ms));
+  Head& head = joined.head;
+  if (head.lapsed || head.type() == KeyType::kNone) return TypedValue{.pages = head.pages};
+  head.DropHiddenType();
+  TypedValue value{.type = head.type(), .text = std::string(head.string.text()), .expires_at_ms = head.expires_at_ms()};
+  value.pages = head.pages;
+  if (value.type == KeyType::kString) {
+    value.in_pieces = head.PagedType() == KeyType::kString;
+    return value;
+  }
+  if (value.type == KeyType::kHash && !head.HasExpired(now_ms) && !record.HasLiveValue(now_ms)) {
+    return TypedValue{.pages = head.pages};  // its last field has expired
+  }
+  std::erase_if(head.fields, [&](const Head::Fields::value_type& field) {
+    const int64_t at_ms = field.second.Expiry().at_ms;
+    value.fields_expire = value.fields_expire || at_ms > now_ms;
+    return at_ms != 0 && at_ms <= now_ms;
+  });
+  for (const auto& [name, text] : head.FieldsInOrder()) value.fields.emplace_back(name, text);
+  return value;
+}
+
+}  // namespace henge

@@ -1,0 +1,67 @@
+#include "redis/name_scan.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/hash.h"
+#include "redis/glob.h"
+
+namespace henge {
+namespace {
+
+// A position is a segment above 45 bits of a hash, since Lua keeps 53 bits of a number.
+constexpr int kPositionHashBits = 45;
+// Each page looks at all selected names, so it may be larger than COUNT. But Lua can unpack only 8,000 values.
+constexpr size_t kPagesOfNames = 16;
+constexpr size_t kEnlargedPageNamesMax = 2000;
+
+uint64_t PositionOfSegment(uint64_t segment) { return segment << kPositionHashBits; }
+
+Keyspace::Selected SelectForScan(CommandCall& call, const ScanArguments& scan) {
+  if (!call.keys.selects_keys()) return {call.keys.AllKeys()};
+  if (scan.cursor >= PositionOfSegment(KeySelection::kSegments)) return {};
+  KeySelection wanted{.first = static_cast<uint32_t>(scan.cursor >> kPositionHashBits)};
+  if (scan.count != INT64_MAX) wanted.end = wanted.first + 1;
+  if (scan.pattern != "*") wanted.patterns.emplace_back(scan.pattern);
+  return call.keys.SelectKeys(wanted);
+}
+
+}  // namespace
+
+std::optional<KeyPage> ScanKeys(CommandCall& call, const ScanArguments& scan) {
+  Keyspace::Selected selected = SelectForScan(call, scan);
+  Glob glob(scan.pattern);
+  std::vector<std::pair<uint64_t, size_t>> ahead;  // the position of each match, and its place among the names
+  for (size_t i = 0; i < selected.names.size(); ++i) {
+    const std::string& name = selected.names[i];
+    const int64_t before = glob.steps();
+    const uint64_t position =
+        PositionOfSegment(call.keys.SegmentOfKey(name)) | Hash64(name) >> (64 - kPositionHashBits);
+    if (position >= scan.cursor && glob.Matches(name)) ahead.emplace_back(position, i);
+    if (!call.Spend(kStepsOfElement + StepsToCopy(2 * name.size()) + glob.steps() - before)) return std::nullopt;
+  }
+  if (glob.too_costly()) call.keys.Abort(std::string(kGlobTooCostly));
+  if (call.keys.aborted()) return std::nullopt;
+  uint64_t end = PositionOfSegment(selected.end);
+  const size_t enlarged = std::clamp(ahead.size() / kPagesOfNames, kNamesOfOnePage, kEnlargedPageNamesMax);
+  if (const size_t count = std::max<size_t>(scan.count, enlarged); count < ahead.size()) {
+    const auto last = ahead.begin() + static_cast<std::ptrdiff_t>(count - 1);
+    std::ranges::nth_element(ahead, last);
+    end = last->first + 1;
+  }
+  KeyPage page{.cursor = end % PositionOfSegment(KeySelection::kSegments)};
+  for (const auto& [position, place] : ahead) {
+    if (position >= end || call.keys.TypeOf(selected.names[place]) == KeyType::kNone) continue;
+    page.names.push_back(std::move(selected.names[place]));
+  }
+  std::ranges::sort(page.names);
+  return page;
+}
+
+void BeginScanReply(uint64_t cursor, size_t elements, ReplyWriter& reply) {
+  reply.Array(2);
+  reply.Bulk(absl::StrCat(cursor));
+  reply.Array(elements);
+}
+
+}  // namespace henge

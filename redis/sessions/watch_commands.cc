@@ -1,0 +1,27 @@
+// The sequencer's part of WATCH. The client's connection keeps the versions, and sends them with its transaction.
+#include "redis/command_table.h"
+
+namespace henge {
+namespace {
+
+void RunWatch(CommandCall& call) {
+  if (call.words.size() != 2) return call.reply.Error("ERR WATCH takes one key here, and returns its version");
+  call.reply.Integer(call.keys.VersionOf(call.key()));
+}
+
+// Within a transaction, whose watched keys have been checked already.
+void RunUnwatch(CommandCall& call) { call.reply.Ok(); }
+
+constexpr CommandRow kWatchRows[] = {
+    {{"unwatch", 1, "noscript loading stale fast allow_busy", kNoKeys, Role::kNone, "", "Forgets the watched keys."},
+     RunUnwatch},
+    {{"watch", -2, "noscript loading stale fast allow_busy", kOnlyKeys, Role::kRead, "key [key ...]",
+      "Makes the next transaction fail if a key changes before it.", CommandSpec::kOnlyLooks},
+     RunWatch},
+};
+
+}  // namespace
+
+std::span<const CommandRow> WatchRows() { return kWatchRows; }
+
+}  // namespace henge

@@ -1,0 +1,245 @@
+// The entries of a stream: adding, reading by range, deleting and trimming.
+#include <algorithm>
+
+#include "redis/command_table.h"
+#include "redis/ranked_members.h"
+#include "redis/streams/stream_key.h"
+#include "redis/streams/stream_marks.h"
+
+namespace henge {
+namespace {
+
+constexpr int64_t kDefaultTrimLimit = 100 * kEntriesOfStreamBlock;
+
+// The options that XADD and XTRIM share.
+struct TrimOptions {
+  std::optional<int64_t> length_max;
+  std::optional<StreamId> id_min;
+  bool approximate = false;
+  std::optional<int64_t> limit;  // 0 = none
+  bool creates = true;
+  size_t end = 2;  // the first word that is no option
+
+  bool trims() const { return length_max || id_min; }
+};
+
+bool ReadTrimOptions(CommandCall& call, TrimOptions* options) {
+  const CommandWords& words = call.words;
+  for (size_t& at = options->end; at < words.size(); ++at) {
+    const bool has_value = at + 1 < words.size();
+    const bool by_length = IsWord(words[at], "maxlen");
+    if (has_value && (by_length || IsWord(words[at], "minid"))) {
+      if (options->trims())
+        return call.Refuse("ERR syntax error, MAXLEN and MINID options at the same time are not compatible");
+      ++at;
+      if (at + 1 < words.size() && (words[at] == "~" || words[at] == "=")) options->approximate = words[at++] == "~";
+      if (by_length) {
+        options->length_max = call.Integer(at);
+      } else {
+        options->id_min = ReadStreamId(call, words[at]);
+      }
+      if (!options->trims()) return false;
+      if (options->length_max.value_or(0) < 0) return call.Refuse("ERR The MAXLEN argument must be >= 0.");
+    } else if (has_value && IsWord(words[at], "limit")) {
+      options->limit = call.Integer(++at);
+      if (!options->limit) return false;
+      if (*options->limit < 0) return call.Refuse("ERR The LIMIT argument must be >= 0.");
+    } else if (call.spec.name == "xadd" && IsWord(words[at], "nomkstream")) {
+      options->creates = false;
+    } else {
+      break;
+    }
+  }
+  return true;
+}
+
+bool CheckTrimLimit(CommandCall& call, const TrimOptions& options) {
+  if (!options.limit || options.approximate) return true;
+  return call.Refuse(options.limit != 0 && !options.trims()
+                         ? "ERR syntax error, LIMIT cannot be used without specifying a trimming strategy"
+                         : "ERR syntax error, LIMIT cannot be used without the special ~ option");
+}
+
+// Returns the number of removed entries.
+size_t TrimStream(const StreamKey& stream, const TrimOptions& options) {
+  const RankSpan entries = stream.EntryRanks();
+  size_t count = options.id_min ? stream.members().CountBelow(StreamKey::NameOfEntry(*options.id_min)) - entries.begin
+                                : entries.size() - std::min<size_t>(entries.size(), *options.length_max);
+  if (options.approximate) {
+    const size_t limit = options.limit == 0 ? SIZE_MAX : static_cast<size_t>(options.limit.value_or(kDefaultTrimLimit));
+    // Blocks count from the first entry ever, so those at both ends may be short.
+    const size_t of_kept_block = (stream.Facts().added - entries.size() + count) % kEntriesOfStreamBlock;
+    if (count < entries.size() || count > limit) count = std::min(count - std::min(count, of_kept_block), limit);
+  }
+  if (count == 0) return 0;
+  stream.SetFacts(stream.Facts());
+  const size_t begin = stream.EntryRanks().begin;
+  const StreamId last = DecodeStreamId(stream.members().At(begin + count - 1).name().substr(1));
+  EraseRanks(stream.call(), stream.key(), {{begin, begin + count}});
+  ForgetMarks(stream, {kLeastStreamId, last});
+  stream.call().Notify('t', "xtrim", stream.key());
+  return count;
+}
+
+void RunXTrim(CommandCall& call) {
+  TrimOptions options;
+  if (!ReadTrimOptions(call, &options)) return;
+  if (options.end < call.words.size()) return call.reply.Error(kSyntaxError);
+  if (!options.trims() && options.limit == 0)
+    return call.reply.Error("ERR syntax error, XTRIM must be called with a trimming strategy");
+  if (!CheckTrimLimit(call, options) || !call.FindToWrite(call.key(), KeyType::kStream)) return;
+  call.reply.Integer(static_cast<int64_t>(TrimStream({call, call.key()}, options)));
+}
+
+// `word` is "*", "ms-*" or an id, and `given` is that with a zero for the star.
+std::optional<StreamId> IdOfNewEntry(CommandCall& call, std::string_view word, StreamId given, StreamId last) {
+  std::optional<StreamId> id = given;
+  if (word.ends_with('*')) {
+    const uint64_t ms = word == "*" ? static_cast<uint64_t>(call.keys.now_ms()) : given.ms;
+    id = NewStreamId(last, ms, call.keys.OriginOfNextWrite(call.key()).alone);
+  }
+  if (!id || last == kGreatestStreamId) {
+    call.reply.Error("ERR The stream has exhausted the last possible ID, unable to add more items");
+    return std::nullopt;
+  }
+  if (*id > last && (word == "*" || id->ms == given.ms)) return id;
+  call.reply.Error("ERR The ID specified in XADD is equal or smaller than the target stream top item");
+  return std::nullopt;
+}
+
+void RunXAdd(CommandCall& call) {
+  TrimOptions options;
+  if (!ReadTrimOptions(call, &options)) return;
+  const std::span<const std::string> rest = std::span(call.words).subspan(options.end);
+  const std::string word = rest.empty() ? "*" : rest[0];
+  const bool generated = word == "*" || word.ends_with("-*");
+  const std::optional<StreamId> given = ReadStreamId(call, generated ? word.substr(0, word.size() - 1) + '0' : word);
+  if (!given || !CheckTrimLimit(call, options)) return;
+  if (rest.size() < 3 || rest.size() % 2 == 0) return call.reply.Error(WrongArity("xadd"));
+  if (!generated && given == kLeastStreamId)
+    return call.reply.Error("ERR The ID specified in XADD must be greater than 0-0");
+  const std::optional<bool> exists = call.FindToWrite(call.key(), KeyType::kStream);
+  if (!exists) return;
+  if (!*exists && !options.creates) return call.reply.Null();
+
+  const StreamKey stream(call, call.key());
+  const StreamFacts facts = stream.Facts();
+  const std::optional<StreamId> id = IdOfNewEntry(call, word, *given, facts.last);
+  if (!id) return;
+  stream.SetFacts({*id, SaturatedIncrement(facts.added), facts.greatest_deleted});
+  if (!stream.Write(StreamKey::NameOfEntry(*id), EncodeEntryFields(rest.subspan(1)))) return;
+  NoteAddedEntry(stream, *id);
+  call.reply.Bulk(id->Text());
+  call.NotifyWrite(*exists, 't', "xadd");
+  if (options.trims()) TrimStream(stream, options);
+}
+
+void RunXLen(CommandCall& call) {
+  if (!call.FindToRead(call.key(), KeyType::kStream)) return;
+  call.reply.Integer(std::ssize(StreamKey(call, call.key()).EntryRanks()));
+}
+
+template <bool kBackwards>
+void RunXRange(CommandCall& call) {
+  const CommandWords& words = call.words;
+  const std::optional<StreamIdRange> range =
+      ReadStreamIdRange(call, words[kBackwards ? 3 : 2], words[kBackwards ? 2 : 3]);
+  if (!range) return;
+  std::optional<int64_t> count = INT64_MAX;
+  for (size_t at = 4; at < words.size(); at += 2) {
+    if (!IsWord(words[at], "count") || at + 1 == words.size()) return call.reply.Error(kSyntaxError);
+    count = call.Integer(at + 1);
+    if (!count) return;
+  }
+  const std::optional<bool> exists = call.FindToRead(call.key(), KeyType::kStream);
+  if (!exists) return;
+  if (*count <= 0) return *exists ? call.reply.NullArray() : call.reply.Array(0);
+  ReplyWithEntries(call, StreamKey(call, call.key()).Entries(*range, *count, kBackwards));
+}
+
+void RunXDel(CommandCall& call) {
+  const std::optional<bool> exists = call.FindToWrite(call.key(), KeyType::kStream);
+  if (!exists) return;
+  if (!*exists) return call.reply.Integer(0);
+  const std::optional<std::vector<StreamId>> ids = ReadStreamIds(call, 2);
+  if (!ids) return;
+  const StreamKey stream(call, call.key());
+  StreamFacts facts = stream.Facts();
+  stream.SetFacts(facts);
+  int64_t deleted = 0;
+  for (const StreamId id : *ids) {
+    const Element* entry = stream.Entry(id).member;
+    if (entry == nullptr) continue;
+    if (!stream.Erase(entry->name())) return;
+    ForgetMarks(stream, {id, id});
+    facts.greatest_deleted = std::max(facts.greatest_deleted, id);
+    ++deleted;
+  }
+  stream.SetFacts(facts);
+  call.reply.Integer(deleted);
+  if (deleted > 0) call.Notify('t', "xdel", call.key());
+}
+
+void RunXSetId(CommandCall& call) {
+  const CommandWords& words = call.words;
+  const std::optional<StreamId> last = ReadStreamId(call, words[2]);
+  if (!last) return;
+  std::optional<int64_t> added;
+  std::optional<StreamId> deleted = kLeastStreamId;
+  for (size_t at = 3; at < words.size(); at += 2) {
+    if (at + 1 < words.size() && IsWord(words[at], "entriesadded")) {
+      added = call.Integer(at + 1);
+      if (!added) return;
+      if (*added < 0) return call.reply.Error("ERR entries_added must be positive");
+    } else if (at + 1 < words.size() && IsWord(words[at], "maxdeletedid")) {
+      deleted = ReadStreamId(call, words[at + 1]);
+      if (!deleted) return;
+      if (*last < *deleted)
+        return call.reply.Error("ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id");
+    } else {
+      return call.reply.Error(kSyntaxError);
+    }
+  }
+  const std::optional<bool> exists = call.FindToWrite(call.key(), KeyType::kStream);
+  if (!exists) return;
+  if (!*exists) return call.reply.Error("ERR no such key");
+  const StreamKey stream(call, call.key());
+  if (!stream.Entries(StreamIdRange::After(*last), 1).empty()) {
+    return call.reply.Error("ERR The ID specified in XSETID is smaller than the target stream top item");
+  }
+  if (added && *added < std::ssize(stream.EntryRanks())) {
+    return call.reply.Error("ERR The entries_added specified in XSETID is smaller than the target stream length");
+  }
+  const StreamFacts facts = stream.Facts();
+  stream.SetFacts({*last, added.value_or(facts.added), deleted == kLeastStreamId ? facts.greatest_deleted : *deleted});
+  call.reply.Ok();
+  call.Notify('t', "xsetid", call.key());
+}
+
+constexpr CommandRow kStreamRows[] = {
+    {{"xadd", -5, "write denyoom fast", kOneKey, Role::kWrite,
+      "key [NOMKSTREAM] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> field value [field value ...]",
+      "Appends an entry.", CommandSpec::kAddsEachTime},
+     RunXAdd},
+    {{"xdel", -3, "write fast", kOneKey, Role::kWrite, "key id [id ...]", "Deletes entries.", CommandSpec::kConsumes},
+     RunXDel},
+    {{"xlen", 2, "readonly fast", kOneKey, Role::kRead, "key", "Counts the entries."}, RunXLen},
+    {{"xrange", -4, "readonly", kOneKey, Role::kRead, "key start end [COUNT count]",
+      "Returns the entries between two ids."},
+     RunXRange<false>},
+    {{"xrevrange", -4, "readonly", kOneKey, Role::kRead, "key end start [COUNT count]",
+      "XRANGE with the newest first."},
+     RunXRange<true>},
+    {{"xsetid", -3, "write denyoom fast", kOneKey, Role::kWrite, "key id [ENTRIESADDED count] [MAXDELETEDID id]",
+      "Sets the last id of a stream."},
+     RunXSetId},
+    {{"xtrim", -4, "write", kOneKey, Role::kWrite, "key <MAXLEN | MINID> [= | ~] threshold [LIMIT count]",
+      "Deletes the oldest entries.", CommandSpec::kConsumes},
+     RunXTrim},
+};
+
+}  // namespace
+
+std::span<const CommandRow> StreamRows() { return kStreamRows; }
+
+}  // namespace henge

@@ -1,0 +1,81 @@
+// A key that is a stream or absent, as one command sees it. Lives on a handler's stack, and counts its work.
+//
+// Members merge one by one, so none relies on another: the facts may be missing, or older than the entries.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "redis/command_call.h"
+#include "redis/pop_arguments.h"
+#include "redis/streams/stream_format.h"
+
+namespace henge {
+
+// Approximate trimming removes entries in blocks of this size, as Redis does by default.
+inline constexpr size_t kEntriesOfStreamBlock = 100;
+
+// Valid until the command ends.
+struct StreamEntry {
+  StreamId id;
+  const Element* member = nullptr;  // null if the entry is deleted
+};
+
+// What the lag of a group follows from.
+struct StreamExtent {
+  StreamFacts facts;
+  int64_t length = 0;
+  StreamId first;  // 0-0 without entries
+
+  // Moves the cursor on to the entry that follows it.
+  void Advance(GroupCursor* cursor, StreamId id) const;
+  // The entries after the cursor. As in Redis, it is unknown if XDEL has left gaps among them.
+  std::optional<int64_t> Lag(const GroupCursor& cursor) const;
+};
+
+class StreamKey {
+ public:
+  StreamKey(CommandCall& call, std::string_view key) : call_(call), key_(key) {}
+
+  CommandCall& call() const { return call_; }
+  std::string_view key() const { return key_; }
+
+  // They cover all entries.
+  StreamFacts Facts() const;
+  // Creates the stream. Writes nothing if they are stored already.
+  void SetFacts(const StreamFacts& facts) const;
+  StreamExtent Extent() const;
+
+  RankSpan EntryRanks() const { return Ranks(StreamPrefix(StreamMember::kEntry)); }
+  std::vector<StreamEntry> Entries(StreamIdRange range, size_t most, bool backwards = false) const;
+  StreamEntry Entry(StreamId id) const { return {id, Find(NameOfEntry(id))}; }
+  static std::string NameOfEntry(StreamId id) { return WithStreamId(StreamPrefix(StreamMember::kEntry), id); }
+
+  // Members of any kind. `prefix` comes from StreamPrefix.
+  const MemberIndex& members() const { return call_.keys.Members(key_); }
+  const Element* Find(std::string_view name) const;
+  RankSpan Ranks(std::string prefix) const;
+  RankSpan Ranks(const std::string& prefix, StreamIdRange range) const;
+  // Both return false after an abort.
+  bool Write(std::string_view name, std::string_view value, Keyspace::Winner winner = Keyspace::Winner::kNewest) const;
+  bool Erase(std::string_view name) const;
+
+ private:
+  size_t CountBelow(std::string_view name) const;
+
+  CommandCall& call_;
+  std::string_view key_;
+};
+
+void ReplyWithEntry(CommandCall& call, const StreamEntry& entry);
+void ReplyWithEntries(CommandCall& call, std::span<const StreamEntry> entries);
+
+// A client may have set a count to any number.
+constexpr int64_t SaturatedIncrement(int64_t count) { return count == INT64_MAX ? count : count + 1; }
+
+}  // namespace henge

@@ -1,0 +1,33 @@
+// Gives a consumer group each entry of both sides of a network partition (T53). For handlers, on the sequencer's loop.
+//
+// A cursor can pass entries that its side hasn't seen. So an owner that serves alone moves no cursor, and marks each
+// entry that it has delivered as *given* instead. It also marks each entry that it adds as *stray*. After the merge a
+// stray entry is *owed* to each group that it wasn't given to, wherever the cursor is. Marks may arrive before or after
+// their entries; at worst an entry is then delivered twice. A stream that was never served alone has none.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "redis/streams/consumer_group.h"
+#include "redis/streams/stream_key.h"
+
+namespace henge {
+
+void NoteAddedEntry(const StreamKey& stream, StreamId id);
+// The entries in `range` are deleted.
+void ForgetMarks(const StreamKey& stream, StreamIdRange range);
+
+// Takes up to `most` entries that the group hasn't got yet, in their order.
+std::vector<StreamEntry> TakeNewEntries(const ConsumerGroup& group, size_t most);
+// The cursor and the lag as clients see them.
+GroupCursor ShownCursor(const ConsumerGroup& group);
+std::optional<int64_t> ShownLag(const ConsumerGroup& group);
+// For XGROUP CREATE.
+void StartCursor(const ConsumerGroup& group, const GroupCursor& cursor);
+// For XGROUP SETID. A step back leaves the owed entries owed.
+void MoveCursor(const ConsumerGroup& group, const GroupCursor& cursor);
+// Before the group is created or destroyed.
+void ForgetMarksOfGroup(const ConsumerGroup& group);
+
+}  // namespace henge

@@ -1,0 +1,35 @@
+// The data that a shard keeps in memory for reaping. Its replica, hints and coordinator use it on each request.
+//
+// A value of one loop, owned by the shard; it outlives the three.
+#pragma once
+
+#include <cstdint>
+
+#include "absl/container/flat_hash_map.h"
+#include "core/base/ids.h"
+#include "core/model/ring/record_key.h"
+#include "replica/model/copy_doubts.h"
+#include "replica/model/era_table.h"
+#include "replica/model/reap_places.h"
+#include "replica/model/request_ages.h"
+
+namespace henge {
+
+struct ReapBooks {
+  EraTable eras;
+  CopyDoubts doubts;
+  RequestAges requests;
+  ReapPlaces places;
+  // How many times clients have deleted a record through this shard, or written one that expires.
+  uint64_t deletes = 0;
+  // The lowest recovery point of the other sites: all their renewals until then have come (S28).
+  int64_t sites_heard_until_ms = 0;
+  // Records that are being erased, by their hashes. Copies that come in meanwhile are not worth storing (P23).
+  absl::flat_hash_map<RecordKey, uint64_t> condemned;
+
+  void Forget(PartitionId partition) {
+    absl::erase_if(condemned, [partition](const auto& one) { return one.first.partition == partition; });
+  }
+};
+
+}  // namespace henge

@@ -1,0 +1,300 @@
+#include "sequencer/entries/holder/entry_holder.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "core/base/check.h"
+#include "core/base/status_macros.h"
+#include "core/model/messages/ballots.h"
+#include "sites/model/staged_cuts.h"
+
+namespace henge {
+namespace {
+
+size_t SlotNumberOf(const RecordKey& slot) { return slot.key.back() == '0' ? 0 : 1; }
+
+}  // namespace
+
+void EntryHolder::OnWrite(const RecordKey& key, const Object& record) {
+  Partition& known = partitions_[key.partition];
+  known.stored[SlotNumberOf(key)].reset();
+  if (record.empty()) {
+    // The partition is being given up or discarded, with all that was applied.
+    known.slots.headers[SlotNumberOf(key)] = {};
+    known.applied = 0;
+    known.unbroken_until = 0;
+    known.unbroken_since.reset();
+    known.held.clear();
+    ++known.erasures;
+    ++known.gaps;
+  } else {
+    known.slots.Merge(EntryHeader::Of(record));
+    DropUnneeded(key.partition);
+  }
+  changed_(key.partition);
+}
+
+void EntryHolder::OnStagedList(PartitionId partition, const Object& record) {
+  const auto staged =
+      DecodeFields<std::vector<StagedCut>>(record.siblings().empty() ? "" : record.siblings().front().value);
+  const bool applies = staged.has_value() && std::ranges::any_of(*staged, &StagedCut::is_due);
+  const bool has_applied = std::exchange(partitions_[partition].applies_cut, applies);
+  BatchSpan* const span = FollowedSpan(partition);
+  if (span != nullptr && (applies || has_applied)) span->needs = BatchSpan::kUnordered;
+}
+
+void EntryHolder::Load(PartitionId partition, Done done) {
+  if (partitions_[partition].loaded) return done(absl::OkStatus());
+  const bool has_records = place_.batches.Root(partition) != 0;
+  LoadFrom(partition, has_records ? 0 : kEntrySlots, std::move(done));
+}
+
+void EntryHolder::LoadFrom(PartitionId partition, size_t slot, Done done) {
+  Partition& known = partitions_[partition];
+  if (slot == kEntrySlots) {
+    known.loaded = true;
+    changed_(partition);
+    return done(absl::OkStatus());
+  }
+  auto loaded = [this, &known, partition, slot, erasures = known.erasures,
+                 done = std::move(done)](const absl::StatusOr<ReadReply>& read) mutable {
+    if (!read.ok()) return done(read.status());
+    if (known.erasures != erasures) return LoadFrom(partition, slot, std::move(done));
+    if (read->found) {
+      const absl::StatusOr<Entry> entry = Entry::FromRecord(read->object);
+      if (!entry.ok()) return done(entry.status());
+      known.slots.Merge(entry->header);
+    }
+    LoadFrom(partition, slot + 1, std::move(done));
+  };
+  place_.local.ReadStored(SlotKey(partition, slot), std::move(loaded));
+}
+
+// A batch is applied only after a majority has applied all earlier ones, and a floor rises only above settled ones.
+bool EntryHolder::IsSettled(PartitionId partition, const BatchName& batch) {
+  return batch.id <= partitions_[partition].applied || batch.era < place_.reaping.eras.Of(partition).floor;
+}
+
+uint64_t EntryHolder::OldestPending(PartitionId partition) {
+  const Partition& known = partitions_[partition];
+  uint64_t oldest = 0;
+  const auto consider = [&](const BatchName& batch) {
+    if (!IsSettled(partition, batch) && (oldest == 0 || batch.id < oldest)) oldest = batch.id;
+  };
+  const EntryHeader& newest = known.slots.newest();
+  consider(newest.batch);
+  if (known.slots.Find(newest.previous) != nullptr) consider(newest.previous);
+  for (const std::shared_ptr<Held>& held : known.held) {
+    if (held->writes > 0) consider(held->name);
+  }
+  return oldest;
+}
+
+EntryReport EntryHolder::Report(PartitionId partition, std::string recall) {
+  const Partition& known = partitions_[partition];
+  const MonotonicTime now = clock_.Now();
+  return {known.slots, Closed(partition), std::move(recall), known.unbroken_until,
+          now - known.unbroken_since.value_or(now)};
+}
+
+void EntryHolder::NoteKnown(PartitionId partition, uint64_t index) {
+  Partition& known = partitions_[partition];
+  if (index > known.unbroken_until || !known.unbroken_since.has_value()) {
+    known.unbroken_since = clock_.Now();
+    ++known.gaps;
+  }
+  known.unbroken_until = std::max(known.unbroken_until, index + 1);
+  if (BatchSpan* const span = FollowedSpan(partition)) {
+    uint64_t& next = followed_[partition.value()].next;
+    if (index > next) span->needs = std::max(span->needs, index);
+    next = std::max(next, index + 1);
+  }
+}
+
+// The entries before the newest one are committed, so the copies of any majority will have their batches.
+void EntryHolder::FollowBatches(MonotonicTime until) {
+  follows_until_ = until;
+  followed_ = std::vector<Followed>(clock_.Now() < until ? kPartitionCount : 0);
+  for (size_t p = 0; p < followed_.size(); ++p) {
+    const Partition* const known = partitions_.Find(PartitionId(static_cast<uint16_t>(p)));
+    if (known == nullptr) continue;
+    followed_[p].span.has = followed_[p].next = std::max(known->slots.newest().index, known->unbroken_until);
+    if (known->applies_cut) followed_[p].span.needs = BatchSpan::kUnordered;
+  }
+}
+
+BatchSpan* EntryHolder::FollowedSpan(PartitionId partition) {
+  return followed_.empty() || clock_.Now() >= follows_until_ ? nullptr : &followed_[partition.value()].span;
+}
+
+std::vector<BatchSpan> EntryHolder::Spans() {
+  std::vector<BatchSpan> spans(clock_.Now() < follows_until_ ? followed_.size() : 0);
+  for (size_t p = 0; p < spans.size(); ++p) {
+    spans[p] = followed_[p].span;
+    // A pending batch that later entries have replaced is missed, too.
+    const Partition* const known = partitions_.Find(PartitionId(static_cast<uint16_t>(p)));
+    const uint64_t newest = known == nullptr ? 0 : known->slots.newest().index;
+    if (newest > followed_[p].next + 1) spans[p].needs = std::max(spans[p].needs, newest - 1);
+  }
+  return spans;
+}
+
+// An earlier process may have closed any era up to the present one.
+Era EntryHolder::Closed(PartitionId partition) {
+  std::optional<Era>& closed = partitions_[partition].closed;
+  if (!closed.has_value()) closed = place_.reaping.eras.Now(partition);
+  return *closed;
+}
+
+bool EntryHolder::Close(PartitionId partition, Era era) {
+  Partition& known = partitions_[partition];
+  if (!known.loaded || !known.slots.newest().IsSettledBefore(era)) return false;
+  known.closed = std::max(Closed(partition), era);
+  return true;
+}
+
+std::shared_ptr<EntryHolder::Held> EntryHolder::FindHeld(PartitionId partition, const BatchName& batch) {
+  const std::vector<std::shared_ptr<Held>>& held = partitions_[partition].held;
+  const auto found = std::ranges::find(held, batch, &Held::name);
+  return found == held.end() ? nullptr : *found;
+}
+
+std::shared_ptr<EntryHolder::Held> EntryHolder::Hold(PartitionId partition, Entry entry) {
+  if (IsSettled(partition, entry.header.batch)) return nullptr;
+  if (std::shared_ptr<Held> held = FindHeld(partition, entry.header.batch); held != nullptr) return held;
+  return partitions_[partition].held.emplace_back(std::make_shared<Held>(
+      Held{.name = entry.header.batch, .index = entry.header.index, .body = std::move(entry.body)}));
+}
+
+void EntryHolder::DropUnneeded(PartitionId partition) {
+  Partition& known = partitions_[partition];
+  const EntryHeader& newest = known.slots.newest();
+  std::erase_if(known.held, [&](const std::shared_ptr<Held>& held) {
+    const bool replaced = held->name.id < newest.ballot && held->name != newest.batch && held->name != newest.previous;
+    return held->writes == 0 && (replaced || IsSettled(partition, held->name));
+  });
+}
+
+// The greater ballot wins, and an entry is a value that lasts.
+std::optional<Overwrite> EntryHolder::OverwriteOfSlot(PartitionId partition, const EntryHeader& header) {
+  const Partition& known = partitions_[partition];
+  const std::optional<RecordSummary>& stored = known.stored[header.slot()];
+  if (!stored.has_value() || header.ballot <= known.slots.headers[header.slot()].ballot) return std::nullopt;
+  return Overwrite{*stored, {.kind = KeyKind::Lasting()}};
+}
+
+std::vector<std::optional<Overwrite>> EntryHolder::OverwritesOfPrevious(PartitionId partition, Offer* offer) const {
+  std::optional<BatchBase>& base = offer->message.previous_base;
+  if (!base.has_value() || place_.batches.NewestRoot(partition) != base->root) return {};
+  if (!offer->own && loaded_keys_.has_keys(partition)) return {};
+  return std::move(base->records);
+}
+
+void EntryHolder::Take(const Place& place, Offer offer, absl::AnyInvocable<void(absl::StatusOr<bool>)> done) {
+  const PartitionId partition = place.partition;
+  const EntryHeader header = offer.message.entry.header;
+  const bool needs_previous = !IsSettled(partition, header.previous);
+  std::shared_ptr<Held> previous = needs_previous ? FindHeld(partition, header.previous) : nullptr;
+  const bool complete = !needs_previous || previous != nullptr;
+
+  BatchReplica::Merges merges{.stores = offer.message.stores, .own = offer.own};
+  merges.records.push_back({SlotKey(partition, header.slot()), offer.message.entry.ToRecord(partition)});
+  merges.overwrites.push_back(OverwriteOfSlot(partition, header));
+  merges.written = [this, own = offer.own, term = TermOf(header.previous.id)](
+                       const RecordKey& key, const std::optional<RecordSummary>& stored) {
+    if (IsSlot(key.bucket, key.key)) {
+      partitions_[key.partition].stored[SlotNumberOf(key)] = stored;
+    } else if (own) {
+      loaded_keys_.written(term, key, stored);
+    }
+  };
+  merges.admit = [this, partition, header, admit = std::move(offer.admit)]() mutable {
+    if (!header.opens && !header.batch.empty() && header.batch.era < Closed(partition)) {
+      return absl::OutOfRangeError("stale era: a round of reaping has begun since the batch was made");
+    }
+    HENGE_RETURN_IF_ERROR(admit());
+    partitions_[partition].slots.Merge(header);
+    // An opening also leaves out a batch that a majority has applied.
+    if (!header.opens && header.previous.empty() && header.index > 0) NoteKnown(partition, header.index - 1);
+    changed_(partition);
+    return absl::OkStatus();
+  };
+  if (previous != nullptr) {
+    absl::Status added = AddBatch(partition, *previous, OverwritesOfPrevious(partition, &offer), &merges);
+    if (!added.ok()) return done(std::move(added));
+  }
+  // The next entry may come before this one is written, if the other holders are faster.
+  const std::shared_ptr<Held> held = Hold(partition, std::move(offer.message.entry));
+  Write(place, std::move(merges), std::move(previous),
+        [this, partition, header, held, complete, done = std::move(done)](absl::Status stored) mutable {
+          BatchSpan* const span = FollowedSpan(partition);
+          if (span != nullptr && stored.ok() && !header.opens && header.previous.empty())
+            span->has = std::max(span->has, header.index);
+          if (stored.ok()) return done(complete);
+          // A batch that the disk has refused must not get in with the next entry.
+          if (held != nullptr && held->writes == 0) std::erase(partitions_[partition].held, held);
+          done(std::move(stored));
+        });
+}
+
+void EntryHolder::Settle(const Place& place, EntryMessage message, Done done) {
+  // The disk has admitted a batch that lies in a slot.
+  const bool stores = message.stores && Slots(place.partition).Find(message.entry.header.batch) == nullptr;
+  if (absl::Status room = place_.local.AdmitWrite(/*tombstone=*/!stores); !room.ok()) return done(std::move(room));
+  std::shared_ptr<Held> held = Hold(place.partition, std::move(message.entry));
+  if (held == nullptr) return done(absl::OkStatus());
+  BatchReplica::Merges merges{.stores = stores, .admit = [] { return absl::OkStatus(); }};
+  if (absl::Status added = AddBatch(place.partition, *held, {}, &merges); !added.ok()) return done(std::move(added));
+  Write(place, std::move(merges), std::move(held), std::move(done));
+}
+
+absl::Status EntryHolder::AddBatch(PartitionId partition, const Held& committed,
+                                   std::vector<std::optional<Overwrite>> overwrites, BatchReplica::Merges* merges) {
+  HENGE_CHECK(!IsSettled(partition, committed.name));  // T44: an old batch could bring an erased key back
+  HENGE_ASSIGN_OR_RETURN(RecordBatch batch, RecordBatch::Decode(committed.body, partition));
+  if (overwrites.size() != batch.records.size()) overwrites.assign(batch.records.size(), std::nullopt);
+  std::ranges::move(merges->records, std::back_inserter(batch.records));
+  std::ranges::move(merges->overwrites, std::back_inserter(overwrites));
+  merges->records = std::move(batch.records);
+  merges->overwrites = std::move(overwrites);
+  merges->arrived = batch.arrived;
+  // The sequencer has minted none of these records.
+  if (batch.arrived && merges->written) {
+    merges->written = [written = std::move(merges->written)](const RecordKey& key,
+                                                             const std::optional<RecordSummary>& stored) mutable {
+      if (IsSlot(key.bucket, key.key)) written(key, stored);
+    };
+  }
+  merges->admit = [this, partition, era = committed.name.era, index = committed.index,
+                   results = std::move(batch.results), admit = std::move(merges->admit)]() mutable {
+    if (era < place_.reaping.eras.Of(partition).floor) {
+      return absl::OutOfRangeError("stale era: deleted records may have been erased since the batch was made");
+    }
+    HENGE_RETURN_IF_ERROR(admit());
+    log_.NoteCommitted(std::move(results), clock_.Now());
+    NoteKnown(partition, index);
+    return absl::OkStatus();
+  };
+  return absl::OkStatus();
+}
+
+void EntryHolder::Write(const Place& place, BatchReplica::Merges merges, std::shared_ptr<Held> committed, Done done) {
+  const PartitionId partition = place.partition;
+  if (committed != nullptr) ++committed->writes;
+  auto written = [this, partition, committed, erasures = partitions_[partition].erasures,
+                  done = std::move(done)](absl::Status stored) mutable {
+    Partition& known = partitions_[partition];
+    if (committed != nullptr) {
+      --committed->writes;
+      BatchSpan* const span = FollowedSpan(partition);
+      if (span != nullptr && stored.ok()) span->has = std::max(span->has, committed->index + 1);
+      if (stored.ok() && known.erasures == erasures) known.applied = std::max(known.applied, committed->name.id);
+    }
+    DropUnneeded(partition);
+    changed_(partition);
+    done(std::move(stored));
+  };
+  place_.batches.MergeAll(place, std::move(merges), std::move(written));
+}
+
+}  // namespace henge

@@ -1,0 +1,166 @@
+#include "sequencer/typed/tenure_entries.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/model/messages/ballots.h"
+#include "sequencer/entries/slot_reads.h"
+#include "sequencer/typed/missed_batch.h"
+#include "sequencer/typed/tenure.h"
+
+namespace henge {
+namespace {
+
+// A round gets this much more time for each MiB. No term can begin without the pending batches, however large.
+constexpr Duration kRoundTimeOfMiB = std::chrono::milliseconds(500);
+constexpr Duration kSettleTimeout = std::chrono::seconds(2);
+
+}  // namespace
+
+Task<absl::Status> TenureEntries::Open(EntryReports reports) {
+  if (absl::Status holds = tenure_.Check(); !holds.ok()) co_return holds;
+  SequencerCore& core = tenure_.core;
+  const PartitionId partition = tenure_.partition();
+  closed_ = reports.closed;
+  const EntryHeader adopted = EntryToAdopt(reports.slots);
+  // After a forced recovery, a survivor may have taken entries of a term whose promises are lost.
+  if (TermOf(adopted.ballot) >= tenure_.term()) {
+    tenure_.End(TermOf(adopted.ballot));
+    co_return tenure_.Check();
+  }
+  // No holder is left that could have a later entry.
+  if (adopted.IsAtRest() && core.ring->MoveOf(partition) == nullptr &&
+      reports.members.size() == core.ring->Owners(partition).size()) {
+    last_ = adopted;
+    co_return absl::OkStatus();
+  }
+
+  absl::StatusOr<std::shared_ptr<Sent>> previous = co_await Fetch(&reports, adopted.previous);
+  if (!previous.ok()) co_return previous.status();
+  absl::StatusOr<std::shared_ptr<Sent>> pending = co_await Fetch(&reports, adopted.batch);
+  if (!pending.ok()) co_return pending.status();
+  if (absl::Status holds = tenure_.Check(); !holds.ok()) co_return holds;
+  unapplied_ = *std::move(previous);
+  const std::shared_ptr<Sent> opening = *pending != nullptr ? *std::move(pending) : std::make_shared<Sent>();
+  EntryHeader& header = opening->message.entry.header = adopted;
+  header.ballot = tenure_.terms.NextBallot(partition);
+  header.opens = true;
+
+  Task<absl::Status> sending = Send(opening, {.required = std::vector(1, core.self)});
+  absl::Status status = co_await sending;
+  if (status.ok()) status = tenure_.Check();
+  if (!status.ok() || adopted.batch.empty()) co_return status;
+  core.env.tracer.Event(Severity::kDebug, "BatchAdopted", {{"partition", uint64_t{partition.value()}}});
+  Task<absl::Status> applying = Append({}, {.required = std::vector(1, core.self)});
+  co_return co_await applying;
+}
+
+Task<absl::StatusOr<std::shared_ptr<TenureEntries::Sent>>> TenureEntries::Fetch(const EntryReports* reports,
+                                                                                BatchName batch) {
+  if (batch.empty()) co_return std::shared_ptr<Sent>();
+  MemberId source;
+  size_t slot = 0;
+  for (size_t i = 0; i < reports->members.size() && source != tenure_.core.self; ++i) {
+    const EntryHeader* const header = reports->slots[i].Find(batch);
+    if (header == nullptr) continue;
+    source = reports->members[i];
+    slot = header->slot();
+  }
+  HENGE_CHECK(source != MemberId());
+  absl::StatusOr<Entry> entry = co_await FetchEntry(&tenure_.core, source, tenure_.partition(), slot);
+  if (!entry.ok()) co_return entry.status();
+  if (entry->header.batch != batch) co_return absl::AbortedError("a later entry has turned up");
+  co_return std::make_shared<Sent>(Sent{.message = {.entry = *std::move(entry)}});
+}
+
+Task<absl::Status> TenureEntries::Append(Addition addition, RoundWishes wishes) {
+  const auto sent = std::make_shared<Sent>();
+  Entry& entry = sent->message.entry;
+  entry.header = last_.Next(tenure_.terms.NextBallot(tenure_.partition()));
+  if (!addition.stored.records.empty() || !addition.stored.results.empty()) {
+    entry.header.batch = {entry.header.ballot, addition.era};
+    entry.body = addition.stored.Encode();
+  }
+  sent->message.stores = addition.stored.stores;
+  sent->message.caches = std::move(addition.caches);
+  // A holder that misses a very large batch gets it by anti-entropy.
+  if (entry.body.size() <= kJobBytesMax) sent->records = std::move(addition.stored.records);
+  sent->minted = std::move(addition.minted);
+  sent->keys = std::move(addition.keys);
+  return Send(sent, std::move(wishes));
+}
+
+std::optional<BatchBase> TenureEntries::BaseOf(const Sent& batch) const {
+  const std::optional<uint64_t> root = tenure_.core.batches.NewestRoot(tenure_.partition());
+  if (batch.minted.empty() || batch.keys == nullptr || !root.has_value()) return std::nullopt;
+  BatchBase base{.root = *root};
+  base.records.reserve(batch.minted.size());
+  for (const MintedRecord& minted : batch.minted) {
+    const TypedRecord* const record = minted.key->FindRecord(minted.page);
+    std::optional<Overwrite>& overwrite = base.records.emplace_back();
+    if (record != nullptr && record->stored.has_value()) overwrite = {*record->stored, minted.traits};
+  }
+  return base;
+}
+
+Task<absl::Status> TenureEntries::Send(std::shared_ptr<Sent> sent, RoundWishes wishes) {
+  const EntryHeader header = sent->message.entry.header;
+  const std::shared_ptr<Sent> previous = unapplied_;
+  HENGE_CHECK(header.ballot > last_.ballot);
+  HENGE_CHECK(header.opens ? last_.ballot == 0 : header.index == last_.index + 1);  // T42: one chain, opened once
+  HENGE_CHECK(header.previous == (previous == nullptr ? BatchName() : previous->message.entry.header.batch));
+  if (previous != nullptr && tenure_.Check().ok()) sent->message.previous_base = BaseOf(*previous);
+  VoteRequest request = tenure_.Vote(VoteKind::kEntry, sent->message.Encode());
+  sent->message.previous_base.reset();
+  sent->message.caches = std::string();
+  size_t bytes = request.object.size();
+  if (previous != nullptr) {
+    bytes += previous->message.entry.body.size();
+    wishes.previous = [previous] { return previous->message.Encode(); };
+    VoteRequest minted = tenure_.Vote(VoteKind::kSettle);
+    minted.era = header.previous.era;
+    const auto missed = std::make_shared<MissedBatch>(tenure_.core, minted, std::move(previous->records));
+    missed->NoteCommitted();
+    wishes.missed = [missed](MemberId holder) { missed->NoteMissed(holder); };
+    wishes.own_answer = [keys = previous->keys, answered = std::move(wishes.own_answer)](bool agreed) mutable {
+      if (answered) answered(agreed);
+    };
+  }
+  wishes.timeout += kRoundTimeOfMiB * static_cast<int64_t>(bytes >> 20);
+  // The batches of earlier terms have had no notice yet.
+  const LargeWork::Token large = tenure_.core.large.Begin(tenure_.partition(), sent->keys == nullptr ? bytes : 0);
+  const Completion<Votes> round = VoteRound::Start(tenure_.core, std::move(request), std::move(wishes));
+  const Votes votes = co_await round;
+  // A call to a silent holder outlasts the round, and must not hold up reaping.
+  if (previous != nullptr) previous->keys.reset();
+  if (!votes.status.ok()) {
+    tenure_.End(votes.promised);
+    co_return votes.status;
+  }
+  last_ = header;
+  unapplied_ = header.batch.empty() ? nullptr : std::move(sent);
+  if (!tenure_.Check().ok()) End();
+  co_return absl::OkStatus();
+}
+
+// A holder that misses this finds out by itself (T43).
+void TenureEntries::End() {
+  const std::shared_ptr<Sent> committed = std::exchange(unapplied_, nullptr);
+  if (committed == nullptr) return;
+  VoteRequest request = tenure_.Vote(VoteKind::kSettle, committed->message.Encode());
+  tenure_.core.env.executor.Post([&core = tenure_.core, request = std::move(request)]() mutable {
+    const MonotonicTime deadline = core.env.clock.Now() + kSettleTimeout;
+    request.epoch = core.ring->Epoch(request.key.partition);
+    for (const MemberId holder : HoldersOf(*core.ring, request.key.partition)) {
+      if (holder == core.self) {
+        core.voter.Handle(holder, request, deadline, [](const absl::StatusOr<VoteReply>&) {});
+      } else {
+        core.env.transport.Call(holder, request, deadline, [](const absl::StatusOr<PeerReply>&) {});
+      }
+    }
+  });
+}
+
+}  // namespace henge

@@ -1,0 +1,266 @@
+#include "sequencer/model/cache/cache_table.h"
+
+#include <algorithm>
+
+#include "core/base/hash.h"
+#include "core/model/messages/ballots.h"
+#include "core/model/ring/slot.h"
+
+namespace henge {
+namespace {
+
+// A number has 14 bits of the partition, 8 of the segment, and the rest of a hash.
+constexpr int kCacheSegmentShift = 42;
+constexpr int kCachePartitionShift = 50;
+constexpr size_t kEvictionSample = 12;
+// In one call of Tidy.
+constexpr int kCacheTidySteps = 512;
+constexpr int kCacheFlushSteps = 16'384;
+// Several sequencers may each have promised the last room. A holder that can't evict takes so much more, or an eighth.
+constexpr size_t kCacheSlackBytes = size_t{4} << 20;
+// The other holders know the last use of a key to within this share of a key's life.
+constexpr CacheTick kTouchesOfLife = 8;
+constexpr CacheTick kTouchPauseMax = 30 * kCacheTicksPerSecond;
+
+PartitionId PartitionOfEntry(uint64_t number) {
+  return PartitionId(static_cast<uint16_t>(number >> kCachePartitionShift));
+}
+
+bool IsExpiredEntry(const CacheEntry& entry, CacheTime now) {
+  return entry.expires_at_ms != 0 && entry.expires_at_ms <= now.wall_ms;
+}
+
+// Whether no tree and no count has to change.
+bool TakesPlaceOf(const CacheEntry& entry, const CacheEntry& old) {
+  return entry.memory() == old.memory() && (entry.expires_at_ms == 0) == (old.expires_at_ms == 0) &&
+         TermOf(entry.ballot) == TermOf(old.ballot);
+}
+
+}  // namespace
+
+uint64_t CacheTable::NumberOf(PartitionId partition, std::string_view key) const {
+  return uint64_t{partition.value()} << kCachePartitionShift | uint64_t{SegmentOf(bucket_, key)} << kCacheSegmentShift |
+         Hash64(key) >> (64 - kCacheSegmentShift);
+}
+
+CacheTable::Place CacheTable::Locate(uint64_t number, std::string_view key) {
+  for (Tree& tree : trees_) {
+    for (auto at = tree.entries.lower_bound(number); at != tree.entries.end() && at->first == number; ++at) {
+      if (at->second->key() == key) return {&tree, at};
+    }
+  }
+  return {};
+}
+
+bool CacheTable::IsVoid(const Entries::value_type& entry) const {
+  const auto flush = flushes_.find(PartitionOfEntry(entry.first));
+  return flush != flushes_.end() && entry.second->ballot < flush->second.ballot;
+}
+
+CacheEntry* CacheTable::Find(PartitionId partition, std::string_view key) {
+  const Place place = Locate(NumberOf(partition, key), key);
+  return place.tree == nullptr || IsVoid(*place.at) ? nullptr : place.at->second.get();
+}
+
+bool CacheTable::HasOlderThan(PartitionId partition, Term term) const {
+  const auto known = partitions_.find(partition);
+  if (known == partitions_.end()) return false;
+  return (TermOf(known->second.top) < term ? known->second.entries : known->second.older) > 0;
+}
+
+bool CacheTable::Use(CacheEntry& entry, CacheTick now) {
+  const bool grown = entry.Use(now, Hash64("use", ++draws_));
+  CacheTick pause = std::min(std::min(victim_age_, now - born_) / kTouchesOfLife, kTouchPauseMax);
+  // While the cache fills its first share, the order of its keys makes no greater difference than that.
+  if (usage_->bytes() < settings_.bytes_max / kTouchesOfLife) pause = kTouchPauseMax;
+  const bool tells = now - entry.shared > pause || (grown && settings_.eviction == EvictionPolicy::kAllKeysLfu);
+  if (tells) entry.shared = now;
+  return tells;
+}
+
+bool CacheTable::MayEvict(bool expires) const {
+  const EvictionPolicy policy = settings_.eviction;
+  return policy == EvictionPolicy::kAllKeysLru || policy == EvictionPolicy::kAllKeysLfu ||
+         (expires && policy != EvictionPolicy::kNoEviction);
+}
+
+bool CacheTable::HasRoomFor(size_t bytes) const {
+  if (!MayEvict(/*expires=*/false)) bytes += usage_->lasting + usage_->reserved;
+  if (!MayEvict(/*expires=*/true)) bytes += usage_->expiring;
+  return bytes <= settings_.bytes_max;
+}
+
+void CacheTable::Take(PartitionId partition, uint64_t ballot, const CacheWrites& writes, bool may_store,
+                      CacheTime now) {
+  Partition& known = partitions_[partition];
+  const bool is_newest = ballot > known.top;
+  if (TermOf(ballot) > TermOf(known.top)) known.older = known.entries;
+  known.top = std::max(known.top, ballot);
+  if (writes.flushes) {
+    known.in_use = known.in_use && !is_newest;
+    BeginFlush(partition, ballot);
+    FreeFlushed();
+  }
+  for (const CacheChange& change : writes.changes) {
+    const uint64_t number = NumberOf(partition, change.key);
+    const Place old = Locate(number, change.key);
+    if (old.tree != nullptr && old.at->second->ballot >= ballot) continue;
+    known.in_use = known.in_use || !change.item.empty();
+    CacheEntry::Ptr entry;
+    if (may_store && is_newest && !change.item.empty()) entry = CacheEntry::Make(change, ballot, now.tick);
+    if (old.tree != nullptr && entry != nullptr) entry->Touch(now.tick, old.at->second->FrequencyAt(now.tick));
+    if (old.tree != nullptr && entry != nullptr && TakesPlaceOf(*entry, *old.at->second)) {
+      old.at->second = std::move(entry);
+      continue;
+    }
+    const size_t before = bytes_;
+    if (old.tree != nullptr) Erase(old);
+    if (entry != nullptr) Put(number, std::move(entry), before - bytes_, now);
+  }
+}
+
+// It evicts only its own size. After a bound was lowered, Tidy frees the rest.
+void CacheTable::Put(uint64_t number, CacheEntry::Ptr entry, size_t freed, CacheTime now) {
+  const size_t size = entry->memory();
+  const size_t before = bytes_ + freed;
+  const auto grows = [&] { return bytes_ + size > before; };
+  bool fits = !grows() || size <= settings_.bytes_max;
+  while (fits && grows() && MustEvict(size) && EvictOne(now)) {
+  }
+  const size_t slack = std::max<size_t>(kCacheSlackBytes, settings_.bytes_max / 8);
+  if (grows() && usage_->bytes() + size > settings_.bytes_max + slack) fits = false;
+  if (!fits) return on_loss_(Loss::kEvicted, PartitionOfEntry(number), entry->key());
+  const bool expires = entry->expires_at_ms != 0;
+  bytes_ += size;
+  (expires ? usage_->expiring : usage_->lasting) += size;
+  ++partitions_.at(PartitionOfEntry(number)).entries;
+  trees_[expires ? 1 : 0].entries.emplace(number, std::move(entry));
+}
+
+CacheTable::Entries::iterator CacheTable::Erase(Place place) {
+  const CacheEntry& entry = *place.at->second;
+  Partition& known = partitions_.at(PartitionOfEntry(place.at->first));
+  --known.entries;
+  if (TermOf(entry.ballot) < TermOf(known.top)) --known.older;
+  bytes_ -= entry.memory();
+  (entry.expires_at_ms != 0 ? usage_->expiring : usage_->lasting) -= entry.memory();
+  return place.tree->entries.erase(place.at);
+}
+
+void CacheTable::Empty(PartitionId partition) {
+  const auto known = partitions_.find(partition);
+  if (known != partitions_.end() && known->second.entries > 0) BeginFlush(partition, known->second.top + 1);
+}
+
+void CacheTable::BeginFlush(PartitionId partition, uint64_t ballot) {
+  Flush& flush = flushes_[partition];
+  flush.ballot = std::max(flush.ballot, ballot);
+  flush.next.fill(uint64_t{partition.value()} << kCachePartitionShift);
+}
+
+void CacheTable::FreeFlushed() {
+  for (int steps = 0; !flushes_.empty(); flushes_.erase(flushes_.begin())) {
+    auto& [partition, flush] = *flushes_.begin();
+    for (size_t i = 0; i < trees_.size(); ++i) {
+      Entries& entries = trees_[i].entries;
+      for (auto at = entries.lower_bound(flush.next[i]);
+           at != entries.end() && PartitionOfEntry(at->first) == partition;) {
+        flush.next[i] = at->first;
+        if (++steps > kCacheFlushSteps) return;
+        at = at->second->ballot < flush.ballot ? Erase({&trees_[i], at}) : std::next(at);
+      }
+    }
+  }
+}
+
+// As Redis, it goes on while more than a tenth of a sample has expired.
+bool CacheTable::FreeExpired(CacheTime now) {
+  Entries& entries = trees_[1].entries;
+  auto at = entries.lower_bound(expiry_hand_);
+  int expired = 0;
+  for (size_t left = std::min<size_t>(entries.size(), kCacheTidySteps); left > 0; --left) {
+    if (at == entries.end()) at = entries.begin();
+    expiry_hand_ = at->first + 1;
+    if (!IsExpiredEntry(*at->second, now)) {
+      ++at;
+      continue;
+    }
+    on_loss_(Loss::kExpired, PartitionOfEntry(at->first), at->second->key());
+    at = Erase({&trees_[1], at});
+    ++expired;
+  }
+  return expired > kCacheTidySteps / 10;
+}
+
+bool CacheTable::Tidy(CacheTime now) {
+  FreeFlushed();
+  if (FreeExpired(now) || !flushes_.empty()) return true;
+  int steps = 0;
+  while (steps < kCacheTidySteps && MustEvict(0) && EvictOne(now)) ++steps;
+  return steps == kCacheTidySteps;
+}
+
+// A shard below its share leaves it to the others, unless they may have nothing to evict.
+bool CacheTable::MustEvict(size_t more) const {
+  return usage_->bytes() + more > settings_.bytes_max &&
+         (bytes_ + more > settings_.bytes_max / shards_ || !MayEvict(/*expires=*/false));
+}
+
+uint64_t CacheTable::RankOf(const Entries::value_type& entry, CacheTime now) const {
+  const CacheEntry& of = *entry.second;
+  if (IsExpiredEntry(of, now) || IsVoid(entry)) return UINT64_MAX;
+  if (settings_.eviction == EvictionPolicy::kVolatileTtl) return static_cast<uint64_t>(INT64_MAX - of.expires_at_ms);
+  const uint64_t rarity = settings_.eviction == EvictionPolicy::kAllKeysLfu ? UINT8_MAX - of.FrequencyAt(now.tick) : 0;
+  return rarity << 32 | (now.tick - of.used);
+}
+
+bool CacheTable::EvictOne(CacheTime now) {
+  Place victim;
+  uint64_t greatest = 0;
+  for (Tree& tree : trees_) {
+    if (!MayEvict(/*expires=*/&tree == &trees_[1])) continue;
+    auto at = tree.entries.lower_bound(tree.hand);
+    for (size_t left = std::min(tree.entries.size(), kEvictionSample); left > 0; --left, ++at) {
+      if (at == tree.entries.end()) at = tree.entries.begin();
+      tree.hand = at->first + 1;
+      const uint64_t rank = RankOf(*at, now);
+      if (rank >= greatest) victim = {&tree, at};
+      greatest = std::max(greatest, rank);
+    }
+  }
+  if (victim.tree == nullptr) return false;
+  const CacheEntry& entry = *victim.at->second;
+  if (greatest != UINT64_MAX) victim_age_ = now.tick - entry.used;
+  if (!IsVoid(*victim.at)) {
+    on_loss_(IsExpiredEntry(entry, now) ? Loss::kExpired : Loss::kEvicted, PartitionOfEntry(victim.at->first),
+             entry.key());
+  }
+  Erase(victim);
+  return true;
+}
+
+CacheContents CacheTable::Answer(const CacheQuestion& question) const {
+  CacheContents contents{.count = size()};
+  if (question.asks_partitions) {
+    // order-free: sorted below
+    for (const auto& [partition, known] : partitions_) {
+      if (known.in_use) contents.partitions.push_back(partition);
+    }
+    std::ranges::sort(contents.partitions);
+  }
+  if (question.keys == 0) return contents;
+  for (const Tree& tree : trees_) {
+    uint32_t last = question.from;
+    auto at = tree.entries.lower_bound(uint64_t{question.from} << kCacheSegmentShift);
+    for (uint32_t passed = 0; at != tree.entries.end(); ++at, ++passed) {
+      const auto segment = static_cast<uint32_t>(at->first >> kCacheSegmentShift);
+      if (std::exchange(last, segment) != segment && passed >= question.keys)
+        contents.end = std::min(contents.end, segment);
+      if (segment >= contents.end) break;
+      if (!IsVoid(*at)) contents.keys.emplace_back(at->second->key());
+    }
+  }
+  return contents;
+}
+
+}  // namespace henge

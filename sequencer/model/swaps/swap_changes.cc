@@ -1,0 +1,120 @@
+#include "sequencer/model/swaps/swap_changes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "core/model/ring/bucket_changes.h"
+#include "core/model/ring/shared_buckets.h"
+
+namespace henge {
+namespace {
+
+absl::StatusOr<BucketId> TakeBucketId(ClusterState* state) {
+  if (state->next_bucket_id.value() >= kPageBucketBit - 1) {
+    return absl::ResourceExhaustedError("the cluster has used up its ids for buckets");
+  }
+  return std::exchange(state->next_bucket_id, BucketId(state->next_bucket_id.value() + 1));
+}
+
+absl::StatusOr<BucketSwap> TakePausedSwap(BucketId source, uint64_t pause, ClusterState* state) {
+  const auto found = std::ranges::find(state->swaps, source, &BucketSwap::source);
+  if (found == state->swaps.end() || found->pause != pause) return absl::AbortedError("the bucket's pause has ended");
+  BucketSwap swap = std::move(*found);
+  state->swaps.erase(found);
+  return swap;
+}
+
+}  // namespace
+
+bool IsPaused(const ClusterState& state, BucketId id) {
+  const BucketSwap* const swap = state.FindSwap(id);
+  return swap != nullptr && swap->pause != 0;
+}
+
+bool HasGivenWay(const ClusterState& state, BucketId id, std::string_view name) {
+  return state.level >= kLevelOfSwaps && state.IsDropped(id) && state.FindBucket(name) != nullptr;
+}
+
+absl::Status CheckConvertible(const ClusterState& state, std::string_view name) {
+  HENGE_RETURN_IF_ERROR(CheckFeature("the conversion of a bucket", kLevelOfSwaps, state.level));
+  const Bucket* const bucket = state.FindBucket(name);
+  if (bucket == nullptr) return NoSuchBucket(state, name);
+  if (!bucket->home.has_value()) {
+    return absl::AlreadyExistsError(absl::StrCat("the bucket \"", bucket->name, "\" is spread already"));
+  }
+  if (!bucket->cache.has_value())
+    return CheckIsLocal(*bucket, "be converted: export it, and import it into a spread one");
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the bucket \"", bucket->name, "\" is a cache, which has no records to copy: drop it, and create a spread one"));
+}
+
+absl::StatusOr<ClusterState> BeginConversion(const ClusterState& state, std::string_view name) {
+  HENGE_RETURN_IF_ERROR(CheckConvertible(state, name));
+  const BucketId source = state.FindBucket(name)->id;
+  if (const BucketSwap* const swap = state.FindSwap(source); swap != nullptr) {
+    if (swap->copy.has_value()) return absl::AlreadyExistsError("the bucket is being converted already");
+    return absl::AbortedError("the bucket is being flushed: try again");
+  }
+  ClusterState next = state;
+  HENGE_ASSIGN_OR_RETURN(const BucketId copy, TakeBucketId(&next));
+  next.swaps.push_back({.source = source, .copy = Bucket{.id = copy, .name = {}, .typed = true}});
+  return next;
+}
+
+absl::StatusOr<ClusterState> CancelConversion(const ClusterState& state, std::string_view name) {
+  const Bucket* const bucket = state.FindBucket(name);
+  if (bucket == nullptr) return NoSuchBucket(state, name);
+  ClusterState next = state;
+  const auto converts = [bucket](const BucketSwap& swap) { return swap.source == bucket->id && swap.copy.has_value(); };
+  if (std::erase_if(next.swaps, converts) > 0) return next;
+  return absl::FailedPreconditionError(absl::StrCat("the bucket \"", bucket->name, "\" is ", PlacementOf(*bucket),
+                                                    ", and no conversion is under way: there is nothing to cancel"));
+}
+
+absl::StatusOr<ClusterState> PauseBucket(const ClusterState& state, BucketId source, BucketId copy, uint64_t pause) {
+  if (state.FindShared(source) != nullptr) return absl::AbortedError("the bucket is shared with other sites by now");
+  ClusterState next = state;
+  const auto swap = std::ranges::find(next.swaps, source, &BucketSwap::source);
+  if (swap == next.swaps.end() && copy == BucketId() && state.FindBucket(source) != nullptr) {
+    next.swaps.push_back({.source = source, .pause = pause});
+    return next;
+  }
+  if (swap == next.swaps.end() || swap->pause != 0 || !swap->copy.has_value() || swap->copy->id != copy) {
+    return absl::AbortedError("the bucket has changed meanwhile");
+  }
+  swap->pause = pause;
+  return next;
+}
+
+absl::StatusOr<ClusterState> ResumeBucket(const ClusterState& state, BucketId source, uint64_t pause) {
+  ClusterState next = state;
+  HENGE_ASSIGN_OR_RETURN(BucketSwap swap, TakePausedSwap(source, pause, &next));
+  swap.pause = 0;
+  if (swap.copy.has_value()) next.swaps.push_back(std::move(swap));
+  return next;
+}
+
+absl::StatusOr<ClusterState> SwapBucket(const ClusterState& state, BucketId source, uint64_t pause) {
+  ClusterState next = state;
+  HENGE_ASSIGN_OR_RETURN(const BucketSwap swap, TakePausedSwap(source, pause, &next));
+  Bucket& bucket = *std::ranges::find(next.buckets, source, &Bucket::id);
+  bucket.first_id = bucket.lasting_id();
+  if (swap.copy.has_value()) {
+    bucket.id = swap.copy->id;
+    bucket.home.reset();
+  } else {
+    HENGE_ASSIGN_OR_RETURN(bucket.id, TakeBucketId(&next));
+  }
+  std::ranges::sort(next.buckets, {}, &Bucket::id);
+  return next;
+}
+
+ClusterState WithoutSwaps(ClusterState state) {
+  state.swaps.clear();
+  for (Bucket& bucket : state.buckets) bucket.first_id = BucketId();
+  return state;
+}
+
+}  // namespace henge

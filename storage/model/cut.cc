@@ -1,0 +1,44 @@
+#include "storage/model/cut.h"
+
+#include <algorithm>
+#include <functional>
+
+namespace henge {
+namespace {
+
+// The merge of `copies`, which ascend by their needs, has all batches before the result.
+uint64_t ReachOfCopies(std::span<const BatchSpan> copies, size_t needed) {
+  // A batch is applied only once a majority has applied all earlier ones (T41).
+  std::vector<uint64_t> ends(copies.size());
+  std::ranges::transform(copies, ends.begin(), &BatchSpan::has);
+  std::ranges::sort(ends, std::greater());
+  uint64_t reach = ends[needed - 1];
+  for (const BatchSpan& copy : copies) {
+    if (copy.needs <= reach) reach = std::max(reach, copy.has);
+  }
+  return reach;
+}
+
+}  // namespace
+
+std::optional<std::vector<bool>> ChooseCut(std::span<const BatchSpan> copies, size_t needed) {
+  std::vector<BatchSpan> rest(copies.begin(), copies.end());
+  std::ranges::sort(rest, {}, &BatchSpan::needs);
+  for (; needed > 0 && rest.size() >= needed; rest.pop_back()) {
+    const uint64_t reach = ReachOfCopies(rest, needed);
+    if (rest.back().needs > reach) continue;
+    std::vector<bool> chosen(copies.size());
+    for (size_t i = 0; i < copies.size(); ++i) chosen[i] = copies[i].needs <= reach;
+    return chosen;
+  }
+  return std::nullopt;
+}
+
+bool IsCutByBatches(const ClusterState& state, BucketId bucket) {
+  const Bucket* const listed = state.FindBucket(ListedBucketOf(bucket));
+  // The copy of a conversion has no name, and no batches yet.
+  if (listed == nullptr || !listed->typed || listed->cache.has_value() || listed->name.empty()) return false;
+  return listed->mode == BucketMode::kStrict || listed->write_quorum == 0 || listed->write_quorum > state.replicas / 2;
+}
+
+}  // namespace henge

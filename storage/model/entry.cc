@@ -1,0 +1,125 @@
+#include "storage/model/entry.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/status_macros.h"
+#include "core/model/messages/ballots.h"
+#include "core/model/ring/bucket.h"
+#include "core/model/ring/stored_key.h"
+
+namespace henge {
+namespace {
+
+constexpr uint8_t kEntryVersion = 1;
+constexpr size_t kSlotHeaderBytesMax = 64;
+
+void WriteBatchName(const BatchName& name, ByteWriter* out) {
+  out->Varint(name.id);
+  if (!name.empty()) out->Varint(name.era.value());
+}
+
+BatchName ReadBatchName(uint64_t ballot, ByteReader* in) {
+  BatchName name{.id = in->VarintUpTo(ballot)};
+  if (!name.empty()) name.era = Era(static_cast<uint32_t>(in->VarintUpTo(UINT32_MAX)));
+  return name;
+}
+
+// Leaves `body` pointing into `record`.
+bool ReadEntryRecord(const Object& record, EntryHeader* header, std::string_view* body) {
+  if (record.siblings().size() != 1) return false;
+  ByteReader in(record.siblings()[0].value);
+  if (in.Byte() != kEntryVersion) return false;
+  *header = EntryHeader::Read(&in);
+  *body = in.String();
+  return in.AtEnd() && header->ballot == record.MaxHlc() && header->batch.empty() == body->empty();
+}
+
+}  // namespace
+
+// An opening proves nothing: until a majority has it, a later term may adopt any entry that it was meant to replace.
+bool EntryHeader::IsSettledBefore(Era era) const {
+  return !opens && (batch.empty() || batch.era >= era) && (previous.empty() || previous.era >= era);
+}
+
+EntryHeader EntryHeader::Next(uint64_t next_ballot) const {
+  return {.ballot = next_ballot, .index = index + 1, .previous = batch};
+}
+
+void EntryHeader::Write(ByteWriter* out) const {
+  out->Varint(ballot);
+  out->Varint(index);
+  out->Byte(opens ? 1 : 0);
+  WriteBatchName(batch, out);
+  WriteBatchName(previous, out);
+}
+
+EntryHeader EntryHeader::Read(ByteReader* in) {
+  EntryHeader header;
+  header.ballot = in->VarintUpTo(BallotOf(kTermMax, UINT32_MAX));
+  header.index = in->Varint();
+  header.opens = in->VarintUpTo(1) == 1;
+  header.batch = ReadBatchName(header.ballot, in);
+  header.previous = ReadBatchName(header.ballot, in);
+  return header;
+}
+
+EntryHeader EntryHeader::Of(const Object& record) {
+  EntryHeader header;
+  std::string_view body;
+  return ReadEntryRecord(record, &header, &body) ? header : EntryHeader();
+}
+
+const EntryHeader* EntrySlots::Find(const BatchName& batch) const {
+  const auto* const found = std::ranges::find(headers, batch, &EntryHeader::batch);
+  return batch.empty() || found == headers.end() ? nullptr : found;
+}
+
+void EntrySlots::Merge(const EntryHeader& header) {
+  EntryHeader& stored = headers[header.slot()];
+  if (header.ballot > stored.ballot) stored = header;
+}
+
+std::string Entry::ToRecord(PartitionId partition) const {
+  Sibling version;
+  version.value.reserve(kSlotHeaderBytesMax + body.size());
+  ByteWriter out(&version.value);
+  out.Byte(kEntryVersion);
+  header.Write(&out);
+  out.String(body);
+  // A promise may have the same ballot, so entries are minted in the name of a bucket that doesn't exist.
+  const RecordKey minter{partition, BucketId(kPageBucketBit), ""};
+  return RecordUnder(header.ballot, minter, std::move(version)).Encode();
+}
+
+absl::StatusOr<Entry> Entry::FromRecord(std::string_view bytes) {
+  HENGE_ASSIGN_OR_RETURN(const Object record, Object::Decode(bytes));
+  Entry entry;
+  std::string_view body;
+  if (!ReadEntryRecord(record, &entry.header, &body)) return absl::DataLossError("cannot parse the record as an entry");
+  entry.body = body;
+  return entry;
+}
+
+RecordKey SlotKey(PartitionId partition, size_t slot) {
+  RecordKey key{partition, kPromiseBucket, std::string(PartitionTag(partition))};
+  key.key.push_back(static_cast<char>('0' + slot));
+  return key;
+}
+
+bool IsSlot(BucketId bucket, std::string_view key) {
+  return bucket == kPromiseBucket && key.size() == kPartitionTagBytes + 1;
+}
+
+// A batch that no slot of the majority has any more was replaced by the entry two places on. So it is applied already.
+EntryHeader EntryToAdopt(std::span<const EntrySlots> majority) {
+  EntryHeader newest;
+  for (const EntrySlots& slots : majority) {
+    if (slots.newest().ballot > newest.ballot) newest = slots.newest();
+  }
+  const auto has_previous = [&newest](const EntrySlots& slots) { return slots.Find(newest.previous) != nullptr; };
+  if (std::ranges::none_of(majority, has_previous)) newest.previous = {};
+  return newest;
+}
+
+}  // namespace henge

@@ -1,0 +1,90 @@
+#include "storage/model/restored.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/byte_codec.h"
+#include "core/base/hash.h"
+#include "core/model/versions/object_builder.h"
+
+namespace henge {
+namespace {
+
+constexpr uint64_t kStoreSeed = 0x6261636b00000000;
+
+Actor InOtherStore(Actor actor, uint64_t seed) {
+  char bytes[8];
+  PutFixed64(bytes, actor.store.value());
+  const uint64_t store = Hash64({bytes, sizeof(bytes)}, seed);
+  actor.store = StoreId(store != 0 ? store : 1);
+  return actor;
+}
+
+}  // namespace
+
+Era RestoreStamp(RestoreInto into, Era read, Era now) {
+  switch (into) {
+    case RestoreInto::kSame:
+      return read;
+    case RestoreInto::kNew:
+      return now;
+    case RestoreInto::kEmpty:
+      break;
+  }
+  return Era(0);
+}
+
+bool IsSameCluster(std::span<const BackupManifest> parts, const ClusterState& now) {
+  return std::any_of(parts.begin(), parts.end(), [&now](const BackupManifest& part) {
+    if (part.state.origin() != now.origin()) return false;
+    // Changes have random numbers. They tell a cluster whose disks were all replaced, one after the other.
+    const bool follows = !part.state.changes.empty() && std::ranges::count(now.changes, part.state.changes.back()) > 0;
+    return follows || now.FindMemberByStore(part.store) != nullptr;
+  });
+}
+
+bool MayBeConverted(const Bucket& from, const Bucket& to) {
+  return from.name == to.name && from.typed && to.typed && from.home.has_value() && !to.home.has_value() &&
+         !to.cache.has_value();
+}
+
+absl::Status DroppedSinceBackup(const std::string& bucket) {
+  return absl::NotFoundError(absl::StrCat("bucket ", bucket, " was dropped since the backup"));
+}
+
+absl::Status CheckConverted(const ClusterState& then, const Bucket& from, const ClusterState& now, const Bucket& to) {
+  if (from.lasting_id() != to.lasting_id()) return DroppedSinceBackup(from.name);
+  const BucketSwap* const swap = then.FindSwap(from.id);
+  bool is_certain = swap == nullptr || !swap->copy.has_value() || swap->copy->id == to.id;
+  for (uint32_t id = then.next_bucket_id.value(); is_certain && id < to.id.value(); ++id) {
+    is_certain = !now.IsDropped(BucketId(id)) || std::ranges::count(now.buckets, BucketId(id), &Bucket::first_id) > 0;
+  }
+  return is_certain ? absl::OkStatus() : PerhapsFlushedSinceBackup(from.name);
+}
+
+absl::Status PerhapsFlushedSinceBackup(const std::string& bucket) {
+  return absl::FailedPreconditionError(absl::StrCat(
+      "bucket ", bucket, " was converted since the backup, and may have been flushed too, so a merge could ",
+      "bring deleted keys back. --into ", bucket, "=NAME restores it into a new bucket"));
+}
+
+Object WithOtherStores(const Object& object, ClusterId cluster, BucketId bucket) {
+  const uint64_t seed = (kStoreSeed | bucket.value()) ^ cluster.value();
+  Object renamed;
+  for (const VersionVector::Entry& entry : object.vv().entries()) {
+    ObjectBuilder::Vv(renamed).Raise(InOtherStore(entry.actor, seed), entry.counter);
+  }
+  for (Sibling sibling : object.siblings()) {
+    sibling.dot.actor = InOtherStore(sibling.dot.actor, seed);
+    ObjectBuilder::Add(renamed, std::move(sibling));
+  }
+  return renamed;
+}
+
+Object BeforeAllTerms(Object record) {
+  for (Sibling& version : ObjectBuilder::Siblings(record)) version.hlc = 1;
+  return record;
+}
+
+}  // namespace henge
