@@ -7,6 +7,7 @@
 #include "coordinator/fallbacks.h"
 #include "coordinator/probe.h"
 #include "coordinator/replies.h"
+#include "core/base/backoff.h"
 
 namespace henge {
 namespace {
@@ -74,7 +75,7 @@ MonotonicTime ForwardRound::LateAt(MemberId member, MonotonicTime now) const {
   const bool strict = (!sloppy_ || needs_most_) && core_->StandingOf(member) < Standing::kSilent;
   const Duration patience =
       PatienceWithMutation(read, core_->health.HedgeDelay(member, Work::kWrite), strict, deadline_ - now);
-  return now + patience * (int64_t{1} << std::min(times_too_late_, kDoublingsMax));
+  return now + BackoffAfter(times_too_late_, patience, kDoublingsMax);
 }
 
 ClientRequest ForwardRound::RequestHere() const {

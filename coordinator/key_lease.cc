@@ -8,6 +8,7 @@
 #include "coordinator/bounded_read.h"
 #include "coordinator/pacing/patience.h"
 #include "coordinator/replies.h"
+#include "core/base/backoff.h"
 #include "core/model/quorum/key_leases.h"
 #include "core/model/quorum/tally.h"
 #include "core/model/versions/hlc.h"
@@ -155,7 +156,7 @@ Task<absl::StatusOr<KeyLease>> TakeLease(CorePtr core, CheckedRequest request) {
     }
     const auto pause =
         Duration(static_cast<int64_t>(core->env.random.Next64() % static_cast<uint64_t>(pause_max.count())));
-    pause_max = std::min(2 * pause_max, kPauseLastMax);
+    pause_max = NextBackoff(pause_max, kPauseLastMax);
     patience = std::min(2 * patience, kPatienceLast);
     co_await SleepUntil(core->env.executor, std::min(request.apply_by, core->env.clock.Now() + pause));
   }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/backoff.h"
 #include "core/model/messages/ballots.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/versions/read_edge.h"
@@ -169,7 +170,7 @@ CallRouter::Next CallRouter::AfterAttempt(SequencedCall& call, MemberId owner, S
 
 std::optional<MonotonicTime> CallRouter::AfterPass(SequencedCall& call, Search* search) {
   const PartitionId partition = call.key.partition;
-  const Duration pause = kFirstPause * (1 << std::min(search->pass, Forwarder::kTimeoutDoublingsMax));
+  const Duration pause = BackoffAfter(search->pass, kFirstPause, Forwarder::kTimeoutDoublingsMax);
   const MonotonicTime again =
       core_.env.clock.Now() + pause + Duration(core_.env.random.Below(static_cast<uint64_t>(pause.count())));
   // An owner without space has asked this one to take over, and waits. If this one has none either, that is no gain.

@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/base/backoff.h"
 
 namespace henge {
 inline namespace v0 {
@@ -70,7 +71,7 @@ absl::StatusOr<std::string> Cache::GetOrCompute(const std::string& key,
         "give times from 0 to 30 days, a compute_timeout above 0, and a refresh_before below the ttl");
   }
   const auto deadline = std::chrono::steady_clock::now() + options.wait_timeout;
-  for (Millis pause = kFirstCachePause;; pause = std::min(2 * pause, kCachePauseMax)) {
+  for (Millis pause = kFirstCachePause;; pause = NextBackoff(pause, kCachePauseMax)) {
     RedisResult read =
         redis_.Execute({"META.GET", key, "v", "c", "e", absl::StrCat("N", options.compute_timeout.count()),
                         absl::StrCat("R", options.refresh_before.count())});

@@ -17,6 +17,7 @@
 #include "client/src/calls/wire.h"
 #include "client/src/impl.h"
 #include "client/src/transport/unary.h"
+#include "core/base/backoff.h"
 #include "core/model/messages/blocking_words.h"
 #include "core/model/ring/databases.h"
 #include "core/model/ring/slot.h"
@@ -147,7 +148,7 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
   void AskAnotherIfSilent(sdk::Engine& engine, const NodePtr& node, SteadyTime now) {
     const Millis patience = engine.options().retry.patience;
     if (patience <= Millis::zero()) return;
-    const SteadyTime due = now + patience * (int64_t{1} << std::min(round_.silences, sdk::kPatienceDoublingsMax));
+    const SteadyTime due = now + BackoffAfter(round_.silences, patience, sdk::kPatienceDoublingsMax);
     engine.loop().RunAt(due, [weak = weak_from_this(), node, round = round_.number, attempt = round_.attempts] {
       const std::shared_ptr<RedisRun> self = weak.lock();
       if (self != nullptr && self->round_.number == round && self->round_.attempts == attempt) self->OnSilence(node);

@@ -8,6 +8,7 @@
 #include "client/src/calls/wire.h"
 #include "client/src/impl.h"
 #include "client/src/transport/unary.h"
+#include "core/base/backoff.h"
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
 
@@ -94,7 +95,7 @@ class Client::Impl::PageRun : public std::enable_shared_from_this<PageRun> {
   // How long a node may take before another one is asked. It returns what it has by then, so this loses no work.
   SteadyDuration Patience(const RetryPolicy& policy) const {
     if (policy.patience <= Millis::zero()) return SteadyDuration::max();
-    return kPagePatience * policy.patience * (int64_t{1} << std::min(moves_, sdk::kPatienceDoublingsMax));
+    return BackoffAfter(moves_, kPagePatience * policy.patience, sdk::kPatienceDoublingsMax);
   }
 
   void OnReply(absl::Status status, v1::ScanPageReply& reply) {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "core/base/backoff.h"
 #include "core/base/time.h"
 
 namespace henge {
@@ -62,7 +63,7 @@ constexpr std::optional<Duration> PatienceBeforeLeaving(Standing seen, bool held
 
 // The pause before a request asks a replica again. The replica has `refused` the last attempt, or is silent.
 constexpr Duration PauseBeforeRepeat(bool refused, int repeats, Duration p95) {
-  if (refused) return std::min(kPauseMax, kPauseFirst * (int64_t{1} << std::min(repeats, 10)));
+  if (refused) return std::min(kPauseMax, BackoffAfter(repeats, kPauseFirst, 10));
   return std::clamp(PatienceWith(p95), kPatienceMin, kSilentPauseMax);
 }
 

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/backoff.h"
+
 namespace henge {
 namespace {
 
@@ -41,7 +43,7 @@ void SignalFeed::OnAnswer(absl::StatusOr<PeerReply> reply) {
   const absl::StatusOr<SignalAnswer> answer =
       reply.ok() ? SignalAnswer::Decode(std::get<ControlReply>(*reply).body) : reply.status();
   if (!answer.ok()) {
-    const Duration pause = kPollPauseFirst * (1 << std::min(failures_, kPollPauseDoublingsMax));
+    const Duration pause = BackoffAfter(failures_, kPollPauseFirst, kPollPauseDoublingsMax);
     env_.executor.RunAt(env_.clock.Now() + pause, [weak = weak_from_this()] {
       if (const std::shared_ptr<SignalFeed> self = weak.lock()) self->Poll();
     });

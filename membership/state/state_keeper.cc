@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/backoff.h"
 #include "core/model/ring/fence.h"
 #include "core/runtime/timer_await.h"
 
@@ -150,7 +151,7 @@ Task<void> StateKeeper::KeepUp() {
     if (HasMetAll()) Fetch(others[home_.random.Below(others.size())]);
     BindIfDue();
     own_entry_.Look();
-    pause = settled ? kPauseSettled : std::min(2 * pause, kPauseOpen);
+    pause = settled ? kPauseSettled : NextBackoff(pause, kPauseOpen);
     const auto jitter = Duration(static_cast<int64_t>(home_.random.Below(static_cast<uint64_t>(pause.count() / 4))));
     wake_ = Completion<bool>();
     const Completion<bool> woken = wake_;

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/backoff.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {
@@ -135,7 +136,7 @@ Task<absl::StatusOr<StateVersion>> StateProposer::Decide(Proposal* proposal) {
         loop_, std::min(proposal->deadline,
                         clock_.Now() + pause / 2 +
                             Duration(static_cast<int64_t>(random_.Below(static_cast<uint64_t>(pause.count()))))));
-    pause = std::min(2 * pause, kPauseMax);
+    pause = NextBackoff(pause, kPauseMax);
   }
 }
 

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/backoff.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/fence.h"
 #include "core/runtime/timer_await.h"
@@ -109,7 +110,7 @@ Task<void> UpgradeDriver::Run() {
     Duration pause{0};
     if (ring_->version() == StateVersion(1)) {
       co_await Found();
-      pause = std::exchange(founding_pause, std::min(2 * founding_pause, kFoundingPauseMax));
+      pause = std::exchange(founding_pause, NextBackoff(founding_pause, kFoundingPauseMax));
     } else {
       const std::shared_ptr<const LevelReports> reports = co_await Ask(LevelAsk::kTell);
       if (Look(*reports) == GateClock::Verdict::kDue && !stopped_) {

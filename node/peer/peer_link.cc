@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/backoff.h"
 #include "core/base/check.h"
 #include "core/model/ring/fence.h"
 #include "core/runtime/transport.h"
@@ -287,7 +288,7 @@ void PeerLink::Report(const absl::Status& why) {
 
 void PeerLink::DialAfterPause() {
   const Duration pause(static_cast<int64_t>(static_cast<double>(pause_.count()) * (0.5 + random_.Unit())));
-  pause_ = std::min(pause_ * 2, options_.pause_max);
+  pause_ = NextBackoff(pause_, options_.pause_max);
   After(pause, &PeerLink::Dial);
 }
 

@@ -14,6 +14,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "core/base/backoff.h"
 #include "core/base/status_macros.h"
 #include "platform/s3/aws_credentials.h"
 #include "platform/s3/s3_reply.h"
@@ -145,7 +146,7 @@ absl::StatusOr<S3ReplyPtr> S3Store::Send(const S3Call& call) {
                        reply.status().message()));
     }
     absl::SleepFor(pause * std::uniform_real_distribution(0.5, 1.0)(jitter_));
-    pause = std::min(2 * pause, kS3PauseMax);
+    pause = NextBackoff(pause, kS3PauseMax);
   }
 }
 

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/backoff.h"
 #include "core/base/limits.h"
 #include "core/runtime/timer_await.h"
 
@@ -42,7 +43,7 @@ Task<void> Scrub::Pause(Duration time) {
   while (!stopped_ && !unmended_.empty() && mend_again_at_ < end) {
     co_await SleepUntil(env_.executor, mend_again_at_);
     const std::set<LeafId> failed = std::exchange(unmended_, {});
-    mend_pause_ = std::min(2 * mend_pause_, options_.pause_between_passes);
+    mend_pause_ = NextBackoff(mend_pause_, options_.pause_between_passes);
     for (const LeafId leaf : failed) {
       if (!stopped_) co_await MendLeaf(leaf);
     }

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/backoff.h"
+
 namespace henge {
 
 HintDelivery::HintDelivery(HintDeliveryOptions options, ShardEnvironment environment, HintKeeper& keeper,
@@ -141,7 +143,7 @@ void HintDelivery::End(MemberId target, Kind kind, bool failed, bool left_some) 
   // Hints for other owners that could not be sent are tried again, also while the target itself is down.
   course.check_routes = course.check_routes || (left_some && kind != Kind::kProbe);
   if (failed || left_some) {
-    course.backoff = std::clamp(course.backoff * 2, options_.backoff_min, options_.backoff_max);
+    course.backoff = NextBackoff(course.backoff, options_.backoff_max, options_.backoff_min);
     // Jitter keeps nodes that failed together from retrying together.
     const auto jitter =
         Duration(static_cast<int64_t>(static_cast<double>(course.backoff.count()) * env_.random.Unit()));

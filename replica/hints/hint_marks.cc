@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/backoff.h"
 #include "core/runtime/timer_await.h"
 #include "replica/hints/hint_route.h"
 
@@ -101,8 +102,7 @@ Task<void> HintMarks::Relief() {
   const int64_t left = shelf_.projected_bytes();
   env_.tracer.Event(marked > 0 ? Severity::kInfo : Severity::kWarning, marked > 0 ? "HintsMarked" : "NoHintCanGo",
                     {{"marked", marked}, {"bytes_left", static_cast<uint64_t>(std::max<int64_t>(left, 0))}});
-  relief_backoff_ =
-      marked > 0 ? Duration{0} : std::clamp(relief_backoff_ * 2, options_.backoff_min, options_.backoff_max);
+  relief_backoff_ = marked > 0 ? Duration{0} : NextBackoff(relief_backoff_, options_.backoff_max, options_.backoff_min);
   relief_not_before_ = env_.clock.Now() + relief_backoff_;
   if (marked > 0) ArmClearing(env_.clock.Now() + clear_backoff_);
 }

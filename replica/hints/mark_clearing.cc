@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/backoff.h"
 #include "core/runtime/timer_await.h"
 #include "replica/hints/hint_marks.h"
 #include "replica/hints/leaf_call.h"
@@ -68,7 +69,7 @@ Task<void> HintMarks::Clearing() {
     env_.tracer.Event(Severity::kInfo, "MarksCleared", {{"cleared", uint64_t{shelf_.figures().marks_cleared}}});
     co_return;
   }
-  clear_backoff_ = cleared ? options_.backoff_min : std::min(clear_backoff_ * 2, options_.backoff_max);
+  clear_backoff_ = cleared ? options_.backoff_min : NextBackoff(clear_backoff_, options_.backoff_max);
   ArmClearing(env_.clock.Now() + clear_backoff_);
 }
 

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "core/base/backoff.h"
 #include "core/model/trees/merkle.h"
 #include "core/runtime/timer_await.h"
 #include "replica/antientropy/taken_leaves.h"
@@ -98,7 +99,7 @@ Task<void> FormerRecords::Pass() {
   for (Completion<bool>& lane : lanes) co_await lane;
   running_ = false;
   if (stopped_ || ToGiveUp().empty()) co_return;
-  backoff_ = std::clamp(2 * backoff_, options_.backoff_min, options_.backoff_max);
+  backoff_ = NextBackoff(backoff_, options_.backoff_max, options_.backoff_min);
   timer_ = env_.executor.RunAt(env_.clock.Now() + backoff_, [this] {
     timer_.reset();
     Consider();

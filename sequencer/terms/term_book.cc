@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/backoff.h"
 #include "core/base/check.h"
 #include "core/model/messages/ballots.h"
 #include "core/runtime/timer_await.h"
@@ -70,7 +71,7 @@ Completion<absl::Status> TermBook::Stand(PartitionId partition) {
 Task<void> TermBook::Elect(PartitionId partition) {
   const Partition& known = partitions_[partition];
   if (known.contested > 1 && core_.env.clock.Now() - known.won_at < 2 * kContestedTermTime) {
-    const Duration most = kFirstElectionBackoff * (1 << std::min(known.contested - 2, kElectionBackoffDoublingsMax));
+    const Duration most = BackoffAfter(known.contested - 2, kFirstElectionBackoff, kElectionBackoffDoublingsMax);
     const Duration pause(core_.env.random.Below(static_cast<uint64_t>(most.count())));
     co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + pause);
   }

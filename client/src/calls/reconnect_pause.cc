@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/backoff.h"
+
 namespace henge::sdk {
 namespace {
 
@@ -12,7 +14,7 @@ constexpr int kPauseDoublingsMax = 10;
 
 SteadyDuration ReconnectPause(int failures, uint64_t random) {
   const SteadyDuration longest =
-      std::min(kReconnectPauseUnit * (int64_t{1} << std::min(failures, kPauseDoublingsMax)), kReconnectPauseMax);
+      std::min(BackoffAfter(failures, kReconnectPauseUnit, kPauseDoublingsMax), kReconnectPauseMax);
   const SteadyDuration shortest = longest / 4;
   return shortest + SteadyDuration(random % static_cast<uint64_t>((longest - shortest).count()));
 }

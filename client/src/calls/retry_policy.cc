@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/backoff.h"
+
 namespace henge::sdk {
 namespace {
 
@@ -27,9 +29,8 @@ bool IsDiskFull(const AttemptFailure& failure) {
 // attempt comes shortly before the deadline.
 SteadyDuration Backoff(const RetryPolicy& policy, const AttemptFailure& failure, int attempts, SteadyDuration left,
                        uint64_t random) {
-  const int doublings = std::clamp(attempts - 1, 0, kDoublingsMax);
-  SteadyDuration ceiling =
-      std::min<SteadyDuration>({policy.backoff_base * (int64_t{1} << doublings), policy.backoff_max, left / 2});
+  const Millis doubled = BackoffAfter(attempts - 1, policy.backoff_base, kDoublingsMax);
+  SteadyDuration ceiling = std::min<SteadyDuration>({doubled, policy.backoff_max, left / 2});
   if (failure.cause == Cause::kNotSent) ceiling = std::min(ceiling, kNotSentPauseMax);
   if (IsRefusal(failure)) ceiling = std::min(ceiling, kRefusedPauseMax);
   const double share = static_cast<double>(random >> 11) * 0x1p-53;

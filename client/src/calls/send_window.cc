@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/backoff.h"
+
 namespace henge::sdk {
 namespace {
 
@@ -27,7 +29,7 @@ void SendWindow::OnRefused(SteadyTime sent, SteadyTime now, SteadyDuration pause
   if (sent < shrunk_at_) return;
   limit_ = std::min(limit_, in_flight_) / 2;
   shrunk_at_ = now;
-  pause_ = std::clamp(std::max(pause, 2 * pause_), kPauseMin, kPauseMax);
+  pause_ = NextBackoff(pause_, kPauseMax, std::max(pause, kPauseMin));
   closed_until_ = now + pause_;
 }
 

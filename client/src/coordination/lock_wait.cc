@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "client/src/calls/wire.h"
 #include "client/src/transport/grpc_status.h"
+#include "core/base/backoff.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/key_commands.h"
 
@@ -52,8 +53,7 @@ absl::StatusOr<LockGrant> LockWait::Run() {
     if (is_held ? now >= wait_until : !IsTransient(grant.status().code()) || now >= deadline) return grant;
     if (options_.on_wait != nullptr) options_.on_wait(grant.status());
     failures = is_held ? 0 : failures + 1;
-    if (failures > 1)
-      std::this_thread::sleep_for(kLockPauseFirst * (1 << std::min(failures - 2, kLockPauseDoublingsMax)));
+    if (failures > 1) std::this_thread::sleep_for(BackoffAfter(failures - 2, kLockPauseFirst, kLockPauseDoublingsMax));
   }
 }
 

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "client/src/impl.h"
 #include "client/src/transport/grpc_status.h"
+#include "core/base/backoff.h"
 
 namespace henge {
 inline namespace v0 {
@@ -144,7 +145,7 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
     const bool goes_on = MayWatchAgain(why) || is_behind;
     if (on_break_ != nullptr && !is_behind) on_break_(why, /*is_final=*/!goes_on);
     if (!goes_on || stopped_) return;
-    const sdk::SteadyDuration pause = kWatchPauseFirst * (1 << std::min(failures_++, kWatchPauseDoublingsMax));
+    const sdk::SteadyDuration pause = BackoffAfter(failures_++, kWatchPauseFirst, kWatchPauseDoublingsMax);
     ConnectAfter(pause / 2 + sdk::SteadyDuration(engine_.random().Next() % static_cast<uint64_t>(pause.count() / 2)));
   }
 

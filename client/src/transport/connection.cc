@@ -8,6 +8,7 @@
 #include "client/src/calls/retry_policy.h"
 #include "client/src/calls/wire.h"
 #include "client/src/transport/channel.h"
+#include "core/base/backoff.h"
 #include "core/base/limits.h"
 #include "core/model/messages/cluster_header.h"
 #include "core/model/messages/frame_size.h"
@@ -118,7 +119,7 @@ SteadyDuration Connection::Patience(const Call& call) const {
   if (patience_ == SteadyDuration::max() || call.sites > 0) return SteadyDuration::max();
   const SteadyDuration first =
       struck_.load(std::memory_order_relaxed) ? std::min(patience_, kTrialPatience) : patience_;
-  return first * (int64_t{1} << std::min(call.moves, kPatienceDoublingsMax));
+  return BackoffAfter(call.moves, first, kPatienceDoublingsMax);
 }
 
 bool Connection::Useless(SteadyTime now, SteadyDuration patience) const {

@@ -1,0 +1,23 @@
+// Exponential backoff, for any kind of duration. Pure: callers keep the count or the last pause, and add any jitter.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <type_traits>
+
+namespace henge {
+
+// `first`, doubled for each of the `failures`, but at most `doublings_max` times.
+template <class Pause>
+constexpr Pause BackoffAfter(int failures, Pause first, int doublings_max) {
+  return first * (int64_t{1} << std::clamp(failures, 0, doublings_max));
+}
+
+// The pause that follows `last`. Where that begins at zero, `shortest` is the first one.
+template <class Pause>
+constexpr Pause NextBackoff(Pause last, std::type_identity_t<Pause> longest,
+                            std::type_identity_t<Pause> shortest = {}) {
+  return std::min(std::max(2 * last, shortest), longest);
+}
+
+}  // namespace henge
