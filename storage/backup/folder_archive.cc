@@ -3,43 +3,34 @@
 
 #include "storage/backup/backup_files.h"
 #include "storage/backup/backup_reader.h"
-#include "storage/hints/store_link.h"
+#include "storage/backup/linking_archive.h"
 
 namespace henge {
 namespace {
 
-class FolderArchive final : public BackupArchive {
+class FolderArchive final : public LinkingArchive {
  public:
-  explicit FolderArchive(BackupPlace place) : place_(std::move(place)) {}
+  explicit FolderArchive(BackupPlace place) : LinkingArchive(std::move(place)) {}
 
-  absl::Status Check() override { return CheckBackupPlace(place_); }
-  absl::Status LinkHints(HintStore& hints) override {
-    const absl::Status cleared = ClearScratch(place_);
-    return cleared.ok() ? LinkStore(hints, place_.scratch + "/hints") : cleared;
-  }
-  absl::Status LinkRecords(StoreEngine& engine) override { return LinkStore(engine, place_.scratch + "/data"); }
-  void DropLinks() override { DropScratch(place_); }
+  absl::Status Check() override { return CheckBackupPlace(place()); }
 
   absl::StatusOr<std::unique_ptr<PartWriter>> Write(BackupManifest head, const std::string& base) override {
-    return BackupWriter::Begin(place_, std::move(head), base);
+    return BackupWriter::Begin(place(), std::move(head), base);
   }
   absl::StatusOr<std::unique_ptr<SlicedWork>> Compare(const std::string& name,
                                                       const std::vector<std::string>& members) override {
-    return BackupCheck::Begin(place_, name, members);
+    return BackupCheck::Begin(place(), name, members);
   }
   absl::StatusOr<std::vector<BackupPart>> Find(const std::string& name) override {
-    return FindBackupParts(place_, name);
+    return FindBackupParts(place(), name);
   }
   absl::StatusOr<std::vector<BackupManifest>> Load(const std::string& name) override {
-    return LoadBackup(place_, name);
+    return LoadBackup(place(), name);
   }
   absl::StatusOr<std::unique_ptr<BackupReader>> Read(std::vector<BackupManifest> parts) override {
-    return BackupReader::Open(place_, std::move(parts));
+    return BackupReader::Open(place(), std::move(parts));
   }
-  absl::Status Delete(const std::string& name, uint64_t number) override { return DeleteBackup(place_, name, number); }
-
- private:
-  const BackupPlace place_;
+  absl::Status Delete(const std::string& name, uint64_t number) override { return DeleteBackup(place(), name, number); }
 };
 
 }  // namespace

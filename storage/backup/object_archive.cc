@@ -9,8 +9,8 @@
 #include "core/base/hash.h"
 #include "core/base/status_macros.h"
 #include "storage/backup/backup_reader.h"
+#include "storage/backup/linking_archive.h"
 #include "storage/backup/object_parts.h"
-#include "storage/hints/store_link.h"
 
 namespace henge {
 namespace {
@@ -66,21 +66,15 @@ class ObjectCheck final : public SlicedWork {
   uint64_t bytes_total_ = 0;
 };
 
-class ObjectArchive final : public BackupArchive {
+class ObjectArchive final : public LinkingArchive {
  public:
   ObjectArchive(BackupPlace place, std::unique_ptr<ObjectStore> store)
-      : place_(std::move(place)), store_(std::move(store)) {}
+      : LinkingArchive(std::move(place)), store_(std::move(store)) {}
 
   absl::Status Check() override { return store_->List("", ObjectStore::Depth::kOneLevel).status(); }
-  absl::Status LinkHints(HintStore& hints) override {
-    HENGE_RETURN_IF_ERROR(ClearScratch(place_));
-    return LinkStore(hints, place_.scratch + "/hints");
-  }
-  absl::Status LinkRecords(StoreEngine& engine) override { return LinkStore(engine, place_.scratch + "/data"); }
-  void DropLinks() override { DropScratch(place_); }
 
   absl::StatusOr<std::unique_ptr<PartWriter>> Write(BackupManifest head, const std::string& base) override {
-    return BeginObjectWriter(*store_, place_, std::move(head), base);
+    return BeginObjectWriter(*store_, place(), std::move(head), base);
   }
   absl::StatusOr<std::unique_ptr<SlicedWork>> Compare(const std::string& name,
                                                       const std::vector<std::string>& members) override;
@@ -88,7 +82,7 @@ class ObjectArchive final : public BackupArchive {
   absl::StatusOr<std::vector<BackupManifest>> Load(const std::string& name) override {
     HENGE_RETURN_IF_ERROR(CheckBackupName(name));
     HENGE_ASSIGN_OR_RETURN(std::vector<BackupPart> parts, Find(name));
-    return FinishedParts(place_, name, std::move(parts));
+    return FinishedParts(place(), name, std::move(parts));
   }
   absl::StatusOr<std::unique_ptr<BackupReader>> Read(std::vector<BackupManifest> parts) override {
     return OpenObjectReader(*store_, std::move(parts));
@@ -99,7 +93,6 @@ class ObjectArchive final : public BackupArchive {
   absl::Status AddParts(const std::string& name, std::vector<BackupPart>* parts);
   absl::Status HideManifests(const std::string& name, const std::vector<ObjectPart>& parts);
 
-  const BackupPlace place_;
   const std::unique_ptr<ObjectStore> store_;
 };
 
@@ -110,7 +103,7 @@ absl::StatusOr<std::unique_ptr<SlicedWork>> ObjectArchive::Compare(const std::st
   for (const std::string& member : members) {
     const auto part = std::ranges::find(parts, member, &BackupManifest::MemberName);
     if (part == parts.end()) {
-      return absl::NotFoundError(absl::StrCat("the part of ", member, " in backup ", name, " is not in ", place_.dir));
+      return absl::NotFoundError(absl::StrCat("the part of ", member, " in backup ", name, " is not in ", place().dir));
     }
     check->Add(*part);
   }
