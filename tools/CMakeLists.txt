@@ -1,3 +1,4 @@
+add_subdirectory(resp)
 add_subdirectory(bench)
 add_subdirectory(autoscale)
 add_subdirectory(chaos)

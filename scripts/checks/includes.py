@@ -72,9 +72,10 @@ LAYERS = {
     "client": ("core/base", "core/model", "platform/tls", "proto"),
     "tools/bench": ("core/base", "client", "proto"),
     "tools/autoscale": ("core/base",),
-    "tools/chaos": (*CORE, "platform/os", "platform/net", "platform/tls", "client"),
+    "tools/resp": (*PURE, "platform/os", "platform/net", "client"),
+    "tools/chaos": (*CORE, "platform/os", "platform/net", "platform/tls", "client", "tools/resp"),
     "tools/cli": ("core/base", "core/model", "platform/os", "platform/net", "platform/tls", "client", "tools/bench",
-                  "tools/autoscale", "tools/chaos", *MODELS, "node/model"),
+                  "tools/autoscale", "tools/chaos", "tools/resp", *MODELS, "node/model"),
 }
 _IMPURE = ("coroutine", "filesystem", "fstream", "iostream", "unistd.h")
 GENERATED = "proto/henge/"

@@ -17,7 +17,7 @@
 #include "core/model/messages/resp_value.h"
 #include "henge/admin.h"
 #include "tests/integration/harness/henged_cluster.h"
-#include "tools/chaos/network/resp_connection.h"
+#include "tools/resp/resp_connection.h"
 
 namespace henge::chaos {
 namespace henged_redis_fault_test {

@@ -5,7 +5,7 @@ henge_library(henge_histories COLD SOURCES ${HISTORY_SOURCES}
   DEPS henge_base absl::flat_hash_map absl::flat_hash_set absl::int128 absl::statusor absl::str_format
   PRIVATE_DEPS nlohmann_json::nlohmann_json)
 file(GLOB CLUSTER_SOURCES CONFIGURE_DEPENDS network/*.cc cluster/*.cc)
-henge_library(henge_clusters COLD SOURCES ${CLUSTER_SOURCES} DEPS henge_client henge_process henge_tls OpenSSL::SSL)
+henge_library(henge_clusters COLD SOURCES ${CLUSTER_SOURCES} DEPS henge_resp_client henge_tls OpenSSL::SSL)
 file(GLOB DRILL_SOURCES CONFIGURE_DEPENDS workloads/*.cc drills/*.cc)
 henge_library(henge_drills COLD SOURCES ${DRILL_SOURCES} DEPS henge_clusters henge_histories henge_runtime)
 

@@ -3,9 +3,9 @@
 # What all commands use, and what runs for each record of an import or an export.
 file(GLOB CLI_BASE_SOURCES CONFIGURE_DEPENDS output/*.cc common/*.cc formats/*.cc transfer/*.cc)
 henge_library(henge_cli_base PCH henge_cli_pch SOURCES ${CLI_BASE_SOURCES}
-  DEPS henge_client henge_redis_model henge_process CLI11::CLI11 nlohmann_json::nlohmann_json absl::str_format absl::strings
+  DEPS henge_resp_client henge_redis_model CLI11::CLI11 nlohmann_json::nlohmann_json absl::str_format absl::strings
        absl::time henge_membership_model henge_node_model henge_replica_model henge_sequencer_model henge_storage_model
-  PRIVATE_DEPS ZLIB::ZLIB PkgConfig::YAML ${HENGE_HIREDIS} ${HENGE_CSV} tomlplusplus::tomlplusplus)
+  PRIVATE_DEPS ZLIB::ZLIB PkgConfig::YAML ${HENGE_CSV} tomlplusplus::tomlplusplus)
 
 # The command groups share translation units: each unit pays for the templates of CLI11 and of the JSON library anew.
 file(GLOB_RECURSE CLI_SOURCES CONFIGURE_DEPENDS *.cc)

@@ -27,7 +27,7 @@
 #include "tests/integration/harness/henged_cluster.h"
 #include "tests/support/free_address.h"
 #include "tests/support/short_certificate.h"
-#include "tools/chaos/network/resp_connection.h"
+#include "tools/resp/resp_connection.h"
 
 namespace henge::chaos {
 namespace henged_sites_test {

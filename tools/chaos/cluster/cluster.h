@@ -10,8 +10,8 @@
 #include "henge/tls.h"
 #include "tools/chaos/cluster/sandbox.h"
 #include "tools/chaos/history/history.h"
-#include "tools/chaos/network/resp_connection.h"
 #include "tools/chaos/network/tcp_proxy.h"
+#include "tools/resp/resp_connection.h"
 
 namespace henge::chaos {
 

@@ -11,7 +11,7 @@
 #include "core/runtime/xoshiro.h"
 #include "henge/client.h"
 #include "tools/chaos/history/recorder.h"
-#include "tools/chaos/network/resp_connection.h"
+#include "tools/resp/resp_connection.h"
 
 namespace henge::chaos {
 

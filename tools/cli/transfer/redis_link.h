@@ -1,16 +1,15 @@
-// A blocking connection to a Redis server, by hiredis. One thread uses it.
+// An import's connection to a Redis server: its login, and errors for the user. One thread uses it.
 #pragma once
 
 #include <chrono>
-#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "henge/redis.h"
 #include "tools/cli/common/redis_url.h"
-
-struct redisContext;
+#include "tools/resp/resp_connection.h"
 
 namespace henge::cli {
 
@@ -25,15 +24,12 @@ class RedisLink {
   absl::StatusOr<RedisValue> Call(const std::vector<std::string>& command);
 
  private:
-  struct Closer {
-    void operator()(redisContext* context) const;
-  };
-
-  RedisLink() = default;
-  absl::Status Broken() const;
+  RedisLink(std::string name, RespConnection connection, std::chrono::milliseconds timeout)
+      : name_(std::move(name)), connection_(std::move(connection)), timeout_(timeout) {}
 
   std::string name_;  // for messages
-  std::unique_ptr<redisContext, Closer> context_;
+  RespConnection connection_;
+  std::chrono::milliseconds timeout_;
 };
 
 }  // namespace henge::cli
