@@ -2,12 +2,11 @@
 
 #include <algorithm>
 #include <compare>
-#include <set>
-#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
+#include "tools/chaos/check/order_search.h"
 
 namespace henge::sim {
 namespace {
@@ -15,7 +14,7 @@ namespace {
 using End = KeyOperation::End;
 
 // A correct history takes about as many steps as it has operations.
-constexpr size_t kLinearizationStepsMax = 200'000;
+constexpr size_t kLinearizationStepsMax = 1'000'000;
 
 struct ModelKey {
   std::optional<int64_t> value;
@@ -24,6 +23,10 @@ struct ModelKey {
   SimTime may_end = SimTime::max();
 
   auto operator<=>(const ModelKey&) const = default;
+  template <class Hash>
+  friend Hash AbslHashValue(Hash hash, const ModelKey& key) {
+    return Hash::combine(std::move(hash), key.value.value_or(0), key.version, key.floor);
+  }
 };
 
 bool MakesVersion(const KeyOperation& operation) {
@@ -76,59 +79,37 @@ std::optional<ModelKey> Step(ModelKey key, const KeyOperation& operation) {
   return done && adds && next.value != operation.value ? std::nullopt : std::optional(next);
 }
 
-class Linearization {
+class KeyModel {
  public:
-  explicit Linearization(const std::vector<KeyOperation>& operations)
-      : operations_(operations), placed_(operations.size(), false) {}
+  using State = ModelKey;
+  static constexpr size_t kOpenMax = 512;
 
-  bool Search(const ModelKey& key);
-  // The operation that the longest order has not explained.
-  const KeyOperation& stuck() const { return operations_[stuck_]; }
-  bool gave_up() const { return seen_.size() >= kLinearizationStepsMax; }
+  explicit KeyModel(const std::vector<KeyOperation>& operations) : operations_(operations) {
+    for (const KeyOperation& operation : operations) {
+      if (MakesVersion(operation)) made_.push_back(operation.version);
+    }
+    std::ranges::sort(made_);
+  }
+
+  // Versions grow, so no order can come back to a write whose version it has passed.
+  std::optional<ModelKey> Apply(const ModelKey& key, size_t call) const {
+    const std::optional<ModelKey> next = Step(key, operations_[call]);
+    const auto due = std::ranges::upper_bound(made_, key.floor);
+    if (!next.has_value() || due == made_.end() || next->floor < *due) return next;
+    return next->floor == *due && MakesVersion(operations_[call]) ? next : std::nullopt;
+  }
+  static std::optional<ModelKey> Expire(const ModelKey& key, int64_t time) {
+    if (!key.value.has_value() || key.may_end.time_since_epoch().count() > time) return std::nullopt;
+    return ModelKey{.floor = key.floor};
+  }
+  static void Earn() {}
+  bool Spend() { return ++steps_ <= kLinearizationStepsMax; }
 
  private:
-  bool SearchAfter(size_t index, const ModelKey& key) {
-    placed_[index] = true;
-    const bool found = Search(key);
-    placed_[index] = false;
-    return found;
-  }
-
   const std::vector<KeyOperation>& operations_;
-  std::vector<bool> placed_;
-  std::set<std::pair<std::vector<bool>, ModelKey>> seen_;
-  size_t stuck_ = 0;
-  SimTime stuck_at_{};
+  std::vector<uint64_t> made_;  // the versions of the acknowledged writes
+  size_t steps_ = 0;
 };
-
-bool Linearization::Search(const ModelKey& key) {
-  SimTime first_end = SimTime::max();
-  uint64_t next_version = UINT64_MAX;
-  for (size_t i = 0; i < operations_.size(); ++i) {
-    if (placed_[i]) continue;
-    if (MakesVersion(operations_[i])) next_version = std::min(next_version, operations_[i].version);
-    first_end = std::min(first_end, operations_[i].ended);
-  }
-  if (first_end == SimTime::max()) return true;
-  if (gave_up() || !seen_.emplace(placed_, key).second) return false;
-  std::vector<std::pair<size_t, ModelKey>> answered;
-  std::vector<std::pair<size_t, ModelKey>> unknown;
-  for (size_t i = 0; i < operations_.size(); ++i) {
-    const KeyOperation& operation = operations_[i];
-    if (placed_[i] || operation.begun > first_end) continue;
-    if (operation.ended == first_end && first_end >= stuck_at_) std::tie(stuck_, stuck_at_) = std::pair(i, first_end);
-    const std::optional<ModelKey> next = Step(key, operation);
-    if (!next.has_value() || (MakesVersion(operation) && operation.version != next_version)) continue;
-    // One that only looks loses nothing by coming first.
-    const bool looks = operation.op == ClientOp::kGet || operation.end == End::kHindered;
-    if (looks && *next == key) return SearchAfter(i, key);
-    (operation.end == End::kUnknown ? unknown : answered).emplace_back(i, *next);
-  }
-  const auto leads_on = [this](const auto& step) { return SearchAfter(step.first, step.second); };
-  if (std::ranges::any_of(answered, leads_on)) return true;
-  if (key.value.has_value() && key.may_end <= first_end && Search({.floor = key.floor})) return true;
-  return std::ranges::any_of(unknown, leads_on);
-}
 
 }  // namespace
 
@@ -142,11 +123,18 @@ std::string KeyOperation::Describe() const {
 }
 
 void CheckLinearizable(const std::string& key, const std::vector<KeyOperation>& operations, Violations* out) {
-  Linearization search(operations);
-  if (search.Search({})) return;
-  out->push_back(
-      {"I27", absl::StrCat(search.gave_up() ? "the search finds no" : "there is no", " order of the operations on ",
-                           key, " that explains ", search.stuck().Describe())});
+  std::vector<chaos::CallSpan> spans;
+  spans.reserve(operations.size());
+  for (const KeyOperation& operation : operations) {
+    spans.push_back({operation.begun.time_since_epoch().count(), operation.ended.time_since_epoch().count(),
+                     operation.op == ClientOp::kGet || operation.end == End::kHindered});
+  }
+  KeyModel model(operations);
+  const chaos::OrderVerdict verdict = chaos::OrderSearch(model, std::move(spans), chaos::Traversal::kDepthFirst).Run();
+  if (verdict.kind == chaos::OrderVerdict::Kind::kFound) return;
+  const bool is_sure = verdict.kind == chaos::OrderVerdict::Kind::kNone;
+  out->push_back({"I27", absl::StrCat(is_sure ? "there is no" : "the search finds no", " order of the operations on ",
+                                      key, " that explains ", operations[verdict.call].Describe())});
 }
 
 }  // namespace henge::sim

@@ -1,8 +1,7 @@
 // I27: each key of a linearizable bucket behaves as one copy, and its versions grow.
 //
 // Some order of the operations must explain all replies, and agree with virtual time. An operation of unknown outcome
-// may take effect at any later time, or never. The search follows Wing and Gong, and remembers where it has been. It
-// relies only on what clients sent and saw. Pure.
+// may take effect at any later time, or never. It relies only on what clients sent and saw. Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,13 +1,11 @@
 #include "tools/chaos/check/linearizability.h"
 
-#include <array>
-#include <bit>
 #include <optional>
-#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "tools/chaos/check/order_search.h"
 
 namespace henge::chaos {
 namespace {
@@ -19,7 +17,6 @@ struct RegisterCall {
   std::optional<ValueId> needs;
   std::optional<ValueId> leaves;
   Micros end = Micros::max();  // by which it has taken effect
-  uint64_t bit = 0;            // its place among the open calls
 };
 
 // Left open, each write with an unknown outcome would double the states for the rest of the history.
@@ -62,61 +59,20 @@ std::vector<RegisterCall> RegisterCallsOf(const KeyHistory& key) {
   return calls;
 }
 
-class RegisterSearch {
- public:
-  explicit RegisterSearch(SearchBudget& budget) : budget_(budget) {}
+struct RegisterModel {
+  using State = ValueId;
+  static constexpr size_t kOpenMax = kOverlappingMax;
 
-  // False if too many calls are open.
-  bool Begin(RegisterCall& call) {
-    const int place = std::countr_one(reads_ | writes_);
-    if (place == kOverlappingMax) return false;
-    open_[place] = &call;
-    call.bit = uint64_t{1} << place;
-    (call.leaves.has_value() ? writes_ : reads_) |= call.bit;
-    budget_.Earn();
-    return true;
+  std::optional<ValueId> Apply(ValueId value, size_t call) const {
+    if (calls[call].needs.value_or(value) != value) return std::nullopt;
+    return calls[call].leaves.value_or(value);
   }
+  static std::optional<ValueId> Expire(ValueId /*value*/, int64_t /*time*/) { return std::nullopt; }
+  void Earn() const { budget.Earn(); }
+  bool Spend() const { return budget.Spend(); }
 
-  // Keeps the states in which `call` has taken effect, after any of the other open writes.
-  Result End(const RegisterCall& call) {
-    std::vector<State> waiting = std::exchange(states_, {});
-    absl::flat_hash_set<State> seen;
-    while (!waiting.empty()) {
-      if (!budget_.Spend()) return Result::kUndecided;
-      const auto [value, done] = AfterReads(waiting.back());
-      waiting.pop_back();
-      if (!seen.insert({value, done}).second) continue;
-      if ((done & call.bit) != 0) {
-        states_.emplace_back(value, done & ~call.bit);
-        continue;
-      }
-      for (uint64_t left = writes_ & ~done; left != 0; left &= left - 1) {
-        const RegisterCall& write = *open_[std::countr_zero(left)];
-        if (write.needs.value_or(value) == value) waiting.emplace_back(*write.leaves, done | write.bit);
-      }
-    }
-    reads_ &= ~call.bit;
-    writes_ &= ~call.bit;
-    return states_.empty() ? Result::kViolated : Result::kHolds;
-  }
-
- private:
-  using State = std::pair<ValueId, uint64_t>;  // the value, and the open calls that have taken effect
-
-  // A read that fits loses nothing by taking effect at once.
-  State AfterReads(State state) const {
-    for (uint64_t left = reads_ & ~state.second; left != 0; left &= left - 1) {
-      const RegisterCall& read = *open_[std::countr_zero(left)];
-      if (read.needs == state.first) state.second |= read.bit;
-    }
-    return state;
-  }
-
-  SearchBudget& budget_;
-  std::array<const RegisterCall*, kOverlappingMax> open_{};
-  uint64_t reads_ = 0;
-  uint64_t writes_ = 0;
-  std::vector<State> states_ = {{0, 0}};
+  const std::vector<RegisterCall>& calls;
+  SearchBudget& budget;
 };
 
 // The call that no order explains, the write of the value that it needs, and the last calls that have left another one:
@@ -137,33 +93,28 @@ Operations WitnessesAgainst(const RegisterCall& stuck, const std::vector<Registe
 }  // namespace
 
 void CheckRegister(const KeyHistory& key, SearchBudget& budget, Tally& tally) {
-  std::vector<RegisterCall> calls = RegisterCallsOf(key);
-  std::vector<std::tuple<Micros, bool, size_t>> events;
-  for (size_t i = 0; i < calls.size(); ++i) {
-    events.emplace_back(calls[i].operation->start, false, i);
-    if (calls[i].end != Micros::max()) events.emplace_back(calls[i].end, true, i);
+  const std::vector<RegisterCall> calls = RegisterCallsOf(key);
+  std::vector<CallSpan> spans;
+  spans.reserve(calls.size());
+  for (const RegisterCall& call : calls)
+    spans.push_back({call.operation->start.count(), call.end.count(), !call.leaves.has_value()});
+  RegisterModel model{calls, budget};
+  const OrderVerdict verdict = OrderSearch(model, std::move(spans), Traversal::kBreadthFirst).Run();
+  tally.Checked(verdict.explained);
+  if (verdict.kind == OrderVerdict::Kind::kFound) return;
+  const RegisterCall& call = calls[verdict.call];
+  if (verdict.kind == OrderVerdict::Kind::kTooManyOpen) {
+    return tally.Undecided(absl::StrCat("more than ", kOverlappingMax, " operations overlap: use more keys"),
+                           *call.operation);
   }
-  std::ranges::sort(events);
-  RegisterSearch search(budget);
-  for (const auto& [time, ends, number] : events) {
-    RegisterCall& call = calls[number];
-    if (!ends) {
-      if (search.Begin(call)) continue;
-      return tally.Undecided(absl::StrCat("more than ", kOverlappingMax, " operations overlap: use more keys"),
-                             *call.operation);
-    }
-    const Result result = search.End(call);
-    if (result == Result::kUndecided) {
-      return tally.Undecided(absl::StrCat("the search has used up its ", SearchBudget::kStepsMax,
-                                          " spare steps, since too many writes overlap: use more keys"),
-                             *call.operation);
-    }
-    tally.Checked();
-    if (result == Result::kViolated) {
-      return tally.Violated(absl::StrCat("no order of the operations explains line ", call.operation->line),
-                            WitnessesAgainst(call, calls));
-    }
+  if (verdict.kind == OrderVerdict::Kind::kOutOfSteps) {
+    return tally.Undecided(absl::StrCat("the search has used up its ", SearchBudget::kStepsMax,
+                                        " spare steps, since too many writes overlap: use more keys"),
+                           *call.operation);
   }
+  tally.Checked();
+  tally.Violated(absl::StrCat("no order of the operations explains line ", call.operation->line),
+                 WitnessesAgainst(call, calls));
 }
 
 }  // namespace henge::chaos

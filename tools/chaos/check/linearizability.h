@@ -1,7 +1,4 @@
 // Whether some order of a register's operations explains all replies and agrees with their times (I27). Pure.
-//
-// It walks through time with the set of all states that the register may be in. A write takes effect only when a reply
-// needs it. So the cost depends on how many writes overlap, and not on the length of the history.
 #pragma once
 
 #include <algorithm>

@@ -1,0 +1,164 @@
+// The search for an order of calls that explains all replies and agrees with their times (I27). Pure. The drills and
+// the simulator each give it a model of their keys.
+//
+// It walks from the end of one call to the next, with the states that the key may be in. A call takes effect only when
+// a reply needs it. So the cost depends on how many calls overlap, and not on the length of the history.
+#pragma once
+
+#include <algorithm>
+#include <bitset>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+
+namespace henge::chaos {
+
+struct CallSpan {
+  static constexpr int64_t kNever = INT64_MAX;
+
+  int64_t start = 0;
+  int64_t end = kNever;  // by which it has taken effect; without one it may also never do so
+  bool only_reads = false;
+};
+
+enum class Traversal : uint8_t {
+  kBreadthFirst,  // finds all states at each end, and forgets the earlier ends: for long histories
+  kDepthFirst,    // goes on with the first state, and returns if that fails: for many calls that never end
+};
+
+struct OrderVerdict {
+  enum class Kind : uint8_t { kFound, kNone, kOutOfSteps, kTooManyOpen };
+
+  Kind kind = Kind::kFound;
+  size_t call = 0;       // at which the longest order has stopped
+  size_t explained = 0;  // the ends before that
+};
+
+// Calls are named by their indexes. A Model has:
+//   State                   hashable; the default one is that of the beginning
+//   kOpenMax                of the calls that may overlap
+//   Apply(state, call)      the state after the call; none if its reply rules `state` out
+//   Expire(state, time)     the state that the key may have reached by itself until then, if there is another
+//   Earn(), Spend()         for each call that begins, and each step; false ends the search
+template <class Model>
+class OrderSearch {
+ public:
+  OrderSearch(Model& model, std::vector<CallSpan> calls, Traversal traversal)
+      : model_(model), calls_(std::move(calls)), traversal_(traversal) {
+    for (size_t i = 0; i < calls_.size(); ++i) {
+      events_.emplace_back(calls_[i].start, false, i);
+      if (calls_[i].end != CallSpan::kNever) events_.emplace_back(calls_[i].end, true, i);
+    }
+    std::ranges::sort(events_);
+  }
+
+  OrderVerdict Run() {
+    if (!AddNextEnd()) return verdict_;
+    ends_.front().waiting.emplace_back();
+    std::vector<Position> passed;  // the positions after the end `at`
+    for (size_t at = 0;;) {
+      End& end = ends_[at];
+      while (!end.waiting.empty() && (passed.empty() || traversal_ == Traversal::kBreadthFirst)) {
+        if (!model_.Spend()) return Stop(OrderVerdict::Kind::kOutOfSteps);
+        Step(end, &passed);
+      }
+      if (passed.empty()) {
+        if (at == 0) return Stop(OrderVerdict::Kind::kNone);
+        --at;
+        continue;
+      }
+      if (at + 1 == ends_.size()) {
+        ++verdict_.explained;
+        if (!AddNextEnd()) return verdict_;
+      }
+      ends_[at + 1].waiting = std::exchange(passed, {});
+      if (traversal_ == Traversal::kBreadthFirst) {
+        ends_.pop_front();
+      } else {
+        ++at;
+      }
+    }
+  }
+
+ private:
+  using Slots = std::bitset<Model::kOpenMax>;
+  using Position = std::pair<typename Model::State, Slots>;  // with the open calls that have taken effect
+  struct OpenCall {
+    size_t call = 0;
+    size_t slot = 0;
+  };
+  struct End {
+    std::vector<OpenCall> open;  // by descending ends; the last one ends here
+    std::vector<Position> waiting = {};
+    absl::flat_hash_set<Position> seen = {};
+  };
+
+  OrderVerdict Stop(OrderVerdict::Kind kind) {
+    verdict_.kind = kind;
+    return verdict_;
+  }
+
+  // False if the verdict stands.
+  bool AddNextEnd() {
+    const auto end_of = [this](const OpenCall& one) { return std::pair(calls_[one.call].end, one.call); };
+    while (next_event_ < events_.size()) {
+      const auto [time, ends, call] = events_[next_event_++];
+      verdict_.call = call;
+      if (ends) {
+        ends_.push_back({open_});
+        taken_.reset(open_.back().slot);
+        open_.pop_back();
+        return true;
+      }
+      if (taken_.all()) {
+        verdict_.kind = OrderVerdict::Kind::kTooManyOpen;
+        return false;
+      }
+      OpenCall begun{.call = call};
+      while (taken_[begun.slot]) ++begun.slot;
+      taken_.set(begun.slot);
+      open_.insert(std::ranges::upper_bound(open_, end_of(begun), std::greater(), end_of), begun);
+      model_.Earn();
+    }
+    return false;
+  }
+
+  // The likeliest successors are added last, and so tried first.
+  void Step(End& end, std::vector<Position>* passed) {
+    auto [state, done] = std::move(end.waiting.back());
+    end.waiting.pop_back();
+    // A read that fits loses nothing by taking effect at once.
+    for (const auto& [call, slot] : end.open) {
+      if (!done[slot] && calls_[call].only_reads && model_.Apply(state, call) == state) done.set(slot);
+    }
+    if (!end.seen.emplace(state, done).second) return;
+    const OpenCall ending = end.open.back();
+    if (done[ending.slot]) return passed->push_back({state, done.reset(ending.slot)});
+    auto expired = model_.Expire(state, calls_[ending.call].end);
+    for (const auto& [call, slot] : end.open) {
+      if (expired.has_value() && calls_[call].end != CallSpan::kNever) {
+        end.waiting.emplace_back(*expired, done);
+        expired.reset();
+      }
+      if (done[slot]) continue;
+      if (const auto next = model_.Apply(state, call)) end.waiting.emplace_back(*next, Slots(done).set(slot));
+    }
+  }
+
+  Model& model_;
+  const std::vector<CallSpan> calls_;
+  const Traversal traversal_;
+  std::vector<std::tuple<int64_t, bool, size_t>> events_;  // the time, whether the call ends, and the call
+  size_t next_event_ = 0;
+  std::vector<OpenCall> open_;  // after the last of `ends_`
+  Slots taken_;
+  std::deque<End> ends_;
+  OrderVerdict verdict_;
+};
+
+}  // namespace henge::chaos
