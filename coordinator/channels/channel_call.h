@@ -6,9 +6,11 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/base/fields.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/messages/messages.h"
 
@@ -49,6 +51,11 @@ struct ChannelCall {
 
   ControlRequest Encode() const;
   static absl::StatusOr<ChannelCall> Decode(std::string_view bytes);
+  static auto Fields(auto& m) {
+    return field::List(field::Between(m.op, Op::kPublish, Op::kFlushScripts), field::Fixed(m.session), m.sequence,
+                       m.messages, field::Between(m.kind, ChannelKind::kPlain, ChannelKind::kSharded), m.names);
+  }
+  bool IsWellFormed() const { return op != Op::kList || names.size() == 1; }
 };
 
 struct ChannelAnswer {
@@ -59,6 +66,7 @@ struct ChannelAnswer {
 
   std::string Encode() const;
   static absl::StatusOr<ChannelAnswer> Decode(const absl::StatusOr<PeerReply>& reply);
+  static auto Fields(auto& m) { return std::tie(m.quiet, m.too_many, m.counts, m.names); }
 };
 
 }  // namespace henge

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/base/fields.h"
 #include "core/base/ids.h"
 #include "core/base/time.h"
 
@@ -25,6 +26,7 @@ struct WatchScope {
   std::string key;
 
   auto operator<=>(const WatchScope&) const = default;
+  static auto Fields(auto& m) { return field::List(m.bucket, m.prefix, field::UpTo(m.key, kKeyBytesMax)); }
 };
 
 struct SignalPoll {
@@ -38,6 +40,9 @@ struct SignalPoll {
   std::string Encode() const;
   // INVALID_ARGUMENT for malformed bytes; FAILED_PRECONDITION for another version.
   static absl::StatusOr<SignalPoll> Decode(std::string_view bytes);
+  static auto Fields(auto& m) {
+    return field::List(field::Fixed(m.subscription), m.scope, field::Fixed(m.session), m.sequence, m.ends);
+  }
 };
 
 struct SignalAnswer {
@@ -48,6 +53,8 @@ struct SignalAnswer {
   bool operator==(const SignalAnswer&) const = default;
   std::string Encode() const;
   static absl::StatusOr<SignalAnswer> Decode(std::string_view bytes);
+  static auto Fields(auto& m) { return field::List(field::Fixed(m.session), m.sequence, m.keys); }
+  bool IsWellFormed() const;
 };
 
 }  // namespace henge

@@ -12,4 +12,8 @@ absl::Status ReadMessageVersion(ByteReader& in, uint8_t known, const char* messa
                                                     ": upgrade this node, or the sender"));
 }
 
+absl::Status CorruptMessage(const char* message) {
+  return absl::InvalidArgumentError(absl::StrCat(message, " that is truncated or corrupt"));
+}
+
 }  // namespace henge

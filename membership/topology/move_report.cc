@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "core/base/byte_codec.h"
+#include "core/base/fields.h"
 #include "core/base/message_version.h"
 #include "core/base/status_macros.h"
 
@@ -137,20 +138,10 @@ bool TellsOfCopies(const MoveReport& report) {
 
 }  // namespace
 
-std::string MoveAsk::Encode() const {
-  std::string bytes;
-  ByteWriter out(&bytes);
-  out.Byte(kMoveMessageVersion);
-  out.Fixed64(cluster.value());
-  return bytes;
-}
+std::string MoveAsk::Encode() const { return EncodeMessage(kMoveMessageVersion, *this); }
 
 absl::StatusOr<MoveAsk> MoveAsk::Decode(std::string_view bytes) {
-  ByteReader in(bytes);
-  HENGE_RETURN_IF_ERROR(ReadMessageVersion(in, kMoveMessageVersion, "a message about moves"));
-  const MoveAsk ask{ClusterId(in.Fixed64())};
-  if (!in.AtEnd()) return absl::InvalidArgumentError("a question about moves that is truncated or corrupt");
-  return ask;
+  return DecodeMessage<MoveAsk>(bytes, kMoveMessageVersion, "a message about moves");
 }
 
 HolderReport MoveReport::Of(PartitionId partition) const {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/release_level.h"
 #include "core/base/time.h"
@@ -35,6 +36,7 @@ struct MoveAsk {
   std::string Encode() const;
   // INVALID_ARGUMENT for malformed bytes; FAILED_PRECONDITION for another version.
   static absl::StatusOr<MoveAsk> Decode(std::string_view bytes);
+  static auto Fields(auto& m) { return field::List(field::Fixed(m.cluster)); }
 };
 
 struct MoveReport {

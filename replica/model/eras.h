@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <tuple>
 
 #include "core/base/ids.h"
 
@@ -17,6 +18,7 @@ struct JointEra {
   Era round;
 
   auto operator<=>(const JointEra&) const = default;
+  static auto Fields(auto& m) { return std::tie(m.generation, m.round); }
 };
 
 struct PartitionEras {

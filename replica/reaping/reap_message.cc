@@ -1,6 +1,7 @@
 #include "replica/reaping/reap_message.h"
 
 #include "core/base/byte_codec.h"
+#include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/base/message_version.h"
 #include "core/base/status_macros.h"
@@ -8,8 +9,6 @@
 
 namespace henge {
 namespace {
-
-constexpr size_t kReapRecordBytesMin = 1 + 2 + 8 + 1;
 
 absl::Status CorruptReaping() {
   return absl::InvalidArgumentError("a message about reaping that is truncated or corrupt");
@@ -26,12 +25,7 @@ void WriteEras(const PartitionEras& eras, ByteWriter* out) {
   out->Byte((eras.proved ? 1 : 0) | (has_joint ? kJointErasBit : 0));
   out->Varint(eras.era.value());
   out->Varint(eras.floor.value());
-  if (!has_joint) return;
-  out->Varint(eras.generation);
-  for (const JointEra& joint : {eras.joint_era, eras.joint_floor}) {
-    out->Varint(joint.generation);
-    out->Varint(joint.round.value());
-  }
+  if (has_joint) WriteFields(out, eras.generation, eras.joint_era, eras.joint_floor);
 }
 
 PartitionEras ReadEras(ByteReader* in) {
@@ -43,24 +37,14 @@ PartitionEras ReadEras(ByteReader* in) {
   eras.floor = ReadEra(in);
   if (eras.floor > eras.era || eras.era > eras.known) in->Fail();
   if ((bits & kJointErasBit) == 0) return eras;
-  eras.generation = static_cast<uint32_t>(in->VarintUpTo(UINT32_MAX));
-  for (JointEra* const joint : {&eras.joint_era, &eras.joint_floor}) {
-    joint->generation = static_cast<uint32_t>(in->VarintUpTo(UINT32_MAX));
-    joint->round = ReadEra(in);
-  }
+  ReadFields(in, eras.generation, eras.joint_era, eras.joint_floor);
   if (eras.joint_floor > eras.joint_era) in->Fail();
   return eras;
 }
 
 }  // namespace
 
-std::string EncodeErasRequest() {
-  std::string bytes;
-  ByteWriter out(&bytes);
-  out.Byte(kReapVersion);
-  out.Byte(static_cast<uint8_t>(ReapMessageKind::kEras));
-  return bytes;
-}
+std::string EncodeErasRequest() { return EncodeMessage(kReapVersion, ReapMessageKind::kEras); }
 
 std::string EncodeReapRequest(const ReapRequest& request) {
   std::string bytes;
@@ -72,13 +56,7 @@ std::string EncodeReapRequest(const ReapRequest& request) {
   out.Byte(static_cast<uint8_t>(request.call.phase));
   out.Varint(request.call.round.value());
   out.Varint(request.call.leader.value());
-  out.Varint(request.records.size());
-  for (const ReapRecord& record : request.records) {
-    out.Varint(record.bucket.value());
-    out.String(record.key);
-    out.Fixed64(record.hash);
-    out.Byte(record.fold ? 1 : 0);
-  }
+  WriteFields(&out, request.records);
   if (request.call.generation != 0) out.Varint(request.call.generation);
   return bytes;
 }
@@ -97,17 +75,10 @@ absl::StatusOr<AnyReapRequest> DecodeReapRequest(std::string_view bytes) {
   request.call.phase = static_cast<ReapPhase>(phase);
   request.call.round = ReadEra(&in);
   request.call.leader = ReadEra(&in);
-  const size_t count = in.Count(kReapRecordBytesMin);
-  request.records.reserve(count);
-  for (size_t i = 0; i < count && in.ok(); ++i) {
-    ReapRecord record;
-    record.bucket = BucketId(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)));
-    record.key = std::string(in.String());
-    record.hash = in.Fixed64();
-    record.fold = in.Byte() != 0;
+  ReadFields(&in, request.records);
+  for (const ReapRecord& record : request.records) {
     // No record has the hash 0: it stands for an absent one.
     if (record.hash == 0 || record.key.empty() || PartitionOf(record.key) != request.partition) in.Fail();
-    request.records.push_back(std::move(record));
   }
   if (in.remaining() > 0) {
     request.call.generation = static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX));

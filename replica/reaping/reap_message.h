@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/base/fields.h"
 #include "core/base/ids.h"
 #include "replica/model/reap_step.h"
 #include "replica/model/reap_wait.h"
@@ -29,6 +30,7 @@ struct ReapRecord {
   size_t bytes = 0;
 
   bool operator==(const ReapRecord&) const = default;
+  static auto Fields(auto& m) { return field::List(m.bucket, m.key, field::Fixed(m.hash), m.fold); }
 };
 
 struct ReapRequest {

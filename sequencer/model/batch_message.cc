@@ -1,6 +1,7 @@
 #include "sequencer/model/batch_message.h"
 
 #include "core/base/byte_codec.h"
+#include "core/base/fields.h"
 #include "core/model/ring/slot.h"
 
 namespace henge {
@@ -94,28 +95,10 @@ absl::StatusOr<LoadRequest> LoadRequest::Decode(std::string_view bytes, Partitio
   return IfReadWhole(in, std::move(request));
 }
 
-std::string LoadReply::Encode() const {
-  std::string bytes;
-  ByteWriter out(&bytes);
-  out.Fixed64(root);
-  out.Varint(floor.value());
-  out.Varint(objects.size());
-  for (const std::optional<std::string>& object : objects) {
-    out.Byte(object.has_value() ? 1 : 0);
-    if (object.has_value()) out.String(*object);
-  }
-  return bytes;
-}
+std::string LoadReply::Encode() const { return EncodeMessage(*this); }
 
 absl::StatusOr<LoadReply> LoadReply::Decode(std::string_view bytes) {
-  ByteReader in(bytes);
-  LoadReply reply{.root = in.Fixed64(), .floor = Era(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)))};
-  reply.objects.resize(in.VarintUpTo(kLoadKeysMax));
-  for (std::optional<std::string>& object : reply.objects) {
-    if (in.VarintUpTo(1) == 1) object = in.String();
-  }
-  if (reply.objects.empty()) in.Fail();
-  return IfReadWhole(in, std::move(reply));
+  return DecodeMessage<LoadReply>(bytes, "an answer to a load");
 }
 
 std::string RecallReply::Encode() const {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/base/fields.h"
 #include "core/model/messages/messages.h"
 #include "sequencer/model/cache/cache_message.h"
 
@@ -48,6 +49,10 @@ struct LoadReply {
 
   std::string Encode() const;
   static absl::StatusOr<LoadReply> Decode(std::string_view bytes);
+  static auto Fields(auto& m) {
+    return field::List(field::Fixed(m.root), m.floor, field::UpTo(m.objects, kLoadKeysMax));
+  }
+  bool IsWellFormed() const { return !objects.empty(); }
 };
 
 // What a holder knows of a job. The numbers are those on the wire.

@@ -15,7 +15,6 @@ constexpr uint8_t kPagedManifestVersion = 2;
 constexpr uint8_t kCutManifestVersion = 3;
 constexpr uint64_t kManifestSeed = 0x6261636b75706d00;
 constexpr size_t kManifestChecksumBytes = 8;
-constexpr size_t kFileBytesMin = 1 + 1 + 8 + 8 + 1;
 
 template <class Value, class Write>
 void WriteRuns(const std::vector<Value>& values, ByteWriter* out, Write write) {
@@ -94,14 +93,7 @@ std::string BackupManifest::Encode() const {
     out.Varint(span.needs);
     out.Varint(span.has);
   });
-  out.Varint(files.size());
-  for (const BackupFile& file : files) {
-    out.String(file.path);
-    out.Varint(file.bytes);
-    out.Fixed64(file.hash);
-    out.Fixed64(file.tail);
-    out.String(file.in);
-  }
+  WriteFields(&out, files);
   out.Fixed64(Hash64(bytes, kManifestSeed));
   return bytes;
 }
@@ -133,13 +125,8 @@ absl::StatusOr<BackupManifest> BackupManifest::Decode(std::string_view bytes) {
   if (version == kCutManifestVersion) {
     out.spans = ReadRuns<BatchSpan>(&in, [&in] { return BatchSpan{in.Varint(), in.VarintUpTo(INT64_MAX)}; });
   }
-  out.files.resize(in.Count(kFileBytesMin));
-  for (BackupFile& file : out.files) {
-    file.path = std::string(in.String());
-    file.bytes = in.Varint();
-    file.hash = in.Fixed64();
-    file.tail = in.Fixed64();
-    file.in = std::string(in.String());
+  ReadFields(&in, out.files);
+  for (const BackupFile& file : out.files) {
     if (!IsPath(file.path) || (!file.in.empty() && !CheckBackupName(file.in).ok())) in.Fail();
   }
   if (!in.AtEnd() || !CheckBackupName(out.name).ok()) return Damaged("its fields don't fit together");

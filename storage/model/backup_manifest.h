@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/base/fields.h"
 #include "core/base/ids.h"
 #include "core/model/ring/cluster_state.h"
 #include "storage/model/cut.h"
@@ -25,6 +26,7 @@ struct BackupFile {
   std::string in;     // the backup that has the bytes; empty = this one
 
   bool operator==(const BackupFile&) const = default;
+  static auto Fields(auto& m) { return field::List(m.path, m.bytes, field::Fixed(m.hash), field::Fixed(m.tail), m.in); }
 };
 
 struct BackupManifest {

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "core/base/fields.h"
 #include "core/base/ids.h"
 
 namespace henge {
@@ -27,6 +28,9 @@ struct SeekAsk {
   std::string Encode() const;
   // INVALID_ARGUMENT for malformed bytes; FAILED_PRECONDITION for another version.
   static absl::StatusOr<SeekAsk> Decode(std::string_view bytes);
+  static auto Fields(auto& m) {
+    return field::List(field::Fixed(m.cluster), m.state_version, m.from, m.bucket, field::UpTo(m.prefix, kKeyBytesMax));
+  }
 };
 
 struct SeekAnswer {
@@ -37,6 +41,7 @@ struct SeekAnswer {
   bool operator==(const SeekAnswer&) const = default;
   std::string Encode() const;
   static absl::StatusOr<SeekAnswer> Decode(std::string_view bytes);
+  static auto Fields(auto& m) { return field::List(field::UpTo(m.until, kPartitionCount)); }
 };
 
 }  // namespace henge

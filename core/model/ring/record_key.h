@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "core/base/ids.h"
@@ -20,6 +21,8 @@ struct RecordKey {
   friend H AbslHashValue(H h, const RecordKey& k) {
     return H::combine(std::move(h), k.bucket, k.key);
   }
+
+  static auto Fields(auto& m) { return std::tie(m.partition, m.bucket, m.key); }
 };
 
 }  // namespace henge

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "membership/model/agreement/ballot_codec.h"
+#include "core/base/fields.h"
 
 namespace henge {
 namespace {
@@ -26,28 +26,16 @@ bool PaxosAcceptor::Accept(Ballot ballot, std::string value) {
 }
 
 std::string PaxosAcceptor::Encode(StateVersion version) const {
-  std::string bytes;
-  ByteWriter out(&bytes);
-  out.Byte(kAcceptorVersion);
-  out.Varint(version.value());
-  WriteBallot(promised_, &out);
-  WriteBallot(accepted_.ballot, &out);
-  out.String(accepted_.value);
-  return bytes;
+  return EncodeMessage(kAcceptorVersion, version, promised_, accepted_);
 }
 
 absl::StatusOr<PaxosAcceptor::Stored> PaxosAcceptor::Decode(std::string_view bytes) {
   ByteReader in(bytes);
   const bool known = in.Byte() == kAcceptorVersion;
   Stored stored;
-  stored.version = StateVersion(in.Varint());
   PaxosAcceptor& acceptor = stored.acceptor;
-  acceptor.promised_ = ReadBallot(&in);
-  acceptor.accepted_.ballot = ReadBallot(&in);
-  acceptor.accepted_.value = std::string(in.String());
-  const bool nothing = acceptor.accepted_.ballot.IsNone();
-  if (!known || !in.AtEnd() || acceptor.promised_ < acceptor.accepted_.ballot ||
-      (nothing && !acceptor.accepted_.value.empty())) {
+  ReadFields(&in, stored.version, acceptor.promised_, acceptor.accepted_);
+  if (!known || !in.AtEnd() || acceptor.promised_ < acceptor.accepted_.ballot) {
     return absl::DataLossError(
         "the votes that this node has stored are damaged: start the node with an empty data directory, so that the "
         "other members bind it anew");

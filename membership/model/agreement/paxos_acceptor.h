@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <tuple>
 
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
@@ -20,6 +21,8 @@ struct Ballot {
 
   constexpr bool IsNone() const { return round == 0; }
   constexpr auto operator<=>(const Ballot&) const = default;
+  static auto Fields(auto& m) { return std::tie(m.round, m.member); }
+  bool IsWellFormed() const { return IsNone() == (member == MemberId()); }
 };
 
 // The last value that a member has accepted; no ballot = none yet.
@@ -28,6 +31,8 @@ struct PaxosVote {
   std::string value;
 
   bool operator==(const PaxosVote&) const = default;
+  static auto Fields(auto& m) { return std::tie(m.ballot, m.value); }
+  bool IsWellFormed() const { return !ballot.IsNone() || value.empty(); }
 };
 
 class PaxosAcceptor {

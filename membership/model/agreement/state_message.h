@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "core/base/fields.h"
 #include "core/base/ids.h"
 #include "membership/model/agreement/paxos_acceptor.h"
 
@@ -26,6 +27,9 @@ struct StateSender {
   uint64_t digest = 0;
 
   bool operator==(const StateSender&) const = default;
+  static auto Fields(auto& m) {
+    return field::List(field::Fixed(m.cluster), field::Fixed(m.store), m.version, field::Fixed(m.digest));
+  }
 };
 
 enum class StateAsk : uint8_t {
@@ -45,6 +49,11 @@ struct StateCall {
   std::string Encode() const;
   // INVALID_ARGUMENT for bytes that are no call; FAILED_PRECONDITION for a later version.
   static absl::StatusOr<StateCall> Decode(std::string_view bytes);
+  static auto Fields(auto& m) {
+    return field::List(field::Between(m.ask, StateAsk::kFetch, StateAsk::kLearn), m.sender, m.ballot,
+                       field::UpTo(m.value, kStateBytesMax));
+  }
+  bool IsWellFormed() const;
 };
 
 enum class StateVerdict : uint8_t {
@@ -65,6 +74,11 @@ struct StateAnswer {
   bool operator==(const StateAnswer&) const = default;
   std::string Encode() const;
   static absl::StatusOr<StateAnswer> Decode(std::string_view bytes);
+  static auto Fields(auto& m) {
+    return field::List(field::Between(m.verdict, StateVerdict::kNothing, StateVerdict::kRefused), m.sender, m.promised,
+                       m.accepted, field::UpTo(m.value, kStateBytesMax));
+  }
+  bool IsWellFormed() const;
 };
 
 }  // namespace henge

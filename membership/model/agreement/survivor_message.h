@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "core/base/fields.h"
 #include "core/base/ids.h"
 #include "membership/model/agreement/paxos_acceptor.h"
 #include "membership/model/agreement/state_message.h"
@@ -39,6 +40,11 @@ struct SurvivorAnswer {
   std::string Encode() const;
   // INVALID_ARGUMENT for bytes that are no answer; FAILED_PRECONDITION for a later version.
   static absl::StatusOr<SurvivorAnswer> Decode(std::string_view bytes);
+  static auto Fields(auto& m) {
+    return field::List(field::Between(m.verdict, SurvivorVerdict::kTold, SurvivorVerdict::kRefused), m.sender, m.vote,
+                       m.promised, m.recovery);
+  }
+  bool IsWellFormed() const;
 };
 
 // The accounts of the members that answered.

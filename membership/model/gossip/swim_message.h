@@ -10,12 +10,15 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/base/fields.h"
 #include "core/base/ids.h"
 #include "membership/model/gossip/liveness.h"
 
 namespace henge {
 
 inline constexpr uint8_t kSwimMessageVersion = 1;
+// One about each member, and one more each about the sender and the receiver.
+inline constexpr size_t kSwimUpdatesMax = kMembersMax + 2;
 
 struct SwimUpdate {
   MemberId member;
@@ -25,6 +28,12 @@ struct SwimUpdate {
   std::string address;  // kAlive: where the member's peers reach it; empty = as in the cluster state
 
   bool operator==(const SwimUpdate&) const = default;
+  static auto Fields(auto& m) {
+    return field::List(m.member, field::Between(m.liveness, Liveness::kAlive, Liveness::kDead), m.incarnation,
+                       field::OnlyIf(m.liveness, Liveness::kAlive, m.address),
+                       field::OnlyIf(m.liveness, Liveness::kSuspect, m.accuser));
+  }
+  bool IsWellFormed() const;
 };
 
 enum class SwimKind : uint8_t {
@@ -44,6 +53,10 @@ struct SwimCall {
   std::string Encode() const;
   // INVALID_ARGUMENT for bytes that are no call; FAILED_PRECONDITION for a later version.
   static absl::StatusOr<SwimCall> Decode(std::string_view bytes);
+  static auto Fields(auto& m) {
+    return field::List(field::Between(m.kind, SwimKind::kPing, SwimKind::kPushPull), m.target,
+                       field::UpTo(m.updates, kSwimUpdatesMax));
+  }
 };
 
 struct SwimAnswer {
@@ -53,6 +66,7 @@ struct SwimAnswer {
   bool operator==(const SwimAnswer&) const = default;
   std::string Encode() const;
   static absl::StatusOr<SwimAnswer> Decode(std::string_view bytes);
+  static auto Fields(auto& m) { return field::List(m.reached, field::UpTo(m.updates, kSwimUpdatesMax)); }
 };
 
 }  // namespace henge

@@ -2,6 +2,7 @@
 
 #include "absl/status/status.h"
 #include "core/base/byte_codec.h"
+#include "core/base/fields.h"
 #include "core/base/message_version.h"
 #include "core/base/status_macros.h"
 
@@ -22,27 +23,13 @@ std::optional<uint32_t> ReadSeconds(ByteReader* in) {
 
 }  // namespace
 
-std::string LevelCall::Encode() const {
-  std::string bytes;
-  ByteWriter out(&bytes);
-  out.Byte(kLevelMessageVersion);
-  out.Byte(static_cast<uint8_t>(ask));
-  out.Fixed64(cluster.value());
-  out.Varint(version.value());
-  out.Varint(level.value());
-  return bytes;
-}
+std::string LevelCall::Encode() const { return EncodeMessage(kLevelMessageVersion, *this); }
 
 absl::StatusOr<LevelCall> LevelCall::Decode(std::string_view bytes) {
   ByteReader in(bytes);
   HENGE_RETURN_IF_ERROR(ReadMessageVersion(in, kLevelMessageVersion, "a message about releases"));
   LevelCall call;
-  const uint8_t ask = in.Byte();
-  if (ask < static_cast<uint8_t>(LevelAsk::kTell) || ask > static_cast<uint8_t>(LevelAsk::kResume)) in.Fail();
-  call.ask = static_cast<LevelAsk>(ask);
-  call.cluster = ClusterId(in.Fixed64());
-  call.version = StateVersion(in.Varint());
-  call.level = ReadLevel(&in);
+  ReadFields(&in, call);
   if (!in.ok()) return absl::InvalidArgumentError("a question about releases that is truncated or unknown");
   return call;
 }

@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "core/base/fields.h"
 #include "core/base/ids.h"
 #include "core/base/release_level.h"
 
@@ -35,6 +36,10 @@ struct LevelCall {
   std::string Encode() const;
   // INVALID_ARGUMENT for malformed bytes; FAILED_PRECONDITION for another version.
   static absl::StatusOr<LevelCall> Decode(std::string_view bytes);
+  static auto Fields(auto& m) {
+    return field::List(field::Between(m.ask, LevelAsk::kTell, LevelAsk::kResume), field::Fixed(m.cluster), m.version,
+                       m.level);
+  }
 };
 
 // The levels of a member, which are part of each answer.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "core/base/fields.h"
 #include "core/base/limits.h"
 #include "core/model/ring/slot.h"
 
@@ -17,12 +18,6 @@ std::string ReadCacheKey(PartitionId partition, ByteReader* in) {
   const std::string_view key = in->String();
   if (key.empty() || key.size() > kKeyBytesMax || PartitionOf(key) != partition) in->Fail();
   return std::string(key);
-}
-
-template <class Message>
-absl::StatusOr<Message> WholeCacheMessage(const ByteReader& in, Message message) {
-  if (in.AtEnd()) return message;
-  return absl::InvalidArgumentError("cannot parse the message as one about a cache");
 }
 
 }  // namespace
@@ -80,50 +75,20 @@ absl::StatusOr<CacheKeys> CacheKeys::Decode(std::string_view bytes, PartitionId 
   for (size_t left = in.Count(1); left > 0 && in.ok(); --left) {
     message.keys.push_back({{partition, BucketId(ReadCacheNumber(&in)), ReadCacheKey(partition, &in)}, in.Varint()});
   }
-  return WholeCacheMessage(in, std::move(message));
+  if (!in.AtEnd()) return CorruptMessage("a message about a cache");
+  return message;
 }
 
-std::string CacheCopies::Encode() const {
-  std::string bytes;
-  ByteWriter out(&bytes);
-  out.Varint(copies.size());
-  for (const CacheCopy& copy : copies) {
-    out.Varint(copy.ballot);
-    out.Varint(static_cast<uint64_t>(copy.expires_at_ms));
-    out.String(copy.item);
-    out.Byte(copy.has_older ? 1 : 0);
-  }
-  return bytes;
-}
+std::string CacheCopies::Encode() const { return EncodeMessage(*this); }
 
 absl::StatusOr<CacheCopies> CacheCopies::Decode(std::string_view bytes) {
-  ByteReader in(bytes);
-  CacheCopies message;
-  for (size_t left = in.Count(1); left > 0 && in.ok(); --left) {
-    message.copies.push_back(
-        {in.Varint(), static_cast<int64_t>(in.VarintUpTo(INT64_MAX)), std::string(in.String()), in.VarintUpTo(1) == 1});
-  }
-  if (message.copies.empty()) in.Fail();
-  return WholeCacheMessage(in, std::move(message));
+  return DecodeMessage<CacheCopies>(bytes, "a message about a cache");
 }
 
-std::string CacheQuestion::Encode() const {
-  std::string bytes;
-  ByteWriter out(&bytes);
-  out.Byte(kCacheQuestionVersion);
-  out.Varint(bucket.value());
-  out.Varint(from);
-  out.Varint(keys);
-  out.Byte(asks_partitions ? 1 : 0);
-  return bytes;
-}
+std::string CacheQuestion::Encode() const { return EncodeMessage(kCacheQuestionVersion, *this); }
 
 absl::StatusOr<CacheQuestion> CacheQuestion::Decode(std::string_view bytes) {
-  ByteReader in(bytes);
-  if (in.Byte() != kCacheQuestionVersion) in.Fail();
-  const CacheQuestion question{BucketId(ReadCacheNumber(&in)), ReadCacheNumber(&in),
-                               static_cast<uint32_t>(in.VarintUpTo(kKeysMax)), in.VarintUpTo(1) == 1};
-  return WholeCacheMessage(in, question);
+  return DecodeMessage<CacheQuestion>(bytes, kCacheQuestionVersion, "a message about a cache");
 }
 
 void CacheContents::Add(CacheContents other) {
@@ -134,28 +99,10 @@ void CacheContents::Add(CacheContents other) {
   if (version != other.version) version = StateVersion();
 }
 
-std::string CacheContents::Encode() const {
-  std::string bytes;
-  ByteWriter out(&bytes);
-  out.Varint(count);
-  out.Varint(end);
-  out.Varint(keys.size());
-  for (const std::string& key : keys) out.String(key);
-  out.Varint(partitions.size());
-  for (const PartitionId partition : partitions) out.Varint(partition.value());
-  out.Varint(version.value());
-  return bytes;
-}
+std::string CacheContents::Encode() const { return EncodeMessage(*this); }
 
 absl::StatusOr<CacheContents> CacheContents::Decode(std::string_view bytes) {
-  ByteReader in(bytes);
-  CacheContents contents{.count = in.Varint(), .end = ReadCacheNumber(&in)};
-  for (size_t left = in.Count(2); left > 0 && in.ok(); --left) contents.keys.emplace_back(in.String());
-  contents.partitions.resize(in.VarintUpTo(kPartitionCount));
-  for (PartitionId& one : contents.partitions)
-    one = PartitionId(static_cast<uint16_t>(in.VarintUpTo(kPartitionCount - 1)));
-  contents.version = StateVersion(in.Varint());
-  return WholeCacheMessage(in, std::move(contents));
+  return DecodeMessage<CacheContents>(bytes, "a message about a cache");
 }
 
 }  // namespace henge

@@ -5,10 +5,12 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/base/byte_codec.h"
+#include "core/base/fields.h"
 #include "core/model/ring/record_key.h"
 
 namespace henge {
@@ -56,6 +58,8 @@ struct CacheCopy {
   int64_t expires_at_ms = 0;
   std::string item = {};   // empty unless it is newer than the caller's
   bool has_older = false;  // the holder has keys of this cache and partition from earlier terms
+
+  static auto Fields(auto& m) { return std::tie(m.ballot, m.expires_at_ms, m.item, m.has_older); }
 };
 
 // The answer to a kFetch, for its first keys; at least one.
@@ -64,6 +68,8 @@ struct CacheCopies {
 
   std::string Encode() const;
   static absl::StatusOr<CacheCopies> Decode(std::string_view bytes);
+  static auto Fields(auto& m) { return std::tie(m.copies); }
+  bool IsWellFormed() const { return !copies.empty(); }
 };
 
 // ControlKind::kCaches: asks a member what it holds of a cache.
@@ -77,6 +83,9 @@ struct CacheQuestion {
 
   std::string Encode() const;
   static absl::StatusOr<CacheQuestion> Decode(std::string_view bytes);
+  static auto Fields(auto& m) {
+    return field::List(m.bucket, m.from, field::UpTo(m.keys, kKeysMax), m.asks_partitions);
+  }
 };
 
 struct CacheContents {
@@ -91,6 +100,9 @@ struct CacheContents {
   void Add(CacheContents other);
   std::string Encode() const;
   static absl::StatusOr<CacheContents> Decode(std::string_view bytes);
+  static auto Fields(auto& m) {
+    return field::List(m.count, m.end, m.keys, field::UpTo(m.partitions, kPartitionCount), m.version);
+  }
 };
 
 }  // namespace henge

@@ -6,9 +6,11 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/base/fields.h"
 #include "core/base/ids.h"
 #include "core/model/ring/record_key.h"
 
@@ -32,6 +34,10 @@ struct SwapCall {
 
   std::string Encode() const;
   static absl::StatusOr<SwapCall> Decode(std::string_view bytes);
+  static auto Fields(auto& m) {
+    return field::List(field::Between(m.step, SwapStep::kTrack, SwapStep::kProgress), m.source, field::Fixed(m.number),
+                       m.taken);
+  }
 };
 
 // A command that has used keys of several slots at once, which a spread bucket would refuse.
@@ -41,6 +47,7 @@ struct CrossSlotUse {
   uint64_t seconds_ago = 0;  // of the last one
 
   bool operator==(const CrossSlotUse&) const = default;
+  static auto Fields(auto& m) { return std::tie(m.command, m.calls, m.seconds_ago); }
 };
 
 // Of the present attempt.
@@ -51,6 +58,7 @@ struct ConversionProgress {
   std::string waits_for = {};
 
   bool operator==(const ConversionProgress&) const = default;
+  static auto Fields(auto& m) { return std::tie(m.segments, m.records, m.behind, m.waits_for); }
 };
 
 struct SwapAnswer {
@@ -61,6 +69,7 @@ struct SwapAnswer {
 
   std::string Encode() const;
   static absl::StatusOr<SwapAnswer> Decode(std::string_view bytes);
+  static auto Fields(auto& m) { return std::tie(m.changed, m.left, m.progress, m.crossed); }
 };
 
 }  // namespace henge
