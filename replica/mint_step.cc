@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/model/versions/read_edge.h"
 #include "replica/record_caps.h"
 #include "replica/stamp_check.h"
@@ -55,6 +56,9 @@ absl::Status CheckMutation(const MintCommand& command, const Object& base, Confl
 
 MintedVersion MintOver(Object base, const std::optional<Mark>& mark, ConflictPolicy conflict, int64_t wall_ms,
                        MintCommand* command, StampSource* stamps, Minter* minter) {
+  HENGE_CHECK(minter->lifetime != Lifetime{});  // P3: a lifetime is drawn before the first mint
+  // P8: a version that a retry finds is not minted again.
+  HENGE_CHECK(FindFormerMint(*command, base) == nullptr);
   const uint64_t stamp = StampOfMint(*command, base, conflict, wall_ms, stamps);
   MintedVersion out;
   out.version =

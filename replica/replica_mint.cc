@@ -1,6 +1,7 @@
 // How a replica mints: lifetimes (P3-P7), stamps (P9), and the one step that cannot fail (P6).
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/model/versions/read_edge.h"
 #include "replica/context_check.h"
 #include "replica/mint_step.h"
@@ -182,6 +183,7 @@ void Replica::Impl::AwaitStamp(MintCommand command, uint64_t base_hlc, MintedFn 
 
 // From here on nothing can fail until the commit is enqueued (P6).
 void Replica::Impl::MintOn(MintCommand command, BaseRecord base, MintedFn minted, DurableFn durable) {
+  HENGE_CHECK(IsOwner(command.key.partition));  // P6, P12: nothing has waited since the checks
   const int64_t now_ms = WallMs();
   const ConflictPolicy conflict = ring_->ConflictOf(command.key.bucket);
   if (base.object.empty() && !command.context.vv.empty() && env_.tracer.Enabled(Severity::kDebug)) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/hash.h"
 #include "core/base/status_macros.h"
 #include "membership/state/state_store.h"
@@ -80,6 +81,8 @@ void StateHolder::TakeOver(std::string bytes, Done done) {
 
 void StateHolder::OnWritten(RingPtr ring, std::string bytes, const absl::Status& status) {
   if (status.ok() && ring->version() > ring_->version()) {
+    HENGE_CHECK(ring->cluster() == ring_->cluster());     // P32: only a restart changes the cluster id
+    HENGE_CHECK(ring->version() <= writing_->version());  // P25: a state is stored before it is used
     const RingPtr before = std::exchange(ring_, std::move(ring));
     encoded_ = std::move(bytes);
     tracer_.Event(Severity::kInfo, "ClusterStateAdopted",

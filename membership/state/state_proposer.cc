@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/backoff.h"
+#include "core/base/check.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {
@@ -85,6 +86,7 @@ Task<void> StateProposer::Run(Proposal proposal) {
       co_return;
     }
   }
+  HENGE_CHECK(busy_);  // P31: one proposal at a time, or two could share a ballot
   proposal.id = random_.Next64();
   absl::StatusOr<StateVersion> result = co_await Decide(&proposal);
   busy_ = false;
@@ -151,6 +153,7 @@ Task<void> StateProposer::Attempt(Proposal* proposal, RingPtr base, ClusterState
     std::erase_if(voters, [&](MemberId member) { return proposal->without.contains(member); });
     quorum = std::max(quorum, voters.size());
   }
+  HENGE_CHECK(2 * quorum > base->state().Voters().size());  // P31: any two quorums share a voter
   round_ = std::max(round_, voter_.round()) + 1;
   auto round = std::make_shared<Round>(base, PaxosProposer({round_, self_}, own, voters, quorum));
   const MonotonicTime deadline = std::min(proposal->deadline, clock_.Now() + 2 * kPhaseTime);
@@ -176,6 +179,7 @@ Task<void> StateProposer::Attempt(Proposal* proposal, RingPtr base, ClusterState
 }
 
 Task<void> StateProposer::AskAll(std::shared_ptr<Round> round, StateAsk ask, MonotonicTime deadline) {
+  HENGE_CHECK(round->paxos.phase() == PhaseOf(ask));  // P31: a value goes out only after a quorum of promises
   round->over = Completion<bool>();
   round->why.clear();
   // The call names the state that the ballot began with, whatever this node has learned since: a vote is on the version

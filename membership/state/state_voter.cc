@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "membership/state/state_store.h"
 
 namespace henge {
@@ -90,6 +91,7 @@ void StateVoter::Vote(MemberId from, StateCall call, Reply reply) {
   answer.verdict = granted ? StateVerdict::kGranted : StateVerdict::kRefused;
   answer.promised = acceptor_.promised();
   if (!granted) return reply(std::move(answer));
+  HENGE_CHECK(acceptor_.promised() == call.ballot);  // P31: what is stored is what the answer grants
   engine_.CommitMeta(std::string(kVoteNote), acceptor_.Encode(version_), loop_,
                      [answer = std::move(answer), reply = std::move(reply)](absl::Status status) mutable {
                        if (status.ok()) {

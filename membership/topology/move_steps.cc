@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
+#include "core/base/check.h"
 #include "core/base/limits.h"
 
 namespace henge {
@@ -100,6 +101,7 @@ std::set<PartitionId> CopiesUnderWay(const ClusterState& state, MemberId member)
 }
 
 void TakeStep(PartitionLayout* layout, StateVersion next) {
+  HENGE_CHECK(layout->move.has_value());  // P25: owners change only within a move
   PartitionMove& move = *layout->move;
   if (move.step == MoveStep::kClosing) {
     // The owners stay the same, so the epoch does, too.

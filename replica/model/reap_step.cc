@@ -1,4 +1,5 @@
 #include "replica/model/reap_step.h"
+#include "core/base/check.h"
 
 namespace henge {
 
@@ -58,6 +59,11 @@ ReapStep StepOf(const PartitionEras& eras, const ReapCall& call, const ReapFacts
     case ReapPhase::kForget:
       break;
   }
+  HENGE_CHECK(step.eras.proved && step.eras.known == round);  // P20: each phase follows the proof of its round
+  // P21, P22: a floor rises only to an era that has begun.
+  HENGE_CHECK(step.eras.floor == eras.floor || step.eras.floor == step.eras.era);
+  // P23: the floor comes before the erasure.
+  HENGE_CHECK(phase != ReapPhase::kErase || step.eras.floor == round);
   return step;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/model/ring/slot.h"
 #include "core/model/ring/stored_key.h"
@@ -335,6 +336,7 @@ Task<void> Reaper::AwaitTurn(size_t records) {
 }
 
 bool Reaper::KeepProved(PartitionId partition, const std::vector<uint32_t>& votes, size_t owners, Records* records) {
+  HENGE_CHECK(votes.size() == records->size());  // P20: each record has its own proof
   Records proved;
   bool differs = false;
   for (size_t i = 0; i < records->size(); ++i) {

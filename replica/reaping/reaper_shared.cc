@@ -1,6 +1,7 @@
 // The part of a reaper that finds the work in shared buckets. Only the first site leads their rounds (S18).
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/model/messages/messages.h"
 #include "core/model/ring/slot.h"
 #include "core/model/ring/stored_key.h"
@@ -58,6 +59,7 @@ Task<void> Reaper::ReapShared(PartitionId partition, Records records) {
   co_await AwaitTurn(records.size());
   JointEnd end;
   if (!stopped_) end = co_await joint_->Lead(partition, records);
+  HENGE_CHECK(!end.done || end.proved.size() == records.size());  // S16: each record has its own proof
   for (size_t i = 0; i < records.size(); ++i) {
     const uint8_t segment = SegmentOf(records[i].bucket, records[i].key);
     if (!end.done) {

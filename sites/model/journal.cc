@@ -4,6 +4,8 @@
 #include <bit>
 #include <utility>
 
+#include "core/base/check.h"
+
 namespace henge {
 namespace {
 
@@ -72,6 +74,7 @@ void Journal::Trim(size_t bytes_max, absl::FunctionRef<void(uint64_t, const Entr
     if (indexed != by_hash_.end() && indexed->second == first_) by_hash_.erase(indexed);
     bytes_ -= MemoryOfEntry(entry);
   }
+  HENGE_CHECK(bytes_ <= bytes_max);  // S12: the journal is bounded
   // An outage has made the table large.
   constexpr size_t kIdleSlotsMax = 1 << 15;
   if (entries_.empty() && by_hash_.capacity() > kIdleSlotsMax) by_hash_ = {};
@@ -81,6 +84,7 @@ uint64_t Journal::OldestOpen(size_t lane) {
   uint64_t& number = oldest_[lane];
   number = open_[lane] == 0 ? end() : std::max(number, first_);
   while (number < end() && (Find(number)->open & BitOf(lane)) == 0) ++number;
+  HENGE_CHECK(open_[lane] == 0 || number < end());  // S14: a flush passes no open entry
   return number;
 }
 

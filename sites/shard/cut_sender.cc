@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/model/ring/stored_key.h"
 #include "core/runtime/timer_await.h"
 
@@ -192,6 +193,8 @@ std::optional<CutSender::Cut> CutSender::Plan(PartitionId id, Partition& partiti
 }
 
 void CutSender::Begin(Partition& partition, Cut& cut) {
+  // S30: a cut that leaves before the last one is answered names that one.
+  HENGE_CHECK(partition.running.empty() || (cut.is_small && partition.last_cut != 0));
   CutPart& header = cut.plan.header;
   header.cut = core_.env.random.Next64() | 1;
   header.after = partition.running.empty() ? 0 : partition.last_cut;

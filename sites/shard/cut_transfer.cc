@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <list>
 
+#include "core/base/check.h"
 #include "core/model/ring/slot.h"
 #include "core/model/trees/recovery.h"
 #include "core/runtime/timer_await.h"
@@ -105,6 +106,7 @@ Task<bool> CutTransfer::Run() {
 
 // A record that is absent was erased, and so each site had it.
 Task<std::optional<Parcel>> CutTransfer::Read() {
+  HENGE_CHECK(snapshot_ != nullptr);  // S30: all of a cut is read from one snapshot
   StoreEngine::SnapshotRead read{snapshot_, partition(),
                                  core_.options.cut_part_bytes / (plan_.offers ? kReadsOfPart : 1)};
   const auto keys =
@@ -186,6 +188,8 @@ Task<bool> CutTransfer::Add(std::vector<SharedRecord> records) {
 Task<bool> CutTransfer::SendOpen(bool is_last) {
   const bool goes_on = co_await AwaitParts(kCutStepsUnderWay);
   if (!goes_on) co_return false;
+  // S32: a cut has one last part, and that follows all its records.
+  HENGE_CHECK(!open_.is_last && (!is_last || (has_read_all() && offers_.empty())));
   open_.is_last = is_last;
   std::vector<SharedRecord> records = std::exchange(open_.parcel.records, {});
   Sent& sent = sent_.emplace_back(Sent{open_, {}});

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/model/trees/merkle.h"
 #include "core/runtime/timer_await.h"
 #include "replica/reaping/reaper.h"
@@ -90,6 +91,7 @@ std::variant<JointPart::RoundPtr, JointPart::Reply> JointPart::Begin(JointCall c
 }
 
 Task<void> JointPart::RunStep(RoundPtr round, JointCall call) {
+  HENGE_CHECK(round->step == call.step && !round->result.has_value());  // S16: a round runs one step at a time
   std::vector<ReapRecord> erased;
   for (size_t i = 0; call.step == JointStep::kErase && i < call.chosen.size(); ++i) {
     if (auto proved = round->records.extract(call.chosen[i])) erased.push_back(std::move(proved.mapped()));
@@ -140,6 +142,7 @@ Task<JointPart::Reply> JointPart::Prove(Round* round, const JointCall* call) {
     reply.why = TextOf(end.wait, core_.ring->state());
     co_return reply;
   }
+  HENGE_CHECK(end.votes.size() == round->records.size());  // S16: each record has its own proof
   size_t index = 0;
   std::erase_if(round->records,
                 [&](const auto&) { return end.votes[index++] != core_.ring->Owners(partition).size(); });

@@ -3,6 +3,7 @@
 #include <bit>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/slot.h"
 #include "core/model/trees/recovery.h"
@@ -156,6 +157,7 @@ void JournalKeeper::FollowSites() {
     if (is_linked(feed.site)) return false;
     feed.is_gone = true;
     core_.journal.EndIf(feed.bit(), [](const Journal::Entry&) { return true; });
+    HENGE_CHECK(core_.journal.CountOpen(feed.lane) == 0);  // S20: nothing waits for a removed site
     lanes_ &= ~feed.bit();
     return true;
   });

@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/model/versions/object_builder.h"
 
 namespace henge {
@@ -65,6 +66,8 @@ Minted MintVersion(Object base, const std::optional<Mark>& mark, const VersionVe
   Sibling sibling{.dot = minted.dot, .hlc = hlc, .op_id = mutation.op_id, .request_hash = mutation.request_hash};
   std::visit([&sibling](auto& version) { Write(std::move(version), &sibling); }, mutation.version);
   ObjectBuilder::Add(minted.object, std::move(sibling));
+  // P3: a shard mints only under its own present actor.
+  HENGE_CHECK(minted.dot.actor.store == minter->store && minted.dot.actor.lifetime == minter->lifetime);
   Resolve(conflict, &minted.object);
   return minted;
 }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "core/base/check.h"
 #include "core/base/fields.h"
 
 namespace henge {
@@ -13,6 +14,7 @@ constexpr uint8_t kAcceptorVersion = 1;
 }  // namespace
 
 bool PaxosAcceptor::Prepare(Ballot ballot) {
+  HENGE_CHECK(accepted_.ballot <= promised_);  // P31: a vote is a promise, too
   if (ballot <= promised_) return false;
   promised_ = ballot;
   return true;
@@ -21,6 +23,7 @@ bool PaxosAcceptor::Prepare(Ballot ballot) {
 bool PaxosAcceptor::Accept(Ballot ballot, std::string value) {
   if (ballot.IsNone() || ballot < promised_) return false;
   promised_ = ballot;
+  HENGE_CHECK(accepted_.ballot <= ballot);  // P31: no earlier ballot replaces a vote
   accepted_ = {ballot, std::move(value)};
   return true;
 }

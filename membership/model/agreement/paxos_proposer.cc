@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
+
 namespace henge {
 
 PaxosProposer::PaxosProposer(Ballot ballot, std::string value, std::vector<MemberId> voters, size_t quorum)
@@ -24,6 +26,8 @@ void PaxosProposer::OnAnswer(Phase phase, MemberId from, PaxosAnswer answer) {
       value_ = std::move(answer.accepted.value);
     }
   }
+  // P31: only voters count, and each of them once in a phase.
+  HENGE_CHECK(granted_.size() <= answered_.size() && answered_.size() <= voters_.size());
   if (granted_.size() >= quorum_) {
     if (phase_ == Phase::kPrepare) {
       phase_ = Phase::kAccept;

@@ -5,6 +5,8 @@
 #include <cmath>
 #include <utility>
 
+#include "core/base/check.h"
+
 namespace henge {
 namespace {
 
@@ -168,6 +170,7 @@ std::vector<MemberId> SwimTable::Expire(MonotonicTime now) {
     entry.liveness = Liveness::kDead;
     entry.accusers.clear();
     entry.transmits = 0;
+    HENGE_CHECK(member != self_);  // a node refutes a suspicion of itself
     dead.push_back(member);
   }
   return dead;
