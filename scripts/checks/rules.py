@@ -1,7 +1,8 @@
-"""Each protocol rule (P7, T4), hazard (H17) and invariant (I1) that a file names has its row in a table of docs/design."""
+"""Each protocol rule (P7, T4, S9), hazard (H17) and invariant (I1) that a file names has its row in a table of docs/design."""
 
 import re
 
+from . import rule_index
 from .tree import Finding
 
 RULES = "docs/design/0002-protocol-rules.md"
@@ -13,12 +14,12 @@ TYPES = ("docs/design/0070-typed-buckets.md", "docs/design/0072-collections.md",
          "docs/design/0074-outages.md", "docs/design/0075-long-jobs.md", "docs/design/0076-swaps.md")
 # Letter of the number -> what it numbers, and the page with its table.
 TABLES = {"P": ("protocol rule", RULES), "H": ("hazard", HAZARDS), "I": ("invariant", HAZARDS),
-          "T": ("rule", TERMS)}
+          "T": ("rule", TERMS), "S": ("rule", "docs/design/0090-sites.md")}
 
 # One number, or several in a row at the head of a test's name: P8, H39_ACut, I15P16AHint. H264, P2p and 0xP7 are none.
-_REFERENCE = re.compile(r"(?<![A-Za-z0-9_])(?:[PHIT][1-9]\d?_?)+(?![a-z0-9])")
-_NUMBER = re.compile(r"[PHIT]\d+")
-_ROW = re.compile(r"^\|\s*\**([PHIT]\d+)\b", re.M)
+_REFERENCE = re.compile(r"(?<![A-Za-z0-9_])(?:[PHITS][1-9]\d?_?)+(?![a-z0-9])")
+_NUMBER = re.compile(r"[PHITS]\d+")
+_ROW = re.compile(r"^\|\s*\**([PHITS]\d+)\b", re.M)
 _TEST_NAME = re.compile(r"\b\w*TEST\w*\(\s*\w+\s*,\s*(\w+)")
 
 
@@ -51,7 +52,16 @@ def _check_text(path, text, references, rows):
                           f"{number} has no row: add the {kind} to the table in {page}, or name the one that is meant")
 
 
+def _check_stated_once(documents):
+    stated = {}
+    for letter, number, _, path in rule_index.rows(documents):
+        if (letter, number) in stated:
+            yield Finding(path, 1, "rules", f"{letter}{number} has a row in {stated[letter, number]} too: state it in one")
+        stated[letter, number] = path
+
+
 def check(sources, documents):
+    yield from _check_stated_once(documents)
     rows = _rows(documents)
     for path, source in sources.items():
         yield from _check_text(path, source.text, _references_in_code(source), rows)

@@ -119,13 +119,18 @@ def _walk(root, folders, suffixes):
                     yield os.path.relpath(os.path.join(base, name), root)
 
 
-def load(root):
-    """Every C++ file of the project under `root`, by path."""
-    sources = {}
+def load_texts(root):
+    """The text of every C++ file of the project under `root`, by path."""
+    texts = {}
     for path in _walk(root, SOURCE_FOLDERS, CPP_SUFFIXES):
         with open(os.path.join(root, path), encoding="utf-8") as file:
-            sources[path] = make_source(path, file.read())
-    return sources
+            texts[path] = file.read()
+    return texts
+
+
+def load(root):
+    """Every C++ file of the project under `root`, by path."""
+    return {path: make_source(path, text) for path, text in load_texts(root).items()}
 
 
 def load_documents(root):
