@@ -12,6 +12,7 @@ ARG PROGRAMS=build
 FROM ${BASE} AS build
 WORKDIR /src
 COPY scripts/setup scripts/setup
+COPY scripts/lib/system.sh scripts/lib/system.sh
 RUN scripts/setup build
 COPY . .
 RUN --mount=type=cache,target=/root/.cache/ccache scripts/deployment/image-programs
