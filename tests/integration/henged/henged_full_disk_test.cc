@@ -13,6 +13,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/integration/harness/henged_cluster.h"
+#include "tests/integration/harness/own_mounts.h"
 #include "tests/support/free_address.h"
 
 namespace henge::chaos {
@@ -28,6 +29,10 @@ std::string NameOf(int i) { return "key" + std::to_string(i); }
 
 class HengedFullDiskTest : public ::testing::Test {
  protected:
+  void SetUp() override {
+    if (!MayHaveOwnMounts()) GTEST_SKIP() << kNoOwnMounts;
+  }
+
   // Starts a node on a disk of `mebibytes`. `first` is a shell command that runs before it, in the disk's folder.
   void Start(int mebibytes, const std::string& first = ":") {
     const std::string disk = scratch_ / "disk";

@@ -12,6 +12,7 @@
 
 #include "platform/net/host_port.h"
 #include "tests/integration/harness/henged_cluster.h"
+#include "tests/integration/harness/own_mounts.h"
 #include "tests/support/free_address.h"
 
 namespace henge::chaos {
@@ -22,7 +23,8 @@ using ::testing::HasSubstr;
 class HengedNameTest : public ::testing::Test {
  protected:
   // Starts a node that listens on a.henge.test. No name is known yet.
-  HengedNameTest() {
+  void SetUp() override {
+    if (!MayHaveOwnMounts()) GTEST_SKIP() << kNoOwnMounts;
     std::ofstream(hosts_) << "127.0.0.1 localhost\n";
     std::ofstream(scratch_ / "nsswitch.conf") << "hosts: files\n";
     const std::string script =

@@ -1,6 +1,7 @@
 """Moves and rebuilds by tables, on real nodes that are killed meanwhile. KEYS is the size of each database."""
 
 import os
+import subprocess
 import tempfile
 import unittest
 from pathlib import Path
@@ -27,12 +28,14 @@ def chunks():
 class SmallDiskNodes(RedisNodes):
     """The fourth node has a small file system in memory, which only its process sees."""
 
+    UNSHARE = ("unshare", "--mount", *(["--map-root-user"] if os.geteuid() else []))
+
     def _command(self, i):
         if i < 3:
             return super()._command(i)
         os.makedirs(self._data(i))
         script = 'mount -t tmpfs -o size=256m none "$0"; exec setpriv --pdeathsig KILL "$@"'
-        return ["unshare", "--mount", *(["--map-root-user"] if os.geteuid() else []), "sh", "-ec", script,
+        return [*self.UNSHARE, "sh", "-ec", script,
                 self._data(i), *super()._command(i), "--store-write-buffer=1MiB", "--store-free-for-writes=16MiB",
                 "--store-free-for-control=4MiB"]
 
@@ -141,6 +144,8 @@ class MovesTest(PortTest):
         self.nodes.kill(0)
         self.assert_whole(3)
 
+    @unittest.skipIf(subprocess.run([*SmallDiskNodes.UNSHARE, "true"], capture_output=True, check=False).returncode,
+                     "this system forbids this user a mount namespace (unshare --mount)")
     def test_a_move_outlasts_the_full_disk_of_its_receiver(self):
         self.start_nodes(SmallDiskNodes)
         self.fill()
@@ -167,4 +172,4 @@ class MovesTest(PortTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(verbosity=2)  # names each skipped test and its reason

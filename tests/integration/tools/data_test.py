@@ -132,4 +132,4 @@ class ShellTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(verbosity=2)  # names each skipped test and its reason
