@@ -69,6 +69,14 @@ add_custom_target(henge_tests)
 add_custom_target(henge_node_tests)
 add_custom_target(henge_thread_tests)
 
+# What scripts/test builds: for the tests that are scripts, and for the whole default suite. For a pattern it looks
+# the names up in the sources that test_sources.txt lists.
+add_custom_target(script_test_programs)
+add_dependencies(script_test_programs programs cpp_caller)
+add_custom_target(default_tests)
+add_dependencies(default_tests script_test_programs henge-sim)
+file(WRITE ${CMAKE_BINARY_DIR}/test_sources.txt "")
+
 # henge_test(NAME [OPTIMIZED] SOURCES ... DEPS ... [LABELS ...] [TIMEOUT seconds]): one gtest binary, whose tests ctest
 # knows. OPTIMIZED: the tests themselves compute much. Each test source has a namespace with the name of its file, so
 # that several sources can be compiled as one. SWEEPS PATTERN...: these tests get the label sweep instead.
@@ -88,6 +96,13 @@ function(henge_test name)
   if(NOT ARG_LABELS)
     set(ARG_LABELS unit)
   endif()
+  if(NOT ARG_LABELS MATCHES "^(model|fuzz|chaos|long)$")
+    add_dependencies(default_tests ${name})
+  endif()
+  foreach(source IN LISTS ARG_SOURCES)
+    get_filename_component(source ${source} ABSOLUTE)
+    file(APPEND ${CMAKE_BINARY_DIR}/test_sources.txt "${name} ${source}\n")
+  endforeach()
   if(ARG_LABELS MATCHES "^(unit|contract|threads)")
     add_dependencies(henge_tests ${name})
     if(NOT CMAKE_CURRENT_SOURCE_DIR MATCHES "/tests/unit/(tools|sim)")

@@ -6,6 +6,6 @@ if(HENGE_MOLD)
 endif()
 
 # Tests live beside nothing else: unit mirrors the tree, contract runs one suite over real and simulated seams.
-foreach(dir unit contract sim scenario integration chaos golden fuzz cost)
+foreach(dir unit contract sim scenario integration chaos golden fuzz cost slow)
   add_subdirectory(${dir})
 endforeach()

@@ -4,7 +4,7 @@ TOP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 cd "$TOP" || exit 1
 
 # Compilers and tests use this many processes at once.
-JOBS=${JOBS:-$(nproc)}
+JOBS=${JOBS:-$(nproc 2>/dev/null || echo 1)}
 
 say() { printf '%s\n' "$*" >&2; }
 
@@ -22,6 +22,7 @@ build_folder() {
 }
 
 # configure_and_build PRESET [TARGET...]: builds the targets, or all if none is named. CMAKE_FLAGS are passed to cmake.
+# With NINJA_FLAGS=--quiet it prints the progress and the time left in place of each step.
 configure_and_build() {
   local preset=$1 folder
   shift
@@ -33,7 +34,11 @@ configure_and_build() {
   }
   grep -s '^Henge: ' "$folder.configure.log" >&2 || true
   rm -f "$folder.configure.log"
-  ninja -C "$folder" -j "$JOBS" ${NINJA_FLAGS-} "$@"
+  if [ "${NINJA_FLAGS-}" = --quiet ]; then
+    python3 -B scripts/lib/build_progress.py "$folder" "$JOBS" "$@"
+  else
+    ninja -C "$folder" -j "$JOBS" ${NINJA_FLAGS-} "$@"
+  fi
 }
 
 # stage NAME COMMAND...: runs a command, keeps its time and result for stage_summary, and returns even if it failed.
@@ -68,19 +73,6 @@ failed_tests() {
   awk '/^ *[0-9]+\/[0-9]+ Test +#|^ +Start +[0-9]+:|^[0-9]+% tests passed/ { shown = 0 }
        /\*\*\*/ && !/\*\*\*Skipped/ { shown = 120 }
        shown-- > 0 { print "    " substr($0, 1, 300) }' "$1"
-}
-
-# test_progress: reads ctest's output, and prints a line for each quarter of the tests and for each failure.
-test_progress() {
-  local line quarters=1
-  while IFS= read -r line; do
-    [[ $line =~ ^\ *([0-9]+)/([0-9]+)\ Test\ +#[0-9]+:\ ([^ ]+) ]] || continue
-    [[ $line != *'***'* || $line = *'***Skipped'* ]] || echo "  failed: ${BASH_REMATCH[3]}"
-    if ((BASH_REMATCH[1] * 4 >= BASH_REMATCH[2] * quarters)); then
-      echo "  ${BASH_REMATCH[1]} of ${BASH_REMATCH[2]} tests"
-      quarters=$((quarters + 1))
-    fi
-  done
 }
 
 # test_summary LOG: the counts and the time of a ctest log, and the tests that failed or did not run.

@@ -10,11 +10,11 @@
 #include <string>
 #include <vector>
 
+#include <span>
 #include "absl/status/statusor.h"
 #include "core/model/messages/resp_value.h"
 #include "henge/tls.h"
 #include "platform/os/file_descriptor.h"
-#include <span>
 
 struct redisReader;  // NOLINT(readability-identifier-naming): the name is that of hiredis
 

@@ -25,9 +25,14 @@ endforeach()
 set_tests_properties(check.of_tools check.of_lint PROPERTIES LABELS lint)
 
 # Each whole library must link with only what it declares. A reference to a folder above it then does not resolve.
+add_custom_target(link_tests)
+add_dependencies(default_tests link_tests)
 foreach(library henge_base henge_model henge_runtime henge_process henge_storage henge_coordinator henge_replica henge_membership
-        henge_wire henge_config henge_real henge_console henge_node henge_frontend henge_client_decisions henge_client henge_autoscale)
+        henge_wire henge_config henge_real henge_console henge_node henge_frontend henge_client_decisions henge_client henge_autoscale
+        henge_membership_model henge_node_model henge_redis_model henge_replica_model henge_sequencer_model henge_site_model
+        henge_storage_model)
   add_executable(linktest_${library} link_main.cc)
   target_link_libraries(linktest_${library} PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,${library}>)
+  add_dependencies(link_tests linktest_${library})
   henge_check(link_${library} 60 $<TARGET_FILE:linktest_${library}>)
 endforeach()

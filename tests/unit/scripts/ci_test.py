@@ -68,12 +68,6 @@ class SummaryTest(unittest.TestCase):
            "The following tests did not run:\n\t  8 - Suite.Case8 (Skipped)\n\n"
            "The following tests FAILED:\n\t  3 - Suite.Case3 (Failed)\n")
 
-    def test_progress_has_a_line_for_each_quarter_and_each_failure(self):
-        said = subprocess.run(["bash", "-c", '. "$0"; test_progress', os.path.join(SCRIPTS, "lib/lib.sh")],
-                              input=self.LOG, capture_output=True, text=True, check=True).stdout
-        self.assertEqual([line.strip() for line in said.splitlines()],
-                         ["2 of 8 tests", "failed: Suite.Case3", "4 of 8 tests", "6 of 8 tests", "8 of 8 tests"])
-
     def test_the_summary_names_what_failed_and_what_did_not_run_but_nothing_that_passed(self):
         said = repeated("test_summary", self.LOG)
         self.assertEqual(len(said.splitlines()), 6)

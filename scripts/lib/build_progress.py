@@ -1,0 +1,64 @@
+"""Runs ninja, and prints its progress and the time left in place of each step. Warnings and errors pass through.
+
+Usage: build_progress.py BUILD_DIRECTORY JOBS [TARGET...]
+"""
+
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from progress import Progress
+
+STEP_PREFIX = "step: "
+# Rough seconds of a slow core. Only their ratios matter.
+LINK_COST = 0.3
+UNIT_COST = 6.0
+SOURCE_BYTES_PER_SECOND = 5000
+
+
+def cost_of(build: Path, step: str) -> float:
+    if not step.startswith("Building "):
+        return LINK_COST
+    unit = build / step.split()[-1].removesuffix(".o")
+    if not unit.name.startswith("unity_"):
+        return UNIT_COST
+    sources = [Path(name) for name in re.findall(r'#include "(.*)"', unit.read_text(encoding="utf-8"))]
+    return UNIT_COST + sum(source.stat().st_size for source in sources if source.exists()) / SOURCE_BYTES_PER_SECOND
+
+
+def planned_steps(build: Path, targets: list[str]) -> list[str]:
+    # A dry run of build.ninja itself ends at the step that would write that file again.
+    with tempfile.NamedTemporaryFile("w", encoding="utf-8", suffix=".ninja") as plan:
+        print("include build.ninja", file=plan, flush=True)
+        dry = subprocess.run(["ninja", "-n", "-f", plan.name, *targets], cwd=build, capture_output=True, text=True,
+                             check=False)
+    return [line.removeprefix(STEP_PREFIX) for line in dry.stdout.splitlines() if line.startswith(STEP_PREFIX)]
+
+
+def run_ninja(build: Path, arguments: list[str], progress: Progress) -> int:
+    with progress, subprocess.Popen(["ninja", *arguments], cwd=build, stdout=subprocess.PIPE, text=True,
+                                    errors="replace") as ninja:
+        for line in ninja.stdout or ():
+            if line.startswith(STEP_PREFIX):
+                progress.finish(line.removeprefix(STEP_PREFIX).rstrip("\n"))
+            elif not line.startswith(("ninja: no work", "-- ")):
+                print(line, end="", flush=True)
+    return ninja.returncode
+
+
+def main(build: Path, jobs: str, targets: list[str]) -> int:
+    os.environ["NINJA_STATUS"] = STEP_PREFIX
+    if status := run_ninja(build, ["build.ninja"], Progress("steps", [])):
+        return status
+    costs = [(step, cost_of(build, step)) for step in planned_steps(build, targets)]
+    return run_ninja(build, ["-j", jobs, *targets], Progress("steps", costs))
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main(Path(sys.argv[1]), sys.argv[2], sys.argv[3:]))
+    except KeyboardInterrupt:
+        sys.exit(130)

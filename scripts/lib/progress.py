@@ -1,0 +1,49 @@
+"""Tells how far a long task is, in whole lines that also suit a log."""
+
+import sys
+import threading
+import time
+
+PAUSE_S = 30
+# Before this part of the work is done, an estimate would be a guess.
+ESTIMATE_FROM = 0.04
+
+
+def duration(seconds: float) -> str:
+    return f"{seconds:.0f} s" if seconds < 90 else f"{seconds / 60:.0f} min"
+
+
+class Progress:
+    """Prints a line twice a minute within its `with`. `steps` have a name, which may repeat, and a relative time."""
+
+    def __init__(self, noun: str, steps: list[tuple[str, float]]) -> None:
+        self._noun = noun
+        self._steps = steps
+        self._costs = dict(steps)
+        self._done: list[float] = []
+        self._begun = time.monotonic()
+        self._ended = threading.Event()
+        self._reporter = threading.Thread(target=self._report)
+
+    def __enter__(self) -> "Progress":
+        self._reporter.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._ended.set()
+        self._reporter.join()
+
+    def finish(self, step: str) -> None:
+        if step in self._costs:
+            self._done.append(self._costs[step])
+
+    def line(self, elapsed_s: float) -> str:
+        text = f"  {len(self._done)} of {len(self._steps)} {self._noun} after {duration(elapsed_s)}"
+        part = min(1.0, sum(self._done) / (sum(cost for _, cost in self._steps) or 1))
+        if part < ESTIMATE_FROM:
+            return text
+        return f"{text}, about {duration(elapsed_s * (1 - part) / part)} left"
+
+    def _report(self) -> None:
+        while not self._ended.wait(PAUSE_S):
+            print(self.line(time.monotonic() - self._begun), file=sys.stderr, flush=True)
