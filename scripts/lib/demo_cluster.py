@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The part of scripts/demo after the build: starts three nodes, loads real data and kills one node."""
+"""The part of scripts/demo after the build: shows demo_dynamo.py, then starts three nodes, loads real data and kills one node."""
 
 import contextlib
 import json
@@ -14,6 +14,7 @@ SCRIPTS = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
 sys.dont_write_bytecode = True
 sys.path.insert(0, SCRIPTS)
 
+import demo_dynamo  # noqa: E402
 from demo_redis import RedisDemo  # noqa: E402
 from perf import clusters, processes, redis_clusters  # noqa: E402
 
@@ -171,7 +172,8 @@ def run(once):
     build = os.path.join(TOP, os.environ.get("BUILD_FOLDER", "build"))
     folder = tempfile.mkdtemp(prefix="henge-demo-")
     try:
-        step("Starting three nodes")
+        demo_dynamo.show(folder, build)
+        step("Starting three new nodes, for Redis clients and real data")
         with DemoCluster(folder, build) as cluster:
             for i in range(clusters.NODES):
                 say(f"   n{i + 1} serves clients on {cluster.endpoint(i)}, Redis clients on port {cluster.redis_ports[i]}")
