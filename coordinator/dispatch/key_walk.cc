@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "coordinator/dispatch/job_waves.h"
+#include "coordinator/dispatch/command_routes.h"
+#include "coordinator/dispatch/job_sending.h"
 #include "coordinator/dispatch/whole_cache.h"
 
 namespace henge {
@@ -31,21 +32,18 @@ void KeyWalk::SkipOtherSlots() {
 
 // A scan reads past the sequencer, so a job has to wait in its place until a complete cut is applied (S32).
 Task<absl::Status> KeyWalk::AwaitStagedCut() {
-  Bucket silent = bucket_;
-  silent.key_events = 0;
-  CommandWords words(2, "exists");
-  const std::string reply = co_await RunInParts(&call_, &silent, FindKeyCommand("exists"), std::move(words));
-  if (!reply.starts_with('-')) co_return absl::OkStatus();
-  const size_t text = reply.find(' ') + 1;
-  co_return absl::UnavailableError(reply.substr(text, reply.find('\r') - text));
+  const bool has_one_writer = bucket_.role == SiteRole::kReader || bucket_.role == SiteRole::kOnlyWriter;
+  if (!has_one_writer || !bucket_.home.has_value()) co_return absl::OkStatus();
+  constexpr std::string_view kAnyKey = "k";
+  ClientRequest envelope{.op = ClientOp::kQuery, .bucket = bucket_.name, .key = std::string(RouteOf(bucket_, kAnyKey))};
+  envelope.patient = true;
+  CommandJob job = call_.JobIn(bucket_);
+  job.commands.emplace_back(1, "watch").emplace_back(kAnyKey);
+  SequencedReply reply = co_await SendJob(&call_.core(), &envelope, &job, call_.deadline(), Duration{0});
+  co_return ResultOfJob(job, &reply).status();
 }
 
 Task<KeyWalk::Page> KeyWalk::Next() {
-  const bool has_one_writer = bucket_.role == SiteRole::kReader || bucket_.role == SiteRole::kOnlyWriter;
-  if (bucket_.shared() && has_one_writer && bucket_.home.has_value()) {
-    const absl::Status is_whole = co_await AwaitStagedCut();
-    if (!is_whole.ok()) co_return is_whole;
-  }
   while (true) {
     Page page = co_await ReadPage();
     if (const SlotShare* const slots = call_.slots(); page.ok() && slots != nullptr) {
@@ -64,6 +62,8 @@ Task<KeyWalk::Page> KeyWalk::Next() {
 
 Task<KeyWalk::Page> KeyWalk::ReadPage() {
   DispatchCore& core = call_.core();
+  const absl::Status is_whole = co_await AwaitStagedCut();
+  if (!is_whole.ok()) co_return is_whole;
   query_.budget = call_.deadline() - core.env.clock.Now();
   if (query_.budget <= Duration{0}) co_return absl::DeadlineExceededError("the time ran out before all keys were read");
   if (bucket_.cache.has_value()) {

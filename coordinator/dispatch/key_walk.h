@@ -1,5 +1,6 @@
 // Lists the keys of a database page by page: from quorum scans, or from the holders of a cache. In a sloppy bucket it
-// goes on without a majority. If the call is about some slots, it lists only their keys.
+// goes on without a majority, unless that is a shared together bucket with one writer. If the call is about some slots,
+// it lists only their keys.
 //
 // Lives in a request's coroutine, on the dispatcher's loop. Keys come in the order of their segments.
 #pragma once
