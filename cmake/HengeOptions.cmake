@@ -23,7 +23,8 @@ if(CMAKE_UNITY_BUILD)
 endif()
 
 # For code off the path of requests: settings, start-up, operators' commands. A third less for the compiler to do.
-set(HENGE_COLD_OPTIONS $<$<CONFIG:Release>:-O1>)
+# Its stack traces name functions, but no lines.
+set(HENGE_COLD_OPTIONS $<$<CONFIG:Release>:-O1> $<$<CONFIG:Release>:-g0>)
 # GCC 13 and later set these with -O2, and refuse a precompiled header that was made with other settings.
 include(CheckCXXCompilerFlag)
 check_cxx_compiler_flag(-munroll-only-small-loops HENGE_HAS_SMALL_UNROLL)

@@ -10,6 +10,8 @@ set(HENGE_ABSL_HEADERS <absl/container/flat_hash_map.h> <absl/container/inlined_
     <absl/functional/any_invocable.h> <absl/status/statusor.h> <absl/strings/str_cat.h> <absl/strings/str_format.h>
     <absl/strings/str_join.h> <absl/container/btree_map.h> <absl/container/flat_hash_set.h>)
 set(HENGE_PCH_SOURCE ${CMAKE_SOURCE_DIR}/cmake/pch.cc)
+# Nothing links the object of this source. Compiling it would instantiate the headers' templates, for up to 12 s each time.
+set_source_files_properties(${HENGE_PCH_SOURCE} PROPERTIES COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-E>)
 
 # henge_precompiled(NAME DEPS ... HEADERS ...): a precompiled header that other targets reuse.
 function(henge_precompiled name)
