@@ -3,8 +3,8 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 function(henge_docs_test name label timeout)
   add_test(NAME docs.${name} COMMAND ${Python3_EXECUTABLE} -B ${ARGN} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  # Where the system gives them no network of their own, they share the ports of the machine.
-  set_tests_properties(docs.${name} PROPERTIES LABELS ${label} TIMEOUT ${timeout} RESOURCE_LOCK ports-of-the-pages
+  # Where the system gives them no network of their own, they share the ports of the machine, also with nodes of other tests.
+  set_tests_properties(docs.${name} PROPERTIES LABELS ${label} TIMEOUT ${timeout} RUN_SERIAL ON SKIP_RETURN_CODE 77
                        ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
 endfunction()
 

@@ -27,7 +27,8 @@ SOON_S = 30.0
 # The addresses of the pages' machines, and those that stand for them on this one.
 MACHINES, HERE = "10.0.0.", "127.0.1."
 # The ports of the pages' nodes: henged's own, and those of the further nodes on one machine.
-PORTS = [port for first in range(7400, 7450, 10) for port in (first, first + 1, first + 2)]
+PORTS = [6379, *(port for first in range(7400, 7450, 10) for port in (first, first + 1, first + 2))]
+SKIPPED = 77  # the exit status that ctest knows
 _INSIDE = "FOLLOW_HAS_A_NETWORK"
 
 
@@ -42,7 +43,9 @@ def enter_network():
         os.execvp("unshare", [*command, sys.executable, "-B", *sys.argv])
     taken = [port for port in PORTS if not _is_free(port)]
     if taken:
-        sys.exit(f"follow.py: the pages need port {taken[0]}, and it is in use: end the program that has it")
+        print(f"skipped: {os.path.basename(sys.argv[-1])}: another program has port {taken[0]}, and this system forbids "
+              "this user a network namespace (unshare --net)")
+        sys.exit(SKIPPED)
 
 
 def _bring_up_loopback():
