@@ -11,10 +11,10 @@ _ROW = re.compile(r"^\| \*\*([PTS])(\d+)\*\* *([^|]*?) *\|", re.M)
 _ASSERTION = re.compile(r"(?:^ *//.*\n)? *HENGE_CHECK\([^;]*;.*", re.M)
 _HEAD = """# Index of rules
 
-`scripts/dev/reference` writes this page. Comments and tests cite rules by these numbers, and one note states each of them.
-A node ends if it breaks a rule that it asserts. Rules about several nodes, or about what a peer or a disk delivers, can't be
-asserted; the simulator checks their [invariants](0004-hazards-and-invariants.md), which have the letter I. That note also
-lists the hazards, with H.
+`scripts/dev/reference` writes this page. Comments and tests cite rules by these numbers, and one note states each.
+A node ends if it breaks a rule that it asserts. Rules about several nodes, or about what a peer or a disk delivers,
+can't be asserted. The simulator checks their [invariants](0004-hazards-and-invariants.md), which have the letter I.
+That note also lists the hazards, with H.
 """
 
 

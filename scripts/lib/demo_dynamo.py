@@ -1,5 +1,5 @@
-"""The Dynamo part of scripts/demo: a hint, siblings, and a Merkle repair. It has four nodes of its own, since only a node
-that doesn't own a key can keep a hint of it."""
+"""The Dynamo part of scripts/demo: a hint, siblings, and a Merkle repair. It has four nodes of its own, since only a
+node that doesn't own a key can keep a hint of it."""
 
 import os
 import shlex
@@ -20,7 +20,7 @@ def say(text: str) -> None:
 class DynamoCluster(clusters.HengeCluster):
     def _bench_command(self) -> list[str]:
         # The probe for readiness would else drop a bucket, whose keys a node counts for a while.
-        return [*super()._bench_command(), "--in-place"]
+        return [*super()._bench_command(), "--in-place"]  # type: ignore[no-untyped-call]
 
 
 class DynamoDemo:
@@ -80,8 +80,9 @@ class DynamoDemo:
         return str(read["context"])
 
     def _show(self, command: str, context: str = "") -> None:
-        done = subprocess.run(self._cluster.henge_command(*shlex.split(command.replace("$SEEN", context))), text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=processes.environment(), check=False)
+        words = self._cluster.henge_command(*shlex.split(command.replace("$SEEN", context)))
+        done = subprocess.run(words, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False,
+                              env=processes.environment())
         say(f"   henge {command:<44} {done.stdout.strip().partition(os.linesep)[0]}")
         if done.returncode != 0:
             raise processes.Failure(f"henge {command} ended with status {done.returncode}")
@@ -89,7 +90,7 @@ class DynamoDemo:
 
 def show(directory: str, build: str) -> None:
     say("== Starting four nodes, to show the techniques of Dynamo")
-    with DynamoCluster(directory, build, size=NODES) as cluster:
+    with DynamoCluster(directory, build, size=NODES) as cluster:  # type: ignore[no-untyped-call]
         demo = DynamoDemo(cluster)
         demo.hand_a_hint_off()
         demo.merge_siblings()

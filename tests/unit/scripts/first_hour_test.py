@@ -61,7 +61,8 @@ class ProgressTest(unittest.TestCase):
 
 class SuiteTest(unittest.TestCase):
     def test_a_pattern_needs_only_the_programs_of_its_tests(self):
-        sources = {"a": "TEST(Tally,\n Counts) {}", "b": "TEST_P(Seeds, Hold) {} INSTANTIATE_TEST_SUITE_P(Few, Seeds, x);"}
+        sources = {"a": "TEST(Tally,\n Counts) {}",
+                   "b": "TEST_P(Seeds, Hold) {} INSTANTIATE_TEST_SUITE_P(Few, Seeds, x);"}
         programs = {name: list(suite.names_in_source(text)) for name, text in sources.items()}
         listed = ["a_NOT_BUILT", "resp.cluster", "check.tree", "check.link_base", "Few/Seeds.Hold/large"]
         for pattern, targets in (("Tally", {"a"}), ("^Few/Seeds.Hold/3$", {"b"}), ("large", {"b"}), ("BUILT", set()),
