@@ -8,6 +8,8 @@
 #include "core/model/trees/recovery.h"
 #include "core/runtime/timer_await.h"
 #include "replica/background_budget.h"
+#include "sites/model/staged_cuts.h"
+#include "sites/shard/arrivals.h"
 #include "sites/shard/shipper.h"
 #include "storage/records/key_format.h"
 
@@ -55,6 +57,8 @@ class CutTransfer {
   bool OwnsCopy() const {
     return !feed_.is_gone && core_.ring->IsOwner(partition(), core_.self) && !core_.recovery.IsRecovering(partition());
   }
+  Completion<absl::StatusOr<StoreEngine::Page>> ReadSnapshot(StoreEngine::SnapshotRead read);
+  Task<bool> IsSnapshotWhole();
   Task<std::optional<Parcel>> Read();
   // Each is false if the cut has failed.
   Task<bool> TakeOldestOffer();
@@ -84,6 +88,8 @@ class CutTransfer {
 
 Task<bool> CutTransfer::Run() {
   bool goes_on = snapshot_ != nullptr;
+  // Only a comparison passes the records of one site on to a third.
+  if (goes_on && plan_.offers && core_.sites().map.sites.size() > 2) goes_on = co_await IsSnapshotWhole();
   while (goes_on && !has_read_all()) {
     std::optional<Parcel> read = co_await Read();
     if (!read.has_value()) co_return false;
@@ -104,6 +110,45 @@ Task<bool> CutTransfer::Run() {
   co_return co_await SendOpen(/*is_last=*/true);
 }
 
+Completion<absl::StatusOr<StoreEngine::Page>> CutTransfer::ReadSnapshot(StoreEngine::SnapshotRead read) {
+  Completion<absl::StatusOr<StoreEngine::Page>> reading;
+  core_.engine.ReadSnapshot(
+      std::move(read), core_.env.executor,
+      [reading](absl::StatusOr<StoreEngine::Page> page) mutable { reading.Set(std::move(page)); });
+  return reading;
+}
+
+// Amid a staged cut this site has a state that the only writer never had. Only that cut's sender has the rest (S32).
+Task<bool> CutTransfer::IsSnapshotWhole() {
+  StoreEngine::SnapshotRead read{snapshot_, partition(), core_.options.cut_part_bytes};
+  read.keys.push_back(StagedListKey(partition()));
+  const auto reading = ReadSnapshot(std::move(read));
+  const absl::StatusOr<StoreEngine::Page> page = co_await reading;
+  if (!page.ok() || page->items.empty() || !OwnsCopy()) co_return false;
+  const auto& [key, stored] = page->items.front();
+  if (stored.object.empty()) co_return true;
+  const absl::StatusOr<Object> list = Object::Decode(stored.object);
+  if (!list.ok() || list->siblings().empty()) co_return list.ok();
+  const auto has_one_writer = [this](BucketId id) {
+    const Bucket* const bucket = core_.ring->state().FindShared(id);
+    return bucket != nullptr && bucket->role != SiteRole::kHome && bucket->role != SiteRole::kGuest;
+  };
+  const auto tears = [&](const StagedCut& cut) {
+    return cut.is_due() && cut.applied > 0 && cut.site != feed_.site &&
+           std::ranges::any_of(cut.buckets, has_one_writer);
+  };
+  const auto staged =
+      DecodeFields<std::vector<StagedCut>>(list->siblings().front().value).value_or(std::vector<StagedCut>());
+  const auto half = std::ranges::find_if(staged, tears);
+  if (half == staged.end()) co_return true;
+  // If its sequencer has died, only a job makes another one go on with it.
+  CutPart question{.site = half->site, .sender = half->sender, .cut = half->cut, .parcel = plan_.header.parcel};
+  question.only_asks = true;
+  Task<void> asking = TakeCutPart(&core_, std::move(question), [](const CutPart::End& /*end*/) {});
+  co_await asking;
+  co_return false;
+}
+
 // A record that is absent was erased, and so each site had it.
 Task<std::optional<Parcel>> CutTransfer::Read() {
   HENGE_CHECK(snapshot_ != nullptr);  // S30: all of a cut is read from one snapshot
@@ -118,10 +163,7 @@ Task<std::optional<Parcel>> CutTransfer::Read() {
     while (!plan_.segments[segment]) ++segment;
     read.cursor = std::max(cursor_, SegmentBegin({partition(), segment}));
   }
-  Completion<absl::StatusOr<StoreEngine::Page>> reading;
-  core_.engine.ReadSnapshot(
-      std::move(read), core_.env.executor,
-      [reading](absl::StatusOr<StoreEngine::Page> page) mutable { reading.Set(std::move(page)); });
+  const auto reading = ReadSnapshot(std::move(read));
   absl::StatusOr<StoreEngine::Page> page = co_await reading;
   if (!page.ok() || !OwnsCopy()) co_return std::nullopt;
   Parcel parcel = plan_.header.parcel;
