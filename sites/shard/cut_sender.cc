@@ -172,8 +172,8 @@ std::optional<CutSender::Cut> CutSender::Plan(PartitionId id, Partition& partiti
   for (const uint64_t number : entries) {
     const Journal::Entry* const entry = core_.journal.Find(number);
     if (entry == nullptr || (entry->open & feed_->bit()) == 0) continue;
-    // A shipment from before the cuts has it.
-    if ((entry->busy & feed_->bit()) != 0) return std::nullopt;
+    // A shipment from before the cuts has it. If that has only offered it, it may be waiting for this very cut.
+    if ((entry->busy & feed_->bit()) != 0 && partition.backlog.waiting.empty()) return std::nullopt;
     if (entry->is_large_merge) cut.plan.offers = true;
     // A hot key is read once.
     const Journal::Entry* const previous = core_.journal.Find(entry->previous);

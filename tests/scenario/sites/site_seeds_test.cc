@@ -26,6 +26,8 @@ INSTANTIATE_TEST_SUITE_P(Few, SiteSeedsTest, ::testing::Range<uint64_t>(1, 5));
 INSTANTIATE_TEST_SUITE_P(Many, SiteSeedsTest, ::testing::Range<uint64_t>(5, 25));
 // A standby compares a partition with a third site while it applies a staged cut (S32).
 INSTANTIATE_TEST_SUITE_P(Relay, SiteSeedsTest, ::testing::Values<uint64_t>(1031));
+// The sites begin to use cuts between an offer and its shipment (S6).
+INSTANTIATE_TEST_SUITE_P(Upgrade, SiteSeedsTest, ::testing::Values<uint64_t>(1727));
 
 TEST(SiteReplayTest, TwoRunsOfOneSeedAreEqual) {
   EXPECT_EQ(RunSites(PlanOfSeed(2)).fingerprint, RunSites(PlanOfSeed(2)).fingerprint);
