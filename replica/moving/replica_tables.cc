@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/model/ring/slot.h"
 #include "replica/replica_impl.h"
 
 namespace henge {
@@ -32,6 +33,10 @@ void Replica::Impl::AddToTable(CopyTable::Page page, std::vector<ScannedRecord> 
     ObserveStamp(ring_->ConflictOf(record.key.bucket), *object);
     if (const auto place = ReapPlaces::PlaceOf(record.key, *object); place.has_value())
       table->to_reap.push_back(*place);
+    // As after a merge, reaping has to see that these siblings are joined (S26).
+    const Bucket* const shared = ring_->state().FindShared(record.key.bucket);
+    if (shared != nullptr && shared->typed && object->siblings().size() > 1)
+      table->to_reap.push_back({record.key.partition, SegmentOf(record.key.bucket, record.key.key)});
   }
 }
 

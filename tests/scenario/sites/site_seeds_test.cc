@@ -28,6 +28,8 @@ INSTANTIATE_TEST_SUITE_P(Many, SiteSeedsTest, ::testing::Range<uint64_t>(5, 25))
 INSTANTIATE_TEST_SUITE_P(Relay, SiteSeedsTest, ::testing::Values<uint64_t>(1031));
 // The sites begin to use cuts between an offer and its shipment (S6).
 INSTANTIATE_TEST_SUITE_P(Upgrade, SiteSeedsTest, ::testing::Values<uint64_t>(1727));
+// A move brings a deleted key with siblings to the node that leads its reaping (S26).
+INSTANTIATE_TEST_SUITE_P(Move, SiteSeedsTest, ::testing::Values<uint64_t>(1134));
 
 TEST(SiteReplayTest, TwoRunsOfOneSeedAreEqual) {
   EXPECT_EQ(RunSites(PlanOfSeed(2)).fingerprint, RunSites(PlanOfSeed(2)).fingerprint);
