@@ -85,6 +85,9 @@ class OperatorTest(PortTest):
         def named(node):
             return int(self.connect(node)("SENTINEL", "get-master-addr-by-name", "any")[1])
 
+        # An earlier case restarts a node, and the others learn of its return by gossip.
+        self.until("three sentinels",
+                   lambda: all(len(self.connect(i)("SENTINEL", "SENTINELS", "one")) == 2 for i in range(3)))
         self.until("one master", lambda: len({named(i) for i in range(3)}) == 1)
         masters = [dict(zip(one[::2], one[1::2], strict=True)) for one in self.connect()("SENTINEL", "MASTERS")]
         self.assertEqual([(one["name"], one["flags"], one["num-other-sentinels"]) for one in masters],
