@@ -7,6 +7,7 @@
 #include "core/model/versions/conflict.h"
 #include "core/runtime/timer_await.h"
 #include "sequencer/terms/vote_round.h"
+#include "sites/model/patches.h"
 #include "sites/model/shared_records.h"
 
 namespace henge {
@@ -25,13 +26,9 @@ int64_t UnixMsOf(const Tenure& tenure) {
   return std::max<int64_t>(tenure.core.env.clock.WallNow().time_since_epoch().count(), 0);
 }
 
-Completion<absl::StatusOr<std::vector<std::string>>> ReadOwnRecords(Tenure& tenure, std::vector<RecordKey> keys) {
-  SequencerCore& core = tenure.core;
-  const PartitionId partition = tenure.partition();
-  Completion<absl::StatusOr<std::vector<std::string>>> read;
-  core.batches.ReadAll({partition, core.ring->Epoch(partition), core.reaping.eras.Now(partition)}, std::move(keys),
-                       [read](auto objects) mutable { read.Set(std::move(objects)); });
-  return read;
+// Its parts are freed soon, unless another cut takes the place.
+void Empty(StagedCut* cut) {
+  *cut = {.site = cut->site, .sender = cut->sender, .stored = cut->stored, .is_second = cut->is_second};
 }
 
 // A nearly full disk still takes deletes.
@@ -106,9 +103,18 @@ Task<absl::StatusOr<CutPart::End>> CutReceiver::Take(Owner owner, CutPart part) 
     const absl::Status opened = co_await Open(owner, /*is_caught_up=*/false);
     if (!opened.ok()) co_return opened;
   }
+  if (part.is_outline) {
+    if (absl::Status may = CheckMayTake(part); !may.ok()) co_return may;
+    co_return co_await sources_.AnswerOutline(&part);
+  }
   const Clock& clock = tenure_.core.env.clock;
   const MonotonicTime until = clock.Now() + kCutWaitMax;
   while (!HasPredecessor(part) && !part.only_asks && clock.Now() < until) co_await AwaitChange(until);
+  if (std::ranges::any_of(part.parcel.records, IsPatch) && HasPredecessor(part)) {
+    const absl::StatusOr<bool> fits = co_await RebuildPatches(&part);
+    if (!fits.ok()) co_return fits.status();
+    if (!*fits) co_return CutPart::End{.answer = Answer::kUnpatched};
+  }
   if (absl::Status may = CheckMayTake(part); !may.ok()) co_return may;
   const JointEra stamp = part.parcel.stamp;
   absl::StatusOr<Answer> answer = Answer::kLost;
@@ -128,13 +134,23 @@ Task<absl::StatusOr<CutPart::End>> CutReceiver::Take(Owner owner, CutPart part) 
   co_return end;
 }
 
+// A patch may build on the cut before it, which this node's replica has yet to get.
+Task<absl::StatusOr<bool>> CutReceiver::RebuildPatches(CutPart* part) {
+  if (absl::Status holds = tenure_.Check(); !holds.ok()) co_return holds;
+  if (part->after != 0 && part->index == 0) {
+    const Ending catching_up = tenure_.AddArrivals({}, /*stores=*/false, {});
+    if (absl::Status applied = co_await catching_up; !applied.ok()) co_return applied;
+  }
+  co_return co_await sources_.Rebuild(part);
+}
+
 // The holders check no stamp. But a round erases only what all owners hold, so this node has the record that would hide
 // an old value, and that goes in its place (S9).
 Task<absl::StatusOr<std::vector<ScannedRecord>>> CutReceiver::Prepare(Parcel parcel) {
   std::vector<ScannedRecord> records = LocalRecords(tenure_.core.ring->state(), std::move(parcel));
   std::vector<RecordKey> names(records.size());
   std::ranges::transform(records, names.begin(), &ScannedRecord::key);
-  const auto reading = ReadOwnRecords(tenure_, std::move(names));
+  const auto reading = ReadOwnRecords(tenure_.core, tenure_.partition(), std::move(names));
   absl::StatusOr<std::vector<std::string>> own = co_await reading;
   if (!own.ok()) co_return own.status();
   for (size_t i = 0; i < records.size(); ++i) {
@@ -165,22 +181,36 @@ Task<absl::StatusOr<CutPart::Answer>> CutReceiver::TakeWhole(CutPart part) {
 
 // ---- Staging ----
 
-StagedCut* CutReceiver::Find(SiteId site, MemberId sender) {
-  for (StagedCut& cut : staged_) {
-    if (cut.site == site && cut.sender == sender) return &cut;
+StagedCut* CutReceiver::Find(SiteId site, uint64_t cut) {
+  for (StagedCut& staged : staged_) {
+    if (staged.site == site && staged.cut == cut && staged.parts > 0) return &staged;
   }
   return nullptr;
 }
 
+// The sender's longest unfinished cut stays, as a source of patches.
+StagedCut& CutReceiver::PlaceFor(const CutPart& part) {
+  std::vector<StagedCut*> own;
+  for (StagedCut& cut : staged_) {
+    if (cut.site == part.site && cut.sender == part.sender) own.push_back(&cut);
+  }
+  const auto unfinished_parts = [](const StagedCut* cut) { return cut->is_complete ? 0 : cut->parts; };
+  if (own.size() > 1 || (own.size() == 1 && unfinished_parts(own.front()) == 0))
+    return *std::ranges::min(own, {}, unfinished_parts);
+  const bool is_second = !own.empty() && !own.front()->is_second;
+  return staged_.emplace_back(StagedCut{.site = part.site, .sender = part.sender, .is_second = is_second});
+}
+
 uint32_t CutReceiver::CountStaged(const CutPart& part) {
-  const StagedCut* const cut = Find(part.site, part.sender);
-  return cut != nullptr && cut->cut == part.cut ? cut->parts : 0;
+  const StagedCut* const cut = Find(part.site, part.cut);
+  return cut != nullptr ? cut->parts : 0;
 }
 
 Task<absl::StatusOr<CutPart::Answer>> CutReceiver::TakeStaged(Owner owner, CutPart part) {
   const auto is_due = [&] {
-    const StagedCut* const cut = Find(part.site, part.sender);
-    return cut != nullptr && cut->is_due();
+    return std::ranges::any_of(staged_, [&part](const StagedCut& cut) {
+      return cut.site == part.site && (cut.sender == part.sender || cut.cut == part.cut) && cut.is_due();
+    });
   };
   if (part.index == CountStaged(part)) {
     if (is_due()) co_return Answer::kWorking;
@@ -205,9 +235,9 @@ Task<absl::StatusOr<CutPart::Answer>> CutReceiver::TakeStaged(Owner owner, CutPa
 }
 
 Ending CutReceiver::Stage(const CutPart& part) {
-  StagedCut* cut = Find(part.site, part.sender);
-  if (cut == nullptr) cut = &staged_.emplace_back();
-  if (part.index == 0) *cut = {.site = part.site, .sender = part.sender, .cut = part.cut, .stored = cut->stored};
+  StagedCut* const cut = part.index == 0 ? &PlaceFor(part) : Find(part.site, part.cut);
+  if (part.index == 0) Empty(cut);
+  cut->cut = part.cut;
   cut->stored = std::max(cut->stored, ++cut->parts);
   cut->is_complete = part.is_last;
   cut->changed_at_ms = UnixMsOf(tenure_);
@@ -216,6 +246,10 @@ Ending CutReceiver::Stage(const CutPart& part) {
     // The only writer gets back what it has, or the late writes of a former home.
     if (bucket == nullptr || bucket->role == SiteRole::kOnlyWriter) continue;
     if (std::ranges::count(cut->buckets, bucket->id) == 0) cut->buckets.push_back(bucket->id);
+  }
+  // The sender has given its other cut up, and nothing needs those parts any more.
+  for (StagedCut& other : staged_) {
+    if (part.is_last && other.site == part.site && other.sender == part.sender && !other.is_complete) Empty(&other);
   }
   std::vector<ScannedRecord> records;
   records.push_back(MakeRecord(StagedPartKey(tenure_.partition(), *cut, part.index), EncodeFields(part)));
@@ -238,7 +272,7 @@ Ending CutReceiver::Store(std::vector<ScannedRecord> records, bool stores, Tenur
 }
 
 Task<absl::StatusOr<std::string>> CutReceiver::ReadStaged(RecordKey key, bool asks_holders) {
-  const auto reading = ReadOwnRecords(tenure_, std::vector(1, key));
+  const auto reading = ReadOwnRecords(tenure_.core, tenure_.partition(), std::vector(1, key));
   absl::StatusOr<std::vector<std::string>> copies = co_await reading;
   if (!copies.ok()) co_return copies.status();
   if (absl::Status holds = tenure_.Check(); !holds.ok()) co_return holds;
@@ -318,12 +352,12 @@ Task<absl::Status> CutReceiver::ApplyNextPart(StagedCut cut) {
   Tenure::Age age = tenure_.BeginAge();
   absl::StatusOr<std::vector<ScannedRecord>> records = co_await Prepare(std::move(part.parcel));
   if (!records.ok()) co_return records.status();
-  StagedCut* const present = Find(cut.site, cut.sender);
-  HENGE_CHECK(present != nullptr && present->cut == cut.cut);  // S32: nothing replaces a complete cut
+  StagedCut* const present = Find(cut.site, cut.cut);
+  HENGE_CHECK(present != nullptr);  // S32: nothing replaces a complete cut
   if (part.cut != cut.cut) {
     // Only the loss of a majority's disks does that. The sender makes a new cut.
     core.env.tracer.Event(Severity::kError, "StagedCutLost", {{"partition", uint64_t{key.partition.value()}}});
-    *present = {.site = cut.site, .sender = cut.sender, .stored = cut.stored};
+    Empty(present);
     co_return absl::OkStatus();
   }
   // A joint round has waited for these records by another way, unless their site was removed. Even then nobody can have
@@ -346,7 +380,8 @@ Task<absl::Status> CutReceiver::ApplyNextPart(StagedCut cut) {
 }
 
 Ending CutReceiver::Free(StagedCut& cut) {
-  cut = {.site = cut.site, .sender = cut.sender, .stored = cut.applied == cut.stored ? 0 : cut.stored};
+  if (cut.applied == cut.stored) cut.stored = 0;
+  Empty(&cut);
   std::vector<ScannedRecord> records;
   while (cut.stored > 0 && records.size() < kPartsFreedAtOnce) {
     --cut.stored;

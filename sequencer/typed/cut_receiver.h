@@ -7,6 +7,7 @@
 #include <memory>
 #include <vector>
 
+#include "sequencer/sites/patch_sources.h"
 #include "sequencer/typed/tenure.h"
 #include "sites/model/staged_cuts.h"
 
@@ -35,12 +36,15 @@ class CutReceiver {
   void NoteChange();
   void NoteTaken(uint64_t cut);
 
+  // False if the sender has to send whole records.
+  Task<absl::StatusOr<bool>> RebuildPatches(CutPart* part);
   // The records to replicate for a parcel. Its stamp has to be checked afterwards.
   Task<absl::StatusOr<std::vector<ScannedRecord>>> Prepare(Parcel parcel);
   Task<absl::StatusOr<Answer>> TakeWhole(CutPart part);
 
-  // Null if that member has none.
-  StagedCut* Find(SiteId site, MemberId sender);
+  // Null if it isn't staged.
+  StagedCut* Find(SiteId site, uint64_t cut);
+  StagedCut& PlaceFor(const CutPart& part);
   uint32_t CountStaged(const CutPart& part);
   Task<absl::StatusOr<Answer>> TakeStaged(Owner owner, CutPart part);
   Ending Stage(const CutPart& part);
@@ -60,6 +64,7 @@ class CutReceiver {
   Tenure& tenure_;
   std::vector<StagedCut> staged_;  // as the entries under way will leave them
   std::vector<uint64_t> taken_;    // the last cuts that are in entries of this tenure
+  PatchSources sources_{tenure_.core, tenure_.partition(), staged_};
   bool is_open_ = false;
   bool works_ = false;
   Endings waiting_;

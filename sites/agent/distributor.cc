@@ -7,6 +7,7 @@
 #include "core/model/versions/object.h"
 #include "core/runtime/timer_await.h"
 #include "redis/model/types/head.h"
+#include "sites/model/patches.h"
 #include "sites/shard/site_shard.h"
 
 namespace henge {
@@ -91,9 +92,12 @@ bool Distributor::Sift(const ClusterState& state, RoutedParcel* routed) {
 }
 
 Completion<CutPart::End> Distributor::Take(SiteId from, CutPart part) {
-  RoutedParcel sifted{.parcel = std::move(part.parcel), .epoch = {}, .era = {}};
-  Sift(core_.ring()->state(), &sifted);
-  part.parcel = std::move(sifted.parcel);
+  // The sequencer checks a part with patches. If a record is wrong, it comes here again in full.
+  if (!part.is_outline && std::ranges::none_of(part.parcel.records, IsPatch)) {
+    RoutedParcel sifted{.parcel = std::move(part.parcel), .epoch = {}, .era = {}};
+    Sift(core_.ring()->state(), &sifted);
+    part.parcel = std::move(sifted.parcel);
+  }
   part.site = from;
   const int shard = core_.ShardOf(part.parcel.partition);
   return core_.AskShard<CutPart::End>(shard, [its = std::move(part)](SiteShard& there, auto done) mutable {

@@ -71,6 +71,11 @@ Task<std::string> MemberService::Answer(MemberId from, Receipt receipt) {
   co_return EncodeFields(NoFields());
 }
 
+Task<std::string> MemberService::Answer(MemberId from, StagingNews news) {
+  core_.on_shard(core_.ShardOf(news.partition), [from, news](SiteShard& there) { there.Take(from, news); });
+  co_return EncodeFields(NoFields());
+}
+
 Task<std::string> MemberService::Answer(MemberId /*from*/, FlushOpening /*opening*/) {
   FlushOpening::Reply reply{core_.settled(), {}};
   std::vector<Completion<std::vector<MemberId>>> asked;

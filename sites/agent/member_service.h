@@ -22,6 +22,7 @@ class MemberService {
   Task<std::string> Answer(MemberId from, Delivery delivery);
   Task<std::string> Answer(MemberId from, MissedParcels missed);
   Task<std::string> Answer(MemberId from, Receipt receipt);
+  Task<std::string> Answer(MemberId from, StagingNews news);
   Task<std::string> Answer(MemberId from, FlushOpening opening);
   Task<std::string> Answer(MemberId from, FlushCall call);
   Task<std::string> Answer(MemberId from, PointNews news);

@@ -60,7 +60,7 @@ struct SharedRecord {
   bool is_page = false;
   std::string key;
   std::string object = {};  // canonical bytes; empty where the digest stands for them
-  uint64_t digest = 0;      // ObjectDigest
+  uint64_t digest = 0;      // ObjectDigest. In a cut, it says that `object` is a patch (patches.h)
   static auto Fields(auto& m) { return std::tie(m.share, m.is_page, m.key, m.object, m.digest); }
 };
 
@@ -100,18 +100,27 @@ struct Shipment {
 // effect as a whole (S30).
 struct CutPart {
   enum class Answer : uint8_t {
-    kFailed,   // ask again
-    kDone,     // it is staged; after the last part, the cut is applied
-    kWorking,  // the cut is complete, and is being applied
-    kMissing,  // send this part again
-    kLost,     // make a new cut
-    kLast = kLost
+    kFailed,     // ask again
+    kDone,       // it is staged; after the last part, the cut is applied
+    kWorking,    // the cut is complete, and is being applied
+    kMissing,    // send this part again
+    kLost,       // make a new cut
+    kUnpatched,  // a patch doesn't fit: send whole records
+    kLast = kUnpatched
   };
   struct End {
     Answer answer = Answer::kFailed;
     JointEra floor = {};  // not 0: the stamp lies below it
     std::string why = {};
-    static auto Fields(auto& m) { return std::tie(m.answer, m.floor, m.why); }
+    std::vector<uint32_t> known = {};  // of an outline: KnownChunks::Find
+    bool has_leftovers = false;        // of an outline: an unfinished cut may have the records of later parts
+    static auto Fields(auto& m) { return std::tie(m.answer, m.floor, m.why, m.known, m.has_leftovers); }
+  };
+  // The sender's storage keys of a staged part's first and last record. The other site only compares them.
+  struct Range {
+    std::string first;
+    std::string last;
+    static auto Fields(auto& m) { return std::tie(m.first, m.last); }
   };
 
   SiteId site;
@@ -122,10 +131,15 @@ struct CutPart {
   bool is_last = false;
   bool only_asks = false;  // what has become of it. It has no records, and all earlier parts are done
   Parcel parcel = {};
+  bool is_outline = false;    // it only asks which chunks of its records the site has (S36)
+  uint32_t chunk_bytes = 0;   // of outlines and patches
+  uint32_t record_bytes = 0;  // of the records that these stand for
+  Range range = {};
 
   bool is_whole() const { return index == 0 && is_last; }
   static auto Fields(auto& m) {
-    return std::tie(m.site, m.sender, m.cut, m.after, m.index, m.is_last, m.only_asks, m.parcel);
+    return std::tie(m.site, m.sender, m.cut, m.after, m.index, m.is_last, m.only_asks, m.parcel, m.is_outline,
+                    m.chunk_bytes, m.record_bytes, m.range);
   }
 };
 

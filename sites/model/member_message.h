@@ -151,8 +151,17 @@ struct RootCall {
   static auto Fields(auto& m) { return std::tie(m.partitions); }
 };
 
+// The caller is sending parts of a staged cut. Other owners hold those of younger cuts back (S37).
+struct StagingNews {
+  using Reply = NoFields;
+  SiteId site;
+  PartitionId partition;
+  uint32_t age_ms = 0;
+  static auto Fields(auto& m) { return std::tie(m.site, m.partition, m.age_ms); }
+};
+
 using MemberMessage = std::variant<Delivery, MissedParcels, Receipt, FlushOpening, FlushCall, PointNews, ReportCall,
-                                   CheckCall, StampCall, JointCall, RootCall>;
+                                   CheckCall, StampCall, JointCall, RootCall, StagingNews>;
 
 // With it, the next two give the bytes of a message without a copy of its call.
 template <class Variant, class Call, size_t kIndex = 0>

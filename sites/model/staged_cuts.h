@@ -8,11 +8,12 @@
 #include <vector>
 
 #include "core/model/ring/stored_key.h"
+#include "core/model/versions/object.h"
 #include "sites/model/link_message.h"
 
 namespace henge {
 
-// Each sender has one. Its next cut replaces it.
+// Each sender has two places, so that a new cut can use what its unfinished one has left (S37).
 struct StagedCut {
   SiteId site;
   MemberId sender;
@@ -23,12 +24,20 @@ struct StagedCut {
   bool is_complete = false;
   int64_t changed_at_ms = 0;
   std::vector<BucketId> buckets = {};  // whose commands wait while it is applied
+  bool is_second = false;              // of the two places
 
   bool is_due() const { return is_complete && applied < parts; }
   static auto Fields(auto& m) {
-    return std::tie(m.site, m.sender, m.cut, m.parts, m.applied, m.stored, m.is_complete, m.changed_at_ms, m.buckets);
+    return std::tie(m.site, m.sender, m.cut, m.parts, m.applied, m.stored, m.is_complete, m.changed_at_ms, m.buckets,
+                    m.is_second);
   }
 };
+
+// `list` is the record under StagedListKey.
+inline std::vector<StagedCut> StagedCutsIn(const Object& list) {
+  if (list.siblings().empty()) return {};
+  return DecodeFields<std::vector<StagedCut>>(list.siblings().front().value).value_or(std::vector<StagedCut>());
+}
 
 inline RecordKey StagedListKey(PartitionId partition) {
   return {partition, kPromiseBucket, std::string(PartitionTag(partition)).append("cuts")};
@@ -36,7 +45,7 @@ inline RecordKey StagedListKey(PartitionId partition) {
 
 inline RecordKey StagedPartKey(PartitionId partition, const StagedCut& cut, uint32_t index) {
   RecordKey key = StagedListKey(partition);
-  key.key += EncodeFields(cut.site, cut.sender, index);
+  key.key += EncodeFields(cut.site, cut.sender, cut.is_second, index);
   return key;
 }
 

@@ -138,9 +138,10 @@ Task<void> TakeCutPart(ShardCore* core, CutPart part, SiteShard::Done<CutPart::E
   call->request.patient = true;
   call->job.databases.push_back({-1, bucket->id, Role::kRead});
   call->job.is_long = true;
+  const size_t record_bytes = std::min<size_t>(part.record_bytes, kSocketFrameBytesMax);
   call->job.cut = EncodeFields(std::exchange(part, {}));
   call->typed = true;
-  call->deadline = core->now() + kCutJobTime + TimeToStore(call->job.cut.size());
+  call->deadline = core->now() + kCutJobTime + TimeToStore(std::max(call->job.cut.size(), record_bytes));
   co_await core->sequencer.Serve(call);
   const std::vector<std::string>& replies = call->reply.result.replies;
   const std::optional<CutPart::End> end = replies.empty() ? std::nullopt : DecodeFields<CutPart::End>(replies.front());

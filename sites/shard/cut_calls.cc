@@ -31,6 +31,20 @@ Completion<CutPart::End> CutCalls::Send(CutPart part) {
   return end;
 }
 
+// It overtakes the parts that wait for the link, so that its own part is ready when those have left.
+Task<CutPart::End> CutCalls::AskAboutOutline(CutPart part) {
+  const std::string address = feed_.link.target.address;
+  CutShipment shipment;
+  shipment.parts.emplace_back(std::move(part)).is_outline = true;
+  Task<absl::StatusOr<std::string>> asking = feed_.pipe.ExchangeAhead(EncodeLinkCall(core_.HeaderFor(feed_), shipment));
+  const absl::StatusOr<std::string> answer = co_await asking;
+  AnswerTo<CutShipment> reply = ParseAnswer<CutShipment>(answer);
+  CutPart::End end{.why = std::string(reply.status().message())};
+  if (reply.ok() && !reply->ends.empty()) end = std::move(reply->ends.front());
+  if (!end.why.empty()) core_.NoteEnd(feed_, address, end.why);
+  co_return end;
+}
+
 void CutCalls::SendSoon(size_t bytes) {
   bytes_ += bytes;
   if (bytes_ >= std::min(kShipmentBytesMax, feed_.pipe.window_bytes() / 2)) {

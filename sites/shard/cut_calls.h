@@ -18,6 +18,8 @@ class CutCalls {
   // Offers the digests of these records.
   Completion<ParcelEnd> Offer(const Parcel& parcel);
   Completion<CutPart::End> Send(CutPart part);
+  // The part has the outlines of its records (S36).
+  Task<CutPart::End> AskAboutOutline(CutPart part);
   bool is_idle() const { return tasks_.running() == 0; }
 
  private:

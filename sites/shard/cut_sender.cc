@@ -48,7 +48,7 @@ Completion<bool> CutSender::Include(std::vector<RecordKey> keys) {
 bool CutSender::Close() {
   for (auto& [id, partition] : partitions_)
     TellIncluded(std::exchange(partition.backlog, {}).waiting, false, core_.env.executor);
-  return running_ == 0 && calls_.is_idle();
+  return running_ == 0 && calls_.is_idle() && parts_.is_idle();
 }
 
 void CutSender::TakeNews() {
@@ -223,7 +223,8 @@ Task<void> CutSender::Start(std::vector<Cut> cuts) {
 Task<void> CutSender::Run(StoreEngine::Snapshot snapshot, Cut cut) {
   const PartitionId id = cut.plan.header.parcel.partition;
   const MarkedSegments segments = cut.plan.segments;
-  Task<bool> transferring = TransferCut(&core_, feed_.get(), &calls_, std::move(snapshot), std::move(cut.plan));
+  Task<bool> transferring =
+      TransferCut(&core_, feed_.get(), &calls_, &parts_, std::move(snapshot), std::move(cut.plan));
   const bool is_applied = co_await transferring;
   --running_;
   (cut.is_small ? small_bytes_ : other_bytes_) -= cut.bytes;

@@ -24,6 +24,7 @@ class CutSender {
   void Send();
   // The next cut of their partition has these records, too. Tells whether it was applied.
   Completion<bool> Include(std::vector<RecordKey> keys);
+  void Take(MemberId from, const StagingNews& news) { parts_.Take(from, news); }
   // The site is gone. Returns whether nothing is under way any more.
   bool Close();
 
@@ -72,6 +73,7 @@ class CutSender {
   GaplessCopies& copies_;
   const FeedPtr feed_;
   CutCalls calls_{core_, *feed_};
+  PartSender parts_{core_, *feed_, calls_};
   std::map<PartitionId, Partition> partitions_;  // with a backlog or a cut
   uint64_t next_entry_ = 0;
   int rounds_ = 0;  // since it had no marks; each ships what was open at its beginning

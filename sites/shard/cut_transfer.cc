@@ -1,6 +1,7 @@
 #include "sites/shard/cut_transfer.h"
 
 #include <algorithm>
+#include <deque>
 #include <list>
 
 #include "core/base/check.h"
@@ -20,23 +21,41 @@ constexpr size_t kCutPartRecordsMax = 4096;
 constexpr size_t kCutStepsUnderWay = 4;
 // A read is smaller than a part, so that the offers run ahead of the parts.
 constexpr size_t kReadsOfPart = 2;
+// The parts of a staged cut follow the link's window, so that a failure loses only a few seconds of a slow link.
+constexpr size_t kStagedPartBytesMin = size_t{32} << 10;
 // Of large records, at most two parts are under way.
 constexpr size_t kCutBytesUnderWayMax = size_t{16} << 20;
 
+// In this order the other site finds the records that an unfinished cut has left there (S37).
+std::vector<RecordKey> UnmarkedInStorageOrder(std::vector<RecordKey> keys, const MarkedSegments& marked) {
+  std::vector<std::pair<uint8_t, RecordKey>> placed;
+  for (RecordKey& key : keys) {
+    const uint8_t segment = SegmentOf(key.bucket, key.key);
+    if (!marked[segment]) placed.emplace_back(segment, std::move(key));
+  }
+  std::ranges::sort(placed);
+  keys.clear();
+  for (auto& [segment, key] : placed) {
+    if (keys.empty() || keys.back() != key) keys.push_back(std::move(key));
+  }
+  return keys;
+}
+
 class CutTransfer {
  public:
-  CutTransfer(ShardCore& core, Feed& feed, CutCalls& calls, StoreEngine::Snapshot snapshot, CutPlan plan)
+  CutTransfer(ShardCore& core, Feed& feed, CutCalls& calls, PartSender& parts, StoreEngine::Snapshot snapshot,
+              CutPlan plan)
       : core_(core),
         feed_(feed),
         calls_(calls),
+        parts_(parts),
         snapshot_(std::move(snapshot)),
         plan_(std::move(plan)),
         open_(plan_.header) {
-    std::vector<RecordKey>& keys = plan_.keys;
-    std::erase_if(keys, [this](const RecordKey& key) { return plan_.segments[SegmentOf(key.bucket, key.key)]; });
-    std::ranges::sort(keys);
-    keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+    plan_.keys = UnmarkedInStorageOrder(std::move(plan_.keys), plan_.segments);
+    cut_->began = core_.now();
   }
+  ~CutTransfer() { cut_->has_ended = true; }
 
   Task<bool> Run();
 
@@ -63,6 +82,8 @@ class CutTransfer {
   // Each is false if the cut has failed.
   Task<bool> TakeOldestOffer();
   Task<bool> Add(std::vector<SharedRecord> records);
+  size_t StagedPartBytes() const;
+  CutPart TakePart(bool is_last);
   Task<bool> SendOpen(bool is_last);
   Task<bool> AwaitParts(size_t left_max);
   Task<bool> AwaitOldestPart();
@@ -72,13 +93,16 @@ class CutTransfer {
   ShardCore& core_;
   Feed& feed_;
   CutCalls& calls_;
+  PartSender& parts_;
+  const PartSender::CutPtr cut_ = std::make_shared<PartSender::Cut>();
   StoreEngine::Snapshot snapshot_;
   CutPlan plan_;  // its segments are those that are left
   size_t next_key_ = 0;
   std::string cursor_;
   std::list<Offer> offers_;
   size_t offered_bytes_ = 0;
-  CutPart open_;
+  CutPart open_;  // the header of the next part
+  std::deque<SharedRecord> open_records_;
   size_t open_bytes_ = 0;
   std::list<Sent> sent_;
   size_t sent_bytes_ = 0;
@@ -106,7 +130,7 @@ Task<bool> CutTransfer::Run() {
   snapshot_.reset();
   while (goes_on && !offers_.empty()) goes_on = co_await TakeOldestOffer();
   // Without offers, the next cut may be waiting for this one at the site.
-  if (!goes_on || (plan_.offers && open_.parcel.records.empty())) co_return goes_on;
+  if (!goes_on || (plan_.offers && open_records_.empty())) co_return goes_on;
   co_return co_await SendOpen(/*is_last=*/true);
 }
 
@@ -128,7 +152,7 @@ Task<bool> CutTransfer::IsSnapshotWhole() {
   const auto& [key, stored] = page->items.front();
   if (stored.object.empty()) co_return true;
   const absl::StatusOr<Object> list = Object::Decode(stored.object);
-  if (!list.ok() || list->siblings().empty()) co_return list.ok();
+  if (!list.ok()) co_return false;
   const auto has_one_writer = [this](BucketId id) {
     const Bucket* const bucket = core_.ring->state().FindShared(id);
     return bucket != nullptr && bucket->role != SiteRole::kHome && bucket->role != SiteRole::kGuest;
@@ -137,8 +161,7 @@ Task<bool> CutTransfer::IsSnapshotWhole() {
     return cut.is_due() && cut.applied > 0 && cut.site != feed_.site &&
            std::ranges::any_of(cut.buckets, has_one_writer);
   };
-  const auto staged =
-      DecodeFields<std::vector<StagedCut>>(list->siblings().front().value).value_or(std::vector<StagedCut>());
+  const std::vector<StagedCut> staged = StagedCutsIn(*list);
   const auto half = std::ranges::find_if(staged, tears);
   if (half == staged.end()) co_return true;
   // If its sequencer has died, only a job makes another one go on with it.
@@ -154,15 +177,14 @@ Task<std::optional<Parcel>> CutTransfer::Read() {
   HENGE_CHECK(snapshot_ != nullptr);  // S30: all of a cut is read from one snapshot
   StoreEngine::SnapshotRead read{snapshot_, partition(),
                                  core_.options.cut_part_bytes / (plan_.offers ? kReadsOfPart : 1)};
+  size_t marked = plan_.segments.any() ? 0 : plan_.segments.size();
+  while (marked < plan_.segments.size() && !plan_.segments[marked]) ++marked;
   const auto keys =
       std::span(plan_.keys).subspan(next_key_, std::min(plan_.keys.size() - next_key_, kCutPartRecordsMax));
-  read.keys.assign(keys.begin(), keys.end());
-  const bool scans = keys.empty();
-  if (scans) {
-    uint8_t segment = 0;
-    while (!plan_.segments[segment]) ++segment;
-    read.cursor = std::max(cursor_, SegmentBegin({partition(), segment}));
-  }
+  const auto comes_first = [marked](const RecordKey& key) { return SegmentOf(key.bucket, key.key) < marked; };
+  read.keys.assign(keys.begin(), std::ranges::partition_point(keys, comes_first));
+  const bool scans = read.keys.empty();
+  if (scans) read.cursor = std::max(cursor_, SegmentBegin({partition(), static_cast<uint8_t>(marked)}));
   const auto reading = ReadSnapshot(std::move(read));
   absl::StatusOr<StoreEngine::Page> page = co_await reading;
   if (!page.ok() || !OwnsCopy()) co_return std::nullopt;
@@ -217,14 +239,38 @@ Task<bool> CutTransfer::TakeOldestOffer() {
 // A part leaves only once a record follows it, so the last one is never empty.
 Task<bool> CutTransfer::Add(std::vector<SharedRecord> records) {
   for (SharedRecord& record : records) {
-    if (open_bytes_ >= core_.options.cut_part_bytes || open_.parcel.records.size() == kCutPartRecordsMax) {
+    while (open_bytes_ >= (open_.index == 0 ? core_.options.cut_part_bytes : StagedPartBytes()) ||
+           open_records_.size() == kCutPartRecordsMax) {
       const bool goes_on = co_await SendOpen(/*is_last=*/false);
       if (!goes_on) co_return false;
     }
     open_bytes_ += record.key.size() + record.object.size();
-    open_.parcel.records.push_back(std::move(record));
+    open_records_.push_back(std::move(record));
   }
   co_return true;
+}
+
+size_t CutTransfer::StagedPartBytes() const {
+  return std::min(std::max(feed_.pipe.window_bytes(), kStagedPartBytesMin), core_.options.cut_part_bytes);
+}
+
+CutPart CutTransfer::TakePart(bool is_last) {
+  open_.is_last = is_last;
+  CutPart part = open_;
+  ++open_.index;
+  size_t bytes = 0;
+  for (; !open_records_.empty() && (is_last || bytes < StagedPartBytes()); open_records_.pop_front()) {
+    const SharedRecord& record = part.parcel.records.emplace_back(std::move(open_records_.front()));
+    bytes += record.key.size() + record.object.size();
+  }
+  open_bytes_ -= bytes;
+  if (part.is_whole()) return part;
+  const auto place_of = [this](const SharedRecord& record) {
+    const std::optional<RecordKey> name = LocalName(core_.ring->state(), partition(), record);
+    return name.has_value() ? StorageKey(*name) : std::string();
+  };
+  part.range = {place_of(part.parcel.records.front()), place_of(part.parcel.records.back())};
+  return part;
 }
 
 Task<bool> CutTransfer::SendOpen(bool is_last) {
@@ -232,16 +278,10 @@ Task<bool> CutTransfer::SendOpen(bool is_last) {
   if (!goes_on) co_return false;
   // S32: a cut has one last part, and that follows all its records.
   HENGE_CHECK(!open_.is_last && (!is_last || (has_read_all() && offers_.empty())));
-  open_.is_last = is_last;
-  std::vector<SharedRecord> records = std::exchange(open_.parcel.records, {});
-  Sent& sent = sent_.emplace_back(Sent{open_, {}});
-  CutPart part = open_;
-  if (!part.is_whole()) sent.part.parcel.records = records;
-  part.parcel.records = std::move(records);
+  CutPart part = TakePart(is_last);
+  Sent& sent = sent_.emplace_back(Sent{part.is_whole() ? CutPart{.is_last = true} : part, {}});
   sent_bytes_ += sent.part.parcel.bytes();
-  open_bytes_ = 0;
-  ++open_.index;
-  sent.end = calls_.Send(std::move(part));
+  sent.end = parts_.Send(cut_, std::move(part));
   co_return co_await AwaitParts(is_last ? 0 : kCutStepsUnderWay);
 }
 
@@ -276,14 +316,15 @@ Task<bool> CutTransfer::AwaitOldestPart() {
       if (!retries) co_return false;
     }
     has_asked = !(has_asked && end.answer == Answer::kMissing);
-    sent.end = calls_.Send(has_asked ? question : sent.part);
+    sent.end = has_asked ? calls_.Send(question) : parts_.Send(cut_, sent.part);
   }
 }
 
 }  // namespace
 
-Task<bool> TransferCut(ShardCore* core, Feed* feed, CutCalls* calls, StoreEngine::Snapshot snapshot, CutPlan plan) {
-  CutTransfer transfer(*core, *feed, *calls, std::move(snapshot), std::move(plan));
+Task<bool> TransferCut(ShardCore* core, Feed* feed, CutCalls* calls, PartSender* parts, StoreEngine::Snapshot snapshot,
+                       CutPlan plan) {
+  CutTransfer transfer(*core, *feed, *calls, *parts, std::move(snapshot), std::move(plan));
   co_return co_await transfer.Run();
 }
 

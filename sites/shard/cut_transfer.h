@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "sites/shard/cut_calls.h"
+#include "sites/shard/part_sender.h"
 #include "storage/records/store_engine.h"
 
 namespace henge {
@@ -19,6 +19,7 @@ struct CutPlan {
 };
 
 // Returns whether the site has applied the cut, or has had all of it.
-Task<bool> TransferCut(ShardCore* core, Feed* feed, CutCalls* calls, StoreEngine::Snapshot snapshot, CutPlan plan);
+Task<bool> TransferCut(ShardCore* core, Feed* feed, CutCalls* calls, PartSender* parts, StoreEngine::Snapshot snapshot,
+                       CutPlan plan);
 
 }  // namespace henge

@@ -57,6 +57,15 @@ Task<LinkPipe::Bytes> LinkPipe::Exchange(std::string request) {
   co_return reply;
 }
 
+Task<LinkPipe::Bytes> LinkPipe::ExchangeAhead(std::string request) {
+  if (request.size() > window_bytes_ / 2 || bytes_in_flight_ > 2 * window_bytes_)
+    co_return co_await Exchange(std::move(request));
+  const Completion<Bytes> sent = Send(feed_.link.target, std::move(request), kLinkCallTime);
+  const Bytes answer = co_await sent;
+  if (!answer.ok()) co_return answer.status();
+  co_return DecodeLinkAnswer(*answer);
+}
+
 // ---- The window ----
 
 Task<void> LinkPipe::AwaitRoom(size_t bytes) {

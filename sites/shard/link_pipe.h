@@ -22,6 +22,8 @@ class LinkPipe {
 
   // Returns the bytes of the reply.
   Task<absl::StatusOr<std::string>> Exchange(std::string request);
+  // The same, but a small request leaves at once.
+  Task<absl::StatusOr<std::string>> ExchangeAhead(std::string request);
 
   // Of the bytes under way. It follows the link.
   size_t window_bytes() const { return window_bytes_; }

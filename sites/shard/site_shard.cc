@@ -172,6 +172,10 @@ void SiteShard::Take(const MissedParcels& missed) {
 
 void SiteShard::Take(MemberId from, const Receipt& receipt) { parts_->shipper.Take(from, receipt); }
 
+void SiteShard::Take(MemberId from, const StagingNews& news) {
+  if (const FeedPtr feed = parts_->core.FeedOf(news.site); feed != nullptr) parts_->CutsFor(feed).Take(from, news);
+}
+
 void SiteShard::Take(const CheckCall& check) { parts_->keeper.BeginCheck(check.site); }
 
 void SiteShard::Take(JointCall call, Done<JointCall::Reply> done) {

@@ -91,6 +91,7 @@ class SiteShard {
   void Take(Delivery delivery, Done<Shipment::Reply> done);
   void Take(const MissedParcels& missed);
   void Take(MemberId from, const Receipt& receipt);
+  void Take(MemberId from, const StagingNews& news);
   void Take(const CheckCall& check);
   void Take(JointCall call, Done<JointCall::Reply> done);
   // The call has this shard's ticket or none, and so has the reply.

@@ -6,6 +6,7 @@
 #include "sequencer/model/batch_message.h"
 #include "sites/model/journal_notes.h"
 #include "sites/model/member_message.h"
+#include "sites/model/patches.h"
 #include "sites/model/site_changes.h"
 #include "sites/model/staged_cuts.h"
 #include "tests/golden/golden_format.h"
@@ -109,7 +110,15 @@ MemberBacklog Backlog() {
   return {true, 1, 2, {{kWest, 3, 4, 5, 6, 7, 8, 9, true, 10, 11, "failure"}}, "west is away"};
 }
 
-CutPart Part() { return {kEast, MemberId(2), 11, 9, 1, true, false, Records()}; }
+CutPart Part() { return {kEast, MemberId(2), 11, 9, 1, true, false, Records(), false, 64, 90, {"a", "z"}}; }
+
+// The outline of a record, and its patch for a site that has the second chunk.
+std::vector<SharedRecord> OutlineAndPatch() {
+  SharedRecord record = Records().records.front();
+  for (int i = 0; i < 100; ++i) record.object += std::to_string(i);
+  const std::vector<RecordChunk> chunks = ChunksOf(record, 32);
+  return {OutlineOf(record, chunks), PatchOf(record, chunks, {chunks.at(1).hash})};
+}
 
 std::string UpgradingState() {
   ClusterState state = *ClusterState::Decode(State());
@@ -206,7 +215,7 @@ constexpr GoldenFormat kFormats[] = {
     {"arrived-batch", [] { return RecordBatch{.arrived = true}.Encode(); }, BatchAgain},
     OfLink<[] { return CutShipment{{Part()}}; }>("link-cuts"),
     Alone<[] {
-      return CutShipment::Reply{{{CutPart::Answer::kLost, kJoint, "why"}}};
+      return CutShipment::Reply{{{CutPart::Answer::kLost, kJoint, "why", {0, 2}, true}}};
     }>("link-cuts-reply"),
     OfLink<[] {
       return CallPiece{11, 90, 40, "bytes"};
@@ -219,6 +228,10 @@ constexpr GoldenFormat kFormats[] = {
     Alone<[] {
       return std::vector<StagedCut>{{kEast, MemberId(2), 11, 3, 1, 4, true, 1'700'000'000'000, {BucketId(2)}}};
     }>("staged-cuts"),
+    Alone<OutlineAndPatch>("link-outline-and-patch"),
+    OfMember<[] {
+      return StagingNews{kWest, kPartition, 900};
+    }>("site-staging"),
 };
 
 }  // namespace site_formats

@@ -35,9 +35,7 @@ void EntryHolder::OnWrite(const RecordKey& key, const Object& record) {
 }
 
 void EntryHolder::OnStagedList(PartitionId partition, const Object& record) {
-  const auto staged =
-      DecodeFields<std::vector<StagedCut>>(record.siblings().empty() ? "" : record.siblings().front().value);
-  const bool applies = staged.has_value() && std::ranges::any_of(*staged, &StagedCut::is_due);
+  const bool applies = std::ranges::any_of(StagedCutsIn(record), &StagedCut::is_due);
   const bool has_applied = std::exchange(partitions_[partition].applies_cut, applies);
   BatchSpan* const span = FollowedSpan(partition);
   if (span != nullptr && (applies || has_applied)) span->needs = BatchSpan::kUnordered;

@@ -56,8 +56,26 @@ class StandbyTest : public ::testing::Test {
 
   StagedCut Staged() {
     const Object list = sites_.at(kWest).node(OwnerAt(kWest, 1)).ReadRecord(StagedListKey(PartitionOfJobs()));
-    const auto cuts = DecodeFields<std::vector<StagedCut>>(list.empty() ? "" : list.siblings()[0].value);
-    return cuts.has_value() && !cuts->empty() ? cuts->front() : StagedCut();
+    const std::vector<StagedCut> cuts = StagedCutsIn(list);
+    return cuts.empty() ? StagedCut() : cuts.front();
+  }
+
+  // Runs `disturb` when most of a catch-up has crossed a narrow link. Returns how often its bytes cross in all.
+  double CrossingsBeside(const std::function<void()>& disturb) {
+    Begin();
+    sites_.links().Narrow(kMegabit);
+    sites_.links().CutBoth(kEast, kWest);
+    constexpr uint64_t kValueBytes = 20'000;
+    for (int i = 1; i <= kKeys; ++i) Jobs(kEast, {"SET", absl::StrCat(i), std::string(kValueBytes, 'v')});
+    sites_.Run(seconds(10));
+    const uint64_t sent = sites_.links().figures().bytes;
+    sites_.links().Heal();
+    EXPECT_TRUE(
+        sites_.Until([&] { return sites_.links().figures().bytes > sent + kKeys / 2 * kValueBytes; }, minutes(1)));
+    disturb();
+    Flush();
+    EXPECT_EQ(KeysAtWest(), kKeys);
+    return static_cast<double>(sites_.links().figures().bytes - sent) / (kKeys * kValueBytes);
   }
 
   // One script writes more keys than the journal holds, during an outage.
@@ -201,6 +219,45 @@ TEST_F(StandbyTest, S35LargeValuesFillANarrowLinkAndCrossItOnce) {
   EXPECT_LT(sites_.scheduler().now() - begun, seconds(kBytes / kMegabit * 10 / 8));
   EXPECT_LT(sites_.links().figures().bytes - sent, kBytes * 105 / 100);
   EXPECT_EQ(sites_.at(kEast).Count("SiteAway"), 0);
+}
+
+TEST_F(StandbyTest, S36SmallChangesOfALargeValueShipFewBytesFromEitherSite) {
+  Begin();
+  sites_.links().Narrow(kMegabit);
+  const uint64_t sent = sites_.links().figures().bytes;
+  std::string value;
+  for (int i = 0; value.size() < 900'000; ++i) absl::StrAppend(&value, i);
+  Web(kEast, {"SET", "large", value});
+  for (const int site : {kEast, kWest}) {
+    sites_.Run(milliseconds(200));
+    EXPECT_EQ(Web(site, {"EXPIRE", "large", "600"}).integer, 1);
+    sites_.Run(milliseconds(30));
+    Web(site, {"APPEND", "large", "!"});
+    Flush();
+  }
+  EXPECT_TRUE(sites_.Until([&] { return Web(kEast, {"GET", "large"}).text == value + "!!"; }, seconds(30)));
+  EXPECT_LT(sites_.links().figures().bytes - sent, value.size() * 12 / 10);
+}
+
+TEST_F(StandbyTest, S37AnotherOwnerGoesOnWhereADeadOneHasStopped) {
+  EXPECT_LT(CrossingsBeside([this] { sites_.at(kEast).node(OwnerAt(kEast, 0)).Kill(); }), 1.15);
+}
+
+TEST_F(StandbyTest, S37ARestartedOwnerUsesItsOwnParts) {
+  const auto restart = [this] {
+    sites_.at(kEast).node(OwnerAt(kEast, 0)).Kill();
+    sites_.at(kEast).Start(OwnerAt(kEast, 0));
+  };
+  EXPECT_LT(CrossingsBeside(restart), 1.15);
+}
+
+TEST_F(StandbyTest, S37AReturningOwnerWaitsForTheOneThatHasTakenOver) {
+  const auto restart_late = [this] {
+    sites_.at(kEast).node(OwnerAt(kEast, 0)).Kill();
+    sites_.Run(seconds(7));
+    sites_.at(kEast).Start(OwnerAt(kEast, 0));
+  };
+  EXPECT_LT(CrossingsBeside(restart_late), 1.15);
 }
 
 TEST_F(StandbyTest, S35SendersLeaveANodeThatReachesNoneOfItsMembers) {

@@ -92,7 +92,8 @@ void SimLinks::Count(const LinkMessage& message, size_t bytes) {
   figures_.bytes += bytes;
   ++(std::holds_alternative<Heartbeat>(message.call) ? figures_.heartbeats : figures_.other_calls);
   if (const auto* const cuts = std::get_if<CutShipment>(&message.call); cuts != nullptr) {
-    for (const CutPart& part : cuts->parts) figures_.shipped_records += part.parcel.records.size();
+    for (const CutPart& part : cuts->parts)
+      figures_.shipped_records += part.is_outline ? 0 : part.parcel.records.size();
   }
   const auto* const shipment = std::get_if<Shipment>(&message.call);
   if (shipment == nullptr) return;

@@ -1,0 +1,152 @@
+#include "sites/shard/part_sender.h"
+
+#include <algorithm>
+
+#include "core/model/messages/ballots.h"
+#include "core/runtime/timer_await.h"
+
+namespace henge {
+namespace {
+
+// A record that takes this share of a part is worth a round trip for its outline.
+constexpr size_t kLargeRecordsOfPart = 32;
+constexpr size_t kLargeRecordBytesMin = 256;
+constexpr size_t kChunksOfPart = 256;
+// If the other site keeps changing the same bytes, each patch would fail, and hold up the cuts behind it.
+constexpr Duration kPauseAfterFailedPatch = std::chrono::seconds(5);
+constexpr Duration kStagingNewsPause = std::chrono::milliseconds(250);
+constexpr Duration kStagingNewsHolds = std::chrono::seconds(1);
+
+CutPart WithRecords(CutPart* part, std::vector<SharedRecord> records) {
+  std::vector<SharedRecord> own = std::exchange(part->parcel.records, {});
+  CutPart other = *part;
+  part->parcel.records = std::move(own);
+  other.parcel.records = std::move(records);
+  return other;
+}
+
+}  // namespace
+
+bool PartSender::IsLarge(const SharedRecord& record) const {
+  return record.object.size() >= std::max(core_.options.cut_part_bytes / kLargeRecordsOfPart, kLargeRecordBytesMin);
+}
+
+Completion<CutPart::End> PartSender::Send(CutPtr cut, CutPart part) {
+  const auto is_large = [this](const SharedRecord& record) { return IsLarge(record); };
+  const bool is_plain = part.is_whole() && std::ranges::none_of(part.parcel.records, is_large);
+  if (is_plain && !partitions_.contains(part.parcel.partition)) return calls_.Send(std::move(part));
+  Completion<CutPart::End> done;
+  tasks_.Spawn(SendInTurn(std::move(cut), std::move(part), done));
+  return done;
+}
+
+Task<void> PartSender::SendInTurn(CutPtr cut, CutPart part, Completion<CutPart::End> done) {
+  const PartitionId id = part.parcel.partition;
+  const uint64_t number = part.cut;
+  const bool is_staged = !part.is_whole();
+  Partition& partition = partitions_[id];
+  if (partition.parts++ == 0) partition.last_has_left.Set(true);
+  Completion<bool> has_left;
+  const Completion<bool> turn = std::exchange(partition.last_has_left, has_left);
+  while (is_staged && !cut->has_ended && FollowsOtherOwner(id, *cut)) {
+    cut->has_waited = true;
+    co_await SleepUntil(core_.env.executor, core_.now() + kStagingNewsPause);
+  }
+  if (is_staged) {
+    ++partition.staging_parts;
+    partition.staging_began = cut->began;
+    if (!std::exchange(tells_, true)) tasks_.Spawn(TellOtherOwners());
+  }
+  Comparison comparison;
+  CutPart::End end = co_await Compare(cut.get(), &part, &comparison);
+  co_await turn;
+  core_.env.executor.Post([has_left]() mutable { has_left.Set(true); });
+  if (cut->has_ended) end.answer = CutPart::Answer::kLost;
+  if (end.answer == CutPart::Answer::kDone) end = co_await SendPatched(&part, &comparison);
+  if (is_staged) --partition.staging_parts;
+  std::erase_if(partition.ahead, [number](const auto& record) { return record.second.cut == number; });
+  if (--partition.parts == 0) partitions_.erase(id);
+  done.Set(std::move(end));
+}
+
+Task<CutPart::End> PartSender::Compare(Cut* cut, CutPart* part, Comparison* comparison) {
+  Partition& partition = partitions_.at(part->parcel.partition);
+  CutPart::End end{.answer = CutPart::Answer::kDone};
+  if (part->is_whole() && core_.now() < partition.patches_from) co_return end;
+  part->chunk_bytes = static_cast<uint32_t>(core_.options.cut_part_bytes / kChunksOfPart);
+  part->record_bytes = static_cast<uint32_t>(part->parcel.bytes());
+  const bool compares_all = !part->is_whole() && (cut->meets_leftovers || cut->has_waited);
+  std::vector<SharedRecord> outlines;
+  std::vector<uint64_t> asked;
+  for (const SharedRecord& record : part->parcel.records) {
+    std::vector<RecordChunk>& chunks = comparison->chunks.emplace_back();
+    if (!compares_all && !IsLarge(record)) continue;
+    chunks = ChunksOf(record, part->chunk_bytes);
+    std::vector<uint64_t> hashes(chunks.size());
+    std::ranges::transform(chunks, hashes.begin(), &RecordChunk::hash);
+    Ahead former;
+    if (part->is_whole()) former = std::exchange(partition.ahead[HashOfName(record)], {part->cut, hashes});
+    comparison->known.insert(former.chunks.begin(), former.chunks.end());
+    if (former.cut != 0) continue;
+    outlines.push_back(OutlineOf(record, chunks));
+    asked.insert(asked.end(), hashes.begin(), hashes.end());
+  }
+  if (outlines.empty()) co_return end;
+  Task<CutPart::End> asking = calls_.AskAboutOutline(WithRecords(part, std::move(outlines)));
+  end = co_await asking;
+  if (end.answer == CutPart::Answer::kDone) cut->meets_leftovers = end.has_leftovers;
+  for (const uint32_t number : end.known) {
+    if (number < asked.size()) comparison->known.insert(asked[number]);
+  }
+  co_return end;
+}
+
+Task<CutPart::End> PartSender::SendPatched(CutPart* part, const Comparison* comparison) {
+  if (!comparison->known.empty()) {
+    std::vector<SharedRecord> patches(part->parcel.records.size());
+    for (size_t i = 0; i < patches.size(); ++i)
+      patches[i] = PatchOf(part->parcel.records[i], comparison->chunks[i], comparison->known);
+    const Completion<CutPart::End> sent = calls_.Send(WithRecords(part, std::move(patches)));
+    CutPart::End end = co_await sent;
+    if (end.answer != CutPart::Answer::kUnpatched) co_return end;
+    partitions_.at(part->parcel.partition).patches_from = core_.now() + kPauseAfterFailedPatch;
+  }
+  const Completion<CutPart::End> sent = calls_.Send(std::move(*part));
+  co_return co_await sent;
+}
+
+// ---- The other owners ----
+
+void PartSender::Take(MemberId from, const StagingNews& news) {
+  const MonotonicTime now = core_.now();
+  std::erase_if(others_, [now](const auto& other) { return other.second.heard_at + kStagingNewsHolds < now; });
+  others_[{news.partition, from}] = {now - std::chrono::milliseconds(news.age_ms), now};
+}
+
+// A cut that waits isn't announced, so no two wait for each other.
+bool PartSender::FollowsOtherOwner(PartitionId id, const Cut& cut) const {
+  return core_.IsOpen(feed_) && std::ranges::any_of(others_, [&](const auto& entry) {
+           const auto& [name, other] = entry;
+           return name.first == id && other.began < cut.began && core_.now() < other.heard_at + kStagingNewsHolds;
+         });
+}
+
+Task<void> PartSender::TellOtherOwners() {
+  while (!partitions_.empty()) {
+    for (const auto& [id, partition] : partitions_) {
+      // Another owner may get through where this one fails.
+      if (partition.staging_parts == 0 || !core_.IsOpen(feed_) || feed_.failing_since.has_value()) continue;
+      const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(core_.now() - partition.staging_began);
+      const StagingNews news{feed_.site, id, static_cast<uint32_t>(std::min<int64_t>(age.count(), INT32_MAX))};
+      for (const MemberId holder : HoldersOf(*core_.ring, id)) {
+        if (holder == core_.self) continue;
+        core_.env.transport.Call(holder, MemberRequest(news), core_.now() + kStagingNewsHolds,
+                                 [](const absl::StatusOr<PeerReply>&) {});
+      }
+    }
+    co_await SleepUntil(core_.env.executor, core_.now() + kStagingNewsPause);
+  }
+  tells_ = false;
+}
+
+}  // namespace henge
