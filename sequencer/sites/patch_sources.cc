@@ -57,9 +57,11 @@ Task<absl::StatusOr<bool>> PatchSources::Rebuild(CutPart* part) {
 Task<absl::StatusOr<PatchSources::Found>> PatchSources::Find(const CutPart* part) {
   Found found;
   std::vector<RecordKey> names;
+  std::unordered_set<uint64_t> named;
   for (const SharedRecord& record : part->parcel.records) {
     std::optional<RecordKey> name = LocalName(core_.ring->state(), partition_, record);
     if (!name.has_value() || (!part->is_outline && !IsPatch(record))) continue;
+    if (!named.insert(HashOfName(record)).second) continue;
     names.push_back(*std::move(name));
     found.records.push_back({record.share, record.is_page, record.key});
   }

@@ -18,6 +18,7 @@ constexpr Duration kCutWaitMax = std::chrono::milliseconds(1500);
 constexpr size_t kTakenCutsKept = 64;
 // One part may take minutes on a slow link.
 constexpr int64_t kStagedCutLifeMs = 3'600'000;
+constexpr int64_t kLeftoverAgeMs = 120'000;
 constexpr Duration kStagedCutLookPause = std::chrono::minutes(1);
 constexpr Duration kFullDiskPause = std::chrono::seconds(1);
 constexpr uint32_t kPartsFreedAtOnce = 8;
@@ -201,6 +202,15 @@ StagedCut& CutReceiver::PlaceFor(const CutPart& part) {
   return staged_.emplace_back(StagedCut{.site = part.site, .sender = part.sender, .is_second = is_second});
 }
 
+// The cut of another sender may only be waiting for this one.
+void CutReceiver::GiveUpLeftovers(const CutPart& part) {
+  for (StagedCut& cut : staged_) {
+    const bool is_abandoned = cut.sender == part.sender || UnixMsOf(tenure_) - cut.changed_at_ms > kLeftoverAgeMs;
+    if (cut.site == part.site && cut.cut != part.cut && !cut.is_complete && is_abandoned) Empty(&cut);
+  }
+  NoteChange();
+}
+
 uint32_t CutReceiver::CountStaged(const CutPart& part) {
   const StagedCut* const cut = Find(part.site, part.cut);
   return cut != nullptr ? cut->parts : 0;
@@ -215,7 +225,10 @@ Task<absl::StatusOr<CutPart::Answer>> CutReceiver::TakeStaged(Owner owner, CutPa
   if (part.index == CountStaged(part)) {
     if (is_due()) co_return Answer::kWorking;
     if (part.only_asks) co_return Answer::kMissing;
-    if (absl::Status room = tenure_.core.local.AdmitWrite(!NeedsDiskRoom(part.parcel)); !room.ok()) co_return room;
+    if (absl::Status room = tenure_.core.local.AdmitWrite(!NeedsDiskRoom(part.parcel)); !room.ok()) {
+      GiveUpLeftovers(part);
+      co_return room;
+    }
     const Ending staging = Stage(part);
     part.parcel.records.clear();
     BeginWork(std::move(owner));
@@ -247,10 +260,7 @@ Ending CutReceiver::Stage(const CutPart& part) {
     if (bucket == nullptr || bucket->role == SiteRole::kOnlyWriter) continue;
     if (std::ranges::count(cut->buckets, bucket->id) == 0) cut->buckets.push_back(bucket->id);
   }
-  // The sender has given its other cut up, and nothing needs those parts any more.
-  for (StagedCut& other : staged_) {
-    if (part.is_last && other.site == part.site && other.sender == part.sender && !other.is_complete) Empty(&other);
-  }
+  if (part.is_last) GiveUpLeftovers(part);
   std::vector<ScannedRecord> records;
   records.push_back(MakeRecord(StagedPartKey(tenure_.partition(), *cut, part.index), EncodeFields(part)));
   NoteChange();

@@ -45,6 +45,8 @@ class CutReceiver {
   // Null if it isn't staged.
   StagedCut* Find(SiteId site, uint64_t cut);
   StagedCut& PlaceFor(const CutPart& part);
+  // Frees the unfinished cuts that this one has replaced.
+  void GiveUpLeftovers(const CutPart& part);
   uint32_t CountStaged(const CutPart& part);
   Task<absl::StatusOr<Answer>> TakeStaged(Owner owner, CutPart part);
   Ending Stage(const CutPart& part);

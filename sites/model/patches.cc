@@ -29,15 +29,23 @@ struct PatchPiece {
   static auto Fields(auto& m) { return std::tie(m.hash, m.bytes); }
 };
 
+// A chunk ends at the first low hash. A sparse bitmap or a pattern may have none, and then the lowest one counts.
 size_t LengthOfFirstChunk(std::string_view bytes, size_t chunk_bytes) {
+  constexpr size_t kWindowBytes = 64;
+  const size_t shortest = chunk_bytes / 4;
   const size_t end = std::min(bytes.size(), 4 * chunk_bytes);
   const uint64_t boundary = UINT64_MAX / chunk_bytes;
   uint64_t rolling = 0;
-  for (size_t i = chunk_bytes / 4; i < end; ++i) {
+  uint64_t lowest = UINT64_MAX;
+  size_t length = end;
+  for (size_t i = shortest - std::min(shortest, kWindowBytes); i < end; ++i) {
     rolling = (rolling << 1) + kPatchGears[static_cast<uint8_t>(bytes[i])];
+    if (rolling > lowest || i < shortest) continue;
     if (rolling < boundary) return i + 1;
+    lowest = rolling;
+    length = i + 1;
   }
-  return end;
+  return end == bytes.size() ? end : length;
 }
 
 uint64_t PatchDigest(std::string_view object) { return Hash64(object) | 1; }

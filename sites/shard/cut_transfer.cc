@@ -18,11 +18,12 @@ namespace henge {
 namespace {
 
 constexpr size_t kCutPartRecordsMax = 4096;
-constexpr size_t kCutStepsUnderWay = 4;
+// With its outline a part takes two round trips.
+constexpr size_t kCutStepsUnderWay = 10;
 // A read is smaller than a part, so that the offers run ahead of the parts.
 constexpr size_t kReadsOfPart = 2;
 // The parts of a staged cut follow the link's window, so that a failure loses only a few seconds of a slow link.
-constexpr size_t kStagedPartBytesMin = size_t{32} << 10;
+constexpr size_t kStagedPartBytesMin = size_t{16} << 10;
 // Of large records, at most two parts are under way.
 constexpr size_t kCutBytesUnderWayMax = size_t{16} << 20;
 
@@ -251,7 +252,7 @@ Task<bool> CutTransfer::Add(std::vector<SharedRecord> records) {
 }
 
 size_t CutTransfer::StagedPartBytes() const {
-  return std::min(std::max(feed_.pipe.window_bytes(), kStagedPartBytesMin), core_.options.cut_part_bytes);
+  return std::min(std::max(feed_.pipe.window_bytes() / 2, kStagedPartBytesMin), core_.options.cut_part_bytes);
 }
 
 CutPart CutTransfer::TakePart(bool is_last) {

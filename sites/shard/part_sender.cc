@@ -10,7 +10,8 @@ namespace {
 
 // A record that takes this share of a part is worth a round trip for its outline.
 constexpr size_t kLargeRecordsOfPart = 32;
-constexpr size_t kLargeRecordBytesMin = 256;
+// For a smaller record, an outline and a patch cost about as much as its compressed bytes.
+constexpr size_t kPatchedRecordBytesMin = 256;
 constexpr size_t kChunksOfPart = 256;
 // If the other site keeps changing the same bytes, each patch would fail, and hold up the cuts behind it.
 constexpr Duration kPauseAfterFailedPatch = std::chrono::seconds(5);
@@ -28,7 +29,7 @@ CutPart WithRecords(CutPart* part, std::vector<SharedRecord> records) {
 }  // namespace
 
 bool PartSender::IsLarge(const SharedRecord& record) const {
-  return record.object.size() >= std::max(core_.options.cut_part_bytes / kLargeRecordsOfPart, kLargeRecordBytesMin);
+  return record.object.size() >= std::max(core_.options.cut_part_bytes / kLargeRecordsOfPart, kPatchedRecordBytesMin);
 }
 
 Completion<CutPart::End> PartSender::Send(CutPtr cut, CutPart part) {
@@ -59,10 +60,13 @@ Task<void> PartSender::SendInTurn(CutPtr cut, CutPart part, Completion<CutPart::
   }
   Comparison comparison;
   CutPart::End end = co_await Compare(cut.get(), &part, &comparison);
-  co_await turn;
-  core_.env.executor.Post([has_left]() mutable { has_left.Set(true); });
+  const bool former_has_left = co_await turn;
+  // The site would drop it behind the gap.
+  if (!former_has_left && (part.index > 0 || part.after != 0)) end.answer = CutPart::Answer::kFailed;
   if (cut->has_ended) end.answer = CutPart::Answer::kLost;
-  if (end.answer == CutPart::Answer::kDone) end = co_await SendPatched(&part, &comparison);
+  const bool leaves = end.answer == CutPart::Answer::kDone;
+  core_.env.executor.Post([has_left, leaves]() mutable { has_left.Set(leaves); });
+  if (leaves) end = co_await SendPatched(&part, &comparison);
   if (is_staged) --partition.staging_parts;
   std::erase_if(partition.ahead, [number](const auto& record) { return record.second.cut == number; });
   if (--partition.parts == 0) partitions_.erase(id);
@@ -72,7 +76,7 @@ Task<void> PartSender::SendInTurn(CutPtr cut, CutPart part, Completion<CutPart::
 Task<CutPart::End> PartSender::Compare(Cut* cut, CutPart* part, Comparison* comparison) {
   Partition& partition = partitions_.at(part->parcel.partition);
   CutPart::End end{.answer = CutPart::Answer::kDone};
-  if (part->is_whole() && core_.now() < partition.patches_from) co_return end;
+  std::erase_if(unpatched_until_, [now = core_.now()](const auto& record) { return record.second <= now; });
   part->chunk_bytes = static_cast<uint32_t>(core_.options.cut_part_bytes / kChunksOfPart);
   part->record_bytes = static_cast<uint32_t>(part->parcel.bytes());
   const bool compares_all = !part->is_whole() && (cut->meets_leftovers || cut->has_waited);
@@ -80,13 +84,18 @@ Task<CutPart::End> PartSender::Compare(Cut* cut, CutPart* part, Comparison* comp
   std::vector<uint64_t> asked;
   for (const SharedRecord& record : part->parcel.records) {
     std::vector<RecordChunk>& chunks = comparison->chunks.emplace_back();
-    if (!compares_all && !IsLarge(record)) continue;
+    const uint64_t name = HashOfName(record);
+    const bool may_be_left_over = compares_all && record.object.size() >= kPatchedRecordBytesMin;
+    if (!may_be_left_over && (!IsLarge(record) || unpatched_until_.contains(name))) {
+      partition.ahead.erase(name);
+      continue;
+    }
     chunks = ChunksOf(record, part->chunk_bytes);
     std::vector<uint64_t> hashes(chunks.size());
     std::ranges::transform(chunks, hashes.begin(), &RecordChunk::hash);
     Ahead former;
-    if (part->is_whole()) former = std::exchange(partition.ahead[HashOfName(record)], {part->cut, hashes});
-    comparison->known.insert(former.chunks.begin(), former.chunks.end());
+    if (part->is_whole()) former = std::exchange(partition.ahead[name], {part->cut, hashes});
+    comparison->at_site.insert(former.chunks.begin(), former.chunks.end());
     if (former.cut != 0) continue;
     outlines.push_back(OutlineOf(record, chunks));
     asked.insert(asked.end(), hashes.begin(), hashes.end());
@@ -96,20 +105,22 @@ Task<CutPart::End> PartSender::Compare(Cut* cut, CutPart* part, Comparison* comp
   end = co_await asking;
   if (end.answer == CutPart::Answer::kDone) cut->meets_leftovers = end.has_leftovers;
   for (const uint32_t number : end.known) {
-    if (number < asked.size()) comparison->known.insert(asked[number]);
+    if (number < asked.size()) comparison->at_site.insert(asked[number]);
   }
   co_return end;
 }
 
 Task<CutPart::End> PartSender::SendPatched(CutPart* part, const Comparison* comparison) {
-  if (!comparison->known.empty()) {
+  if (!comparison->at_site.empty()) {
     std::vector<SharedRecord> patches(part->parcel.records.size());
     for (size_t i = 0; i < patches.size(); ++i)
-      patches[i] = PatchOf(part->parcel.records[i], comparison->chunks[i], comparison->known);
+      patches[i] = PatchOf(part->parcel.records[i], comparison->chunks[i], comparison->at_site);
     const Completion<CutPart::End> sent = calls_.Send(WithRecords(part, std::move(patches)));
     CutPart::End end = co_await sent;
     if (end.answer != CutPart::Answer::kUnpatched) co_return end;
-    partitions_.at(part->parcel.partition).patches_from = core_.now() + kPauseAfterFailedPatch;
+    for (const SharedRecord& record : part->parcel.records) {
+      if (IsLarge(record)) unpatched_until_[HashOfName(record)] = core_.now() + kPauseAfterFailedPatch;
+    }
   }
   const Completion<CutPart::End> sent = calls_.Send(std::move(*part));
   co_return co_await sent;

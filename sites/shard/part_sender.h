@@ -39,16 +39,15 @@ class PartSender {
     std::vector<uint64_t> chunks;
   };
   struct Partition {
-    int parts = 0;  // under way
-    Completion<bool> last_has_left;
+    int parts = 0;                    // under way
+    Completion<bool> last_has_left;   // false: it has failed before that
     std::map<uint64_t, Ahead> ahead;  // by HashOfName
-    MonotonicTime patches_from;
-    int staging_parts = 0;  // those on the link that belong to a staged cut
+    int staging_parts = 0;            // those on the link that belong to a staged cut
     MonotonicTime staging_began;
   };
   struct Comparison {
     std::vector<std::vector<RecordChunk>> chunks;  // of each record; none if it isn't compared
-    std::unordered_set<uint64_t> known;
+    std::unordered_set<uint64_t> at_site;
   };
   struct OtherCut {
     MonotonicTime began;
@@ -67,6 +66,7 @@ class PartSender {
   CutCalls& calls_;
   std::map<PartitionId, Partition> partitions_;  // with parts under way
   std::map<std::pair<PartitionId, MemberId>, OtherCut> others_;
+  std::map<uint64_t, MonotonicTime> unpatched_until_;  // by HashOfName
   bool tells_ = false;
   TaskScope tasks_;
 };

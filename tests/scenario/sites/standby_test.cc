@@ -155,6 +155,7 @@ TEST_F(StandbyTest, S32AnIncompleteCutNeverShowsAndIsFreed) {
   const RecordKey part = StagedPartKey(PartitionOfJobs(), Staged(), 0);
   FailOver();
   EXPECT_EQ(KeysAtWest(), 0);
+  sites_.Run(seconds(5));  // the last parts are still on the link
   sites_.AdvanceClocks(kWest, std::chrono::hours(2));
   sites_.Run(seconds(70));
   EXPECT_EQ(sites_.at(kWest).node(1).ReadRecord(part).siblings()[0].value, "");

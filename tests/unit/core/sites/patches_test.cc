@@ -34,6 +34,13 @@ TEST_F(PatchesTest, S36ChangesThatShiftTheBytesCostAFewChunks) {
   EXPECT_EQ(site.Rebuild(patch, new_.object.size() - 1), std::nullopt);
 }
 
+TEST_F(PatchesTest, S36SoDoesAShiftOfASparseBitmap) {
+  old_.object.assign(500'000, '\0');
+  for (uint64_t i = 0; i < 200; ++i) old_.object[Hash64("", i) % old_.object.size()] = 1;
+  new_.object = "a longer head" + old_.object;
+  EXPECT_LT(PatchFor(KnownChunks({&old_, 1}, kChunkBytes)).object.size(), 15 * kChunkBytes);
+}
+
 TEST_F(PatchesTest, S36APatchForOtherBytesOrADamagedOneGivesNoRecord) {
   const KnownChunks site({&old_, 1}, kChunkBytes);
   const SharedRecord patch = PatchFor(site);
