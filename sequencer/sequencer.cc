@@ -50,8 +50,8 @@ void Sequencer::UpdateRing(RingPtr ring) {
   parts_->typed.cross_slot_log().ForgetDropped(parts_->core.ring->state());
 }
 
-void Sequencer::AwaitQuiet(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done) {
-  parts_->typed.AwaitQuiet(partition, std::move(done));
+void Sequencer::AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done) {
+  parts_->typed.AwaitQuiet(tablets, std::move(done));
 }
 
 std::vector<CrossSlotUse> Sequencer::CrossSlotUses(const Bucket& bucket) {

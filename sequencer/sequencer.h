@@ -71,7 +71,7 @@ class Sequencer final : public LocalSequencer {
   absl::Status AdmitRepair(const RecordKey& key, MergeCause cause);
 
   // For swaps. sequencer/typed/typed_sequencer.h describes the first.
-  void AwaitQuiet(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
+  void AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done);
   std::vector<CrossSlotUse> CrossSlotUses(const Bucket& bucket);
 
   CacheHolder& caches();

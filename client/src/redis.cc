@@ -51,9 +51,9 @@ SteadyDuration WaitTimeOfRequest(const v1::ExecuteRequest& request) {
 PartitionId LikelyPartition(const ClusterState& state, const v1::ExecuteRequest& request) {
   const Bucket* bucket = request.bucket().empty() ? FindDatabase(state, static_cast<int>(request.redis_db()))
                                                   : state.FindBucket(request.bucket());
-  if (bucket != nullptr && bucket->home.has_value()) return *bucket->home;
   const auto& words = request.commands(0).words();
-  return PartitionOf(words.size() > 1 ? std::string_view(words[1]) : "");
+  const std::string_view key = words.size() > 1 ? std::string_view(words[1]) : std::string_view();
+  return bucket == nullptr ? PartitionOf(key) : bucket->tablets.PartitionOfKey(key);
 }
 
 void StartExecute(sdk::IoLoop& loop, sdk::Connection& node, const v1::ExecuteRequest& request, SteadyDuration time,

@@ -15,20 +15,26 @@ constexpr Duration kCensusTimeout = std::chrono::milliseconds(500);
 
 }  // namespace
 
+uint32_t SlotsOwnedBy(MemberId member, const Ring& ring, const Bucket& bucket) {
+  uint32_t slots = 0;
+  for (size_t i = 0; i < bucket.tablets.size(); ++i) {
+    if (const Tablet tablet = bucket.tablets[i]; ring.IsOwner(tablet.partition, member)) slots += tablet.slots();
+  }
+  return slots;
+}
+
 absl::StatusOr<KeyTotals> EstimateKeys(const Ring& ring, const Bucket& bucket,
                                        const std::map<MemberId, KeyTotals>& held) {
   std::vector<KeyTotals> of_owners;
   uint64_t copies = 0;
   for (const auto& [member, totals] : held) {
-    const auto has_member = [id = member](const PreferenceList& list) { return std::ranges::count(list, id) > 0; };
-    const auto owned = bucket.home.has_value() ? std::ranges::count(ring.Owners(*bucket.home), member)
-                                               : std::ranges::count_if(ring.state().owners, has_member);
-    copies += static_cast<uint64_t>(owned);
+    const uint64_t owned = SlotsOwnedBy(member, ring, bucket);
+    copies += owned;
     if (owned > 0) of_owners.push_back(totals);
   }
   if (copies == 0) return absl::UnavailableError("no owner of the database answers: start those that are missing");
   // Where each holds all keys, the median hides a minority that is behind.
-  if (bucket.home.has_value() || copies == of_owners.size() * kPartitionCount) {
+  if (copies == of_owners.size() * kPartitionCount) {
     std::ranges::stable_sort(of_owners, {}, &KeyTotals::live);
     return of_owners[of_owners.size() / 2];
   }
@@ -58,7 +64,7 @@ Task<void> KeyCensus::AskMembers(RingPtr ring, LivenessPtr liveness, const Bucke
   std::map<MemberId, Completion<absl::StatusOr<PeerReply>>> calls;
   for (const MemberId member : ring->state().MemberIds()) {
     if (liveness->Of(member) == Liveness::kDead) continue;
-    if (bucket->home.has_value() && !ring->IsOwner(*bucket->home, member)) continue;
+    if (!bucket->tablets.is_per_slot() && SlotsOwnedBy(member, *ring, *bucket) == 0) continue;
     members_.Call(member, question, clock_.Now() + kCensusTimeout,
                   [call = calls[member]](absl::StatusOr<PeerReply> reply) mutable { call.Set(std::move(reply)); });
   }

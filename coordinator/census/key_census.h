@@ -54,4 +54,6 @@ class KeyCensus : public ControlService {
   TaskScope tasks_;
 };
 
+uint32_t SlotsOwnedBy(MemberId member, const Ring& ring, const Bucket& bucket);
+
 }  // namespace henge

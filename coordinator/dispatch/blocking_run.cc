@@ -43,20 +43,21 @@ bool Needs(const SequencedReply& reply, JobResult::Need need) { return reply.sta
 absl::Status ClientGoneError() { return absl::CancelledError("the client has stopped waiting"); }
 
 // Sends the job to the bucket into which its own was converted. False if that was flushed or dropped instead.
-bool FollowConversion(const ClusterState& state, ClientRequest* envelope, CommandJob* job) {
+bool FollowConversion(const ClusterState& state, Bucket* former, ClientRequest* envelope, CommandJob* job) {
   const Bucket* const bucket = state.FindBucket(envelope->bucket);
-  if (bucket == nullptr || bucket->first_id == BucketId() || bucket->home.has_value()) return false;
+  if (bucket == nullptr || bucket->lasting_id() != former->lasting_id() || !bucket->IsConvertedSince(*former))
+    return false;
+  *former = *bucket;
   std::vector<std::string_view> keys;
   AppendKeys(*FindKeyCommand(job->commands[0][0]), job->commands[0], &keys);
-  const std::string_view route = RouteOf(*bucket, keys.front());
-  if (route == envelope->key) return false;  // it was spread before
-  envelope->key = route;
+  envelope->key = RouteOf(*bucket, keys.front());
   job->databases[0].bucket = bucket->id;
   return true;
 }
 
 // `job` and `envelope` are those of the blocking command, and `reply` is what its client has missed.
-Task<void> GiveBackElements(DispatchCore* core, ClientRequest envelope, CommandJob job, std::string reply) {
+Task<void> GiveBackElements(DispatchCore* core, Bucket bucket, ClientRequest envelope, CommandJob job,
+                            std::string reply) {
   job.commands = CommandsToGiveBack(job.commands.front(), reply);
   if (job.commands.empty()) co_return;
   job.wait.reset();
@@ -66,7 +67,7 @@ Task<void> GiveBackElements(DispatchCore* core, ClientRequest envelope, CommandJ
   SequencedReply answer;
   do {
     const ClusterState& state = core->ring->state();
-    if (state.IsDropped(job.databases[0].bucket) && !FollowConversion(state, &envelope, &job)) co_return;
+    if (state.IsDropped(job.databases[0].bucket) && !FollowConversion(state, &bucket, &envelope, &job)) co_return;
     answer = co_await SendJob(core, &envelope, &job, deadline, Duration{0});
     if (!Needs(answer, JobResult::Need::kSuccessor)) break;
     Task<absl::Status> waiting = AwaitEndOfPause(core, &job, may_wait);
@@ -81,7 +82,7 @@ Task<void> GiveBackElements(DispatchCore* core, ClientRequest envelope, CommandJ
 BlockingRun::BlockingRun(DispatchCall& call, const Bucket& bucket, RoutedJob routed, std::shared_ptr<ClientWait> wait)
     : call_(call),
       core_(call.core()),
-      bucket_(bucket.name),
+      bucket_(bucket),
       routed_(std::move(routed)),
       wait_(wait == nullptr ? std::make_shared<ClientWait>() : std::move(wait)) {
   if (core_.wait_sender == 0) core_.wait_sender = core_.env.random.Next64();
@@ -140,12 +141,14 @@ Task<std::string> BlockingRun::Deliver(std::string reply, bool at_once) {
   ClientRequest envelope = Prepare(WaitStep::kLast);
   const bool may_still_read = at_once && call_.for_redis_port();
   if (!may_still_read && wait_->IsGone()) {
-    co_await GiveBackElements(&core_, std::move(envelope), routed_.job, std::move(reply));
+    Task<void> giving = GiveBackElements(&core_, bucket_, std::move(envelope), routed_.job, std::move(reply));
+    co_await giving;
     co_return call_.Fail(ClientGoneError());
   }
-  wait_->OnReplyLost(&core_.env.executor, [core = &core_, envelope = std::move(envelope), job = routed_.job, reply] {
-    core->jobs.Spawn(GiveBackElements(core, envelope, job, reply));
-  });
+  wait_->OnReplyLost(&core_.env.executor,
+                     [core = &core_, bucket = bucket_, envelope = std::move(envelope), job = routed_.job, reply] {
+                       core->jobs.Spawn(GiveBackElements(core, bucket, envelope, job, reply));
+                     });
   co_return reply;
 }
 
@@ -172,7 +175,7 @@ bool BlockingRun::IsDisplaced() const {
   const JobDatabase& database = routed_.job.databases.front();
   const Bucket* const present = FindDatabase(core_.ring->state(), database.number);
   return (present != nullptr && present->id != database.bucket) ||
-         HasGivenWay(core_.ring->state(), database.bucket, bucket_);
+         HasGivenWay(core_.ring->state(), database.bucket, bucket_.name);
 }
 
 Task<JobResult> BlockingRun::Try(WaitStep step) {
@@ -233,7 +236,7 @@ ClientRequest BlockingRun::Prepare(WaitStep step) {
   if (bucket != nullptr) database.key_events = bucket->key_events;
   const bool writes = routed_.writes && step != WaitStep::kListen && step != WaitStep::kLeave;
   return {.op = writes ? ClientOp::kCommand : ClientOp::kQuery,
-          .bucket = bucket_,
+          .bucket = bucket_.name,
           .key = routed_.route,
           .patient = true,
           .wait = step != WaitStep::kFirst && step != WaitStep::kLast};

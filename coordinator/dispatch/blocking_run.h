@@ -55,7 +55,7 @@ class BlockingRun {
 
   DispatchCall& call_;
   DispatchCore& core_;
-  const std::string bucket_;
+  const Bucket bucket_;
   RoutedJob routed_;
   const std::shared_ptr<ClientWait> wait_;
   std::optional<Answer> listening_;

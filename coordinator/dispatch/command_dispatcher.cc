@@ -20,7 +20,7 @@ ClientRequest EnvelopeOfOperation(const ClientRequest& request, const Bucket& bu
   const bool mutates = IsMutation(request.op);
   return {.op = mutates ? ClientOp::kCommand : ClientOp::kQuery,
           .bucket = request.bucket,
-          .key = StoredKey(bucket, request.key).key,
+          .key = StoredKey(bucket, request.key).key.substr(0, bucket.tablets.is_ranged() ? kKeyBytesMax : SIZE_MAX),
           .op_id = mutates ? request.op_id : OpId(),
           .retry = request.retry,
           .consistency = request.consistency,
@@ -35,13 +35,14 @@ ClientRequest EnvelopeOfOperation(const ClientRequest& request, const Bucket& bu
 
 PartitionId FirstPartitionOf(const CommandRequest& request, const ClusterState& state) {
   const Bucket* bucket = BucketOfRequest(request, state);
-  if (bucket != nullptr && bucket->home.has_value()) return *bucket->home;
+  if (bucket != nullptr && bucket->tablets.is_together()) return bucket->tablets[0].partition;
   if (request.commands.empty() || request.commands.front().empty()) return PartitionId(0);
   const CommandWords& words = request.commands.front();
   const CommandSpec* spec = FindKeyCommand(words.front());
   std::vector<std::string_view> keys;
   if (!CheckWords(spec, words).has_value()) AppendKeys(*spec, words, &keys);
-  return keys.empty() ? PartitionId(0) : PartitionOf(keys.front());
+  const PartitionId slot = keys.empty() ? PartitionId(0) : PartitionOf(keys.front());
+  return bucket == nullptr ? slot : bucket->tablets.PartitionOfSlot(slot.value());
 }
 
 CommandDispatcher::CommandDispatcher(CoordinatorOptions options, ShardEnvironment environment, CommandCluster& cluster,
@@ -54,8 +55,9 @@ void CommandDispatcher::UpdateRing(RingPtr ring) {
   const RingPtr before = std::exchange(core_.ring, std::move(ring));
   for (const Bucket& bucket : core_.ring->state().buckets) {
     const Bucket* const former = before == nullptr ? nullptr : before->state().FindBucket(bucket.name);
-    const bool may_be_converted = bucket.first_id != BucketId() && (former == nullptr || former->home.has_value());
-    if (may_be_converted && !bucket.home.has_value()) converted_at_[bucket.lasting_id()] = core_.env.clock.Now();
+    const bool may_be_converted =
+        former != nullptr ? bucket.IsConvertedSince(*former) : bucket.conversions > 0 || bucket.tablets.is_per_slot();
+    if (may_be_converted && bucket.first_id != BucketId()) converted_at_[bucket.lasting_id()] = core_.env.clock.Now();
   }
   any_typed_ = std::ranges::any_of(core_.ring->state().buckets, &Bucket::typed);
 }
@@ -101,7 +103,7 @@ ClientReply CommandDispatcher::Refused(const ClientRequest& request, absl::Statu
   return reply;
 }
 
-// Only the partition in which the keys lay together could tell what has become of that attempt.
+// Only the key's former partition could tell what has become of that attempt.
 bool CommandDispatcher::MayHaveRunBeforeConversion(const ClientRequest& request, const Bucket& bucket) const {
   const auto converted = converted_at_.find(bucket.lasting_id());
   if (!request.retry || !IsMutation(request.op) || converted == converted_at_.end()) return false;

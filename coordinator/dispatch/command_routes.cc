@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "core/model/messages/resp_value.h"
 #include "core/model/ring/slot.h"
 #include "core/model/ring/stored_key.h"
@@ -13,14 +14,14 @@ namespace henge {
 
 std::string_view RouteOf(const Bucket& bucket, std::string_view key) {
   if (bucket.linearizable()) return key;
-  return PartitionTag(bucket.home.has_value() ? *bucket.home : PartitionOf(key));
+  return PartitionTag(bucket.tablets.PartitionOfKey(key));
 }
 
 std::optional<std::string_view> SharedRoute(const Bucket& bucket, std::span<const std::string_view> keys) {
-  if (keys.empty() || bucket.home.has_value()) return PartitionTag(bucket.home.value_or(PartitionId(0)));
+  if (keys.empty() || bucket.tablets.is_together()) return PartitionTag(bucket.tablets.PartitionOfSlot(0));
   const std::string_view route = RouteOf(bucket, keys.front());
   for (const std::string_view key : keys.subspan(1)) {
-    if (RouteOf(bucket, key) != route) return std::nullopt;
+    if (bucket.linearizable() ? key != route : PartitionOf(key) != PartitionOf(keys.front())) return std::nullopt;
   }
   return route;
 }
@@ -36,6 +37,16 @@ size_t BytesOfWords(const CommandWords& words) {
   size_t bytes = kLengthBytes;
   for (const std::string& word : words) bytes += kLengthBytes + word.size();
   return bytes;
+}
+
+bool HasShortReply(const CommandSpec& spec, const CommandWords& words) {
+  static constexpr std::string_view kNames[] = {
+      "append", "decr",  "decrby", "del",     "expire",  "expireat",  "hdel",  "hincrby", "hmset",   "hset",  "incr",
+      "incrby", "lpush", "ltrim",  "persist", "pexpire", "pexpireat", "pfadd", "psetex",  "restore", "rpush", "sadd",
+      "setbit", "setex", "setnx",  "srem",    "unlink",  "xack",      "xadd",  "zadd",    "zincrby", "zrem"};
+  static_assert(std::ranges::is_sorted(kNames));
+  if (spec.name != "set") return std::ranges::binary_search(kNames, spec.name);
+  return std::ranges::none_of(words, [](const std::string& word) { return absl::EqualsIgnoreCase(word, "get"); });
 }
 
 std::vector<CommandPart> SplitCommand(const Bucket& bucket, const CommandSpec& spec, CommandWords words) {

@@ -17,12 +17,15 @@ namespace henge {
 
 // The view lasts as long as `key`.
 std::string_view RouteOf(const Bucket& bucket, std::string_view key);
-// None if the keys have several routes.
+// None if the keys of a spread bucket have several slots, even if one tablet has them all (T56).
 std::optional<std::string_view> SharedRoute(const Bucket& bucket, std::span<const std::string_view> keys);
 // The error reply for such keys.
 std::string CrossSlotReply(const Bucket& bucket);
 
 size_t BytesOfWords(const CommandWords& words);
+
+// Holds for the common writes whose reply is a number or a status. `words` have passed CheckWords.
+bool HasShortReply(const CommandSpec& spec, const CommandWords& words);
 
 // A command for those keys of a larger one that share a route.
 struct CommandPart {

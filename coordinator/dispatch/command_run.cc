@@ -133,6 +133,9 @@ CommandRun::RoutedList CommandRun::PlainCommands() {
   keys.clear();
   size_t bytes = 0;
   bool one_route = true;
+  // A wave holds all its replies at once. Only one of reads can stop early, and few partitions bound its jobs.
+  bool may_stop_early = bucket_->tablets.size() <= kWaveCommandsMax;
+  size_t long_replies = 0;
   for (size_t i = next(); i < request_.commands.size(); ++i) {
     const CommandWords& words = request_.commands[i];
     const CommandSpec* spec = SpecOfWords(words);
@@ -140,7 +143,7 @@ CommandRun::RoutedList CommandRun::PlainCommands() {
     bytes += BytesOfWords(words);
     if (bytes > kSharedJobBytesMax || FindDatabaseCommand(*spec) != nullptr || spec->Blocks(words)) break;
     if (LacksLibrary(*spec, words)) break;
-    if (!bucket_->home.has_value()) {
+    if (!bucket_->tablets.is_together()) {
       keys.clear();
       AppendKeys(*spec, words, &keys);
       if (keys.empty()) break;
@@ -148,7 +151,9 @@ CommandRun::RoutedList CommandRun::PlainCommands() {
     const std::optional<std::string_view> route = SharedRoute(*bucket_, keys);
     if (!route.has_value()) break;
     one_route = one_route && (plain.empty() || *route == plain.front().route);
-    if (!one_route && plain.size() >= kWaveCommandsMax) break;
+    may_stop_early = may_stop_early && OnlyReads({spec, *route});
+    if (!bucket_->tablets.is_ranged() || !HasShortReply(*spec, words)) ++long_replies;
+    if (!one_route && !may_stop_early && long_replies > kWaveCommandsMax) break;
     plain.push_back({spec, *route});
   }
   return plain;
@@ -170,17 +175,24 @@ Task<void> CommandRun::RunInOneJob(std::span<const Routed> commands) {
 Task<void> CommandRun::RunInWave(std::span<const Routed> commands) {
   std::vector<RoutedJob> jobs;
   std::vector<std::pair<size_t, size_t>> places;  // of each command: its job, and its place there
-  jobs.reserve(commands.size());
+  const bool may_stop_early = commands.size() > kWaveCommandsMax && std::ranges::all_of(commands, OnlyReads);
+  jobs.reserve(std::min(commands.size(), bucket_->tablets.size()));
   places.reserve(commands.size());
   for (size_t i = 0; i < commands.size(); ++i) {
     auto job = std::ranges::find(jobs, commands[i].route, &RoutedJob::route);
     if (job == jobs.end()) job = jobs.insert(job, {std::string(commands[i].route), call_.JobIn(*bucket_)});
     places.emplace_back(job - jobs.begin(), job->job.commands.size());
-    job->Add(*commands[i].spec, std::move(request_.commands[next() + i]));
+    CommandWords& words = request_.commands[next() + i];
+    job->Add(*commands[i].spec, may_stop_early ? CommandWords(words) : std::move(words));
   }
-  co_await RunWave(&call_, bucket_, &jobs);
+  JobWave wave(call_, *bucket_, jobs, may_stop_early ? JobWave::Goal::kFirstReplies : JobWave::Goal::kAllReplies);
+  const Completion<bool> ended = wave.Run();
+  co_await ended;
   call_.reply().replies.reserve(request_.commands.size());
-  for (const auto& [job, place] : places) Answer(std::move(jobs[job].replies[place]));
+  for (const auto& [job, place] : places) {
+    if (place >= jobs[job].replies.size()) break;
+    Answer(std::move(jobs[job].replies[place]));
+  }
 }
 
 Task<void> CommandRun::RunBlocking(Routed command) {

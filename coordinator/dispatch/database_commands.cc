@@ -26,6 +26,9 @@ constexpr int64_t kScanCountMax = 100'000;
 constexpr size_t kFlushKeysOfJob = 1024;
 // Added to the cursors of a together bucket. If that is spread by the next call, the scan has to begin again.
 constexpr uint32_t kTogetherCursorMark = kRingSegments;
+// Added for each conversion, for the same reason. The count wraps around, so that a cursor has 31 bits.
+constexpr uint32_t kConversionCursorMark = 2 * kRingSegments;
+constexpr uint32_t kConversionsOfCursor = 256;
 
 // The elements of an array of keys, while their number is not known yet.
 class KeyArray {
@@ -47,13 +50,17 @@ class KeyArray {
 };
 
 uint32_t SegmentOfCursor(uint64_t cursor, const Bucket& bucket) {
+  if (bucket.conversions > 0) {
+    if (cursor / kConversionCursorMark != bucket.conversions % kConversionsOfCursor) return 0;
+    cursor %= kConversionCursorMark;
+  }
   if (cursor <= kTogetherCursorMark) return static_cast<uint32_t>(cursor);
-  if (cursor >= kTogetherCursorMark + kRingSegments) return kRingSegments;
-  return bucket.home.has_value() ? static_cast<uint32_t>(cursor - kTogetherCursorMark) : 0;
+  if (cursor >= kConversionCursorMark) return kRingSegments;
+  return bucket.tablets.is_together() ? static_cast<uint32_t>(cursor - kTogetherCursorMark) : 0;
 }
 
-std::string ScanReplyOf(uint32_t segment, bool is_marked, const KeyArray& keys) {
-  const uint32_t cursor = segment >= kRingSegments ? 0 : segment + (is_marked ? kTogetherCursorMark : 0);
+std::string ScanReplyOf(uint32_t segment, uint32_t marks, const KeyArray& keys) {
+  const uint32_t cursor = segment >= kRingSegments ? 0 : segment + marks;
   std::string reply;
   ReplyWriter out(RespVersion::kTwo, &reply);
   out.Array(2);
@@ -68,7 +75,9 @@ Task<std::string> ScanDatabase(DispatchCall* call, const Bucket* bucket, const C
   const absl::StatusOr<ScanArguments> asked = ParseScanArguments(*words);
   if (!asked.ok()) co_return ErrorReply(std::string(asked.status().message()));
   const uint32_t cursor = SegmentOfCursor(asked->cursor, *bucket);
-  const bool is_marked = bucket->home.has_value() && call->core().ring->state().level >= kLevelOfSwaps;
+  const bool is_marked = bucket->tablets.is_together() && call->core().ring->state().level >= kLevelOfSwaps;
+  const uint32_t marks =
+      (is_marked ? kTogetherCursorMark : 0) + bucket->conversions % kConversionsOfCursor * kConversionCursorMark;
   int64_t wanted = std::min(asked->count, kScanCountMax);
   KeyWalk walk(call, bucket, cursor, static_cast<uint32_t>(wanted * kScanRecordBytes));
   const uint32_t from = walk.segment();
@@ -86,9 +95,9 @@ Task<std::string> ScanDatabase(DispatchCall* call, const Bucket* bucket, const C
       return wanted <= 0;
     };
     for (const ScanRecord& record : *page) {
-      // In a spread bucket each key has cost messages of its own, so none is dropped to be read again.
-      if (reach(RingSegmentOf(StoredKey(*bucket, record.key))) && bucket->home.has_value()) {
-        co_return ScanReplyOf(at, is_marked, whole);
+      // With a partition for each slot, each key has cost messages of its own, so none is dropped to be read again.
+      if (reach(RingSegmentOf(StoredKey(*bucket, record.key))) && !bucket->tablets.is_per_slot()) {
+        co_return ScanReplyOf(at, marks, whole);
       }
       --wanted;
       if (asked->type.has_value() && !IsWord(*asked->type, NameOf(bucket->typed ? record.type : KeyType::kString)))
@@ -99,7 +108,7 @@ Task<std::string> ScanDatabase(DispatchCall* call, const Bucket* bucket, const C
     if (reach(walk.segment())) break;
     if (open.bytes() > kJoinedReplyBytesMax) co_return ReplyTooLarge("use a narrower pattern");
   }
-  co_return ScanReplyOf(at, is_marked, whole);
+  co_return ScanReplyOf(at, marks, whole);
 }
 
 Task<std::string> ListDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* words) {
@@ -119,7 +128,8 @@ Task<std::string> ListDatabase(DispatchCall* call, const Bucket* bucket, const C
 
 Task<std::string> PickRandomKey(DispatchCall* call, const Bucket* bucket, const CommandWords* /*words*/) {
   Random& random = call->core().env.random;
-  const uint64_t partition = bucket->home.has_value() ? bucket->home->value() : random.Below(kPartitionCount);
+  const TabletMap& tablets = bucket->tablets;
+  const uint64_t partition = tablets[tablets.size() == 1 ? 0 : random.Below(tablets.size())].partition.value();
   const auto middle = static_cast<uint32_t>(partition * kPartitionSegments + random.Below(kPartitionSegments));
   std::string reply;
   ReplyWriter out(call->protocol(), &reply);
@@ -153,7 +163,7 @@ Task<std::string> CountDatabase(DispatchCall* call, const Bucket* bucket, const 
   const absl::StatusOr<KeyTotals> totals = co_await EstimateDatabase(call, bucket);
   if (!totals.ok()) co_return call->Fail(totals.status());
   uint64_t keys = call->slots() == nullptr ? totals->live : call->slots()->PartOf(totals->live);
-  if (totals->records <= (bucket->home.has_value() ? kExactSizeTogetherMax : kExactSizeSpreadMax)) {
+  if (totals->records <= (bucket->tablets.is_per_slot() ? kExactSizeSpreadMax : kExactSizeTogetherMax)) {
     keys = 0;
     for (KeyWalk walk(call, bucket); !walk.done();) {
       const KeyWalk::Page page = co_await walk.Next();
@@ -172,7 +182,8 @@ Task<absl::StatusOr<bool>> FlushBySwap(DispatchCall* call, const Bucket* bucket)
   call->core().cluster.CountKeys(
       bucket->id, [counted](absl::StatusOr<KeyTotals> totals) mutable { counted.Set(std::move(totals)); });
   const absl::StatusOr<KeyTotals> totals = co_await counted;
-  const int deletes_max = call->core().options.flush_deletes_max / (bucket->home.has_value() ? 1 : kSpreadFlushDivisor);
+  const int deletes_max =
+      call->core().options.flush_deletes_max / (bucket->tablets.is_together() ? 1 : kSpreadFlushDivisor);
   if (!totals.ok() || std::cmp_less_equal(totals->records, deletes_max) || call->IsAbandoned()) co_return false;
   Completion<absl::StatusOr<bool>> swapped;
   call->core().cluster.SwapForEmpty(bucket->id,

@@ -33,7 +33,7 @@ const Bucket* ExpirySweep::ToSweep(BucketId id) const {
 }
 
 bool ExpirySweep::IsSweeperOf(const Bucket& bucket) const {
-  for (const MemberId owner : ring_->Owners(bucket.home.value_or(PartitionId(0)))) {
+  for (const MemberId owner : ring_->Owners(bucket.tablets.PartitionOfSlot(0))) {
     if (parts_.is_alive(owner)) return owner == parts_.self;
   }
   return false;

@@ -26,10 +26,10 @@ Task<absl::Status> AddDatabase(DispatchCall* call, const Bucket* selected, int n
   const std::string name = DatabaseName(call->core().ring->state(), number);
   absl::Status status = call->rights().Check({"select", Role::kRead, name});
   // A database that the job could not reach anyway is not created for it.
-  if (status.ok() && selected->home == HomeOfBucket(name)) status = co_await call->OpenDatabase(number);
+  if (status.ok() && selected->tablets.home() == HomeOfBucket(name)) status = co_await call->OpenDatabase(number);
   if (!status.ok()) co_return status;
   const Bucket* other = FindDatabase(call->core().ring->state(), number);
-  const bool in_reach = other != nullptr && other->typed && selected->typed && other->home == selected->home;
+  const bool in_reach = other != nullptr && other->typed && selected->typed && other->tablets == selected->tablets;
   job->databases.push_back(in_reach ? call->DatabaseOf(*other) : JobDatabase{.number = number});
   co_return absl::OkStatus();
 }
@@ -57,7 +57,7 @@ absl::Status ListingTooLarge(size_t keys_max, size_t bytes_max) {
 Task<absl::Status> AddListing(DispatchCall* call, JobDatabase* database) {
   const RingPtr ring = call->core().ring;
   const Bucket* bucket = ring->state().FindBucket(database->bucket);
-  if (bucket == nullptr || !bucket->home.has_value()) {
+  if (bucket == nullptr || !bucket->tablets.is_together()) {
     co_return absl::FailedPreconditionError(
         "a script or a transaction can use all keys of a database only if they lie together: send the command alone");
   }
@@ -65,7 +65,7 @@ Task<absl::Status> AddListing(DispatchCall* call, JobDatabase* database) {
   const size_t keys_max = is_marked ? kSelectionKeysMax : kListingKeysMax;
   const size_t bytes_max = is_marked ? kSelectionBytesMax : kListingBytesMax;
   KeySelection& range = database->listed;
-  const uint32_t base = bucket->home->value() * KeySelection::kSegments;
+  const uint32_t base = bucket->tablets[0].partition.value() * KeySelection::kSegments;
   std::vector<Glob> globs(range.patterns.begin(), range.patterns.end());
   std::vector<std::string>& keys = database->listing.emplace();
   size_t bytes = 0;

@@ -58,6 +58,36 @@ void FailJob(DispatchCall& call, const absl::Status& why, bool in_doubt, RoutedJ
   TakeReplies(std::move(errors), routed);
 }
 
+// The commands of a job that has not run may lie in several partitions after a conversion.
+Task<void> RunInSuccessor(DispatchCall* call, const Bucket* successor, RoutedJob* routed) {
+  std::vector<CommandWords> commands = std::exchange(routed->job.commands, {});
+  std::vector<RoutedJob> jobs;
+  std::vector<std::pair<size_t, size_t>> places;  // of each command: its job, and its place there
+  for (size_t next = 0; next < commands.size(); jobs.clear(), places.clear()) {
+    for (; next < commands.size() && jobs.size() < kWaveCommandsMax; ++next) {
+      const CommandSpec& spec = *FindKeyCommand(commands[next][0]);
+      std::vector<std::string_view> keys;
+      AppendKeys(spec, commands[next], &keys);
+      const std::optional<std::string_view> route = SharedRoute(*successor, keys);
+      if (!route.has_value()) break;
+      auto job = std::ranges::find(jobs, *route, &RoutedJob::route);
+      if (job == jobs.end()) job = jobs.insert(job, {std::string(*route), call->JobIn(*successor)});
+      places.emplace_back(job - jobs.begin(), job->job.commands.size());
+      job->Add(spec, std::move(commands[next]));
+    }
+    if (!jobs.empty()) {
+      co_await RunWave(call, successor, &jobs);
+      for (const auto& [job, place] : places) routed->replies.push_back(std::move(jobs[job].replies[place]));
+      continue;
+    }
+    CommandWords& words = commands[next++];
+    const CommandSpec* const spec = FindKeyCommand(words[0]);
+    std::string reply = CrossSlotReply(*successor);
+    if (spec->Has(CommandSpec::kSplits)) reply = co_await RunInParts(call, successor, spec, std::move(words));
+    routed->replies.push_back(std::move(reply));
+  }
+}
+
 // A nearly full disk refuses a whole job for one command that stores data, but the others must go on. Leaves the first
 // command in the job, and those behind it that would be refused with it. False if that is all of them.
 bool SplitForFullDisk(const ClientReply& reply, CommandJob* job, std::vector<CommandWords>* held_back) {
@@ -197,13 +227,17 @@ Task<void> JobWave::Advance(RoutedJob* routed, ClientRequest envelope, std::opti
 Task<bool> JobWave::FollowSuccessor(RoutedJob* routed) {
   CommandJob& job = routed->job;
   absl::Status status = co_await call_.AwaitSuccessor(&job);
-  const ClusterState& state = call_.core().ring->state();
+  const RingPtr ring = call_.core().ring;
+  const ClusterState& state = ring->state();
   job.databases.resize(1);
   if (status.ok() && !state.IsDropped(job.databases[0].bucket)) co_return true;
   if (status.ok() && goal_ == Goal::kFirstReplies) co_return false;
   const Bucket* const successor = state.FindBucket(bucket_.name);
-  if (status.ok() && successor != nullptr && successor->lasting_id() == bucket_.lasting_id() &&
-      successor->home == bucket_.home) {
+  if (status.ok() && successor != nullptr && successor->lasting_id() == bucket_.lasting_id()) {
+    if (successor->tablets != bucket_.tablets) {
+      co_await RunInSuccessor(&call_, successor, routed);
+      co_return false;
+    }
     job.databases[0] = call_.DatabaseOf(*successor);
     co_return true;
   }
@@ -217,8 +251,9 @@ Task<void> RunWave(DispatchCall* call, const Bucket* bucket, std::vector<RoutedJ
   co_await ended;
 }
 
-Task<std::string> RunInParts(DispatchCall* call, const Bucket* bucket, const CommandSpec* spec, CommandWords words) {
-  std::vector<CommandPart> parts = SplitCommand(*bucket, *spec, std::move(words));
+Task<std::string> RunInParts(DispatchCall* call, const Bucket* bucket, const CommandSpec* spec, CommandWords words,
+                             bool by_slot) {
+  std::vector<CommandPart> parts = SplitCommand(by_slot ? Bucket() : *bucket, *spec, std::move(words));
   if (parts.empty()) co_return ErrorReply(WrongArity(spec->name));
   std::vector<std::string> replies;
   std::vector<std::string> errors;
@@ -226,12 +261,17 @@ Task<std::string> RunInParts(DispatchCall* call, const Bucket* bucket, const Com
   for (size_t next = 0; next < parts.size() && errors.empty();) {
     std::vector<RoutedJob> jobs;
     for (; next < parts.size() && jobs.size() < kWaveCommandsMax; ++next) {
+      if (by_slot) parts[next].route = RouteOf(*bucket, parts[next].words[1]);
       jobs.push_back({parts[next].route, call->JobIn(*bucket)});
       jobs.back().Add(*spec, std::move(parts[next].words));
     }
     co_await RunWave(call, bucket, &jobs);
     for (RoutedJob& job : jobs) {
       std::string& reply = job.replies.front();
+      // The limits of one job hold for each slot (T56). A command that its sequencer has refused has had no effect.
+      const bool was_refused = reply.starts_with("-ERR") && call->reply().status.ok() && !job.spent.empty();
+      if (was_refused && !by_slot && bucket->tablets.is_ranged())
+        reply = co_await RunInParts(call, bucket, spec, std::move(job.spent.front()), /*by_slot=*/true);
       bytes += reply.size();
       (reply.starts_with('-') ? errors : replies).push_back(std::move(reply));
     }

@@ -16,7 +16,8 @@
 
 namespace henge {
 
-// The commands, or parts of one, that a request has under way in different partitions.
+// The commands, or parts of one, that a request has under way in different partitions. In tablets, only those count
+// that may have long replies.
 inline constexpr size_t kWaveCommandsMax = 32;
 
 struct RoutedJob {
@@ -70,7 +71,8 @@ class JobWave {
 
 // Runs all jobs to their ends.
 Task<void> RunWave(DispatchCall* call, const Bucket* bucket, std::vector<RoutedJob>* jobs);
-// Runs a command that splits, with a job for each route.
-Task<std::string> RunInParts(DispatchCall* call, const Bucket* bucket, const CommandSpec* spec, CommandWords words);
+// Runs a command that splits, with a job for each route, or for each slot.
+Task<std::string> RunInParts(DispatchCall* call, const Bucket* bucket, const CommandSpec* spec, CommandWords words,
+                             bool by_slot = false);
 
 }  // namespace henge

@@ -13,27 +13,38 @@ KeyWalk::KeyWalk(DispatchCall* call, const Bucket* bucket, uint32_t from, uint32
     : call_(*call),
       bucket_(*bucket),
       query_{.bucket = bucket->name,
-             .cursor = SealScanCursor(CursorAtSegment(from), call->core().ring->cluster()),
              .bytes_max = std::clamp(bytes, kPageBytesMin, kPageBytesMax),
              .patient = true,
              .keys_only = true,
              .any_owner = true},
       segment_(from) {
+  GoTo(from);
   SkipOtherSlots();
 }
 
 void KeyWalk::SkipOtherSlots() {
-  if (call_.slots() == nullptr || bucket_.home.has_value() || done()) return;
-  const uint32_t next = call_.slots()->NextFrom(segment_ / kPartitionSegments) * kPartitionSegments;
-  if (next <= segment_) return;
-  segment_ = next;
-  query_.cursor = SealScanCursor(CursorAtSegment(next), call_.core().ring->cluster());
+  const SlotShare* const share = call_.slots();
+  if (share == nullptr || bucket_.tablets.is_together() || done()) return;
+  const uint32_t from = segment_ / kPartitionSegments;
+  uint32_t next = bucket_.tablets.is_per_slot() ? share->NextFrom(from) : kPartitionCount;
+  for (const Tablet& tablet : bucket_.tablets.listed()) {
+    if (tablet.partition.value() >= from && share->Meets(tablet))
+      next = std::min<uint32_t>(next, tablet.partition.value());
+  }
+  if (next > from) GoTo(next * kPartitionSegments);
+}
+
+void KeyWalk::GoTo(uint32_t segment) {
+  segment_ = segment;
+  ScanCursor cursor = CursorAtSegment(segment);
+  cursor.conversions = bucket_.conversions;
+  query_.cursor = SealScanCursor(cursor, call_.core().ring->cluster());
 }
 
 // A scan reads past the sequencer, so a job has to wait in its place until a complete cut is applied (S32).
 Task<absl::Status> KeyWalk::AwaitStagedCut() {
   const bool has_one_writer = bucket_.role == SiteRole::kReader || bucket_.role == SiteRole::kOnlyWriter;
-  if (!has_one_writer || !bucket_.home.has_value()) co_return absl::OkStatus();
+  if (!has_one_writer || !bucket_.tablets.is_together()) co_return absl::OkStatus();
   constexpr std::string_view kAnyKey = "k";
   ClientRequest envelope{.op = ClientOp::kQuery, .bucket = bucket_.name, .key = std::string(RouteOf(bucket_, kAnyKey))};
   envelope.patient = true;

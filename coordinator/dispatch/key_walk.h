@@ -33,6 +33,7 @@ class KeyWalk {
   Task<absl::Status> AwaitStagedCut();
   Task<Page> ReadPage();
   void SkipOtherSlots();
+  void GoTo(uint32_t segment);
 
   DispatchCall& call_;
   const Bucket& bucket_;

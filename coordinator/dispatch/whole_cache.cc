@@ -52,8 +52,10 @@ absl::StatusOr<SegmentKeys> HeldCacheKeys(const Ring& ring, const Bucket& cache,
   CacheContents all{.end = kRingSegments};
   for (const auto& [member, contents] : answers) all.Add(contents);
   if (all.end <= *segment) return absl::DataLossError("a member's list of a cache's keys ends before it begins");
-  for (uint32_t p = *segment / kPartitionSegments; p <= (all.end - 1) / kPartitionSegments; ++p) {
-    const PartitionId partition = cache.home.value_or(PartitionId(static_cast<uint16_t>(p)));
+  const auto first = static_cast<int>(*segment / kPartitionSegments);
+  const auto last = static_cast<int>((all.end - 1) / kPartitionSegments);
+  for (int p = cache.tablets.NextPartition(first); p <= last; p = cache.tablets.NextPartition(p + 1)) {
+    const PartitionId partition(static_cast<uint16_t>(p));
     if (SilentOwners(ring, partition, answers) >= QuorumOf(ring, ring.Owners(partition))) return CacheOutOfReach();
   }
   SegmentKeys keys;
@@ -113,9 +115,10 @@ Task<absl::StatusOr<std::vector<ScanRecord>>> ListCache(DispatchCall* call, cons
 
 Task<std::string> FlushCache(DispatchCall* call, const Bucket* cache) {
   std::vector<PartitionId> partitions;
-  if (cache->home.has_value()) {
-    partitions.push_back(*cache->home);
-  } else {
+  for (const Tablet& tablet : cache->tablets.listed()) {
+    if (call->slots() == nullptr || call->slots()->Meets(tablet)) partitions.push_back(tablet.partition);
+  }
+  if (cache->tablets.is_per_slot()) {
     const RingPtr ring = call->core().ring;
     const Completion<CacheAnswers> asking = AskAboutCache(call, {.bucket = cache->id, .asks_partitions = true});
     partitions = PartitionsToFlush(*ring, co_await asking);

@@ -4,6 +4,7 @@
 
 #include "core/base/fields.h"
 #include "core/base/limits.h"
+#include "core/model/ring/stored_key.h"
 
 namespace henge {
 namespace {
@@ -19,7 +20,7 @@ absl::StatusOr<SignalPoll> SignalPoll::Decode(std::string_view bytes) {
 }
 
 bool SignalAnswer::IsWellFormed() const {
-  return std::ranges::all_of(keys, [](const std::string& key) { return CheckKey(key).ok(); });
+  return std::ranges::all_of(keys, [](const std::string& key) { return CheckStoredKey(key).ok(); });
 }
 
 std::string SignalAnswer::Encode() const { return EncodeMessage(kSignalMessageVersion, *this); }

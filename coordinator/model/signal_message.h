@@ -13,6 +13,7 @@
 #include "core/base/fields.h"
 #include "core/base/ids.h"
 #include "core/base/time.h"
+#include "core/model/ring/stored_key.h"
 
 namespace henge {
 
@@ -26,7 +27,7 @@ struct WatchScope {
   std::string key;
 
   auto operator<=>(const WatchScope&) const = default;
-  static auto Fields(auto& m) { return field::List(m.bucket, m.prefix, field::UpTo(m.key, kKeyBytesMax)); }
+  static auto Fields(auto& m) { return field::List(m.bucket, m.prefix, field::UpTo(m.key, kStoredKeyBytesMax)); }
 };
 
 struct SignalPoll {
@@ -56,5 +57,8 @@ struct SignalAnswer {
   static auto Fields(auto& m) { return field::List(field::Fixed(m.session), m.sequence, m.keys); }
   bool IsWellFormed() const;
 };
+
+// A stored key with the tag that stands for all tablets in the prefix of a scope.
+inline std::string InAnyTablet(std::string stored) { return stored.replace(0, kPartitionTagBytes, "{}{}"); }
 
 }  // namespace henge

@@ -78,6 +78,12 @@ bool RaiseEra(const std::vector<std::pair<MemberId, PeerReply>>& replies, Era* e
          std::ranges::any_of(replies, [era](const auto& one) { return CopyBehind(one.second).era < *era; });
 }
 
+// Passes over the partitions in which the bucket has no tablet.
+ScanCursor InNextTablet(ScanCursor at, const TabletMap& tablets) {
+  const int next = tablets.NextPartition(at.partition);
+  return next == at.partition ? std::move(at) : ScanCursor{next, ""};
+}
+
 bool HasPrefix(std::string_view key, std::string_view prefix) { return key.substr(0, prefix.size()) == prefix; }
 
 }  // namespace
@@ -108,8 +114,11 @@ absl::StatusOr<ScanCoordinator::Scan> ScanCoordinator::Check(ScanQuery query) co
   Scan scan;
   scan.bucket = bucket->id;
   HENGE_ASSIGN_OR_RETURN(scan.cursor, OpenScanCursor(query.cursor, ring_->cluster()));
-  if (std::exchange(scan.cursor.is_of_together, false) && !bucket->home.has_value()) {
+  if (std::exchange(scan.cursor.is_of_together, false) && !bucket->tablets.is_together()) {
     return absl::FailedPreconditionError("the bucket has been spread since this scan began: start it again");
+  }
+  if (std::exchange(scan.cursor.conversions, 0) != bucket->conversions && !query.cursor.empty()) {
+    return absl::FailedPreconditionError("the bucket has been converted since this scan began: start it again");
   }
   const auto owners = static_cast<uint32_t>(ring_->Owners(PartitionId(0)).size());
   if (query.has_quorum && (query.quorum == 0 || query.quorum > owners)) {
@@ -128,8 +137,11 @@ absl::StatusOr<ScanCoordinator::Scan> ScanCoordinator::Check(ScanQuery query) co
   scan.any_owner = query.any_owner && !scan.strict;
   scan.reads_pages = bucket->typed && query.reads_pages && !query.keys_only;
   scan.typed = bucket->typed;
-  scan.home = bucket->home;
-  if (scan.home.has_value()) scan.tag = PartitionTag(*scan.home);
+  scan.tablets = bucket->tablets;
+  scan.conversions = bucket->conversions;
+  scan.cursor = InNextTablet(std::move(scan.cursor), scan.tablets);
+  if (!scan.tablets.is_per_slot() && scan.cursor.partition < kPartitionCount)
+    scan.tag = PartitionTag(PartitionId(static_cast<uint16_t>(scan.cursor.partition)));
   scan.prefix = std::string(scan.tag) + query.prefix;
   scan.bytes_max = std::min(query.bytes_max == 0 ? options_.bytes_default : query.bytes_max, options_.bytes_max);
   const Duration budget = query.budget == Duration::zero() ? options_.budget_default : query.budget;
@@ -171,7 +183,7 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPatiently(Scan scan) {
   for (int repeats = 0;; ++repeats) {
     absl::Status place = co_await TakePlace(scan.deadline);
     if (!place.ok()) co_return place;
-    Task<absl::StatusOr<ScanResultPage>> reading = scan.home.has_value() ? ReadHomePage(scan) : ReadPage(scan);
+    Task<absl::StatusOr<ScanResultPage>> reading = scan.tablets.is_per_slot() ? ReadPage(scan) : ReadTabletPage(scan);
     absl::StatusOr<ScanResultPage> page = co_await std::move(reading);
     if (page.ok() && scan.reads_pages) {
       const absl::Status filled = co_await FillHashes(&scan, &*page);
@@ -254,11 +266,11 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
   co_return page;
 }
 
-Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadHomePage(Scan scan) {
-  const PartitionId home = *scan.home;
+Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadTabletPage(Scan scan) {
   ScanResultPage page;
-  ScanCursor at = scan.cursor.partition < home.value() ? ScanCursor{home.value(), ""} : scan.cursor;
-  if (at.partition == home.value()) {
+  ScanCursor at = scan.cursor;
+  if (at.partition < kPartitionCount) {
+    const PartitionId home(static_cast<uint16_t>(at.partition));
     Completion<Reading> result;
     Admission::Ticket room = reading_.Enter(AnswerBytesMax(*ring_, home, scan.quorum, scan.bytes_max));
     tasks_.Spawn(ReadPartition(scan, home, at.in_partition, std::move(room), result));
@@ -271,18 +283,24 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadHomePage(Scan scan) {
     Take(scan, merged, &page, &bytes);
     const bool took_all = !merged.done && merged.cursor == end && !merged.records.empty();
     page.passed_others = took_all && merged.records.back().key.bucket != scan.bucket;
-    at = {merged.done ? kPartitionCount : at.partition, std::move(merged.cursor)};
+    at = merged.done ? ScanCursor{at.partition + 1, ""} : ScanCursor{at.partition, std::move(merged.cursor)};
     if (page.passed_others) at = CursorBehindOthers(merged.records.back().key, scan.bucket);
   }
-  EndPage(scan, at.partition == home.value() ? at : ScanCursor{kPartitionCount, ""}, &page);
+  EndPage(scan, InNextTablet(std::move(at), scan.tablets), &page);
   co_return page;
 }
 
 void ScanCoordinator::EndPage(const Scan& scan, ScanCursor at, ScanResultPage* page) const {
-  at.is_of_together = scan.home.has_value() && ring_->state().level >= kLevelOfSwaps;
+  at.is_of_together = scan.tablets.is_together() && ring_->state().level >= kLevelOfSwaps;
+  at.conversions = scan.conversions;
   page->done = at.partition == kPartitionCount;
   page->partitions_done = static_cast<uint32_t>(at.partition);
   page->segments_done = RingSegmentOf(at);
+  // Clients show it as their progress. The partitions of tablets ascend with their slots.
+  const std::optional<Tablet> tablet = scan.tablets.TabletIn(PartitionId(static_cast<uint16_t>(at.partition)));
+  if (scan.tablets.is_ranged() && tablet.has_value())
+    page->partitions_done =
+        tablet->first_slot + tablet->slots() * (page->segments_done % kPartitionSegments) / kPartitionSegments;
   page->cursor = SealScanCursor(at, ring_->cluster());
 }
 
@@ -398,7 +416,7 @@ Task<void> ScanCoordinator::ReadPartition(Scan scan, PartitionId partition, std:
   const size_t needed = NeededOf(*ring_, partition, scan.quorum);
   ScanRequest request{partition, ring_->Epoch(partition), std::move(cursor), scan.bytes_max};
   // Together buckets share a partition, also with the flushed ones whose records wait to be erased.
-  if (scan.home.has_value() && ring_->state().level >= kLevelOfSwaps) request.only = scan.bucket;
+  if (!scan.tablets.is_per_slot() && ring_->state().level >= kLevelOfSwaps) request.only = scan.bucket;
   absl::StatusOr<Answers> answers = co_await AskQuorum(&scan, partition, std::move(request));
   if (!answers.ok()) {
     result.Set({std::move(room), answers.status()});

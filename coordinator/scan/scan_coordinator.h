@@ -137,8 +137,8 @@ class ScanCoordinator {
   // during the pauses.
   Task<absl::StatusOr<ScanResultPage>> ReadPatiently(Scan scan);
   Task<absl::StatusOr<ScanResultPage>> ReadPage(Scan scan);
-  // The same for a together bucket.
-  Task<absl::StatusOr<ScanResultPage>> ReadHomePage(Scan scan);
+  // The same for a bucket that lists its tablets.
+  Task<absl::StatusOr<ScanResultPage>> ReadTabletPage(Scan scan);
   void EndPage(const Scan& scan, ScanCursor at, ScanResultPage* page) const;
   // How many partitions a page reads at first.
   int FirstWindow(const Scan& scan) const;

@@ -52,6 +52,7 @@ std::string SealScanCursor(const ScanCursor& cursor, ClusterId cluster) {
   out.Fixed64(cluster.value());
   out.Varint(static_cast<uint64_t>(cursor.partition));
   out.String(cursor.in_partition);
+  if (cursor.conversions > 0) out.Varint(cursor.conversions);
   const uint64_t checksum = Hash64(bytes, kChecksumSeed);
   out.Fixed64(checksum);
   return bytes;
@@ -76,6 +77,10 @@ absl::StatusOr<ScanCursor> OpenScanCursor(std::string_view sealed, ClusterId clu
   cursor.is_of_together = format == kTogetherCursorFormat;
   cursor.partition = static_cast<int>(in.VarintUpTo(kPartitionCount));
   cursor.in_partition = std::string(in.String());
+  if (in.ok() && !in.AtEnd()) {
+    cursor.conversions = static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX));
+    if (cursor.conversions == 0) return refused();
+  }
   if (!in.AtEnd()) return refused();
   return cursor;
 }

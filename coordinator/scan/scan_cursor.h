@@ -20,6 +20,7 @@ struct ScanCursor {
   int partition = 0;            // the next one to read from; kPartitionCount at the end of the ring
   std::string in_partition;     // the storage's cursor; empty = from its start
   bool is_of_together = false;  // so it says nothing about the bucket once that is spread
+  uint32_t conversions = 0;     // of the bucket; after a further one it says nothing either
 
   bool operator==(const ScanCursor&) const = default;
 };

@@ -33,8 +33,9 @@ struct ScanCoordinator::Scan {
   bool any_owner = false;
   bool reads_pages = false;
   bool typed = false;
-  std::optional<PartitionId> home;
-  std::string_view tag;  // before each key of a together bucket, and before `prefix`
+  TabletMap tablets;
+  uint32_t conversions = 0;
+  std::string_view tag;  // before each key of the page, and before `prefix`. A page has the keys of one listed tablet
   MonotonicTime deadline;
 };
 

@@ -18,6 +18,7 @@ namespace henge {
 namespace {
 
 constexpr uint32_t kConversionPageBytes = uint32_t{128} << 10;
+constexpr size_t kTabletsOfPageMax = 128;
 constexpr size_t kChangedBytesOfRead = size_t{2} << 20;
 constexpr Duration kConversionCallTime = std::chrono::seconds(10);
 constexpr Duration kConversionRetryPause = std::chrono::milliseconds(250);
@@ -35,24 +36,33 @@ bool IsMajorityOf(std::span<const MemberId> list, std::span<const MemberId> have
 
 }  // namespace
 
-Conversion::Conversion(const SwapParts& parts, const Bucket& source, BucketId copy, ConversionProgress* progress)
+Conversion::Conversion(const SwapParts& parts, Bucket source, Bucket copy, ConversionProgress* progress)
     : parts_(parts),
-      source_(source),
-      home_(*source.home),
-      copy_(copy),
-      epoch_(parts.ring()->Epoch(home_)),
+      source_(std::move(source)),
+      copy_(std::move(copy)),
+      first_ring_(parts.ring()),
       number_(parts.env.random.Next64()),
       progress_(*progress) {
-  const RingPtr ring = parts.ring();
-  for (const MemberId owner : ring->Owners(home_)) owners_.push_back({owner});
+  for (size_t i = 0; i < source_.tablets.size(); ++i) {
+    for (const MemberId owner : first_ring_->Owners(source_.tablets[i].partition)) {
+      if (std::ranges::count(owners_, owner, &Owner::id) > 0) continue;
+      owners_.push_back({owner});
+      if (!source_.tablets.is_together()) owners_.back().shard = 0;
+    }
+  }
   progress_ = {.waits_for = std::move(progress_.waits_for)};
 }
 
 absl::Status Conversion::CheckGoesOn() const {
   const RingPtr ring = parts_.ring();
-  if (parts_.stopped || ring->state().FindSwap(copy_) == nullptr) return absl::FailedPreconditionError("it has ended");
-  if (ring->Epoch(home_) == epoch_ && ring->MoveOf(home_) == nullptr) return absl::OkStatus();
-  return absl::FailedPreconditionError("the bucket's partition moves to other members");
+  if (parts_.stopped || ring->state().FindSwap(copy_.id) == nullptr)
+    return absl::FailedPreconditionError("it has ended");
+  for (size_t i = 0; i < source_.tablets.size(); ++i) {
+    const PartitionId partition = source_.tablets[i].partition;
+    if (ring->Epoch(partition) != first_ring_->Epoch(partition) || ring->MoveOf(partition) != nullptr)
+      return absl::FailedPreconditionError("the bucket's partition moves to other members");
+  }
+  return absl::OkStatus();
 }
 
 Task<absl::Status> Conversion::Run() {
@@ -91,32 +101,51 @@ MonotonicTime Conversion::StepDeadline(MonotonicTime latest) const {
 // T48: all owners note changes before the first record is read.
 Task<absl::Status> Conversion::Track() {
   const MonotonicTime deadline = StepDeadline();
-  for (const Owner& owner : owners_) {
-    const auto asking = parts_.Ask(owner.id, {SwapStep::kTrack, source_.id, number_}, deadline);
+  const PartitionId first = source_.tablets[0].partition;
+  for (size_t i = 0; i < owners_.size(); ++i) {
+    const Owner owner = owners_[i];
+    const auto asking = parts_.Ask(owner.id, {SwapStep::kTrack, source_.id, number_, 0, owner.shard}, deadline);
     const absl::StatusOr<SwapAnswer> answer = co_await asking;
     if (!answer.ok()) co_return answer.status();
-    // An owner answers a client's scan only if its copy is whole, and not that of an old disk (P15, P24).
-    const ScanRequest probe{
-        .partition = home_, .epoch = epoch_, .cursor = {}, .bytes_max = 1, .era = parts_.era(home_)};
-    const auto probing = parts_.Call(owner.id, probe, deadline);
+    if (owner.shard.has_value() && answer->left > 0) owners_.push_back({owner.id, *owner.shard + 1});
+    if (!first_ring_->IsOwner(first, owner.id)) continue;
+    const auto probing = Probe(owner.id, first, deadline);
     const absl::StatusOr<PeerReply> probed = co_await probing;
     if (!probed.ok()) co_return probed.status();
   }
   co_return absl::OkStatus();
 }
 
+// An owner answers a client's scan only if its copy is whole, and not that of an old disk (P15, P24).
+Completion<absl::StatusOr<PeerReply>> Conversion::Probe(MemberId owner, PartitionId partition,
+                                                        MonotonicTime deadline) const {
+  const ScanRequest probe{.partition = partition,
+                          .epoch = first_ring_->Epoch(partition),
+                          .cursor = {},
+                          .bytes_max = 1,
+                          .era = parts_.era(partition)};
+  return parts_.Call(owner, probe, deadline);
+}
+
 // From all owners, since one of them may have served alone.
-Task<absl::Status> Conversion::CopyNextPage() {
+Task<absl::StatusOr<MergedPage>> Conversion::ReadPage(size_t tablet, std::string cursor) {
   const MonotonicTime deadline = StepDeadline();
-  const ScanRequest scan{.partition = home_,
-                         .epoch = epoch_,
-                         .cursor = cursor_,
+  const PartitionId partition = source_.tablets[tablet].partition;
+  std::vector<Completion<absl::StatusOr<PeerReply>>> calls;
+  for (const MemberId owner : first_ring_->Owners(partition)) {
+    if (tablet > 0 && cursor.empty()) calls.push_back(Probe(owner, partition, deadline));
+  }
+  for (; !calls.empty(); calls.pop_back()) {
+    const absl::StatusOr<PeerReply> probed = co_await calls.back();
+    if (!probed.ok()) co_return absl::UnavailableError(probed.status().message());
+  }
+  const ScanRequest scan{.partition = partition,
+                         .epoch = first_ring_->Epoch(partition),
+                         .cursor = std::move(cursor),
                          .bytes_max = kConversionPageBytes,
                          .for_exchange = true,  // else it has no pages of collections
-                         .era = parts_.era(home_)};
-  std::vector<Completion<absl::StatusOr<PeerReply>>> calls;
-  calls.reserve(owners_.size());
-  for (const Owner& owner : owners_) calls.push_back(parts_.Call(owner.id, scan, deadline));
+                         .era = parts_.era(partition)};
+  for (const MemberId owner : first_ring_->Owners(partition)) calls.push_back(parts_.Call(owner, scan, deadline));
   std::vector<ScanReply> pages;
   for (const Completion<absl::StatusOr<PeerReply>>& call : calls) {
     absl::StatusOr<PeerReply> reply = co_await call;
@@ -130,17 +159,36 @@ Task<absl::Status> Conversion::CopyNextPage() {
   if (!merged.ok()) co_return merged.status();
   if (merged->undecodable > 0)
     co_return absl::DataLossError("an owner has a damaged record, which has yet to be repaired");
+  co_return merged;
+}
+
+// Small tablets share a page.
+Task<absl::Status> Conversion::CopyNextPage() {
+  const size_t tablets = source_.tablets.size();
+  size_t tablet = tablet_;
+  std::string cursor = cursor_;
+  std::vector<MergedRecord> records;
+  size_t segment = 0;  // of `tablet`
+  for (size_t bytes = 0; bytes < kConversionPageBytes && tablet < std::min(tablets, tablet_ + kTabletsOfPageMax);
+       ++tablet) {
+    Task<absl::StatusOr<MergedPage>> reading = ReadPage(tablet, std::exchange(cursor, {}));
+    absl::StatusOr<MergedPage> page = co_await reading;
+    if (!page.ok()) co_return page.status();
+    bytes += page->bytes;
+    std::ranges::move(page->records, std::back_inserter(records));
+    if (page->done) continue;
+    cursor = std::move(page->cursor);
+    if (!page->records.empty()) segment = SegmentOf(records.back().key.bucket, records.back().key.key);
+    break;
+  }
   // This also shows that no owner has restarted, perhaps on an old disk, before it gave the page.
   const absl::StatusOr<uint64_t> changes = co_await CopyChanges(SwapStep::kChanges);
   if (!changes.ok()) co_return changes.status();
-  uint32_t segments = KeySelection::kSegments;
-  if (!merged->done)
-    segments = merged->records.empty() ? progress_.segments
-                                       : SegmentOf(merged->records.back().key.bucket, merged->records.back().key.key);
-  if (absl::Status sent = co_await Send(std::move(merged->records), StepDeadline()); !sent.ok()) co_return sent;
-  cursor_ = std::move(merged->cursor);
-  has_read_all_ = merged->done;
-  progress_.segments = segments;
+  if (absl::Status sent = co_await Send(std::move(records), StepDeadline()); !sent.ok()) co_return sent;
+  tablet_ = tablet;
+  cursor_ = std::move(cursor);
+  has_read_all_ = tablet == tablets;
+  progress_.segments = std::max<uint32_t>(progress_.segments, (tablet * KeySelection::kSegments + segment) / tablets);
   co_return absl::OkStatus();
 }
 
@@ -150,7 +198,7 @@ Task<absl::StatusOr<uint64_t>> Conversion::CopyChanges(SwapStep step, MonotonicT
   std::vector<Completion<absl::StatusOr<SwapAnswer>>> questions;
   questions.reserve(owners_.size());
   for (const Owner& owner : owners_)
-    questions.push_back(parts_.Ask(owner.id, {step, source_.id, number_, owner.taken}, deadline));
+    questions.push_back(parts_.Ask(owner.id, {step, source_.id, number_, owner.taken, owner.shard}, deadline));
   std::vector<SwapAnswer> answers;
   uint64_t count = 0;
   for (const Completion<absl::StatusOr<SwapAnswer>>& question : questions) {
@@ -184,7 +232,7 @@ Task<absl::Status> Conversion::CopyNotedChanges(MonotonicTime latest) {
   co_return absl::OkStatus();
 }
 
-// Each record may be large, so their number follows the size of the last ones. The leader is the first owner, and the
+// Each record may be large, so their number follows the size of the last ones. If the leader is an owner, the
 // others send only the records that differ from its own.
 Task<absl::StatusOr<std::vector<MergedRecord>>> Conversion::ReadChanged(MonotonicTime deadline) {
   std::vector<MergedRecord> records;
@@ -196,8 +244,11 @@ Task<absl::StatusOr<std::vector<MergedRecord>>> Conversion::ReadChanged(Monotoni
   for (const bool own : {true, false}) {
     std::vector<std::pair<size_t, Completion<absl::StatusOr<PeerReply>>>> reads;
     for (size_t i = 0; i < records.size(); ++i) {
-      const ReadRequest read{
-          .key = records[i].key, .epoch = epoch_, .known_digest = digests[i], .era = parts_.era(home_)};
+      const PartitionId partition = records[i].key.partition;
+      const ReadRequest read{.key = records[i].key,
+                             .epoch = first_ring_->Epoch(partition),
+                             .known_digest = digests[i],
+                             .era = parts_.era(partition)};
       for (const MemberId owner : changed_.at(read.key)) {
         if ((owner == parts_.self) == own) reads.emplace_back(i, parts_.Call(owner, read, deadline));
       }
@@ -233,12 +284,15 @@ Task<absl::Status> Conversion::Send(std::vector<MergedRecord> records, Monotonic
         ListedBucketOf(record.key.bucket) == source_.id ? ParsePageKey(record.key) : std::nullopt;
     if (!name.has_value() || record.object.empty()) continue;
     const std::string_view key = ClientKey(source_, name->head.key);
-    if (key.empty() && name->page == 0) empty_key_.Merge(std::move(record.object));
-    if (key.empty()) continue;
-    const PartitionId partition = PartitionOf(key);
-    const MergeRequest merge{.key = PageKey({partition, copy_, std::string(key)}, name->page),
+    if (!CheckKeyFits(copy_, key).ok()) {
+      if (name->page == 0) misfits_[std::string(key)].Merge(std::move(record.object));
+      continue;
+    }
+    const RecordKey head = StoredKey(copy_, key);
+    const PartitionId partition = head.partition;
+    const MergeRequest merge{.key = PageKey(head, name->page),
                              .epoch = ring->Epoch(partition),
-                             .object = WithOtherStores(record.object, ring->state().origin(), copy_).Encode(),
+                             .object = WithOtherStores(record.object, ring->state().origin(), copy_.id).Encode(),
                              .minter = {},
                              .cause = MergeCause::kExchange,
                              .era = parts_.era(partition)};
@@ -258,20 +312,26 @@ Task<absl::Status> Conversion::Send(std::vector<MergedRecord> records, Monotonic
     const bool is_safe =
         IsMajorityOf(ring->Owners(sending.partition), have) && IsMajorityOf(ring->Others(sending.partition), have);
     if (!is_safe) status.Update(absl::UnavailableError(failure.message()));
-    if (is_safe) fence_.NoteDelivered({sending.partition, copy_, ""}, have);
+    if (is_safe) fence_.NoteDelivered({sending.partition, copy_.id, ""}, have);
   }
   if (status.ok()) progress_.records += all.size();
   co_return status;
 }
 
-absl::Status Conversion::CheckNoEmptyKey() const {
-  if (!empty_key_.HasLiveValue(parts_.env.clock.WallNow().time_since_epoch().count())) return absl::OkStatus();
-  return absl::UnavailableError("a key has an empty name, which a spread bucket can't hold: delete or rename it");
+absl::Status Conversion::CheckAllKeysFit() const {
+  for (const auto& [key, record] : misfits_) {
+    if (!record.HasLiveValue(parts_.env.clock.WallNow().time_since_epoch().count())) continue;
+    return absl::UnavailableError(
+        key.empty() ? "a key has an empty name, which a spread bucket can't hold: delete or rename it"
+                    : absl::StrCat("a key has a name of ", key.size(),
+                                   " bytes, which a together bucket can't hold: delete or rename it"));
+  }
+  return absl::OkStatus();
 }
 
 Task<absl::StatusOr<bool>> Conversion::Finish() {
   HENGE_CHECK(has_read_all_);
-  absl::Status status = CheckNoEmptyKey();
+  absl::Status status = CheckAllKeysFit();
   status.Update(parts_.CheckAllAlive());
   if (status.ok()) {
     Task<absl::Status> asking = parts_.AskAll({SwapStep::kHints, source_.id}, parts_.env.clock.Now() + kPauseTimeMax);
@@ -280,7 +340,7 @@ Task<absl::StatusOr<bool>> Conversion::Finish() {
   if (!status.ok()) co_return status;
   const uint64_t pause = parts_.env.random.Next64() | 1;
   const Completion<absl::Status> pausing =
-      parts_.Propose([source = source_.id, copy = copy_, pause](const ClusterState& state) {
+      parts_.Propose([source = source_.id, copy = copy_.id, pause](const ClusterState& state) {
         return PauseBucket(state, source, copy, pause);
       });
   status = co_await pausing;
@@ -305,7 +365,7 @@ Task<absl::Status> Conversion::CopyLastChanges(uint64_t pause) {
   }
   absl::Status status = co_await fence_.EndTerms(deadline);
   status.Update(CheckGoesOn());
-  status.Update(CheckNoEmptyKey());
+  status.Update(CheckAllKeysFit());
   co_return status;
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "coordinator/swaps/conversion.h"
+#include "core/base/status_macros.h"
+#include "core/model/ring/bucket_changes.h"
 #include "core/runtime/timer_await.h"
 #include "sequencer/model/swaps/swap_changes.h"
 
@@ -11,6 +13,20 @@ namespace {
 
 constexpr Duration kSwapAnswerTime = std::chrono::seconds(1);
 constexpr Duration kTimeBetweenAttempts = std::chrono::milliseconds(500);
+
+absl::StatusOr<ConversionGoal> GoalOf(const ConversionOrder& order) {
+  HENGE_ASSIGN_OR_RETURN(const BucketPlacement placement,
+                         ParsePlacement(order.placement.empty() ? "spread" : order.placement));
+  HENGE_ASSIGN_OR_RETURN(const TabletWish wish, ParseTabletWish(order.tablets, order.shards));
+  const bool together = placement == BucketPlacement::kTogether;
+  if (together && !order.tablets.empty())
+    return absl::InvalidArgumentError("a together bucket lies in one partition: leave out the tablets, or spread it");
+  return ConversionGoal{together, wish};
+}
+
+ConversionReport::Phase PhaseAtRest(const Bucket& bucket) {
+  return bucket.tablets.is_together() ? ConversionReport::Phase::kTogether : ConversionReport::Phase::kSpread;
+}
 
 void AddUse(const CrossSlotUse& use, std::vector<CrossSlotUse>* uses) {
   const auto known = std::ranges::find(*uses, use.command, &CrossSlotUse::command);
@@ -34,7 +50,7 @@ const Bucket* SwapDriver::ToConvert(const Ring& ring, BucketId source) const {
   const BucketSwap* const swap = ring.state().FindSwap(source);
   if (parts_.stopped || swap == nullptr || !swap->copy.has_value()) return nullptr;
   const Bucket* const bucket = ring.state().FindBucket(source);
-  return ring.Owners(*bucket->home).front() == parts_.self ? bucket : nullptr;
+  return ring.Owners(bucket->tablets[0].partition).front() == parts_.self ? bucket : nullptr;
 }
 
 Task<void> SwapDriver::Lead(BucketId source) {
@@ -45,7 +61,7 @@ Task<void> SwapDriver::Lead(BucketId source) {
     const RingPtr ring = parts_.ring();
     const Bucket* const bucket = ToConvert(*ring, source);
     if (bucket == nullptr) break;
-    Conversion conversion(parts_, *bucket, ring->state().FindSwap(source)->copy->id, &leading_[source]);
+    Conversion conversion(parts_, *bucket, *ring->state().FindSwap(source)->copy, &leading_[source]);
     const absl::Status ended = co_await conversion.Run();
     leading_[source].waits_for = std::string(ended.message());
     if (ended.ok()) env.tracer.Event(Severity::kInfo, "BucketConverted", {{"bucket", bucket->name}});
@@ -93,30 +109,40 @@ void SwapDriver::Take(ConversionOrder order, ReportDone done) {
 }
 
 Task<void> SwapDriver::RunOrder(ConversionOrder order, ReportDone done) {
+  const absl::StatusOr<ConversionGoal> goal = GoalOf(order);
+  if (!goal.ok()) co_return done(goal.status());
   if (order.action != ConversionOrder::Action::kLook) {
     const bool begins = order.action == ConversionOrder::Action::kBegin;
-    const Completion<absl::Status> proposing = parts_.Propose([begins, name = order.bucket](const ClusterState& state) {
-      return begins ? BeginConversion(state, name) : CancelConversion(state, name);
-    });
+    const Completion<absl::Status> proposing =
+        parts_.Propose([begins, goal, name = order.bucket](const ClusterState& state) {
+          return begins ? BeginConversion(state, name, *goal) : CancelConversion(state, name);
+        });
     absl::Status decided = co_await proposing;
     if (!decided.ok() && !absl::IsAlreadyExists(decided)) co_return done(std::move(decided));
   }
   const RingPtr ring = parts_.ring();
-  const absl::Status convertible = CheckConvertible(ring->state(), order.bucket);
-  if (absl::IsAlreadyExists(convertible)) co_return done(ConversionReport{ConversionReport::Phase::kSpread});
-  if (!convertible.ok()) co_return done(convertible);
-  ConversionReport report = co_await Report(*ring->state().FindBucket(order.bucket));
+  const Bucket* const bucket = ring->state().FindBucket(order.bucket);
+  const BucketSwap* const swap = bucket == nullptr ? nullptr : ring->state().FindSwap(bucket->id);
+  const bool takes_any = order.placement.empty() && order.tablets.empty() && swap != nullptr && swap->copy.has_value();
+  const absl::StatusOr<TabletMap> planned =
+      takes_any ? swap->copy->tablets : PlanConversion(ring->state(), order.bucket, *goal);
+  if (bucket == nullptr || (!planned.ok() && !absl::IsAlreadyExists(planned.status())))
+    co_return done(planned.status());
+  ConversionReport report{PhaseAtRest(*bucket)};
+  if (planned.ok()) report = co_await Report(*bucket);
+  report.tablets = bucket->tablets;
+  report.goal = planned.value_or(bucket->tablets);
   done(std::move(report));
 }
 
 Task<ConversionReport> SwapDriver::Report(Bucket bucket) {
   const RingPtr ring = parts_.ring();
   const BucketSwap* const swap = ring->state().FindSwap(bucket.id);
-  ConversionReport report;
+  ConversionReport report{PhaseAtRest(bucket)};
   if (swap != nullptr && swap->copy.has_value()) {
     report.phase = swap->pause == 0 ? ConversionReport::Phase::kCopying : ConversionReport::Phase::kPaused;
   }
-  const std::span<const MemberId> owners = ring->Owners(*bucket.home);
+  const std::span<const MemberId> owners = ring->Owners(bucket.tablets[0].partition);
   std::vector<Completion<absl::StatusOr<SwapAnswer>>> answers;
   for (const MemberId owner : owners) {
     answers.push_back(parts_.Ask(owner, {SwapStep::kProgress, bucket.id}, parts_.env.clock.Now() + kSwapAnswerTime));

@@ -1,7 +1,7 @@
-// Makes buckets give way to their successors: to an empty one for a flush, or to a spread copy
+// Makes buckets give way to their successors: to an empty one for a flush, or to a copy with another placement
 // (docs/design/0076-swaps.md).
 //
-// Owned by the node; runs on the control loop. The first owner of a together bucket leads its conversion.
+// Owned by the node; runs on the control loop. The first owner of a bucket's first tablet leads its conversion.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +13,7 @@
 
 #include "coordinator/swaps/swap_parts.h"
 #include "core/runtime/task_scope.h"
+#include "sequencer/model/swaps/swap_changes.h"
 
 namespace henge {
 
@@ -20,6 +21,10 @@ struct ConversionOrder {
   enum class Action : uint8_t { kLook, kBegin, kCancel };
   Action action = Action::kLook;
   std::string bucket;
+  // The goal, unchecked. Without one, kBegin spreads the bucket, and kLook takes any conversion under way.
+  std::string placement = {};
+  std::string tablets = {};
+  int shards = 1;  // of this node
 };
 
 struct ConversionReport {
@@ -28,6 +33,8 @@ struct ConversionReport {
   ConversionProgress progress = {};
   std::vector<CrossSlotUse> crossed = {};  // at all members that have answered, by command
   std::vector<std::string> silent = {};    // the names of the others
+  TabletMap tablets = {};                  // that the bucket has now
+  TabletMap goal = {};                     // the same if there is nothing to do
 };
 
 class SwapDriver {

@@ -70,7 +70,9 @@ void SignalService::OnChanged(const std::vector<RecordKey>& keys) {
   for (const RecordKey& key : keys) {
     if (!key.key.empty()) Signal({key.bucket, /*prefix=*/false, key.key}, key.key, &signalled);
     for (auto at = prefixes_.begin(); at != prefixes_.end() && at->first <= key.key.size(); ++at) {
-      Signal({key.bucket, /*prefix=*/true, key.key.substr(0, at->first)}, key.key, &signalled);
+      const std::string prefix = key.key.substr(0, at->first);
+      Signal({key.bucket, /*prefix=*/true, prefix}, key.key, &signalled);
+      if (LooksTagged(prefix)) Signal({key.bucket, /*prefix=*/true, InAnyTablet(prefix)}, key.key, &signalled);
     }
   }
   for (const Id& id : signalled) Answer(subscriptions_.at(id));

@@ -24,7 +24,7 @@ absl::StatusOr<WatcherId> WatchHub::Open(const WatchQuery& query, std::function<
   const Bucket* const bucket = ring_->state().FindBucket(query.bucket.empty() ? "default" : query.bucket);
   if (bucket == nullptr) return NoSuchBucket(ring_->state(), query.bucket);
   HENGE_RETURN_IF_ERROR(CheckIsStored(*bucket, "be watched: use CLIENT TRACKING on the Redis port"));
-  if (bucket->home.has_value()) HENGE_RETURN_IF_ERROR(CheckKey(StoredKey(*bucket, query.key).key));
+  if (bucket->tablets.is_together()) HENGE_RETURN_IF_ERROR(CheckKey(StoredKey(*bucket, query.key).key));
   const WatchScope scope{bucket->id, query.prefix, query.key};
   const bool is_new = !groups_.contains(scope);
   if (watchers_.size() >= limits_.watchers_max || (is_new && groups_.size() >= limits_.topics_max)) {

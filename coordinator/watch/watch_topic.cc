@@ -79,6 +79,7 @@ void WatchTopic::Subscribe(MemberId member) {
     GoOn();
   };
   WatchScope stored{scope_.bucket, scope_.prefix, StoredKey(bucket_, scope_.key).key};
+  if (scope_.prefix && bucket_.tablets.is_ranged()) stored.key = InAnyTablet(stored.key);
   feeds_[member] = std::make_shared<SignalFeed>(sources_.env, sources_.members, member, std::move(stored),
                                                 SignalFeed::Listener{on_signals, on_gap});
   feeds_[member]->Poll();

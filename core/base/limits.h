@@ -13,8 +13,10 @@ inline constexpr int kPartitionCount = 16384;
 inline constexpr int kReplicasDefault = 3;
 
 inline constexpr size_t kKeyBytesMax = 4096;
+// In a tablet, a key is stored behind a tag.
+inline constexpr size_t kStoredKeyBytesMax = kKeyBytesMax + 4;
 // The key of a collection's page is longer than the collection's.
-inline constexpr size_t kRecordKeyBytesMax = kKeyBytesMax + 8;
+inline constexpr size_t kRecordKeyBytesMax = kStoredKeyBytesMax + 8;
 inline constexpr size_t kValueBytesMax = size_t{1} << 20;
 // A string, member or item of a typed bucket or a cache, from kLevelOfLargeKeys on.
 inline constexpr size_t kTypedValueBytesMax = size_t{8} << 20;

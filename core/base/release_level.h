@@ -62,6 +62,9 @@ inline constexpr ReleaseLevel kLevelOfStreamMarks{5};
 // Once all sites have this level, typed records cross in cuts, large calls in pieces, and further writes merge (S6).
 inline constexpr ReleaseLevel kLevelOfSiteCuts{5};
 
+// From this level on, a bucket may have tablets of several slots, and any placement may be converted into any other.
+inline constexpr ReleaseLevel kLevelOfTablets{5};
+
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();
 // The first level after `level` that this release has heard of; none if it is the newest.

@@ -9,6 +9,7 @@
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 #include "core/model/ring/shared_buckets.h"
+#include "core/model/tablets/tablet_choice.h"
 
 namespace henge {
 namespace {
@@ -48,9 +49,19 @@ absl::StatusOr<StateChange> AdditionOfKeyEvents(const std::string& letters) {
   return StateChange([events](const ClusterState& state) { return WithKeyEvents(state, state.key_events | *events); });
 }
 
+absl::StatusOr<TabletWish> TabletWishOf(const BucketOrder& order, bool is_typed_and_spread) {
+  if (!is_typed_and_spread && !order.tablets.empty()) {
+    return absl::InvalidArgumentError(
+        "only a spread typed bucket or cache has tablets: give --kind typed --placement spread, or leave them out");
+  }
+  // A shared bucket can't be converted later, so it gets the placement that fits a cluster of any size.
+  const bool is_per_slot = !is_typed_and_spread || (order.shared && order.tablets.empty());
+  return ParseTabletWish(is_per_slot ? "per-slot" : order.tablets, order.shards);
+}
+
 absl::StatusOr<StateChange> ChangeOfAction(const BucketOrder& order, uint64_t cache_bytes_max) {
   if (order.action != BucketOrder::Action::kCreate &&
-      !(order.conflict.empty() && order.kind.empty() && order.placement.empty())) {
+      !(order.conflict.empty() && order.kind.empty() && order.placement.empty() && order.tablets.empty())) {
     const char* fixed = !order.kind.empty() ? "kind" : "conflict policy";
     if (order.kind.empty() && order.conflict.empty()) {
       return absl::InvalidArgumentError("a bucket's placement is no setting: use 'henge bucket convert'");
@@ -60,13 +71,15 @@ absl::StatusOr<StateChange> ChangeOfAction(const BucketOrder& order, uint64_t ca
   }
   HENGE_ASSIGN_OR_RETURN(const ConflictPolicy conflict, ParseKindAndConflict(order.kind, order.conflict));
   const bool cache = order.kind == "cache";
-  HENGE_ASSIGN_OR_RETURN(const BucketPlacement placement,
-                         ParsePlacement(cache && order.placement.empty() ? "spread" : order.placement));
+  HENGE_ASSIGN_OR_RETURN(
+      const BucketPlacement placement,
+      ParsePlacement((cache || !order.tablets.empty()) && order.placement.empty() ? "spread" : order.placement));
   const bool typed = cache || order.kind == "typed";
   if (!typed && !order.placement.empty() && placement == BucketPlacement::kTogether) {
     return absl::InvalidArgumentError(
         "only a typed bucket keeps its keys together: add --kind typed, or leave out the placement");
   }
+  HENGE_ASSIGN_OR_RETURN(const TabletWish wish, TabletWishOf(order, typed && placement == BucketPlacement::kSpread));
   BucketSettings settings{.read_quorum = order.read_quorum,
                           .write_quorum = order.write_quorum,
                           .ttl_ms = order.ttl_ms,
@@ -83,10 +96,13 @@ absl::StatusOr<StateChange> ChangeOfAction(const BucketOrder& order, uint64_t ca
   }
   switch (order.action) {
     case BucketOrder::Action::kCreate:
-      return StateChange([=, name = order.name](const ClusterState& state) {
-        if (cache) return IfCachesFit(state, CreateCache(state, name, placement, settings), cache_bytes_max);
-        return typed ? CreateTypedBucket(state, name, placement, settings)
-                     : CreateBucket(state, name, conflict, settings);
+      return StateChange([=, name = order.name](const ClusterState& state) -> absl::StatusOr<ClusterState> {
+        if (!typed) return CreateBucket(state, name, conflict, settings);
+        BucketSettings placed = settings;
+        const bool is_database = !cache && settings.redis_db.value_or(kNoRedisDb) != kNoRedisDb;
+        HENGE_ASSIGN_OR_RETURN(placed.tablets, ChooseTablets(state, wish, is_database));
+        if (cache) return IfCachesFit(state, CreateCache(state, name, placement, placed), cache_bytes_max);
+        return CreateTypedBucket(state, name, placement, placed);
       });
     case BucketOrder::Action::kSet:
       return StateChange([=, name = order.name](const ClusterState& state) {

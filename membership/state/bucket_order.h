@@ -33,6 +33,9 @@ struct BucketOrder {
   // would take the number again. Each keeps its keys, as "displaced-ID".
   std::vector<BucketId> displaced = {};
   std::string key_events = {};  // kAddKeyEvents: letters of notify-keyspace-events
+  std::string tablets = {};     // kCreate; as ParseTabletWish takes it. It implies the placement spread
+  int shards = 1;               // of this node
+  bool shared = false;          // kCreate; it will be shared with other sites at once
 };
 
 // INVALID_ARGUMENT for an unknown word, or for a new kind, placement or conflict policy of an existing bucket.

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/model/ring/shares.h"
+#include "core/model/tablets/tablet_balance.h"
 #include "membership/topology/move_steps.h"
 
 namespace henge {
@@ -144,14 +145,15 @@ void WarnOfLargePartitions(const ClusterState& state, const Spaces& spaces, Topo
   if (state.level >= kLevelOfTables) return;
   std::set<PartitionId> seen;
   for (const Bucket& bucket : state.buckets) {
-    if (!bucket.home.has_value() || !seen.insert(*bucket.home).second) continue;
-    const PreferenceList& before = state.owners[bucket.home->value()];
+    const std::optional<PartitionId> home = bucket.tablets.home();
+    if (!home.has_value() || !seen.insert(*home).second) continue;
+    const PreferenceList& before = state.owners[home->value()];
     uint64_t most = 0;
     for (const auto& [member, space] : spaces) {
       if (IsListed(before, member)) most = std::max(most, space.data_bytes);
     }
     for (const auto& [member, space] : spaces) {
-      const bool gains = IsListed(plan->owners[bucket.home->value()], member) && !IsListed(before, member);
+      const bool gains = IsListed(plan->owners[home->value()], member) && !IsListed(before, member);
       if (!gains || most <= space.room_bytes) continue;
       plan->unkept_rules.push_back(absl::StrCat(state.NameOf(member), " would get all of bucket ", bucket.name,
                                                 ", which may have up to ", most >> 20, " MiB, and has room for ",
@@ -181,6 +183,7 @@ absl::StatusOr<TopologyPlan> PlanTopology(const ClusterState& state, const std::
   const std::vector<Member> able = OwnersToBe(state);
   if (absl::Status enough = CheckCount(state, able); !enough.ok()) return enough;
   TopologyPlan plan{.version = state.version, .owners = SolveAssignment(able, state.replicas, state.owners)};
+  BalanceTablets(state, &plan.owners);
   plan.counts_new = !LeaveAbsentOut(state, absent, &plan.owners);
   CountMoves(state, able, &plan);
   FindBrokenRules(state, able, &plan);
@@ -197,6 +200,7 @@ absl::StatusOr<TopologyPlan> PlanMissingCopies(const ClusterState& state, const 
   const bool zone_absent = ZonesOf(state, IdsOf(able)) < zones;
   TopologyPlan plan{
       .version = state.version, .owners = SolveAssignment(able, state.replicas, state.owners), .counts_new = false};
+  BalanceTablets(state, &plan.owners);
   for (size_t p = 0; p < plan.owners.size(); ++p) {
     const PreferenceList& owners = state.owners[p];
     PreferenceList complete = Complete(state, owners, plan.owners[p]);

@@ -54,11 +54,10 @@ std::string_view NameOf(BackupOrder::Action action) {
 // The reader and its position are the worker's.
 struct BackupService::Restoring {
   struct Route {
-    BucketId to;
+    Bucket from;
+    Bucket to;
     RestoreInto into = RestoreInto::kNew;
-    std::optional<PartitionId> home = {};  // of `to`
-    bool typed = false;
-    bool converted = false;  // `to` is the same bucket, but spread by now
+    bool converted = false;  // `to` is the same bucket, but has another placement by now
   };
   struct Batch {
     std::vector<BackupReader::Record> pages;  // of the heads in `records`, or in a later batch
@@ -89,7 +88,7 @@ struct BackupService::Restoring {
   // By one time for the whole restore: a head that expires meanwhile must still follow its pages.
   bool BringsPages(const BackupReader::Record& record) const {
     const auto route = routes.find(record.key.bucket);
-    return route != routes.end() && route->second.typed && HoldsPages(record.object) &&
+    return route != routes.end() && route->second.to.typed && HoldsPages(record.object) &&
            record.object.HasLiveValue(begun_ms);
   }
 
@@ -210,7 +209,7 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
     }
     const bool converted = wanted.into == RestoreInto::kSame && MayBeConverted(*from, *to);
     if (converted) HENGE_RETURN_IF_ERROR(CheckConverted(then, *from, ring->state(), *to));
-    if (!converted && (from->typed != to->typed || from->home.has_value() != to->home.has_value())) {
+    if (from->typed != to->typed) {
       return absl::FailedPreconditionError(absl::StrCat(
           "the bucket ", from->name, " of the backup is ", KindOf(*from), " and ", PlacementOf(*from), ", and ",
           to->name, " of this cluster is ", KindOf(*to), " and ", PlacementOf(*to), ": restore into a new bucket"));
@@ -229,11 +228,11 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
       HENGE_RETURN_IF_ERROR(CheckIsLocal(*to, "take another bucket's records: restore into a new one, and share that"));
     }
     const bool twice = std::any_of(restoring->routes.begin(), restoring->routes.end(), [from, to](const auto& route) {
-      return route.first == from->id || route.second.to == to->id;
+      return route.first == from->id || route.second.to.id == to->id;
     });
     if (twice)
       return absl::InvalidArgumentError(absl::StrCat("bucket ", from->name, " or ", to->name, " is named twice"));
-    restoring->routes[from->id] = {to->id, wanted.into, to->home, to->typed, converted};
+    restoring->routes[from->id] = {*from, *to, wanted.into, converted};
   }
   restoring->eras = parts->front().eras;
   for (const BackupManifest& part : *parts) {
@@ -271,7 +270,8 @@ std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& resto
     const auto route = restoring.routes.find(ListedBucketOf(record.key.bucket));
     std::optional<PageName> name = ParsePageKey(record.key);
     if (route == restoring.routes.end() || !name.has_value()) continue;
-    const auto [to, into, home, typed, converted] = route->second;
+    const auto& [source, target, into, converted] = route->second;
+    const BucketId to = target.id;
     const bool live = record.object.HasLiveValue(WallMs()) || restoring.BringsPages(record);
     if (into != RestoreInto::kSame) {
       // Where nothing is, nothing needs to be deleted.
@@ -280,17 +280,20 @@ std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& resto
       if (ring->ConflictOf(to) == ConflictPolicy::kNone) record.object = BeforeAllTerms(std::move(record.object));
     }
     name->head.bucket = to;
+    if (source.tablets != target.tablets) {
+      const std::string_view key = ClientKey(source, name->head.key);
+      if (!CheckKeyFits(target, key).ok()) {
+        // A conversion has waited for its delete.
+        if (!converted && name->page == 0) ++work_->refused;
+        continue;
+      }
+      name->head = StoredKey(target, key);
+    }
     // A delete may have been erased in the former partition, or in the present one.
     const bool stale = converted && record.era < parts_.node.eras()[record.key.partition.value()].era;
     if (converted) {
-      if (name->head.key.erase(0, kPartitionTagBytes).empty()) continue;  // the conversion has waited for its delete
-      name->head.partition = PartitionOf(name->head.key);
       record.object = WithOtherStores(record.object, cluster, to);
       record.era = restoring.eras[name->head.partition.value()];
-    }
-    if (home.has_value()) {
-      name->head.partition = *home;
-      name->head.key.replace(0, kPartitionTagBytes, PartitionTag(*home));
     }
     record.key = PageKey(name->head, name->page);
     const Era now = parts_.node.eras()[record.key.partition.value()].era;

@@ -190,7 +190,7 @@ Task<absl::Status> BackupService::Hold(BackupOrder order) {
   parts_.node.HoldReaping(held_until_, [held]() mutable { held.Set(true); });
   co_await held;
   const MonotonicTime applied_by = parts_.home.clock.Now() + kPendingBatchesWait;
-  held_pending_ = co_await parts_.node.pending_batches().AwaitApplied(std::nullopt, applied_by);
+  held_pending_ = co_await parts_.node.pending_batches().AwaitApplied(nullptr, applied_by);
   const RingPtr ring = parts_.node.ring();
   const auto has_batches = [&ring](const Bucket& bucket) { return IsCutByBatches(ring->state(), bucket.id); };
   cuts_ = ring->state().level >= kLevelOfCuts && std::ranges::any_of(ring->state().buckets, has_batches);
@@ -257,7 +257,7 @@ Task<absl::Status> BackupService::LinkRecords(BackupManifest* head) {
   std::vector<PartitionId> unordered;
   if (cuts_) {
     // Hints and repairs from before the last member's first step may hold a piece of such a batch.
-    unordered = co_await batches.AwaitApplied(std::nullopt, parts_.home.clock.Now() + kPendingBatchesWait);
+    unordered = co_await batches.AwaitApplied(nullptr, parts_.home.clock.Now() + kPendingBatchesWait);
     head->spans = co_await batches.Spans();
   }
   Completion<absl::Status> linking = Link([this] { return archive_->LinkRecords(parts_.engine); });

@@ -25,7 +25,7 @@ Task<KeyTotals> CountKeysHere(Node* node, const NodeEnvironment* environment, Bu
   const RingPtr ring = node->ring();
   if (const Bucket* const bucket = ring->state().FindBucket(id); bucket != nullptr && bucket->typed) {
     [[maybe_unused]] const std::vector<PartitionId> pending =
-        co_await node->pending_batches().AwaitApplied(bucket->home, deadline);
+        co_await node->pending_batches().AwaitApplied(&bucket->tablets, deadline);
   }
   const int64_t now_ms = environment->shards[0].clock.WallNow().time_since_epoch().count();
   for (const BucketKeys& keys : environment->engine.CountKeys(now_ms)) {
@@ -83,6 +83,7 @@ void Node::StartSwaps() {
 }
 
 void Node::OrderConversion(ConversionOrder order, SwapDriver::ReportDone done) {
+  order.shards = shard_count();
   control().Post([this, order = std::move(order), done = std::move(done)]() mutable {
     swaps_->Take(std::move(order), std::move(done));
   });

@@ -29,10 +29,11 @@ MoveReport Node::ReportOnMoves() {
   report.takes_nothing = disk == DiskClass::kFull;
   if (now->state().level < kLevelOfTables) return report;
   for (const Bucket& bucket : now->state().buckets) {
-    if (!bucket.home.has_value() || !now->IsOwner(*bucket.home, self()) || report.space.together.contains(*bucket.home))
-      continue;
-    if (const uint64_t bytes = environment_.engine.EstimateBytes(*bucket.home); bytes > 0)
-      report.space.together[*bucket.home] = bytes;
+    for (const Tablet& tablet : bucket.tablets.listed()) {
+      if (!now->IsOwner(tablet.partition, self()) || report.space.together.contains(tablet.partition)) continue;
+      if (const uint64_t bytes = environment_.engine.EstimateBytes(tablet.partition); bytes > 0)
+        report.space.together[tablet.partition] = bytes;
+    }
   }
   return report;
 }

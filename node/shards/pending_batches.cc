@@ -22,15 +22,21 @@ Completion<Answer> AskSequencer(Node& node, int shard, Ask ask) {
 
 }  // namespace
 
-Task<std::vector<PartitionId>> PendingBatches::AwaitApplied(std::optional<PartitionId> partition,
-                                                            MonotonicTime deadline) {
+Task<std::vector<PartitionId>> PendingBatches::AwaitApplied(const TabletMap* of, MonotonicTime deadline) {
   std::vector<PartitionId> pending;
-  if (partition.has_value()) {
-    const Completion<bool> waiting = AskSequencer<bool>(
-        node_, ShardOf(*partition, node_.shard_count()),
-        [=](Sequencer& sequencer, auto answer) { sequencer.AwaitApplied(*partition, deadline, std::move(answer)); });
-    const bool applied = co_await waiting;
-    if (!applied) pending.push_back(*partition);
+  if (of != nullptr && !of->is_per_slot()) {
+    const TabletMap& tablets = *of;
+    std::vector<Completion<bool>> of_tablets;
+    for (const Tablet& tablet : tablets.listed()) {
+      of_tablets.push_back(AskSequencer<bool>(node_, ShardOf(tablet.partition, node_.shard_count()),
+                                              [tablet, deadline](Sequencer& sequencer, auto answer) {
+                                                sequencer.AwaitApplied(tablet.partition, deadline, std::move(answer));
+                                              }));
+    }
+    for (size_t i = 0; i < of_tablets.size(); ++i) {
+      const bool applied = co_await of_tablets[i];
+      if (!applied) pending.push_back(tablets[i].partition);
+    }
     co_return pending;
   }
   std::vector<Completion<std::vector<PartitionId>>> waits;

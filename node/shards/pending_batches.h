@@ -10,6 +10,7 @@
 #include "absl/functional/any_invocable.h"
 #include "core/base/ids.h"
 #include "core/base/time.h"
+#include "core/model/ring/tablet_map.h"
 #include "core/runtime/control_plane.h"
 #include "core/runtime/task_scope.h"
 #include "storage/model/cut.h"
@@ -23,9 +24,9 @@ class PendingBatches : public ControlService {
   // Both outlive it. `seeks` serves ControlKind::kSeek by the store alone.
   PendingBatches(Node& node, ControlService& seeks) : node_(node), seeks_(seeks) {}
 
-  // Waits until the store shows the batches that it holds by now, in one partition or in all. Returns the partitions in
-  // which it doesn't by `deadline`.
-  Task<std::vector<PartitionId>> AwaitApplied(std::optional<PartitionId> partition, MonotonicTime deadline);
+  // Waits until the store shows the batches that it holds by now, in the partitions `of` a bucket or, if that is null,
+  // in all. Returns the partitions in which it doesn't by `deadline`.
+  Task<std::vector<PartitionId>> AwaitApplied(const TabletMap* of, MonotonicTime deadline);
 
   // As those of sequencer/entries/holder/entry_holder.h, for all shards.
   Task<void> FollowBatches(MonotonicTime until);

@@ -105,7 +105,7 @@ class Shard : public PeerHandler {
   void OnPublish(std::function<void(std::vector<ChannelMessage>)> publish) {
     sequencer_->OnPublish(std::move(publish));
   }
-  // Its part in the conversion of a bucket whose partition it has (swap_member.cc). `done` runs once, perhaps inside.
+  // Its part in the conversion of a bucket (swap_member.cc). `done` runs once, perhaps inside.
   void ServeSwap(const SwapCall& call, const Bucket& source, absl::AnyInvocable<void(absl::StatusOr<SwapAnswer>)> done);
   // Makes its part in the links between sites (node_sites.cc), before the loop runs. `wait` is Node::WaitForSites.
   using SiteWaitFn = std::function<void(SiteWait, absl::AnyInvocable<void(uint32_t)>)>;

@@ -66,15 +66,23 @@ Task<SwapMember::Answer> SwapMember::Find(SwapCall call, MonotonicTime deadline)
     }
     co_return SwapAnswer();
   }
-  if (source == nullptr || !source->home.has_value()) co_return absl::UnavailableError("it has another cluster state");
+  if (source == nullptr) co_return absl::UnavailableError("it has another cluster state");
   if (call.step == SwapStep::kLastChanges) {
-    const std::vector<PartitionId> pending = co_await node_.pending_batches().AwaitApplied(source->home, deadline);
+    const std::vector<PartitionId> pending = co_await node_.pending_batches().AwaitApplied(&source->tablets, deadline);
     if (!pending.empty()) co_return absl::UnavailableError("a batch is still pending there");
   }
-  const Completion<Answer> asking = AskShard(
-      node_.ShardOfPartition(*source->home),
-      [call, bucket = *source](Shard& shard, AnswerFn answer) { shard.ServeSwap(call, bucket, std::move(answer)); });
-  Answer answer = co_await asking;
+  std::optional<int> only = call.shard;
+  if (const std::optional<PartitionId> home = source->tablets.home()) only = node_.ShardOfPartition(*home);
+  Answer answer = absl::FailedPreconditionError("it has restarted with fewer shards, so the copy begins again");
+  for (int index = 0; index < node_.shard_count(); ++index) {
+    if (only.value_or(index) != index) continue;
+    const Completion<Answer> asking = AskShard(index, [call, bucket = *source](Shard& shard, AnswerFn done) {
+      shard.ServeSwap(call, bucket, std::move(done));
+    });
+    answer = co_await asking;
+    if (!answer.ok()) break;
+    if (call.step == SwapStep::kTrack && call.shard.has_value()) answer->left = node_.shard_count() - 1 - index;
+  }
   if (answer.ok() && call.step == SwapStep::kProgress) answer->progress = driver_.ProgressOf(call.source);
   co_return answer;
 }
@@ -83,7 +91,7 @@ void Shard::ServeSwap(const SwapCall& call, const Bucket& source,
                       absl::AnyInvocable<void(absl::StatusOr<SwapAnswer>)> done) {
   if (call.step == SwapStep::kProgress) return done(SwapAnswer{.crossed = sequencer_->CrossSlotUses(source)});
   if (call.step == SwapStep::kQuiet) {
-    return sequencer_->AwaitQuiet(*source.home, [done = std::move(done)](const absl::Status& quiet) mutable {
+    return sequencer_->AwaitQuiet(source.tablets, [done = std::move(done)](const absl::Status& quiet) mutable {
       done(quiet.ok() ? absl::StatusOr<SwapAnswer>(SwapAnswer()) : absl::UnavailableError(quiet.message()));
     });
   }

@@ -54,7 +54,7 @@ absl::Status HintKeeper::Fence(MemberId from, const RecordKey& key, MemberId tar
   }
   // A sequencer keeps the batches that another owner has missed. Such a hint counts for no quorum (T31).
   const Bucket* const bucket = ring_->state().FindBucket(ListedBucketOf(key.bucket));
-  const bool of_batch = from == options_.self && target != from && bucket != nullptr && bucket->home.has_value();
+  const bool of_batch = from == options_.self && target != from && bucket != nullptr && !bucket->tablets.is_per_slot();
   if (ring_->Holds(key.partition, options_.self) && !of_batch) {
     return absl::FailedPreconditionError(
         absl::StrCat("this node owns partition ", key.partition.value(), ": its copy is a record, not a hint"));

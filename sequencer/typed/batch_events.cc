@@ -22,8 +22,7 @@ constexpr Duration kReceiptPatience = std::chrono::minutes(2);
 SequencedRequest AddReceipt(Tenure& tenure, const Bucket& bucket) {
   SequencedRequest question;
   question.typed = true;
-  question.key = {tenure.partition(), bucket.id, std::string(PartitionTag(tenure.partition()))};
-  absl::StrAppend(&question.key.key, tenure.core.env.random.Next64());
+  question.key = NumberedKeyIn(bucket, tenure.partition(), tenure.core.env.random.Next64());
   const LoadedKeyPtr receipt = tenure.keys.Of(question.key, tenure.id());
   receipt->head.Create({.writer = tenure.writer()}, KeyType::kString, /*expires_at=*/0);
   tenure.AddKey(receipt, /*stores=*/false);

@@ -83,9 +83,24 @@ void JobKeyspace::BeginCommand() {
   first_call_ = nullptr;
   first_key_ = nullptr;
   crosses_slots_ = false;
+  only_slot_.reset();
   disk_need_ = DiskNeed();
   first_undo_ = undo_.size();
   first_message_ = messages_.size();
+}
+
+void JobKeyspace::KeepToSlotOf(std::span<const CommandWords> commands) {
+  if (first_bucket_ == nullptr || !first_bucket_->tablets.is_ranged()) return;
+  named_keys_.clear();
+  if (!job_.watched.empty()) named_keys_.emplace_back(job_.watched.front().key);
+  for (const CommandWords& words : commands) {
+    const CommandSpec* const spec = words.empty() ? nullptr : FindKeyCommand(words.front());
+    if (spec == nullptr || CheckWords(spec, words).has_value()) continue;
+    if (spec->Has(CommandSpec::kSplits) && !job_.transaction) return;
+    AppendKeys(*spec, words, &named_keys_);
+    if (!named_keys_.empty()) break;
+  }
+  only_slot_ = named_keys_.empty() ? PartitionId(0) : PartitionOf(named_keys_.front());
 }
 
 bool JobKeyspace::EndCommand(std::string reply, JobResult* result) {
@@ -161,14 +176,14 @@ bool JobKeyspace::Resume(absl::Status may_go_on) {
 
 void JobKeyspace::NoteSlotOf(const LoadedKey& key) {
   if (first_key_ == nullptr) first_key_ = &key;
-  if (crosses_slots_ || first_key_ == &key || !bucket_->home.has_value()) return;
+  if (crosses_slots_ || first_key_ == &key || !bucket_->tablets.is_together()) return;
   const auto slot_of = [this](const LoadedKey& one) { return PartitionOf(ClientKey(*bucket_, one.key.key)); };
   crosses_slots_ = key.key.bucket != first_key_->key.bucket || slot_of(key) != slot_of(*first_key_);
 }
 
 // A script may name keys that it doesn't use.
 bool JobKeyspace::CrossedSlots(const CommandWords* words) const {
-  if (first_call_ == nullptr || is_cache() || !first_bucket_->home.has_value()) return false;
+  if (first_call_ == nullptr || is_cache() || !first_bucket_->tablets.is_together()) return false;
   if (words != nullptr && first_call_->Has(CommandSpec::kSplits)) return false;
   if (crosses_slots_ || words == nullptr || first_call_->keys.counted_at == 0) return crosses_slots_;
   std::vector<std::string_view> keys;
@@ -200,22 +215,19 @@ void JobKeyspace::UseBucket(const Bucket* bucket) {
 
 void JobKeyspace::Name(const Bucket& bucket, std::string_view key) {
   name_.bucket = bucket.id;
-  name_.key.assign(bucket.home.has_value() ? PartitionTag(*bucket.home) : "").append(key);
+  name_.key.assign(bucket.tablets.is_per_slot() ? "" : PartitionTag(tenure_.partition())).append(key);
 }
 
 LoadedKey& JobKeyspace::Find(std::string_view key) {
-  const size_t key_bytes_max = kKeyBytesMax - (bucket_->home.has_value() ? kPartitionTagBytes : 0);
-  name_.partition = bucket_->home.has_value() ? *bucket_->home : PartitionOf(key);
+  name_.partition = bucket_->tablets.PartitionOfKey(key);
   Name(*bucket_, key);
   if (length_ == RunLength::kLong && aborted()) return FindUsed();
   size_t keys_max = length_ == RunLength::kShort ? kShortJobKeysMax : kJobKeysMax;
   if (length_ == RunLength::kLong)
     keys_max = std::max(keys_max, BoundForCommandSize(kLongJobKeysMax, command_bytes_max()));
-  if (key.size() > key_bytes_max) {
-    Abort(absl::StrCat("ERR the key has ", key.size(), " bytes, the limit is ", key_bytes_max));
-  } else if (name_.key.empty()) {
-    Abort("ERR a key of a spread bucket can't be empty");
-  } else if (name_.partition != tenure_.partition()) {
+  if (const absl::Status fits = CheckKeyFits(*bucket_, key); !fits.ok()) {
+    Abort(absl::StrCat("ERR ", fits.message()));
+  } else if (name_.partition != tenure_.partition() || (only_slot_.has_value() && PartitionOf(key) != *only_slot_)) {
     Abort("CROSSSLOT Keys in request don't hash to the same slot");
   } else if (counted_keys_ >= keys_max && !tenure_.keys.WasUsedIn(run_, name_)) {
     // A key that the command has seen must not vanish under it.

@@ -51,6 +51,9 @@ class JobKeyspace final : public Keyspace {
   void LoadColdKeysWith(ColdKeyLoader load) { load_ = std::move(load); }
 
   void BeginCommand();
+  // After that, for a command or the commands of a transaction. They may use only the slot of their first key,
+  // whichever other slots the tablet has (T56).
+  void KeepToSlotOf(std::span<const CommandWords> commands);
   // Adds the reply, or the error of a command that was aborted. False if the job has to end here.
   bool EndCommand(std::string reply, JobResult* result);
   void UndoAll() { UndoTo(0); }
@@ -109,7 +112,7 @@ class JobKeyspace final : public Keyspace {
   int64_t VersionOf(std::string_view key) override;
   bool HasChanged(std::string_view key, int64_t version) override;
   std::vector<std::string> AllKeys() override;
-  bool selects_keys() const override { return tenure_.uses_entries() && !is_cache() && bucket_->home.has_value(); }
+  bool selects_keys() const override { return tenure_.uses_entries() && !is_cache() && bucket_->tablets.is_together(); }
   Selected SelectKeys(const KeySelection& wanted) override;
   uint32_t SegmentOfKey(std::string_view key) override;
   size_t value_bytes_max() const override { return has_large_keys_ ? kTypedValueBytesMax : kValueBytesMax; }
@@ -265,6 +268,8 @@ class JobKeyspace final : public Keyspace {
   const CommandSpec* first_call_ = nullptr;
   const LoadedKey* first_key_ = nullptr;
   bool crosses_slots_ = false;
+  std::optional<PartitionId> only_slot_;
+  std::vector<std::string_view> named_keys_;
   std::string_view call_;
   std::vector<std::unique_ptr<std::string>> texts_;  // of strings in pieces, for the present call
   bool uses_keys_ = false;

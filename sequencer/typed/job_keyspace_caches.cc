@@ -21,7 +21,7 @@ std::string CacheIsFull(EvictionPolicy policy) {
 // No list has all keys of a cache: the other owners may hold one that this node has evicted (T27). The flush itself
 // waits for CloseCache, since the run may be undone. Until then, each key is deleted as the run meets it.
 bool JobKeyspace::Flush() {
-  if (!is_cache() || !bucket_->home.has_value()) return false;
+  if (!is_cache() || !bucket_->tablets.is_together()) return false;
   flushes_ = true;
   for (const Use& use : used_) DeleteFlushed(*use.key);
   held_bytes_ += used_.size() * sizeof(Use);  // so that a script can't repeat this for long

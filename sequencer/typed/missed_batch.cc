@@ -15,7 +15,7 @@ MissedBatch::MissedBatch(SequencerCore& core, const VoteRequest& vote, std::vect
     : core_(core), epoch_(vote.epoch), era_(vote.era), records_(std::move(records)) {
   std::erase_if(records_, [&core](const ScannedRecord& record) {
     const Bucket* const bucket = core.ring->state().FindBucket(ListedBucketOf(record.key.bucket));
-    return bucket == nullptr || !bucket->home.has_value();
+    return bucket == nullptr || bucket->tablets.is_per_slot();
   });
 }
 

@@ -66,6 +66,8 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   Task<absl::Status> AwaitRoom();
   // While a long job has reserved it, it has no room for others, and so nobody else changes a stored key (T46).
   bool is_reserved() const { return is_reserved_; }
+  // No job runs, and no batch is open or on its way.
+  bool is_idle() const { return !is_reserved_ && !HasOpenWork() && !sending_ && own_writes_ == 0; }
   void Reserve();
   void Release();
   // Until the release no batch leaves, because its keys may be in the middle of the long job.

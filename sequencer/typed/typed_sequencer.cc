@@ -38,8 +38,12 @@ Task<void> RecallInto(KeyLoaderPtr loader, SequencedCallPtr call, std::shared_pt
   done.Set(recalled.status());
 }
 
-Task<void> TellEnd(Ending ending, absl::AnyInvocable<void(absl::Status)> done) {
-  absl::Status status = co_await ending;
+Task<void> TellEnd(Endings endings, absl::AnyInvocable<void(absl::Status)> done) {
+  absl::Status status;
+  for (const Ending& ending : endings) {
+    const absl::Status ended = co_await ending;
+    status.Update(ended);
+  }
   done(std::move(status));
 }
 
@@ -277,10 +281,15 @@ bool TypedSequencer::NeedsSuccessor(const Job& job) const {
          });
 }
 
-void TypedSequencer::AwaitQuiet(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done) {
-  const KeyLoaderPtr loader = tenures_.Of(partition);
-  if (loader == nullptr) return done(absl::OkStatus());
-  tasks_.Spawn(TellEnd(loader->tenure().Commit(), std::move(done)));
+void TypedSequencer::AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done) {
+  Endings commits;
+  for (size_t i = 0; i < tablets.size(); ++i) {
+    const KeyLoaderPtr loader = tenures_.Of(tablets[i].partition);
+    // A round for each slot would outlast the pause.
+    if (loader == nullptr || (tablets.is_per_slot() && loader->tenure().is_idle())) continue;
+    commits.push_back(loader->tenure().Commit());
+  }
+  tasks_.Spawn(TellEnd(std::move(commits), std::move(done)));
 }
 
 // Each step is a batch of its own, so that no number of them is too many.
@@ -416,6 +425,7 @@ void TypedSequencer::RunCommands(const Job& job, CommandRunner& runner, JobKeysp
     if (i > 0 && WaitersComeFirst(commands, i, keys, &awaited)) break;
     std::string reply;
     keys.BeginCommand();
+    keys.KeepToSlotOf(std::span(commands.commands).subspan(i, commands.transaction ? std::dynamic_extent : 1));
     if (commands.transaction) {
       runner.RunTransaction(commands, keys, &reply);
     } else {

@@ -38,8 +38,8 @@ class TypedSequencer {
   void OnArrival(const RecordKey& key, const Object& record);
   void UseMemory(std::shared_ptr<CollectionMemory> memory) { keys_.UseMemory(std::move(memory)); }
   void UseRoute(BatchEvents::Route route) { events_.UseRoute(std::move(route)); }
-  // OK once no job that has begun by now can still change a key of the partition, unless it is pending at a holder.
-  void AwaitQuiet(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
+  // OK once no job that has begun by now can still change a key of these tablets, unless it is pending at a holder.
+  void AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done);
   CrossSlotLog& cross_slot_log() { return cross_slot_log_; }
   TenureBook& tenures() { return tenures_; }
   size_t loaded_bytes() const { return keys_.bytes(); }

@@ -21,7 +21,7 @@ absl::Status CheckKnowsBuckets(const ClusterState& state, const Parcel& parcel);
 
 // Whether the bucket is typed and shared, and may have keys in the partition.
 inline bool SharesTypedKeysIn(const Bucket& bucket, PartitionId partition) {
-  return bucket.typed && bucket.shared() && bucket.home.value_or(partition) == partition;
+  return bucket.typed && bucket.shared() && bucket.tablets.Uses(partition);
 }
 // Any such bucket, or null.
 const Bucket* FindTypedShareIn(const ClusterState& state, PartitionId partition);

@@ -32,6 +32,12 @@ absl::Status CheckShareable(const ClusterState& state, const Bucket& bucket) {
         "the bucket \"", bucket.name,
         "\" is linearizable, and no order holds across sites: let the clients of all sites use it at one of them"));
   }
+  if (bucket.tablets.is_ranged() && !state.sites.uses_cuts() && !state.sites.Others().empty()) {
+    return absl::FailedPreconditionError(absl::StrCat("the bucket \"", bucket.name,
+                                                      "\" has tablets, and not all sites are known to have cluster "
+                                                      "version 0.5: upgrade them, or run 'henge bucket convert ",
+                                                      bucket.name, " --tablets per-slot'"));
+  }
   if (state.FindSwap(bucket.id) == nullptr) return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat("the bucket \"", bucket.name, "\" is being converted or flushed: share it afterwards"));
@@ -190,11 +196,11 @@ absl::StatusOr<std::vector<Bucket>> RivalsOf(const ClusterState& state, const Sh
                                   ? absl::StrCat("its bucket \"", bucket.name, "\"")
                                   : absl::StrCat("its Redis database ", *bucket.redis_db, ", \"", bucket.name, "\",");
     if (bucket.shared()) return absl::AlreadyExistsError(absl::StrCat(rival, " is another shared bucket"));
-    const std::string wanted = KindInWords(share.typed, share.partition.has_value(), share.conflict);
+    const std::string wanted = KindInWords(share.typed, share.tablets.is_together(), share.conflict);
     const std::string found = bucket.cache.has_value() ? "a cache"
                               : bucket.linearizable()
                                   ? "linearizable"
-                                  : KindInWords(bucket.typed, bucket.home.has_value(), bucket.conflict);
+                                  : KindInWords(bucket.typed, bucket.tablets.is_together(), bucket.conflict);
     if (found != wanted) {
       return absl::FailedPreconditionError(absl::StrCat(rival, " is ", found, ", and the shared bucket \"", share.name,
                                                         "\" is ", wanted, ": drop it there"));
@@ -243,7 +249,7 @@ absl::StatusOr<Share> ShareOf(const ClusterState& state, const SiteOrder& order,
               .name = bucket->name,
               .conflict = bucket->conflict,
               .typed = bucket->typed,
-              .partition = bucket->home,
+              .tablets = bucket->tablets,
               .strict = strict,
               .origin = state.sites.self,
               .generation = state.sites.map.generation(),
@@ -259,6 +265,8 @@ absl::Status ShareBucket(const SiteOrder& order, ShareId id, ClusterState* state
     HENGE_ASSIGN_OR_RETURN(*state, order.create(*state));
   }
   HENGE_ASSIGN_OR_RETURN(Share share, ShareOf(*state, order, id));
+  // From now on no site of release 0.4 can join, since it couldn't read the map.
+  if (share.tablets.is_ranged()) state->sites.level = std::max(state->sites.level, kLevelOfTablets);
   std::ranges::find(state->buckets, order.bucket, &Bucket::name)->share = id;
   state->sites.map.Join({.sites = {}, .shares = {std::move(share)}});
   return absl::OkStatus();

@@ -234,7 +234,8 @@ std::vector<PartitionId> JournalKeeper::WithSharedRecords(const Partitions& amon
   Partitions used;
   for (const Bucket& bucket : core_.ring->state().buckets) {
     if (!bucket.shared() || (only != ShareId() && bucket.share != only)) continue;
-    bucket.home.has_value() ? used.set(bucket.home->value()) : used.set();
+    if (bucket.tablets.is_per_slot()) used.set();
+    for (const Tablet& tablet : bucket.tablets.listed()) used.set(tablet.partition.value());
   }
   used &= among;
   std::vector<PartitionId> partitions;

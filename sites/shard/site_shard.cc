@@ -109,7 +109,7 @@ void SiteShard::Parts::EndTenuresOfNewHomes(const ClusterState& before) {
     if (former->role != SiteRole::kLoading && (TakesPops(former->role) || !TakesPops(bucket.role))) continue;
     for (uint32_t p = core.shard; p < kPartitionCount; p += core.shards) {
       const PartitionId partition(static_cast<uint16_t>(p));
-      if (bucket.home.value_or(partition) == partition) core.end_tenure(partition);
+      if (bucket.tablets.Uses(partition)) core.end_tenure(partition);
     }
   }
 }

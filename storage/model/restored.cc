@@ -45,8 +45,7 @@ bool IsSameCluster(std::span<const BackupManifest> parts, const ClusterState& no
 }
 
 bool MayBeConverted(const Bucket& from, const Bucket& to) {
-  return from.name == to.name && from.typed && to.typed && from.home.has_value() && !to.home.has_value() &&
-         !to.cache.has_value();
+  return from.name == to.name && from.typed && to.typed && from.tablets != to.tablets && !to.cache.has_value();
 }
 
 absl::Status DroppedSinceBackup(const std::string& bucket) {

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Counts the allocations, peer calls and record reads of requests on three nodes of one shard, and judges them.
+"""Counts the allocations, peer calls, record reads, jobs and entries of requests on three nodes of one shard.
 
-64 clients send values of 256 bytes, those of Redis in pipelines of 16. The counts hardly depend on the machine.
+It fails beyond their bounds.
+About 64 clients send values of 256 bytes, those of Redis in pipelines of 16. The counts hardly depend on the machine.
 `scripts/build benchmarks` makes the library that counts the allocations.
 """
 
@@ -11,6 +12,7 @@ import statistics
 import struct
 import subprocess
 import sys
+import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -18,14 +20,17 @@ TOP = Path(__file__).resolve().parents[2]
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(TOP / "scripts"))
 
+import tablet_loads  # noqa: E402
 from perf import processes  # noqa: E402
 from perf.redis_clusters import COMMAND_S, HengeRedisCluster  # noqa: E402
-from perf.redis_kinds import BUCKETS  # noqa: E402
+from perf.redis_kinds import CACHE  # noqa: E402
 
 COUNTER = Path("tests/cost/liballocation_counter.so")  # in the build folder
 KEYS = 3000
 REQUESTS = 64_000
 ROUNDS = 3
+TABLETS = 6  # of a new bucket: two for each shard
+JOBS = "henge_requests_total"  # a job that is sent on counts at both nodes
 
 
 @dataclasses.dataclass
@@ -84,6 +89,23 @@ class CountedNodes(HengeRedisCluster):
         return Counts(*([statistics.median(node) for node in zip(*kind, strict=True)]
                         for kind in zip(*rounds, strict=True)))
 
+    def least(self, name: str, load: Callable[[], int], node: int | None = None) -> float:
+        """A counter's growth for one request, at one node or all. A busy machine only adds to it."""
+        def read() -> float:
+            figures = [self.figure(i, name) for i in range(self.size) if node in (None, i)]
+            if None in figures:
+                raise processes.Failure(f"a node doesn't tell {name}")
+            return float(sum(figures))
+
+        rounds = []
+        for _ in range(ROUNDS + 1):
+            before = read()
+            requests = load()
+            rounds.append((read() - before) / requests)
+        if min(rounds) <= 0:
+            raise processes.Failure(f"{name} doesn't count this load")
+        return min(rounds)
+
 
 def pipelines(command: str, port: int) -> Callable[[], int]:
     def load() -> int:
@@ -117,10 +139,44 @@ def of_default_database(nodes: CountedNodes) -> Iterator[Finding]:
 
 
 def of_spread_cache(nodes: CountedNodes) -> Iterator[Finding]:
-    nodes.run(["bucket", "create", "redis-0", "--redis-db", "0", *BUCKETS["henge spread cache"]], COMMAND_S)
+    nodes.run(["bucket", "create", "redis-0", "--redis-db", "0", *CACHE, "--tablets", "per-slot"], COMMAND_S)
     pipelines("SET", nodes.redis_ports[0])()
     gets = nodes.count(pipelines("GET", nodes.redis_ports[0]))
-    yield Finding("peer calls for a pipelined GET in a spread cache", sum(gets.peer_calls), 0.2)
+    yield Finding("peer calls for a pipelined GET in a per-slot cache", sum(gets.peer_calls), 0.2)
+
+
+def create_tablets(nodes: CountedNodes, kind: list[str]) -> dict[int, list[bytes]]:
+    """Returns the keys of each Redis port, once the first node knows all ports."""
+    nodes.run(["bucket", "create", "redis-0", "--redis-db", "0", *kind, "--placement", "spread"], COMMAND_S)
+    tablet_loads.fill(nodes.redis_ports[0])
+    deadline = time.monotonic() + COMMAND_S
+    while set(keys := tablet_loads.keys_by_port(nodes.redis_ports[0])) != set(nodes.redis_ports):
+        if time.monotonic() > deadline:
+            raise processes.Failure(f"CLUSTER SLOTS names the ports {sorted(keys)}, not {nodes.redis_ports}")
+        time.sleep(0.2)
+    return keys
+
+
+def of_pipelines_at_one_node(nodes: CountedNodes, kind: str) -> Iterator[Finding]:
+    for command in ("SET", "GET"):
+        jobs = nodes.least(JOBS, tablet_loads.pipelines(command, {nodes.redis_ports[0]: tablet_loads.KEYS}), node=0)
+        yield Finding(f"jobs for a pipeline of {command} in a {kind} with tablets", jobs * tablet_loads.DEPTH, TABLETS)
+
+
+def of_database_with_tablets(nodes: CountedNodes) -> Iterator[Finding]:
+    keys = create_tablets(nodes, ["--kind", "typed"])
+    # A scan that asked the partition of each key would need thousands.
+    calls = nodes.least("henge_peer_calls_total", tablet_loads.full_scan(nodes.redis_ports[0]), node=0)
+    yield Finding("peer calls of a full SCAN for each tablet", calls / TABLETS, 20)
+    entries = nodes.least("henge_typed_batches_total", tablet_loads.pipelines("SET", keys))
+    yield Finding("entries for a cluster client's pipelined SET", entries, 0.1)
+    yield Finding("jobs for its pipelined GET", nodes.least(JOBS, tablet_loads.pipelines("GET", keys)), 0.2)
+    yield from of_pipelines_at_one_node(nodes, "database")
+
+
+def of_cache_with_tablets(nodes: CountedNodes) -> Iterator[Finding]:
+    create_tablets(nodes, CACHE)
+    yield from of_pipelines_at_one_node(nodes, "cache")
 
 
 def of_versioned_bucket(nodes: CountedNodes) -> Iterator[Finding]:
@@ -133,7 +189,8 @@ def main() -> int:
     parser.add_argument("--build", default=str(TOP / "build"), help="the build folder")
     build = parser.parse_args().build
     too_many = False
-    for suite in (of_default_database, of_spread_cache, of_versioned_bucket):
+    for suite in (of_default_database, of_spread_cache, of_database_with_tablets, of_cache_with_tablets,
+                  of_versioned_bucket):
         with processes.scratch_folder("henge-counts") as folder, CountedNodes(folder, build) as nodes:
             for finding in suite(nodes):
                 is_beyond = finding.count > finding.most

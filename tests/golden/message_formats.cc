@@ -291,6 +291,9 @@ absl::StatusOr<std::string> ContextAgain(const std::string& bytes) {
 }
 
 std::string SampleCursor() { return SealScanCursor({300, "storage key"}, ClusterId(9)); }
+std::string ConvertedCursor() {
+  return SealScanCursor({.partition = 300, .in_partition = "storage key", .conversions = 2}, ClusterId(9));
+}
 absl::StatusOr<std::string> CursorAgain(const std::string& bytes) {
   HENGE_ASSIGN_OR_RETURN(const ScanCursor cursor, OpenScanCursor(bytes, ClusterId(9)));
   return SealScanCursor(cursor, ClusterId(9));
@@ -394,6 +397,7 @@ constexpr GoldenFormat kFormats[] = {
     {"vote-answer", Answer<VoteAnswer>, AnswerAgain},
     {"signal-poll", SamplePoll, DecodeAndEncode<SignalPoll>},
     {"signal-answer", SampleSignals, DecodeAndEncode<SignalAnswer>},
+    {"scan-cursor-converted", ConvertedCursor, CursorAgain},
 };
 
 }  // namespace message_formats

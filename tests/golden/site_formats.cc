@@ -23,7 +23,12 @@ constexpr JointEra kJoint{2, Era(7)};
 SiteMap Map() {
   const Site west{kWest, "west", 2, SitePhase::kLeaving, true, 3, {1, kEast, {"w1:7403", "w2:7403"}}};
   const Site east{kEast, "east", 1, SitePhase::kMember, false, 0, {0, SiteId(), {"e1:7403"}}};
-  Share web{.id = kWeb, .name = "web", .typed = true, .partition = kPartition, .origin = kEast, .generation = 1};
+  Share web{.id = kWeb,
+            .name = "web",
+            .typed = true,
+            .tablets = TabletMap::Together(kPartition),
+            .origin = kEast,
+            .generation = 1};
   web.had_data = true;
   web.defaults.Set(kWest, {60'000, 3});
   web.home.Set(kEast, {kEast, kWest, true});

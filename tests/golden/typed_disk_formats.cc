@@ -170,8 +170,12 @@ absl::StatusOr<std::string> RecordAgain(const std::string& bytes) {
 }
 
 Bucket Together() {
-  return {
-      .id = BucketId(2), .name = "redis-0", .typed = true, .home = PartitionId(300), .redis_db = 0, .key_events = 5};
+  return {.id = BucketId(2),
+          .name = "redis-0",
+          .typed = true,
+          .tablets = TabletMap::Together(PartitionId(300)),
+          .redis_db = 0,
+          .key_events = 5};
 }
 
 std::string HeadKeyBytes() { return StorageKey(StoredKey(Together(), "key")); }
@@ -210,6 +214,24 @@ std::string SwappingState() {
   state = *SwapBucket(*PauseBucket(state, BucketId(3), BucketId(), 7), BucketId(3), 7);
   state = *BeginConversion(state, "redis-0");
   return PauseBucket(state, BucketId(2), state.swaps[0].copy->id, 9)->Encode();
+}
+
+TabletMap ThreeTablets() {
+  const PartitionId partitions[] = {PartitionId(7), PartitionId(300), PartitionId(16383)};
+  return TabletMap::Spread(partitions);
+}
+
+// The database was converted into tablets, and is on its way back.
+std::string StateWithTablets() {
+  ClusterState state = *ClusterState::Decode(SwappingState());
+  state.level = kLevelOfTablets;
+  state.swaps[0].copy->tablets = ThreeTablets();
+  state = *SwapBucket(state, BucketId(2), 9);
+  return BeginConversion(state, "redis-0", {.together = true})->Encode();
+}
+
+std::string TabletKeyBytes() {
+  return StorageKey(StoredKey({.id = BucketId(2), .typed = true, .tablets = ThreeTablets()}, "key"));
 }
 
 std::string ExpiringHash() {
@@ -256,6 +278,8 @@ constexpr GoldenFormat kFormats[] = {
     {"head-expiring-field", ExpiringHash, DecodeAndEncode<Head>},
     {"page-pieces", PageOfPieces, DecodeAndEncode<Head>},
     {"state-swaps", SwappingState, DecodeAndEncode<ClusterState>},
+    {"state-tablets", StateWithTablets, DecodeAndEncode<ClusterState>},
+    {"tablet-key", TabletKeyBytes, MadeAgain<TabletKeyBytes>},
 };
 
 }  // namespace typed_disk_formats

@@ -326,6 +326,7 @@ std::string SelectingResult() {
 }
 
 std::string SwapQuestion() { return SwapCall{SwapStep::kChanges, BucketId(2), 77, 300}.Encode(); }
+std::string SwapQuestionToShard() { return SwapCall{SwapStep::kChanges, BucketId(2), 77, 300, uint16_t{3}}.Encode(); }
 std::string SwapChanges() { return SwapAnswer{{Key()}, 5, {40, 900, 6, "why"}, {{"rename", 7, 8}}}.Encode(); }
 
 constexpr GoldenFormat kFormats[] = {
@@ -382,6 +383,7 @@ constexpr GoldenFormat kFormats[] = {
     {"job-result-selection", SelectingResult, DecodeAndEncode<JobResult>},
     {"swap-call", SwapQuestion, DecodeAndEncode<SwapCall>},
     {"swap-answer", SwapChanges, DecodeAndEncode<SwapAnswer>},
+    {"swap-call-shard", SwapQuestionToShard, DecodeAndEncode<SwapCall>},
 };
 
 }  // namespace typed_message_formats

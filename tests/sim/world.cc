@@ -137,7 +137,7 @@ World::World(const WorldOptions& options, const std::function<void(const std::st
   }
   if (options_.typed.clients > 0) {
     typed_ =
-        std::make_unique<TypedWorkload>(options_.typed, options_.seed, topology, &result_.typed, &result_.violations);
+        std::make_unique<TypedWorkload>(options_.Typed(), options_.seed, topology, &result_.typed, &result_.violations);
   }
   backups_ = std::make_unique<BackupWorkload>(
       BackupPlan{options_.backups, options_.faults.crashes ? options_.backups : 0, options_.bug}, options_.seed,

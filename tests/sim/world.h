@@ -98,6 +98,8 @@ struct WorldOptions {
   static WorldOptions FromSeed(uint64_t seed, Profile profile = Profile::kDrawn);
   // Whether partitions may move.
   bool Moves() const { return topology.orders > 0; }
+  // `typed`, but without tablets if a bug is planted: the tests know which seeds show it then.
+  TypedOptions Typed() const;
   // The cluster as it begins, with its buckets.
   ClusterState FirstState() const;
   std::string Describe() const;

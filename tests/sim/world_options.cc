@@ -238,6 +238,8 @@ void UseTypes(SimRandom random, Profile profile, WorldOptions* o) {
   if (!o->typed.strict && !o->faults.wipe && o->topology.joins == 0 && random.OneIn(2)) o->typed.write_quorum = 1;
   if (random.OneIn(2)) o->typed.blackouts = static_cast<int>(1 + random.Below(3));
   o->typed.upgrades = !o->Moves() && random.OneIn(5);
+  SimRandom tablets = random.Split("tablets");
+  if ((!o->typed.upgrades || profile == Profile::kSwaps) && !tablets.OneIn(3)) o->typed.tablets = 1 + tablets.Below(6);
   if (profile != Profile::kSwaps) return;
   o->typed.swaps = true;
   o->typed.collections = random.OneIn(2);
@@ -312,6 +314,12 @@ WorldOptions WorldOptions::FromSeed(uint64_t seed, Profile profile) {
   return o;
 }
 
+TypedOptions WorldOptions::Typed() const {
+  TypedOptions used = typed;
+  if (bug != PlantedBug::kNone) used.tablets = 0;
+  return used;
+}
+
 ClusterState WorldOptions::FirstState() const {
   std::vector<InitialMember> members;
   for (uint32_t i = 1; i <= nodes; ++i) {
@@ -353,10 +361,11 @@ std::string WorldOptions::Describe() const {
                                           " changes=", updates.changes_of_each, " elsewhere=", updates.elsewhere,
                                           " timeout_ms=", us(updates.timeout) / 1000,
                                           " clocks_apart_ms=", us(clocks_apart) / 1000, " |"),
-      typed.clients == 0 ? ""
-                         : absl::StrCat(" | typed: clients=", typed.clients, " spread=", typed.spread,
-                                        " strict=", typed.strict, " w=", typed.write_quorum, " splits=", typed.splits,
-                                        " blackouts=", typed.blackouts, " upgrades=", typed.upgrades, " |"),
+      typed.clients == 0
+          ? ""
+          : absl::StrCat(" | typed: clients=", typed.clients, " spread=", typed.spread, " tablets=", Typed().tablets,
+                         " strict=", typed.strict, " w=", typed.write_quorum, " splits=", typed.splits,
+                         " blackouts=", typed.blackouts, " upgrades=", typed.upgrades, " |"),
       sequenced.clients == 0 ? ""
                              : absl::StrCat(" | linearizable: clients=", sequenced.clients, " keys=", sequenced.keys,
                                             " lockers=", sequenced.lockers, " watchers=", sequenced.watchers,

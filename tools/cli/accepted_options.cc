@@ -43,7 +43,7 @@ constexpr CommandRow kCommands[] = {
     {"verify", "endpoint output consistency timeout bucket direct"},
     {"bench", "endpoint output consistency timeout bucket direct"},
     {"explain", "endpoint output timeout bucket escaped"},
-    {"ring", "endpoint output timeout escaped"},
+    {"ring", "endpoint output timeout bucket escaped"},
     {"bucket", "endpoint output timeout direct"},
     {"bucket list", kForNodes, "table json raw"},
     {"bucket show", kForNodes},

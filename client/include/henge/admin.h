@@ -266,6 +266,7 @@ struct BucketView {
   std::optional<int> redis_db = {};  // its number on the Redis port
   uint64_t max_memory_bytes = 0;     // of a cache, on each node
   std::string eviction = {};         // of a cache
+  std::string tablets = {};          // of a spread typed bucket or cache: their number, or per-slot
 };
 
 absl::StatusOr<std::vector<BucketView>> ListBuckets(std::string_view endpoints, const AdminOptions& options);
@@ -286,6 +287,7 @@ struct BucketOptions {
   std::string eviction = {};  // of a cache: allkeys-lru, allkeys-lfu, volatile-lru, volatile-ttl or noeviction
   bool shared = false;        // for CreateBucket only: at all sites (henge/sites.h)
   std::string writers = {};   // with `shared`: all or home; empty = home for a strict bucket, otherwise all
+  std::string tablets = {};   // for CreateBucket only: a number, auto or per-slot. It implies the placement spread
 };
 
 // Each returns the version of the cluster state that holds the change. A node with an older version goes by the old
@@ -376,6 +378,8 @@ struct PlanView {
   std::chrono::milliseconds time_left{0};  // at the recent pace; 0: unknown
   std::chrono::milliseconds paused_for{0};
   bool paused_longer = false;  // the pause is older than the node's process, and paused_for counts from its start
+  // By partition with a tablet or a together bucket: the estimated size of its largest copy, with all buckets in it.
+  std::map<uint32_t, uint64_t> partition_bytes = {};
 };
 
 absl::StatusOr<PlanView> GetPlan(std::string_view endpoints, const AdminOptions& options);

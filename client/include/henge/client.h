@@ -361,7 +361,7 @@ class Client {
   std::vector<NodeAddress> Nodes() const;
   uint64_t state_version() const;
   uint64_t cluster_id() const;
-  // The owners of `key`, in preference order.
+  // The owners of `key` in a versioned or linearizable bucket, in preference order.
   std::vector<NodeAddress> Owners(std::string_view key) const;
 
  private:

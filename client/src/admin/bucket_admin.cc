@@ -32,7 +32,9 @@ absl::StatusOr<uint64_t> Propose(std::string_view endpoints, v1::BucketAction ac
   const bool new_kind = bucket.kind == "linearizable" || typed;
   const bool implied = bucket.conflict.empty() || (typed && bucket.conflict == "siblings");
   request.set_conflict(new_kind && implied ? "none" : bucket.conflict);
-  request.set_placement(bucket.placement);
+  // A node that knows no tablets would create a together bucket.
+  request.set_placement(bucket.placement.empty() && !bucket.tablets.empty() ? "spread" : bucket.placement);
+  request.set_tablets(bucket.tablets);
   if (bucket.redis_db.has_value()) request.set_redis_db(*bucket.redis_db);
   if (bucket.max_memory_bytes.has_value()) request.set_max_memory_bytes(*bucket.max_memory_bytes);
   request.set_eviction(bucket.eviction);
@@ -63,6 +65,11 @@ absl::StatusOr<uint64_t> Propose(std::string_view endpoints, v1::BucketAction ac
         "the bucket \"", bucket.name, "\" is local, because the node that was asked runs a henged without sites: ",
         "upgrade all nodes, and then run `henge bucket share ", bucket.name, "`"));
   }
+  if (!bucket.tablets.empty() && bucket.tablets != "per-slot" && !reply.knows_tablets()) {
+    return absl::UnimplementedError(absl::StrCat(
+        "the bucket \"", bucket.name, "\" was created without tablets, because the node that was asked runs an ",
+        "earlier henged: upgrade all nodes, and then convert the bucket or create it again"));
+  }
   return reply.state_version();
 }
 
@@ -84,7 +91,8 @@ absl::StatusOr<std::vector<BucketView>> ListBuckets(std::string_view endpoints, 
                      .ttl = milliseconds(static_cast<int64_t>(bucket.ttl_ms)),
                      .kind = KindOf(bucket),
                      .placement = bucket.typed ? PlacementOf(bucket) : "",
-                     .redis_db = bucket.redis_db});
+                     .redis_db = bucket.redis_db,
+                     .tablets = bucket.typed ? bucket.tablets.CountInWords() : ""});
     if (!bucket.cache.has_value()) continue;
     views.back().conflict = views.back().durability = "none";
     views.back().max_memory_bytes = bucket.cache->bytes_max;

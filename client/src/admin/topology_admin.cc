@@ -77,6 +77,7 @@ absl::StatusOr<PlanView> GetPlan(std::string_view endpoints, const AdminOptions&
   view.time = std::chrono::milliseconds(reply.time_ms());
   view.time_left = std::chrono::milliseconds(reply.left_ms());
   view.short_of_copies = reply.short_of_copies();
+  for (const auto& entry : reply.partition_bytes()) view.partition_bytes[entry.first] = entry.second;
   return view;
 }
 

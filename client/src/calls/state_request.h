@@ -10,6 +10,7 @@ inline v1::ClusterStateRequest StateRequest() {
   request.set_knows_linearizable(true);
   request.set_knows_typed(true);
   request.set_knows_caches(true);
+  request.set_knows_tablets(true);
   return request;
 }
 

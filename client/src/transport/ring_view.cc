@@ -28,13 +28,13 @@ RingView::RingView(RingPtr ring, std::vector<std::shared_ptr<Connection>> all)
     if (at != all_.end()) by_member_[member.id] = at->get();
   }
   for (const Bucket& bucket : ring_->state().buckets) {
-    if (bucket.home.has_value()) homes_.emplace(bucket.name, *bucket.home);
+    if (!bucket.tablets.is_per_slot()) tablets_.emplace(bucket.name, bucket.tablets);
   }
 }
 
 PartitionId RingView::PartitionOfCall(const Call& call) const {
-  const auto home = homes_.empty() ? homes_.end() : homes_.find(call.bucket);
-  return home == homes_.end() ? PartitionOf(call.key) : home->second;
+  const auto found = tablets_.empty() ? tablets_.end() : tablets_.find(call.bucket);
+  return found == tablets_.end() ? PartitionOf(call.key) : found->second.PartitionOfKey(call.key);
 }
 
 Connection* RingView::FindMember(MemberId member) const {

@@ -39,7 +39,7 @@ class RingView {
   const RingPtr ring_;
   const std::vector<std::shared_ptr<Connection>> all_;
   absl::flat_hash_map<MemberId, Connection*> by_member_;
-  absl::flat_hash_map<std::string, PartitionId> homes_;  // of the buckets whose keys lie together, by name
+  absl::flat_hash_map<std::string, TabletMap> tablets_;  // of the buckets that list any, by name
 };
 
 using RingViewPtr = std::shared_ptr<const RingView>;

@@ -11,6 +11,13 @@ namespace henge {
 namespace {
 
 constexpr size_t kBucketBytesMin = 8;
+// The bits above a bucket id are 0 in the states of release 0.4.
+constexpr int kBucketIdBits = 32;
+
+// It is the only conversion of release 0.4, and needs no tablets in its bytes.
+bool IsTogetherToPerSlot(const Bucket& source, const Bucket& copy) {
+  return source.tablets.is_together() && copy.tablets.is_per_slot();
+}
 
 template <class Enum>
 Enum ReadEnum(ByteReader* in, Enum last) {
@@ -81,7 +88,7 @@ void EncodeTypeFields(const std::vector<Bucket>& buckets, ByteWriter* out) {
       out->Varint(bucket.cache->bytes_max);
       out->Byte(static_cast<uint8_t>(bucket.cache->eviction));
     }
-    out->Varint(bucket.home.has_value() ? bucket.home->value() + 1U : 0U);
+    bucket.tablets.Write(out);
     out->Varint(bucket.redis_db.has_value() ? static_cast<uint64_t>(*bucket.redis_db) + 1 : 0);
     out->Varint(bucket.key_events);
   }
@@ -96,8 +103,8 @@ void DecodeTypeFields(ByteReader* in, std::vector<Bucket>* buckets) {
       bucket.cache = CacheSettings{in->VarintUpTo(kCacheBoundMax), ReadEnum(in, EvictionPolicy::kVolatileTtl)};
       if (bucket.cache->bytes_max < kCacheBoundMin || bucket.mode != BucketMode::kStrict) in->Fail();
     }
-    const uint64_t home = in->VarintUpTo(bucket.typed ? kPartitionCount : 0);
-    if (home != 0) bucket.home = PartitionId(static_cast<uint16_t>(home - 1));
+    bucket.tablets = TabletMap::Read(in);
+    if (!bucket.typed && !bucket.tablets.is_per_slot()) in->Fail();
     const uint64_t number = in->VarintUpTo(bucket.typed || bucket.linearizable() ? kRedisDatabases : 0);
     if (number != 0) bucket.redis_db = static_cast<int>(number - 1);
     if (number != 0 && !numbers.insert(number).second) in->Fail();
@@ -106,11 +113,15 @@ void DecodeTypeFields(ByteReader* in, std::vector<Bucket>* buckets) {
 }
 
 void EncodeSwaps(const std::vector<Bucket>& buckets, const std::vector<BucketSwap>& swaps, ByteWriter* out) {
-  for (const Bucket& bucket : buckets) out->Varint(bucket.first_id.value());
+  for (const Bucket& bucket : buckets)
+    out->Varint(uint64_t{bucket.conversions} << kBucketIdBits | bucket.first_id.value());
   out->Varint(swaps.size());
   for (const BucketSwap& swap : swaps) {
     out->Varint(swap.source.value());
-    out->Varint(swap.copy.has_value() ? swap.copy->id.value() : 0);
+    const Bucket& source = *std::ranges::find(buckets, swap.source, &Bucket::id);
+    const bool has_tablets = swap.copy.has_value() && !IsTogetherToPerSlot(source, *swap.copy);
+    out->Varint(uint64_t{has_tablets} << kBucketIdBits | (swap.copy.has_value() ? swap.copy->id.value() : 0));
+    if (has_tablets) swap.copy->tablets.Write(out);
     out->Fixed64(swap.pause);
   }
 }
@@ -118,22 +129,29 @@ void EncodeSwaps(const std::vector<Bucket>& buckets, const std::vector<BucketSwa
 std::vector<BucketSwap> DecodeSwaps(ByteReader* in, BucketId next_id, std::vector<Bucket>* buckets) {
   std::set<BucketId> taken;
   for (Bucket& bucket : *buckets) {
-    bucket.first_id = BucketId(static_cast<uint32_t>(in->VarintUpTo(bucket.typed ? bucket.id.value() - 1 : 0)));
+    const uint64_t line = in->VarintUpTo(bucket.typed ? UINT64_MAX : 0);
+    bucket.first_id = BucketId(static_cast<uint32_t>(line));
+    bucket.conversions = static_cast<uint32_t>(line >> kBucketIdBits);
+    if (bucket.first_id >= bucket.id || (line != 0 && bucket.first_id == BucketId())) in->Fail();
     taken.insert(bucket.id);
   }
   std::set<BucketId> sources;
   std::vector<BucketSwap> swaps(in->VarintUpTo(buckets->size()));
   for (BucketSwap& swap : swaps) {
     swap.source = BucketId(static_cast<uint32_t>(in->VarintUpTo(UINT32_MAX)));
-    const BucketId copy(static_cast<uint32_t>(in->VarintUpTo(next_id.value() - 1)));
+    const uint64_t marked_copy = in->VarintUpTo(uint64_t{1} << kBucketIdBits | UINT32_MAX);
+    const BucketId copy(static_cast<uint32_t>(marked_copy));
+    const bool has_tablets = marked_copy != copy.value();
+    const TabletMap tablets = has_tablets ? TabletMap::Read(in) : TabletMap();
     swap.pause = in->Fixed64();
     const auto source = std::ranges::find(*buckets, swap.source, &Bucket::id);
     if (source == buckets->end() || !source->typed || source->cache.has_value() ||
         !sources.insert(swap.source).second) {
       in->Fail();
-    } else if (copy != BucketId()) {
-      if (copy < swap.source || !source->home.has_value() || !taken.insert(copy).second) in->Fail();
-      swap.copy = Bucket{.id = copy, .name = {}, .typed = true};
+    } else if (marked_copy != 0) {
+      if (copy < swap.source || copy >= next_id || !taken.insert(copy).second) in->Fail();
+      swap.copy = Bucket{.id = copy, .name = {}, .typed = true, .tablets = tablets};
+      if (has_tablets == IsTogetherToPerSlot(*source, *swap.copy)) in->Fail();
     } else if (swap.pause == 0) {
       in->Fail();
     }

@@ -11,6 +11,7 @@
 #include "core/base/byte_codec.h"
 #include "core/base/ids.h"
 #include "core/base/limits.h"
+#include "core/model/ring/tablet_map.h"
 #include "core/model/versions/conflict.h"
 
 namespace henge {
@@ -59,20 +60,25 @@ struct Bucket {
   BucketMode mode = BucketMode::kSloppy;  // kStrict: every request to the bucket is strict
   Durability durability = Durability::kFsync;
   uint64_t ttl_ms = 0;  // for puts that name no expiry, made absolute at the mint; 0 = none
-  // Its keys have the types of Redis, and only a sequencer joins their siblings. Never changes, nor does `home`.
+  // Its keys have the types of Redis, and only a sequencer joins their siblings. Never changes, nor do `tablets`.
   bool typed = false;
-  std::optional<PartitionId> home = {};  // of a typed bucket whose keys lie together
-  std::optional<int> redis_db = {};      // its number on the Redis port
-  uint32_t key_events = 0;               // that its sequencers publish
+  TabletMap tablets = {};            // only a typed bucket lists any
+  std::optional<int> redis_db = {};  // its number on the Redis port
+  uint32_t key_events = 0;           // that its sequencers publish
   // A cache is a typed, strict bucket whose keys lie only in memory. Whether a bucket is one never changes.
   std::optional<CacheSettings> cache = {};
   BucketId first_id = {};  // of the first bucket in its line, if it is a successor
   ShareId share = {};      // not 0: other sites have it, too
   SiteRole role = SiteRole::kLocal;
+  uint32_t conversions = 0;  // in its line, from kLevelOfTablets on
 
   bool operator==(const Bucket&) const = default;
   // The contexts that clients hold are sealed with it, so they outlast a swap.
   BucketId lasting_id() const { return first_id == BucketId() ? id : first_id; }
+  // Whether a conversion lies between an `earlier` bucket of its line and this one.
+  bool IsConvertedSince(const Bucket& earlier) const {
+    return conversions != earlier.conversions || tablets != earlier.tablets;
+  }
   bool shared() const { return share != ShareId(); }
   bool linearizable() const { return conflict == ConflictPolicy::kNone; }
 };
@@ -80,7 +86,7 @@ struct Bucket {
 // A typed bucket that is about to give its name and its settings to a successor (docs/design/0076-swaps.md).
 struct BucketSwap {
   BucketId source;
-  // The spread bucket into which its records are copied. It has no name yet. None: the successor will be empty.
+  // The bucket into which its records are copied. It has no name yet. None: the successor will be empty.
   std::optional<Bucket> copy = {};
   uint64_t pause = 0;  // not 0: the source runs no commands. Random, so that it names one attempt
 

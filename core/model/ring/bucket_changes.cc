@@ -141,7 +141,7 @@ absl::StatusOr<ClusterState> CreateBucket(const ClusterState& state, std::string
 absl::StatusOr<ClusterState> CreateTypedBucket(const ClusterState& state, std::string_view name,
                                                BucketPlacement placement, const BucketSettings& settings) {
   Bucket bucket{.name = std::string(name), .typed = true};
-  if (placement == BucketPlacement::kTogether) bucket.home = HomeOfBucket(name);
+  bucket.tablets = placement == BucketPlacement::kTogether ? TabletMap::Together(HomeOfBucket(name)) : settings.tablets;
   return WithNewBucket(state, std::move(bucket), settings);
 }
 
@@ -149,7 +149,7 @@ absl::StatusOr<ClusterState> CreateCache(const ClusterState& state, std::string_
                                          const BucketSettings& settings) {
   HENGE_RETURN_IF_ERROR(CheckFeature("a cache", kLevelOfTerms, state.level));
   Bucket bucket{.name = std::string(name), .mode = BucketMode::kStrict, .typed = true, .cache = CacheSettings()};
-  if (placement == BucketPlacement::kTogether) bucket.home = HomeOfBucket(name);
+  bucket.tablets = placement == BucketPlacement::kTogether ? TabletMap::Together(HomeOfBucket(name)) : settings.tablets;
   return WithNewBucket(state, std::move(bucket), settings);
 }
 
@@ -215,7 +215,7 @@ const char* KindOf(const Bucket& bucket) {
   if (bucket.typed) return bucket.cache.has_value() ? "cache" : "typed";
   return bucket.linearizable() ? "linearizable" : "versioned";
 }
-const char* PlacementOf(const Bucket& bucket) { return bucket.home.has_value() ? "together" : "spread"; }
+const char* PlacementOf(const Bucket& bucket) { return bucket.tablets.is_together() ? "together" : "spread"; }
 const char* NameOf(BucketMode mode) { return mode == BucketMode::kSloppy ? "sloppy" : "strict"; }
 const char* NameOf([[maybe_unused]] Durability durability) { return "fsync"; }
 

@@ -31,6 +31,8 @@ struct BucketSettings {
   // Of a cache.
   std::optional<uint64_t> bytes_max = {};
   std::optional<EvictionPolicy> eviction = {};
+  // Of a new spread bucket that is typed.
+  TabletMap tablets = {};
 };
 
 // Adds a bucket under an id that was never used (P34). ALREADY_EXISTS: a bucket has this name. INVALID_ARGUMENT: a bad

@@ -60,7 +60,7 @@ ClusterState WithoutTypes(ClusterState state) {
     if (bucket.typed) bucket.conflict = ConflictPolicy::kLastWriterWins;
     bucket.typed = false;
     bucket.cache.reset();
-    bucket.home.reset();
+    bucket.tablets = TabletMap();
     bucket.redis_db.reset();
     bucket.key_events = 0;
   }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
+#include "core/model/ring/stored_key.h"
 
 namespace henge {
 namespace {
@@ -42,7 +43,7 @@ absl::Status CheckEpoch(const Ring& ring, PartitionId partition, LayoutEpoch epo
 
 absl::Status CheckKeyIn(BucketId bucket, std::string_view key) {
   if (IsPageBucket(bucket) && !key.empty() && key.size() <= kRecordKeyBytesMax) return absl::OkStatus();
-  return CheckKey(key);
+  return CheckStoredKey(key);
 }
 
 absl::Status CheckRecordKey(const Ring& ring, const RecordKey& key) {

@@ -23,7 +23,7 @@ Bucket CopyOfShare(const SiteState& sites, const Share& share, BucketId id) {
           .conflict = share.conflict,
           .mode = share.strict ? BucketMode::kStrict : BucketMode::kSloppy,
           .typed = share.typed,
-          .home = share.partition,
+          .tablets = share.tablets,
           .share = share.id,
           .role = has_past ? SiteRole::kLoading : SiteRole::kReader};
 }

@@ -13,6 +13,7 @@
 #include "core/base/byte_codec.h"
 #include "core/base/ids.h"
 #include "core/base/release_level.h"
+#include "core/model/ring/tablet_map.h"
 #include "core/model/versions/conflict.h"
 
 namespace henge {
@@ -84,11 +85,11 @@ struct Share {
   std::string name;
   ConflictPolicy conflict = ConflictPolicy::kSiblings;
   bool typed = false;
-  std::optional<PartitionId> partition = {};  // of all its keys, if they lie together
-  bool strict = false;                        // as each site's bucket begins
-  SiteId origin;                              // the site that has shared it
-  uint32_t generation = 0;                    // of the map at that time
-  bool had_data = false;                      // it was a local bucket before
+  TabletMap tablets = {};   // the same at all sites, which compare records by partition
+  bool strict = false;      // as each site's bucket begins
+  SiteId origin;            // the site that has shared it
+  uint32_t generation = 0;  // of the map at that time
+  bool had_data = false;    // it was a local bucket before
   bool dropped = false;
   SiteSetting<ShareDefaults> defaults = {};
   SiteSetting<ShareHome> home = {};

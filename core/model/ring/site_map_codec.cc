@@ -59,7 +59,7 @@ void WriteShare(const Share& share, ByteWriter* out) {
   out->String(share.name);
   out->Byte(static_cast<uint8_t>(share.conflict));
   out->Byte(share.typed ? 1 : 0);
-  out->Varint(share.partition.has_value() ? share.partition->value() + 1U : 0U);
+  share.tablets.Write(out);
   out->Byte(share.strict ? 1 : 0);
   out->Fixed64(share.origin.value());
   out->Varint(share.generation);
@@ -87,9 +87,8 @@ Share ReadShare(ByteReader* in) {
   share.name = in->String();
   share.conflict = static_cast<ConflictPolicy>(in->VarintUpTo(static_cast<uint8_t>(ConflictPolicy::kLastWriterWins)));
   share.typed = in->VarintUpTo(share.conflict == ConflictPolicy::kSiblings ? 1 : 0) == 1;
-  if (const uint64_t partition = in->VarintUpTo(share.typed ? kPartitionCount : 0); partition != 0) {
-    share.partition = PartitionId(static_cast<uint16_t>(partition - 1));
-  }
+  share.tablets = TabletMap::Read(in);
+  if (!share.typed && !share.tablets.is_per_slot()) in->Fail();
   share.strict = ReadMapFlag(in);
   share.origin = SiteId(in->Fixed64());
   share.generation = ReadGeneration(in);

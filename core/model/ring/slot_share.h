@@ -10,6 +10,7 @@
 
 #include "core/base/limits.h"
 #include "core/model/ring/slot.h"
+#include "core/model/ring/tablet_map.h"
 
 namespace henge {
 
@@ -18,6 +19,13 @@ struct SlotShare {
   uint64_t slots_before = 0;  // of the nodes that come before this one, in an order that all know
 
   bool HasKey(std::string_view key) const { return slots[PartitionOf(key).value()]; }
+
+  bool Meets(const Tablet& tablet) const {
+    for (uint32_t slot = tablet.first_slot; slot <= tablet.last_slot; ++slot) {
+      if (slots[slot]) return true;
+    }
+    return false;
+  }
 
   // Its first slot from `slot` on; kPartitionCount if there is none.
   uint32_t NextFrom(uint32_t slot) const {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "absl/strings/str_cat.h"
 #include "core/model/ring/slot.h"
 
 namespace henge {
@@ -29,14 +30,39 @@ std::string_view PartitionTag(PartitionId partition) {
 }
 
 RecordKey StoredKey(const Bucket& bucket, std::string_view key) {
-  if (!bucket.home.has_value()) return {PartitionOf(key), bucket.id, std::string(key)};
-  RecordKey stored{*bucket.home, bucket.id, std::string(PartitionTag(*bucket.home))};
+  RecordKey stored{bucket.tablets.PartitionOfKey(key), bucket.id, ""};
+  if (!bucket.tablets.is_per_slot()) stored.key = PartitionTag(stored.partition);
   stored.key += key;
   return stored;
 }
 
 std::string_view ClientKey(const Bucket& bucket, std::string_view stored) {
-  return bucket.home.has_value() ? stored.substr(std::min(stored.size(), kPartitionTagBytes)) : stored;
+  return bucket.tablets.is_per_slot() ? stored : stored.substr(std::min(stored.size(), kPartitionTagBytes));
+}
+
+absl::Status CheckKeyFits(const Bucket& bucket, std::string_view key) {
+  const size_t bytes_max = kKeyBytesMax - (bucket.tablets.is_together() ? kPartitionTagBytes : 0);
+  if (key.size() > bytes_max)
+    return absl::InvalidArgumentError(absl::StrCat("the key has ", key.size(), " bytes, the limit is ", bytes_max));
+  if (key.empty() && !bucket.tablets.is_together())
+    return absl::InvalidArgumentError("a key of a spread bucket can't be empty");
+  return absl::OkStatus();
+}
+
+bool LooksTagged(std::string_view stored) {
+  return stored.size() >= kPartitionTagBytes && stored.front() == '{' && stored[kPartitionTagBytes - 1] == '}';
+}
+
+absl::Status CheckStoredKey(std::string_view stored) {
+  return LooksTagged(stored) && stored.size() <= kStoredKeyBytesMax ? absl::OkStatus() : CheckKey(stored);
+}
+
+RecordKey NumberedKeyIn(const Bucket& bucket, PartitionId partition, uint64_t number) {
+  RecordKey stored{partition, bucket.id, std::string(PartitionTag(partition))};
+  if (const std::optional<Tablet> tablet = bucket.tablets.TabletIn(partition); tablet && bucket.tablets.is_ranged())
+    stored.key += PartitionTag(PartitionId(tablet->first_slot));
+  absl::StrAppend(&stored.key, number);
+  return stored;
 }
 
 RecordKey PageKey(const RecordKey& head, uint32_t page) {

@@ -1,5 +1,5 @@
-// The keys of the records of typed buckets. If a bucket's keys lie together, each begins with a hash tag of the
-// bucket's partition. In all other buckets a head has the client's key.
+// The keys of the records of typed buckets. If a bucket lists its tablets, each key begins with a hash tag of its
+// tablet's partition. In all other buckets a head has the client's key.
 //
 // Pure.
 #pragma once
@@ -23,6 +23,14 @@ std::string_view PartitionTag(PartitionId partition);
 
 RecordKey StoredKey(const Bucket& bucket, std::string_view key);
 std::string_view ClientKey(const Bucket& bucket, std::string_view stored);
+// INVALID_ARGUMENT for a client's key that is too long for this placement, or empty in a spread bucket.
+absl::Status CheckKeyFits(const Bucket& bucket, std::string_view key);
+// A client's own hash tag may look the same.
+bool LooksTagged(std::string_view stored);
+// As CheckKey, but a tag doesn't count.
+absl::Status CheckStoredKey(std::string_view stored);
+// A key that clients could use too, in a partition of the bucket.
+RecordKey NumberedKeyIn(const Bucket& bucket, PartitionId partition, uint64_t number);
 
 // The record of a collection's page: the partition's tag, the head's key and the number, in the bucket of pages. Page 0
 // is the head itself.

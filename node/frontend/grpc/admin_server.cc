@@ -29,10 +29,13 @@ namespace {
 // Counts of the last one to two of these intervals show as recent.
 constexpr Duration kNoteInterval = std::chrono::seconds(15);
 
-absl::StatusOr<BucketOrder> OrderFromProto(const v1::ChangeBucketRequest& in) {
+absl::StatusOr<BucketOrder> OrderFromProto(const v1::ChangeBucketRequest& in, int shards) {
   BucketOrder order{.name = in.name(), .conflict = in.conflict(), .mode = in.mode(), .durability = in.durability()};
   order.kind = in.kind();
   order.placement = in.placement();
+  order.tablets = in.tablets();
+  order.shards = shards;
+  order.shared = in.shared();
   if (in.has_redis_db()) order.redis_db = in.redis_db();
   if (in.has_max_memory_bytes()) order.max_memory_bytes = in.max_memory_bytes();
   order.eviction = in.eviction();
@@ -208,7 +211,8 @@ class AdminServer::Service : public v1::Admin::CallbackService {
     if (auto* refused = Refuse(server_.node_.door(), context, judged)) return refused;
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     auto answer = VersionAnswer(reactor, reply);
-    absl::StatusOr<BucketOrder> order = OrderFromProto(*request);
+    reply->set_knows_tablets(true);
+    absl::StatusOr<BucketOrder> order = OrderFromProto(*request, server_.node_.shard_count());
     absl::StatusOr<StateChange> change =
         order.ok() ? ChangeOf(*order, server_.node_.cache_bytes_max()) : absl::StatusOr<StateChange>(order.status());
     if (!change.ok()) {
@@ -454,7 +458,8 @@ void AdminServer::NoteCounters() {
 std::string AdminServer::Encoded(const RingPtr& ring, const v1::ClusterStateRequest& request) {
   std::lock_guard lock(mutex_);
   if (std::exchange(encoded_of_, ring) != ring) encoded_ = {};
-  std::string& encoded = encoded_[request.knows_caches()         ? 3
+  std::string& encoded = encoded_[request.knows_tablets()        ? 4
+                                  : request.knows_caches()       ? 3
                                   : request.knows_typed()        ? 2
                                   : request.knows_linearizable() ? 1
                                                                  : 0];

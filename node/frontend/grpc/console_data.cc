@@ -150,6 +150,7 @@ void BucketToProto(const Bucket& bucket, v1::ConsoleCluster::Bucket* out) {
   out->set_ttl_ms(bucket.ttl_ms);
   out->set_kind(KindOf(bucket));
   if (bucket.typed) out->set_placement(PlacementOf(bucket));
+  if (bucket.typed) out->set_tablets(bucket.tablets.CountInWords());
   if (bucket.cache.has_value()) {
     out->set_max_memory_bytes(bucket.cache->bytes_max);
     out->set_eviction(NameOf(bucket.cache->eviction));

@@ -17,7 +17,15 @@ void FillRingBucket(const Bucket& bucket, v1::RingBucket* out) {
   out->set_read_quorum(bucket.read_quorum);
   out->set_write_quorum(bucket.write_quorum);
   out->set_ttl_ms(bucket.ttl_ms);
-  if (bucket.home.has_value()) out->set_home(bucket.home->value());
+  if (bucket.tablets.is_together()) out->set_home(bucket.tablets[0].partition.value());
+  if (bucket.tablets.is_ranged()) {
+    for (const Tablet& tablet : bucket.tablets.listed()) {
+      v1::RingTablet* const added = out->add_tablets();
+      added->set_first_slot(tablet.first_slot);
+      added->set_last_slot(tablet.last_slot);
+      added->set_partition(tablet.partition.value());
+    }
+  }
   if (bucket.redis_db.has_value()) out->set_redis_db(*bucket.redis_db);
   if (!bucket.cache.has_value()) return;
   out->set_max_memory_bytes(bucket.cache->bytes_max);

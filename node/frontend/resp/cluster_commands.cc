@@ -206,7 +206,7 @@ constexpr PortCommand kClusterRows[] = {
      AnswerFromSlotMap<WriteClusterInfo>},
     {{"cluster|myid", 2, "loading", {}, Role::kNone, "", "The id of this node in CLUSTER NODES."}, AnswerClusterMyId},
     {{"cluster|keyslot", 3, "loading", {}, Role::kNone, "key",
-      "The hash slot of a key, which is its partition in a spread bucket."}, AnswerClusterKeySlot},
+      "The hash slot of a key, which decides its tablet in a spread bucket."}, AnswerClusterKeySlot},
     {{"cluster|myshardid", 2, "loading", {}, Role::kNone, "", "The same as CLUSTER MYID."}, AnswerClusterMyId},
     {{"cluster|countkeysinslot", 3, "", {}, Role::kRead, "slot", "Counts the keys of a hash slot."},
      AnswerCountKeysInSlot},
@@ -250,7 +250,7 @@ bool IsClusterMode(RespSession& session) {
   if (session.at_cluster_port()) return true;
   const RingPtr ring = session.port().node.ring();
   const Bucket* first = FindDatabase(ring->state(), 0);
-  return first != nullptr && !first->home.has_value();
+  return first != nullptr && !first->tablets.is_together();
 }
 
 std::string AnnouncedPort(RespSession& session) {

@@ -8,6 +8,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_format.h"
+#include "coordinator/census/key_census.h"
 #include "core/base/text.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
@@ -171,11 +172,7 @@ void InfoOfSites(InfoPage& page) {
 
 // An estimate from the number of this node's copies.
 uint64_t KeysOfOwnSlots(const InfoPage& page, const Bucket& bucket, uint64_t copies) {
-  if (bucket.home.has_value()) return page.slots->own.PartOf(copies);
-  const auto is_owner = [self = page.port.node.self()](const PreferenceList& owners) {
-    return std::ranges::count(owners, self) > 0;
-  };
-  const auto owned = static_cast<uint64_t>(std::ranges::count_if(page.ring->state().owners, is_owner));
+  const uint64_t owned = SlotsOwnedBy(page.port.node.self(), *page.ring, bucket);
   return owned == 0 ? 0 : page.slots->own.PartOf(copies * kPartitionCount / owned);
 }
 

@@ -22,10 +22,9 @@ KeyReach ReachOfOwners(std::span<const MemberId> owners, const Bucket& bucket, c
 }
 
 KeyReach ReachOfBucket(const Ring& ring, const Bucket& bucket, const std::set<MemberId>& up) {
-  if (bucket.home.has_value()) return ReachOfOwners(ring.Owners(*bucket.home), bucket, up);
   KeyReach best = KeyReach::kNone;
-  for (int slot = 0; slot < kPartitionCount && best != KeyReach::kMajority; ++slot) {
-    best = std::max(best, ReachOfOwners(ring.Owners(PartitionId(static_cast<uint16_t>(slot))), bucket, up));
+  for (size_t i = 0; i < bucket.tablets.size() && best != KeyReach::kMajority; ++i) {
+    best = std::max(best, ReachOfOwners(ring.Owners(bucket.tablets[i].partition), bucket, up));
   }
   return best;
 }

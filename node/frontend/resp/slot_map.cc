@@ -29,13 +29,17 @@ SlotMap MakeSlotMap(RingPtr ring, MemberId self, RespAddresses addresses) {
   for (const auto& [member, endpoint] : map.addresses) {
     if (!map.has_cluster_ports || !endpoint.cluster.empty()) map.masters.try_emplace(member);
   }
-  for (int slot = 0; slot < kPartitionCount; ++slot) {
-    const MemberId master = FirstOwnerAmong(map.masters, *map.ring, PartitionId(static_cast<uint16_t>(slot)));
+  const Bucket* const first = FindDatabase(map.ring->state(), 0);
+  const TabletMap tablets = first != nullptr && first->tablets.is_ranged() ? first->tablets : TabletMap();
+  for (size_t i = 0; i < tablets.size(); ++i) {
+    const Tablet tablet = tablets[i];
+    const MemberId master = FirstOwnerAmong(map.masters, *map.ring, tablet.partition);
     SlotMap::Ranges& ranges = map.masters.at(master);
-    if (ranges.empty() || ranges.back().second != slot - 1) ranges.emplace_back(slot, slot);
-    ranges.back().second = slot;
-    map.own.slots[slot] = master == self;
-    if (master < self) ++map.own.slots_before;
+    const bool goes_on = tablets.is_per_slot() && !ranges.empty() && ranges.back().second == tablet.first_slot - 1;
+    if (!goes_on) ranges.emplace_back(tablet.first_slot, tablet.last_slot);
+    ranges.back().second = tablet.last_slot;
+    for (int slot = tablet.first_slot; slot <= tablet.last_slot; ++slot) map.own.slots[slot] = master == self;
+    if (master < self) map.own.slots_before += tablet.slots();
   }
   return map;
 }
@@ -44,8 +48,7 @@ SlotMap MakeSlotMap(RingPtr ring, MemberId self, RespAddresses addresses) {
 MemberId SentinelMasterOf(const SlotMap& map) {
   const ClusterState& state = map.ring->state();
   const Bucket* const first = FindDatabase(state, 0);
-  const PartitionId home =
-      first != nullptr ? first->home.value_or(PartitionId(0)) : HomeOfBucket(DatabaseName(state, 0));
+  const PartitionId home = first != nullptr ? first->tablets.PartitionOfSlot(0) : HomeOfBucket(DatabaseName(state, 0));
   return FirstOwnerAmong(map.addresses, *map.ring, home);
 }
 

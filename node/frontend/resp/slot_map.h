@@ -1,6 +1,6 @@
 // The ring as clients of Redis Cluster and of Sentinel see it: the members whose Redis port answers, and their slots.
 //
-// A partition is a hash slot. The map only saves a hop: any node serves any key, so none ever says MOVED.
+// It follows the tablets of database 0. The map only saves a hop: any node serves any key, so none ever says MOVED.
 #pragma once
 
 #include <cstdint>

@@ -16,7 +16,7 @@ uint32_t ReadCacheNumber(ByteReader* in) { return static_cast<uint32_t>(in->Vari
 
 std::string ReadCacheKey(PartitionId partition, ByteReader* in) {
   const std::string_view key = in->String();
-  if (key.empty() || key.size() > kKeyBytesMax || PartitionOf(key) != partition) in->Fail();
+  if (key.empty() || key.size() > kStoredKeyBytesMax || PartitionOf(key) != partition) in->Fail();
   return std::string(key);
 }
 

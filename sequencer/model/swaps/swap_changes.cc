@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
+#include "core/model/ring/databases.h"
 #include "core/model/ring/shared_buckets.h"
 
 namespace henge {
@@ -16,6 +17,16 @@ absl::StatusOr<BucketId> TakeBucketId(ClusterState* state) {
     return absl::ResourceExhaustedError("the cluster has used up its ids for buckets");
   }
   return std::exchange(state->next_bucket_id, BucketId(state->next_bucket_id.value() + 1));
+}
+
+absl::Status CheckHasRecordsToConvert(const Bucket& bucket) {
+  if (!bucket.typed) {
+    return absl::FailedPreconditionError(absl::StrCat("the bucket \"", bucket.name, "\" is ", KindOf(bucket),
+                                                      ", and only a typed one has a choice of placements"));
+  }
+  if (!bucket.cache.has_value()) return CheckIsLocal(bucket, "be converted: export it, and import it into a new one");
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the bucket \"", bucket.name, "\" is a cache, which has no records to copy: drop it, and create a new one"));
 }
 
 absl::StatusOr<BucketSwap> TakePausedSwap(BucketId source, uint64_t pause, ClusterState* state) {
@@ -37,21 +48,35 @@ bool HasGivenWay(const ClusterState& state, BucketId id, std::string_view name) 
   return state.level >= kLevelOfSwaps && state.IsDropped(id) && state.FindBucket(name) != nullptr;
 }
 
-absl::Status CheckConvertible(const ClusterState& state, std::string_view name) {
+absl::StatusOr<TabletMap> PlanConversion(const ClusterState& state, std::string_view name, const ConversionGoal& goal) {
   HENGE_RETURN_IF_ERROR(CheckFeature("the conversion of a bucket", kLevelOfSwaps, state.level));
   const Bucket* const bucket = state.FindBucket(name);
   if (bucket == nullptr) return NoSuchBucket(state, name);
-  if (!bucket->home.has_value()) {
-    return absl::AlreadyExistsError(absl::StrCat("the bucket \"", bucket->name, "\" is spread already"));
+  TabletMap wanted = TabletMap::Together(HomeOfBucket(name));
+  if (!goal.together) {
+    HENGE_ASSIGN_OR_RETURN(wanted, ChooseTablets(state, goal.tablets, bucket->redis_db.has_value()));
   }
-  if (!bucket->cache.has_value())
-    return CheckIsLocal(*bucket, "be converted: export it, and import it into a spread one");
-  return absl::FailedPreconditionError(absl::StrCat(
-      "the bucket \"", bucket->name, "\" is a cache, which has no records to copy: drop it, and create a spread one"));
+  const auto meets_goal = [&](const TabletMap& tablets) {
+    if (tablets.is_together() != goal.together) return false;
+    return goal.tablets.kind == TabletWish::Kind::kUnsaid || tablets.size() == wanted.size();
+  };
+  if (const BucketSwap* const swap = state.FindSwap(bucket->id); swap != nullptr && swap->copy.has_value()) {
+    if (meets_goal(swap->copy->tablets)) return swap->copy->tablets;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the bucket \"", bucket->name, "\" is being converted into another placement: wait for that, or --cancel it"));
+  }
+  if (meets_goal(bucket->tablets))
+    return absl::AlreadyExistsError(
+        absl::StrCat("the bucket \"", bucket->name, "\" is ", PlacementOf(*bucket), " already"));
+  HENGE_RETURN_IF_ERROR(CheckHasRecordsToConvert(*bucket));
+  if (!bucket->tablets.is_together())
+    HENGE_RETURN_IF_ERROR(CheckFeature("the conversion of a spread bucket", kLevelOfTablets, state.level));
+  return wanted;
 }
 
-absl::StatusOr<ClusterState> BeginConversion(const ClusterState& state, std::string_view name) {
-  HENGE_RETURN_IF_ERROR(CheckConvertible(state, name));
+absl::StatusOr<ClusterState> BeginConversion(const ClusterState& state, std::string_view name,
+                                             const ConversionGoal& goal) {
+  HENGE_ASSIGN_OR_RETURN(const TabletMap tablets, PlanConversion(state, name, goal));
   const BucketId source = state.FindBucket(name)->id;
   if (const BucketSwap* const swap = state.FindSwap(source); swap != nullptr) {
     if (swap->copy.has_value()) return absl::AlreadyExistsError("the bucket is being converted already");
@@ -59,7 +84,7 @@ absl::StatusOr<ClusterState> BeginConversion(const ClusterState& state, std::str
   }
   ClusterState next = state;
   HENGE_ASSIGN_OR_RETURN(const BucketId copy, TakeBucketId(&next));
-  next.swaps.push_back({.source = source, .copy = Bucket{.id = copy, .name = {}, .typed = true}});
+  next.swaps.push_back({.source = source, .copy = Bucket{.id = copy, .name = {}, .typed = true, .tablets = tablets}});
   return next;
 }
 
@@ -103,7 +128,8 @@ absl::StatusOr<ClusterState> SwapBucket(const ClusterState& state, BucketId sour
   bucket.first_id = bucket.lasting_id();
   if (swap.copy.has_value()) {
     bucket.id = swap.copy->id;
-    bucket.home.reset();
+    bucket.tablets = swap.copy->tablets;
+    if (state.level >= kLevelOfTablets) ++bucket.conversions;
   } else {
     HENGE_ASSIGN_OR_RETURN(bucket.id, TakeBucketId(&next));
   }
@@ -113,7 +139,10 @@ absl::StatusOr<ClusterState> SwapBucket(const ClusterState& state, BucketId sour
 
 ClusterState WithoutSwaps(ClusterState state) {
   state.swaps.clear();
-  for (Bucket& bucket : state.buckets) bucket.first_id = BucketId();
+  for (Bucket& bucket : state.buckets) {
+    bucket.first_id = BucketId();
+    bucket.conversions = 0;
+  }
   return state;
 }
 

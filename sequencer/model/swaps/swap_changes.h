@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/model/ring/cluster_state.h"
+#include "core/model/tablets/tablet_choice.h"
 
 namespace henge {
 
@@ -16,10 +17,17 @@ bool IsPaused(const ClusterState& state, BucketId id);
 // Whether the bucket with this id has had to give its name to another.
 bool HasGivenWay(const ClusterState& state, BucketId id, std::string_view name);
 
-// Why the bucket can't be converted into a spread one. ALREADY_EXISTS: it is spread.
-absl::Status CheckConvertible(const ClusterState& state, std::string_view name);
-// Adds the swap with its copy. Errors as above; ALREADY_EXISTS also if it has a copy.
-absl::StatusOr<ClusterState> BeginConversion(const ClusterState& state, std::string_view name);
+// What a conversion is to make of a bucket. Unless tablets are asked for, any spread bucket will do.
+struct ConversionGoal {
+  bool together = false;
+  TabletWish tablets = {};
+};
+
+// The tablets of the bucket's copy, or why it can have none. ALREADY_EXISTS: the bucket is what the goal says.
+absl::StatusOr<TabletMap> PlanConversion(const ClusterState& state, std::string_view name, const ConversionGoal& goal);
+// Adds the swap with its copy. Errors as above; ALREADY_EXISTS also if it has such a copy.
+absl::StatusOr<ClusterState> BeginConversion(const ClusterState& state, std::string_view name,
+                                             const ConversionGoal& goal = {});
 // Drops the copy. FAILED_PRECONDITION: there is none.
 absl::StatusOr<ClusterState> CancelConversion(const ClusterState& state, std::string_view name);
 

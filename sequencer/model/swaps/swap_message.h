@@ -31,6 +31,8 @@ struct SwapCall {
   BucketId source;
   uint64_t number = 0;
   uint64_t taken = 0;
+  // Each shard notes the changes of a spread bucket for itself. Not one of Fields, since release 0.4 knows none.
+  std::optional<uint16_t> shard = {};
 
   std::string Encode() const;
   static absl::StatusOr<SwapCall> Decode(std::string_view bytes);
@@ -63,7 +65,7 @@ struct ConversionProgress {
 
 struct SwapAnswer {
   std::vector<RecordKey> changed = {};  // the oldest first
-  uint64_t left = 0;                    // further ones
+  uint64_t left = 0;                    // further ones; for kTrack with a shard, the member's further shards
   ConversionProgress progress = {};
   std::vector<CrossSlotUse> crossed = {};
 

@@ -119,6 +119,15 @@ class AsyncCallTest(CallTest):
             self.assertEqual([owner.name for owner in self.client.owners(key)],
                              self.nodes.run(["ring", key], TIMEOUT_S)["owners"])
 
+    def test_the_owners_follow_the_tablets(self):
+        self.client.create_bucket("wide", kind="typed", tablets=5)
+        self.addCleanup(self.nodes.change_bucket, "drop wide --yes")
+        self.nodes.await_state()
+        self.assertEqual(self.client.buckets()["wide"].tablets, 5)
+        for key in "abcdef":
+            self.assertEqual([owner.name for owner in self.client.owners(key, bucket="wide")],
+                             self.nodes.run(["-b", "wide", "ring", key], TIMEOUT_S)["owners"])
+
     def test_reflection_describes_the_ring(self):
         file_containing_symbol = b"\x22\x0ehenge.v1.Admin"
         with grpc.insecure_channel(self.client.members()[0].address, [("grpc.enable_http_proxy", 0)]) as channel:

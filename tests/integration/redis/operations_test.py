@@ -63,10 +63,10 @@ class OperationsTest(unittest.TestCase):
                 henge(nodes, "backup restore monday --into redis-0=copy")
                 henge(nodes, "bucket set copy --redis-db 3")
                 self.assert_restored(nodes, 3, filled)
-                henge(nodes, "bucket create apart --kind typed --placement spread")
+                henge(nodes, "bucket create apart")
                 refused = subprocess.run(nodes.henge_command("backup", "restore", "monday", "--into", "redis-0=apart"),
                                          capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
-                self.assertRegex(refused.stderr, "FAILED_PRECONDITION.*spread.*together")
+                self.assertRegex(refused.stderr, "FAILED_PRECONDITION.*not typed.*is typed")
             with three_nodes("--backup-dir", backups) as nodes:
                 # A client has come early: the database exists, and its sequencer knows the keys as absent.
                 self.assertEqual(contents(nodes, TOGETHER)[0], b":0\r\n")

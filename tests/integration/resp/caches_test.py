@@ -26,7 +26,9 @@ class CacheTest(PortTest):
                               timeout=TIMEOUT_S)
 
     def fill(self, keys, options=""):
-        return self.client.lines(*(f"SET {key} {VALUE} {options}" for key in keys))
+        """In short pipelines, because the tablets run their parts of one in any order."""
+        lines = [f"SET {key} {VALUE} {options}" for key in keys]
+        return [reply for first in range(0, len(lines), 32) for reply in self.client.lines(*lines[first:first + 32])]
 
     def memory(self):
         return max(self.nodes.figure(i, "henge_cache_bytes") for i in range(3))

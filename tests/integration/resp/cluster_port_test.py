@@ -79,7 +79,7 @@ class ClusterPortTest(SlotsTest):
                 self.assertCountEqual(plain("KEYS", "*"), [key for key in keys if slot_of[key] not in slots])
 
     def test_estimated_sizes_add_up(self):
-        self.nodes.change_bucket(f"create large {DATABASES[0]} --redis-db 9")
+        self.nodes.change_bucket(f"create large {DATABASES[0]} --tablets per-slot --redis-db 9")
         self.fill(9, 1001)
         self.until("the sum", lambda: sum(client("DBSIZE") for client, _ in self.masters(9)) == 1001)
 

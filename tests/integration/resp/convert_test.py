@@ -112,7 +112,7 @@ class ConvertTest(PortTest):
         client.lines("MSET a 1 b 2", "RENAME a b", "SUNIONSTORE {x}a {x}b", "SET '' v")
         report = self.convert("db3", "--placement", "spread", "--dry-run").stdout
         self.assertEqual([line.split()[0] for line in report.splitlines()[1:-1]], ["EVAL", "RENAME"], report)
-        for flags, error in [(["db3", "--placement", "together"], "only with --placement spread"),
+        for flags, error in [(["db3"], "say what the bucket is to become"),
                              (["db3", "--cancel"], "nothing to cancel"), (["none", "--placement", "spread"], "none")]:
             done = self.convert(*flags)
             self.assertNotEqual(done.returncode, 0, flags)

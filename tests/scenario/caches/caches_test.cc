@@ -18,7 +18,7 @@ class CacheScenario : public DispatcherScene {
  protected:
   void SetUp() override {
     DispatcherScene::SetUp();
-    Order({.name = "cache", .kind = "cache", .redis_db = 0, .max_memory_bytes = 1 << 20});
+    Order({.name = "cache", .kind = "cache", .redis_db = 0, .max_memory_bytes = 1 << 20, .tablets = "per-slot"});
   }
 
   void Fill() {
@@ -123,7 +123,7 @@ TEST_F(CacheScenario, ListsAndFlushesKeysThatItsSequencerLacks) {
 // The sequencer can't tell that the two other owners hold the key, so no list has it.
 TEST_F(CacheScenario, T27AFlushInATransactionOrScriptReachesKeysThatLookAbsent) {
   Order({.name = "one", .kind = "cache", .placement = "together", .redis_db = 1, .max_memory_bytes = 1 << 20});
-  const std::vector<int> owners = scene_.Owners(std::string(PartitionTag(*FindDatabase(State(1), 1)->home)));
+  const std::vector<int> owners = scene_.Owners(std::string(PartitionTag(*FindDatabase(State(1), 1)->tablets.home())));
   for (const CommandWords& flush : {CommandWords{"FLUSHDB"}, {"EVAL", "return redis.call('flushdb')", "0"}}) {
     Do(owners[0], {"SET", "hidden", "old"}, 1);
     scene_.Run(seconds(12));

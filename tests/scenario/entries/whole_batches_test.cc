@@ -140,7 +140,7 @@ TEST_F(WholeBatchesScenario, T43AScanWaitsForAPendingBatch) {
 }
 
 TEST_F(WholeBatchesScenario, T43AScanOfASpreadBucketPassesOverNoPendingBatch) {
-  Order({.name = "spread", .kind = "typed", .placement = "spread"});
+  Order({.name = "spread", .kind = "typed", .tablets = "per-slot"});
   ASSERT_TRUE(Run(owners_[0], {"SET", tag_, "v"}, "spread").exclusive);
   scene_.node(owners_[0]).Kill();
   const absl::StatusOr<std::vector<std::string>> keys = scene_.Scan(other_, {.bucket = "spread"});
@@ -250,7 +250,7 @@ TEST_F(WholeBatchesScenario, AScriptThatCountsAllKeysMissesNone) {
 }
 
 TEST_F(WholeBatchesScenario, T7ANodeThatWakesFromAPauseDoesNotServeAlone) {
-  Order({.name = "spread", .kind = "typed", .placement = "spread"});
+  Order({.name = "spread", .kind = "typed", .tablets = "per-slot"});
   for (int delay = 0; delay < 400; delay += 40) {
     // Each key is the first of its partition, so the pause falls into an election.
     const std::string key = absl::StrCat("n", delay);

@@ -100,6 +100,25 @@ TEST_F(SitesTest, I42AfterASplitOfTenMinutesBeyondTheJournalBothHaveAllAndNothin
   }
 }
 
+TEST_F(SitesTest, ASharedBucketHasTheSameTabletsAtBothSites) {
+  Begin();
+  ASSERT_TRUE(sites_.Until([this] { return sites_.RingOf(kEast)->state().sites.uses_cuts(); }, seconds(30)));
+  ASSERT_EQ(sites_.CreateShared(kEast, {.name = "wide", .kind = "typed", .tablets = "4"}), absl::OkStatus());
+  ASSERT_TRUE(
+      sites_.Until([this] { return sites_.Serves(kEast, "wide") && sites_.Serves(kWest, "wide"); }, minutes(1)));
+  const TabletMap tablets = sites_.RingOf(kWest)->state().FindBucket("wide")->tablets;
+  EXPECT_TRUE(tablets.size() == 4 && tablets == sites_.RingOf(kEast)->state().FindBucket("wide")->tablets);
+  sites_.links().CutBoth(kEast, kWest);
+  for (const int site : {kEast, kWest}) {
+    for (int key = 0; key < 12; ++key) EXPECT_EQ(sites_.Command(site, "wide", {"INCR", absl::StrCat(key)}).integer, 1);
+  }
+  sites_.links().Heal();
+  Rest();
+  for (const int site : {kEast, kWest}) {
+    for (int key = 0; key < 12; ++key) EXPECT_EQ(sites_.Command(site, "wide", {"GET", absl::StrCat(key)}).text, "2");
+  }
+}
+
 TEST_F(SitesTest, I44WhileASiteIsAwayTheOtherReplacesADiskGrowsAndReapsItsLocalBuckets) {
   Begin();
   Scene& east = sites_.at(kEast);

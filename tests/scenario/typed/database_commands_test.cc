@@ -44,9 +44,10 @@ class DatabaseScenario : public DispatcherScene {
 };
 
 TEST_F(DatabaseScenario, EachKindOfBucketIsListedCountedAndFlushed) {
-  Order({.name = "wide", .kind = "typed", .placement = "spread", .redis_db = 1});
+  Order({.name = "wide", .kind = "typed", .redis_db = 1, .tablets = "per-slot"});
   Order({.name = "locks", .kind = "linearizable", .redis_db = 2});
-  for (const int database : {0, 1, 2}) {
+  Order({.name = "tablets", .kind = "typed", .redis_db = 3, .tablets = "4"});
+  for (const int database : {0, 1, 2, 3}) {
     SCOPED_TRACE(database);
     const Keys keys = Fill(database, 30);
     Do(1, {"SET", "brief", "v", "PX", "1"}, database);
@@ -64,11 +65,11 @@ TEST_F(DatabaseScenario, EachKindOfBucketIsListedCountedAndFlushed) {
   EXPECT_THAT(Scan(1), IsEmpty());
   EXPECT_EQ(Do(5, {"DBSIZE"}, 2), ":30\r\n");
   EXPECT_EQ(Do(5, {"FLUSHALL", "ASYNC"}, 1), "+OK\r\n");
-  for (const int database : {0, 1, 2}) EXPECT_EQ(Do(1, {"RANDOMKEY"}, database), "$-1\r\n");
+  for (const int database : {0, 1, 2, 3}) EXPECT_EQ(Do(1, {"RANDOMKEY"}, database), "$-1\r\n");
 }
 
 TEST_F(DatabaseScenario, AnyNodeGoesOnWithTheScanOfASpreadBucket) {
-  Order({.name = "wide", .kind = "typed", .placement = "spread", .redis_db = 1});
+  Order({.name = "wide", .kind = "typed", .redis_db = 1, .tablets = "per-slot"});
   const Keys keys = Fill(1, 60, std::string(500, 'k'));
   EXPECT_EQ(Scan(1, {"COUNT", "5"}), keys);
   EXPECT_GE(pages_, 5);
@@ -87,7 +88,7 @@ TEST_F(DatabaseScenario, DatabasesOfOnePartitionStayApart) {
 }
 
 TEST_F(DatabaseScenario, ALargeDatabaseIsCountedByItsOwners) {
-  Order({.name = "wide", .kind = "typed", .placement = "spread", .redis_db = 0});
+  Order({.name = "wide", .kind = "typed", .redis_db = 0, .tablets = "per-slot"});
   Fill(0, kExactSizeSpreadMax + 7, "{tag}");
   scene_.Run(seconds(1));
   EXPECT_EQ(Do(scene_.Others("tag")[0], {"DBSIZE"}), absl::StrCat(":", kExactSizeSpreadMax + 7, "\r\n"));

@@ -149,7 +149,7 @@ TEST_F(PageRecordsScenario, PagesAreNoKeysAndNoScanShipsThem) {
 }
 
 TEST_F(PageRecordsScenario, AScanGivesAHashWholeOrSaysThatItDoesNot) {
-  Order({.name = "wide", .kind = "typed", .placement = "spread", .redis_db = 1});
+  Order({.name = "wide", .kind = "typed", .redis_db = 1, .tablets = "per-slot"});
   for (const int database : {0, 1}) {
     const std::string large(1'000'000, 'v');
     Fill("many", kFields, "v", database);

@@ -24,7 +24,7 @@ class SwapScenario : public DispatcherScene {
     scene_.Run(seconds(1));
   }
   const Bucket& Database() { return *FindDatabase(State(owners_[1]), 0); }
-  bool IsSpread() { return !Database().home.has_value(); }
+  bool IsSpread() { return !Database().tablets.is_together(); }
   void Convert() {
     scene_.node(other_).node().OrderConversion({ConversionOrder::Action::kBegin, "redis-0"},
                                                [](const auto& report) { EXPECT_TRUE(report.ok()); });
@@ -69,7 +69,9 @@ TEST_F(SwapScenario, T48WhatChangesDuringTheCopyIsCopiedAgain) {
   Fill(50);
   scene_.node(other_).Kill();
   scene_.Run(seconds(30));
-  scene_.node(owners_[1]).node().OrderConversion({ConversionOrder::Action::kBegin, "redis-0"}, [](const auto&) {});
+  scene_.node(owners_[1])
+      .node()
+      .OrderConversion({ConversionOrder::Action::kBegin, "redis-0", "spread", "per-slot"}, [](const auto&) {});
   scene_.Run(seconds(10));
   ASSERT_FALSE(IsSpread());
   EXPECT_EQ(Do(owners_[2], {"DEL", "key1"}), ":1\r\n");

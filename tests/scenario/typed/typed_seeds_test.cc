@@ -41,10 +41,11 @@ TEST(TypedSeedsTest, BucketsAreSwappedWhileClientsWork) {
 
 bool SomeSeedOfEverythingShows(PlantedBug bug, const std::string& invariant) {
   for (uint64_t seed = 1; seed <= 200; ++seed) {
-    const EverythingPlan plan = EverythingPlan::FromSeed(seed, bug);
+    EverythingPlan plan = EverythingPlan::FromSeed(seed, bug);
     if (plan.has_faults() == (bug == PlantedBug::kFixedTimeouts)) continue;
     if (std::ranges::count(RunEverything(plan).violations, invariant, &Violation::invariant) > 0) {
-      return RunEverything(EverythingPlan::FromSeed(seed)).violations.empty();
+      plan.bug = PlantedBug::kNone;
+      return RunEverything(plan).violations.empty();
     }
   }
   return false;

@@ -1,4 +1,4 @@
-// The clients of the profile `everything` that don't block: banks, single writers of keys, and large values.
+// The clients of the profile `everything` that don't block: banks, single writers of keys, pipelines, and large values.
 #include "absl/strings/numbers.h"
 #include "tests/sim/everything/actors.h"
 
@@ -7,6 +7,7 @@ namespace {
 
 constexpr int kBankAccounts = 10;
 constexpr int64_t kOpeningBalance = 1000;
+constexpr int kGrowthOfPipeline = 20;  // so that a list soon has pages
 // An attempt that a node has forwarded before its client left may begin for so long (T8).
 constexpr Duration kAttemptLifeMax = std::chrono::seconds(5);
 
@@ -97,6 +98,38 @@ Task<void> UseOwnKey(Stage* stage, std::string bucket, std::string key) {
   }
 }
 
+// For each tag it adds to a counter and to a list. Then it reads all counters in one command.
+std::string GrowingPipeline(const std::vector<std::string>& tags) {
+  std::string commands;
+  std::string read = "mget";
+  for (const std::string& tag : tags) {
+    absl::StrAppend(&commands, "incrby ", tag, "sum ", kGrowthOfPipeline, ";rpush ", tag, "list");
+    for (int item = 0; item < kGrowthOfPipeline; ++item) absl::StrAppend(&commands, " item", item);
+    commands += ';';
+    absl::StrAppend(&read, " ", tag, "sum");
+  }
+  return commands + read;
+}
+
+// I30: no command of a pipeline is lost or runs twice, also if a conversion divides its job anew.
+Task<void> UsePipelines(Stage* stage) {
+  PortClient client{.bucket = kBankBucket, .node = stage->AnyNode(), .pipelines = true};
+  const std::string commands = GrowingPipeline(stage->tags);
+  std::vector<int64_t> sizes(2 * stage->tags.size());
+  for (int64_t sent = kGrowthOfPipeline; stage->clients_work(); sent += kGrowthOfPipeline) {
+    co_await Think(stage, stage->result.meetings.IsUnderWay(Happening::kConversion) ? 40 : 200);
+    const Stage::Reply reply = co_await stage->Call(&client, commands);
+    for (size_t i = 0; reply.has_value() && i < sizes.size(); ++i) {
+      const int64_t least = sizes[i] + kGrowthOfPipeline;
+      sizes[i] = reply->elements.at(i).integer;
+      if (sizes[i] < least || sizes[i] > sent)
+        stage->Report("I30", absl::StrCat("reply ", i, " of a pipeline is ", sizes[i], ", not ", least, " to ", sent));
+      if (i % 2 == 0 && NumberIn(reply->elements.back().elements.at(i / 2)) < sizes[i])
+        stage->Report("I31", absl::StrCat("the read of a pipeline has missed its write ", i));
+    }
+  }
+}
+
 Task<std::optional<ClientReply>> AskVersioned(Stage* stage, ClientOp op, std::string key) {
   ClientRequest request =
       stage->scene.RequestOf(op, key, op == ClientOp::kPut ? key : "", {.patience = std::chrono::seconds(5)});
@@ -143,6 +176,7 @@ void StartClients(Stage* stage) {
     stage->Start("a writer", UseOwnKey(stage, bucket, tag + "own"));
   }
   stage->Start("the puts", PutVersions(stage));
+  if (stage->plan.tablets > 0) stage->Start("the pipelines", UsePipelines(stage));
   StartWaitingClients(stage);
 }
 

@@ -12,6 +12,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr uint64_t kHundredMegabits = 12'500'000;
+constexpr size_t kDrawnTabletsMax = 8;
 // For the clients and tasks that are under way when the last fault ends.
 constexpr Duration kTimeToEnd = seconds(180);
 
@@ -78,6 +79,12 @@ EverythingPlan EverythingPlan::FromSeed(uint64_t seed, PlantedBug bug) {
   if (!is_calm && backup != plan.events.end() && random.OneIn(2)) {
     plan.events.push_back({Happening::kBadLink, backup->at + milliseconds(30), milliseconds(300), backup->node});
   }
+  // The searches for planted bugs are tuned to runs without tablets.
+  SimRandom placing = random.Split("tablets");
+  if (bug == PlantedBug::kNone && !placing.OneIn(3)) {
+    plan.tablets = 1 + placing.Below(kDrawnTabletsMax);
+    plan.other_tablets = 1 + (plan.tablets + placing.Below(kDrawnTabletsMax - 1)) % kDrawnTabletsMax;
+  }
   return plan;
 }
 
@@ -87,8 +94,9 @@ bool EverythingPlan::has_faults() const { return std::ranges::any_of(events, IsF
 
 std::string EverythingPlan::Describe() const {
   std::string text =
-      absl::StrCat("nodes=", nodes, " shards=", shards, " link=", link_bytes_per_second, " large=", large_bytes,
-                   " flush_deletes=", flush_deletes_max, " timeout_ms=", client_timeout / milliseconds(1), " |");
+      absl::StrCat("nodes=", nodes, " shards=", shards, " tablets=", tablets, ",", other_tablets,
+                   " link=", link_bytes_per_second, " large=", large_bytes, " flush_deletes=", flush_deletes_max,
+                   " timeout_ms=", client_timeout / milliseconds(1), " |");
   for (const Event& event : events) {
     absl::StrAppend(&text, " ", kHappeningNames[static_cast<size_t>(event.what)], ":n", event.node, "@",
                     event.at / milliseconds(1));

@@ -29,6 +29,9 @@ struct EverythingPlan {
   Duration duration{0};  // within which the events begin
   Duration client_timeout{0};
   std::vector<Event> events = {};
+  // Of the spread buckets. 0: they have a partition for each slot, and the bank is converted only once.
+  size_t tablets = 0;
+  size_t other_tablets = 0;  // the bank goes from together to `tablets`, to these, and back to together
 
   static EverythingPlan FromSeed(uint64_t seed, PlantedBug bug = PlantedBug::kNone);
   bool Has(Happening what) const;

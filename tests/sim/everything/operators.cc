@@ -8,6 +8,7 @@
 #include "membership/topology/topology_changes.h"
 #include "membership/topology/topology_plan.h"
 #include "storage/model/backup_set.h"
+#include "tests/sim/cluster/drawn_tablets.h"
 #include "tests/sim/everything/actors.h"
 
 namespace henge::sim {
@@ -31,21 +32,24 @@ Task<bool> ProposeChange(Stage* stage, StateChange change) {
   co_return decided.has_value() && decided->ok();
 }
 
-absl::StatusOr<ClusterState> WithTypedBucket(const ClusterState& state, const std::string& name, bool together,
-                                             BucketMode mode = BucketMode::kStrict) {
-  const BucketPlacement placement = together ? BucketPlacement::kTogether : BucketPlacement::kSpread;
+TabletMap WithTheBank() { return TabletMap::Together(HomeOfBucket(kBankBucket)); }
+
+absl::StatusOr<ClusterState> WithTypedBucket(const ClusterState& state, const std::string& name,
+                                             const TabletMap& tablets, BucketMode mode = BucketMode::kStrict) {
+  const BucketPlacement placement = tablets.is_together() ? BucketPlacement::kTogether : BucketPlacement::kSpread;
   HENGE_ASSIGN_OR_RETURN(ClusterState next, CreateTypedBucket(state, name, placement, {.mode = mode}));
-  if (together) next.buckets.back().home = HomeOfBucket(kBankBucket);
+  next.buckets.back().tablets = tablets;
   return next;
 }
 
-absl::StatusOr<ClusterState> WithAllBuckets(const ClusterState& state) {
-  HENGE_ASSIGN_OR_RETURN(ClusterState next, WithTypedBucket(state, kBankBucket, /*together=*/true));
-  HENGE_ASSIGN_OR_RETURN(next, WithTypedBucket(next, kWideBucket, /*together=*/false));
-  HENGE_ASSIGN_OR_RETURN(next, WithTypedBucket(next, kJobsBucket, /*together=*/true, BucketMode::kSloppy));
-  HENGE_ASSIGN_OR_RETURN(next, WithTypedBucket(next, kScratchBucket, /*together=*/true));
-  HENGE_ASSIGN_OR_RETURN(next,
-                         CreateCache(next, kPagesBucket, BucketPlacement::kSpread, {.bytes_max = kCacheBoundMin}));
+absl::StatusOr<ClusterState> WithAllBuckets(const ClusterState& state, size_t tablets) {
+  HENGE_ASSIGN_OR_RETURN(ClusterState next, WithTypedBucket(state, kBankBucket, WithTheBank()));
+  HENGE_ASSIGN_OR_RETURN(const TabletMap spread, DrawnTablets(next, tablets));
+  HENGE_ASSIGN_OR_RETURN(next, WithTypedBucket(next, kWideBucket, spread));
+  HENGE_ASSIGN_OR_RETURN(next, WithTypedBucket(next, kJobsBucket, WithTheBank(), BucketMode::kSloppy));
+  HENGE_ASSIGN_OR_RETURN(next, WithTypedBucket(next, kScratchBucket, WithTheBank()));
+  const BucketSettings cache{.bytes_max = kCacheBoundMin, .tablets = spread};
+  HENGE_ASSIGN_OR_RETURN(next, CreateCache(next, kPagesBucket, BucketPlacement::kSpread, cache));
   return CreateBucket(next, kControlBucket, ConflictPolicy::kNone, {});
 }
 
@@ -64,18 +68,41 @@ Task<void> FlushScratch(Stage* stage, int node) {
   if (read.kind != RespValue::Kind::kNull) stage->Report("I40", key + " has outlasted a flush");
 }
 
-Task<void> ConvertBank(Stage* stage, int node) {
-  for (int looks = 0; stage->ring()->state().FindBucket(kBankBucket)->home.has_value(); ++looks) {
+// It follows from the present placement alone, so two operators agree.
+ConversionOrder NextConversion(const EverythingPlan& plan, const TabletMap& present) {
+  ConversionOrder order{ConversionOrder::Action::kBegin, kBankBucket};
+  if (present.is_together()) {
+    order.tablets = WordForTablets(plan.tablets);
+  } else if (present.size() == plan.tablets) {
+    order.tablets = WordForTablets(plan.other_tablets);
+  } else {
+    order.placement = "together";
+  }
+  return order;
+}
+
+// A bank with a partition for each slot stays so, since its conversion would read them all.
+Task<void> ConvertBankOnce(Stage* stage, int node) {
+  const Bucket bank = *stage->ring()->state().FindBucket(kBankBucket);
+  const ConversionOrder order = NextConversion(stage->plan, bank.tablets);
+  for (int looks = 0; !bank.tablets.is_per_slot() && !stage->ring()->state().IsDropped(bank.id); ++looks) {
     if (looks % 10 == 0 && stage->scene.node(node).running()) {
-      stage->scene.node(node).node().OrderConversion(
-          {ConversionOrder::Action::kBegin, kBankBucket}, [stage](const absl::StatusOr<ConversionReport>& report) {
-            stage->Log("Conversion", report.ok() ? report->progress.waits_for : report.status().ToString());
-          });
+      stage->scene.node(node).node().OrderConversion(order, [stage](const absl::StatusOr<ConversionReport>& report) {
+        stage->Log("Conversion", report.ok() ? report->progress.waits_for : report.status().ToString());
+      });
     }
     if (looks % 10 == 0) node = stage->NodeAfter(node);
     co_await stage->Sleep(kOperatorPause);
   }
   co_await AuditBanks(stage, kBankBucket);
+}
+
+Task<void> ConvertBank(Stage* stage, int node) {
+  if (stage->plan.tablets == 0) co_return co_await ConvertBankOnce(stage, node);
+  for (uint64_t left = 1 + stage->random.Below(4); left > 0; --left) {
+    stage->clients_until = std::max<SimTime>(stage->clients_until, stage->now() + 5 * kOperatorPause);
+    co_await ConvertBankOnce(stage, node);
+  }
 }
 
 Task<void> MovePartitions(Stage* stage, int node) {
@@ -156,15 +183,21 @@ Task<void> TakeBackup(Stage* stage, int late) {
   }
 }
 
-// I25, I36: both banks come back whole, into new buckets in the same partitions.
+// I25, I36: both banks come back whole, into new buckets. In a run with tablets these may have any placement.
 Task<void> RestoreBanks(Stage* stage, std::string backup, int node) {
   stage->restored.insert(backup);
-  const bool together = stage->folder.Load(backup).front().state.FindBucket(kBankBucket)->home.has_value();
+  bool together = stage->folder.Load(backup).front().state.FindBucket(kBankBucket)->tablets.is_together();
+  size_t tablets = 0;
+  if (stage->plan.tablets > 0) {
+    together = stage->random.OneIn(2);
+    tablets = stage->random.OneIn(2) ? stage->plan.tablets : stage->random.Below(4);
+  }
   const std::string bank = absl::StrCat("bank", ++stage->names);
   const std::string wide = absl::StrCat("wide", stage->names);
   const StateChange create = [=](const ClusterState& state) -> absl::StatusOr<ClusterState> {
-    HENGE_ASSIGN_OR_RETURN(const ClusterState next, WithTypedBucket(state, bank, together));
-    return WithTypedBucket(next, wide, /*together=*/false);
+    HENGE_ASSIGN_OR_RETURN(const TabletMap spread, DrawnTablets(state, tablets));
+    HENGE_ASSIGN_OR_RETURN(const ClusterState next, WithTypedBucket(state, bank, together ? WithTheBank() : spread));
+    return WithTypedBucket(next, wide, spread);
   };
   while (stage->ring()->state().FindBucket(bank) == nullptr) co_await ProposeChange(stage, create);
   BackupOrder order{BackupOrder::Action::kRestore, backup};
@@ -186,7 +219,9 @@ Task<void> CreateBuckets(Stage* stage) {
   stage->tags.emplace_back(PartitionTag(HomeOfBucket(kBankBucket)));
   while (stage->tags.size() < 4)
     stage->tags.push_back(absl::StrCat("{", stage->tags.size(), "-", stage->random.Below(1000), "}"));
-  while (stage->ring()->state().FindBucket(kBankBucket) == nullptr) co_await ProposeChange(stage, WithAllBuckets);
+  const size_t tablets = stage->plan.tablets;
+  const StateChange create = [tablets](const ClusterState& state) { return WithAllBuckets(state, tablets); };
+  while (stage->ring()->state().FindBucket(kBankBucket) == nullptr) co_await ProposeChange(stage, create);
   co_await stage->Sleep(5 * kOperatorPause);
 }
 

@@ -14,6 +14,19 @@ namespace {
 constexpr Duration kCalmTimeout = std::chrono::seconds(30);
 constexpr size_t kShownCommandBytes = 90;
 
+// Its value has all replies as elements, or is the first error.
+CommandEnd EndOfPipeline(const CommandReply& reply) {
+  CommandEnd end = EndOfCommands(reply);
+  end.value = RespValue();
+  end.value.kind = RespValue::Kind::kArray;
+  for (const std::string& bytes : reply.replies) {
+    const RespValue value = *ParseRespValue(bytes);
+    if (value.kind == RespValue::Kind::kError) return {end.kind, end.exclusive, value};
+    end.value.elements.push_back(value);
+  }
+  return end;
+}
+
 }  // namespace
 
 Stage::Stage(const EverythingPlan& run_plan, std::function<void(const std::string&)> show)
@@ -87,7 +100,8 @@ Task<Stage::Reply> Stage::Call(PortClient* client, std::string commands, std::ve
   CommandRequest request{.bucket = client->bucket, .watched = std::move(watched)};
   for (const absl::string_view command : absl::StrSplit(commands, ';'))
     request.commands.push_back(absl::StrSplit(command, ' '));
-  request.transaction = request.commands.size() > 1;
+  request.transaction = request.commands.size() > 1 && !client->pipelines;
+  const auto end_of = client->pipelines ? &EndOfPipeline : &EndOfCommands;
   commands = absl::StrCat(client->bucket, " at n", client->node, ": ", commands.substr(0, kShownCommandBytes));
   const auto closed = std::make_shared<bool>(false);
   const auto has_closed = [closed] { return *closed; };
@@ -97,10 +111,10 @@ Task<Stage::Reply> Stage::Call(PortClient* client, std::string commands, std::ve
   request.wait = std::make_shared<ClientWait>(std::move(blocked), ClientWait::Connection{2 * kCalmTimeout, has_closed});
   if (plan.bug != PlantedBug::kIgnoredDepartures) request.client = std::make_shared<ClientPresence>(has_closed);
   const Duration timeout = client->extra_time + (plan.has_faults() ? plan.client_timeout : kCalmTimeout);
-  const auto asking = AskNode<CommandEnd>(client->node, timeout, [&request](SimNode& node, auto answer) {
+  const auto asking = AskNode<CommandEnd>(client->node, timeout, [&request, end_of](SimNode& node, auto answer) {
     absl::StatusOr<Pass<CommandRequest>> pass = node.node().door().Admit({"simulated", ""}, std::move(request));
     if (!pass.ok()) return answer({CommandEnd::Kind::kRefused});
-    node.node().Serve(*std::move(pass), [answer](const CommandReply& reply) { answer(EndOfCommands(reply)); });
+    node.node().Serve(*std::move(pass), [answer, end_of](const CommandReply& reply) { answer(end_of(reply)); });
   });
   std::optional<CommandEnd> end = co_await asking;
   *closed = true;

@@ -32,6 +32,7 @@ struct PortClient {
   int node = 1;
   Duration extra_time{0};              // beyond the plan's timeout
   std::function<void()> blocked = {};  // its command has a place in line
+  bool pipelines = false;              // several commands are no transaction, but their replies still form an array
 };
 
 class Stage {

@@ -25,7 +25,8 @@ void OrderRunningNodes(Scene& scene, const BackupOrder& order) {
 
 void OrderSpreading(SimNode* node) {
   if (node == nullptr) return;
-  node->node().OrderConversion({ConversionOrder::Action::kBegin, kConvertedBucket}, [](const auto&) {});
+  node->node().OrderConversion({ConversionOrder::Action::kBegin, kConvertedBucket, "spread", "per-slot"},
+                               [](const auto&) {});
 }
 
 }  // namespace
@@ -89,7 +90,7 @@ void SiteOperators::BeginConversion(int site) {
     if (jobs == nullptr) return absl::NotFoundError("the jobs are not shared yet");
     HENGE_ASSIGN_OR_RETURN(ClusterState next, CreateTypedBucket(state, kConvertedBucket, BucketPlacement::kTogether,
                                                                 {.mode = BucketMode::kStrict}));
-    next.buckets.back().home = jobs->home;
+    next.buckets.back().tablets = jobs->tablets;
     return next;
   };
   SimNode* const node = sites_.AnyRunning(site);
@@ -108,7 +109,7 @@ void SiteOperators::Judge(int site) {
     if (!wrong.empty()) ledger_.Report("I51", absl::StrCat("in backup ", number, " of site ", site, ": ", wrong));
   }
   const auto is_spread = [&] {
-    if (sites_.RingOf(site)->state().FindBucket(kConvertedBucket)->home.has_value()) {
+    if (sites_.RingOf(site)->state().FindBucket(kConvertedBucket)->tablets.is_together()) {
       OrderSpreading(sites_.AnyRunning(site));
       return false;
     }

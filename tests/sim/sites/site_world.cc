@@ -148,7 +148,7 @@ BucketOrder SiteWorld::OrderOf(const std::string& bucket) const {
   BucketOrder order{.name = bucket};
   if (bucket == kLastBucket) order.conflict = "lww";
   if (bucket == kWebBucket || bucket == kJobsBucket) order.kind = "typed";
-  if (bucket == kWebBucket && plan_.is_spread) order.placement = "spread";
+  if (bucket == kWebBucket && plan_.is_spread) order.tablets = "per-slot";
   if (bucket == kJobsBucket) order.mode = "strict";
   return order;
 }

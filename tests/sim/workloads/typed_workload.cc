@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/stored_key.h"
+#include "tests/sim/cluster/drawn_tablets.h"
 
 namespace henge::sim {
 namespace {
@@ -50,15 +51,19 @@ TypedWorkload::TypedWorkload(TypedOptions options, uint64_t seed, TopologyPlace 
 }
 
 void TypedWorkload::Start(Duration duration) {
-  const auto create = [options = options_](const ClusterState& state) {
+  const auto create = [options = options_](const ClusterState& state) -> absl::StatusOr<ClusterState> {
+    const size_t count = options.spread || options.swaps ? options.tablets : 0;
+    HENGE_ASSIGN_OR_RETURN(const TabletMap tablets, DrawnTablets(state, count));
     if (options.swaps && state.FindBucket(FlushLedger::kBucket) == nullptr) {
-      return CreateTypedBucket(state, FlushLedger::kBucket, BucketPlacement::kSpread, {});
+      return CreateTypedBucket(state, FlushLedger::kBucket, BucketPlacement::kSpread, {.tablets = tablets});
     }
     const BucketPlacement placement = options.spread ? BucketPlacement::kSpread : BucketPlacement::kTogether;
-    if (options.cache_bytes > 0) return CreateCache(state, kTypedBucket, placement, {.bytes_max = kCacheBoundMin});
-    return CreateTypedBucket(
-        state, kTypedBucket, placement,
-        {.write_quorum = options.write_quorum, .mode = options.strict ? BucketMode::kStrict : BucketMode::kSloppy});
+    if (options.cache_bytes > 0)
+      return CreateCache(state, kTypedBucket, placement, {.bytes_max = kCacheBoundMin, .tablets = tablets});
+    return CreateTypedBucket(state, kTypedBucket, placement,
+                             {.write_quorum = options.write_quorum,
+                              .mode = options.strict ? BucketMode::kStrict : BucketMode::kSloppy,
+                              .tablets = tablets});
   };
   const SimTime limit = world_.scheduler.now() + seconds(60);
   while (world_.Newest()->state().FindBucket(kTypedBucket) == nullptr) {
@@ -74,19 +79,24 @@ void TypedWorkload::Start(Duration duration) {
   partitions.reserve(options_.ledgers);
   for (int ledger = 0; ledger < options_.ledgers; ++ledger) partitions.push_back(PartitionOfLedger(ledger));
   if (options_.swaps) {
-    for (int ledger = 0; ledger < options_.ledgers; ++ledger) partitions.push_back(PartitionOf(TagOfLedger(ledger)));
+    // The conversion will choose the tablets that the flushed bucket has.
+    const TabletMap later = world_.Newest()->state().FindBucket(FlushLedger::kBucket)->tablets;
+    for (int ledger = 0; ledger < options_.ledgers; ++ledger)
+      partitions.push_back(later.PartitionOfKey(TagOfLedger(ledger)));
     ConvertLater();
     CountSwapsLater();
   }
   alone_.Start(std::move(partitions), until_ + options_.timeout);
 }
 
-bool TypedWorkload::IsSpread() const { return !world_.Newest()->state().FindBucket(kTypedBucket)->home.has_value(); }
+bool TypedWorkload::IsSpread() const {
+  return !world_.Newest()->state().FindBucket(kTypedBucket)->tablets.is_together();
+}
 
 void TypedWorkload::OrderConversion(ConversionOrder::Action action) {
   SimNode& node = *world_.nodes[random_.Below(world_.nodes.size())];
-  if (node.running())
-    node.node().OrderConversion({action, kTypedBucket}, [](const absl::StatusOr<ConversionReport>&) {});
+  const ConversionOrder order{.action = action, .bucket = kTypedBucket, .tablets = WordForTablets(options_.tablets)};
+  if (node.running()) node.node().OrderConversion(order, [](const absl::StatusOr<ConversionReport>&) {});
 }
 
 void TypedWorkload::ConvertLater() {
@@ -223,8 +233,9 @@ TypedStep TypedWorkload::NextStep(User& user) {
   if (!caches_.empty()) {
     CacheLedger& cache = caches_[user.random.Below(caches_.size())];
     if (dice < 6) return cache.Read(user.random.Below(CacheLedger::kKeys));
-    // While a member is silent, the flush of a spread cache takes thousands of terms.
-    return !options_.spread && user.random.OneIn(30) ? cache.Flush() : cache.Change(user.random);
+    // While a member is silent, the flush of a cache with a partition for each slot takes thousands of terms.
+    return (!options_.spread || options_.tablets > 0) && user.random.OneIn(30) ? cache.Flush()
+                                                                               : cache.Change(user.random);
   }
   if (options_.collections && !user.random.OneIn(options_.swaps ? 2 : 8)) {
     CollectionLedger& collection = collections_[user.random.Below(collections_.size())];

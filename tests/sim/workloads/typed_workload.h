@@ -40,6 +40,7 @@ struct TypedOptions {
   Duration think_time_mean = std::chrono::milliseconds(10);
   int blackouts = 0;      // all nodes crash so often, each time in the middle of a transfer
   bool upgrades = false;  // the nodes begin as release 0.3, and get this one in turn
+  size_t tablets = 0;     // of each spread bucket; 0 = a partition for each slot
 };
 
 struct TypedCounts {

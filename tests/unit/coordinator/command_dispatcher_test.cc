@@ -192,9 +192,9 @@ TEST_F(CommandDispatcherTest, ARefusedJobOfAWaveIsRepeatedWhileAnotherIsUnderWay
 TEST(EstimateKeysTest, CountsEachKeyOnce) {
   const RingPtr ring = RingWithDatabases();
   const Bucket& together = *FindDatabase(ring->state(), 0);
-  const std::span<const MemberId> owners = ring->Owners(*together.home);
+  const std::span<const MemberId> owners = ring->Owners(*together.tablets.home());
   EXPECT_EQ(EstimateKeys(*ring, together, {{owners[0], {7}}, {owners[1], {50}}, {owners[2], {7}}})->live, 7U);
-  EXPECT_FALSE(EstimateKeys(*ring, together, {{ring->Fallbacks(*together.home)[0], {7}}}).ok());
+  EXPECT_FALSE(EstimateKeys(*ring, together, {{ring->Fallbacks(*together.tablets.home())[0], {7}}}).ok());
   const Bucket& spread = *ring->state().FindBucket("wide");
   std::map<MemberId, KeyTotals> held = {{MemberId(1), {70}}, {MemberId(2), {80}}};
   EXPECT_EQ(EstimateKeys(*ring, spread, held)->live, 100U);

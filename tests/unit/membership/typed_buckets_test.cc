@@ -56,9 +56,20 @@ TEST_F(TypedBucketsTest, OrdersThatCannotWorkSayWhy) {
   EXPECT_THAT(Order({.name = "b", .kind = "typed"}), HasSubstr("needs cluster version 0.3"));
 }
 
+TEST_F(TypedBucketsTest, ASpreadBucketHasTabletsUnlessItIsShared) {
+  state_.level = kLevelOfTablets;
+  ASSERT_EQ(Order({.name = "a", .kind = "typed", .placement = "spread", .shards = 3}), "OK");
+  EXPECT_EQ(state_.FindBucket("a")->tablets.size(), 12U);
+  ASSERT_EQ(Order({.name = "b", .kind = "typed", .placement = "spread", .shared = true}), "OK");
+  EXPECT_TRUE(state_.FindBucket("b")->tablets.is_per_slot());
+  EXPECT_THAT(Order({.name = "c", .tablets = "4"}), HasSubstr("only a spread typed bucket"));
+  for (const char* const count : {"0", "1025", "-1", "4x", "99999999999999999999999"})
+    EXPECT_THAT(Order({.name = "c", .kind = "typed", .tablets = count}), HasSubstr("from 1 to 1024"));
+}
+
 TEST_F(TypedBucketsTest, ANumberMovesToAnotherBucketWithTheKeyEvents) {
   state_ = *CreateDatabase(*WithKeyEvents(*CreateDatabase(state_, 0), 5), 1);
-  EXPECT_EQ(FindDatabase(state_, 0)->home, FindDatabase(state_, 1)->home);
+  EXPECT_EQ(FindDatabase(state_, 0)->tablets.home(), FindDatabase(state_, 1)->tablets.home());
   for (const int number : {0, 1}) EXPECT_EQ(FindDatabase(state_, number)->key_events, 5U);
   ASSERT_EQ(Order({.action = kSet, .name = "redis-0", .redis_db = kNoRedisDb}), "OK");
   EXPECT_EQ(state_.FindBucket("redis-0")->key_events, 0U);

@@ -211,7 +211,7 @@ TEST(PeerCodec, StatusesSurviveTheWire) {
 }
 
 TEST(PeerCodec, APageOfTheLongestKeySurvivesTheWire) {
-  const RecordKey page = PageKey(KeyOf(std::string(kKeyBytesMax, 'k')), 7);
+  const RecordKey page = PageKey(KeyOf(std::string(kStoredKeyBytesMax, 'k')), 7);
   MergeRequest merge = FullMerge();
   merge.key = page;
   EXPECT_EQ(RoundTrip(merge).key, page);

@@ -120,10 +120,8 @@ absl::StatusOr<RestoreInto> ChooseInto(const WantedBucket& wanted, const Bucket*
                                                  "written or deleted since the backup stays so. ", elsewhere));
   }
   if (IsAsOfFirstUse(*there) && keys.none_live()) return RestoreInto::kNew;
-  const auto shape = [](const Bucket& bucket) {
-    return bucket.typed ? absl::StrCat("typed and ", PlacementOf(bucket)) : "not typed";
-  };
-  if (keys.records == 0 && shape(*there) != shape(*wanted.from)) {
+  const auto shape = [](const Bucket& bucket) { return bucket.typed ? "typed" : "not typed"; };
+  if (keys.records == 0 && there->typed != wanted.from->typed) {
     return absl::FailedPreconditionError(absl::StrCat("bucket ", there->name, " is empty, but ", shape(*there),
                                                       ", and the backup's is ", shape(*wanted.from), ". ", elsewhere));
   }
@@ -360,10 +358,10 @@ ExitCode ReportRestore(Context& context, const BackupFlags& flags, const std::ve
                                                      " records: ", sum.status.message(), ". ", again)));
   }
   if (sum.refused == 0) return damage.any() ? ExitCode::kError : ExitCode::kOk;
-  context.Say(
-      absl::StrCat(sum.refused, sum.refused == 1 ? " record stays out" : " records stay out",
-                   ": deleted records were erased in the same partition since the backup, so nobody can tell ",
-                   "old values from deleted ones. To see them, restore into a new bucket with --into BUCKET=NEW"));
+  context.Say(absl::StrCat(sum.refused, sum.refused == 1 ? " record stays out" : " records stay out",
+                           ": deleted records were erased in the same partition since the backup, so nobody can tell ",
+                           "old values from deleted ones. Or a key is empty or too long for the bucket's placement. ",
+                           "To see them, restore into a new bucket with --into BUCKET=NEW"));
   return ExitCode::kError;
 }
 

@@ -26,6 +26,7 @@ BucketOptions OptionsOfRestored(const WantedBucket& wanted, uint32_t replicas) {
   if (from.typed) {
     options.kind = KindOf(from);
     options.placement = PlacementOf(from);
+    options.tablets = from.tablets.CountInWords();
   }
   if (from.cache.has_value()) {
     options.durability.clear();

@@ -37,7 +37,8 @@ absl::StatusOr<BucketOptions> LikeBucket(Context& context, const std::string& na
                          .kind = "cache",
                          .placement = PlacementOf(*model),
                          .max_memory_bytes = model->cache->bytes_max,
-                         .eviction = NameOf(model->cache->eviction)};
+                         .eviction = NameOf(model->cache->eviction),
+                         .tablets = model->tablets.CountInWords()};
   }
   return BucketOptions{.name = name,
                        .conflict = NameOf(model->conflict),
@@ -47,7 +48,8 @@ absl::StatusOr<BucketOptions> LikeBucket(Context& context, const std::string& na
                        .durability = NameOf(model->durability),
                        .ttl = std::chrono::milliseconds(static_cast<int64_t>(model->ttl_ms)),
                        .kind = KindOf(*model),
-                       .placement = model->typed ? PlacementOf(*model) : ""};
+                       .placement = model->typed ? PlacementOf(*model) : "",
+                       .tablets = model->typed ? model->tablets.CountInWords() : ""};
 }
 
 // Waits until all members know the bucket, or the time is up: those that don't refuse it.

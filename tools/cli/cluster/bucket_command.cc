@@ -40,6 +40,7 @@ struct BucketFlags {
   std::string name;
   std::string kind;
   std::string placement;
+  std::string tablets;
   std::string redis_db;
   std::string conflict;
   std::string mode;
@@ -89,6 +90,7 @@ Json JsonOf(const BucketView& bucket, const SitesView& sites) {
                {"durability", bucket.durability},
                {"ttl_ms", bucket.ttl.count()}};
   if (!bucket.placement.empty()) json["placement"] = bucket.placement;
+  if (!bucket.tablets.empty()) json["tablets"] = bucket.tablets;
   if (bucket.redis_db.has_value()) json["redis_db"] = *bucket.redis_db;
   if (bucket.kind == "cache")
     json.update({{"max_memory_bytes", bucket.max_memory_bytes}, {"eviction", bucket.eviction}});
@@ -123,6 +125,7 @@ ExitCode List(Context& context) {
                {"TTL", Align::kRight},
                {"KIND"},
                {.title = "PLACEMENT", .only_if_used = true},
+               {.title = "TABLETS", .only_if_used = true},
                {.title = "REDIS DB", .only_if_used = true},
                {.title = "MAX MEMORY", .only_if_used = true},
                {.title = "EVICTION", .only_if_used = true},
@@ -130,8 +133,8 @@ ExitCode List(Context& context) {
   for (const BucketView& bucket : *buckets) {
     table.AddRow({bucket.name, absl::StrCat(bucket.id), bucket.kind == "typed" ? "merged" : bucket.conflict,
                   QuorumText(bucket.read_quorum), QuorumText(bucket.write_quorum), bucket.mode, bucket.durability,
-                  TtlText(bucket.ttl), bucket.kind, bucket.placement, DatabaseText(bucket), BoundText(bucket),
-                  bucket.eviction, SharedText(bucket, sites)});
+                  TtlText(bucket.ttl), bucket.kind, bucket.placement, bucket.tablets, DatabaseText(bucket),
+                  BoundText(bucket), bucket.eviction, SharedText(bucket, sites)});
   }
   table.Print(context.out());
   return ExitCode::kOk;
@@ -155,6 +158,7 @@ ExitCode ShowBucket(Context& context, const std::string& name) {
                                                       {"kind", bucket->kind},
                                                       {"conflict", bucket->kind == "versioned" ? bucket->conflict : ""},
                                                       {"placement", bucket->placement},
+                                                      {"tablets", bucket->tablets},
                                                       {"redis db", DatabaseText(*bucket)},
                                                       {"max memory", BoundText(*bucket)},
                                                       {"eviction", bucket->eviction},
@@ -188,7 +192,8 @@ absl::StatusOr<BucketOptions> OptionsOf(const BucketFlags& flags) {
                         .placement = flags.placement,
                         .eviction = flags.eviction,
                         .shared = flags.shared,
-                        .writers = flags.writers};
+                        .writers = flags.writers,
+                        .tablets = flags.tablets};
   if (!flags.max_memory.empty()) {
     options.max_memory_bytes = ParseByteSize(flags.max_memory);
     if (!options.max_memory_bytes.has_value()) {
@@ -320,6 +325,7 @@ void DeclareBucketCommand(CLI::App& app, Action& chosen) {
                   "together, as one Redis (default of a typed bucket), or spread over the ring, as Redis Cluster "
                   "(default of a cache)")
       ->check(CLI::IsMember({"together", "spread"}));
+  AddTabletsOption(create, flags->tablets);
   create
       .add_option("--conflict", flags->conflict,
                   "Keep concurrent versions as siblings (default), or the last writer's only, which is lossy")

@@ -11,7 +11,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "core/model/tablets/tablet_choice.h"
 #include "henge/conversion.h"
+#include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/command_tree.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
@@ -30,7 +32,7 @@ constexpr std::chrono::seconds kConversionNewsTime{3};
 
 struct ConvertFlags {
   std::string name;
-  std::string placement;
+  BucketLayout goal;
   bool dry_run = false;
   bool cancel = false;
   bool no_wait = false;
@@ -38,7 +40,21 @@ struct ConvertFlags {
 };
 
 absl::StatusOr<ConversionView> OrderConversion(Context& context, const ConvertFlags& flags, ConversionAction action) {
-  return ConvertBucket(context.flags().endpoints, flags.name, action, context.ForAdmin());
+  return ConvertBucketTo(context.flags().endpoints, flags.name, flags.goal, action, context.ForAdmin());
+}
+
+bool IsConverting(const ConversionView& view) { return view.phase == "copying" || view.phase == "paused"; }
+
+bool HasLayout(const ConversionView& view, const BucketLayout& layout) {
+  return view.present.placement == layout.placement && view.present.tablets == layout.tablets;
+}
+
+// "spread now, with 12 tablets"
+std::string LayoutInWords(const BucketLayout& layout, const char* when = "") {
+  if (layout.tablets.empty()) return absl::StrCat(layout.placement, when);
+  if (layout.tablets == "per-slot") return absl::StrCat(layout.placement, when, ", with a partition for each slot");
+  return absl::StrCat(layout.placement, when, ", with ", layout.tablets,
+                      layout.tablets == "1" ? " tablet" : " tablets");
 }
 
 ExitCode ReportConversion(Context& context, const ConvertFlags& flags, const ConversionView& view,
@@ -51,13 +67,23 @@ ExitCode ReportConversion(Context& context, const ConvertFlags& flags, const Con
   for (const ConversionView::CrossSlotCommand& command : view.cross_slot) {
     commands.push_back({{"command", command.name}, {"calls", command.calls}, {"seconds_ago", command.seconds_ago}});
   }
-  context.out()
-      << PrettyJson({{"bucket", flags.name}, {"phase", view.phase}, {"cross_slot", commands}, {"silent", view.silent}})
-      << '\n';
+  context.out() << PrettyJson({{"bucket", flags.name},
+                               {"phase", view.phase},
+                               {"cross_slot", commands},
+                               {"silent", view.silent},
+                               {"placement", view.present.placement},
+                               {"tablets", view.present.tablets},
+                               {"goal_placement", view.goal.placement},
+                               {"goal_tablets", view.goal.tablets}})
+                << '\n';
   return ExitCode::kOk;
 }
 
 ExitCode ShowDryRun(Context& context, const ConvertFlags& flags, const ConversionView& view) {
+  const std::string plan = absl::StrCat("bucket '", flags.name, "' would be ", LayoutInWords(view.goal));
+  if (view.present.placement != "together")
+    return ReportConversion(context, flags, view, plan + "; nothing was changed");
+  context.Say(plan);
   if (!view.silent.empty())
     context.Say(absl::StrCat("without what these owners have seen: ", absl::StrJoin(view.silent, ", ")));
   if (view.cross_slot.empty()) {
@@ -89,8 +115,9 @@ ExitCode AwaitConversion(Context& context, const ConvertFlags& flags, Conversion
   std::string waits_for;
   double line_due = 0;
   auto heard_at = std::chrono::steady_clock::now();
-  while (view.phase != "spread") {
-    if (view.phase == "together") return context.Fail(absl::AbortedError("the conversion was cancelled"));
+  const BucketLayout goal = view.goal;
+  while (!HasLayout(view, goal)) {
+    if (!IsConverting(view)) return context.Fail(absl::AbortedError("the conversion was cancelled"));
     if (std::exchange(waits_for, view.waits_for) != view.waits_for && !waits_for.empty()) {
       progress.Clear();
       context.Say(absl::StrCat("the conversion waits: ", Escape(waits_for)));
@@ -101,10 +128,12 @@ ExitCode AwaitConversion(Context& context, const ConvertFlags& flags, Conversion
       line_due = progress.seconds() + kConversionLineSeconds;
     }
     std::this_thread::sleep_for(kConversionLookPause);
-    absl::StatusOr<ConversionView> next = OrderConversion(context, flags, ConversionAction::kLook);
+    // It names no goal, because "auto" may mean another number at the next node.
+    absl::StatusOr<ConversionView> next =
+        ConvertBucket(context.flags().endpoints, flags.name, ConversionAction::kLook, context.ForAdmin());
     // A node that has restarted may not know of the conversion yet.
     const auto silence = std::chrono::steady_clock::now() - heard_at;
-    if (next.ok() && next->phase == "together" && silence < kConversionNewsTime) continue;
+    if (next.ok() && !IsConverting(*next) && !HasLayout(*next, goal) && silence < kConversionNewsTime) continue;
     const bool is_unanswered = absl::IsUnavailable(next.status()) || absl::IsDeadlineExceeded(next.status());
     if (is_unanswered && silence < kConversionSilenceMax) continue;
     if (!next.ok()) {
@@ -116,9 +145,9 @@ ExitCode AwaitConversion(Context& context, const ConvertFlags& flags, Conversion
     view = *std::move(next);
   }
   progress.Clear();
-  return ReportConversion(
-      context, flags, view,
-      absl::StrCat("bucket '", flags.name, "' is spread now, after ", HumanDuration(progress.seconds())));
+  return ReportConversion(context, flags, view,
+                          absl::StrCat("bucket '", flags.name, "' is ", LayoutInWords(goal, " now"), ", after ",
+                                       HumanDuration(progress.seconds())));
 }
 
 // A script gets no question, since it could not answer.
@@ -132,22 +161,39 @@ bool AgreesToConvert(Context& context, const ConvertFlags& flags) {
   return answer == "y" || answer == "yes";
 }
 
+// The cluster notes such commands only in together buckets.
+void WarnOfSiblingDatabases(Context& context, const std::string& name) {
+  const absl::StatusOr<Ring> ring = FetchRing(context);
+  const Bucket* const bucket = ring.ok() ? ring->state().FindBucket(name) : nullptr;
+  if (bucket == nullptr || !bucket->redis_db.has_value() || bucket->tablets.is_together()) return;
+  for (const Bucket& other : ring->state().buckets) {
+    const bool is_database = other.typed && other.redis_db.has_value() && !other.cache.has_value();
+    if (!is_database || other.id == bucket->id || other.tablets != bucket->tablets) continue;
+    context.Say(absl::StrCat("MOVE and other commands that also use the database '", other.name,
+                             "' will fail until that has the same tablets again"));
+  }
+}
+
 ExitCode RunConvert(Context& context, const ConvertFlags& flags) {
   if (flags.cancel) {
-    const absl::StatusOr<ConversionView> view = OrderConversion(context, flags, ConversionAction::kCancel);
+    const absl::StatusOr<ConversionView> view =
+        ConvertBucket(context.flags().endpoints, flags.name, ConversionAction::kCancel, context.ForAdmin());
     if (!view.ok()) return context.Fail(view.status());
-    return ReportConversion(context, flags, *view, absl::StrCat("cancelled: bucket '", flags.name, "' stays together"));
+    return ReportConversion(context, flags, *view,
+                            absl::StrCat("cancelled: bucket '", flags.name, "' stays ", LayoutInWords(view->present)));
   }
-  if (flags.placement != "spread") {
+  if (flags.goal.placement.empty() && flags.goal.tablets.empty()) {
     return context.UsageError(
-        "a bucket can be converted only with --placement spread; for the way back, export and import it");
+        "say what the bucket is to become: --placement together, --placement spread, or --tablets");
   }
   const absl::StatusOr<ConversionView> before = OrderConversion(context, flags, ConversionAction::kLook);
   if (!before.ok()) return context.Fail(before.status());
-  if (before->phase == "spread")
-    return ReportConversion(context, flags, *before, absl::StrCat("bucket '", flags.name, "' is spread already"));
+  if (HasLayout(*before, before->goal))
+    return ReportConversion(context, flags, *before,
+                            absl::StrCat("bucket '", flags.name, "' is ", LayoutInWords(before->present, " already")));
+  WarnOfSiblingDatabases(context, flags.name);
   if (flags.dry_run) return ShowDryRun(context, flags, *before);
-  if (!before->cross_slot.empty()) {
+  if (before->present.placement == "together" && !before->cross_slot.empty()) {
     const auto name = [](std::string* out, const auto& command) {
       out->append(Escape(absl::AsciiStrToUpper(command.name)));
     };
@@ -166,14 +212,28 @@ ExitCode RunConvert(Context& context, const ConvertFlags& flags) {
 
 }  // namespace
 
+void AddTabletsOption(CLI::App& command, std::string& tablets) {
+  const auto check = [](const std::string& word) {
+    return std::string(ParseTabletWish(word, /*shards=*/1).status().message());
+  };
+  command
+      .add_option("--tablets", tablets,
+                  "Spread it over so many partitions: a number, auto for two on each shard of the cluster, or per-slot")
+      ->type_name("N")
+      ->check(CLI::Validator(check, ""));
+}
+
 void DeclareConvertCommand(CLI::App& group, Action& chosen) {
   auto flags = std::make_shared<ConvertFlags>();
-  CLI::App& command = AddSubcommand(group, "convert", "Spread a together bucket over all members while clients work",
-                                    chosen, [flags](Context& context) { return RunConvert(context, *flags); });
+  CLI::App& command =
+      AddSubcommand(group, "convert", "Change the placement or the tablets of a typed bucket while clients work",
+                    chosen, [flags](Context& context) { return RunConvert(context, *flags); });
   command.add_option("NAME", flags->name, "The bucket")->required();
-  command.add_option("--placement", flags->placement, "What it is to become")->type_name("spread");
-  CLI::Option* const dry_run = command.add_flag("--dry-run", flags->dry_run,
-                                                "Only name the commands that clients have lately sent across slots");
+  command.add_option("--placement", flags->goal.placement, "What it is to become")
+      ->check(CLI::IsMember({"together", "spread"}));
+  AddTabletsOption(command, flags->goal.tablets);
+  CLI::Option* const dry_run = command.add_flag(
+      "--dry-run", flags->dry_run, "Only name the result, and the commands that clients have lately sent across slots");
   command.add_flag("--cancel", flags->cancel, "Stop the conversion, and drop the copy")->excludes(dry_run);
   command.add_flag("--no-wait", flags->no_wait, "Return at once; the cluster goes on in any case");
   command.add_flag("--yes", flags->yes, "Don't ask at a terminal if commands of clients will fail afterwards");

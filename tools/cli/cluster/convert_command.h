@@ -1,7 +1,8 @@
-// bucket convert: spreads a together bucket over the ring while clients work.
+// bucket convert: changes the placement or the tablets of a typed bucket while clients work.
 #pragma once
 
 #include <CLI/App.hpp>
+#include <string>
 
 #include "tools/cli/common/context.h"
 
@@ -9,5 +10,6 @@ namespace henge::cli {
 
 // `group` is the command "bucket".
 void DeclareConvertCommand(CLI::App& group, Action& chosen);
+void AddTabletsOption(CLI::App& command, std::string& tablets);
 
 }  // namespace henge::cli

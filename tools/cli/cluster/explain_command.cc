@@ -10,6 +10,7 @@
 #include "absl/time/time.h"
 #include "core/model/messages/ballots.h"
 #include "henge/admin.h"
+#include "tools/cli/cluster/tablet_list.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/output/encoding.h"
@@ -141,9 +142,10 @@ std::string ReapingText(const ReapingWaitView& wait) {
 void PrintForPeople(Context& context, const std::string& key, const Explanation& found, const ClusterState& state) {
   int64_t now_ms = absl::ToUnixMillis(absl::Now());
   std::ostream& out = context.out();
-  out << "key              " << Escape(key) << '\n'
-      << "bucket           " << context.flags().bucket << '\n'
-      << "partition        " << found.partition << ", segment " << found.segment << ", layout epoch "
+  out << "key              " << Escape(key) << '\n' << "bucket           " << context.flags().bucket << '\n';
+  const TabletMap tablets = TabletsOfChosenBucket(context, state);
+  if (tablets.is_ranged()) out << "tablet           " << TabletOfKeyInWords(tablets, key) << '\n';
+  out << "partition        " << found.partition << ", segment " << found.segment << ", layout epoch "
       << found.layout_epoch << '\n'
       << "preference list  " << Names(state, found.owners) << '\n';
   if (found.term != 0)
@@ -214,6 +216,7 @@ void PrintJson(Context& context, const std::string& key, const Explanation& foun
   Json json;
   SetBytes(json, "key", key);
   json["bucket"] = context.flags().bucket;
+  AddTabletOfKeyToJson(TabletsOfChosenBucket(context, state), key, json);
   json["partition"] = found.partition;
   json["segment"] = found.segment;
   json["layout_epoch"] = found.layout_epoch;

@@ -1,4 +1,4 @@
-// ring: shows how much each member owns or, with a key, its owners.
+// ring: shows how much each member owns and the tablets of a bucket or, with a key, its owners.
 #include <CLI/App.hpp>
 #include <algorithm>
 #include <memory>
@@ -7,6 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "core/model/ring/assignment.h"
 #include "core/model/ring/slot.h"
+#include "tools/cli/cluster/tablet_list.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/output/encoding.h"
@@ -51,6 +52,7 @@ ExitCode ShowRing(Context& context, const Ring& ring) {
                                  {"first_partitions", ownership[i].first},
                                  {"owned_share", static_cast<double>(ownership[i].owned) / kPartitionCount}});
     }
+    AddTabletsToJson(context, ring, json);
     context.out() << PrettyJson(json) << '\n';
     return ExitCode::kOk;
   }
@@ -79,6 +81,7 @@ ExitCode ShowRing(Context& context, const Ring& ring) {
                   absl::StrCat(ownership[i].first), member.client_address, member.peer_address});
   }
   table.Print(context.out());
+  PrintTablets(context, ring);
   if (figures.zone_violations > 0) {
     context.Say(absl::StrCat(figures.zone_violations, " partitions have two replicas in one zone"));
   }
@@ -86,13 +89,15 @@ ExitCode ShowRing(Context& context, const Ring& ring) {
 }
 
 ExitCode ShowKey(Context& context, const Ring& ring, const std::string& key) {
-  PartitionId partition = PartitionOf(key);
+  const TabletMap tablets = TabletsOfChosenBucket(context, ring.state());
+  const PartitionId partition = tablets.PartitionOfKey(key);
   auto owners = ring.Owners(partition);
   std::vector<MemberId> fallbacks = ring.Fallbacks(partition);
   if (context.output() == Output::kJson) {
     Json json;
     SetBytes(json, "key", key);
     SetBytes(json, "hashed", HashTag(key));
+    AddTabletOfKeyToJson(tablets, key, json);
     json["partition"] = partition.value();
     json["layout_epoch"] = ring.Epoch(partition).value();
     json["owners"] = Json::array();
@@ -104,6 +109,7 @@ ExitCode ShowKey(Context& context, const Ring& ring, const std::string& key) {
   }
   context.out() << "key        " << Escape(key) << '\n';
   if (HashTag(key) != key) context.out() << "hash tag   " << Escape(HashTag(key)) << '\n';
+  if (tablets.is_ranged()) context.out() << "tablet     " << TabletOfKeyInWords(tablets, key) << '\n';
   context.out() << "partition  " << partition.value() << " of " << kPartitionCount << "\n\n";
   Table table({{"ROLE"}, {"NAME"}, {"ADDRESS"}, {"ZONE"}});
   auto add = [&](const std::string& role, MemberId id) {
@@ -121,13 +127,17 @@ ExitCode ShowKey(Context& context, const Ring& ring, const std::string& key) {
 
 void DeclareRingCommand(CLI::App& app, Action& chosen) {
   auto key = std::make_shared<std::string>();
-  CLI::App* command = app.add_subcommand("ring", "Show how much of the ring each member owns; with a key, its owners");
+  CLI::App* command =
+      app.add_subcommand("ring", "Show each member's share, and a bucket's tablets; with a key, its owners");
   CLI::Option* option = command->add_option("KEY", *key, "Show the placement of this key");
   command->callback([&chosen, key, option] {
     bool has_key = option->count() > 0;
     chosen = [key, has_key](Context& context) {
       auto ring = FetchRing(context);
       if (!ring.ok()) return context.Fail(ring.status());
+      if (ring->state().FindBucket(context.flags().bucket) == nullptr) {
+        context.Say(absl::StrCat("there is no bucket '", Escape(context.flags().bucket), "': see 'henge bucket list'"));
+      }
       return has_key ? ShowKey(context, *ring, *key) : ShowRing(context, *ring);
     };
   });

@@ -13,6 +13,7 @@
 #include "tools/cli/cluster/member_problems.h"
 #include "tools/cli/doctor/member_checks.h"
 #include "tools/cli/doctor/redis_checks.h"
+#include "tools/cli/doctor/tablet_checks.h"
 #include "tools/cli/output/encoding.h"
 
 namespace henge::cli {
@@ -319,6 +320,7 @@ std::vector<Finding> CheckCluster(const ExaminedCluster& all) {
   CheckDiagnosed(cluster, remedy, &findings);
   CheckHints(cluster, &findings);
   CheckSettings(cluster, &findings);
+  CheckTablets(cluster, &findings);
   std::stable_sort(findings.begin(), findings.end(),
                    [](const Finding& a, const Finding& b) { return a.urgency > b.urgency; });
   return findings;

@@ -14,6 +14,7 @@
 #include "core/base/status_macros.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/messages/key_events.h"
+#include "core/model/ring/tablet_map.h"
 #include "tools/cli/formats/reading.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
@@ -220,6 +221,14 @@ absl::Status AddTypeSettings(const Json& json, BucketOptions* bucket) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::string> TabletsOfLine(const Json& json, bool is_spread) {
+  if (json.value("tablets", Json()).is_null()) return std::string(is_spread ? "per-slot" : "");
+  const int64_t count = WholeNumber(json["tablets"]).value_or(0);
+  if (is_spread && count >= 1 && std::cmp_less_equal(count, kTabletsOfBucketMax)) return absl::StrCat(count);
+  return Wrong(absl::StrCat(R"("tablets" needs the "placement" "spread", and must be a number from 1 to )",
+                            kTabletsOfBucketMax));
+}
+
 absl::StatusOr<uint32_t> KeyEventsIn(const Json& json) {
   const Json letters = json.value("key_events", Json());
   if (letters.is_null()) return 0;
@@ -234,7 +243,7 @@ absl::StatusOr<ImportRecord> ParseBucket(const Json& json) {
     if (!json.contains(name) || !json[name].is_string()) return Wrong(absl::StrCat("\"", name, "\" must be a string"));
   }
   HENGE_RETURN_IF_ERROR(CheckFields(json, {"bucket", "conflict", "mode", "durability", "read_quorum", "write_quorum",
-                                           "ttl_ms", "kind", "placement", "redis_db", "key_events"}));
+                                           "ttl_ms", "kind", "placement", "tablets", "redis_db", "key_events"}));
   BucketOptions bucket{.name = json["bucket"].get<std::string>(),
                        .conflict = json["conflict"].get<std::string>(),
                        .mode = json["mode"].get<std::string>(),
@@ -245,6 +254,7 @@ absl::StatusOr<ImportRecord> ParseBucket(const Json& json) {
   if (ttl == json.end() || !ttl->is_number_unsigned()) return Wrong("\"ttl_ms\" must be a whole number from 0");
   bucket.ttl = Millis(ttl->get<int64_t>());
   HENGE_RETURN_IF_ERROR(AddTypeSettings(json, &bucket));
+  HENGE_ASSIGN_OR_RETURN(bucket.tablets, TabletsOfLine(json, bucket.placement == "spread"));
   ImportRecord record;
   record.bucket = std::move(bucket);
   HENGE_ASSIGN_OR_RETURN(record.key_events, KeyEventsIn(json));
@@ -340,6 +350,7 @@ std::string BucketLine(const BucketView& bucket, uint32_t key_events) {
                {"durability", bucket.durability},
                {"ttl_ms", static_cast<uint64_t>(bucket.ttl.count())}};
   if (!bucket.placement.empty()) json.update({{"kind", bucket.kind}, {"placement", bucket.placement}});
+  if (uint32_t count = 0; absl::SimpleAtoi(bucket.tablets, &count)) json["tablets"] = count;
   if (bucket.redis_db.has_value()) json["redis_db"] = *bucket.redis_db;
   if (key_events != 0) json["key_events"] = FormatKeyEvents(key_events);
   return OneLineJson(json);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "tools/cli/common/cluster_view.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/sites/site_calls.h"
 #include "tools/cli/sites/site_commands.h"
@@ -24,6 +25,14 @@ absl::Status NotShared(const std::string& bucket) {
   return absl::NotFoundError(absl::StrCat("there is no shared bucket '", Escape(bucket), "': see 'henge site status'"));
 }
 
+void SayThatTabletsStay(Context& context, const std::string& name) {
+  const absl::StatusOr<Ring> ring = FetchRing(context);
+  const Bucket* const bucket = ring.ok() ? ring->state().FindBucket(name) : nullptr;
+  if (bucket == nullptr || !bucket->tablets.is_ranged()) return;
+  context.Say(
+      absl::StrCat("a shared bucket keeps its tablets for good, at all sites: this one has ", bucket->tablets.size()));
+}
+
 ExitCode ShareBucket(Context& context, const SharingFlags& flags) {
   const absl::StatusOr<SitesView> before = LookAtOwnSite(context);
   if (!before.ok()) return context.Fail(before.status());
@@ -41,6 +50,7 @@ ExitCode ShareBucket(Context& context, const SharingFlags& flags) {
   const ExitCode code = ReportSiteChange(
       context, absl::StrCat("bucket '", Escape(flags.bucket), "' is shared: ", SharingText(bucket)),
       {{"bucket", flags.bucket}, {"action", "share"}, {"writers", bucket.writers}, {"home", bucket.home}});
+  if (known == nullptr) SayThatTabletsStay(context, flags.bucket);
   if (known == nullptr && !LinkedSites(*after)->empty()) {
     context.Say("another site answers LOADING until it has its copy: 'henge site status' there shows it");
   }

@@ -230,7 +230,8 @@ absl::Status BringBucket(Context& context, BucketOptions bucket) {
   if (!sites.ok() && !absl::IsUnimplemented(sites.status())) return sites.status();
   if (sites.ok() && std::ranges::count(sites->buckets, bucket.name, &SitesView::OfBucket::name) > 0) {
     // A drop, or a new TTL or number, would hold at all sites.
-    if (present->placement == bucket.placement && present->conflict == bucket.conflict) return absl::OkStatus();
+    if (present->placement.empty() == bucket.placement.empty() && present->conflict == bucket.conflict)
+      return absl::OkStatus();
     return absl::FailedPreconditionError(
         absl::StrCat("bucket '", bucket.name,
                      "' is shared with other sites, and of another kind than the file's: import into a new one"));
@@ -238,9 +239,9 @@ absl::Status BringBucket(Context& context, BucketOptions bucket) {
   if (present->placement != bucket.placement) {
     HENGE_ASSIGN_OR_RETURN(const auto giving_way, BucketsGivingWay(context, ring.state(), bucket.name, std::nullopt));
     if (!giving_way.empty()) return BringNewBucket(context, bucket);
-    const auto shape = [](const std::string& placement) {
-      return placement.empty() ? "not typed" : "typed and " + placement;
-    };
+  }
+  if (present->placement.empty() != bucket.placement.empty()) {
+    const auto shape = [](const std::string& placement) { return placement.empty() ? "not typed" : "typed"; };
     return absl::FailedPreconditionError(absl::StrCat("bucket '", bucket.name, "' is ", shape(present->placement),
                                                       ", which never changes, and the file's is ",
                                                       shape(bucket.placement), ": drop that bucket first"));
@@ -255,13 +256,27 @@ absl::Status BringBucket(Context& context, BucketOptions bucket) {
     changed.conflict.clear();
     changed.kind.clear();
     changed.placement.clear();
+    changed.tablets.clear();
     return PlaceBucket(context, changed, /*is_new=*/false);
   }
   return absl::OkStatus();
 }
 
 absl::Status BringNewBucket(Context& context, const BucketOptions& bucket) {
-  return PlaceBucket(context, bucket, /*is_new=*/true);
+  BucketOptions possible = bucket;
+  if (!bucket.tablets.empty() && bucket.tablets != "per-slot") {
+    HENGE_ASSIGN_OR_RETURN(const UpgradeView upgrade,
+                           OrderUpgrade(context.flags().endpoints, UpgradeOrder::kLook, context.ForAdmin()));
+    const auto lacks_tablets = [&upgrade](ReleaseLevel level) {
+      return level < kLevelOfTablets && ReleaseOf(level) == upgrade.release;
+    };
+    if (std::ranges::any_of(AllLevels(), lacks_tablets)) {
+      context.Say(absl::StrCat("cluster version ", upgrade.release, " has no tablets: bucket '", bucket.name,
+                               "' gets a partition for each slot"));
+      possible.tablets = "per-slot";
+    }
+  }
+  return PlaceBucket(context, possible, /*is_new=*/true);
 }
 
 absl::Status BringKeyEvents(Context& context, uint32_t events) {

@@ -16,7 +16,7 @@ ExitCode ExportAllBuckets(Context& context, const std::string& file, const WalkF
 
 // Makes the bucket, or gives one that is there these settings. Returns once all members that answer know them. Lowers
 // quorums that a cluster with fewer replicas can't have, and says so.
-// FAILED_PRECONDITION if a bucket of this name has another conflict policy, kind or placement, which never change.
+// FAILED_PRECONDITION if a bucket of this name has another conflict policy or kind. It keeps its placement.
 // Likewise if another one keeps its number on the Redis port. Empty databases give way (giving_way.h).
 absl::Status BringBucket(Context& context, BucketOptions bucket);
 // The same, but ALREADY_EXISTS if a bucket of this name is there and doesn't give way.

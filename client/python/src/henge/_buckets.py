@@ -83,6 +83,11 @@ def _change(scope: Scope, request: pb.ChangeBucketRequest, exist_ok: bool = Fals
         end = yield from link.ask("Admin/ChangeBucket", request, pb.ChangeBucketReply, attempts.deadline - monotonic())
         if not end.code or (exist_ok and end.code == Code.ALREADY_EXISTS):
             yield from node.fetch_ring(link, FETCH_S)  # if this fails, the next reply asks again
+            is_ignored = not isinstance(end, Failure) and not end.code and not end.knows_tablets
+            if is_ignored and request.tablets not in ("", "per-slot"):
+                raise attempts.error(Failure(Cause.FAILED, Code.UNIMPLEMENTED,
+                                             f"the bucket {request.name} was created without tablets, because the node "
+                                             "runs an earlier henged: upgrade all nodes, and create it again"))
             return
         failure = end if isinstance(end, Failure) else Failure(Cause.FAILED, end.code, end.message)
         if failure.may_have_run and failure.code in (*TRANSIENT, Code.UNKNOWN):
@@ -96,10 +101,12 @@ def create_bucket(scope: Scope, name: str, *,
                   kind: Literal["versioned", "linearizable", "typed", "cache"] = "versioned",
                   conflict: Literal["siblings", "lww"] | None = None,
                   placement: Literal["together", "spread"] | None = None, exist_ok: bool = False,
+                  tablets: int | Literal["auto", "per-slot"] | None = None,
                   **settings: Unpack[BucketSettings]) -> Steps[None]:
     """Creates a bucket. With `exist_ok`, one of that name, kind and conflict policy stays as it is."""
     request = _request(pb.BUCKET_ACTION_CREATE, name, settings)
-    request.kind, request.placement = kind, placement or ""
+    request.kind, request.placement = kind, placement or ("" if tablets is None else "spread")
+    request.tablets = "" if tablets is None else str(tablets)
     request.conflict = conflict or ("siblings" if kind == "versioned" else "none")
     yield from scope.begin()
     if not exist_ok or name not in (yield from buckets(scope)):

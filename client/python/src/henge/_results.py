@@ -115,3 +115,4 @@ class Bucket:
     redis_db: int | None
     max_memory: int | None
     eviction: str | None
+    tablets: int | None = None  # of a spread bucket; None if it has a partition for each slot

@@ -12,7 +12,7 @@ PARTITIONS = 16384
 def _bucket(of: admin_pb2.RingBucket) -> Bucket:
     return Bucket(of.name, of.kind, of.conflict, of.mode, of.read_quorum, of.write_quorum, of.ttl_ms / 1000 or None,
                   "together" if of.HasField("home") else "spread", of.redis_db if of.HasField("redis_db") else None,
-                  of.max_memory_bytes or None, of.eviction or None)
+                  of.max_memory_bytes or None, of.eviction or None, len(of.tablets) or None)
 
 
 class Ring:
@@ -22,6 +22,8 @@ class Ring:
         self.buckets = {bucket.name: _bucket(bucket) for bucket in reply.buckets}
         self.databases = {bucket.redis_db: bucket.name for bucket in reply.buckets if bucket.HasField("redis_db")}
         self._homes = {bucket.name: bucket.home for bucket in reply.buckets if bucket.HasField("home")}
+        self._tablets = {bucket.name: [(tablet.last_slot, tablet.partition) for tablet in bucket.tablets]
+                         for bucket in reply.buckets}
         self._lasts = [part.last for part in reply.ranges]
         self._owners = [[self.members[owner] for owner in part.owners] for part in reply.ranges]
 
@@ -29,5 +31,7 @@ class Ring:
         partition = self._homes.get(bucket)
         if partition is None:
             tag, closed, _ = key.partition(b"{")[2].partition(b"}")
-            partition = binascii.crc_hqx(tag if tag and closed else key, 0) % PARTITIONS
+            slot = binascii.crc_hqx(tag if tag and closed else key, 0) % PARTITIONS
+            tablets = self._tablets.get(bucket)
+            partition = tablets[bisect.bisect_left(tablets, (slot, 0))][1] if tablets else slot
         return self._owners[bisect.bisect_left(self._lasts, partition)]

@@ -8,9 +8,16 @@ const partitions = 16_384;
 
 const quorum = (needed) => (needed === 0 ? 'majority' : String(needed));
 
-function conflictsOf({ kind, placement, conflict }) {
-  if (kind === 'cache') return `none: cache, ${placement}`;
-  if (kind === 'typed') return `merged: typed, ${placement}`;
+function placementOf({ placement, tablets }) {
+  if (!tablets) return placement;
+  if (tablets === 'per-slot') return 'spread per slot';
+  return `spread over ${tablets} ${tablets === '1' ? 'tablet' : 'tablets'}`;
+}
+
+function conflictsOf(bucket) {
+  const { kind, conflict } = bucket;
+  if (kind === 'cache') return `none: cache, ${placementOf(bucket)}`;
+  if (kind === 'typed') return `merged: typed, ${placementOf(bucket)}`;
   return { lww: 'last writer wins', none: 'none: linearizable' }[conflict] ?? conflict;
 }
 

@@ -16,6 +16,10 @@ void ConversionToProto(const absl::StatusOr<ConversionReport>& report, v1::Conve
   reply->set_message(MessageToWire(report.status()));
   if (!report.ok()) return;
   reply->set_phase(kConversionPhases[static_cast<size_t>(report->phase)]);
+  reply->set_placement(report->tablets.is_together() ? "together" : "spread");
+  reply->set_tablets(report->tablets.CountInWords());
+  reply->set_goal_placement(report->goal.is_together() ? "together" : "spread");
+  reply->set_goal_tablets(report->goal.CountInWords());
   reply->set_share(static_cast<double>(report->progress.segments) / KeySelection::kSegments);
   reply->set_records(report->progress.records);
   reply->set_behind(report->progress.behind);
@@ -39,8 +43,9 @@ void ConvertBucketOf(Node& node, const v1::ConvertBucketRequest& request, v1::Co
   if (!v1::ConversionAction_IsValid(request.action())) {
     return answer(absl::InvalidArgumentError("unknown action: a conversion can be begun or cancelled"));
   }
-  ConversionOrder order{.bucket = request.name()};
-  if (request.action() == v1::CONVERSION_ACTION_BEGIN) order.action = ConversionOrder::Action::kBegin;
+  ConversionOrder order{.bucket = request.name(), .placement = request.placement(), .tablets = request.tablets()};
+  if (request.action() == v1::CONVERSION_ACTION_BEGIN || request.action() == v1::CONVERSION_ACTION_BEGIN_EXACTLY)
+    order.action = ConversionOrder::Action::kBegin;
   if (request.action() == v1::CONVERSION_ACTION_CANCEL) order.action = ConversionOrder::Action::kCancel;
   node.OrderConversion(std::move(order), std::move(answer));
 }

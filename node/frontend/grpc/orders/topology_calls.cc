@@ -1,5 +1,6 @@
 #include "node/frontend/grpc/orders/topology_calls.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -54,6 +55,15 @@ void ProgressToProto(const ClusterState& state, const MoveProgress& progress, v1
   out->set_short_of_copies(static_cast<uint32_t>(CountShortOfCopies(state)));
   out->set_time_ms(static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(progress.time).count()));
   out->set_left_ms(static_cast<uint64_t>(std::chrono::ceil<std::chrono::milliseconds>(progress.time_left).count()));
+}
+
+void PartitionSizesToProto(const MoveProgress& progress, v1::PlanReply* out) {
+  for (const auto& [member, space] : progress.spaces) {
+    for (const auto& [partition, bytes] : space.together) {
+      uint64_t& largest = (*out->mutable_partition_bytes())[uint32_t{partition.value()}];
+      largest = std::max(largest, bytes);
+    }
+  }
 }
 
 void PlanToProto(const ClusterState& state, absl::StatusOr<TopologyPlan> plan, const MoveProgress& progress,
@@ -174,6 +184,7 @@ void GetPlanOf(Node& node, v1::PlanReply* reply, Closure done) {
   node.LookAtMoves(
       [ring, plan = PlanTopology(ring->state()), reply, done = std::move(done)](const MoveProgress& progress) mutable {
         PlanToProto(ring->state(), std::move(plan), progress, reply);
+        PartitionSizesToProto(progress, reply);
         ProgressToProto(ring->state(), progress, reply);
         done();
       });

@@ -5,6 +5,7 @@
 
 #include "core/model/ring/databases.h"
 #include "core/model/ring/shared_buckets.h"
+#include "core/model/tablets/tablet_choice.h"
 #include "node/rpc/status_convert.h"
 #include "node/shards/node.h"
 #include "sequencer/model/swaps/swap_changes.h"
@@ -53,6 +54,8 @@ void ProgressToProto(const UpgradeProgress& progress, v1::UpgradeProgress* out) 
 std::string EncodeForClients(ClusterState state, const v1::ClusterStateRequest& request) {
   state = WithoutSites(WithoutSwaps(std::move(state)));
   state.level = kLevelFirst;
+  if (request.knows_tablets()) return state.Encode();
+  state = WithoutTablets(std::move(state));
   if (request.knows_caches()) return state.Encode();
   for (Bucket& bucket : state.buckets) bucket.cache.reset();
   if (request.knows_typed()) return state.Encode();

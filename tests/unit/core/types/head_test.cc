@@ -286,7 +286,7 @@ TEST(HeadTest, DamagedBytesGiveAnErrorOrAHeadThatWorks) {
 
 TEST(StoredKeyTest, EachPartitionHasATagThatOverridesThatOfTheKey) {
   for (uint16_t number = 0; number < kPartitionCount; ++number) {
-    const Bucket bucket{.typed = true, .home = PartitionId(number)};
+    const Bucket bucket{.typed = true, .tablets = TabletMap::Together(PartitionId(number))};
     const RecordKey stored = StoredKey(bucket, "{user}1");
     ASSERT_EQ(PartitionOf(stored.key).value(), number);
     ASSERT_EQ(ClientKey(bucket, stored.key), "{user}1");

@@ -48,7 +48,7 @@ TEST(SwapChangesTest, T47ASwapNeedsItsOwnPauseAndKeepsTheSettings) {
   state = *SwapBucket(state, source, 2);
   const Bucket& successor = *state.FindBucket("db");
   EXPECT_TRUE(successor.id == copy && successor.lasting_id() == source && state.IsDropped(source));
-  EXPECT_TRUE(successor.mode == BucketMode::kStrict && !successor.home.has_value());
+  EXPECT_TRUE(successor.mode == BucketMode::kStrict && !successor.tablets.is_together());
 }
 
 }  // namespace swaps_test

@@ -164,7 +164,7 @@ TEST_F(UsageTest, ColourIsForTerminalsThatWantIt) {
 TEST_F(UsageTest, AnOptionWithoutAUseIsIgnoredWithANote) {
   const std::vector<std::pair<std::vector<std::string>, std::string>> kCases = {
       {{"-c", "quorum", "status"}, "--consistency means nothing to 'status'"},
-      {{"-b", "default", "ring"}, "--bucket means nothing to 'ring'"},
+      {{"-b", "default", "status"}, "--bucket means nothing to 'status'"},
       {{"explain", "k", "-c", "2"}, "--consistency means nothing to 'explain'"},
       {{"bucket", "list", "--direct"}, "--direct means nothing to 'bucket list'"},
       {{"bucket", "list", "--yes"}, "--yes belongs to 'bucket convert', 'bucket drop'"},

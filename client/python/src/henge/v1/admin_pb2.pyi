@@ -18,6 +18,7 @@ BUCKET_ACTION_DROP: BucketAction
 BUCKET_ACTION_SET: BucketAction
 BUCKET_ACTION_UNSPECIFIED: BucketAction
 CONVERSION_ACTION_BEGIN: ConversionAction
+CONVERSION_ACTION_BEGIN_EXACTLY: ConversionAction
 CONVERSION_ACTION_CANCEL: ConversionAction
 CONVERSION_ACTION_UNSPECIFIED: ConversionAction
 DESCRIPTOR: _descriptor.FileDescriptor
@@ -219,19 +220,21 @@ class BucketKeys(_message.Message):
     def __init__(self, bucket: _Optional[int] = ..., live: _Optional[int] = ..., records: _Optional[int] = ..., estimated: bool = ...) -> None: ...
 
 class ChangeBucketReply(_message.Message):
-    __slots__ = ["code", "message", "shared", "state_version"]
+    __slots__ = ["code", "knows_tablets", "message", "shared", "state_version"]
     CODE_FIELD_NUMBER: _ClassVar[int]
+    KNOWS_TABLETS_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     SHARED_FIELD_NUMBER: _ClassVar[int]
     STATE_VERSION_FIELD_NUMBER: _ClassVar[int]
     code: int
+    knows_tablets: bool
     message: str
     shared: bool
     state_version: int
-    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., state_version: _Optional[int] = ..., shared: bool = ...) -> None: ...
+    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., state_version: _Optional[int] = ..., shared: bool = ..., knows_tablets: bool = ...) -> None: ...
 
 class ChangeBucketRequest(_message.Message):
-    __slots__ = ["action", "conflict", "displaced", "durability", "eviction", "key_events", "kind", "max_memory_bytes", "mode", "name", "placement", "read_quorum", "redis_db", "shared", "ttl_ms", "write_quorum", "writers"]
+    __slots__ = ["action", "conflict", "displaced", "durability", "eviction", "key_events", "kind", "max_memory_bytes", "mode", "name", "placement", "read_quorum", "redis_db", "shared", "tablets", "ttl_ms", "write_quorum", "writers"]
     ACTION_FIELD_NUMBER: _ClassVar[int]
     CONFLICT_FIELD_NUMBER: _ClassVar[int]
     DISPLACED_FIELD_NUMBER: _ClassVar[int]
@@ -246,6 +249,7 @@ class ChangeBucketRequest(_message.Message):
     READ_QUORUM_FIELD_NUMBER: _ClassVar[int]
     REDIS_DB_FIELD_NUMBER: _ClassVar[int]
     SHARED_FIELD_NUMBER: _ClassVar[int]
+    TABLETS_FIELD_NUMBER: _ClassVar[int]
     TTL_MS_FIELD_NUMBER: _ClassVar[int]
     WRITERS_FIELD_NUMBER: _ClassVar[int]
     WRITE_QUORUM_FIELD_NUMBER: _ClassVar[int]
@@ -263,10 +267,11 @@ class ChangeBucketRequest(_message.Message):
     read_quorum: int
     redis_db: int
     shared: bool
+    tablets: str
     ttl_ms: int
     write_quorum: int
     writers: str
-    def __init__(self, action: _Optional[_Union[BucketAction, str]] = ..., name: _Optional[str] = ..., conflict: _Optional[str] = ..., read_quorum: _Optional[int] = ..., write_quorum: _Optional[int] = ..., mode: _Optional[str] = ..., durability: _Optional[str] = ..., ttl_ms: _Optional[int] = ..., kind: _Optional[str] = ..., placement: _Optional[str] = ..., redis_db: _Optional[int] = ..., max_memory_bytes: _Optional[int] = ..., eviction: _Optional[str] = ..., displaced: _Optional[_Iterable[int]] = ..., key_events: _Optional[str] = ..., shared: bool = ..., writers: _Optional[str] = ...) -> None: ...
+    def __init__(self, action: _Optional[_Union[BucketAction, str]] = ..., name: _Optional[str] = ..., conflict: _Optional[str] = ..., read_quorum: _Optional[int] = ..., write_quorum: _Optional[int] = ..., mode: _Optional[str] = ..., durability: _Optional[str] = ..., ttl_ms: _Optional[int] = ..., kind: _Optional[str] = ..., placement: _Optional[str] = ..., redis_db: _Optional[int] = ..., max_memory_bytes: _Optional[int] = ..., eviction: _Optional[str] = ..., displaced: _Optional[_Iterable[int]] = ..., key_events: _Optional[str] = ..., shared: bool = ..., writers: _Optional[str] = ..., tablets: _Optional[str] = ...) -> None: ...
 
 class ChangeTopologyReply(_message.Message):
     __slots__ = ["code", "message", "state_version"]
@@ -307,14 +312,16 @@ class ClusterStateReply(_message.Message):
     def __init__(self, state: _Optional[bytes] = ..., version: _Optional[int] = ..., digest: _Optional[int] = ...) -> None: ...
 
 class ClusterStateRequest(_message.Message):
-    __slots__ = ["knows_caches", "knows_linearizable", "knows_typed"]
+    __slots__ = ["knows_caches", "knows_linearizable", "knows_tablets", "knows_typed"]
     KNOWS_CACHES_FIELD_NUMBER: _ClassVar[int]
     KNOWS_LINEARIZABLE_FIELD_NUMBER: _ClassVar[int]
+    KNOWS_TABLETS_FIELD_NUMBER: _ClassVar[int]
     KNOWS_TYPED_FIELD_NUMBER: _ClassVar[int]
     knows_caches: bool
     knows_linearizable: bool
+    knows_tablets: bool
     knows_typed: bool
-    def __init__(self, knows_linearizable: bool = ..., knows_typed: bool = ..., knows_caches: bool = ...) -> None: ...
+    def __init__(self, knows_linearizable: bool = ..., knows_typed: bool = ..., knows_caches: bool = ..., knows_tablets: bool = ...) -> None: ...
 
 class CompareReplicasReply(_message.Message):
     __slots__ = []
@@ -325,7 +332,7 @@ class CompareReplicasRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class ConvertBucketReply(_message.Message):
-    __slots__ = ["behind", "code", "cross_slot", "message", "phase", "records", "share", "silent", "waits_for"]
+    __slots__ = ["behind", "code", "cross_slot", "goal_placement", "goal_tablets", "message", "phase", "placement", "records", "share", "silent", "tablets", "waits_for"]
     class CrossSlotCommand(_message.Message):
         __slots__ = ["calls", "name", "seconds_ago"]
         CALLS_FIELD_NUMBER: _ClassVar[int]
@@ -338,30 +345,42 @@ class ConvertBucketReply(_message.Message):
     BEHIND_FIELD_NUMBER: _ClassVar[int]
     CODE_FIELD_NUMBER: _ClassVar[int]
     CROSS_SLOT_FIELD_NUMBER: _ClassVar[int]
+    GOAL_PLACEMENT_FIELD_NUMBER: _ClassVar[int]
+    GOAL_TABLETS_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     PHASE_FIELD_NUMBER: _ClassVar[int]
+    PLACEMENT_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     SHARE_FIELD_NUMBER: _ClassVar[int]
     SILENT_FIELD_NUMBER: _ClassVar[int]
+    TABLETS_FIELD_NUMBER: _ClassVar[int]
     WAITS_FOR_FIELD_NUMBER: _ClassVar[int]
     behind: int
     code: int
     cross_slot: _containers.RepeatedCompositeFieldContainer[ConvertBucketReply.CrossSlotCommand]
+    goal_placement: str
+    goal_tablets: str
     message: str
     phase: str
+    placement: str
     records: int
     share: float
     silent: _containers.RepeatedScalarFieldContainer[str]
+    tablets: str
     waits_for: str
-    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., phase: _Optional[str] = ..., share: _Optional[float] = ..., records: _Optional[int] = ..., behind: _Optional[int] = ..., waits_for: _Optional[str] = ..., cross_slot: _Optional[_Iterable[_Union[ConvertBucketReply.CrossSlotCommand, _Mapping]]] = ..., silent: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., phase: _Optional[str] = ..., share: _Optional[float] = ..., records: _Optional[int] = ..., behind: _Optional[int] = ..., waits_for: _Optional[str] = ..., cross_slot: _Optional[_Iterable[_Union[ConvertBucketReply.CrossSlotCommand, _Mapping]]] = ..., silent: _Optional[_Iterable[str]] = ..., placement: _Optional[str] = ..., tablets: _Optional[str] = ..., goal_placement: _Optional[str] = ..., goal_tablets: _Optional[str] = ...) -> None: ...
 
 class ConvertBucketRequest(_message.Message):
-    __slots__ = ["action", "name"]
+    __slots__ = ["action", "name", "placement", "tablets"]
     ACTION_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
+    PLACEMENT_FIELD_NUMBER: _ClassVar[int]
+    TABLETS_FIELD_NUMBER: _ClassVar[int]
     action: ConversionAction
     name: str
-    def __init__(self, action: _Optional[_Union[ConversionAction, str]] = ..., name: _Optional[str] = ...) -> None: ...
+    placement: str
+    tablets: str
+    def __init__(self, action: _Optional[_Union[ConversionAction, str]] = ..., name: _Optional[str] = ..., placement: _Optional[str] = ..., tablets: _Optional[str] = ...) -> None: ...
 
 class DiagnoseReply(_message.Message):
     __slots__ = ["certificates", "disk_bytes", "disk_free_bytes", "disk_sync_us", "log", "memory_bytes", "restart_problems", "settings", "wall_ms"]
@@ -711,7 +730,7 @@ class PendingHints(_message.Message):
     def __init__(self, target: _Optional[int] = ..., hints: _Optional[int] = ..., bytes: _Optional[int] = ..., since_ms: _Optional[int] = ..., awaited: _Optional[int] = ...) -> None: ...
 
 class PlanReply(_message.Message):
-    __slots__ = ["broken_rules", "copies", "copies_begun", "copies_left", "copy_bytes", "copying", "ending", "left_ms", "members", "paused", "paused_longer", "paused_ms", "planned", "refusal", "short_of_copies", "state_version", "time_ms", "unkept_rules", "waits"]
+    __slots__ = ["broken_rules", "copies", "copies_begun", "copies_left", "copy_bytes", "copying", "ending", "left_ms", "members", "partition_bytes", "paused", "paused_longer", "paused_ms", "planned", "refusal", "short_of_copies", "state_version", "time_ms", "unkept_rules", "waits"]
     class OfMember(_message.Message):
         __slots__ = ["data_bytes", "gains", "gains_bytes", "gives", "gives_bytes", "holds_up", "name", "owned_after", "owned_before", "room_bytes", "share_permille", "status", "weight", "zone"]
         DATA_BYTES_FIELD_NUMBER: _ClassVar[int]
@@ -743,6 +762,13 @@ class PlanReply(_message.Message):
         weight: int
         zone: str
         def __init__(self, name: _Optional[str] = ..., status: _Optional[str] = ..., zone: _Optional[str] = ..., weight: _Optional[int] = ..., owned_before: _Optional[int] = ..., owned_after: _Optional[int] = ..., gains: _Optional[int] = ..., gives: _Optional[int] = ..., share_permille: _Optional[int] = ..., data_bytes: _Optional[int] = ..., room_bytes: _Optional[int] = ..., holds_up: _Optional[int] = ..., gains_bytes: _Optional[int] = ..., gives_bytes: _Optional[int] = ...) -> None: ...
+    class PartitionBytesEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: int
+        value: int
+        def __init__(self, key: _Optional[int] = ..., value: _Optional[int] = ...) -> None: ...
     class Wait(_message.Message):
         __slots__ = ["name", "partitions", "reason"]
         NAME_FIELD_NUMBER: _ClassVar[int]
@@ -761,6 +787,7 @@ class PlanReply(_message.Message):
     ENDING_FIELD_NUMBER: _ClassVar[int]
     LEFT_MS_FIELD_NUMBER: _ClassVar[int]
     MEMBERS_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_BYTES_FIELD_NUMBER: _ClassVar[int]
     PAUSED_FIELD_NUMBER: _ClassVar[int]
     PAUSED_LONGER_FIELD_NUMBER: _ClassVar[int]
     PAUSED_MS_FIELD_NUMBER: _ClassVar[int]
@@ -780,6 +807,7 @@ class PlanReply(_message.Message):
     ending: int
     left_ms: int
     members: _containers.RepeatedCompositeFieldContainer[PlanReply.OfMember]
+    partition_bytes: _containers.ScalarMap[int, int]
     paused: int
     paused_longer: bool
     paused_ms: int
@@ -790,7 +818,7 @@ class PlanReply(_message.Message):
     time_ms: int
     unkept_rules: _containers.RepeatedScalarFieldContainer[str]
     waits: _containers.RepeatedCompositeFieldContainer[PlanReply.Wait]
-    def __init__(self, state_version: _Optional[int] = ..., refusal: _Optional[str] = ..., copies: _Optional[int] = ..., broken_rules: _Optional[_Iterable[str]] = ..., unkept_rules: _Optional[_Iterable[str]] = ..., members: _Optional[_Iterable[_Union[PlanReply.OfMember, _Mapping]]] = ..., planned: _Optional[int] = ..., copying: _Optional[int] = ..., ending: _Optional[int] = ..., waits: _Optional[_Iterable[_Union[PlanReply.Wait, _Mapping]]] = ..., paused: _Optional[int] = ..., copies_begun: _Optional[int] = ..., copies_left: _Optional[int] = ..., copy_bytes: _Optional[int] = ..., time_ms: _Optional[int] = ..., short_of_copies: _Optional[int] = ..., left_ms: _Optional[int] = ..., paused_ms: _Optional[int] = ..., paused_longer: bool = ...) -> None: ...
+    def __init__(self, state_version: _Optional[int] = ..., refusal: _Optional[str] = ..., copies: _Optional[int] = ..., broken_rules: _Optional[_Iterable[str]] = ..., unkept_rules: _Optional[_Iterable[str]] = ..., members: _Optional[_Iterable[_Union[PlanReply.OfMember, _Mapping]]] = ..., planned: _Optional[int] = ..., copying: _Optional[int] = ..., ending: _Optional[int] = ..., waits: _Optional[_Iterable[_Union[PlanReply.Wait, _Mapping]]] = ..., paused: _Optional[int] = ..., copies_begun: _Optional[int] = ..., copies_left: _Optional[int] = ..., copy_bytes: _Optional[int] = ..., time_ms: _Optional[int] = ..., short_of_copies: _Optional[int] = ..., left_ms: _Optional[int] = ..., paused_ms: _Optional[int] = ..., paused_longer: bool = ..., partition_bytes: _Optional[_Mapping[int, int]] = ...) -> None: ...
 
 class PlanRequest(_message.Message):
     __slots__ = []
@@ -874,7 +902,7 @@ class RecoverRequest(_message.Message):
     def __init__(self, survivors: _Optional[_Iterable[str]] = ..., force: bool = ...) -> None: ...
 
 class RingBucket(_message.Message):
-    __slots__ = ["conflict", "eviction", "home", "kind", "max_memory_bytes", "mode", "name", "read_quorum", "redis_db", "ttl_ms", "write_quorum"]
+    __slots__ = ["conflict", "eviction", "home", "kind", "max_memory_bytes", "mode", "name", "read_quorum", "redis_db", "tablets", "ttl_ms", "write_quorum"]
     CONFLICT_FIELD_NUMBER: _ClassVar[int]
     EVICTION_FIELD_NUMBER: _ClassVar[int]
     HOME_FIELD_NUMBER: _ClassVar[int]
@@ -884,6 +912,7 @@ class RingBucket(_message.Message):
     NAME_FIELD_NUMBER: _ClassVar[int]
     READ_QUORUM_FIELD_NUMBER: _ClassVar[int]
     REDIS_DB_FIELD_NUMBER: _ClassVar[int]
+    TABLETS_FIELD_NUMBER: _ClassVar[int]
     TTL_MS_FIELD_NUMBER: _ClassVar[int]
     WRITE_QUORUM_FIELD_NUMBER: _ClassVar[int]
     conflict: str
@@ -895,9 +924,10 @@ class RingBucket(_message.Message):
     name: str
     read_quorum: int
     redis_db: int
+    tablets: _containers.RepeatedCompositeFieldContainer[RingTablet]
     ttl_ms: int
     write_quorum: int
-    def __init__(self, name: _Optional[str] = ..., kind: _Optional[str] = ..., conflict: _Optional[str] = ..., mode: _Optional[str] = ..., read_quorum: _Optional[int] = ..., write_quorum: _Optional[int] = ..., ttl_ms: _Optional[int] = ..., home: _Optional[int] = ..., redis_db: _Optional[int] = ..., max_memory_bytes: _Optional[int] = ..., eviction: _Optional[str] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., kind: _Optional[str] = ..., conflict: _Optional[str] = ..., mode: _Optional[str] = ..., read_quorum: _Optional[int] = ..., write_quorum: _Optional[int] = ..., ttl_ms: _Optional[int] = ..., home: _Optional[int] = ..., redis_db: _Optional[int] = ..., max_memory_bytes: _Optional[int] = ..., eviction: _Optional[str] = ..., tablets: _Optional[_Iterable[_Union[RingTablet, _Mapping]]] = ...) -> None: ...
 
 class RingNode(_message.Message):
     __slots__ = ["address", "id", "name", "zone"]
@@ -940,6 +970,16 @@ class RingReply(_message.Message):
 class RingRequest(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
+
+class RingTablet(_message.Message):
+    __slots__ = ["first_slot", "last_slot", "partition"]
+    FIRST_SLOT_FIELD_NUMBER: _ClassVar[int]
+    LAST_SLOT_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    first_slot: int
+    last_slot: int
+    partition: int
+    def __init__(self, first_slot: _Optional[int] = ..., last_slot: _Optional[int] = ..., partition: _Optional[int] = ...) -> None: ...
 
 class SitesReply(_message.Message):
     __slots__ = ["buckets", "code", "journal_bytes", "journal_bytes_max", "link_address", "message", "now_ms", "reaping_waits_for", "removed_as", "silent_members", "site", "sites", "ticket"]

@@ -208,7 +208,7 @@ class AdminServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def ConvertBucket(self, request, context):
-        """Begins or cancels the conversion of a together bucket into a spread one, or tells how far it is.
+        """Begins or cancels the conversion of a typed bucket into another placement, or tells how far it is.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -1,0 +1,236 @@
+#include "core/model/tablets/tablet_balance.h"
+
+#include <algorithm>
+#include <bitset>
+#include <map>
+#include <tuple>
+
+#include "core/model/ring/shares.h"
+
+namespace henge {
+namespace {
+
+// Divided by a member's share of the partitions, this is the price of a tablet there.
+constexpr uint64_t kTabletPriceScale = uint64_t{1} << 28;
+
+// A local search for the least sum of the members' squared loads, each divided by its share.
+class TabletSeating {
+ public:
+  // One list of owners, and the partitions that have it.
+  struct Offer {
+    PreferenceList owners;
+    std::vector<size_t> members = {};  // their places in the cluster state
+    std::vector<PartitionId> partitions = {};
+    size_t taken = 0;
+  };
+  // The partition of a tablet.
+  struct Seat {
+    std::vector<size_t> maps = {};  // that have it
+    PreferenceList before = {};
+    Offer* offer = nullptr;
+  };
+
+  TabletSeating(const ClusterState& state, const Assignment& owners, size_t maps);
+
+  // Gives each seat an offer.
+  void Assign(std::vector<Seat>* seats);
+
+ private:
+  struct Load {
+    int64_t copies = 0;
+    int64_t firsts = 0;
+  };
+
+  void Count(const Seat& seat, int64_t change);
+  int64_t CostOf(const Seat& seat, const Offer& offer) const;
+  // Takes the cheapest offer that needs at most so many new copies. Returns whether that is another one.
+  bool Improve(Seat* seat, size_t new_copies_max);
+
+  const size_t replicas_;
+  std::vector<int64_t> prices_;           // by member
+  std::vector<std::vector<Load>> loads_;  // by map and member
+  std::map<PreferenceList, Offer> offers_;
+};
+
+size_t CountNewCopies(const PreferenceList& before, const PreferenceList& after) {
+  return std::ranges::count_if(after, [&before](MemberId member) { return std::ranges::count(before, member) == 0; });
+}
+
+std::bitset<kPartitionCount> PartitionsWithTablets(const ClusterState& state) {
+  std::bitset<kPartitionCount> used;
+  for (const TabletMap& map : DistinctTabletMaps(state)) {
+    for (const Tablet& tablet : map.listed()) used.set(tablet.partition.value());
+  }
+  return used;
+}
+
+TabletSeating::TabletSeating(const ClusterState& state, const Assignment& owners, size_t maps)
+    : replicas_(state.replicas),
+      prices_(state.members.size(), kTabletPriceScale),
+      loads_(maps, std::vector<Load>(state.members.size())) {
+  const auto place_of = [&state](MemberId id) {
+    return static_cast<size_t>(state.FindMember(id) - state.members.data());
+  };
+  std::vector<Member> able;
+  std::ranges::copy_if(state.members, std::back_inserter(able), &Member::MayOwn);
+  const Shares shares = able.empty() ? Shares() : ComputeShares(able, state.replicas);
+  for (size_t i = 0; i < able.size(); ++i) {
+    const uint64_t share = std::max<uint64_t>(shares.exact[i].numerator / shares.exact[i].denominator, 1);
+    prices_[place_of(able[i].id)] = static_cast<int64_t>(kTabletPriceScale / share);
+  }
+  // The partition of a together bucket may be large, so it is not for trade.
+  std::bitset<kPartitionCount> reserved;
+  for (const Bucket& bucket : state.buckets) {
+    if (bucket.tablets.is_together()) reserved.set(bucket.tablets[0].partition.value());
+  }
+  reserved &= ~PartitionsWithTablets(state);
+  for (uint16_t p = 0; p < kPartitionCount; ++p) {
+    if (!reserved[p]) offers_[owners[p]].partitions.emplace_back(p);
+  }
+  for (auto& [list, offer] : offers_) {
+    offer.owners = list;
+    std::ranges::transform(list, std::back_inserter(offer.members), place_of);
+  }
+}
+
+void TabletSeating::Count(const Seat& seat, int64_t change) {
+  if (seat.offer == nullptr) return;
+  const std::vector<size_t>& members = seat.offer->members;
+  seat.offer->taken += change;
+  for (const size_t map : seat.maps) {
+    for (const size_t member : members) loads_[map][member].copies += change;
+    if (!members.empty()) loads_[map][members.front()].firsts += change;
+  }
+}
+
+// A member is the first owner of few of its tablets, so one too many of these counts for more.
+int64_t TabletSeating::CostOf(const Seat& seat, const Offer& offer) const {
+  const auto weight_of_first = static_cast<int64_t>(replicas_ * replicas_);
+  int64_t cost = 0;
+  for (const size_t map : seat.maps) {
+    for (const size_t member : offer.members) {
+      const Load& load = loads_[map][member];
+      cost += prices_[member] * (2 * load.copies + 1);
+      if (member == offer.members.front()) cost += prices_[member] * weight_of_first * (2 * load.firsts + 1);
+    }
+  }
+  return cost;
+}
+
+bool TabletSeating::Improve(Seat* seat, size_t new_copies_max) {
+  Count(*seat, -1);
+  const Offer* const former = seat->offer;
+  std::tuple<size_t, int64_t, size_t, bool> best = {SIZE_MAX, 0, 0, false};
+  for (auto& [list, offer] : offers_) {
+    const size_t new_copies = CountNewCopies(seat->before, list);
+    if (offer.taken == offer.partitions.size() || (new_copies > new_copies_max && &offer != former)) continue;
+    // A list lacks copies after the loss of a member.
+    const std::tuple rank(replicas_ - list.size(), CostOf(*seat, offer), new_copies, &offer != former);
+    if (rank >= best) continue;
+    best = rank;
+    seat->offer = &offer;
+  }
+  Count(*seat, 1);
+  return seat->offer != former;
+}
+
+// Each step lowers the sum or the copies to move, so the search ends.
+void TabletSeating::Assign(std::vector<Seat>* seats) {
+  for (Seat& seat : *seats) {
+    const auto same = offers_.find(seat.before);
+    if (same != offers_.end() && same->second.taken < same->second.partitions.size()) seat.offer = &same->second;
+    Count(seat, 1);
+  }
+  for (size_t new_copies = 0; new_copies <= replicas_; ++new_copies) {
+    for (bool has_changed = true; std::exchange(has_changed, false);) {
+      for (Seat& seat : *seats) has_changed = Improve(&seat, new_copies) || has_changed;
+    }
+  }
+}
+
+// As they will be once the present moves have ended.
+Assignment FinalOwners(const ClusterState& state) {
+  Assignment owners = state.owners;
+  for (const auto& [partition, move] : state.moves) {
+    if (move.step < MoveStep::kSwitched) owners[partition.value()] = move.others;
+  }
+  return owners;
+}
+
+}  // namespace
+
+std::vector<TabletMap> DistinctTabletMaps(const ClusterState& state) {
+  std::vector<TabletMap> maps;
+  const auto add = [&maps](const Bucket& bucket) {
+    if (bucket.tablets.is_ranged() && std::ranges::count(maps, bucket.tablets) == 0) maps.push_back(bucket.tablets);
+  };
+  std::ranges::for_each(state.buckets, add);
+  for (const BucketSwap& swap : state.swaps) {
+    if (swap.copy.has_value()) add(*swap.copy);
+  }
+  return maps;
+}
+
+std::vector<PartitionId> PlaceTablets(const ClusterState& state, size_t count, int shards) {
+  TabletSeating seating(state, FinalOwners(state), /*maps=*/1);
+  std::vector<TabletSeating::Seat> seats(count, {.maps = {0}});
+  seating.Assign(&seats);
+  const std::bitset<kPartitionCount> of_others = PartitionsWithTablets(state);
+  std::map<std::pair<MemberId, int>, int> firsts;  // by member and shard
+  std::map<std::pair<MemberId, int>, int> copies;
+  std::vector<PartitionId> chosen;
+  for (const TabletSeating::Seat& seat : seats) {
+    const PreferenceList& owners = seat.offer->owners;
+    const MemberId first = owners.empty() ? MemberId() : owners.front();
+    std::vector<std::pair<int, int>> load_of_shard(static_cast<size_t>(shards));
+    for (int shard = 0; shard < shards; ++shard) {
+      load_of_shard[shard].first = firsts[{first, shard}];
+      for (const MemberId owner : owners) load_of_shard[shard].second += copies[{owner, shard}];
+    }
+    const auto rank = [&](PartitionId one) {
+      return std::pair(load_of_shard[one.value() % shards], of_others[one.value()]);
+    };
+    const auto best = std::ranges::min_element(seat.offer->partitions, {}, rank);
+    const int shard = chosen.emplace_back(*best).value() % shards;
+    seat.offer->partitions.erase(best);
+    ++firsts[{first, shard}];
+    for (const MemberId owner : owners) ++copies[{owner, shard}];
+  }
+  std::ranges::sort(chosen);
+  return chosen;
+}
+
+void BalanceTablets(const ClusterState& state, Assignment* planned) {
+  const std::vector<TabletMap> maps = DistinctTabletMaps(state);
+  if (maps.empty()) return;
+  std::map<PartitionId, size_t> seat_of;
+  std::vector<TabletSeating::Seat> seats;
+  for (size_t map = 0; map < maps.size(); ++map) {
+    for (const Tablet& tablet : maps[map].listed()) {
+      const auto [place, is_new] = seat_of.try_emplace(tablet.partition, seats.size());
+      if (is_new) seats.push_back({.before = state.owners[tablet.partition.value()]});
+      seats[place->second].maps.push_back(map);
+    }
+  }
+  TabletSeating seating(state, *planned, maps.size());
+  seating.Assign(&seats);
+  // The lists that tablets give up go to other tablets, or else to the partitions whose lists these have taken.
+  std::vector<PreferenceList> given_up;
+  given_up.reserve(seats.size());
+  for (const auto& [partition, seat] : seat_of)
+    given_up.push_back(std::exchange((*planned)[partition.value()], seats[seat].offer->owners));
+  std::vector<PartitionId> traded;
+  for (const TabletSeating::Seat& seat : seats) {
+    if (const auto same = std::ranges::find(given_up, seat.offer->owners); same != given_up.end()) {
+      given_up.erase(same);
+      continue;
+    }
+    std::vector<PartitionId>& others = seat.offer->partitions;
+    while (seat_of.contains(others.back())) others.pop_back();
+    traded.push_back(others.back());
+    others.pop_back();
+  }
+  for (size_t i = 0; i < traded.size(); ++i) (*planned)[traded[i].value()] = given_up[i];
+}
+
+}  // namespace henge

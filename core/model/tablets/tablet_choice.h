@@ -1,0 +1,37 @@
+// Turns an operator's wish for tablets into those of a spread bucket. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "core/model/ring/cluster_state.h"
+
+namespace henge {
+
+// Of all buckets together, since each member copies the cluster state at each change.
+inline constexpr size_t kTabletsOfClusterMax = 65'536;
+
+struct TabletWish {
+  enum class Kind : uint8_t {
+    kUnsaid,  // as kAuto, but Redis databases share their tablets, and before cluster version 0.5 it is kPerSlot
+    kAuto,    // two for each shard of the cluster
+    kCount,
+    kPerSlot,
+  };
+  Kind kind = Kind::kUnsaid;
+  size_t count = 0;
+  int shards = 1;  // of each member, as far as the asked one can tell
+};
+
+// `word` is empty, "auto", "per-slot" or a number.
+absl::StatusOr<TabletWish> ParseTabletWish(std::string_view word, int shards);
+
+// Buckets with equally many tablets get the same ones. They then share their batches, and MOVE works between them.
+// `is_database` holds for a stored bucket with a Redis number.
+absl::StatusOr<TabletMap> ChooseTablets(const ClusterState& state, const TabletWish& wish, bool is_database);
+
+// For clients of release 0.4. They take such a bucket for one with a partition for each slot, which costs only a hop.
+ClusterState WithoutTablets(ClusterState state);
+
+}  // namespace henge

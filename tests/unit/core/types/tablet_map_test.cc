@@ -1,0 +1,98 @@
+#include "core/model/ring/tablet_map.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/model/ring/slot.h"
+#include "core/model/ring/stored_key.h"
+
+namespace henge {
+namespace tablet_map_test {
+
+constexpr uint64_t kListMark = kPartitionCount + 1;
+
+// The partitions descend, and the last one is 10.
+TabletMap MapOf(size_t count) {
+  std::vector<PartitionId> partitions(count);
+  for (size_t i = 0; i < count; ++i) partitions[i] = PartitionId(static_cast<uint16_t>(10 * (count - i)));
+  return TabletMap::Spread(partitions);
+}
+
+bool IsRead(std::string_view bytes) {
+  ByteReader in(bytes);
+  TabletMap::Read(&in);
+  return in.ok();
+}
+
+std::string Varints(const std::vector<uint64_t>& numbers) {
+  std::string bytes;
+  ByteWriter out(&bytes);
+  for (const uint64_t number : numbers) out.Varint(number);
+  return bytes;
+}
+
+TEST(TabletMapTest, T55EachSlotLiesInOneTablet) {
+  for (const TabletMap& map :
+       {TabletMap(), TabletMap::Together(PartitionId(5)), MapOf(7), MapOf(kTabletsOfBucketMax)}) {
+    int slot = 0;
+    for (size_t i = 0; i < map.size(); ++i) {
+      const Tablet tablet = map[i];
+      ASSERT_EQ(tablet.first_slot, slot);
+      ASSERT_LE(tablet.slots(), kPartitionCount / map.size() + 1);
+      ASSERT_TRUE(map.TabletIn(tablet.partition) == tablet);
+      for (; slot <= tablet.last_slot; ++slot) ASSERT_EQ(map.PartitionOfSlot(slot), tablet.partition);
+    }
+    EXPECT_EQ(slot, kPartitionCount);
+  }
+}
+
+TEST(TabletMapTest, AWalkMeetsOnlyItsPartitions) {
+  const TabletMap map = MapOf(3);
+  EXPECT_EQ(map.NextPartition(10), 10);
+  EXPECT_EQ(map.NextPartition(11), 20);
+  EXPECT_EQ(map.NextPartition(31), kPartitionCount);
+  EXPECT_FALSE(map.Uses(PartitionId(11)));
+}
+
+TEST(TabletMapTest, AStoredKeyHashesToThePartitionOfItsTablet) {
+  const Bucket bucket{.typed = true, .tablets = MapOf(7)};
+  for (const std::string& key : {std::string("k"), std::string("{user}1"), std::string(kKeyBytesMax, 'k')}) {
+    const RecordKey stored = StoredKey(bucket, key);
+    EXPECT_EQ(PartitionOf(stored.key), bucket.tablets.PartitionOfSlot(PartitionOf(key).value()));
+    EXPECT_EQ(ClientKey(bucket, stored.key), key);
+    EXPECT_TRUE(CheckKeyFits(bucket, key).ok() && CheckStoredKey(stored.key).ok());
+  }
+  EXPECT_FALSE(CheckKeyFits(bucket, "").ok());
+  EXPECT_FALSE(CheckKeyFits(bucket, std::string(kKeyBytesMax + 1, 'k')).ok());
+}
+
+TEST(TabletMapTest, OnlyAllOfItsBytesAreRead) {
+  EXPECT_FALSE(MapOf(1) == TabletMap::Together(PartitionId(10)));
+  for (const TabletMap& map : {TabletMap(), TabletMap::Together(PartitionId(16383)), MapOf(1), MapOf(7)}) {
+    std::string bytes;
+    ByteWriter out(&bytes);
+    map.Write(&out);
+    ByteReader in(bytes);
+    EXPECT_TRUE(TabletMap::Read(&in) == map && in.AtEnd());
+    for (size_t size = 0; size < bytes.size(); ++size) EXPECT_FALSE(IsRead(bytes.substr(0, size))) << size;
+  }
+}
+
+TEST(TabletMapTest, BadListsAreRefused) {
+  EXPECT_TRUE(IsRead(Varints({kListMark, 0, 1, 16382, 2})));
+  EXPECT_FALSE(IsRead(Varints({kListMark + 1, 0, 1, 16382, 2})));
+  EXPECT_FALSE(IsRead(Varints({kListMark, 0, 1, 16383, 2}))) << "a slot too many";
+  EXPECT_FALSE(IsRead(Varints({kListMark, 0, 1, 16382, 1}))) << "one partition twice";
+  EXPECT_FALSE(IsRead(Varints({kListMark, 0, 1, 16382, 16384}))) << "no such partition";
+  for (const size_t count : {kTabletsOfBucketMax, kTabletsOfBucketMax + 1}) {
+    std::string bytes = Varints({kListMark, kPartitionCount - count, 0});
+    for (uint64_t partition = 1; partition < count; ++partition) bytes += Varints({0, partition});
+    EXPECT_EQ(IsRead(bytes), count == kTabletsOfBucketMax);
+  }
+}
+
+}  // namespace tablet_map_test
+}  // namespace henge

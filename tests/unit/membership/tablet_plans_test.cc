@@ -1,0 +1,93 @@
+// Each member has its share of a bucket's tablets, at first and after each plan (T57).
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cmath>
+#include <set>
+
+#include "core/model/ring/assignment.h"
+#include "core/model/ring/bucket_changes.h"
+#include "core/model/ring/shares.h"
+#include "core/model/tablets/tablet_balance.h"
+#include "membership/topology/topology_plan.h"
+#include "tests/unit/membership/topology_states.h"
+
+namespace henge {
+namespace tablet_plans_test {
+
+std::vector<Member> Staying(const ClusterState& state) {
+  std::vector<Member> members = state.members;
+  std::erase_if(members, [](const Member& member) { return !member.MayOwn(); });
+  return members;
+}
+
+// A small share may have to be rounded up by more.
+double MostFor(double share) { return std::max(1.3 * share, std::ceil(share)); }
+
+void ExpectEven(const ClusterState& state, const TabletMap& tablets) {
+  const std::vector<Member> members = Staying(state);
+  const Shares shares = ComputeShares(members, state.replicas);
+  for (size_t i = 0; i < members.size(); ++i) {
+    SCOPED_TRACE(absl::StrCat(members[i].name, " of ", members.size(), " members, ", tablets.size(), " tablets"));
+    double copies = 0;
+    double firsts = 0;
+    for (const Tablet& tablet : tablets.listed()) {
+      const PreferenceList& owners = state.owners[tablet.partition.value()];
+      copies += IsListed(owners, members[i].id) ? 1 : 0;
+      firsts += owners.front() == members[i].id ? 1 : 0;
+    }
+    const double share = shares.exact[i].AsDouble() * static_cast<double>(tablets.size()) / kPartitionCount;
+    EXPECT_LE(copies, MostFor(share));
+    EXPECT_LE(firsts, MostFor(share / shares.replicas));
+  }
+}
+
+void FollowPlan(ClusterState* state) {
+  const absl::StatusOr<TopologyPlan> plan = PlanTopology(*state);
+  ASSERT_TRUE(plan.ok()) << plan.status();
+  state->owners = plan->owners;
+  for (const TabletMap& tablets : DistinctTabletMaps(*state)) ExpectEven(*state, tablets);
+  const AssignmentFigures figures = MeasureAssignment(Staying(*state), state->replicas, state->owners, state->owners);
+  EXPECT_LE(figures.imbalance_max, 0.02);
+  EXPECT_EQ(figures.zone_violations, 0);
+  EXPECT_TRUE(PlanTopology(*state)->owners == state->owners) << "a second plan changes something";
+}
+
+// Every second new member has `weight`.
+void GrowAndShrink(const std::vector<std::string>& zones, uint32_t weight) {
+  ClusterState state = topology_test::Cluster(3, zones);
+  state.level = kLevelOfTablets;
+  for (const size_t count : {24U, 60U}) {
+    const TabletMap tablets = TabletMap::Spread(PlaceTablets(state, count, /*shards=*/2));
+    state = *CreateTypedBucket(state, absl::StrCat("wide", count), BucketPlacement::kSpread, {.tablets = tablets});
+    ExpectEven(state, tablets);
+  }
+  for (const size_t size : {5U, 12U, 4U}) {
+    SCOPED_TRACE(size);
+    for (size_t i = state.members.size(); i < size; ++i) {
+      state = topology_test::Joined(state);
+      if (!zones.empty()) state.members[i].zone = zones[i % zones.size()];
+      if (i % 2 == 1) state.members[i].weight = weight;
+    }
+    for (size_t i = size; i < state.members.size(); ++i) state.members[i].status = MemberStatus::kLeaving;
+    FollowPlan(&state);
+  }
+}
+
+TEST(TabletPlansTest, T57PlansKeepTabletsEven) { GrowAndShrink({}, 100); }
+TEST(TabletPlansTest, T57PlansKeepTabletsEvenInZones) { GrowAndShrink({"a", "b", "c"}, 100); }
+TEST(TabletPlansTest, T57PlansGiveTabletsByWeight) { GrowAndShrink({}, 200); }
+
+TEST(TabletPlansTest, EachShardLeadsOneTabletOfANewBucket) {
+  for (const size_t members : {1U, 3U, 5U, 12U}) {
+    const ClusterState state = topology_test::Cluster(static_cast<int>(members));
+    const std::vector<PartitionId> partitions = PlaceTablets(state, 2 * members, /*shards=*/2);
+    ExpectEven(state, TabletMap::Spread(partitions));
+    std::set<std::pair<MemberId, int>> leaders;
+    for (const PartitionId one : partitions) leaders.emplace(state.owners[one.value()].front(), one.value() % 2);
+    EXPECT_EQ(leaders.size(), 2 * members);
+  }
+}
+
+}  // namespace tablet_plans_test
+}  // namespace henge
