@@ -1,13 +1,16 @@
 #include "tests/sim/sites/site_merges.h"
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 
 namespace henge::sim {
 namespace {
 
-// The short expiries of the cases pass within this time.
-constexpr Duration kMergeStepTime = std::chrono::seconds(7);
+// The expiries of this many seconds in the cases must pass between their two steps.
+constexpr int kShortExpiryS = 6;
+// They take this long instead if the keys were slow to reach the other site, as with a tiny journal.
+constexpr int kStretchedExpiryS = 30;
 constexpr char kShowKeysScript[] = R"(
   local shown = {}
   for _, key in ipairs(KEYS) do
@@ -73,21 +76,35 @@ class MergeStage {
   SiteLedger& ledger_;
 };
 
-}  // namespace
+std::string WithExpiry(const std::string& commands, int expiry_s) {
+  return absl::StrReplaceAll(commands,
+                             {{absl::StrCat(" EX ", kShortExpiryS), absl::StrCat(" EX ", expiry_s)},
+                              {absl::StrCat("EXPIRE K ", kShortExpiryS), absl::StrCat("EXPIRE K ", expiry_s)}});
+}
 
-void CheckMerges(SiteScenes& sites, const char* bucket, int home, int other, std::span<const MergeCase> cases,
-                 SiteLedger* ledger) {
+// False if the expiries have passed before the first step, which leaves nothing to judge.
+bool TryMerges(SiteScenes& sites, const char* bucket, int home, int other, std::span<const MergeCase> cases,
+               int expiry_s, SiteLedger* ledger) {
   MergeStage stage(sites, bucket, *ledger);
-  const auto each = [cases](const std::function<void(const MergeCase&, const std::string&)>& step) {
-    for (size_t i = 0; i < cases.size(); ++i) step(cases[i], absl::StrCat(i));
+  const auto each = [cases, expiry_s](const std::function<void(const MergeCase&, const std::string&)>& step) {
+    for (size_t i = 0; i < cases.size(); ++i) step(cases[i], absl::StrCat(expiry_s == kShortExpiryS ? "" : "again", i));
   };
-  each([&](const MergeCase& one, const std::string& name) { stage.Run(home, name, one.before); });
+  std::optional<SimTime> first_expiry;
+  each([&](const MergeCase& one, const std::string& name) {
+    if (!first_expiry.has_value() && WithExpiry(one.before, 0) != one.before)
+      first_expiry = sites.scheduler().now() + std::chrono::seconds(expiry_s);
+    stage.Run(home, name, WithExpiry(one.before, expiry_s));
+  });
   stage.AwaitBoth(home, other);
   for (int site = 0; site < sites.size(); ++site) sites.links().CutBoth(site, other);
   each([&](const MergeCase& one, const std::string& name) {
     stage.Run(one.home_is_first ? home : other, name, one.first);
   });
-  sites.Run(kMergeStepTime);
+  if (first_expiry.has_value() && sites.scheduler().now() >= *first_expiry) {
+    sites.links().Heal();
+    return false;
+  }
+  sites.Run(std::chrono::seconds(expiry_s + 1));
   each([&](const MergeCase& one, const std::string& name) {
     stage.Run(one.home_is_first ? other : home, name, one.second);
   });
@@ -104,6 +121,17 @@ void CheckMerges(SiteScenes& sites, const char* bucket, int home, int other, std
                                   "] gives ", found.substr(0, 80), " at site ", site, ", not ", wanted.substr(0, 80)));
     }
   });
+  return true;
+}
+
+}  // namespace
+
+void CheckMerges(SiteScenes& sites, const char* bucket, int home, int other, std::span<const MergeCase> cases,
+                 SiteLedger* ledger) {
+  for (const int expiry_s : {kShortExpiryS, kStretchedExpiryS}) {
+    if (TryMerges(sites, bucket, home, other, cases, expiry_s, ledger)) return;
+  }
+  ledger->Report("I41", "a few keys have taken half a minute to cross a healthy link");
 }
 
 }  // namespace henge::sim
