@@ -126,6 +126,18 @@ TEST_F(TabletScenario, AScanMissesNoKeyAcrossConversions) {
   }
 }
 
+// The tablets are the same again, but the new bucket id orders their keys differently.
+TEST_F(TabletScenario, AScanMissesNoKeyAfterAConversionThereAndBack) {
+  Create("1");
+  const Keys keys = Fill(60);
+  Keys seen;
+  const std::string cursor = ScanOnce(ScanOnce("0", &seen), &seen);
+  ASSERT_NE(cursor, "0");
+  Convert("2");
+  Convert("1");
+  EXPECT_EQ(ScanToEnd(cursor, seen), keys);
+}
+
 TEST_F(TabletScenario, AWatchOfAPrefixSeesAllTablets) {
   Create("5");
   const Keys before = Fill(20, "user-old");
