@@ -133,7 +133,7 @@ CommandRun::RoutedList CommandRun::PlainCommands() {
   keys.clear();
   size_t bytes = 0;
   bool one_route = true;
-  // A wave holds all its replies at once. Only one of reads can stop early, and few partitions bound its jobs.
+  // A wave holds all its replies at once. A wave of reads can stop early, so it may be longer if it has few jobs.
   bool may_stop_early = bucket_->tablets.size() <= kWaveCommandsMax;
   size_t long_replies = 0;
   for (size_t i = next(); i < request_.commands.size(); ++i) {

@@ -15,7 +15,7 @@ namespace henge {
 
 class PartSender {
  public:
-  // What the parts of one cut share.
+  // The state that all parts of one cut share.
   struct Cut {
     MonotonicTime began;
     bool has_ended = false;

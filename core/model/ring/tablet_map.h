@@ -1,4 +1,4 @@
-// Which partition has each hash slot of a bucket (T55, docs/design/0077-tablets.md).
+// Maps each hash slot of a bucket to its partition (T55, docs/design/0077-tablets.md).
 //
 // An immutable value that is cheap to copy. A *tablet* is a range of slots with its partition. A together bucket has
 // one. By default each slot is a tablet in the partition of its own number, and then stored keys need no tag.

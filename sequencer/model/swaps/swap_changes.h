@@ -17,7 +17,7 @@ bool IsPaused(const ClusterState& state, BucketId id);
 // Whether the bucket with this id has had to give its name to another.
 bool HasGivenWay(const ClusterState& state, BucketId id, std::string_view name);
 
-// What a conversion is to make of a bucket. Unless tablets are asked for, any spread bucket will do.
+// The placement that a conversion gives a bucket. Unless tablets are asked for, any spread bucket will do.
 struct ConversionGoal {
   bool together = false;
   TabletWish tablets = {};
