@@ -21,6 +21,11 @@ endfunction()
 
 henge_internal(HENGE_OWN_MEMTABLE RocksDB "${RocksDB_VERSION}" TESTED 7.8 9.10
   WITHOUT "records use RocksDB's own memtable, and puts take more processor time")
+# The linker can't redirect the calls within a shared library.
+if(HENGE_STATIC_DEPENDENCIES AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  henge_internal(HENGE_FAST_CRC RocksDB "${RocksDB_VERSION}" TESTED 7.8
+    WITHOUT "RocksDB computes the checksums of its log itself, and writes may take more processor time")
+endif()
 henge_internal(HENGE_PARKED_POLLER gRPC "${gRPC_VERSION}" TESTED 1.51
   WITHOUT "gRPC keeps all its polling threads, and requests take more processor time on machines with few cores")
 henge_internal(HENGE_CHANNELZ_WATCH gRPC "${gRPC_VERSION}" TESTED 1.51
