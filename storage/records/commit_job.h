@@ -2,21 +2,39 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/runtime/batch_worker.h"
 #include "core/runtime/executor.h"
+#include "storage/records/generations.h"
 #include "storage/records/store_engine.h"
+#include "storage/records/stored_record.h"
 
 namespace henge {
 
 struct CommitJob : WorkItem {
+  // An item as the store writes it.
+  struct Row {
+    std::string_view storage_key;  // in `storage_keys`
+    const CommitItem* item;
+    uint32_t generation;  // that `header` names
+    RecordHeader header;
+  };
+
   CommitJob(std::vector<CommitItem> items, Executor* loop, StoreEngine::CommitDone done);
 
+  // Encodes, checksums and sorts the items. The shards do this, because a node has only one commit worker.
+  void MakeRows(const Generations& generations);
+
   std::vector<CommitItem> items;
-  std::string meta_name;  // a metadata note to write instead of items; empty = none
+  std::string storage_keys;
+  std::vector<Row> rows;
+  std::vector<const Row*> sorted_rows;  // in storage order; the last one of a key comes first
+  std::string meta_name;                // a metadata note to write instead of items; empty = none
   std::string meta_value;
   NoteChanges notes;  // the same for several
   Sync notes_sync = Sync::kLater;

@@ -39,11 +39,7 @@ constexpr size_t kRestBytesMin = size_t{1} << 20;
 // The deltas of replaced records count too: each delta leads from one record of the key to the next.
 class SortedRecords {
  public:
-  struct Record {
-    size_t key_begin;
-    size_t key_end;
-    const CommitItem* item;
-  };
+  using Row = CommitJob::Row;
   struct Delta {
     LeafId leaf;
     uint64_t delta;
@@ -51,46 +47,36 @@ class SortedRecords {
   };
 
   explicit SortedRecords(std::span<CommitJob* const> jobs) {
-    size_t count = 0;
-    size_t key_bytes = 0;
-    for (const CommitJob* job : jobs) {
-      count += job->items.size();
-      for (const CommitItem& item : job->items) key_bytes += kStorageKeyHeaderBytes + item.key.key.size();
-    }
-    records_.reserve(count);
-    keys_.reserve(key_bytes);
-    for (const CommitJob* job : jobs) {
-      for (const CommitItem& item : job->items) {
-        size_t begin = keys_.size();
-        AppendStorageKey(item.key, &keys_);
-        records_.push_back({begin, keys_.size(), &item});
-      }
-    }
-    // The last record of a key comes first, so that std::unique keeps it.
-    std::sort(records_.begin(), records_.end(), [this](const Record& a, const Record& b) {
-      int order = KeyOf(a).compare(KeyOf(b));
-      return order != 0 ? order < 0 : a.key_begin > b.key_begin;
-    });
-    for (const Record& record : records_) {
-      const LeafId leaf = LeafOfKey(KeyOf(record));
+    Merge(jobs);
+    for (const Row* row : records_) {
+      const LeafId leaf = LeafOfKey(row->storage_key);
       if (deltas_.empty() || deltas_.back().leaf != leaf) deltas_.push_back({leaf, 0, false});
-      deltas_.back().delta ^= record.item->leaf_delta;
-      deltas_.back().from_scan |= record.item->leaf_from_scan;
+      deltas_.back().delta ^= row->item->leaf_delta;
+      deltas_.back().from_scan |= row->item->leaf_from_scan;
     }
-    auto same_key = [this](const Record& a, const Record& b) { return KeyOf(a) == KeyOf(b); };
-    records_.erase(std::unique(records_.begin(), records_.end(), same_key), records_.end());
+    records_.erase(std::ranges::unique(records_, {}, &Row::storage_key).begin(), records_.end());
   }
 
-  std::string_view KeyOf(const Record& record) const {
-    return std::string_view(keys_).substr(record.key_begin, record.key_end - record.key_begin);
-  }
-  const std::vector<Record>& records() const { return records_; }
+  const std::vector<const Row*>& records() const { return records_; }
   // One for each leaf, in order.
   const std::vector<Delta>& deltas() const { return deltas_; }
 
  private:
-  std::string keys_;
-  std::vector<Record> records_;
+  // Appends the rows of at least one job. Later jobs go first, so that the last record of a key is the one that stays.
+  void Merge(std::span<CommitJob* const> jobs) {
+    if (jobs.size() == 1) {
+      records_.insert(records_.end(), jobs[0]->sorted_rows.begin(), jobs[0]->sorted_rows.end());
+      return;
+    }
+    const auto begin = std::ssize(records_);
+    Merge(jobs.subspan(jobs.size() / 2));
+    const auto middle = std::ssize(records_);
+    Merge(jobs.first(jobs.size() / 2));
+    std::ranges::inplace_merge(records_.begin() + begin, records_.begin() + middle, records_.end(), {},
+                               &Row::storage_key);
+  }
+
+  std::vector<const Row*> records_;
   std::vector<Delta> deltas_;
 };
 
@@ -136,15 +122,17 @@ template <class Changes>
 rocksdb::Status FillBatch(const SortedRecords& records, std::span<CommitJob* const> jobs, const Changes& leaves,
                           const Generations& generations, rocksdb::ColumnFamilyHandle* family,
                           rocksdb::WriteBatch* batch) {
-  for (const SortedRecords::Record& record : records.records()) {
-    const StoredRecord& stored = record.item->record;
-    std::string_view storage_key = records.KeyOf(record);
-    RecordHeader header(storage_key, stored, generations.Of(record.item->key.partition));
+  for (const CommitJob::Row* row : records.records()) {
+    const StoredRecord& stored = row->item->record;
+    const std::string_view storage_key = row->storage_key;
+    // A drop may have come first, and would hide a record that names the generation before it.
+    const uint32_t generation = generations.Of(row->item->key.partition);
+    const RecordHeader header =
+        generation == row->generation ? row->header : RecordHeader(storage_key, stored, generation);
     const rocksdb::Slice key[] = {{storage_key.data(), storage_key.size()}};
     const rocksdb::Slice value[] = {{header.bytes().data(), header.bytes().size()}, stored.object};
-    rocksdb::Status status = record.item->erase
-                                 ? batch->Delete(key[0])
-                                 : batch->Put(rocksdb::SliceParts(key, 1), rocksdb::SliceParts(value, 2));
+    rocksdb::Status status = row->item->erase ? batch->Delete(key[0])
+                                              : batch->Put(rocksdb::SliceParts(key, 1), rocksdb::SliceParts(value, 2));
     if (!status.ok()) return status;
   }
   for (const auto& change : leaves) {
@@ -173,10 +161,30 @@ CommitJob::CommitJob(std::vector<CommitItem> items_in, Executor* loop_in, StoreE
   if (!items.empty() && items.front().notes != nullptr) bytes += BytesOfNotes(*items.front().notes);
 }
 
+void CommitJob::MakeRows(const Generations& generations) {
+  for (const CommitItem& item : items) AppendStorageKey(item.key, &storage_keys);
+  rows.reserve(items.size());
+  sorted_rows.reserve(items.size());
+  std::string_view rest = storage_keys;
+  for (const CommitItem& item : items) {
+    const std::string_view key = rest.substr(0, kStorageKeyHeaderBytes + item.key.key.size());
+    rest.remove_prefix(key.size());
+    const uint32_t generation = generations.Of(item.key.partition);
+    rows.push_back({key, &item, generation, RecordHeader(key, item.record, generation)});
+    sorted_rows.push_back(&rows.back());
+  }
+  std::ranges::sort(sorted_rows, [](const Row* a, const Row* b) {
+    const int order = a->storage_key.compare(b->storage_key);
+    return order != 0 ? order < 0 : a > b;
+  });
+}
+
 void RocksEngine::Commit(std::vector<CommitItem> items, Executor& loop, CommitDone done) {
   uses_.fetch_add(1, std::memory_order_relaxed);
   for (const CommitItem& item : items) leaves_.Announce(item.key.partition, item.leaf_delta);
-  parts_.commit_worker->Submit(std::make_unique<CommitJob>(std::move(items), &loop, std::move(done)));
+  auto job = std::make_unique<CommitJob>(std::move(items), &loop, std::move(done));
+  job->MakeRows(*parts_.generations);
+  parts_.commit_worker->Submit(std::move(job));
 }
 
 void RocksEngine::RestIfIdle() {
@@ -295,7 +303,8 @@ void RocksEngine::RunCommits(std::vector<std::unique_ptr<WorkItem>> work) {
   }
   finish_group();
   if (!drops.empty()) DropPartitions(drops);
-  if (parts_.disk->ClaimDue()) parts_.disk->Look();
+  if (!parts_.disk->ClaimDue()) return;
+  parts_.disk->Look();
 }
 
 absl::Status RocksEngine::WriteJobs(std::span<CommitJob* const> jobs, size_t bytes) {
