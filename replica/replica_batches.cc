@@ -53,7 +53,7 @@ void Replica::Impl::ReadAll(const Place& place, std::vector<RecordKey> keys, Rea
         done(std::move(*objects));
       });
   for (size_t i = 0; i < keys.size(); ++i) {
-    if (ring_->state().IsDropped(keys[i].bucket)) continue;
+    if (ring_->state().IsDropped(keys[i].bucket, place.partition)) continue;
     fits = CheckKey(keys[i]);
     if (!fits.ok()) break;
     ++figures_.reads;
@@ -77,7 +77,7 @@ absl::StatusOr<std::vector<Object>> Replica::Impl::CheckMerges(const Place& plac
   if (merges.overwrites.empty()) objects.reserve(merges.records.size());
   for (size_t i = 0; i < merges.records.size(); ++i) {
     const ScannedRecord& record = merges.records[i];
-    if (!ring_->state().IsDropped(record.key.bucket)) HENGE_RETURN_IF_ERROR(CheckKey(record.key));
+    if (!ring_->state().IsDropped(record.key.bucket, record.key.partition)) HENGE_RETURN_IF_ERROR(CheckKey(record.key));
     if (OverwriteAt(merges, i) != nullptr && !record.object.empty()) continue;
     HENGE_ASSIGN_OR_RETURN(objects.emplace_back(), Object::Decode(record.object));
   }
@@ -121,7 +121,7 @@ void Replica::Impl::WriteAll(Merges merges, ReplicaStore::BaseAt base_at, std::v
     auto& [key, bytes] = merges.records[i];
     const Overwrite* const overwrite = OverwriteAt(merges, i);
     const size_t base = overwrite == nullptr ? merged++ : 0;
-    if (ring_->state().IsDropped(key.bucket)) continue;
+    if (ring_->state().IsDropped(key.bucket, key.partition)) continue;
     const KeyKind kind = overwrite == nullptr ? KeyKind::Of(incoming[base]) : overwrite->after.kind;
     // Reaping may go as fast as clients give it work.
     if ((merges.own || merges.arrived) && reaping_ != nullptr && !kind.lasting()) ++reaping_->deletes;

@@ -59,12 +59,17 @@ void Replica::Impl::Scan(ScanRequest request, PeerReplyFn reply) {
   const Era era = EraOf(request.partition);
   const MemberId awaits = AwaitedIn(request.partition);
   auto done = [this, alive = std::weak_ptr<bool>(alive_), era, awaits, known = std::move(request.known),
+               only = request.only, partition = request.partition,
                reply = std::move(reply)](absl::StatusOr<StoreEngine::Page> page) mutable {
     if (alive.expired()) return;
     if (!page.ok()) {
       reply(std::move(page).status());
       return;
     }
+    // Its records may be half erased, and the caller may not know that yet (T58).
+    if (const Bucket* const bucket = ring_->state().FindBucket(only);
+        bucket != nullptr && bucket->tablets.IsFormer(partition))
+      return reply(absl::AbortedError("the tablet has split"));
     ScanReply scanned{.items = {}, .cursor = std::move(page->cursor), .done = page->done, .era = era};
     scanned.awaits = awaits;
     scanned.items.reserve(page->items.size());

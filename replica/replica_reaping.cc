@@ -40,7 +40,7 @@ bool Replica::Impl::IsCondemned(const MergeRequest& request) const {
 
 void Replica::Impl::Erase(RecordKey key, uint64_t hash, Sync sync, ReapedFn done) {
   // No request asks about a dropped bucket, so the partition's other records stay under the check for lost versions.
-  if (!ring_->state().IsDropped(key.bucket)) erased_.set(key.partition.value());
+  if (!ring_->state().IsDropped(key.bucket, key.partition)) erased_.set(key.partition.value());
   store_.Erase(std::move(key), hash, sync, std::move(done));
 }
 

@@ -4,6 +4,7 @@
 
 #include "sequencer/call_router.h"
 #include "sequencer/entries/entry_settler.h"
+#include "sequencer/model/swaps/swap_changes.h"
 #include "sites/model/shared_records.h"
 #include "sites/model/staged_cuts.h"
 
@@ -40,7 +41,9 @@ void Sequencer::Vote(MemberId from, VoteRequest&& request, MonotonicTime deadlin
 }
 
 void Sequencer::UpdateRing(RingPtr ring) {
-  const auto has_gone = [&ring](const Bucket& bucket) { return bucket.typed && ring->state().IsDropped(bucket.id); };
+  const auto has_gone = [&ring](const Bucket& bucket) {
+    return bucket.typed && (ring->state().IsDropped(bucket.id) || HasSplitSince(ring->state(), bucket));
+  };
   const bool bucket_has_gone = std::ranges::any_of(parts_->core.ring->state().buckets, has_gone);
   parts_->core.voter.UpdateRing(ring);
   parts_->core.ring = std::move(ring);
@@ -53,6 +56,12 @@ void Sequencer::UpdateRing(RingPtr ring) {
 void Sequencer::AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done) {
   parts_->typed.AwaitQuiet(tablets, std::move(done));
 }
+
+void Sequencer::AwaitSettled(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done) {
+  parts_->typed.AwaitSettled(partition, std::move(done));
+}
+
+void Sequencer::HeedCopies(CopyTracker* copies) { parts_->typed.HeedCopies(copies); }
 
 std::vector<CrossSlotUse> Sequencer::CrossSlotUses(const Bucket& bucket) {
   return parts_->typed.cross_slot_log().Of(bucket, parts_->core.env.clock.Now());

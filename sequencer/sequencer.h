@@ -15,6 +15,7 @@
 #include "core/runtime/local_sequencer.h"
 #include "membership/model/gossip/liveness.h"
 #include "sequencer/entries/holder/voter_place.h"
+#include "sequencer/model/swaps/copy_tracker.h"
 #include "sequencer/model/swaps/swap_message.h"
 #include "sequencer/terms/sequencer_metrics.h"
 #include "sequencer/typed/collection_memory.h"
@@ -72,6 +73,9 @@ class Sequencer final : public LocalSequencer {
 
   // For swaps. sequencer/typed/typed_sequencer.h describes the first.
   void AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done);
+  void AwaitSettled(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
+  // `copies` outlives it.
+  void HeedCopies(CopyTracker* copies);
   std::vector<CrossSlotUse> CrossSlotUses(const Bucket& bucket);
 
   CacheHolder& caches();

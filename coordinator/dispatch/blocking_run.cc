@@ -10,6 +10,7 @@
 #include "coordinator/dispatch/job_sending.h"
 #include "core/model/messages/blocking_words.h"
 #include "core/model/ring/databases.h"
+#include "core/model/ring/slot.h"
 #include "core/runtime/timer_await.h"
 #include "redis/reply_writer.h"
 #include "sequencer/model/swaps/swap_changes.h"
@@ -42,11 +43,11 @@ bool Needs(const SequencedReply& reply, JobResult::Need need) { return reply.sta
 
 absl::Status ClientGoneError() { return absl::CancelledError("the client has stopped waiting"); }
 
-// Sends the job to the bucket into which its own was converted. False if that was flushed or dropped instead.
-bool FollowConversion(const ClusterState& state, Bucket* former, ClientRequest* envelope, CommandJob* job) {
+// Sends the job to where its key lies after a conversion or a split. False if it was flushed or dropped instead.
+bool FollowKey(const ClusterState& state, Bucket* former, ClientRequest* envelope, CommandJob* job) {
   const Bucket* const bucket = state.FindBucket(envelope->bucket);
-  if (bucket == nullptr || bucket->lasting_id() != former->lasting_id() || !bucket->IsConvertedSince(*former))
-    return false;
+  if (bucket == nullptr || bucket->lasting_id() != former->lasting_id()) return false;
+  if (bucket->id != former->id && !bucket->IsConvertedSince(*former)) return false;
   *former = *bucket;
   std::vector<std::string_view> keys;
   AppendKeys(*FindKeyCommand(job->commands[0][0]), job->commands[0], &keys);
@@ -67,7 +68,9 @@ Task<void> GiveBackElements(DispatchCore* core, Bucket bucket, ClientRequest env
   SequencedReply answer;
   do {
     const ClusterState& state = core->ring->state();
-    if (state.IsDropped(job.databases[0].bucket) && !FollowConversion(state, &bucket, &envelope, &job)) co_return;
+    if (state.IsDropped(job.databases[0].bucket, PartitionOf(envelope.key)) &&
+        !FollowKey(state, &bucket, &envelope, &job))
+      co_return;
     answer = co_await SendJob(core, &envelope, &job, deadline, Duration{0});
     if (!Needs(answer, JobResult::Need::kSuccessor)) break;
     Task<absl::Status> waiting = AwaitEndOfPause(core, &job, may_wait);
@@ -173,6 +176,8 @@ std::optional<std::string> BlockingRun::ReplyIfStopped(const std::string& timed_
 
 bool BlockingRun::IsDisplaced() const {
   const JobDatabase& database = routed_.job.databases.front();
+  const Bucket* const same = core_.ring->state().FindBucket(database.bucket);
+  if (same != nullptr && same->tablets.IsFormer(PartitionOf(routed_.route))) return true;
   const Bucket* const present = FindDatabase(core_.ring->state(), database.number);
   return (present != nullptr && present->id != database.bucket) ||
          HasGivenWay(core_.ring->state(), database.bucket, bucket_.name);

@@ -16,11 +16,11 @@ namespace henge {
 namespace {
 
 // The sequencer knows an earlier attempt by the op id and the key.
-ClientRequest EnvelopeOfOperation(const ClientRequest& request, const Bucket& bucket) {
+ClientRequest EnvelopeOfOperation(const ClientRequest& request, const Bucket& bucket, const RecordKey& route) {
   const bool mutates = IsMutation(request.op);
   return {.op = mutates ? ClientOp::kCommand : ClientOp::kQuery,
           .bucket = request.bucket,
-          .key = StoredKey(bucket, request.key).key.substr(0, bucket.tablets.is_ranged() ? kKeyBytesMax : SIZE_MAX),
+          .key = route.key.substr(0, bucket.tablets.is_ranged() ? kKeyBytesMax : SIZE_MAX),
           .op_id = mutates ? request.op_id : OpId(),
           .retry = request.retry,
           .consistency = request.consistency,
@@ -58,6 +58,10 @@ void CommandDispatcher::UpdateRing(RingPtr ring) {
     const bool may_be_converted =
         former != nullptr ? bucket.IsConvertedSince(*former) : bucket.conversions > 0 || bucket.tablets.is_per_slot();
     if (may_be_converted && bucket.first_id != BucketId()) converted_at_[bucket.lasting_id()] = core_.env.clock.Now();
+    for (const Tablet& tablet : bucket.tablets.former()) {
+      if (former == nullptr || !former->tablets.IsFormer(tablet.partition))
+        split_at_[tablet.partition] = core_.env.clock.Now();
+    }
   }
   any_typed_ = std::ranges::any_of(core_.ring->state().buckets, &Bucket::typed);
 }
@@ -106,9 +110,23 @@ ClientReply CommandDispatcher::Refused(const ClientRequest& request, absl::Statu
 // Only the key's former partition could tell what has become of that attempt.
 bool CommandDispatcher::MayHaveRunBeforeConversion(const ClientRequest& request, const Bucket& bucket) const {
   const auto converted = converted_at_.find(bucket.lasting_id());
-  if (!request.retry || !IsMutation(request.op) || converted == converted_at_.end()) return false;
+  return converted != converted_at_.end() && MayHaveRunBy(request, converted->second);
+}
+
+bool CommandDispatcher::MayHaveRunBy(const ClientRequest& request, MonotonicTime time) const {
+  if (!request.retry || !IsMutation(request.op)) return false;
   const Duration age = request.retry_age == Duration{0} ? core_.options.budget_max : request.retry_age;
-  return core_.env.clock.Now() - age <= converted->second;
+  return core_.env.clock.Now() - age <= time;
+}
+
+std::vector<RecordKey> CommandDispatcher::RoutesOf(const ClientRequest& request, const Bucket& bucket) const {
+  std::vector<RecordKey> routes;
+  for (const Tablet& tablet : request.retry ? bucket.tablets.former() : std::span<const Tablet>()) {
+    if (tablet.HasSlot(PartitionOf(request.key).value()) && MayHaveRunBy(request, split_at_.at(tablet.partition)))
+      routes.push_back(KeyInTablet(tablet.partition, bucket.id, request.key));
+  }
+  routes.push_back(StoredKey(bucket, request.key));
+  return routes;
 }
 
 Task<void> CommandDispatcher::ServeOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply) {
@@ -131,15 +149,18 @@ Task<std::optional<ClientReply>> CommandDispatcher::TryOperation(const ClientReq
   }
   absl::StatusOr<CommandJob> job = JobOfOperation(request, place);
   if (!job.ok()) co_return Refused(request, job.status());
-  const ClientRequest envelope = EnvelopeOfOperation(request, place.bucket);
+  const std::vector<RecordKey> routes = RoutesOf(request, place.bucket);
+  size_t route = 0;
   std::vector<std::string> replies;
   SequencedReply answer;
   // A sequencer may answer the commands of a get in several steps.
   for (bool more = true; more;) {
+    const ClientRequest envelope = EnvelopeOfOperation(request, place.bucket, routes[route]);
     answer = co_await SendJob(&core_, &envelope, &*job, deadline, std::exchange(waited, Duration{0}));
     absl::StatusOr<JobResult> result = ResultOfJob(*job, &answer);
     if (!result.ok()) break;
     if (result->need == JobResult::Need::kSuccessor) {
+      if (++route < routes.size()) continue;
       const auto may_wait = [this, deadline] { return core_.env.clock.Now() < deadline; };
       Task<absl::Status> waiting = AwaitEndOfPause(&core_, &*job, may_wait);
       absl::Status resumed = co_await waiting;

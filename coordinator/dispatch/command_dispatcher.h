@@ -45,11 +45,16 @@ class CommandDispatcher {
   // None if it has to be tried again, since its bucket was paused.
   Task<std::optional<ClientReply>> TryOperation(const ClientRequest* asked, MonotonicTime deadline, Duration waited);
   bool MayHaveRunBeforeConversion(const ClientRequest& request, const Bucket& bucket) const;
+  // Where the operation goes: to its key's partition, and first to the former ones at which it may have run (T60).
+  std::vector<RecordKey> RoutesOf(const ClientRequest& request, const Bucket& bucket) const;
+  // Whether it is a write of which an earlier attempt may have run by then.
+  bool MayHaveRunBy(const ClientRequest& request, MonotonicTime time) const;
   ClientReply Refused(const ClientRequest& request, absl::Status why) const;
 
   DispatchCore core_;
   bool any_typed_ = false;
   std::map<BucketId, MonotonicTime> converted_at_;  // at the latest; by the lasting ids
+  std::map<PartitionId, MonotonicTime> split_at_;   // likewise, of the last tablet that has left each partition
   TaskScope requests_;
 };
 

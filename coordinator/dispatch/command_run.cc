@@ -13,6 +13,7 @@
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 #include "core/model/ring/shared_buckets.h"
+#include "core/model/tablets/split_changes.h"
 #include "redis/reply_writer.h"
 #include "sequencer/model/swaps/swap_changes.h"
 
@@ -207,10 +208,16 @@ Task<void> CommandRun::RunBlocking(Routed command) {
   wait_failed_ = !call_.reply().status.ok();
 }
 
-// Such a command reads the stores, so no sequencer tells it of a swap. It only reads or deletes, and can run again.
+// Such a command reads the stores, so no sequencer tells it of a swap or a split. It only reads or deletes, and can run
+// again.
 Task<void> CommandRun::RunOnDatabase(DatabaseCommand command) {
-  if (IsPaused(ring_->state(), bucket_->id)) {
-    const CommandJob job = call_.JobIn(*bucket_);
+  const Bucket* paused = IsPaused(ring_->state(), bucket_->id) ? bucket_ : nullptr;
+  if (const Bucket* const splitting = FindSplittingBucket(ring_->state()); splitting != nullptr && paused == nullptr) {
+    const bool meets_others = SpecOfWords(request_.commands[next()])->name == "flushall";
+    if (meets_others && IsPaused(ring_->state(), splitting->id)) paused = splitting;
+  }
+  if (paused != nullptr) {
+    const CommandJob job = call_.JobIn(*paused);
     const absl::Status resumed = co_await call_.AwaitSuccessor(&job);
     if (!resumed.ok()) Answer(call_.Fail(resumed));
     co_return;
@@ -220,8 +227,11 @@ Task<void> CommandRun::RunOnDatabase(DatabaseCommand command) {
   const bool in_doubt = call_.reply().in_doubt;
   std::string reply = co_await command(&call_, bucket_, &request_.commands[next()]);
   const ClusterState& state = call_.core().ring->state();
-  const auto has_given_way = [&state](const Bucket& one) { return HasGivenWay(state, one.id, one.name); };
-  if (!reply.starts_with('-') || std::ranges::none_of(ring_->state().buckets, has_given_way))
+  const auto has_given_way = [&state](const Bucket& one) {
+    return HasGivenWay(state, one.id, one.name) || HasSplitSince(state, one);
+  };
+  if (!reply.starts_with('-') || ring_ == call_.core().ring ||
+      std::ranges::none_of(ring_->state().buckets, has_given_way))
     co_return Answer(std::move(reply));
   call_.reply().status = status;
   call_.reply().in_doubt = in_doubt;

@@ -70,7 +70,7 @@ std::string ScanReplyOf(uint32_t segment, uint32_t marks, const KeyArray& keys) 
 }
 
 // The cursor is the number of a segment, and a reply holds whole segments. So any node can go on, and no key comes
-// twice.
+// twice, unless its tablet splits: the scan then takes both halves from their beginnings.
 Task<std::string> ScanDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* words) {
   const absl::StatusOr<ScanArguments> asked = ParseScanArguments(*words);
   if (!asked.ok()) co_return ErrorReply(std::string(asked.status().message()));
@@ -134,7 +134,7 @@ Task<std::string> PickRandomKey(DispatchCall* call, const Bucket* bucket, const 
   std::string reply;
   ReplyWriter out(call->protocol(), &reply);
   for (int half = 0; half < 2; ++half) {
-    const uint32_t end = half == 0 ? kRingSegments : middle;
+    const uint32_t end = half == 0 || tablets.is_ranged() ? kRingSegments : middle;
     for (KeyWalk walk(call, bucket, half == 0 ? middle : 0); walk.segment() < end;) {
       const KeyWalk::Page page = co_await walk.Next();
       if (!page.ok()) co_return call->Fail(page.status());

@@ -31,13 +31,15 @@ MonotonicTime CommandDeadline(const DispatchCore& core, Duration budget, Duratio
 
 absl::Status DrainingError() { return absl::UnavailableError("this node is shutting down: ask another one"); }
 
+absl::Status TabletSplitError() { return absl::UnavailableError("a tablet of the bucket has split meanwhile"); }
+
 Task<absl::Status> AwaitEndOfPause(DispatchCore* core, const CommandJob* job, std::function<bool()> may_wait) {
   const auto is_paused = [core](const JobDatabase& database) { return IsPaused(core->ring->state(), database.bucket); };
   while (may_wait() && !core->draining) {
     co_await SleepUntil(core->env.executor, core->env.clock.Now() + kSuccessorLookPause);
     if (std::ranges::none_of(job->databases, is_paused)) co_return absl::OkStatus();
   }
-  co_return absl::UnavailableError("the bucket is paused for its flush or conversion: try again in a moment");
+  co_return absl::UnavailableError("the bucket is paused for its flush, conversion or split: try again in a moment");
 }
 
 std::string ReplyTooLarge(const char* advice) {

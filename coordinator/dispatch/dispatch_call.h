@@ -99,6 +99,8 @@ class DispatchCall {
 // The deadline of a request with `budget`, 0 for the default, that has been in this node for `waited`.
 MonotonicTime CommandDeadline(const DispatchCore& core, Duration budget, Duration waited);
 absl::Status DrainingError();
+// A command on all keys runs again after this error.
+absl::Status TabletSplitError();
 // As DispatchCall::AwaitSuccessor, while `may_wait` returns true.
 Task<absl::Status> AwaitEndOfPause(DispatchCore* core, const CommandJob* job, std::function<bool()> may_wait);
 // The error reply beyond kJoinedReplyBytesMax.

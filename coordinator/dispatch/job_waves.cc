@@ -11,6 +11,7 @@
 #include "coordinator/dispatch/job_needs.h"
 #include "coordinator/dispatch/job_sending.h"
 #include "core/base/check.h"
+#include "core/model/ring/slot.h"
 #include "redis/arguments.h"
 #include "redis/disk_need.h"
 #include "redis/reply_writer.h"
@@ -58,7 +59,7 @@ void FailJob(DispatchCall& call, const absl::Status& why, bool in_doubt, RoutedJ
   TakeReplies(std::move(errors), routed);
 }
 
-// The commands of a job that has not run may lie in several partitions after a conversion.
+// The commands of a job that has not run may lie in several partitions after a conversion or a split.
 Task<void> RunInSuccessor(DispatchCall* call, const Bucket* successor, RoutedJob* routed) {
   std::vector<CommandWords> commands = std::exchange(routed->job.commands, {});
   std::vector<RoutedJob> jobs;
@@ -230,11 +231,16 @@ Task<bool> JobWave::FollowSuccessor(RoutedJob* routed) {
   const RingPtr ring = call_.core().ring;
   const ClusterState& state = ring->state();
   job.databases.resize(1);
-  if (status.ok() && !state.IsDropped(job.databases[0].bucket)) co_return true;
+  if (status.ok() && !state.IsDropped(job.databases[0].bucket, PartitionOf(routed->route))) co_return true;
   if (status.ok() && goal_ == Goal::kFirstReplies) co_return false;
   const Bucket* const successor = state.FindBucket(bucket_.name);
   if (status.ok() && successor != nullptr && successor->lasting_id() == bucket_.lasting_id()) {
-    if (successor->tablets != bucket_.tablets) {
+    // The flush of a cache's tablet has no key by which to find the halves.
+    if (bucket_.cache.has_value() && job.commands.front().front() == "flushdb") {
+      FailJob(call_, TabletSplitError(), /*in_doubt=*/false, routed);
+      co_return false;
+    }
+    if (!successor->tablets.HasTabletsOf(bucket_.tablets)) {
       co_await RunInSuccessor(&call_, successor, routed);
       co_return false;
     }

@@ -6,6 +6,7 @@
 #include "coordinator/dispatch/command_routes.h"
 #include "coordinator/dispatch/job_sending.h"
 #include "coordinator/dispatch/whole_cache.h"
+#include "sequencer/model/swaps/swap_changes.h"
 
 namespace henge {
 
@@ -18,7 +19,9 @@ KeyWalk::KeyWalk(DispatchCall* call, const Bucket* bucket, uint32_t from, uint32
              .keys_only = true,
              .any_owner = true},
       segment_(from) {
-  GoTo(from);
+  const auto named = static_cast<int>(from / kPartitionSegments);
+  const int listed = bucket_.tablets.is_ranged() ? bucket_.tablets.PartitionToResume(named) : named;
+  GoTo(listed == named ? from : listed * kPartitionSegments);
   SkipOtherSlots();
 }
 
@@ -26,12 +29,10 @@ void KeyWalk::SkipOtherSlots() {
   const SlotShare* const share = call_.slots();
   if (share == nullptr || bucket_.tablets.is_together() || done()) return;
   const uint32_t from = segment_ / kPartitionSegments;
-  uint32_t next = bucket_.tablets.is_per_slot() ? share->NextFrom(from) : kPartitionCount;
-  for (const Tablet& tablet : bucket_.tablets.listed()) {
-    if (tablet.partition.value() >= from && share->Meets(tablet))
-      next = std::min<uint32_t>(next, tablet.partition.value());
-  }
-  if (next > from) GoTo(next * kPartitionSegments);
+  const std::optional<Tablet> present = bucket_.tablets.TabletIn(PartitionId(static_cast<uint16_t>(from)));
+  const uint32_t slot = share->NextFrom(present.value_or(Tablet()).first_slot);
+  const uint32_t next = slot < kPartitionCount ? bucket_.tablets.PartitionOfSlot(slot).value() : kPartitionCount;
+  if (next != from) GoTo(next * kPartitionSegments);
 }
 
 void KeyWalk::GoTo(uint32_t segment) {
@@ -57,6 +58,7 @@ Task<absl::Status> KeyWalk::AwaitStagedCut() {
 Task<KeyWalk::Page> KeyWalk::Next() {
   while (true) {
     Page page = co_await ReadPage();
+    if (HasSplitSince(call_.core().ring->state(), bucket_)) co_return TabletSplitError();
     if (const SlotShare* const slots = call_.slots(); page.ok() && slots != nullptr) {
       std::erase_if(*page, [slots](const ScanRecord& record) { return !slots->HasKey(record.key); });
       SkipOtherSlots();

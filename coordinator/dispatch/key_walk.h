@@ -2,7 +2,8 @@
 // goes on without a majority, unless that is a shared together bucket with one writer. If the call is about some slots,
 // it lists only their keys.
 //
-// Lives in a request's coroutine, on the dispatcher's loop. Keys come in the order of their segments.
+// Lives in a request's coroutine, on the dispatcher's loop. Keys come by tablets, in the order of their segments.
+// A walk fails once the bucket has other tablets.
 #pragma once
 
 #include <cstdint>

@@ -49,13 +49,15 @@ using SegmentKeys = std::set<std::pair<uint32_t, std::string>>;
 // The keys that any member holds, up to where all lists are complete.
 absl::StatusOr<SegmentKeys> HeldCacheKeys(const Ring& ring, const Bucket& cache, const CacheAnswers& answers,
                                           uint32_t* segment) {
-  CacheContents all{.end = kRingSegments};
+  const auto first = static_cast<uint16_t>(*segment / kPartitionSegments);
+  // The partition of the next tablet may be any other.
+  const uint32_t limit = cache.tablets.is_ranged() ? (first + 1) * kPartitionSegments : kRingSegments;
+  CacheContents all{.end = limit};
   for (const auto& [member, contents] : answers) all.Add(contents);
   if (all.end <= *segment) return absl::DataLossError("a member's list of a cache's keys ends before it begins");
-  const auto first = static_cast<int>(*segment / kPartitionSegments);
-  const auto last = static_cast<int>((all.end - 1) / kPartitionSegments);
-  for (int p = cache.tablets.NextPartition(first); p <= last; p = cache.tablets.NextPartition(p + 1)) {
+  for (uint32_t p = first; p * kPartitionSegments < all.end; ++p) {
     const PartitionId partition(static_cast<uint16_t>(p));
+    if (!cache.tablets.Uses(partition)) continue;
     if (SilentOwners(ring, partition, answers) >= QuorumOf(ring, ring.Owners(partition))) return CacheOutOfReach();
   }
   SegmentKeys keys;
@@ -64,6 +66,8 @@ absl::StatusOr<SegmentKeys> HeldCacheKeys(const Ring& ring, const Bucket& cache,
     if (at >= *segment && at < all.end) keys.emplace(at, ClientKey(cache, key));
   }
   *segment = all.end;
+  if (cache.tablets.is_ranged() && all.end == limit)
+    *segment = cache.tablets.PartitionAfter(PartitionId(first)) * kPartitionSegments;
   return keys;
 }
 

@@ -39,6 +39,7 @@ constexpr size_t kEmptyMin = 16;
 // again after each one it reads. Long gaps earn a bounded credit, and short ones use it up.
 constexpr int kSparseGapMin = 2;
 constexpr int kSparseCreditMax = 32;
+constexpr Duration kPausedTabletLookPause = std::chrono::milliseconds(5);
 
 // How many owners of `partition` must answer. `quorum` 0: a majority.
 size_t NeededOf(const Ring& ring, PartitionId partition, uint32_t quorum) {
@@ -76,12 +77,6 @@ bool RaiseEra(const std::vector<std::pair<MemberId, PeerReply>>& replies, Era* e
   for (const auto& [member, reply] : replies) *era = std::max(*era, CopyBehind(reply).era);
   return *era > asked &&
          std::ranges::any_of(replies, [era](const auto& one) { return CopyBehind(one.second).era < *era; });
-}
-
-// Passes over the partitions in which the bucket has no tablet.
-ScanCursor InNextTablet(ScanCursor at, const TabletMap& tablets) {
-  const int next = tablets.NextPartition(at.partition);
-  return next == at.partition ? std::move(at) : ScanCursor{next, ""};
 }
 
 bool HasPrefix(std::string_view key, std::string_view prefix) { return key.substr(0, prefix.size()) == prefix; }
@@ -139,10 +134,7 @@ absl::StatusOr<ScanCoordinator::Scan> ScanCoordinator::Check(ScanQuery query) co
   scan.typed = bucket->typed;
   scan.tablets = bucket->tablets;
   scan.conversions = bucket->conversions;
-  scan.cursor = InNextTablet(std::move(scan.cursor), scan.tablets);
-  if (!scan.tablets.is_per_slot() && scan.cursor.partition < kPartitionCount)
-    scan.tag = PartitionTag(PartitionId(static_cast<uint16_t>(scan.cursor.partition)));
-  scan.prefix = std::string(scan.tag) + query.prefix;
+  scan.prefix = std::move(query.prefix);
   scan.bytes_max = std::min(query.bytes_max == 0 ? options_.bytes_default : query.bytes_max, options_.bytes_max);
   const Duration budget = query.budget == Duration::zero() ? options_.budget_default : query.budget;
   scan.deadline = clock_.Now() + std::min(budget, options_.budget_max);
@@ -179,9 +171,28 @@ void ScanCoordinator::LeavePlace() {
   --places_;
 }
 
+// While a tablet is paused here, its split may be complete elsewhere, and the cursor may name one of the targets.
+Task<absl::Status> ScanCoordinator::EnterTablet(Scan* scan) {
+  for (;;) {
+    if (const Bucket* const bucket = ring_->state().FindBucket(scan->bucket)) scan->tablets = bucket->tablets;
+    const TabletSplit* const split = scan->tablets.split();
+    if (split == nullptr || split->pause == 0) break;
+    if (draining_ || clock_.Now() >= scan->deadline)
+      co_return absl::UnavailableError("a tablet is paused for its split: try again in a moment");
+    co_await SleepUntil(loop_, clock_.Now() + kPausedTabletLookPause);
+  }
+  scan->cursor = InListedTablet(std::move(scan->cursor), scan->tablets);
+  if (scan->cursor.partition == kPartitionCount) co_return absl::OkStatus();
+  const std::string_view tag = PartitionTag(PartitionId(static_cast<uint16_t>(scan->cursor.partition)));
+  scan->prefix.replace(0, std::exchange(scan->tag, tag).size(), tag);
+  co_return absl::OkStatus();
+}
+
 Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPatiently(Scan scan) {
   for (int repeats = 0;; ++repeats) {
-    absl::Status place = co_await TakePlace(scan.deadline);
+    absl::Status place;
+    if (!scan.tablets.is_per_slot()) place = co_await EnterTablet(&scan);
+    if (place.ok()) place = co_await TakePlace(scan.deadline);
     if (!place.ok()) co_return place;
     Task<absl::StatusOr<ScanResultPage>> reading = scan.tablets.is_per_slot() ? ReadPage(scan) : ReadTabletPage(scan);
     absl::StatusOr<ScanResultPage> page = co_await std::move(reading);
@@ -190,6 +201,9 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPatiently(Scan scan) {
       if (!filled.ok()) page = filled;
     }
     LeavePlace();
+    if (const Bucket* const bucket = ring_->state().FindBucket(scan.bucket); bucket != nullptr && !page.ok()) {
+      if (bucket->tablets.MayHaveSplit(PartitionId(static_cast<uint16_t>(scan.cursor.partition)))) continue;
+    }
     if (!scan.patient || draining_ || !absl::IsUnavailable(page.status())) co_return page;
     const MonotonicTime again = clock_.Now() + PauseBeforeRepeat(/*refused=*/true, repeats, Duration{0});
     if (again >= scan.deadline) co_return absl::DeadlineExceededError(page.status().message());
@@ -285,18 +299,20 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadTabletPage(Scan scan) 
     page.passed_others = took_all && merged.records.back().key.bucket != scan.bucket;
     at = merged.done ? ScanCursor{at.partition + 1, ""} : ScanCursor{at.partition, std::move(merged.cursor)};
     if (page.passed_others) at = CursorBehindOthers(merged.records.back().key, scan.bucket);
+    if (at.partition != home.value()) at = {scan.tablets.PartitionAfter(home), ""};
   }
-  EndPage(scan, InNextTablet(std::move(at), scan.tablets), &page);
+  EndPage(scan, std::move(at), &page);
   co_return page;
 }
 
 void ScanCoordinator::EndPage(const Scan& scan, ScanCursor at, ScanResultPage* page) const {
   at.is_of_together = scan.tablets.is_together() && ring_->state().level >= kLevelOfSwaps;
   at.conversions = scan.conversions;
+  at.passed = scan.cursor.passed;
   page->done = at.partition == kPartitionCount;
   page->partitions_done = static_cast<uint32_t>(at.partition);
   page->segments_done = RingSegmentOf(at);
-  // Clients show it as their progress. The partitions of tablets ascend with their slots.
+  // Clients show it as their progress.
   const std::optional<Tablet> tablet = scan.tablets.TabletIn(PartitionId(static_cast<uint16_t>(at.partition)));
   if (scan.tablets.is_ranged() && tablet.has_value())
     page->partitions_done =
@@ -459,6 +475,7 @@ void ScanCoordinator::Take(const Scan& scan, MergedPage& merged, ScanResultPage*
   const size_t records_before = page->records.size();
   for (MergedRecord& record : merged.records) {
     if (record.key.bucket != scan.bucket || !HasPrefix(record.key.key, scan.prefix)) continue;
+    if (HasPassed(scan.cursor, scan.bucket, std::string_view(record.key.key).substr(scan.tag.size()))) continue;
     if (scan.keys_only) *bytes += merged.bytes / merged.records.size();
     std::optional<ScanRecord> seen = Show(scan, record, now_ms);
     if (!seen.has_value()) continue;

@@ -136,6 +136,8 @@ class ScanCoordinator {
   // Takes a place and calls ReadPage. Repeats that after a failure if the scan is patient. Other scans use the place
   // during the pauses.
   Task<absl::StatusOr<ScanResultPage>> ReadPatiently(Scan scan);
+  // Gives the scan the bucket's present tablets, once none of them is paused (T58).
+  Task<absl::Status> EnterTablet(Scan* scan);
   Task<absl::StatusOr<ScanResultPage>> ReadPage(Scan scan);
   // The same for a bucket that lists its tablets.
   Task<absl::StatusOr<ScanResultPage>> ReadTabletPage(Scan scan);

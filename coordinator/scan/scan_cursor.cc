@@ -1,10 +1,15 @@
 #include "coordinator/scan/scan_cursor.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "absl/status/status.h"
 #include "core/base/byte_codec.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
+#include "core/model/ring/scan_position.h"
 #include "core/model/ring/slot.h"
+#include "core/model/ring/stored_key.h"
 
 namespace henge {
 namespace {
@@ -16,6 +21,14 @@ constexpr size_t kChecksumBytes = 8;
 // A position begins with its partition and its segment, and the bucket follows (ScanPositionOf).
 constexpr int kPositionSegmentBytes = 3;
 constexpr int kPositionBucketBytes = 4;
+
+// A tablet can be halved so often.
+constexpr size_t kPassedTabletsMax = 14;
+
+PartitionId PartitionOfPosition(std::string_view position) {
+  const int number = static_cast<uint8_t>(position[0]) << 8 | static_cast<uint8_t>(position[1]);
+  return PartitionId(static_cast<uint16_t>(number % kPartitionCount));
+}
 
 void AppendToPosition(uint32_t number, int bytes, std::string* position) {
   for (int shift = 8 * (bytes - 1); shift >= 0; shift -= 8) *position += static_cast<char>(number >> shift);
@@ -45,6 +58,26 @@ ScanCursor CursorBehindOthers(const RecordKey& last, BucketId bucket) {
   return cursor;
 }
 
+ScanCursor InListedTablet(ScanCursor cursor, const TabletMap& tablets) {
+  const int next = tablets.PartitionToResume(cursor.partition);
+  if (std::exchange(cursor.partition, next) != next) {
+    if (cursor.in_partition.size() >= kPositionSegmentBytes) cursor.passed.push_back(cursor.in_partition);
+    cursor.in_partition.clear();
+  }
+  const std::optional<Tablet> present = tablets.TabletIn(PartitionId(static_cast<uint16_t>(next)));
+  std::erase_if(cursor.passed, [&](const std::string& position) {
+    const auto former = std::ranges::find(tablets.former(), PartitionOfPosition(position), &Tablet::partition);
+    return former == tablets.former().end() || !present.has_value() || !former->HasSlot(present->first_slot);
+  });
+  return cursor;
+}
+
+bool HasPassed(const ScanCursor& cursor, BucketId bucket, std::string_view key) {
+  return std::ranges::any_of(cursor.passed, [&](const std::string& position) {
+    return ScanPositionOf(bucket, KeyInTablet(PartitionOfPosition(position), bucket, key).key) <= position;
+  });
+}
+
 std::string SealScanCursor(const ScanCursor& cursor, ClusterId cluster) {
   std::string bytes;
   ByteWriter out(&bytes);
@@ -52,7 +85,8 @@ std::string SealScanCursor(const ScanCursor& cursor, ClusterId cluster) {
   out.Fixed64(cluster.value());
   out.Varint(static_cast<uint64_t>(cursor.partition));
   out.String(cursor.in_partition);
-  if (cursor.conversions > 0) out.Varint(cursor.conversions);
+  if (cursor.conversions > 0 || !cursor.passed.empty()) out.Varint(cursor.conversions);
+  for (const std::string& position : cursor.passed) out.String(position);
   const uint64_t checksum = Hash64(bytes, kChecksumSeed);
   out.Fixed64(checksum);
   return bytes;
@@ -79,7 +113,10 @@ absl::StatusOr<ScanCursor> OpenScanCursor(std::string_view sealed, ClusterId clu
   cursor.in_partition = std::string(in.String());
   if (in.ok() && !in.AtEnd()) {
     cursor.conversions = static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX));
-    if (cursor.conversions == 0) return refused();
+    if (cursor.conversions == 0 && in.AtEnd()) return refused();
+  }
+  while (in.ok() && !in.AtEnd() && cursor.passed.size() < kPassedTabletsMax) {
+    if (cursor.passed.emplace_back(in.String()).size() < kPositionSegmentBytes) return refused();
   }
   if (!in.AtEnd()) return refused();
   return cursor;

@@ -8,11 +8,13 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/base/limits.h"
 #include "core/model/ring/record_key.h"
+#include "core/model/ring/tablet_map.h"
 
 namespace henge {
 
@@ -22,6 +24,8 @@ struct ScanCursor {
   bool is_of_together = false;  // so it says nothing about the bucket once that is spread
   uint32_t conversions = 0;     // of the bucket; after a further one it says nothing either
 
+  // Where it stood in tablets that have split since. Their successors leave out the keys up to there.
+  std::vector<std::string> passed = {};
   bool operator==(const ScanCursor&) const = default;
 };
 
@@ -36,6 +40,11 @@ ScanCursor CursorAtSegment(uint32_t segment);
 // Behind `last`, a record of another bucket, and as near as possible to the next record of `bucket`. That bucket has no
 // empty key.
 ScanCursor CursorBehindOthers(const RecordKey& last, BucketId bucket);
+
+// Takes the cursor to one of the listed tablets, or to the end.
+ScanCursor InListedTablet(ScanCursor cursor, const TabletMap& tablets);
+// Whether the scan has had the client's `key` before a split.
+bool HasPassed(const ScanCursor& cursor, BucketId bucket, std::string_view key);
 
 std::string SealScanCursor(const ScanCursor& cursor, ClusterId cluster);
 

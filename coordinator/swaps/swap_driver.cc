@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "coordinator/swaps/conversion.h"
+#include "coordinator/swaps/copy_attempt.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/runtime/timer_await.h"
@@ -12,7 +12,6 @@ namespace henge {
 namespace {
 
 constexpr Duration kSwapAnswerTime = std::chrono::seconds(1);
-constexpr Duration kTimeBetweenAttempts = std::chrono::milliseconds(500);
 
 absl::StatusOr<ConversionGoal> GoalOf(const ConversionOrder& order) {
   HENGE_ASSIGN_OR_RETURN(const BucketPlacement placement,
@@ -61,7 +60,7 @@ Task<void> SwapDriver::Lead(BucketId source) {
     const RingPtr ring = parts_.ring();
     const Bucket* const bucket = ToConvert(*ring, source);
     if (bucket == nullptr) break;
-    Conversion conversion(parts_, *bucket, *ring->state().FindSwap(source)->copy, &leading_[source]);
+    CopyAttempt conversion({parts_, *bucket, ring->state().FindSwap(source)->copy}, &leading_[source]);
     const absl::Status ended = co_await conversion.Run();
     leading_[source].waits_for = std::string(ended.message());
     if (ended.ok()) env.tracer.Event(Severity::kInfo, "BucketConverted", {{"bucket", bucket->name}});

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/model/tablets/split_changes.h"
 #include "sequencer/model/swaps/swap_changes.h"
 
 namespace henge {
@@ -11,6 +12,11 @@ namespace {
 constexpr Duration kSwapProposalBudget = std::chrono::seconds(2);
 // The others learn of a swap by themselves, too.
 constexpr Duration kSwappedNewsTime = std::chrono::milliseconds(500);
+
+// A full queue passes, unlike the full disk that has the same code.
+absl::Status FailureOfMember(const std::string& name, const absl::Status& why) {
+  return {IsQueueFull(why) ? absl::StatusCode::kUnavailable : why.code(), absl::StrCat(name, ": ", why.message())};
+}
 
 }  // namespace
 
@@ -26,8 +32,7 @@ Completion<absl::StatusOr<PeerReply>> SwapParts::Call(MemberId member, PeerReque
   Completion<absl::StatusOr<PeerReply>> answered;
   members.Call(member, std::move(request), deadline,
                [answered, name = ring()->state().NameOf(member)](absl::StatusOr<PeerReply> reply) mutable {
-                 if (!reply.ok())
-                   reply = absl::Status(reply.status().code(), absl::StrCat(name, ": ", reply.status().message()));
+                 if (!reply.ok()) reply = FailureOfMember(name, reply.status());
                  answered.Set(std::move(reply));
                });
   return answered;
@@ -43,7 +48,7 @@ Completion<absl::StatusOr<SwapAnswer>> SwapParts::Ask(MemberId member, const Swa
       return;
     }
     const absl::Status why = reply.ok() ? absl::InternalError("another kind of reply") : reply.status();
-    answered.Set(absl::Status(why.code(), absl::StrCat(name, ": ", why.message())));
+    answered.Set(FailureOfMember(name, why));
   };
   members.Call(member, ControlRequest{ControlKind::kSwaps, call.Encode()}, deadline, std::move(done));
   return answered;
@@ -89,6 +94,15 @@ Task<absl::StatusOr<bool>> SwapParts::EndPause(BucketId source, uint64_t pause, 
       AskAll({.step = SwapStep::kSwapped, .source = source}, env.clock.Now() + kSwappedNewsTime);
   [[maybe_unused]] const absl::Status told = co_await telling;
   co_return true;
+}
+
+Task<absl::StatusOr<bool>> SwapParts::EndTabletPause(PartitionId split, uint64_t pause, bool completes) const {
+  const Completion<absl::Status> proposing = Propose([=](const ClusterState& state) {
+    return completes ? CompleteSplit(state, split, pause) : ResumeTablet(state, split, pause);
+  });
+  const absl::Status decided = co_await proposing;
+  if (!decided.ok()) co_return absl::UnavailableError(decided.message());
+  co_return completes;
 }
 
 }  // namespace henge

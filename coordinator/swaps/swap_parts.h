@@ -1,4 +1,4 @@
-// What the leader of a swap works with. All of it belongs to the control loop, and outlives the SwapDriver.
+// What the leader of a swap or a split works with. All of it belongs to the control loop, and outlives their drivers.
 #pragma once
 
 #include <chrono>
@@ -16,6 +16,7 @@ namespace henge {
 
 // After so long each member proposes the end of a pause, in case its leader is gone.
 inline constexpr Duration kPauseTimeMax = std::chrono::seconds(3);
+inline constexpr Duration kTimeBetweenAttempts = std::chrono::milliseconds(500);
 
 struct SwapParts {
   using Change = std::function<absl::StatusOr<ClusterState>(const ClusterState&)>;
@@ -41,6 +42,8 @@ struct SwapParts {
   // Ends the pause: with the successor if `swaps`, else with the source. True if the source has given way.
   // UNAVAILABLE if the pause still stands here, and may end either way.
   Task<absl::StatusOr<bool>> EndPause(BucketId source, uint64_t pause, bool swaps) const;
+  // The same for the tablet of a split.
+  Task<absl::StatusOr<bool>> EndTabletPause(PartitionId split, uint64_t pause, bool completes) const;
 };
 
 }  // namespace henge

@@ -48,13 +48,16 @@ void WatchTopic::UpdateRing(RingPtr ring) {
   if (!status_.ok()) return;
   if (ring_ == nullptr) After(kSubscribeTime, [](WatchTopic& topic) { topic.begun_ = true; });
   ring_ = std::move(ring);
+  const PartitionId before = bucket_.tablets.PartitionOfKey(scope_.key);
+  if (const Bucket* const bucket = ring_->state().FindBucket(bucket_.id)) bucket_.tablets = bucket->tablets;
+  const bool has_split = !scope_.prefix && bucket_.tablets.PartitionOfKey(scope_.key) != before;
   const auto is_wanted = [this](MemberId member) {
     return scope_.prefix ? ring_->state().FindMember(member) != nullptr
                          : ring_->Holds(StoredKey(bucket_, scope_.key).partition, member);
   };
   for (auto at = feeds_.begin(); at != feeds_.end();) {
     const auto feed = at++;
-    if (is_wanted(feed->first)) continue;
+    if (is_wanted(feed->first) && !has_split) continue;
     // Its last signals may not have come.
     scan_wanted_ = true;
     feed->second->End();

@@ -63,7 +63,7 @@ class WatchTopic : public std::enable_shared_from_this<WatchTopic> {
 
   const WatchSources& sources_;
   const WatchScope scope_;
-  const Bucket bucket_;
+  Bucket bucket_;  // its tablets follow the ring
   const std::function<void()> on_news_;
   RingPtr ring_;
   absl::Status status_;

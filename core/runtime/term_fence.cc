@@ -45,9 +45,12 @@ struct FenceTally {
 void TermFence::NoteDelivered(const RecordKey& key, std::span<const MemberId> have) {
   const RingPtr ring = ring_();
   const Bucket* const bucket = ring->state().FindBucket(ListedBucketOf(key.bucket));
-  if (bucket == nullptr || (!bucket->typed && !bucket->linearizable())) return;
+  if (bucket != nullptr && (bucket->typed || bucket->linearizable())) NoteDelivered(key.partition, have);
+}
+
+void TermFence::NoteDelivered(PartitionId partition, std::span<const MemberId> have) {
   const auto has = [have](MemberId owner) { return std::ranges::count(have, owner) > 0; };
-  if (!std::ranges::all_of(ring->Owners(key.partition), has)) missed_.insert(key.partition);
+  if (!std::ranges::all_of(ring_()->Owners(partition), has)) missed_.insert(partition);
 }
 
 Completion<absl::StatusOr<Term>> TermFence::AskHolders(PartitionId partition, VoteKind kind, Term term,
@@ -61,6 +64,17 @@ Completion<absl::StatusOr<Term>> TermFence::AskHolders(PartitionId partition, Vo
           [tally, holder](const absl::StatusOr<PeerReply>& reply) { tally->Note(holder, reply); });
   }
   return tally->ended;
+}
+
+Task<absl::Status> TermFence::RaiseAbove(PartitionId partition, PartitionId other, MonotonicTime deadline) {
+  const auto asking_own = AskHolders(partition, VoteKind::kAsk, Term(), deadline);
+  const auto asking_other = AskHolders(other, VoteKind::kAsk, Term(), deadline);
+  const absl::StatusOr<Term> own = co_await asking_own;
+  const absl::StatusOr<Term> theirs = co_await asking_other;
+  if (!own.ok() || !theirs.ok()) co_return own.ok() ? theirs.status() : own.status();
+  const auto promising = AskHolders(partition, VoteKind::kPromise, Term(std::max(*own, *theirs).value() + 1), deadline);
+  const absl::StatusOr<Term> promised = co_await promising;
+  co_return promised.status();
 }
 
 // A majority promises a term above all that were won by now, and nobody serves in it.

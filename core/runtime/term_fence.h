@@ -24,8 +24,12 @@ class TermFence {
 
   // A majority has the record. An owner that is one of those who `have` it has told its own sequencer.
   void NoteDelivered(const RecordKey& key, std::span<const MemberId> have);
+  // The same for typed records of any buckets.
+  void NoteDelivered(PartitionId partition, std::span<const MemberId> have);
   // UNAVAILABLE if a partition's majority has not answered by `deadline`. The next call goes on with the rest.
   Task<absl::Status> EndTerms(MonotonicTime deadline);
+  // Ends the term of `partition`, so that its later ballots lie above all that `other` has had by now.
+  Task<absl::Status> RaiseAbove(PartitionId partition, PartitionId other, MonotonicTime deadline);
 
  private:
   // Ends with the newest term that a majority knows.

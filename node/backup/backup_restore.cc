@@ -85,6 +85,12 @@ struct BackupService::Restoring {
   std::deque<BackupReader::Record> heads;  // from the last read, waiting for their pages
   uint32_t pages_done = 0;                 // of the first one
 
+  // A backup also has the targets of a split, and the rest of former tablets (T58).
+  bool IsListed(const RecordKey& key) const {
+    const auto route = routes.find(ListedBucketOf(key.bucket));
+    return route != routes.end() && route->second.from.tablets.Uses(key.partition);
+  }
+
   // By one time for the whole restore: a head that expires meanwhile must still follow its pages.
   bool BringsPages(const BackupReader::Record& record) const {
     const auto route = routes.find(record.key.bucket);
@@ -150,6 +156,7 @@ struct BackupService::Restoring {
       batch.bytes += page->bytes;
       batch.steps += page->records.size();
       for (BackupReader::Record& record : page->records) {
+        if (sends && !IsListed(record.key)) continue;
         if (BringsPages(record)) {
           heads.push_back(std::move(record));
         } else if (!sends || !IsPageBucket(record.key.bucket)) {
@@ -270,7 +277,9 @@ std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& resto
     const auto route = restoring.routes.find(ListedBucketOf(record.key.bucket));
     std::optional<PageName> name = ParsePageKey(record.key);
     if (route == restoring.routes.end() || !name.has_value()) continue;
-    const auto& [source, target, into, converted] = route->second;
+    const auto& [source, named, into, converted] = route->second;
+    const Bucket* const present = ring->state().FindBucket(named.id);
+    const Bucket& target = present != nullptr ? *present : named;
     const BucketId to = target.id;
     const bool live = record.object.HasLiveValue(WallMs()) || restoring.BringsPages(record);
     if (into != RestoreInto::kSame) {
@@ -280,8 +289,10 @@ std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& resto
       if (ring->ConflictOf(to) == ConflictPolicy::kNone) record.object = BeforeAllTerms(std::move(record.object));
     }
     name->head.bucket = to;
-    if (source.tablets != target.tablets) {
+    bool stale = false;
+    if (!source.tablets.HasTabletsOf(target.tablets)) {
       const std::string_view key = ClientKey(source, name->head.key);
+      stale = into == RestoreInto::kSame && MayHaveReaped(restoring, source, target, key);
       if (!CheckKeyFits(target, key).ok()) {
         // A conversion has waited for its delete.
         if (!converted && name->page == 0) ++work_->refused;
@@ -290,11 +301,11 @@ std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& resto
       name->head = StoredKey(target, key);
     }
     // A delete may have been erased in the former partition, or in the present one.
-    const bool stale = converted && record.era < parts_.node.eras()[record.key.partition.value()].era;
-    if (converted) {
-      record.object = WithOtherStores(record.object, cluster, to);
+    if (converted || (into == RestoreInto::kSame && name->head.partition != record.key.partition)) {
+      stale = stale || record.era < parts_.node.eras()[record.key.partition.value()].era;
       record.era = restoring.eras[name->head.partition.value()];
     }
+    if (converted) record.object = WithOtherStores(record.object, cluster, to);
     record.key = PageKey(name->head, name->page);
     const Era now = parts_.node.eras()[record.key.partition.value()].era;
     sending.push_back({.key = std::move(record.key),
@@ -304,6 +315,27 @@ std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& resto
                        .stale = stale});
   }
   return sending;
+}
+
+bool BackupService::MayHaveReaped(const Restoring& restoring, const Bucket& then, const Bucket& now,
+                                  std::string_view key) const {
+  return std::ranges::any_of(now.tablets.former(), [&, slot = PartitionOf(key).value()](const Tablet& tablet) {
+    const size_t partition = tablet.partition.value();
+    if (!tablet.HasSlot(slot) || (then.id == now.id && then.tablets.IsFormer(tablet.partition))) return false;
+    return restoring.eras[partition] < parts_.node.eras()[partition].era;
+  });
+}
+
+Task<absl::Status> BackupService::Deliver(const Restoring* restoring, std::vector<BackupReader::Record> records,
+                                          TermFence* fence) {
+  for (const MonotonicTime give_up_at = parts_.home.clock.Now() + kSendPatience;;) {
+    const uint64_t refused = work_->refused;
+    Task<absl::Status> sending = Send(ToSend(*restoring, records), fence);
+    absl::Status sent = co_await sending;
+    if (!absl::IsAborted(sent) || parts_.home.clock.Now() >= give_up_at) co_return sent;
+    work_->refused = refused;
+    co_await SleepUntil(parts_.home.executor, parts_.home.clock.Now() + kRetryPause);
+  }
 }
 
 Task<void> BackupService::Restore(std::shared_ptr<Restoring> restoring) {
@@ -326,10 +358,8 @@ Task<void> BackupService::Restore(std::shared_ptr<Restoring> restoring) {
     if (restoring->sends) {
       // Deletes in the restored buckets wait, so that no round makes the rest of a partition look too old.
       parts_.node.HoldReaping(parts_.home.clock.Now() + kReapingPause, [] {});
-      std::vector<Sending> records = ToSend(*restoring, std::move(batch->records));
-      std::vector<Sending> pages = ToSend(*restoring, std::move(batch->pages));
-      if (!pages.empty()) status = co_await Send(std::move(pages), &fence);
-      if (status.ok()) status = co_await Send(std::move(records), &fence);
+      if (!batch->pages.empty()) status = co_await Deliver(restoring.get(), std::move(batch->pages), &fence);
+      if (status.ok()) status = co_await Deliver(restoring.get(), std::move(batch->records), &fence);
     } else {
       work_->records += batch->records.size();
       work_->bytes += bytes;
@@ -439,6 +469,12 @@ Task<absl::Status> BackupService::Send(std::vector<Sending> records, TermFence* 
   const MonotonicTime give_up_at = parts_.home.clock.Now() + kSendPatience;
   for (;;) {
     co_await SendOnce(all, false);
+    const auto may_have_split = [ring = parts_.node.ring()](const Sending& record) {
+      const Bucket* const bucket = ring->state().FindBucket(ListedBucketOf(record.key.bucket));
+      return bucket != nullptr && bucket->tablets.MayHaveSplit(record.key.partition);
+    };
+    if (std::ranges::any_of(*all, may_have_split))
+      co_return absl::AbortedError("a tablet is paused for its split: restore again");
     const auto left = std::find_if(all->begin(), all->end(),
                                    [this](const Sending& record) { return !record.stale && !IsSafe(record); });
     if (left == all->end()) break;

@@ -108,7 +108,11 @@ class BackupService {
   absl::Status FindRoutes(const BackupOrder& order, Restoring* restoring) const;
   // The records of `page` as the owners get them.
   std::vector<Sending> ToSend(const Restoring& restoring, std::vector<BackupReader::Record> records);
+  // Whether a delete of the key may have been erased in a tablet that the bucket has given up since the backup.
+  bool MayHaveReaped(const Restoring& restoring, const Bucket& then, const Bucket& now, std::string_view key) const;
   Task<absl::Status> Send(std::vector<Sending> records, TermFence* fence);
+  // Sends them again if a tablet splits meanwhile, since its last changes may have been copied without them (T58).
+  Task<absl::Status> Deliver(const Restoring* restoring, std::vector<BackupReader::Record> records, TermFence* fence);
   Task<absl::Status> EndOutdatedTerms(TermFence* fence);
   // One round of calls to all holders that may lack a record.
   Task<void> SendOnce(std::shared_ptr<std::vector<Sending>> all, bool stale);

@@ -113,6 +113,7 @@ absl::Status Node::Start() {
     if (options_.on_state) options_.on_state(ring);
     sweep_->UpdateRing(ring);
     swaps_->Look();
+    splits_->Look();
     keeper_->Begin();
     reaping_->Compare();
   });
@@ -380,6 +381,7 @@ void Node::Adopt(const RingPtr& before, const RingPtr& ring) {
   seeks_->UpdateRing(ring);
   reaping_->UpdateRing(ring);
   swaps_->Look();
+  splits_->Look();
   sites_->Look();
   if (options_.on_state) options_.on_state(ring);
 }
@@ -405,7 +407,10 @@ void Node::CollectFigures(absl::AnyInvocable<void(NodeFigures)> done) {
         if (--gathering->missing > 0) return;
         NodeFigures& sum = gathering->sum;
         const int64_t wall_ms = environment_.shards[0].clock.WallNow().time_since_epoch().count();
-        sum.keys = environment_.engine.CountKeys(wall_ms);
+        sum.keys = CountListedKeys(environment_.engine, ring()->state(), wall_ms);
+        sum.tablet_bytes = MeasureTablets(environment_.engine, *ring(), self());
+        sum.split = splits_->status();
+        sum.figures.Add(splits_->metrics());
         StoreFigures store = environment_.engine.figures();
         for (const BucketKeys& keys : sum.keys) {
           if (IsPageBucket(keys.bucket)) store.pages = store.pages + keys.records;

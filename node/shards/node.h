@@ -20,6 +20,7 @@
 #include "coordinator/explain.h"
 #include "coordinator/replica_caller.h"
 #include "coordinator/scan/scan_coordinator.h"
+#include "coordinator/swaps/split_driver.h"
 #include "coordinator/swaps/swap_driver.h"
 #include "coordinator/watch/signal_service.h"
 #include "coordinator/watch/watch_hub.h"
@@ -97,6 +98,7 @@ struct NodeOptions {
   bool auto_commit_joins = false;  // membership/topology/auto_committer.h
   UpgradeOptions upgrade;
   SiteOptions sites = {};
+  SplitOptions splits = {};
 };
 
 // Everything outlives the node.
@@ -303,6 +305,7 @@ class Node {
   std::unique_ptr<ExpirySweep> sweep_;
   std::unique_ptr<KeyTracker> tracker_;
   std::unique_ptr<SwapDriver> swaps_;
+  std::unique_ptr<SplitDriver> splits_;
   std::unique_ptr<SwapMember> swap_member_;
   std::unique_ptr<SiteAgent> sites_;
   std::map<int, std::vector<absl::AnyInvocable<void(absl::Status)>>> awaiting_database_;  // control loop only

@@ -28,7 +28,7 @@ Task<KeyTotals> CountKeysHere(Node* node, const NodeEnvironment* environment, Bu
         co_await node->pending_batches().AwaitApplied(&bucket->tablets, deadline);
   }
   const int64_t now_ms = environment->shards[0].clock.WallNow().time_since_epoch().count();
-  for (const BucketKeys& keys : environment->engine.CountKeys(now_ms)) {
+  for (const BucketKeys& keys : CountListedKeys(environment->engine, node->ring()->state(), now_ms)) {
     if (keys.bucket == id) co_return KeyTotals{keys.live, keys.records};
   }
   co_return KeyTotals();
@@ -70,15 +70,18 @@ void Node::StartSwaps() {
         std::move(change), budget,
         [done = std::move(done)](const absl::StatusOr<StateVersion>& made) mutable { done(made.status()); });
   };
-  swaps_ = std::make_unique<SwapDriver>(
-      SwapParts{.self = self(),
-                .env = environment_.shards[0],
-                .members = replicas(),
-                .ring = [this] { return ring(); },
-                .is_alive = [this](MemberId member) { return IsAlive(member); },
-                .era = [this](PartitionId partition) { return eras()[partition.value()].era; },
-                .propose = propose});
-  swap_member_ = std::make_unique<SwapMember>(*this, environment_.shards[0], *swaps_);
+  const SwapParts parts{.self = self(),
+                        .env = environment_.shards[0],
+                        .members = replicas(),
+                        .ring = [this] { return ring(); },
+                        .is_alive = [this](MemberId member) { return IsAlive(member); },
+                        .era = [this](PartitionId partition) { return eras()[partition.value()].era; },
+                        .propose = propose};
+  swaps_ = std::make_unique<SwapDriver>(parts);
+  splits_ = std::make_unique<SplitDriver>(parts, options_.splits, shard_count(),
+                                          std::bind_front(&StoreEngine::EstimateBytes, &environment_.engine));
+  swap_member_ = std::make_unique<SwapMember>(*this, environment_.shards[0], *swaps_, environment_.engine,
+                                              options_.free_bytes_kept);
   control_plane_.Register(ControlKind::kSwaps, *swap_member_);
 }
 
@@ -147,6 +150,7 @@ void Node::DrainCommands(Closure idle) {
   control().Post([this] {
     sweep_->Stop();
     swaps_->Stop();
+    splits_->Stop();
   });
   for (int i = 0; i < shard_count(); ++i) {
     executor(i).Post([this, i, one_done] { command_links_[i]->dispatcher().Drain(one_done); });

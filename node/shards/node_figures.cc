@@ -83,4 +83,32 @@ void AddTo(NodeFigures* sum, const NodeFigures& shard) {
   }
 }
 
+std::vector<BucketKeys> CountListedKeys(const StoreEngine& engine, const ClusterState& state, int64_t now_ms) {
+  std::vector<BucketKeys> all = engine.CountKeys(now_ms);
+  for (BucketKeys& keys : all) {
+    const Bucket* const bucket = state.FindBucket(keys.bucket);
+    if (bucket == nullptr || (bucket->tablets.split() == nullptr && bucket->tablets.former().empty())) continue;
+    keys = {.bucket = bucket->id};
+    for (const Tablet& tablet : bucket->tablets.listed()) {
+      const BucketKeys part = engine.CountKeysIn(bucket->id, tablet.partition, now_ms);
+      keys.records += part.records;
+      keys.live += part.live;
+      keys.estimated = keys.estimated || part.estimated;
+    }
+  }
+  return all;
+}
+
+std::map<PartitionId, uint64_t> MeasureTablets(const StoreEngine& engine, const Ring& ring, MemberId self) {
+  std::map<PartitionId, uint64_t> sizes;
+  for (const Bucket& bucket : ring.state().buckets) {
+    for (const Tablet& tablet : bucket.tablets.listed()) {
+      if (ring.IsOwner(tablet.partition, self) && !sizes.contains(tablet.partition))
+        sizes[tablet.partition] = engine.EstimateBytes(tablet.partition);
+    }
+  }
+  std::erase_if(sizes, [](const auto& one) { return one.second == 0; });
+  return sizes;
+}
+
 }  // namespace henge

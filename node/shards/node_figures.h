@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "coordinator/coordinator.h"
+#include "coordinator/swaps/split_status.h"
 #include "core/base/figures.h"
 #include "membership/model/gossip/liveness.h"
 #include "membership/upgrade/upgrade_driver.h"
@@ -38,7 +39,14 @@ struct NodeFigures {
   int64_t clock_ahead_ms = 0;    // of the clocks of most peers
   std::vector<BucketKeys> keys;  // that this node holds, by bucket
   UpgradeProgress upgrade;
+  std::map<PartitionId, uint64_t> tablet_bytes;  // on its disk, of the listed tablets that it owns
+  std::optional<SplitStatus> split;
 };
+
+// The keys of each bucket in this store, without those in the targets of a split and in former tablets (T58).
+std::vector<BucketKeys> CountListedKeys(const StoreEngine& engine, const ClusterState& state, int64_t now_ms);
+// As NodeFigures::tablet_bytes. Empty tablets are left out.
+std::map<PartitionId, uint64_t> MeasureTablets(const StoreEngine& engine, const Ring& ring, MemberId self);
 
 // Adds one shard's figures and lists. Of one peer, differences add up; the oldest one, the oldest round, the longest
 // time and the slowest latency count.

@@ -28,13 +28,7 @@ MoveReport Node::ReportOnMoves() {
   if (recovery_note_->size() > 0) AskForCopied();
   report.takes_nothing = disk == DiskClass::kFull;
   if (now->state().level < kLevelOfTables) return report;
-  for (const Bucket& bucket : now->state().buckets) {
-    for (const Tablet& tablet : bucket.tablets.listed()) {
-      if (!now->IsOwner(tablet.partition, self()) || report.space.together.contains(tablet.partition)) continue;
-      if (const uint64_t bytes = environment_.engine.EstimateBytes(tablet.partition); bytes > 0)
-        report.space.together[tablet.partition] = bytes;
-    }
-  }
+  report.space.together = MeasureTablets(environment_.engine, *now, self());
   return report;
 }
 

@@ -136,6 +136,7 @@ void Shard::MakeSequencer(MemberId self, ShardEnvironment environment, StoreId s
       VoterPlace{self, store, *replica_, replica_->batches(), ask_replica, recovery_, books_}, environment, ring_,
       loaded_bytes_max);
   coordinator_->UseSequencer(sequencer_.get());
+  sequencer_->HeedCopies(&copies_);
   replica_->CheckRepairsWith(std::bind_front(&Sequencer::AdmitRepair, sequencer_.get()));
   reap_member_->DrainEntriesWith(std::bind_front(&Sequencer::DrainEntries, sequencer_.get()));
   replica_->OnChanged([this](const RecordKey& key, bool erased) { OnChanged(key, erased); });
@@ -149,21 +150,26 @@ void Shard::SignalChanges(const WatchedBuckets* watched, std::function<void(std:
 
 // An erasure changes nothing that a reader sees, and a page is no key.
 void Shard::OnChanged(const RecordKey& key, bool erased) {
-  if (const auto changes = converted_.find(ListedBucketOf(key.bucket)); changes != converted_.end() && !erased) {
-    changes->second.Note(key);
-  }
+  if (!erased) copies_.Note(ring_->state(), key);
   sequencer_->OnChanged(key, erased);
   if (!erased && !IsPageBucket(key.bucket)) Signal(key.partition, key.bucket, key.key);
 }
 
 void Shard::Signal(PartitionId partition, BucketId bucket, std::string_view key) {
   if (watched_ == nullptr || !watched_->Has(bucket)) return;
+  // A copy is no change (T58). In the pause, others may know already that the split is complete.
+  const Bucket* const known = ring_->state().FindBucket(bucket);
+  const TabletSplit* const split = known == nullptr ? nullptr : known->tablets.split();
+  if (split != nullptr && split->pause == 0 && split->HasTarget(partition)) return;
   if (changed_.empty()) executor_.AtTurnEnd(TurnPhase::kSend, [this] { signal_(std::exchange(changed_, {})); });
   changed_.push_back({partition, bucket, std::string(key)});
 }
 
 void Shard::HoldCaches(std::shared_ptr<CacheMemory> memory) {
-  caches().Start(std::move(memory), std::bind_front(&Shard::Signal, this));
+  caches().Start(std::move(memory), [this](PartitionId partition, BucketId bucket, std::string_view key) {
+    if (!copies_.empty()) copies_.Note(ring_->state(), {partition, bucket, std::string(key)});
+    Signal(partition, bucket, key);
+  });
 }
 
 void Shard::ReadForWatch(ClientRequest get, Coordinator::ReplyFn reply) {
@@ -371,7 +377,7 @@ void Shard::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadlin
 void Shard::UpdateRing(RingPtr ring, Closure settled) {
   ring_ = ring;
   stranger_said_ = false;
-  std::erase_if(converted_, [this](const auto& one) { return ring_->state().FindSwap(one.first) == nullptr; });
+  copies_.UpdateState(ring_->state());
   replica_->UpdateRing(ring);
   if (keeper_ != nullptr) {
     keeper_->UpdateRing(ring);

@@ -34,7 +34,7 @@
 #include "replica/reaping/reap_member.h"
 #include "replica/reaping/reaper.h"
 #include "replica/replica.h"
-#include "sequencer/model/swaps/changed_records.h"
+#include "sequencer/model/swaps/copy_tracker.h"
 #include "sequencer/sequencer.h"
 #include "sites/site_options.h"
 #include "storage/records/store_engine.h"
@@ -105,8 +105,10 @@ class Shard : public PeerHandler {
   void OnPublish(std::function<void(std::vector<ChannelMessage>)> publish) {
     sequencer_->OnPublish(std::move(publish));
   }
-  // Its part in the conversion of a bucket (swap_member.cc). `done` runs once, perhaps inside.
-  void ServeSwap(const SwapCall& call, const Bucket& source, absl::AnyInvocable<void(absl::StatusOr<SwapAnswer>)> done);
+  // Its part in a conversion or a split (shard_copies.cc). `done` runs once, perhaps inside.
+  using SwapDone = absl::AnyInvocable<void(absl::StatusOr<SwapAnswer>)>;
+  void ServeSwap(const SwapCall& call, SwapDone done);
+  void StoreCopies(SwapCall call, DiskClass disk, SwapDone done);
   // Makes its part in the links between sites (node_sites.cc), before the loop runs. `wait` is Node::WaitForSites.
   using SiteWaitFn = std::function<void(SiteWait, absl::AnyInvocable<void(uint32_t)>)>;
   void MakeSites(SiteShardStart start, ShardEnvironment environment, StoreEngine& engine, SiteWaitFn wait);
@@ -192,7 +194,7 @@ class Shard : public PeerHandler {
   const WatchedBuckets* watched_ = nullptr;
   std::function<void(std::vector<RecordKey>)> signal_;
   std::vector<RecordKey> changed_;  // in this turn
-  std::map<BucketId, ChangedRecords> converted_;
+  CopyTracker copies_;
   std::unique_ptr<Replica> replica_;
   std::unique_ptr<HintKeeper> keeper_;
   std::unique_ptr<AntiEntropy> anti_entropy_;

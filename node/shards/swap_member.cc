@@ -3,9 +3,13 @@
 #include <chrono>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "coordinator/swaps/swap_driver.h"
+#include "core/base/status_macros.h"
+#include "core/model/tablets/split_changes.h"
 #include "core/runtime/timer_await.h"
 #include "node/shards/node.h"
+#include "replica/disk_admission.h"
 
 namespace henge {
 namespace {
@@ -13,6 +17,14 @@ namespace {
 constexpr Duration kSwapStateLookPause = std::chrono::milliseconds(1);
 
 bool KnowsStateOf(const SwapCall& call, const ClusterState& state) {
+  if (call.step == SwapStep::kRoom) return true;
+  if (call.split.has_value()) {
+    const TabletSplit* const split = FindSplit(state, *call.split);
+    if (split == nullptr || !call.partition.has_value() || !split->Involves(*call.partition)) return false;
+    // An attempt that began in the pause could undo the copy that is about to count (T62).
+    if (call.step == SwapStep::kTrack) return split->pause == 0;
+    return (call.step != SwapStep::kQuiet && call.step != SwapStep::kSettle) || split->pause == call.number;
+  }
   if (call.step == SwapStep::kSwapped) return state.IsDropped(call.source);
   const BucketSwap* const swap = state.FindSwap(call.source);
   if (call.step == SwapStep::kQuiet) return swap != nullptr && swap->pause == call.number;
@@ -22,20 +34,21 @@ bool KnowsStateOf(const SwapCall& call, const ClusterState& state) {
 }  // namespace
 
 void SwapMember::Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) {
-  const absl::StatusOr<SwapCall> call = SwapCall::Decode(body);
+  absl::StatusOr<SwapCall> call = SwapCall::Decode(body);
   if (!call.ok()) return reply(call.status());
   if (node_.ring()->state().FindMember(from) == nullptr) return reply(absl::PermissionDeniedError("it is no member"));
-  tasks_.Spawn(Reply(*call, deadline, std::move(reply)));
+  tasks_.Spawn(Reply(*std::move(call), deadline, std::move(reply)));
 }
 
 Task<void> SwapMember::Reply(SwapCall call, MonotonicTime deadline, ReplyFn reply) {
-  const Answer answer = co_await Find(call, deadline);
+  Task<Answer> finding = Find(std::move(call), deadline);
+  const Answer answer = co_await finding;
   if (!answer.ok()) co_return reply(answer.status());
   reply(answer->Encode());
 }
 
-Task<absl::Status> SwapMember::AwaitState(SwapCall call, MonotonicTime deadline) {
-  while (!KnowsStateOf(call, node_.ring()->state())) {
+Task<absl::Status> SwapMember::AwaitState(const SwapCall* call, MonotonicTime deadline) {
+  while (!KnowsStateOf(*call, node_.ring()->state())) {
     if (home_.clock.Now() >= deadline) co_return absl::UnavailableError("it has another cluster state");
     co_await SleepUntil(home_.executor, home_.clock.Now() + kSwapStateLookPause);
   }
@@ -54,7 +67,12 @@ Completion<SwapMember::Answer> SwapMember::AskShard(int shard, absl::AnyInvocabl
 }
 
 Task<SwapMember::Answer> SwapMember::Find(SwapCall call, MonotonicTime deadline) {
-  if (absl::Status known = co_await AwaitState(call, deadline); !known.ok()) co_return known;
+  if (absl::Status known = co_await AwaitState(&call, deadline); !known.ok()) co_return known;
+  if (const std::optional<PartitionId> partition = call.partition; partition.has_value()) {
+    Task<Answer> asking = AskPartition(std::move(call), *partition, deadline);
+    co_return co_await asking;
+  }
+  if (call.step > SwapStep::kProgress) co_return absl::InvalidArgumentError("the call names no partition");
   const RingPtr ring = node_.ring();
   const Bucket* const source = ring->state().FindBucket(call.source);
   const BucketSwap* const swap = ring->state().FindSwap(call.source);
@@ -76,9 +94,8 @@ Task<SwapMember::Answer> SwapMember::Find(SwapCall call, MonotonicTime deadline)
   Answer answer = absl::FailedPreconditionError("it has restarted with fewer shards, so the copy begins again");
   for (int index = 0; index < node_.shard_count(); ++index) {
     if (only.value_or(index) != index) continue;
-    const Completion<Answer> asking = AskShard(index, [call, bucket = *source](Shard& shard, AnswerFn done) {
-      shard.ServeSwap(call, bucket, std::move(done));
-    });
+    const Completion<Answer> asking =
+        AskShard(index, [call](Shard& shard, AnswerFn done) { shard.ServeSwap(call, std::move(done)); });
     answer = co_await asking;
     if (!answer.ok()) break;
     if (call.step == SwapStep::kTrack && call.shard.has_value()) answer->left = node_.shard_count() - 1 - index;
@@ -87,26 +104,35 @@ Task<SwapMember::Answer> SwapMember::Find(SwapCall call, MonotonicTime deadline)
   co_return answer;
 }
 
-void Shard::ServeSwap(const SwapCall& call, const Bucket& source,
-                      absl::AnyInvocable<void(absl::StatusOr<SwapAnswer>)> done) {
-  if (call.step == SwapStep::kProgress) return done(SwapAnswer{.crossed = sequencer_->CrossSlotUses(source)});
-  if (call.step == SwapStep::kQuiet) {
-    return sequencer_->AwaitQuiet(source.tablets, [done = std::move(done)](const absl::Status& quiet) mutable {
-      done(quiet.ok() ? absl::StatusOr<SwapAnswer>(SwapAnswer()) : absl::UnavailableError(quiet.message()));
-    });
+absl::Status SwapMember::CheckRoom(uint64_t bytes) const {
+  HENGE_RETURN_IF_ERROR(CheckDisk(engine_.disk_class(), WriteClass::kCopy));
+  const uint64_t free_bytes = engine_.figures().free_bytes;
+  const uint64_t room = free_bytes - std::min(free_bytes, free_bytes_kept_);
+  if (bytes <= room) return absl::OkStatus();
+  return absl::ResourceExhaustedError(absl::StrCat("the split needs up to ", (bytes >> 20) + 1,
+                                                   " MiB, and its disk has room for ", room >> 20,
+                                                   " MiB: free space there, or add a member"));
+}
+
+Task<SwapMember::Answer> SwapMember::AskPartition(SwapCall call, PartitionId partition, MonotonicTime deadline) {
+  const SwapStep step = call.step;
+  absl::Status status;
+  if (step == SwapStep::kRoom && call.taken > 0) status = CheckRoom(call.taken);
+  if (step == SwapStep::kLastChanges) {
+    const TabletMap only = TabletMap::Together(partition);
+    const std::vector<PartitionId> pending = co_await node_.pending_batches().AwaitApplied(&only, deadline);
+    if (!pending.empty()) status = absl::UnavailableError("a batch is still pending there");
   }
-  if (call.step == SwapStep::kHints) {
-    if (KeepsHints()) return done(absl::UnavailableError("it has yet to deliver its hints"));
-    return done(SwapAnswer());
-  }
-  if (call.step == SwapStep::kTrack) {
-    converted_.insert_or_assign(call.source, ChangedRecords(call.number));
-    return done(SwapAnswer());
-  }
-  const auto changes = converted_.find(call.source);
-  if (changes == converted_.end())
-    return done(absl::FailedPreconditionError("it has restarted, so the copy begins again"));
-  done(changes->second.Name(call.number, call.taken));
+  if (!status.ok()) co_return status;
+  const Completion<Answer> asking =
+      AskShard(node_.ShardOfPartition(partition),
+               [call = std::move(call), disk = engine_.disk_class()](Shard& shard, AnswerFn done) mutable {
+                 if (call.step == SwapStep::kStore) return shard.StoreCopies(std::move(call), disk, std::move(done));
+                 shard.ServeSwap(call, std::move(done));
+               });
+  Answer answer = co_await asking;
+  if (answer.ok() && step == SwapStep::kRoom) answer->left = engine_.EstimateBytes(partition);
+  co_return answer;
 }
 
 }  // namespace henge

@@ -133,7 +133,7 @@ class Round : public std::enable_shared_from_this<Round> {
   Task<bool> PullPatiently(RecordKey key);
   // Whether records of this bucket can be exchanged (P34). Those of a dropped bucket need no exchange.
   enum class Bucket { kKnown, kDropped, kUnknown };
-  Bucket BucketOf(BucketId id) const;
+  Bucket BucketOf(BucketId id, PartitionId partition) const;
   Task<bool> Pull(RecordKey key);
   Task<bool> Push(RecordKey key);
   // Deletes the records of dropped buckets, which nobody reads any more (P34).

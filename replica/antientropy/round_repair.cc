@@ -287,13 +287,14 @@ Task<Round::LeafRepair> Round::RepairLeaf(LeafId leaf) {
   }
 }
 
-Round::Bucket Round::BucketOf(BucketId id) const {
-  if (core_->ring->state().HasRecordsOf(id)) return Bucket::kKnown;
-  return core_->ring->state().IsDropped(id) ? Bucket::kDropped : Bucket::kUnknown;
+Round::Bucket Round::BucketOf(BucketId id, PartitionId partition) const {
+  if (core_->ring->state().IsDropped(id, partition)) return Bucket::kDropped;
+  return core_->ring->state().HasRecordsOf(id) ? Bucket::kKnown : Bucket::kUnknown;
 }
 
 Task<bool> Round::Pull(RecordKey key) {
-  if (BucketOf(key.bucket) != Bucket::kKnown) co_return BucketOf(key.bucket) == Bucket::kDropped;
+  if (const Bucket bucket = BucketOf(key.bucket, key.partition); bucket != Bucket::kKnown)
+    co_return bucket == Bucket::kDropped;
   ReadRequest request{.key = key, .epoch = core_->ring->Epoch(key.partition)};
   request.for_exchange = true;
   request.era = core_->replica.EraOf(key.partition);
@@ -316,7 +317,8 @@ Task<bool> Round::Pull(RecordKey key) {
 }
 
 Task<bool> Round::Push(RecordKey key) {
-  if (BucketOf(key.bucket) != Bucket::kKnown) co_return BucketOf(key.bucket) == Bucket::kDropped;
+  if (const Bucket bucket = BucketOf(key.bucket, key.partition); bucket != Bucket::kKnown)
+    co_return bucket == Bucket::kDropped;
   Completion<absl::StatusOr<ReadReply>> answer;
   core_->replica.ReadStored(key, [answer](absl::StatusOr<ReadReply> read) mutable { answer.Set(std::move(read)); });
   absl::StatusOr<ReadReply> read = co_await answer;
@@ -335,7 +337,7 @@ Task<bool> Round::Push(RecordKey key) {
 
 Task<void> Round::DeleteDropped(LeafId leaf, std::vector<LeafRecord> records) {
   for (const LeafRecord& record : records) {
-    if (BucketOf(record.bucket) != Bucket::kDropped) continue;
+    if (BucketOf(record.bucket, leaf.partition) != Bucket::kDropped) continue;
     Completion<bool> deleted;
     // A crash may undo the deletion. The next comparison then finds the record again.
     core_->replica.Erase(KeyOf(leaf, record), record.hash, Sync::kLater,

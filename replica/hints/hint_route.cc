@@ -7,8 +7,9 @@ namespace henge {
 
 HintRoute RouteOf(const Ring& ring, const HintKey& key) {
   HintRoute route;
-  if (ring.state().FindBucket(ListedBucketOf(key.record.bucket)) == nullptr) {
-    route.fate = ring.state().IsDropped(key.record.bucket) ? HintFate::kDrop : HintFate::kWait;
+  const bool is_dropped = ring.state().IsDropped(key.record.bucket, key.record.partition);
+  if (is_dropped || ring.state().FindBucket(ListedBucketOf(key.record.bucket)) == nullptr) {
+    route.fate = is_dropped ? HintFate::kDrop : HintFate::kWait;
     return route;
   }
   const auto owners = ring.Owners(key.record.partition);

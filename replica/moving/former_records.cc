@@ -180,7 +180,7 @@ Task<bool> FormerRecords::GiveUpRecords(PartitionId partition, LayoutEpoch epoch
       RecordKey key{partition, record.bucket, std::move(record.key)};
       ++batch->open;
       // Nobody reads the records of a dropped bucket any more (P34).
-      if (all_have_them || ring_->state().IsDropped(record.bucket)) {
+      if (all_have_them || ring_->state().IsDropped(record.bucket, partition)) {
         Delete(std::move(key), record.hash, batch);
       } else {
         Send(std::move(key), record.hash, batch);

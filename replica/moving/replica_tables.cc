@@ -50,8 +50,8 @@ void Replica::Impl::Ingest(CopyTable table, TableFn done) {
     if (!fits) refused.set(page.partition.value());
   }
   for (TableRecord& record : table.records) {
-    record.is_left =
-        record.is_left || refused[record.key.partition.value()] || ring_->state().IsDropped(record.key.bucket);
+    record.is_left = record.is_left || refused[record.key.partition.value()] ||
+                     ring_->state().IsDropped(record.key.bucket, record.key.partition);
   }
   if (std::ranges::all_of(table.records, &TableRecord::is_left)) {
     return env_.executor.Post(

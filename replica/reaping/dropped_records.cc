@@ -37,6 +37,37 @@ void DroppedRecords::Consider() {
   if (stopped_) return;
   for (BucketId bucket : WithRecords()) wanted_ |= noticed_.insert(bucket).second;
   if (wanted_ && tasks_.running() == 0) tasks_.Spawn(Run());
+  const auto has_split = [](const Bucket& bucket) { return !bucket.tablets.former().empty(); };
+  if (std::ranges::any_of(ring_->state().buckets, has_split) && tablet_tasks_.running() == 0)
+    tablet_tasks_.Spawn(EraseFormerTablets());
+}
+
+std::set<PartitionId> DroppedRecords::FormerWithRecords() const {
+  std::set<PartitionId> partitions;
+  for (const Bucket& bucket : ring_->state().buckets) {
+    for (const Tablet& tablet : bucket.tablets.former()) {
+      if (tablet.partition.value() % place_.shards != place_.shard) continue;
+      for (const BucketId id : {bucket.id, PageBucketOf(bucket.id)}) {
+        if (engine_.CountKeysIn(id, tablet.partition, /*now_ms=*/0).records > 0) partitions.insert(tablet.partition);
+      }
+    }
+  }
+  return partitions;
+}
+
+// It looks only after the delay, since the last copies of a cancelled split may still be on their way to the disk.
+Task<void> DroppedRecords::EraseFormerTablets() {
+  for (Duration pause = options_.delay; !stopped_;) {
+    const StateVersion version = ring_->version();
+    co_await SleepUntil(env_.executor, env_.clock.Now() + pause);
+    const std::set<PartitionId> partitions = FormerWithRecords();
+    pause = options_.delay;
+    for (const PartitionId partition : partitions) {
+      const bool gone = co_await EraseIn(partition);
+      if (!gone && FormerWithRecords().contains(partition)) pause = options_.retry_time;
+    }
+    if (pause == options_.delay && ring_->version() == version) break;
+  }
 }
 
 Task<void> DroppedRecords::Run() {
@@ -79,7 +110,7 @@ Task<bool> DroppedRecords::EraseIn(PartitionId partition) {
     std::vector<LeafRecord> dropped;
     for (const auto& [key, stored] : page->items) {
       bytes += key.key.size() + stored.object.size();
-      if (!ring_->state().IsDropped(key.bucket)) continue;
+      if (!ring_->state().IsDropped(key.bucket, key.partition)) continue;
       dropped.push_back({key.bucket, key.key, RecordHash(engine_.tree_key(), key.bucket, key.key, stored.object)});
     }
     co_await Pay(bytes);

@@ -1,4 +1,5 @@
-// Erases the records of dropped buckets. Without it they would keep their space, and each move would compare them.
+// Erases the records of dropped buckets and of former tablets. Without it they would keep their space, and each move
+// would compare them.
 //
 // Loop-affine, owned by the shard. No node takes or serves such a record again (P34), so each node erases its own
 // without asking the others. It looks at the key counts of the store at the start and after each change of the ring. If
@@ -51,8 +52,11 @@ class DroppedRecords {
  private:
   // The dropped buckets of which any shard of this node still has records.
   std::vector<BucketId> WithRecords() const;
+  // The partitions of this shard in which a former tablet still has records.
+  std::set<PartitionId> FormerWithRecords() const;
   void Consider();
   Task<void> Run();
+  Task<void> EraseFormerTablets();
   // Returns the partitions in which records may be left.
   Task<std::vector<PartitionId>> Pass(std::vector<PartitionId> partitions);
   // Both return whether all records are gone.
@@ -72,6 +76,7 @@ class DroppedRecords {
   bool wanted_ = false;
   bool stopped_ = false;
   TaskScope tasks_;
+  TaskScope tablet_tasks_;
 };
 
 }  // namespace henge

@@ -203,7 +203,7 @@ bool ReapMember::IsHeld(BucketId bucket, const Object& object) const {
 
 bool ReapMember::HoldsSame(const ReapRequest& request, const ReapRecord& record,
                            const absl::StatusOr<ReadReply>& read) const {
-  if (!read.ok() || !read->found || ring_->state().FindSwap(ListedBucketOf(record.bucket)) != nullptr) return false;
+  if (!read.ok() || !read->found || ring_->state().IsCopied(record.bucket, request.partition)) return false;
   if ((ring_->state().FindShared(record.bucket) != nullptr) != (request.call.generation != 0)) return false;
   const ClusterId tree_key = parts_.engine.tree_key();
   if (RecordHash(tree_key, record.bucket, record.key, read->object) != record.hash) return false;

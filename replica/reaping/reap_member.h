@@ -57,6 +57,7 @@ class ReapMember {
   // Takes no step of any round until then. A round needs every member, so nothing is erased anywhere meanwhile. A
   // removed member has no such effect.
   void Hold(MonotonicTime until) { held_until_ = until; }
+  MonotonicTime held_until() const { return held_until_; }
 
   // Takes one step of a round. Answers within a second, with kWorking if the step takes longer. A repeated call then
   // waits for the same step.

@@ -207,13 +207,14 @@ void Reaper::NoteSetback(PartitionId partition) {
 void Reaper::Consider(const RecordKey& key, const StoredRecord& stored, Found* found) {
   absl::StatusOr<Object> object = Object::Decode(stored.object);
   if (!object.ok() || ring_->state().FindBucket(ListedBucketOf(key.bucket)) == nullptr) return;
+  if (ring_->state().IsDropped(key.bucket, key.partition)) return;
   const int64_t now_ms = env_.clock.WallNow().time_since_epoch().count();
   const bool reapable = IsReapable(*object, now_ms);
   const Bucket* const shared = ring_->state().FindShared(key.bucket);
   if (shared != nullptr && shared->typed && !reapable && object->siblings().size() > 1) {
     ConsiderSiblings(key, stored, found);
     books_.places.Note(ReapPlaces::PlaceOf(key, *object));
-  } else if (ring_->state().FindSwap(ListedBucketOf(key.bucket)) != nullptr) {
+  } else if (ring_->state().IsCopied(key.bucket, key.partition)) {
     books_.places.Note(ReapPlaces::PlaceOf(key, *object));  // T48: a conversion has to copy the deletes, too
   } else if (member_.IsHeld(key.bucket, *object)) {
     if (reapable || HasLeftItsPages(*object, now_ms)) {

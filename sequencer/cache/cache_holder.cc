@@ -10,6 +10,8 @@ namespace {
 
 constexpr Duration kCacheTidyPause = std::chrono::milliseconds(100);
 constexpr Duration kBusyCacheTidyPause = std::chrono::milliseconds(1);
+// An answer with items ends with the one that passes this.
+constexpr size_t kItemBytesOfAnswer = size_t{256} << 10;
 
 }  // namespace
 
@@ -27,6 +29,7 @@ void CacheHolder::UpdateRing(RingPtr ring) {
   for (const Bucket& bucket : ring_->state().buckets) {
     if (!bucket.cache.has_value()) continue;
     if (!caches_.contains(bucket.id)) Add(bucket);
+    if (bucket.tablets.is_ranged()) caches_.at(bucket.id).table.FollowTablets(bucket.tablets);
     const double share = std::min(static_cast<double>(memory_->bytes_max) / wanted, 1.0);
     caches_.at(bucket.id).table.Configure(
         {static_cast<uint64_t>(share * static_cast<double>(bucket.cache->bytes_max)), bucket.cache->eviction});
@@ -93,7 +96,7 @@ absl::Status CacheHolder::CheckKnows(const CacheBatch& batch) const {
 void CacheHolder::Take(PartitionId partition, const CacheBatch& batch, bool trusted) {
   for (const CacheWrites& writes : batch.writes) {
     HeldCache* const cache = Of(writes.bucket);
-    if (cache == nullptr) continue;
+    if (cache == nullptr || ring_->state().IsDropped(writes.bucket, partition)) continue;
     const bool stores =
         trusted && ring_->IsOwner(partition, self_) && std::ranges::count(batch.processes, process_) > 0;
     cache->table.Take(partition, batch.ballot, writes, stores, now());
@@ -131,10 +134,45 @@ CacheContents CacheHolder::Answer(const CacheQuestion& question) {
   return contents;
 }
 
+std::vector<CopiedKey> CacheHolder::ReadItems(BucketId bucket, std::span<const CopiedKey> keys) {
+  HeldCache* const cache = Of(bucket);
+  std::vector<CopiedKey> items;
+  const CacheTick tick = now().tick;
+  for (size_t bytes = 0; cache != nullptr && items.size() < keys.size() && bytes < kItemBytesOfAnswer;) {
+    const RecordKey& key = keys[items.size()].key;
+    if (const CacheEntry* const entry = cache->table.Find(key.partition, key.key); entry != nullptr) {
+      items.push_back({key, std::string(entry->item()), entry->ballot, entry->expires_at_ms, tick - entry->used,
+                       entry->FrequencyAt(tick)});
+    } else {
+      items.push_back({key});
+    }
+    bytes += key.key.size() + items.back().bytes.size();
+  }
+  return items;
+}
+
+void CacheHolder::StoreItems(BucketId bucket, PartitionId target, std::span<CopiedKey> items) {
+  HeldCache* const cache = Of(bucket);
+  if (cache == nullptr) return;
+  CacheWrites writes{bucket};
+  for (CopiedKey& item : items)
+    writes.changes.push_back({item.key.key, std::move(item.bytes), item.expires_at_ms, item.frequency});
+  const CacheTime time = now();
+  if (!cache->table.TakeCopies(target, writes, time)) return;
+  for (const CopiedKey& item : items) {
+    CacheEntry* const entry = cache->table.Find(target, item.key.key);
+    if (entry != nullptr) entry->used = entry->shared = time.tick - item.idle_ticks;
+  }
+}
+
+void CacheHolder::EmptyTarget(BucketId bucket, PartitionId target) {
+  if (HeldCache* const cache = Of(bucket)) cache->table.Empty(target);
+}
+
 void CacheHolder::AddMetrics(FigureList* sum) {
   for (auto& [bucket, cache] : caches_) {
     if (cache.dropped) continue;
-    cache.metrics.keys = cache.table.size();
+    cache.metrics.keys = cache.table.listed_size();
     cache.metrics.bytes = cache.table.bytes();
     cache.metrics.bytes_max = cache.table.settings().bytes_max / memory_->shards;
     sum->Add(cache.metrics);

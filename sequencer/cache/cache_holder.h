@@ -16,6 +16,7 @@
 #include "core/model/ring/ring.h"
 #include "core/runtime/environment.h"
 #include "sequencer/cache/cache_memory.h"
+#include "sequencer/model/swaps/swap_message.h"
 
 namespace henge {
 
@@ -66,6 +67,12 @@ class CacheHolder {
   void Touch(const CacheKeys& used);
 
   CacheContents Answer(const CacheQuestion& question);
+
+  // For the leader of a cache's split (T62). The answer has the first of the keys.
+  std::vector<CopiedKey> ReadItems(BucketId bucket, std::span<const CopiedKey> keys);
+  void StoreItems(BucketId bucket, PartitionId target, std::span<CopiedKey> items);
+  void EmptyTarget(BucketId bucket, PartitionId target);
+
   void AddMetrics(FigureList* sum);
 
  private:

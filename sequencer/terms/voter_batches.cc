@@ -131,7 +131,8 @@ void Voter::Recall(Vote&& vote) {
   // Batches become durable in order, and a read waits for the writes of its key.
   std::vector<RecordKey> last;
   for (auto key = reply.in_doubt.rbegin(); key != reply.in_doubt.rend() && last.empty(); ++key) {
-    if (caches_.Of(key->bucket) == nullptr && !ring_->state().IsDropped(key->bucket)) last.push_back(*key);
+    if (caches_.Of(key->bucket) == nullptr && !ring_->state().IsDropped(key->bucket, key->partition))
+      last.push_back(*key);
   }
   auto answer = [this, reply = std::move(reply),
                  vote = std::move(vote)](const absl::StatusOr<std::vector<std::string>>& read) mutable {

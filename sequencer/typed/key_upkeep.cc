@@ -83,6 +83,7 @@ Task<void> KeyUpkeep::Step() {
     due_.pop_back();
     if (key != nullptr) key->in_upkeep = false;
     if (key == nullptr || !may_write || !NeedsUpkeep(*key)) continue;
+    if (core.ring->state().IsDropped(key->key.bucket, tenure.partition())) continue;
     const size_t room = kLoadKeysMax - 1 - records.size() - pages;
     if (key->head.pages > 0 && key->complete() && key->collection->NeedsSweep()) {
       const size_t count = key->collection->Sweep(room);
@@ -178,8 +179,9 @@ void KeyUpkeep::AskForRound(BucketId bucket) {
   Tenure& tenure = loader_.tenure();
   const Era era = tenure.WriterOf(bucket).era;
   if (std::exchange(tenure.IsShared(bucket) ? asked_jointly_in_ : asked_in_, era) == era) return;
-  RecordKey name{tenure.partition(), bucket, std::string(PartitionTag(tenure.partition()))};
-  absl::StrAppend(&name.key, tenure.core.env.random.Next64());
+  const Bucket* const known = tenure.core.ring->state().FindBucket(bucket);
+  if (known == nullptr) return;
+  const RecordKey name = NumberedKeyIn(*known, tenure.partition(), tenure.core.env.random.Next64());
   tenure.AddKey(tenure.keys.Of(name, tenure.id()), /*stores=*/false);
 }
 

@@ -13,7 +13,6 @@
 #include "core/runtime/timer_await.h"
 #include "redis/reply_writer.h"
 #include "sequencer/model/job_failures.h"
-#include "sequencer/model/swaps/swap_changes.h"
 #include "sequencer/typed/alone_round.h"
 #include "sequencer/typed/recall.h"
 
@@ -38,15 +37,6 @@ Task<void> RecallInto(KeyLoaderPtr loader, SequencedCallPtr call, std::shared_pt
   done.Set(recalled.status());
 }
 
-Task<void> TellEnd(Endings endings, absl::AnyInvocable<void(absl::Status)> done) {
-  absl::Status status;
-  for (const Ending& ending : endings) {
-    const absl::Status ended = co_await ending;
-    status.Update(ended);
-  }
-  done(std::move(status));
-}
-
 // The majority goes on with its subtotals, so it must get a clear together with what that has seen of them (T12).
 void SweepSubtotals(const JobKeyspace& keys) {
   size_t left = kSubtotalPagesMax;
@@ -68,6 +58,10 @@ Task<void> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until
   }
   if (!status.ok()) co_return Refuse(*call, std::move(status));
   if (!call->job.cut.empty()) co_return co_await TakeCut(&job);
+  if (BacklogOf(job) != CopyTracker::Backlog::kSmall) {
+    const bool may_run = co_await AwaitCopy(&job);
+    if (!may_run) co_return;
+  }
   if (job.mutates() && (call->first_sent.has_value() || core_.voter.batches().Find(call->write_id) != nullptr)) {
     status = co_await FindEarlierAttempt(&job);
   }
@@ -270,26 +264,6 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
   }
   RunJob(job, core_.runner, keys);
   return KeepOrUndo(job, keys);
-}
-
-bool TypedSequencer::NeedsSuccessor(const Job& job) const {
-  const ClusterState& state = core_.ring->state();
-  return state.level >= kLevelOfSwaps &&
-         std::ranges::any_of(job.commands().databases, [&state](const JobDatabase& database) {
-           return database.bucket != BucketId() &&
-                  (IsPaused(state, database.bucket) || state.IsDropped(database.bucket));
-         });
-}
-
-void TypedSequencer::AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done) {
-  Endings commits;
-  for (size_t i = 0; i < tablets.size(); ++i) {
-    const KeyLoaderPtr loader = tenures_.Of(tablets[i].partition);
-    // A round for each slot would outlast the pause.
-    if (loader == nullptr || (tablets.is_per_slot() && loader->tenure().is_idle())) continue;
-    commits.push_back(loader->tenure().Commit());
-  }
-  tasks_.Spawn(TellEnd(std::move(commits), std::move(done)));
 }
 
 // Each step is a batch of its own, so that no number of them is too many.

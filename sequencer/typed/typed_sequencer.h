@@ -13,6 +13,7 @@
 
 #include "redis/command_spec.h"
 #include "sequencer/model/batch_log.h"
+#include "sequencer/model/swaps/copy_tracker.h"
 #include "sequencer/model/swaps/cross_slot_log.h"
 #include "sequencer/typed/batch_events.h"
 #include "sequencer/typed/job_keyspace.h"
@@ -40,6 +41,9 @@ class TypedSequencer {
   void UseRoute(BatchEvents::Route route) { events_.UseRoute(std::move(route)); }
   // OK once no job that has begun by now can still change a key of these tablets, unless it is pending at a holder.
   void AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done);
+  // OK once this node has the partition's newest term, and no batch of an earlier one is in doubt.
+  void AwaitSettled(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
+  void HeedCopies(CopyTracker* copies) { copies_ = copies; }
   CrossSlotLog& cross_slot_log() { return cross_slot_log_; }
   TenureBook& tenures() { return tenures_; }
   size_t loaded_bytes() const { return keys_.bytes(); }
@@ -77,8 +81,6 @@ class TypedSequencer {
   void RunJob(Job* job, CommandRunner& runner, JobKeyspace& keys);
   // Ends the job, or undoes the run and notes what it has lacked.
   absl::Status KeepOrUndo(Job* job, JobKeyspace& keys);
-  // Whether one of its buckets is paused or has given way. Then it ends without an effect (T47).
-  bool NeedsSuccessor(const Job& job) const;
   Task<absl::Status> RemoveOverdueFields(Job* job);
   void EndRun(Job* job, JobKeyspace& keys);
   // The dispatcher sends FLUSHDB to each partition of a cache. Returns whether this is such a job.
@@ -88,6 +90,14 @@ class TypedSequencer {
   void RunCommands(const Job& job, CommandRunner& runner, JobKeyspace& keys, JobResult* result);
   void NoteIfCrossed(const CommandJob& job, size_t command, const JobKeyspace& keys);
   void Reply(Job* job, const absl::Status& status);
+
+  // ---- Swaps and splits, in typed_copies.cc.
+  // Whether its keys are paused, or lie elsewhere by now. Then it ends without an effect (T47, T60).
+  bool NeedsSuccessor(const Job& job) const;
+  CopyTracker::Backlog BacklogOf(const Job& job) const;
+  // Lets the copy of its keys catch up. False if it has refused the job instead (T61).
+  Task<bool> AwaitCopy(Job* job);
+  Task<void> Settle(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
 
   // ---- The timers of expiries, in typed_expiry.cc.
   void TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms);
@@ -135,6 +145,7 @@ class TypedSequencer {
   std::set<PartitionId> awaited_;  // ConfirmWhileAwaited runs for these
   BatchEvents events_{core_};
   CrossSlotLog cross_slot_log_;
+  CopyTracker* copies_ = nullptr;
   bool runs_long_job_ = false;  // one at a time, which bounds their memory
   Endings awaiting_long_turn_;
   TaskScope tasks_;  // last: its frames go before what they refer to

@@ -249,7 +249,7 @@ absl::StatusOr<Share> ShareOf(const ClusterState& state, const SiteOrder& order,
               .name = bucket->name,
               .conflict = bucket->conflict,
               .typed = bucket->typed,
-              .tablets = bucket->tablets,
+              .tablets = bucket->tablets.Renewed(),
               .strict = strict,
               .origin = state.sites.self,
               .generation = state.sites.map.generation(),
@@ -267,7 +267,9 @@ absl::Status ShareBucket(const SiteOrder& order, ShareId id, ClusterState* state
   HENGE_ASSIGN_OR_RETURN(Share share, ShareOf(*state, order, id));
   // From now on no site of release 0.4 can join, since it couldn't read the map.
   if (share.tablets.is_ranged()) state->sites.level = std::max(state->sites.level, kLevelOfTablets);
-  std::ranges::find(state->buckets, order.bucket, &Bucket::name)->share = id;
+  Bucket& bucket = *std::ranges::find(state->buckets, order.bucket, &Bucket::name);
+  bucket.share = id;
+  bucket.tablets = bucket.tablets.WithSplitCancelled();
   state->sites.map.Join({.sites = {}, .shares = {std::move(share)}});
   return absl::OkStatus();
 }

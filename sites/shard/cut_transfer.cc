@@ -9,6 +9,7 @@
 #include "core/model/trees/recovery.h"
 #include "core/runtime/timer_await.h"
 #include "replica/background_budget.h"
+#include "sites/model/shared_records.h"
 #include "sites/model/staged_cuts.h"
 #include "sites/shard/arrivals.h"
 #include "sites/shard/shipper.h"
@@ -194,7 +195,7 @@ Task<std::optional<Parcel>> CutTransfer::Read() {
   for (auto& [key, record] : page->items) {
     bytes += key.key.size() + record.object.size();
     const Bucket* const bucket = core_.ring->state().FindShared(key.bucket);
-    if (bucket == nullptr || !bucket->typed || record.object.empty()) continue;
+    if (bucket == nullptr || !SharesTypedKeysIn(*bucket, key.partition) || record.object.empty()) continue;
     if (scans && !plan_.segments[SegmentOf(key.bucket, key.key)]) continue;
     parcel.records.push_back({bucket->share, IsPageBucket(key.bucket), std::move(key.key), std::move(record.object)});
   }

@@ -75,7 +75,7 @@ void JournalKeeper::OnCommit(std::span<CommitItem> items) {
   for (CommitItem& item : items) {
     if (item.erase || item.arrived || !owned_[item.key.partition.value()]) continue;
     const Bucket* const bucket = state.FindShared(item.key.bucket);
-    if (bucket == nullptr) continue;
+    if (bucket == nullptr || bucket->tablets.IsFormer(item.key.partition)) continue;
     const bool is_cut = bucket->typed && state.sites.uses_cuts();
     item.read_soon = !is_cut && core_.ShipperOf(item.key.partition) == core_.self;
     const auto bytes = static_cast<uint32_t>(item.record.object.size());

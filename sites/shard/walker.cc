@@ -89,6 +89,7 @@ Task<void> Walker::Scan(Pass* pass, PartitionId partition) {
     for (auto& [key, record] : page->items) {
       bytes += key.key.size() + record.object.size();
       if (!left[SegmentOf(key.bucket, key.key)] || core_.ring->state().FindShared(key.bucket) == nullptr) continue;
+      if (core_.ring->state().IsDropped(key.bucket, key.partition)) continue;
       if (skips_typed && core_.TravelsInCuts(key.bucket)) continue;
       pass->open.bytes += key.key.size() + record.object.size();
       pass->open.keys.push_back(std::move(key));

@@ -45,7 +45,8 @@ bool IsSameCluster(std::span<const BackupManifest> parts, const ClusterState& no
 }
 
 bool MayBeConverted(const Bucket& from, const Bucket& to) {
-  return from.name == to.name && from.typed && to.typed && from.tablets != to.tablets && !to.cache.has_value();
+  if (from.name != to.name || from.id == to.id || !from.typed || !to.typed || to.cache.has_value()) return false;
+  return !from.tablets.HasTabletsOf(to.tablets);
 }
 
 absl::Status DroppedSinceBackup(const std::string& bucket) {
@@ -53,7 +54,13 @@ absl::Status DroppedSinceBackup(const std::string& bucket) {
 }
 
 absl::Status CheckConverted(const ClusterState& then, const Bucket& from, const ClusterState& now, const Bucket& to) {
-  if (from.lasting_id() != to.lasting_id()) return DroppedSinceBackup(from.name);
+  if (from.lasting_id() != to.lasting_id() || !to.IsConvertedSince(from)) return DroppedSinceBackup(from.name);
+  // The tablets that `from` has had since the backup are forgotten, and so is what was erased in them.
+  if (from.tablets.is_ranged()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("bucket ", from.name, " was converted from other tablets since the backup, so a merge could ",
+                     "bring deleted keys back. --into ", from.name, "=NAME restores it into a new bucket"));
+  }
   const BucketSwap* const swap = then.FindSwap(from.id);
   bool is_certain = swap == nullptr || !swap->copy.has_value() || swap->copy->id == to.id;
   for (uint32_t id = then.next_bucket_id.value(); is_certain && id < to.id.value(); ++id) {

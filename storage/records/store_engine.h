@@ -270,6 +270,10 @@ class StoreEngine : public MetaStore {
 
   // The keys of each bucket as of the last batch, ascending by bucket. Any thread. Counts once the trees are open.
   virtual std::vector<BucketKeys> CountKeys(int64_t now_ms) const = 0;
+  // The same for one tablet of a spread bucket, or for its pages.
+  virtual BucketKeys CountKeysIn(BucketId bucket, PartitionId /*partition*/, int64_t /*now_ms*/) const {
+    return {.bucket = bucket};
+  }
 
   // To be called every few seconds. If the store was not used since the last call, frees memory: flushes the memtable
   // and empties the block cache.

@@ -324,6 +324,7 @@ absl::Status RocksEngine::WriteJobs(std::span<CommitJob* const> jobs, size_t byt
     bytes += leaves.size() * (kBatchRecordOverheadBytes + kLeafKeyBytes + sizeof(uint64_t));
   }
   std::set<BucketId> recounted;
+  TabletCounts::Counts of_tablets;
   uint64_t replaced_bytes = 0;
   std::vector<const RecordKey*> written;
   written.reserve(records.records().size());
@@ -334,6 +335,7 @@ absl::Status RocksEngine::WriteJobs(std::span<CommitJob* const> jobs, size_t byt
       if (item.keys.before == item.keys.after) continue;
       counts_.Apply(item.key.bucket, item.keys, item.record.written_at_ms);
       recounted.insert(item.key.bucket);
+      tablet_counts_.Apply(item.key, item.keys, item.record.written_at_ms, &of_tablets);
     }
   }
   rocksdb::WriteBatch batch(bytes + kBatchHeaderBytes);
@@ -341,6 +343,7 @@ absl::Status RocksEngine::WriteJobs(std::span<CommitJob* const> jobs, size_t byt
   for (const BucketId bucket : recounted) {
     if (filled.ok()) filled = PutMeta(KeyCountsName(bucket), counts_.Encode(bucket), &batch);
   }
+  if (filled.ok()) filled = PutTabletCounts(of_tablets, &batch);
   for (const auto& [name, note] : NotePlaces(written)) {
     if (filled.ok()) filled = PutMeta(name, note, &batch);
   }
@@ -348,6 +351,7 @@ absl::Status RocksEngine::WriteJobs(std::span<CommitJob* const> jobs, size_t byt
   HENGE_RETURN_IF_ERROR(WriteGroup(parts_, filled, &batch, bytes, SyncOf(jobs)));
   for (const LeafChange& change : leaves) leaves_.SetAnnounced(change.leaf, change.hash);
   if (!recounted.empty()) shown_counts_.store(std::make_shared<const KeyCounts>(counts_));
+  tablet_counts_.Publish(std::move(of_tablets));
   ++figures_.commits;
   figures_.records += records.records().size();
   bytes_since_rest_ += bytes;

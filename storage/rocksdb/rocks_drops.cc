@@ -59,6 +59,7 @@ absl::Status RocksEngine::WriteDrops(std::span<const WholePartition* const> part
   std::vector<PartitionId> ids;
   std::vector<LeafId> used;
   std::set<BucketId> recounted;
+  TabletCounts::Counts of_tablets;
   uint64_t bytes = 0;
   for (const WholePartition* whole : partitions) {
     ids.push_back(whole->partition);
@@ -67,18 +68,22 @@ absl::Status RocksEngine::WriteDrops(std::span<const WholePartition* const> part
       const LeafId leaf{whole->partition, static_cast<uint8_t>(segment)};
       if (leaves_.Leaf(leaf) != 0 && filled.ok()) filled = PutLeaf(used.emplace_back(leaf), 0, leaves_family(), &batch);
     }
-    for (const auto& [of, records] : whole->records)
+    for (const auto& [of, records] : whole->records) {
       counts_.Remove(*recounted.insert(of.first).first, of.second, records);
+      tablet_counts_.Empty(of.first, whole->partition, &of_tablets);
+    }
   }
   for (const BucketId bucket : recounted) {
     if (filled.ok()) filled = PutMeta(KeyCountsName(bucket), counts_.Encode(bucket), &batch);
   }
+  if (filled.ok()) filled = PutTabletCounts(of_tablets, &batch);
   const std::string note = parts_.generations->EncodeAfter(ids, bytes, parts_.db->GetEnv()->NowMicros() / 1'000'000);
   if (filled.ok()) filled = PutMeta(kGenerationsName, note, &batch);
   HENGE_RETURN_IF_ERROR(WriteGroup(parts_, filled, &batch, batch.GetDataSize()));
   HENGE_RETURN_IF_ERROR(parts_.generations->Load(note));
   for (const LeafId leaf : used) leaves_.Set(leaf, 0);
   shown_counts_.store(std::make_shared<const KeyCounts>(counts_));
+  tablet_counts_.Publish(std::move(of_tablets));
   figures_.dropped += partitions.size();
   bytes_since_rest_ += bytes;
   parts_.space->NoteWrite(0, bytes);

@@ -17,6 +17,7 @@
 #include "storage/records/generations.h"
 #include "storage/records/leaf_table.h"
 #include "storage/records/store_engine.h"
+#include "storage/records/tablet_counts.h"
 #include "storage/records/undelivered_bytes.h"
 #include "storage/rocksdb/database/rocks_base.h"
 #include "storage/rocksdb/shared_places.h"
@@ -69,6 +70,9 @@ class RocksEngine final : public StoreEngine {
   absl::Status WriteLevel(ReleaseLevel level) override;
   void CommitLevel(ReleaseLevel level, Executor& loop, MetaDone done) override;
   std::vector<BucketKeys> CountKeys(int64_t now_ms) const override;
+  BucketKeys CountKeysIn(BucketId bucket, PartitionId partition, int64_t now_ms) const override {
+    return tablet_counts_.At(bucket, partition, now_ms);
+  }
   void RestIfIdle() override;
   DiskClass disk_class() const override;
   StoreFigures figures() const override;
@@ -139,6 +143,7 @@ class RocksEngine final : public StoreEngine {
   absl::Status LoadTrees();
   absl::Status LoadCounts();
   absl::Status StoreCounts();
+  rocksdb::Status PutTabletCounts(const TabletCounts::Counts& changed, rocksdb::WriteBatch* batch) const;
   absl::Status MakeTrees();
   absl::Status EmptyLeaves();
   void ScanForTrees();
@@ -161,6 +166,7 @@ class RocksEngine final : public StoreEngine {
   LeafTable leaves_;
   KeyCounts counts_;                                            // the commit worker's
   std::atomic<std::shared_ptr<const KeyCounts>> shown_counts_;  // as of the last batch; null: none yet
+  TabletCounts tablet_counts_;
 
   SharedPlaces places_;
 

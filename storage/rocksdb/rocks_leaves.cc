@@ -67,6 +67,7 @@ absl::Status RocksEngine::LoadOrMakeTrees(ClusterId cluster) {
   tree_key_ = cluster;
   leaves_.Clear();
   counts_.Clear();
+  tablet_counts_.Clear();
   if (!kept) return MakeTrees();
   if (!counted) {
     // The leaves themselves stay: a scan can't tell the hash of a leaf with a block that can't be read.
@@ -80,6 +81,7 @@ absl::Status RocksEngine::LoadOrMakeTrees(ClusterId cluster) {
   tracer_.Event(Severity::kAlarm, "LeavesBroken", {{"why", std::string(loaded.message())}});
   leaves_.Clear();
   counts_.Clear();
+  tablet_counts_.Clear();
   return MakeTrees();
 }
 
@@ -92,7 +94,12 @@ absl::Status RocksEngine::LoadCounts() {
     uint32_t bucket = 0;
     HENGE_ASSIGN_OR_RETURN(const StoredRecord note,
                            DecodeStoredRecord(at->key().ToStringView(), at->value().ToStringView()));
-    if (!absl::SimpleAtoi(AbslText(at->key().ToStringView().substr(begin.size())), &bucket)) {
+    const std::string_view name = at->key().ToStringView().substr(begin.size());
+    if (TabletCounts::IsNameOfTablet(name)) {
+      HENGE_RETURN_IF_ERROR(tablet_counts_.Load(name, note.object));
+      continue;
+    }
+    if (!absl::SimpleAtoi(AbslText(name), &bucket)) {
       return absl::DataLossError("the key counts of a bucket have no bucket");
     }
     HENGE_RETURN_IF_ERROR(counts_.Decode(BucketId(bucket), note.object));
@@ -111,12 +118,22 @@ absl::Status RocksEngine::StoreCounts() {
     for (at->Seek(begin); at->Valid() && at->key().starts_with(begin); at->Next()) batch.Delete(at->key());
     HENGE_RETURN_IF_ERROR(ReadStatus(at->status(), "can't read the key counts"));
   }
+  HENGE_RETURN_IF_ERROR(FromRocks(PutTabletCounts(tablet_counts_.all(), &batch), "can't build a batch"));
   if (batch.Count() > 0) HENGE_RETURN_IF_ERROR(WriteSynced(parts_, &batch));
   for (const BucketKeys& keys : counts_.At(0)) {
     HENGE_RETURN_IF_ERROR(WriteMeta(KeyCountsName(keys.bucket), counts_.Encode(keys.bucket)));
   }
   shown_counts_.store(std::make_shared<const KeyCounts>(counts_));
   return absl::OkStatus();
+}
+
+// Release 0.4, which may still open the store, would take these notes for damaged ones.
+rocksdb::Status RocksEngine::PutTabletCounts(const TabletCounts::Counts& changed, rocksdb::WriteBatch* batch) const {
+  if (changed.empty() || level() < kLevelOfTablets) return rocksdb::Status::OK();
+  for (const auto& [name, note] : TabletCounts::NotesOf(changed)) {
+    if (rocksdb::Status status = PutMeta(name, note, batch); !status.ok()) return status;
+  }
+  return rocksdb::Status::OK();
 }
 
 std::vector<BucketKeys> RocksEngine::CountKeys(int64_t now_ms) const {
@@ -215,6 +232,9 @@ void RocksEngine::TakeUp(std::string_view storage_key, std::string_view value) {
   const absl::StatusOr<Object> object = Object::Decode(record.object);
   const KeyKind kind = object.ok() ? KeyKind::Of(*object) : KeyKind::Dead();
   counts_.Apply(key.bucket, {.before = KeyKind(), .after = kind}, record.written_at_ms);
+  TabletCounts::Counts changed;
+  tablet_counts_.Apply(key, {.before = KeyKind(), .after = kind}, record.written_at_ms, &changed);
+  tablet_counts_.Publish(std::move(changed));
 }
 
 // Runs on the commit worker, as Rewrite does, so no record changes meanwhile.

@@ -159,12 +159,14 @@ absl::Status RocksEngine::AddTable(TableJob& job) {
   rocksdb::Status filled;
   KeyCounts counts = counts_;
   std::set<BucketId> recounted;
+  TabletCounts::Counts of_tablets;
   std::vector<const RecordKey*> keys;
   size_t bytes = 0;
   std::string value;
   for (const TableJob::Row& row : job.rows) {
     const RecordKey& key = *keys.emplace_back(&row.record->key);
     counts.Apply(*recounted.insert(key.bucket).first, {.before = KeyKind(), .after = row.record->kind}, job.now_ms);
+    tablet_counts_.Apply(key, {.before = KeyKind(), .after = row.record->kind}, job.now_ms, &of_tablets);
     bytes += key.key.size() + row.record->object.size();
     if (!job.path.empty() || !filled.ok()) continue;
     job.WriteValue(row, *parts_.generations, &value);
@@ -176,6 +178,7 @@ absl::Status RocksEngine::AddTable(TableJob& job) {
   for (const BucketId bucket : recounted) {
     if (filled.ok()) filled = PutMeta(KeyCountsName(bucket), counts.Encode(bucket), &batch);
   }
+  if (filled.ok()) filled = PutTabletCounts(of_tablets, &batch);
   // Further places do no harm, so these are stored in any case.
   for (const auto& [name, note] : NotePlaces(keys)) HENGE_RETURN_IF_ERROR(WriteMeta(name, note));
   if (!job.path.empty() && filled.ok()) HENGE_RETURN_IF_ERROR(IngestFile(job, &batch));
@@ -183,6 +186,7 @@ absl::Status RocksEngine::AddTable(TableJob& job) {
   HENGE_RETURN_IF_ERROR(WriteGroup(parts_, filled, &batch, batch.GetDataSize()));
   for (const auto& [leaf, delta] : job.deltas) leaves_.Set(leaf, leaves_.Leaf(leaf) ^ delta);
   counts_ = std::move(counts);
+  tablet_counts_.Publish(std::move(of_tablets));
   shown_counts_.store(std::make_shared<const KeyCounts>(counts_));
   ++figures_.tables;
   figures_.table_bytes += bytes;

@@ -13,6 +13,7 @@ namespace {
 constexpr size_t kBucketBytesMin = 8;
 // The bits above a bucket id are 0 in the states of release 0.4.
 constexpr int kBucketIdBits = 32;
+constexpr uint64_t kSplitsPausedMark = uint64_t{1} << kBucketIdBits;
 
 // It is the only conversion of release 0.4, and needs no tablets in its bytes.
 bool IsTogetherToPerSlot(const Bucket& source, const Bucket& copy) {
@@ -112,10 +113,11 @@ void DecodeTypeFields(ByteReader* in, std::vector<Bucket>* buckets) {
   }
 }
 
-void EncodeSwaps(const std::vector<Bucket>& buckets, const std::vector<BucketSwap>& swaps, ByteWriter* out) {
+void EncodeSwaps(const std::vector<Bucket>& buckets, const std::vector<BucketSwap>& swaps, bool splits_paused,
+                 ByteWriter* out) {
   for (const Bucket& bucket : buckets)
     out->Varint(uint64_t{bucket.conversions} << kBucketIdBits | bucket.first_id.value());
-  out->Varint(swaps.size());
+  out->Varint(swaps.size() | (splits_paused ? kSplitsPausedMark : 0));
   for (const BucketSwap& swap : swaps) {
     out->Varint(swap.source.value());
     const Bucket& source = *std::ranges::find(buckets, swap.source, &Bucket::id);
@@ -126,7 +128,8 @@ void EncodeSwaps(const std::vector<Bucket>& buckets, const std::vector<BucketSwa
   }
 }
 
-std::vector<BucketSwap> DecodeSwaps(ByteReader* in, BucketId next_id, std::vector<Bucket>* buckets) {
+std::vector<BucketSwap> DecodeSwaps(ByteReader* in, BucketId next_id, std::vector<Bucket>* buckets,
+                                    bool* splits_paused) {
   std::set<BucketId> taken;
   for (Bucket& bucket : *buckets) {
     const uint64_t line = in->VarintUpTo(bucket.typed ? UINT64_MAX : 0);
@@ -136,7 +139,11 @@ std::vector<BucketSwap> DecodeSwaps(ByteReader* in, BucketId next_id, std::vecto
     taken.insert(bucket.id);
   }
   std::set<BucketId> sources;
-  std::vector<BucketSwap> swaps(in->VarintUpTo(buckets->size()));
+  const uint64_t marked_count = in->Varint();
+  const uint64_t count = marked_count & ~kSplitsPausedMark;
+  *splits_paused = count != marked_count;
+  if (count > buckets->size()) in->Fail();
+  std::vector<BucketSwap> swaps(in->ok() ? count : 0);
   for (BucketSwap& swap : swaps) {
     swap.source = BucketId(static_cast<uint32_t>(in->VarintUpTo(UINT32_MAX)));
     const uint64_t marked_copy = in->VarintUpTo(uint64_t{1} << kBucketIdBits | UINT32_MAX);

@@ -60,7 +60,7 @@ struct Bucket {
   BucketMode mode = BucketMode::kSloppy;  // kStrict: every request to the bucket is strict
   Durability durability = Durability::kFsync;
   uint64_t ttl_ms = 0;  // for puts that name no expiry, made absolute at the mint; 0 = none
-  // Its keys have the types of Redis, and only a sequencer joins their siblings. Never changes, nor do `tablets`.
+  // Its keys have the types of Redis, and only a sequencer joins their siblings. Never changes.
   bool typed = false;
   TabletMap tablets = {};            // only a typed bucket lists any
   std::optional<int> redis_db = {};  // its number on the Redis port
@@ -77,7 +77,7 @@ struct Bucket {
   BucketId lasting_id() const { return first_id == BucketId() ? id : first_id; }
   // Whether a conversion lies between an `earlier` bucket of its line and this one.
   bool IsConvertedSince(const Bucket& earlier) const {
-    return conversions != earlier.conversions || tablets != earlier.tablets;
+    return conversions != earlier.conversions || tablets.is_together() != earlier.tablets.is_together();
   }
   bool shared() const { return share != ShareId(); }
   bool linearizable() const { return conflict == ConflictPolicy::kNone; }
@@ -117,8 +117,10 @@ bool HasTypeFields(const Bucket& bucket);
 void EncodeTypeFields(const std::vector<Bucket>& buckets, ByteWriter* out);
 void DecodeTypeFields(ByteReader* in, std::vector<Bucket>* buckets);
 
-// The same for the swaps and for `first_id`, which follow these if there are any.
-void EncodeSwaps(const std::vector<Bucket>& buckets, const std::vector<BucketSwap>& swaps, ByteWriter* out);
-std::vector<BucketSwap> DecodeSwaps(ByteReader* in, BucketId next_id, std::vector<Bucket>* buckets);
+// The same for the swaps, `first_id` and `splits_paused`, which follow these if there are any.
+void EncodeSwaps(const std::vector<Bucket>& buckets, const std::vector<BucketSwap>& swaps, bool splits_paused,
+                 ByteWriter* out);
+std::vector<BucketSwap> DecodeSwaps(ByteReader* in, BucketId next_id, std::vector<Bucket>* buckets,
+                                    bool* splits_paused);
 
 }  // namespace henge

@@ -111,6 +111,25 @@ const BucketSwap* ClusterState::FindSwap(BucketId id) const {
   return nullptr;
 }
 
+bool ClusterState::IsDropped(BucketId id, PartitionId partition) const {
+  const Bucket* const bucket = FindBucket(ListedBucketOf(id));
+  return bucket == nullptr ? ListedBucketOf(id) < next_bucket_id : bucket->tablets.IsFormer(partition);
+}
+
+bool ClusterState::IsCopied(BucketId id, PartitionId partition) const {
+  const Bucket* const bucket = FindBucket(ListedBucketOf(id));
+  if (bucket == nullptr) return false;
+  const TabletSplit* const split = bucket->tablets.split();
+  return FindSwap(bucket->id) != nullptr || (split != nullptr && split->Involves(partition));
+}
+
+const TabletSplit* ClusterState::FindSplit() const {
+  for (const Bucket& bucket : buckets) {
+    if (const TabletSplit* const split = bucket.tablets.split()) return split;
+  }
+  return nullptr;
+}
+
 bool ClusterState::HasFormer(ClusterId id) const { return std::find(former.begin(), former.end(), id) != former.end(); }
 
 uint64_t ClusterState::Digest() const { return Hash64(Encode()); }

@@ -87,6 +87,7 @@ struct ClusterState {
   uint32_t key_events = 0;
   std::vector<BucketSwap> swaps = {};  // at most one for each bucket
   SiteState sites = {};                // clients needn't know it
+  bool splits_paused = false;          // by an operator: no tablet begins to split
 
   bool operator==(const ClusterState&) const = default;
 
@@ -127,6 +128,12 @@ struct ClusterState {
   bool IsDropped(BucketId id) const {
     return ListedBucketOf(id) < next_bucket_id && FindBucket(ListedBucketOf(id)) == nullptr;
   }
+  // The same for the bucket's records in one partition, which may be that of a former tablet (T58).
+  bool IsDropped(BucketId id, PartitionId partition) const;
+  // Whether a swap or a split may copy such records, or has made them as copies. They are not reaped then (T48).
+  bool IsCopied(BucketId id, PartitionId partition) const;
+  // The one that is under way, in all buckets that take part; null if there is none.
+  const TabletSplit* FindSplit() const;
   // The id of version 1, which no recovery changes. The stores of the members belong to it.
   ClusterId origin() const { return former.empty() ? cluster : former.front(); }
   bool HasFormer(ClusterId id) const;

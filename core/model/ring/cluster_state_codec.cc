@@ -35,13 +35,14 @@ constexpr uint8_t kTypesBit = 0x80;
 bool TellsOfSites(const ClusterState& state) { return state.sites != SiteState(); }
 
 bool TellsOfTypes(const ClusterState& state) {
-  return state.key_events != 0 || TellsOfSites(state) ||
+  return state.key_events != 0 || state.splits_paused || TellsOfSites(state) ||
          std::any_of(state.buckets.begin(), state.buckets.end(), HasTypeFields);
 }
 
 bool TellsOfSwaps(const ClusterState& state) {
-  return !state.swaps.empty() || std::any_of(state.buckets.begin(), state.buckets.end(),
-                                             [](const Bucket& bucket) { return bucket.first_id != BucketId(); });
+  return state.splits_paused || !state.swaps.empty() ||
+         std::any_of(state.buckets.begin(), state.buckets.end(),
+                     [](const Bucket& bucket) { return bucket.first_id != BucketId(); });
 }
 
 bool TellsOfTopology(const ClusterState& state) {
@@ -248,7 +249,7 @@ absl::Status NotAState(const char* why) {
 }
 
 absl::Status ReadSwapsAndSites(ByteReader* in, ClusterState* state) {
-  state->swaps = DecodeSwaps(in, state->next_bucket_id, &state->buckets);
+  state->swaps = DecodeSwaps(in, state->next_bucket_id, &state->buckets, &state->splits_paused);
   if (!in->ok() || (in->AtEnd() && !TellsOfSwaps(*state))) {
     return NotAState("the successors of buckets are truncated or out of range");
   }
@@ -309,7 +310,7 @@ std::string ClusterState::Encode() const {
   if (with_types) {
     out.Varint(key_events);
     EncodeTypeFields(buckets, &out);
-    if (TellsOfSwaps(*this) || TellsOfSites(*this)) EncodeSwaps(buckets, swaps, &out);
+    if (TellsOfSwaps(*this) || TellsOfSites(*this)) EncodeSwaps(buckets, swaps, splits_paused, &out);
     if (TellsOfSites(*this)) EncodeSites(*this, &out);
   }
   return bytes;

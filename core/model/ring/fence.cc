@@ -48,7 +48,11 @@ absl::Status CheckKeyIn(BucketId bucket, std::string_view key) {
 
 absl::Status CheckRecordKey(const Ring& ring, const RecordKey& key) {
   HENGE_RETURN_IF_ERROR(CheckKeyIn(key.bucket, key.key));
-  if (ring.state().HasRecordsOf(key.bucket)) return absl::OkStatus();
+  if (ring.state().HasRecordsOf(key.bucket)) {
+    if (!ring.state().IsDropped(key.bucket, key.partition)) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        absl::StrCat("the bucket has no tablet in partition ", key.partition.value(), " any more"));
+  }
   const uint64_t version = ring.version().value();
   // P34: an unknown id below the next one was dropped forever; a higher one belongs to a state yet to come here.
   if (ring.state().IsDropped(key.bucket)) {

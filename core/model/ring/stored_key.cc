@@ -40,6 +40,14 @@ std::string_view ClientKey(const Bucket& bucket, std::string_view stored) {
   return bucket.tablets.is_per_slot() ? stored : stored.substr(std::min(stored.size(), kPartitionTagBytes));
 }
 
+RecordKey KeyInTablet(PartitionId partition, BucketId bucket, std::string_view key) {
+  return {partition, bucket, std::string(PartitionTag(partition)).append(key)};
+}
+
+RecordKey KeyInTarget(const TabletSplit& split, BucketId bucket, std::string_view key) {
+  return KeyInTablet(split.Halves().front().HasSlot(PartitionOf(key).value()) ? split.low : split.high, bucket, key);
+}
+
 absl::Status CheckKeyFits(const Bucket& bucket, std::string_view key) {
   const size_t bytes_max = kKeyBytesMax - (bucket.tablets.is_together() ? kPartitionTagBytes : 0);
   if (key.size() > bytes_max)

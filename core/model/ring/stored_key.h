@@ -23,6 +23,9 @@ std::string_view PartitionTag(PartitionId partition);
 
 RecordKey StoredKey(const Bucket& bucket, std::string_view key);
 std::string_view ClientKey(const Bucket& bucket, std::string_view stored);
+// The stored key in a tablet that the bucket doesn't list: a former one, or the half of a split that gets the key.
+RecordKey KeyInTablet(PartitionId partition, BucketId bucket, std::string_view key);
+RecordKey KeyInTarget(const TabletSplit& split, BucketId bucket, std::string_view key);
 // INVALID_ARGUMENT for a client's key that is too long for this placement, or empty in a spread bucket.
 absl::Status CheckKeyFits(const Bucket& bucket, std::string_view key);
 // A client's own hash tag may look the same.

@@ -4,6 +4,7 @@
 // one. By default each slot is a tablet in the partition of its own number, and then stored keys need no tag.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -26,6 +27,20 @@ struct Tablet {
 
   bool operator==(const Tablet&) const = default;
   uint32_t slots() const { return last_slot - first_slot + 1U; }
+  bool HasSlot(uint32_t slot) const { return slot >= first_slot && slot <= last_slot; }
+};
+
+// The keys of a tablet are being copied into two new partitions (docs/design/0078-splits.md).
+struct TabletSplit {
+  Tablet source;
+  PartitionId low;  // it names the split. Neither target is partition 0, with which a scan's cursor begins
+  PartitionId high;
+  uint64_t pause = 0;  // as in BucketSwap, but only for this tablet
+  bool operator==(const TabletSplit&) const = default;
+
+  bool HasTarget(PartitionId partition) const { return partition == low || partition == high; }
+  bool Involves(PartitionId partition) const { return partition == source.partition || HasTarget(partition); }
+  std::array<Tablet, 2> Halves() const;
 };
 
 class TabletMap {
@@ -36,16 +51,18 @@ class TabletMap {
   static TabletMap Spread(std::span<const PartitionId> partitions);
 
   bool operator==(const TabletMap& other) const;
+  // Whether each slot has the same partition in both. Their splits don't count.
+  bool HasTabletsOf(const TabletMap& other) const;
 
   // Exactly one of these three holds.
   bool is_together() const { return is_together_; }
   bool is_ranged() const { return !is_together_ && !is_per_slot(); }
-  bool is_per_slot() const { return tablets_ == nullptr; }
+  bool is_per_slot() const { return lists_ == nullptr; }
   // The partition of a together bucket.
   std::optional<PartitionId> home() const;
 
   // In the order of their slots. Empty if each slot is one.
-  std::span<const Tablet> listed() const { return is_per_slot() ? std::span<const Tablet>() : *tablets_; }
+  std::span<const Tablet> listed() const { return is_per_slot() ? std::span<const Tablet>() : lists_->tablets; }
   // These two also count the tablets that aren't listed.
   size_t size() const;
   Tablet operator[](size_t index) const;
@@ -54,19 +71,57 @@ class TabletMap {
   // `key` is the client's.
   PartitionId PartitionOfKey(std::string_view key) const;
   std::optional<Tablet> TabletIn(PartitionId partition) const;
-  bool Uses(PartitionId partition) const { return TabletIn(partition).has_value(); }
-  // The number of its first partition from `from` on; kPartitionCount if there is none.
-  int NextPartition(int from) const;
+  bool Uses(PartitionId partition) const;
+  // A scan takes the tablets in the order of their slots. It ends at kPartitionCount.
+  int PartitionAfter(PartitionId listed_one) const;
+  // Where a scan goes on whose cursor names this partition. After a split that is the first of its successors.
+  int PartitionToResume(int partition) const;
 
   // As --tablets takes it: a number, or "per-slot". Empty for a together bucket.
   std::string CountInWords() const;
+
+  // Null unless one is under way.
+  const TabletSplit* split() const { return split_.has_value() ? &*split_ : nullptr; }
+  // The tablets that have split, and the targets of cancelled splits, the oldest first. None is used again (T59).
+  std::span<const Tablet> former() const { return is_per_slot() ? std::span<const Tablet>() : lists_->former; }
+  bool IsFormer(PartitionId partition) const;
+  // Whether the tablet in this partition runs no commands for now.
+  bool IsPausedAt(PartitionId partition) const {
+    return split_.has_value() && split_->pause != 0 && split_->source.partition == partition;
+  }
+  // Others may know already that a pause has ended with the split.
+  bool MayHaveSplit(PartitionId partition) const { return IsFormer(partition) || IsPausedAt(partition); }
+  // Not 0: an operator has chosen the number of tablets for a cluster with so many shards in all.
+  uint32_t chosen_for() const { return chosen_for_; }
+
+  // Whether the source is one of its tablets and can be halved, and the targets are new to it.
+  bool MaySplit(const TabletSplit& split) const;
+  TabletMap WithSplit(const TabletSplit& split) const;
+  // These two end the split under way, if there is one.
+  TabletMap AfterSplit() const;
+  TabletMap WithSplitCancelled() const;
+  // The same tablets for another bucket, which has had no splits.
+  TabletMap Renewed(uint32_t chosen_for = 0) const;
 
   // docs/FORMAT.md, "Cluster state".
   void Write(ByteWriter* out) const;
   static TabletMap Read(ByteReader* in);
 
  private:
-  std::shared_ptr<const std::vector<Tablet>> tablets_;
+  struct Lists {
+    std::vector<Tablet> tablets;
+    std::vector<Tablet> former;
+    // The partitions of each list, ascending.
+    std::vector<PartitionId> used;
+    std::vector<PartitionId> given_up;
+  };
+
+  void SetLists(std::vector<Tablet> tablets, std::vector<Tablet> former);
+  bool HasEachPartitionOnce() const;
+
+  std::shared_ptr<const Lists> lists_;
+  std::optional<TabletSplit> split_;
+  uint32_t chosen_for_ = 0;
   bool is_together_ = false;
 };
 

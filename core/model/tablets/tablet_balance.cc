@@ -13,6 +13,19 @@ namespace {
 // Divided by a member's share of the partitions, this is the price of a tablet there.
 constexpr uint64_t kTabletPriceScale = uint64_t{1} << 28;
 
+// Smaller tablets weigh as much as one with so many slots, which bounds the costs.
+constexpr uint32_t kSlotsOfLightestTablet = 16;
+
+using PartitionSet = std::bitset<kPartitionCount>;
+
+// Weights are rounded multiples of the smallest tablet, so that one slot more is no reason to move.
+int64_t WeightOfTablet(const Tablet& tablet, uint32_t smallest) {
+  const uint32_t unit = std::max(smallest, kSlotsOfLightestTablet);
+  return std::max<int64_t>((tablet.slots() + unit / 2) / unit, 1);
+}
+
+uint32_t SlotsOfSmallest(const TabletMap& map) { return std::ranges::min(map.listed(), {}, &Tablet::slots).slots(); }
+
 // A local search for the least sum of the members' squared loads, each divided by its share.
 class TabletSeating {
  public:
@@ -25,12 +38,16 @@ class TabletSeating {
   };
   // The partition of a tablet.
   struct Seat {
-    std::vector<size_t> maps = {};  // that have it
+    std::vector<std::pair<size_t, int64_t>> maps = {};  // that have it, each with its weight there
     PreferenceList before = {};
     Offer* offer = nullptr;
   };
 
-  TabletSeating(const ClusterState& state, const Assignment& owners, size_t maps);
+  // The partitions in `reserved` are not on offer.
+  TabletSeating(const ClusterState& state, const Assignment& owners, size_t maps, PartitionSet reserved = {});
+
+  // Counts a tablet of the first map that stays with its owners.
+  void CountFixed(const PreferenceList& owners, int64_t weight);
 
   // Gives each seat an offer.
   void Assign(std::vector<Seat>* seats);
@@ -56,15 +73,15 @@ size_t CountNewCopies(const PreferenceList& before, const PreferenceList& after)
   return std::ranges::count_if(after, [&before](MemberId member) { return std::ranges::count(before, member) == 0; });
 }
 
-std::bitset<kPartitionCount> PartitionsWithTablets(const ClusterState& state) {
-  std::bitset<kPartitionCount> used;
+PartitionSet PartitionsWithTablets(const ClusterState& state) {
+  PartitionSet used;
   for (const TabletMap& map : DistinctTabletMaps(state)) {
     for (const Tablet& tablet : map.listed()) used.set(tablet.partition.value());
   }
   return used;
 }
 
-TabletSeating::TabletSeating(const ClusterState& state, const Assignment& owners, size_t maps)
+TabletSeating::TabletSeating(const ClusterState& state, const Assignment& owners, size_t maps, PartitionSet reserved)
     : replicas_(state.replicas),
       prices_(state.members.size(), kTabletPriceScale),
       loads_(maps, std::vector<Load>(state.members.size())) {
@@ -79,13 +96,14 @@ TabletSeating::TabletSeating(const ClusterState& state, const Assignment& owners
     prices_[place_of(able[i].id)] = static_cast<int64_t>(kTabletPriceScale / share);
   }
   // The partition of a together bucket may be large, so it is not for trade.
-  std::bitset<kPartitionCount> reserved;
+  const PartitionSet with_tablets = PartitionsWithTablets(state);
   for (const Bucket& bucket : state.buckets) {
-    if (bucket.tablets.is_together()) reserved.set(bucket.tablets[0].partition.value());
+    const uint16_t first = bucket.tablets[0].partition.value();
+    if (bucket.tablets.is_together() && !with_tablets[first]) reserved.set(first);
   }
-  reserved &= ~PartitionsWithTablets(state);
   for (uint16_t p = 0; p < kPartitionCount; ++p) {
-    if (!reserved[p]) offers_[owners[p]].partitions.emplace_back(p);
+    Offer& offer = offers_[owners[p]];
+    if (!reserved[p]) offer.partitions.emplace_back(p);
   }
   for (auto& [list, offer] : offers_) {
     offer.owners = list;
@@ -97,21 +115,27 @@ void TabletSeating::Count(const Seat& seat, int64_t change) {
   if (seat.offer == nullptr) return;
   const std::vector<size_t>& members = seat.offer->members;
   seat.offer->taken += change;
-  for (const size_t map : seat.maps) {
-    for (const size_t member : members) loads_[map][member].copies += change;
-    if (!members.empty()) loads_[map][members.front()].firsts += change;
+  for (const auto& [map, weight] : seat.maps) {
+    for (const size_t member : members) loads_[map][member].copies += change * weight;
+    if (!members.empty()) loads_[map][members.front()].firsts += change * weight;
   }
+}
+
+void TabletSeating::CountFixed(const PreferenceList& owners, int64_t weight) {
+  Offer apart{.owners = owners, .members = offers_.at(owners).members};
+  Count({.maps = {{0, weight}}, .offer = &apart}, 1);
 }
 
 // A member is the first owner of few of its tablets, so one too many of these counts for more.
 int64_t TabletSeating::CostOf(const Seat& seat, const Offer& offer) const {
   const auto weight_of_first = static_cast<int64_t>(replicas_ * replicas_);
   int64_t cost = 0;
-  for (const size_t map : seat.maps) {
+  for (const auto& [map, weight] : seat.maps) {
     for (const size_t member : offer.members) {
       const Load& load = loads_[map][member];
-      cost += prices_[member] * (2 * load.copies + 1);
-      if (member == offer.members.front()) cost += prices_[member] * weight_of_first * (2 * load.firsts + 1);
+      cost += prices_[member] * weight * (2 * load.copies + weight);
+      if (member == offer.members.front())
+        cost += prices_[member] * weight_of_first * weight * (2 * load.firsts + weight);
     }
   }
   return cost;
@@ -148,6 +172,37 @@ void TabletSeating::Assign(std::vector<Seat>* seats) {
   }
 }
 
+// Spreads the tablets of one bucket over the shards of their owners.
+class ShardSeating {
+ public:
+  explicit ShardSeating(int shards) : shards_(shards) {}
+
+  void Count(const PreferenceList& owners, PartitionId partition, int64_t weight) {
+    const int shard = partition.value() % shards_;
+    if (!owners.empty()) firsts_[{owners.front(), shard}] += weight;
+    for (const MemberId owner : owners) copies_[{owner, shard}] += weight;
+  }
+
+  // Takes one of the partitions on offer, if possible none of the `avoided` ones.
+  PartitionId Take(TabletSeating::Offer* offer, int64_t weight, const PartitionSet& avoided) {
+    std::vector<std::pair<int64_t, int64_t>> loads(static_cast<size_t>(shards_));
+    for (int shard = 0; shard < shards_ && !offer->owners.empty(); ++shard) {
+      loads[shard].first = firsts_[{offer->owners.front(), shard}];
+      for (const MemberId owner : offer->owners) loads[shard].second += copies_[{owner, shard}];
+    }
+    const auto rank = [&](PartitionId one) { return std::pair(loads[one.value() % shards_], avoided[one.value()]); };
+    const PartitionId best = std::ranges::min(offer->partitions, {}, rank);
+    std::erase(offer->partitions, best);
+    Count(offer->owners, best, weight);
+    return best;
+  }
+
+ private:
+  const int shards_;
+  std::map<std::pair<MemberId, int>, int64_t> firsts_;  // by member and shard
+  std::map<std::pair<MemberId, int>, int64_t> copies_;
+};
+
 // As they will be once the present moves have ended.
 Assignment FinalOwners(const ClusterState& state) {
   Assignment owners = state.owners;
@@ -162,7 +217,8 @@ Assignment FinalOwners(const ClusterState& state) {
 std::vector<TabletMap> DistinctTabletMaps(const ClusterState& state) {
   std::vector<TabletMap> maps;
   const auto add = [&maps](const Bucket& bucket) {
-    if (bucket.tablets.is_ranged() && std::ranges::count(maps, bucket.tablets) == 0) maps.push_back(bucket.tablets);
+    const TabletMap map = bucket.tablets.AfterSplit().Renewed();
+    if (map.is_ranged() && std::ranges::count(maps, map) == 0) maps.push_back(map);
   };
   std::ranges::for_each(state.buckets, add);
   for (const BucketSwap& swap : state.swaps) {
@@ -173,31 +229,41 @@ std::vector<TabletMap> DistinctTabletMaps(const ClusterState& state) {
 
 std::vector<PartitionId> PlaceTablets(const ClusterState& state, size_t count, int shards) {
   TabletSeating seating(state, FinalOwners(state), /*maps=*/1);
-  std::vector<TabletSeating::Seat> seats(count, {.maps = {0}});
+  std::vector<TabletSeating::Seat> seats(count, {.maps = {{0, 1}}});
   seating.Assign(&seats);
-  const std::bitset<kPartitionCount> of_others = PartitionsWithTablets(state);
-  std::map<std::pair<MemberId, int>, int> firsts;  // by member and shard
-  std::map<std::pair<MemberId, int>, int> copies;
+  const PartitionSet of_others = PartitionsWithTablets(state);
+  ShardSeating by_shard(shards);
   std::vector<PartitionId> chosen;
-  for (const TabletSeating::Seat& seat : seats) {
-    const PreferenceList& owners = seat.offer->owners;
-    const MemberId first = owners.empty() ? MemberId() : owners.front();
-    std::vector<std::pair<int, int>> load_of_shard(static_cast<size_t>(shards));
-    for (int shard = 0; shard < shards; ++shard) {
-      load_of_shard[shard].first = firsts[{first, shard}];
-      for (const MemberId owner : owners) load_of_shard[shard].second += copies[{owner, shard}];
-    }
-    const auto rank = [&](PartitionId one) {
-      return std::pair(load_of_shard[one.value() % shards], of_others[one.value()]);
-    };
-    const auto best = std::ranges::min_element(seat.offer->partitions, {}, rank);
-    const int shard = chosen.emplace_back(*best).value() % shards;
-    seat.offer->partitions.erase(best);
-    ++firsts[{first, shard}];
-    for (const MemberId owner : owners) ++copies[{owner, shard}];
-  }
+  chosen.reserve(count);
+  for (const TabletSeating::Seat& seat : seats) chosen.push_back(by_shard.Take(seat.offer, /*weight=*/1, of_others));
   std::ranges::sort(chosen);
   return chosen;
+}
+
+std::optional<TabletSplit> PlaceHalves(const ClusterState& state, const TabletMap& map, const Tablet& source,
+                                       int shards) {
+  PartitionSet reserved = PartitionsWithTablets(state).set(0);
+  PartitionSet avoided;  // they may hold records that wait to be erased
+  for (const Bucket& bucket : state.buckets) {
+    PartitionSet& former = bucket.tablets.HasTabletsOf(map) ? reserved : avoided;
+    for (const Tablet& tablet : bucket.tablets.former()) former.set(tablet.partition.value());
+  }
+  const Assignment owners = FinalOwners(state);
+  TabletSeating seating(state, owners, /*maps=*/1, reserved);
+  ShardSeating by_shard(shards);
+  const Tablet half = TabletSplit{source, {}, {}}.Halves().front();
+  const uint32_t smallest = std::min(SlotsOfSmallest(map), half.slots());
+  for (const Tablet& tablet : map.listed()) {
+    if (tablet == source) continue;
+    seating.CountFixed(owners[tablet.partition.value()], WeightOfTablet(tablet, smallest));
+    by_shard.Count(owners[tablet.partition.value()], tablet.partition, WeightOfTablet(tablet, smallest));
+  }
+  const int64_t weight = WeightOfTablet(half, smallest);
+  std::vector<TabletSeating::Seat> seats(2, {.maps = {{0, weight}}});
+  seating.Assign(&seats);
+  if (seats[0].offer == nullptr || seats[1].offer == nullptr) return std::nullopt;
+  return TabletSplit{source, by_shard.Take(seats[0].offer, weight, avoided),
+                     by_shard.Take(seats[1].offer, weight, avoided)};
 }
 
 void BalanceTablets(const ClusterState& state, Assignment* planned) {
@@ -206,10 +272,11 @@ void BalanceTablets(const ClusterState& state, Assignment* planned) {
   std::map<PartitionId, size_t> seat_of;
   std::vector<TabletSeating::Seat> seats;
   for (size_t map = 0; map < maps.size(); ++map) {
+    const uint32_t smallest = SlotsOfSmallest(maps[map]);
     for (const Tablet& tablet : maps[map].listed()) {
       const auto [place, is_new] = seat_of.try_emplace(tablet.partition, seats.size());
       if (is_new) seats.push_back({.before = state.owners[tablet.partition.value()]});
-      seats[place->second].maps.push_back(map);
+      seats[place->second].maps.emplace_back(map, WeightOfTablet(tablet, smallest));
     }
   }
   TabletSeating seating(state, *planned, maps.size());

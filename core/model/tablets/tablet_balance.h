@@ -4,6 +4,7 @@
 // zones hold for them, too.
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "core/model/ring/assignment.h"
@@ -11,11 +12,16 @@
 
 namespace henge {
 
-// Those with ranges, of the buckets and of their conversions' copies.
+// Those with ranges, of the buckets and of their conversions' copies. A split under way counts as complete.
 std::vector<TabletMap> DistinctTabletMaps(const ClusterState& state);
 
 // The partitions of a new bucket's tablets, ascending. They also lie evenly on the `shards` of each member.
 std::vector<PartitionId> PlaceTablets(const ClusterState& state, size_t count, int shards);
+
+// The same for the halves of one of the tablets in `map`. No bucket uses their partitions, and none with this map has
+// used them (T59). None if too few such partitions are left.
+std::optional<TabletSplit> PlaceHalves(const ClusterState& state, const TabletMap& map, const Tablet& source,
+                                       int shards);
 
 // Lets tablets trade their `planned` owners with other partitions, which keeps each member's number of partitions. A
 // tablet moves only if it must, or if that evens out its bucket.

@@ -13,14 +13,17 @@ namespace {
 // With more, batches get smaller (docs/design/0077-tablets.md).
 constexpr size_t kTabletsOfShard = 2;
 
-size_t CountOfWish(const ClusterState& state, const TabletWish& wish, bool is_database) {
-  if (wish.kind == TabletWish::Kind::kCount) return wish.count;
+// The bucket whose tablets a new one takes over; null if there is none.
+const Bucket* FindTabletPeer(const ClusterState& state, const TabletWish& wish, size_t count, bool is_database) {
+  const Bucket* peer = nullptr;
   for (const Bucket& other : state.buckets) {
-    const bool is_peer = is_database && other.redis_db.has_value() && !other.cache.has_value();
-    if (wish.kind == TabletWish::Kind::kUnsaid && is_peer && other.tablets.is_ranged()) return other.tablets.size();
+    if (!other.tablets.is_ranged()) continue;
+    const bool has_count = other.tablets.size() == count;
+    const bool are_databases = is_database && other.redis_db.has_value() && !other.cache.has_value();
+    if (are_databases && (has_count || wish.kind == TabletWish::Kind::kUnsaid)) return &other;
+    if (has_count && peer == nullptr) peer = &other;
   }
-  const auto members = static_cast<size_t>(std::ranges::count_if(state.members, &Member::MayOwn));
-  return std::clamp<size_t>(kTabletsOfShard * members * static_cast<size_t>(wish.shards), 1, kTabletsOfBucketMax);
+  return peer;
 }
 
 }  // namespace
@@ -39,23 +42,44 @@ absl::StatusOr<TabletWish> ParseTabletWish(std::string_view word, int shards) {
                    "\" tablets: give a number from 1 to ", kTabletsOfBucketMax, ", auto or per-slot"));
 }
 
+uint32_t CountShards(const ClusterState& state, int shards_of_member) {
+  return static_cast<uint32_t>(std::ranges::count_if(state.members, &Member::MayOwn) * shards_of_member);
+}
+
+size_t CountTablets(const ClusterState& state) {
+  size_t count = 0;
+  for (const Bucket& bucket : state.buckets) count += bucket.tablets.listed().size();
+  return count;
+}
+
 absl::StatusOr<TabletMap> ChooseTablets(const ClusterState& state, const TabletWish& wish, bool is_database) {
   if (wish.kind == TabletWish::Kind::kPerSlot) return TabletMap();
   if (wish.kind == TabletWish::Kind::kUnsaid && state.level < kLevelOfTablets) return TabletMap();
   HENGE_RETURN_IF_ERROR(CheckFeature("a bucket with tablets", kLevelOfTablets, state.level));
-  const size_t count = CountOfWish(state, wish, is_database);
-  size_t in_all = count;
-  for (const Bucket& bucket : state.buckets) in_all += bucket.tablets.listed().size();
+  const bool is_counted = wish.kind == TabletWish::Kind::kCount;
+  const uint32_t shards = CountShards(state, wish.shards);
+  const size_t count = is_counted ? wish.count : std::clamp<size_t>(kTabletsOfShard * shards, 1, kTabletsOfBucketMax);
+  const Bucket* const peer = FindTabletPeer(state, wish, count, is_database);
+  const size_t in_all = CountTablets(state) + (peer != nullptr ? peer->tablets.size() : count);
   if (in_all > kTabletsOfClusterMax) {
     if (wish.kind == TabletWish::Kind::kUnsaid) return TabletMap();
     return absl::ResourceExhaustedError(absl::StrCat("all buckets together would have ", in_all,
                                                      " tablets, the limit is ", kTabletsOfClusterMax,
                                                      ": give fewer, or drop a bucket"));
   }
-  for (const TabletMap& known : DistinctTabletMaps(state)) {
-    if (known.size() == count) return known;
+  const uint32_t chosen_for = is_counted ? shards : 0;
+  if (peer != nullptr) {
+    const TabletMap same =
+        peer->tablets.Renewed(peer->tablets.size() == count ? chosen_for : peer->tablets.chosen_for());
+    // It has no records yet, so a split that is under way has missed none.
+    const bool joins_split = is_database && !peer->cache.has_value() && peer->tablets.split() != nullptr;
+    return joins_split ? same.WithSplit(*peer->tablets.split()) : same;
   }
-  return TabletMap::Spread(PlaceTablets(state, count, wish.shards));
+  for (const BucketSwap& swap : state.swaps) {
+    if (swap.copy.has_value() && swap.copy->tablets.is_ranged() && swap.copy->tablets.size() == count)
+      return swap.copy->tablets.Renewed(chosen_for);
+  }
+  return TabletMap::Spread(PlaceTablets(state, count, wish.shards)).Renewed(chosen_for);
 }
 
 ClusterState WithoutTablets(ClusterState state) {

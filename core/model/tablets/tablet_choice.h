@@ -24,6 +24,11 @@ struct TabletWish {
   int shards = 1;  // of each member, as far as the asked one can tell
 };
 
+// Of all members that may own partitions.
+uint32_t CountShards(const ClusterState& state, int shards_of_member);
+// Of all buckets that list theirs.
+size_t CountTablets(const ClusterState& state);
+
 // `word` is empty, "auto", "per-slot" or a number.
 absl::StatusOr<TabletWish> ParseTabletWish(std::string_view word, int shards);
 

@@ -123,7 +123,8 @@ void CacheTable::Take(PartitionId partition, uint64_t ballot, const CacheWrites&
 void CacheTable::Put(uint64_t number, CacheEntry::Ptr entry, size_t freed, CacheTime now) {
   const size_t size = entry->memory();
   const size_t before = bytes_ + freed;
-  const auto grows = [&] { return bytes_ + size > before; };
+  Partition& known = partitions_.at(PartitionOfEntry(number));
+  const auto grows = [&] { return known.is_listed && bytes_ + size > before; };
   bool fits = !grows() || size <= settings_.bytes_max;
   while (fits && grows() && MustEvict(size) && EvictOne(now)) {
   }
@@ -131,9 +132,9 @@ void CacheTable::Put(uint64_t number, CacheEntry::Ptr entry, size_t freed, Cache
   if (grows() && usage_->bytes() + size > settings_.bytes_max + slack) fits = false;
   if (!fits) return on_loss_(Loss::kEvicted, PartitionOfEntry(number), entry->key());
   const bool expires = entry->expires_at_ms != 0;
-  bytes_ += size;
-  (expires ? usage_->expiring : usage_->lasting) += size;
-  ++partitions_.at(PartitionOfEntry(number)).entries;
+  Count(known, expires, 1, size);
+  known.bytes[expires ? 1 : 0] += size;
+  ++known.entries;
   trees_[expires ? 1 : 0].entries.emplace(number, std::move(entry));
 }
 
@@ -142,9 +143,45 @@ CacheTable::Entries::iterator CacheTable::Erase(Place place) {
   Partition& known = partitions_.at(PartitionOfEntry(place.at->first));
   --known.entries;
   if (TermOf(entry.ballot) < TermOf(known.top)) --known.older;
-  bytes_ -= entry.memory();
-  (entry.expires_at_ms != 0 ? usage_->expiring : usage_->lasting) -= entry.memory();
+  Count(known, entry.expires_at_ms != 0, -size_t{1}, -entry.memory());
+  known.bytes[entry.expires_at_ms != 0 ? 1 : 0] -= entry.memory();
   return place.tree->entries.erase(place.at);
+}
+
+void CacheTable::Count(const Partition& partition, bool expiring, size_t entries, size_t bytes) {
+  if (partition.is_listed) {
+    bytes_ += bytes;
+    (expiring ? usage_->expiring : usage_->lasting) += bytes;
+  } else {
+    unlisted_size_ += entries;
+  }
+}
+
+void CacheTable::SetListed(PartitionId partition, bool is_listed) {
+  Partition& known = partitions_[partition];
+  if (known.is_listed == is_listed) return;
+  Count(known, /*expiring=*/false, -size_t{known.entries}, -known.bytes[0]);
+  Count(known, /*expiring=*/true, 0, -known.bytes[1]);
+  known.is_listed = is_listed;
+  Count(known, /*expiring=*/false, known.entries, known.bytes[0]);
+  Count(known, /*expiring=*/true, 0, known.bytes[1]);
+}
+
+void CacheTable::FollowTablets(const TabletMap& tablets) {
+  for (const Tablet& tablet : tablets.former()) {
+    SetListed(tablet.partition, false);
+    Empty(tablet.partition);
+  }
+  for (const Tablet& tablet : tablets.listed()) SetListed(tablet.partition, true);
+  if (tablets.split() == nullptr) return;
+  for (const Tablet& half : tablets.split()->Halves()) SetListed(half.partition, false);
+}
+
+bool CacheTable::TakeCopies(PartitionId target, const CacheWrites& writes, CacheTime now) {
+  const uint64_t ballot = partitions_[target].top + 1;
+  if (TermOf(ballot) != Term()) return false;
+  Take(target, ballot, writes, /*may_store=*/true, now);
+  return true;
 }
 
 void CacheTable::Empty(PartitionId partition) {
@@ -222,6 +259,11 @@ bool CacheTable::EvictOne(CacheTime now) {
     auto at = tree.entries.lower_bound(tree.hand);
     for (size_t left = std::min(tree.entries.size(), kEvictionSample); left > 0; --left, ++at) {
       if (at == tree.entries.end()) at = tree.entries.begin();
+      if (const PartitionId partition = PartitionOfEntry(at->first);
+          unlisted_size_ > 0 && !partitions_.at(partition).is_listed) {
+        at = std::prev(tree.entries.upper_bound((uint64_t{partition.value() + 1U} << kCachePartitionShift) - 1));
+        continue;
+      }
       tree.hand = at->first + 1;
       const uint64_t rank = RankOf(*at, now);
       if (rank >= greatest) victim = {&tree, at};
@@ -240,7 +282,7 @@ bool CacheTable::EvictOne(CacheTime now) {
 }
 
 CacheContents CacheTable::Answer(const CacheQuestion& question) const {
-  CacheContents contents{.count = size()};
+  CacheContents contents{.count = listed_size()};
   if (question.asks_partitions) {
     // order-free: sorted below
     for (const auto& [partition, known] : partitions_) {

@@ -49,6 +49,8 @@ class CacheTable {
   const CacheSettings& settings() const { return settings_; }
   const std::shared_ptr<CacheUsage>& usage() const { return usage_; }
   size_t size() const { return trees_[0].entries.size() + trees_[1].entries.size(); }
+  // These two leave out the tablets that the cache doesn't list.
+  size_t listed_size() const { return size() - unlisted_size_; }
   size_t bytes() const { return bytes_; }
 
   // Valid until the next change. It may have expired.
@@ -65,6 +67,11 @@ class CacheTable {
   // all earlier ones, and if there is room.
   void Take(PartitionId partition, uint64_t ballot, const CacheWrites& writes, bool may_store, CacheTime now);
   void Empty(PartitionId partition);
+  // Empties the former tablets. The copies in the targets of a split evict nothing, and are not evicted, until they
+  // count.
+  void FollowTablets(const TabletMap& tablets);
+  // Stores such copies under a ballot below all terms. False, without a change, if a sequencer has written there.
+  bool TakeCopies(PartitionId target, const CacheWrites& writes, CacheTime now);
   // The sequencer may write keys there that only others hold now.
   void NoteFetch(PartitionId partition) { partitions_[partition].in_use = true; }
   // Frees some of the memory that is flushed, expired or above the bound. Returns whether more is due at once.
@@ -87,6 +94,8 @@ class CacheTable {
     uint32_t entries = 0;
     uint32_t older = 0;  // than the term of `top`
     bool in_use = false;
+    bool is_listed = true;
+    std::array<size_t, 2> bytes = {};  // in each tree
   };
   // Entries below the ballot are void. They are freed in steps.
   struct Flush {
@@ -99,6 +108,9 @@ class CacheTable {
   bool IsVoid(const Entries::value_type& entry) const;
   void Put(uint64_t number, CacheEntry::Ptr entry, size_t freed, CacheTime now);
   Entries::iterator Erase(Place place);
+  // Adds to the sums that the partition is part of. The numbers may be negative, modulo 2^64.
+  void Count(const Partition& partition, bool expiring, size_t entries, size_t bytes);
+  void SetListed(PartitionId partition, bool is_listed);
   void BeginFlush(PartitionId partition, uint64_t ballot);
   void FreeFlushed();
   bool FreeExpired(CacheTime now);
@@ -117,6 +129,7 @@ class CacheTable {
   absl::flat_hash_map<PartitionId, Partition> partitions_;
   std::map<PartitionId, Flush> flushes_;
   size_t bytes_ = 0;
+  size_t unlisted_size_ = 0;
   uint64_t expiry_hand_ = 0;
   CacheTick victim_age_ = UINT32_MAX;  // of the last one
   uint64_t draws_ = 0;

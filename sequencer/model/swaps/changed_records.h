@@ -1,4 +1,4 @@
-// The records of one bucket that have changed at this replica, and that a conversion has yet to copy again (T48).
+// The records that have changed at this replica, and that a conversion or a split has yet to copy again (T48).
 //
 // A pure value of the partition's shard. Changes are numbered, so that the loss of an answer loses none.
 #pragma once
@@ -19,6 +19,9 @@ class ChangedRecords {
  public:
   // `attempt` tells whose they are.
   explicit ChangedRecords(uint64_t attempt) : attempt_(attempt) {}
+
+  uint64_t attempt() const { return attempt_; }
+  size_t size() const { return changes_.size(); }
 
   void Note(const RecordKey& key);
   // Forgets the changes up to the number `taken`, and names the next ones. FAILED_PRECONDITION: they are of another

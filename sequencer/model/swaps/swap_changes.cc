@@ -8,9 +8,20 @@
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 #include "core/model/ring/shared_buckets.h"
+#include "core/model/tablets/split_changes.h"
 
 namespace henge {
 namespace {
+
+bool IsPausedForSwap(const ClusterState& state, BucketId id) {
+  const BucketSwap* const swap = state.FindSwap(id);
+  return swap != nullptr && swap->pause != 0;
+}
+
+bool HasPausedTablet(const Bucket& bucket) {
+  const TabletSplit* const split = bucket.tablets.split();
+  return split != nullptr && split->pause != 0;
+}
 
 absl::StatusOr<BucketId> TakeBucketId(ClusterState* state) {
   if (state->next_bucket_id.value() >= kPageBucketBit - 1) {
@@ -40,8 +51,21 @@ absl::StatusOr<BucketSwap> TakePausedSwap(BucketId source, uint64_t pause, Clust
 }  // namespace
 
 bool IsPaused(const ClusterState& state, BucketId id) {
-  const BucketSwap* const swap = state.FindSwap(id);
-  return swap != nullptr && swap->pause != 0;
+  const Bucket* const bucket = state.FindBucket(id);
+  return IsPausedForSwap(state, id) || (bucket != nullptr && HasPausedTablet(*bucket));
+}
+
+bool IsClosedToJobs(const ClusterState& state, BucketId id, PartitionId partition) {
+  const Bucket* const bucket = state.FindBucket(id);
+  if (bucket == nullptr) return state.IsDropped(id);
+  const TabletMap& tablets = bucket->tablets;
+  return IsPausedForSwap(state, id) || tablets.IsPausedAt(partition) ||
+         (tablets.is_ranged() && !tablets.Uses(partition));
+}
+
+bool HasSplitSince(const ClusterState& state, const Bucket& earlier) {
+  const Bucket* const bucket = state.FindBucket(earlier.id);
+  return bucket != nullptr && (bucket->tablets.size() != earlier.tablets.size() || HasPausedTablet(*bucket));
 }
 
 bool HasGivenWay(const ClusterState& state, BucketId id, std::string_view name) {
@@ -83,8 +107,13 @@ absl::StatusOr<ClusterState> BeginConversion(const ClusterState& state, std::str
     return absl::AbortedError("the bucket is being flushed: try again");
   }
   ClusterState next = state;
+  if (tablets.split() != nullptr || state.FindBucket(source)->tablets.split() != nullptr) {
+    HENGE_ASSIGN_OR_RETURN(next, CancelSplit(state, state.FindSplit()->low));
+  }
   HENGE_ASSIGN_OR_RETURN(const BucketId copy, TakeBucketId(&next));
-  next.swaps.push_back({.source = source, .copy = Bucket{.id = copy, .name = {}, .typed = true, .tablets = tablets}});
+  next.swaps.push_back(
+      {.source = source,
+       .copy = Bucket{.id = copy, .name = {}, .typed = true, .tablets = tablets.WithSplitCancelled()}});
   return next;
 }
 
@@ -139,9 +168,11 @@ absl::StatusOr<ClusterState> SwapBucket(const ClusterState& state, BucketId sour
 
 ClusterState WithoutSwaps(ClusterState state) {
   state.swaps.clear();
+  state.splits_paused = false;
   for (Bucket& bucket : state.buckets) {
     bucket.first_id = BucketId();
     bucket.conversions = 0;
+    bucket.tablets = bucket.tablets.Renewed(bucket.tablets.chosen_for());
   }
   return state;
 }

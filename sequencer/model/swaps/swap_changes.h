@@ -12,8 +12,12 @@
 
 namespace henge {
 
-// Whether the bucket runs no commands for now.
+// Whether the bucket, or one of its tablets, runs no commands for now.
 bool IsPaused(const ClusterState& state, BucketId id);
+// Whether a job for this bucket and partition has to wait, or to go elsewhere (T47, T60).
+bool IsClosedToJobs(const ClusterState& state, BucketId id, PartitionId partition);
+// Whether the bucket has other tablets than it had `earlier`, or is about to get them.
+bool HasSplitSince(const ClusterState& state, const Bucket& earlier);
 // Whether the bucket with this id has had to give its name to another.
 bool HasGivenWay(const ClusterState& state, BucketId id, std::string_view name);
 
@@ -37,7 +41,7 @@ absl::StatusOr<ClusterState> PauseBucket(const ClusterState& state, BucketId sou
 absl::StatusOr<ClusterState> ResumeBucket(const ClusterState& state, BucketId source, uint64_t pause);
 absl::StatusOr<ClusterState> SwapBucket(const ClusterState& state, BucketId source, uint64_t pause);
 
-// For clients, which know no swaps.
+// For clients, which know no swaps and no splits.
 ClusterState WithoutSwaps(ClusterState state);
 
 }  // namespace henge

@@ -1,4 +1,4 @@
-// What members ask each other about a bucket that gives way to a successor (ControlKind::kSwaps).
+// What members ask each other about a swap or a split (ControlKind::kSwaps).
 //
 // Pure values. docs/FORMAT.md, "Swaps", has the bytes.
 #pragma once
@@ -24,15 +24,39 @@ enum class SwapStep : uint8_t {
   kHints = 5,        // answer if no hint is kept here for its partition
   kSwapped = 6,      // answer once it has given way here
   kProgress = 7,     // tell how far its conversion is, and which commands have lately crossed slots here
+  // From cluster version 0.5 on:
+  kStore = 8,    // store `copies` in `partition`; `taken` numbers these calls
+  kItems = 9,    // give a cache's items for the first keys of `copies`; at least one
+  kSettle = 10,  // as kQuiet, but win the term first, which settles what earlier ones have left in doubt
+  kRoom = 11,    // answer if no backup is beginning here, and the disk has room for `taken` more bytes
+};
+
+// A record, or the item of a cache, on its way into another partition.
+struct CopiedKey {
+  RecordKey key;
+  std::string bytes = {};  // empty: the cache has no such item
+  // Only for an item:
+  uint64_t ballot = 0;
+  int64_t expires_at_ms = 0;
+  uint32_t idle_ticks = 0;
+  uint8_t frequency = 0;
+
+  static auto Fields(auto& m) { return std::tie(m.key, m.bytes, m.ballot, m.expires_at_ms, m.idle_ticks, m.frequency); }
 };
 
 struct SwapCall {
   SwapStep step = SwapStep::kProgress;
-  BucketId source;
+  BucketId source;  // none in the split of stored buckets
   uint64_t number = 0;
   uint64_t taken = 0;
-  // Each shard notes the changes of a spread bucket for itself. Not one of Fields, since release 0.4 knows none.
-  std::optional<uint16_t> shard = {};
+  // Release 0.4 knows none of the following.
+  std::optional<uint16_t> shard = {};         // each one notes the changes of a spread bucket for itself
+  std::optional<PartitionId> split = {};      // its name
+  std::optional<PartitionId> partition = {};  // only its shard answers
+  std::optional<uint64_t> backlog_max = {};   // with more changes left to copy, writes are slowed down (T61)
+  LayoutEpoch epoch = {};                     // of `partition`, for kStore
+  Era era = {};
+  std::vector<CopiedKey> copies = {};
 
   std::string Encode() const;
   static absl::StatusOr<SwapCall> Decode(std::string_view bytes);
@@ -65,9 +89,11 @@ struct ConversionProgress {
 
 struct SwapAnswer {
   std::vector<RecordKey> changed = {};  // the oldest first
-  uint64_t left = 0;                    // further ones; for kTrack with a shard, the member's further shards
+  // Further ones. For kTrack with a shard: the member's further shards. For kRoom: the bytes of `partition`.
+  uint64_t left = 0;
   ConversionProgress progress = {};
   std::vector<CrossSlotUse> crossed = {};
+  std::vector<CopiedKey> items = {};  // of kItems. Not one of Fields, since release 0.4 knows none
 
   std::string Encode() const;
   static absl::StatusOr<SwapAnswer> Decode(std::string_view bytes);

@@ -168,7 +168,7 @@ void WarnOfSiblingDatabases(Context& context, const std::string& name) {
   if (bucket == nullptr || !bucket->redis_db.has_value() || bucket->tablets.is_together()) return;
   for (const Bucket& other : ring->state().buckets) {
     const bool is_database = other.typed && other.redis_db.has_value() && !other.cache.has_value();
-    if (!is_database || other.id == bucket->id || other.tablets != bucket->tablets) continue;
+    if (!is_database || other.id == bucket->id || !other.tablets.HasTabletsOf(bucket->tablets)) continue;
     context.Say(absl::StrCat("MOVE and other commands that also use the database '", other.name,
                              "' will fail until that has the same tablets again"));
   }

@@ -1,0 +1,216 @@
+#include "coordinator/swaps/split_driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "coordinator/swaps/copy_attempt.h"
+#include "core/model/tablets/split_changes.h"
+#include "core/model/tablets/split_need.h"
+#include "core/runtime/timer_await.h"
+
+namespace henge {
+namespace {
+
+constexpr Duration kSplitLookPause = std::chrono::seconds(1);
+// Between two looks at the sizes, and after a split could not begin.
+constexpr Duration kSplitRetryPause = std::chrono::seconds(5);
+// Each cancelled split uses up two partitions (T59).
+constexpr Duration kPauseAfterCancelledSplit = std::chrono::seconds(30);
+constexpr Duration kRoomAnswerTime = std::chrono::seconds(2);
+
+bool HasLocalTablets(const Bucket& bucket) { return bucket.tablets.is_ranged() && !bucket.shared(); }
+
+}  // namespace
+
+void SplitDriver::Look() {
+  const RingPtr ring = parts_.ring();
+  const TabletSplit* const split = ring->state().FindSplit();
+  if (split != nullptr && split->pause != 0 && watched_pauses_.insert(split->pause).second)
+    tasks_.Spawn(EndIfLeft(*split));
+  if (ToSplit(*ring) != nullptr && !std::exchange(leads_, true)) tasks_.Spawn(Lead());
+  if (std::ranges::any_of(ring->state().buckets, HasLocalTablets) && !std::exchange(watches_, true))
+    tasks_.Spawn(Watch());
+}
+
+Task<void> SplitDriver::Watch() {
+  const ShardEnvironment& env = parts_.env;
+  StateVersion seen;
+  for (MonotonicTime next_look;;) {
+    co_await SleepUntil(env.executor, env.clock.Now() + kSplitLookPause);
+    const RingPtr ring = parts_.ring();
+    const ClusterState& state = ring->state();
+    if (parts_.stopped || std::ranges::none_of(state.buckets, HasLocalTablets)) break;
+    if (state.FindSplit() != nullptr) {
+      wanted_.reset();
+      continue;
+    }
+    if (const std::optional<Candidate> last = std::exchange(begun_, std::nullopt);
+        last.has_value() && !state.splits_paused) {
+      const Bucket* const bucket = state.FindBucket(last->bucket);
+      if (bucket != nullptr && bucket->tablets.Uses(last->tablet.partition)) {
+        co_await SleepUntil(env.executor, env.clock.Now() + kPauseAfterCancelledSplit);
+        continue;
+      }
+    }
+    const bool has_news = state.moves.empty() && std::exchange(seen, state.version) != state.version;
+    if (!has_news && env.clock.Now() < next_look) continue;
+    next_look = env.clock.Now() + kSplitRetryPause;
+    std::vector<Candidate> candidates = FindTooLarge(*ring);
+    std::ranges::copy(FindTooCoarse(state), std::back_inserter(candidates));
+    Task<void> beginning = BeginOneOf(ring, std::move(candidates));
+    co_await beginning;
+  }
+  wanted_.reset();
+  watches_ = false;
+}
+
+// The largest of each bucket. A single slot comes last, only to be reported.
+std::vector<SplitDriver::Candidate> SplitDriver::FindTooLarge(const Ring& ring) const {
+  std::vector<Candidate> candidates;
+  std::set<PartitionId> measured;
+  for (const Bucket& bucket : ring.state().buckets) {
+    if (!HasLocalTablets(bucket) || bucket.cache.has_value()) continue;
+    std::optional<Tablet> chosen;
+    std::pair<bool, uint64_t> highest;
+    for (const Tablet& tablet : bucket.tablets.listed()) {
+      const std::span<const MemberId> owners = ring.Owners(tablet.partition);
+      if (owners.empty() || owners.front() != parts_.self || !measured.insert(tablet.partition).second) continue;
+      const std::pair rank(tablet.slots() > 1, bytes_of_(tablet.partition));
+      if (rank.second <= options_.tablet_bytes_max || rank <= highest) continue;
+      highest = rank;
+      chosen = tablet;
+    }
+    if (chosen.has_value()) candidates.push_back({bucket.id, *chosen});
+  }
+  return candidates;
+}
+
+const std::vector<SplitDriver::Candidate>& SplitDriver::FindTooCoarse(const ClusterState& state) {
+  if (std::exchange(coarse_in_, state.version) == state.version) return coarse_;
+  coarse_.clear();
+  if (!options_.follows_cluster || !state.moves.empty() || state.members.front().id != parts_.self) return coarse_;
+  const SplitNeed need(state, shards_);
+  for (const Bucket& bucket : state.buckets) {
+    const std::optional<Tablet> tablet = bucket.shared() ? std::nullopt : need.TooCoarse(bucket.tablets);
+    if (tablet.has_value()) coarse_.push_back({bucket.id, *tablet});
+  }
+  return coarse_;
+}
+
+Task<void> SplitDriver::BeginOneOf(RingPtr ring, std::vector<Candidate> candidates) {
+  std::optional<SplitStatus> waiting;
+  for (const Candidate& candidate : candidates) {
+    const absl::Status begun = co_await Begin(ring, candidate);
+    if (begun.ok()) begun_ = candidate;
+    if (begun.ok() || absl::IsAborted(begun)) break;
+    if (!waiting.has_value()) {
+      waiting = SplitStatus{ring->state().FindBucket(candidate.bucket)->name, candidate.tablet};
+      waiting->progress.waits_for = std::string(begun.message());
+    }
+    if (!absl::IsFailedPrecondition(begun)) break;  // the reason is not that of one bucket
+  }
+  if (waiting.has_value() && !wanted_.has_value()) Log(Severity::kInfo, "SplitWaits", *waiting);
+  wanted_ = std::move(waiting);
+}
+
+Task<absl::Status> SplitDriver::Begin(RingPtr ring, Candidate candidate) {
+  const Bucket& bucket = *ring->state().FindBucket(candidate.bucket);
+  absl::Status status = CheckMaySplit(ring->state(), bucket);
+  status.Update(parts_.CheckAllAlive());
+  if (!status.ok()) co_return status;
+  const absl::StatusOr<ClusterState> next = BeginSplit(ring->state(), bucket.id, candidate.tablet.partition, shards_);
+  if (!next.ok()) co_return next.status();
+  status = co_await CheckRoom(ring, *next->FindSplit(), !bucket.cache.has_value());
+  if (!status.ok()) co_return status;
+  const Completion<absl::Status> proposing =
+      parts_.Propose([next](const ClusterState& state) -> absl::StatusOr<ClusterState> {
+        if (state.version != next->version) return absl::AbortedError("the cluster state has changed meanwhile");
+        return next;
+      });
+  co_return co_await proposing;
+}
+
+// Each half may get all of the source's bytes.
+Task<absl::Status> SplitDriver::CheckRoom(RingPtr ring, TabletSplit split, bool needs_disk) const {
+  const MonotonicTime deadline = parts_.env.clock.Now() + kRoomAnswerTime;
+  SwapCall call{.step = SwapStep::kRoom, .source = BucketId(), .partition = split.source.partition};
+  Task<absl::Status> asking = parts_.AskAll(call, deadline);
+  if (absl::Status ready = co_await asking; !ready.ok() || !needs_disk) co_return ready;
+  const auto measuring = parts_.Ask(ring->Owners(split.source.partition).front(), call, deadline);
+  absl::StatusOr<SwapAnswer> answer = co_await measuring;
+  if (!answer.ok()) co_return answer.status();
+  call.taken = std::max<uint64_t>(answer->left, 1);
+  for (const Member& member : ring->state().members) {
+    if (!ring->IsOwner(split.low, member.id) && !ring->IsOwner(split.high, member.id)) continue;
+    const auto checking = parts_.Ask(member.id, call, deadline);
+    answer = co_await checking;
+    if (!answer.ok()) break;
+  }
+  co_return answer.status();
+}
+
+const Bucket* SplitDriver::ToSplit(const Ring& ring) const {
+  const Bucket* const bucket = FindSplittingBucket(ring.state());
+  if (parts_.stopped || bucket == nullptr) return nullptr;
+  const std::span<const MemberId> owners = ring.Owners(bucket->tablets.split()->source.partition);
+  return !owners.empty() && owners.front() == parts_.self ? bucket : nullptr;
+}
+
+Task<void> SplitDriver::Lead() {
+  const ShardEnvironment& env = parts_.env;
+  // The shards get the state first.
+  for (Duration pause{0};;) {
+    co_await SleepUntil(env.executor, env.clock.Now() + pause);
+    const RingPtr ring = parts_.ring();
+    const Bucket* const bucket = ToSplit(*ring);
+    if (bucket == nullptr) break;
+    const TabletSplit& split = *bucket->tablets.split();
+    if (!led_.has_value() || led_->tablet != split.source) {
+      led_ = SplitStatus{bucket->name, split.source, /*has_begun=*/true};
+      Log(Severity::kInfo, "SplitBegun", *led_);
+    }
+    CopyAttempt attempt({parts_, *bucket}, &led_->progress);
+    const absl::Status ended = co_await attempt.Run();
+    const absl::Status all_alive = ended.ok() ? ended : parts_.CheckAllAlive();
+    led_->progress.waits_for = std::string(all_alive.ok() ? ended.message() : all_alive.message());
+    pause = ended.ok() ? Duration{0} : kTimeBetweenAttempts;
+    if (ended.ok()) {
+      ++metrics_.completed;
+      Log(Severity::kInfo, "TabletSplit", *led_);
+    } else if (absl::IsResourceExhausted(ended)) {
+      const Completion<absl::Status> cancelling =
+          parts_.Propose([low = split.low](const ClusterState& state) { return CancelSplit(state, low); });
+      const absl::Status cancelled = co_await cancelling;
+      if (!cancelled.ok()) continue;
+      ++metrics_.cancelled;
+      Log(Severity::kWarning, "SplitCancelled", *led_);
+    }
+  }
+  led_.reset();
+  leads_ = false;
+}
+
+// T47: this is safe at any time, since the split's last step needs that very pause.
+Task<void> SplitDriver::EndIfLeft(TabletSplit paused) {
+  const ShardEnvironment& env = parts_.env;
+  for (Duration wait = kPauseTimeMax;; wait = kTimeBetweenAttempts) {
+    co_await SleepUntil(env.executor, env.clock.Now() + wait);
+    const RingPtr ring = parts_.ring();
+    const TabletSplit* const split = ring->state().FindSplit();
+    if (parts_.stopped || split == nullptr || *split != paused) break;
+    [[maybe_unused]] const absl::StatusOr<bool> ended =
+        co_await parts_.EndTabletPause(paused.low, paused.pause, /*completes=*/false);
+  }
+  watched_pauses_.erase(paused.pause);
+}
+
+void SplitDriver::Log(Severity severity, const char* event, const SplitStatus& split) const {
+  const std::string slots = absl::StrCat(split.tablet.first_slot, "-", split.tablet.last_slot);
+  if (split.progress.waits_for.empty())
+    return parts_.env.tracer.Event(severity, event, {{"bucket", split.bucket}, {"slots", slots}});
+  parts_.env.tracer.Event(severity, event,
+                          {{"bucket", split.bucket}, {"slots", slots}, {"why", split.progress.waits_for}});
+}
+
+}  // namespace henge

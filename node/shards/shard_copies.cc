@@ -1,0 +1,95 @@
+// A shard's part in conversions and splits. The SwapMember has checked that it knows the state which a call needs.
+#include <set>
+#include <utility>
+
+#include "core/model/ring/slot.h"
+#include "core/model/ring/stored_key.h"
+#include "core/model/tablets/split_changes.h"
+#include "node/shards/shard.h"
+#include "replica/disk_admission.h"
+#include "sequencer/cache/cache_holder.h"
+
+namespace henge {
+namespace {
+
+const Bucket* SourceOfCall(const SwapCall& call, const ClusterState& state) {
+  if (!call.split.has_value()) return state.FindBucket(call.source);
+  return FindSplit(state, *call.split) != nullptr ? FindSplittingBucket(state) : nullptr;
+}
+
+absl::AnyInvocable<void(absl::Status)> AnswerEmpty(Shard::SwapDone done) {
+  return [done = std::move(done)](const absl::Status& status) mutable {
+    done(status.ok() ? absl::StatusOr<SwapAnswer>(SwapAnswer()) : absl::UnavailableError(status.message()));
+  };
+}
+
+// No call may write where clients read.
+absl::Status CheckCopies(const SwapCall& call, const ClusterState& state) {
+  std::set<std::pair<BucketId, std::string_view>> seen;
+  for (const CopiedKey& copy : call.copies) {
+    const RecordKey& key = copy.key;
+    const Bucket* const bucket = state.FindBucket(ListedBucketOf(key.bucket));
+    const bool is_listed = bucket != nullptr && !bucket->name.empty() && bucket->tablets.Uses(key.partition);
+    if (is_listed || key.partition != call.partition || PartitionOf(key.key) != key.partition ||
+        key.key.size() > kRecordKeyBytesMax || !seen.emplace(key.bucket, key.key).second) {
+      return absl::InvalidArgumentError("a copy has a key that is out of place");
+    }
+    if (!state.IsCopied(key.bucket, key.partition) && !state.IsDropped(key.bucket, key.partition))
+      return absl::UnavailableError("it has another cluster state");
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void Shard::ServeSwap(const SwapCall& call, SwapDone done) {
+  // A change of the cluster state would make a backup begin again.
+  const bool precedes_change =
+      call.step == SwapStep::kRoom || (call.step == SwapStep::kHints && call.split.has_value());
+  if (precedes_change && now() < reap_member_->held_until())
+    return done(absl::UnavailableError("a backup or a restore is under way"));
+  if (call.step == SwapStep::kRoom) return done(SwapAnswer());
+  const Bucket* const source = SourceOfCall(call, ring_->state());
+  if (source == nullptr) return done(absl::UnavailableError("it has another cluster state"));
+  switch (call.step) {
+    case SwapStep::kProgress:
+      return done(SwapAnswer{.crossed = sequencer_->CrossSlotUses(*source)});
+    case SwapStep::kQuiet:
+      return sequencer_->AwaitQuiet(call.partition.has_value() ? TabletMap::Together(*call.partition) : source->tablets,
+                                    AnswerEmpty(std::move(done)));
+    case SwapStep::kSettle:
+      return sequencer_->AwaitSettled(call.partition.value_or(PartitionId()), AnswerEmpty(std::move(done)));
+    case SwapStep::kHints:
+      if (KeepsHints() && !source->cache.has_value())
+        return done(absl::UnavailableError("it has yet to deliver its hints"));
+      return done(SwapAnswer());
+    case SwapStep::kTrack:
+      if (copies_.Begin(call) && call.partition.has_value() && !source->tablets.Uses(*call.partition))
+        caches().EmptyTarget(source->id, *call.partition);
+      return done(SwapAnswer());
+    case SwapStep::kItems:
+      return done(SwapAnswer{.items = caches().ReadItems(source->id, call.copies)});
+    default:
+      return done(copies_.NameChanges(call, now()));
+  }
+}
+
+void Shard::StoreCopies(SwapCall call, DiskClass disk, SwapDone done) {
+  const Bucket* const source = SourceOfCall(call, ring_->state());
+  if (source == nullptr || call.copies.empty()) return done(absl::UnavailableError("it has another cluster state"));
+  if (absl::Status fits = CheckCopies(call, ring_->state()); !fits.ok()) return done(std::move(fits));
+  const PartitionId target = call.copies.front().key.partition;
+  if (source->cache.has_value()) {
+    if (call.epoch != ring_->Epoch(target)) return done(absl::UnavailableError("it has another cluster state"));
+    if (absl::Status in_order = copies_.AdmitItems(call); !in_order.ok()) return done(std::move(in_order));
+    caches().StoreItems(source->id, target, call.copies);
+    return done(SwapAnswer());
+  }
+  if (absl::Status room = CheckDisk(disk, WriteClass::kCopy); !room.ok()) return done(std::move(room));
+  BatchReplica::Merges merges{.records = {}, .stores = true, .admit = [] { return absl::OkStatus(); }};
+  merges.records.reserve(call.copies.size());
+  for (CopiedKey& copy : call.copies) merges.records.push_back({std::move(copy.key), std::move(copy.bytes)});
+  replica_->batches().MergeAll({target, call.epoch, call.era}, std::move(merges), AnswerEmpty(std::move(done)));
+}
+
+}  // namespace henge

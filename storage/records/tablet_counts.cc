@@ -1,0 +1,77 @@
+#include "storage/records/tablet_counts.h"
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "core/model/ring/stored_key.h"
+#include "storage/records/key_format.h"
+
+namespace henge {
+namespace {
+
+// Each page has a tag of its own, before the key of its head.
+bool HasTabletTag(const RecordKey& key) {
+  const size_t begin = IsPageBucket(key.bucket) ? kPartitionTagBytes : 0;
+  const std::string_view head = std::string_view(key.key).substr(std::min(begin, key.key.size()));
+  return key.bucket != kPromiseBucket && LooksTagged(head) && head.starts_with(PartitionTag(key.partition));
+}
+
+}  // namespace
+
+void TabletCounts::Apply(const RecordKey& key, const KeyChange& change, int64_t now_ms, Counts* changed) const {
+  if (!HasTabletTag(key)) return;
+  const auto [at, is_new] = changed->try_emplace({key.bucket, key.partition});
+  if (const auto known = is_new ? counts_.find(at->first) : counts_.end(); known != counts_.end())
+    at->second = known->second;
+  at->second.Apply(key.bucket, change, now_ms);
+}
+
+void TabletCounts::Empty(BucketId bucket, PartitionId partition, Counts* changed) const {
+  if (counts_.contains({bucket, partition})) (*changed)[{bucket, partition}].Clear();
+}
+
+std::vector<std::pair<std::string, std::string>> TabletCounts::NotesOf(const Counts& changed) {
+  std::vector<std::pair<std::string, std::string>> notes;
+  notes.reserve(changed.size());
+  for (const auto& [tablet, counts] : changed)
+    notes.emplace_back(absl::StrCat(KeyCountsName(tablet.first), "-", tablet.second.value()),
+                       counts.Encode(tablet.first));
+  return notes;
+}
+
+void TabletCounts::Publish(Counts changed) {
+  if (changed.empty()) return;
+  const std::lock_guard lock(mutex_);
+  while (!changed.empty()) {
+    Counts::node_type one = changed.extract(changed.begin());
+    counts_.erase(one.key());
+    if (one.mapped().HasRecords(one.key().first)) counts_.insert(std::move(one));
+  }
+}
+
+absl::Status TabletCounts::Load(std::string_view name, std::string_view note) {
+  const size_t dash = name.find('-');
+  uint32_t bucket = 0;
+  uint32_t partition = 0;
+  if (!absl::SimpleAtoi(std::string(name.substr(0, dash)), &bucket) ||
+      !absl::SimpleAtoi(std::string(name.substr(dash + 1)), &partition) || partition >= kPartitionCount) {
+    return absl::DataLossError("the key counts of a tablet have no bucket or no partition");
+  }
+  Counts loaded;
+  absl::Status status =
+      loaded[{BucketId(bucket), PartitionId(static_cast<uint16_t>(partition))}].Decode(BucketId(bucket), note);
+  Publish(std::move(loaded));
+  return status;
+}
+
+void TabletCounts::Clear() {
+  const std::lock_guard lock(mutex_);
+  counts_.clear();
+}
+
+BucketKeys TabletCounts::At(BucketId bucket, PartitionId partition, int64_t now_ms) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = counts_.find({bucket, partition});
+  return found == counts_.end() ? BucketKeys{.bucket = bucket} : found->second.At(now_ms).front();
+}
+
+}  // namespace henge
