@@ -81,7 +81,7 @@ std::vector<SplitDriver::Candidate> SplitDriver::FindTooLarge(const Ring& ring) 
       highest = rank;
       chosen = tablet;
     }
-    if (chosen.has_value()) candidates.push_back({bucket.id, *chosen});
+    if (chosen.has_value()) candidates.push_back({bucket.id, *chosen, SplitGoal::kSmallerTablets});
   }
   return candidates;
 }
@@ -93,7 +93,7 @@ const std::vector<SplitDriver::Candidate>& SplitDriver::FindTooCoarse(const Clus
   const SplitNeed need(state, shards_);
   for (const Bucket& bucket : state.buckets) {
     const std::optional<Tablet> tablet = bucket.shared() ? std::nullopt : need.TooCoarse(bucket.tablets);
-    if (tablet.has_value()) coarse_.push_back({bucket.id, *tablet});
+    if (tablet.has_value()) coarse_.push_back({bucket.id, *tablet, SplitGoal::kEvenLoad});
   }
   return coarse_;
 }
@@ -119,7 +119,8 @@ Task<absl::Status> SplitDriver::Begin(RingPtr ring, Candidate candidate) {
   absl::Status status = CheckMaySplit(ring->state(), bucket);
   status.Update(parts_.CheckAllAlive());
   if (!status.ok()) co_return status;
-  const absl::StatusOr<ClusterState> next = BeginSplit(ring->state(), bucket.id, candidate.tablet.partition, shards_);
+  const absl::StatusOr<ClusterState> next =
+      BeginSplit(ring->state(), bucket.id, candidate.tablet.partition, shards_, candidate.goal);
   if (!next.ok()) co_return next.status();
   status = co_await CheckRoom(ring, *next->FindSplit(), !bucket.cache.has_value());
   if (!status.ok()) co_return status;

@@ -13,6 +13,7 @@
 #include "coordinator/swaps/split_status.h"
 #include "coordinator/swaps/swap_parts.h"
 #include "core/base/figures.h"
+#include "core/model/tablets/tablet_balance.h"
 #include "core/runtime/task_scope.h"
 
 namespace henge {
@@ -47,6 +48,7 @@ class SplitDriver {
   struct Candidate {
     BucketId bucket;
     Tablet tablet;
+    SplitGoal goal;
   };
 
   Task<void> Watch();

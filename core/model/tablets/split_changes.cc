@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/model/tablets/tablet_balance.h"
 #include "core/model/tablets/tablet_choice.h"
 
 namespace henge {
@@ -60,14 +59,15 @@ absl::Status CheckMaySplit(const ClusterState& state, const Bucket& bucket) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<ClusterState> BeginSplit(const ClusterState& state, BucketId bucket, PartitionId partition, int shards) {
+absl::StatusOr<ClusterState> BeginSplit(const ClusterState& state, BucketId bucket, PartitionId partition, int shards,
+                                        SplitGoal goal) {
   const Bucket* const named = state.FindBucket(bucket);
   const std::optional<Tablet> source = named == nullptr ? std::nullopt : named->tablets.TabletIn(partition);
   if (!source.has_value() || state.FindSplit() != nullptr)
     return absl::AbortedError("the tablets have changed meanwhile");
   HENGE_RETURN_IF_ERROR(CheckMaySplit(state, *named));
   if (source->slots() == 1) return absl::FailedPreconditionError("a single slot can't split: use more hash tags");
-  const std::optional<TabletSplit> split = PlaceHalves(state, named->tablets, *source, shards);
+  const std::optional<TabletSplit> split = PlaceHalves(state, named->tablets, *source, shards, goal);
   if (!split.has_value()) {
     return absl::FailedPreconditionError("it has used up the partitions: convert it to another number of tablets");
   }

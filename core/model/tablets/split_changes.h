@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/model/ring/cluster_state.h"
+#include "core/model/tablets/tablet_balance.h"
 
 namespace henge {
 
@@ -20,7 +21,8 @@ absl::Status CheckMaySplit(const ClusterState& state, const Bucket& bucket);
 
 // Chooses the targets for the bucket's tablet in `partition`. Stored buckets with the same tablets split together, so
 // that MOVE goes on working between them. A cache splits alone. `shards` are those of each member.
-absl::StatusOr<ClusterState> BeginSplit(const ClusterState& state, BucketId bucket, PartitionId partition, int shards);
+absl::StatusOr<ClusterState> BeginSplit(const ClusterState& state, BucketId bucket, PartitionId partition, int shards,
+                                        SplitGoal goal = SplitGoal::kEvenLoad);
 absl::StatusOr<ClusterState> CancelSplit(const ClusterState& state, PartitionId low);
 
 // As for a swap (T47): the last two end the pause if it is still that one.

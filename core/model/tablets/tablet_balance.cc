@@ -241,7 +241,7 @@ std::vector<PartitionId> PlaceTablets(const ClusterState& state, size_t count, i
 }
 
 std::optional<TabletSplit> PlaceHalves(const ClusterState& state, const TabletMap& map, const Tablet& source,
-                                       int shards) {
+                                       int shards, SplitGoal goal) {
   PartitionSet reserved = PartitionsWithTablets(state).set(0);
   PartitionSet avoided;  // they may hold records that wait to be erased
   for (const Bucket& bucket : state.buckets) {
@@ -249,6 +249,10 @@ std::optional<TabletSplit> PlaceHalves(const ClusterState& state, const TabletMa
     for (const Tablet& tablet : bucket.tablets.former()) former.set(tablet.partition.value());
   }
   const Assignment owners = FinalOwners(state);
+  const PreferenceList& before = owners[source.partition.value()];
+  for (size_t p = 0; goal == SplitGoal::kSmallerTablets && !before.empty() && p < owners.size(); ++p) {
+    if (owners[p].empty() || owners[p].front() != before.front()) reserved.set(p);
+  }
   TabletSeating seating(state, owners, /*maps=*/1, reserved);
   ShardSeating by_shard(shards);
   const Tablet half = TabletSplit{source, {}, {}}.Halves().front();

@@ -18,10 +18,16 @@ std::vector<TabletMap> DistinctTabletMaps(const ClusterState& state);
 // The partitions of a new bucket's tablets, ascending. They also lie evenly on the `shards` of each member.
 std::vector<PartitionId> PlaceTablets(const ClusterState& state, size_t count, int shards);
 
-// The same for the halves of one of the tablets in `map`. No bucket uses their partitions, and none with this map has
-// used them (T59). None if too few such partitions are left.
+enum class SplitGoal : uint8_t {
+  kEvenLoad,
+  // Both halves keep their first owner. A cluster client that scans one node after the other then misses no slot.
+  kSmallerTablets,
+};
+
+// As PlaceTablets, for the halves of one of the tablets in `map`. No bucket uses their partitions, and none with this
+// map has used them (T59). None if too few such partitions are left.
 std::optional<TabletSplit> PlaceHalves(const ClusterState& state, const TabletMap& map, const Tablet& source,
-                                       int shards);
+                                       int shards, SplitGoal goal);
 
 // Lets tablets trade their `planned` owners with other partitions, which keeps each member's number of partitions. A
 // tablet moves only if it must, or if that evens out its bucket.
