@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <unordered_set>
 
-#include "redis/model/types/head.h"
+#include "redis/model/types/typed_record.h"
 #include "sites/model/patches.h"
 #include "sites/model/shared_records.h"
 
@@ -16,8 +16,7 @@ constexpr size_t kLeftoverBytesReadMax = size_t{8} << 20;
 
 bool IsTypedRecord(const SharedRecord& record) {
   const absl::StatusOr<Object> object = Object::Decode(record.object);
-  const auto is_head = [](const Sibling& sibling) { return Head::Decode(sibling.value).ok(); };
-  return object.ok() && !object->siblings().empty() && std::ranges::all_of(object->siblings(), is_head);
+  return object.ok() && HasOnlyHeads(*object);
 }
 
 }  // namespace

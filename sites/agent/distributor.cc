@@ -6,7 +6,7 @@
 #include "core/model/messages/ballots.h"
 #include "core/model/versions/object.h"
 #include "core/runtime/timer_await.h"
-#include "redis/model/types/head.h"
+#include "redis/model/types/typed_record.h"
 #include "sites/model/patches.h"
 #include "sites/shard/site_shard.h"
 
@@ -17,8 +17,7 @@ constexpr Duration kDeliveryTime = std::chrono::seconds(3);
 constexpr Duration kMissedPause = std::chrono::milliseconds(500);
 
 bool IsWellFormed(const Object& object, bool typed) {
-  const auto is_head = [](const Sibling& sibling) { return Head::Decode(sibling.value).ok(); };
-  return !object.siblings().empty() && (!typed || std::ranges::all_of(object.siblings(), is_head));
+  return typed ? HasOnlyHeads(object) : !object.siblings().empty();
 }
 
 }  // namespace

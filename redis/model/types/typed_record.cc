@@ -105,4 +105,9 @@ absl::StatusOr<TypedValue> ReadTypedValue(const Object& record, int64_t now_ms) 
   return value;
 }
 
+bool HasOnlyHeads(const Object& record) {
+  const auto is_head = [](const Sibling& sibling) { return Head::Decode(sibling.value).ok(); };
+  return !record.siblings().empty() && std::ranges::all_of(record.siblings(), is_head);
+}
+
 }  // namespace henge

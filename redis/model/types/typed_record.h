@@ -39,4 +39,7 @@ struct TypedRecord {
 // Whether a sibling is a head that counts pages, and says that they show no member. Reads only its first bytes.
 bool HoldsEmptyPages(const Object& head);
 
+// Whether it has siblings, and each of them is a head.
+bool HasOnlyHeads(const Object& record);
+
 }  // namespace henge
