@@ -294,6 +294,9 @@ std::string SampleCursor() { return SealScanCursor({300, "storage key"}, Cluster
 std::string ConvertedCursor() {
   return SealScanCursor({.partition = 300, .in_partition = "storage key", .conversions = 2}, ClusterId(9));
 }
+std::string CursorAfterSplits() {
+  return SealScanCursor({.partition = 300, .in_partition = "storage key", .passed = {"first", "second"}}, ClusterId(9));
+}
 absl::StatusOr<std::string> CursorAgain(const std::string& bytes) {
   HENGE_ASSIGN_OR_RETURN(const ScanCursor cursor, OpenScanCursor(bytes, ClusterId(9)));
   return SealScanCursor(cursor, ClusterId(9));
@@ -398,6 +401,7 @@ constexpr GoldenFormat kFormats[] = {
     {"signal-poll", SamplePoll, DecodeAndEncode<SignalPoll>},
     {"signal-answer", SampleSignals, DecodeAndEncode<SignalAnswer>},
     {"scan-cursor-converted", ConvertedCursor, CursorAgain},
+    {"scan-cursor-split", CursorAfterSplits, CursorAgain},
 };
 
 }  // namespace message_formats

@@ -6,11 +6,13 @@
 #include "core/base/status_macros.h"
 #include "core/model/ring/cluster_state.h"
 #include "core/model/ring/stored_key.h"
+#include "core/model/tablets/split_changes.h"
 #include "redis/model/types/hyperloglog.h"
 #include "redis/model/types/typed_record.h"
 #include "redis/streams/stream_format.h"
 #include "sequencer/model/swaps/swap_changes.h"
 #include "storage/records/key_format.h"
+#include "storage/records/tablet_counts.h"
 #include "tests/golden/golden_format.h"
 
 namespace henge::golden {
@@ -230,6 +232,29 @@ std::string StateWithTablets() {
   return BeginConversion(state, "redis-0", {.together = true})->Encode();
 }
 
+// One tablet has split, and the next one is paused.
+std::string SplittingState() {
+  ClusterState state = *CancelConversion(*ClusterState::Decode(StateWithTablets()), "redis-0");
+  TabletMap map = ThreeTablets().Renewed(/*chosen_for=*/6);
+  map = map.WithSplit({map[1], PartitionId(8), PartitionId(9)}).AfterSplit();
+  for (Bucket& bucket : state.buckets) {
+    if (bucket.tablets.is_ranged()) bucket.tablets = map.WithSplit({map[0], PartitionId(400), PartitionId(10), 77});
+  }
+  return state.Encode();
+}
+
+std::string StateWithSplitsPaused() {
+  return PauseSplits(*ClusterState::Decode(SplittingState()), /*paused=*/true)->Encode();
+}
+
+std::string TabletCountsNote() {
+  TabletCounts::Counts changed;
+  TabletCounts().Apply(KeyInTablet(PartitionId(300), BucketId(2), "key"), {KeyKind(), KeyKind::Lasting()}, kNowMs,
+                       &changed);
+  const auto [name, note] = TabletCounts::NotesOf(changed).at(0);
+  return name + note;
+}
+
 std::string TabletKeyBytes() {
   return StorageKey(StoredKey({.id = BucketId(2), .typed = true, .tablets = ThreeTablets()}, "key"));
 }
@@ -279,6 +304,9 @@ constexpr GoldenFormat kFormats[] = {
     {"page-pieces", PageOfPieces, DecodeAndEncode<Head>},
     {"state-swaps", SwappingState, DecodeAndEncode<ClusterState>},
     {"state-tablets", StateWithTablets, DecodeAndEncode<ClusterState>},
+    {"state-split", SplittingState, DecodeAndEncode<ClusterState>},
+    {"state-splits-paused", StateWithSplitsPaused, DecodeAndEncode<ClusterState>},
+    {"tablet-counts", TabletCountsNote, MadeAgain<TabletCountsNote>},
     {"tablet-key", TabletKeyBytes, MadeAgain<TabletKeyBytes>},
 };
 

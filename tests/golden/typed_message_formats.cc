@@ -327,6 +327,21 @@ std::string SelectingResult() {
 
 std::string SwapQuestion() { return SwapCall{SwapStep::kChanges, BucketId(2), 77, 300}.Encode(); }
 std::string SwapQuestionToShard() { return SwapCall{SwapStep::kChanges, BucketId(2), 77, 300, uint16_t{3}}.Encode(); }
+CopiedKey CopiedItem() { return {Key(), "item", 900, 5000, 6, 7}; }
+std::string SwapCopies() {
+  return SwapCall{.step = SwapStep::kStore,
+                  .source = BucketId(2),
+                  .number = 77,
+                  .taken = 3,
+                  .split = PartitionId(8),
+                  .partition = PartitionId(300),
+                  .backlog_max = 512,
+                  .epoch = LayoutEpoch(4),
+                  .era = Era(5),
+                  .copies = {CopiedItem()}}
+      .Encode();
+}
+std::string SwapItems() { return SwapAnswer{.items = {CopiedItem()}}.Encode(); }
 std::string SwapChanges() { return SwapAnswer{{Key()}, 5, {40, 900, 6, "why"}, {{"rename", 7, 8}}}.Encode(); }
 
 constexpr GoldenFormat kFormats[] = {
@@ -384,6 +399,8 @@ constexpr GoldenFormat kFormats[] = {
     {"swap-call", SwapQuestion, DecodeAndEncode<SwapCall>},
     {"swap-answer", SwapChanges, DecodeAndEncode<SwapAnswer>},
     {"swap-call-shard", SwapQuestionToShard, DecodeAndEncode<SwapCall>},
+    {"swap-call-copies", SwapCopies, DecodeAndEncode<SwapCall>},
+    {"swap-answer-items", SwapItems, DecodeAndEncode<SwapAnswer>},
 };
 
 }  // namespace typed_message_formats

@@ -83,6 +83,7 @@ struct Totals {
   uint64_t crashed = 0;                       // seeds whose process ended before its run did
   uint64_t marked[kHazardMarks.size()] = {};  // seeds that hit each mark
   Meetings meetings = {};
+  uint64_t tablets_split = 0;
 
   void Add(const Totals& o) {
     seeds += o.seeds, acked += o.acked, mutations += o.mutations, reads += o.reads, events += o.events;
@@ -104,6 +105,7 @@ struct Totals {
     sequenced.watched_changes += o.sequenced.watched_changes;
     typed.Add(o.typed);
     meetings.Add(o.meetings);
+    tablets_split += o.tablets_split;
     for (size_t i = 0; i < kHazardMarks.size(); ++i) marked[i] += o.marked[i];
   }
 };
@@ -242,6 +244,7 @@ Totals RunSeed(const Arguments& args, uint64_t seed) {
            r.typed};
   for (size_t i = 0; i < kHazardMarks.size(); ++i) t.marked[i] = marks.Hit(i) ? 1 : 0;
   t.meetings = r.meetings;
+  t.tablets_split = r.tablets_split;
   if (!r.violations.empty()) ShowViolations(r, options, args);
   if (args.single) std::printf("seed %lu: %s\nfingerprint %016lx\n", seed, Describe(options).c_str(), r.fingerprint);
   if (args.single || seed % kDoubleRunEvery == 0) {
@@ -330,8 +333,8 @@ int ShowMarks(const Totals& all) {
 // Returns how many pairs have never met.
 int ShowEverything(const Totals& all) {
   const std::vector<std::string> pairs = all.meetings.NeverMet();
-  std::printf("%lu of %lu commands answered; %lu backups, %lu restores, %lu moves; %lu events\n", all.acked,
-              all.mutations, all.backups, all.backups_restored, all.plans, all.events);
+  std::printf("%lu of %lu commands answered; %lu backups, %lu restores, %lu moves, %lu tablets split; %lu events\n",
+              all.acked, all.mutations, all.backups, all.backups_restored, all.plans, all.tablets_split, all.events);
   std::printf("pairs that never met: %s\n", pairs.empty() ? "none" : absl::StrJoin(pairs, " ").c_str());
   return static_cast<int>(pairs.size());
 }

@@ -128,6 +128,7 @@ struct RunResult {
   uint64_t repaired = 0;                           // records, by anti-entropy, as the last processes count them
   Duration convergence{0};
   uint64_t moves_committed = 0, moves_turned_back = 0, members_left = 0, members_joined = 0;
+  uint64_t tablets_split = 0;
   uint64_t copies_checked = 0;      // of keys, when reads began to count from a new owner (I14)
   uint64_t deaths = 0;              // times that a node found a member dead
   uint64_t double_mints = 0;        // mutations that a retry minted again (P8)

@@ -4,6 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/model/ring/slot.h"
+#include "core/model/ring/stored_key.h"
 #include "core/model/versions/object_builder.h"
 #include "membership/state/state_store.h"
 #include "replica/model/reap_places.h"
@@ -33,7 +35,8 @@ bool IsOwnPart(const VersionVector& before, const VersionVector& now) {
 void Monitor::NoteVersions(const std::string& key, const Object& object) {
   for (const Sibling& s : object.siblings()) {
     auto [it, fresh] = dots_.try_emplace(s.dot, Minting{key, s});
-    if (!fresh && (it->second.key != key || !IsSameVersion(it->second.sibling, s))) {
+    const bool is_same_key = it->second.key == key || AreCopiesBySplit(it->second.key, key);
+    if (!fresh && (!is_same_key || !IsSameVersion(it->second.sibling, s))) {
       violations_.push_back(
           {"I5", absl::StrCat("dot ", Show(s.dot), " names two versions, of ", it->second.key, " and ", key)});
     }
@@ -110,12 +113,35 @@ std::string Monitor::NameOf(const RecordKey& key) const {
   return first == key.bucket ? key.key : absl::StrCat(key.key, " of bucket ", key.bucket.value());
 }
 
+RecordKey Monitor::KeyNamed(const std::string& name) const {
+  constexpr std::string_view kInfix = " of bucket ";
+  if (const auto first = first_buckets_.find(name); first != first_buckets_.end())
+    return {PartitionOf(name), first->second, name};
+  const size_t end = name.rfind(kInfix);
+  if (end == std::string::npos) return {};
+  const std::string key = name.substr(0, end);
+  return {PartitionOf(key), BucketId(static_cast<uint32_t>(std::stoul(name.substr(end + kInfix.size())))), key};
+}
+
+bool Monitor::AreCopiesBySplit(const std::string& one, const std::string& other) const {
+  const std::optional<PageName> a = ParsePageKey(KeyNamed(one));
+  const std::optional<PageName> b = ParsePageKey(KeyNamed(other));
+  if (!a.has_value() || !b.has_value() || a->page != b->page || a->head.bucket != b->head.bucket) return false;
+  const auto is_copy = [this](const RecordKey& key) { return split_targets_.contains({key.bucket, key.partition}); };
+  return (is_copy(a->head) || is_copy(b->head)) &&
+         a->head.key.substr(kPartitionTagBytes) == b->head.key.substr(kPartitionTagBytes);
+}
+
 void Monitor::OnState(const RingPtr& ring) {
+  for (const Bucket& bucket : ring->state().buckets) {
+    if (bucket.tablets.split() == nullptr) continue;
+    for (const Tablet& half : bucket.tablets.split()->Halves()) split_targets_.emplace(bucket.id, half.partition);
+  }
   if (newest_ring_ == nullptr || ring->version() > newest_ring_->version()) newest_ring_ = ring;
 }
 
 bool Monitor::IsDropped(const RecordKey& key) const {
-  return newest_ring_ != nullptr && newest_ring_->state().IsDropped(key.bucket);
+  return newest_ring_ != nullptr && newest_ring_->state().IsDropped(key.bucket, key.partition);
 }
 
 void Monitor::OnCommit(int node, const std::string& key, const Object& object) {
@@ -148,7 +174,7 @@ void Monitor::CheckExpired(const NodeKey& place) {
 }
 
 void Monitor::OnErase(int node, const RecordKey& key, const Ring& ring) {
-  if (ring.state().IsDropped(key.bucket) || IsDropped(key)) return;  // P34: anybody may erase it
+  if (ring.state().IsDropped(key.bucket, key.partition) || IsDropped(key)) return;  // P34: anybody may erase it
   const NodeKey place{node, NameOf(key)};
   if (ring.Holds(key.partition, MemberId(static_cast<uint32_t>(node)))) {
     CheckExpired(place);

@@ -115,8 +115,13 @@ class Monitor {
   bool HeldEver(MemberId member, const RecordKey& key, const VersionVector& vv) const;
   void CheckExpired(const NodeKey& place);
   // Whether any node knows that its bucket is dropped.
+  // The reverse of NameOf.
+  RecordKey KeyNamed(const std::string& name) const;
+  // Whether both name one record, before and after a split. Such a copy keeps its dots.
+  bool AreCopiesBySplit(const std::string& one, const std::string& other) const;
   bool IsDropped(const RecordKey& key) const;
 
+  std::set<std::pair<BucketId, PartitionId>> split_targets_;
   std::map<Dot, Minting> dots_;
   std::map<MutationId, std::vector<Dot>> dots_of_;
   std::map<int64_t, std::map<Dot, uint64_t>> touches_;  // by expiry
@@ -235,6 +240,9 @@ class MonitoredEngine : public StoreEngine {
   absl::Status WriteLevel(ReleaseLevel level) override;
   void CommitLevel(ReleaseLevel level, Executor& loop, MetaDone done) override;
   std::vector<BucketKeys> CountKeys(int64_t now_ms) const override { return engine_->CountKeys(now_ms); }
+  BucketKeys CountKeysIn(BucketId bucket, PartitionId partition, int64_t now_ms) const override {
+    return engine_->CountKeysIn(bucket, partition, now_ms);
+  }
   void RestIfIdle() override { engine_->RestIfIdle(); }
   DiskClass disk_class() const override { return engine_->disk_class(); }
   StoreFigures figures() const override;

@@ -81,6 +81,7 @@ enum class PlantedBug : uint8_t {
   kFixedTimeouts,        // no peer counts as busy, and small messages wait behind large ones (T50 absent)
   kIgnoredDepartures,    // a command that was held up begins although its client has left (T51 absent)
   kUncutBackups,         // a restore merges all parts, whichever batches they have (T52 absent)
+  kUncopiedItems,        // other holders drop what a split sends them (T62 absent); only a scenario shows it
 };
 
 enum class EngineBug : uint8_t;  // monitor.h

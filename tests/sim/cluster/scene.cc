@@ -54,6 +54,7 @@ void Scene::AddNode(SimNodeOptions n) {
   n.watch = options_.watch;
   n.backups = options_.backups;
   n.background = options_.background;
+  n.splits = options_.splits;
   n.sites = options_.sites;
   n.extras = options_.extras;
   n.speeds = options_.speeds;

@@ -50,6 +50,7 @@ struct SceneOptions {
   SiteOptions sites = {};
   NodeSpeeds speeds = {};
   CoordinatorOptions coordinator = {};
+  SplitOptions splits = {.follows_cluster = false};   // most tests count on the tablets that they have chosen
   std::function<void(const std::string&)> show = {};  // gets each line of the logs
 };
 

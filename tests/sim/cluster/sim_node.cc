@@ -232,6 +232,7 @@ NodeOptions SimNode::OptionsOfNode() {
                 .auto_commit_joins = options_.auto_commit_joins,
                 .upgrade = options_.upgrade};
   o.upgrade.levels = levels_;
+  o.splits = options_.splits;
   o.sites = options_.sites;
   if (options_.planted == PlantedBug::kHastyRefusals) o.coordinator.persisting_max = 0;
   o.on_state = [this](const RingPtr& ring) {
@@ -480,6 +481,15 @@ absl::StatusOr<Object> SimNode::ReadDurableHints(const RecordKey& key, size_t me
   });
   if (absl::Status closed = (*hints)->Close(); !closed.ok()) return closed;
   return merged;
+}
+
+bool SimNode::HasFormerTablets(const ClusterState& state) const {
+  return std::ranges::any_of(state.buckets, [this](const Bucket& bucket) {
+    return std::ranges::any_of(bucket.tablets.former(), [&](const Tablet& tablet) {
+      return engine_->CountKeysIn(bucket.id, tablet.partition, /*now_ms=*/0).records > 0 ||
+             engine_->CountKeysIn(PageBucketOf(bucket.id), tablet.partition, /*now_ms=*/0).records > 0;
+    });
+  });
 }
 
 }  // namespace henge::sim

@@ -78,6 +78,7 @@ struct SimNodeOptions {
   NodeExtras* extras = nullptr;  // null: it has no link port
   NodeSpeeds speeds = {};
   CoordinatorOptions coordinator = {};
+  SplitOptions splits = {.follows_cluster = false};  // most tests count on the tablets that they have chosen
 };
 
 class SimNode {
@@ -174,6 +175,9 @@ class SimNode {
   // The merge of the hints for `key` that a power loss at this instant would leave here. `members`: how many the
   // cluster has ever had; 0 = those that it began with.
   absl::StatusOr<Object> ReadDurableHints(const RecordKey& key, size_t members = 0);
+
+  // Whether the running process's store has a record of a tablet that `state` has given up.
+  bool HasFormerTablets(const ClusterState& state) const;
 
   // The Merkle tree that the running process's engine keeps of `partition`, and the tree computed from a scan.
   PartitionTree ReadTree(PartitionId partition) const { return engine_->ReadTree(partition); }

@@ -2,6 +2,7 @@
 // to the folder of the backups.
 #include <utility>
 
+#include "sequencer/model/swaps/swap_message.h"
 #include "tests/sim/cluster/forgetful_transport.h"
 #include "tests/sim/cluster/planted_seams.h"
 #include "tests/sim/cluster/planted_terms.h"
@@ -21,6 +22,24 @@ class UnfencedHandler final : public PeerHandler {
     if (vote == nullptr || vote->kind != VoteKind::kPromise)
       return inner_.Handle(from, std::move(request), deadline, std::move(reply));
     reply(PeerReply(VoteReply{.granted = true, .whole = true, .promised = vote->term}));
+  }
+
+ private:
+  PeerHandler& inner_;
+};
+
+// Acknowledges the copies of a split, and stores none.
+class CopyDroppingHandler final : public PeerHandler {
+ public:
+  explicit CopyDroppingHandler(PeerHandler& inner) : inner_(inner) {}
+
+  void Handle(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply) override {
+    const auto* const control = std::get_if<ControlRequest>(&request);
+    if (control == nullptr || control->kind != ControlKind::kSwaps ||
+        SwapCall::Decode(control->body)->step != SwapStep::kStore) {
+      return inner_.Handle(from, std::move(request), deadline, std::move(reply));
+    }
+    reply(PeerReply(ControlReply{SwapAnswer().Encode()}));
   }
 
  private:
@@ -128,6 +147,8 @@ PeerHandler* SimNode::PlantedHandlerOf(int number) {
     handlers_.push_back(std::make_unique<FloorlessHandler>(shard, shard.replica()));
   } else if (bug == PlantedBug::kUnfencedCopies) {
     handlers_.push_back(std::make_unique<UnfencedHandler>(shard));
+  } else if (bug == PlantedBug::kUncopiedItems) {
+    handlers_.push_back(std::make_unique<CopyDroppingHandler>(shard));
   } else if (bug == PlantedBug::kSharedLeases) {
     handlers_.push_back(std::make_unique<GenerousHandler>(shard));
   } else if (bug == PlantedBug::kHastyMoves) {

@@ -24,6 +24,10 @@ Task<void> JudgeWaitingClients(Stage* stage);
 // ---- operators.cc. An operator repeats a task until it has succeeded.
 Task<void> CreateBuckets(Stage* stage);
 Task<void> RunTask(Stage* stage, Happening what, int node);
+// One after the other, while the clients work.
+Task<void> SplitTablets(Stage* stage);
+// After all faults the split under way ends (T61), and former tablets are erased (T58).
+Task<void> AwaitEndOfSplits(Stage* stage);
 Task<void> RestoreRemainingBackups(Stage* stage);
 
 // ---- faults.cc

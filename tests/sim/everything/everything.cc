@@ -84,6 +84,7 @@ EverythingPlan EverythingPlan::FromSeed(uint64_t seed, PlantedBug bug) {
   if (bug == PlantedBug::kNone && !placing.OneIn(3)) {
     plan.tablets = 1 + placing.Below(kDrawnTabletsMax);
     plan.other_tablets = 1 + (plan.tablets + placing.Below(kDrawnTabletsMax - 1)) % kDrawnTabletsMax;
+    plan.tablet_splits = placing.OneIn(8) ? 0 : 3 + placing.Below(5);
   }
   return plan;
 }
@@ -95,8 +96,8 @@ bool EverythingPlan::has_faults() const { return std::ranges::any_of(events, IsF
 std::string EverythingPlan::Describe() const {
   std::string text =
       absl::StrCat("nodes=", nodes, " shards=", shards, " tablets=", tablets, ",", other_tablets,
-                   " link=", link_bytes_per_second, " large=", large_bytes, " flush_deletes=", flush_deletes_max,
-                   " timeout_ms=", client_timeout / milliseconds(1), " |");
+                   " tablet_splits=", tablet_splits, " link=", link_bytes_per_second, " large=", large_bytes,
+                   " flush_deletes=", flush_deletes_max, " timeout_ms=", client_timeout / milliseconds(1), " |");
   for (const Event& event : events) {
     absl::StrAppend(&text, " ", kHappeningNames[static_cast<size_t>(event.what)], ":n", event.node, "@",
                     event.at / milliseconds(1));
@@ -116,10 +117,12 @@ RunResult RunEverything(const EverythingPlan& plan, std::function<void(const std
     }
     stage.clients_until = stage.now() + busy + milliseconds(300);
     StartClients(&stage);
+    if (plan.tablet_splits > 0) stage.Start("the splits of tablets", SplitTablets(&stage));
     stage.scene.Run(busy + milliseconds(100));
     StartStoppedNodes(&stage);
     if (stage.AwaitActors(kTimeToEnd)) {
       stage.Start("the last reads", Judge(&stage));
+      if (plan.tablet_splits > 0) stage.Start("the erasure of former tablets", AwaitEndOfSplits(&stage));
       stage.AwaitActors(kTimeToEnd);
     }
   }

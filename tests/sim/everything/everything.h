@@ -31,7 +31,8 @@ struct EverythingPlan {
   std::vector<Event> events = {};
   // Of the spread buckets. 0: they have a partition for each slot, and the bank is converted only once.
   size_t tablets = 0;
-  size_t other_tablets = 0;  // the bank goes from together to `tablets`, to these, and back to together
+  size_t other_tablets = 0;    // the bank goes from together to `tablets`, to these, and back to together
+  uint64_t tablet_splits = 0;  // the most that an operator orders
 
   static EverythingPlan FromSeed(uint64_t seed, PlantedBug bug = PlantedBug::kNone);
   bool Has(Happening what) const;

@@ -5,6 +5,7 @@
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 #include "core/model/ring/stored_key.h"
+#include "core/model/tablets/split_changes.h"
 #include "membership/topology/topology_changes.h"
 #include "membership/topology/topology_plan.h"
 #include "storage/model/backup_set.h"
@@ -84,9 +85,11 @@ ConversionOrder NextConversion(const EverythingPlan& plan, const TabletMap& pres
 // A bank with a partition for each slot stays so, since its conversion would read them all.
 Task<void> ConvertBankOnce(Stage* stage, int node) {
   const Bucket bank = *stage->ring()->state().FindBucket(kBankBucket);
-  const ConversionOrder order = NextConversion(stage->plan, bank.tablets);
   for (int looks = 0; !bank.tablets.is_per_slot() && !stage->ring()->state().IsDropped(bank.id); ++looks) {
     if (looks % 10 == 0 && stage->scene.node(node).running()) {
+      // A split may have changed the tablets since the last order.
+      const ConversionOrder order =
+          NextConversion(stage->plan, stage->ring()->state().FindBucket(kBankBucket)->tablets);
       stage->scene.node(node).node().OrderConversion(order, [stage](const absl::StatusOr<ConversionReport>& report) {
         stage->Log("Conversion", report.ok() ? report->progress.waits_for : report.status().ToString());
       });
@@ -213,7 +216,55 @@ Task<void> RestoreBanks(Stage* stage, std::string backup, int node) {
   co_await AuditBanks(stage, wide);
 }
 
+// The last tag has most transfers, so its keys go through several splits.
+StateChange DrawTabletSplit(Stage* stage) {
+  const char* name = stage->random.OneIn(3) ? kPagesBucket : kWideBucket;
+  if (stage->ring()->state().FindBucket(kBankBucket)->tablets.is_ranged() && stage->random.OneIn(2)) name = kBankBucket;
+  const std::string tag = stage->random.OneIn(2) ? stage->tags.back() : stage->AnyTag();
+  return [stage, name, tag](const ClusterState& state) -> absl::StatusOr<ClusterState> {
+    const Bucket* const bucket = state.FindBucket(name);
+    if (bucket == nullptr) return absl::NotFoundError(name);
+    HENGE_ASSIGN_OR_RETURN(ClusterState next,
+                           BeginSplit(state, bucket->id, bucket->tablets.PartitionOfKey(tag), stage->plan.shards));
+    for (const Tablet& half : next.FindSplit()->Halves())
+      stage->split_targets.insert(absl::StrCat("partition=", half.partition.value()));
+    return next;
+  };
+}
+
+// A small tablet splits within milliseconds, so this order runs beside the one that begins the split.
+Task<void> InterruptTabletSplit(Stage* stage) {
+  co_await stage->Sleep(stage->random.Exponential(kOperatorPause / 3));
+  const bool pauses = stage->random.OneIn(2);
+  const StateChange interrupt = [pauses](const ClusterState& state) {
+    const TabletSplit* const split = state.FindSplit();
+    return pauses ? PauseSplits(state, /*paused=*/true)
+                  : CancelSplit(state, split == nullptr ? PartitionId() : split->low);
+  };
+  co_await ProposeChange(stage, interrupt);
+}
+
 }  // namespace
+
+Task<void> SplitTablets(Stage* stage) {
+  const StateChange resume = [](const ClusterState& state) { return PauseSplits(state, /*paused=*/false); };
+  for (uint64_t left = stage->plan.tablet_splits; left > 0 && stage->clients_work();) {
+    co_await stage->Sleep(stage->random.Exponential(2 * kOperatorPause));
+    if (stage->ring()->state().splits_paused) co_await ProposeChange(stage, resume);
+    if (stage->random.OneIn(6)) stage->Start("the interruption of a split", InterruptTabletSplit(stage));
+    const StateChange begin = DrawTabletSplit(stage);
+    const bool has_begun = co_await ProposeChange(stage, begin);
+    if (has_begun) --left;
+    while (stage->ring()->state().FindSplit() != nullptr) co_await stage->Sleep(kOperatorPause / 2);
+  }
+}
+
+Task<void> AwaitEndOfSplits(Stage* stage) {
+  while (stage->ring()->state().FindSplit() != nullptr) co_await stage->Sleep(kOperatorPause);
+  for (const std::unique_ptr<SimNode>& node : stage->scene.nodes()) {
+    while (node->running() && node->HasFormerTablets(stage->ring()->state())) co_await stage->Sleep(kOperatorPause);
+  }
+}
 
 Task<void> CreateBuckets(Stage* stage) {
   stage->tags.emplace_back(PartitionTag(HomeOfBucket(kBankBucket)));

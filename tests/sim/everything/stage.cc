@@ -51,6 +51,7 @@ SceneOptions Stage::OptionsOfScene(std::function<void(const std::string&)> show)
   options.coordinator.flush_deletes_max = plan.flush_deletes_max;
   options.show = [this, show = std::move(show)](const std::string& line) {
     if (show) show(line);
+    if (absl::StrContains(line, " TabletSplit ")) ++result.tablets_split;
     CheckTerm(line);
   };
   return options;
@@ -62,9 +63,9 @@ void Stage::CheckTerm(const std::string& line) {
   const std::vector<std::string> words = absl::StrSplit(line, ' ');
   const auto [first, is_new] = sequencers.try_emplace(words[4], words[1]);
   // An owner takes no copied record before it has heard of the conversion, and no restored one while a backup begins.
-  // Its term then ends, but doesn't change hands (T49).
-  const bool may_miss =
-      plan.Has(Happening::kConversion) || (plan.Has(Happening::kBackup) && plan.Has(Happening::kRestore));
+  // Its term then ends, but doesn't change hands (T49). A split fences its targets in the same way.
+  const bool may_miss = split_targets.contains(words[4]) || plan.Has(Happening::kConversion) ||
+                        (plan.Has(Happening::kBackup) && plan.Has(Happening::kRestore));
   uint32_t term = 0;
   HENGE_CHECK(absl::SimpleAtoi(words[5].substr(words[5].find('=') + 1), &term));
   // Nobody serves in the term of a fence, so its number is left out.

@@ -83,6 +83,7 @@ class Stage {
   bool has_moved = false;
   std::map<std::string, std::string> sequencers;  // of the partitions, as the logs name both
   std::map<std::string, uint32_t> terms;          // the last of each
+  std::set<std::string> split_targets;            // likewise named
   std::vector<SeriousEvent> serious;
   Scene scene;
   SimTracer tracer;

@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "core/base/limits.h"
+#include "core/model/ring/scan_position.h"
+#include "core/model/ring/stored_key.h"
 
 namespace henge {
 namespace scan_cursor_test {
@@ -40,6 +42,20 @@ TEST(ScanCursor, EveryChangeOfOneByteAndEveryCutIsRefused) {
     }
   }
   EXPECT_FALSE(OpenScanCursor(sealed + "x", kCluster).ok());
+}
+
+TEST(ScanCursor, RemembersItsPlaceInAFormerTabletUntilItHasLeftBothHalves) {
+  constexpr BucketId kBucket(2);
+  const PartitionId partitions[] = {PartitionId(300), PartitionId(5)};
+  TabletMap map = TabletMap::Spread(partitions);
+  map = map.WithSplit({map[0], PartitionId(9), PartitionId(8)}).AfterSplit();
+  ScanCursor cursor = InListedTablet({300, ScanPositionOf(kBucket, KeyInTablet(partitions[0], kBucket, "k").key)}, map);
+  EXPECT_EQ(cursor.partition, 9);
+  EXPECT_EQ(*OpenScanCursor(SealScanCursor(cursor, kCluster), kCluster), cursor);
+  for (const int partition : {9, 8, 5}) {
+    cursor.partition = partition;
+    EXPECT_EQ(HasPassed(InListedTablet(cursor, map), kBucket, "k"), partition != 5);
+  }
 }
 
 }  // namespace scan_cursor_test

@@ -8,7 +8,10 @@
 #include "core/model/ring/assignment.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/shares.h"
+#include "core/model/tablets/split_changes.h"
+#include "core/model/tablets/split_need.h"
 #include "core/model/tablets/tablet_balance.h"
+#include "core/model/tablets/tablet_choice.h"
 #include "membership/topology/topology_plan.h"
 #include "tests/unit/membership/topology_states.h"
 
@@ -86,6 +89,51 @@ TEST(TabletPlansTest, EachShardLeadsOneTabletOfANewBucket) {
     std::set<std::pair<MemberId, int>> leaders;
     for (const PartitionId one : partitions) leaders.emplace(state.owners[one.value()].front(), one.value() % 2);
     EXPECT_EQ(leaders.size(), 2 * members);
+  }
+}
+
+void SplitUntilRest(int shards, ClusterState* state) {
+  for (;;) {
+    const Bucket& bucket = *state->FindBucket("wide");
+    const std::optional<Tablet> tablet = SplitNeed(*state, shards).TooCoarse(bucket.tablets);
+    if (!tablet.has_value()) return;
+    const absl::StatusOr<ClusterState> begun = BeginSplit(*state, bucket.id, tablet->partition, shards);
+    ASSERT_TRUE(begun.ok()) << begun.status();
+    const PartitionId low = begun->FindSplit()->low;
+    *state = *CompleteSplit(*PauseTablet(*begun, low, 1), low, 1);
+  }
+}
+
+void ExpectEvenSlots(const ClusterState& state) {
+  const double most = 1.3 * kPartitionCount / static_cast<double>(state.members.size());
+  for (const Member& member : state.members) {
+    double copies = 0;
+    double firsts = 0;
+    for (const Tablet& tablet : state.FindBucket("wide")->tablets.listed()) {
+      const PreferenceList& owners = state.owners[tablet.partition.value()];
+      if (IsListed(owners, member.id)) copies += tablet.slots();
+      if (owners.front() == member.id) firsts += tablet.slots();
+    }
+    EXPECT_LE(copies, most * state.replicas) << member.name;
+    EXPECT_LE(firsts, most) << member.name;
+  }
+}
+
+TEST(TabletPlansTest, T57SplitsKeepSlotsEvenAsTheClusterGrowsAndShrinks) {
+  for (const int shards : {1, 4}) {
+    ClusterState state = topology_test::Cluster(3);
+    state.level = kLevelOfTablets;
+    const TabletMap tablets = *ChooseTablets(state, *ParseTabletWish("auto", shards), /*is_database=*/false);
+    state = *CreateTypedBucket(state, "wide", BucketPlacement::kSpread, {.tablets = tablets});
+    for (const size_t size : {5U, 12U, 4U}) {
+      SCOPED_TRACE(absl::StrCat(size, " members of ", shards, " shards"));
+      while (state.members.size() < size) state = topology_test::Joined(state);
+      for (size_t i = size; i < state.members.size(); ++i) state.members[i].status = MemberStatus::kLeaving;
+      state.owners = PlanTopology(state)->owners;
+      state.members = Staying(state);
+      SplitUntilRest(shards, &state);
+      ExpectEvenSlots(state);
+    }
   }
 }
 

@@ -162,5 +162,24 @@ TEST(HotKeysTest, NamesTheFrequentKeysAmongManyUntilTheyRest) {
   EXPECT_TRUE(sketch.Read(begun + 2 * HotKeys::kWindow).empty());
 }
 
+TEST_F(CacheTableTest, T62CopiesCountOnlyAfterTheirSplit) {
+  constexpr PartitionId kTarget{8};
+  for (int key = 0; key < 2 * kRoom; ++key) Put(key);
+  const size_t held = table_.size();
+  const size_t bytes = table_.bytes();
+  TabletMap map = TabletMap::Spread({&kPartition, 1});
+  map = map.WithSplit({map[0], kTarget, PartitionId(9)});
+  table_.FollowTablets(map);
+  ASSERT_TRUE(table_.TakeCopies(kTarget, {kBucket, false, {CacheChange{"copy", "item", 0}}}, now_));
+  EXPECT_EQ(table_.listed_size(), held);
+  EXPECT_EQ(table_.bytes(), bytes);
+  for (int key = 0; key < 4 * kRoom; ++key) Put(key);
+  table_.FollowTablets(map.AfterSplit());
+  EXPECT_EQ(table_.listed_size(), 1U);
+  const CacheEntry* const copy = table_.Find(kTarget, "copy");
+  ASSERT_NE(copy, nullptr);
+  EXPECT_EQ(table_.bytes(), copy->memory());
+}
+
 }  // namespace cache_table_test
 }  // namespace henge

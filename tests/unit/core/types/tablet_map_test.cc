@@ -21,6 +21,13 @@ TabletMap MapOf(size_t count) {
   return TabletMap::Spread(partitions);
 }
 
+// The tablet in partition 20 has split into 1 and 2. Now 2 is paused, to split into 3 and 4.
+TabletMap Splitting() {
+  TabletMap map = MapOf(3).Renewed(/*chosen_for=*/6);
+  map = map.WithSplit({map[1], PartitionId(1), PartitionId(2)}).AfterSplit();
+  return map.WithSplit({map[2], PartitionId(3), PartitionId(4), 77});
+}
+
 bool IsRead(std::string_view bytes) {
   ByteReader in(bytes);
   TabletMap::Read(&in);
@@ -51,9 +58,9 @@ TEST(TabletMapTest, T55EachSlotLiesInOneTablet) {
 
 TEST(TabletMapTest, AWalkMeetsOnlyItsPartitions) {
   const TabletMap map = MapOf(3);
-  EXPECT_EQ(map.NextPartition(10), 10);
-  EXPECT_EQ(map.NextPartition(11), 20);
-  EXPECT_EQ(map.NextPartition(31), kPartitionCount);
+  EXPECT_EQ(map.PartitionToResume(0), 30);
+  EXPECT_EQ(map.PartitionAfter(PartitionId(30)), 20);
+  EXPECT_EQ(map.PartitionAfter(PartitionId(10)), kPartitionCount);
   EXPECT_FALSE(map.Uses(PartitionId(11)));
 }
 
@@ -71,7 +78,7 @@ TEST(TabletMapTest, AStoredKeyHashesToThePartitionOfItsTablet) {
 
 TEST(TabletMapTest, OnlyAllOfItsBytesAreRead) {
   EXPECT_FALSE(MapOf(1) == TabletMap::Together(PartitionId(10)));
-  for (const TabletMap& map : {TabletMap(), TabletMap::Together(PartitionId(16383)), MapOf(1), MapOf(7)}) {
+  for (const TabletMap& map : {TabletMap(), TabletMap::Together(PartitionId(16383)), MapOf(1), MapOf(7), Splitting()}) {
     std::string bytes;
     ByteWriter out(&bytes);
     map.Write(&out);
@@ -82,16 +89,26 @@ TEST(TabletMapTest, OnlyAllOfItsBytesAreRead) {
 }
 
 TEST(TabletMapTest, BadListsAreRefused) {
-  EXPECT_TRUE(IsRead(Varints({kListMark, 0, 1, 16382, 2})));
-  EXPECT_FALSE(IsRead(Varints({kListMark + 1, 0, 1, 16382, 2})));
-  EXPECT_FALSE(IsRead(Varints({kListMark, 0, 1, 16383, 2}))) << "a slot too many";
-  EXPECT_FALSE(IsRead(Varints({kListMark, 0, 1, 16382, 1}))) << "one partition twice";
-  EXPECT_FALSE(IsRead(Varints({kListMark, 0, 1, 16382, 16384}))) << "no such partition";
+  EXPECT_TRUE(IsRead(Varints({kListMark, 0, 1, 16382, 2, 0, 0, 0})));
+  EXPECT_FALSE(IsRead(Varints({kListMark + 1, 0, 1, 16382, 2, 0, 0, 0})));
+  EXPECT_FALSE(IsRead(Varints({kListMark, 0, 1, 16383, 2, 0, 0, 0}))) << "a slot too many";
+  EXPECT_FALSE(IsRead(Varints({kListMark, 0, 1, 16382, 1, 0, 0, 0}))) << "one partition twice";
+  EXPECT_FALSE(IsRead(Varints({kListMark, 0, 1, 16382, 16384, 0, 0, 0}))) << "no such partition";
   for (const size_t count : {kTabletsOfBucketMax, kTabletsOfBucketMax + 1}) {
     std::string bytes = Varints({kListMark, kPartitionCount - count, 0});
     for (uint64_t partition = 1; partition < count; ++partition) bytes += Varints({0, partition});
-    EXPECT_EQ(IsRead(bytes), count == kTabletsOfBucketMax);
+    EXPECT_EQ(IsRead(bytes + Varints({0, 0, 0})), count == kTabletsOfBucketMax);
   }
+}
+
+TEST(TabletMapTest, T59BadSplitsAreRefused) {
+  const auto is_read = [](uint64_t former, uint64_t low, uint64_t high, uint64_t source) {
+    return IsRead(Varints({kListMark, 0, 1, 16382, 2, 0, 1, 0, 16383, former, low, high, source}) + "8 bytes.");
+  };
+  EXPECT_TRUE(is_read(3, 4, 5, 2));
+  EXPECT_FALSE(is_read(1, 4, 5, 2)) << "a former tablet is listed";
+  for (const uint64_t high : {0U, 1U, 2U, 3U, 4U, 16384U}) EXPECT_FALSE(is_read(3, 4, high, 2)) << high;
+  for (const uint64_t source : {1U, 3U, 9U}) EXPECT_FALSE(is_read(3, 4, 5, source)) << source;
 }
 
 }  // namespace tablet_map_test

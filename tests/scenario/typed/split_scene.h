@@ -1,0 +1,122 @@
+// Four nodes and a database of one tablet, which a test splits.
+#pragma once
+
+#include <algorithm>
+#include <set>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/model/tablets/split_changes.h"
+#include "tests/scenario/typed/dispatcher_scene.h"
+
+namespace henge::sim {
+
+// A base, so that it outlives the scene.
+struct SplitBackups {
+  SimBackupFolder folder;
+};
+
+class SplitScenario : protected SplitBackups, public DispatcherScene {
+ protected:
+  using Keys = std::set<std::string>;
+
+  explicit SplitScenario(SceneOptions options = {.nodes = 4, .shards = 2})
+      : DispatcherScene(WithFolder(std::move(options), &folder)) {}
+
+  void Create(const BucketOrder& order = {.name = "wide", .kind = "typed", .redis_db = 0, .tablets = "1"}) {
+    Order(order);
+    const std::string tag(PartitionTag(Tablets()[0].partition));
+    leader_ = scene_.Owners(tag).at(0);
+    via_ = scene_.Owners(tag).at(1);
+    outsider_ = scene_.Others(tag).at(0);
+  }
+  TabletMap Tablets(int database = 0) { return FindDatabase(State(via_), database)->tablets; }
+  void Change(const StateChange& change) { ASSERT_EQ(scene_.Change(via_, change), absl::OkStatus()); }
+
+  RespValue Value(const std::string& line, int database = 0) {
+    return *ParseRespValue(Do(via_, absl::StrSplit(line, ' '), database));
+  }
+  std::string Text(const std::string& line, int database = 0) {
+    const RespValue value = Value(line, database);
+    return value.kind == RespValue::Kind::kInteger ? absl::StrCat(value.integer) : value.text;
+  }
+  Keys Fill(int count = 40, int database = 0) {
+    Keys keys;
+    std::string line = "MSET";
+    for (int i = 0; i < count; ++i) absl::StrAppend(&line, " ", *keys.insert(absl::StrCat("key", i)).first, " v");
+    EXPECT_EQ(Text(line, database), "OK");
+    scene_.Run(std::chrono::milliseconds(200));
+    return keys;
+  }
+  // Those of `keys` that have a value.
+  Keys Found(Keys keys, int database = 0) {
+    std::erase_if(keys, [&](const std::string& key) { return Text("EXISTS " + key, database) != "1"; });
+    return keys;
+  }
+
+  // The first two partitions for which `fits` accepts the owners are the targets.
+  TabletSplit SplitInto(const std::function<bool(const PreferenceList&)>& fits) {
+    std::vector<PartitionId> targets;
+    const TabletMap map = Tablets();
+    for (uint16_t p = 1; targets.size() < 2; ++p) {
+      if (!map.Uses(PartitionId(p)) && !map.IsFormer(PartitionId(p)) && fits(State(via_).owners.at(p)))
+        targets.emplace_back(p);
+    }
+    return {map[0], targets[0], targets[1]};
+  }
+  // The buckets forget their former tablets, so that a test can break T59.
+  void Begin(const TabletSplit& split) {
+    Change([split](ClusterState state) {
+      for (Bucket& bucket : state.buckets) {
+        if (bucket.tablets.is_ranged()) bucket.tablets = bucket.tablets.Renewed().WithSplit(split);
+      }
+      return state;
+    });
+  }
+  // All keys are copied, but the leader can't ask every member for the last step.
+  TabletSplit BeginAndHold() {
+    const PreferenceList same = State(via_).owners[Tablets()[0].partition.value()];
+    const TabletSplit split = SplitInto([&same](const PreferenceList& owners) { return owners == same; });
+    scene_.CutBoth(leader_, outsider_);
+    Begin(split);
+    scene_.Run(std::chrono::milliseconds(500));
+    EXPECT_NE(State(via_).FindSplit(), nullptr);
+    return split;
+  }
+  void Finish() {
+    scene_.Heal();
+    ASSERT_TRUE(scene_.Until([this] { return State(via_).FindSplit() == nullptr; }, kPatience));
+    scene_.Run(std::chrono::milliseconds(200));
+  }
+  void Split(size_t tablet) {
+    const TabletMap before = Tablets();
+    Change([source = before[tablet].partition](const ClusterState& state) {
+      return BeginSplit(state, FindDatabase(state, 0)->id, source, /*shards=*/2);
+    });
+    Finish();
+    ASSERT_EQ(Tablets().size(), before.size() + 1);
+  }
+  void SplitAt(std::string_view key) {
+    size_t tablet = 0;
+    while (!Tablets()[tablet].HasSlot(PartitionOf(key).value())) ++tablet;
+    Split(tablet);
+  }
+  bool AwaitErasure() {
+    const auto keeps = [this](const auto& node) { return node->running() && node->HasFormerTablets(State(via_)); };
+    return scene_.Until([&] { return std::ranges::none_of(scene_.nodes(), keeps); }, kPatience);
+  }
+
+  // Of the first tablet, as it was created.
+  int leader_ = 1;
+  int via_ = 1;  // its second owner gets all commands and orders
+  int outsider_ = 1;
+
+ private:
+  static SceneOptions WithFolder(SceneOptions options, SimBackupFolder* backups) {
+    options.backups = backups;
+    return options;
+  }
+};
+
+}  // namespace henge::sim
