@@ -115,7 +115,7 @@ StateChange LetStay(std::string name) {
 StateChange CommitPlan(TopologyPlan plan, bool force) {
   return [plan = std::make_shared<const TopologyPlan>(std::move(plan)),
           force](const ClusterState& state) -> absl::StatusOr<ClusterState> {
-    if (state.version != plan->version) {
+    if (state.version != plan->version && (plan->basis == nullptr || !DiffersOnlyBySplits(*plan->basis, state))) {
       return absl::AbortedError(absl::StrCat("the plan was made from version ", plan->version.value(),
                                              " of the cluster state, which is at ", state.version.value(),
                                              " now: nothing was changed. Look at 'henge cluster plan' again"));

@@ -178,11 +178,30 @@ size_t ZonesOf(const ClusterState& state, std::span<const MemberId> list) {
   return named.size() + unnamed;
 }
 
+bool DiffersOnlyBySplits(const ClusterState& earlier, const ClusterState& later) {
+  const auto may_split = [](const Bucket& bucket) { return bucket.tablets.is_ranged(); };
+  if (!later.moves.empty() || earlier.buckets.size() != later.buckets.size() ||
+      std::ranges::none_of(later.buckets, may_split)) {
+    return false;
+  }
+  ClusterState split = earlier;
+  split.version = later.version;
+  split.changes = later.changes;
+  split.splits_paused = later.splits_paused;
+  for (size_t i = 0; i < split.buckets.size(); ++i) split.buckets[i].tablets = later.buckets[i].tablets;
+  return split == later;
+}
+
 absl::StatusOr<TopologyPlan> PlanTopology(const ClusterState& state, const std::vector<MemberId>& absent) {
   if (absl::Status settled = CheckNothingMoves(state); !settled.ok()) return settled;
   const std::vector<Member> able = OwnersToBe(state);
   if (absl::Status enough = CheckCount(state, able); !enough.ok()) return enough;
   TopologyPlan plan{.version = state.version, .owners = SolveAssignment(able, state.replicas, state.owners)};
+  plan.basis = std::make_shared<const ClusterState>(state);
+  plan.only_tablets =
+      std::ranges::equal(plan.owners, state.owners, [](const PreferenceList& a, const PreferenceList& b) {
+        return std::is_permutation(a.begin(), a.end(), b.begin(), b.end());
+      });
   BalanceTablets(state, &plan.owners);
   plan.counts_new = !LeaveAbsentOut(state, absent, &plan.owners);
   CountMoves(state, able, &plan);
@@ -200,6 +219,7 @@ absl::StatusOr<TopologyPlan> PlanMissingCopies(const ClusterState& state, const 
   const bool zone_absent = ZonesOf(state, IdsOf(able)) < zones;
   TopologyPlan plan{
       .version = state.version, .owners = SolveAssignment(able, state.replicas, state.owners), .counts_new = false};
+  plan.basis = std::make_shared<const ClusterState>(state);
   BalanceTablets(state, &plan.owners);
   for (size_t p = 0; p < plan.owners.size(); ++p) {
     const PreferenceList& owners = state.owners[p];

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <span>
 #include <string>
 #include <vector>
@@ -52,9 +53,15 @@ struct TopologyPlan {
   std::vector<std::string> broken_rules;
   // Rules that are not kept, and were not kept before either, and risks that can't be measured; likewise.
   std::vector<std::string> unkept_rules;
-  Assignment owners;       // the preference lists at its end
-  bool counts_new = true;  // new members get their whole share (Member::is_new)
+  Assignment owners;          // the preference lists at its end
+  bool counts_new = true;     // new members get their whole share (Member::is_new)
+  bool only_tablets = false;  // the members have their shares of the ring, so it can only even out tablets
+  std::shared_ptr<const ClusterState> basis = {};  // the state that was planned from
 };
+
+// Whether a plan from `earlier` may still be committed in `later`. Splits may follow each other faster than an operator
+// reads a plan, and they change no owners.
+bool DiffersOnlyBySplits(const ClusterState& earlier, const ClusterState& later);
 
 // Plans from the present members. FAILED_PRECONDITION: partitions are still moving, no member may own anything, or
 // fewer members than replicas would be left although there are enough now.

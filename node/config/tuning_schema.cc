@@ -194,6 +194,11 @@ constexpr ConfigKey kTuningSchema[] = {
      {0, 1 << 30},
      "The records that FLUSHDB deletes one by one; a tenth of it in a spread bucket. A larger bucket is swapped for an "
      "empty one."},
+    {"limits.tablet_size",
+     ConfigKind::kBytes,
+     [](NodeConfig& c) { return &c.node.splits.tablet_bytes_max; },
+     {1 << 20, kConfigNoMax},
+     "A tablet of a spread bucket splits when it takes more than this on the disk of its first owner."},
     {"limits.cache_memory",
      ConfigKind::kBytes,
      [](NodeConfig& c) { return &c.node.cache_bytes_max; },

@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/slot.h"
+#include "membership/topology/topology_plan.h"
 #include "node/shards/command_link.h"
 #include "node/shards/identity.h"
 #include "node/shards/swap_member.h"
@@ -71,6 +72,7 @@ absl::Status Node::Start() {
                          LoadState(environment_.engine, options_.state, self(), options_.upgrade.levels));
   keeper_ = std::make_unique<StateKeeper>(self(), home, environment_.engine, std::move(stored), KeeperHooks());
   const RingPtr ring = keeper_->ring();
+  plans_valid_since_ = ring->version().value();
   ring_.store(ring, std::memory_order_release);
   HENGE_ASSIGN_OR_RETURN(RecoveryRecord recovery, RecoveryNote::LoadRecord(environment_.engine));
   recovery.recovering.merge(CopiesUnderWay(ring->state(), self()));
@@ -350,6 +352,7 @@ void Node::OnRebound(Closure ready) {
 }
 
 void Node::Adopt(const RingPtr& before, const RingPtr& ring) {
+  if (!DiffersOnlyBySplits(before->state(), ring->state())) plans_valid_since_ = ring->version().value();
   ring_.store(ring, std::memory_order_release);
   kept_.assign(kept_.size(), std::nullopt);
   NoteIfLeft(*ring);

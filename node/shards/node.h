@@ -123,6 +123,8 @@ class Node {
   MemberId self() const { return options_.self; }
   // By the newest cluster state of this node. Any thread. Two calls may return two states.
   RingPtr ring() const { return ring_.load(std::memory_order_acquire); }
+  // Only splits have changed the state since this version. Ask for ring() first. Any thread.
+  StateVersion plans_valid_since() const { return StateVersion(plans_valid_since_.load()); }
   // The cluster of a peer shuts this node out (Door::NoteShutOut). Any thread.
   void NoteShutOut(MemberId by, const absl::Status& refusal);
   StoreId store_id() const { return environment_.engine.store_id(); }
@@ -280,6 +282,7 @@ class Node {
   const NodeOptions options_;
   NodeEnvironment environment_;
   std::atomic<RingPtr> ring_;
+  std::atomic<uint64_t> plans_valid_since_ = 0;
   Door door_;
   ControlPlane control_plane_;
   std::unique_ptr<StateKeeper> keeper_;

@@ -12,7 +12,7 @@ TERMS = "docs/design/0060-linearizable-keys.md"
 TYPES = ("docs/design/0070-typed-buckets.md", "docs/design/0072-collections.md", "docs/design/0073-whole-batches.md",
          "docs/design/0080-caches.md", "docs/design/0009-lists-and-equal-replicas.md",
          "docs/design/0074-outages.md", "docs/design/0075-long-jobs.md", "docs/design/0076-swaps.md",
-         "docs/design/0077-tablets.md")
+         "docs/design/0077-tablets.md", "docs/design/0078-splits.md")
 # Letter of the number -> what it numbers, and the page with its table.
 TABLES = {"P": ("protocol rule", RULES), "H": ("hazard", HAZARDS), "I": ("invariant", HAZARDS),
           "T": ("rule", TERMS), "S": ("rule", "docs/design/0090-sites.md")}

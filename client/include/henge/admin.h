@@ -134,6 +134,16 @@ struct HotKeyView {
   double per_second = 0;  // uses in the last seconds, at least
 };
 
+// The split of a tablet that a node leads, or wants to begin.
+struct SplitView {
+  std::string bucket;  // others with the same tablets may take part
+  uint32_t first_slot = 0;
+  uint32_t last_slot = 0;
+  bool begun = false;
+  double share = 0;       // of the tablet that is copied, from 0 to 1
+  std::string waits_for;  // for people; empty = nothing
+};
+
 // A node's report about itself.
 struct NodeStatus {
   uint32_t member = 0;
@@ -166,6 +176,11 @@ struct NodeStatus {
   UpgradeView upgrade;
   std::string not_ready;  // why the next node may not be stopped yet; empty: it may, or the node doesn't say
   std::vector<HotKeyView> hot_keys = {};  // among its clients' requests, in the buckets that the caller may read
+
+  std::optional<SplitView> split = {};
+  bool splits_paused = false;
+  std::map<uint32_t, uint64_t> tablet_bytes = {};  // estimated, by the partition of each tablet that it owns
+  std::vector<uint32_t> shared_buckets = {};       // the ids of those that sites share, whose tablets never split
 
   // The value of the figure with this name, such as "henge_hints_delivered_total"; 0 if the node has none. Several with
   // this name are added up, or only those that have `label` as the value of a label.
@@ -378,8 +393,9 @@ struct PlanView {
   std::chrono::milliseconds time_left{0};  // at the recent pace; 0: unknown
   std::chrono::milliseconds paused_for{0};
   bool paused_longer = false;  // the pause is older than the node's process, and paused_for counts from its start
-  // By partition with a tablet or a together bucket: the estimated size of its largest copy, with all buckets in it.
-  std::map<uint32_t, uint64_t> partition_bytes = {};
+  uint32_t reordered = 0;      // partitions that would keep their owners, in another order
+  bool only_tablets = false;   // the members have their shares of the ring, so the plan can only even out tablets
+  uint64_t valid_since = 0;    // versions from this one on name the plan too, since only splits followed; 0: unknown
 };
 
 absl::StatusOr<PlanView> GetPlan(std::string_view endpoints, const AdminOptions& options);
@@ -398,12 +414,14 @@ struct TopologyOrder {
     kReplace,  // `successor` takes over the partitions of `name`; with `force` those of a lost member
     kPause,    // makes no further copies until kResume
     kResume,
+    kPauseSplits,  // cancels the split of a tablet, and begins no other until kResumeSplits
+    kResumeSplits,
   };
   Action action = Action::kSet;
   std::string name;
   std::optional<uint32_t> weight;
   std::optional<std::string> zone;
-  uint64_t planned = 0;  // PlanView::state_version. ABORTED if the state has moved on
+  uint64_t planned = 0;  // PlanView::state_version. ABORTED if more than splits have changed the state
   bool force = false;    // although the plan breaks rules, or although data may be lost
   std::string successor;
 };

@@ -167,6 +167,13 @@ absl::StatusOr<NodeStatus> FetchNodeStatus(std::string_view endpoint, const Admi
   for (const auto& one : reply->keys()) {
     status.keys.push_back({one.bucket(), one.live(), one.records(), one.estimated()});
   }
+  if (const v1::SplitProgress& split = reply->split(); reply->has_split()) {
+    status.split = SplitView{split.bucket(), split.first_slot(), split.last_slot(),
+                             split.begun(),  split.share(),      split.waits_for()};
+  }
+  status.splits_paused = reply->splits_paused();
+  for (const auto& entry : reply->tablet_bytes()) status.tablet_bytes[entry.first] = entry.second;
+  status.shared_buckets.assign(reply->shared_buckets().begin(), reply->shared_buckets().end());
   for (const auto& wait : reply->reaping_waits()) status.reaping_waits.push_back(WaitOf(wait));
   for (const auto& peer : reply->peers()) status.peers.push_back(PeerOf(peer));
   for (const auto& one : reply->hints()) {

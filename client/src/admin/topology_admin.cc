@@ -29,6 +29,10 @@ v1::TopologyAction ToWire(TopologyOrder::Action action) {
       return v1::TOPOLOGY_ACTION_PAUSE;
     case TopologyOrder::Action::kResume:
       return v1::TOPOLOGY_ACTION_RESUME;
+    case TopologyOrder::Action::kPauseSplits:
+      return v1::TOPOLOGY_ACTION_PAUSE_SPLITS;
+    case TopologyOrder::Action::kResumeSplits:
+      return v1::TOPOLOGY_ACTION_RESUME_SPLITS;
   }
   return v1::TOPOLOGY_ACTION_UNSPECIFIED;
 }
@@ -77,7 +81,9 @@ absl::StatusOr<PlanView> GetPlan(std::string_view endpoints, const AdminOptions&
   view.time = std::chrono::milliseconds(reply.time_ms());
   view.time_left = std::chrono::milliseconds(reply.left_ms());
   view.short_of_copies = reply.short_of_copies();
-  for (const auto& entry : reply.partition_bytes()) view.partition_bytes[entry.first] = entry.second;
+  view.reordered = reply.reordered();
+  view.only_tablets = reply.only_tablets();
+  view.valid_since = reply.valid_since();
   return view;
 }
 
@@ -95,6 +101,12 @@ absl::StatusOr<uint64_t> ChangeTopology(std::string_view endpoints, const Topolo
                                                    sdk::AdminMethod<v1::ChangeTopologyRequest, v1::ChangeTopologyReply>(
                                                        &v1::Admin::Stub::ChangeTopology),
                                                    request, options, sdk::Repeat::kChange));
+  const bool is_about_splits =
+      order.action == TopologyOrder::Action::kPauseSplits || order.action == TopologyOrder::Action::kResumeSplits;
+  if (is_about_splits && reply.code() == static_cast<uint32_t>(absl::StatusCode::kInvalidArgument)) {
+    return absl::FailedPreconditionError(
+        "nothing was changed, because the node runs a release that splits no tablets: finish the upgrade first");
+  }
   if (reply.code() != 0) return sdk::StatusOf(reply.code(), reply.message());
   return reply.state_version();
 }

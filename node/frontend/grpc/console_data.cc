@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <functional>
 #include <map>
 #include <set>
 #include <span>
@@ -53,6 +54,7 @@ constexpr int kPeersShownMax = 16;
 constexpr int kVersionsShownMax = 100;
 constexpr size_t kValueBytesShownMax = 256;
 constexpr size_t kHashFieldsShownMax = 20;
+constexpr size_t kTabletsShownMax = 12;
 
 absl::StatusOr<std::string> ToJson(const google::protobuf::Message& message) {
   google::protobuf::util::JsonPrintOptions options;
@@ -78,6 +80,7 @@ void Shorten(bool large_cluster, v1::NodeStatusReply* report) {
   });
   for (v1::EntropyPeer& peer : *report->mutable_entropy()) peer.clear_partitions();
   report->clear_hot_keys();
+  report->clear_tablet_bytes();
   if (!large_cluster) return;
   Drop(report->mutable_peers(), [](const v1::PeerStatus& peer) {
     return peer.connected() && !peer.disqualified() && peer.liveness() == "alive";
@@ -156,6 +159,32 @@ void BucketToProto(const Bucket& bucket, v1::ConsoleCluster::Bucket* out) {
     out->set_eviction(NameOf(bucket.cache->eviction));
   }
   if (bucket.redis_db.has_value()) out->set_redis_db(static_cast<uint32_t>(*bucket.redis_db));
+}
+
+void LargestTabletsToProto(const Ring& ring, const std::map<MemberId, MemberReport>& reports, v1::ConsoleCluster* out) {
+  std::map<uint32_t, uint64_t> sizes;
+  for (const auto& [member, report] : reports) {
+    if (report.status == nullptr) continue;
+    for (const auto& entry : report.status->tablet_bytes())
+      sizes[entry.first] = std::max<uint64_t>(sizes[entry.first], entry.second);
+  }
+  std::multimap<uint64_t, std::pair<const Bucket*, Tablet>, std::greater<>> largest;
+  for (const Bucket& bucket : ring.state().buckets) {
+    if (!bucket.tablets.is_ranged() || bucket.cache.has_value()) continue;
+    for (const Tablet& tablet : bucket.tablets.listed()) {
+      largest.emplace(sizes[tablet.partition.value()], std::pair(&bucket, tablet));
+      if (largest.size() > kTabletsShownMax) largest.erase(std::prev(largest.end()));
+    }
+  }
+  for (const auto& [bytes, one] : largest) {
+    const auto& [bucket, tablet] = one;
+    v1::ConsoleCluster::OfTablet* const shown = out->add_tablets();
+    shown->set_bucket(bucket->name);
+    shown->set_first_slot(tablet.first_slot);
+    shown->set_last_slot(tablet.last_slot);
+    shown->set_disk_bytes(bytes);
+    shown->set_owners(ring.state().NamesOf(ring.Owners(tablet.partition)));
+  }
 }
 
 // The last report of a member that has fallen silent says nothing about now.
@@ -257,6 +286,7 @@ absl::StatusOr<std::string> ConsoleData::ClusterJson(const ConsoleCaller& caller
   cluster.set_may_fail(static_cast<uint32_t>(health.may_fail));
   ProblemsToProto(state, look.members, &cluster);
   for (const Bucket& bucket : state.buckets) BucketToProto(bucket, cluster.add_buckets());
+  LargestTabletsToProto(*ring, look.members, &cluster);
   if (look.moves != nullptr) *cluster.mutable_moves() = *look.moves;
   KeyAccess keys = KeyAccessOf(security_, caller);
   cluster.set_keys(KeysToProto(keys.kind));

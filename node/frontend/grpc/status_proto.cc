@@ -4,8 +4,10 @@
 #include <chrono>
 #include <vector>
 
+#include "coordinator/scan/scan_cursor.h"
 #include "node/frontend/grpc/explain_proto.h"
 #include "node/frontend/grpc/figures_proto.h"
+#include "node/rpc/status_convert.h"
 
 namespace henge {
 namespace {
@@ -70,6 +72,24 @@ void PeerEntropyToProto(const PeerEntropy& peer, v1::EntropyPeer* to) {
   }
 }
 
+void SplitsToProto(const NodeFigures& figures, const ClusterState& state, v1::NodeStatusReply* reply) {
+  reply->set_splits_paused(state.splits_paused);
+  for (const auto& [partition, bytes] : figures.tablet_bytes)
+    (*reply->mutable_tablet_bytes())[uint32_t{partition.value()}] = bytes;
+  for (const Bucket& bucket : state.buckets) {
+    if (bucket.shared()) reply->add_shared_buckets(bucket.id.value());
+  }
+  if (!figures.split.has_value()) return;
+  const SplitStatus& split = *figures.split;
+  v1::SplitProgress* const out = reply->mutable_split();
+  out->set_bucket(split.bucket);
+  out->set_first_slot(split.tablet.first_slot);
+  out->set_last_slot(split.tablet.last_slot);
+  out->set_begun(split.has_begun);
+  out->set_share(static_cast<double>(split.progress.segments) / kPartitionSegments);
+  out->set_waits_for(MessageToWire(absl::UnavailableError(split.progress.waits_for)));
+}
+
 }  // namespace
 
 void PeerToProto(const PeerHub::PeerState& peer, const NodeFigures& figures, v1::PeerStatus* out) {
@@ -99,6 +119,7 @@ void NodeFiguresToProto(const NodeFigures& figures, const FigureList& before, co
     reply->mutable_reaping_waits()->rbegin()->set_partitions(partitions);
   }
   reply->set_disk(DiskName(figures.disk));
+  SplitsToProto(figures, state, reply);
   for (const BucketKeys& keys : figures.keys) {
     v1::BucketKeys* shown = reply->add_keys();
     shown->set_bucket(keys.bucket.value());

@@ -106,6 +106,8 @@ class TabletsTest(PortTest):
             self.run_henge(f"backup restore one --into db4={name}")
         self.assertEqual(together("MGET", *KEYS), KEYS)
         self.assertEqual(self.run_henge("bucket show anew")["tablets"], "7")
+        self.run_henge("bucket convert db4 --tablets 2")
+        self.assertIn("converted from other tablets", self.attempt("backup restore one --merge --into db4").stderr)
 
 
 if __name__ == "__main__":

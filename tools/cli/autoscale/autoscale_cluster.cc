@@ -161,9 +161,12 @@ absl::StatusOr<ClusterLook> AutoscaleCluster::Look(const autoscale::Change* endi
   look.paused = std::ranges::any_of(state.moves, [](const auto& one) { return one.second.paused; });
   if (look.moving > 0) return look;
   HENGE_ASSIGN_OR_RETURN(PlanView plan, GetPlan(Endpoints(), options_));
-  if (plan.state_version != look.version) return absl::AbortedError("the cluster state has changed during the look");
+  const uint64_t oldest = plan.valid_since != 0 ? plan.valid_since : plan.state_version;
+  if (look.version < oldest || look.version > plan.state_version)
+    return absl::AbortedError("the cluster state has changed during the look");
   look.staged = HasStagedChange(state);
-  look.copies_planned = plan.copies;
+  // After a split the plan may even out tablets, although nobody has staged a change.
+  look.copies_planned = plan.only_tablets ? 0 : plan.copies;
   look.broken_rules = std::move(plan.broken_rules);
   look.refusal = std::move(plan.refusal);
   return look;

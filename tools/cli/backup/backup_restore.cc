@@ -224,8 +224,9 @@ std::vector<BackupWorkView> RestoreUndropped(const BackupNodes& nodes, const std
     std::vector<BackupWorkView> works = Distribute(nodes, with_all, step);
     absl::Status& status = works.front().status;
     const auto says = [&status](const absl::Status& why) { return absl::StrContains(status.message(), why.message()); };
-    const auto unfit = std::ranges::find_if(step.buckets, [&says](const BackupStep::OfBucket& bucket) {
-      return says(DroppedSinceBackup(bucket.to)) || says(PerhapsFlushedSinceBackup(bucket.to));
+    const auto unfit = std::ranges::find_if(step.buckets, [&](const BackupStep::OfBucket& bucket) {
+      return says(DroppedSinceBackup(bucket.to)) ||
+             absl::StrContains(status.message(), absl::StrCat("bucket ", bucket.to, " was converted "));
     });
     if (!all_buckets || unfit == step.buckets.end()) {
       status.Update(refusal);
@@ -234,7 +235,7 @@ std::vector<BackupWorkView> RestoreUndropped(const BackupNodes& nodes, const std
     if (says(DroppedSinceBackup(unfit->to))) {
       news->left_out.push_back(unfit->to);
     } else {
-      refusal = PerhapsFlushedSinceBackup(unfit->to);
+      refusal = status;
     }
     step.buckets.erase(unfit);
   }

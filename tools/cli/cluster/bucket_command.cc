@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,6 +20,7 @@
 #include "core/model/ring/bucket_changes.h"
 #include "henge/admin.h"
 #include "tools/cli/cluster/convert_command.h"
+#include "tools/cli/cluster/tablet_list.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/command_tree.h"
 #include "tools/cli/common/commands.h"
@@ -130,10 +132,12 @@ ExitCode List(Context& context) {
                {.title = "MAX MEMORY", .only_if_used = true},
                {.title = "EVICTION", .only_if_used = true},
                {.title = "SHARED", .only_if_used = true}});
+  std::map<std::string, std::string> tablets = SummarizeTablets(context);
   for (const BucketView& bucket : *buckets) {
+    tablets.try_emplace(bucket.name, bucket.tablets);
     table.AddRow({bucket.name, absl::StrCat(bucket.id), bucket.kind == "typed" ? "merged" : bucket.conflict,
                   QuorumText(bucket.read_quorum), QuorumText(bucket.write_quorum), bucket.mode, bucket.durability,
-                  TtlText(bucket.ttl), bucket.kind, bucket.placement, bucket.tablets, DatabaseText(bucket),
+                  TtlText(bucket.ttl), bucket.kind, bucket.placement, tablets[bucket.name], DatabaseText(bucket),
                   BoundText(bucket), bucket.eviction, SharedText(bucket, sites)});
   }
   table.Print(context.out());

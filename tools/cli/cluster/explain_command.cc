@@ -144,7 +144,10 @@ void PrintForPeople(Context& context, const std::string& key, const Explanation&
   std::ostream& out = context.out();
   out << "key              " << Escape(key) << '\n' << "bucket           " << context.flags().bucket << '\n';
   const TabletMap tablets = TabletsOfChosenBucket(context, state);
-  if (tablets.is_ranged()) out << "tablet           " << TabletOfKeyInWords(tablets, key) << '\n';
+  if (tablets.is_ranged()) {
+    out << "tablet           " << TabletOfKeyInWords(tablets, key) << TabletSizeInWords(context, state, found.partition)
+        << '\n';
+  }
   out << "partition        " << found.partition << ", segment " << found.segment << ", layout epoch "
       << found.layout_epoch << '\n'
       << "preference list  " << Names(state, found.owners) << '\n';

@@ -20,6 +20,7 @@
 #include "tools/cli/cluster/member_problems.h"
 #include "tools/cli/cluster/move_progress.h"
 #include "tools/cli/cluster/status_json.h"
+#include "tools/cli/cluster/tablet_list.h"
 #include "tools/cli/cluster/upgrade_command.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/commands.h"
@@ -329,6 +330,7 @@ ExitCode Show(Context& context, const Ring& ring, const std::vector<MemberAnswer
   SayMissingCopies(context, ring.state());
   SayReapingWaits(context, ring.state(), answers);
   SayUpgrade(context, answers);
+  SaySplits(context, answers);
   for (const std::string& line : SiteProblems(sites.value_or(SitesView()))) context.Say(line);
   return health.whole() ? ExitCode::kOk : ExitCode::kUnavailable;
 }

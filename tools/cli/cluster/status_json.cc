@@ -51,6 +51,12 @@ Json StatusJson(const NodeStatus& status) {
                              {"calls", peer.calls},
                              {"failures", peer.failures}});
   }
+  json["splits_paused"] = status.splits_paused;
+  if (status.split.has_value()) {
+    const SplitView& split = *status.split;
+    json["split"] = Json{{"bucket", split.bucket}, {"first_slot", split.first_slot}, {"last_slot", split.last_slot},
+                         {"begun", split.begun},   {"share", split.share},           {"waits_for", split.waits_for}};
+  }
   json["figures"] = FiguresJson(status, "");
   return json;
 }

@@ -1,7 +1,10 @@
 #include "tools/cli/cluster/tablet_list.h"
 
+#include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -13,11 +16,26 @@
 namespace henge::cli {
 namespace {
 
+// The largest copy of each partition.
+using TabletSizes = std::map<uint32_t, uint64_t>;
+
+TabletSizes FetchTabletSizes(Context& context, const ClusterState& state) {
+  AdminOptions options = context.ForAdmin();
+  // A member that hangs must not hold the command up, since the other owners know the sizes too.
+  options.timeout = std::min(options.timeout, std::chrono::milliseconds(1000));
+  TabletSizes sizes;
+  for (const MemberAnswer& answer : AskMembers(state, options)) {
+    if (!answer.status.ok()) continue;
+    for (const auto& [partition, bytes] : answer.status->tablet_bytes)
+      sizes[partition] = std::max(sizes[partition], bytes);
+  }
+  return sizes;
+}
+
 // None if no owner has reported any bytes.
-std::optional<uint64_t> BytesAtTablet(const absl::StatusOr<PlanView>& plan, const Tablet& tablet) {
-  if (!plan.ok()) return std::nullopt;
-  const auto found = plan->partition_bytes.find(tablet.partition.value());
-  if (found == plan->partition_bytes.end()) return std::nullopt;
+std::optional<uint64_t> BytesAtTablet(const TabletSizes& sizes, const Tablet& tablet) {
+  const auto found = sizes.find(tablet.partition.value());
+  if (found == sizes.end()) return std::nullopt;
   return found->second;
 }
 
@@ -36,10 +54,10 @@ TabletMap TabletsOfChosenBucket(const Context& context, const ClusterState& stat
 void PrintTablets(Context& context, const Ring& ring) {
   const TabletMap tablets = TabletsOfChosenBucket(context, ring.state());
   if (tablets.is_per_slot()) return;
-  const absl::StatusOr<PlanView> plan = GetPlan(context.flags().endpoints, context.ForAdmin());
+  const TabletSizes sizes = FetchTabletSizes(context, ring.state());
   Table table({{"SLOTS"}, {"PARTITION", Table::Align::kRight}, {"ON DISK", Table::Align::kRight}, {"OWNERS"}});
   for (const Tablet& tablet : tablets.listed()) {
-    const std::optional<uint64_t> bytes = BytesAtTablet(plan, tablet);
+    const std::optional<uint64_t> bytes = BytesAtTablet(sizes, tablet);
     table.AddRow({absl::StrCat(tablet.first_slot, "-", tablet.last_slot), absl::StrCat(tablet.partition.value()),
                   bytes.has_value() ? HumanBytes(*bytes) : "-", ring.state().NamesOf(ring.Owners(tablet.partition))});
   }
@@ -51,9 +69,9 @@ void PrintTablets(Context& context, const Ring& ring) {
 void AddTabletsToJson(Context& context, const Ring& ring, Json& json) {
   const TabletMap tablets = TabletsOfChosenBucket(context, ring.state());
   if (tablets.is_per_slot()) return;
-  const absl::StatusOr<PlanView> plan = GetPlan(context.flags().endpoints, context.ForAdmin());
+  const TabletSizes sizes = FetchTabletSizes(context, ring.state());
   for (const Tablet& tablet : tablets.listed()) {
-    const std::optional<uint64_t> bytes = BytesAtTablet(plan, tablet);
+    const std::optional<uint64_t> bytes = BytesAtTablet(sizes, tablet);
     Json row = {
         {"first_slot", tablet.first_slot}, {"last_slot", tablet.last_slot}, {"partition", tablet.partition.value()}};
     row["partition_bytes"] = bytes.has_value() ? Json(*bytes) : Json(nullptr);
@@ -75,6 +93,55 @@ void AddTabletOfKeyToJson(const TabletMap& tablets, const std::string& key, Json
   if (!tablet.has_value()) return;
   json["slot"] = PartitionOf(key).value();
   json["tablet"] = Json{{"first_slot", tablet->first_slot}, {"last_slot", tablet->last_slot}};
+}
+
+std::string TabletSizeInWords(Context& context, const ClusterState& state, uint32_t partition) {
+  const uint64_t bytes = FetchTabletSizes(context, state)[partition];
+  return bytes == 0 ? "" : absl::StrCat(", ", HumanBytes(bytes), " on disk");
+}
+
+std::map<std::string, std::string> SummarizeTablets(Context& context) {
+  const absl::StatusOr<Ring> ring = FetchRing(context);
+  std::map<std::string, std::string> summaries;
+  if (!ring.ok()) return summaries;
+  TabletSizes sizes;
+  for (const Bucket& bucket : ring->state().buckets) {
+    if (!bucket.tablets.is_ranged()) continue;
+    if (summaries.empty()) sizes = FetchTabletSizes(context, ring->state());
+    std::set<MemberId> nodes;
+    uint64_t largest = 0;
+    for (const Tablet& tablet : bucket.tablets.listed()) {
+      for (const MemberId owner : ring->Owners(tablet.partition)) nodes.insert(owner);
+      if (!bucket.cache.has_value()) largest = std::max(largest, BytesAtTablet(sizes, tablet).value_or(0));
+    }
+    summaries[bucket.name] =
+        absl::StrCat(bucket.tablets.size(), " on ", nodes.size(), nodes.size() == 1 ? " node" : " nodes",
+                     largest == 0 ? "" : ", up to " + HumanBytes(largest));
+  }
+  return summaries;
+}
+
+std::string NameOfSplit(const SplitView& split) {
+  return absl::StrCat("the split of slots ", split.first_slot, "-", split.last_slot, " of bucket ", split.bucket);
+}
+
+bool AreSplitsPaused(const std::vector<MemberAnswer>& answers) {
+  return std::ranges::any_of(answers,
+                             [](const MemberAnswer& one) { return one.status.ok() && one.status->splits_paused; });
+}
+
+void SaySplits(Context& context, const std::vector<MemberAnswer>& answers) {
+  if (AreSplitsPaused(answers)) {
+    context.Say("the splits of tablets are paused: run 'henge cluster resume --splits'");
+    return;
+  }
+  for (const MemberAnswer& answer : answers) {
+    if (!answer.status.ok()) continue;
+    const std::optional<SplitView>& split = answer.status->split;
+    if (!split.has_value()) continue;
+    context.Say(split->waits_for.empty() ? absl::StrCat(NameOfSplit(*split), " has copied ", Percent(split->share, 1))
+                                         : absl::StrCat(NameOfSplit(*split), " waits: ", split->waits_for));
+  }
 }
 
 }  // namespace henge::cli

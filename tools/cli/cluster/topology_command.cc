@@ -24,7 +24,8 @@ struct TopologyCommand {
   std::string action;
   std::vector<std::string> arguments;  // what follows the action
   bool force = false;
-  bool wait = false;  // until nothing moves
+  bool wait = false;    // until nothing moves
+  bool splits = false;  // the order is for them, and not for the moves
 };
 
 struct TopologyArgument {
@@ -37,7 +38,8 @@ struct TopologyRow {
   const char* help;
   TopologyArgument arguments[2] = {};
   bool waits = false;
-  const char* force = nullptr;  // the help of that flag
+  const char* force = nullptr;   // the help of that flag
+  const char* splits = nullptr;  // likewise
 };
 
 constexpr TopologyArgument kMemberArgument = {"NAME", "The member"};
@@ -51,8 +53,8 @@ constexpr TopologyRow kTopologyRows[] = {
      "Although the plan breaks rules"},
     {"status", "Show how far the moves are"},
     {"wait", "Wait until nothing moves any more"},
-    {"pause", "Make no further copies for now"},
-    {"resume", "Go on with paused moves", {}, true},
+    {"pause", "Make no further copies for now", {}, false, nullptr, "Pause the splits of tablets instead"},
+    {"resume", "Go on with paused moves", {}, true, nullptr, "Resume the splits of tablets instead"},
     {"abort", "Turn the moves back", {}, true},
     {"join", "Tell how to start a node that becomes a member"},
     {"weight", "Stage another share of the data for a member", {kMemberArgument, {"WEIGHT", "A whole number from 1"}}},
@@ -89,6 +91,7 @@ Json JsonOfPlan(const PlanView& plan) {
   json["plan"] = plan.state_version;
   json["refusal"] = plan.refusal;
   json["copies_planned"] = plan.copies;
+  json["partitions_reordered"] = plan.reordered;
   json["copy_bytes"] = plan.copy_bytes;
   json["broken_rules"] = plan.broken_rules;
   json["unkept_rules"] = plan.unkept_rules;
@@ -179,6 +182,13 @@ ExitCode ShowPlan(Context& context) {
   ShowZones(context, *plan);
   for (const std::string& rule : plan->broken_rules) context.out() << "\nbreaks a rule: " << rule << '\n';
   for (const std::string& rule : plan->unkept_rules) context.out() << "\nnote: " << rule << '\n';
+  if (plan->copies == 0 && plan->reordered > 0) {
+    context.out() << "\nno data would be copied, but " << plan->reordered
+                  << (plan->reordered == 1 ? " partition" : " partitions")
+                  << " would get another first owner. To do it: henge cluster commit " << plan->state_version
+                  << (plan->broken_rules.empty() ? "" : " --force") << '\n';
+    return ExitCode::kOk;
+  }
   if (plan->copies == 0) {
     context.out() << "\nthe data lies where it should: nothing would move\n";
     return ExitCode::kOk;
@@ -211,6 +221,10 @@ absl::StatusOr<TopologyOrder> OrderOf(const TopologyCommand& command) {
   using Action = TopologyOrder::Action;
   const std::vector<std::string>& words = command.arguments;
   TopologyOrder order{.force = command.force};
+  if (command.splits) {
+    order.action = command.action == "pause" ? Action::kPauseSplits : Action::kResumeSplits;
+    return order;
+  }
   if (words.empty()) {
     order.action = command.action == "abort"   ? Action::kAbort
                    : command.action == "pause" ? Action::kPause
@@ -240,17 +254,19 @@ absl::StatusOr<TopologyOrder> OrderOf(const TopologyCommand& command) {
   return order;
 }
 
-// The members of the plan that `order` commits. Empty for other orders, and if it is not the present plan.
+// The members of the plan that `order` commits. Empty for other orders, and if the node is behind.
 std::vector<PlanView::OfMember> PlannedBy(const Context& context, const TopologyOrder& order) {
   if (order.action != TopologyOrder::Action::kCommit) return {};
   absl::StatusOr<PlanView> plan = GetPlan(context.flags().endpoints, context.ForAdmin());
-  if (!plan.ok() || plan->state_version != order.planned) return {};
+  if (!plan.ok() || plan->state_version < order.planned) return {};
   return std::move(plan->members);
 }
 
 std::string DoneText(const TopologyCommand& command) {
   const std::vector<std::string>& words = command.arguments;
   const char* const look = "; 'henge cluster status' shows how far they are";
+  if (command.splits)
+    return command.action == "pause" ? "no tablet splits until 'henge cluster resume --splits'" : "tablets split again";
   if (command.action == "commit") return absl::StrCat("the moves have begun", look);
   if (command.action == "abort") {
     return absl::StrCat("the moves turn back", look,
@@ -284,6 +300,7 @@ ExitCode RunTopology(Context& context, const TopologyCommand& command) {
   if (command.action == "status") return ShowStatus(context);
   if (command.action == "wait") return WaitForMoves(context);
   if (command.action == "join") return ShowJoinGuide(context);
+  if (command.splits && command.wait) return context.UsageError("--wait is for moves: 'henge status' shows the splits");
   const absl::StatusOr<TopologyOrder> order = OrderOf(command);
   if (!order.ok()) return context.Fail(order.status());
   const std::vector<PlanView::OfMember> planned =
@@ -312,6 +329,7 @@ void DeclareTopologyCommands(CLI::App& cluster, Action& chosen) {
     }
     if (row.waits) command.add_flag("--wait", flags->wait, "Wait until nothing moves any more");
     if (row.force != nullptr) command.add_flag("--force", flags->force, row.force);
+    if (row.splits != nullptr) command.add_flag("--splits", flags->splits, row.splits);
   }
 }
 

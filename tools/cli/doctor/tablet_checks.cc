@@ -2,22 +2,44 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <string>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "core/model/tablets/tablet_choice.h"
+#include "tools/cli/cluster/tablet_list.h"
 
 namespace henge::cli {
 namespace {
 
 constexpr double kTabletLoadWarn = 1.3;
 
-// Clients don't learn from the cluster state whether a bucket is shared.
-std::string WayToMoreTablets(const Bucket& bucket, const std::string& count) {
-  if (bucket.cache.has_value()) return absl::StrCat("drop the cache, and create it again with --tablets ", count);
-  return absl::StrCat("run 'henge bucket convert ", bucket.name, " --tablets ", count,
-                      "'. If sites share the bucket, export it and import it into a new one instead");
+std::string WayToMoreTablets(const Bucket& bucket, bool is_shared, const std::string& count) {
+  if (is_shared)
+    return absl::StrCat("a shared bucket never splits: export it, and import it into a new one with --tablets ", count);
+  const char* const why = "their number was chosen for a cluster of this size: ";
+  if (bucket.cache.has_value()) return absl::StrCat(why, "drop the cache, and create it again with --tablets ", count);
+  return absl::StrCat(why, "run 'henge bucket convert ", bucket.name, " --tablets ", count, "'");
+}
+
+void CheckWaitingSplits(const ExaminedCluster& cluster, std::vector<Finding>* findings) {
+  for (const MemberAnswer& answer : cluster.answers) {
+    if (!answer.status.ok()) continue;
+    const std::optional<SplitView>& split = answer.status->split;
+    if (!split.has_value() || split->waits_for.empty()) continue;
+    if (split->first_slot == split->last_slot) {
+      findings->push_back({Urgency::kWarning, answer.member->name,
+                           absl::StrCat("slot ", split->first_slot, " of bucket ", split->bucket,
+                                        " is larger than limits.tablet_size, and a single slot can't split"),
+                           "spread its keys over more hash tags, or raise limits.tablet_size"});
+    } else {
+      findings->push_back({Urgency::kWarning, answer.member->name,
+                           absl::StrCat(NameOfSplit(*split), " waits: ", split->waits_for),
+                           "remove that cause if it lasts; the split then goes on by itself"});
+    }
+  }
 }
 
 // The member's part of the slots, as their first owner or as any owner, divided by its part of the ring.
@@ -36,7 +58,8 @@ double TabletLoadOf(const ExaminedCluster& cluster, const TabletMap& tablets, co
   return std::max(owned, first * ring_copies / kPartitionCount) / answer.ownership.owned;
 }
 
-void CheckTabletLoads(const ExaminedCluster& cluster, const Bucket& bucket, std::vector<Finding>* findings) {
+void CheckTabletLoads(const ExaminedCluster& cluster, const Bucket& bucket, bool is_shared,
+                      std::vector<Finding>* findings) {
   std::string busiest;
   double highest = kTabletLoadWarn;
   for (const MemberAnswer& answer : cluster.answers) {
@@ -49,29 +72,38 @@ void CheckTabletLoads(const ExaminedCluster& cluster, const Bucket& bucket, std:
   const size_t more = std::min(2 * bucket.tablets.size(), kTabletsOfBucketMax);
   findings->push_back({Urgency::kWarning, busiest,
                        absl::StrFormat("it has %.2f times its share of the tablets of bucket %s", highest, bucket.name),
-                       absl::StrCat("if 'henge cluster plan' has moves, commit them. Otherwise ",
-                                    WayToMoreTablets(bucket, absl::StrCat(more)))});
+                       absl::StrCat("if 'henge cluster plan' has moves, commit them. Otherwise, ",
+                                    WayToMoreTablets(bucket, is_shared, absl::StrCat(more)))});
 }
 
 }  // namespace
 
 void CheckTablets(const ExaminedCluster& cluster, std::vector<Finding>* findings) {
   const ClusterState& state = cluster.ring.state();
-  if (!state.moves.empty()) return;
+  if (AreSplitsPaused(cluster.answers)) {
+    findings->push_back(
+        {Urgency::kWarning, "cluster", "the splits of tablets are paused", "henge cluster resume --splits"});
+  } else if (state.moves.empty()) {
+    CheckWaitingSplits(cluster, findings);
+  }
+  const auto first = std::ranges::find_if(cluster.answers, [](const MemberAnswer& one) { return one.status.ok(); });
+  if (!state.moves.empty() || first == cluster.answers.end()) return;
   size_t shards = 0;
   for (const MemberAnswer& answer : cluster.answers) {
     if (answer.ownership.owned > 0) shards += answer.status.ok() ? answer.status->shards : 1;
   }
   for (const Bucket& bucket : state.buckets) {
-    if (!bucket.tablets.is_ranged()) continue;
+    const bool is_shared = std::ranges::count(first->status->shared_buckets, bucket.id.value()) > 0;
+    const bool is_chosen = bucket.tablets.chosen_for() == CountShards(state, static_cast<int>(first->status->shards));
+    if (!bucket.tablets.is_ranged() || (!is_shared && !is_chosen)) continue;
     if (bucket.tablets.size() >= std::min(shards, kTabletsOfBucketMax)) {
-      CheckTabletLoads(cluster, bucket, findings);
+      CheckTabletLoads(cluster, bucket, is_shared, findings);
       continue;
     }
     findings->push_back({Urgency::kWarning, "cluster",
                          absl::StrCat("bucket ", bucket.name, " has too few tablets: its commands run on at most ",
                                       bucket.tablets.size(), " of the ", shards, " shards"),
-                         WayToMoreTablets(bucket, "auto")});
+                         WayToMoreTablets(bucket, is_shared, "auto")});
   }
 }
 

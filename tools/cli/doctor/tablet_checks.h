@@ -8,7 +8,7 @@
 
 namespace henge::cli {
 
-// Warns of each bucket that has fewer tablets than the cluster has shards, or that burdens one member.
+// Warns of splits that are paused or wait, and of tablets that are too coarse but won't split by themselves.
 void CheckTablets(const ExaminedCluster& cluster, std::vector<Finding>* findings);
 
 }  // namespace henge::cli

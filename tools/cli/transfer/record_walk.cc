@@ -6,6 +6,7 @@
 #include <span>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/quantity.h"
@@ -44,13 +45,26 @@ absl::Status CheckFitsCsv(const ScanPage& page) {
                                                  ", for which CSV has no place: leave out --format csv"));
 }
 
-// The first item behind `last_key`.
-size_t FirstNew(const ScanPage& page, const Bucket& bucket, const std::optional<std::string>& last_key) {
-  if (!last_key.has_value()) return 0;
+// As WalkPosition::tablet.
+std::optional<uint32_t> WalkedTabletOf(const Bucket& bucket, const std::string& key) {
+  if (!bucket.tablets.is_ranged()) return std::nullopt;
+  return bucket.tablets.PartitionOfKey(key).value();
+}
+
+// The first item behind the last key of `from`. It fetches the bucket after the page, so that it sees a split before
+// that.
+absl::StatusOr<size_t> FirstNew(Context& context, const ScanPage& page, const WalkPosition& from) {
+  if (!from.last_key.has_value() || page.items.empty()) return size_t{0};
+  HENGE_ASSIGN_OR_RETURN(const Bucket bucket, WalkedBucket(context));
+  // A page lies in one tablet, and positions compare only within that.
+  if (WalkedTabletOf(bucket, page.items.front().key) != from.tablet) return size_t{0};
   const auto position = [&bucket](const std::string& key) {
     return ScanPositionOf(bucket.id, StoredKey(bucket, key).key);
   };
-  const std::string last = position(*last_key);
+  // The node that gave the page may have known of a split before the one that gave the bucket.
+  const auto precedes = [&](const ScanItem& a, const ScanItem& b) { return position(a.key) < position(b.key); };
+  if (from.tablet.has_value() && !std::ranges::is_sorted(page.items, precedes)) return size_t{0};
+  const std::string last = position(*from.last_key);
   const auto at = std::partition_point(page.items.begin(), page.items.end(),
                                        [&](const ScanItem& item) { return position(item.key) <= last; });
   return static_cast<size_t>(at - page.items.begin());
@@ -101,6 +115,7 @@ std::string EncodePosition(const WalkPosition& position) {
   if (position.last_key.has_value()) {
     absl::StrAppend(&token, ".",
                     position.last_key->empty() ? kEmptyKeyToken : absl::WebSafeBase64Escape(*position.last_key));
+    if (position.tablet.has_value()) absl::StrAppend(&token, ".", *position.tablet);
   }
   // The start of the ring encodes to nothing, but a token must not be empty.
   return token.empty() ? "." : token;
@@ -108,12 +123,13 @@ std::string EncodePosition(const WalkPosition& position) {
 
 absl::StatusOr<WalkPosition> DecodePosition(const std::string& token) {
   WalkPosition position;
-  std::vector<std::string> parts = absl::StrSplit(token, absl::MaxSplits('.', 1));
+  std::vector<std::string> parts = absl::StrSplit(token, absl::MaxSplits('.', 2));
   bool good = absl::WebSafeBase64Unescape(parts[0], &position.cursor);
-  if (parts.size() == 2 && !parts[1].empty()) {
+  if (parts.size() >= 2 && !parts[1].empty()) {
     std::string& key = position.last_key.emplace();
     good = good && (parts[1] == kEmptyKeyToken || absl::WebSafeBase64Unescape(parts[1], &key));
   }
+  if (parts.size() == 3) good = good && !parts[1].empty() && absl::SimpleAtoi(parts[2], &position.tablet.emplace());
   if (good && !token.empty()) return position;
   return absl::InvalidArgumentError(
       absl::StrCat("'", token, "' is not a cursor: pass on what an earlier run printed, or start without one"));
@@ -146,13 +162,16 @@ WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags,
   options.timeout = context.flags().timeout;
   WalkResult result;
   result.next = EncodePosition(position);
-  const absl::StatusOr<Bucket> bucket = !position.last_key.has_value() ? Bucket() : WalkedBucket(context);
-  result.status = bucket.status();
+  // These tablets are no newer than any page. If they are outdated or unknown, the next run only repeats a page.
+  const Bucket bucket = WalkedBucket(context).value_or(Bucket());
   while (result.status.ok() && !result.done && (flags.limit == 0 || result.records < flags.limit)) {
     auto page = client.Scan(position.cursor, options);
     result.status = page.ok() && flags.to_csv ? CheckFitsCsv(*page) : page.status();
     if (!result.status.ok()) break;
-    size_t next = FirstNew(*page, *bucket, position.last_key);
+    const absl::StatusOr<size_t> first = FirstNew(context, *page, position);
+    result.status = first.status();
+    if (!first.ok()) break;
+    size_t next = *first;
     // Pages may be shorter than they were, so the key may lie on a later one.
     const bool passed = next < page->items.size();
     OmittedMembers omitted(Redis(client, {.bucket = options.bucket, .timeout = options.timeout}));
@@ -168,9 +187,10 @@ WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags,
         result.bytes += item.key.size() + ValueBytes(item);
       }
       position.last_key = item.key;
+      position.tablet = WalkedTabletOf(bucket, item.key);
     }
     if (next == page->items.size()) {
-      position = {page->cursor, passed ? std::nullopt : position.last_key};
+      position = {page->cursor, passed ? std::nullopt : position.last_key, position.tablet};
       result.done = page->done;
     }
     result.next = EncodePosition(position);

@@ -1,7 +1,8 @@
 // Walks over the records of a bucket in ring order, page by page; for scan and export.
 //
 // A token of text holds a position between two records, also for another process. It has the page's cursor and the last
-// key that was handled since. The walk goes on behind that key, also if it is gone by then.
+// key that was handled since. The walk goes on behind that key, also if it is gone by then. If the key's tablet has
+// split meanwhile, the page has another order, and comes again as a whole.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +21,7 @@ namespace henge::cli {
 struct WalkPosition {
   std::string cursor;                   // of the page
   std::optional<std::string> last_key;  // handled since
+  std::optional<uint32_t> tablet = {};  // the partition of that key, if the bucket's tablets may split
 };
 std::string EncodePosition(const WalkPosition& position);
 absl::StatusOr<WalkPosition> DecodePosition(const std::string& token);

@@ -1,7 +1,7 @@
 // The buckets: their settings, and about how many keys each has.
 
 import { el, table } from './dom.js';
-import { count, duration } from './format.js';
+import { bytes, count, duration, percent } from './format.js';
 
 const shownMax = 50;
 const partitions = 16_384;
@@ -29,7 +29,24 @@ function keysOf(bucket, reports) {
   return copies > 0 ? count(held.reduce((sum, keys) => sum + Number(keys.live), 0) / copies) : '–';
 }
 
-export function bucketsView({ buckets, members }) {
+function splitView(split) {
+  const how = split.waits_for ? `waits: ${split.waits_for}` : `has copied ${percent(split.share, 1)}`;
+  return el('p', { class: 'soft' }, `The split of slots ${split.first_slot}–${split.last_slot} of ${split.bucket} ${how}`);
+}
+
+function tabletsView(tablets) {
+  return table(
+    'Largest tablets',
+    [['Largest tablets'], ['Partition on disk', 'number'], ['Owners']],
+    tablets.map((one) => [
+      `${one.bucket}, slots ${one.first_slot}–${one.last_slot}`,
+      bytes(Number(one.disk_bytes)),
+      one.owners,
+    ]),
+  );
+}
+
+export function bucketsView({ buckets, members, tablets = [] }) {
   const reports = members
     .filter(({ report, silent }) => report && !silent && Number(report.recovering_partitions) === 0)
     .map((member) => member.report);
@@ -51,5 +68,7 @@ export function bucketsView({ buckets, members }) {
     ),
     buckets.length > shownMax &&
       el('p', { class: 'soft' }, `And ${count(buckets.length - shownMax)} more: henge bucket list`),
+    tablets.length > 0 && tabletsView(tablets),
+    reports.map(({ split }) => split && splitView(split)),
   ];
 }

@@ -8,6 +8,7 @@
 #include "core/base/status_macros.h"
 #include "core/model/ring/cluster_health.h"
 #include "core/model/ring/cluster_state.h"
+#include "core/model/tablets/split_changes.h"
 #include "membership/model/gossip/liveness.h"
 #include "membership/topology/lost_member.h"
 #include "membership/topology/topology_changes.h"
@@ -57,13 +58,14 @@ void ProgressToProto(const ClusterState& state, const MoveProgress& progress, v1
   out->set_left_ms(static_cast<uint64_t>(std::chrono::ceil<std::chrono::milliseconds>(progress.time_left).count()));
 }
 
-void PartitionSizesToProto(const MoveProgress& progress, v1::PlanReply* out) {
-  for (const auto& [member, space] : progress.spaces) {
-    for (const auto& [partition, bytes] : space.together) {
-      uint64_t& largest = (*out->mutable_partition_bytes())[uint32_t{partition.value()}];
-      largest = std::max(largest, bytes);
-    }
+uint32_t CountReordered(const ClusterState& state, const TopologyPlan& plan) {
+  uint32_t count = 0;
+  for (size_t p = 0; p < plan.owners.size(); ++p) {
+    const PreferenceList& now = state.owners[p];
+    const PreferenceList& then = plan.owners[p];
+    if (now != then && std::is_permutation(now.begin(), now.end(), then.begin(), then.end())) ++count;
   }
+  return count;
 }
 
 void PlanToProto(const ClusterState& state, absl::StatusOr<TopologyPlan> plan, const MoveProgress& progress,
@@ -75,6 +77,8 @@ void PlanToProto(const ClusterState& state, absl::StatusOr<TopologyPlan> plan, c
   }
   AddSpace(state, progress.spaces, &*plan);
   out->set_copies(plan->copies);
+  out->set_reordered(CountReordered(state, *plan));
+  out->set_only_tablets(plan->only_tablets);
   for (const std::string& rule : plan->broken_rules) out->add_broken_rules(rule);
   for (const std::string& rule : plan->unkept_rules) out->add_unkept_rules(rule);
   for (const TopologyPlan::OfMember& row : plan->members) {
@@ -134,6 +138,10 @@ absl::StatusOr<StateChange> TopologyChangeOf(Node& node, const v1::ChangeTopolog
       return PauseMoves(true);
     case v1::TOPOLOGY_ACTION_RESUME:
       return PauseMoves(false);
+    case v1::TOPOLOGY_ACTION_PAUSE_SPLITS:
+      return StateChange([](const ClusterState& newest) { return PauseSplits(newest, /*paused=*/true); });
+    case v1::TOPOLOGY_ACTION_RESUME_SPLITS:
+      return StateChange([](const ClusterState& newest) { return PauseSplits(newest, /*paused=*/false); });
     case v1::TOPOLOGY_ACTION_REMOVE:
       HENGE_RETURN_IF_ERROR(CheckLost(state, request.name(), answers, request.force()));
       return OnlyIfDead(node, request.name(), RemoveLost(request.name()));
@@ -150,8 +158,10 @@ absl::StatusOr<StateChange> TopologyChangeOf(Node& node, const v1::ChangeTopolog
   }
 }
 
-absl::StatusOr<TopologyPlan> PlanToCommit(const v1::ChangeTopologyRequest& request, const ClusterState& state) {
-  if (state.version == StateVersion(request.planned())) return PlanTopology(state);
+absl::StatusOr<TopologyPlan> PlanToCommit(const v1::ChangeTopologyRequest& request, const ClusterState& state,
+                                          StateVersion valid_since) {
+  const StateVersion planned(request.planned());
+  if (planned >= valid_since && planned <= state.version) return PlanTopology(state);
   return absl::AbortedError(absl::StrCat("there is no plan ", request.planned(),
                                          " now: the cluster state is at version ", state.version.value(),
                                          ". Nothing was changed. Look at 'henge cluster plan' again"));
@@ -181,10 +191,10 @@ void Replace(Node& node, StateChange change, const v1::ChangeTopologyRequest& re
 
 void GetPlanOf(Node& node, v1::PlanReply* reply, Closure done) {
   const RingPtr ring = node.ring();
+  reply->set_valid_since(node.plans_valid_since().value());
   node.LookAtMoves(
       [ring, plan = PlanTopology(ring->state()), reply, done = std::move(done)](const MoveProgress& progress) mutable {
         PlanToProto(ring->state(), std::move(plan), progress, reply);
-        PartitionSizesToProto(progress, reply);
         ProgressToProto(ring->state(), progress, reply);
         done();
       });
@@ -201,7 +211,7 @@ void ChangeTopologyOf(Node& node, const PeerHub& peers, const v1::ChangeTopology
                       StateProposer::Done done) {
   const RingPtr ring = node.ring();
   if (request.action() == v1::TOPOLOGY_ACTION_COMMIT) {
-    absl::StatusOr<TopologyPlan> plan = PlanToCommit(request, ring->state());
+    absl::StatusOr<TopologyPlan> plan = PlanToCommit(request, ring->state(), node.plans_valid_since());
     if (!plan.ok()) return done(plan.status());
     return Commit(node, *std::move(plan), request.force(), budget, std::move(done));
   }

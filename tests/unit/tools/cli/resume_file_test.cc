@@ -87,6 +87,8 @@ TEST(WalkPositionTest, GoesThroughATokenOfText) {
     EXPECT_EQ(decoded->cursor, position.cursor);
     EXPECT_EQ(decoded->last_key, position.last_key);
   }
+  EXPECT_EQ(DecodePosition(EncodePosition({"c", "k", 7U}))->tablet, 7U);
+  EXPECT_FALSE(DecodePosition("Yw.aw.x").ok());
   EXPECT_FALSE(DecodePosition("!!").ok());
   EXPECT_FALSE(DecodePosition("").ok());
 }

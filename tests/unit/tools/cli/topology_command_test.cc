@@ -234,6 +234,21 @@ TEST_F(TopologyCommandTest, EachActionSendsItsOrder) {
   EXPECT_EQ(asked_.action(), v1::TOPOLOGY_ACTION_RESUME);
 }
 
+TEST_F(TopologyCommandTest, SplitsHaveTheirOwnOrdersWhichAnOlderNodeRefuses) {
+  EXPECT_EQ(Run({"cluster", "pause", "--splits"}).code, ExitCode::kOk);
+  EXPECT_EQ(asked_.action(), v1::TOPOLOGY_ACTION_PAUSE_SPLITS);
+  answer_.set_code(static_cast<uint32_t>(absl::StatusCode::kInvalidArgument));
+  EXPECT_THAT(Run({"cluster", "resume", "--splits"}).err, HasSubstr("finish the upgrade first"));
+  EXPECT_EQ(asked_.action(), v1::TOPOLOGY_ACTION_RESUME_SPLITS);
+}
+
+TEST_F(TopologyCommandTest, APlanMayOnlyChangeFirstOwners) {
+  plan_.set_copies(0);
+  plan_.set_reordered(2);
+  Serve();
+  EXPECT_THAT(Run({"cluster", "plan"}).out, HasSubstr("another first owner. To do it: henge cluster commit 12\n"));
+}
+
 TEST_F(TopologyCommandTest, JoinTellsHowToStartANode) {
   const CliResult told = Run({"cluster", "join"});
   EXPECT_EQ(told.code, ExitCode::kOk) << told.err;

@@ -43,9 +43,11 @@ TOPOLOGY_ACTION_ABORT: TopologyAction
 TOPOLOGY_ACTION_COMMIT: TopologyAction
 TOPOLOGY_ACTION_LEAVE: TopologyAction
 TOPOLOGY_ACTION_PAUSE: TopologyAction
+TOPOLOGY_ACTION_PAUSE_SPLITS: TopologyAction
 TOPOLOGY_ACTION_REMOVE: TopologyAction
 TOPOLOGY_ACTION_REPLACE: TopologyAction
 TOPOLOGY_ACTION_RESUME: TopologyAction
+TOPOLOGY_ACTION_RESUME_SPLITS: TopologyAction
 TOPOLOGY_ACTION_SET: TopologyAction
 TOPOLOGY_ACTION_STAY: TopologyAction
 TOPOLOGY_ACTION_UNSPECIFIED: TopologyAction
@@ -628,7 +630,14 @@ class HotKey(_message.Message):
     def __init__(self, bucket: _Optional[str] = ..., key: _Optional[bytes] = ..., per_second: _Optional[float] = ...) -> None: ...
 
 class NodeStatusReply(_message.Message):
-    __slots__ = ["clock_ahead_ms", "cluster", "cpu_seconds", "disk", "entropy", "figures", "hints", "hot_keys", "keys", "member", "name", "not_ready", "owned_partitions", "peers", "reaping_waits", "recovering_partitions", "refused_as_second", "resident_bytes", "second_processes", "serves_nobody", "shards", "state", "state_version", "store", "upgrade", "uptime_s", "version", "warnings"]
+    __slots__ = ["clock_ahead_ms", "cluster", "cpu_seconds", "disk", "entropy", "figures", "hints", "hot_keys", "keys", "member", "name", "not_ready", "owned_partitions", "peers", "reaping_waits", "recovering_partitions", "refused_as_second", "resident_bytes", "second_processes", "serves_nobody", "shards", "shared_buckets", "split", "splits_paused", "state", "state_version", "store", "tablet_bytes", "upgrade", "uptime_s", "version", "warnings"]
+    class TabletBytesEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: int
+        value: int
+        def __init__(self, key: _Optional[int] = ..., value: _Optional[int] = ...) -> None: ...
     CLOCK_AHEAD_MS_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_FIELD_NUMBER: _ClassVar[int]
     CPU_SECONDS_FIELD_NUMBER: _ClassVar[int]
@@ -650,9 +659,13 @@ class NodeStatusReply(_message.Message):
     SECOND_PROCESSES_FIELD_NUMBER: _ClassVar[int]
     SERVES_NOBODY_FIELD_NUMBER: _ClassVar[int]
     SHARDS_FIELD_NUMBER: _ClassVar[int]
+    SHARED_BUCKETS_FIELD_NUMBER: _ClassVar[int]
+    SPLITS_PAUSED_FIELD_NUMBER: _ClassVar[int]
+    SPLIT_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     STATE_VERSION_FIELD_NUMBER: _ClassVar[int]
     STORE_FIELD_NUMBER: _ClassVar[int]
+    TABLET_BYTES_FIELD_NUMBER: _ClassVar[int]
     UPGRADE_FIELD_NUMBER: _ClassVar[int]
     UPTIME_S_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
@@ -678,14 +691,18 @@ class NodeStatusReply(_message.Message):
     second_processes: _containers.RepeatedScalarFieldContainer[str]
     serves_nobody: str
     shards: int
+    shared_buckets: _containers.RepeatedScalarFieldContainer[int]
+    split: SplitProgress
+    splits_paused: bool
     state: str
     state_version: int
     store: int
+    tablet_bytes: _containers.ScalarMap[int, int]
     upgrade: UpgradeProgress
     uptime_s: int
     version: str
     warnings: _containers.RepeatedCompositeFieldContainer[RecentWarning]
-    def __init__(self, member: _Optional[int] = ..., name: _Optional[str] = ..., cluster: _Optional[int] = ..., store: _Optional[int] = ..., state_version: _Optional[int] = ..., version: _Optional[str] = ..., state: _Optional[str] = ..., uptime_s: _Optional[int] = ..., shards: _Optional[int] = ..., owned_partitions: _Optional[int] = ..., resident_bytes: _Optional[int] = ..., cpu_seconds: _Optional[float] = ..., peers: _Optional[_Iterable[_Union[PeerStatus, _Mapping]]] = ..., disk: _Optional[str] = ..., refused_as_second: _Optional[str] = ..., entropy: _Optional[_Iterable[_Union[EntropyPeer, _Mapping]]] = ..., reaping_waits: _Optional[_Iterable[_Union[ReapingWait, _Mapping]]] = ..., hints: _Optional[_Iterable[_Union[PendingHints, _Mapping]]] = ..., serves_nobody: _Optional[str] = ..., second_processes: _Optional[_Iterable[str]] = ..., recovering_partitions: _Optional[int] = ..., clock_ahead_ms: _Optional[int] = ..., keys: _Optional[_Iterable[_Union[BucketKeys, _Mapping]]] = ..., not_ready: _Optional[str] = ..., warnings: _Optional[_Iterable[_Union[RecentWarning, _Mapping]]] = ..., figures: _Optional[_Iterable[_Union[Figure, _Mapping]]] = ..., hot_keys: _Optional[_Iterable[_Union[HotKey, _Mapping]]] = ..., upgrade: _Optional[_Union[UpgradeProgress, _Mapping]] = ...) -> None: ...
+    def __init__(self, member: _Optional[int] = ..., name: _Optional[str] = ..., cluster: _Optional[int] = ..., store: _Optional[int] = ..., state_version: _Optional[int] = ..., version: _Optional[str] = ..., state: _Optional[str] = ..., uptime_s: _Optional[int] = ..., shards: _Optional[int] = ..., owned_partitions: _Optional[int] = ..., resident_bytes: _Optional[int] = ..., cpu_seconds: _Optional[float] = ..., peers: _Optional[_Iterable[_Union[PeerStatus, _Mapping]]] = ..., disk: _Optional[str] = ..., refused_as_second: _Optional[str] = ..., entropy: _Optional[_Iterable[_Union[EntropyPeer, _Mapping]]] = ..., reaping_waits: _Optional[_Iterable[_Union[ReapingWait, _Mapping]]] = ..., hints: _Optional[_Iterable[_Union[PendingHints, _Mapping]]] = ..., serves_nobody: _Optional[str] = ..., second_processes: _Optional[_Iterable[str]] = ..., recovering_partitions: _Optional[int] = ..., clock_ahead_ms: _Optional[int] = ..., keys: _Optional[_Iterable[_Union[BucketKeys, _Mapping]]] = ..., not_ready: _Optional[str] = ..., warnings: _Optional[_Iterable[_Union[RecentWarning, _Mapping]]] = ..., figures: _Optional[_Iterable[_Union[Figure, _Mapping]]] = ..., hot_keys: _Optional[_Iterable[_Union[HotKey, _Mapping]]] = ..., split: _Optional[_Union[SplitProgress, _Mapping]] = ..., splits_paused: bool = ..., tablet_bytes: _Optional[_Mapping[int, int]] = ..., shared_buckets: _Optional[_Iterable[int]] = ..., upgrade: _Optional[_Union[UpgradeProgress, _Mapping]] = ...) -> None: ...
 
 class NodeStatusRequest(_message.Message):
     __slots__ = ["hot_keys"]
@@ -730,7 +747,7 @@ class PendingHints(_message.Message):
     def __init__(self, target: _Optional[int] = ..., hints: _Optional[int] = ..., bytes: _Optional[int] = ..., since_ms: _Optional[int] = ..., awaited: _Optional[int] = ...) -> None: ...
 
 class PlanReply(_message.Message):
-    __slots__ = ["broken_rules", "copies", "copies_begun", "copies_left", "copy_bytes", "copying", "ending", "left_ms", "members", "partition_bytes", "paused", "paused_longer", "paused_ms", "planned", "refusal", "short_of_copies", "state_version", "time_ms", "unkept_rules", "waits"]
+    __slots__ = ["broken_rules", "copies", "copies_begun", "copies_left", "copy_bytes", "copying", "ending", "left_ms", "members", "only_tablets", "paused", "paused_longer", "paused_ms", "planned", "refusal", "reordered", "short_of_copies", "state_version", "time_ms", "unkept_rules", "valid_since", "waits"]
     class OfMember(_message.Message):
         __slots__ = ["data_bytes", "gains", "gains_bytes", "gives", "gives_bytes", "holds_up", "name", "owned_after", "owned_before", "room_bytes", "share_permille", "status", "weight", "zone"]
         DATA_BYTES_FIELD_NUMBER: _ClassVar[int]
@@ -762,13 +779,6 @@ class PlanReply(_message.Message):
         weight: int
         zone: str
         def __init__(self, name: _Optional[str] = ..., status: _Optional[str] = ..., zone: _Optional[str] = ..., weight: _Optional[int] = ..., owned_before: _Optional[int] = ..., owned_after: _Optional[int] = ..., gains: _Optional[int] = ..., gives: _Optional[int] = ..., share_permille: _Optional[int] = ..., data_bytes: _Optional[int] = ..., room_bytes: _Optional[int] = ..., holds_up: _Optional[int] = ..., gains_bytes: _Optional[int] = ..., gives_bytes: _Optional[int] = ...) -> None: ...
-    class PartitionBytesEntry(_message.Message):
-        __slots__ = ["key", "value"]
-        KEY_FIELD_NUMBER: _ClassVar[int]
-        VALUE_FIELD_NUMBER: _ClassVar[int]
-        key: int
-        value: int
-        def __init__(self, key: _Optional[int] = ..., value: _Optional[int] = ...) -> None: ...
     class Wait(_message.Message):
         __slots__ = ["name", "partitions", "reason"]
         NAME_FIELD_NUMBER: _ClassVar[int]
@@ -787,16 +797,18 @@ class PlanReply(_message.Message):
     ENDING_FIELD_NUMBER: _ClassVar[int]
     LEFT_MS_FIELD_NUMBER: _ClassVar[int]
     MEMBERS_FIELD_NUMBER: _ClassVar[int]
-    PARTITION_BYTES_FIELD_NUMBER: _ClassVar[int]
+    ONLY_TABLETS_FIELD_NUMBER: _ClassVar[int]
     PAUSED_FIELD_NUMBER: _ClassVar[int]
     PAUSED_LONGER_FIELD_NUMBER: _ClassVar[int]
     PAUSED_MS_FIELD_NUMBER: _ClassVar[int]
     PLANNED_FIELD_NUMBER: _ClassVar[int]
     REFUSAL_FIELD_NUMBER: _ClassVar[int]
+    REORDERED_FIELD_NUMBER: _ClassVar[int]
     SHORT_OF_COPIES_FIELD_NUMBER: _ClassVar[int]
     STATE_VERSION_FIELD_NUMBER: _ClassVar[int]
     TIME_MS_FIELD_NUMBER: _ClassVar[int]
     UNKEPT_RULES_FIELD_NUMBER: _ClassVar[int]
+    VALID_SINCE_FIELD_NUMBER: _ClassVar[int]
     WAITS_FIELD_NUMBER: _ClassVar[int]
     broken_rules: _containers.RepeatedScalarFieldContainer[str]
     copies: int
@@ -807,18 +819,20 @@ class PlanReply(_message.Message):
     ending: int
     left_ms: int
     members: _containers.RepeatedCompositeFieldContainer[PlanReply.OfMember]
-    partition_bytes: _containers.ScalarMap[int, int]
+    only_tablets: bool
     paused: int
     paused_longer: bool
     paused_ms: int
     planned: int
     refusal: str
+    reordered: int
     short_of_copies: int
     state_version: int
     time_ms: int
     unkept_rules: _containers.RepeatedScalarFieldContainer[str]
+    valid_since: int
     waits: _containers.RepeatedCompositeFieldContainer[PlanReply.Wait]
-    def __init__(self, state_version: _Optional[int] = ..., refusal: _Optional[str] = ..., copies: _Optional[int] = ..., broken_rules: _Optional[_Iterable[str]] = ..., unkept_rules: _Optional[_Iterable[str]] = ..., members: _Optional[_Iterable[_Union[PlanReply.OfMember, _Mapping]]] = ..., planned: _Optional[int] = ..., copying: _Optional[int] = ..., ending: _Optional[int] = ..., waits: _Optional[_Iterable[_Union[PlanReply.Wait, _Mapping]]] = ..., paused: _Optional[int] = ..., copies_begun: _Optional[int] = ..., copies_left: _Optional[int] = ..., copy_bytes: _Optional[int] = ..., time_ms: _Optional[int] = ..., short_of_copies: _Optional[int] = ..., left_ms: _Optional[int] = ..., paused_ms: _Optional[int] = ..., paused_longer: bool = ..., partition_bytes: _Optional[_Mapping[int, int]] = ...) -> None: ...
+    def __init__(self, state_version: _Optional[int] = ..., refusal: _Optional[str] = ..., copies: _Optional[int] = ..., broken_rules: _Optional[_Iterable[str]] = ..., unkept_rules: _Optional[_Iterable[str]] = ..., members: _Optional[_Iterable[_Union[PlanReply.OfMember, _Mapping]]] = ..., planned: _Optional[int] = ..., copying: _Optional[int] = ..., ending: _Optional[int] = ..., waits: _Optional[_Iterable[_Union[PlanReply.Wait, _Mapping]]] = ..., paused: _Optional[int] = ..., copies_begun: _Optional[int] = ..., copies_left: _Optional[int] = ..., copy_bytes: _Optional[int] = ..., time_ms: _Optional[int] = ..., short_of_copies: _Optional[int] = ..., left_ms: _Optional[int] = ..., paused_ms: _Optional[int] = ..., paused_longer: bool = ..., reordered: _Optional[int] = ..., only_tablets: bool = ..., valid_since: _Optional[int] = ...) -> None: ...
 
 class PlanRequest(_message.Message):
     __slots__ = []
@@ -1092,6 +1106,22 @@ class SitesRequest(_message.Message):
     ticket: bytes
     writers: str
     def __init__(self, action: _Optional[_Union[SiteAction, str]] = ..., site: _Optional[str] = ..., addresses: _Optional[_Iterable[str]] = ..., ticket: _Optional[bytes] = ..., force: bool = ..., bucket: _Optional[str] = ..., writers: _Optional[str] = ...) -> None: ...
+
+class SplitProgress(_message.Message):
+    __slots__ = ["begun", "bucket", "first_slot", "last_slot", "share", "waits_for"]
+    BEGUN_FIELD_NUMBER: _ClassVar[int]
+    BUCKET_FIELD_NUMBER: _ClassVar[int]
+    FIRST_SLOT_FIELD_NUMBER: _ClassVar[int]
+    LAST_SLOT_FIELD_NUMBER: _ClassVar[int]
+    SHARE_FIELD_NUMBER: _ClassVar[int]
+    WAITS_FOR_FIELD_NUMBER: _ClassVar[int]
+    begun: bool
+    bucket: str
+    first_slot: int
+    last_slot: int
+    share: float
+    waits_for: str
+    def __init__(self, bucket: _Optional[str] = ..., first_slot: _Optional[int] = ..., last_slot: _Optional[int] = ..., begun: bool = ..., share: _Optional[float] = ..., waits_for: _Optional[str] = ...) -> None: ...
 
 class UpgradeProgress(_message.Message):
     __slots__ = ["held_by", "left_ms", "next", "release"]
