@@ -39,7 +39,6 @@ constexpr size_t kEmptyMin = 16;
 // again after each one it reads. Long gaps earn a bounded credit, and short ones use it up.
 constexpr int kSparseGapMin = 2;
 constexpr int kSparseCreditMax = 32;
-constexpr Duration kPausedTabletLookPause = std::chrono::milliseconds(5);
 
 // How many owners of `partition` must answer. `quorum` 0: a majority.
 size_t NeededOf(const Ring& ring, PartitionId partition, uint32_t quorum) {
@@ -171,23 +170,6 @@ void ScanCoordinator::LeavePlace() {
   --places_;
 }
 
-// While a tablet is paused here, its split may be complete elsewhere, and the cursor may name one of the targets.
-Task<absl::Status> ScanCoordinator::EnterTablet(Scan* scan) {
-  for (;;) {
-    if (const Bucket* const bucket = ring_->state().FindBucket(scan->bucket)) scan->tablets = bucket->tablets;
-    const TabletSplit* const split = scan->tablets.split();
-    if (split == nullptr || split->pause == 0) break;
-    if (draining_ || clock_.Now() >= scan->deadline)
-      co_return absl::UnavailableError("a tablet is paused for its split: try again in a moment");
-    co_await SleepUntil(loop_, clock_.Now() + kPausedTabletLookPause);
-  }
-  scan->cursor = InListedTablet(std::move(scan->cursor), scan->tablets);
-  if (scan->cursor.partition == kPartitionCount) co_return absl::OkStatus();
-  const std::string_view tag = PartitionTag(PartitionId(static_cast<uint16_t>(scan->cursor.partition)));
-  scan->prefix.replace(0, std::exchange(scan->tag, tag).size(), tag);
-  co_return absl::OkStatus();
-}
-
 Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPatiently(Scan scan) {
   for (int repeats = 0;; ++repeats) {
     absl::Status place;
@@ -303,21 +285,6 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadTabletPage(Scan scan) 
   }
   EndPage(scan, std::move(at), &page);
   co_return page;
-}
-
-void ScanCoordinator::EndPage(const Scan& scan, ScanCursor at, ScanResultPage* page) const {
-  at.is_of_together = scan.tablets.is_together() && ring_->state().level >= kLevelOfSwaps;
-  at.conversions = scan.conversions;
-  at.passed = scan.cursor.passed;
-  page->done = at.partition == kPartitionCount;
-  page->partitions_done = static_cast<uint32_t>(at.partition);
-  page->segments_done = RingSegmentOf(at);
-  // Clients show it as their progress.
-  const std::optional<Tablet> tablet = scan.tablets.TabletIn(PartitionId(static_cast<uint16_t>(at.partition)));
-  if (scan.tablets.is_ranged() && tablet.has_value())
-    page->partitions_done =
-        tablet->first_slot + tablet->slots() * (page->segments_done % kPartitionSegments) / kPartitionSegments;
-  page->cursor = SealScanCursor(at, ring_->cluster());
 }
 
 bool ScanCoordinator::Works(MemberId member) const {

@@ -15,7 +15,6 @@
 #include "core/model/ring/shared_buckets.h"
 #include "core/model/ring/slot.h"
 #include "core/model/ring/stored_key.h"
-#include "core/runtime/timer_await.h"
 #include "node/backup/backup_jobs.h"
 #include "redis/model/types/typed_value.h"
 #include "storage/model/backup_set.h"
@@ -25,9 +24,6 @@ namespace {
 
 constexpr size_t kBatchBytes = size_t{2} << 20;
 constexpr size_t kBatchRecords = 2048;
-constexpr Duration kCallTimeout = std::chrono::seconds(5);
-constexpr Duration kRetryPause = std::chrono::milliseconds(200);
-constexpr Duration kSendPatience = std::chrono::seconds(60);
 
 }  // namespace
 
@@ -175,27 +171,6 @@ struct BackupService::Restoring {
   }
 };
 
-// One record on its way to its holders.
-struct BackupService::Sending {
-  RecordKey key;
-  std::string object;
-  Era era;
-  bool live = false;           // has a value: who lacks a record without one lacks nothing
-  std::vector<MemberId> have;  // they hold it durably
-  bool stale = false;          // an owner has erased deleted records since the backup
-  absl::Status last;           // the last error of a holder
-
-  // Whether a holder's record has taken in each version of this one: it has them still, or what came after them.
-  bool IsKnownTo(const ReadReply& held) const {
-    if (held.same) return true;
-    const absl::StatusOr<Object> theirs = Object::Decode(held.object);
-    const absl::StatusOr<Object> ours = Object::Decode(object);
-    return held.found && theirs.ok() && ours.ok() &&
-           std::all_of(ours->siblings().begin(), ours->siblings().end(),
-                       [&theirs](const Sibling& version) { return theirs->vv().Covers(version.dot); });
-  }
-};
-
 absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* restoring) const {
   absl::StatusOr<std::vector<BackupManifest>> parts = archive_->Load(order.name);
   if (!parts.ok()) return parts.status();
@@ -326,18 +301,6 @@ bool BackupService::MayHaveReaped(const Restoring& restoring, const Bucket& then
   });
 }
 
-Task<absl::Status> BackupService::Deliver(const Restoring* restoring, std::vector<BackupReader::Record> records,
-                                          TermFence* fence) {
-  for (const MonotonicTime give_up_at = parts_.home.clock.Now() + kSendPatience;;) {
-    const uint64_t refused = work_->refused;
-    Task<absl::Status> sending = Send(ToSend(*restoring, records), fence);
-    absl::Status sent = co_await sending;
-    if (!absl::IsAborted(sent) || parts_.home.clock.Now() >= give_up_at) co_return sent;
-    work_->refused = refused;
-    co_await SleepUntil(parts_.home.executor, parts_.home.clock.Now() + kRetryPause);
-  }
-}
-
 Task<void> BackupService::Restore(std::shared_ptr<Restoring> restoring) {
   work_->total = kPartitionCount;
   absl::Status status;
@@ -381,14 +344,6 @@ Task<void> BackupService::Restore(std::shared_ptr<Restoring> restoring) {
   EndWork(std::move(status));
 }
 
-Task<absl::Status> BackupService::EndOutdatedTerms(TermFence* fence) {
-  for (const MonotonicTime give_up_at = parts_.home.clock.Now() + kSendPatience;;) {
-    absl::Status ended = co_await fence->EndTerms(parts_.home.clock.Now() + kCallTimeout);
-    if (ended.ok() || parts_.home.clock.Now() >= give_up_at || !CheckAsked().ok()) co_return ended;
-    co_await SleepUntil(parts_.home.executor, parts_.home.clock.Now() + kRetryPause);
-  }
-}
-
 void BackupService::NoteDamaged(uint64_t records, const std::vector<PartitionId>& partitions) {
   work_->damaged += records;
   std::vector<PartitionId>& named = work_->damaged_in;
@@ -403,103 +358,6 @@ void BackupService::NoteUnreadable(const std::vector<PartitionId>& partitions) {
   for (PartitionId partition : partitions) {
     if (work_->unreadable_in.size() < kDamagedPartitionsMax) work_->unreadable_in.push_back(partition);
   }
-}
-
-bool BackupService::IsSafe(const Sending& record) const {
-  const RingPtr ring = parts_.node.ring();
-  const auto majority = [&record](std::span<const MemberId> list) {
-    const auto has = [&record](MemberId member) {
-      return std::find(record.have.begin(), record.have.end(), member) != record.have.end();
-    };
-    return list.empty() || static_cast<size_t>(std::count_if(list.begin(), list.end(), has)) > list.size() / 2;
-  };
-  return majority(ring->Owners(record.key.partition)) && majority(ring->Others(record.key.partition));
-}
-
-void BackupService::SendTo(const std::shared_ptr<std::vector<Sending>>& all, size_t index, MemberId holder,
-                           const std::shared_ptr<size_t>& open, Completion<bool> ended) {
-  const Sending& record = (*all)[index];
-  if (std::find(record.have.begin(), record.have.end(), holder) != record.have.end()) return;
-  ++*open;
-  const LayoutEpoch epoch = parts_.node.ring()->Epoch(record.key.partition);
-  PeerRequest request = MergeRequest{
-      .key = record.key, .epoch = epoch, .object = record.object, .cause = MergeCause::kExchange, .era = record.era};
-  if (record.stale) {
-    const Era now = parts_.node.eras()[record.key.partition.value()].era;
-    request = ReadRequest{.key = record.key,
-                          .epoch = epoch,
-                          .known_digest = ObjectDigest(record.object),
-                          .for_exchange = true,
-                          .era = now};
-  }
-  parts_.node.replicas().Call(holder, std::move(request), parts_.home.clock.Now() + kCallTimeout,
-                              [all, index, holder, open, ended](const absl::StatusOr<PeerReply>& reply) mutable {
-                                Sending& sent = (*all)[index];
-                                const auto* read = reply.ok() ? std::get_if<ReadReply>(&*reply) : nullptr;
-                                if (reply.ok() && (read == nullptr || sent.IsKnownTo(*read))) {
-                                  sent.have.push_back(holder);
-                                } else if (!reply.ok()) {
-                                  sent.stale = sent.stale || absl::IsOutOfRange(reply.status());
-                                  sent.last = reply.status();
-                                }
-                                if (--*open == 0) ended.Set(true);
-                              });
-}
-
-// Sends the records that are not stale. Of stale ones, which the holders refuse, it asks who has them all the same.
-Task<void> BackupService::SendOnce(std::shared_ptr<std::vector<Sending>> all, bool stale) {
-  const auto open = std::make_shared<size_t>(1);
-  Completion<bool> ended;
-  for (size_t i = 0; i < all->size(); ++i) {
-    if ((*all)[i].stale != stale || IsSafe((*all)[i])) continue;
-    const RingPtr ring = parts_.node.ring();
-    const PartitionId partition = (*all)[i].key.partition;
-    for (MemberId owner : ring->Owners(partition)) SendTo(all, i, owner, open, ended);
-    for (MemberId other : ring->Others(partition)) {
-      if (!ring->IsOwner(partition, other)) SendTo(all, i, other, open, ended);
-    }
-  }
-  if (--*open == 0) ended.Set(true);
-  co_await ended;
-}
-
-// Anti-entropy brings the records to the holders that are down.
-Task<absl::Status> BackupService::Send(std::vector<Sending> records, TermFence* fence) {
-  const auto all = std::make_shared<std::vector<Sending>>(std::move(records));
-  const MonotonicTime give_up_at = parts_.home.clock.Now() + kSendPatience;
-  for (;;) {
-    co_await SendOnce(all, false);
-    const auto may_have_split = [ring = parts_.node.ring()](const Sending& record) {
-      const Bucket* const bucket = ring->state().FindBucket(ListedBucketOf(record.key.bucket));
-      return bucket != nullptr && bucket->tablets.MayHaveSplit(record.key.partition);
-    };
-    if (std::ranges::any_of(*all, may_have_split))
-      co_return absl::AbortedError("a tablet is paused for its split: restore again");
-    const auto left = std::find_if(all->begin(), all->end(),
-                                   [this](const Sending& record) { return !record.stale && !IsSafe(record); });
-    if (left == all->end()) break;
-    const MonotonicTime now = parts_.home.clock.Now();
-    if (now >= give_up_at) {
-      co_return absl::UnavailableError(absl::StrCat("most owners of partition ", left->key.partition.value(),
-                                                    " don't take the records: ", left->last.message(),
-                                                    ". Fix that, and restore again"));
-    }
-    co_await SleepUntil(parts_.home.executor, now + kRetryPause);
-    // The patience is longer than one pause of reaping.
-    parts_.node.HoldReaping(parts_.home.clock.Now() + kReapingPause, [] {});
-  }
-  co_await SendOnce(all, true);
-  for (const Sending& record : *all) {
-    if (record.stale) ++work_->stale;
-    if (IsSafe(record)) {
-      fence->NoteDelivered(record.key, record.have);
-      ++work_->records;
-      work_->bytes += record.object.size();
-    } else if (record.live) {
-      ++work_->refused;
-    }
-  }
-  co_return absl::OkStatus();
 }
 
 }  // namespace henge

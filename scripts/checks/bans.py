@@ -42,6 +42,7 @@ BANS = (
                  r"\babsl::(Mutex|CondVar|Notification|BlockingCounter)\b|\bstd::(scoped_lock|lock_guard|unique_lock|"
                  r"counting_semaphore|binary_semaphore|latch|barrier)\b",
          (*BELOW_SEAMS, "storage/rocksdb/shared_places.h", "storage/rocksdb/rocks_places.cc",  # between two workers
+          "storage/records/tablet_counts.h", "storage/records/tablet_counts.cc",  # too many to copy for each batch
           "storage/rocksdb/database/open_snapshots.h",  # between the workers, the loops and the store's end
           "storage/rocksdb/database/spare_readers.h", "storage/rocksdb/database/spare_readers.cc",  # between workers
           "sequencer/cache/cache_memory.h"),  # between shards, once for each new cache

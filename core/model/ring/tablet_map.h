@@ -47,7 +47,7 @@ class TabletMap {
  public:
   TabletMap() = default;
   static TabletMap Together(PartitionId home);
-  // Divides the slots evenly among 1 to kTabletsOfBucketMax distinct partitions.
+  // Divides the slots evenly among 1 to kTabletsOfBucketMax distinct partitions. Only the first one may be partition 0.
   static TabletMap Spread(std::span<const PartitionId> partitions);
 
   bool operator==(const TabletMap& other) const;

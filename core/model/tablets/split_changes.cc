@@ -21,7 +21,8 @@ ClusterState WithoutSplit(ClusterState state) {
 
 absl::StatusOr<ClusterState> ChangeTabletPause(ClusterState state, PartitionId low, uint64_t from, uint64_t to) {
   const TabletSplit* const found = FindSplit(state, low);
-  if (found == nullptr || found->pause != from) return absl::AbortedError("the split has changed meanwhile");
+  if (found == nullptr || found->pause != from || from == to)
+    return absl::AbortedError("the split has changed meanwhile");
   const TabletSplit before = *found;
   for (Bucket& bucket : state.buckets) {
     if (bucket.tablets.split() != nullptr && *bucket.tablets.split() == before)
