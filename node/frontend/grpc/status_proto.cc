@@ -4,7 +4,7 @@
 #include <chrono>
 #include <vector>
 
-#include "coordinator/scan/scan_cursor.h"
+#include "core/model/messages/command_message.h"
 #include "node/frontend/grpc/explain_proto.h"
 #include "node/frontend/grpc/figures_proto.h"
 #include "node/rpc/status_convert.h"
@@ -86,7 +86,7 @@ void SplitsToProto(const NodeFigures& figures, const ClusterState& state, v1::No
   out->set_first_slot(split.tablet.first_slot);
   out->set_last_slot(split.tablet.last_slot);
   out->set_begun(split.has_begun);
-  out->set_share(static_cast<double>(split.progress.segments) / kPartitionSegments);
+  out->set_share(static_cast<double>(split.progress.segments) / KeySelection::kSegments);
   out->set_waits_for(MessageToWire(absl::UnavailableError(split.progress.waits_for)));
 }
 
