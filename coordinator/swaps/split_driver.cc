@@ -19,6 +19,10 @@ constexpr Duration kSplitRetryPause = std::chrono::seconds(5);
 constexpr Duration kPauseAfterCancelledSplit = std::chrono::seconds(30);
 constexpr Duration kRoomAnswerTime = std::chrono::seconds(2);
 
+std::string TabletInWords(const SplitStatus& split) {
+  return absl::StrCat("slots ", split.tablet.first_slot, "-", split.tablet.last_slot, " of ", split.bucket);
+}
+
 bool HasLocalTablets(const Bucket& bucket) { return bucket.tablets.is_ranged() && !bucket.shared(); }
 
 }  // namespace
@@ -110,7 +114,10 @@ Task<void> SplitDriver::BeginOneOf(RingPtr ring, std::vector<Candidate> candidat
     }
     if (!absl::IsFailedPrecondition(begun)) break;  // the reason is not that of one bucket
   }
-  if (waiting.has_value() && !wanted_.has_value()) Log(Severity::kInfo, "SplitWaits", *waiting);
+  if (waiting.has_value() && !wanted_.has_value()) {
+    parts_.env.tracer.Event(Severity::kInfo, "SplitWaits",
+                            {{"tablet", TabletInWords(*waiting)}, {"why", waiting->progress.waits_for}});
+  }
   wanted_ = std::move(waiting);
 }
 
@@ -169,7 +176,7 @@ Task<void> SplitDriver::Lead() {
     const TabletSplit& split = *bucket->tablets.split();
     if (!led_.has_value() || led_->tablet != split.source) {
       led_ = SplitStatus{bucket->name, split.source, /*has_begun=*/true};
-      Log(Severity::kInfo, "SplitBegun", *led_);
+      env.tracer.Event(Severity::kInfo, "SplitBegun", {{"tablet", TabletInWords(*led_)}});
     }
     CopyAttempt attempt({parts_, *bucket}, &led_->progress);
     const absl::Status ended = co_await attempt.Run();
@@ -178,14 +185,16 @@ Task<void> SplitDriver::Lead() {
     pause = ended.ok() ? Duration{0} : kTimeBetweenAttempts;
     if (ended.ok()) {
       ++metrics_.completed;
-      Log(Severity::kInfo, "TabletSplit", *led_);
+      env.tracer.Event(Severity::kInfo, "TabletSplit",
+                       {{"tablet", TabletInWords(*led_)}, {"records", led_->progress.records}});
     } else if (absl::IsResourceExhausted(ended)) {
       const Completion<absl::Status> cancelling =
           parts_.Propose([low = split.low](const ClusterState& state) { return CancelSplit(state, low); });
       const absl::Status cancelled = co_await cancelling;
       if (!cancelled.ok()) continue;
       ++metrics_.cancelled;
-      Log(Severity::kWarning, "SplitCancelled", *led_);
+      env.tracer.Event(Severity::kWarning, "SplitCancelled",
+                       {{"tablet", TabletInWords(*led_)}, {"why", led_->progress.waits_for}});
     }
   }
   led_.reset();
@@ -204,14 +213,6 @@ Task<void> SplitDriver::EndIfLeft(TabletSplit paused) {
         co_await parts_.EndTabletPause(paused.low, paused.pause, /*completes=*/false);
   }
   watched_pauses_.erase(paused.pause);
-}
-
-void SplitDriver::Log(Severity severity, const char* event, const SplitStatus& split) const {
-  const std::string slots = absl::StrCat(split.tablet.first_slot, "-", split.tablet.last_slot);
-  if (split.progress.waits_for.empty())
-    return parts_.env.tracer.Event(severity, event, {{"bucket", split.bucket}, {"slots", slots}});
-  parts_.env.tracer.Event(severity, event,
-                          {{"bucket", split.bucket}, {"slots", slots}, {"why", split.progress.waits_for}});
 }
 
 }  // namespace henge

@@ -61,7 +61,6 @@ class SplitDriver {
   const Bucket* ToSplit(const Ring& ring) const;
   Task<void> Lead();
   Task<void> EndIfLeft(TabletSplit paused);
-  void Log(Severity severity, const char* event, const SplitStatus& split) const;
 
   SwapParts parts_;
   const SplitOptions options_;

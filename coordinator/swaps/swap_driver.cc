@@ -60,9 +60,11 @@ Task<void> SwapDriver::Lead(BucketId source) {
     const RingPtr ring = parts_.ring();
     const Bucket* const bucket = ToConvert(*ring, source);
     if (bucket == nullptr) break;
-    CopyAttempt conversion({parts_, *bucket, ring->state().FindSwap(source)->copy}, &leading_[source]);
+    const Bucket& copy = *ring->state().FindSwap(source)->copy;
+    CopyAttempt conversion({parts_, *bucket, copy}, &leading_[source]);
     const absl::Status ended = co_await conversion.Run();
-    leading_[source].waits_for = std::string(ended.message());
+    const bool goes_on = parts_.ring()->state().FindSwap(copy.id) != nullptr;
+    leading_[source] = {.waits_for = goes_on ? std::string(ended.message()) : ""};
     if (ended.ok()) env.tracer.Event(Severity::kInfo, "BucketConverted", {{"bucket", bucket->name}});
   }
   leading_.erase(source);

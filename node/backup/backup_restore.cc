@@ -16,6 +16,7 @@
 #include "core/model/ring/slot.h"
 #include "core/model/ring/stored_key.h"
 #include "node/backup/backup_jobs.h"
+#include "node/backup/backup_sending.h"
 #include "redis/model/types/typed_value.h"
 #include "storage/model/backup_set.h"
 
