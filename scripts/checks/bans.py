@@ -44,7 +44,6 @@ BANS = (
          (*BELOW_SEAMS, "storage/rocksdb/shared_places.h", "storage/rocksdb/rocks_places.cc",  # between two workers
           "storage/records/tablet_counts.h", "storage/records/tablet_counts.cc",  # too many to copy for each batch
           "storage/rocksdb/database/open_snapshots.h",  # between the workers, the loops and the store's end
-          "storage/rocksdb/database/spare_readers.h", "storage/rocksdb/database/spare_readers.cc",  # between workers
           "sequencer/cache/cache_memory.h"),  # between shards, once for each new cache
          "a lock above the seams: one loop owns the state; post to its Executor (core/runtime/executor.h) instead"),
     _ban("sleep", r"\b(sleep_for|sleep_until|usleep|nanosleep|SleepFor)\s*\(|(?<![\w.>:])sleep\s*\(",

@@ -17,13 +17,8 @@ WorkerPool::WorkerPool(WorkerFactory& factory, const char* name, size_t size, co
 }
 
 void WorkerPool::Submit(std::unique_ptr<WorkItem> item) {
-  const auto idlest =
-      std::ranges::min_element(places_, {}, [](const Place& one) { return one.open.load(std::memory_order_relaxed); });
-  SubmitInLane(static_cast<size_t>(idlest - places_.begin()), std::move(item));
-}
-
-void WorkerPool::SubmitInLane(size_t lane, std::unique_ptr<WorkItem> item) {
-  Place& place = places_[lane % places_.size()];
+  Place& place =
+      *std::ranges::min_element(places_, {}, [](const Place& one) { return one.open.load(std::memory_order_relaxed); });
   place.open.fetch_add(1, std::memory_order_relaxed);
   place.worker->Submit(std::move(item));
 }

@@ -24,8 +24,6 @@ class WorkerPool final : public BatchWorker {
 
   // Gives `item` to the first of the workers with the fewest items. So a light load wakes one worker only.
   void Submit(std::unique_ptr<WorkItem> item) override;
-  // Items of the same lane go to the same worker, in order.
-  void SubmitInLane(size_t lane, std::unique_ptr<WorkItem> item);
   void Stop() override;
 
  private:

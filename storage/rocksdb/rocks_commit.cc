@@ -21,7 +21,6 @@
 #include "storage/rocksdb/batch_parts.h"
 #include "storage/rocksdb/database/rocks_status.h"
 #include "storage/rocksdb/database/space_reclaimer.h"
-#include "storage/rocksdb/database/spare_readers.h"
 #include "storage/rocksdb/rocks_engine.h"
 
 namespace henge {
@@ -305,7 +304,6 @@ void RocksEngine::RunCommits(std::vector<std::unique_ptr<WorkItem>> work) {
   finish_group();
   if (!drops.empty()) DropPartitions(drops);
   if (!parts_.disk->ClaimDue()) return;
-  parts_.readers->Clear();
   parts_.disk->Look();
 }
 
@@ -347,7 +345,6 @@ absl::Status RocksEngine::WriteJobs(std::span<CommitJob* const> jobs, size_t byt
   for (const auto& [name, note] : NotePlaces(written)) {
     if (filled.ok()) filled = PutMeta(name, note, &batch);
   }
-  for (const auto& delta : records.deltas()) parts_.readers->NoteWrite(*parts_.db, delta.leaf.partition);
   HENGE_RETURN_IF_ERROR(WriteGroup(parts_, filled, &batch, bytes, SyncOf(jobs)));
   for (const LeafChange& change : leaves) leaves_.SetAnnounced(change.leaf, change.hash);
   if (!recounted.empty()) shown_counts_.store(std::make_shared<const KeyCounts>(counts_));

@@ -14,7 +14,6 @@
 #include "storage/records/worker_pool.h"
 #include "storage/rocksdb/database/rocks_status.h"
 #include "storage/rocksdb/database/space_reclaimer.h"
-#include "storage/rocksdb/database/spare_readers.h"
 
 namespace henge {
 namespace {
@@ -39,7 +38,6 @@ absl::Status RocksEngine::Start(rocksdb::Env& env, WorkerFactory& workers) {
   HENGE_RETURN_IF_ERROR(LoadGenerations());
   HENGE_RETURN_IF_ERROR(RecoverTables(env));
   parts_.disk->Look();
-  parts_.readers = std::make_unique<SpareReaders>();
   parts_.commit_worker = workers.MakeWorker("commit", [this](auto work) { RunCommits(std::move(work)); });
   parts_.read_worker =
       std::make_unique<WorkerPool>(workers, "read", read_workers(), [this](auto work) { RunReads(std::move(work)); });

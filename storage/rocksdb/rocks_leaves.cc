@@ -17,7 +17,6 @@
 #include "storage/rocksdb/database/rocks_options.h"
 #include "storage/rocksdb/database/rocks_status.h"
 #include "storage/rocksdb/database/space_reclaimer.h"
-#include "storage/rocksdb/database/spare_readers.h"
 #include "storage/rocksdb/rocks_engine.h"
 
 namespace henge {
@@ -287,7 +286,6 @@ absl::StatusOr<bool> RocksEngine::Drop(LeafId leaf, uint64_t hash) {
   rocksdb::WriteBatch batch;
   DeleteReadable(leaf, &batch);
   batch.Put(leaves_family(), LeafKey(leaf), HashBytes(0));
-  parts_.readers->NoteWrite(*parts_.db, leaf.partition);
   HENGE_RETURN_IF_ERROR(WriteSynced(parts_, &batch));
   leaves_.Set(leaf, 0);
   parts_.synced->Note(parts_.db->GetLatestSequenceNumber());

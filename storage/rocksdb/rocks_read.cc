@@ -1,12 +1,14 @@
-// The reads of the engine: by key and by page.
+// The reads of the engine: by key, by page, and of metadata.
 #include <rocksdb/db.h>
 #include <rocksdb/options.h>
 
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "core/model/ring/bucket.h"
 #include "storage/model/entry.h"
 #include "storage/records/key_format.h"
@@ -15,7 +17,6 @@
 #include "storage/rocksdb/database/range_reader.h"
 #include "storage/rocksdb/database/rocks_status.h"
 #include "storage/rocksdb/database/space_reclaimer.h"
-#include "storage/rocksdb/database/spare_readers.h"
 #include "storage/rocksdb/rocks_engine.h"
 
 namespace henge {
@@ -28,8 +29,6 @@ enum class ReadKind { kRecords, kPage, kSeek, kLeaf, kDiskLook };
 constexpr size_t kKeysPerJob = 2;
 // A search reads this much before it answers, so that the other scans don't wait for long.
 constexpr size_t kSeekBytesMax = size_t{4} << 20;
-// Small partitions share their blocks, so one worker reads the first pages of so many neighbours (spare_readers.h).
-constexpr size_t kPartitionsOfLane = 32;
 // So many pages are answered together, but the first ones must not wait for long.
 constexpr size_t kPagesTogetherMax = 16;
 constexpr size_t kPagesTogetherBytesMax = size_t{256} << 10;
@@ -279,9 +278,7 @@ void RocksEngine::RunReadJob(ReadJob& job) {
 
 void RocksEngine::Scan(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) {
   uses_.fetch_add(1, std::memory_order_relaxed);
-  auto job = std::make_unique<ScanJob>(partition, std::move(cursor), bytes_max, loop, std::move(done));
-  if (!job->cursor.empty()) return parts_.scan_worker->Submit(std::move(job));
-  parts_.scan_worker->SubmitInLane(partition.value() / kPartitionsOfLane, std::move(job));
+  parts_.scan_worker->Submit(std::make_unique<ScanJob>(partition, std::move(cursor), bytes_max, loop, std::move(done)));
 }
 
 void RocksEngine::ScanKeys(PartitionId partition, BucketId only, std::string cursor, size_t bytes_max, Executor& loop,
@@ -368,7 +365,6 @@ void RocksEngine::RunReads(std::vector<std::unique_ptr<WorkItem>> work) {
         break;
       }
       case ReadKind::kDiskLook:
-        parts_.readers->Clear();
         parts_.disk->Look();
         parts_.space->Consider();
         break;
@@ -383,18 +379,13 @@ absl::StatusOr<StoreEngine::Page> RocksEngine::ReadPage(const ScanJob& job) {
   if (!job.cursor.empty() && (job.cursor < begin || job.cursor >= end)) {
     return absl::InvalidArgumentError("the cursor is not of this partition: start the scan of it without one");
   }
+  const RangeReader at(*parts_.db, end, job.snapshot.get());
   Page page;
   page.cursor = job.cursor;
   // Else the scan would pass all records of a dropped partition that compactions have left.
   page.done = parts_.generations->Of(job.partition) != 0 && tree_key_ != ClusterId{} &&
               leaves_.NewestRoot(job.partition) == 0 && !IsIngesting();
   if (page.done) return page;
-  // The files of a deterministic store must go as soon as its caller has run their compaction.
-  const bool shares = job.snapshot == nullptr && parts_.flush_bytes == 0;
-  SpareReaders::Reader reader;
-  if (shares) reader = parts_.readers->Take(*parts_.db, job.partition);
-  if (!shares) reader.range = std::make_unique<RangeReader>(*parts_.db, end, job.snapshot.get());
-  const RangeReader& at = *reader.range;
   size_t bytes = 0;
   at->Seek(job.cursor.empty() ? begin : job.cursor + '\0');
   // A scan of the cluster can't go on after a page that holds nothing, so that the page goes on behind broken records.
@@ -417,7 +408,6 @@ absl::StatusOr<StoreEngine::Page> RocksEngine::ReadPage(const ScanJob& job) {
   }
   if (!at->status().ok()) return ReadStatus(at->status(), "can't scan a partition");
   page.done = !at->Valid();
-  if (shares) parts_.readers->Keep(std::move(reader));
   return page;
 }
 
@@ -481,6 +471,27 @@ std::optional<LeafRecord> RocksEngine::HashStored(std::string_view storage_key, 
   RecordKey& key = stored->key;
   const uint64_t hash = RecordHash(tree_key_, key.bucket, key.key, stored->record.object);
   return LeafRecord{key.bucket, std::move(key.key), hash};
+}
+
+absl::StatusOr<std::optional<std::string>> RocksEngine::ReadMeta(std::string_view name) {
+  std::string key = MetaKey(name);
+  std::string value;
+  rocksdb::ReadOptions options;
+  options.fill_cache = false;
+  rocksdb::Status status = parts_.db->Get(options, key, &value);
+  if (status.IsNotFound()) return std::nullopt;
+  if (!status.ok()) {
+    const absl::Status why =
+        ReadStatus(status, absl::StrCat("can't read the store's metadata \"", AbslText(name), "\""));
+    if (!absl::IsDataLoss(why)) return why;
+    return absl::DataLossError(absl::StrCat(why.message(), ": ", kRebuildAdvice));
+  }
+  absl::StatusOr<StoredRecord> record = DecodeStoredRecord(key, value);
+  if (!record.ok()) {
+    return absl::DataLossError(
+        absl::StrCat("the store's metadata \"", AbslText(name), "\" is damaged: ", kRebuildAdvice));
+  }
+  return std::move(record->object);
 }
 
 }  // namespace henge

@@ -21,7 +21,6 @@
 #include "storage/rocksdb/database/range_reader.h"
 #include "storage/rocksdb/database/rocks_status.h"
 #include "storage/rocksdb/database/space_reclaimer.h"
-#include "storage/rocksdb/database/spare_readers.h"
 #include "storage/rocksdb/rocks_engine.h"
 
 namespace henge {
@@ -182,7 +181,6 @@ absl::Status RocksEngine::AddTable(TableJob& job) {
   // Further places do no harm, so these are stored in any case.
   for (const auto& [name, note] : NotePlaces(keys)) HENGE_RETURN_IF_ERROR(WriteMeta(name, note));
   if (!job.path.empty() && filled.ok()) HENGE_RETURN_IF_ERROR(IngestFile(job, &batch));
-  for (const auto& [leaf, delta] : job.deltas) parts_.readers->NoteWrite(*parts_.db, leaf.partition);
   HENGE_RETURN_IF_ERROR(WriteGroup(parts_, filled, &batch, batch.GetDataSize()));
   for (const auto& [leaf, delta] : job.deltas) leaves_.Set(leaf, leaves_.Leaf(leaf) ^ delta);
   counts_ = std::move(counts);

@@ -43,18 +43,12 @@ class RangeReader {
     at_ = OpenIterator(db_, options);
   }
 
-  // A seek must follow. It reads no block again in which the reader already stands.
-  void MoveEnd(std::string end) {
-    end_ = std::move(end);
-    end_slice_ = end_;
-  }
-
   rocksdb::Iterator* operator->() const { return at_.get(); }
 
  private:
   rocksdb::DB& db_;
-  std::string end_;
-  rocksdb::Slice end_slice_;
+  const std::string end_;
+  const rocksdb::Slice end_slice_;
   const rocksdb::Snapshot* const snapshot_;
   std::unique_ptr<rocksdb::Iterator> at_;
 };

@@ -10,7 +10,6 @@
 #include "storage/rocksdb/database/log_order.h"
 #include "storage/rocksdb/database/rocks_status.h"
 #include "storage/rocksdb/database/space_reclaimer.h"
-#include "storage/rocksdb/database/spare_readers.h"
 
 namespace henge {
 namespace {
@@ -76,7 +75,6 @@ absl::Status CloseRocksBase(RocksBase& base) {
   if (base.commit_worker != nullptr) base.commit_worker->Stop();
   if (base.read_worker != nullptr) base.read_worker->Stop();
   if (base.scan_worker != nullptr) base.scan_worker->Stop();
-  if (base.readers != nullptr) base.readers->Clear();
   base.snapshots->ReleaseAll(*base.db);
   base.sticky->Disarm();
   rocksdb::Status status;

@@ -15,7 +15,6 @@
 #include "absl/status/statusor.h"
 #include "core/runtime/batch_worker.h"
 #include "storage/records/store_engine.h"
-#include "storage/records/worker_pool.h"
 #include "storage/rocksdb/database/data_dir.h"
 #include "storage/rocksdb/database/disk_watch.h"
 #include "storage/rocksdb/database/open_snapshots.h"
@@ -37,7 +36,6 @@ class BackgroundWork;
 class Generations;
 class LogOrder;
 class SpaceReclaimer;
-class SpareReaders;
 
 struct RocksBase {
   RocksBase();
@@ -60,10 +58,9 @@ struct RocksBase {
   std::unique_ptr<rocksdb::DB> db;  // null once closed
   // The column family of the Merkle leaves, null in a store without trees. All else lies in the default family of `db`.
   std::unique_ptr<rocksdb::ColumnFamilyHandle> leaves;
-  std::unique_ptr<SpareReaders> readers;  // null in a store of hints
   std::unique_ptr<BatchWorker> commit_worker;
   std::unique_ptr<BatchWorker> read_worker;
-  std::unique_ptr<WorkerPool> scan_worker;    // null in a store of hints
+  std::unique_ptr<BatchWorker> scan_worker;   // null in a store of hints
   std::unique_ptr<BatchWorker> table_worker;  // the same, and in a deterministic one
 
   size_t flush_bytes = 0;            // a deterministic store flushes after this many bytes; 0: RocksDB decides

@@ -18,7 +18,6 @@
 #include "storage/rocksdb/database/compaction_room.h"
 #include "storage/rocksdb/database/rocks_base.h"
 #include "storage/rocksdb/database/rocks_status.h"
-#include "storage/rocksdb/database/spare_readers.h"
 
 namespace henge {
 namespace {
@@ -256,8 +255,6 @@ absl::Status SpaceReclaimer::CompactAll(uint64_t last_blob_file) {
     base_->disk->Look();
     options.blob_garbage_collection_age_cutoff = ShareUpTo(ListFiles().blobs, last_blob_file);
     status = Compact(base_->db->DefaultColumnFamily(), ranges[i], options);
-    // The next range needs the space of the replaced files.
-    if (base_->readers != nullptr) base_->readers->Clear();
   }
   base_->room->Lend(false);
   base_->disk->Look();

@@ -12,7 +12,6 @@
 #include <fstream>
 #include <functional>
 #include <future>
-#include <mutex>
 #include <string>
 #include <vector>
 
@@ -216,42 +215,6 @@ TEST_F(TablesTest, P46ADropHidesThePartitionAndSparesItsReturn) {
   ASSERT_TRUE(Ingest().first.ok());
   EXPECT_EQ(Get(0), ValueAt(0));
   EXPECT_EQ(CountChecked(), kRecords);
-}
-
-// Each scan here finds the reader of the one before it.
-TEST_F(TablesTest, AScanSeesEachKindOfWriteSinceTheLastScan) {
-  EXPECT_EQ(CountChecked(), 0U);
-  Put(KeyAt(7), "first");
-  EXPECT_EQ(CountChecked(), 1U);
-  ASSERT_TRUE(Ingest().first.ok());
-  EXPECT_EQ(CountChecked(), kRecords);
-  EXPECT_EQ(CountChecked(), kRecords);
-  const PartitionId partition = KeyAt(0).partition;
-  ASSERT_TRUE(Drop(partition, engine_->ReadRoot(partition)));
-  Put(KeyAt(0), "back");
-  EXPECT_EQ(CountChecked(), kRecords / 3 * 2 + 1);
-
-  const RecordKey key = KeyAt(1);
-  const LeafId leaf{key.partition, SegmentOf(key.bucket, key.key)};
-  const uint64_t hash = engine_->ReadTree(leaf.partition).leaf(leaf.segment);
-  ASSERT_TRUE(*Await<absl::StatusOr<bool>>([&](auto done) { engine_->DropLeaf(leaf, hash, loop_, done); }));
-  const auto page = Await<absl::StatusOr<StoreEngine::Page>>(
-      [&](auto done) { engine_->Scan(leaf.partition, "", 1 << 30, loop_, done); });
-  for (const auto& item : page->items) EXPECT_NE(item.first.key, key.key);
-}
-
-TEST_F(TablesTest, P46AWriteThatWaitsBehindADropGetsTheNewGeneration) {
-  ASSERT_TRUE(Ingest().first.ok());
-  std::promise<void> written;
-  files_->on_sync = [&, once = std::make_shared<std::once_flag>()](const std::string&) {
-    std::call_once(*once, [&] {
-      engine_->Commit({{.key = KeyAt(3), .record = {"back"}}}, loop_, [&](auto&&...) { written.set_value(); });
-    });
-    return rocksdb::IOStatus::OK();
-  };
-  EXPECT_TRUE(Drop(KeyAt(3).partition, engine_->ReadRoot(KeyAt(3).partition)));
-  written.get_future().wait();
-  EXPECT_EQ(Get(3), "back");
 }
 
 TEST_F(TablesTest, AReadThatMayNotBlockNeedsNoBlockCache) {

@@ -40,23 +40,5 @@ TEST(WorkerPoolTest, StopWaitsForTheItemsOfAllWorkers) {
   EXPECT_EQ(handled, 10'000u);
 }
 
-TEST(WorkerPoolTest, TheItemsOfALaneKeepTheirOrder) {
-  struct Numbered : WorkItem {
-    int number = 0;
-  };
-  int next = 0;
-  ThreadWorkerFactory threads;
-  WorkerPool pool(threads, "test", 3, [&next](const auto& items) {
-    for (const auto& item : items) EXPECT_EQ(static_cast<const Numbered&>(*item).number, next++);
-  });
-  for (int i = 0; i < 1000; ++i) {
-    auto item = std::make_unique<Numbered>();
-    item->number = i;
-    pool.SubmitInLane(7, std::move(item));
-  }
-  pool.Stop();
-  EXPECT_EQ(next, 1000);
-}
-
 }  // namespace worker_pool_test
 }  // namespace henge
