@@ -200,7 +200,7 @@ Task<Round::CopyEnd> Round::MergePage(ScanReply page, bool is_paid) {
       const size_t bytes = BytesOfCopies({&item, count});
       co_await Pay(item.key.partition, bytes, count * kCopyPriceBytesMin);
     }
-    const Bucket bucket = BucketOf(item.key.bucket);
+    const Bucket bucket = BucketOf(item.key.bucket, item.key.partition);
     if (bucket == Bucket::kUnknown) merging->whole = false;
     if (bucket != Bucket::kKnown) continue;
     ++merging->missing;
