@@ -4,6 +4,7 @@ import os
 import shutil
 import subprocess
 import sys
+from collections.abc import Sequence
 
 from . import clusters, processes
 
@@ -43,8 +44,8 @@ def peer_program(name: str, build: str, package: str = "") -> str:
 class HengeRedisCluster(clusters.HengeCluster):
     """Henge with its defaults, and a Redis port on each node."""
 
-    def __init__(self, folder: str, build: str) -> None:
-        clusters.HengeCluster.__init__(self, folder, build)
+    def __init__(self, folder: str, build: str, size: int | None = None, settings: Sequence[str] = ()) -> None:
+        clusters.HengeCluster.__init__(self, folder, build, size=size, settings=settings)
         self.redis_ports: list[int] = processes.free_ports(self.size)
 
     def _command(self, i: int) -> list[str]:

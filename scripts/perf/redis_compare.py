@@ -21,7 +21,8 @@ WORKLOADS = ("SET", "GET", "INCR", "INCR one key")
 FLOORS = {"valkey": {"SET": 0.5, "GET": 0.5, "INCR": 0.5}, "kvrocks": {"SET": 4.0, "INCR": 4.0}}
 KEYS_OF_ONE_FILL = 500
 LOAD_S_MAX = 600
-REMARK = "Henge answers a write when two nodes have it: on disk, or in a cache in memory. The peers answer after one."
+REMARK = ("Henge answers a write when two nodes have it: on disk, or in a cache in memory. "
+          "Without WAITAOF, the peers answer after one.")
 
 
 @dataclasses.dataclass
@@ -72,11 +73,11 @@ class Load:
         self._arguments = arguments
         self._value = os.urandom(arguments.value_size).hex()[:arguments.value_size]
 
-    def fill(self, counters: bool = True) -> None:
+    def fill(self) -> None:
         """Writes all keys, under the names that redis-benchmark makes."""
         keys = range(self._arguments.keys)
         commands = []
-        values = {"key": self._value, "counter": "0"} if counters else {"key": self._value}
+        values = {"key": self._value, "counter": "0"}
         for prefix, value in values.items():
             for first in keys[::KEYS_OF_ONE_FILL]:
                 words = ["MSET", *(word for k in keys[first:first + KEYS_OF_ONE_FILL]

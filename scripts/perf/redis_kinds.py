@@ -4,7 +4,7 @@ import argparse
 import contextlib
 from collections.abc import Iterator
 
-from . import cache_stores, processes, redis_compare
+from . import cache_stores, processes, redis_compare, redis_load
 from .redis_clusters import COMMAND_S, HengeRedisCluster, redis_cli
 from .redis_compare import Ratios, Samples, Stage, Store, median_rate
 
@@ -12,10 +12,13 @@ STAGES: list[Stage] = [(workload, pipeline) for workload in ("SET", "GET") for p
 CACHE_MEBIBYTES = 256
 CACHE_POLICY = "allkeys-lru"
 VALKEY_CACHE = "valkey cache"
+VALKEY_WAITING = "valkey with WAITAOF"
+CLUSTER_CLIENT = "henge spread database, cluster client"
 # The options of `henge bucket create`.
 CACHE = ["--kind", "cache", "--max-memory", f"{CACHE_MEBIBYTES}MiB", "--eviction", CACHE_POLICY]
 BUCKETS = {"henge database": ["--kind", "typed", "--placement", "together"],
            "henge spread database": ["--kind", "typed", "--placement", "spread"],
+           CLUSTER_CLIENT: ["--kind", "typed", "--placement", "spread"],
            "henge cache": [*CACHE, "--placement", "together"],
            "henge spread cache": [*CACHE, "--placement", "spread"]}
 
@@ -47,7 +50,7 @@ def started(name: str, folder: str, arguments: argparse.Namespace) -> Iterator[t
         with cache_stores.ValkeyCache(folder, arguments.build, CACHE_MEBIBYTES, CACHE_POLICY) as cache:
             yield cache, cache.port
     else:
-        with redis_compare.new_store(name, folder, arguments) as peer:
+        with redis_compare.new_store("valkey" if name == VALKEY_WAITING else name, folder, arguments) as peer:
             yield peer, redis_compare.port_of(peer, arguments)
 
 
@@ -62,16 +65,18 @@ def ratios_of(samples: Samples) -> Ratios:
 
 def compare(arguments: argparse.Namespace, folder: str, probe_us: float) -> int:
     """The exit status."""
-    variants = {"henge": list(BUCKETS), "valkey": ["valkey", VALKEY_CACHE]}
+    variants = {"henge": list(BUCKETS), "valkey": ["valkey", VALKEY_WAITING, VALKEY_CACHE]}
     names = [name for system in arguments.systems for name in variants.get(system, [system])]
     samples: Samples = {name: {stage: [] for stage in STAGES} for name in names}
     versions = {}
     for name in redis_compare.turns(names, arguments.rounds):
         with started(name, folder, arguments) as (store, port):
-            load = redis_compare.Load(port, arguments)
-            load.fill(counters=False)
+            routes = (redis_load.by_slot if name == CLUSTER_CLIENT else redis_load.at_one_node)(port, arguments.keys)
+            load = redis_load.Load(routes, arguments.clients[0], arguments.value_size, waits=name == VALKEY_WAITING)
+            load.fill()
             for stage in STAGES:
-                samples[name][stage].append(load.measure(stage))
+                load.run(stage, arguments.warm_up)
+                samples[name][stage].append(load.run(stage, arguments.seconds)[0])
             versions[name] = store.version()
             redis_compare.end_at_once(store)
     return redis_compare.report(samples, ratios_of(samples), versions, arguments, probe_us, {})
