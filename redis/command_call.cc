@@ -155,7 +155,7 @@ bool SelectOrAbort(int number, Keyspace& keys) {
   if (number == keys.database().number || (number >= 0 && number < kRedisDatabases && keys.Select(number))) return true;
   keys.Abort(absl::StrCat("ERR database ", number,
                           " lies in another partition: one command, transaction or script can't use both databases; "
-                          "spread ones need equally many tablets"));
+                          "spread ones need the same tablets"));
   return false;
 }
 

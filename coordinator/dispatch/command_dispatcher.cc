@@ -177,6 +177,7 @@ Task<std::optional<ClientReply>> CommandDispatcher::TryOperation(const ClientReq
   }
   place.now_ms = wall_ms();
   if (answer.status.ok()) {
+    answer.retry_after_ms = 0;  // to an SDK it would mean an overload
     AnswerOperation(request, place, replies, &answer);
   } else if (request.retry && IsMutation(request.op)) {
     NoteEarlierAttempt(&answer);

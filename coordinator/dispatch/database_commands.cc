@@ -14,6 +14,7 @@
 #include "redis/arguments.h"
 #include "redis/glob.h"
 #include "redis/reply_writer.h"
+#include "sequencer/model/swaps/swap_changes.h"
 
 namespace henge {
 namespace {
@@ -88,6 +89,7 @@ Task<std::string> ScanDatabase(DispatchCall* call, const Bucket* bucket, const C
   for (int pages = 0; !walk.done() && (at == from || pages < kScanPagesMax); ++pages) {
     const KeyWalk::Page page = co_await walk.Next();
     if (!page.ok()) co_return call->Fail(page.status());
+    if (HasSplitSince(call->core().ring->state(), *bucket)) co_return call->Fail(TabletSplitError());
     // Whether the reply ends before `segment`.
     const auto reach = [&](uint32_t segment) {
       if (std::exchange(at, segment) == segment) return false;

@@ -16,7 +16,9 @@ namespace {
 // doubles with each attempt, so that a slow sequencer gets enough.
 constexpr Duration kHeldJobBeginTime = std::chrono::milliseconds(300);
 
-bool IsPassingReply(const ClientReply& reply) { return IsPassing(reply.status) || reply.retry_after_ms > 0; }
+bool IsOverloadReply(const ClientReply& reply) { return !reply.status.ok() && reply.retry_after_ms > 0; }
+
+bool IsPassingReply(const ClientReply& reply) { return IsPassing(reply.status) || IsOverloadReply(reply); }
 
 bool AddsEachTime(const CommandWords& words) { return FindKeyCommand(words[0])->Has(CommandSpec::kAddsEachTime); }
 
@@ -105,7 +107,7 @@ Task<SequencedReply> HoldJob(DispatchCall* call, ClientRequest envelope, const C
   }
   if (envelope.retry && !reply.status.ok()) reply.outcome = MutationOutcome::kUnknown;
   // An overload passes, unlike the full disk that has the same code.
-  if (reply.retry_after_ms > 0 && call->for_redis_port()) reply.status = absl::UnavailableError(reply.status.message());
+  if (IsOverloadReply(reply) && call->for_redis_port()) reply.status = absl::UnavailableError(reply.status.message());
   co_return reply;
 }
 

@@ -29,6 +29,8 @@ Task<absl::Status> AddDatabase(DispatchCall* call, const Bucket* selected, int n
   if (status.ok() && selected->tablets.home() == HomeOfBucket(name)) status = co_await call->OpenDatabase(number);
   if (!status.ok()) co_return status;
   const Bucket* other = FindDatabase(call->core().ring->state(), number);
+  // Both may have split since the job was made.
+  if (const Bucket* const present = call->core().ring->state().FindBucket(selected->id)) selected = present;
   const bool in_reach =
       other != nullptr && other->typed && selected->typed && other->tablets.HasTabletsOf(selected->tablets);
   job->databases.push_back(in_reach ? call->DatabaseOf(*other) : JobDatabase{.number = number});

@@ -10,6 +10,20 @@
 namespace henge {
 namespace {
 
+constexpr std::chrono::milliseconds kClientDelayMax(2000);
+
+// A write that has succeeded may ask its client to slow down (T61). The wait is here, since other nodes would take a
+// sequencer that waits for a silent one.
+JobDone AfterClientDelay(DispatchCore* core, SequencedCallPtr call, MonotonicTime deadline, JobDone done) {
+  return [core, call = std::move(call), deadline, done = std::move(done)](SequencedCall& ended) mutable {
+    if (!ended.reply.status.ok() || ended.reply.retry_after_ms == 0) return done(ended);
+    const std::chrono::milliseconds asked(std::exchange(ended.reply.retry_after_ms, 0));
+    const MonotonicTime now = core->env.clock.Now();
+    const Duration delay = std::min<Duration>(std::min(asked, kClientDelayMax), (deadline - now) / 2);
+    core->env.executor.RunAt(now + delay, [call, done = std::move(done)]() mutable { done(*call); });
+  };
+}
+
 bool KnowsBucketsOf(const CommandJob& job, const ClusterState& state) {
   return std::ranges::all_of(job.databases, [&state](const JobDatabase& database) {
     return database.bucket == BucketId() || state.FindBucket(database.bucket) != nullptr;
@@ -39,6 +53,9 @@ void SendCall(DispatchCore& core, SequencedCallPtr call, MonotonicTime deadline,
     return done(*call);
   }
   call->request.budget = deadline - now + waited;  // the coordinator takes the wait off again
+  const ClusterState& state = core.ring->state();
+  if (IsMutation(call->request.op) && (!state.swaps.empty() || state.FindSplit() != nullptr))
+    done = AfterClientDelay(&core, call, deadline, std::move(done));
   core.cluster.SendJob(std::move(call), now - waited, std::move(done));
 }
 

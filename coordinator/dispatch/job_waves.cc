@@ -241,7 +241,9 @@ Task<bool> JobWave::FollowSuccessor(RoutedJob* routed) {
       co_return false;
     }
     if (!successor->tablets.HasTabletsOf(bucket_.tablets)) {
-      co_await RunInSuccessor(&call_, successor, routed);
+      Bucket present = *successor;
+      present.key_events = bucket_.key_events;  // a flush has none
+      co_await RunInSuccessor(&call_, &present, routed);
       co_return false;
     }
     job.databases[0] = call_.DatabaseOf(*successor);

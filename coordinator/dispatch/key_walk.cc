@@ -6,7 +6,6 @@
 #include "coordinator/dispatch/command_routes.h"
 #include "coordinator/dispatch/job_sending.h"
 #include "coordinator/dispatch/whole_cache.h"
-#include "sequencer/model/swaps/swap_changes.h"
 
 namespace henge {
 
@@ -30,7 +29,8 @@ void KeyWalk::SkipOtherSlots() {
   if (share == nullptr || bucket_.tablets.is_together() || done()) return;
   const uint32_t from = segment_ / kPartitionSegments;
   const std::optional<Tablet> present = bucket_.tablets.TabletIn(PartitionId(static_cast<uint16_t>(from)));
-  const uint32_t slot = share->NextFrom(present.value_or(Tablet()).first_slot);
+  if (!present.has_value()) return;  // the scan finds the successors of a tablet that has just split
+  const uint32_t slot = share->NextFrom(present->first_slot);
   const uint32_t next = slot < kPartitionCount ? bucket_.tablets.PartitionOfSlot(slot).value() : kPartitionCount;
   if (next != from) GoTo(next * kPartitionSegments);
 }
@@ -58,7 +58,7 @@ Task<absl::Status> KeyWalk::AwaitStagedCut() {
 Task<KeyWalk::Page> KeyWalk::Next() {
   while (true) {
     Page page = co_await ReadPage();
-    if (HasSplitSince(call_.core().ring->state(), bucket_)) co_return TabletSplitError();
+    FollowSplits();
     if (const SlotShare* const slots = call_.slots(); page.ok() && slots != nullptr) {
       std::erase_if(*page, [slots](const ScanRecord& record) { return !slots->HasKey(record.key); });
       SkipOtherSlots();
@@ -73,16 +73,27 @@ Task<KeyWalk::Page> KeyWalk::Next() {
   }
 }
 
+void KeyWalk::FollowSplits() {
+  if (const Bucket* const present = call_.core().ring->state().FindBucket(bucket_.id))
+    bucket_.tablets = present->tablets;
+}
+
+Task<KeyWalk::Page> KeyWalk::ReadCachePage() {
+  const PartitionId partition(static_cast<uint16_t>(segment_ / kPartitionSegments));
+  const uint32_t bytes = std::exchange(query_.bytes_max, std::min(2 * query_.bytes_max, kPageBytesMax));
+  Page page = co_await ListCache(&call_, &bucket_, bytes / (kPageBytesMax / CacheQuestion::kKeysMax), &segment_);
+  FollowSplits();
+  if (bucket_.tablets.MayHaveSplit(partition)) co_return TabletSplitError();
+  co_return page;
+}
+
 Task<KeyWalk::Page> KeyWalk::ReadPage() {
   DispatchCore& core = call_.core();
   const absl::Status is_whole = co_await AwaitStagedCut();
   if (!is_whole.ok()) co_return is_whole;
   query_.budget = call_.deadline() - core.env.clock.Now();
   if (query_.budget <= Duration{0}) co_return absl::DeadlineExceededError("the time ran out before all keys were read");
-  if (bucket_.cache.has_value()) {
-    const uint32_t bytes = std::exchange(query_.bytes_max, std::min(2 * query_.bytes_max, kPageBytesMax));
-    co_return co_await ListCache(&call_, &bucket_, bytes / (kPageBytesMax / CacheQuestion::kKeysMax), &segment_);
-  }
+  if (bucket_.cache.has_value()) co_return co_await ReadCachePage();
   Completion<absl::StatusOr<ScanResultPage>> read;
   core.cluster.Scan(query_, [read](absl::StatusOr<ScanResultPage> page) mutable { read.Set(std::move(page)); });
   absl::StatusOr<ScanResultPage> page = co_await read;

@@ -3,7 +3,7 @@
 // it lists only their keys.
 //
 // Lives in a request's coroutine, on the dispatcher's loop. Keys come by tablets, in the order of their segments.
-// A walk fails once the bucket has other tablets.
+// The walk of a cache fails if the tablet splits that it is reading.
 #pragma once
 
 #include <cstdint>
@@ -33,11 +33,14 @@ class KeyWalk {
  private:
   Task<absl::Status> AwaitStagedCut();
   Task<Page> ReadPage();
+  Task<Page> ReadCachePage();
+  // Takes the bucket's present tablets.
+  void FollowSplits();
   void SkipOtherSlots();
   void GoTo(uint32_t segment);
 
   DispatchCall& call_;
-  const Bucket& bucket_;
+  Bucket bucket_;
   ScanQuery query_;
   uint32_t segment_;
 };

@@ -61,12 +61,15 @@ absl::StatusOr<MergedPage> MergeScanPages(std::vector<ScanReply> pages,
     }
   }
   std::stable_sort(all.begin(), all.end(), [](const Entry& a, const Entry& b) { return a.Before(b); });
+  const std::string* last = nullptr;  // the bytes that were merged last
   for (Entry& entry : all) {
+    if (last != nullptr && *last == entry.item.object && merged.records.back().key == entry.item.key) continue;
     absl::StatusOr<Object> object = Object::Decode(entry.item.object);
     if (!object.ok()) {
       ++merged.undecodable;
       continue;
     }
+    last = &entry.item.object;
     if (!merged.records.empty() && merged.records.back().key == entry.item.key) {
       MergeRecord(conflict_of(entry.item.key.bucket), &merged.records.back().object, *std::move(object));
     } else {

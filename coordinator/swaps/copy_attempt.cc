@@ -23,6 +23,10 @@ constexpr Duration kLastChangesTime = kPauseTimeMax - std::chrono::milliseconds(
 // The changes that an owner may keep before it slows writes down. Towards the end, each round lowers that bound (T61).
 constexpr uint64_t kBacklogOfFirstPass = 8192;
 constexpr uint64_t kBacklogStep = kChangesOfPauseMax / 2;
+// The owners adjust their delays at each call, so a round of large values has calls in between.
+constexpr Duration kTimeBetweenCallsMax = std::chrono::milliseconds(500);
+// So many rounds of changes may come between two pages.
+constexpr int kRoundsOfPageMax = 3;
 
 }  // namespace
 
@@ -99,11 +103,20 @@ Task<absl::Status> CopyAttempt::Track() {
   co_return absl::OkStatus();
 }
 
+// Changes wait while they are few, so that a hot key is not copied again and again. Pages get a third of the time at
+// least.
 Task<absl::Status> CopyAttempt::CopyNextPage() {
   if (absl::Status read = co_await copier_->ReadPage(); !read.ok()) co_return read;
-  // This also shows that no owner has restarted, perhaps on an old disk, before it gave the page.
-  const absl::StatusOr<uint64_t> changes = co_await CopyChanges(SwapStep::kChanges);
-  if (!changes.ok()) co_return changes.status();
+  Clock& clock = parts_.env.clock;
+  const MonotonicTime begun = clock.Now();
+  const uint64_t least = begun < next_changes_ ? UINT64_MAX : kBacklogOfFirstPass / 2;
+  for (int rounds = 0; rounds < kRoundsOfPageMax; ++rounds) {
+    // This also shows that no owner has restarted, perhaps on an old disk, before it gave the page.
+    const absl::StatusOr<uint64_t> changes = co_await CopyChanges(SwapStep::kChanges, MonotonicTime::max(), least);
+    if (!changes.ok()) co_return changes.status();
+    if (*changes < least) break;
+    next_changes_ = clock.Now() + (clock.Now() - begun) / 2;
+  }
   co_return co_await copier_->SendPage();
 }
 
@@ -119,7 +132,7 @@ Task<absl::StatusOr<bool>> CopyAttempt::CatchUp() {
   co_return false;
 }
 
-Task<absl::StatusOr<uint64_t>> CopyAttempt::CopyChanges(SwapStep step, MonotonicTime latest) {
+Task<absl::StatusOr<uint64_t>> CopyAttempt::CopyChanges(SwapStep step, MonotonicTime latest, uint64_t least) {
   if (absl::Status copied = co_await CopyNotedChanges(latest); !copied.ok()) co_return copied;
   std::vector<Completion<absl::StatusOr<SwapAnswer>>> questions;
   questions.reserve(owners_.size());
@@ -133,6 +146,7 @@ Task<absl::StatusOr<uint64_t>> CopyAttempt::CopyChanges(SwapStep step, Monotonic
     answers.push_back(*std::move(answer));
   }
   progress_.behind = count;
+  if (count < least) co_return count;
   for (size_t i = 0; i < owners_.size(); ++i) {
     for (const RecordKey& key : answers[i].changed) {
       if (!copier_->IsAhead(key)) changed_[key].push_back(owners_[i].id);
@@ -144,7 +158,12 @@ Task<absl::StatusOr<uint64_t>> CopyAttempt::CopyChanges(SwapStep step, Monotonic
 }
 
 Task<absl::Status> CopyAttempt::CopyNotedChanges(MonotonicTime latest) {
-  while (!changed_.empty()) {
+  Clock& clock = parts_.env.clock;
+  for (MonotonicTime called = clock.Now(); !changed_.empty();) {
+    if (clock.Now() - called > kTimeBetweenCallsMax) {
+      called = clock.Now();
+      for (const Owner& owner : owners_) Ask(owner, SwapStep::kChanges, called + kTimeBetweenCallsMax);
+    }
     const size_t before = changed_.size();
     if (absl::Status copied = co_await copier_->CopyChanged(&changed_, latest); !copied.ok()) co_return copied;
     progress_.behind -= std::min<uint64_t>(progress_.behind, before - changed_.size());

@@ -37,8 +37,9 @@ class CopyAttempt {
   // Copies one round of changes. True if so few are left that the pause may begin.
   Task<absl::StatusOr<bool>> CatchUp();
   // Copies some of the keys that have changed. Returns how many there were, with those that are left. None of its steps
-  // is repeated after a later one has failed.
-  Task<absl::StatusOr<uint64_t>> CopyChanges(SwapStep step, MonotonicTime latest = MonotonicTime::max());
+  // is repeated after a later one has failed. With fewer than `least` it copies none.
+  Task<absl::StatusOr<uint64_t>> CopyChanges(SwapStep step, MonotonicTime latest = MonotonicTime::max(),
+                                             uint64_t least = 0);
   Task<absl::Status> CopyNotedChanges(MonotonicTime latest);
   // True once the copy counts.
   Task<absl::StatusOr<bool>> Finish();
@@ -52,6 +53,7 @@ class CopyAttempt {
   ChangedKeys changed_;  // taken from the owners, and not copied yet
   uint64_t backlog_max_;
   MonotonicTime next_pause_;
+  MonotonicTime next_changes_;  // until then the first pass copies only pages
 };
 
 }  // namespace henge

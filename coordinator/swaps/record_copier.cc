@@ -5,20 +5,21 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/model/messages/ballots.h"
 #include "core/model/messages/command_message.h"
+#include "core/model/ring/scan_position.h"
 #include "core/model/ring/slot.h"
 #include "core/model/ring/stored_key.h"
-#include "core/model/ring/scan_position.h"
 #include "storage/model/restored.h"
-#include "core/base/check.h"
 
 namespace henge {
 namespace {
 
-// Pages grow while they are sent within this time.
-constexpr Duration kQuickPageTime = std::chrono::milliseconds(200);
-constexpr uint32_t kCopyPageBytesMax = uint32_t{512} << 10;
+// Pages grow while they are sent within this time, and have too few records to hold a loop up.
+constexpr size_t kRecordsOfGrowingPage = 2048;
+constexpr Duration kQuickPageTime = std::chrono::seconds(1);
+constexpr uint32_t kCopyPageBytesMax = uint32_t{2} << 20;
 constexpr size_t kTabletsOfPageMax = 128;
 constexpr size_t kChangedBytesOfRead = size_t{2} << 20;
 constexpr size_t kChangedRecordsOfReadMax = 1024;
@@ -33,7 +34,11 @@ bool IsMajorityOf(std::span<const MemberId> list, std::span<const MemberId> have
 
 // An owner answers a client's scan only if its copy is whole, and not that of an old disk (P15, P24).
 Task<absl::Status> RecordCopier::Probe(PartitionId partition, MonotonicTime deadline) const {
-  const ScanRequest probe{.partition = partition, .epoch = plan_.first_ring->Epoch(partition), .cursor = {}, .bytes_max = 1, .era = parts_.era(partition)};
+  const ScanRequest probe{.partition = partition,
+                          .epoch = plan_.first_ring->Epoch(partition),
+                          .cursor = {},
+                          .bytes_max = 1,
+                          .era = parts_.era(partition)};
   std::vector<Completion<absl::StatusOr<PeerReply>>> calls;
   for (const MemberId owner : plan_.first_ring->Owners(partition)) calls.push_back(parts_.Call(owner, probe, deadline));
   for (const Completion<absl::StatusOr<PeerReply>>& call : calls) {
@@ -98,13 +103,18 @@ Task<absl::Status> RecordCopier::ReadPage() {
 
 Task<absl::Status> RecordCopier::SendPage() {
   const MonotonicTime begun = parts_.env.clock.Now();
+  const bool grows = sends_batches_ && page_.size() < kRecordsOfGrowingPage;
   Task<absl::Status> sending = Send(std::exchange(page_, {}), plan_.StepDeadline());
   absl::Status status = co_await sending;
-  const bool grows = sends_batches_ && status.ok() && parts_.env.clock.Now() - begun < kQuickPageTime;
-  page_bytes_ = std::clamp(grows ? 2 * page_bytes_ : page_bytes_ / 2, kPageBytesMin, kCopyPageBytesMax);
+  if (!status.ok() || parts_.env.clock.Now() - begun > kQuickPageTime) {
+    page_bytes_ = std::max(page_bytes_ / 2, kPageBytesMin);
+  } else if (grows) {
+    page_bytes_ = std::min(2 * page_bytes_, kCopyPageBytesMax);
+  }
   if (!status.ok()) co_return status;
   sent_ = read_;
-  progress_.segments = static_cast<uint32_t>((sent_.tablet * KeySelection::kSegments + sent_.segment) / plan_.partitions());
+  progress_.segments =
+      static_cast<uint32_t>((sent_.tablet * KeySelection::kSegments + sent_.segment) / plan_.partitions());
   co_return status;
 }
 
@@ -132,7 +142,8 @@ Task<absl::Status> RecordCopier::CopyChanged(ChangedKeys* keys, MonotonicTime la
 
 // Each record may be large, so their number follows the size of the last ones. If the leader is an owner, the
 // others send only the records that differ from its own.
-Task<absl::StatusOr<std::vector<MergedRecord>>> RecordCopier::ReadChanged(const ChangedKeys* keys, MonotonicTime deadline) {
+Task<absl::StatusOr<std::vector<MergedRecord>>> RecordCopier::ReadChanged(const ChangedKeys* keys,
+                                                                          MonotonicTime deadline) {
   std::vector<MergedRecord> records;
   for (auto at = keys->begin(); at != keys->end() && records.size() < records_of_read_; ++at) {
     records.push_back({at->first, Object()});
@@ -182,10 +193,12 @@ std::optional<CopiedKey> RecordCopier::CopyOf(MergedRecord record, const Cluster
     if (name->page == 0) misfits_[std::string(key)].Merge(std::move(record.object));
     return std::nullopt;
   }
-  return CopiedKey{PageKey(StoredKey(*plan_.copy, key), name->page), WithOtherStores(record.object, state.origin(), plan_.copy->id).Encode()};
+  return CopiedKey{PageKey(StoredKey(*plan_.copy, key), name->page),
+                   WithOtherStores(record.object, state.origin(), plan_.copy->id).Encode()};
 }
 
-RecordCopier::Sending RecordCopier::BeginSending(const Ring& ring, std::vector<CopiedKey> copies, MonotonicTime deadline) const {
+RecordCopier::Sending RecordCopier::BeginSending(const Ring& ring, std::vector<CopiedKey> copies,
+                                                 MonotonicTime deadline) const {
   Sending sending{copies.front().key};
   const PartitionId partition = sending.first.partition;
   SwapCall call = plan_.Call(SwapStep::kStore);
@@ -198,9 +211,15 @@ RecordCopier::Sending RecordCopier::BeginSending(const Ring& ring, std::vector<C
     request = ControlRequest{ControlKind::kSwaps, call.Encode()};
   } else {
     HENGE_CHECK(copies.size() == 1);
-    request = MergeRequest{.key = sending.first, .epoch = call.epoch, .object = std::move(copies.front().bytes), .minter = {}, .cause = MergeCause::kExchange, .era = call.era};
+    request = MergeRequest{.key = sending.first,
+                           .epoch = call.epoch,
+                           .object = std::move(copies.front().bytes),
+                           .minter = {},
+                           .cause = MergeCause::kExchange,
+                           .era = call.era};
   }
-  for (const MemberId holder : HoldersOf(ring, partition)) sending.calls.emplace_back(holder, parts_.Call(holder, request, deadline));
+  for (const MemberId holder : HoldersOf(ring, partition))
+    sending.calls.emplace_back(holder, parts_.Call(holder, request, deadline));
   return sending;
 }
 
@@ -237,8 +256,8 @@ Task<absl::Status> RecordCopier::Send(std::vector<MergedRecord> records, Monoton
       failure.Update(reply.status());
       if (plan_.split() != nullptr && absl::IsResourceExhausted(reply.status())) co_return reply.status();
     }
-    const bool is_safe =
-        IsMajorityOf(ring->Owners(sending.first.partition), have) && IsMajorityOf(ring->Others(sending.first.partition), have);
+    const bool is_safe = IsMajorityOf(ring->Owners(sending.first.partition), have) &&
+                         IsMajorityOf(ring->Others(sending.first.partition), have);
     if (!is_safe) status.Update(absl::UnavailableError(failure.message()));
     if (is_safe) fence_.NoteDelivered(sending.first.partition, have);
   }

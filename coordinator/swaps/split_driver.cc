@@ -23,12 +23,24 @@ std::string TabletInWords(const SplitStatus& split) {
   return absl::StrCat("slots ", split.tablet.first_slot, "-", split.tablet.last_slot, " of ", split.bucket);
 }
 
+// The first living owner tells of a split whose leader is down.
+std::optional<SplitStatus> StatusWithoutLeader(const SwapParts& parts, const Ring& ring, const Bucket& bucket) {
+  const Tablet& source = bucket.tablets.split()->source;
+  const std::span<const MemberId> owners = ring.Owners(source.partition);
+  const auto living =
+      std::ranges::find_if(owners, [&parts](MemberId one) { return one == parts.self || parts.is_alive(one); });
+  if (living == owners.end() || living == owners.begin() || *living != parts.self) return std::nullopt;
+  return SplitStatus{
+      bucket.name, source, /*has_begun=*/true, {.waits_for = std::string(parts.CheckAllAlive().message())}};
+}
+
 bool HasLocalTablets(const Bucket& bucket) { return bucket.tablets.is_ranged() && !bucket.shared(); }
 
 }  // namespace
 
 void SplitDriver::Look() {
   const RingPtr ring = parts_.ring();
+  if (ring->state().splits_paused) begun_.reset();
   const TabletSplit* const split = ring->state().FindSplit();
   if (split != nullptr && split->pause != 0 && watched_pauses_.insert(split->pause).second)
     tasks_.Spawn(EndIfLeft(*split));
@@ -45,15 +57,17 @@ Task<void> SplitDriver::Watch() {
     const RingPtr ring = parts_.ring();
     const ClusterState& state = ring->state();
     if (parts_.stopped || std::ranges::none_of(state.buckets, HasLocalTablets)) break;
-    if (state.FindSplit() != nullptr) {
-      wanted_.reset();
+    if (const Bucket* const splitting = FindSplittingBucket(state); splitting != nullptr) {
+      wanted_ = StatusWithoutLeader(parts_, *ring, *splitting);
       continue;
     }
-    if (const std::optional<Candidate> last = std::exchange(begun_, std::nullopt);
-        last.has_value() && !state.splits_paused) {
+    if (const std::optional<Candidate> last = std::exchange(begun_, std::nullopt); last.has_value()) {
       const Bucket* const bucket = state.FindBucket(last->bucket);
       if (bucket != nullptr && bucket->tablets.Uses(last->tablet.partition)) {
+        wanted_ = SplitStatus{bucket->name, last->tablet};
+        wanted_->progress.waits_for = "its last split was cancelled a moment ago";
         co_await SleepUntil(env.executor, env.clock.Now() + kPauseAfterCancelledSplit);
+        wanted_.reset();
         continue;
       }
     }

@@ -19,7 +19,7 @@
 namespace henge {
 
 struct SplitOptions {
-  uint64_t tablet_bytes_max = uint64_t{2} << 30;  // on the disk
+  uint64_t tablet_bytes_max = uint64_t{2} << 30;  // of its records, before compression
   bool follows_cluster = true;                    // false: only its size makes a tablet split
 };
 

@@ -198,7 +198,7 @@ constexpr ConfigKey kTuningSchema[] = {
      ConfigKind::kBytes,
      [](NodeConfig& c) { return &c.node.splits.tablet_bytes_max; },
      {1 << 20, kConfigNoMax},
-     "A tablet of a spread bucket splits when it takes more than this on the disk of its first owner."},
+     "A tablet of a spread bucket splits when its records have more than this, before compression."},
     {"limits.cache_memory",
      ConfigKind::kBytes,
      [](NodeConfig& c) { return &c.node.cache_bytes_max; },

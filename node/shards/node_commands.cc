@@ -78,8 +78,9 @@ void Node::StartSwaps() {
                         .era = [this](PartitionId partition) { return eras()[partition.value()].era; },
                         .propose = propose};
   swaps_ = std::make_unique<SwapDriver>(parts);
-  splits_ = std::make_unique<SplitDriver>(parts, options_.splits, shard_count(),
-                                          std::bind_front(&StoreEngine::EstimateBytes, &environment_.engine));
+  splits_ = std::make_unique<SplitDriver>(parts, options_.splits, shard_count(), [this](PartitionId partition) {
+    return BytesOfTablets(environment_.engine, ring()->state(), partition);
+  });
   swap_member_ = std::make_unique<SwapMember>(*this, environment_.shards[0], *swaps_, environment_.engine,
                                               options_.free_bytes_kept);
   control_plane_.Register(ControlKind::kSwaps, *swap_member_);

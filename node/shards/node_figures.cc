@@ -99,12 +99,24 @@ std::vector<BucketKeys> CountListedKeys(const StoreEngine& engine, const Cluster
   return all;
 }
 
+uint64_t BytesOfTablets(const StoreEngine& engine, const ClusterState& state, PartitionId partition) {
+  uint64_t bytes = 0;
+  for (const Bucket& bucket : state.buckets) {
+    if (!bucket.tablets.is_ranged() || !bucket.tablets.Uses(partition)) continue;
+    for (const BucketId id : {bucket.id, PageBucketOf(bucket.id)})
+      bytes += engine.CountKeysIn(id, partition, /*now_ms=*/0).bytes;
+  }
+  return bytes;
+}
+
 std::map<PartitionId, uint64_t> MeasureTablets(const StoreEngine& engine, const Ring& ring, MemberId self) {
   std::map<PartitionId, uint64_t> sizes;
   for (const Bucket& bucket : ring.state().buckets) {
     for (const Tablet& tablet : bucket.tablets.listed()) {
-      if (ring.IsOwner(tablet.partition, self) && !sizes.contains(tablet.partition))
-        sizes[tablet.partition] = engine.EstimateBytes(tablet.partition);
+      const PartitionId partition = tablet.partition;
+      if (!ring.IsOwner(partition, self) || sizes.contains(partition)) continue;
+      sizes[partition] = bucket.tablets.is_ranged() ? BytesOfTablets(engine, ring.state(), partition)
+                                                    : engine.EstimateBytes(partition);
     }
   }
   std::erase_if(sizes, [](const auto& one) { return one.second == 0; });

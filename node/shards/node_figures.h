@@ -39,12 +39,14 @@ struct NodeFigures {
   int64_t clock_ahead_ms = 0;    // of the clocks of most peers
   std::vector<BucketKeys> keys;  // that this node holds, by bucket
   UpgradeProgress upgrade;
-  std::map<PartitionId, uint64_t> tablet_bytes;  // on its disk, of the listed tablets that it owns
+  std::map<PartitionId, uint64_t> tablet_bytes;  // of the listed tablets that it owns
   std::optional<SplitStatus> split;
 };
 
 // The keys of each bucket in this store, without those in the targets of a split and in former tablets (T58).
 std::vector<BucketKeys> CountListedKeys(const StoreEngine& engine, const ClusterState& state, int64_t now_ms);
+// Of the records that spread buckets have in a partition that is one of their tablets.
+uint64_t BytesOfTablets(const StoreEngine& engine, const ClusterState& state, PartitionId partition);
 // As NodeFigures::tablet_bytes. Empty tablets are left out.
 std::map<PartitionId, uint64_t> MeasureTablets(const StoreEngine& engine, const Ring& ring, MemberId self);
 

@@ -353,7 +353,11 @@ void Shard::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadlin
     return ScanWhenApplied(from, *scan, deadline, std::move(reply));
   }
   if (scan != nullptr && scan->for_exchange) {
-    reply = Paced(ring_->IsOwner(scan->partition, from) ? background_ : moving_budget_, deadline, std::move(reply));
+    // Writes may wait for a split's copy (T61), so it gets the floor of a move.
+    const TabletSplit* const split = ring_->state().FindSplit();
+    const bool moves =
+        !ring_->IsOwner(scan->partition, from) || (split != nullptr && split->source.partition == scan->partition);
+    reply = Paced(moves ? moving_budget_ : background_, deadline, std::move(reply));
   }
   auto* forward = std::get_if<ForwardRequest>(&request);
   if (forward == nullptr) {

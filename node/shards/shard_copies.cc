@@ -60,7 +60,8 @@ void Shard::ServeSwap(const SwapCall& call, SwapDone done) {
     case SwapStep::kSettle:
       return sequencer_->AwaitSettled(call.partition.value_or(PartitionId()), AnswerEmpty(std::move(done)));
     case SwapStep::kHints:
-      if (KeepsHints() && !source->cache.has_value())
+      if (KeepsHints() && !source->cache.has_value() &&
+          (!call.partition.has_value() || keeper_->shelf().HoldsAny(*call.partition)))
         return done(absl::UnavailableError("it has yet to deliver its hints"));
       return done(SwapAnswer());
     case SwapStep::kTrack:

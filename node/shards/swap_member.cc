@@ -131,7 +131,7 @@ Task<SwapMember::Answer> SwapMember::AskPartition(SwapCall call, PartitionId par
                  shard.ServeSwap(call, std::move(done));
                });
   Answer answer = co_await asking;
-  if (answer.ok() && step == SwapStep::kRoom) answer->left = engine_.EstimateBytes(partition);
+  if (answer.ok() && step == SwapStep::kRoom) answer->left = BytesOfTablets(engine_, node_.ring()->state(), partition);
   co_return answer;
 }
 

@@ -2,16 +2,14 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/runtime/timer_await.h"
 #include "sequencer/model/swaps/swap_changes.h"
 #include "sequencer/typed/typed_sequencer.h"
 
 namespace henge {
 namespace {
 
-constexpr Duration kCopyWaitMax = std::chrono::milliseconds(100);
-constexpr Duration kCopyLookPause = std::chrono::milliseconds(5);
-constexpr int64_t kCopyRetryAfterMs = 10;
+// A collection or a long string changes about one record for so many bytes.
+constexpr size_t kBytesOfChangedRecord = 4096;
 
 Task<void> TellEnd(Endings endings, absl::AnyInvocable<void(absl::Status)> done) {
   absl::Status status;
@@ -32,26 +30,10 @@ bool TypedSequencer::NeedsSuccessor(const Job& job) const {
          });
 }
 
-// A retry may have run already, so it must not hear that it had no effect. The claim of a blocked command holds up
-// others.
-CopyTracker::Backlog TypedSequencer::BacklogOf(const Job& job) const {
-  if (copies_ == nullptr || copies_->empty() || !job.mutates() || job.commands().wait.has_value() ||
-      job.call->first_sent.has_value() || core_.voter.batches().Find(job.call->write_id) != nullptr) {
-    return CopyTracker::Backlog::kSmall;
-  }
-  return copies_->BacklogOf(core_.ring->state(), job.call->key, core_.env.clock.Now());
-}
-
-Task<bool> TypedSequencer::AwaitCopy(Job* job) {
-  Clock& clock = core_.env.clock;
-  const MonotonicTime until = job->PauseUntil(clock.Now(), kCopyWaitMax);
-  while (BacklogOf(*job) != CopyTracker::Backlog::kSmall && clock.Now() < until)
-    co_await SleepUntil(core_.env.executor, std::min(clock.Now() + kCopyLookPause, until));
-  if (BacklogOf(*job) != CopyTracker::Backlog::kTooLarge) co_return true;
-  Refuse(*job->call,
-         absl::ResourceExhaustedError("keys are written faster than their split or conversion copies them: try again"));
-  job->call->reply.retry_after_ms = kCopyRetryAfterMs;
-  co_return false;
+Duration TypedSequencer::DelayForCopy(const Job& job, const JobKeyspace& keys) const {
+  if (copies_ == nullptr || copies_->empty() || job.commands().wait.has_value()) return Duration{0};
+  const auto records = static_cast<int64_t>(keys.used().size() + job.call->bytes / kBytesOfChangedRecord);
+  return records * copies_->DelayOf(core_.ring->state(), job.call->key, core_.env.clock.Now());
 }
 
 void TypedSequencer::AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done) {

@@ -58,10 +58,6 @@ Task<void> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until
   }
   if (!status.ok()) co_return Refuse(*call, std::move(status));
   if (!call->job.cut.empty()) co_return co_await TakeCut(&job);
-  if (BacklogOf(job) != CopyTracker::Backlog::kSmall) {
-    const bool may_run = co_await AwaitCopy(&job);
-    if (!may_run) co_return;
-  }
   if (job.mutates() && (call->first_sent.has_value() || core_.voter.batches().Find(call->write_id) != nullptr)) {
     status = co_await FindEarlierAttempt(&job);
   }
@@ -327,7 +323,10 @@ void TypedSequencer::EndRun(Job* job, JobKeyspace& keys) {
   TellLines(job, keys, result);
   job->messages = keys.TakeMessages();
   const bool wrote = job->mutates() && (keys.wrote() || !job->messages.empty());
-  if (wrote) job->effect = Job::Effect::kWrote;
+  if (wrote) {
+    job->effect = Job::Effect::kWrote;
+    job->client_delay = DelayForCopy(*job, keys);
+  }
   // The scan for a listing finds only the writes that are committed.
   const bool needs_batch = KeepRun(job, keys) || wrote || result.listing_mark != 0;
   // The client learns nothing from this run, so it needs no majority. The id for which `$` stands does.
@@ -435,6 +434,7 @@ void TypedSequencer::Reply(Job* job, const absl::Status& status) {
   const uint32_t owners = job->loader->tenure().alone() ? 1 : reply.facts.needed;
   if (job->mutates()) {
     reply.facts.primaries = reply.facts.durable = owners;
+    reply.retry_after_ms = job->client_delay / std::chrono::milliseconds(1);
   } else {
     reply.facts.answered = owners;
   }

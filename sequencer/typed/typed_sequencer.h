@@ -94,9 +94,8 @@ class TypedSequencer {
   // ---- Swaps and splits, in typed_copies.cc.
   // Whether its keys are paused, or lie elsewhere by now. Then it ends without an effect (T47, T60).
   bool NeedsSuccessor(const Job& job) const;
-  CopyTracker::Backlog BacklogOf(const Job& job) const;
-  // Lets the copy of its keys catch up. False if it has refused the job instead (T61).
-  Task<bool> AwaitCopy(Job* job);
+  // How long the client of a write has to wait, so that the copy of its keys catches up (T61).
+  Duration DelayForCopy(const Job& job, const JobKeyspace& keys) const;
   Task<void> Settle(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
 
   // ---- The timers of expiries, in typed_expiry.cc.

@@ -33,6 +33,7 @@ struct BucketKeys {
   uint64_t records = 0;    // including those whose values are deleted or expired
   uint64_t live = 0;       // with a value
   bool estimated = false;  // some values are about to expire
+  uint64_t bytes = 0;      // of the records with their keys, before compression. Only a tablet has this count
 };
 
 class KeyCounts {

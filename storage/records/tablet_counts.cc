@@ -17,24 +17,30 @@ bool HasTabletTag(const RecordKey& key) {
 
 }  // namespace
 
-void TabletCounts::Apply(const RecordKey& key, const KeyChange& change, int64_t now_ms, Counts* changed) const {
-  if (!HasTabletTag(key)) return;
+void TabletCounts::Apply(const RecordKey& key, const Change& change, int64_t now_ms, Counts* changed) const {
+  const bool is_same = change.keys.before == change.keys.after && change.added_bytes == change.replaced_bytes;
+  if (is_same || !HasTabletTag(key)) return;
   const auto [at, is_new] = changed->try_emplace({key.bucket, key.partition});
   if (const auto known = is_new ? counts_.find(at->first) : counts_.end(); known != counts_.end())
     at->second = known->second;
-  at->second.Apply(key.bucket, change, now_ms);
+  OfTablet& counts = at->second;
+  counts.keys.Apply(key.bucket, change.keys, now_ms);
+  counts.bytes += change.added_bytes - std::min(counts.bytes, change.replaced_bytes);
 }
 
 void TabletCounts::Empty(BucketId bucket, PartitionId partition, Counts* changed) const {
-  if (counts_.contains({bucket, partition})) (*changed)[{bucket, partition}].Clear();
+  if (counts_.contains({bucket, partition})) (*changed)[{bucket, partition}] = {};
 }
 
 std::vector<std::pair<std::string, std::string>> TabletCounts::NotesOf(const Counts& changed) {
   std::vector<std::pair<std::string, std::string>> notes;
   notes.reserve(changed.size());
-  for (const auto& [tablet, counts] : changed)
-    notes.emplace_back(absl::StrCat(KeyCountsName(tablet.first), "-", tablet.second.value()),
-                       counts.Encode(tablet.first));
+  for (const auto& [tablet, counts] : changed) {
+    std::string note;
+    ByteWriter(&note).Varint(counts.bytes);
+    note += counts.keys.Encode(tablet.first);
+    notes.emplace_back(absl::StrCat(KeyCountsName(tablet.first), "-", tablet.second.value()), std::move(note));
+  }
   return notes;
 }
 
@@ -44,7 +50,7 @@ void TabletCounts::Publish(Counts changed) {
   while (!changed.empty()) {
     Counts::node_type one = changed.extract(changed.begin());
     counts_.erase(one.key());
-    if (one.mapped().HasRecords(one.key().first)) counts_.insert(std::move(one));
+    if (one.mapped().keys.HasRecords(one.key().first)) counts_.insert(std::move(one));
   }
 }
 
@@ -57,8 +63,10 @@ absl::Status TabletCounts::Load(std::string_view name, std::string_view note) {
     return absl::DataLossError("the key counts of a tablet have no bucket or no partition");
   }
   Counts loaded;
-  absl::Status status =
-      loaded[{BucketId(bucket), PartitionId(static_cast<uint16_t>(partition))}].Decode(BucketId(bucket), note);
+  OfTablet& counts = loaded[{BucketId(bucket), PartitionId(static_cast<uint16_t>(partition))}];
+  ByteReader in(note);
+  counts.bytes = in.Varint();
+  absl::Status status = counts.keys.Decode(BucketId(bucket), in.Raw(in.remaining()));
   Publish(std::move(loaded));
   return status;
 }
@@ -71,7 +79,10 @@ void TabletCounts::Clear() {
 BucketKeys TabletCounts::At(BucketId bucket, PartitionId partition, int64_t now_ms) const {
   const std::lock_guard lock(mutex_);
   const auto found = counts_.find({bucket, partition});
-  return found == counts_.end() ? BucketKeys{.bucket = bucket} : found->second.At(now_ms).front();
+  if (found == counts_.end()) return {.bucket = bucket};
+  BucketKeys keys = found->second.keys.At(now_ms).front();
+  keys.bytes = found->second.bytes;
+  return keys;
 }
 
 }  // namespace henge

@@ -1,4 +1,4 @@
-// The key counts of each tablet in a store. A bucket's own counts also include the copies that a split makes (T58).
+// The keys and bytes of each tablet in a store. A bucket's own counts also include the copies that a split makes (T58).
 //
 // Owned by the engine. Only its commit worker changes them; any thread reads them, and nobody waits under the lock. The
 // store knows a tablet's records by their tags. A together bucket may be older than these counts, and needs none.
@@ -18,11 +18,19 @@ namespace henge {
 
 class TabletCounts {
  public:
-  // Each value has the counts of its one bucket.
-  using Counts = std::map<std::pair<BucketId, PartitionId>, KeyCounts>;
+  struct OfTablet {
+    KeyCounts keys;  // of its one bucket
+    uint64_t bytes = 0;
+  };
+  using Counts = std::map<std::pair<BucketId, PartitionId>, OfTablet>;
+  struct Change {
+    KeyChange keys;
+    uint64_t added_bytes = 0;
+    uint64_t replaced_bytes = 0;
+  };
 
   // These two put the counts of a tablet into `changed`, with the change.
-  void Apply(const RecordKey& key, const KeyChange& change, int64_t now_ms, Counts* changed) const;
+  void Apply(const RecordKey& key, const Change& change, int64_t now_ms, Counts* changed) const;
   void Empty(BucketId bucket, PartitionId partition, Counts* changed) const;
   // The names and values of the metadata that the same batch has to store (docs/FORMAT.md, "Key counts").
   static std::vector<std::pair<std::string, std::string>> NotesOf(const Counts& changed);

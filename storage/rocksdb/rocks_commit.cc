@@ -330,10 +330,12 @@ absl::Status RocksEngine::WriteJobs(std::span<CommitJob* const> jobs, size_t byt
     for (const CommitItem& item : job->items) {
       replaced_bytes += item.replaced_bytes;
       if (!item.erase) written.push_back(&item.key);
+      const size_t added_bytes = item.erase ? 0 : item.key.key.size() + item.record.object.size();
+      tablet_counts_.Apply(item.key, {item.keys, added_bytes, item.replaced_bytes}, item.record.written_at_ms,
+                           &of_tablets);
       if (item.keys.before == item.keys.after) continue;
       counts_.Apply(item.key.bucket, item.keys, item.record.written_at_ms);
       recounted.insert(item.key.bucket);
-      tablet_counts_.Apply(item.key, item.keys, item.record.written_at_ms, &of_tablets);
     }
   }
   rocksdb::WriteBatch batch(bytes + kBatchHeaderBytes);

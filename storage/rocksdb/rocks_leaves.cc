@@ -232,7 +232,7 @@ void RocksEngine::TakeUp(std::string_view storage_key, std::string_view value) {
   const KeyKind kind = object.ok() ? KeyKind::Of(*object) : KeyKind::Dead();
   counts_.Apply(key.bucket, {.before = KeyKind(), .after = kind}, record.written_at_ms);
   TabletCounts::Counts changed;
-  tablet_counts_.Apply(key, {.before = KeyKind(), .after = kind}, record.written_at_ms, &changed);
+  tablet_counts_.Apply(key, {{KeyKind(), kind}, key.key.size() + record.object.size()}, record.written_at_ms, &changed);
   tablet_counts_.Publish(std::move(changed));
 }
 

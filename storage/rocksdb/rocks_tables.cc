@@ -165,8 +165,9 @@ absl::Status RocksEngine::AddTable(TableJob& job) {
   for (const TableJob::Row& row : job.rows) {
     const RecordKey& key = *keys.emplace_back(&row.record->key);
     counts.Apply(*recounted.insert(key.bucket).first, {.before = KeyKind(), .after = row.record->kind}, job.now_ms);
-    tablet_counts_.Apply(key, {.before = KeyKind(), .after = row.record->kind}, job.now_ms, &of_tablets);
-    bytes += key.key.size() + row.record->object.size();
+    const size_t added_bytes = key.key.size() + row.record->object.size();
+    tablet_counts_.Apply(key, {{KeyKind(), row.record->kind}, added_bytes}, job.now_ms, &of_tablets);
+    bytes += added_bytes;
     if (!job.path.empty() || !filled.ok()) continue;
     job.WriteValue(row, *parts_.generations, &value);
     filled = batch.Put(row.storage_key, value);

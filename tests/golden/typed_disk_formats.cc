@@ -249,8 +249,8 @@ std::string StateWithSplitsPaused() {
 
 std::string TabletCountsNote() {
   TabletCounts::Counts changed;
-  TabletCounts().Apply(KeyInTablet(PartitionId(300), BucketId(2), "key"), {KeyKind(), KeyKind::Lasting()}, kNowMs,
-                       &changed);
+  TabletCounts().Apply(KeyInTablet(PartitionId(300), BucketId(2), "key"), {{KeyKind(), KeyKind::Lasting()}, 200},
+                       kNowMs, &changed);
   const auto [name, note] = TabletCounts::NotesOf(changed).at(0);
   return name + note;
 }

@@ -1,11 +1,18 @@
 #include "sequencer/model/swaps/copy_tracker.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "core/model/tablets/split_changes.h"
 
 namespace henge {
 namespace {
 
-constexpr Duration kSlowdownTime = std::chrono::seconds(2);
+constexpr Duration kSlowdownTime = std::chrono::seconds(5);
+constexpr Duration kChangeDelayMin = std::chrono::microseconds(50);
+constexpr Duration kChangeDelayMax = std::chrono::seconds(2);
+// A backlog above its bound has to fall by so much from one call to the next.
+constexpr size_t kBacklogFallMin = 256;
 
 absl::Status CopyUnknownError() { return absl::FailedPreconditionError("it has restarted, so the copy begins again"); }
 
@@ -41,10 +48,9 @@ void CopyTracker::Note(const ClusterState& state, const RecordKey& key) {
   copy->changes.Note(key);
 }
 
-CopyTracker::Backlog CopyTracker::BacklogOf(const ClusterState& state, const RecordKey& route, MonotonicTime now) {
+Duration CopyTracker::DelayOf(const ClusterState& state, const RecordKey& route, MonotonicTime now) {
   const Copy* const copy = FindSource(state, route);
-  if (copy == nullptr || now >= copy->slows_until || copy->changes.size() <= copy->backlog_max) return Backlog::kSmall;
-  return copy->changes.size() / 2 > copy->backlog_max ? Backlog::kTooLarge : Backlog::kLarge;
+  return copy != nullptr && now < copy->slows_until ? copy->delay : Duration{0};
 }
 
 bool CopyTracker::Begin(const SwapCall& call) {
@@ -63,10 +69,14 @@ absl::StatusOr<SwapAnswer> CopyTracker::NameChanges(const SwapCall& call, Monoto
   if (copy == nullptr) return CopyUnknownError();
   if (copy->was_flushed) return absl::FailedPreconditionError("the cache was flushed, so the copy begins again");
   absl::StatusOr<SwapAnswer> answer = copy->changes.Name(call.number, call.taken);
-  if (answer.ok()) {
-    copy->backlog_max = call.backlog_max.value_or(UINT64_MAX);
-    copy->slows_until = now + kSlowdownTime;
+  if (!answer.ok()) return answer;
+  const size_t before = std::exchange(copy->backlog, copy->changes.size());
+  if (copy->backlog <= call.backlog_max.value_or(UINT64_MAX)) {
+    copy->delay = copy->delay * 3 / 4;
+  } else if (copy->backlog + kBacklogFallMin > before) {
+    copy->delay = std::clamp(copy->delay * 3 / 2, kChangeDelayMin, kChangeDelayMax);
   }
+  copy->slows_until = now + kSlowdownTime;
   return answer;
 }
 

@@ -15,18 +15,12 @@ namespace henge {
 
 class CopyTracker {
  public:
-  enum class Backlog : uint8_t {
-    kSmall,
-    kLarge,     // writes wait for a moment
-    kTooLarge,  // after that they are sent back, as in an overload
-  };
-
   // Forgets the copies that have ended.
   void UpdateState(const ClusterState& state);
   // The key has changed durably. In a cache, an empty one stands for a flush.
   void Note(const ClusterState& state, const RecordKey& key);
-  // For the writes to this bucket and partition.
-  Backlog BacklogOf(const ClusterState& state, const RecordKey& route, MonotonicTime now);
+  // How long a client has to wait for each record that it changes in this bucket and partition.
+  Duration DelayOf(const ClusterState& state, const RecordKey& route, MonotonicTime now);
   bool empty() const { return conversions_.empty() && split_.empty(); }
 
   // SwapStep::kTrack. False if it has had that call before.
@@ -39,7 +33,8 @@ class CopyTracker {
  private:
   struct Copy {
     ChangedRecords changes;
-    uint64_t backlog_max = 0;
+    size_t backlog = 0;  // at the leader's last call
+    Duration delay{0};
     MonotonicTime slows_until = {};  // so that no writes wait for a leader that is gone
     uint64_t last_store = 0;
     bool was_flushed = false;

@@ -75,7 +75,7 @@ class SplitsTest(PortTest):
 
     def test_large_tablets_split_while_clients_work(self) -> None:
         folder = self.new_folder()
-        self.start_nodes(3, "--limits-tablet-size=1MiB", "--store-write-buffer=1MiB", "--limits-flush-deletes=0",
+        self.start_nodes(3, "--limits-tablet-size=1MiB", "--limits-flush-deletes=0",
                          f"--backup-dir={self.new_folder()}")
         for number in 0, 1:
             self.new_database(number, "--tablets 1")

@@ -107,7 +107,7 @@ TEST_F(SitesTest, ASharedBucketHasTheSameTabletsAtBothSites) {
   ASSERT_TRUE(
       sites_.Until([this] { return sites_.Serves(kEast, "wide") && sites_.Serves(kWest, "wide"); }, minutes(1)));
   const TabletMap tablets = sites_.RingOf(kWest)->state().FindBucket("wide")->tablets;
-  EXPECT_TRUE(tablets.size() == 4 && tablets == sites_.RingOf(kEast)->state().FindBucket("wide")->tablets);
+  EXPECT_TRUE(tablets.size() == 4 && tablets.HasTabletsOf(sites_.RingOf(kEast)->state().FindBucket("wide")->tablets));
   sites_.links().CutBoth(kEast, kWest);
   for (const int site : {kEast, kWest}) {
     for (int key = 0; key < 12; ++key) EXPECT_EQ(sites_.Command(site, "wide", {"INCR", absl::StrCat(key)}).integer, 1);

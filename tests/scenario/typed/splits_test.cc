@@ -34,7 +34,7 @@ TEST_F(SplitScenario, BlockedCommandsAndWatchesGoOn) {
   SplitAt("q");
   SplitAt("q");
   EXPECT_THAT(news(), IsEmpty());
-  Fill();
+  for (const std::string& key : keys) EXPECT_EQ(Text("SET " + key + " w"), "OK");
   EXPECT_EQ(news(), keys);
   node.CloseWatch(id);
   EXPECT_EQ(Text("RPUSH q job"), "1");
@@ -107,16 +107,19 @@ TEST_F(SplitScenario, T58OnlyListedTabletsCount) {
 TEST_F(SplitScenario, T60ARetryThatRanAtAFormerTabletDoesNotRunAgain) {
   Create();
   ClientRequest add{.op = ClientOp::kIncrement, .bucket = "wide", .key = "n", .op_id = {7, 7}, .delta = 5};
+  scene_.Run(seconds(2));  // Owners know nothing of the time before their start.
   const SimTime sent = scene_.scheduler().now();
   EXPECT_EQ(scene_.Call(via_, add, kPatience).number, 5);
   SplitAt("n");
   SplitAt("n");
   add.retry = true;
-  add.retry_age = scene_.scheduler().now() - sent;
-  EXPECT_EQ(scene_.Call(outsider_, add, kPatience).number, 5);
+  const seconds patience(1);
+  add.retry_age = scene_.scheduler().now() + patience - sent;
+  EXPECT_EQ(scene_.Call(outsider_, add, patience).number, 5);
   // The first attempt of this one never arrived.
   add.op_id = {7, 8};
-  EXPECT_EQ(scene_.Call(outsider_, add, kPatience).number, 10);
+  const ClientReply first_run = scene_.Call(outsider_, add, patience);
+  EXPECT_EQ(first_run.number, 10) << first_run.status;
   EXPECT_EQ(Text("GET n"), "10");
 }
 
@@ -126,19 +129,21 @@ TEST_F(SplitScenario, T61WritesWaitForABacklogButNotForASilentLeader) {
   scene_.node(outsider_).Kill();
   scene_.Run(seconds(30));
   const TabletSplit split = BeginAndHold();
-  for (const SwapStep step : {SwapStep::kTrack, SwapStep::kChanges}) {
+  const auto ask = [&](SwapStep step) {
     const SwapCall call{
         .step = step, .number = 1, .split = split.low, .partition = split.source.partition, .backlog_max = 30};
     scene_.node(leader_).OnEachShard(
         [call](Shard& shard) { shard.ServeSwap(call, [](const absl::StatusOr<SwapAnswer>&) {}); });
     scene_.Run(milliseconds(10));
-  }
+  };
+  ask(SwapStep::kTrack);
   Fill();
+  for (int calls = 0; calls < 22; ++calls) ask(SwapStep::kChanges);
   for (const bool waits : {true, false}) {
     const SimTime begun = scene_.scheduler().now();
     EXPECT_EQ(Text("SET key0 w"), "OK");
     EXPECT_EQ(scene_.scheduler().now() - begun >= milliseconds(100), waits);
-    scene_.Run(seconds(2));
+    scene_.Run(seconds(5));
   }
 }
 
@@ -364,7 +369,7 @@ TEST_P(UnfencedCopiesSplitScenario, T49AnOlderTenureOfATargetDoesNotTrustItsStor
     return next;
   });
   const auto keep_tenure = [this](int count) {
-    for (int i = 0; i < count; ++i, scene_.Run(seconds(1))) Text(absl::StrCat("INCR n", i), 1);
+    for (int i = 0; i < count; ++i, scene_.Run(seconds(1))) Do(outsider_, {"INCR", absl::StrCat("n", i)}, 1);
   };
   keep_tenure(3);
   scene_.CutBoth(leader_, outsider_);

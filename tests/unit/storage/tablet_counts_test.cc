@@ -24,6 +24,13 @@ TEST(TabletCountsTest, T58EachTabletHasItsOwnAlsoAfterAReopening) {
   EXPECT_EQ(count(7).live, 1U);
   EXPECT_EQ(count(8).live, 2U);
   EXPECT_EQ(count(9).records, 0U);
+  EXPECT_EQ(count(8).bytes, 22U);
+  CommitItem longer = Item("c", "a longer object");
+  longer.key = KeyInTablet(PartitionId(8), bucket, "c");
+  longer.keys = {KeyKind::Lasting(), KeyKind::Lasting()};
+  longer.replaced_bytes = 11;
+  ASSERT_TRUE(store.Commit({longer}).ok());
+  EXPECT_EQ(count(8).bytes, 31U);
 }
 
 }  // namespace henge::storage_test

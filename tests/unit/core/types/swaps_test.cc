@@ -95,18 +95,19 @@ TEST_F(SplitChangesTest, T59ACancelledSplitUsesUpItsTargets) {
 }
 
 TEST_F(SplitChangesTest, T61ABacklogSlowsWritesWhileTheLeaderAsks) {
-  using enum CopyTracker::Backlog;
   const SwapCall call{.source = id_, .number = 1, .split = low_, .partition = kSource, .backlog_max = 2};
   const MonotonicTime now;
   CopyTracker tracker;
   ASSERT_TRUE(tracker.Begin(call) && tracker.NameChanges(call, now).ok());
   RecordKey key{kSource, id_, ""};
-  for (const CopyTracker::Backlog expected : {kSmall, kSmall, kLarge, kLarge, kLarge, kTooLarge}) {
+  for (const bool grows : {false, false, true, true}) {
+    const Duration before = tracker.DelayOf(state_, key, now);
     key.key += 'k';
     tracker.Note(state_, key);
-    EXPECT_EQ(tracker.BacklogOf(state_, key, now), expected) << key.key;
+    ASSERT_TRUE(tracker.NameChanges(call, now).ok());
+    EXPECT_EQ(tracker.DelayOf(state_, key, now) > before, grows) << key.key;
   }
-  EXPECT_EQ(tracker.BacklogOf(state_, key, now + std::chrono::seconds(10)), kSmall);
+  EXPECT_EQ(tracker.DelayOf(state_, key, now + std::chrono::seconds(10)), Duration{0});
   tracker.UpdateState(*CancelSplit(state_, low_));
   EXPECT_TRUE(tracker.empty());
 }
