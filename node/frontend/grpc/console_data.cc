@@ -182,7 +182,7 @@ void LargestTabletsToProto(const Ring& ring, const std::map<MemberId, MemberRepo
     shown->set_bucket(bucket->name);
     shown->set_first_slot(tablet.first_slot);
     shown->set_last_slot(tablet.last_slot);
-    shown->set_disk_bytes(bytes);
+    shown->set_record_bytes(bytes);
     shown->set_owners(ring.state().NamesOf(ring.Owners(tablet.partition)));
   }
 }

@@ -11,6 +11,8 @@ namespace {
 constexpr Duration kSlowdownTime = std::chrono::seconds(5);
 constexpr Duration kChangeDelayMin = std::chrono::microseconds(50);
 constexpr Duration kChangeDelayMax = std::chrono::seconds(2);
+// From here on the delay grows slowly, since it hits clients that write single keys, too.
+constexpr Duration kNoticedChangeDelay = std::chrono::milliseconds(4);
 // A backlog above its bound has to fall by so much from one call to the next.
 constexpr size_t kBacklogFallMin = 256;
 
@@ -74,7 +76,8 @@ absl::StatusOr<SwapAnswer> CopyTracker::NameChanges(const SwapCall& call, Monoto
   if (copy->backlog <= call.backlog_max.value_or(UINT64_MAX)) {
     copy->delay = copy->delay * 3 / 4;
   } else if (copy->backlog + kBacklogFallMin > before) {
-    copy->delay = std::clamp(copy->delay * 3 / 2, kChangeDelayMin, kChangeDelayMax);
+    const Duration more = copy->delay < kNoticedChangeDelay ? copy->delay / 2 : copy->delay / 16;
+    copy->delay = std::clamp(copy->delay + more, kChangeDelayMin, kChangeDelayMax);
   }
   copy->slows_until = now + kSlowdownTime;
   return answer;

@@ -138,7 +138,7 @@ TEST_F(SplitScenario, T61WritesWaitForABacklogButNotForASilentLeader) {
   };
   ask(SwapStep::kTrack);
   Fill();
-  for (int calls = 0; calls < 22; ++calls) ask(SwapStep::kChanges);
+  for (int calls = 0; calls < 75; ++calls) ask(SwapStep::kChanges);
   for (const bool waits : {true, false}) {
     const SimTime begun = scene_.scheduler().now();
     EXPECT_EQ(Text("SET key0 w"), "OK");

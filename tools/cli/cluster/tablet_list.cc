@@ -55,7 +55,7 @@ void PrintTablets(Context& context, const Ring& ring) {
   const TabletMap tablets = TabletsOfChosenBucket(context, ring.state());
   if (tablets.is_per_slot()) return;
   const TabletSizes sizes = FetchTabletSizes(context, ring.state());
-  Table table({{"SLOTS"}, {"PARTITION", Table::Align::kRight}, {"ON DISK", Table::Align::kRight}, {"OWNERS"}});
+  Table table({{"SLOTS"}, {"PARTITION", Table::Align::kRight}, {"SIZE", Table::Align::kRight}, {"OWNERS"}});
   for (const Tablet& tablet : tablets.listed()) {
     const std::optional<uint64_t> bytes = BytesAtTablet(sizes, tablet);
     table.AddRow({absl::StrCat(tablet.first_slot, "-", tablet.last_slot), absl::StrCat(tablet.partition.value()),
@@ -97,7 +97,7 @@ void AddTabletOfKeyToJson(const TabletMap& tablets, const std::string& key, Json
 
 std::string TabletSizeInWords(Context& context, const ClusterState& state, uint32_t partition) {
   const uint64_t bytes = FetchTabletSizes(context, state)[partition];
-  return bytes == 0 ? "" : absl::StrCat(", ", HumanBytes(bytes), " on disk");
+  return bytes == 0 ? "" : absl::StrCat(", ", HumanBytes(bytes));
 }
 
 std::map<std::string, std::string> SummarizeTablets(Context& context) {

@@ -24,7 +24,7 @@ void AddTabletsToJson(Context& context, const Ring& ring, Json& json);
 std::string TabletOfKeyInWords(const TabletMap& tablets, const std::string& key);
 void AddTabletOfKeyToJson(const TabletMap& tablets, const std::string& key, Json& json);
 
-// ", 1.2 GiB on disk". Empty if no owner reports a size. It blocks to ask the members.
+// ", 1.2 GiB". Empty if no owner reports a size. It blocks to ask the members.
 std::string TabletSizeInWords(Context& context, const ClusterState& state, uint32_t partition);
 // "12 on 3 nodes, up to 1.2 GiB", by the name of each bucket whose map has ranges. It blocks likewise.
 std::map<std::string, std::string> SummarizeTablets(Context& context);

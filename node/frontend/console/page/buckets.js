@@ -37,10 +37,10 @@ function splitView(split) {
 function tabletsView(tablets) {
   return table(
     'Largest tablets',
-    [['Largest tablets'], ['Partition on disk', 'number'], ['Owners']],
+    [['Largest tablets'], ['Size', 'number'], ['Owners']],
     tablets.map((one) => [
       `${one.bucket}, slots ${one.first_slot}–${one.last_slot}`,
-      bytes(Number(one.disk_bytes)),
+      bytes(Number(one.record_bytes)),
       one.owners,
     ]),
   );
