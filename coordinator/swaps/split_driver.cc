@@ -148,7 +148,7 @@ Task<absl::Status> SplitDriver::Begin(RingPtr ring, Candidate candidate) {
   const Completion<absl::Status> proposing =
       parts_.Propose([next](const ClusterState& state) -> absl::StatusOr<ClusterState> {
         if (state.version != next->version) return absl::AbortedError("the cluster state has changed meanwhile");
-        return next;
+        return *next;
       });
   co_return co_await proposing;
 }

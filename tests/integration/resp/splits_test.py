@@ -35,12 +35,14 @@ class SplitsTest(PortTest):
                               text=True, check=False, timeout=TIMEOUT_S).stdout
 
     def await_tablets(self, bucket: str, count: int) -> None:
-        self.nodes.await_that(f"{count} tablets", lambda: int(self.run_henge(f"bucket show {bucket}")["tablets"]) >= count,
+        self.nodes.await_that(f"{count} tablets",
+                              lambda: int(self.run_henge(f"bucket show {bucket}")["tablets"]) >= count,
                               2 * TIMEOUT_S, 0.1)
 
     def fill(self, client: Client, keys: list[str]) -> None:
         for first in range(0, len(keys), 100):
-            self.assertEqual(set(client.lines(*(f"SET {key} {VALUES[key]}" for key in keys[first:first + 100]))), {"+OK"})
+            replies = client.lines(*(f"SET {key} {VALUES[key]}" for key in keys[first:first + 100]))
+            self.assertEqual(set(replies), {"+OK"})
 
     def assert_holds(self, client: Client, keys: list[str]) -> None:
         values = client("MGET", *keys)
@@ -101,7 +103,8 @@ class SplitsTest(PortTest):
             seen += page
         self.assertEqual(set(KEYS) - set(seen), set())
         self.run_henge(export)
-        self.assertEqual({json.loads(line)["key"] for line in (folder / "keys.jsonl").read_text().splitlines()}, set(KEYS))
+        exported = (folder / "keys.jsonl").read_text().splitlines()
+        self.assertEqual({json.loads(line)["key"] for line in exported}, set(KEYS))
         self.assertEqual(client("DBSIZE"), len(KEYS) + 12)
         self.assert_holds(client, KEYS)
         self.assertEqual([client("MOVE", KEYS[0], 1), self.select(1, 2)("GET", KEYS[0])], [1, VALUES[KEYS[0]]])

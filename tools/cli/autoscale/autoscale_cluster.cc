@@ -12,6 +12,7 @@
 #include "core/model/ring/assignment.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/convergence.h"
+#include "tools/cli/common/plan_versions.h"
 #include "tools/cli/output/encoding.h"
 
 namespace henge::cli {
@@ -161,9 +162,7 @@ absl::StatusOr<ClusterLook> AutoscaleCluster::Look(const autoscale::Change* endi
   look.paused = std::ranges::any_of(state.moves, [](const auto& one) { return one.second.paused; });
   if (look.moving > 0) return look;
   HENGE_ASSIGN_OR_RETURN(PlanView plan, GetPlan(Endpoints(), options_));
-  const uint64_t oldest = plan.valid_since != 0 ? plan.valid_since : plan.state_version;
-  if (look.version < oldest || look.version > plan.state_version)
-    return absl::AbortedError("the cluster state has changed during the look");
+  if (!IsPlanOf(plan, look.version)) return absl::AbortedError("the cluster state has changed during the look");
   look.staged = HasStagedChange(state);
   // After a split the plan may even out tablets, although nobody has staged a change.
   look.copies_planned = plan.only_tablets ? 0 : plan.copies;

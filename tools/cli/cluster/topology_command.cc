@@ -13,6 +13,7 @@
 #include "tools/cli/cluster/move_progress.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/command_tree.h"
+#include "tools/cli/common/plan_versions.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
 #include "tools/cli/output/table.h"
@@ -254,11 +255,11 @@ absl::StatusOr<TopologyOrder> OrderOf(const TopologyCommand& command) {
   return order;
 }
 
-// The members of the plan that `order` commits. Empty for other orders, and if the node is behind.
+// The members of the plan that `order` commits. Empty for other orders, and if it is not the present plan.
 std::vector<PlanView::OfMember> PlannedBy(const Context& context, const TopologyOrder& order) {
   if (order.action != TopologyOrder::Action::kCommit) return {};
   absl::StatusOr<PlanView> plan = GetPlan(context.flags().endpoints, context.ForAdmin());
-  if (!plan.ok() || plan->state_version < order.planned) return {};
+  if (!plan.ok() || !IsPlanOf(*plan, order.planned)) return {};
   return std::move(plan->members);
 }
 
