@@ -1,6 +1,6 @@
 // The jobs of a TypedSequencer that bring a cut of another site, or wait for one (S31, S32).
-#include "sequencer/typed/typed_sequencer.h"
 #include "sequencer/model/job_failures.h"
+#include "sequencer/typed/typed_sequencer.h"
 
 namespace henge {
 namespace {
