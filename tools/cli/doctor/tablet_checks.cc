@@ -32,7 +32,8 @@ void CheckWaitingSplits(const ExaminedCluster& cluster, std::vector<Finding>* fi
     if (split->first_slot == split->last_slot) {
       findings->push_back({Urgency::kWarning, answer.member->name,
                            absl::StrCat("slot ", split->first_slot, " of bucket ", split->bucket,
-                                        " is larger than limits.tablet_size, and a single slot can't split"),
+                                        ", or of one with the same tablets, is larger than limits.tablet_size, ",
+                                        "and a single slot can't split"),
                            "spread its keys over more hash tags, or raise limits.tablet_size"});
     } else {
       findings->push_back({Urgency::kWarning, answer.member->name,
