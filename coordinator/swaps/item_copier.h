@@ -25,7 +25,7 @@ class ItemCopier : public KeyCopier {
   Task<absl::Status> HandOver(bool is_last, MonotonicTime deadline) override;
 
  private:
-  // What a new term would find for the first of the keys (T25).
+  // Reads the first keys as a new term would (T25).
   Task<absl::StatusOr<std::vector<CopiedKey>>> Read(const ChangedKeys* keys, MonotonicTime deadline);
   Task<absl::Status> Send(std::vector<CopiedKey> items, MonotonicTime deadline);
 

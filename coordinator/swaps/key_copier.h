@@ -13,7 +13,7 @@
 
 namespace henge {
 
-// What one attempt copies, and where to.
+// The source and the targets of one attempt.
 struct CopyPlan {
   const SwapParts& parts;
   Bucket source;                    // of a split: any of its buckets

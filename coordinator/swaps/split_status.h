@@ -1,4 +1,4 @@
-// What an operator hears of a tablet's split. A plain value.
+// The status of a tablet's split, for operators. A plain value.
 #pragma once
 
 #include <string>

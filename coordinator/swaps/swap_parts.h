@@ -1,4 +1,4 @@
-// What the leader of a swap or a split works with. All of it belongs to the control loop, and outlives their drivers.
+// The parts that the leader of a swap or a split uses. They belong to the control loop, and outlive their drivers.
 #pragma once
 
 #include <chrono>

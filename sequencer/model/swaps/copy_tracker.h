@@ -1,4 +1,4 @@
-// What one shard knows of the conversions and the split that copy its keys: their changes, and whether writes have to
+// Tracks the conversions and the split that copy the keys of one shard: their changes, and whether writes have to
 // slow down for them (T48, T61).
 //
 // A pure value of the shard's loop.

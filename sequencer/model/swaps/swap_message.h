@@ -1,4 +1,4 @@
-// What members ask each other about a swap or a split (ControlKind::kSwaps).
+// The messages between members about a swap or a split (ControlKind::kSwaps).
 //
 // Pure values. docs/FORMAT.md, "Swaps", has the bytes.
 #pragma once

@@ -1,4 +1,4 @@
-// What clients and operators see of the split of a tablet (T58 to T62).
+// Tests splits from the view of clients and operators (T58 to T62).
 #include <chrono>
 
 #include "core/model/ring/bucket_changes.h"

@@ -1,4 +1,4 @@
-// What the commit worker gets from the shards, and what it writes into the log.
+// Tests the rows that the shards prepare for the commit worker, and the log that it writes.
 #include <gtest/gtest.h>
 
 #include <cstdint>
