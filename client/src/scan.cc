@@ -60,6 +60,7 @@ class Client::Impl::PageRun : public std::enable_shared_from_this<PageRun> {
     request_.set_strict(options.strict);
     request_.set_knows_types(true);
     request_.set_knows_collections(true);
+    request_.set_knows_tablets(true);
     if (options.replicas > 0) request_.set_quorum(options.replicas);
   }
 

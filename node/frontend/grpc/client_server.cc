@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -9,6 +10,7 @@
 #include "core/base/status_macros.h"
 #include "core/model/messages/blocking_words.h"
 #include "core/model/messages/cluster_header.h"
+#include "core/model/ring/scan_position.h"
 #include "henge/v1/client.grpc.pb.h"
 #include "node/frontend/common/shard_batch.h"
 #include "node/frontend/grpc/blocking_call.h"
@@ -60,6 +62,18 @@ absl::StatusOr<Pass<ClientRequest>> DecodeAndAdmit(const Visit& visit, v1::Reque
   if (!request.ok()) return request.status();
   request->client = std::move(client);
   return visit.Admit(*std::move(request));
+}
+
+// The command `henge` of 0.4 finds its place within a page by this order.
+void SortAsPerSlot(const Bucket* bucket, std::vector<ScanRecord>* records) {
+  if (bucket == nullptr || !bucket->tablets.is_ranged()) return;
+  std::map<std::string, ScanRecord> sorted;
+  for (ScanRecord& record : *records) {
+    std::string position = ScanPositionOf(bucket->id, record.key);
+    sorted.emplace(std::move(position), std::move(record));
+  }
+  records->clear();
+  for (auto& [position, record] : sorted) records->push_back(std::move(record));
 }
 
 void ScanToProto(absl::StatusOr<ScanResultPage> page, const v1::ScanPageRequest& request, v1::ScanPageReply* out) {
@@ -301,7 +315,10 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
       reactor->Finish(grpc::Status::OK);
       return reactor;
     }
-    server_.node_.Scan(*std::move(pass), [context, reactor, request, reply](absl::StatusOr<ScanResultPage> page) {
+    server_.node_.Scan(*std::move(pass), [context, reactor, request, reply,
+                                          ring = server_.node_.ring()](absl::StatusOr<ScanResultPage> page) {
+      if (page.ok() && !request->knows_tablets())
+        SortAsPerSlot(ring->state().FindBucket(request->bucket()), &page->records);
       ScanToProto(std::move(page), *request, reply);
       SingleCall<v1::ScanPageRequest, v1::ScanPageReply>::CountReply(context);
       reactor->Finish(grpc::Status::OK);

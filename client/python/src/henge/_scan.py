@@ -15,7 +15,8 @@ class Scan:
         self._scope = scope
         self._request = pb.ScanPageRequest(bucket=scope.bucket, prefix=_checks.key(prefix, may_be_empty=True),
                                            cursor=_checks.data(cursor, "cursor"), quorum=scope.quorum,
-                                           strict=scope.strict, knows_types=True, knows_collections=True)
+                                           strict=scope.strict, knows_types=True, knows_collections=True,
+                                           knows_tablets=True)
         self.done = False
 
     def next_page(self) -> Steps[list[Item]]:

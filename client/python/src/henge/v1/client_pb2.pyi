@@ -274,13 +274,14 @@ class ScanPageReply(_message.Message):
     def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., entries: _Optional[_Iterable[_Union[ScanEntry, _Mapping]]] = ..., cursor: _Optional[bytes] = ..., done: bool = ..., partitions_done: _Optional[int] = ..., now_ms: _Optional[int] = ...) -> None: ...
 
 class ScanPageRequest(_message.Message):
-    __slots__ = ["asks_others", "bucket", "budget_us", "bytes_max", "cursor", "knows_collections", "knows_types", "prefix", "quorum", "strict"]
+    __slots__ = ["asks_others", "bucket", "budget_us", "bytes_max", "cursor", "knows_collections", "knows_tablets", "knows_types", "prefix", "quorum", "strict"]
     ASKS_OTHERS_FIELD_NUMBER: _ClassVar[int]
     BUCKET_FIELD_NUMBER: _ClassVar[int]
     BUDGET_US_FIELD_NUMBER: _ClassVar[int]
     BYTES_MAX_FIELD_NUMBER: _ClassVar[int]
     CURSOR_FIELD_NUMBER: _ClassVar[int]
     KNOWS_COLLECTIONS_FIELD_NUMBER: _ClassVar[int]
+    KNOWS_TABLETS_FIELD_NUMBER: _ClassVar[int]
     KNOWS_TYPES_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     QUORUM_FIELD_NUMBER: _ClassVar[int]
@@ -291,11 +292,12 @@ class ScanPageRequest(_message.Message):
     bytes_max: int
     cursor: bytes
     knows_collections: bool
+    knows_tablets: bool
     knows_types: bool
     prefix: bytes
     quorum: int
     strict: bool
-    def __init__(self, bucket: _Optional[str] = ..., cursor: _Optional[bytes] = ..., bytes_max: _Optional[int] = ..., quorum: _Optional[int] = ..., budget_us: _Optional[int] = ..., prefix: _Optional[bytes] = ..., asks_others: bool = ..., strict: bool = ..., knows_types: bool = ..., knows_collections: bool = ...) -> None: ...
+    def __init__(self, bucket: _Optional[str] = ..., cursor: _Optional[bytes] = ..., bytes_max: _Optional[int] = ..., quorum: _Optional[int] = ..., budget_us: _Optional[int] = ..., prefix: _Optional[bytes] = ..., asks_others: bool = ..., strict: bool = ..., knows_types: bool = ..., knows_collections: bool = ..., knows_tablets: bool = ...) -> None: ...
 
 class ServerFrame(_message.Message):
     __slots__ = ["replies", "state_version", "time_us"]
