@@ -26,6 +26,20 @@ namespace {
 constexpr size_t kBatchBytes = size_t{2} << 20;
 constexpr size_t kBatchRecords = 2048;
 
+// The tablets into which a converted bucket had split since the backup are forgotten. Any partition that was new to it
+// may have been one, and may have erased its deletes.
+absl::Status CheckForgottenTablets(const Bucket& from, std::span<const Era> then, std::span<const PartitionEras> now) {
+  if (!from.tablets.is_ranged()) return absl::OkStatus();
+  for (uint16_t p = 0; p < kPartitionCount; ++p) {
+    const bool is_known = from.tablets.Uses(PartitionId(p)) || from.tablets.IsFormer(PartitionId(p));
+    if (is_known || now[p].era <= then[p]) continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "bucket ", from.name, " was converted from other tablets since the backup, and tombstones were erased, so a ",
+        "merge could bring deleted keys back. --into ", from.name, "=NAME restores it into a new bucket"));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 std::string_view NameOf(BackupOrder::Action action) {
@@ -237,6 +251,10 @@ Task<absl::Status> BackupService::BeginRestore(BackupOrder order) {
   Completion<absl::Status> opening =
       Do<absl::Status>([this, order, restoring] { return FindRoutes(order, restoring.get()); });
   absl::Status opened = co_await opening;
+  if (!opened.ok()) co_return opened;
+  for (const auto& [id, route] : restoring->routes) {
+    if (route.converted) opened.Update(CheckForgottenTablets(route.from, restoring->eras, parts_.node.eras()));
+  }
   if (!opened.ok()) co_return opened;
   BeginWork(order);
   tasks_.Spawn(Restore(std::move(restoring)));

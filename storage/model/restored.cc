@@ -55,12 +55,6 @@ absl::Status DroppedSinceBackup(const std::string& bucket) {
 
 absl::Status CheckConverted(const ClusterState& then, const Bucket& from, const ClusterState& now, const Bucket& to) {
   if (from.lasting_id() != to.lasting_id() || !to.IsConvertedSince(from)) return DroppedSinceBackup(from.name);
-  // The tablets that `from` has had since the backup are forgotten, and so is what was erased in them.
-  if (from.tablets.is_ranged()) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("bucket ", from.name, " was converted from other tablets since the backup, so a merge could ",
-                     "bring deleted keys back. --into ", from.name, "=NAME restores it into a new bucket"));
-  }
   const BucketSwap* const swap = then.FindSwap(from.id);
   bool is_certain = swap == nullptr || !swap->copy.has_value() || swap->copy->id == to.id;
   for (uint32_t id = then.next_bucket_id.value(); is_certain && id < to.id.value(); ++id) {
