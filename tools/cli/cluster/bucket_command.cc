@@ -247,6 +247,21 @@ std::vector<std::string> Behind(Context& context, uint64_t version) {
   return behind;
 }
 
+// In release 0.4, MOVE worked between any two spread databases.
+void WarnOfPerSlotDatabases(Context& context, const std::string& name) {
+  const std::vector<BucketView> buckets =
+      ListBuckets(context.flags().endpoints, context.ForAdmin()).value_or(std::vector<BucketView>());
+  const auto own = std::ranges::find(buckets, name, &BucketView::name);
+  if (own == buckets.end() || own->kind != "typed" || !own->redis_db.has_value()) return;
+  if (own->tablets.empty() || own->tablets == "per-slot") return;
+  for (const BucketView& other : buckets) {
+    if (other.kind != "typed" || !other.redis_db.has_value() || other.tablets != "per-slot") continue;
+    context.Say(absl::StrCat("MOVE and COPY can't reach the database '", other.name,
+                             "', which has other tablets. If you ", "need them, run 'henge bucket convert ", name,
+                             " --tablets per-slot'"));
+  }
+}
+
 ExitCode Change(Context& context, const BucketFlags& flags) {
   const std::optional<SitesView> sites = flags.action == "drop" ? SitesIfAny(context) : std::nullopt;
   const bool is_shared = flags.shared || (sites.has_value() && FindSharedBucket(*sites, flags.name) != nullptr);
@@ -262,6 +277,7 @@ ExitCode Change(Context& context, const BucketFlags& flags) {
                                           : DropBucket(endpoints, flags.name, context.ForAdmin());
   if (!version.ok()) return context.Fail(version.status());
   const std::vector<std::string> behind = Behind(context, *version);
+  if (!flags.redis_db.empty() && flags.tablets.empty()) WarnOfPerSlotDatabases(context, flags.name);
   Json json = {
       {"bucket", flags.name}, {"action", flags.action}, {"state_version", *version}, {"members_behind", behind}};
   if (is_shared) json["sites_behind"] = AwaitSameMap(context);
