@@ -37,13 +37,13 @@ CopyAttempt::CopyAttempt(CopyPlan plan, ConversionProgress* progress)
   } else {
     copier_ = std::make_unique<RecordCopier>(plan_, progress);
   }
-  for (const PartitionId partition : plan_.TrackedPartitions()) {
+  for (const PartitionId partition : plan_.tracked) {
     for (const MemberId owner : plan_.first_ring->Owners(partition)) {
       if (plan_.split() != nullptr) {
         owners_.push_back({.id = owner, .partition = partition});
       } else if (std::ranges::count(owners_, owner, &Owner::id) == 0) {
         owners_.push_back({owner});
-        if (!plan_.source.tablets.is_together()) owners_.back().shard = 0;
+        if (!plan_.source.tablets.is_together() || plan_.source.cache.has_value()) owners_.back().shard = 0;
       }
     }
   }
@@ -206,13 +206,7 @@ Task<absl::Status> CopyAttempt::CopyLastChanges(uint64_t pause) {
     Task<absl::Status> asking = parts_.AskAll(call, deadline);
     if (absl::Status answered = co_await asking; !answered.ok()) co_return answered;
   }
-  // A cache has no entries that would tell its holders of a batch in doubt.
-  if (plan_.source.cache.has_value()) {
-    call.step = SwapStep::kSettle;
-    const auto settling = parts_.Ask(parts_.self, call, deadline);
-    const absl::StatusOr<SwapAnswer> settled = co_await settling;
-    if (!settled.ok()) co_return settled.status();
-  }
+  if (absl::Status settled = co_await copier_->Settle(pause, deadline); !settled.ok()) co_return settled;
   for (;;) {
     const absl::StatusOr<uint64_t> changes = co_await CopyChanges(SwapStep::kLastChanges, deadline);
     if (!changes.ok()) co_return changes.status();

@@ -1,6 +1,7 @@
 #include "coordinator/swaps/item_copier.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/model/messages/ballots.h"
@@ -11,16 +12,61 @@
 
 namespace henge {
 
+namespace {
+
+// Each of their owners may answer with over a MiB.
+constexpr size_t kPartitionsOfItemRead = 32;
+
+Task<absl::StatusOr<std::vector<SwapAnswer>>> AwaitSwapAnswers(
+    std::vector<Completion<absl::StatusOr<SwapAnswer>>> calls) {
+  std::vector<SwapAnswer> answers;
+  absl::Status status;
+  for (const Completion<absl::StatusOr<SwapAnswer>>& call : calls) {
+    absl::StatusOr<SwapAnswer> answer = co_await call;
+    status.Update(answer.status());
+    if (answer.ok()) answers.push_back(*std::move(answer));
+  }
+  if (!status.ok()) co_return status;
+  co_return answers;
+}
+
+// Adds the newest copy of each key for which all owners have answered. False if their copies differ.
+bool AddNewestItems(std::vector<SwapAnswer> answers, size_t quorum, std::vector<CopiedKey>* items) {
+  size_t count = SIZE_MAX;
+  for (const SwapAnswer& answer : answers) count = std::min(count, answer.items.size());
+  bool agree = true;
+  for (size_t i = 0; i < count; ++i) {
+    CopiedKey* newest = &answers.front().items[i];
+    size_t holders = 0;
+    for (SwapAnswer& answer : answers) {
+      CopiedKey& item = answer.items[i];
+      if (item.ballot != 0) ++holders;
+      if (item.ballot != newest->ballot) agree = false;
+      if (item.ballot > newest->ballot) newest = &item;
+    }
+    if (holders < quorum) newest->bytes.clear();
+    items->push_back(std::move(*newest));
+  }
+  return agree;
+}
+
+}  // namespace
+
 Task<absl::Status> ItemCopier::ReadPage() {
   if (!listed_.empty()) co_return absl::OkStatus();
-  const PartitionId source = plan_.partition(0);
+  const PartitionId source = plan_.partition(segments_ / kPartitionSegments);
   const uint32_t first = source.value() * kPartitionSegments;
-  const CacheQuestion question{plan_.source.id, first + segment_, CacheQuestion::kKeysMax};
+  const CacheQuestion question{plan_.source.id, first + segments_ % kPartitionSegments, CacheQuestion::kKeysMax};
+  // The partitions of single slots follow each other, so they share a page.
+  CacheContents all{.end = plan_.source.tablets.is_per_slot() ? kRingSegments : first + kPartitionSegments};
+  std::set<MemberId> owners;
+  for (uint16_t p = source.value(); p < all.end / kPartitionSegments; ++p) {
+    for (const MemberId owner : plan_.first_ring->Owners(PartitionId(p))) owners.insert(owner);
+  }
   const ControlRequest request{ControlKind::kCaches, question.Encode()};
   std::vector<Completion<absl::StatusOr<PeerReply>>> calls;
-  for (const MemberId owner : plan_.first_ring->Owners(source))
-    calls.push_back(parts_.Call(owner, request, plan_.StepDeadline()));
-  CacheContents all{.end = first + kPartitionSegments};
+  calls.reserve(owners.size());
+  for (const MemberId owner : owners) calls.push_back(parts_.Call(owner, request, plan_.StepDeadline()));
   for (const Completion<absl::StatusOr<PeerReply>>& call : calls) {
     const absl::StatusOr<PeerReply> reply = co_await call;
     const auto* const control = reply.ok() ? std::get_if<ControlReply>(&*reply) : nullptr;
@@ -32,9 +78,10 @@ Task<absl::Status> ItemCopier::ReadPage() {
   if (all.end <= question.from) co_return absl::DataLossError("a member's list of keys ends before it begins");
   for (const std::string& stored : all.keys) {
     const RecordKey key{PartitionOf(stored), plan_.source.id, stored};
-    if (key.partition == source && RingSegmentOf(key) < all.end) listed_.try_emplace(key);
+    if (key.partition >= source && RingSegmentOf(key) < all.end) listed_.try_emplace(key);
   }
-  progress_.segments = segment_ = all.end - first;
+  segments_ += all.end - question.from;
+  progress_.segments = static_cast<uint32_t>(segments_ / plan_.partitions());
   co_return absl::OkStatus();
 }
 
@@ -46,67 +93,92 @@ Task<absl::Status> ItemCopier::SendPage() {
 Task<absl::Status> ItemCopier::CopyChanged(ChangedKeys* keys, MonotonicTime latest) {
   absl::StatusOr<std::vector<CopiedKey>> items = co_await Read(keys, plan_.StepDeadline(latest));
   if (!items.ok()) co_return items.status();
-  const std::ptrdiff_t count = std::ssize(*items);
+  std::vector<RecordKey> read;
+  for (const CopiedKey& item : *items) read.push_back(item.key);
   Task<absl::Status> sending = Send(*std::move(items), plan_.StepDeadline(latest));
   if (absl::Status sent = co_await sending; !sent.ok()) co_return sent;
-  keys->erase(keys->begin(), std::next(keys->begin(), count));
+  size_t count = 0;
+  for (const RecordKey& key : read) count += keys->erase(key);
+  if (count == 0) co_return absl::DataLossError("an owner has answered without the items");
   progress_.records += count;
   co_return absl::OkStatus();
 }
 
 Task<absl::StatusOr<std::vector<CopiedKey>>> ItemCopier::Read(const ChangedKeys* keys, MonotonicTime deadline) {
-  SwapCall call = plan_.Call(SwapStep::kItems);
-  for (auto at = keys->begin(); at != keys->end() && call.copies.size() < CacheQuestion::kKeysMax; ++at)
-    call.copies.push_back({at->first});
-  const std::span<const MemberId> owners = plan_.first_ring->Owners(plan_.partition(0));
-  std::vector<Completion<absl::StatusOr<SwapAnswer>>> questions;
-  for (const MemberId owner : owners) questions.push_back(parts_.Ask(owner, call, deadline));
-  std::vector<CopiedKey> newest = std::move(call.copies);
-  std::vector<size_t> holders(newest.size());
-  for (const Completion<absl::StatusOr<SwapAnswer>>& question : questions) {
-    absl::StatusOr<SwapAnswer> answer = co_await question;
-    if (!answer.ok()) co_return answer.status();
-    if (answer->items.empty()) co_return absl::DataLossError("an owner has answered without an item");
-    newest.resize(std::min(newest.size(), answer->items.size()));
-    for (size_t i = 0; i < newest.size(); ++i) {
-      CopiedKey& item = answer->items[i];
-      if (item.ballot != 0) ++holders[i];
-      if (item.ballot > newest[i].ballot) newest[i] = std::move(item);
-    }
+  std::vector<std::pair<PartitionId, Calls>> reads;
+  auto at = keys->begin();
+  for (size_t left = CacheQuestion::kKeysMax; left > 0 && at != keys->end() && reads.size() < kPartitionsOfItemRead;) {
+    const PartitionId partition = at->first.partition;
+    SwapCall call = plan_.Call(SwapStep::kItems);
+    call.partition = partition;
+    for (; left > 0 && at != keys->end() && at->first.partition == partition; ++at, --left)
+      call.copies.push_back({at->first});
+    Calls& calls = reads.emplace_back(partition, Calls()).second;
+    for (const MemberId owner : plan_.first_ring->Owners(partition)) calls.push_back(parts_.Ask(owner, call, deadline));
   }
-  for (size_t i = 0; i < newest.size(); ++i) {
-    if (holders[i] < QuorumOf(*plan_.first_ring, owners)) newest[i].bytes.clear();
+  std::vector<CopiedKey> items;
+  Calls settling;
+  for (auto& [partition, calls] : reads) {
+    auto reading = AwaitSwapAnswers(std::move(calls));
+    absl::StatusOr<std::vector<SwapAnswer>> answers = co_await reading;
+    if (!answers.ok()) co_return answers.status();
+    const size_t quorum = QuorumOf(*plan_.first_ring, plan_.first_ring->Owners(partition));
+    const bool agree = AddNewestItems(*std::move(answers), quorum, &items);
+    // No pause has time for a term in each slot. A batch in doubt shows as a difference, and its outcome as a change.
+    if (!agree && plan_.source.tablets.is_per_slot()) settling.push_back(AskToSettle(partition, /*pause=*/0, deadline));
   }
-  co_return newest;
+  auto waiting = AwaitSwapAnswers(std::move(settling));
+  const absl::StatusOr<std::vector<SwapAnswer>> settled = co_await waiting;
+  if (!settled.ok()) co_return settled.status();
+  co_return items;
+}
+
+Completion<absl::StatusOr<SwapAnswer>> ItemCopier::AskToSettle(PartitionId partition, uint64_t pause,
+                                                               MonotonicTime deadline) const {
+  SwapCall call = plan_.Call(SwapStep::kSettle);
+  call.number = pause;
+  call.partition = partition;
+  return parts_.Ask(plan_.first_ring->Owners(partition).front(), call, deadline);
+}
+
+// A cache has no entries that would tell its holders of a batch in doubt.
+Task<absl::Status> ItemCopier::Settle(uint64_t pause, MonotonicTime deadline) {
+  if (plan_.source.tablets.is_per_slot()) co_return absl::OkStatus();
+  Calls calls;
+  for (size_t i = 0; i < plan_.partitions(); ++i) calls.push_back(AskToSettle(plan_.partition(i), pause, deadline));
+  auto waiting = AwaitSwapAnswers(std::move(calls));
+  const absl::StatusOr<std::vector<SwapAnswer>> settled = co_await waiting;
+  co_return settled.status();
 }
 
 Task<absl::Status> ItemCopier::Send(std::vector<CopiedKey> items, MonotonicTime deadline) {
   std::map<PartitionId, std::vector<CopiedKey>> by_target;
   for (CopiedKey& item : items) {
-    item.key = KeyInTarget(*plan_.split(), plan_.source.id, ClientKey(plan_.source, item.key.key));
+    const std::string_view key = ClientKey(plan_.source, item.key.key);
+    // An item whose key the new placement can't hold is lost, as by an eviction.
+    if (plan_.copy.has_value() && !CheckKeyFits(*plan_.copy, key).ok()) continue;
+    item.key = plan_.copy.has_value() ? StoredKey(*plan_.copy, key) : KeyInTarget(*plan_.split(), plan_.source.id, key);
     const PartitionId target = item.key.partition;
     by_target[target].push_back(std::move(item));
   }
   SwapCall call = plan_.Call(SwapStep::kStore);
   call.taken = ++stores_;
-  std::vector<Completion<absl::StatusOr<SwapAnswer>>> stores;
+  Calls stores;
   for (auto& [target, copies] : by_target) {
     call.partition = target;
     call.epoch = plan_.first_ring->Epoch(target);
     call.copies = std::move(copies);
     for (const MemberId owner : plan_.first_ring->Owners(target)) stores.push_back(parts_.Ask(owner, call, deadline));
   }
-  absl::Status status;
-  for (const Completion<absl::StatusOr<SwapAnswer>>& store : stores) {
-    const absl::StatusOr<SwapAnswer> stored = co_await store;
-    status.Update(stored.status());
-  }
-  co_return status;
+  auto waiting = AwaitSwapAnswers(std::move(stores));
+  const absl::StatusOr<std::vector<SwapAnswer>> stored = co_await waiting;
+  co_return stored.status();
 }
 
-// An item's CAS value is a ballot of the source, which no later write may get again.
+// An item's CAS value is a ballot of the source, which no later write may get again. After a conversion,
+// TenureCaches::NextCas sees to that.
 Task<absl::Status> ItemCopier::HandOver(bool is_last, MonotonicTime deadline) {
-  if (!is_last) co_return absl::OkStatus();
+  if (!is_last || plan_.copy.has_value()) co_return absl::OkStatus();
   TermFence fence(parts_.ring, std::bind_front(&ReplicaCaller::Call, &parts_.members));
   absl::Status status = co_await fence.RaiseAbove(plan_.split()->low, plan_.partition(0), deadline);
   if (status.ok()) status = co_await fence.RaiseAbove(plan_.split()->high, plan_.partition(0), deadline);

@@ -16,9 +16,12 @@ PartitionId CopyPlan::partition(size_t index) const {
 }
 
 std::vector<PartitionId> CopyPlan::TrackedPartitions() const {
-  if (source.cache.has_value()) return {partition(0), split()->low, split()->high};
+  if (source.cache.has_value() && !copy.has_value()) return {partition(0), split()->low, split()->high};
   std::vector<PartitionId> all(partitions());
   for (size_t i = 0; i < all.size(); ++i) all[i] = partition(i);
+  if (source.cache.has_value() && copy.has_value()) {
+    for (size_t i = 0; i < copy->tablets.size(); ++i) all.push_back(copy->tablets[i].partition);
+  }
   return all;
 }
 
@@ -33,7 +36,7 @@ absl::Status CopyPlan::CheckGoesOn() const {
   const bool has_ended =
       copy.has_value() ? state.FindSwap(copy->id) == nullptr : FindSplit(state, split()->low) == nullptr;
   if (parts.stopped || has_ended) return absl::FailedPreconditionError("it has ended");
-  for (const PartitionId one : TrackedPartitions()) {
+  for (const PartitionId one : tracked) {
     if (ring->Epoch(one) != first_ring->Epoch(one) || ring->MoveOf(one) != nullptr)
       return absl::FailedPreconditionError("the bucket's partition moves to other members");
   }

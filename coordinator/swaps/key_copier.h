@@ -20,6 +20,7 @@ struct CopyPlan {
   std::optional<Bucket> copy = {};  // of a conversion
   RingPtr first_ring = parts.ring();
   uint64_t number = parts.env.random.Next64();
+  std::vector<PartitionId> tracked = TrackedPartitions();
 
   const TabletSplit* split() const { return copy.has_value() ? nullptr : source.tablets.split(); }
   // The partitions that are read.
@@ -50,6 +51,8 @@ class KeyCopier {
 
   // Copies the first of the keys, and takes them out.
   virtual Task<absl::Status> CopyChanged(ChangedKeys* keys, MonotonicTime latest) = 0;
+  // The source is quiet in this pause. After OK its owners know of all batches that may count.
+  virtual Task<absl::Status> Settle(uint64_t /*pause*/, MonotonicTime /*deadline*/) { co_return absl::OkStatus(); }
   // After OK the sequencers of the targets may serve what has been sent. `is_last`: the source runs no more commands.
   virtual Task<absl::Status> HandOver(bool is_last, MonotonicTime deadline) = 0;
 };

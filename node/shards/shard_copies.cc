@@ -23,6 +23,17 @@ absl::AnyInvocable<void(absl::Status)> AnswerEmpty(Shard::SwapDone done) {
   };
 }
 
+// Items don't merge, so each attempt begins without those of earlier ones (T62).
+void EmptyTargets(const SwapCall& call, const Bucket& source, const ClusterState& state, CacheHolder* caches) {
+  const BucketSwap* const swap = state.FindSwap(source.id);
+  if (swap != nullptr && swap->copy.has_value()) {
+    const Bucket& copy = *swap->copy;
+    for (size_t i = 0; i < copy.tablets.size(); ++i) caches->EmptyTarget(copy.id, copy.tablets[i].partition);
+  } else if (call.partition.has_value() && !source.tablets.Uses(*call.partition)) {
+    caches->EmptyTarget(source.id, *call.partition);
+  }
+}
+
 // No call may write where clients read.
 absl::Status CheckCopies(const SwapCall& call, const ClusterState& state) {
   std::set<std::pair<BucketId, std::string_view>> seen;
@@ -65,8 +76,7 @@ void Shard::ServeSwap(const SwapCall& call, SwapDone done) {
         return done(absl::UnavailableError("it has yet to deliver its hints"));
       return done(SwapAnswer());
     case SwapStep::kTrack:
-      if (copies_.Begin(call) && call.partition.has_value() && !source->tablets.Uses(*call.partition))
-        caches().EmptyTarget(source->id, *call.partition);
+      if (copies_.Begin(call) && source->cache.has_value()) EmptyTargets(call, *source, ring_->state(), &caches());
       return done(SwapAnswer());
     case SwapStep::kItems:
       return done(SwapAnswer{.items = caches().ReadItems(source->id, call.copies)});
@@ -83,7 +93,7 @@ void Shard::StoreCopies(SwapCall call, DiskClass disk, SwapDone done) {
   if (source->cache.has_value()) {
     if (call.epoch != ring_->Epoch(target)) return done(absl::UnavailableError("it has another cluster state"));
     if (absl::Status in_order = copies_.AdmitItems(call); !in_order.ok()) return done(std::move(in_order));
-    caches().StoreItems(source->id, target, call.copies);
+    caches().StoreItems(call.copies.front().key.bucket, target, call.copies);
     return done(SwapAnswer());
   }
   if (absl::Status room = CheckDisk(disk, WriteClass::kCopy); !room.ok()) return done(std::move(room));

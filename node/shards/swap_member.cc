@@ -28,6 +28,8 @@ bool KnowsStateOf(const SwapCall& call, const ClusterState& state) {
   if (call.step == SwapStep::kSwapped) return state.IsDropped(call.source);
   const BucketSwap* const swap = state.FindSwap(call.source);
   if (call.step == SwapStep::kQuiet) return swap != nullptr && swap->pause == call.number;
+  const bool is_paused = swap != nullptr && swap->pause != 0;
+  if (call.step == SwapStep::kTrack && is_paused && state.FindBucket(swap->source)->cache.has_value()) return false;
   return call.step == SwapStep::kProgress || (swap != nullptr && swap->copy.has_value());
 }
 
@@ -90,7 +92,8 @@ Task<SwapMember::Answer> SwapMember::Find(SwapCall call, MonotonicTime deadline)
     if (!pending.empty()) co_return absl::UnavailableError("a batch is still pending there");
   }
   std::optional<int> only = call.shard;
-  if (const std::optional<PartitionId> home = source->tablets.home()) only = node_.ShardOfPartition(*home);
+  if (const std::optional<PartitionId> home = source->tablets.home(); home.has_value() && !only.has_value())
+    only = node_.ShardOfPartition(*home);
   Answer answer = absl::FailedPreconditionError("it has restarted with fewer shards, so the copy begins again");
   for (int index = 0; index < node_.shard_count(); ++index) {
     if (only.value_or(index) != index) continue;

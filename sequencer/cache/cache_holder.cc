@@ -28,11 +28,17 @@ void CacheHolder::UpdateRing(RingPtr ring) {
   const auto wanted = static_cast<double>(CacheBytesOf(ring_->state()));
   for (const Bucket& bucket : ring_->state().buckets) {
     if (!bucket.cache.has_value()) continue;
-    if (!caches_.contains(bucket.id)) Add(bucket);
-    if (bucket.tablets.is_ranged()) caches_.at(bucket.id).table.FollowTablets(bucket.tablets);
     const double share = std::min(static_cast<double>(memory_->bytes_max) / wanted, 1.0);
-    caches_.at(bucket.id).table.Configure(
-        {static_cast<uint64_t>(share * static_cast<double>(bucket.cache->bytes_max)), bucket.cache->eviction});
+    const auto hold = [&](const Bucket& held) {
+      if (!caches_.contains(held.id)) Add({.id = held.id, .name = bucket.name});
+      CacheTable& table = caches_.at(held.id).table;
+      if (held.tablets.is_ranged()) table.FollowTablets(held.tablets);
+      table.Configure(
+          {static_cast<uint64_t>(share * static_cast<double>(bucket.cache->bytes_max)), bucket.cache->eviction});
+    };
+    hold(bucket);
+    const BucketSwap* const swap = ring_->state().FindSwap(bucket.id);
+    if (swap != nullptr && swap->copy.has_value()) hold(*swap->copy);
   }
   for (auto& [bucket, cache] : caches_) {
     if (ring_->state().FindBucket(bucket) != nullptr || std::exchange(cache.dropped, true)) continue;
@@ -171,7 +177,8 @@ void CacheHolder::EmptyTarget(BucketId bucket, PartitionId target) {
 
 void CacheHolder::AddMetrics(FigureList* sum) {
   for (auto& [bucket, cache] : caches_) {
-    if (cache.dropped) continue;
+    // The copy of a conversion has no name yet.
+    if (cache.dropped || ring_->state().FindBucket(bucket)->name.empty()) continue;
     cache.metrics.keys = cache.table.listed_size();
     cache.metrics.bytes = cache.table.bytes();
     cache.metrics.bytes_max = cache.table.settings().bytes_max / memory_->shards;

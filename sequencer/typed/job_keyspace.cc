@@ -381,7 +381,7 @@ void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, absl::
       found.Create(write_, type, expires_at_ms);
     }
     change(found);
-    if (is_cache()) found.marks = {.cas = tenure_.caches.NextBallot()};
+    if (is_cache()) found.marks = {.cas = tenure_.caches.NextCas(*bucket_)};
   });
   disk_need_.NoteStored(call_, bytes);
   if (IsCollection(type)) held_bytes_ += 2 * kChangeHeaderBytes + bytes;

@@ -102,7 +102,7 @@ void JobKeyspace::DeleteMember(std::string_view key, std::string_view name) {
   LoadedKey& found = Read(key);
   Write(found, [&] {
     found.collection->Remove(write_, name);
-    if (is_cache()) found.marks = {.cas = tenure_.caches.NextBallot()};
+    if (is_cache()) found.marks = {.cas = tenure_.caches.NextCas(*bucket_)};
   });
   held_bytes_ += kUndoStepBytes;
 }
@@ -143,7 +143,7 @@ void JobKeyspace::RemoveExpiredFields(std::string_view key, LoadedKey& found, si
   const MemberIndex& fields = found.collection->members();
   Write(found, [&] {
     for (size_t i = 0; i < count; ++i) found.collection->Remove(write_, fields.ExpiringAt(0).name());
-    if (is_cache()) found.marks = {.cas = tenure_.caches.NextBallot()};
+    if (is_cache()) found.marks = {.cas = tenure_.caches.NextCas(*bucket_)};
   });
   NotifyExpiredFields(key, /*was_last=*/found.type() == KeyType::kNone, *this);
 }

@@ -16,6 +16,12 @@ TenureCaches::OfCache& TenureCaches::StateOf(BucketId bucket) {
 
 uint64_t TenureCaches::NextBallot() { return tenure_.terms.NextBallot(tenure_.partition()); }
 
+// The conversions take the highest bits of the term, except for the sign.
+uint64_t TenureCaches::NextCas(const Bucket& cache) {
+  constexpr int kConversionsShift = 55;
+  return NextBallot() + (uint64_t{static_cast<uint8_t>(cache.conversions)} << kConversionsShift);
+}
+
 void TenureCaches::Fill(LoadedKey& key, std::string_view item, int64_t expires_at_ms) {
   const HeadWrite write{tenure_.writer(), tenure_.core.env.clock.WallNow().time_since_epoch().count()};
   UnpackItem(item, write, expires_at_ms, &key, &key.marks);

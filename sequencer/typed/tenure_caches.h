@@ -41,6 +41,8 @@ class TenureCaches {
   uint64_t Flush(BucketId bucket);
   // Above all earlier ones of the partition.
   uint64_t NextBallot();
+  // A CAS value that no item of this cache has had, not even in the partition that it has left by a conversion.
+  uint64_t NextCas(const Bucket& cache);
 
   // Of the open batch, which has these keys among others.
   CacheBatch TakeBatch(std::span<const LoadedKeyPtr> keys);

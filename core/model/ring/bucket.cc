@@ -152,7 +152,7 @@ std::vector<BucketSwap> DecodeSwaps(ByteReader* in, BucketId next_id, std::vecto
     const TabletMap tablets = has_tablets ? TabletMap::Read(in) : TabletMap();
     swap.pause = in->Fixed64();
     const auto source = std::ranges::find(*buckets, swap.source, &Bucket::id);
-    if (source == buckets->end() || !source->typed || source->cache.has_value() ||
+    if (source == buckets->end() || !source->typed || (source->cache.has_value() && marked_copy == 0) ||
         !sources.insert(swap.source).second) {
       in->Fail();
     } else if (marked_copy != 0) {

@@ -30,14 +30,12 @@ absl::StatusOr<BucketId> TakeBucketId(ClusterState* state) {
   return std::exchange(state->next_bucket_id, BucketId(state->next_bucket_id.value() + 1));
 }
 
-absl::Status CheckHasRecordsToConvert(const Bucket& bucket) {
+absl::Status CheckIsConvertible(const Bucket& bucket) {
   if (!bucket.typed) {
     return absl::FailedPreconditionError(absl::StrCat("the bucket \"", bucket.name, "\" is ", KindOf(bucket),
                                                       ", and only a typed one has a choice of placements"));
   }
-  if (!bucket.cache.has_value()) return CheckIsLocal(bucket, "be converted: export it, and import it into a new one");
-  return absl::FailedPreconditionError(absl::StrCat(
-      "the bucket \"", bucket.name, "\" is a cache, which has no records to copy: drop it, and create a new one"));
+  return CheckIsLocal(bucket, "be converted: export it, and import it into a new one");
 }
 
 absl::StatusOr<BucketSwap> TakePausedSwap(BucketId source, uint64_t pause, ClusterState* state) {
@@ -78,7 +76,8 @@ absl::StatusOr<TabletMap> PlanConversion(const ClusterState& state, std::string_
   if (bucket == nullptr) return NoSuchBucket(state, name);
   TabletMap wanted = TabletMap::Together(HomeOfBucket(name));
   if (!goal.together) {
-    HENGE_ASSIGN_OR_RETURN(wanted, ChooseTablets(state, goal.tablets, bucket->redis_db.has_value()));
+    const bool is_database = bucket->redis_db.has_value() && !bucket->cache.has_value();
+    HENGE_ASSIGN_OR_RETURN(wanted, ChooseTablets(state, goal.tablets, is_database));
   }
   const auto meets_goal = [&](const TabletMap& tablets) {
     if (tablets.is_together() != goal.together) return false;
@@ -92,7 +91,9 @@ absl::StatusOr<TabletMap> PlanConversion(const ClusterState& state, std::string_
   if (meets_goal(bucket->tablets))
     return absl::AlreadyExistsError(
         absl::StrCat("the bucket \"", bucket->name, "\" is ", PlacementOf(*bucket), " already"));
-  HENGE_RETURN_IF_ERROR(CheckHasRecordsToConvert(*bucket));
+  HENGE_RETURN_IF_ERROR(CheckIsConvertible(*bucket));
+  if (bucket->cache.has_value())
+    HENGE_RETURN_IF_ERROR(CheckFeature("the conversion of a cache", kLevelOfTablets, state.level));
   if (!bucket->tablets.is_together())
     HENGE_RETURN_IF_ERROR(CheckFeature("the conversion of a spread bucket", kLevelOfTablets, state.level));
   return wanted;

@@ -69,6 +69,10 @@ class TabletsTest(PortTest):
         self.assertIn("the limit is 4096", client("SET", key + "k", 1))
         self.assertIn("the database 'db1'", self.attempt("bucket convert db0 --tablets 3 --dry-run").stderr)
 
+    def test_a_new_database_names_those_that_move_cannot_reach(self) -> None:
+        self.new_database(9, "--tablets per-slot")
+        self.assertIn("'db9'", self.attempt("bucket create db10 --kind typed --placement spread --redis-db 10").stderr)
+
     def test_the_limits_of_a_job_hold_for_each_slot(self) -> None:
         self.nodes.change_bucket("create pages --kind cache --max-memory 32MiB --tablets 1 --redis-db 6")
         client, value = self.select(6), "v" * 900_000
@@ -106,8 +110,29 @@ class TabletsTest(PortTest):
             self.run_henge(f"backup restore one --into db4={name}")
         self.assertEqual(together("MGET", *KEYS), KEYS)
         self.assertEqual(self.run_henge("bucket show anew")["tablets"], "7")
-        self.run_henge("bucket convert db4 --tablets 2")
-        self.assertIn("converted from other tablets", self.attempt("backup restore one --merge --into db4").stderr)
+
+    def test_a_merge_follows_a_conversion_of_tablets(self) -> None:
+        client = self.filled(7, "--tablets 3")
+        self.run_henge("backup create two")
+        client("SET", KEYS[0], "later")
+        self.run_henge("bucket convert db7 --tablets 2")
+        self.assertEqual(self.run_henge("backup restore two --merge --into db7")["records"], len(KEYS))
+        self.assertEqual(client("MGET", *KEYS), ["later", *KEYS[1:]])
+
+    def test_a_cache_keeps_its_items_in_each_placement(self) -> None:
+        self.nodes.change_bucket("create items --kind cache --max-memory 8MiB --tablets per-slot --redis-db 8")
+        client, stop = self.select(8), threading.Event()
+        client.lines(*(f"SET {key} {key} EX 900" for key in KEYS))
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            try:
+                writer = pool.submit(count_up, self.select(8, 1), "count", stop)
+                for goal in "--tablets 5", "--placement together", "--tablets per-slot":
+                    self.run_henge(f"bucket convert items {goal}")
+                    self.nodes.await_state()
+            finally:
+                stop.set()
+        self.assertEqual(writer.result(), list(range(1, int(client("GET", "count")) + 1)))
+        self.assertEqual([client("MGET", *KEYS), client("TTL", KEYS[0]) > 0], [KEYS, True])
 
 
 if __name__ == "__main__":

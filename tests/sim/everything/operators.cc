@@ -70,8 +70,9 @@ Task<void> FlushScratch(Stage* stage, int node) {
 }
 
 // It follows from the present placement alone, so two operators agree.
-ConversionOrder NextConversion(const EverythingPlan& plan, const TabletMap& present) {
-  ConversionOrder order{ConversionOrder::Action::kBegin, kBankBucket};
+ConversionOrder NextConversion(const EverythingPlan& plan, const Bucket& bucket) {
+  const TabletMap& present = bucket.tablets;
+  ConversionOrder order{ConversionOrder::Action::kBegin, bucket.name};
   if (present.is_together()) {
     order.tablets = WordForTablets(plan.tablets);
   } else if (present.size() == plan.tablets) {
@@ -83,13 +84,13 @@ ConversionOrder NextConversion(const EverythingPlan& plan, const TabletMap& pres
 }
 
 // A bank with a partition for each slot stays so, since its conversion would read them all.
-Task<void> ConvertBankOnce(Stage* stage, int node) {
-  const Bucket bank = *stage->ring()->state().FindBucket(kBankBucket);
-  for (int looks = 0; !bank.tablets.is_per_slot() && !stage->ring()->state().IsDropped(bank.id); ++looks) {
+Task<void> ConvertOnce(Stage* stage, int node, const char* name) {
+  const Bucket bucket = *stage->ring()->state().FindBucket(name);
+  if (bucket.tablets.is_per_slot() && !bucket.cache.has_value()) co_return;
+  for (int looks = 0; !stage->ring()->state().IsDropped(bucket.id); ++looks) {
     if (looks % 10 == 0 && stage->scene.node(node).running()) {
       // A split may have changed the tablets since the last order.
-      const ConversionOrder order =
-          NextConversion(stage->plan, stage->ring()->state().FindBucket(kBankBucket)->tablets);
+      const ConversionOrder order = NextConversion(stage->plan, *stage->ring()->state().FindBucket(name));
       stage->scene.node(node).node().OrderConversion(order, [stage](const absl::StatusOr<ConversionReport>& report) {
         stage->Log("Conversion", report.ok() ? report->progress.waits_for : report.status().ToString());
       });
@@ -97,6 +98,11 @@ Task<void> ConvertBankOnce(Stage* stage, int node) {
     if (looks % 10 == 0) node = stage->NodeAfter(node);
     co_await stage->Sleep(kOperatorPause);
   }
+}
+
+Task<void> ConvertBankOnce(Stage* stage, int node) {
+  if (stage->random.OneIn(2)) co_await ConvertOnce(stage, node, kPagesBucket);
+  co_await ConvertOnce(stage, node, kBankBucket);
   co_await AuditBanks(stage, kBankBucket);
 }
 

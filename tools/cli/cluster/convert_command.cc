@@ -165,7 +165,8 @@ bool AgreesToConvert(Context& context, const ConvertFlags& flags) {
 void WarnOfSiblingDatabases(Context& context, const std::string& name) {
   const absl::StatusOr<Ring> ring = FetchRing(context);
   const Bucket* const bucket = ring.ok() ? ring->state().FindBucket(name) : nullptr;
-  if (bucket == nullptr || !bucket->redis_db.has_value() || bucket->tablets.is_together()) return;
+  if (bucket == nullptr || !bucket->redis_db.has_value() || bucket->cache.has_value() || bucket->tablets.is_together())
+    return;
   for (const Bucket& other : ring->state().buckets) {
     const bool is_database = other.typed && other.redis_db.has_value() && !other.cache.has_value();
     if (!is_database || other.id == bucket->id || !other.tablets.HasTabletsOf(bucket->tablets)) continue;

@@ -20,7 +20,6 @@ std::string WayToMoreTablets(const Bucket& bucket, bool is_shared, const std::st
   if (is_shared)
     return absl::StrCat("a shared bucket never splits: export it, and import it into a new one with --tablets ", count);
   const char* const why = "their number was chosen for a cluster of this size: ";
-  if (bucket.cache.has_value()) return absl::StrCat(why, "drop the cache, and create it again with --tablets ", count);
   return absl::StrCat(why, "run 'henge bucket convert ", bucket.name, " --tablets ", count, "'");
 }
 
