@@ -4,7 +4,7 @@
 #include "core/base/check.h"
 #include "core/model/messages/resp_value.h"
 #include "node/frontend/memcached/memcached_parser.h"
-#include "node/frontend/resp/request_parser.h"
+#include "node/frontend/resp/parsing/request_parser.h"
 #include "redis/command_runner.h"
 #include "redis/lua/script_engine.h"
 #include "redis/model/rdb/function_payload.h"

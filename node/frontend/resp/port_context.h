@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "node/frontend/resp/command_room.h"
 #include "node/frontend/resp/key_service.h"
 #include "node/frontend/resp/monitors.h"
+#include "node/frontend/resp/parsing/command_room.h"
 #include "node/frontend/resp/port_command.h"
 #include "node/frontend/resp/port_stats.h"
 #include "node/frontend/resp/script_cache.h"

@@ -20,8 +20,8 @@
 #include "absl/functional/any_invocable.h"
 #include "core/runtime/client_wait.h"
 #include "node/frontend/resp/client_state.h"
+#include "node/frontend/resp/parsing/request_parser.h"
 #include "node/frontend/resp/port_context.h"
-#include "node/frontend/resp/request_parser.h"
 #include "node/frontend/sockets/port_session.h"
 #include "redis/reply_writer.h"
 

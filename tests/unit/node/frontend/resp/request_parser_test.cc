@@ -1,4 +1,4 @@
-#include "node/frontend/resp/request_parser.h"
+#include "node/frontend/resp/parsing/request_parser.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

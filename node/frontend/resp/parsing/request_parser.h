@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "core/model/messages/command_message.h"
-#include "node/frontend/resp/command_room.h"
+#include "node/frontend/resp/parsing/command_room.h"
 
 namespace henge {
 
