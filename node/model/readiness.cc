@@ -26,8 +26,7 @@ absl::Status CheckStartIsOver(const ReadinessFacts& facts) {
   }
   if (!facts.eras_compared)
     return absl::UnavailableError("this node is still asking its peers whether its data is old");
-  if (facts.takes_puts) return absl::OkStatus();
-  return absl::UnavailableError("this node has started on a disk that is too full for puts: free space there");
+  return absl::OkStatus();
 }
 
 }  // namespace

@@ -1,9 +1,11 @@
 // Whether a node does its share of the cluster's work, so that an operator may stop the next one: the answer of
 // /readyz.
 //
-// Pure; owned by whoever watches the node. A node must first get through its start: it serves, has room for puts, and
-// the peers that it reaches also reach it. These conditions count only once. Otherwise a network partition would make
-// healthy nodes unready, and a supervisor would take them from their clients. The others count at all times.
+// Pure; owned by whoever watches the node. A node must first get through its start: it serves, and the peers that it
+// reaches also reach it. These conditions count only once. Otherwise a network partition would make healthy nodes
+// unready, and a supervisor would take them from their clients. The others count at all times.
+//
+// Free space never counts. The disks of a cluster fill together, and clients must reach them to pop and delete.
 #pragma once
 
 #include <cstdint>
@@ -35,8 +37,7 @@ struct ReadinessFacts {
   Duration uptime{0};
   absl::Status service;       // why it serves no clients
   bool eras_compared = true;  // it has asked its peers whether its disk is an old copy (P24)
-  bool takes_puts = true;
-  std::string peer_address;  // where the others dial it
+  std::string peer_address;   // where the others dial it
   std::vector<Peer> peers;
 };
 

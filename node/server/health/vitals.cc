@@ -64,8 +64,7 @@ void Vitals::Look() {
                        .rebuilding = node.CountRecovering(),
                        .uptime = now - started_,
                        .service = parts_.signals.service(),
-                       .eras_compared = node.eras_compared(),
-                       .takes_puts = TakesPuts()};
+                       .eras_compared = node.eras_compared()};
   std::map<MemberId, MonotonicTime> down;
   for (const Member& member : ring->state().members) {
     if (member.id == node.self()) {

@@ -96,6 +96,14 @@ class SignalsTest(unittest.TestCase):
         self.assertGreaterEqual(nodes.figure(2, "henge_keys"), 3000)
         self.assert_says(["health", "--ready"], 0, "n3 is ready", node=2)
 
+    def test_nodes_that_start_on_nearly_full_disks_are_ready(self) -> None:
+        self.assert_says(["put", "job", "1"], 0, "")
+        for i in range(3):
+            self.nodes.restart(i, "--store-free-for-writes=1000000GiB")
+        self.nodes.await_ready(0, 1, 2)
+        self.assert_says(["put", "other", "2"], 4, "RESOURCE_EXHAUSTED")
+        self.assert_says(["delete", "job"], 0, "")
+
     def test_a_node_that_a_peer_does_not_reach_is_not_ready_and_takes_the_margin(self):
         nodes = self.nodes
         nodes.restart(0, f"--peer-dial=n3=127.0.0.1:{processes.free_ports(1)[0]}")

@@ -37,13 +37,11 @@ TEST(ReadinessTest, APeerCountsAsDownOnlyAfterTheFirstDial) {
 TEST(ReadinessTest, WhatHoldsUpAStartDoesNotCountLater) {
   ReadinessFacts alone = Well();
   alone.service = absl::UnavailableError("no quorum");
-  ReadinessFacts full = Well();
-  full.takes_puts = false;
   ReadinessFacts maybe_old = Well();
   maybe_old.eras_compared = false;
   ReadinessFacts one_way = Well();
   one_way.peers[0].reaches = false;
-  for (const ReadinessFacts& facts : {alone, full, maybe_old, one_way}) {
+  for (const ReadinessFacts& facts : {alone, maybe_old, one_way}) {
     Readiness readiness;
     EXPECT_FALSE(readiness.Judge(facts).ok());
     EXPECT_TRUE(readiness.Judge(Well()).ok());
