@@ -3,10 +3,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/strip.h"
 #include "tools/autoscale/others_changes.h"
 
 namespace henge::autoscale {
@@ -17,14 +15,10 @@ using Stage = Change::Stage;
 using Status = NodeLook::Status;
 
 // One above the highest number in use: a name never points to a machine that was lost.
-std::string NextName(const ClusterLook& look, const std::string& prefix) {
+std::string NextName(const ClusterLook& look, const Policy& policy) {
   uint32_t highest = 0;
-  for (const NodeLook& node : look.nodes) {
-    uint32_t number = 0;
-    absl::string_view rest = node.name;
-    if (absl::ConsumePrefix(&rest, prefix) && absl::SimpleAtoi(rest, &number)) highest = std::max(highest, number);
-  }
-  return absl::StrCat(prefix, highest + 1);
+  for (const NodeLook& node : look.nodes) highest = std::max(highest, NumberInName(policy, node.name).value_or(0));
+  return absl::StrCat(policy.name_prefix, highest + 1);
 }
 
 uint32_t NewestIdIn(const ClusterLook& look) {
@@ -62,7 +56,7 @@ Autoscaler::Autoscaler(Policy policy, Journal journal, MonotonicTime now, std::s
       claim_(std::move(claim)),
       journal_(std::move(journal)),
       since_(now),
-      meter_(policy_.window) {}
+      meter_(policy_.window, policy_.cores) {}
 
 const Change* Autoscaler::ending() const {
   const bool ends = journal_.change && !journal_.change->grows && journal_.change->stage == Stage::kCalled;
@@ -172,7 +166,7 @@ Step Autoscaler::BeginGrowth(const ClusterLook& look) {
     if (!StagedBeside(look, journal_.settled, idle->name).empty()) return {};  // the next look tells of it
     return {.action = Action::kCommit, .node = idle->name, .plan = look.version};
   }
-  const std::string name = NextName(look, policy_.name_prefix);
+  const std::string name = NextName(look, policy_);
   journal_.change = Change{.grows = true, .stage = Stage::kCalled, .node = name};
   return {.action = Action::kAddNode, .node = name};
 }

@@ -73,8 +73,10 @@ std::optional<Load> LoadMeter::load() const {
     if (earlier == before.nodes.end() || totals.uptime_s < earlier->second.uptime_s) continue;
     const NodeTotals& then = earlier->second;
     ++load.nodes;
-    cpu_known = cpu_known && totals.cores.value_or(0) > 0;
-    if (cpu_known) cpu += (totals.cpu_seconds - then.cpu_seconds) / seconds / *totals.cores;
+    const double allowed = totals.cores.value_or(0);
+    const double cores = std::min(allowed, cores_.value_or(allowed));
+    cpu_known = cpu_known && cores > 0;
+    if (cpu_known) cpu += (totals.cpu_seconds - then.cpu_seconds) / seconds / cores;
     load.requests += static_cast<double>(totals.requests - std::min(totals.requests, then.requests)) / seconds;
     const auto used = static_cast<double>(totals.data_bytes), free = static_cast<double>(totals.free_bytes);
     if (used + free > 0) load.disk = std::max(load.disk, used / (used + free));

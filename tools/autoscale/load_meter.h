@@ -25,7 +25,8 @@ struct Load {
 
 class LoadMeter {
  public:
-  explicit LoadMeter(Duration window) : window_(window) {}
+  // `cores`: as Policy::cores.
+  explicit LoadMeter(Duration window, std::optional<double> cores = std::nullopt) : window_(window), cores_(cores) {}
 
   void Add(const ClusterLook& look, MonotonicTime now);
   // After a change: the load of before says nothing about the nodes of now.
@@ -43,6 +44,7 @@ class LoadMeter {
   };
 
   const Duration window_;
+  const std::optional<double> cores_;
   std::deque<Entry> looks_;  // the first one is the newest that is old enough, or the oldest
 };
 

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/base/status_macros.h"
 
 namespace henge::autoscale {
@@ -21,6 +23,9 @@ absl::Status CheckTargets(const Policy& policy) {
   if (policy.cpu && !IsTarget(*policy.cpu)) {
     return absl::InvalidArgumentError("--cpu must be above 0 % and below 100 %: no node can use more than it may");
   }
+  if (policy.cores && !(*policy.cores > 0)) {
+    return absl::InvalidArgumentError("--cores must be above 0: give the cores that are reserved for each node");
+  }
   if (policy.disk && !IsTarget(*policy.disk)) {
     return absl::InvalidArgumentError("--disk must be above 0 % and below 100 %: no disk can be fuller");
   }
@@ -31,6 +36,13 @@ absl::Status CheckTargets(const Policy& policy) {
 }
 
 }  // namespace
+
+std::optional<uint32_t> NumberInName(const Policy& policy, const std::string& name) {
+  absl::string_view rest = name;
+  uint32_t number = 0;
+  if (!absl::ConsumePrefix(&rest, policy.name_prefix) || !absl::SimpleAtoi(rest, &number)) return std::nullopt;
+  return number;
+}
 
 absl::Status CheckPolicy(const Policy& policy) {
   HENGE_RETURN_IF_ERROR(CheckTargets(policy));

@@ -28,7 +28,14 @@ struct Policy {
   // For a node to come or to end after the scale command was called.
   Duration patience = std::chrono::minutes(5);
   std::string name_prefix = "n";  // of new nodes; a number follows
+  // Only the member with the highest number may go, as in a StatefulSet of Kubernetes.
+  bool remove_last = false;
+  // `cpu` is a share of at most so many cores. A node without a quota would count all those of its machine.
+  std::optional<double> cores;
 };
+
+// The number that follows the policy's prefix in a member's name; none for any other name.
+std::optional<uint32_t> NumberInName(const Policy& policy, const std::string& name);
 
 // INVALID_ARGUMENT for a policy that contradicts itself, with the reason and the option to change.
 absl::Status CheckPolicy(const Policy& policy);

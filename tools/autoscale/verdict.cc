@@ -86,12 +86,20 @@ size_t CountZones(const ClusterLook& look, const NodeLook* leaver) {
   return zones.size() + unnamed;
 }
 
+bool IsLast(const Policy& policy, const ClusterLook& look, const NodeLook& node) {
+  const std::optional<uint32_t> number = NumberInName(policy, node.name);
+  return std::ranges::none_of(look.nodes, [&](const NodeLook& other) {
+    return other.status == Status::kMember && NumberInName(policy, other.name) > number;
+  });
+}
+
 // An idle member, else the latest one without which the replicas still lie in as many zones. Null: there is none.
-const NodeLook* FindLeaver(const ClusterLook& look) {
+const NodeLook* FindLeaver(const Policy& policy, const ClusterLook& look) {
   const size_t zones = std::min<size_t>(look.replicas, CountZones(look, nullptr));
   const NodeLook* best = nullptr;
   for (const NodeLook& node : look.nodes) {
     if (node.status != Status::kMember || CountZones(look, &node) < zones) continue;
+    if (policy.remove_last && !IsLast(policy, look, node)) continue;
     const bool better = best == nullptr || (node.IsIdle() != best->IsIdle() ? node.IsIdle() : node.id > best->id);
     if (better) best = &node;
   }
@@ -151,10 +159,11 @@ void Shrink(const Policy& policy, const ClusterLook& look, const Past& past, Ver
   }
   AddCommonHolds(policy, look, past, Wish::kShrink, &verdict->holds);
   if (!look.unconverged.empty()) verdict->holds.push_back({"not-converged", look.unconverged});
-  if (const NodeLook* leaver = FindLeaver(look); leaver != nullptr) {
+  if (const NodeLook* leaver = FindLeaver(policy, look); leaver != nullptr) {
     verdict->leaver = leaver->name;
   } else if (nodes > look.replicas) {
-    verdict->holds.push_back({"zones", "without any one of the nodes, replicas would lie in fewer zones"});
+    const char* const which = policy.remove_last ? "the last node" : "any one of the nodes";
+    verdict->holds.push_back({"zones", absl::StrCat("without ", which, ", replicas would lie in fewer zones")});
   }
 }
 

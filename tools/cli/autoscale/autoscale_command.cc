@@ -47,6 +47,11 @@ absl::Status SetShare(const char* option, const std::string& text, std::optional
   return absl::OkStatus();
 }
 
+absl::Status SetNumber(const char* option, const std::string& text, std::optional<double>* number) {
+  if (text.empty() || absl::SimpleAtod(text, &number->emplace())) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("--", option, " '", text, "' is not a number"));
+}
+
 absl::Status SetTime(const std::string& text, Duration* time) {
   if (text.empty()) return absl::OkStatus();
   HENGE_ASSIGN_OR_RETURN(*time, ParseDuration(text));
@@ -54,16 +59,11 @@ absl::Status SetTime(const std::string& text, Duration* time) {
 }
 
 absl::StatusOr<Policy> PolicyOf(const AutoscaleFlags& flags) {
-  Policy policy{.nodes_min = flags.nodes_min, .nodes_max = flags.nodes_max};
+  Policy policy{.nodes_min = flags.nodes_min, .nodes_max = flags.nodes_max, .remove_last = flags.remove_last};
   HENGE_RETURN_IF_ERROR(SetShare("cpu", flags.cpu, &policy.cpu));
   HENGE_RETURN_IF_ERROR(SetShare("disk", flags.disk, &policy.disk));
-  if (!flags.requests.empty()) {
-    double requests = 0;
-    if (!absl::SimpleAtod(flags.requests, &requests)) {
-      return absl::InvalidArgumentError(absl::StrCat("--requests '", flags.requests, "' is not a number"));
-    }
-    policy.requests = requests;
-  }
+  HENGE_RETURN_IF_ERROR(SetNumber("requests", flags.requests, &policy.requests));
+  HENGE_RETURN_IF_ERROR(SetNumber("cores", flags.cores, &policy.cores));
   if (!flags.p99.empty()) {
     HENGE_ASSIGN_OR_RETURN(policy.p99, ParseDuration(flags.p99));
   }
@@ -289,6 +289,7 @@ void AddAutoscaleOptions(CLI::App& command, AutoscaleFlags* flags) {
     return command.add_option(name, *value, help)->type_name(type);
   };
   add("--cpu", &flags->cpu, "Add a node if the average one uses more of the CPU time that it may use", "PERCENT");
+  add("--cores", &flags->cores, "For --cpu, count at most this many cores for each node, such as 0.5", "NUMBER");
   add("--requests", &flags->requests, "Add a node if the average one gets more requests each second", "NUMBER");
   add("--disk", &flags->disk, "Add a node if the fullest one uses more of its room for data", "PERCENT");
   add("--p99", &flags->p99, "Add a node if the p99 latency is higher", "DURATION");
@@ -309,6 +310,8 @@ void AddAutoscaleOptions(CLI::App& command, AutoscaleFlags* flags) {
   add("--scale-timeout", &flags->scale_timeout,
       "Timeout of the scale command, and again for the node to join or to exit; 5m by default", "DURATION");
   add("--name-prefix", &flags->name_prefix, "Name prefix of new nodes, followed by a number; n by default", "TEXT");
+  command.add_flag("--remove-last", flags->remove_last,
+                   "Remove only the node with the highest number, as a StatefulSet does");
   command.add_flag("--dry-run", flags->dry_run,
                    "Measure the load, show what would be done and why, and change nothing");
   command.add_flag("--clear", flags->clear, "Let the autoscaler go on after it has stopped");

@@ -19,6 +19,8 @@ struct AutoscaleFlags {
   std::string state_file;
   bool dry_run = false;
   bool clear = false;
+  bool remove_last = false;
+  std::string cores;
 
   bool operator==(const AutoscaleFlags&) const = default;
 };

@@ -39,6 +39,17 @@ TEST(LoadMeterTest, TheLoadIsTheDifferenceOverTheWindow) {
   EXPECT_FALSE(meter.load().has_value());
 }
 
+TEST(LoadMeterTest, ReservedCoresCountUnlessTheNodeHasFewer) {
+  const auto share_of = [](double cores) {
+    LoadMeter meter(seconds(10), cores);
+    meter.Add({.nodes = {NodeAfter("n1", 100, 0, 0)}}, MonotonicTime(seconds(0)));
+    meter.Add({.nodes = {NodeAfter("n1", 110, 10, 0)}}, MonotonicTime(seconds(10)));
+    return meter.load().value_or(Load()).cpu;
+  };
+  EXPECT_EQ(share_of(0.5), 2.0);
+  EXPECT_EQ(share_of(8), 0.5);
+}
+
 TEST(LoadMeterTest, OnlyNodesThatHaveWorkedAllTheTimeCount) {
   LoadMeter meter(seconds(10));
   NodeLook silent{.name = "n3", .owns = true}, idle = NodeAfter("n4", 100, 0, 0);

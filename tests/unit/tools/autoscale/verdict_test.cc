@@ -176,5 +176,15 @@ TEST_F(VerdictTest, ReplicasStayInTheirZones) {
   EXPECT_EQ(Judged().leaver, "n1") << "it has no data to move";
 }
 
+TEST_F(VerdictTest, AStatefulSetLosesOnlyItsLastNode) {
+  load_.cpu = 0.1;
+  policy_.remove_last = true;
+  look_.nodes[1].name = "n10";
+  look_.nodes[0].owns = false;
+  EXPECT_EQ(Judged().leaver, "n10") << "although n4 has joined later, and n1 is idle";
+  look_.nodes[2].zone = look_.nodes[3].zone = "a";
+  EXPECT_THAT(Rules(), ElementsAre("zones"));
+}
+
 }  // namespace verdict_test
 }  // namespace henge::autoscale
