@@ -39,6 +39,8 @@ struct ChannelCall {
     kKeepScripts = 5,  // `names` are their texts
     kFindScripts = 6,  // `names` are their SHA-1; the answer has the texts of those that it knows
     kFlushScripts = 7,
+    // From release level 5 on:
+    kSentinel = 8,  // the only one of `names` is a SentinelNote, in the answer too
   };
 
   Op op = Op::kPublish;
@@ -52,7 +54,7 @@ struct ChannelCall {
   ControlRequest Encode() const;
   static absl::StatusOr<ChannelCall> Decode(std::string_view bytes);
   static auto Fields(auto& m) {
-    return field::List(field::Between(m.op, Op::kPublish, Op::kFlushScripts), field::Fixed(m.session), m.sequence,
+    return field::List(field::Between(m.op, Op::kPublish, Op::kSentinel), field::Fixed(m.session), m.sequence,
                        m.messages, field::Between(m.kind, ChannelKind::kPlain, ChannelKind::kSharded), m.names);
   }
   bool IsWellFormed() const { return op != Op::kList || names.size() == 1; }

@@ -124,6 +124,8 @@ ChannelAnswer ChannelHub::Answer(const ChannelCall& question) const {
   } else if (question.op == ChannelCall::Op::kAddress && !endpoint_.plain.empty()) {
     answer.names = {endpoint_.plain};
     if (!endpoint_.cluster.empty()) answer.names.insert(answer.names.end(), {endpoint_.cluster, endpoint_.outside});
+  } else if (question.op == ChannelCall::Op::kSentinel) {
+    if (sentinel_ != nullptr && question.names.size() == 1) answer.names = {sentinel_(question.names.front())};
   } else if (scripts_ != nullptr) {
     AnswerAboutScripts(question, &answer);
   }
@@ -220,6 +222,16 @@ void ChannelHub::FindAddresses(Done<RespAddresses> done) {
     }
     for (Done<RespAddresses>& wanting : std::exchange(wanting_addresses_, {})) wanting(addresses);
   });
+}
+
+void ChannelHub::AskSentinels(std::string note, Done<std::map<MemberId, std::string>> done) {
+  AskAll({.op = ChannelCall::Op::kSentinel, .names = {std::move(note)}}, ChannelScope::kCluster,
+         [done = std::move(done)](const Answers& answers) mutable {
+           std::map<MemberId, std::string> notes;
+           for (const auto& [member, answer] : answers)
+             notes[member] = answer.names.empty() ? "" : answer.names.front();
+           done(std::move(notes));
+         });
 }
 
 }  // namespace henge

@@ -90,6 +90,8 @@ class ChannelHub : public ControlService {
   void List(ChannelKind kind, std::string pattern, Done<absl::StatusOr<std::set<std::string>>> done,
             ChannelScope scope = ChannelScope::kCluster);
   void FindAddresses(Done<RespAddresses> done);
+  // Brings the note of a SentinelBoard to all boards, from release level 5 on. A member without one answers "".
+  void AskSentinels(std::string note, Done<std::map<MemberId, std::string>> done);
   // `op` is one about scripts. The scripts that are found are kept here, too. Before release level 4, no other member
   // is asked.
   void AskAboutScripts(ChannelCall::Op op, std::vector<std::string> names, Closure done);
@@ -98,6 +100,7 @@ class ChannelHub : public ControlService {
   void Advertise(RespEndpoint endpoint) { endpoint_ = std::move(endpoint); }
   // `scripts` outlives the loop.
   void ShareScripts(ScriptStore* scripts) { scripts_ = scripts; }
+  void ServeSentinels(std::function<std::string(const std::string& note)> board) { sentinel_ = std::move(board); }
 
  private:
   using Answers = std::map<MemberId, ChannelAnswer>;
@@ -129,6 +132,7 @@ class ChannelHub : public ControlService {
   RespEndpoint endpoint_;
   ScriptStore* scripts_ = nullptr;  // null without a Redis port
   bool shares_scripts_ = false;
+  std::function<std::string(const std::string&)> sentinel_;  // null without a Redis port
   std::vector<Done<RespAddresses>> wanting_addresses_;
   ChannelFigures figures_;
 };

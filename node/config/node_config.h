@@ -52,6 +52,9 @@ struct NodeConfig {
   std::string resp_cluster_advertise;
   std::string resp_cluster_outside;
   std::string resp_sentinel_names = "mymaster";
+  bool resp_sentinel_public = false;
+  bool resp_standalone = false;
+  bool admits_tls12 = false;  // at the Redis and Memcached ports
   Duration resp_outage_wait = std::chrono::seconds(60);
   bool all_defaults = false;             // no setting was given
   std::string admin_hosts_text;          // as it was given

@@ -60,6 +60,18 @@ absl::Status TrustClientsOf(SSL_CTX* context, const std::string& authorities, Cl
   return absl::OkStatus();
 }
 
+// It keeps what TLS 1.3 gives: forward secrecy, authenticated encryption, and one checked certificate per connection.
+absl::Status AdmitTls12(SSL_CTX* context) {
+  SSL_CTX_clear_options(context, SSL_OP_NO_TLSv1_2);  // RequireTls13() has made that the default
+  SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
+  SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+  if (SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) != 1 ||
+      SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1) {
+    return absl::InternalError(absl::StrCat("OpenSSL can't serve TLS 1.2: ", OpensslError()));
+  }
+  return absl::OkStatus();
+}
+
 std::string WhyTlsFailed(const SSL* ssl) {
   const long verdict = SSL_get_verify_result(ssl);
   if (verdict == X509_V_OK) return OpensslError();
@@ -161,6 +173,7 @@ absl::Status TlsServer::Use(const TlsTexts& texts) {
   if (context == nullptr || SSL_CTX_set_min_proto_version(context.get(), TLS1_3_VERSION) != 1) {
     return absl::InternalError(absl::StrCat("OpenSSL can't serve TLS 1.3: ", OpensslError()));
   }
+  if (oldest_ == TlsVersion::kTls12) HENGE_RETURN_IF_ERROR(AdmitTls12(context.get()));
   SSL_CTX_set_num_tickets(context.get(), 0);
   // Thousands of connections may be idle.
   SSL_CTX_set_mode(context.get(), SSL_MODE_RELEASE_BUFFERS);

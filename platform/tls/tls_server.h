@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include <cstdint>
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "platform/tls/credentials.h"
@@ -49,10 +50,13 @@ class TlsSession {
   SslPtr ssl_;
 };
 
+enum class TlsVersion : uint8_t { kTls12, kTls13 };
+
 // Makes the sessions of one port. Thread-safe; sessions may outlive it.
 class TlsServer {
  public:
-  explicit TlsServer(ClientCertificate certificate) : certificate_(certificate) {}
+  explicit TlsServer(ClientCertificate certificate, TlsVersion oldest = TlsVersion::kTls13)
+      : certificate_(certificate), oldest_(oldest) {}
 
   // Sessions that begin from now on use `texts`. After an error the former ones stay in use.
   absl::Status Use(const TlsTexts& texts);
@@ -66,6 +70,7 @@ class TlsServer {
   absl::StatusOr<TlsSession> NewSession() const;
 
   const ClientCertificate certificate_;
+  const TlsVersion oldest_;
   mutable std::mutex mutex_;
   std::shared_ptr<ssl_ctx_st> context_;  // protected by mutex_
 };

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "coordinator/channels/channel_call.h"
+#include "coordinator/channels/sentinel_board.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/messages/key_state.h"
@@ -160,6 +161,15 @@ std::string ChannelList() {
   return ChannelCall{.op = ChannelCall::Op::kList, .kind = ChannelKind::kSharded, .names = {"c*"}}.Encode().body;
 }
 std::string Subscribers() { return ChannelAnswer{.quiet = true, .counts = {300}, .names = {"channel"}}.Encode(); }
+
+std::string NoteOfSentinel() {
+  return EncodeMessage(SentinelNote{{300, MemberId(2), "b:1"}, true, "a:1", true, "c d"});
+}
+
+absl::StatusOr<std::string> SentinelNoteAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const SentinelNote note, DecodeMessage<SentinelNote>(bytes, "a note"));
+  return EncodeMessage(note);
+}
 
 absl::StatusOr<std::string> ChannelCallAgain(const std::string& bytes) {
   HENGE_ASSIGN_OR_RETURN(const ChannelCall call, ChannelCall::Decode(bytes));
@@ -365,6 +375,7 @@ constexpr GoldenFormat kFormats[] = {
     {"channel-call", Publication, ChannelCallAgain},
     {"channel-list", ChannelList, ChannelCallAgain},
     {"channel-answer", Subscribers, ChannelAnswerAgain},
+    {"sentinel-note", NoteOfSentinel, SentinelNoteAgain},
     {"vote-ask", Vote<VoteKind::kAsk>, CallAgain},
     {"vote-promise", Vote<VoteKind::kPromise>, CallAgain},
     {"vote-confirm", Vote<VoteKind::kConfirm>, CallAgain},

@@ -55,6 +55,7 @@ struct ClientSubscriptions {
   SubscriptionCounts counts = {};
   int database = 0;           // whose role has allowed the last one
   bool awaits_slots = false;  // key events wait for the slot map
+  bool as_guest = false;      // they are among SentinelWatch::guests(), not in the hub
   bool changing = false;      // messages wait, so that none comes before its confirmation
 
   bool any() const { return counts != SubscriptionCounts{}; }

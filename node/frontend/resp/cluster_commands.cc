@@ -248,6 +248,7 @@ constexpr PortCommand kClusterRows[] = {
 
 bool IsClusterMode(RespSession& session) {
   if (session.at_cluster_port()) return true;
+  if (session.port().options.standalone) return false;
   const RingPtr ring = session.port().node.ring();
   const Bucket* first = FindDatabase(ring->state(), 0);
   return first != nullptr && !first->tablets.is_together();

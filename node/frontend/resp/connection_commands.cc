@@ -50,7 +50,7 @@ void AnswerHello(RespSession& session, CommandWords& words) {
     }
   }
   if (user_at != 0 && !session.Authenticate(words[user_at], words[user_at + 1])) return out.Error(kWrongPassword);
-  if (!session.IsAuthenticated()) {
+  if (!session.IsAuthenticated() && !IsSentinelGuest(session)) {
     return out.Error(
         "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> "
         "option can be used to authenticate the client and select the RESP protocol version at the same time");

@@ -97,7 +97,14 @@ void InfoOfStats(InfoPage& page) {
 }
 
 void InfoOfReplication(InfoPage& page) {
-  page.Add("role", "master");
+  const std::optional<HostPort> master = ShownMaster(page.session);
+  page.Add("role", master.has_value() ? "slave" : "master");
+  if (master.has_value()) {
+    page.Add("master_host", master->host);
+    page.Add("master_port", master->port);
+    page.Add("master_link_status", "up");
+    page.Add("slave_read_only", 0);
+  }
   page.Add("connected_slaves", 0);
 }
 

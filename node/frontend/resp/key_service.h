@@ -31,6 +31,10 @@ class KeyService {
 
   // OK, or why no key is served. Control loop only.
   absl::Status Check();
+  // Whether another member is connected, and not even suspected. Control loop only.
+  bool Reaches(MemberId member) const {
+    return node_.gossip().liveness()->Of(member) == Liveness::kAlive && signs_.connected(member);
+  }
   // Whether there is no need for a Check() now. Any thread, as the next one.
   bool WasServingLately() const { return clock_.Now() < good_until_.load(std::memory_order_relaxed); }
   // A majority has answered, perhaps before gossip has heard of its return.

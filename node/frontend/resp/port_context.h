@@ -31,7 +31,9 @@ namespace henge {
 struct RespOptions {
   RespEndpoint endpoint;
   std::vector<std::string> sentinel_names = {};
-  std::string run_id;  // 40 hex digits, new with each start
+  bool sentinel_public = false;  // Sentinel's clients need no token to find the nodes
+  bool standalone = false;       // the plain port denies being a cluster
+  std::string run_id;            // 40 hex digits, new with each start
   int connections_max = 0;
   size_t input_bytes_max = 0;      // of the commands that all connections have sent, and that don't run yet
   const TlsServer* tls = nullptr;  // null: no encryption
@@ -73,7 +75,7 @@ struct PortContext {
   InertSettings settings = {};
   KeyService service{node, clock, options.signs};
   SlotDirectory slots{node, clock, options.endpoint};
-  SentinelWatch sentinel{node, clock, slots, service, options.sentinel_names};
+  SentinelWatch sentinel{node, clock, service, options.endpoint.plain, options.sentinel_names};
   SlowLog slow_log = {};
   Monitors monitors = {};
   std::atomic<bool> has_workers = false;  // a blocking command has come

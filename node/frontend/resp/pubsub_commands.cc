@@ -52,7 +52,7 @@ void WriteLetters(RespSession& session, const SlotMapPtr& slots) {
       own.mailbox->Take(/*with_key_events=*/slots != nullptr || !session.at_cluster_port());
   if (!letters.has_value()) return session.Evict();
   // The access file may have changed since it subscribed.
-  if (!letters->empty() && !session.MayRead(own.database)) return session.Abort();
+  if (!letters->empty() && !own.as_guest && !session.MayRead(own.database)) return session.Abort();
   ReplyWriter out = session.push();
   for (const auto& [message, pattern] : *letters) {
     if (message->database >= 0 && !session.MayRead(message->database)) continue;
@@ -90,7 +90,13 @@ template <ChannelKind kKind>
 void AnswerSubscribe(RespSession& session, CommandWords& words) {
   if (!HasChannels(session, words)) return;
   ClientSubscriptions& own = session.state().subscriptions;
-  if (own.mailbox == nullptr) own.mailbox = session.NewMailbox();
+  const bool is_guest = IsSentinelGuest(session);
+  if (own.any() && own.as_guest != is_guest) {
+    return session.reply().Error("ERR this connection has subscribed with other rights: unsubscribe first");
+  }
+  // No letter that was left from a time with a token may reach a guest.
+  if (own.mailbox == nullptr || own.as_guest != is_guest) own.mailbox = session.NewMailbox();
+  own.as_guest = is_guest;
   own.database = session.state().database;
   own.changing = true;
   using Steps = absl::StatusOr<SubscriptionSteps>;
@@ -99,13 +105,13 @@ void AnswerSubscribe(RespSession& session, CommandWords& words) {
     if (!steps.ok()) return caller.reply().Error(absl::StrCat("ERR ", steps.status().message()));
     ConfirmSteps(caller, kKind, *steps);
   });
-  if (kKind == ChannelKind::kPlain && std::ranges::count(words, kSwitchMasterChannel) > 0) {
-    session.port().node.executor(0).Post([&sentinel = session.port().sentinel] { sentinel.Begin(); });
-  }
-  session.port().WithChannels(
-      [mailbox = own.mailbox, names = TakeWordsFrom(words, 1), done = std::move(done)](ChannelHub& hub) mutable {
-        hub.Subscribe(mailbox, kKind, std::move(names), std::move(done));
-      });
+  session.port().WithChannels([&sentinel = session.port().sentinel, is_guest, mailbox = own.mailbox,
+                               names = TakeWordsFrom(words, 1), done = std::move(done)](ChannelHub& hub) mutable {
+    const auto hears = [](const std::string& name) { return HearsSentinelEvents(kKind, name); };
+    if (std::ranges::any_of(names, hears)) sentinel.AddListener(mailbox->id(), kKind);
+    if (is_guest) return done(sentinel.guests().Add(mailbox, kKind, std::move(names)));
+    hub.Subscribe(mailbox, kKind, std::move(names), std::move(done));
+  });
 }
 
 template <ChannelKind kKind>
@@ -115,8 +121,14 @@ void AnswerUnsubscribe(RespSession& session, CommandWords& words) {
       WriteLetters(caller, caller.at_cluster_port() ? caller.port().slots.Last() : nullptr);
     ConfirmSteps(caller, kKind, steps);
   });
-  session.port().WithChannels([id = session.facts().id, names = TakeWordsFrom(words, 1), done = std::move(done)](
-                                  ChannelHub& hub) mutable { done(hub.Unsubscribe(id, kKind, std::move(names))); });
+  session.port().WithChannels([&sentinel = session.port().sentinel, is_guest = session.state().subscriptions.as_guest,
+                               id = session.facts().id, names = TakeWordsFrom(words, 1),
+                               done = std::move(done)](ChannelHub& hub) mutable {
+    SubscriptionSteps steps =
+        is_guest ? sentinel.guests().Remove(id, kKind, std::move(names)) : hub.Unsubscribe(id, kKind, std::move(names));
+    if (!steps.empty() && steps.back().after == SubscriptionCounts{}) sentinel.RemoveListener(id);
+    done(std::move(steps));
+  });
 }
 
 // The messages of a pipeline travel together.

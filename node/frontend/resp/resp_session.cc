@@ -56,8 +56,11 @@ ClientWait::Connection RespSession::ConnectionOfWaits(bool blocking) const {
 void RespSession::LeaveChannels() {
   EndTracking(*this);
   if (state_.monitor != nullptr) port_.monitors.Remove(facts_.id);
-  if (state_.subscriptions.mailbox != nullptr)
-    port_.WithChannels([id = facts_.id](ChannelHub& hub) { hub.Forget(id); });
+  if (state_.subscriptions.mailbox == nullptr) return;
+  port_.WithChannels([id = facts_.id, &sentinel = port_.sentinel](ChannelHub& hub) {
+    hub.Forget(id);
+    sentinel.RemoveListener(id);
+  });
 }
 
 void RespSession::Reset() {
@@ -184,7 +187,7 @@ void RespSession::Dispatch() {
   PortCall call = Take();
   muted_ = reply_mode_ != ReplyMode::kOn;
   if (reply_mode_ == ReplyMode::kSkipNext) reply_mode_ = ReplyMode::kOn;
-  if (call.error.empty()) call.error = CheckState(*call.command);
+  if (call.error.empty()) call.error = CheckState(call);
   if (!call.error.empty()) return Reject(call.command, call.error);
   if (state_.transaction.has_value() && (call.command->traits & PortCommand::kNeverQueued) == 0) {
     return Enqueue(std::move(call));
@@ -193,8 +196,12 @@ void RespSession::Dispatch() {
   Run(std::move(call));
 }
 
-std::string RespSession::CheckState(const KnownCommand& command) {
-  if (stranger_ && !command.HasFlag("no_auth")) return CheckRole(command, state_.database);
+std::string RespSession::CheckState(const PortCall& call) {
+  const KnownCommand& command = *call.command;
+  if (stranger_ && !command.HasFlag("no_auth")) {
+    if (!IsOpenToGuest(*this, call)) return CheckRole(command, state_.database);
+    may_stay_ = true;
+  }
   if (state_.transaction.has_value() && command.HasFlag("no_multi")) {
     return "ERR Command not allowed inside a transaction";
   }
@@ -233,7 +240,10 @@ void RespSession::Run(PortCall call) {
     Count(command, 1, Duration{0}, *call.answer);
     return Emit(*call.answer);
   }
-  if (!command.HasFlag("no_auth")) call.error = CheckRole(command, state_.database);
+  if (!command.HasFlag("no_auth") && !IsOpenToGuest(*this, call)) call.error = CheckRole(command, state_.database);
+  if (call.error.empty() && port_.options.standalone && !at_cluster_port() && command.group == "cluster") {
+    call.error = "ERR This instance has cluster support disabled";
+  }
   // A transaction passes the door as a whole.
   if (call.error.empty() && !in_exec_ && (!command.HasFlag("loading") || command.spec.name == "exec")) {
     const absl::Status open = port_.node.door().Enter(caller()).status();

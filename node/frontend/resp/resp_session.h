@@ -23,6 +23,7 @@
 #include "node/frontend/resp/parsing/request_parser.h"
 #include "node/frontend/resp/port_context.h"
 #include "node/frontend/sockets/port_session.h"
+#include "platform/net/host_port.h"
 #include "redis/reply_writer.h"
 
 namespace henge {
@@ -112,7 +113,7 @@ class RespSession final : public PortSession {
   void Dispatch();
   // The text of the error reply, or nothing.
   std::string CheckRole(const KnownCommand& command, int database);
-  std::string CheckState(const KnownCommand& command);
+  std::string CheckState(const PortCall& call);
   void Reject(const KnownCommand* command, std::string_view error);
   void Enqueue(PortCall call);
   bool NeedsOwnSlots(const PortCall& call) const {
@@ -167,7 +168,8 @@ using SessionStep = absl::AnyInvocable<void(RespSession&)>;
 // For AwaitReply(), if the request has one command.
 inline void PassReplyOn(RespSession& session, const CommandReply& reply) { session.reply().Raw(reply.replies.front()); }
 
-// Whether the port calls itself a Redis Cluster: the cluster port always, and the other if database 0 is spread.
+// Whether the port calls itself a Redis Cluster: the cluster port always, and the other if database 0 is spread,
+// unless resp_standalone is set.
 bool IsClusterMode(RespSession& session);
 // The number of the port by which the client has come.
 std::string AnnouncedPort(RespSession& session);
@@ -176,6 +178,13 @@ using SlotMapStep = absl::AnyInvocable<void(RespSession&, const SlotMapPtr&, boo
 void AwaitSlotMap(RespSession& session, SlotMapStep then);
 // The handler of a command about all keys at the cluster port.
 void AnswerForOwnSlots(RespSession& session, CommandWords& words);
+
+// Clients that a sentinel has sent to a replica refuse a node that calls itself a master, and others refuse to write to
+// a replica. So only the former get a master's address here, which ROLE and INFO then show.
+std::optional<HostPort> ShownMaster(RespSession& session);
+// A guest has no token, but resp_sentinel_public lets it find the nodes. IsOpenToGuest() is false for anybody else.
+bool IsSentinelGuest(RespSession& session);
+bool IsOpenToGuest(RespSession& session, const PortCall& call);
 
 // Runs `then` once this node keeps those of the scripts that any member has. It may suspend the running command.
 void FetchScripts(RespSession& session, const std::vector<std::string>& digests, SessionStep then);

@@ -1,31 +1,59 @@
-// SENTINEL: each node is a sentinel too, and names a living node as the master of any service.
-//
-// Any node serves any key, so no failover is needed, and it does no harm if two sentinels disagree.
+// SENTINEL: each node is a sentinel too. For any service it names one living node as the master, and the others as its
+// replicas (coordinator/channels/sentinel_board.h).
 #include <utility>
 
+#include <algorithm>
+#include <array>
 #include "node/frontend/resp/resp_session.h"
 #include "platform/net/host_port.h"
+#include "redis/arguments.h"
 
 namespace henge {
 namespace {
 
+// Of a connection without a token.
+constexpr size_t kGuestSubscriptionsMax = 32;
+constexpr size_t kGuestNameBytesMax = 64;
+constexpr size_t kReaderLibraryBytesMax = 32;
+
+// A client comes to a replica by a new connection, so only its host and its library tell who it is. Frameworks add
+// their own names in brackets, but not on all connections.
+std::string ReaderOf(RespSession& session) {
+  const std::string& library = session.state().library;
+  return absl::StrCat(SplitHostPort(session.facts().remote).host, " ",
+                      library.substr(0, std::min(library.find('('), kReaderLibraryBytesMax)));
+}
+
+bool MayGuestSubscribe(RespSession& session, ChannelKind kind, const CommandWords& words) {
+  const auto names = std::span(words).subspan(1);
+  const auto [channels, patterns, sharded] = session.state().subscriptions.counts;
+  // Clients also name events of Sentinel that never happen here.
+  const auto is_fit = [kind](const std::string& name) {
+    return name.size() <= kGuestNameBytesMax &&
+           (kind == ChannelKind::kPattern || name.starts_with('+') || name.starts_with('-'));
+  };
+  if (channels + patterns + names.size() > kGuestSubscriptionsMax || !std::ranges::all_of(names, is_fit)) return false;
+  return kind == ChannelKind::kPlain ||
+         std::ranges::any_of(names, [kind](const std::string& name) { return HearsSentinelEvents(kind, name); });
+}
+
 struct SentinelView {
   RespSession& session;
-  const SlotMap& map;
-  bool serves = false;
+  const SentinelRoles& roles;
   std::string name;  // of the service
-  MemberId master = SentinelMasterOf(map);
+  RingPtr ring = session.port().node.ring();
   ReplyWriter out = session.reply();
 };
 
 using SentinelFields = std::vector<std::pair<std::string_view, std::string>>;
 
 void WriteSentinelFields(SentinelView& view, const std::string& name, MemberId member, const SentinelFields& more) {
-  const HostPort address = SplitHostPort(view.map.addresses.at(member).plain);
+  const MasterAppointment& master = view.roles.master;
+  const HostPort address = SplitHostPort(member == master.member ? master.address : view.roles.sentinels.at(member));
   SentinelFields fields = {{"name", name},
                            {"ip", address.host},
                            {"port", address.port},
-                           {"runid", ClusterNodeId(view.map.ring->state(), member)}};
+                           {"runid", ClusterNodeId(view.ring->state(), member)}};
   fields.insert(fields.end(), more.begin(), more.end());
   view.out.Map(fields.size());
   for (const auto& [field, value] : fields) {
@@ -36,13 +64,13 @@ void WriteSentinelFields(SentinelView& view, const std::string& name, MemberId m
 
 // A node that can serve no key may be cut off. Its answer makes clients ask the next sentinel.
 void WriteSentinelMaster(SentinelView& view) {
-  WriteSentinelFields(view, view.name, view.master,
-                      {{"flags", view.serves ? "master" : "s_down,o_down,master"},
+  WriteSentinelFields(view, view.name, view.roles.master.member,
+                      {{"flags", view.roles.serves ? "master" : "s_down,o_down,master"},
                        {"role-reported", "master"},
-                       {"config-epoch", absl::StrCat(view.map.ring->version().value())},
-                       {"num-slaves", "0"},
-                       {"num-other-sentinels", absl::StrCat(view.map.addresses.size() - 1)},
-                       {"quorum", absl::StrCat(view.map.ring->state().members.size() / 2 + 1)}});
+                       {"config-epoch", absl::StrCat(view.ring->version().value() + view.roles.master.epoch)},
+                       {"num-slaves", absl::StrCat(view.roles.replicas.size())},
+                       {"num-other-sentinels", absl::StrCat(view.roles.sentinels.size() - 1)},
+                       {"quorum", absl::StrCat(view.ring->state().members.size() / 2 + 1)}});
 }
 
 void WriteSentinelMasters(SentinelView& view) {
@@ -55,39 +83,57 @@ void WriteSentinelMasters(SentinelView& view) {
 }
 
 void WriteMasterAddress(SentinelView& view) {
-  if (!view.serves) return view.out.NullArray();
-  const std::string& address = view.map.addresses.at(view.master).plain;
-  const HostPort parts = SplitHostPort(address);
+  if (!view.roles.serves) return view.out.NullArray();
+  const HostPort parts = SplitHostPort(view.roles.master.address);
   view.out.Array(2);
   view.out.Bulk(parts.host);
   view.out.Bulk(parts.port);
-  PortContext& port = view.session.port();
-  port.node.executor(0).Post([&port, name = view.name, address] { port.sentinel.NoteAnswer(name, address); });
+}
+
+void WriteSentinelReplicas(SentinelView& view) {
+  const HostPort master = SplitHostPort(view.roles.master.address);
+  view.out.Array(view.roles.replicas.size());
+  for (const auto& [member, address] : view.roles.replicas) {
+    WriteSentinelFields(view, address, member,
+                        {{"flags", "slave"},
+                         {"role-reported", "slave"},
+                         {"master-link-down-time", "0"},
+                         {"master-link-status", "ok"},
+                         {"master-host", master.host},
+                         {"master-port", master.port},
+                         {"slave-priority", "100"},
+                         {"slave-repl-offset", "0"}});
+  }
 }
 
 void WriteOtherSentinels(SentinelView& view) {
-  view.out.Array(view.map.addresses.size() - 1);
-  for (const auto& [member, endpoint] : view.map.addresses) {
+  view.out.Array(view.roles.sentinels.size() - 1);
+  for (const auto& [member, address] : view.roles.sentinels) {
     if (member == view.session.port().node.self()) continue;
-    WriteSentinelFields(view, ClusterNodeId(view.map.ring->state(), member), member, {{"flags", "sentinel"}});
+    WriteSentinelFields(view, ClusterNodeId(view.ring->state(), member), member, {{"flags", "sentinel"}});
   }
 }
 
 void WriteSentinelQuorum(SentinelView& view) {
-  const std::string usable = absl::StrCat(view.map.addresses.size(), " usable Sentinels.");
-  if (!view.serves) return view.out.Error(absl::StrCat("NOQUORUM ", usable, " This node can serve no key"));
+  const std::string usable = absl::StrCat(view.roles.sentinels.size(), " usable Sentinels.");
+  if (!view.roles.serves) return view.out.Error(absl::StrCat("NOQUORUM ", usable, " This node can serve no key"));
   view.out.Simple(absl::StrCat("OK ", usable, " Quorum and failover authorization can be reached"));
 }
 
-template <void (*kWrite)(SentinelView&)>
+template <void (*kWrite)(SentinelView&), bool kSendsToReplicas = false>
 void AnswerAsSentinel(RespSession& session, CommandWords& words) {
-  AwaitSlotMap(session, [name = std::move(words.back())](RespSession& caller, const SlotMapPtr& map, bool serves) {
-    SentinelView view{caller, *map, serves, name};
+  std::string name = words.size() > 2 ? std::move(words[2]) : "";
+  std::string reader = kSendsToReplicas ? ReaderOf(session) : "";
+  auto done = session.Await<SentinelRoles>([name](RespSession& caller, const SentinelRoles& roles) {
+    SentinelView view{caller, roles, name};
     kWrite(view);
   });
+  session.port().node.executor(0).Post(
+      [&sentinel = session.port().sentinel, name = std::move(name), reader = std::move(reader),
+       done = std::move(done)]() mutable { sentinel.Find(name, std::move(reader), std::move(done)); });
 }
 
-void AnswerNoReplicas(RespSession& session, CommandWords&) { session.reply().Array(0); }
+constexpr PortHandler kAnswerReplicas = AnswerAsSentinel<WriteSentinelReplicas, /*kSendsToReplicas=*/true>;
 
 void AnswerSentinelId(RespSession& session, CommandWords&) {
   const Node& node = session.port().node;
@@ -108,14 +154,37 @@ constexpr PortCommand kSentinelRows[] = {
      AnswerAsSentinel<WriteOtherSentinels>},
     {{"sentinel|ckquorum", 3, "noscript", {}, Role::kNone, "name", "Fails if this node can serve no key."},
      AnswerAsSentinel<WriteSentinelQuorum>},
-    {{"sentinel|replicas", 3, "noscript", {}, Role::kNone, "name", "Empty: all nodes are masters."}, AnswerNoReplicas},
-    {{"sentinel|slaves", 3, "noscript", {}, Role::kNone, "name", "The same as SENTINEL REPLICAS."}, AnswerNoReplicas},
+    {{"sentinel|replicas", 3, "noscript", {}, Role::kNone, "name", "The nodes beside the master."}, kAnswerReplicas},
+    {{"sentinel|slaves", 3, "noscript", {}, Role::kNone, "name", "The same as SENTINEL REPLICAS."}, kAnswerReplicas},
     {{"sentinel|myid", 2, "noscript loading", {}, Role::kNone, "", "The same as CLUSTER MYID."}, AnswerSentinelId},
     HelpRow("sentinel|help"),
 };
 // clang-format on
 
 }  // namespace
+
+std::optional<HostPort> ShownMaster(RespSession& session) {
+  if (session.at_cluster_port()) return std::nullopt;
+  const std::optional<std::string> master = session.port().sentinel.MasterShownTo(ReaderOf(session));
+  if (!master.has_value()) return std::nullopt;
+  return SplitHostPort(*master);
+}
+
+bool IsSentinelGuest(RespSession& session) {
+  return session.port().options.sentinel_public && !session.at_cluster_port() && !session.IsAuthenticated();
+}
+
+bool IsOpenToGuest(RespSession& session, const PortCall& call) {
+  if (!IsSentinelGuest(session)) return false;
+  const std::string_view name = call.command->spec.name;
+  const CommandWords& words = call.words;
+  if (name == "subscribe") return MayGuestSubscribe(session, ChannelKind::kPlain, words);
+  if (name == "psubscribe") return MayGuestSubscribe(session, ChannelKind::kPattern, words);
+  // rueidis sends this on each connection.
+  if (name == "client|tracking") return words.size() == 4 && IsWord(words[2], "on") && IsWord(words[3], "optin");
+  constexpr std::array kAboutConnection = {"ping", "client|setname", "client|setinfo", "unsubscribe", "punsubscribe"};
+  return name.starts_with("sentinel|") || std::ranges::count(kAboutConnection, name) > 0;
+}
 
 std::span<const PortCommand> SentinelPortCommands() { return kSentinelRows; }
 

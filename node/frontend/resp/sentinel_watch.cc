@@ -1,51 +1,128 @@
 #include "node/frontend/resp/sentinel_watch.h"
 
+#include <algorithm>
+#include <array>
 #include <chrono>
+#include <memory>
+#include <utility>
 
 #include "platform/net/host_port.h"
+#include "redis/glob.h"
 
 namespace henge {
 namespace {
+
+constexpr char kSwitchMasterChannel[] = "+switch-master";
+constexpr char kReplicaUpChannel[] = "+slave";
+constexpr char kReplicaDownChannel[] = "+sdown";
 
 constexpr Duration kSentinelLookPause = std::chrono::milliseconds(500);
 // Clients choose the names.
 constexpr size_t kSentinelNamesMax = 64;
 constexpr size_t kSentinelNameBytesMax = 256;
+// The time that a client has to connect to a replica and to check its role. One that is later asks a sentinel again.
+constexpr Duration kSentinelReaderLife = std::chrono::seconds(5);
+constexpr size_t kSentinelReadersMax = 4096;
+
+std::string SpacedAddress(const std::string& address) {
+  const HostPort parts = SplitHostPort(address);
+  return absl::StrCat(parts.host, " ", parts.port);
+}
 
 }  // namespace
 
-void SentinelWatch::NoteAnswer(const std::string& name, const std::string& address) {
-  if (names_.size() < kSentinelNamesMax && name.size() <= kSentinelNameBytesMax) names_.insert(name);
-  Announce(address);
+bool HearsSentinelEvents(ChannelKind kind, const std::string& name) {
+  constexpr std::array kChannels = {kSwitchMasterChannel, kReplicaUpChannel, kReplicaDownChannel};
+  if (kind == ChannelKind::kSharded || name.size() > kChannelPatternBytesMax) return false;
+  return std::ranges::any_of(kChannels, [&](const char* channel) {
+    return kind == ChannelKind::kPattern ? GlobMatches(name, channel) : name == channel;
+  });
 }
 
-void SentinelWatch::Begin() {
+SentinelWatch::SentinelWatch(Node& node, Clock& clock, KeyService& service, std::string address,
+                             const std::vector<std::string>& names)
+    : node_(node),
+      clock_(clock),
+      board_({.self = node.self(),
+              .address = std::move(address),
+              .ring = [&node] { return node.ring(); },
+              .serves = [&service] { return service.Check().ok(); },
+              .reaches = [&service](MemberId member) { return service.Reaches(member); },
+              .on_question = [this](bool is_replica, const std::string& reader) { NoteQuestion(is_replica, reader); }},
+             node.channels(), node.executor(0)),
+      names_(names.begin(), names.end()) {}
+
+void SentinelWatch::Find(const std::string& name, std::string reader, ChannelHub::Done<SentinelRoles> done) {
+  has_clients_ = true;
+  if (!name.empty() && names_.size() < kSentinelNamesMax && name.size() <= kSentinelNameBytesMax) names_.insert(name);
+  board_.Find({.reader = std::move(reader)}, [this, done = std::move(done)](SentinelRoles roles) mutable {
+    Announce(roles);
+    done(std::move(roles));
+  });
+}
+
+void SentinelWatch::NoteQuestion(bool is_replica, const std::string& reader) {
+  const std::lock_guard lock(mutex_);
+  followed_ = is_replica ? std::optional(board_.master().address) : std::nullopt;
+  if (reader.empty()) return;
+  readers_[reader] = clock_.Now() + kSentinelReaderLife;
+  if (readers_.size() <= kSentinelReadersMax) return;
+  readers_.erase(std::ranges::min_element(readers_, {}, [](const auto& one) { return one.second; }));
+}
+
+std::optional<std::string> SentinelWatch::MasterShownTo(const std::string& reader) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = readers_.find(reader);
+  return found != readers_.end() && clock_.Now() < found->second ? followed_ : std::nullopt;
+}
+
+void SentinelWatch::AddListener(uint64_t id, ChannelKind kind) {
+  listeners_.insert(id);
+  if (kind == ChannelKind::kPlain) has_clients_ = true;
   if (!std::exchange(looking_, true)) Look();
 }
 
+void SentinelWatch::RemoveListener(uint64_t id) {
+  listeners_.erase(id);
+  for (const ChannelKind kind : {ChannelKind::kPlain, ChannelKind::kPattern}) guests_.Remove(id, kind, {});
+}
+
 void SentinelWatch::Look() {
-  slots_.Find([this](const SlotMapPtr& map) {
-    if (service_.Check().ok()) Announce(map->addresses.at(SentinelMasterOf(*map)).plain);
-    node_.executor(0).RunAt(clock_.Now() + kSentinelLookPause, [this] {
-      const auto go_on = [this](const std::vector<int64_t>& subscribers) {
-        looking_ = subscribers.front() > 0;
-        if (looking_) Look();
-      };
-      node_.channels().Count(ChannelKind::kPlain, {kSwitchMasterChannel}, go_on, ChannelScope::kNode);
-    });
+  looking_ = !listeners_.empty();
+  if (!looking_) return;
+  board_.Find({.makes_first_appointment = has_clients_}, [this](const SentinelRoles& roles) {
+    // Where nobody uses Sentinel, an application that subscribes to "*" expects only its own messages.
+    if (has_clients_ || roles.master.epoch > 0) Announce(roles);
+    node_.executor(0).RunAt(clock_.Now() + kSentinelLookPause, [this] { Look(); });
   });
 }
 
-// By way of the loop, since the hub may be the caller.
-void SentinelWatch::Announce(const std::string& address) {
-  const std::string before = std::exchange(master_, address);
-  if (before.empty() || before == address) return;
-  node_.executor(0).Post([this, from = SplitHostPort(before), to = SplitHostPort(address)] {
-    for (const std::string& name : names_) {
-      node_.channels().PublishHere(
-          {kSwitchMasterChannel, absl::StrCat(name, " ", from.host, " ", from.port, " ", to.host, " ", to.port)});
+void SentinelWatch::Announce(const SentinelRoles& roles) {
+  if (!roles.serves) return;
+  const std::optional<SentinelRoles> before = std::exchange(announced_, roles);
+  if (!before.has_value()) return;
+  const std::string master = SpacedAddress(roles.master.address);
+  for (const std::string& name : names_) {
+    if (before->master.address != roles.master.address) {
+      Publish(kSwitchMasterChannel, absl::StrCat(name, " ", SpacedAddress(before->master.address), " ", master));
     }
-  });
+    const auto describe = [&](const std::string& address) {
+      return absl::StrCat("slave ", address, " ", SpacedAddress(address), " @ ", name, " ", master);
+    };
+    for (const auto& [member, address] : before->replicas) {
+      if (!roles.replicas.contains(member) && member != roles.master.member)
+        Publish(kReplicaDownChannel, describe(address));
+    }
+    for (const auto& [member, address] : roles.replicas) {
+      if (!before->replicas.contains(member)) Publish(kReplicaUpChannel, describe(address));
+    }
+  }
+}
+
+void SentinelWatch::Publish(const char* channel, std::string text) {
+  const auto message = std::make_shared<const ChannelMessage>(ChannelMessage{channel, std::move(text)});
+  guests_.Deliver(message);
+  node_.channels().PublishHere(*message);
 }
 
 }  // namespace henge

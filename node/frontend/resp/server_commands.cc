@@ -21,6 +21,14 @@ void AnswerTime(RespSession& session, CommandWords&) {
 
 void AnswerRole(RespSession& session, CommandWords&) {
   ReplyWriter out = session.reply();
+  if (const std::optional<HostPort> master = ShownMaster(session)) {
+    out.Array(5);
+    out.Bulk("slave");
+    out.Bulk(master->host);
+    out.Integer(ParseRedisInteger(master->port).value_or(0));
+    out.Bulk("connected");
+    return out.Integer(0);
+  }
   out.Array(3);
   out.Bulk("master");
   out.Integer(0);
@@ -118,7 +126,7 @@ void AnswerNoHistograms(RespSession& session, CommandWords&) { session.reply().M
 // clang-format off
 constexpr PortCommand kServerRows[] = {
     {{"time", 1, "loading fast", {}, Role::kNone, "", "The clock of this node: seconds and microseconds."}, AnswerTime},
-    {{"role", 1, "noscript loading fast", {}, Role::kNone, "", "Says master, since each node takes writes."},
+    {{"role", 1, "noscript loading fast", {}, Role::kNone, "", "Says master, except to a client sent to a replica."},
      AnswerRole},
     {{"wait", 3, "noscript", {}, Role::kNone, "replicas timeout",
       "Returns at once how many further disks each acknowledged write has reached at least."}, AnswerWait},

@@ -44,14 +44,6 @@ SlotMap MakeSlotMap(RingPtr ring, MemberId self, RespAddresses addresses) {
   return map;
 }
 
-// The sequencer of database 0 saves its clients a hop.
-MemberId SentinelMasterOf(const SlotMap& map) {
-  const ClusterState& state = map.ring->state();
-  const Bucket* const first = FindDatabase(state, 0);
-  const PartitionId home = first != nullptr ? first->tablets.PartitionOfSlot(0) : HomeOfBucket(DatabaseName(state, 0));
-  return FirstOwnerAmong(map.addresses, *map.ring, home);
-}
-
 // Tools shorten it, so the member comes first.
 std::string ClusterNodeId(const ClusterState& state, MemberId member) {
   return absl::StrCat(absl::Hex(member.value(), absl::kZeroPad8), std::string(16, '0'),

@@ -1,4 +1,4 @@
-// The ring as clients of Redis Cluster and of Sentinel see it: the members whose Redis port answers, and their slots.
+// The ring as clients of Redis Cluster see it: the members whose Redis port answers, and their slots.
 //
 // It follows the tablets of database 0. The map only saves a hop: any node serves any key, so none ever says MOVED.
 #pragma once
@@ -32,9 +32,6 @@ using SlotMapPtr = std::shared_ptr<const SlotMap>;
 
 // A slot goes to its first owner among the masters, which is usually its sequencer. Pure.
 SlotMap MakeSlotMap(RingPtr ring, MemberId self, RespAddresses addresses);
-
-// The node that Sentinel's clients are to use. All nodes with the same view name the same one. Pure.
-MemberId SentinelMasterOf(const SlotMap& map);
 
 // 40 hex digits.
 std::string ClusterNodeId(const ClusterState& state, MemberId member);

@@ -110,6 +110,8 @@ void BeginTracking(RespSession& session, ClientTracking wanted) {
 }
 
 void AnswerTracking(RespSession& session, CommandWords& words) {
+  // A guest reads no key, so there is nothing to track.
+  if (IsSentinelGuest(session)) return session.reply().Ok();
   if (IsWord(words[2], "off")) {
     EndTracking(session);
     return session.reply().Ok();

@@ -225,7 +225,7 @@ void PortConnection::Close() {
 
 void PortConnection::Sweep(MonotonicTime now) {
   const Duration age = now - session_->facts().opened_at;
-  if ((session_->is_stranger() && age > kStrangerTimeMax) || now > lingers_until_.value_or(now)) session_->Abort();
+  if ((session_->owes_token() && age > kStrangerTimeMax) || now > lingers_until_.value_or(now)) session_->Abort();
   receipts_.DropAcknowledged();
   if (awaits_receipts_until_.has_value() && !lingers_until_.has_value() && !is_over()) Close();
   session_->ShrinkInput(0);

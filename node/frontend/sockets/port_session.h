@@ -131,6 +131,8 @@ class PortSession {
   void ShowCertificate(std::string name, std::string chain);
   // It has never authenticated, and has to.
   bool is_stranger() const { return stranger_; }
+  // It is a stranger, and has used nothing that is open to strangers.
+  bool owes_token() const { return stranger_ && !may_stay_; }
   const Caller& caller() { return identity_->By(door_); }
   bool IsAuthenticated();
   // False, and nothing changes, unless the token is that of `user`. The user "default" stands for any.
@@ -142,6 +144,7 @@ class PortSession {
   SessionHost& host_;
   const ConnectionFacts facts_;
   bool stranger_ = false;
+  bool may_stay_ = false;
   Phase phase_ = Phase::kOpen;
   bool waiting_ = false;
   std::string output_;

@@ -46,6 +46,8 @@ RespOptions RespOptionsOf(const NodeConfig& config, int connections_max, const T
                        AdvertisedRespAddress(config, config.resp_cluster_listen, config.resp_cluster_advertise),
                        config.resp_cluster_outside},
           .sentinel_names = absl::StrSplit(config.resp_sentinel_names, absl::ByAnyChar(", "), absl::SkipEmpty()),
+          .sentinel_public = config.resp_sentinel_public,
+          .standalone = config.resp_standalone,
           .run_id = std::move(run_id),
           .connections_max = connections_max,
           .input_bytes_max = config.network_memory_bytes_max,

@@ -96,8 +96,9 @@ absl::StatusOr<std::unique_ptr<SecurityFiles>> SecurityFiles::Open(const NodeCon
   if (!config.tls.empty()) {
     HENGE_ASSIGN_OR_RETURN(const TlsTexts texts, ReadForClients(config.tls));
     // With an access file a client may bring a token instead. The door refuses those that have neither.
-    files->clients_.server = std::make_unique<TlsServer>(config.access_file.empty() ? ClientCertificate::kRequired
-                                                                                    : ClientCertificate::kOptional);
+    files->clients_.server = std::make_unique<TlsServer>(
+        config.access_file.empty() ? ClientCertificate::kRequired : ClientCertificate::kOptional,
+        config.admits_tls12 ? TlsVersion::kTls12 : TlsVersion::kTls13);
     HENGE_RETURN_IF_ERROR(files->OpenPort(config.tls, texts, &files->clients_));
     files->groups_.push_back({"certificates for clients", [raw](bool) { return raw->RefreshClients(); }});
   }
