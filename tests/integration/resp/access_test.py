@@ -85,6 +85,48 @@ class CertificateTest(EncryptedTest):
         self.assertEqual(staying("PING"), "+PONG")
 
 
+class ClientSettingsTest(EncryptedTest):
+    """The settings that some clients need."""
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        rules, digest = cls.new_folder() / "access.toml", hashlib.sha256(b"secret").hexdigest()
+        rules.write_text(f'[ops]\ntokens = ["sha256:{digest}"]\nbuckets = {{ {ROLES["ops"]} }}\n')
+        cls.start_encrypted(f"--access-file={rules}", "--resp-cluster-listen=127.0.0.1:0", "--tls-min-version=1.2",
+                            "--resp-standalone=yes", "--resp-sentinel-public=yes")
+
+    def test_tls_12_is_admitted_only_at_the_redis_ports(self) -> None:
+        client = self.encrypted(None, ssl.TLSVersion.TLSv1_2)
+        self.assertEqual([client("AUTH", "secret"), client.socket.version()], ["+OK", "TLSv1.2"])
+        self.assertFalse(client.socket.session.has_ticket or client.socket.session.id)
+        self.assertFalse(self.is_served(self.foreigner, ssl.TLSVersion.TLSv1_2))
+        self.assertEqual(self.encrypted().socket.version(), "TLSv1.3")
+        with self.assertRaises((ssl.SSLError, ConnectionError)):
+            Client(self.nodes.port(0, "client"), client.socket.context)
+
+    def test_only_the_plain_port_denies_being_a_cluster(self) -> None:
+        plain = self.encrypted()
+        self.assertEqual(plain.lines("AUTH secret", "CLUSTER SLOTS", "CLUSTER SHARDS", "CLUSTER INFO", "READONLY"),
+                         ["+OK", *["-ERR This instance has cluster support disabled"] * 4])
+        with contextlib.closing(Client(self.nodes.port(0, "resp_cluster"), plain.socket.context)) as other:
+            self.assertIn("cluster_known_nodes:1", other.lines("AUTH secret", "CLUSTER INFO")[1])
+
+    def test_a_guest_learns_only_addresses(self) -> None:
+        guest, application = self.encrypted(), self.encrypted()
+        self.assertEqual(application.lines("AUTH secret", "SET k v"), ["+OK"] * 2)
+        self.assertEqual(guest("HELLO", 3)["proto"], 3)
+        self.assertEqual(guest("SENTINEL", "get-master-addr-by-name", "any"),
+                         ["127.0.0.1", str(self.nodes.resp_port(0))])
+        guest.lines("SUBSCRIBE +switch-master", "PSUBSCRIBE *")
+        self.assertEqual(application.lines("PUBLISH news private", "PUBLISH +switch-master private"), [0, 0])
+        for line in ("GET k", "INFO", "MULTI", "SUBSCRIBE news", "PSUBSCRIBE news*", "PUBLISH +switch-master x",
+                     "PUBSUB CHANNELS", "CLIENT LIST", "CLIENT TRACKING ON BCAST", "SUBSCRIBE +" + "x" * 64):
+            self.assertEqual(guest.lines(line), [NOAUTH], line)
+        self.assertRegex(guest.lines("AUTH secret", "SUBSCRIBE news")[1], "unsubscribe first")
+        guest.lines("UNSUBSCRIBE", "PUNSUBSCRIBE", "SUBSCRIBE news")
+        self.assertEqual([application("PUBLISH", "news", "now"), guest.read()], [1, ("message", "news", "now")])
+
+
 class RoleTest(EncryptedTest):
     @classmethod
     def setUpClass(cls):

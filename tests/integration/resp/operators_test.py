@@ -4,7 +4,7 @@ import hashlib
 import subprocess
 import unittest
 
-from wire import PortTest
+from wire import Client, PortTest
 
 
 class OperatorTest(PortTest):
@@ -81,6 +81,25 @@ class OperatorTest(PortTest):
         self.addCleanup(self.nodes.bring_back, 2)
         self.assertEqual(second("EVALSHA", loaded, 0), 7)
 
+    def replicas(self, client: Client) -> set[int]:
+        return {int(one[one.index("port") + 1]) for one in client("SENTINEL", "REPLICAS", "one")}
+
+    def test_a_node_is_a_replica_only_for_a_client_that_was_sent_to_one(self) -> None:
+        readers = [self.connect(i) for i in range(3)]
+        for reader in readers:
+            reader("CLIENT", "SETINFO", "lib-name", "reader")
+        self.until("two replicas", lambda: len(self.replicas(readers[0])) == 2)
+        master = int(readers[0]("SENTINEL", "get-master-addr-by-name", "one")[1])
+        ports = self.nodes.resp_ports
+        roles = [("master" if port == master else "slave",) * 2 for port in ports]
+
+        def shown() -> list[tuple[str, str]]:
+            self.assertEqual(self.replicas(readers[0]), set(ports) - {master})
+            return [(reader("ROLE")[0], reader.info("replication")["role"]) for reader in readers]
+
+        self.until("the roles", lambda: shown() == roles)
+        self.assertEqual([self.connect(i)("ROLE")[0] for i in range(3)], ["master"] * 3)
+
     def test_sentinels_name_one_living_node_and_announce_the_next(self):
         def named(node):
             return int(self.connect(node)("SENTINEL", "get-master-addr-by-name", "any")[1])
@@ -101,7 +120,14 @@ class OperatorTest(PortTest):
         self.addCleanup(self.nodes.bring_back, dead)
         news = [subscriber.read()[2] for _ in range(3)]
         self.assertEqual(news, [f"{name} 127.0.0.1 {before} 127.0.0.1 {named(last)}" for name in ("any", "one", "two")])
-        self.assertNotEqual(named(last), before)
+        successor = named(last)
+        self.assertNotEqual(successor, before)
+        subscriber("PSUBSCRIBE", "*")
+        self.nodes.bring_back(dead)
+        self.assertEqual(subscriber.read()[2:],
+                         ["+slave", f"slave 127.0.0.1:{before} 127.0.0.1 {before} @ any 127.0.0.1 {successor}"])
+        self.assertEqual([named(i) for i in (dead, witness, last)], [successor] * 3)
+        self.nodes.kill(dead)
         self.nodes.kill(last)
         self.addCleanup(self.nodes.bring_back, last)
         alone = self.connect(witness)
