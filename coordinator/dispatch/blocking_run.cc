@@ -71,6 +71,7 @@ Task<void> GiveBackElements(DispatchCore* core, Bucket bucket, ClientRequest env
     if (state.IsDropped(job.databases[0].bucket, PartitionOf(envelope.key)) &&
         !FollowKey(state, &bucket, &envelope, &job))
       co_return;
+    RenewNumber(state, &job.databases.front());
     answer = co_await SendJob(core, &envelope, &job, deadline, Duration{0});
     if (!Needs(answer, JobResult::Need::kSuccessor)) break;
     Task<absl::Status> waiting = AwaitEndOfPause(core, &job, may_wait);
@@ -179,7 +180,7 @@ bool BlockingRun::IsDisplaced() const {
   const Bucket* const same = core_.ring->state().FindBucket(database.bucket);
   if (same != nullptr && same->tablets.IsFormer(PartitionOf(routed_.route))) return true;
   const Bucket* const present = FindDatabase(core_.ring->state(), database.number);
-  return (present != nullptr && present->id != database.bucket) ||
+  return (present != nullptr && present->id != database.bucket) || IsRenumbered(core_.ring->state(), database) ||
          HasGivenWay(core_.ring->state(), database.bucket, bucket_.name);
 }
 

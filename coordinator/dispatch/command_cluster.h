@@ -19,6 +19,7 @@
 #include "core/runtime/environment.h"
 #include "core/runtime/task_scope.h"
 #include "sequencer/model/cache/hot_keys.h"
+#include "sequencer/model/swaps/exchange_changes.h"
 
 namespace henge {
 
@@ -39,6 +40,8 @@ class CommandCluster {
   virtual void CreateFunctionBucket(absl::AnyInvocable<void(absl::Status)> done) = 0;
   // As SwapDriver::Flush. After true the dispatcher's ring has the successor.
   virtual void SwapForEmpty(BucketId bucket, absl::AnyInvocable<void(absl::StatusOr<bool>)> done) = 0;
+  // As SwapDriver::Exchange. After OK the dispatcher's ring has the new numbers.
+  virtual void ExchangeNumbers(const NumberExchange& sides, absl::AnyInvocable<void(absl::Status)> done) = 0;
 };
 
 // What all requests of one dispatcher share. It outlives them.

@@ -143,7 +143,7 @@ CommandRun::RoutedList CommandRun::PlainCommands() {
     if (spec == nullptr || std::max(spec->role, Role::kRead) > role || CheckWords(spec, words).has_value()) break;
     bytes += BytesOfWords(words);
     if (bytes > kSharedJobBytesMax || FindDatabaseCommand(*spec) != nullptr || spec->Blocks(words)) break;
-    if (LacksLibrary(*spec, words)) break;
+    if (LacksLibrary(*spec, words) || spec->name == "swapdb") break;
     if (!bucket_->tablets.is_together()) {
       keys.clear();
       AppendKeys(*spec, words, &keys);
@@ -182,6 +182,7 @@ Task<void> CommandRun::RunInWave(std::span<const Routed> commands) {
   for (size_t i = 0; i < commands.size(); ++i) {
     auto job = std::ranges::find(jobs, commands[i].route, &RoutedJob::route);
     if (job == jobs.end()) job = jobs.insert(job, {std::string(commands[i].route), call_.JobIn(*bucket_)});
+    job->follows_number = request_.bucket.empty();
     places.emplace_back(job - jobs.begin(), job->job.commands.size());
     CommandWords& words = request_.commands[next() + i];
     job->Add(*commands[i].spec, may_stop_early ? CommandWords(words) : std::move(words));
@@ -208,6 +209,12 @@ Task<void> CommandRun::RunBlocking(Routed command) {
   wait_failed_ = !call_.reply().status.ok();
 }
 
+Task<void> CommandRun::AwaitResumption(const Bucket* paused) {
+  const CommandJob job = call_.JobIn(*paused);
+  const absl::Status resumed = co_await call_.AwaitSuccessor(&job);
+  if (!resumed.ok()) Answer(call_.Fail(resumed));
+}
+
 // Such a command reads the stores, so no sequencer tells it of a swap or a split. It only reads or deletes, and can run
 // again.
 Task<void> CommandRun::RunOnDatabase(DatabaseCommand command) {
@@ -217,9 +224,7 @@ Task<void> CommandRun::RunOnDatabase(DatabaseCommand command) {
     if (meets_others && IsPaused(ring_->state(), splitting->id)) paused = splitting;
   }
   if (paused != nullptr) {
-    const CommandJob job = call_.JobIn(*paused);
-    const absl::Status resumed = co_await call_.AwaitSuccessor(&job);
-    if (!resumed.ok()) Answer(call_.Fail(resumed));
+    co_await AwaitResumption(paused);
     co_return;
   }
   if (!Allows(bucket_->role, BucketUse::kRead)) co_return Answer(ErrorReply(SiteRefusal(ring_->state(), *bucket_)));
@@ -249,6 +254,7 @@ Task<void> CommandRun::RunAlone() {
     co_return;
   }
   if (spec->name == "function") co_return Answer(co_await RunFunctionCommand(&call_, &words));
+  if (spec->name == "swapdb") co_return Answer(co_await SwapDatabases(&call_, &words));
   if (LacksLibrary(*spec, words)) {
     std::optional<std::string> error =
         co_await AddLibraries(&call_, std::span(request_.commands).subspan(next()), kSharedJobBytesMax);
@@ -266,6 +272,9 @@ Task<void> CommandRun::RunAlone() {
   } else if (route.has_value()) {
     const Routed only{spec, *route};
     co_await RunInOneJob(std::span(&only, 1));
+  } else if (IsPaused(ring_->state(), bucket_->id)) {
+    // The parts of a command stay in the bucket where it begins, which may have lost its number by now (T63).
+    co_await AwaitResumption(bucket_);
   } else if (spec->Has(CommandSpec::kSplits)) {
     Answer(co_await RunInParts(&call_, bucket_, spec, std::move(words)));
   } else {

@@ -55,6 +55,7 @@ class CommandRun {
   RoutedList PlainCommands();
 
   // These may end without a reply, if the bucket has to be looked up again.
+  Task<void> AwaitResumption(const Bucket* paused);
   Task<void> RunTransaction();
   Task<void> RunOnDatabase(DatabaseCommand command);
   Task<void> RunAlone();

@@ -9,10 +9,13 @@
 #include "coordinator/dispatch/job_waves.h"
 #include "coordinator/dispatch/key_walk.h"
 #include "coordinator/dispatch/whole_cache.h"
+#include "core/model/ring/databases.h"
 #include "core/model/ring/shared_buckets.h"
 #include "core/model/ring/stored_key.h"
+#include "core/runtime/timer_await.h"
 #include "redis/arguments.h"
 #include "redis/glob.h"
+#include "redis/keys/database_pair.h"
 #include "redis/reply_writer.h"
 #include "sequencer/model/swaps/swap_changes.h"
 
@@ -25,6 +28,7 @@ constexpr int kScanPagesMax = 16;
 constexpr int64_t kScanRecordBytes = 256;
 constexpr int64_t kScanCountMax = 100'000;
 constexpr size_t kFlushKeysOfJob = 1024;
+constexpr Duration kSwapRepeatPause = std::chrono::milliseconds(10);
 // Added to the cursors of a together bucket. If that is spread by the next call, the scan has to begin again.
 constexpr uint32_t kTogetherCursorMark = kRingSegments;
 // Added for each conversion, for the same reason. The count wraps around, so that a cursor has 31 bits.
@@ -250,12 +254,59 @@ Task<std::string> FlushAllDatabases(DispatchCall* call, const Bucket* bucket, co
   co_return co_await FlushBuckets(call, std::move(buckets));
 }
 
+absl::Status CheckMaySwap(const DispatchCall& call, const DatabasePair& numbers) {
+  absl::Status allowed;
+  for (const int number : numbers) {
+    const std::string name = DatabaseName(call.core().ring->state(), number);
+    allowed.Update(call.rights().Check({"swapdb", Role::kWrite, name}));
+  }
+  return allowed;
+}
+
+// ABORTED: it has had no effect, and the buckets have to be looked up again.
+Task<absl::Status> TryToSwapDatabases(DispatchCall* call, DatabasePair numbers) {
+  DispatchCore& core = call->core();
+  absl::Status status = CheckMaySwap(*call, numbers);
+  if (!status.ok() || numbers[0] == numbers[1]) co_return status;
+  NumberExchange sides;
+  for (size_t i = 0; i < sides.size(); ++i) {
+    const Bucket* const bucket = FindDatabase(core.ring->state(), numbers[i]);
+    if (bucket == nullptr) {
+      // It may turn out to have another name, and so other roles.
+      status = co_await call->OpenDatabase(numbers[i]);
+      co_return status.ok() ? absl::AbortedError("the database is new") : status;
+    }
+    // A proposal would only compete with the one that ends the pause.
+    if (IsPaused(core.ring->state(), bucket->id)) co_return absl::AbortedError("the database is paused");
+    sides[i] = {bucket->id, numbers[i], bucket->exchange, core.env.random.Next64() | 1};
+  }
+  if (call->IsAbandoned()) co_return absl::CancelledError("the client has stopped waiting");
+  Completion<absl::Status> exchanged;
+  core.cluster.ExchangeNumbers(sides, [exchanged](absl::Status done) mutable { exchanged.Set(std::move(done)); });
+  co_return co_await exchanged;
+}
+
 constexpr std::pair<std::string_view, DatabaseCommand> kDatabaseCommands[] = {
     {"scan", ScanDatabase},    {"keys", ListDatabase},     {"randomkey", PickRandomKey},
     {"dbsize", CountDatabase}, {"flushdb", FlushDatabase}, {"flushall", FlushAllDatabases},
 };
 
 }  // namespace
+
+Task<std::string> SwapDatabases(DispatchCall* call, const CommandWords* words) {
+  const absl::StatusOr<DatabasePair> numbers = ParseDatabasePair(*words);
+  if (!numbers.ok()) co_return ErrorReply(std::string(numbers.status().message()));
+  const ShardEnvironment& env = call->core().env;
+  absl::Status status = co_await TryToSwapDatabases(call, *numbers);
+  while (absl::IsAborted(status) && !call->core().draining && (call->MayWait() || env.clock.Now() < call->deadline())) {
+    co_await SleepUntil(env.executor, env.clock.Now() + kSwapRepeatPause);
+    status = co_await TryToSwapDatabases(call, *numbers);
+  }
+  call->NoteProgress(/*exclusive=*/true);
+  if (absl::IsAborted(status)) status = absl::UnavailableError(absl::StrCat(status.message(), ": try again"));
+  if (!status.ok()) co_return call->Fail(status, /*in_doubt=*/absl::IsUnknown(status));
+  co_return "+OK\r\n";
+}
 
 DatabaseCommand FindDatabaseCommand(const CommandSpec& spec) {
   if (!spec.Has(CommandSpec::kAllKeys)) return nullptr;

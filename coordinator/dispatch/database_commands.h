@@ -23,4 +23,7 @@ using DatabaseCommand = Task<std::string> (*)(DispatchCall* call, const Bucket* 
 // Null for a command that a sequencer runs.
 DatabaseCommand FindDatabaseCommand(const CommandSpec& spec);
 
+// SWAPDB outside a transaction or script. Unlike the others, it is atomic, and must not run again after an error.
+Task<std::string> SwapDatabases(DispatchCall* call, const CommandWords* words);
+
 }  // namespace henge

@@ -11,6 +11,7 @@
 #include "coordinator/dispatch/job_needs.h"
 #include "coordinator/dispatch/job_sending.h"
 #include "core/base/check.h"
+#include "core/model/ring/databases.h"
 #include "core/model/ring/slot.h"
 #include "redis/arguments.h"
 #include "redis/disk_need.h"
@@ -73,6 +74,7 @@ Task<void> RunInSuccessor(DispatchCall* call, const Bucket* successor, RoutedJob
       if (!route.has_value()) break;
       auto job = std::ranges::find(jobs, *route, &RoutedJob::route);
       if (job == jobs.end()) job = jobs.insert(job, {std::string(*route), call->JobIn(*successor)});
+      job->follows_number = routed->follows_number;
       places.emplace_back(job - jobs.begin(), job->job.commands.size());
       job->Add(spec, std::move(commands[next]));
     }
@@ -231,6 +233,15 @@ Task<bool> JobWave::FollowSuccessor(RoutedJob* routed) {
   const RingPtr ring = call_.core().ring;
   const ClusterState& state = ring->state();
   job.databases.resize(1);
+  if (status.ok() && IsRenumbered(state, job.databases[0])) {
+    if (goal_ == Goal::kFirstReplies) co_return false;
+    const Bucket* const present = FindDatabase(state, job.databases[0].number);
+    if (routed->follows_number && present != nullptr && present->typed) {
+      co_await RunInSuccessor(&call_, present, routed);
+      co_return false;
+    }
+    RenewNumber(state, &job.databases.front());
+  }
   if (status.ok() && !state.IsDropped(job.databases[0].bucket, PartitionOf(routed->route))) co_return true;
   if (status.ok() && goal_ == Goal::kFirstReplies) co_return false;
   const Bucket* const successor = state.FindBucket(bucket_.name);

@@ -27,6 +27,8 @@ struct RoutedJob {
   bool shares_read = true;  // all its commands may
   std::vector<std::string> replies = {};
   std::vector<CommandWords> spent = {};  // as in CommandReply
+  // After a SWAPDB, whole commands go to their database's new bucket. The parts of one command stay together (T63).
+  bool follows_number = false;
 
   void Add(const CommandSpec& spec, CommandWords words);
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
 #include "coordinator/swaps/copy_attempt.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
@@ -21,6 +22,10 @@ absl::StatusOr<ConversionGoal> GoalOf(const ConversionOrder& order) {
   if (together && !order.tablets.empty())
     return absl::InvalidArgumentError("a together bucket lies in one partition: leave out the tablets, or spread it");
   return ConversionGoal{together, wish};
+}
+
+absl::Status ExchangeLacksMember(const absl::Status& why) {
+  return absl::UnavailableError(absl::StrCat("SWAPDB needs all members; ", why.message()));
 }
 
 ConversionReport::Phase PhaseAtRest(const Bucket& bucket) {
@@ -98,6 +103,37 @@ Task<void> SwapDriver::RunFlush(BucketId bucket, absl::AnyInvocable<void(absl::S
   status = co_await asking;
   absl::StatusOr<bool> swapped = co_await parts_.EndPause(bucket, pause, status.ok());
   done(std::move(swapped));
+}
+
+void SwapDriver::Exchange(const NumberExchange& sides, absl::AnyInvocable<void(absl::Status)> done) {
+  if (const absl::Status alive = parts_.CheckAllAlive(); !alive.ok()) return done(ExchangeLacksMember(alive));
+  tasks_.Spawn(RunExchange(sides, std::move(done)));
+}
+
+Task<void> SwapDriver::RunExchange(NumberExchange sides, absl::AnyInvocable<void(absl::Status)> done) {
+  const Completion<absl::Status> pausing =
+      parts_.Propose([sides](const ClusterState& state) { return PauseForExchange(state, sides); });
+  absl::Status status = co_await pausing;
+  if (absl::IsAborted(status) || absl::IsFailedPrecondition(status)) co_return done(std::move(status));
+  if (!status.ok()) co_return done(ExchangeLacksMember(status));
+  // T63: both pauses have come with one state, so a member that knows the first one knows both.
+  Task<absl::Status> asking =
+      parts_.AskAll({SwapStep::kQuiet, sides[0].bucket, sides[0].pause}, parts_.env.clock.Now() + kSwapAnswerTime);
+  const absl::Status known = co_await asking;
+  const Completion<absl::Status> ending = parts_.Propose([sides, completes = known.ok()](const ClusterState& state) {
+    return completes ? CompleteExchange(state, sides) : CancelExchange(state, sides);
+  });
+  status = co_await ending;
+  if (!known.ok()) co_return done(ExchangeLacksMember(known));
+  if (!status.ok()) {
+    const bool has_failed = HasExchangeFailed(parts_.ring()->state(), sides);
+    co_return done(has_failed ? absl::AbortedError(status.message()) : absl::UnknownError(status.message()));
+  }
+  // A member that misses this still has the pause, and so lets its clients wait.
+  Task<absl::Status> telling = parts_.AskAll({SwapStep::kSwapped, sides[0].bucket, NextExchange(sides)},
+                                             parts_.env.clock.Now() + kSwapAnswerTime);
+  [[maybe_unused]] const absl::Status told = co_await telling;
+  done(absl::OkStatus());
 }
 
 ConversionProgress SwapDriver::ProgressOf(BucketId source) const {

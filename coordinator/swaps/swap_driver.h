@@ -1,5 +1,5 @@
 // Makes buckets give way to their successors: to an empty one for a flush, or to a copy with another placement
-// (docs/design/0076-swaps.md).
+// (docs/design/0076-swaps.md). The same pause lets two buckets exchange their numbers.
 //
 // Owned by the node; runs on the control loop. The first owner of a bucket's first tablet leads its conversion.
 #pragma once
@@ -13,6 +13,7 @@
 
 #include "coordinator/swaps/swap_parts.h"
 #include "core/runtime/task_scope.h"
+#include "sequencer/model/swaps/exchange_changes.h"
 #include "sequencer/model/swaps/swap_changes.h"
 
 namespace henge {
@@ -48,6 +49,8 @@ class SwapDriver {
   // True: the bucket has given way to an empty successor. False: it has not, and never will because of this call, so
   // its keys have to be deleted. An error leaves that open.
   void Flush(BucketId bucket, absl::AnyInvocable<void(absl::StatusOr<bool>)> done);
+  // For SWAPDB. Only UNKNOWN leaves open whether it has had an effect. ABORTED: another change has come first.
+  void Exchange(const NumberExchange& sides, absl::AnyInvocable<void(absl::Status)> done);
   // To begin what is under way or done is no error.
   using ReportDone = absl::AnyInvocable<void(absl::StatusOr<ConversionReport>)>;
   void Take(ConversionOrder order, ReportDone done);
@@ -56,6 +59,7 @@ class SwapDriver {
 
  private:
   Task<void> RunFlush(BucketId bucket, absl::AnyInvocable<void(absl::StatusOr<bool>)> done);
+  Task<void> RunExchange(NumberExchange sides, absl::AnyInvocable<void(absl::Status)> done);
   Task<void> RunOrder(ConversionOrder order, ReportDone done);
   Task<ConversionReport> Report(Bucket bucket);
   // Null unless this node leads its conversion.

@@ -88,4 +88,9 @@ void CommandLink::SwapForEmpty(BucketId bucket, absl::AnyInvocable<void(absl::St
       [this, bucket, back = Back(std::move(done))]() mutable { node_.swaps_->Flush(bucket, std::move(back)); });
 }
 
+void CommandLink::ExchangeNumbers(const NumberExchange& sides, absl::AnyInvocable<void(absl::Status)> done) {
+  node_.control().Post(
+      [this, sides, back = Back(std::move(done))]() mutable { node_.swaps_->Exchange(sides, std::move(back)); });
+}
+
 }  // namespace henge

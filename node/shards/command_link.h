@@ -24,6 +24,7 @@ class CommandLink : public CommandCluster {
   void CreateDatabase(int number, absl::AnyInvocable<void(absl::Status)> done) override;
   void CreateFunctionBucket(absl::AnyInvocable<void(absl::Status)> done) override;
   void SwapForEmpty(BucketId bucket, absl::AnyInvocable<void(absl::StatusOr<bool>)> done) override;
+  void ExchangeNumbers(const NumberExchange& sides, absl::AnyInvocable<void(absl::Status)> done) override;
 
  private:
   struct CrossingJob {

@@ -25,7 +25,10 @@ bool KnowsStateOf(const SwapCall& call, const ClusterState& state) {
     if (call.step == SwapStep::kTrack) return split->pause == 0;
     return (call.step != SwapStep::kQuiet && call.step != SwapStep::kSettle) || split->pause == call.number;
   }
-  if (call.step == SwapStep::kSwapped) return state.IsDropped(call.source);
+  if (call.step == SwapStep::kSwapped) {
+    const Bucket* const bucket = state.FindBucket(call.source);
+    return state.IsDropped(call.source) || (call.number != 0 && bucket != nullptr && bucket->exchange >= call.number);
+  }
   const BucketSwap* const swap = state.FindSwap(call.source);
   if (call.step == SwapStep::kQuiet) return swap != nullptr && swap->pause == call.number;
   const bool is_paused = swap != nullptr && swap->pause != 0;

@@ -1,10 +1,11 @@
-// Keys of any type. SCAN, KEYS and RANDOMKEY run here only within scripts and transactions.
+// Keys of any type. SCAN, KEYS, RANDOMKEY and SWAPDB run here only within scripts and transactions.
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "core/base/text.h"
 #include "redis/command_table.h"
+#include "redis/keys/database_pair.h"
 #include "redis/member_access.h"
 #include "redis/name_scan.h"
 #include "redis/strings/sparse_text.h"
@@ -59,6 +60,19 @@ CopiedValue CopyOfValue(CommandCall& call, std::string_view key) {
   return value;
 }
 
+// The target is absent. False after an abort.
+bool StoreCopy(CommandCall& call, std::string_view target, CopiedValue value) {
+  if (value.type == KeyType::kString) value.text.Store(call, target);
+  for (const Element* member : value.members) {
+    if (!call.Spend(StepsToCopy(member->bytes()))) break;
+    call.keys.SetMember(target, value.type, member->name(), member->value(), Keyspace::Winner::kNewest);
+    if (member->expires_at_ms() != 0) call.keys.SetFieldExpiry(target, member->name(), member->expires_at_ms());
+  }
+  if (call.keys.aborted()) return false;
+  call.keys.SetExpiry(target, value.expires_at_ms);
+  return true;
+}
+
 // Copies the command's key, which exists, and says whether it did. Without `replace` the target must be absent.
 // Nothing after an error reply or an abort.
 std::optional<bool> CopyKeyTo(CommandCall& call, int database, std::string_view target, bool replace) {
@@ -73,15 +87,7 @@ std::optional<bool> CopyKeyTo(CommandCall& call, int database, std::string_view 
   }
   if (source != database) call.keys.Select(source);
   CopiedValue value = CopyOfValue(call, call.key());
-  if (!call.Select(database)) return std::nullopt;
-  if (value.type == KeyType::kString) value.text.Store(call, target);
-  for (const Element* member : value.members) {
-    if (!call.Spend(StepsToCopy(member->bytes()))) break;
-    call.keys.SetMember(target, value.type, member->name(), member->value(), Keyspace::Winner::kNewest);
-    if (member->expires_at_ms() != 0) call.keys.SetFieldExpiry(target, member->name(), member->expires_at_ms());
-  }
-  if (call.keys.aborted()) return std::nullopt;
-  call.keys.SetExpiry(target, value.expires_at_ms);
+  if (!call.Select(database) || !StoreCopy(call, target, std::move(value))) return std::nullopt;
   call.Notify('n', "new", target);
   return true;
 }
@@ -129,6 +135,42 @@ void RunCopy(CommandCall& call) {
   if (database == call.keys.database().number && target == call.key()) return call.reply.Error(kSameKeyError);
   if (call.Peek(call.key()) == KeyType::kNone) return call.reply.Integer(0);
   if (CopyIntoDatabase(call, *database, target, replace)) NotifyInDatabase(call, *database, "copy_to", target);
+}
+
+using TakenKeys = std::vector<std::pair<std::string, CopiedValue>>;
+
+TakenKeys TakeAllKeys(CommandCall& call, int database) {
+  TakenKeys taken;
+  if (!call.Select(database)) return taken;
+  for (const std::string& key : call.AllKeys()) {
+    if (call.keys.TypeOf(key) == KeyType::kNone) continue;
+    taken.emplace_back(key, CopyOfValue(call, key));
+    call.keys.Delete(key);
+  }
+  return taken;
+}
+
+void StoreAllKeys(CommandCall& call, int database, TakenKeys taken) {
+  if (call.keys.aborted() || !call.Select(database)) return;
+  for (auto& [key, value] : taken) {
+    if (!StoreCopy(call, key, std::move(value))) return;
+  }
+}
+
+// A change of the cluster state can't be part of a transaction, so the keys themselves change places.
+void RunSwapDb(CommandCall& call) {
+  const absl::StatusOr<DatabasePair> numbers = ParseDatabasePair(call.words);
+  if (!numbers.ok()) return call.reply.Error(StdText(numbers.status().message()));
+  const DatabaseRestorer restorer(call.keys);
+  for (const int number : *numbers) {
+    if (!call.Select(number) || !call.Permitted()) return;
+  }
+  if (const auto [first, second] = *numbers; first != second) {
+    TakenKeys of_first = TakeAllKeys(call, first);
+    StoreAllKeys(call, first, TakeAllKeys(call, second));
+    StoreAllKeys(call, second, std::move(of_first));
+  }
+  call.reply.Ok();
 }
 
 void RunMove(CommandCall& call) {
@@ -255,6 +297,9 @@ constexpr CommandRow kKeyRows[] = {
     {{"scan", -2, "readonly", kNoKeys, Role::kRead, "cursor [MATCH pattern] [COUNT count] [TYPE type]",
       "Returns a page of keys.", CommandSpec::kAllKeys},
      RunScan},
+    {{"swapdb", 3, "write fast", kNoKeys, Role::kWrite, "index1 index2", "Exchanges two databases for all clients.",
+      CommandSpec::kAddsEachTime},
+     RunSwapDb},
     {{"touch", -2, "readonly fast", kOnlyKeys, Role::kRead, "key [key ...]",
       "As EXISTS, but counts as a use of the keys.", CommandSpec::kSplits},
      RunExists},

@@ -28,7 +28,7 @@ SequencedRequest AddReceipt(Tenure& tenure, const Bucket& bucket) {
   tenure.AddKey(receipt, /*stores=*/false);
 
   CommandJob& job = question.job;
-  job.databases.push_back({bucket.redis_db.value_or(-1), bucket.id, Role::kRead});
+  job.databases.push_back({.bucket = bucket.id, .role = Role::kRead});
   job.commands.emplace_back(1, "watch").emplace_back(ClientKey(bucket, question.key.key));
   question.request = {.op = ClientOp::kQuery, .bucket = bucket.name, .key = question.key.key, .patient = true};
   question.request.consistency.mode = QuorumMode::kStrict;

@@ -424,15 +424,17 @@ std::optional<KeyUse> JobKeyspace::UseOf(std::string_view key) {
 int64_t JobKeyspace::VersionOf(std::string_view key) {
   const LoadedKey& found = Read(key);
   const Head& head = Held(key).head;
+  // Keys of two databases may have equal stamps, and SWAPDB has to change the version all the same (T63).
+  const uint64_t salt = bucket_->exchange == 0 ? 0 : Hash64("exchange", bucket_->exchange);
   if (is_cache()) {
-    const uint64_t hash = Hash64(absl::StrCat(head.expires_at_ms()), found.marks.cas);
+    const uint64_t hash = Hash64(absl::StrCat(head.expires_at_ms()), found.marks.cas ^ salt);
     return found.type() == KeyType::kNone ? 0 : static_cast<int64_t>(hash >> 1 | 1);
   }
   if (found.type() == KeyType::kNone) return static_cast<int64_t>(head.created.first << 2 >> 1);
   uint64_t sum =
       head.newest + head.expiry.first + (found.collection == nullptr ? 0 : found.collection->members().size());
   for (const auto& [writer, stamp] : head.seen) sum = Hash64("writer", sum) + stamp;
-  return static_cast<int64_t>(Hash64("version", sum) >> 1 | 1);
+  return static_cast<int64_t>(Hash64("version", sum ^ salt) >> 1 | 1);
 }
 
 // The erasure of a tombstone is no change.

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sequencer/model/swaps/exchange_changes.h"
 #include "sequencer/model/swaps/swap_changes.h"
 #include "sequencer/typed/typed_sequencer.h"
 
@@ -26,7 +27,8 @@ bool TypedSequencer::NeedsSuccessor(const Job& job) const {
   const ClusterState& state = core_.ring->state();
   return state.level >= kLevelOfSwaps &&
          std::ranges::any_of(job.commands().databases, [&](const JobDatabase& database) {
-           return database.bucket != BucketId() && IsClosedToJobs(state, database.bucket, job.call->key.partition);
+           return database.bucket != BucketId() &&
+                  (IsClosedToJobs(state, database.bucket, job.call->key.partition) || IsRenumbered(state, database));
          });
 }
 

@@ -52,6 +52,7 @@ void TypedSequencer::TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms) {
 Task<void> TypedSequencer::Expire(RecordKey key, JobDatabase database) {
   const Bucket* const bucket = core_.ring->state().FindBucket(key.bucket);
   if (bucket == nullptr) co_return;
+  database.number = bucket->redis_db.value_or(-1);
   database.key_events = bucket->key_events;
   const auto call = std::make_shared<SequencedCall>();
   call->request.op = ClientOp::kQuery;

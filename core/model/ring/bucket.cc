@@ -14,6 +14,11 @@ constexpr size_t kBucketBytesMin = 8;
 // The bits above a bucket id are 0 in the states of release 0.4.
 constexpr int kBucketIdBits = 32;
 constexpr uint64_t kSplitsPausedMark = uint64_t{1} << kBucketIdBits;
+constexpr uint64_t kExchangesMark = kSplitsPausedMark << 1;
+
+bool HasExchanges(const std::vector<Bucket>& buckets) {
+  return std::ranges::any_of(buckets, [](const Bucket& bucket) { return bucket.exchange != 0; });
+}
 
 // It is the only conversion of release 0.4, and needs no tablets in its bytes.
 bool IsTogetherToPerSlot(const Bucket& source, const Bucket& copy) {
@@ -117,7 +122,11 @@ void EncodeSwaps(const std::vector<Bucket>& buckets, const std::vector<BucketSwa
                  ByteWriter* out) {
   for (const Bucket& bucket : buckets)
     out->Varint(uint64_t{bucket.conversions} << kBucketIdBits | bucket.first_id.value());
-  out->Varint(swaps.size() | (splits_paused ? kSplitsPausedMark : 0));
+  const bool has_exchanges = HasExchanges(buckets);
+  out->Varint(swaps.size() | (splits_paused ? kSplitsPausedMark : 0) | (has_exchanges ? kExchangesMark : 0));
+  if (has_exchanges) {
+    for (const Bucket& bucket : buckets) out->Varint(bucket.exchange);
+  }
   for (const BucketSwap& swap : swaps) {
     out->Varint(swap.source.value());
     const Bucket& source = *std::ranges::find(buckets, swap.source, &Bucket::id);
@@ -140,8 +149,12 @@ std::vector<BucketSwap> DecodeSwaps(ByteReader* in, BucketId next_id, std::vecto
   }
   std::set<BucketId> sources;
   const uint64_t marked_count = in->Varint();
-  const uint64_t count = marked_count & ~kSplitsPausedMark;
-  *splits_paused = count != marked_count;
+  const uint64_t count = marked_count & ~(kSplitsPausedMark | kExchangesMark);
+  *splits_paused = (marked_count & kSplitsPausedMark) != 0;
+  if ((marked_count & kExchangesMark) != 0) {
+    for (Bucket& bucket : *buckets) bucket.exchange = in->VarintUpTo(bucket.typed ? UINT64_MAX : 0);
+    if (!HasExchanges(*buckets)) in->Fail();
+  }
   if (count > buckets->size()) in->Fail();
   std::vector<BucketSwap> swaps(in->ok() ? count : 0);
   for (BucketSwap& swap : swaps) {
@@ -152,8 +165,7 @@ std::vector<BucketSwap> DecodeSwaps(ByteReader* in, BucketId next_id, std::vecto
     const TabletMap tablets = has_tablets ? TabletMap::Read(in) : TabletMap();
     swap.pause = in->Fixed64();
     const auto source = std::ranges::find(*buckets, swap.source, &Bucket::id);
-    if (source == buckets->end() || !source->typed || (source->cache.has_value() && marked_copy == 0) ||
-        !sources.insert(swap.source).second) {
+    if (source == buckets->end() || !source->typed || !sources.insert(swap.source).second) {
       in->Fail();
     } else if (marked_copy != 0) {
       if (copy < swap.source || copy >= next_id || !taken.insert(copy).second) in->Fail();

@@ -71,6 +71,8 @@ struct Bucket {
   ShareId share = {};      // not 0: other sites have it, too
   SiteRole role = SiteRole::kLocal;
   uint32_t conversions = 0;  // in its line, from kLevelOfTablets on
+  // 0 until SWAPDB gives it another number. Each exchange raises it above those that both buckets had (T63).
+  uint64_t exchange = 0;
 
   bool operator==(const Bucket&) const = default;
   // The contexts that clients hold are sealed with it, so they outlast a swap.
@@ -83,7 +85,8 @@ struct Bucket {
   bool linearizable() const { return conflict == ConflictPolicy::kNone; }
 };
 
-// A typed bucket that is about to give its name and its settings to a successor (docs/design/0076-swaps.md).
+// A typed bucket that is about to give its name and its settings to a successor, or to exchange its number with another
+// bucket (docs/design/0076-swaps.md).
 struct BucketSwap {
   BucketId source;
   // The bucket into which its records are copied. It has no name yet. None: the successor will be empty.
@@ -117,7 +120,7 @@ bool HasTypeFields(const Bucket& bucket);
 void EncodeTypeFields(const std::vector<Bucket>& buckets, ByteWriter* out);
 void DecodeTypeFields(ByteReader* in, std::vector<Bucket>* buckets);
 
-// The same for the swaps, `first_id` and `splits_paused`, which follow these if there are any.
+// The same for the swaps, `first_id`, `exchange` and `splits_paused`, which follow these if there are any.
 void EncodeSwaps(const std::vector<Bucket>& buckets, const std::vector<BucketSwap>& swaps, bool splits_paused,
                  ByteWriter* out);
 std::vector<BucketSwap> DecodeSwaps(ByteReader* in, BucketId next_id, std::vector<Bucket>* buckets,

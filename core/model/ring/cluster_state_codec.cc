@@ -42,7 +42,7 @@ bool TellsOfTypes(const ClusterState& state) {
 bool TellsOfSwaps(const ClusterState& state) {
   return state.splits_paused || !state.swaps.empty() ||
          std::any_of(state.buckets.begin(), state.buckets.end(),
-                     [](const Bucket& bucket) { return bucket.first_id != BucketId(); });
+                     [](const Bucket& bucket) { return bucket.first_id != BucketId() || bucket.exchange != 0; });
 }
 
 bool TellsOfTopology(const ClusterState& state) {

@@ -173,6 +173,7 @@ ClusterState WithoutSwaps(ClusterState state) {
   for (Bucket& bucket : state.buckets) {
     bucket.first_id = BucketId();
     bucket.conversions = 0;
+    bucket.exchange = 0;
     bucket.tablets = bucket.tablets.Renewed(bucket.tablets.chosen_for());
   }
   return state;

@@ -22,7 +22,7 @@ enum class SwapStep : uint8_t {
   kLastChanges = 3,  // the same, once all batches that are pending here are applied
   kQuiet = 4,        // answer once no job runs on it here, because of the pause `number`
   kHints = 5,        // answer if no hint is kept here for its partition
-  kSwapped = 6,      // answer once it has given way here
+  kSwapped = 6,      // answer once it has given way here or, with a `number`, has had that exchange
   kProgress = 7,     // tell how far its conversion is, and which commands have lately crossed slots here
   // From cluster version 0.5 on:
   kStore = 8,    // store `copies` in `partition`; `taken` numbers these calls

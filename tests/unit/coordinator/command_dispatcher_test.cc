@@ -57,6 +57,7 @@ class CommandDispatcherTest : public ::testing::Test, public CommandCluster {
   void CreateDatabase(int, absl::AnyInvocable<void(absl::Status)>) override { ADD_FAILURE() << "a new database"; }
   void CreateFunctionBucket(absl::AnyInvocable<void(absl::Status)>) override { ADD_FAILURE() << "functions"; }
   void SwapForEmpty(BucketId, absl::AnyInvocable<void(absl::StatusOr<bool>)>) override { ADD_FAILURE() << "a swap"; }
+  void ExchangeNumbers(const NumberExchange&, absl::AnyInvocable<void(absl::Status)>) override { ADD_FAILURE(); }
 
   void Begin(CommandRequest request) {
     reply_ = {};
