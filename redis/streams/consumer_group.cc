@@ -150,6 +150,16 @@ std::optional<PendingEntry> ConsumerGroup::PendingOfOwned(const Element& owned) 
   return entry && entry->consumer == consumer ? entry : std::nullopt;
 }
 
+std::vector<ConsumerGroup> GroupsOfStream(const StreamKey& stream) {
+  const RankSpan ranks = stream.Ranks(StreamPrefix(StreamMember::kGroup));
+  std::vector<ConsumerGroup> groups;
+  groups.reserve(ranks.size());
+  for (const Element* cursor : MembersAtRanks(stream.call(), stream.key(), ranks)) {
+    groups.emplace_back(stream, cursor->name().substr(1));
+  }
+  return groups;
+}
+
 std::string NoSuchStreamOrGroup(const ConsumerGroup& group) {
   return absl::StrCat("NOGROUP No such key '", AbslText(group.stream().key()), "' or consumer group '",
                       AbslText(group.name()), "'");

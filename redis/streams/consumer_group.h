@@ -97,6 +97,8 @@ class ConsumerGroup {
   std::string pending_prefix_;
 };
 
+std::vector<ConsumerGroup> GroupsOfStream(const StreamKey& stream);
+
 // The errors of commands on pending entries, and of XGROUP and XINFO.
 std::string NoSuchStreamOrGroup(const ConsumerGroup& group);
 std::string NoSuchGroup(const ConsumerGroup& group);

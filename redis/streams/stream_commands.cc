@@ -3,6 +3,7 @@
 
 #include "redis/command_table.h"
 #include "redis/ranked_members.h"
+#include "redis/streams/entry_deleter.h"
 #include "redis/streams/stream_key.h"
 #include "redis/streams/stream_marks.h"
 
@@ -17,6 +18,7 @@ struct TrimOptions {
   std::optional<StreamId> id_min;
   bool approximate = false;
   std::optional<int64_t> limit;  // 0 = none
+  std::optional<ReferencePolicy> policy;
   bool creates = true;
   size_t end = 2;  // the first word that is no option
 
@@ -46,6 +48,8 @@ bool ReadTrimOptions(CommandCall& call, TrimOptions* options) {
       if (*options->limit < 0) return call.Refuse("ERR The LIMIT argument must be >= 0.");
     } else if (call.spec.name == "xadd" && IsWord(words[at], "nomkstream")) {
       options->creates = false;
+    } else if (!options->policy && ParseReferencePolicy(words[at])) {
+      options->policy = ParseReferencePolicy(words[at]);
     } else {
       break;
     }
@@ -65,8 +69,16 @@ size_t TrimStream(const StreamKey& stream, const TrimOptions& options) {
   const RankSpan entries = stream.EntryRanks();
   size_t count = options.id_min ? stream.members().CountBelow(StreamKey::NameOfEntry(*options.id_min)) - entries.begin
                                 : entries.size() - std::min<size_t>(entries.size(), *options.length_max);
+  const bool has_limit = options.approximate && options.limit != 0;
+  const size_t limit = has_limit ? static_cast<size_t>(options.limit.value_or(kDefaultTrimLimit)) : SIZE_MAX;
+  const ReferencePolicy policy = options.policy.value_or(ReferencePolicy::kKeepRef);
+  if (count > 0 && policy != ReferencePolicy::kKeepRef) {
+    // MAXLEN deletes later entries in place of those that have to stay.
+    count = EntryDeleter(stream, policy).Trim(options.id_min ? count : entries.size(), std::min(count, limit));
+    if (count > 0) stream.call().Notify('t', "xtrim", stream.key());
+    return count;
+  }
   if (options.approximate) {
-    const size_t limit = options.limit == 0 ? SIZE_MAX : static_cast<size_t>(options.limit.value_or(kDefaultTrimLimit));
     // Blocks count from the first entry ever, so those at both ends may be short.
     const size_t of_kept_block = (stream.Facts().added - entries.size() + count) % kEntriesOfStreamBlock;
     if (count < entries.size() || count > limit) count = std::min(count - std::min(count, of_kept_block), limit);
@@ -163,21 +175,85 @@ void RunXDel(CommandCall& call) {
   if (!*exists) return call.reply.Integer(0);
   const std::optional<std::vector<StreamId>> ids = ReadStreamIds(call, 2);
   if (!ids) return;
-  const StreamKey stream(call, call.key());
-  StreamFacts facts = stream.Facts();
-  stream.SetFacts(facts);
+  EntryDeleter deleter({call, call.key()}, ReferencePolicy::kKeepRef);
   int64_t deleted = 0;
   for (const StreamId id : *ids) {
-    const Element* entry = stream.Entry(id).member;
-    if (entry == nullptr) continue;
-    if (!stream.Erase(entry->name())) return;
-    ForgetMarks(stream, {id, id});
-    facts.greatest_deleted = std::max(facts.greatest_deleted, id);
-    ++deleted;
+    if (deleter.Delete(id) == EntryFate::kDeleted) ++deleted;
+    if (call.keys.aborted()) return;
   }
-  stream.SetFacts(facts);
+  deleter.Finish();
   call.reply.Integer(deleted);
-  if (deleted > 0) call.Notify('t', "xdel", call.key());
+}
+
+// The options that XDELEX and XACKDEL share.
+struct EntryDeletion {
+  ReferencePolicy policy = ReferencePolicy::kKeepRef;
+  std::vector<StreamId> ids;
+};
+
+// False after a reply. As in Redis, the ids are checked only if the stream or the group `exists`.
+bool ReadEntryDeletion(CommandCall& call, size_t at, bool exists, EntryDeletion* deletion) {
+  const std::span<const std::string> words = call.words;
+  std::optional<ReferencePolicy> policy;
+  std::span<const std::string> ids;
+  while (at < words.size()) {
+    if (!policy && ParseReferencePolicy(words[at])) {
+      policy = ParseReferencePolicy(words[at++]);
+      continue;
+    }
+    if (!IsWord(words[at], "ids") || at + 1 == words.size()) return call.Refuse(kSyntaxError);
+    const int64_t count = ParseRedisInteger(words[at + 1]).value_or(0);
+    if (count < 1) return call.Refuse("ERR Number of IDs must be a positive integer");
+    ids = words.subspan(at + 2);
+    if (count > std::ssize(ids)) return call.Refuse("ERR The `numids` parameter must match the number of arguments");
+    ids = ids.first(static_cast<size_t>(count));
+    at += 2 + ids.size();
+  }
+  if (!exists) {
+    call.reply.Array(ids.size());
+    for (size_t i = 0; i < ids.size(); ++i) call.reply.Integer(static_cast<int64_t>(EntryFate::kAbsent));
+    return false;
+  }
+  deletion->policy = policy.value_or(ReferencePolicy::kKeepRef);
+  for (const std::string& word : ids) {
+    const std::optional<StreamId> id = ReadStreamId(call, word);
+    if (!id) return false;
+    deletion->ids.push_back(*id);
+  }
+  return true;
+}
+
+void RunXDelEx(CommandCall& call) {
+  const std::optional<bool> exists = call.FindToWrite(call.key(), KeyType::kStream);
+  EntryDeletion deletion;
+  if (!exists || !ReadEntryDeletion(call, 2, *exists, &deletion)) return;
+  EntryDeleter deleter({call, call.key()}, deletion.policy);
+  call.reply.Array(deletion.ids.size());
+  for (const StreamId id : deletion.ids) {
+    call.reply.Integer(static_cast<int64_t>(deleter.Delete(id)));
+    if (!call.Spend(kStepsOfElement)) return;
+  }
+  deleter.Finish();
+}
+
+void RunXAckDel(CommandCall& call) {
+  if (!call.FindToRead(call.key(), KeyType::kStream)) return;
+  const ConsumerGroup group({call, call.key()}, call.words[2]);
+  EntryDeletion deletion;
+  if (!ReadEntryDeletion(call, 3, group.Exists(), &deletion)) return;
+  EntryDeleter deleter(group.stream(), deletion.policy);
+  call.reply.Array(deletion.ids.size());
+  for (const StreamId id : deletion.ids) {
+    EntryFate fate = EntryFate::kAbsent;
+    if (const std::optional<PendingEntry> pending = group.FindPending(id); pending && group.ErasePending(*pending)) {
+      // An entry that was pending counts as deleted even if it had left the stream before.
+      fate = deleter.Delete(id) == EntryFate::kReferenced ? EntryFate::kReferenced : EntryFate::kDeleted;
+    }
+    call.reply.Integer(static_cast<int64_t>(fate));
+    if (!call.Spend(kStepsOfElement)) return;
+  }
+  deleter.Finish();
+  group.Mend();
 }
 
 void RunXSetId(CommandCall& call) {
@@ -217,12 +293,19 @@ void RunXSetId(CommandCall& call) {
 }
 
 constexpr CommandRow kStreamRows[] = {
+    {{"xackdel", -6, "write fast", kOneKey, Role::kWrite, "key group [KEEPREF | DELREF | ACKED] IDS numids id [id ...]",
+      "Acknowledges pending entries, and deletes them.", CommandSpec::kConsumes},
+     RunXAckDel},
     {{"xadd", -5, "write denyoom fast", kOneKey, Role::kWrite,
-      "key [NOMKSTREAM] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> field value [field value ...]",
+      "key [NOMKSTREAM] [KEEPREF | DELREF | ACKED] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> "
+      "field value [field value ...]",
       "Appends an entry.", CommandSpec::kAddsEachTime},
      RunXAdd},
     {{"xdel", -3, "write fast", kOneKey, Role::kWrite, "key id [id ...]", "Deletes entries.", CommandSpec::kConsumes},
      RunXDel},
+    {{"xdelex", -5, "write fast", kOneKey, Role::kWrite, "key [KEEPREF | DELREF | ACKED] IDS numids id [id ...]",
+      "Deletes entries, with regard to the consumer groups.", CommandSpec::kConsumes},
+     RunXDelEx},
     {{"xlen", 2, "readonly fast", kOneKey, Role::kRead, "key", "Counts the entries."}, RunXLen},
     {{"xrange", -4, "readonly", kOneKey, Role::kRead, "key start end [COUNT count]",
       "Returns the entries between two ids."},
@@ -233,8 +316,9 @@ constexpr CommandRow kStreamRows[] = {
     {{"xsetid", -3, "write denyoom fast", kOneKey, Role::kWrite, "key id [ENTRIESADDED count] [MAXDELETEDID id]",
       "Sets the last id of a stream."},
      RunXSetId},
-    {{"xtrim", -4, "write", kOneKey, Role::kWrite, "key <MAXLEN | MINID> [= | ~] threshold [LIMIT count]",
-      "Deletes the oldest entries.", CommandSpec::kConsumes},
+    {{"xtrim", -4, "write", kOneKey, Role::kWrite,
+      "key <MAXLEN | MINID> [= | ~] threshold [LIMIT count] [KEEPREF | DELREF | ACKED]", "Deletes the oldest entries.",
+      CommandSpec::kConsumes},
      RunXTrim},
 };
 

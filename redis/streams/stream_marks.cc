@@ -53,16 +53,6 @@ bool HasMarks(const StreamKey& stream) {
 
 bool ServesAlone(const StreamKey& stream) { return stream.call().keys.marks_streams(); }
 
-std::vector<ConsumerGroup> GroupsOfStream(const StreamKey& stream) {
-  const RankSpan ranks = stream.Ranks(StreamPrefix(StreamMember::kGroup));
-  std::vector<ConsumerGroup> groups;
-  groups.reserve(ranks.size());
-  for (const Element* cursor : MembersAtRanks(stream.call(), stream.key(), ranks)) {
-    groups.emplace_back(stream, cursor->name().substr(1));
-  }
-  return groups;
-}
-
 // Makes the first stray entries owed ones. Returns the first that is left.
 std::optional<StreamId> SettleStrays(const StreamKey& stream, size_t most) {
   const EntryMarks strays(stream);
@@ -178,6 +168,13 @@ std::vector<StreamEntry> TakeNewEntries(const ConsumerGroup& group, size_t most)
     RecountReadEntries(group);
   }
   return taken;
+}
+
+bool IsUndelivered(const ConsumerGroup& group, StreamId id) {
+  const bool is_ahead = id > group.Cursor().last;
+  if (!HasMarks(group.stream())) return is_ahead;
+  if (EntryMarks(group, StreamMember::kGiven).Has(id)) return false;
+  return is_ahead || EntryMarks(group.stream()).Has(id) || EntryMarks(group, StreamMember::kOwed).Has(id);
 }
 
 GroupCursor ShownCursor(const ConsumerGroup& group) {

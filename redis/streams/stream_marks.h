@@ -20,6 +20,8 @@ void ForgetMarks(const StreamKey& stream, StreamIdRange range);
 
 // Takes up to `most` entries that the group hasn't got yet, in their order.
 std::vector<StreamEntry> TakeNewEntries(const ConsumerGroup& group, size_t most);
+// Whether the group has yet to get an entry with this id.
+bool IsUndelivered(const ConsumerGroup& group, StreamId id);
 // The cursor and the lag as clients see them.
 GroupCursor ShownCursor(const ConsumerGroup& group);
 std::optional<int64_t> ShownLag(const ConsumerGroup& group);
