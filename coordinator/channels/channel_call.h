@@ -41,6 +41,7 @@ struct ChannelCall {
     kFlushScripts = 7,
     // From release level 5 on:
     kSentinel = 8,  // the only one of `names` is a SentinelNote, in the answer too
+    kRoster = 9,    // likewise a RosterNote
   };
 
   Op op = Op::kPublish;
@@ -54,8 +55,8 @@ struct ChannelCall {
   ControlRequest Encode() const;
   static absl::StatusOr<ChannelCall> Decode(std::string_view bytes);
   static auto Fields(auto& m) {
-    return field::List(field::Between(m.op, Op::kPublish, Op::kSentinel), field::Fixed(m.session), m.sequence,
-                       m.messages, field::Between(m.kind, ChannelKind::kPlain, ChannelKind::kSharded), m.names);
+    return field::List(field::Between(m.op, Op::kPublish, Op::kRoster), field::Fixed(m.session), m.sequence, m.messages,
+                       field::Between(m.kind, ChannelKind::kPlain, ChannelKind::kSharded), m.names);
   }
   bool IsWellFormed() const { return op != Op::kList || names.size() == 1; }
 };

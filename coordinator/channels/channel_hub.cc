@@ -126,6 +126,8 @@ ChannelAnswer ChannelHub::Answer(const ChannelCall& question) const {
     if (!endpoint_.cluster.empty()) answer.names.insert(answer.names.end(), {endpoint_.cluster, endpoint_.outside});
   } else if (question.op == ChannelCall::Op::kSentinel) {
     if (sentinel_ != nullptr && question.names.size() == 1) answer.names = {sentinel_(question.names.front())};
+  } else if (question.op == ChannelCall::Op::kRoster) {
+    if (roster_ != nullptr && question.names.size() == 1) answer.names = {roster_(question.names.front())};
   } else if (scripts_ != nullptr) {
     AnswerAboutScripts(question, &answer);
   }
@@ -156,7 +158,8 @@ void ChannelHub::AskAboutScripts(ChannelCall::Op op, std::vector<std::string> na
          });
 }
 
-void ChannelHub::AskAll(const ChannelCall& question, ChannelScope scope, Done<Answers> done) {
+void ChannelHub::AskAll(const ChannelCall& question, ChannelScope scope, Done<Answers> done,
+                        const std::set<MemberId>* only) {
   struct Round {
     Answers answers;
     Done<Answers> done;
@@ -168,7 +171,7 @@ void ChannelHub::AskAll(const ChannelCall& question, ChannelScope scope, Done<An
   };
   const auto round = std::make_shared<Round>(Round{{{self_, Answer(question)}}, std::move(done)});
   for (const auto& [member, peer] : peers_) {
-    if (scope == ChannelScope::kNode || is_dead_(member)) continue;
+    if (scope == ChannelScope::kNode || is_dead_(member) || (only != nullptr && !only->contains(member))) continue;
     ++round->missing;
     env_.transport.Call(member, question.Encode(), env_.clock.Now() + kChannelPatience,
                         [round, member = member](const absl::StatusOr<PeerReply>& reply) {
@@ -224,14 +227,23 @@ void ChannelHub::FindAddresses(Done<RespAddresses> done) {
   });
 }
 
+ChannelHub::Done<ChannelHub::Answers> ChannelHub::WithNotes(Done<std::map<MemberId, std::string>> done) {
+  return [done = std::move(done)](const Answers& answers) mutable {
+    std::map<MemberId, std::string> notes;
+    for (const auto& [member, answer] : answers) notes[member] = answer.names.empty() ? "" : answer.names.front();
+    done(std::move(notes));
+  };
+}
+
 void ChannelHub::AskSentinels(std::string note, Done<std::map<MemberId, std::string>> done) {
   AskAll({.op = ChannelCall::Op::kSentinel, .names = {std::move(note)}}, ChannelScope::kCluster,
-         [done = std::move(done)](const Answers& answers) mutable {
-           std::map<MemberId, std::string> notes;
-           for (const auto& [member, answer] : answers)
-             notes[member] = answer.names.empty() ? "" : answer.names.front();
-           done(std::move(notes));
-         });
+         WithNotes(std::move(done)));
+}
+
+void ChannelHub::AskRosters(std::string note, const std::set<MemberId>& members,
+                            Done<std::map<MemberId, std::string>> done) {
+  AskAll({.op = ChannelCall::Op::kRoster, .names = {std::move(note)}}, ChannelScope::kCluster,
+         WithNotes(std::move(done)), &members);
 }
 
 }  // namespace henge

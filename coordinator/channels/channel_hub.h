@@ -92,6 +92,8 @@ class ChannelHub : public ControlService {
   void FindAddresses(Done<RespAddresses> done);
   // Brings the note of a SentinelBoard to all boards, from release level 5 on. A member without one answers "".
   void AskSentinels(std::string note, Done<std::map<MemberId, std::string>> done);
+  // The same for a RosterKeeper, with this member and `members`.
+  void AskRosters(std::string note, const std::set<MemberId>& members, Done<std::map<MemberId, std::string>> done);
   // `op` is one about scripts. The scripts that are found are kept here, too. Before release level 4, no other member
   // is asked.
   void AskAboutScripts(ChannelCall::Op op, std::vector<std::string> names, Closure done);
@@ -101,6 +103,7 @@ class ChannelHub : public ControlService {
   // `scripts` outlives the loop.
   void ShareScripts(ScriptStore* scripts) { scripts_ = scripts; }
   void ServeSentinels(std::function<std::string(const std::string& note)> board) { sentinel_ = std::move(board); }
+  void ServeRosters(std::function<std::string(const std::string& note)> keeper) { roster_ = std::move(keeper); }
 
  private:
   using Answers = std::map<MemberId, ChannelAnswer>;
@@ -118,7 +121,9 @@ class ChannelHub : public ControlService {
   void OnAwake();
   ChannelAnswer Answer(const ChannelCall& question) const;
   void AnswerAboutScripts(const ChannelCall& question, ChannelAnswer* answer) const;
-  void AskAll(const ChannelCall& question, ChannelScope scope, Done<Answers> done);
+  void AskAll(const ChannelCall& question, ChannelScope scope, Done<Answers> done,
+              const std::set<MemberId>* only = nullptr);
+  static Done<Answers> WithNotes(Done<std::map<MemberId, std::string>> done);
   void UpdateGauges();
 
   const MemberId self_;
@@ -133,6 +138,7 @@ class ChannelHub : public ControlService {
   ScriptStore* scripts_ = nullptr;  // null without a Redis port
   bool shares_scripts_ = false;
   std::function<std::string(const std::string&)> sentinel_;  // null without a Redis port
+  std::function<std::string(const std::string&)> roster_;    // likewise
   std::vector<Done<RespAddresses>> wanting_addresses_;
   ChannelFigures figures_;
 };

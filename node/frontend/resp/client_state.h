@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/model/ring/slot_share.h"
 #include "node/frontend/resp/mailbox.h"
 #include "node/frontend/resp/port_command.h"
 
@@ -91,6 +92,7 @@ struct ClientState {
   std::string library;
   std::string library_version;
   std::optional<OpenTransaction> transaction;
+  std::shared_ptr<const SlotShare> scanned;  // at the cluster port: what its last SCAN from cursor 0 has covered
   ClientWatches watched;
   ClientSubscriptions subscriptions;
   std::optional<ClientTracking> tracking;

@@ -107,16 +107,52 @@ void WriteClusterInfo(ReplyWriter& out, const ShownSlots& map) {
                             "\r\ncluster_current_epoch:", map.epoch, "\r\ncluster_my_epoch:", map.epoch, "\r\n"));
 }
 
+MapReader ReaderOfMap(RespSession& session) {
+  const int own_connections = session.at_cluster_port() && session.state().scanned == nullptr ? 1 : 0;
+  return {.is_library = !session.state().library.empty(),
+          .is_alone = session.port().slots.connections() == own_connections};
+}
+
 template <void (*kWrite)(ReplyWriter&, const ShownSlots&)>
 void AnswerFromSlotMap(RespSession& session, CommandWords&) {
-  AwaitSlotMap(session, [](RespSession& caller, const SlotMapPtr& map, bool serves) {
-    // Health checks send CLUSTER INFO, and a lone node's answers are nobody else's.
-    if (kWrite != WriteClusterInfo && !map->has_cluster_ports && map->masters.size() > 1) {
-      ++caller.tally().figures.plain_slot_maps;
-    }
+  const auto answer = [](RespSession& caller, const SlotMapPtr& map, bool serves) {
+    // A lone node's answers are nobody else's.
+    if (!map->has_cluster_ports && map->masters.size() > 1) ++caller.tally().figures.plain_slot_maps;
     ReplyWriter out = caller.reply();
     kWrite(out, ShowSlots(caller, *map, serves));
+  };
+  AwaitSlotMap(session, answer, ReaderOfMap(session));
+}
+
+void AnswerClusterInfo(RespSession& session, CommandWords&) {
+  AwaitSlotMap(session, [](RespSession& caller, const SlotMapPtr& map, bool serves) {
+    ReplyWriter out = caller.reply();
+    WriteClusterInfo(out, ShowSlots(caller, *map, serves));
   });
+}
+
+// Some clients send a pattern with a hash tag only to the node that their map names for the tag.
+void AddSlotOfTag(const SlotMap& map, std::string_view pattern, SlotShare* share) {
+  const size_t slot = PartitionOf(pattern).value();
+  if (HashTag(pattern) != pattern && map.ever[slot]) share->slots.set(slot);
+}
+
+// The slots that the running command about all keys covers.
+std::shared_ptr<const SlotShare> ChooseShare(RespSession& session, const SlotMap& map, const CommandWords& words) {
+  const std::string_view name = session.command()->spec.name;
+  auto share = std::make_shared<SlotShare>(map.own);
+  // For these it does no harm if several nodes cover a slot.
+  if (name.starts_with("flush") || name == "randomkey") share->slots = map.ever;
+  if (name == "keys") AddSlotOfTag(map, words[1], share.get());
+  if (name != "scan") return share;
+  // Slots that this node has lost, as by leaving, may have gone to one that the client is done with.
+  if (map.masters.at(session.port().node.self()).empty()) share->slots = map.ever;
+  std::shared_ptr<const SlotShare>& begun = session.state().scanned;
+  if (words[1] == "0") begun = std::make_shared<const SlotShare>(*share);
+  if (begun != nullptr) share->slots |= begun->slots;
+  const absl::StatusOr<ScanArguments> asked = ParseScanArguments(words);
+  if (asked.ok()) AddSlotOfTag(map, asked->pattern, share.get());
+  return share;
 }
 
 // Each node is a shard of its own.
@@ -203,7 +239,7 @@ constexpr PortCommand kClusterRows[] = {
     {{"cluster|nodes", 2, "", {}, Role::kNone, "", "A line for each node in reach, with its hash slots."},
      AnswerFromSlotMap<WriteClusterNodes>},
     {{"cluster|info", 2, "loading", {}, Role::kNone, "", "Counts the nodes in reach, and says if a key can be served."},
-     AnswerFromSlotMap<WriteClusterInfo>},
+     AnswerClusterInfo},
     {{"cluster|myid", 2, "loading", {}, Role::kNone, "", "The id of this node in CLUSTER NODES."}, AnswerClusterMyId},
     {{"cluster|keyslot", 3, "loading", {}, Role::kNone, "key",
       "The hash slot of a key, which decides its tablet in a spread bucket."}, AnswerClusterKeySlot},
@@ -259,18 +295,19 @@ std::string AnnouncedPort(RespSession& session) {
   return SplitHostPort(session.at_cluster_port() ? endpoint.cluster : endpoint.plain).port;
 }
 
-void AwaitSlotMap(RespSession& session, SlotMapStep then) {
+void AwaitSlotMap(RespSession& session, SlotMapStep then, std::optional<MapReader> reader) {
   auto done = session.Await<SlotMapPtr, bool>(std::move(then));
-  session.port().slots.Find([&service = session.port().service, done = std::move(done)](SlotMapPtr map) mutable {
+  auto found = [&service = session.port().service, done = std::move(done)](SlotMapPtr map) mutable {
     done(std::move(map), service.Check().ok());
-  });
+  };
+  session.port().slots.Find(std::move(found), reader);
 }
 
 void AnswerForOwnSlots(RespSession& session, CommandWords& words) {
   // The pages of a scan follow each other closely, and need not all ask the members.
   const bool goes_on = session.command()->spec.name == "scan" && words[1] != "0";
   auto ask = [words = std::move(words)](RespSession& caller, const SlotMapPtr& map, bool /*serves*/) mutable {
-    CommandRequest request{.database = caller.state().database, .slots = {map, &map->own}};
+    CommandRequest request{.database = caller.state().database, .slots = ChooseShare(caller, *map, words)};
     request.commands.push_back(std::move(words));
     caller.AwaitReply(std::move(request), PassReplyOn);
   };

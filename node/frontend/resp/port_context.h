@@ -74,7 +74,7 @@ struct PortContext {
   ScriptCache scripts = {};
   InertSettings settings = {};
   KeyService service{node, clock, options.signs};
-  SlotDirectory slots{node, clock, options.endpoint};
+  SlotDirectory slots{node, clock, options.endpoint, options.run_id};
   SentinelWatch sentinel{node, clock, service, options.endpoint.plain, options.sentinel_names};
   SlowLog slow_log = {};
   Monitors monitors = {};

@@ -35,9 +35,12 @@ RespSession::RespSession(PortContext& port, SessionHost& host, PortTally& tally,
       port_(port),
       tally_(tally),
       presence_(std::make_shared<ClientWait>(nullptr, ConnectionOfWaits(/*blocking=*/false))),
-      began_at_(facts_.opened_at) {}
+      began_at_(facts_.opened_at) {
+  if (at_cluster_port()) port_.slots.AddConnections(1);
+}
 
 RespSession::~RespSession() {
+  if (at_cluster_port()) port_.slots.AddConnections(-1);
   LeaveChannels();
   StopWait(ClientWait::Reason::kGone);
   presence_->Stop(ClientWait::Reason::kGone);

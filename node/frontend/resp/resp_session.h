@@ -175,7 +175,7 @@ bool IsClusterMode(RespSession& session);
 std::string AnnouncedPort(RespSession& session);
 // Suspends the running command until the members have answered. `serves`: this node can serve some key.
 using SlotMapStep = absl::AnyInvocable<void(RespSession&, const SlotMapPtr&, bool serves)>;
-void AwaitSlotMap(RespSession& session, SlotMapStep then);
+void AwaitSlotMap(RespSession& session, SlotMapStep then, std::optional<MapReader> reader = std::nullopt);
 // The handler of a command about all keys at the cluster port.
 void AnswerForOwnSlots(RespSession& session, CommandWords& words);
 

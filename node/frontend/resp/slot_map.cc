@@ -3,13 +3,16 @@
 #include <algorithm>
 #include <chrono>
 
+#include "core/base/hash.h"
 #include "core/model/ring/databases.h"
 
 namespace henge {
 namespace {
 
-// For so long after a node has died or come back, its slots may be covered by no node, or by two.
+// For so long after a lister has died, no node may send the key events of its slots.
 constexpr Duration kSlotMapLife = std::chrono::milliseconds(250);
+// For one search. Nodes that reach different members could undo each other's changes for ever.
+constexpr int kRosterWritesMax = 3;
 
 // `members` is a map that is not empty.
 template <class Members>
@@ -18,6 +21,46 @@ MemberId FirstOwnerAmong(const Members& members, const Ring& ring, PartitionId p
     if (members.contains(owner)) return owner;
   }
   return members.begin()->first;
+}
+
+std::set<MemberId> MastersOf(const SlotMap& map) {
+  std::set<MemberId> members;
+  for (const auto& [member, ranges] : map.masters) members.insert(member);
+  return members;
+}
+
+// Without the masters that have none, as in CLUSTER SLOTS.
+SlotsOfMembers SlotsOfMasters(const SlotMap& map) {
+  SlotsOfMembers slots;
+  for (const auto& [member, ranges] : map.masters) {
+    for (const auto& [first, last] : ranges) {
+      SlotSet& own = slots[member];
+      for (int slot = first; slot <= last; ++slot) own.set(slot);
+    }
+  }
+  return slots;
+}
+
+// The listers may well be serving the clients of the other side, whose maps must not lose them.
+bool IsCutOffFromListers(const SlotMap& map, const SlotRoster& roster) {
+  const auto is_lister_in_reach = [&map](const SlotRoster::Entry& entry) {
+    return entry.listed.any() && map.masters.contains(entry.member);
+  };
+  return 2 * map.addresses.size() < map.ring->state().members.size() && !roster.entries.empty() &&
+         std::ranges::none_of(roster.entries, is_lister_in_reach);
+}
+
+// Clients know only nodes with slots. With few tablets all listers may lack one, so the first then gets the last slot.
+void KeepListerInMap(const SlotsOfMembers& listers, SlotMap* map) {
+  const auto has_slots = [map](const auto& lister) { return !map->masters.at(lister.first).empty(); };
+  if (listers.empty() || std::ranges::any_of(listers, has_slots)) return;
+  constexpr int kLastSlot = kPartitionCount - 1;
+  for (auto& [member, ranges] : map->masters) {
+    if (ranges.empty() || ranges.back().second != kLastSlot) continue;
+    --ranges.back().second;
+    if (ranges.back().first == kLastSlot) ranges.pop_back();
+  }
+  map->masters.at(listers.begin()->first).emplace_back(kLastSlot, kLastSlot);
 }
 
 }  // namespace
@@ -41,6 +84,7 @@ SlotMap MakeSlotMap(RingPtr ring, MemberId self, RespAddresses addresses) {
     for (int slot = tablet.first_slot; slot <= tablet.last_slot; ++slot) map.own.slots[slot] = master == self;
     if (master < self) map.own.slots_before += tablet.slots();
   }
+  map.ever = map.own.slots;
   return map;
 }
 
@@ -50,11 +94,65 @@ std::string ClusterNodeId(const ClusterState& state, MemberId member) {
                       absl::Hex(state.origin().value(), absl::kZeroPad16));
 }
 
-void SlotDirectory::Find(absl::AnyInvocable<void(SlotMapPtr)> done) {
-  node_.executor(0).Post([this, done = std::move(done)]() mutable {
-    node_.channels().FindAddresses(
-        [this, done = std::move(done)](RespAddresses addresses) mutable { done(Update(std::move(addresses))); });
+SlotDirectory::SlotDirectory(Node& node, Clock& clock, RespEndpoint own, std::string_view run_id)
+    : node_(node),
+      clock_(clock),
+      own_(std::move(own)),
+      keeper_({.self = node.self(),
+               .run = Hash64(run_id),
+               .has_clients = [this] { return connections_ > 0; },
+               .on_change = [this] { Outdate(); }},
+              node.channels(), node.executor(0)) {}
+
+void SlotDirectory::Find(absl::AnyInvocable<void(SlotMapPtr)> done, std::optional<MapReader> reader) {
+  node_.executor(0).Post([this, reader, done = std::move(done)]() mutable {
+    if (reader.has_value()) {
+      const MapReader others = search_.readers.value_or(*reader);
+      search_.readers = MapReader{others.is_library || reader->is_library, others.is_alone && reader->is_alone};
+    }
+    search_.waiting.push_back(std::move(done));
+    if (search_.waiting.size() > 1) return;
+    node_.channels().FindAddresses([this](RespAddresses addresses) {
+      search_.addresses = std::move(addresses);
+      search_.addresses.emplace(node_.self(), own_);
+      node_.executor(0).Post([this] { ReadRoster(); });
+    });
   });
+}
+
+// It asks only those that have just answered, so that a frozen member delays the client once.
+void SlotDirectory::ReadRoster() {
+  const SlotMapPtr& map = MapOfRing();
+  if (!map->has_cluster_ports || map->ring->state().level < kLevelOfTablets) return Finish(map);
+  keeper_.Read(MastersOf(*map), [this](const RosterKeeper::Census& census) { ApplyRoster(census); });
+}
+
+void SlotDirectory::ApplyRoster(const RosterKeeper::Census& census) {
+  std::erase_if(search_.addresses,
+                [&](const auto& one) { return !one.second.cluster.empty() && !census.runs.contains(one.first); });
+  if (census.runs.empty()) return Finish(MapOfRing());
+  SlotMap map = *MapOfRing();
+  SlotRoster roster = keeper_.roster();
+  const std::optional<MapReader> readers = IsCutOffFromListers(map, roster) ? std::nullopt : search_.readers;
+  if (readers.has_value() && readers->is_alone && !census.others_have_clients && !roster.lasting) roster = {};
+  KeepListerInMap(roster.Listers(census.runs), &map);
+  if (readers.has_value()) {
+    std::erase_if(roster.entries, [&](const SlotRoster::Entry& entry) {
+      return entry.rank == 0 && map.ring->state().FindMember(entry.member) == nullptr;
+    });
+    roster.Announce(SlotsOfMasters(map), census.runs);
+    if (readers->is_library) roster.lasting = true;
+  }
+  if (roster != keeper_.roster() && search_.writes < kRosterWritesMax) {
+    ++search_.writes;
+    return keeper_.Write(std::move(roster), MastersOf(map),
+                         [this](const RosterKeeper::Census& later) { ApplyRoster(later); });
+  }
+  if (const SlotsOfMembers listers = keeper_.roster().Listers(census.runs); !listers.empty()) {
+    map.own = ShareOfLister(listers, node_.self());
+    map.ever = map.own.slots | keeper_.roster().SlotsEverOf(node_.self());
+  }
+  Finish(std::make_shared<const SlotMap>(std::move(map)));
 }
 
 SlotMapPtr SlotDirectory::Recent() const {
@@ -68,16 +166,27 @@ SlotMapPtr SlotDirectory::Last() {
   return last_;
 }
 
-SlotMapPtr SlotDirectory::Update(RespAddresses addresses) {
-  addresses.emplace(node_.self(), own_);
-  SlotMapPtr map = last_;
-  if (RingPtr ring = node_.ring(); map == nullptr || map->ring != ring || map->addresses != addresses) {
-    map = std::make_shared<const SlotMap>(MakeSlotMap(std::move(ring), node_.self(), std::move(addresses)));
+const SlotMapPtr& SlotDirectory::MapOfRing() {
+  RingPtr ring = node_.ring();
+  if (of_ring_ == nullptr || of_ring_->ring != ring || of_ring_->addresses != search_.addresses) {
+    of_ring_ = std::make_shared<const SlotMap>(MakeSlotMap(std::move(ring), node_.self(), search_.addresses));
   }
+  return of_ring_;
+}
+
+void SlotDirectory::Finish(const SlotMapPtr& map) {
+  {
+    const std::lock_guard lock(mutex_);
+    last_ = map;
+    found_at_ = clock_.Now();
+  }
+  Search ended = std::exchange(search_, {});
+  for (auto& done : ended.waiting) done(map);
+}
+
+void SlotDirectory::Outdate() {
   const std::lock_guard lock(mutex_);
-  last_ = map;
-  found_at_ = clock_.Now();
-  return map;
+  found_at_ = clock_.Now() - kSlotMapLife;
 }
 
 }  // namespace henge

@@ -1,0 +1,102 @@
+#include "coordinator/channels/slot_roster.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace henge {
+namespace {
+
+constexpr uint8_t kRosterNoteVersion = 1;
+
+// It doesn't look at the ring, so that nodes with different rings agree.
+void DealOutUnlistedSlots(SlotsOfMembers* listers) {
+  SlotSet unlisted = SlotSet().set();
+  std::vector<SlotSet*> hands;
+  for (auto& [member, slots] : *listers) {
+    unlisted &= ~slots;
+    hands.push_back(&slots);
+  }
+  const size_t count = unlisted.count();
+  for (size_t slot = 0, dealt = 0; dealt < count; ++slot) {
+    if (!unlisted[slot]) continue;
+    hands[dealt * hands.size() / count]->set(slot);
+    ++dealt;
+  }
+}
+
+}  // namespace
+
+void FieldCodec<SlotSet>::Write(const SlotSet& slots, ByteWriter* out) {
+  bool present = false;
+  for (size_t slot = 0; slot < slots.size(); present = !present) {
+    const size_t first = slot;
+    while (slot < slots.size() && slots[slot] == present) ++slot;
+    out->Varint(slot - first);
+  }
+}
+
+void FieldCodec<SlotSet>::Read(ByteReader* in, SlotSet& slots) {
+  bool present = false;
+  for (size_t slot = 0; slot < slots.size(); present = !present) {
+    const size_t end = slot + in->VarintUpTo(slots.size() - slot);
+    if (!in->ok()) return;
+    for (; slot < end; ++slot) slots[slot] = present;
+  }
+}
+
+SlotsOfMembers SlotRoster::Listers(const PortRuns& runs) const {
+  std::map<std::pair<bool, uint64_t>, SlotsOfMembers> by_seniority;
+  for (const Entry& entry : entries) {
+    const auto reached = runs.find(entry.member);
+    if (reached == runs.end() || entry.rank == 0) continue;
+    // ioredis forgets a node whose connection breaks, without asking for a new map.
+    const bool has_restarted = reached->second != entry.run;
+    by_seniority[{has_restarted, entry.rank}].emplace(entry.member, entry.listed);
+  }
+  if (by_seniority.empty()) return {};
+  SlotsOfMembers listers = std::move(by_seniority.begin()->second);
+  DealOutUnlistedSlots(&listers);
+  return listers;
+}
+
+SlotSet SlotRoster::SlotsEverOf(MemberId member) const {
+  const auto entry = std::ranges::find(entries, member, &Entry::member);
+  return entry == entries.end() ? SlotSet() : entry->ever;
+}
+
+void SlotRoster::Announce(const SlotsOfMembers& map, const PortRuns& runs) {
+  uint64_t last_rank = 0;
+  for (Entry& entry : entries) {
+    if (!map.contains(entry.member)) entry.rank = 0;
+    last_rank = std::max(last_rank, entry.rank);
+  }
+  SlotsOfMembers listers = Listers(runs);
+  if (listers.empty()) listers = map;
+  for (Entry& entry : entries) entry.listed.reset();
+  for (const auto& [member, slots] : map) {
+    auto entry = std::ranges::find(entries, member, &Entry::member);
+    if (entry == entries.end()) entry = entries.insert(entry, Entry{member});
+    const bool lists = listers.contains(member);
+    if (entry->rank == 0 || (entry->run != runs.at(member) && !lists)) entry->rank = last_rank + 1;
+    if (lists) entry->listed = listers.at(member);
+    entry->run = runs.at(member);
+    entry->ever |= slots | entry->listed;
+  }
+}
+
+std::string RosterNote::Encode() const { return EncodeMessage(kRosterNoteVersion, *this); }
+
+absl::StatusOr<RosterNote> RosterNote::Decode(std::string_view bytes) {
+  return DecodeMessage<RosterNote>(bytes, kRosterNoteVersion, "a note about the slot roster");
+}
+
+SlotShare ShareOfLister(const SlotsOfMembers& listers, MemberId member) {
+  SlotShare share;
+  for (const auto& [lister, slots] : listers) {
+    if (lister < member) share.slots_before += slots.count();
+    if (lister == member) share.slots = slots;
+  }
+  return share;
+}
+
+}  // namespace henge
