@@ -21,6 +21,7 @@
 #include "redis/model/types/key_use.h"
 #include "redis/model/types/member_index.h"
 #include "redis/model/types/typed_value.h"
+#include "redis/subscriber_counts.h"
 
 namespace henge {
 
@@ -148,6 +149,8 @@ class Keyspace {
 
   // The message leaves once the changes are replicated.
   virtual void Publish(ChannelMessage message) = 0;
+  // Those of the whole cluster. They stay the same during a run.
+  virtual SubscriberCountsPtr Subscribers() { return std::make_shared<const SubscriberCounts>(); }
 
   // Undoes the whole command, transaction or script. Its reply is `error`, such as "ERR ...". The keyspace does this
   // itself for a key of another partition and beyond its limits; a write may then have no effect.

@@ -136,6 +136,10 @@ void Sequencer::OnPublish(std::function<void(std::vector<ChannelMessage>)> publi
   parts_->core.publish = std::move(publish);
 }
 
+void Sequencer::CountSubscribersWith(std::function<SubscriberCountsPtr()> latest) {
+  parts_->core.subscribers = std::move(latest);
+}
+
 void Sequencer::Drain() {
   parts_->core.draining = true;
   parts_->queues.WakeAll();

@@ -14,6 +14,7 @@
 #include "core/runtime/environment.h"
 #include "core/runtime/local_sequencer.h"
 #include "membership/model/gossip/liveness.h"
+#include "redis/subscriber_counts.h"
 #include "sequencer/entries/holder/voter_place.h"
 #include "sequencer/model/swaps/copy_tracker.h"
 #include "sequencer/model/swaps/swap_message.h"
@@ -54,6 +55,8 @@ class Sequencer final : public LocalSequencer {
   void EndTenure(PartitionId partition);
   // `publish` gets key events and the messages of scripts, once their changes are replicated.
   void OnPublish(std::function<void(std::vector<ChannelMessage>)> publish);
+  // `latest` returns the subscriptions of the cluster, for PUBLISH and PUBSUB in scripts.
+  void CountSubscribersWith(std::function<SubscriberCountsPtr()> latest);
   // Ends the waits for locks, and begins no further attempt.
   void Drain();
 

@@ -13,12 +13,9 @@
 #include "core/base/fields.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/messages/messages.h"
+#include "redis/subscriber_counts.h"
 
 namespace henge {
-
-// What SUBSCRIBE, PSUBSCRIBE and SSUBSCRIBE name.
-enum class ChannelKind : uint8_t { kPlain = 0, kPattern = 1, kSharded = 2 };
-inline constexpr size_t kChannelKinds = 3;
 
 // All queues and subscribers of a node share one copy.
 using ChannelMessagePtr = std::shared_ptr<const ChannelMessage>;
@@ -27,6 +24,14 @@ using ChannelMessagePtr = std::shared_ptr<const ChannelMessage>;
 inline size_t QueuedBytes(const ChannelMessage& message) {
   return sizeof(message) + message.channel.size() + message.payload.size();
 }
+
+// The changes of a member's subscriptions since its call with the sequence `base`, or all of them if that is 0.
+struct SubscriberNews {
+  uint64_t base = 0;
+  std::vector<ChannelCount> counts = {};
+
+  static auto Fields(auto& m) { return std::tie(m.base, m.counts); }
+};
 
 struct ChannelCall {
   enum class Op : uint8_t {
@@ -40,8 +45,20 @@ struct ChannelCall {
     kFindScripts = 6,  // `names` are their SHA-1; the answer has the texts of those that it knows
     kFlushScripts = 7,
     // From release level 5 on:
-    kSentinel = 8,  // the only one of `names` is a SentinelNote, in the answer too
-    kRoster = 9,    // likewise a RosterNote
+    kSentinel = 8,      // the only one of `names` is a SentinelNote, in the answer too
+    kRoster = 9,        // likewise a RosterNote
+    kSubscribers = 10,  // has `news`
+    // The others are PortQuestions. `session` is the id of a client.
+    kSummary = 11,           // the answer's name is a MemberSummary
+    kListClients = 12,       // `names` are filters with their values; the answer's name has the lines
+    kKillClients = 13,       // likewise, and the client is spared; the answer counts the others
+    kUnblockClient = 14,     // with any name, its command fails; the answer counts it
+    kFindClient = 15,        // the answer counts it if its user is the first name
+    kInvalidate = 16,        // likewise, and the client drops the keys that follow, or all
+    kListSlowCommands = 17,  // `sequence` bounds the answer's names, and its count is of all; a name selects a user
+    kResetSlowLog = 18,
+    kConfigure = 19,  // `names` are settings with their values
+    kMonitor = 20,    // the answer has the commands since the client's last call
   };
 
   Op op = Op::kPublish;
@@ -51,19 +68,21 @@ struct ChannelCall {
   std::vector<ChannelMessagePtr> messages = {};
   ChannelKind kind = ChannelKind::kPlain;
   std::vector<std::string> names = {};
+  SubscriberNews news = {};
 
   ControlRequest Encode() const;
   static absl::StatusOr<ChannelCall> Decode(std::string_view bytes);
   static auto Fields(auto& m) {
-    return field::List(field::Between(m.op, Op::kPublish, Op::kRoster), field::Fixed(m.session), m.sequence, m.messages,
-                       field::Between(m.kind, ChannelKind::kPlain, ChannelKind::kSharded), m.names);
+    return field::List(field::Between(m.op, Op::kPublish, Op::kMonitor), field::Fixed(m.session), m.sequence,
+                       m.messages, field::Between(m.kind, ChannelKind::kPlain, ChannelKind::kSharded), m.names,
+                       field::OnlyIf(m.op, Op::kSubscribers, m.news));
   }
   bool IsWellFormed() const { return op != Op::kList || names.size() == 1; }
 };
 
 struct ChannelAnswer {
   bool quiet = false;                 // it has no subscriber, and sends kWake if it gets one within kQuietTime
-  bool too_many = false;              // for kList
+  bool too_many = false;              // for kList and kMonitor
   std::vector<uint32_t> counts = {};  // for each message or name
   std::vector<std::string> names = {};
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "coordinator/channels/answer_round.h"
 #include "core/base/check.h"
 
 namespace henge {
@@ -15,6 +16,8 @@ void ChannelHub::UpdateRing(RingPtr ring) {
   const ClusterState& state = ring->state();
   std::erase_if(peers_, [&state](const auto& peer) { return state.FindMember(peer.first) == nullptr; });
   shares_scripts_ = state.level >= kLevelOfSharedScripts;
+  directory_.UpdateMembers(state);
+  questions_.UpdateMembers(state);
   if (state.level < kLevelOfTerms) return;
   for (const Member& member : state.members) {
     // The process before this one may have told it "quiet".
@@ -28,6 +31,14 @@ void ChannelHub::Serve(MemberId from, std::string body, MonotonicTime, ReplyFn r
   const auto peer = peers_.find(from);
   if (peer == peers_.end()) return reply(absl::UnavailableError("this node has an older cluster state: try again"));
   if (call->op == ChannelCall::Op::kPublish) return reply(Receive(peer->second, *call).Encode());
+  if (call->op == ChannelCall::Op::kSubscribers) {
+    if (absl::Status taken = directory_.Receive(from, *call); !taken.ok()) return reply(std::move(taken));
+    return reply(ChannelAnswer().Encode());
+  }
+  if (call->op >= ChannelCall::Op::kSummary) {
+    return questions_.Answer(
+        *call, [reply = std::move(reply)](const ChannelAnswer& answer) mutable { reply(answer.Encode()); });
+  }
   if (call->op == ChannelCall::Op::kWake && peer->second.link != nullptr) peer->second.link->Wake();
   reply(Answer(*call).Encode());
 }
@@ -73,10 +84,12 @@ void ChannelHub::Subscribe(const std::shared_ptr<Subscriber>& subscriber, Channe
                            std::vector<std::string> names, Done<absl::StatusOr<SubscriptionSteps>> done) {
   const bool is_first = table_.empty();
   absl::StatusOr<SubscriptionSteps> steps = table_.Add(subscriber, kind, std::move(names));
-  UpdateGauges();
-  if (steps.ok() && is_first) WakePeers();
-  if (!steps.ok() || waking_ == 0) return done(std::move(steps));
-  confirmations_.emplace_back([done = std::move(done), steps = std::move(steps)]() mutable { done(std::move(steps)); });
+  if (!steps.ok()) return done(std::move(steps));
+  NoteChanged(kind, *steps);
+  if (is_first) WakePeers();
+  Closure confirm = [done = std::move(done), steps = std::move(steps)]() mutable { done(std::move(steps)); };
+  if (waking_ == 0) return directory_.AwaitKnown(std::move(confirm));
+  confirmations_.push_back(std::move(confirm));
 }
 
 void ChannelHub::WakePeers() {
@@ -94,12 +107,12 @@ void ChannelHub::WakePeers() {
 
 void ChannelHub::OnAwake() {
   if (--waking_ > 0) return;
-  for (Closure& confirm : std::exchange(confirmations_, {})) confirm();
+  for (Closure& confirm : std::exchange(confirmations_, {})) directory_.AwaitKnown(std::move(confirm));
 }
 
 SubscriptionSteps ChannelHub::Unsubscribe(uint64_t subscriber, ChannelKind kind, std::vector<std::string> names) {
   SubscriptionSteps steps = table_.Remove(subscriber, kind, std::move(names));
-  UpdateGauges();
+  NoteChanged(kind, steps);
   return steps;
 }
 
@@ -107,7 +120,11 @@ void ChannelHub::Forget(uint64_t subscriber) {
   for (size_t kind = 0; kind < kChannelKinds; ++kind) Unsubscribe(subscriber, static_cast<ChannelKind>(kind), {});
 }
 
-void ChannelHub::UpdateGauges() {
+void ChannelHub::NoteChanged(ChannelKind kind, const SubscriptionSteps& steps) {
+  std::vector<ChannelCount> counts;
+  counts.reserve(steps.size());
+  for (const SubscriptionStep& step : steps) counts.push_back({kind, step.name, table_.Count(kind, step.name)});
+  directory_.SetOwn(std::move(counts));
   figures_.subscribers = table_.subscribers();
   figures_.channels = table_.names(ChannelKind::kPlain);
   figures_.patterns = table_.names(ChannelKind::kPattern);
@@ -160,23 +177,13 @@ void ChannelHub::AskAboutScripts(ChannelCall::Op op, std::vector<std::string> na
 
 void ChannelHub::AskAll(const ChannelCall& question, ChannelScope scope, Done<Answers> done,
                         const std::set<MemberId>* only) {
-  struct Round {
-    Answers answers;
-    Done<Answers> done;
-    size_t missing = 1;
-
-    void Release() {
-      if (--missing == 0) done(std::move(answers));
-    }
-  };
-  const auto round = std::make_shared<Round>(Round{{{self_, Answer(question)}}, std::move(done)});
+  const auto round = std::make_shared<AnswerRound>(AnswerRound{{{self_, Answer(question)}}, std::move(done)});
   for (const auto& [member, peer] : peers_) {
     if (scope == ChannelScope::kNode || is_dead_(member) || (only != nullptr && !only->contains(member))) continue;
     ++round->missing;
     env_.transport.Call(member, question.Encode(), env_.clock.Now() + kChannelPatience,
                         [round, member = member](const absl::StatusOr<PeerReply>& reply) {
-                          absl::StatusOr<ChannelAnswer> answer = ChannelAnswer::Decode(reply);
-                          if (answer.ok()) round->answers.emplace(member, *std::move(answer));
+                          round->Take(member, reply);
                           round->Release();
                         });
   }

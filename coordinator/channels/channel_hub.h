@@ -2,7 +2,7 @@
 //
 // A message goes to each member that may have subscribers. One that has none answers "quiet", and is spared for
 // kQuietTime. If it gets a subscriber sooner, it wakes those that it has told so, or lets that time pass, before it
-// confirms the subscription. So members keep no lasting state about each other, and an idle hub sends nothing.
+// confirms the subscription. So delivery needs no lasting state about other members.
 //
 // Owned by the node; control loop only. A callback may run inside the call, and must not call the hub.
 #pragma once
@@ -17,6 +17,8 @@
 #include <vector>
 
 #include "coordinator/channels/channel_link.h"
+#include "coordinator/channels/port_questions.h"
+#include "coordinator/channels/subscriber_directory.h"
 #include "coordinator/channels/subscriber_table.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/control_plane.h"
@@ -72,6 +74,8 @@ class ChannelHub : public ControlService {
   void Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) override;
   // Any thread.
   const ChannelFigures& figures() const { return figures_; }
+  SubscriberDirectory& directory() { return directory_; }
+  PortQuestions& questions() { return questions_; }
 
   // After `done`, the subscriber gets all that is published on any member in reach. It may get messages before.
   void Subscribe(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind, std::vector<std::string> names,
@@ -124,7 +128,7 @@ class ChannelHub : public ControlService {
   void AskAll(const ChannelCall& question, ChannelScope scope, Done<Answers> done,
               const std::set<MemberId>* only = nullptr);
   static Done<Answers> WithNotes(Done<std::map<MemberId, std::string>> done);
-  void UpdateGauges();
+  void NoteChanged(ChannelKind kind, const SubscriptionSteps& steps);
 
   const MemberId self_;
   ShardEnvironment env_;
@@ -132,6 +136,8 @@ class ChannelHub : public ControlService {
   const MonotonicTime started_at_;
   std::map<MemberId, Peer> peers_;  // none while the cluster's level has no channels
   SubscriberTable table_;
+  SubscriberDirectory directory_{self_, env_};
+  PortQuestions questions_{self_, env_, is_dead_};
   size_t waking_ = 0;
   std::vector<Closure> confirmations_;  // wait until no peer is being woken
   RespEndpoint endpoint_;

@@ -21,9 +21,8 @@ namespace henge {
 // Has room for the channel of the longest key's events.
 inline constexpr size_t kChannelNameBytesMax = size_t{8} << 10;
 inline constexpr size_t kChannelPatternBytesMax = 256;
-// Different patterns on one node. Each message is compared with all of them, within so many steps.
+// Different patterns on one node. Each message is compared with all of them.
 inline constexpr size_t kChannelPatternsMax = 8192;
-inline constexpr int64_t kChannelMatchStepsMax = 1'000'000;
 // The memory of subscriptions: of one subscriber, and of all.
 inline constexpr size_t kSubscriberBytesMax = size_t{32} << 20;
 inline constexpr size_t kSubscribersBytesMax = size_t{128} << 20;

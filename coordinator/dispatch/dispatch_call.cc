@@ -51,6 +51,7 @@ DispatchCall::DispatchCall(DispatchCore& core, const CommandRights& rights, cons
     : core_(core),
       rights_(rights),
       protocol_(request.protocol),
+      no_touch_(request.no_touch && core.ring->state().level >= kLevelOfSharedClients),
       one_deadline_(request.budget != Duration{0}),
       ends_at_(core.env.clock.Now() + (one_deadline_ ? std::min(request.budget, kEndlessWait) - waited : kEndlessWait)),
       waited_(waited),
@@ -131,7 +132,7 @@ JobDatabase DispatchCall::DatabaseOf(const Bucket& bucket) const {
 }
 
 CommandJob DispatchCall::JobIn(const Bucket& bucket) const {
-  return {.databases = {DatabaseOf(bucket)}, .protocol = protocol_};
+  return {.databases = {DatabaseOf(bucket)}, .protocol = protocol_, .no_touch = no_touch_};
 }
 
 Task<absl::Status> DispatchCall::OpenDatabase(int number) {

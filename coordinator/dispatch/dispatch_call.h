@@ -84,6 +84,7 @@ class DispatchCall {
   DispatchCore& core_;
   const CommandRights& rights_;
   const RespVersion protocol_;
+  const bool no_touch_;
   bool one_deadline_;  // for all steps
   const MonotonicTime ends_at_;
   Duration waited_;

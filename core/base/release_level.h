@@ -64,6 +64,9 @@ inline constexpr ReleaseLevel kLevelOfSiteCuts{5};
 
 // From this level on, a bucket may have tablets of several slots, and any placement may be converted into any other.
 inline constexpr ReleaseLevel kLevelOfTablets{5};
+// From this level on, members tell each other about their Redis clients and subscribers, and a job may ask that its
+// keys don't count as used.
+inline constexpr ReleaseLevel kLevelOfSharedClients{5};
 
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();

@@ -1,15 +1,68 @@
 // Connects pub/sub with the other members, and with the key events and scripts of this node's sequencers.
 #include <utility>
 
+#include <algorithm>
+#include <memory>
 #include "node/shards/node.h"
+#include "sequencer/cache/cache_holder.h"
 
 namespace henge {
+namespace {
+
+// Counts this node's copies of the keys of all Redis databases. The shards fill it in on the control loop.
+struct DatabaseCount {
+  RingPtr ring;
+  int missing_shards = 0;
+  absl::AnyInvocable<void(MemberSummary)> done;
+  std::map<BucketId, uint64_t> live = {};
+
+  void Finish(const std::vector<BucketKeys>& stored) {
+    for (const BucketKeys& keys : stored) live[keys.bucket] += keys.live;
+    MemberSummary summary;
+    for (const Bucket& bucket : ring->state().buckets) {
+      if (bucket.redis_db.has_value()) summary.keys.push_back({bucket.id, live[bucket.id]});
+    }
+    std::exchange(done, nullptr)(std::move(summary));
+  }
+};
+
+std::vector<MemberSummary::Keys> CountCachedKeys(Shard& shard, const ClusterState& state) {
+  std::vector<MemberSummary::Keys> all;
+  for (const Bucket& bucket : state.buckets) {
+    if (!bucket.redis_db.has_value() || !bucket.cache.has_value()) continue;
+    all.push_back({bucket.id, shard.caches().Answer({bucket.id}).count});
+  }
+  return all;
+}
+
+// An acknowledged write reaches the store's counts only once its batch is applied, so it waits briefly for that.
+void CountDatabases(Node* node, const NodeEnvironment* environment, absl::AnyInvocable<void(MemberSummary)> done) {
+  const auto count = std::make_shared<DatabaseCount>(DatabaseCount{node->ring(), node->shard_count(), std::move(done)});
+  const auto add = [count, environment](const std::vector<MemberSummary::Keys>& cached) {
+    for (const MemberSummary::Keys& keys : cached) count->live[keys.bucket] += keys.live;
+    if (--count->missing_shards > 0) return;
+    const int64_t now_ms = environment->shards[0].clock.WallNow().time_since_epoch().count();
+    count->Finish(CountListedKeys(environment->engine, count->ring->state(), now_ms));
+  };
+  const MonotonicTime deadline = environment->shards[0].clock.Now() + kSummaryPatience / 2;
+  for (int i = 0; i < node->shard_count(); ++i) {
+    const auto applied = [node, i, add, ring = count->ring](const std::vector<PartitionId>& /*pending*/) {
+      node->executor(0).Post([add, cached = CountCachedKeys(node->shard(i), ring->state())] { add(cached); });
+    };
+    node->executor(i).Post(
+        [node, i, deadline, applied] { node->shard(i).sequencer().AwaitAllApplied(deadline, applied); });
+  }
+}
+
+}  // namespace
 
 void Node::StartChannels() {
   const auto is_dead = [this](MemberId member) { return gossip_->liveness()->Of(member) == Liveness::kDead; };
   channels_ = std::make_unique<ChannelHub>(self(), environment_.shards[0], ring(), is_dead);
   control_plane_.Register(ControlKind::kChannels, *channels_);
+  channels_->questions().CountKeysWith(std::bind_front(&CountDatabases, this, &environment_));
   for (const std::unique_ptr<Shard>& shard : shards_) {
+    shard->sequencer().CountSubscribersWith([this] { return channels_->directory().latest(); });
     shard->OnPublish([this](std::vector<ChannelMessage> messages) {
       control().Post([this, messages = std::move(messages)]() mutable { channels_->Publish(std::move(messages)); });
     });

@@ -11,10 +11,10 @@ namespace {
 
 // The Redis port serves these itself, so they have no row here.
 constexpr std::string_view kCommandsOfThePort[] = {
-    "acl",          "auth",    "client",   "cluster",  "command",    "config",    "discard",      "evalsha",
-    "evalsha_ro",   "exec",    "function", "hello",    "info",       "multi",     "psubscribe",   "pubsub",
-    "punsubscribe", "quit",    "reset",    "script",   "ssubscribe", "subscribe", "sunsubscribe", "unsubscribe",
-    "wait",         "waitaof", "monitor",  "sentinel", "slowlog",    "waitsites"};
+    "acl",         "auth",         "client",   "cluster", "command",  "config",     "discard",    "evalsha",
+    "evalsha_ro",  "exec",         "function", "hello",   "info",     "multi",      "psubscribe", "lastsave",
+    "module",      "punsubscribe", "quit",     "reset",   "script",   "ssubscribe", "subscribe",  "sunsubscribe",
+    "unsubscribe", "wait",         "waitaof",  "monitor", "sentinel", "slowlog",    "waitsites"};
 
 class CommandsOfScript final : public ScriptHost {
  public:

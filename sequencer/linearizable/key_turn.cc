@@ -190,10 +190,10 @@ CommandResult KeyTurn::Apply(const SequencedCall& call, const CommandContext& co
     // Only a run tells whether the job stores a value.
     KeyState trial = state_;
     std::vector<ChannelMessage> unsent;
-    RunRegisterJob(call, context, core_.runner, &trial, &unsent);
+    RunRegisterJob(call, context, core_.runner, core_.subscribers(), &trial, &unsent);
     if (trial.version == context.version) return {NotRun(std::move(room))};
   }
-  return RunRegisterJob(call, context, core_.runner, &state_, &messages_);
+  return RunRegisterJob(call, context, core_.runner, core_.subscribers(), &state_, &messages_);
 }
 
 CommandResult KeyTurn::RunOne(SequencedCall& call, const CommandContext& context) {

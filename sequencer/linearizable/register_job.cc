@@ -17,8 +17,8 @@ namespace {
 class RegisterKeyspace final : public Keyspace {
  public:
   RegisterKeyspace(std::string_view key, const JobDatabase& database, const CommandContext& context,
-                   const KeyState& state)
-      : key_(key), database_(database), context_(context), state_(&state) {}
+                   SubscriberCountsPtr subscribers, const KeyState& state)
+      : key_(key), database_(database), context_(context), subscribers_(std::move(subscribers)), state_(&state) {}
 
   int64_t now_ms() const override { return context_.now.wall_ms; }
   uint64_t Random() override { return Hash64(key_, context_.version + ++draws_); }
@@ -72,6 +72,7 @@ class RegisterKeyspace final : public Keyspace {
       return Abort("ERR a script of a linearizable bucket may publish at most 1 MiB");
     messages.push_back(std::move(message));
   }
+  SubscriberCountsPtr Subscribers() override { return subscribers_; }
   void Abort(std::string text) override {
     if (!aborted()) error = std::move(text);
   }
@@ -95,6 +96,7 @@ class RegisterKeyspace final : public Keyspace {
   const std::string_view key_;
   const JobDatabase& database_;
   const CommandContext& context_;
+  const SubscriberCountsPtr subscribers_;
   const KeyState* state_;
   uint64_t draws_ = 0;
   size_t message_bytes_ = 0;
@@ -103,12 +105,12 @@ class RegisterKeyspace final : public Keyspace {
 }  // namespace
 
 CommandResult RunRegisterJob(const SequencedRequest& request, const CommandContext& context, CommandRunner& runner,
-                             KeyState* state, std::vector<ChannelMessage>* messages) {
+                             SubscriberCountsPtr subscribers, KeyState* state, std::vector<ChannelMessage>* messages) {
   const CommandJob& job = request.job;
   if (!job.transaction && job.commands.empty()) {
     return {{.status = absl::InvalidArgumentError("there is no command"), .outcome = MutationOutcome::kNotApplied}};
   }
-  RegisterKeyspace keys(request.request.key, job.databases[0], context, *state);
+  RegisterKeyspace keys(request.request.key, job.databases[0], context, std::move(subscribers), *state);
   CommandResult result;
   if (job.transaction) {
     runner.RunTransaction(job, keys, &result.job_reply);

@@ -13,6 +13,6 @@ namespace henge {
 
 // As RunCommand, for a job. Appends the messages that may leave once a quorum has the state.
 CommandResult RunRegisterJob(const SequencedRequest& request, const CommandContext& context, CommandRunner& runner,
-                             KeyState* state, std::vector<ChannelMessage>* messages);
+                             SubscriberCountsPtr subscribers, KeyState* state, std::vector<ChannelMessage>* messages);
 
 }  // namespace henge

@@ -75,6 +75,7 @@ struct SequencerCore {
   bool draining = false;
   CommandRunner runner{[this] { return env.clock.Now(); }};
   std::function<void(std::vector<ChannelMessage>)> publish = [](const auto&) {};
+  std::function<SubscriberCountsPtr()> subscribers = [] { return std::make_shared<const SubscriberCounts>(); };
 };
 
 // The reply of an attempt that did nothing, and asked no quorum about the key.

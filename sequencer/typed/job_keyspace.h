@@ -98,7 +98,7 @@ class JobKeyspace final : public Keyspace {
     if (!Allows(bucket_->role, BucketUse::kConsume)) CheckUse(UseOfCommand(command));
     if (first_call_ == nullptr) first_call_ = &command;
     texts_.clear();
-    uses_keys_ = !command.Has(CommandSpec::kOnlyLooks | CommandSpec::kAllKeys);
+    uses_keys_ = CountsUses() && !command.Has(CommandSpec::kOnlyLooks | CommandSpec::kAllKeys);
   }
   KeyType TypeOf(std::string_view key) override { return Read(key).type(); }
   void Delete(std::string_view key) override;
@@ -145,6 +145,10 @@ class JobKeyspace final : public Keyspace {
   CacheHistory HistoryOf(std::string_view key) override;
   void NoteRead(std::string_view key, bool hit) override;
   void Publish(ChannelMessage message) override;
+  SubscriberCountsPtr Subscribers() override {
+    if (subscribers_ == nullptr) subscribers_ = tenure_.core.subscribers();
+    return subscribers_;
+  }
   void Abort(std::string error) override;
   bool aborted() const override { return error_.has_value(); }
   RunLength length() const override { return length_; }
@@ -169,6 +173,8 @@ class JobKeyspace final : public Keyspace {
     size_t used = 0;                           // so many of the run's keys have been added
   };
 
+  // After CLIENT NO-TOUCH, only TOUCH changes the idle time and the frequency of a key.
+  bool CountsUses() const { return !job_.no_touch || call_ == "touch"; }
   // An empty stand-in if it has expired.
   LoadedKey& Read(std::string_view key);
   // The same, but it aborts unless all pieces are in memory.
@@ -261,8 +267,9 @@ class JobKeyspace final : public Keyspace {
   bool stores_ = false;
   std::vector<Undo> undo_;
   std::vector<ChannelMessage> messages_;
-  int64_t changed_bytes_ = 0;  // of records and messages
-  size_t held_bytes_ = 0;      // of the log and the replies
+  SubscriberCountsPtr subscribers_;  // null until a command asks
+  int64_t changed_bytes_ = 0;        // of records and messages
+  size_t held_bytes_ = 0;            // of the log and the replies
   // Of the present command:
   uint64_t command_ = 0;
   const CommandSpec* first_call_ = nullptr;

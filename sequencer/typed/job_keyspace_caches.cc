@@ -51,7 +51,7 @@ CacheHistory JobKeyspace::HistoryOf(std::string_view key) {
 
 void JobKeyspace::NoteRead(std::string_view key, bool hit) {
   ++(hit ? hits_ : misses_);
-  Read(key).read_in = run_;
+  if (CountsUses()) Read(key).read_in = run_;
 }
 
 bool JobKeyspace::CacheHasRoomFor(int64_t growth) const {

@@ -15,6 +15,8 @@ constexpr uint8_t kNeedsMarkedListing = 3;
 // The same if a selection follows the mark.
 constexpr uint8_t kSelectedListing = 3;
 constexpr uint8_t kNeedsSelectedListing = 4;
+// Added to the byte that tells the protocol.
+constexpr uint8_t kNoTouchFlag = 2;
 // Added to the byte that tells a transaction.
 constexpr uint8_t kLongJobFlag = 2;
 constexpr uint8_t kCutJobFlag = 4;
@@ -114,7 +116,7 @@ size_t CommandJob::Bytes() const {
 
 void CommandJob::Write(ByteWriter* out) const {
   out->Byte(kJobFormat);
-  out->Byte(protocol == RespVersion::kThree ? 1 : 0);
+  out->Byte((protocol == RespVersion::kThree ? 1 : 0) + (no_touch ? kNoTouchFlag : 0));
   out->Byte((transaction ? 1 : 0) + (is_long ? kLongJobFlag : 0) + (cut.empty() ? 0 : kCutJobFlag));
   if (!cut.empty()) out->String(cut);
   out->Varint(databases.size());
@@ -146,7 +148,9 @@ void CommandJob::Write(ByteWriter* out) const {
 
 void CommandJob::Read(ByteReader* in) {
   if (in->Byte() != kJobFormat) in->Fail();
-  protocol = in->VarintUpTo(1) == 1 ? RespVersion::kThree : RespVersion::kTwo;
+  const uint64_t client = in->VarintUpTo(1 + kNoTouchFlag);
+  protocol = client % kNoTouchFlag == 1 ? RespVersion::kThree : RespVersion::kTwo;
+  no_touch = client >= kNoTouchFlag;
   const uint64_t form = in->VarintUpTo(kLongJobFlag + kCutJobFlag);
   transaction = form % kLongJobFlag == 1;
   is_long = (form & kLongJobFlag) != 0;

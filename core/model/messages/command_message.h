@@ -69,6 +69,7 @@ struct CommandRequest {
   // Unless it is null, a command about all keys covers only those of these slots. Not for a transaction.
   std::shared_ptr<const SlotShare> slots = {};
   std::shared_ptr<const ClientPresence> client = {};  // may be null
+  bool no_touch = false;                              // its keys don't count as used (CLIENT NO-TOUCH)
 };
 
 struct CommandReply {
@@ -155,6 +156,7 @@ struct CommandJob {
   std::optional<JobWait> wait = {};  // only with a single command
   bool is_long = false;              // likewise, or with a transaction
   std::string cut = {};              // in place of commands: a CutPart from another site (sites/model/link_message.h)
+  bool no_touch = false;             // as in CommandRequest
 
   bool operator==(const CommandJob&) const = default;
   // About what Encode() would give.

@@ -1,0 +1,41 @@
+// What a member adds to the INFO of another one (docs/FORMAT.md, "Channels"). Plain values.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <tuple>
+#include <vector>
+
+#include "core/model/ring/ring.h"
+
+namespace henge {
+
+struct MemberSummary {
+  struct Keys {
+    BucketId bucket;
+    uint64_t live = 0;
+
+    static auto Fields(auto& m) { return std::tie(m.bucket, m.live); }
+  };
+
+  uint64_t clients = 0;
+  uint64_t clients_max = 0;
+  uint64_t blocked_clients = 0;
+  uint64_t tracking_clients = 0;
+  uint64_t subscribed_clients = 0;
+  std::vector<Keys> keys = {};  // its copies, for each Redis database that it knows
+
+  static auto Fields(auto& m) {
+    return std::tie(m.clients, m.clients_max, m.blocked_clients, m.tracking_clients, m.subscribed_clients, m.keys);
+  }
+};
+
+// Of the members that have answered.
+using ClusterSummary = std::map<MemberId, MemberSummary>;
+
+// The estimated number of a database's keys. None only if a majority of the owners of each tablet says that it is
+// empty, since tools that copy a Redis skip each database that INFO leaves out.
+std::optional<uint64_t> KeysOfDatabase(const ClusterSummary& summary, const Ring& ring, const Bucket& bucket);
+
+}  // namespace henge

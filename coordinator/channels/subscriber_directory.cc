@@ -1,0 +1,175 @@
+#include "coordinator/channels/subscriber_directory.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "coordinator/channels/channel_link.h"
+
+namespace henge {
+namespace {
+
+constexpr size_t kSubscriberNewsBytes = size_t{256} << 10;
+
+}  // namespace
+
+void SubscriberDirectory::UpdateMembers(const ClusterState& state) {
+  std::erase_if(feeds_, [&state](const auto& feed) { return state.FindMember(feed.first) == nullptr; });
+  for (const Member& member : state.members) {
+    if (member.id == self_ || state.level < kLevelOfSharedClients || feeds_.contains(member.id)) continue;
+    Send(member.id, feeds_[member.id]);
+  }
+  ReleaseWaiters();
+}
+
+void SubscriberDirectory::Greet() {
+  for (auto& [member, feed] : feeds_) {
+    feed.due = true;
+    Send(member, feed);
+  }
+}
+
+void SubscriberDirectory::SetOwn(std::vector<ChannelCount> counts) {
+  if (counts.empty()) return;
+  if (unflushed_.empty()) env_.executor.Post([this] { Flush(); });
+  std::ranges::move(counts, std::back_inserter(unflushed_));
+}
+
+void SubscriberDirectory::Flush() {
+  if (unflushed_.empty()) return;
+  own_.Set(unflushed_);
+  ++version_;
+  Recount(std::exchange(unflushed_, {}));
+  for (auto& [member, feed] : feeds_) Send(member, feed);
+  ReleaseWaiters();
+}
+
+void SubscriberDirectory::AwaitKnown(Closure then) {
+  if (feeds_.empty()) Flush();
+  waiters_.emplace_back(unflushed_.empty() ? version_ : version_ + 1, std::move(then));
+  ReleaseWaiters();
+}
+
+void SubscriberDirectory::ReleaseWaiters() {
+  uint64_t known = version_;
+  for (const auto& [member, feed] : feeds_) {
+    if (!feed.failing) known = std::min(known, feed.known_version);
+  }
+  while (!waiters_.empty() && waiters_.front().first <= known) {
+    Closure then = std::move(waiters_.front().second);
+    waiters_.pop_front();
+    then();
+  }
+}
+
+void SubscriberDirectory::Send(MemberId member, Feed& feed) {
+  if (feed.in_flight) return;
+  if (!feed.call.has_value()) {
+    if (!std::exchange(feed.due, false) && feed.known_version == version_) return;
+    if (session_ == 0) session_ = env_.random.Next64() | 1U;
+    ChannelCall call{.op = ChannelCall::Op::kSubscribers, .session = session_, .sequence = ++sequence_};
+    call.news.base = feed.base;
+    if (own_.ChangesSince(feed.sent, kSubscriberNewsBytes, &call.news.counts)) {
+      feed.sent = own_;
+      feed.sent_version = version_;
+    } else {
+      feed.sent.Set(call.news.counts);
+    }
+    feed.call = std::move(call);
+  }
+  feed.in_flight = true;
+  TickLater();
+  // Nobody waits for a member that has failed, so a slow link may take its time then.
+  const Duration patience = feed.failing ? kDirectorySilentTicksMax * kDirectoryTick : kChannelPatience;
+  env_.transport.Call(member, feed.call->Encode(), env_.clock.Now() + patience,
+                      [this, member](const absl::StatusOr<PeerReply>& reply) { OnAnswer(member, reply.status()); });
+}
+
+void SubscriberDirectory::OnAnswer(MemberId member, const absl::Status& status) {
+  const auto at = feeds_.find(member);
+  if (at == feeds_.end()) return;
+  Feed& feed = at->second;
+  feed.in_flight = false;
+  feed.failing = !status.ok();
+  if (status.ok() && feed.call.has_value()) {
+    feed.base = feed.call->sequence;
+    feed.known_version = feed.sent_version;
+    feed.call.reset();
+  } else if (absl::IsNotFound(status) && feed.base != 0) {
+    feed = Feed();
+  }
+  if (!feed.failing) Send(member, feed);
+  ReleaseWaiters();
+}
+
+absl::Status SubscriberDirectory::Receive(MemberId from, const ChannelCall& call) {
+  Heard& heard = heard_[from];
+  const bool same_process = call.session == heard.session;
+  if (same_process) heard.silent_ticks = 0;
+  if (same_process && call.sequence <= heard.sequence) return absl::OkStatus();
+  if (call.news.base != 0 && (!same_process || call.news.base != heard.sequence)) {
+    return absl::NotFoundError("this node lacks the earlier subscriber counts: send all");
+  }
+  std::vector<ChannelCount> changed;
+  if (call.news.base == 0) changed = TakeNames(heard);
+  heard.session = call.session;
+  heard.sequence = call.sequence;
+  for (const ChannelCount& count : call.news.counts) {
+    changed.push_back(count);
+    if (count.subscribers == 0) {
+      heard.counts.erase({count.kind, count.name});
+    } else {
+      heard.counts[{count.kind, count.name}] = count.subscribers;
+    }
+  }
+  Recount(std::move(changed));
+  if (!heard.counts.empty()) TickLater();
+  // A new process has none of this node's counts.
+  if (const auto feed = feeds_.find(from); !same_process && feed != feeds_.end()) {
+    if (!own_.empty()) feed->second.due = true;
+    feed->second.failing = feed->second.failing && feed->second.in_flight;
+    Send(from, feed->second);
+  }
+  return absl::OkStatus();
+}
+
+std::vector<ChannelCount> SubscriberDirectory::TakeNames(Heard& heard) {
+  std::vector<ChannelCount> names;
+  names.reserve(heard.counts.size());
+  for (const auto& [name, subscribers] : heard.counts) names.push_back({name.first, name.second});
+  heard = Heard();
+  return names;
+}
+
+void SubscriberDirectory::Recount(std::vector<ChannelCount> names) {
+  if (names.empty()) return;
+  for (ChannelCount& sum : names) {
+    sum.subscribers = own_.Of(sum.kind, sum.name);
+    const Counts::key_type name(sum.kind, sum.name);
+    for (const auto& [member, heard] : heard_) {
+      if (const auto at = heard.counts.find(name); at != heard.counts.end()) sum.subscribers += at->second;
+    }
+  }
+  auto next = std::make_shared<SubscriberCounts>(*latest());
+  next->Set(names);
+  latest_.store(std::move(next), std::memory_order_release);
+}
+
+void SubscriberDirectory::TickLater() {
+  if (!std::exchange(ticking_, true)) env_.executor.RunAt(env_.clock.Now() + kDirectoryTick, [this] { Tick(); });
+}
+
+void SubscriberDirectory::Tick() {
+  ticking_ = false;
+  for (auto& [member, heard] : heard_) {
+    if (heard.counts.empty()) continue;
+    if (++heard.silent_ticks >= kDirectorySilentTicksMax) Recount(TakeNames(heard));
+    TickLater();
+  }
+  for (auto& [member, feed] : feeds_) {
+    if (!own_.empty()) feed.due = true;
+    if (feed.in_flight) TickLater();
+    Send(member, feed);
+  }
+}
+
+}  // namespace henge

@@ -1,0 +1,64 @@
+// How many subscribers each channel and pattern has. Pure.
+//
+// A copy shares its memory with the original, and a change copies only a small part. So each change of the cluster's
+// subscriptions makes a new snapshot, which the scripts of all shards read without a lock.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "core/base/fields.h"
+
+namespace henge {
+
+// What SUBSCRIBE, PSUBSCRIBE and SSUBSCRIBE name.
+enum class ChannelKind : uint8_t { kPlain = 0, kPattern = 1, kSharded = 2 };
+inline constexpr size_t kChannelKinds = 3;
+
+// Each message is compared with all patterns, within so many steps.
+inline constexpr int64_t kChannelMatchStepsMax = 1'000'000;
+
+struct ChannelCount {
+  ChannelKind kind = ChannelKind::kPlain;
+  std::string name;
+  uint32_t subscribers = 0;
+
+  static auto Fields(auto& m) {
+    return field::List(field::Between(m.kind, ChannelKind::kPlain, ChannelKind::kSharded), m.name, m.subscribers);
+  }
+};
+
+class SubscriberCounts {
+ public:
+  bool empty() const { return parts_.empty(); }
+  size_t names(ChannelKind kind) const;
+  uint32_t Of(ChannelKind kind, const std::string& name) const;
+  // Visits the names with subscribers, until `visit` returns false.
+  void ForEach(ChannelKind kind, absl::FunctionRef<bool(const std::string&, uint32_t)> visit) const;
+
+  // A count of 0 removes its name.
+  void Set(std::span<const ChannelCount> counts);
+  // Appends the counts that make `earlier` equal to this. False if it has left some out, to stay near `bytes_max`.
+  bool ChangesSince(const SubscriberCounts& earlier, size_t bytes_max, std::vector<ChannelCount>* changes) const;
+
+ private:
+  using PartId = std::pair<ChannelKind, uint8_t>;  // with a hash of the name
+  using Part = std::map<std::string, uint32_t>;
+
+  static PartId PartOf(ChannelKind kind, const std::string& name);
+  // Null if it would be empty.
+  const Part* Find(PartId id) const;
+
+  std::map<PartId, std::shared_ptr<const Part>> parts_;
+};
+
+using SubscriberCountsPtr = std::shared_ptr<const SubscriberCounts>;
+
+}  // namespace henge
