@@ -1,4 +1,4 @@
-// CLIENT: the connections of this node's Redis port.
+// CLIENT: the connections of the Redis ports.
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -8,6 +8,7 @@
 
 #include "absl/strings/ascii.h"
 #include "core/base/text.h"
+#include "node/frontend/resp/member_port.h"
 #include "node/frontend/resp/resp_session.h"
 #include "redis/arguments.h"
 
@@ -36,9 +37,9 @@ std::string LineOfClient(RespSession& session) {
   const ConnectionFacts& facts = session.facts();
   const ClientState& state = session.state();
   const MonotonicTime now = session.port().clock.Now();
-  const std::string flags =
-      absl::StrCat(state.subscriptions.any() ? "P" : "", state.transaction ? "x" : "", session.blocked() ? "b" : "",
-                   state.tracking ? "t" : "", state.monitor ? "O" : "");
+  const std::string flags = absl::StrCat(
+      state.subscriptions.any() ? "P" : "", state.transaction ? "x" : "", session.blocked() ? "b" : "",
+      state.tracking ? "t" : "", state.monitor ? "O" : "", state.no_evict ? "e" : "", state.no_touch ? "T" : "");
   const auto [channels, patterns, sharded] = state.subscriptions.counts;
   std::string user(session.user());
   std::ranges::replace_if(user, std::not_fn(IsVisible), '_');
@@ -62,6 +63,7 @@ struct ClientFilter {
   std::optional<std::string> remote;
   std::optional<std::string> local;
   std::optional<std::string> user;
+  std::optional<int64_t> age_min_s;
   bool spares_caller = true;
 
   // The text of the error reply, or nothing.
@@ -73,6 +75,10 @@ struct ClientFilter {
       if (!std::set<std::string>{"normal", "pubsub", "master", "replica", "slave"}.contains(*type)) {
         return absl::StrCat("ERR Unknown client type '", Echoed(value), "'");
       }
+    } else if (IsWord(name, "maxage")) {
+      age_min_s = ParseRedisInteger(value);
+      if (!age_min_s.has_value()) return "ERR maxage is not an integer or out of range";
+      if (*age_min_s <= 0) return "ERR maxage should be greater than 0";
     } else if (IsWord(name, "addr")) {
       remote = value;
     } else if (IsWord(name, "laddr")) {
@@ -87,11 +93,21 @@ struct ClientFilter {
     return "";
   }
 
+  // The same for several names, each followed by its value.
+  std::string AddAll(const std::vector<std::string>& words) {
+    if (words.size() % 2 != 0) return std::string(kSyntaxError);
+    for (size_t i = 0; i < words.size(); i += 2) {
+      if (std::string error = Add(words[i], words[i + 1]); !error.empty()) return error;
+    }
+    return "";
+  }
+
   bool Matches(RespSession& session) const {
     const auto fits = [](const std::optional<std::string>& wanted, std::string_view is) {
       return !wanted.has_value() || *wanted == is;
     };
     const ConnectionFacts& facts = session.facts();
+    if ((session.port().clock.Now() - facts.opened_at) / std::chrono::seconds(1) < age_min_s.value_or(0)) return false;
     return (ids.empty() || ids.contains(static_cast<int64_t>(facts.id))) && fits(remote, facts.remote) &&
            fits(local, facts.local) && fits(user, session.user()) &&
            fits(type, session.state().subscriptions.any() ? "pubsub" : "normal");
@@ -102,43 +118,34 @@ void AnswerClientList(RespSession& session, CommandWords& words) {
   const bool by_type = words.size() == 4 && IsWord(words[2], "type");
   const bool by_ids = words.size() >= 4 && IsWord(words[2], "id");
   if (words.size() > 2 && !by_type && !by_ids) return session.reply().Error(kSyntaxError);
-  ClientFilter filter;
-  for (size_t i = 3; i < words.size(); ++i) {
-    if (const std::string error = filter.Add(words[2], words[i]); !error.empty()) return session.reply().Error(error);
+  ChannelCall question{.op = ChannelCall::Op::kListClients};
+  for (size_t i = 3; i < words.size(); ++i) question.names.insert(question.names.end(), {words[2], words[i]});
+  if (const std::string error = ClientFilter().AddAll(question.names); !error.empty()) {
+    return session.reply().Error(error);
   }
-  const auto lines = std::make_shared<std::map<uint64_t, std::string>>();
-  const auto describe = [filter, lines](RespSession& other) {
-    if (filter.Matches(other)) lines->emplace(other.facts().id, LineOfClient(other));
-  };
-  session.host().VisitAll(StepOf<RespSession>(describe), session.Await([lines](RespSession& caller) {
+  AskPorts(session, std::move(question), [](RespSession& caller, const PortAnswers& answers) {
     std::string text;
-    for (const auto& [id, line] : *lines) text += line;
+    for (const auto& [member, answer] : answers) {
+      for (const std::string& lines : answer.names) text += lines;
+    }
     caller.reply().Verbatim(text);
-  }));
+  });
 }
 
 void AnswerClientKill(RespSession& session, CommandWords& words) {
   const bool only_address = words.size() == 3;
   if (only_address) words.insert(words.begin() + 2, {"skipme", "no", "addr"});
-  if (words.size() % 2 != 0) return session.reply().Error(kSyntaxError);
+  ChannelCall question{.op = ChannelCall::Op::kKillClients, .session = session.facts().id};
+  question.names.assign(words.begin() + 2, words.end());
   ClientFilter filter;
-  for (size_t i = 2; i < words.size(); i += 2) {
-    const std::string error = filter.Add(words[i], words[i + 1]);
-    if (!error.empty()) return session.reply().Error(error);
-  }
+  if (const std::string error = filter.AddAll(question.names); !error.empty()) return session.reply().Error(error);
   const bool itself = !filter.spares_caller && filter.Matches(session);
-  const auto killed = std::make_shared<int64_t>(itself ? 1 : 0);
-  const auto kill = [filter, killed, id = session.facts().id](RespSession& other) {
-    if (other.facts().id == id || !filter.Matches(other)) return;
-    other.StopWait(ClientWait::Reason::kGone);
-    other.Abort();
-    ++*killed;
-  };
-  session.host().VisitAll(StepOf<RespSession>(kill), session.Await([killed, itself, only_address](RespSession& caller) {
+  AskPorts(session, std::move(question), [itself, only_address](RespSession& caller, const PortAnswers& answers) {
+    const int64_t killed = SumOfCounts(answers) + (itself ? 1 : 0);
     if (itself) caller.End();
-    if (!only_address) return caller.reply().Integer(*killed);
-    *killed > 0 ? caller.reply().Ok() : caller.reply().Error("ERR No such client");
-  }));
+    if (!only_address) return caller.reply().Integer(killed);
+    killed > 0 ? caller.reply().Ok() : caller.reply().Error("ERR No such client");
+  });
 }
 
 void AnswerClientUnblock(RespSession& session, CommandWords& words) {
@@ -152,13 +159,20 @@ void AnswerClientUnblock(RespSession& session, CommandWords& words) {
   }
   const std::optional<int64_t> id = ParseRedisInteger(words[2]);
   if (!id.has_value()) return session.reply().Error(kNotAnInteger);
-  const auto stopped = std::make_shared<bool>(false);
-  const auto stop = [id, fails, stopped](RespSession& other) {
-    if (!std::cmp_equal(other.facts().id, *id) || !other.blocked()) return;
-    *stopped = other.StopWait(fails ? ClientWait::Reason::kError : ClientWait::Reason::kTimeout);
+  ChannelCall question{.op = ChannelCall::Op::kUnblockClient, .session = static_cast<uint64_t>(*id)};
+  if (fails) question.names.emplace_back("error");
+  const auto count = [](RespSession& caller, const PortAnswers& answers) {
+    caller.reply().Integer(SumOfCounts(answers));
   };
-  session.host().VisitAll(StepOf<RespSession>(stop),
-                          session.Await([stopped](RespSession& caller) { caller.reply().Integer(*stopped ? 1 : 0); }));
+  AskPortOfClient(session.port(), std::move(question), session.Await<PortAnswers>(count));
+}
+
+template <bool ClientState::*kSwitch>
+void AnswerClientSwitch(RespSession& session, CommandWords& words) {
+  const bool on = IsWord(words[2], "on");
+  if (!on && !IsWord(words[2], "off")) return session.reply().Error(kSyntaxError);
+  session.state().*kSwitch = on;
+  session.reply().Ok();
 }
 
 void AnswerClientId(RespSession& session, CommandWords&) {
@@ -197,8 +211,8 @@ void AnswerClientReply(RespSession& session, CommandWords& words) {
 
 // clang-format off
 constexpr PortCommand kClientRows[] = {
-    {{"client", -2, "", {}, Role::kNone, "", "The connections of this node."}},
-    {{"client|id", 2, "noscript loading", {}, Role::kNone, "", "The number of this connection on its node."},
+    {{"client", -2, "", {}, Role::kNone, "", "The connections of all nodes."}},
+    {{"client|id", 2, "noscript loading", {}, Role::kNone, "", "The number of this connection in the cluster."},
      AnswerClientId},
     {{"client|info", 2, "noscript loading", {}, Role::kNone, "", "A line about this connection."}, AnswerClientInfo},
     {{"client|getname", 2, "noscript loading", {}, Role::kNone, "", "The name of this connection."},
@@ -209,16 +223,54 @@ constexpr PortCommand kClientRows[] = {
     {{"client|reply", 3, "noscript loading no_multi", {}, Role::kNone, "ON|OFF|SKIP",
       "Leaves out all replies, or the next one."}, AnswerClientReply},
     {{"client|list", -2, "admin noscript loading", {}, Role::kAdmin, "[TYPE type | ID id ...]",
-      "A line about each connection of this node."}, AnswerClientList},
-    {{"client|kill", -3, "admin noscript loading", {}, Role::kAdmin, "address | ID|TYPE|ADDR|LADDR|USER|SKIPME value ...",
-      "Closes the connections of this node that fit all filters."}, AnswerClientKill},
+      "A line about each connection of any node."}, AnswerClientList},
+    {{"client|kill", -3, "admin noscript loading", {}, Role::kAdmin,
+      "address | ID|TYPE|ADDR|LADDR|USER|MAXAGE|SKIPME value ...",
+      "Closes the connections of all nodes that fit all filters."}, AnswerClientKill},
     {{"client|unblock", -3, "admin noscript loading", {}, Role::kAdmin, "id [TIMEOUT|ERROR]",
-      "Ends the blocking command of a connection of this node."}, AnswerClientUnblock},
+      "Ends the blocking command of a connection of any node."}, AnswerClientUnblock},
+    {{"client|no-evict", 3, "admin noscript loading", {}, Role::kAdmin, "ON|OFF",
+      "Makes this connection the last that its node closes for memory."}, AnswerClientSwitch<&ClientState::no_evict>},
+    {{"client|no-touch", 3, "noscript loading", {}, Role::kNone, "ON|OFF",
+      "Keeps this connection's reads from counting as uses of keys."}, AnswerClientSwitch<&ClientState::no_touch>},
     HelpRow("client|help"),
 };
 // clang-format on
 
 }  // namespace
+
+void ListClientsHere(SessionHost& host, const ChannelCall& question, PortAnswerFn done) {
+  ClientFilter filter;
+  if (!filter.AddAll(question.names).empty()) return done({});
+  const auto lines = std::make_shared<std::map<uint64_t, std::string>>();
+  const auto describe = [filter, lines](RespSession& client) {
+    if (filter.Matches(client)) lines->emplace(client.facts().id, LineOfClient(client));
+  };
+  host.VisitAll(StepOf<RespSession>(describe), [lines, done = std::move(done)]() mutable {
+    ChannelAnswer answer;
+    std::string& text = answer.names.emplace_back();
+    for (const auto& [id, line] : *lines) text += line;
+    done(std::move(answer));
+  });
+}
+
+void KillClientsHere(SessionHost& host, const ChannelCall& question, PortAnswerFn done) {
+  ClientFilter filter;
+  if (!filter.AddAll(question.names).empty()) return done({});
+  const auto killed = std::make_shared<uint32_t>(0);
+  const auto kill = [filter, killed, caller = question.session](RespSession& client) {
+    if (client.facts().id == caller || !filter.Matches(client)) return;
+    client.StopWait(ClientWait::Reason::kGone);
+    client.Abort();
+    ++*killed;
+  };
+  host.VisitAll(StepOf<RespSession>(kill), [killed, done = std::move(done)]() mutable { done({.counts = {*killed}}); });
+}
+
+bool UnblockClientHere(RespSession& client, const ChannelCall& question) {
+  return client.blocked() &&
+         client.StopWait(question.names.empty() ? ClientWait::Reason::kTimeout : ClientWait::Reason::kError);
+}
 
 bool NameClient(RespSession& session, const std::string& name) {
   return SetClientLabel(session, "Client names", name, &session.state().name);

@@ -80,6 +80,7 @@ struct ClientTracking {
   bool opted = false;   // by CLIENT CACHING, for the next command
   bool broken = false;  // the connection of `redirect` has ended
   bool tells_broken = false;
+  bool redirecting = false;  // keys are on their way to the connection of `redirect`
   InvalidKeys invalid;
 };
 
@@ -91,6 +92,8 @@ struct ClientState {
   std::string name;
   std::string library;
   std::string library_version;
+  bool no_evict = false;
+  bool no_touch = false;
   std::optional<OpenTransaction> transaction;
   std::shared_ptr<const SlotShare> scanned;  // at the cluster port: what its last SCAN from cursor 0 has covered
   ClientWatches watched;

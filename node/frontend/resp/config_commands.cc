@@ -6,6 +6,7 @@
 #include "core/base/text.h"
 #include "core/model/messages/key_events.h"
 #include "core/model/ring/bucket_changes.h"
+#include "node/frontend/resp/member_port.h"
 #include "node/frontend/resp/resp_session.h"
 #include "redis/arguments.h"
 #include "redis/glob.h"
@@ -115,12 +116,9 @@ void AnswerConfigSet(RespSession& session, CommandWords& words) {
   const auto finish = [changes](RespSession& caller, const absl::Status& stored) {
     if (IsPassing(stored)) return caller.RefuseForNow(stored);
     if (!stored.ok()) return caller.reply().Error(ConfigSetFailure(kKeyEventsSetting, StdText(stored.message())));
-    for (const auto& [name, value] : changes) {
-      if (IsInertSetting(name)) caller.port().settings.Set(name, value);
-      if (name == kSlowThresholdSetting) caller.port().slow_log.SetThreshold(*ParseRedisInteger(value));
-      if (name == kSlowEntriesSetting) caller.port().slow_log.SetCapacity(*ParseRedisInteger(value));
-    }
-    caller.reply().Ok();
+    ChannelCall question{.op = ChannelCall::Op::kConfigure};
+    for (const auto& [name, value] : changes) question.names.insert(question.names.end(), {std::string(name), value});
+    AskPorts(caller, std::move(question), [](RespSession& own, const PortAnswers&) { own.reply().Ok(); });
   };
   const auto events = changes.find(kKeyEventsSetting);
   if (events == changes.end()) return finish(session, absl::OkStatus());
@@ -138,7 +136,7 @@ constexpr PortCommand kConfigRows[] = {
     {{"config|get", -3, "noscript loading", {}, Role::kNone, "pattern [pattern ...]",
       "The settings of Redis that describe this node."}, AnswerConfigGet},
     {{"config|set", -4, "admin noscript", {}, Role::kAdmin, "name value [name value ...]",
-      "Sets notify-keyspace-events for the cluster, and slowlog-* for this node. Encodings have no effect."},
+      "Sets notify-keyspace-events and slowlog-* for the cluster. Encodings have no effect."},
      AnswerConfigSet},
     {{"config|resetstat", 2, "admin noscript loading", {}, Role::kAdmin, "",
       "Lets the counters of this node's INFO begin at 0."}, AnswerConfigResetStat},
@@ -147,6 +145,17 @@ constexpr PortCommand kConfigRows[] = {
 // clang-format on
 
 }  // namespace
+
+void ConfigureHere(PortContext& port, const ChannelCall& question) {
+  for (size_t i = 0; i + 1 < question.names.size(); i += 2) {
+    const std::string& name = question.names[i];
+    const std::optional<int64_t> number = ParseRedisInteger(question.names[i + 1]);
+    if (!number.has_value()) continue;
+    if (IsInertSetting(name)) port.settings.Set(name, question.names[i + 1]);
+    if (name == kSlowThresholdSetting) port.slow_log.SetThreshold(*number);
+    if (name == kSlowEntriesSetting && *number >= 0) port.slow_log.SetCapacity(*number);
+  }
+}
 
 std::span<const PortCommand> ConfigPortCommands() { return kConfigRows; }
 

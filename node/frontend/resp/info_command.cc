@@ -23,8 +23,9 @@ namespace {
 struct InfoPage {
   RespSession& session;
   const NodeFigures& node;
-  const SiteReport& sites;  // empty unless the client wants that section
-  const SlotMap* slots;     // null unless the client wants the keys of this node's slots
+  const SiteReport& sites;        // empty unless the client wants that section
+  const SlotMap* slots;           // null unless the client wants the keys of this node's slots
+  const ClusterSummary& members;  // empty at the cluster port, or if no wanted section covers the cluster
   PortContext& port = session.port();
   const RingPtr ring = port.node.ring();
   const PortStats::Report stats = port.stats.Read();
@@ -32,6 +33,12 @@ struct InfoPage {
 
   void Add(const absl::AlphaNum& name, const absl::AlphaNum& value) {
     absl::StrAppend(&text, name, ":", value, "\r\n");
+  }
+  uint64_t OfAllMembers(uint64_t MemberSummary::*figure, uint64_t of_node) const {
+    if (members.empty()) return of_node;
+    uint64_t sum = 0;
+    for (const auto& [member, summary] : members) sum += summary.*figure;
+    return sum;
   }
   uint64_t Counted(Counter RespFigures::*counter) const {
     return stats.now.figures.*counter - stats.at_reset.figures.*counter;
@@ -54,11 +61,14 @@ void InfoOfServer(InfoPage& page) {
 }
 
 void InfoOfClients(InfoPage& page) {
-  page.Add("connected_clients", uint64_t{page.stats.now.figures.connections});
-  page.Add("maxclients", page.port.options.connections_max);
-  page.Add("blocked_clients", uint64_t{page.stats.now.figures.blocked});
-  page.Add("tracking_clients", page.node.figures.Of("henge_tracking_clients"));
-  page.Add("pubsub_clients", uint64_t{page.port.node.channels().figures().subscribers});
+  const RespFigures& own = page.stats.now.figures;
+  page.Add("connected_clients", page.OfAllMembers(&MemberSummary::clients, own.connections));
+  page.Add("maxclients", page.OfAllMembers(&MemberSummary::clients_max, page.port.options.connections_max));
+  page.Add("blocked_clients", page.OfAllMembers(&MemberSummary::blocked_clients, own.blocked));
+  page.Add("tracking_clients",
+           page.OfAllMembers(&MemberSummary::tracking_clients, page.node.figures.Of("henge_tracking_clients")));
+  page.Add("pubsub_clients",
+           page.OfAllMembers(&MemberSummary::subscribed_clients, page.port.node.channels().figures().subscribers));
 }
 
 void InfoOfMemory(InfoPage& page) {
@@ -92,8 +102,10 @@ void InfoOfStats(InfoPage& page) {
   page.Add("evicted_keys", page.node.figures.Of("henge_cache_evictions_total"));
   page.Add("tracking_total_keys", page.node.figures.Of("henge_tracking_keys"));
   page.Add("evicted_clients", page.Counted(&RespFigures::evicted));
-  page.Add("pubsub_channels", uint64_t{channels.channels});
-  page.Add("pubsub_patterns", uint64_t{channels.patterns});
+  const bool of_node = page.session.at_cluster_port();
+  const SubscriberCountsPtr all = page.port.node.channels().directory().latest();
+  page.Add("pubsub_channels", of_node ? uint64_t{channels.channels} : all->names(ChannelKind::kPlain));
+  page.Add("pubsub_patterns", of_node ? uint64_t{channels.patterns} : all->names(ChannelKind::kPattern));
 }
 
 void InfoOfReplication(InfoPage& page) {
@@ -177,10 +189,15 @@ void InfoOfSites(InfoPage& page) {
   }
 }
 
-// An estimate from the number of this node's copies.
-uint64_t KeysOfOwnSlots(const InfoPage& page, const Bucket& bucket, uint64_t copies) {
+// An estimate from the number of this node's copies. None if there is no key.
+std::optional<uint64_t> KeysOfOwnSlots(const InfoPage& page, const Bucket& bucket) {
+  const auto keys = std::ranges::find(page.node.keys, bucket.id, &BucketKeys::bucket);
+  const uint64_t copies =
+      keys != page.node.keys.end() ? keys->live : page.node.figures.Of("henge_cache_keys", bucket.name);
   const uint64_t owned = SlotsOwnedBy(page.port.node.self(), *page.ring, bucket);
-  return owned == 0 ? 0 : page.slots->own.PartOf(copies * kPartitionCount / owned);
+  const uint64_t live = owned == 0 ? 0 : page.slots->own.PartOf(copies * kPartitionCount / owned);
+  if (live == 0) return std::nullopt;
+  return live;
 }
 
 // The store doesn't count the keys that expire, but exporters drop a line that lacks these fields.
@@ -188,11 +205,10 @@ void InfoOfKeyspace(InfoPage& page) {
   for (int number = 0; number < kRedisDatabases; ++number) {
     const Bucket* bucket = FindDatabase(page.ring->state(), number);
     if (bucket == nullptr || !page.session.MayRead(number)) continue;
-    const auto keys = std::ranges::find(page.node.keys, bucket->id, &BucketKeys::bucket);
-    uint64_t live = keys != page.node.keys.end() ? keys->live : page.node.figures.Of("henge_cache_keys", bucket->name);
-    if (page.slots != nullptr) live = KeysOfOwnSlots(page, *bucket, live);
-    if (live == 0) continue;
-    page.Add(absl::StrCat("db", number), absl::StrCat("keys=", live, ",expires=0,avg_ttl=0"));
+    const std::optional<uint64_t> live =
+        page.slots != nullptr ? KeysOfOwnSlots(page, *bucket) : KeysOfDatabase(page.members, *page.ring, *bucket);
+    if (!live.has_value()) continue;
+    page.Add(absl::StrCat("db", number), absl::StrCat("keys=", *live, ",expires=0,avg_ttl=0"));
   }
 }
 
@@ -203,14 +219,22 @@ struct InfoSection {
 };
 
 constexpr InfoSection kInfoOfSites = {"Sites", InfoOfSites, false};
+constexpr InfoSection kInfoOfClients = {"Clients", InfoOfClients};
+constexpr InfoSection kInfoOfKeyspace = {"Keyspace", InfoOfKeyspace};
 constexpr InfoSection kInfoSections[] = {
-    {"Server", InfoOfServer},     {"Clients", InfoOfClients},
-    {"Memory", InfoOfMemory},     {"Persistence", InfoOfPersistence},
-    {"Stats", InfoOfStats},       {"Replication", InfoOfReplication},
-    {"CPU", InfoOfCpu},           {"Commandstats", InfoOfCommands, false},
-    {"Errorstats", InfoOfErrors}, {"Cluster", InfoOfCluster},
-    {"Henge", InfoOfHenge},       kInfoOfSites,
-    {"Keyspace", InfoOfKeyspace},
+    {"Server", InfoOfServer},
+    kInfoOfClients,
+    {"Memory", InfoOfMemory},
+    {"Persistence", InfoOfPersistence},
+    {"Stats", InfoOfStats},
+    {"Replication", InfoOfReplication},
+    {"CPU", InfoOfCpu},
+    {"Commandstats", InfoOfCommands, false},
+    {"Errorstats", InfoOfErrors},
+    {"Cluster", InfoOfCluster},
+    {"Henge", InfoOfHenge},
+    kInfoOfSites,
+    kInfoOfKeyspace,
 };
 
 bool IsAskedFor(const InfoSection& section, const CommandWords& words) {
@@ -222,12 +246,19 @@ bool IsAskedFor(const InfoSection& section, const CommandWords& words) {
   });
 }
 
-void CollectInfoWith(RespSession& session, CommandWords words, SlotMapPtr slots, SiteReport sites) {
-  auto write = [words = std::move(words), slots = std::move(slots), sites = std::move(sites)](
-                   RespSession& caller, const NodeFigures& figures) {
-    InfoPage page{caller, figures, sites, slots.get()};
+// A call of INFO, with what has been collected for it.
+struct InfoCall {
+  CommandWords words;
+  SlotMapPtr slots;
+  SiteReport sites = {};
+  ClusterSummary members = {};
+};
+
+void CollectInfoOfNode(RespSession& session, InfoCall call) {
+  auto write = [call = std::move(call)](RespSession& caller, const NodeFigures& figures) {
+    InfoPage page{caller, figures, call.sites, call.slots.get(), call.members};
     for (const InfoSection& section : kInfoSections) {
-      if (!IsAskedFor(section, words)) continue;
+      if (!IsAskedFor(section, call.words)) continue;
       absl::StrAppend(&page.text, page.text.empty() ? "" : "\r\n", "# ", section.title, "\r\n");
       section.write(page);
     }
@@ -236,15 +267,29 @@ void CollectInfoWith(RespSession& session, CommandWords words, SlotMapPtr slots,
   session.port().node.CollectFigures(session.Await<NodeFigures>(std::move(write)));
 }
 
+void CollectInfoOfMembers(RespSession& session, InfoCall call) {
+  const bool is_wanted = IsAskedFor(kInfoOfClients, call.words) || IsAskedFor(kInfoOfKeyspace, call.words);
+  if (!is_wanted || session.at_cluster_port()) return CollectInfoOfNode(session, std::move(call));
+  auto then = [call = std::move(call)](RespSession& caller, ClusterSummary members) mutable {
+    call.members = std::move(members);
+    CollectInfoOfNode(caller, std::move(call));
+  };
+  session.port().WithChannels([done = session.Await<ClusterSummary>(std::move(then))](ChannelHub& hub) mutable {
+    hub.questions().Summarize(std::move(done));
+  });
+}
+
 void CollectInfo(RespSession& session, CommandWords words, SlotMapPtr slots) {
-  if (!IsAskedFor(kInfoOfSites, words)) return CollectInfoWith(session, std::move(words), std::move(slots), {});
-  auto then = [words = std::move(words), slots = std::move(slots)](RespSession& caller, SiteReport sites) mutable {
-    CollectInfoWith(caller, std::move(words), std::move(slots), std::move(sites));
+  InfoCall call{std::move(words), std::move(slots)};
+  if (!IsAskedFor(kInfoOfSites, call.words)) return CollectInfoOfMembers(session, std::move(call));
+  auto then = [call = std::move(call)](RespSession& caller, SiteReport sites) mutable {
+    call.sites = std::move(sites);
+    CollectInfoOfMembers(caller, std::move(call));
   };
   session.port().node.LookAtSites(session.Await<SiteReport>(std::move(then)));
 }
 
-// Health checks and connecting clients send INFO, so it must not wait for a silent member.
+// Health checks and connecting clients send INFO, so it must not wait long for a silent member.
 void AnswerInfo(RespSession& session, CommandWords& words) {
   const SlotMapPtr slots = session.at_cluster_port() ? session.port().slots.Last() : nullptr;
   if (!session.at_cluster_port() || slots != nullptr) return CollectInfo(session, std::move(words), slots);
@@ -254,7 +299,14 @@ void AnswerInfo(RespSession& session, CommandWords& words) {
 }
 
 constexpr PortCommand kInfoRows[] = {
-    {{"info", -1, "loading", {}, Role::kNone, "[section ...]", "The state and the counters of this node."}, AnswerInfo},
+    {{"info",
+      -1,
+      "loading",
+      {},
+      Role::kNone,
+      "[section ...]",
+      "The cluster's keys and clients, and this node's counters."},
+     AnswerInfo},
 };
 
 }  // namespace

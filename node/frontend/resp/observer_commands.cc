@@ -1,9 +1,11 @@
-// SLOWLOG and MONITOR: the commands of this node's clients. They show keys and values, so only an administrator sees
+// SLOWLOG and MONITOR: the commands of all nodes' clients. They show keys and values, so only an administrator sees
 // those of other users.
 #include <chrono>
 
+#include <algorithm>
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_format.h"
+#include "node/frontend/resp/member_port.h"
 #include "node/frontend/resp/resp_session.h"
 #include "redis/arguments.h"
 
@@ -11,24 +13,32 @@ namespace henge {
 namespace {
 
 constexpr int64_t kSlowEntriesShown = 10;
+// A monitor asks the other members for their commands after each such pause.
+constexpr Duration kMonitorPollPause = std::chrono::milliseconds(20);
 
-// None: the entries of all users.
-std::optional<std::string> UserOfSlowEntries(RespSession& session) {
-  if (session.IsAdministrator()) return std::nullopt;
-  return std::string(session.user());
+ChannelCall QuestionForSlowEntries(RespSession& session, size_t most) {
+  ChannelCall question{.op = ChannelCall::Op::kListSlowCommands, .sequence = most};
+  if (!session.IsAdministrator()) question.names.emplace_back(session.user());
+  return question;
 }
 
-void AnswerSlowlogGet(RespSession& session, CommandWords& words) {
-  ReplyWriter out = session.reply();
-  if (words.size() > 3) return out.Error(WrongArity("slowlog|get"));
-  const int64_t count = words.size() == 3 ? ParseRedisInteger(words[2]).value_or(INT64_MIN) : kSlowEntriesShown;
-  if (count < -1) return out.Error("ERR count should be greater than or equal to -1");
-  const std::vector<SlowEntry> entries =
-      session.port().slow_log.Newest(count < 0 ? SIZE_MAX : static_cast<size_t>(count), UserOfSlowEntries(session));
+// The logs of all nodes together show no more than one of them holds.
+int64_t SlowEntriesKept(RespSession& session) { return std::min(session.port().slow_log.capacity(), kSlowEntriesMax); }
+
+void WriteSlowEntries(ReplyWriter out, const PortAnswers& answers, size_t most) {
+  std::vector<SlowEntry> entries;
+  for (const auto& [member, answer] : answers) {
+    for (const std::string& bytes : answer.names) {
+      absl::StatusOr<SlowEntry> entry = DecodeMessage<SlowEntry>(bytes, "a slow command");
+      if (entry.ok()) entries.push_back(*std::move(entry));
+    }
+  }
+  std::ranges::stable_sort(entries, std::greater(), &SlowEntry::unix_ms);
+  entries.resize(std::min(entries.size(), most));
   out.Array(entries.size());
   for (const SlowEntry& entry : entries) {
     out.Array(6);
-    for (const int64_t number : {entry.id, entry.unix_s, entry.microseconds}) out.Integer(number);
+    for (const int64_t number : {entry.id, entry.unix_ms / 1000, entry.microseconds}) out.Integer(number);
     out.Array(entry.words.size());
     for (const std::string& word : entry.words) out.Bulk(word);
     out.Bulk(entry.address);
@@ -36,21 +46,66 @@ void AnswerSlowlogGet(RespSession& session, CommandWords& words) {
   }
 }
 
+void AnswerSlowlogGet(RespSession& session, CommandWords& words) {
+  ReplyWriter out = session.reply();
+  if (words.size() > 3) return out.Error(WrongArity("slowlog|get"));
+  const int64_t count = words.size() == 3 ? ParseRedisInteger(words[2]).value_or(INT64_MIN) : kSlowEntriesShown;
+  if (count < -1) return out.Error("ERR count should be greater than or equal to -1");
+  const auto most = static_cast<size_t>(std::min(count < 0 ? INT64_MAX : count, SlowEntriesKept(session)));
+  AskPorts(session, QuestionForSlowEntries(session, most), [most](RespSession& caller, const PortAnswers& answers) {
+    caller.ForgetTimeWaited();
+    WriteSlowEntries(caller.reply(), answers, most);
+  });
+}
+
 void AnswerSlowlogLen(RespSession& session, CommandWords&) {
-  session.reply().Integer(static_cast<int64_t>(session.port().slow_log.Count(UserOfSlowEntries(session))));
+  AskPorts(session, QuestionForSlowEntries(session, 0), [](RespSession& caller, const PortAnswers& answers) {
+    caller.ForgetTimeWaited();
+    caller.reply().Integer(std::min(SumOfCounts(answers), SlowEntriesKept(caller)));
+  });
 }
 
 void AnswerSlowlogReset(RespSession& session, CommandWords&) {
-  session.port().slow_log.Clear();
+  AskPorts(session, {.op = ChannelCall::Op::kResetSlowLog}, [](RespSession& caller, const PortAnswers&) {
+    caller.ForgetTimeWaited();
+    caller.reply().Ok();
+  });
+}
+
+// Brings the commands of the other members into a monitor's mailbox, as long as that exists. Control loop only.
+void PollMonitoredCommands(PortContext& port, SessionHost& host, uint64_t id, const std::weak_ptr<Mailbox>& monitor) {
+  if (monitor.expired()) return;
+  const auto deliver = [&port, &host, id, monitor](PortAnswers answers) {
+    const std::shared_ptr<Mailbox> mailbox = monitor.lock();
+    if (mailbox == nullptr) return;
+    for (auto& [member, answer] : answers) {
+      if (answer.too_many) return host.Evict(id);
+      for (std::string& line : answer.names) {
+        mailbox->Deliver(std::make_shared<const ChannelMessage>(ChannelMessage{.payload = std::move(line)}), nullptr);
+      }
+    }
+    port.node.executor(0).RunAt(port.clock.Now() + kMonitorPollPause,
+                                [&port, &host, id, monitor] { PollMonitoredCommands(port, host, id, monitor); });
+  };
+  port.node.channels().questions().Ask({.op = ChannelCall::Op::kMonitor, .session = id}, std::nullopt, deliver);
+}
+
+void BeginMonitor(RespSession& session, const PortAnswers& /*answers*/) {
+  PortContext& port = session.port();
+  session.state().monitor = session.NewMailbox();
+  port.monitors.Add(session.state().monitor);
   session.reply().Ok();
+  if (session.at_cluster_port()) return;
+  port.node.executor(0).Post(
+      [&port, &host = session.host(), id = session.facts().id, monitor = std::weak_ptr(session.state().monitor)] {
+        PollMonitoredCommands(port, host, id, monitor);
+      });
 }
 
 void AnswerMonitor(RespSession& session, CommandWords&) {
-  std::shared_ptr<Mailbox>& mailbox = session.state().monitor;
-  if (mailbox != nullptr) return;  // Redis, too, has no reply then
-  mailbox = session.NewMailbox();
-  session.port().monitors.Add(mailbox);
-  session.reply().Ok();
+  if (session.state().monitor != nullptr) return;  // Redis, too, has no reply then
+  // The members begin to collect their commands before the client hears OK.
+  AskPorts(session, {.op = ChannelCall::Op::kMonitor, .session = session.facts().id}, BeginMonitor);
 }
 
 void AppendQuotedWord(std::string_view word, std::string* line) {
@@ -72,18 +127,29 @@ void AppendQuotedWord(std::string_view word, std::string* line) {
 
 // clang-format off
 constexpr PortCommand kObserverRows[] = {
-    {{"slowlog", -2, "", {}, Role::kNone, "", "The slow commands of this node. Without the role admin, one's own."}},
+    {{"slowlog", -2, "", {}, Role::kNone, "", "The slow commands of all nodes. Without the role admin, one's own."}},
     {{"slowlog|get", -2, "loading", {}, Role::kNone, "[count]",
-      "The latest slow commands of this node. Without the role admin, those of the same user."}, AnswerSlowlogGet},
+      "The latest slow commands of all nodes. Without the role admin, those of the same user."}, AnswerSlowlogGet},
     {{"slowlog|len", 2, "loading", {}, Role::kNone, "", "Counts them."}, AnswerSlowlogLen},
     {{"slowlog|reset", 2, "admin loading", {}, Role::kAdmin, "", "Drops them."}, AnswerSlowlogReset},
     HelpRow("slowlog|help"),
-    {{"monitor", 1, "admin noscript no_multi", {}, Role::kAdmin, "", "Shows each command that this node receives."},
+    {{"monitor", 1, "admin noscript no_multi", {}, Role::kAdmin, "", "Shows each command that any node receives."},
      AnswerMonitor},
 };
 // clang-format on
 
 }  // namespace
+
+ChannelAnswer ListSlowCommandsHere(PortContext& port, const ChannelCall& question) {
+  std::optional<std::string> user;
+  if (!question.names.empty()) user = question.names.front();
+  ChannelAnswer answer{.counts = {static_cast<uint32_t>(port.slow_log.Count(user))}};
+  for (SlowEntry& entry : port.slow_log.Newest(question.sequence, user)) {
+    entry.id += static_cast<int64_t>(FirstIdOf(port.node.self()));
+    answer.names.push_back(EncodeMessage(entry));
+  }
+  return answer;
+}
 
 void ShowToMonitors(RespSession& session, const PortCall& call) {
   if (!call.error.empty() || call.command->HasFlag("admin") || session.is_stranger()) return;

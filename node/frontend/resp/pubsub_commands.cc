@@ -134,7 +134,8 @@ void AnswerUnsubscribe(RespSession& session, CommandWords& words) {
     SubscriptionSteps steps =
         is_guest ? sentinel.guests().Remove(id, kKind, std::move(names)) : hub.Unsubscribe(id, kKind, std::move(names));
     if (!steps.empty() && steps.back().after == SubscriptionCounts{}) sentinel.RemoveListener(id);
-    done(std::move(steps));
+    hub.directory().AwaitKnown(
+        [done = std::move(done), steps = std::move(steps)]() mutable { done(std::move(steps)); });
   });
 }
 

@@ -12,6 +12,12 @@ namespace {
 
 constexpr Duration kWindDownTime = std::chrono::milliseconds(500);
 
+// Clients of other nodes may still know the ids of the process before this one, so the first id follows the clock.
+uint64_t BaseOfClientIds(PortContext& port) {
+  const auto now_ms = static_cast<uint64_t>(port.clock.WallNow().time_since_epoch().count());
+  return FirstIdOf(port.node.self()) + now_ms % (kIdsOfMember / 10);
+}
+
 SocketPort SocketsOfResp(PortContext& port) {
   return {.tls = port.options.tls,
           .refusal = ErrorReply("ERR max number of clients reached"),
@@ -23,7 +29,8 @@ SocketPort SocketsOfResp(PortContext& port) {
           .open =
               [&port](size_t thread, SessionHost& host, ConnectionFacts facts) {
                 return std::make_unique<RespSession>(port, host, port.stats.OfThread(thread), std::move(facts));
-              }};
+              },
+          .id_base = BaseOfClientIds(port)};
 }
 
 }  // namespace
@@ -33,6 +40,8 @@ RespServer::RespServer(RespOptions options, std::unique_ptr<Listener> listener, 
     : port_{std::move(options), node, clock, unread}, sockets_(SocketsOfResp(port_), std::move(listener), threads) {
   node.channels().Advertise(port_.options.endpoint);
   node.channels().ShareScripts(&port_.scripts);
+  node.channels().questions().AnswerWith(&for_members_);
+  port_.WithChannels([](ChannelHub& hub) { hub.directory().Greet(); });
 }
 
 Duration RespServer::WindDown(Duration patience) {

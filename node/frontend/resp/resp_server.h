@@ -5,6 +5,7 @@
 
 #include <memory>
 
+#include "node/frontend/resp/member_port.h"
 #include "node/frontend/resp/port_context.h"
 #include "node/frontend/sockets/port_server.h"
 
@@ -28,6 +29,7 @@ class RespServer {
  private:
   PortContext port_;
   PortServer sockets_;
+  MemberPort for_members_{port_, sockets_.host()};
 };
 
 }  // namespace henge

@@ -354,6 +354,7 @@ void RespSession::Submit(CommandRequest request) {
   const absl::StatusOr<Visit> visit = port_.node.door().Enter(caller());
   if (!visit.ok()) return End();
   request.protocol = state_.protocol;
+  request.no_touch = state_.no_touch;
   request.client = client();
   request.wait = wait_ != nullptr ? wait_ : presence_;
   const size_t replies = request.transaction ? 1 : request.commands.size();
@@ -447,7 +448,7 @@ void RespSession::LogIfSlow(size_t count, Duration time, bool are_all) {
   for (size_t i = 0; i < count && (is_slow || !are_all) && !running_words_.empty(); ++i) {
     CommandWords words = running_words_.Take();
     if (!is_slow) continue;
-    port_.slow_log.Add({.unix_s = port_.clock.WallNow().time_since_epoch() / std::chrono::seconds(1),
+    port_.slow_log.Add({.unix_ms = port_.clock.WallNow().time_since_epoch().count(),
                         .microseconds = microseconds,
                         .words = std::move(words),
                         .address = facts_.remote,

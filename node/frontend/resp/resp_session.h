@@ -45,6 +45,7 @@ class RespSession final : public PortSession {
   bool Advance(size_t room) override;
   void OnReply(CommandReply reply) override;
   bool blocked() const override { return blocked_; }
+  bool is_spared() const override { return state_.no_evict; }
   bool StopWait(ClientWait::Reason why) override { return wait_ != nullptr && wait_->Stop(why); }
   std::shared_ptr<ClientWait> TakeDelivery() override { return std::exchange(delivery_, nullptr); }
   size_t unsent_bytes_max() const override {

@@ -19,6 +19,10 @@ void AnswerTime(RespSession& session, CommandWords&) {
   out.Bulk(std::to_string((now % std::chrono::seconds(1)).count()));
 }
 
+void AnswerLastSave(RespSession& session, CommandWords&) {
+  session.reply().Integer(session.port().clock.WallNow().time_since_epoch() / std::chrono::seconds(1));
+}
+
 void AnswerRole(RespSession& session, CommandWords&) {
   ReplyWriter out = session.reply();
   if (const std::optional<HostPort> master = ShownMaster(session)) {
@@ -119,7 +123,7 @@ void AnswerWaitSites(RespSession& session, CommandWords& words) {
 
 void AnswerWhoAmI(RespSession& session, CommandWords&) { session.reply().Bulk(session.user()); }
 
-// As a Redis whose latency monitor is turned off, which CONFIG GET says.
+// As a Redis without modules, and whose latency monitor is turned off, which CONFIG GET says.
 void AnswerNoEntries(RespSession& session, CommandWords&) { session.reply().Array(0); }
 void AnswerNoHistograms(RespSession& session, CommandWords&) { session.reply().Map(0); }
 
@@ -144,6 +148,11 @@ constexpr PortCommand kServerRows[] = {
     {{"latency|histogram", -2, "noscript loading", {}, Role::kNone, "[command ...]",
       "Empty: latencies are in the node's metrics."}, AnswerNoHistograms},
     HelpRow("latency|help"),
+    {{"lastsave", 1, "loading fast", {}, Role::kNone, "",
+      "The present time, since each acknowledged write is on disk."}, AnswerLastSave},
+    {{"module", -2, "", {}, Role::kNone, "", "Henge loads no modules."}},
+    {{"module|list", 2, "noscript loading", {}, Role::kNone, "", "Empty: Henge loads no modules."}, AnswerNoEntries},
+    HelpRow("module|help"),
 };
 // clang-format on
 

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include <tuple>
 #include "core/base/time.h"
 #include "node/frontend/resp/client_state.h"
 
@@ -38,12 +39,14 @@ class RunningWords {
 
 struct SlowEntry {
   int64_t id = 0;
-  int64_t unix_s = 0;
+  int64_t unix_ms = 0;
   int64_t microseconds = 0;
   CommandWords words;
   std::string address;
   std::string client_name;
   std::string user;
+
+  static auto Fields(auto& m) { return std::tie(m.id, m.unix_ms, m.microseconds, m.words, m.address, m.client_name); }
 };
 
 // Owned by the PortContext; thread-safe.

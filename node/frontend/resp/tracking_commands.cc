@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "coordinator/watch/key_tracker.h"
+#include "node/frontend/resp/member_port.h"
 #include "node/frontend/resp/resp_session.h"
 #include "redis/arguments.h"
 
@@ -15,6 +16,7 @@ namespace {
 constexpr size_t kTrackingPrefixesMax = 256;
 // Of the keys that wait for a command to end. Beyond it, the client drops all.
 constexpr size_t kInvalidKeyBytesMax = size_t{1} << 20;
+constexpr Duration kRedirectRetryPause = std::chrono::milliseconds(100);
 
 template <class Use>
 void WithTracker(RespSession& session, Use use) {
@@ -22,15 +24,8 @@ void WithTracker(RespSession& session, Use use) {
   node.executor(0).Post([&node, id = session.facts().id, use = std::move(use)]() mutable { use(node.tracker(), id); });
 }
 
-// Runs `use` on the session `id`. Then `done` gets whether there is one, on any thread.
-void VisitClient(RespSession& session, uint64_t id, std::function<void(RespSession&)> use,
-                 absl::AnyInvocable<void(bool)> done) {
-  std::shared_ptr<bool> found(new bool(false),
-                              [done = std::move(done)](bool* result) mutable { done(*std::unique_ptr<bool>(result)); });
-  session.host().Visit(id, StepOf<RespSession>([found = std::move(found), use = std::move(use)](RespSession& other) {
-                         *found = true;
-                         use(other);
-                       }));
+ChannelCall QuestionForListener(RespSession& session, ChannelCall::Op op, int64_t listener) {
+  return {.op = op, .session = static_cast<uint64_t>(listener), .names = {std::string(session.user())}};
 }
 
 void AddInvalid(const std::vector<std::string>& keys, InvalidKeys* invalid) {
@@ -121,14 +116,12 @@ void AnswerTracking(RespSession& session, CommandWords& words) {
       IsWord(words[2], "on") ? ReadTracking(words, session.state().tracking, &wanted) : std::string(kSyntaxError);
   if (!error.empty()) return session.reply().Error(error);
   if (!wanted.redirect.has_value()) return BeginTracking(session, std::move(wanted));
-  // Another user's client must get neither the names of keys nor their load.
-  const auto user = std::make_shared<std::string>();
-  VisitClient(
-      session, static_cast<uint64_t>(*wanted.redirect), [user](RespSession& other) { *user = other.user(); },
-      session.Await<bool>([wanted, user](RespSession& caller, bool found) {
-        if (found && *user == caller.user()) return BeginTracking(caller, wanted);
-        caller.reply().Error("ERR The client ID you want redirect to does not exist");
-      }));
+  const auto begin = [wanted](RespSession& caller, const PortAnswers& answers) {
+    if (SumOfCounts(answers) > 0) return BeginTracking(caller, wanted);
+    caller.reply().Error("ERR The client ID you want redirect to does not exist");
+  };
+  AskPortOfClient(session.port(), QuestionForListener(session, ChannelCall::Op::kFindClient, *wanted.redirect),
+                  session.Await<PortAnswers>(begin));
 }
 
 void AnswerCaching(RespSession& session, CommandWords& words) {
@@ -189,18 +182,34 @@ void PushInvalid(RespSession& session, const InvalidKeys& invalid) {
   for (const std::string& key : invalid.keys) out.Bulk(key);
 }
 
+void EndRedirection(RespSession& session, int64_t to, const PortAnswers& answers) {
+  std::optional<ClientTracking>& tracking = session.state().tracking;
+  if (!tracking.has_value() || tracking->redirect != to) return;
+  tracking->redirecting = false;
+  if (SumOfCounts(answers) > 0) {
+    tracking->broken = false;
+    return;
+  }
+  // The listener may still be there, behind a broken link. It has to drop all keys once it is in reach again.
+  if (answers.empty()) AddInvalid({}, &tracking->invalid);
+  tracking->tells_broken = !answers.empty() || !tracking->broken;
+  tracking->broken = true;
+}
+
 void Redirect(RespSession& session, int64_t to, const InvalidKeys& invalid) {
-  const auto take = [keys = std::vector(invalid.keys.begin(), invalid.keys.end())](RespSession& other) {
-    AddInvalid(keys, &other.state().redirected);
-  };
-  const auto note_broken = [to](RespSession& own) {
-    std::optional<ClientTracking>& tracking = own.state().tracking;
-    if (tracking.has_value() && tracking->redirect == to) tracking->broken = tracking->tells_broken = true;
-  };
-  VisitClient(session, static_cast<uint64_t>(to), take,
-              [&host = session.host(), id = session.facts().id, note_broken](bool found) {
-                if (!found) host.Resume(id, StepOf<RespSession>(note_broken));
-              });
+  session.state().tracking->redirecting = true;
+  ChannelCall question = QuestionForListener(session, ChannelCall::Op::kInvalidate, to);
+  question.names.insert(question.names.end(), invalid.keys.begin(), invalid.keys.end());
+  PortContext& port = session.port();
+  AskPortOfClient(
+      port, std::move(question),
+      [&port, &host = session.host(), id = session.facts().id, to](const PortAnswers& answers) {
+        const auto end = [&host, id, to, answers] {
+          host.Resume(id, StepOf<RespSession>([to, answers](RespSession& own) { EndRedirection(own, to, answers); }));
+        };
+        if (!answers.empty()) return end();
+        port.node.executor(0).RunAt(port.clock.Now() + kRedirectRetryPause, end);
+      });
 }
 
 // clang-format off
@@ -218,6 +227,15 @@ constexpr PortCommand kTrackingRows[] = {
 // clang-format on
 
 }  // namespace
+
+// Another user's client must get neither the names of keys nor their load.
+bool RedirectHere(RespSession& client, const ChannelCall& question) {
+  if (question.names.empty() || question.names.front() != client.user()) return false;
+  if (question.op == ChannelCall::Op::kInvalidate) {
+    AddInvalid({question.names.begin() + 1, question.names.end()}, &client.state().redirected);
+  }
+  return true;
+}
 
 void EndTracking(RespSession& session) {
   if (!std::exchange(session.state().tracking, std::nullopt).has_value()) return;
@@ -259,7 +277,7 @@ void WriteInvalidations(RespSession& session) {
     session.push().Bulk("tracking-redir-broken");
     session.push().Integer(*tracking.redirect);
   }
-  if (!tracking.invalid.any()) return;
+  if (!tracking.invalid.any() || tracking.redirecting) return;
   const InvalidKeys invalid = std::exchange(tracking.invalid, {});
   tracking.redirect.has_value() ? Redirect(session, *tracking.redirect, invalid) : PushInvalid(session, invalid);
 }

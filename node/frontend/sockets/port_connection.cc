@@ -198,6 +198,9 @@ void PortConnection::KeepBounds() {
     return session_->Evict();
   }
   session_->ShrinkInput(kKeptBufferBytes);
+  const bool spared = session_->is_spared();
+  replies_held_.Spare(spared);
+  input_held_.Spare(spared);
   ReportHeld(replies_held_, unsent_bytes_);
   ReportHeld(input_held_, session_->held_bytes());
 }

@@ -60,6 +60,8 @@ PortServer::PortServer(SocketPort port, std::unique_ptr<Listener> listener, cons
 
 PortServer::~PortServer() { Close(); }
 
+SessionHost& PortServer::host() { return *workers_.front(); }
+
 absl::Status PortServer::Start() {
   open_ = true;
   for (size_t i = 0; i < listeners_.size(); ++i) {

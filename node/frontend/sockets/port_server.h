@@ -31,13 +31,15 @@ class PortServer {
   void Close();
   // Any thread.
   void AddFigures(FigureList* sum) const;
+  // For visits to the sessions of all loops.
+  SessionHost& host();
 
  private:
   SocketPort port_;
   Handshaker& handshaker_;
   bool open_ = false;
   std::vector<std::unique_ptr<PortWorker>> workers_;
-  std::atomic<uint64_t> last_id_ = 0;  // of the connections; each listener has a thread
+  std::atomic<uint64_t> last_id_ = port_.id_base;  // of the connections; each listener has a thread
   std::vector<std::unique_ptr<Listener>> listeners_;
 };
 

@@ -79,6 +79,7 @@ struct SocketPort {
   UnreadReplies& input;
   std::function<SocketMetrics(size_t thread)> metrics;
   std::function<std::unique_ptr<PortSession>(size_t thread, SessionHost&, ConnectionFacts)> open;
+  uint64_t id_base = 0;  // the ids of its connections follow this one
 };
 
 class PortSession {
@@ -114,6 +115,8 @@ class PortSession {
   virtual std::shared_ptr<ClientWait> TakeDelivery() { return nullptr; }
   // For a session that writes without being asked.
   virtual size_t unsent_bytes_max() const { return SIZE_MAX; }
+  // If the clients together hold too much memory, it is the last to be closed.
+  virtual bool is_spared() const { return false; }
 
   // The connection takes these bytes away.
   std::string& output() { return output_; }

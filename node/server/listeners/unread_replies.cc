@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -65,18 +66,19 @@ void UnreadReplies::EndSome() {
 void UnreadReplies::EndUntilFree(int64_t free_bytes, uint64_t since) {
   const uint64_t now = changes_.load(std::memory_order_relaxed);
   int64_t excess = free_bytes - Left();
-  std::vector<std::pair<double, Call*>> held;  // bytes times changes
+  std::vector<std::tuple<bool, double, Call*>> held;  // whether it is not spared, and bytes times changes
   for (Call* call : calls_) {
     const int64_t bytes = call->bytes_.load(std::memory_order_relaxed);
     const uint64_t read_at = call->since_.load(std::memory_order_relaxed);
     if (call->ended_) {
       excess -= bytes;  // soon free
     } else if (bytes > 0 && read_at < since && call->end_ != nullptr) {
-      held.emplace_back(static_cast<double>(bytes) * static_cast<double>(now - read_at), call);
+      held.emplace_back(!call->spared_.load(std::memory_order_relaxed),
+                        static_cast<double>(bytes) * static_cast<double>(now - read_at), call);
     }
   }
   std::sort(held.rbegin(), held.rend());
-  for (const auto& [weight, call] : held) {
+  for (const auto& [goes_first, weight, call] : held) {
     if (excess <= 0) return;
     excess -= call->bytes_.load(std::memory_order_relaxed);
     call->ended_ = true;

@@ -96,6 +96,8 @@ class UnreadReplies::Call {
   void KeepBound() {
     if (all_.Left() < 0) all_.EndSome();
   }
+  // A spared call is ended only after all others.
+  void Spare(bool spared) { spared_.store(spared, std::memory_order_relaxed); }
   // `end` is not called any more once this has returned.
   void Over();
 
@@ -106,6 +108,7 @@ class UnreadReplies::Call {
 
   UnreadReplies& all_;
   const EndFn end_;
+  std::atomic<bool> spared_ = false;
   std::atomic<int64_t> bytes_ = 0;
   std::atomic<uint64_t> since_ = 0;  // the last of all_.changes_ at which the client read, or had nothing to read
   bool ended_ = false;               // protected by all_.mutex_
