@@ -12,22 +12,35 @@
 namespace henge {
 namespace {
 
+constexpr size_t kMetaOpaqueBytesMax = 32;
+
 struct MetaCall {
   CommandCall& call;
   const MetaFlags flags;
+  const std::string_view shown;  // the flags by which this command tells of its item
   Keyspace& keys = call.keys;
   const std::string& key = call.key();
   CacheHistory history = {};
+  bool is_new = false;  // the flag N has created the item
 
-  bool Begin(std::string_view allowed) {
+  bool Begin(bool terse = false) {
     if (!keys.is_cache()) return call.Refuse("ERR this command needs a cache: use a bucket made with --kind cache");
-    const char* const error = flags.Check(allowed);
-    return error == nullptr || call.Refuse(error);
+    if (const char* const error = flags.Check()) return call.Refuse(terse ? kTerseFlagError : error);
+    return flags.Token('O').value_or("").size() <= kMetaOpaqueBytesMax ||
+           call.Refuse("CLIENT_ERROR opaque token too long");
   }
   bool exists() const { return keys.TypeOf(key) == KeyType::kString; }
   bool CasDiffers() const { return flags.Has('C') && flags.Number('C') != keys.MarksOf(key).cas; }
+  // For appends and counters, a cas of 0 matches any.
+  bool NonZeroCasDiffers() const { return flags.Number('C') != 0 && CasDiffers(); }
   char Mode(char otherwise) const {
     return flags.Has('M') ? absl::ascii_toupper(flags.Token('M')->front()) : otherwise;
+  }
+
+  bool WasRead() const { return keys.MarksOf(key).was_read || keys.HistoryOf(key).was_read; }
+  void MarkAsRead() {
+    CacheMarks marks = keys.MarksOf(key);
+    if (!std::exchange(marks.was_read, true)) keys.SetMarks(key, marks);
   }
 
   // The key keeps its expiry, and gets a new cas.
@@ -45,10 +58,26 @@ struct MetaCall {
     if (flags.Expiry(letter, keys.now_ms()) != 0) Expire(letter);
   }
 
-  std::optional<std::string> AnswerTo(const std::string& flag) const {
+  // The flags of mg and ma act in their order, so `letter` sees only the lifetimes before it. None comes after all.
+  int64_t ExpiryBefore(std::optional<char> letter) const {
+    int64_t expiry = keys.ExpiresAt(key);
+    for (const std::string& flag : flags.words()) {
+      if (flag[0] == letter) break;
+      if (flag[0] != 'T' && (flag[0] != 'N' || !is_new)) continue;
+      expiry = flags.Expiry(flag[0], keys.now_ms());
+      if (flag[0] == 'N' && expiry == 0) expiry = keys.ExpiresAt(key);  // as in ExpireNew
+    }
+    return expiry;
+  }
+  int64_t SecondsUntil(int64_t expiry) const {
+    return expiry == 0 ? -1 : std::max<int64_t>((expiry - keys.now_ms() + 999) / 1000, 0);
+  }
+
+  std::optional<std::string> AnswerTo(const std::string& flag, bool succeeded) const {
     if (flag[0] == 'O') return flag.substr(1);
     if (flag[0] == 'k') return flags.Has('b') ? absl::Base64Escape(key) + " b" : key;
-    if (!exists()) return std::nullopt;
+    if (!succeeded && flag[0] == 'c' && call.spec.name == "meta.set") return "0";
+    if (!succeeded || !exists() || shown.find(flag[0]) == std::string_view::npos) return std::nullopt;
     switch (flag[0]) {
       case 'c':
         return absl::StrCat(keys.MarksOf(key).cas);
@@ -57,13 +86,13 @@ struct MetaCall {
       case 'f':
         return absl::StrCat(keys.MarksOf(key).flags);
       case 'h':
-        return history.was_read ? "1" : "0";
+        return history.was_read || keys.MarksOf(key).was_read ? "1" : "0";
       case 'l':
         return absl::StrCat(history.idle_s);
       case 's':
         return absl::StrCat(keys.Text(key).size());
       case 't':
-        return absl::StrCat(keys.ExpiresAt(key) == 0 ? -1 : (keys.ExpiresAt(key) - keys.now_ms() + 999) / 1000);
+        return absl::StrCat(SecondsUntil(ExpiryBefore('t')));
       default:
         return std::nullopt;
     }
@@ -72,27 +101,32 @@ struct MetaCall {
   void Answer(std::string_view code, std::string_view more_flags = "") {
     std::string answers;
     for (const std::string& flag : flags.words()) {
-      if (const std::optional<std::string> token = AnswerTo(flag))
+      if (const std::optional<std::string> token = AnswerTo(flag, code == "HD"))
         absl::StrAppend(&answers, " ", flag.substr(0, 1), *token);
     }
-    const bool has_value = code == "HD" && flags.Has('v');
+    bool shows_value = code == "HD" && flags.Has('v') && shown.find('v') != std::string_view::npos;
+    bool has_value = shows_value;
+    // A quiet ma is silent unless it has created its counter. The port drops only a reply that has no value.
+    if (flags.Has('q') && call.spec.name == "meta.incr") {
+      has_value = is_new;
+      shows_value = shows_value && is_new;
+    }
     call.reply.Array(has_value ? 3 : 2);
-    call.reply.Bulk(has_value ? "VA" : code);
+    call.reply.Bulk(shows_value ? "VA" : code);
     call.reply.Bulk(answers.append(more_flags));
     if (has_value) call.reply.Bulk(call.TextOrEmpty(key));
   }
   // A lifetime that is over ends the key only after the reply has shown it.
   void ExpireAndAnswer(std::string_view more_flags = "") {
-    const int64_t expiry = flags.Expiry('T', keys.now_ms());
-    const bool ends = expiry != 0 && expiry <= keys.now_ms();
-    if (!ends) Expire('T');
+    const int64_t expiry = ExpiryBefore(std::nullopt);
     Answer("HD", more_flags);
-    if (ends) call.Remove(key);
+    if (expiry != 0 && expiry <= keys.now_ms()) return call.Remove(key);
+    if (expiry != keys.ExpiresAt(key)) keys.SetExpiry(key, expiry);
   }
 };
 
-MetaCall MetaCallOf(CommandCall& call, size_t first_flag) {
-  return {call, MetaFlags(std::span(call.words).subspan(first_flag))};
+MetaCall MetaCallOf(CommandCall& call, size_t first_flag, std::string_view shown) {
+  return {call, MetaFlags(std::span(call.words).subspan(first_flag)), shown};
 }
 
 // W: this client computes the next value. Z: another one does. X: the value is stale.
@@ -101,12 +135,12 @@ std::string ClaimIfDue(MetaCall& meta) {
   CacheMarks marks = keys.MarksOf(meta.key);
   const std::string stale = marks.stale ? " X" : "";
   if (marks.claimed_until_ms > keys.now_ms()) return " Z" + stale;
-  const int64_t expiry = keys.ExpiresAt(meta.key);
-  const bool ends_soon = expiry != 0 && std::cmp_less(expiry - keys.now_ms(), meta.flags.Number('R') * 1000);
+  const int64_t expiry = meta.ExpiryBefore('R');
+  const bool ends_soon = expiry != 0 && expiry < meta.flags.Expiry('R', keys.now_ms());
   const bool wins = (marks.hidden() || ends_soon) && keys.database().role >= Role::kWrite;
   if (wins) {
     const int64_t until = meta.flags.Expiry('N', keys.now_ms());
-    marks.claimed_until_ms = until == 0 ? INT64_MAX : until;
+    marks.claimed_until_ms = until <= keys.now_ms() ? INT64_MAX : until;
     keys.SetMarks(meta.key, marks);
   }
   return stale + (wins ? " W" : "");
@@ -129,61 +163,73 @@ void RenewClaim(MetaCall& meta) {
 }
 
 void RunMetaGet(CommandCall& call) {
-  MetaCall meta = MetaCallOf(call, 2);
-  if (!meta.Begin(call.spec.role == Role::kWrite ? "bcefhklpqstuvENORT" : "bcefhklpqstuvCENOR")) return;
+  MetaCall meta = MetaCallOf(call, 2, "cefhlstv");
+  if (!meta.Begin()) return;
+  const bool touches = call.spec.role == Role::kWrite;
+  if (meta.flags.Has('T') && !touches) return call.reply.Error("CLIENT_ERROR invalid flag");
   if (!call.FindToWrite(call.key(), KeyType::kString).has_value()) return;
-  if (meta.flags.Has('C')) return RenewClaim(meta);
+  if (meta.flags.Has('C') && meta.flags.Has('N') && !touches) return RenewClaim(meta);
   const CacheMarks marks = call.keys.MarksOf(call.key());
-  const bool is_hidden = meta.flags.Has('p') && marks.hidden();
+  // The commands touch and me read no value, so they find a stale item, too.
+  const bool only_looks = meta.flags.Has('u') && !meta.flags.Has('v');
+  const bool is_hidden = meta.flags.Has('p') && marks.hidden() && !only_looks;
   if (meta.flags.Has('h') || meta.flags.Has('l')) meta.history = call.keys.HistoryOf(call.key());
   if (!meta.flags.Has('u')) call.keys.NoteRead(call.key(), meta.exists() && !is_hidden && !marks.placeholder);
   if (!meta.exists() && meta.flags.Has('N') && call.keys.database().role >= Role::kWrite) {
     meta.Store("", {.placeholder = true});
-    meta.ExpireNew('N');
+    meta.is_new = true;
   }
   if (!meta.exists() || is_hidden) return meta.Answer("EN");
+  const bool is_read = !meta.flags.Has('u') || (touches && meta.flags.Has('p')) || meta.WasRead();
   meta.ExpireAndAnswer(meta.flags.Has('p') ? "" : ClaimIfDue(meta));
+  if (is_read && (touches || call.keys.MarksOf(call.key()) != marks)) meta.MarkAsRead();
 }
 
 void RunMetaSet(CommandCall& call) {
-  MetaCall meta = MetaCallOf(call, 3);
-  if (!meta.Begin("bckqsCEFIMNOT")) return;
+  MetaCall meta = MetaCallOf(call, 3, "cs");
+  if (!meta.Begin()) return;
   const char mode = meta.Mode('S');
   const bool extends = mode == 'A' || mode == 'P';
   if (!extends && mode != 'S' && mode != 'E' && mode != 'R')
     return call.reply.Error("CLIENT_ERROR invalid mode for ms M token");
   if (mode != 'S' && !call.FindToWrite(call.key(), KeyType::kString).has_value()) return;
   const bool exists = meta.exists();
+  if (!exists && meta.flags.Has('C') && (mode == 'S' || mode == 'R')) return meta.Answer("NF");
   if (exists ? mode == 'E' : mode == 'R' || (extends && !meta.flags.Has('N'))) return meta.Answer("NS");
-  if (!exists && meta.flags.Has('C') && mode == 'S') return meta.Answer("NF");
   const CacheMarks old = call.keys.MarksOf(call.key());
   const std::string& value = call.words[2];
   const auto client_flags = static_cast<uint32_t>(meta.flags.Number('F'));
-  if (exists && meta.CasDiffers()) {
-    if (extends || !meta.flags.Has('I') || meta.flags.Number('C') > old.cas) return meta.Answer("EX");
+  std::optional<char> lifetime;
+  if (exists && (extends ? meta.NonZeroCasDiffers() : meta.CasDiffers())) {
+    const uint64_t cas = meta.flags.Number('C');
+    if (extends || !meta.flags.Has('I') || cas == 0 || cas > old.cas) return meta.Answer("EX");
     meta.Store(value, {.claimed_until_ms = old.claimed_until_ms, .flags = client_flags, .stale = true});
   } else if (exists && extends) {
     const std::string text(call.keys.Text(call.key()));
-    meta.Store(mode == 'A' ? text + value : value + text, {.flags = old.flags, .stale = old.stale});
+    meta.Store(mode == 'A' ? text + value : value + text, {.flags = old.flags});
   } else {
     if (call.keys.TypeOf(call.key()) != KeyType::kNone) call.keys.Delete(call.key());
     meta.Store(value, {.flags = client_flags});
-    meta.ExpireNew(extends ? 'N' : 'T');
+    lifetime = extends ? 'N' : 'T';
   }
   call.NotifyWrite(exists, '$', "set");
   meta.Answer("HD");
+  // The reply has the cas even if this ends the item.
+  if (lifetime.has_value()) meta.ExpireNew(*lifetime);
 }
 
 void RunMetaDelete(CommandCall& call) {
-  MetaCall meta = MetaCallOf(call, 2);
-  if (!meta.Begin("bkqxCEIOT")) return;
+  MetaCall meta = MetaCallOf(call, 2, "");
+  if (!meta.Begin(/*terse=*/true)) return;
   if (call.keys.TypeOf(call.key()) == KeyType::kNone) return meta.Answer("NF");
   if (meta.CasDiffers()) return meta.Answer("EX");
   const bool empties = meta.flags.Has('x');
   const CacheMarks old = call.keys.MarksOf(call.key());
   if (meta.exists() && (empties || meta.flags.Has('I'))) {
-    meta.Store(std::string(empties ? "" : call.keys.Text(call.key())),
-               {.flags = empties ? 0 : old.flags, .stale = meta.flags.Has('I'), .placeholder = old.placeholder});
+    meta.Store(std::string(empties ? "" : call.keys.Text(call.key())), {.flags = empties ? 0 : old.flags,
+                                                                        .stale = meta.flags.Has('I'),
+                                                                        .placeholder = old.placeholder,
+                                                                        .was_read = !empties && meta.WasRead()});
     if (meta.flags.Has('I')) meta.Expire('T');
   } else {
     call.Remove(call.key());
@@ -202,8 +248,8 @@ std::optional<uint64_t> ParseCounter(std::string_view text) {
 
 // An increment wraps at 64 bits, and a decrement stops at 0.
 void RunMetaIncr(CommandCall& call) {
-  MetaCall meta = MetaCallOf(call, 2);
-  if (!meta.Begin("bckqtvCDEJMNOT") || !call.FindToWrite(call.key(), KeyType::kString).has_value()) return;
+  MetaCall meta = MetaCallOf(call, 2, "ctv");
+  if (!meta.Begin(/*terse=*/true) || !call.FindToWrite(call.key(), KeyType::kString).has_value()) return;
   const char mode = meta.Mode('I');
   const bool adds = mode == 'I' || mode == '+';
   if (!adds && mode != 'D' && mode != '-') return call.reply.Error("CLIENT_ERROR invalid mode for ma M token");
@@ -211,16 +257,20 @@ void RunMetaIncr(CommandCall& call) {
   if (exists) {
     const std::string_view text = call.keys.Text(call.key());
     // Memcached refuses an empty value before it compares the cas.
-    if (!text.empty() && meta.CasDiffers()) return meta.Answer("EX");
+    if (!text.empty() && meta.NonZeroCasDiffers()) return meta.Answer("EX");
     const std::optional<uint64_t> number = ParseCounter(text);
     if (!number.has_value()) return call.reply.Error("CLIENT_ERROR cannot increment or decrement non-numeric value");
     const uint64_t delta = meta.flags.Number('D', 1);
-    meta.Store(absl::StrCat(adds ? *number + delta : *number - std::min(delta, *number)),
-               call.keys.MarksOf(call.key()));
+    std::string sum = absl::StrCat(adds ? *number + delta : *number - std::min(delta, *number));
+    CacheMarks marks = call.keys.MarksOf(call.key());
+    marks.was_read = meta.WasRead();
+    // In Memcached a counter that gets longer is a new item, which is neither stale nor claimed.
+    if (sum.size() > text.size()) marks = {.flags = marks.flags};
+    meta.Store(std::move(sum), marks);
   } else {
     if (!meta.flags.Has('N')) return meta.Answer("NF");
     meta.Store(absl::StrCat(meta.flags.Number('J')), {});
-    meta.ExpireNew('N');
+    meta.is_new = true;
     if (!meta.exists()) return meta.Answer("NS");
   }
   call.NotifyWrite(exists, '$', "incrby");

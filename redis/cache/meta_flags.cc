@@ -3,32 +3,49 @@
 namespace henge {
 namespace {
 
-constexpr size_t kMetaOpaqueBytesMax = 32;
+// P and L are for proxies, and only Henge has e and p.
+constexpr std::string_view kMetaFlagLetters = "bcefhklpqstuvxCDEFIJLMNOPRT";
 // A greater lifetime is a Unix time.
 constexpr int64_t kMetaRelativeSecondsMax = 30 * 86'400;
 
-bool IsMetaToken(char letter, std::string_view token) {
-  const auto is_one_of = [letter](std::string_view letters) { return letters.find(letter) != std::string_view::npos; };
-  if (is_one_of("CDEJ")) return ParseMetaNumber<uint64_t>(token).has_value();
-  if (is_one_of("FR")) return ParseMetaNumber<uint32_t>(token).has_value();
-  if (is_one_of("NT")) return ParseMetaNumber<int64_t>(token).value_or(INT64_MAX) <= int64_t{UINT32_MAX};
-  if (letter == 'M') return token.size() == 1;
-  return letter == 'O' ? token.size() <= kMetaOpaqueBytesMax : token.empty();
+// Null if the token fits.
+const char* ErrorOfMetaToken(char letter, std::string_view token) {
+  constexpr const char* kBadToken = "CLIENT_ERROR bad token in command line format";
+  const std::string_view number = WithoutPlus(token);
+  switch (letter) {
+    case 'C':
+    case 'E':
+      return ParseMetaNumber<uint64_t>(number) ? nullptr : kBadToken;
+    case 'D':
+      return ParseMetaNumber<uint64_t>(number) ? nullptr : "CLIENT_ERROR invalid numeric delta value";
+    case 'J':
+      return ParseMetaNumber<uint64_t>(number) ? nullptr : "CLIENT_ERROR invalid numeric initial value";
+    case 'F':
+      return ParseMetaNumber<uint32_t>(number) ? nullptr : "CLIENT_ERROR bad command line format";
+    case 'M':
+      return token.size() == 1 ? nullptr : "CLIENT_ERROR incorrect length for M token";
+    case 'N':
+    case 'R':
+    case 'T':
+      return ParseMetaNumber<int64_t>(number).value_or(INT64_MAX) <= int64_t{UINT32_MAX} ? nullptr : kBadToken;
+    default:
+      return nullptr;
+  }
 }
 
 }  // namespace
 
-const char* MetaFlags::Check(std::string_view allowed) const {
+const char* MetaFlags::Check() const {
+  const char* error = nullptr;
   std::string seen;
   for (const std::string_view word : words_) {
     if (word.empty()) return "CLIENT_ERROR invalid flag";
     if (seen.find(word[0]) != std::string::npos) return "CLIENT_ERROR duplicate flag";
     seen += word[0];
-    if (word[0] == 'P' || word[0] == 'L') continue;  // for proxies
-    if (allowed.find(word[0]) == std::string_view::npos) return "CLIENT_ERROR invalid flag";
-    if (!IsMetaToken(word[0], word.substr(1))) return "CLIENT_ERROR bad token in command line format";
+    if (kMetaFlagLetters.find(word[0]) == std::string_view::npos) return "CLIENT_ERROR invalid flag";
+    if (const char* const wrong = ErrorOfMetaToken(word[0], word.substr(1))) error = wrong;
   }
-  return nullptr;
+  return error;
 }
 
 std::optional<std::string_view> MetaFlags::Token(char letter) const {
@@ -39,11 +56,11 @@ std::optional<std::string_view> MetaFlags::Token(char letter) const {
 }
 
 uint64_t MetaFlags::Number(char letter, uint64_t otherwise) const {
-  return ParseMetaNumber<uint64_t>(Token(letter).value_or("")).value_or(otherwise);
+  return ParseMetaNumber<uint64_t>(WithoutPlus(Token(letter).value_or(""))).value_or(otherwise);
 }
 
 int64_t MetaFlags::Expiry(char letter, int64_t now_ms) const {
-  const int64_t seconds = ParseMetaNumber<int64_t>(Token(letter).value_or("")).value_or(0);
+  const int64_t seconds = ParseMetaNumber<int64_t>(WithoutPlus(Token(letter).value_or(""))).value_or(0);
   if (seconds <= 0) return seconds == 0 ? 0 : now_ms;
   return seconds * 1000 + (seconds <= kMetaRelativeSecondsMax ? now_ms : 0);
 }

@@ -10,6 +10,9 @@
 
 namespace henge {
 
+// Memcached's md and ma don't tell what is wrong with their flags.
+inline constexpr char kTerseFlagError[] = "CLIENT_ERROR invalid or duplicate flag";
+
 // Only digits, after a minus if the type has a sign.
 template <class Number>
 std::optional<Number> ParseMetaNumber(std::string_view text) {
@@ -18,14 +21,19 @@ std::optional<Number> ParseMetaNumber(std::string_view text) {
   return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
 }
 
+// Memcached takes a plus before a number.
+inline std::string_view WithoutPlus(std::string_view token) {
+  return token.size() > 1 && token[0] == '+' && token[1] != '-' ? token.substr(1) : token;
+}
+
 // A view of the words.
 class MetaFlags {
  public:
   explicit MetaFlags(std::span<const std::string> words) : words_(words) {}
 
-  // The text of the error if there is a flag that `allowed` lacks, or one twice, or a bad token. Otherwise null, and
-  // the functions below may be used.
-  const char* Check(std::string_view allowed) const;
+  // The text of the error if there is an unknown flag, or one twice, or a bad token. Otherwise null, and the functions
+  // below may be used. As in Memcached, a command ignores the flags of the others.
+  const char* Check() const;
 
   std::span<const std::string> words() const { return words_; }
   bool Has(char letter) const { return Token(letter).has_value(); }

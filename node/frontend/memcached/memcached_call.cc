@@ -20,10 +20,6 @@ using Tokens = std::span<const std::string_view>;
 constexpr char kBadLine[] = "CLIENT_ERROR bad command line format";
 
 MemcachedCall Fixed(std::string text) { return {.text = std::move(text)}; }
-// The classic commands take a plus before a number.
-std::string_view WithoutPlus(std::string_view token) {
-  return token.size() > 1 && token[0] == '+' && token[1] != '-' ? token.substr(1) : token;
-}
 
 std::string Flag(const char* letter, std::string_view token) { return std::string(letter).append(WithoutPlus(token)); }
 
@@ -75,7 +71,7 @@ MemcachedCall StoreCall(Tokens tokens, const char* mode) {
 MemcachedCall MetaCallOfLine(Tokens tokens, const char* command) {
   const bool sets = tokens[0] == "ms";
   const size_t first_flag = sets ? 3 : 2;
-  if (tokens.size() < first_flag) return Fixed(tokens.size() == 1 && tokens[0] == "mg" ? "ERROR" : kBadLine);
+  if (tokens.size() < first_flag) return Fixed(tokens.size() == 1 && tokens[0] != "me" ? "ERROR" : kBadLine);
   const CommandWords flag_words(tokens.begin() + static_cast<ptrdiff_t>(first_flag), tokens.end());
   const MetaFlags flags(flag_words);
   std::string key(tokens[1]);
@@ -83,7 +79,8 @@ MemcachedCall MetaCallOfLine(Tokens tokens, const char* command) {
   const bool gets = tokens[0] == "mg";
   MemcachedCall call =
       OnKey(gets ? Form::kMetaGet : Form::kMeta, gets && flags.Has('T') ? "meta.touch" : command, key, {});
-  if (!decoded) call = Fixed("CLIENT_ERROR error decoding key");
+  const bool is_terse = tokens[0] == "md" || tokens[0] == "ma";
+  if (!decoded) call = Fixed(is_terse ? kTerseFlagError : "CLIENT_ERROR error decoding key");
   if (!call.words.empty() && tokens[0] == "me") {
     return {Form::kDebug, {command, key, "p", "u", "t", "l", "c", "h", "s"}, std::string(tokens[1])};
   }
@@ -167,7 +164,7 @@ std::string ReplyOfMeta(const MemcachedCall& call, const std::string& code, cons
               flags,
               {{"t", "exp="}, {"l", "la="}, {"c", "cas="}, {"h0", "fetch=no"}, {"h1", "fetch=yes"}, {"s", "size="}}));
     default:
-      if (call.quiet && code == (call.form == Form::kMetaGet ? "EN" : "HD")) return "";
+      if (call.quiet && code == (call.form == Form::kMetaGet ? "EN" : "HD") && value.empty()) return "";
       return code == "VA" ? absl::StrCat("VA ", value.size(), flags, "\r\n", value) : code + flags;
   }
 }

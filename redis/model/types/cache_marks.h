@@ -11,6 +11,7 @@ struct CacheMarks {
   uint32_t flags = 0;            // of a Memcached client
   bool stale = false;            // it was invalidated, and is kept for those who would rather not wait
   bool placeholder = false;      // it has no value yet
+  bool was_read = false;         // before a write that Memcached does in place; any write ends the CacheHistory
 
   bool operator==(const CacheMarks&) const = default;
   // Only META.GET shows such a key.

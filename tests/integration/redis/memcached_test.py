@@ -1,5 +1,6 @@
 """Other people's clients on a cache, and the same commands sent to Debian's memcached and to Henge."""
 
+import os
 import random
 import socket
 import struct
@@ -7,6 +8,7 @@ import sys
 import unittest
 from pathlib import Path
 
+from random_meta import ask, comparable_reply, random_meta_command
 from redis_nodes import BUILD, INSTALL_S, TIMEOUT_S, processes, run, three_nodes
 
 from perf.cache_stores import MemcachedServer  # isort: skip
@@ -37,6 +39,8 @@ ODD_COMMANDS = [
     "set k 0 0 1 other\r\nx", "incr k +1", "incr k -1", "incr k", "stats sizes", "stats reset", "stats extstore",
     "stats other", "flush_all x", "flush_all -1", "flush_all 00", "verbosity", "verbosity x", "mn x",
     "get", "mg", "mg k zz", "ms k", "ms k x", "mg k Tx", "ms k 1 MX\r\nx", "GET k", "",
+    "ms", "md", "ma", "ms absent 1 MR C5\r\nx", "md k I\r\nappend k 0 0 1\r\n2\r\nmg k v\r\nget k", "md *** b",
+    "mg k O" + "x" * 40, "md k O" + "x" * 40, "mg k T100 R-1", "mg k T100 R2592001",
     *(f"set k 0 0 {len(value)}\r\n{value}\r\nincr k 1" for value in (" 5 ", "99 ", "+05", "5 x", "5x", "", "-5"))]
 
 
@@ -104,6 +108,22 @@ class MemcachedTest(unittest.TestCase):
             for command in ODD_COMMANDS:
                 commands = ["set k 0 0 1\r\n1", command]
                 self.assertEqual(dialogue(self.port, commands), dialogue(theirs.port, commands), command)
+
+    def test_random_flags_of_meta_commands(self) -> None:
+        """SEEDS="7 8 9" tries other commands."""
+        folder = self.enterContext(processes.scratch_folder("henge-memcached"))
+        ports = self.port, self.enterContext(MemcachedServer(folder, BUILD, 64)).port
+        links = [self.enterContext(socket.create_connection(("127.0.0.1", port), TIMEOUT_S)) for port in ports]
+        servers = [self.enterContext(link.makefile("rwb")) for link in links]
+        for seed in os.environ.get("SEEDS", "1 2 3").split():
+            draw = random.Random(seed)
+            for server in servers:
+                ask(server, "ms a 0\r\n\r\nmd a\r\nmd b")  # From here on, no cas is 1.
+            commands = [random_meta_command(draw) for _ in range(2000)]
+            with self.subTest(seed=seed):
+                for i, command in enumerate(commands):
+                    got, wanted = (comparable_reply(server, command) for server in servers)
+                    self.assertEqual(got, wanted, commands[max(0, i - 8):i + 1])
 
     def test_binary_replies_equal_those_of_memcached(self):
         draw = random.Random(1)
