@@ -247,6 +247,12 @@ std::string StateWithSplitsPaused() {
   return PauseSplits(*ClusterState::Decode(SplittingState()), /*paused=*/true)->Encode();
 }
 
+std::string StateWithExchanges() {
+  ClusterState state = *ClusterState::Decode(StateWithTablets());
+  for (Bucket& bucket : state.buckets) bucket.exchange = bucket.typed ? 300 : 0;
+  return state.Encode();
+}
+
 std::string TabletCountsNote() {
   TabletCounts::Counts changed;
   TabletCounts().Apply(KeyInTablet(PartitionId(300), BucketId(2), "key"), {{KeyKind(), KeyKind::Lasting()}, 200},
@@ -306,6 +312,7 @@ constexpr GoldenFormat kFormats[] = {
     {"state-tablets", StateWithTablets, DecodeAndEncode<ClusterState>},
     {"state-split", SplittingState, DecodeAndEncode<ClusterState>},
     {"state-splits-paused", StateWithSplitsPaused, DecodeAndEncode<ClusterState>},
+    {"state-exchanges", StateWithExchanges, DecodeAndEncode<ClusterState>},
     {"tablet-counts", TabletCountsNote, MadeAgain<TabletCountsNote>},
     {"tablet-key", TabletKeyBytes, MadeAgain<TabletKeyBytes>},
 };

@@ -147,6 +147,20 @@ TEST_P(MergeScenario, AFieldThatOneSideHasRenewedOutlastsItsExpiryOnTheOther) {
             "*4\r\n:-1\r\n:-1\r\n:-1\r\n:-2\r\n");
 }
 
+TEST_P(MergeScenario, T53AckedSparesAnEntryThatTheOtherSideHasAddedBehindTheCursor) {
+  Run(owners_[0], "XGROUP CREATE x g 0 MKSTREAM");
+  Split();
+  Run(going_on_, "XADD x 1-1 unread v");
+  Run(ending_, "XADD x 2-1 done v");
+  Run(ending_, "XREADGROUP GROUP g c STREAMS x >");
+  Run(ending_, "XACKDEL x g ACKED IDS 1 2-1");
+  Heal();
+  EXPECT_EQ(Run(ending_, "XTRIM x MAXLEN 0 ACKED"), "0");
+  EXPECT_EQ(Run(ending_, "XLEN x"), "1");
+  Run(ending_, "XREADGROUP GROUP g c NOACK STREAMS x >");
+  EXPECT_EQ(Run(ending_, "XTRIM x MAXLEN 0 ACKED"), "1");
+}
+
 TEST_P(MergeScenario, ThePiecesOfAStringMergeEachByItself) {
   const std::string far = absl::StrCat(members_ * 100'000);
   Run(owners_[0], "SETBIT b 7 1");
