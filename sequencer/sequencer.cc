@@ -42,6 +42,8 @@ void Sequencer::Vote(MemberId from, VoteRequest&& request, MonotonicTime deadlin
 
 void Sequencer::UpdateRing(RingPtr ring) {
   const auto has_gone = [&ring](const Bucket& bucket) {
+    const Bucket* const present = ring->state().FindBucket(bucket.id);
+    if (present != nullptr && present->exchange != bucket.exchange) return true;
     return bucket.typed && (ring->state().IsDropped(bucket.id) || HasSplitSince(ring->state(), bucket));
   };
   const bool bucket_has_gone = std::ranges::any_of(parts_->core.ring->state().buckets, has_gone);

@@ -205,6 +205,8 @@ std::string RespSession::CheckState(const PortCall& call) {
     if (!IsOpenToGuest(*this, call)) return CheckRole(command, state_.database);
     may_stay_ = true;
   }
+  // A cluster client might send it to each node.
+  if (at_cluster_port() && command.spec.name == "swapdb") return "ERR SWAPDB is not allowed in cluster mode";
   if (state_.transaction.has_value() && command.HasFlag("no_multi")) {
     return "ERR Command not allowed inside a transaction";
   }
