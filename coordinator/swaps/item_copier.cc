@@ -44,7 +44,7 @@ bool AddNewestItems(std::vector<SwapAnswer> answers, size_t quorum, std::vector<
       if (item.ballot != newest->ballot) agree = false;
       if (item.ballot > newest->ballot) newest = &item;
     }
-    if (holders < quorum) newest->bytes.clear();
+    if (holders < quorum) *newest = {newest->key};
     items->push_back(std::move(*newest));
   }
   return agree;
@@ -93,15 +93,43 @@ Task<absl::Status> ItemCopier::SendPage() {
 Task<absl::Status> ItemCopier::CopyChanged(ChangedKeys* keys, MonotonicTime latest) {
   absl::StatusOr<std::vector<CopiedKey>> items = co_await Read(keys, plan_.StepDeadline(latest));
   if (!items.ok()) co_return items.status();
-  std::vector<RecordKey> read;
-  for (const CopiedKey& item : *items) read.push_back(item.key);
-  Task<absl::Status> sending = Send(*std::move(items), plan_.StepDeadline(latest));
+  if (std::ranges::none_of(*items, [keys](const CopiedKey& item) { return keys->contains(item.key); }))
+    co_return absl::DataLossError("an owner has answered without the items");
+  std::vector<CopiedKey> steps;
+  for (CopiedKey& item : *items) {
+    if (BeginStep(&item)) steps.push_back(std::move(item));
+  }
+  Task<absl::Status> sending = Send(steps, plan_.StepDeadline(latest));
   if (absl::Status sent = co_await sending; !sent.ok()) co_return sent;
-  size_t count = 0;
-  for (const RecordKey& key : read) count += keys->erase(key);
-  if (count == 0) co_return absl::DataLossError("an owner has answered without the items");
-  progress_.records += count;
+  for (const CopiedKey& item : steps) {
+    if (EndStep(item)) progress_.records += keys->erase(item.key);
+  }
   co_return absl::OkStatus();
+}
+
+// T64: only within one term does each copy follow from all that have a lower ballot.
+bool ItemCopier::BeginStep(CopiedKey* item) {
+  const auto found = passes_.find(item->key);
+  if (found == passes_.end()) return true;
+  Pass& pass = found->second;
+  const bool is_whole = item->patch.count == 0;
+  if (is_whole || item->ballot < pass.newest || TermOf(item->ballot) != TermOf(pass.newest)) {
+    passes_.erase(found);
+    return is_whole;
+  }
+  item->patch.base = std::exchange(pass.newest, item->ballot);
+  return true;
+}
+
+bool ItemCopier::EndStep(const CopiedKey& item) {
+  const bool is_last = item.next_page >= item.patch.count;
+  if (is_last && !passes_.contains(item.key)) return true;
+  Pass& pass = passes_[item.key];
+  if (pass.next_page == 0) pass.begun = item.ballot;
+  if (is_last) pass.since = pass.begun;
+  pass.newest = item.ballot;
+  pass.next_page = is_last ? 0 : item.next_page;
+  return is_last;
 }
 
 Task<absl::StatusOr<std::vector<CopiedKey>>> ItemCopier::Read(const ChangedKeys* keys, MonotonicTime deadline) {
@@ -111,8 +139,11 @@ Task<absl::StatusOr<std::vector<CopiedKey>>> ItemCopier::Read(const ChangedKeys*
     const PartitionId partition = at->first.partition;
     SwapCall call = plan_.Call(SwapStep::kItems);
     call.partition = partition;
-    for (; left > 0 && at != keys->end() && at->first.partition == partition; ++at, --left)
-      call.copies.push_back({at->first});
+    for (; left > 0 && at != keys->end() && at->first.partition == partition; ++at, --left) {
+      const auto found = passes_.find(at->first);
+      const Pass pass = found == passes_.end() ? Pass() : found->second;
+      call.copies.push_back({.key = at->first, .patch = {.base = pass.since}, .next_page = pass.next_page});
+    }
     Calls& calls = reads.emplace_back(partition, Calls()).second;
     for (const MemberId owner : plan_.first_ring->Owners(partition)) calls.push_back(parts_.Ask(owner, call, deadline));
   }

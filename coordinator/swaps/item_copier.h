@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <vector>
 
+#include <map>
 #include "coordinator/scan/scan_cursor.h"
 #include "coordinator/swaps/key_copier.h"
 
@@ -27,6 +28,19 @@ class ItemCopier : public KeyCopier {
 
  private:
   using Calls = std::vector<Completion<absl::StatusOr<SwapAnswer>>>;
+  // A large collection is copied in passes of several steps. Each takes the pages that have changed since the one
+  // before began, so the last one is short.
+  struct Pass {
+    uint64_t since = 0;
+    uint64_t begun = 0;   // the ballot of its first step
+    uint64_t newest = 0;  // no target has a page of a later ballot
+    uint32_t next_page = 0;
+  };
+
+  // Before the item is sent. False if its pages don't fit those that the targets have; its copy then begins again.
+  bool BeginStep(CopiedKey* item);
+  // After all targets have it. Returns whether the key is copied.
+  bool EndStep(const CopiedKey& item);
 
   Completion<absl::StatusOr<SwapAnswer>> AskToSettle(PartitionId partition, uint64_t pause,
                                                      MonotonicTime deadline) const;
@@ -39,6 +53,7 @@ class ItemCopier : public KeyCopier {
   ConversionProgress& progress_;
   uint32_t segments_ = 0;  // that are listed, in the order of the plan's partitions
   ChangedKeys listed_;
+  std::map<RecordKey, Pass> passes_;
   uint64_t stores_ = 0;
 };
 

@@ -64,6 +64,8 @@ inline constexpr ReleaseLevel kLevelOfSiteCuts{5};
 
 // From this level on, a bucket may have tablets of several slots, and any placement may be converted into any other.
 inline constexpr ReleaseLevel kLevelOfTablets{5};
+// The large collections of a cache travel in pages, and a cache has long jobs.
+inline constexpr ReleaseLevel kLevelOfCachePages{5};
 // From this level on, members tell each other about their Redis clients and subscribers, and a job may ask that its
 // keys don't count as used.
 inline constexpr ReleaseLevel kLevelOfSharedClients{5};

@@ -50,6 +50,10 @@ void CacheHolder::UpdateRing(RingPtr ring) {
 void CacheHolder::Add(const Bucket& bucket) {
   if (process_ == 0) process_ = memory_->Process(env_.random.Next64());
   const auto on_loss = [this, id = bucket.id](CacheTable::Loss loss, PartitionId partition, std::string_view key) {
+    if (loss == CacheTable::Loss::kPagesFreed) {
+      if (on_pages_freed_ != nullptr) on_pages_freed_({partition, id, std::string(key)});
+      return;
+    }
     CacheMetrics& metrics = caches_.at(id).metrics;
     ++(loss == CacheTable::Loss::kEvicted ? metrics.evictions : metrics.expired);
     on_change_(partition, id, key);
@@ -75,7 +79,9 @@ void CacheHolder::EmptyMovedPartitions(const Ring& before) {
 void CacheHolder::Tidy() {
   bool busy = false;
   for (auto& [bucket, cache] : caches_) busy = cache.table.Tidy(now()) || busy;
-  std::erase_if(caches_, [](const auto& one) { return one.second.dropped && one.second.table.size() == 0; });
+  std::erase_if(caches_, [](const auto& one) {
+    return one.second.dropped && one.second.table.size() == 0 && one.second.runs == 0;
+  });
   tidies_ = !caches_.empty();
   if (tidies_)
     env_.executor.RunAt(env_.clock.Now() + (busy ? kBusyCacheTidyPause : kCacheTidyPause), [this] { Tidy(); });
@@ -100,17 +106,35 @@ absl::Status CacheHolder::CheckKnows(const CacheBatch& batch) const {
 }
 
 void CacheHolder::Take(PartitionId partition, const CacheBatch& batch, bool trusted) {
+  const bool is_owner = trusted && ring_->IsOwner(partition, self_);
+  CacheKeys incomplete;
   for (const CacheWrites& writes : batch.writes) {
     HeldCache* const cache = Of(writes.bucket);
     if (cache == nullptr || ring_->state().IsDropped(writes.bucket, partition)) continue;
-    const bool stores =
-        trusted && ring_->IsOwner(partition, self_) && std::ranges::count(batch.processes, process_) > 0;
+    const bool stores = is_owner && std::ranges::count(batch.processes, process_) > 0;
     cache->table.Take(partition, batch.ballot, writes, stores, now());
     if (writes.flushes) on_change_(partition, writes.bucket, "");
     for (const CacheChange& change : writes.changes) {
       if (change.is_new) on_change_(partition, writes.bucket, change.key);
+      if (is_owner && change.patch.count > 0 && cache->table.Find(partition, change.key) == nullptr)
+        incomplete.keys.push_back({{partition, writes.bucket, change.key}, batch.ballot});
     }
   }
+  if (!incomplete.keys.empty()) incomplete_[partition] = std::move(incomplete);
+}
+
+std::string CacheHolder::TakeAnswer(PartitionId partition) {
+  const auto noted = incomplete_.extract(partition);
+  return noted.empty() ? std::string() : std::string(kLacksPages) + noted.mapped().Encode();
+}
+
+CachePatch CacheHolder::PagesOf(const CachePageQuestion& question) {
+  HeldCache* const cache = Of(question.key.bucket);
+  if (cache == nullptr || question.holder != self_) return {};
+  const CacheEntry* const entry = cache->table.Find(question.key.partition, question.key.key);
+  if (entry == nullptr || entry->ballot != question.ballot || entry->pages() == nullptr) return {};
+  uint32_t next = question.first;
+  return entry->pages()->Read(/*since=*/0, &next, cache->table.step_bytes());
 }
 
 CacheCopy CacheHolder::CopyOf(const CacheKeys::Key& key, Term term) {
@@ -145,14 +169,20 @@ std::vector<CopiedKey> CacheHolder::ReadItems(BucketId bucket, std::span<const C
   std::vector<CopiedKey> items;
   const CacheTick tick = now().tick;
   for (size_t bytes = 0; cache != nullptr && items.size() < keys.size() && bytes < kItemBytesOfAnswer;) {
-    const RecordKey& key = keys[items.size()].key;
+    const CopiedKey& asked = keys[items.size()];
+    const RecordKey& key = asked.key;
     if (const CacheEntry* const entry = cache->table.Find(key.partition, key.key); entry != nullptr) {
       items.push_back({key, std::string(entry->item()), entry->ballot, entry->expires_at_ms, tick - entry->used,
                        entry->FrequencyAt(tick)});
+      if (entry->pages() != nullptr) {
+        CopiedKey& item = items.back();
+        item.next_page = asked.next_page;
+        item.patch = entry->pages()->Read(asked.patch.base, &item.next_page, cache->table.step_bytes());
+      }
     } else {
       items.push_back({key});
     }
-    bytes += key.key.size() + items.back().bytes.size();
+    bytes += key.key.size() + items.back().bytes.size() + items.back().patch.bytes();
   }
   return items;
 }
@@ -161,10 +191,12 @@ void CacheHolder::StoreItems(BucketId bucket, PartitionId target, std::span<Copi
   HeldCache* const cache = Of(bucket);
   if (cache == nullptr) return;
   CacheWrites writes{bucket};
-  for (CopiedKey& item : items)
-    writes.changes.push_back({item.key.key, std::move(item.bytes), item.expires_at_ms, item.frequency});
+  for (CopiedKey& item : items) {
+    writes.changes.push_back({item.key.key, std::move(item.bytes), item.expires_at_ms, item.frequency, /*is_new=*/true,
+                              std::move(item.patch)});
+  }
   const CacheTime time = now();
-  if (!cache->table.TakeCopies(target, writes, time)) return;
+  if (!cache->table.TakeCopies(target, std::move(writes), time)) return;
   for (const CopiedKey& item : items) {
     CacheEntry* const entry = cache->table.Find(target, item.key.key);
     if (entry != nullptr) entry->used = entry->shared = time.tick - item.idle_ticks;

@@ -39,6 +39,7 @@ struct HeldCache {
   CacheMetrics metrics;
   CacheTable table;
   bool dropped = false;  // its memory is being freed
+  int runs = 0;          // of jobs that point to it. It outlives them
 };
 
 class CacheHolder {
@@ -52,6 +53,8 @@ class CacheHolder {
   // Before the first request. Without this call it holds no cache.
   void Start(std::shared_ptr<CacheMemory> memory, ChangeFn on_change);
   void UpdateRing(RingPtr ring);
+  // `freed` hears of each collection in pages that leaves a table. It may be null.
+  void OnPagesFreed(std::function<void(const RecordKey&)> freed) { on_pages_freed_ = std::move(freed); }
 
   // Null unless the cluster state has such a cache. Valid until the next wait.
   HeldCache* Of(BucketId bucket);
@@ -63,7 +66,10 @@ class CacheHolder {
   absl::Status CheckKnows(const CacheBatch& batch) const;
   // `trusted`: it has this node's layout, and this node has lost no promise.
   void Take(PartitionId partition, const CacheBatch& batch, bool trusted);
+  // The body of the answer to that batch: empty, or as kLacksPages says.
+  std::string TakeAnswer(PartitionId partition);
   CacheCopy CopyOf(const CacheKeys::Key& key, Term term);
+  CachePatch PagesOf(const CachePageQuestion& question);
   void Touch(const CacheKeys& used);
 
   CacheContents Answer(const CacheQuestion& question);
@@ -85,6 +91,8 @@ class CacheHolder {
   RingPtr ring_;
   std::shared_ptr<CacheMemory> memory_;
   ChangeFn on_change_;
+  std::function<void(const RecordKey&)> on_pages_freed_;
+  std::map<PartitionId, CacheKeys> incomplete_;  // after the last batch, until it is answered
   uint64_t process_ = 0;
   std::map<BucketId, HeldCache> caches_;
   bool tidies_ = false;

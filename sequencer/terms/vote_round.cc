@@ -135,6 +135,8 @@ void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply>&& reply) {
   Holder& holder = holders_[index];
   if (index != 0 && reply.ok()) core_.processes.Note(holder.member, reply->process);
   if (wishes_.previous && reply.ok() && reply->granted && reply->object == kLacksPrevious) return SendPrevious(index);
+  if (wishes_.lacks_pages && reply.ok() && reply->object.starts_with(kLacksPages))
+    wishes_.lacks_pages(std::string_view(reply->object).substr(kLacksPages.size()));
   if (index == 0 && wishes_.own_answer) std::exchange(wishes_.own_answer, nullptr)(reply.ok() && reply->granted);
   if (index != 0 && !reply.ok() && holder.state != State::kAgreed && wishes_.missed) wishes_.missed(holder.member);
   if (finished_ || holder.state == State::kAgreed) return;
@@ -157,7 +159,7 @@ void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply>&& reply) {
     holder.whole = reply->whole;
     const VoteKind kind = request_.kind;
     if (kind == VoteKind::kRead || kind == VoteKind::kLoad || kind == VoteKind::kRecall || kind == VoteKind::kReport ||
-        kind == VoteKind::kFetch) {
+        kind == VoteKind::kFetch || kind == VoteKind::kFetchPages) {
       votes_.answers.push_back({holder.member, *std::move(reply)});
     }
     if (index == 0) OnOwnAgreement();

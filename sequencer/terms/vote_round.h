@@ -28,7 +28,7 @@ struct Votes {
   RingPtr ring;         // by which they were counted
   uint32_t agreed = 0;
   Term promised;                // the newest that any holder has named
-  std::vector<Answer> answers;  // to a kRead, kLoad, kRecall, kReport or kFetch, of those that agreed
+  std::vector<Answer> answers;  // to a kRead, kLoad, kRecall, kReport, kFetch or kFetchPages, of those that agreed
   bool refused = false;         // a holder follows another sequencer
   std::vector<MemberId> heard;  // that have answered a kAsk
 };
@@ -43,6 +43,9 @@ struct RoundWishes {
   absl::AnyInvocable<void(MemberId holder)> missed = {};
   // For a kEntry: the body of a kSettle, for a holder that lacks the batch before. It agrees once it has applied that.
   absl::AnyInvocable<std::string()> previous = {};
+  // For a batch: gets what follows kLacksPages in each such answer, before `own_answer`, and also after the round's
+  // end.
+  absl::AnyInvocable<void(std::string_view keys)> lacks_pages = {};
 };
 
 class VoteRound : public std::enable_shared_from_this<VoteRound> {

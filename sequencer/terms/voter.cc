@@ -161,6 +161,7 @@ void Voter::Decide(Vote&& vote) {
   if (request.kind == VoteKind::kReport) return StorePromise(std::move(vote), &Voter::Report);
   if (request.kind == VoteKind::kEntry) return StorePromise(std::move(vote), &Voter::TakeEntry);
   if (request.kind == VoteKind::kFetch) return StorePromise(std::move(vote), &Voter::Fetch);
+  if (request.kind == VoteKind::kFetchPages) return FetchPages(std::move(vote));
   if (request.kind == VoteKind::kTouch) return Touch(std::move(vote));
   // After a restart, only the promise keeps an earlier term from filling a cache (T26).
   if (request.kind == VoteKind::kBatch && caches_.process() != 0) return StorePromise(std::move(vote), &Voter::Take);

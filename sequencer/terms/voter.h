@@ -84,6 +84,7 @@ class Voter {
   void Take(Vote&& vote);
   void Recall(Vote&& vote);
   void Fetch(Vote&& vote);
+  void FetchPages(Vote&& vote);
   void Touch(Vote&& vote);
   bool Follows(const Vote& vote) const;
   void AnswerWith(Vote&& vote, std::string body);

@@ -49,7 +49,9 @@ void Voter::Load(Vote&& vote) {
 
 void Voter::AnswerWrite(Vote&& vote, const absl::Status& stored) {
   if (!stored.ok() && Follows(vote)) return vote.done(stored);
-  vote.done(ReplyTo(vote, Follows(vote)));
+  VoteReply reply = ReplyTo(vote, Follows(vote));
+  reply.object = caches_.TakeAnswer(vote.request.key.partition);
+  vote.done(std::move(reply));
 }
 
 absl::StatusOr<Voter::Admission> Voter::AdmissionOf(const Vote& vote, RecordBatch batch, std::vector<RecordKey> keys) {
@@ -106,6 +108,12 @@ void Voter::Fetch(Vote&& vote) {
     bytes += reply.copies.emplace_back(caches_.CopyOf(asked->keys[i], vote.request.term)).item.size();
   }
   AnswerWith(std::move(vote), reply.Encode());
+}
+
+void Voter::FetchPages(Vote&& vote) {
+  const absl::StatusOr<CachePageQuestion> question = CachePageQuestion::Decode(vote.request.object);
+  if (!question.ok()) return vote.done(question.status());
+  AnswerWith(std::move(vote), caches_.PagesOf(*question).Encode());
 }
 
 void Voter::Touch(Vote&& vote) {

@@ -30,10 +30,9 @@ std::string CollectionTooLarge(size_t bytes_max, const char* remedy) {
                       ", or raise limits.collection_memory");
 }
 
-// Without a majority no other owner could learn of a long job in time (T46).
 RunLength LengthOfRun(const Tenure& tenure, const CommandJob& job, bool of_cache, bool pauses) {
   if (pauses) return RunLength::kLong;
-  return tenure.uses_entries() && !of_cache && !job.is_long ? RunLength::kShort : RunLength::kOnly;
+  return tenure.RunsLongJobs(of_cache) && !job.is_long ? RunLength::kShort : RunLength::kOnly;
 }
 
 }  // namespace
@@ -54,9 +53,11 @@ JobKeyspace::JobKeyspace(Tenure& tenure, const CommandJob& job, int64_t now_ms, 
       length_(LengthOfRun(tenure, job, cache_ != nullptr, pause_ != nullptr)),
       news_(tenure.keys.news()) {
   used_.reserve(job.commands.size());
+  if (is_cache()) ++cache_->runs;
 }
 
 JobKeyspace::~JobKeyspace() {
+  if (is_cache()) --cache_->runs;
   for (const Use& use : used_) {
     if (use.key->collection != nullptr) use.key->collection->Keep();
   }
@@ -242,7 +243,7 @@ LoadedKey& JobKeyspace::Find(std::string_view key) {
 LoadedKey& JobKeyspace::UseNamedKey() {
   const LoadedKeyPtr& found = tenure_.keys.Of(name_, tenure_.id());
   LoadedKey& key = *found;
-  if (leaves_cold_keys_ && !tenure_.keys.IsLoaded(key)) {
+  if (leaves_cold_keys_ && !is_cache() && !tenure_.keys.IsLoaded(key)) {
     Need(JobResult::Need::kLongJob, 0);
     return stand_ins_[name_];
   }
@@ -380,6 +381,7 @@ void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, absl::
       if (found.head.newest == 0) found.head.born = tenure_.FloorOf(bucket_->id);
       found.Create(write_, type, expires_at_ms);
     }
+    if (is_cache() && found.collection != nullptr) found.collection->KeepSingleCopies();
     change(found);
     if (is_cache()) found.marks = {.cas = tenure_.caches.NextCas(*bucket_)};
   });

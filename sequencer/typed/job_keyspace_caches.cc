@@ -9,6 +9,15 @@
 namespace henge {
 namespace {
 
+// So many collections of the largest size fill a cache.
+constexpr size_t kLargestCollectionsOfCache = 10;
+
+std::string CachedCollectionTooLarge(size_t bytes_max, bool knows_pages) {
+  return absl::StrCat("OOM a collection in a cache may take at most ", bytes_max, " bytes of memory",
+                      knows_pages ? ", which is a tenth of the cache or 1 MiB: remove members, or raise --max-memory"
+                                  : " before cluster version 0.5: remove members, or finish the upgrade");
+}
+
 // It begins with the words of Redis, which clients look for.
 std::string CacheIsFull(EvictionPolicy policy) {
   return absl::StrCat("OOM command not allowed when used memory > 'maxmemory'. The cache is full, and ", NameOf(policy),
@@ -67,14 +76,18 @@ void JobKeyspace::CheckCacheRoom() {
   int64_t growth = 0;
   int64_t unevictable = 0;
   const bool was_aborted = aborted();
+  const bool knows_pages = ring_->state().level >= kLevelOfCachePages;
+  const size_t share =
+      knows_pages ? first_bucket_->cache.value_or(CacheSettings()).bytes_max / kLargestCollectionsOfCache : 0;
+  const size_t collection_bytes_max = std::max(share, kValueBytesMax);
   for (const Undo& before : std::span(undo_).subspan(first_undo_)) {
     const LoadedKey& key = *before.key;
     const size_t bytes = key.HeldCacheBytes();
     const auto more = static_cast<int64_t>(bytes - before.cache_bytes);
     growth += more;
     if (!table.MayEvict(key.head.expires_at_ms() != 0)) unevictable += more;
-    if (more > 0 && key.member_bytes() > kValueBytesMax) {
-      Abort("OOM a collection in a cache may take at most 1 MiB of memory: remove members, or use a typed bucket");
+    if (more > 0 && key.member_bytes() > collection_bytes_max) {
+      Abort(CachedCollectionTooLarge(collection_bytes_max, knows_pages));
     } else if (more > 0 && bytes > table.settings().bytes_max) {
       Abort(absl::StrCat("OOM the value takes ", bytes, " bytes of memory, and the whole cache has ",
                          table.settings().bytes_max, ": store less, or raise --max-memory"));

@@ -126,7 +126,7 @@ LoadedKey& JobKeyspace::WithoutExpiredFields(std::string_view key, LoadedKey& fo
   if (!found.complete()) return found;
   found.collection->ShowExpired(FieldsLapseUntil());
   const size_t count = found.collection->members().CountExpired(FieldsLapseUntil());
-  if (count <= kExpiredFieldsOfStep || is_cache()) {
+  if (count <= kExpiredFieldsOfStep || (is_cache() && !found.UsesPages())) {
     if (count > 0) RemoveExpiredFields(key, found, count);
     found.collection->HideExpired(now_ms());
     return found.hides_all_fields() ? stand_ins_[RecordKey()] : found;
@@ -155,7 +155,9 @@ void JobKeyspace::RemoveOverdueFields(const Use& use) {
   LoadedKey& found = Held(key);
   if (found.type() != KeyType::kHash || !found.complete()) return;
   const size_t count = std::min(found.collection->members().CountExpired(FieldsLapseUntil()), kExpiredFieldsOfStep);
-  if (count > 0) RemoveExpiredFields(key, found, count);
+  if (count == 0) return;
+  RemoveExpiredFields(key, found, count);
+  if (is_cache()) found.is_new = true;
 }
 
 }  // namespace henge

@@ -12,6 +12,14 @@ constexpr size_t kLinkBytes = 64;
 // One call passes over so many keys that have to stay.
 constexpr int kKeysPassedMax = 256;
 constexpr size_t kLoadedCacheBytesMax = size_t{2} << 20;
+// To unpack a larger collection of a cache again would cost much more than a command does.
+constexpr size_t kUnpackedAgainBytesMax = size_t{32} << 10;
+
+LoadedKey::Kind KindOfLoaded(const LoadedKey& key) {
+  using Kind = LoadedKey::Kind;
+  if (!key.in_cache) return key.head.pages > 0 ? Kind::kPaged : Kind::kWhole;
+  return key.UsesPages() && key.collection->bytes() > kUnpackedAgainBytesMax ? Kind::kPaged : Kind::kCached;
+}
 
 }  // namespace
 
@@ -97,8 +105,7 @@ void LoadedKeys::Count(LoadedKey& key, size_t bytes) {
 }
 
 void LoadedKeys::Recount(LoadedKey& key) {
-  using Kind = LoadedKey::Kind;
-  const Kind kind = key.in_cache ? Kind::kCached : key.head.pages > 0 ? Kind::kPaged : Kind::kWhole;
+  const LoadedKey::Kind kind = KindOfLoaded(key);
   if (key.counted_as != kind) {
     Count(key, 0);
     Group& former = GroupOf(key);
@@ -107,6 +114,11 @@ void LoadedKeys::Recount(LoadedKey& key) {
   }
   Count(key, sizeof(key) + 2 * kLinkBytes + key.key.key.size() + key.head.string.bytes() +
                  (key.collection == nullptr ? 0 : key.collection->bytes()));
+}
+
+void LoadedKeys::Unload(const RecordKey& key) {
+  const std::optional<Found> found = FindOfRecord(key);
+  if (found.has_value() && found->place->use_count() == 1) Drop(found->place);
 }
 
 void LoadedKeys::Trim() {

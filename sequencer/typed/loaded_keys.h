@@ -2,7 +2,7 @@
 //
 // Owned by the TypedSequencer, on its loop. A key stays for as long as a job, a load or a batch points to it. The
 // others go when memory is short, those first that were not used lately. Keys with pages have a limit of their own.
-// So do those of caches, which are in memory anyway.
+// So do those of caches, which are in memory anyway; but their large collections count as keys with pages.
 #pragma once
 
 #include <cstddef>
@@ -40,11 +40,14 @@ struct LoadedKey : TypedKey {
   int64_t timed_expiry_ms = 0;
   // Of TenureCaches.
   bool in_cache = false;
-  bool is_new = false;  // it was written since its last batch
+  bool is_new = false;         // it was written since its last batch
+  bool may_use_pages = false;  // the cluster knows patches
+  bool held_in_pages = false;  // the copy of `ballot` has the same pages as the collection had then
   uint8_t frequency = 0;
   CacheMarks marks;
-  uint64_t ballot = 0;      // of its last batch
-  uint64_t flushed_at = 0;  // the last flush before it was loaded
+  uint64_t ballot = 0;       // of its last batch
+  uint64_t flushed_at = 0;   // the last flush before it was loaded
+  uint64_t refilled_at = 0;  // the ballot that has ended its last refill
   // Marks of JobKeyspace.
   uint64_t read_in = 0;
   uint64_t used_in = 0;
@@ -55,12 +58,16 @@ struct LoadedKey : TypedKey {
   enum class Kind : uint8_t { kWhole, kPaged, kCached } counted_as = Kind::kWhole;
   bool recent = true;
 
-  // A cache sends the whole value with each change.
-  size_t BatchBytes() const { return in_cache ? CacheBytes() : ChangedBytes(key.key.size()); }
+  // Whether a cache sends its changed pages, and not the whole value.
+  bool UsesPages() const { return may_use_pages && IsCollection(type()) && collection->live_pages() > 1; }
+  size_t BatchBytes() const {
+    return in_cache && !(held_in_pages && UsesPages()) ? CacheBytes() : ChangedBytes(key.key.size());
+  }
   size_t HeldCacheBytes() const { return type() == KeyType::kNone ? 0 : CacheBytes(); }
-  // At least its memory in the table of a cache.
+  // About its memory in the table of a cache; at least that, unless it uses pages.
   size_t CacheBytes() const {
     constexpr size_t kMarkBytes = 8;
+    if (UsesPages()) return CacheEntry::MemoryFor(key.key.size() + kMarkBytes) + member_bytes();
     return CacheEntry::MemoryFor(key.key.size() + kMarkBytes + head.string.text().size() + member_bytes());
   }
 };
@@ -86,6 +93,8 @@ class LoadedKeys {
   // A key of the present tenure has changed.
   void Recount(LoadedKey& key);
   void Trim();
+  // Unless it is in use.
+  void Unload(const RecordKey& key);
 
   // No collection grows beyond this. But a merge may pass it, so a load gives up only some way above it.
   size_t collection_bytes_max() const { return memory_->bytes_max; }

@@ -299,8 +299,8 @@ Task<absl::Status> Tenure::SendEntry(const std::shared_ptr<Batch>& batch) {
   CancelRest();
   TenureEntries::Addition addition{
       .stored = std::move(batch->pending), .minted = std::move(batch->minted), .era = batch->era, .keys = batch};
+  RoundWishes wishes{.own_answer = AwaitOwnWrite(batch), .lacks_pages = caches.RefillerFor(batch->message.caches)};
   if (HasContent(batch->message)) addition.caches = std::exchange(batch->message, {}).Encode();
-  RoundWishes wishes{.own_answer = AwaitOwnWrite(batch)};
   if (awaiting_apply_.has_value()) wishes.required.push_back(core.self);
   return entries.Append(std::move(addition), std::move(wishes));
 }
@@ -333,6 +333,7 @@ Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
     request.kind = VoteKind::kBatch;
     request.era = batch->era;
     request.object = batch->message.Encode();
+    wishes.lacks_pages = caches.RefillerFor(batch->message.caches);
     if (std::vector<ScannedRecord> records = std::exchange(batch->message, {}).records; !records.empty()) {
       missed = std::make_shared<MissedBatch>(core, request, std::move(records));
       wishes.missed = [missed](MemberId holder) { missed->NoteMissed(holder); };

@@ -48,6 +48,8 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   bool alone() const { return term_ == Term(); }
   // Whether its batches travel as entries (T41). Those of caches never do.
   bool uses_entries() const { return uses_entries_; }
+  // Without a majority no other owner could learn of a long job in time (T46).
+  bool RunsLongJobs(bool of_cache) const { return uses_entries_ && (!of_cache || caches.knows_pages()); }
   // A vote in its name.
   VoteRequest Vote(VoteKind kind, std::string body = {}) const;
 

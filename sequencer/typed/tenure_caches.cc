@@ -3,11 +3,64 @@
 #include <algorithm>
 #include <utility>
 
+#include <chrono>
 #include "core/model/messages/ballots.h"
+#include "core/runtime/timer_await.h"
 #include "redis/model/types/cache_item.h"
 #include "sequencer/typed/tenure.h"
 
 namespace henge {
+namespace {
+
+// A holder may have no room for a collection. So a refill is followed by a pause of this many times its duration.
+constexpr int kRefillPauseFactor = 4;
+constexpr Duration kRefillPauseMin = std::chrono::milliseconds(250);
+
+void ForgetValue(LoadedKey& key) {
+  key.collection.reset();
+  key.head = Head();
+  key.ready = key.held_in_pages = false;
+}
+
+// False unless the patch has the pages from `next` on. Moves that behind them.
+bool UnpackPages(const CachePatch& patch, const HeadWrite& write, uint32_t* next, LoadedKey* key) {
+  for (const CachePage& page : patch.pages) {
+    if (page.number != (*next)++ || !UnpackPage(page.members, page.number, write, key)) return false;
+  }
+  return !patch.pages.empty();
+}
+
+CachePatch TakePatch(LoadedKey& key) {
+  Collection& collection = *key.collection;
+  CachePatch patch{.base = key.held_in_pages ? key.ballot : 0, .count = collection.live_pages()};
+  for (PageNumber number = 0; patch.base == 0 && number < patch.count; ++number) collection.Rewrite(number);
+  const PageNumber first = collection.has_changed_head() ? 0 : 1;
+  collection.TakeChanges([&](PageNumber number, TypedRecord&, std::span<const Element::Ptr>) {
+    if (number >= first && number < patch.count) patch.pages.push_back({number, PackPage(collection, number)});
+  });
+  return patch;
+}
+
+CacheChange TakeChange(LoadedKey& key, uint64_t ballot) {
+  CacheChange change{.key = key.key.key,
+                     .expires_at_ms = std::max<int64_t>(key.head.expires_at_ms(), 0),
+                     .frequency = key.frequency,
+                     .is_new = std::exchange(key.is_new, false)};
+  if (key.UsesPages()) {
+    change.item = PackPagedItem(key, key.marks);
+    change.patch = TakePatch(key);
+  } else {
+    change.item = PackItem(key, key.marks);
+    key.TakeChanges([](PageNumber, TypedRecord&, std::span<const Element::Ptr>) {});
+  }
+  key.held_in_pages = key.UsesPages();
+  key.ballot = ballot;
+  return change;
+}
+
+}  // namespace
+
+bool TenureCaches::knows_pages() const { return tenure_.core.ring->state().level >= kLevelOfCachePages; }
 
 TenureCaches::OfCache& TenureCaches::StateOf(BucketId bucket) {
   auto* const known = std::ranges::find(caches_, bucket, &OfCache::bucket);
@@ -19,33 +72,49 @@ uint64_t TenureCaches::NextBallot() { return tenure_.terms.NextBallot(tenure_.pa
 // The conversions take the highest bits of the term, except for the sign.
 uint64_t TenureCaches::NextCas(const Bucket& cache) {
   constexpr int kConversionsShift = 55;
+  // A long run that has outlasted the term will be undone.
+  if (tenure_.is_reserved() && !tenure_.Check().ok()) return 0;
   return NextBallot() + (uint64_t{static_cast<uint8_t>(cache.conversions)} << kConversionsShift);
 }
 
+const CacheEntry* TenureCaches::OwnCopy(const RecordKey& key) {
+  HeldCache* const cache = tenure_.core.voter.caches().Of(key.bucket);
+  const CacheEntry* const entry = cache == nullptr ? nullptr : cache->table.Find(tenure_.partition(), key.key);
+  return entry != nullptr && entry->ballot >= StateOf(key.bucket).flushed_at ? entry : nullptr;
+}
+
+HeadWrite TenureCaches::WriteOfLoad() const {
+  return {tenure_.writer(), tenure_.core.env.clock.WallNow().time_since_epoch().count()};
+}
+
 void TenureCaches::Fill(LoadedKey& key, std::string_view item, int64_t expires_at_ms) {
-  const HeadWrite write{tenure_.writer(), tenure_.core.env.clock.WallNow().time_since_epoch().count()};
-  UnpackItem(item, write, expires_at_ms, &key, &key.marks);
+  UnpackItem(item, WriteOfLoad(), expires_at_ms, &key, &key.marks);
   key.ready = true;
   tenure_.keys.Recount(key);
 }
 
 // A key with a write in flight stays loaded and ready, so it is never read from a table.
 void TenureCaches::Open(const LoadedKeyPtr& key) {
+  if (loads_.contains(key->key)) return;
   const OfCache& state = StateOf(key->key.bucket);
-  const CacheEntry* entry = tenure_.core.voter.caches().Of(state.bucket)->table.Find(tenure_.partition(), key->key.key);
-  if (entry != nullptr && entry->ballot < state.flushed_at) entry = nullptr;
+  const CacheEntry* const entry = OwnCopy(key->key);
   const bool evicted = entry == nullptr && key.use_count() == 1 && key->type() != KeyType::kNone;
-  if (std::exchange(key->flushed_at, state.flushed_at) != state.flushed_at || evicted) {
-    key->collection.reset();
-    key->head = Head();
-    key->ready = false;
-  }
+  if (std::exchange(key->flushed_at, state.flushed_at) != state.flushed_at || evicted) ForgetValue(*key);
   key->in_cache = true;
+  key->may_use_pages = key->may_use_pages || knows_pages();
   if (key->ready) return;
   if (entry == nullptr && !state.fetches) return Fill(*key, "", 0);
   if (entry == nullptr || TermOf(entry->ballot) != tenure_.term()) return tenure_.keys.Recount(*key);
   key->ballot = entry->ballot;
-  Fill(*key, entry->item(), entry->expires_at_ms);
+  if (entry->pages() == nullptr) return Fill(*key, entry->item(), entry->expires_at_ms);
+  const size_t step_bytes = tenure_.core.voter.caches().Of(state.bucket)->table.step_bytes();
+  if (entry->pages()->memory() <= step_bytes) {
+    Fill(*key, entry->item(), entry->expires_at_ms);
+    key->held_in_pages = key->may_use_pages = true;
+    const CachePatch all = tenure_.core.voter.caches().PagesOf({tenure_.core.self, key->key, entry->ballot});
+    if (uint32_t next = 0; !UnpackPages(all, WriteOfLoad(), &next, key.get())) ForgetValue(*key);
+  }
+  tenure_.keys.Recount(*key);
 }
 
 Task<absl::Status> TenureCaches::Fetch(std::vector<LoadedKeyPtr> keys, std::vector<MemberId> witnesses) {
@@ -74,23 +143,26 @@ Task<absl::Status> TenureCaches::Fetch(std::vector<LoadedKeyPtr> keys, std::vect
     }
     std::vector<const CacheCopy*> of_key(answers.size());
     for (size_t i = 0; i < count; ++i) {
-      if (absl::Status room = co_await tenure_.AwaitRoom(); !room.ok()) co_return room;
       for (size_t a = 0; a < answers.size(); ++a) of_key[a] = &answers[a].copies[i];
-      Install(rest[i], votes, of_key, witnesses);
+      if (rest[i]->ready) continue;
+      Task<absl::Status> installing = Install(rest[i], Choose(*rest[i], votes, of_key, witnesses), !witnesses.empty());
+      if (absl::Status installed = co_await installing; !installed.ok()) co_return installed;
     }
     rest = rest.subspan(count);
   }
   co_return absl::OkStatus();
 }
 
-void TenureCaches::Install(const LoadedKeyPtr& key, const Votes& votes, std::span<const CacheCopy* const> copies,
-                           std::span<const MemberId> witnesses) {
-  OfCache& state = StateOf(key->key.bucket);
-  if (key->ready || key->flushed_at != state.flushed_at) return;
+TenureCaches::Source TenureCaches::Choose(const LoadedKey& key, const Votes& votes,
+                                          std::span<const CacheCopy* const> copies,
+                                          std::span<const MemberId> witnesses) {
+  if (const CacheEntry* const own = OwnCopy(key.key); own != nullptr && TermOf(own->ballot) == tenure_.term())
+    return {tenure_.core.self, {own->ballot, own->expires_at_ms, std::string(own->item())}, /*is_written=*/true};
+  OfCache& state = StateOf(key.key.bucket);
   const std::span<const MemberId> owners = votes.ring->Owners(tenure_.partition());
   const size_t quorum = QuorumOf(*votes.ring, owners);
   const auto order = [](const CacheCopy* copy) { return std::pair(copy->ballot, copy->item.size()); };
-  const CacheCopy& newest = **std::ranges::max_element(copies, {}, order);
+  const auto newest = static_cast<size_t>(std::ranges::max_element(copies, {}, order) - copies.begin());
   size_t holding = 0;
   size_t witnessing = 0;
   size_t with_older = 0;
@@ -108,10 +180,136 @@ void TenureCaches::Install(const LoadedKeyPtr& key, const Votes& votes, std::spa
            !tenure_.core.reach.IsSilent(owner, PeerReach::kSilence, tenure_.core.env.clock.Now());
   };
   if (witnesses.empty() && with_older + std::ranges::count_if(owners, is_late) < quorum) state.fetches = false;
-  const bool hits = holding >= quorum && witnessing == witnesses.size();
-  Fill(*key, hits ? std::string_view(newest.item) : "", newest.expires_at_ms);
-  key->is_new = !witnesses.empty();
-  if (hits || key->is_new) tenure_.AddKey(key, /*stores=*/false);
+  if (holding < quorum || witnessing != witnesses.size() || copies[newest]->ballot < state.flushed_at) return {};
+  return {votes.answers[newest].member, *copies[newest]};
+}
+
+Task<absl::Status> TenureCaches::Install(LoadedKeyPtr key, Source source, bool in_doubt) {
+  for (;;) {
+    if (absl::Status room = co_await tenure_.AwaitRoom(); !room.ok()) co_return room;
+    if (!loads_.contains(key->key)) break;
+    const Ending other_load = loads_[key->key].emplace_back();
+    if (absl::Status loaded = co_await other_load; !loaded.ok()) co_return loaded;
+  }
+  const uint64_t flushed_at = StateOf(key->key.bucket).flushed_at;
+  if (key->ready || key->flushed_at != flushed_at) co_return absl::OkStatus();
+  if (source.copy.ballot < flushed_at) source = {};
+  key->ballot = source.copy.ballot;
+  if (IsPagedItem(source.copy.item)) {
+    loads_.try_emplace(key->key);
+    Task<absl::StatusOr<bool>> loading = LoadPages(key, source);
+    const absl::StatusOr<bool> whole = co_await loading;
+    tenure_.core.env.executor.Post(
+        [waiting = std::move(loads_.extract(key->key).mapped()), status = whole.status()]() mutable {
+          for (Ending& one : waiting) one.Set(status);
+        });
+    if (!whole.value_or(false)) ForgetValue(*key);
+    if (!whole.ok()) co_return whole.status();
+    key->ready = true;
+    tenure_.keys.Recount(*key);
+  } else {
+    Fill(*key, source.copy.item, source.copy.expires_at_ms);
+  }
+  if (source.is_written) co_return absl::OkStatus();
+  key->is_new = in_doubt;
+  if (key->type() != KeyType::kNone || in_doubt) tenure_.AddKey(key, /*stores=*/false);
+  co_return absl::OkStatus();
+}
+
+// Nobody writes a key that is not ready. After a flush meanwhile, no batch takes it, and Open forgets it.
+Task<absl::StatusOr<bool>> TenureCaches::LoadPages(LoadedKeyPtr key, Source source) {
+  UnpackItem(source.copy.item, WriteOfLoad(), source.copy.expires_at_ms, key.get(), &key->marks);
+  key->held_in_pages = key->may_use_pages = true;
+  CachePageQuestion question{source.holder, key->key, source.copy.ballot};
+  for (;;) {
+    Task<absl::StatusOr<CachePatch>> asking = AskForPages(question);
+    const absl::StatusOr<CachePatch> patch = co_await asking;
+    if (!patch.ok()) co_return patch.status();
+    if (absl::Status room = co_await tenure_.AwaitRoom(); !room.ok()) co_return room;
+    if (!UnpackPages(*patch, WriteOfLoad(), &question.first, key.get())) co_return false;
+    if (question.first == patch->count) co_return true;
+  }
+}
+
+// Either way the holders hear of this node, and so follow no other candidate during a long load.
+Task<absl::StatusOr<CachePatch>> TenureCaches::AskForPages(CachePageQuestion question) {
+  SequencerCore& core = tenure_.core;
+  if (question.holder == core.self) {
+    tenure_.ConfirmSoon();
+    co_await SleepUntil(core.env.executor, core.env.clock.Now() + Duration{1});
+    co_return core.voter.caches().PagesOf(question);
+  }
+  const Completion<Votes> round =
+      VoteRound::Start(core, tenure_.Vote(VoteKind::kFetchPages, question.Encode()), {.required = {question.holder}});
+  const Votes votes = co_await round;
+  if (!votes.status.ok() && votes.refused) tenure_.End(votes.promised);
+  if (!votes.status.ok()) co_return votes.status;
+  co_return CachePatch::Decode(std::ranges::find(votes.answers, question.holder, &Votes::Answer::member)->reply.object);
+}
+
+absl::AnyInvocable<void(std::string_view)> TenureCaches::RefillerFor(const CacheBatch& batch) {
+  const auto has_patch = [](const CacheWrites& writes) {
+    return std::ranges::any_of(writes.changes, [](const CacheChange& change) { return change.patch.count > 0; });
+  };
+  if (std::ranges::none_of(batch.writes, has_patch)) return nullptr;
+  return [tenure = tenure_.shared_from_this()](std::string_view bytes) {
+    const absl::StatusOr<CacheKeys> lacking = CacheKeys::Decode(bytes, tenure->partition());
+    if (!lacking.ok()) return;
+    for (const auto& [name, ballot] : lacking->keys) tenure->caches.BeginRefill(name, ballot);
+  };
+}
+
+void TenureCaches::BeginRefill(const RecordKey& name, uint64_t ballot) {
+  if (!tenure_.Check().ok() || TermOf(ballot) != tenure_.term()) return;
+  const auto [refill, is_new] = refills_.try_emplace(name);
+  refill->second = std::max(refill->second, ballot);
+  if (is_new) tenure_.tasks.Spawn(Refill(tenure_.shared_from_this(), tenure_.keys.Of(name, tenure_.id())));
+}
+
+// The key stays loaded meanwhile, since this node's table may be the one that lacks pages.
+Task<void> TenureCaches::Refill([[maybe_unused]] std::shared_ptr<Tenure> tenure, LoadedKeyPtr key) {
+  const ShardEnvironment& env = tenure_.core.env;
+  while (refills_.at(key->key) > key->refilled_at) {
+    const MonotonicTime begun = env.clock.Now();
+    Task<bool> rewriting = RewritePages(key);
+    const bool rewritten = co_await rewriting;
+    if (!rewritten) break;
+    key->refilled_at = key->ballot;
+    const MonotonicTime now = env.clock.Now();
+    co_await SleepUntil(env.executor, now + std::max(kRefillPauseMin, kRefillPauseFactor * (now - begun)));
+  }
+  refills_.erase(key->key);
+}
+
+Task<bool> TenureCaches::RewritePages(LoadedKeyPtr key) {
+  SequencerCore& core = tenure_.core;
+  for (PageNumber next = 0;;) {
+    const absl::Status room = co_await tenure_.AwaitRoom();
+    const HeldCache* const cache = core.voter.caches().Of(key->key.bucket);
+    if (!room.ok() || cache == nullptr || core.ring->state().IsDropped(key->key.bucket, tenure_.partition()))
+      co_return false;
+    Open(key);
+    if (!key->ready) {
+      Task<absl::Status> fetching = Fetch({key}, {});
+      if (const absl::Status fetched = co_await fetching; !fetched.ok()) co_return false;
+      continue;
+    }
+    if (!key->UsesPages()) co_return false;
+    Collection& collection = *key->collection;
+    for (size_t bytes = 0; next < collection.live_pages() && bytes <= cache->table.step_bytes(); ++next) {
+      collection.Rewrite(next);
+      bytes += CachePages::kPageBytes + collection.BytesOf(next);
+    }
+    const bool is_last = next >= collection.live_pages();
+    tenure_.AddKey(key, /*stores=*/false);
+    const MonotonicTime sent = core.env.clock.Now();
+    const Ending committing = tenure_.Commit();
+    const absl::Status committed = co_await committing;
+    if (is_last || !committed.ok()) co_return committed.ok();
+    // The holder that needs the pages may be slower than the majority.
+    const MonotonicTime now = core.env.clock.Now();
+    co_await SleepUntil(core.env.executor, now + (now - sent));
+  }
 }
 
 void TenureCaches::NoteNewProcesses() {
@@ -157,11 +355,12 @@ CacheBatch TenureCaches::TakeBatch(std::span<const LoadedKeyPtr> keys) {
     CacheWrites writes{state.bucket, std::exchange(state.flushes, false)};
     for (const LoadedKeyPtr& key : keys) {
       if (key->key.bucket != state.bucket || key->flushed_at != state.flushed_at) continue;
-      key->TakeChanges([](PageNumber, TypedRecord&, std::span<const Element::Ptr>) {});
-      key->ballot = batch.ballot;
-      writes.changes.push_back({key->key.key, PackItem(*key, key->marks),
-                                std::max<int64_t>(key->head.expires_at_ms(), 0), key->frequency,
-                                std::exchange(key->is_new, false)});
+      writes.changes.push_back(TakeChange(*key, batch.ballot));
+      if (IsCollection(key->type()) || key->head.pages == 0) continue;
+      // The key's next member must not bring all its empty pages back.
+      key->collection.reset();
+      key->head.pages = 0;
+      tenure_.keys.Recount(*key);
     }
     if (writes.flushes || !writes.changes.empty()) batch.writes.push_back(std::move(writes));
   }

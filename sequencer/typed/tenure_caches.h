@@ -1,5 +1,6 @@
 // The part of a tenure that serves caches (docs/design/0080-caches.md): it decides which copy is a hit (T25), and
-// turns loaded keys into the changes of a batch.
+// turns loaded keys into the changes of a batch. It moves large collections in steps, so that no size is too much for a
+// message or a turn of the loop (T64).
 //
 // Owned by its Tenure, which has a term; on the sequencer's loop.
 #pragma once
@@ -10,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include <map>
+#include <memory>
 #include "absl/container/inlined_vector.h"
 #include "sequencer/model/cache/cache_message.h"
 #include "sequencer/terms/vote_round.h"
@@ -23,9 +26,11 @@ class TenureCaches {
  public:
   explicit TenureCaches(Tenure& tenure) : tenure_(tenure) {}
 
-  // Before a run uses the key. Makes it ready, unless the other holders have to be asked.
+  bool knows_pages() const;
+
+  // Before a run uses the key. Makes it ready, unless it is large or the other holders have to be asked.
   void Open(const LoadedKeyPtr& key);
-  // Asks them, about at most kLoadKeysMax opened keys. `witnesses` have taken a batch that may lack a majority: a key
+  // Loads at most kLoadKeysMax such keys. `witnesses` have taken a batch that may lack a majority: a key
   // that one of them lacks is deleted (T8). The caller keeps the tenure.
   Task<absl::Status> Fetch(std::vector<LoadedKeyPtr> keys, std::vector<MemberId> witnesses);
 
@@ -46,6 +51,8 @@ class TenureCaches {
 
   // Of the open batch, which has these keys among others.
   CacheBatch TakeBatch(std::span<const LoadedKeyPtr> keys);
+  // For RoundWishes::lacks_pages. Null if the batch has no patch.
+  absl::AnyInvocable<void(std::string_view)> RefillerFor(const CacheBatch& batch);
   // The body of a kTouch, if the next confirmation should be one.
   std::optional<std::string> TakeTouches();
 
@@ -57,16 +64,41 @@ class TenureCaches {
     uint64_t flushed_at = 0;  // the ballot below which all copies are void
   };
 
+  // The copy that a key is loaded from. Without an item it is a miss.
+  struct Source {
+    MemberId holder;
+    CacheCopy copy = {};
+    bool is_written = false;  // in this term
+  };
+
   OfCache& StateOf(BucketId bucket);
+  // Null if this node has none.
+  const CacheEntry* OwnCopy(const RecordKey& key);
+  HeadWrite WriteOfLoad() const;
   void Fill(LoadedKey& key, std::string_view item, int64_t expires_at_ms);
   // `copies` are those of the votes' answers.
-  void Install(const LoadedKeyPtr& key, const Votes& votes, std::span<const CacheCopy* const> copies,
-               std::span<const MemberId> witnesses);
+  Source Choose(const LoadedKey& key, const Votes& votes, std::span<const CacheCopy* const> copies,
+                std::span<const MemberId> witnesses);
+  Task<absl::Status> Install(LoadedKeyPtr key, Source source, bool in_doubt);
+  // False if the source has lost its copy meanwhile.
+  Task<absl::StatusOr<bool>> LoadPages(LoadedKeyPtr key, Source source);
+  Task<absl::StatusOr<CachePatch>> AskForPages(CachePageQuestion question);
   void NoteNewProcesses();
+
+  // A refill writes all pages of a key again, for a holder that lacks some after the batch with this ballot.
+  void BeginRefill(const RecordKey& name, uint64_t ballot);
+  // `tenure` keeps this object.
+  Task<void> Refill(std::shared_ptr<Tenure> tenure, LoadedKeyPtr key);
+  // False if there is no more need, or no way.
+  Task<bool> RewritePages(LoadedKeyPtr key);
 
   Tenure& tenure_;
   absl::InlinedVector<OfCache, 1> caches_;
   CacheKeys touches_;
+  // The keys whose pages are being loaded, with the other fetches that wait for them.
+  std::map<RecordKey, std::vector<Completion<absl::Status>>> loads_;
+  // The keys that are being refilled, with the last ballot at which a holder has lacked pages.
+  std::map<RecordKey, uint64_t> refills_;
   uint64_t processes_seen_ = 0;
   uint64_t restarted_at_ = 0;  // a holder has lost the copies below this ballot
 };

@@ -117,7 +117,7 @@ Task<absl::Status> TypedSequencer::RunInSlices(Job* job) {
   LoadedKeyPtr cold;
   size_t loaded_bytes = 0;
   // The first run finds the keys that can be loaded together. Beyond the bounds the run ends, as one that lacks keys.
-  if (job->cold_runs > 0) {
+  if (job->cold_runs > 0 && !keys.is_cache()) {
     keys.LoadColdKeysWith([&](const LoadedKeyPtr& key) {
       if (loaded_bytes > LoadedBytesMax(*job) || tenure.open_bytes() > kJobBytesMax) return absl::OkStatus();
       cold = key;

@@ -250,7 +250,7 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
   HENGE_CHECK(!job->Is(WaitStep::kListen));  // T39: a command does nothing while it waits
 
   if (job->seed == 0) job->seed = core_.env.random.Next64();
-  if (job->commands().is_long && tenure.uses_entries() && core_.voter.caches().Of(job->call->key.bucket) == nullptr) {
+  if (job->commands().is_long && tenure.RunsLongJobs(core_.voter.caches().Of(job->call->key.bucket) != nullptr)) {
     job->stage = Stage::kIsLong;
     return absl::OkStatus();
   }

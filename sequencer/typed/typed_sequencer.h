@@ -26,7 +26,10 @@ namespace henge {
 class TypedSequencer {
  public:
   TypedSequencer(SequencerCore& core, TermBook& terms, size_t loaded_bytes_max)
-      : core_(core), keys_(core.env.executor, loaded_bytes_max), tenures_({core, terms, keys_, tasks_}) {}
+      : core_(core), keys_(core.env.executor, loaded_bytes_max), tenures_({core, terms, keys_, tasks_}) {
+    core.voter.caches().OnPagesFreed([this](const RecordKey& key) { keys_.Unload(key); });
+  }
+  ~TypedSequencer() { core_.voter.caches().OnPagesFreed(nullptr); }
 
   // Fills in the reply by the call's deadline. FAILED_PRECONDITION: it could run alone, but the sender has not allowed
   // that. The listener of a blocked command waits until `listen_until`.

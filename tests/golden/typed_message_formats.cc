@@ -135,6 +135,25 @@ std::string BatchOfCaches() {
   return RecordBatch{.number = 1, .caches = {.ballot = 7, .processes = {8, 9}, .writes = {writes}}}.Encode();
 }
 
+CachePatch PatchOfHash() {
+  TypedKey key;
+  key.Create(kItemWrite, KeyType::kHash, 0);
+  key.collection->Set(kItemWrite, "a", PartKind::kValue, "value");
+  return {.base = 6, .count = 2, .pages = {{0, PackPage(*key.collection, 0)}}};
+}
+
+std::string Patch() { return PatchOfHash().Encode(); }
+std::string PageQuestion() { return CachePageQuestion{MemberId(3), Key(), 7, 300}.Encode(); }
+std::string BatchWithPatch() {
+  TypedKey key;
+  CacheMarks marks;
+  UnpackItem(HashItem(), kItemWrite, 0, &key, &marks);
+  key.head.newest = 9;
+  const CacheChange change{.key = "key", .item = PackPagedItem(key, marks), .patch = PatchOfHash()};
+  const CacheWrites writes{.bucket = BucketId(2), .changes = {change}};
+  return RecordBatch{.number = 1, .caches = {.ballot = 7, .writes = {writes}}}.Encode();
+}
+
 std::string Keys() { return CacheKeys{.keys = {{Key(), 7}}}.Encode(); }
 std::string Copies() {
   return CacheCopies{.copies = {{.ballot = 7, .expires_at_ms = kNowMs, .item = TextItem(), .has_older = true}, {}}}
@@ -412,6 +431,9 @@ constexpr GoldenFormat kFormats[] = {
     {"swap-call-shard", SwapQuestionToShard, DecodeAndEncode<SwapCall>},
     {"swap-call-copies", SwapCopies, DecodeAndEncode<SwapCall>},
     {"swap-answer-items", SwapItems, DecodeAndEncode<SwapAnswer>},
+    {"cache-patch", Patch, DecodeAndEncode<CachePatch>},
+    {"cache-page-question", PageQuestion, DecodeAndEncode<CachePageQuestion>},
+    {"cache-batch-patch", BatchWithPatch, BodyAgain<RecordBatch>},
 };
 
 }  // namespace typed_message_formats

@@ -234,6 +234,11 @@ void UseTypes(SimRandom random, Profile profile, WorldOptions* o) {
               .timeout = milliseconds(700 + random.Below(2000)),
               .think_time_mean = o->duration / (30 + random.Below(100))};
   if (profile == Profile::kCaches) o->typed.cache_bytes = 300 + random.Below(2000);
+  if (SimRandom hashes = random.Split("hashes"); profile == Profile::kCaches && hashes.OneIn(2)) {
+    o->typed.cached_hashes = static_cast<int>(2 + hashes.Below(4));
+    // The least has room for one full hash. In the greatest, a hash is loaded in one step.
+    o->typed.cache_bytes = size_t{52'000} << hashes.Below(1 + hashes.Below(5));
+  }
   // Its only copy would go with a lost disk.
   if (!o->typed.strict && !o->faults.wipe && o->topology.joins == 0 && random.OneIn(2)) o->typed.write_quorum = 1;
   if (random.OneIn(2)) o->typed.blackouts = static_cast<int>(1 + random.Below(3));

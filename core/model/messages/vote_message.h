@@ -43,6 +43,8 @@ enum class VoteKind : uint8_t {
   kReport = 13,  // promise this term, then send the last entry that you have taken (T42)
   kEntry = 14,   // store this entry as pending, unless you have promised a later term (T41)
   kSettle = 15,  // a majority has this entry: apply it
+  // For caches, from kLevelOfCachePages on.
+  kFetchPages = 16,  // send some pages of this copy if the question names you, and confirm (T64)
 };
 
 // The most commands that run on one key at once.

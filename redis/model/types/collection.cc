@@ -111,7 +111,7 @@ void Collection::SetPart(const HeadWrite& write, std::string_view name, PartKind
   const uint64_t place = !copies.empty() ? copies.back()->place() : head_.head.NewPlace(members().type());
   for (const Element* const copy : copies) {
     // A value that has moved leaves an older one behind, since a repair may bring only the old page.
-    if (copy == old || (value.size() > kLongValueBytes && IsPlainValue(*copy))) continue;
+    if (copy == old || (!keeps_single_copies_ && value.size() > kLongValueBytes && IsPlainValue(*copy))) continue;
     Write(copy->page(), name, copy, [&write](Head& page, Cell* cell) { page.Empty(write, cell); });
   }
   Write(number, name, old, [&](Head& page, Cell* cell) {
@@ -162,6 +162,7 @@ void Collection::Remove(const HeadWrite& write, std::string_view name) {
 
 void Collection::Clear(const HeadWrite& write) {
   cleared_by_ = write;
+  has_changed_head_ = true;
   if (life_.pages == 1 && pages_[0].elements.empty()) return;
   journal_.emplace_back(std::make_unique<Life>(std::exchange(life_, {.shown = ShownMembers(members().type())})));
   journal_.emplace_back(Grow());
@@ -184,6 +185,7 @@ void Collection::Write(PageNumber number, std::string_view name, const Element* 
 }
 
 void Collection::Rewrite(PageNumber number) {
+  if (number == 0) has_changed_head_ = true;
   if (number == 0 || std::exchange(pages_[number].changed, true)) return;
   changed_.push_back(number);
   changed_bytes_ += pages_[number].bytes;

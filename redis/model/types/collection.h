@@ -74,6 +74,24 @@ class Collection {
   using Taker = absl::FunctionRef<void(PageNumber, TypedRecord&, std::span<const Element::Ptr>)>;
   void TakeChanges(Taker take);
 
+  // ---- In a cache, whose pages have no stamps, and never merge.
+  // From now on a member that moves leaves no copy behind.
+  void KeepSingleCopies() { keeps_single_copies_ = true; }
+  // The pages from this number on have no members.
+  PageNumber live_pages() const { return life_.pages; }
+  std::span<const Element::Ptr> ElementsOf(PageNumber number) const { return pages_[number].elements; }
+  size_t BytesOf(PageNumber number) const { return pages_[number].bytes; }
+  // Whether the members of page 0 may have changed since TakeChanges.
+  bool has_changed_head() const { return has_changed_head_; }
+  struct PlainMember {
+    std::string_view name;
+    std::string_view value;
+    uint64_t place = 0;
+    int64_t expires_at_ms = 0;
+  };
+  // Fills an empty page. That is no change, and can't be undone.
+  void Restore(const HeadWrite& write, PageNumber number, std::span<const PlainMember> plain);
+
   // ---- Loads.
   bool complete() const { return unread_.empty(); }
   const absl::btree_set<PageNumber>& unread() const { return unread_; }
@@ -192,6 +210,8 @@ class Collection {
   std::vector<Element::Ptr> outdated_;  // joins
   std::vector<PageNumber> changed_;     // without the head
   size_t changed_bytes_ = 0;
+  bool has_changed_head_ = false;
+  bool keeps_single_copies_ = false;
   uint64_t news_ = 0;
   absl::btree_set<PageNumber> unread_;
   absl::btree_set<PageNumber> unswept_;  // have lost their hidden members only in memory

@@ -21,6 +21,26 @@ void Collection::TakeChanges(Taker take) {
     take(number, *page.record, page.elements);
   }
   changed_bytes_ = 0;
+  has_changed_head_ = false;
+}
+
+void Collection::Restore(const HeadWrite& write, PageNumber number, std::span<const PlainMember> plain) {
+  GrowTo(number);
+  Cell cell;
+  head_.head.Assign(write, PartKind::kValue, "", /*place=*/0, &cell);
+  CellPart& part = cell.parts.back();
+  std::vector<Element::Ptr> elements;
+  elements.reserve(plain.size());
+  for (const PlainMember& member : plain) {
+    part.bytes = member.value;
+    part.place = member.place;
+    part.expiry = {member.expires_at_ms == 0 ? 0 : part.stamp, member.expires_at_ms};
+    head_.head.places = std::max(head_.head.places, member.place);
+    Show(nullptr, elements.emplace_back(Element::Make(members().type(), member.name, cell, number)).get());
+  }
+  ExchangeAll(number, std::move(elements));
+  NoteRoom(number);
+  Keep();
 }
 
 void Collection::Unpack(PageNumber number, std::vector<Element::Ptr>* shown) {

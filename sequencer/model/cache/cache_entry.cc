@@ -1,8 +1,8 @@
 #include "sequencer/model/cache/cache_entry.h"
 
 #include <algorithm>
-#include <bit>
 #include <new>
+#include <utility>
 
 #include "core/base/limits.h"
 
@@ -20,24 +20,39 @@ constexpr CacheTick kFrequencyDecayTicks = 60 * kCacheTicksPerSecond;
 
 }  // namespace
 
-CacheEntry::Ptr CacheEntry::Make(const CacheChange& change, uint64_t new_ballot, CacheTick now) {
-  Ptr entry(new (::operator new(sizeof(CacheEntry) + change.key.size() + change.item.size())) CacheEntry());
+void CacheEntry::Deleter::operator()(CacheEntry* entry) const {
+  entry->TakePages().reset();
+  ::operator delete(entry);
+}
+
+CacheEntry::Ptr CacheEntry::Make(const CacheChange& change, uint64_t new_ballot, CacheTick now,
+                                 std::unique_ptr<CachePages> base) {
+  const size_t head_bytes = sizeof(CacheEntry) + (change.patch.count > 0 ? sizeof(PagesPtr) : 0);
+  Ptr entry(new (::operator new(head_bytes + change.key.size() + change.item.size())) CacheEntry());
+  if (change.patch.count > 0) {
+    if (base == nullptr) base = std::make_unique<CachePages>();
+    base->Apply(change.patch, new_ballot);
+    new (entry.get() + 1) PagesPtr(std::move(base));
+    entry->has_pages_ = 1;
+  }
   entry->ballot = new_ballot;
   entry->expires_at_ms = change.expires_at_ms;
   entry->key_bytes_ = static_cast<uint16_t>(change.key.size());
   entry->item_bytes_ = static_cast<uint32_t>(change.item.size());
   entry->Touch(now, std::max(change.frequency, kFirstFrequency));
-  std::ranges::copy(change.item, std::ranges::copy(change.key, reinterpret_cast<char*>(entry.get() + 1)).out);
+  std::ranges::copy(change.item, std::ranges::copy(change.key, reinterpret_cast<char*>(entry.get()) + head_bytes).out);
   return entry;
 }
 
-// jemalloc documents four size classes for each doubling, and a further page for a large allocation.
-size_t CacheEntry::MemoryFor(size_t bytes) {
-  constexpr size_t kPageBytes = 4096;
-  bytes += sizeof(CacheEntry);
-  const size_t step = std::max<size_t>(std::bit_floor(bytes - 1) / 4, 16);
-  const size_t rounded = (bytes + step - 1) / step * step;
-  return rounded + (rounded >= 4 * kPageBytes ? kPageBytes : 0) + kCacheIndexBytes;
+size_t CacheEntry::MemoryFor(size_t bytes) { return AllocatedBytes(sizeof(CacheEntry) + bytes) + kCacheIndexBytes; }
+
+size_t CacheEntry::memory() const {
+  return MemoryFor(pointer_bytes() + key_bytes_ + item_bytes_) + (pages() == nullptr ? 0 : pages()->memory());
+}
+
+std::unique_ptr<CachePages> CacheEntry::TakePages() {
+  if (has_pages_ == 0) return nullptr;
+  return std::move(*reinterpret_cast<PagesPtr*>(this + 1));
 }
 
 uint8_t CacheEntry::FrequencyAt(CacheTick now) const {

@@ -1,4 +1,5 @@
-// An entry: one key of a cache in memory, with its item, in one allocation. Owned by its CacheTable.
+// An entry: one key of a cache in memory, with its item, in one allocation. A large collection also has pages.
+// Owned by its CacheTable.
 #pragma once
 
 #include <cstddef>
@@ -7,6 +8,7 @@
 #include <string_view>
 
 #include "sequencer/model/cache/cache_message.h"
+#include "sequencer/model/cache/cache_pages.h"
 
 namespace henge {
 
@@ -17,11 +19,13 @@ inline constexpr CacheTick kCacheTicksPerSecond = 100;
 class CacheEntry {
  public:
   struct Deleter {
-    void operator()(CacheEntry* entry) const { ::operator delete(entry); }
+    void operator()(CacheEntry* entry) const;
   };
   using Ptr = std::unique_ptr<CacheEntry, Deleter>;
 
-  static Ptr Make(const CacheChange& change, uint64_t new_ballot, CacheTick now);
+  // `base` has the pages of the copy that the change's patch builds on, or is null.
+  static Ptr Make(const CacheChange& change, uint64_t new_ballot, CacheTick now,
+                  std::unique_ptr<CachePages> base = nullptr);
   // The memory of an entry with so many bytes of key and item: the allocator's size class, and its place in the index.
   static size_t MemoryFor(size_t bytes);
 
@@ -30,7 +34,13 @@ class CacheEntry {
 
   std::string_view key() const { return {tail(), key_bytes_}; }
   std::string_view item() const { return {tail() + key_bytes_, item_bytes_}; }
-  size_t memory() const { return MemoryFor(size_t{key_bytes_} + item_bytes_); }
+  size_t memory() const;
+  // Null if the item is whole.
+  const CachePages* pages() const {
+    return has_pages_ != 0 ? reinterpret_cast<const PagesPtr*>(this + 1)->get() : nullptr;
+  }
+  // For the entry that replaces this one.
+  std::unique_ptr<CachePages> TakePages();
 
   // As in Redis: a counter that grows ever more slowly, and falls by one for each minute without a use.
   uint8_t FrequencyAt(CacheTick now) const;
@@ -46,12 +56,17 @@ class CacheEntry {
   bool was_read = false;
 
  private:
+  // It lies before the key, and only in the entries that need it.
+  using PagesPtr = std::unique_ptr<CachePages>;
+
   CacheEntry() = default;
-  const char* tail() const { return reinterpret_cast<const char*>(this + 1); }
+  size_t pointer_bytes() const { return has_pages_ != 0 ? sizeof(PagesPtr) : 0; }
+  const char* tail() const { return reinterpret_cast<const char*>(this + 1) + pointer_bytes(); }
 
   uint8_t frequency_ = 0;
   uint16_t key_bytes_ = 0;
-  uint32_t item_bytes_ = 0;
+  uint32_t item_bytes_ : 31 = 0;
+  uint32_t has_pages_ : 1 = 0;
 };
 
 }  // namespace henge

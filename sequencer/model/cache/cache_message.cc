@@ -11,6 +11,8 @@ namespace henge {
 namespace {
 
 constexpr uint8_t kCacheQuestionVersion = 1;
+constexpr uint8_t kNewChangeFlag = 1;
+constexpr uint8_t kPatchFlag = 2;
 
 uint32_t ReadCacheNumber(ByteReader* in) { return static_cast<uint32_t>(in->VarintUpTo(UINT32_MAX)); }
 
@@ -20,7 +22,40 @@ std::string ReadCacheKey(PartitionId partition, ByteReader* in) {
   return std::string(key);
 }
 
+CacheChange ReadCacheChange(PartitionId partition, ByteReader* in) {
+  CacheChange change{ReadCacheKey(partition, in), std::string(in->String()),
+                     static_cast<int64_t>(in->VarintUpTo(INT64_MAX)), in->Byte()};
+  const uint64_t flags = in->VarintUpTo(kNewChangeFlag | kPatchFlag);
+  change.is_new = (flags & kNewChangeFlag) != 0;
+  if ((flags & kPatchFlag) == 0) return change;
+  ReadFields(in, change.patch);
+  if (change.patch.count == 0) in->Fail();
+  return change;
+}
+
 }  // namespace
+
+size_t CachePatch::bytes() const {
+  size_t sum = 0;
+  for (const CachePage& page : pages) sum += sizeof(page) + page.members.size();
+  return sum;
+}
+
+bool CachePatch::IsWellFormed() const {
+  return std::ranges::all_of(pages, [this](const CachePage& page) { return page.number < count; });
+}
+
+std::string CachePatch::Encode() const { return EncodeMessage(*this); }
+
+absl::StatusOr<CachePatch> CachePatch::Decode(std::string_view bytes) {
+  return DecodeMessage<CachePatch>(bytes, "a message about a cache");
+}
+
+std::string CachePageQuestion::Encode() const { return EncodeMessage(*this); }
+
+absl::StatusOr<CachePageQuestion> CachePageQuestion::Decode(std::string_view bytes) {
+  return DecodeMessage<CachePageQuestion>(bytes, "a message about a cache");
+}
 
 void CacheBatch::Write(ByteWriter* out) const {
   out->Fixed64(ballot);
@@ -36,7 +71,8 @@ void CacheBatch::Write(ByteWriter* out) const {
       out->String(change.item);
       out->Varint(static_cast<uint64_t>(change.expires_at_ms));
       out->Byte(change.frequency);
-      out->Byte(change.is_new ? 1 : 0);
+      out->Byte((change.is_new ? kNewChangeFlag : 0) | (change.patch.count > 0 ? kPatchFlag : 0));
+      if (change.patch.count > 0) WriteFields(out, change.patch);
     }
   }
 }
@@ -50,8 +86,7 @@ CacheBatch CacheBatch::Read(PartitionId partition, ByteReader* in) {
   for (CacheWrites& of_cache : batch.writes) {
     of_cache = {BucketId(ReadCacheNumber(in)), in->VarintUpTo(1) == 1};
     for (size_t left = in->Count(1); left > 0 && in->ok(); --left) {
-      of_cache.changes.push_back({ReadCacheKey(partition, in), std::string(in->String()),
-                                  static_cast<int64_t>(in->VarintUpTo(INT64_MAX)), in->Byte(), in->VarintUpTo(1) == 1});
+      of_cache.changes.push_back(ReadCacheChange(partition, in));
     }
   }
   return batch;

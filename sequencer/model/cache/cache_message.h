@@ -15,12 +15,48 @@
 
 namespace henge {
 
+struct CachePage {
+  uint32_t number = 0;
+  std::string members = {};
+
+  static auto Fields(auto& m) { return std::tie(m.number, m.members); }
+};
+
+// Some pages of a collection whose item has no members (T64).
+struct CachePatch {
+  uint64_t base = 0;   // the ballot of the copy that has the other pages; 0 = none
+  uint32_t count = 0;  // of all pages; 0: the item is whole
+  std::vector<CachePage> pages = {};
+
+  size_t bytes() const;
+  static auto Fields(auto& m) { return std::tie(m.base, m.count, m.pages); }
+  bool IsWellFormed() const;
+  std::string Encode() const;
+  static absl::StatusOr<CachePatch> Decode(std::string_view bytes);
+};
+
+// The body of a kFetchPages. The answer is a CachePatch, which is empty unless the callee is `holder` and has the copy.
+struct CachePageQuestion {
+  MemberId holder;
+  RecordKey key;
+  uint64_t ballot = 0;
+  uint32_t first = 0;
+
+  static auto Fields(auto& m) { return std::tie(m.holder, m.key, m.ballot, m.first); }
+  std::string Encode() const;
+  static absl::StatusOr<CachePageQuestion> Decode(std::string_view bytes);
+};
+
+// A holder that lacks pages answers a batch with this text, and then those CacheKeys with the batch's ballot.
+inline constexpr std::string_view kLacksPages = "pages";
+
 struct CacheChange {
   std::string key;
   std::string item = {};  // empty: a delete
   int64_t expires_at_ms = 0;
   uint8_t frequency = 0;
   bool is_new = true;  // false: the same value under a new ballot
+  CachePatch patch = {};
 };
 
 // The changes to one cache.

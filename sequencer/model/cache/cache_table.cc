@@ -21,6 +21,9 @@ constexpr size_t kCacheSlackBytes = size_t{4} << 20;
 // The other holders know the last use of a key to within this share of a key's life.
 constexpr CacheTick kTouchesOfLife = 8;
 constexpr CacheTick kTouchPauseMax = 30 * kCacheTicksPerSecond;
+// A step holds up a loop for a few milliseconds, and takes little memory beside that of its cache.
+constexpr size_t kCacheStepBytesMax = size_t{128} << 10;
+constexpr size_t kStepsOfCacheMin = 16;
 
 PartitionId PartitionOfEntry(uint64_t number) {
   return PartitionId(static_cast<uint16_t>(number >> kCachePartitionShift));
@@ -31,9 +34,10 @@ bool IsExpiredEntry(const CacheEntry& entry, CacheTime now) {
 }
 
 // Whether no tree and no count has to change.
-bool TakesPlaceOf(const CacheEntry& entry, const CacheEntry& old) {
-  return entry.memory() == old.memory() && (entry.expires_at_ms == 0) == (old.expires_at_ms == 0) &&
-         TermOf(entry.ballot) == TermOf(old.ballot);
+bool TakesPlaceOf(const CacheChange& change, uint64_t ballot, const CacheEntry& old) {
+  return change.patch.count == 0 && old.pages() == nullptr &&
+         CacheEntry::MemoryFor(change.key.size() + change.item.size()) == old.memory() &&
+         (change.expires_at_ms == 0) == (old.expires_at_ms == 0) && TermOf(ballot) == TermOf(old.ballot);
 }
 
 }  // namespace
@@ -59,7 +63,13 @@ bool CacheTable::IsVoid(const Entries::value_type& entry) const {
 
 CacheEntry* CacheTable::Find(PartitionId partition, std::string_view key) {
   const Place place = Locate(NumberOf(partition, key), key);
-  return place.tree == nullptr || IsVoid(*place.at) ? nullptr : place.at->second.get();
+  if (place.tree == nullptr || IsVoid(*place.at)) return nullptr;
+  CacheEntry* const entry = place.at->second.get();
+  return entry->pages() == nullptr || entry->pages()->complete() ? entry : nullptr;
+}
+
+size_t CacheTable::step_bytes() const {
+  return std::min<size_t>(kCacheStepBytesMax, settings_.bytes_max / kStepsOfCacheMin);
 }
 
 bool CacheTable::HasOlderThan(PartitionId partition, Term term) const {
@@ -106,17 +116,30 @@ void CacheTable::Take(PartitionId partition, uint64_t ballot, const CacheWrites&
     const Place old = Locate(number, change.key);
     if (old.tree != nullptr && old.at->second->ballot >= ballot) continue;
     known.in_use = known.in_use || !change.item.empty();
-    CacheEntry::Ptr entry;
-    if (may_store && is_newest && !change.item.empty()) entry = CacheEntry::Make(change, ballot, now.tick);
-    if (old.tree != nullptr && entry != nullptr) entry->Touch(now.tick, old.at->second->FrequencyAt(now.tick));
-    if (old.tree != nullptr && entry != nullptr && TakesPlaceOf(*entry, *old.at->second)) {
-      old.at->second = std::move(entry);
-      continue;
+    if (may_store && is_newest && !change.item.empty()) {
+      Store(number, old, change, ballot, now);
+    } else if (old.tree != nullptr) {
+      Erase(old);
     }
-    const size_t before = bytes_;
-    if (old.tree != nullptr) Erase(old);
-    if (entry != nullptr) Put(number, std::move(entry), before - bytes_, now);
   }
+}
+
+void CacheTable::Store(uint64_t number, Place old, const CacheChange& change, uint64_t ballot, CacheTime now) {
+  if (old.tree == nullptr) return Put(number, CacheEntry::Make(change, ballot, now.tick), 0, now);
+  CacheEntry::Ptr& held = old.at->second;
+  const uint8_t frequency = held->FrequencyAt(now.tick);
+  if (TakesPlaceOf(change, ballot, *held)) {
+    held = CacheEntry::Make(change, ballot, now.tick);
+    return held->Touch(now.tick, frequency);
+  }
+  // T64: any page of another copy may be outdated.
+  const bool is_base = held->ballot == change.patch.base && !IsVoid(*old.at);
+  const size_t before = bytes_;
+  std::unique_ptr<CachePages> pages;
+  Erase(old, is_base ? &pages : nullptr);
+  CacheEntry::Ptr entry = CacheEntry::Make(change, ballot, now.tick, std::move(pages));
+  entry->Touch(now.tick, frequency);
+  Put(number, std::move(entry), before - bytes_, now);
 }
 
 // It evicts only its own size. After a bound was lowered, Tidy frees the rest.
@@ -138,13 +161,15 @@ void CacheTable::Put(uint64_t number, CacheEntry::Ptr entry, size_t freed, Cache
   trees_[expires ? 1 : 0].entries.emplace(number, std::move(entry));
 }
 
-CacheTable::Entries::iterator CacheTable::Erase(Place place) {
-  const CacheEntry& entry = *place.at->second;
+CacheTable::Entries::iterator CacheTable::Erase(Place place, std::unique_ptr<CachePages>* pages) {
+  CacheEntry& entry = *place.at->second;
   Partition& known = partitions_.at(PartitionOfEntry(place.at->first));
   --known.entries;
   if (TermOf(entry.ballot) < TermOf(known.top)) --known.older;
   Count(known, entry.expires_at_ms != 0, -size_t{1}, -entry.memory());
   known.bytes[entry.expires_at_ms != 0 ? 1 : 0] -= entry.memory();
+  if (pages != nullptr) *pages = entry.TakePages();
+  if (entry.pages() != nullptr) on_loss_(Loss::kPagesFreed, PartitionOfEntry(place.at->first), entry.key());
   return place.tree->entries.erase(place.at);
 }
 
@@ -177,9 +202,14 @@ void CacheTable::FollowTablets(const TabletMap& tablets) {
   for (const Tablet& half : tablets.split()->Halves()) SetListed(half.partition, false);
 }
 
-bool CacheTable::TakeCopies(PartitionId target, const CacheWrites& writes, CacheTime now) {
+bool CacheTable::TakeCopies(PartitionId target, CacheWrites writes, CacheTime now) {
   const uint64_t ballot = partitions_[target].top + 1;
   if (TermOf(ballot) != Term()) return false;
+  for (CacheChange& change : writes.changes) {
+    if (change.patch.base == 0) continue;
+    const Place old = Locate(NumberOf(target, change.key), change.key);
+    if (old.tree != nullptr) change.patch.base = old.at->second->ballot;
+  }
   Take(target, ballot, writes, /*may_store=*/true, now);
   return true;
 }

@@ -38,7 +38,8 @@ struct CacheTime {
 
 class CacheTable {
  public:
-  enum class Loss : uint8_t { kEvicted, kExpired };
+  // kPagesFreed is told of each collection in pages that goes, for one of the other reasons or any else.
+  enum class Loss : uint8_t { kEvicted, kExpired, kPagesFreed };
   using LossFn = std::function<void(Loss, PartitionId, std::string_view key)>;
 
   CacheTable(BucketId bucket, std::shared_ptr<CacheUsage> usage, size_t shards, CacheTick now, LossFn on_loss)
@@ -53,7 +54,10 @@ class CacheTable {
   size_t listed_size() const { return size() - unlisted_size_; }
   size_t bytes() const { return bytes_; }
 
-  // Valid until the next change. It may have expired.
+  // A large collection is loaded, sent again and copied in steps of about this size.
+  size_t step_bytes() const;
+
+  // Valid until the next change. It may have expired. A copy that lacks pages is not found (T64).
   CacheEntry* Find(PartitionId partition, std::string_view key);
   bool HasOlderThan(PartitionId partition, Term term) const;
   // Counts a use at the sequencer. Returns whether the other holders should hear of it, so that all evict alike.
@@ -71,7 +75,8 @@ class CacheTable {
   // count.
   void FollowTablets(const TabletMap& tablets);
   // Stores such copies under a ballot below all terms. False, without a change, if a sequencer has written there.
-  bool TakeCopies(PartitionId target, const CacheWrites& writes, CacheTime now);
+  // A patch with any base builds on the copy that is there.
+  bool TakeCopies(PartitionId target, CacheWrites writes, CacheTime now);
   // The sequencer may write keys there that only others hold now.
   void NoteFetch(PartitionId partition) { partitions_[partition].in_use = true; }
   // Frees some of the memory that is flushed, expired or above the bound. Returns whether more is due at once.
@@ -107,7 +112,10 @@ class CacheTable {
   Place Locate(uint64_t number, std::string_view key);
   bool IsVoid(const Entries::value_type& entry) const;
   void Put(uint64_t number, CacheEntry::Ptr entry, size_t freed, CacheTime now);
-  Entries::iterator Erase(Place place);
+  // Replaces the entry at `old`, if there is one.
+  void Store(uint64_t number, Place old, const CacheChange& change, uint64_t ballot, CacheTime now);
+  // With `pages`, those of the entry go there.
+  Entries::iterator Erase(Place place, std::unique_ptr<CachePages>* pages = nullptr);
   // Adds to the sums that the partition is part of. The numbers may be negative, modulo 2^64.
   void Count(const Partition& partition, bool expiring, size_t entries, size_t bytes);
   void SetListed(PartitionId partition, bool is_listed);

@@ -13,6 +13,7 @@
 #include "core/base/fields.h"
 #include "core/base/ids.h"
 #include "core/model/ring/record_key.h"
+#include "sequencer/model/cache/cache_message.h"
 
 namespace henge {
 
@@ -40,8 +41,14 @@ struct CopiedKey {
   int64_t expires_at_ms = 0;
   uint32_t idle_ticks = 0;
   uint8_t frequency = 0;
+  // Only for a collection in pages. A kItems asks for those from `next_page` on that have changed since the patch's
+  // base, and its answer says where to go on. In a kStore, a patch with a base adds to the earlier ones.
+  CachePatch patch = {};
+  uint32_t next_page = 0;
 
-  static auto Fields(auto& m) { return std::tie(m.key, m.bytes, m.ballot, m.expires_at_ms, m.idle_ticks, m.frequency); }
+  static auto Fields(auto& m) {
+    return std::tie(m.key, m.bytes, m.ballot, m.expires_at_ms, m.idle_ticks, m.frequency, m.patch, m.next_page);
+  }
 };
 
 struct SwapCall {

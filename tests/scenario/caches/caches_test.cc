@@ -81,6 +81,21 @@ TEST_F(CacheScenario, T27AKeyThatLooksAbsentIsDeletedAllTheSame) {
   EXPECT_EQ(read.replies[0], kMiss);
 }
 
+TEST_F(CacheScenario, T64AHolderThatHasMissedAPatchGetsAllPagesAgain) {
+  for (int i = 0; i < kKeys; ++i) Do(other_, {"HSET", key_, absl::StrCat(i), std::string(5000, 'v')});
+  scene_.Run(seconds(1));
+  scene_.Isolate(owners_[1]);
+  ASSERT_EQ(Do(other_, {"HSET", key_, "7", "missed"}), ":0\r\n");
+  scene_.Run(seconds(15));
+  scene_.Heal();
+  scene_.Run(seconds(12));
+  ASSERT_EQ(Do(other_, {"HSET", key_, "9", "taken"}), ":0\r\n");
+  scene_.Run(seconds(1));
+  scene_.node(owners_[0]).Kill();
+  EXPECT_EQ(Do(owners_[1], {"HMGET", key_, "7", "9"}), "*2\r\n$6\r\nmissed\r\n$5\r\ntaken\r\n");
+  EXPECT_EQ(Do(owners_[1], {"HLEN", key_}), absl::StrCat(":", kKeys, "\r\n"));
+}
+
 TEST_F(CacheScenario, WithoutAMajorityReadsMissAndWritesAreRefused) {
   Do(other_, {"SET", key_, "old"});
   for (const int inside : {owners_[0], other_}) {
@@ -172,7 +187,8 @@ TEST(CacheSeedsTest, CorrectClustersAreClean) {
 
 TEST(CacheSeedsTest, ABugInEachRuleIsFound) {
   using enum PlantedBug;
-  for (const PlantedBug bug : {kUnconfirmedReads, kMinorityHits, kLateBatches, kLocalDeletes, kLocalFlushes}) {
+  for (const PlantedBug bug :
+       {kUnconfirmedReads, kMinorityHits, kLateBatches, kLocalDeletes, kLocalFlushes, kBlindPatches}) {
     bool found = false;
     for (uint64_t seed = 1; seed <= 300 && !found; ++seed) {
       WorldOptions options = WorldOptions::FromSeed(seed, Profile::kCaches);

@@ -76,6 +76,7 @@ constexpr std::pair<const char*, PlantedBug> kBugs[] = {
     {"late-batches", PlantedBug::kLateBatches},
     {"local-deletes", PlantedBug::kLocalDeletes},
     {"local-flushes", PlantedBug::kLocalFlushes},
+    {"blind-patches", PlantedBug::kBlindPatches},
     {"lost-signals", PlantedBug::kLostSignals},
     {"unnoticed-gaps", PlantedBug::kUnnoticedGaps},
     {"repeated-writes", PlantedBug::kRepeatedWrites},

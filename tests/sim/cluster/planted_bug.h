@@ -72,6 +72,7 @@ enum class PlantedBug : uint8_t {
   kLateBatches,          // a late copy of a cache's batch counts as the newest (T26 absent)
   kLocalDeletes,         // other holders of a cache get no deletes (T27 absent)
   kLocalFlushes,         // the same for flushes
+  kBlindPatches,         // a holder puts the changed pages of a cache's collection into any copy (T64 absent)
   kLostSignals,          // other nodes' signals name no keys (T28 absent)
   kUnnoticedGaps,        // a broken subscription is not renewed (T29 absent)
   kRepeatedWrites,       // a retry is taken for a new write (T8 absent)

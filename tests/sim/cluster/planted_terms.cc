@@ -127,6 +127,24 @@ void PlantedTermsTransport::RepeatEarlierBatch(MemberId to, const VoteRequest& v
       [this, to, again, deadline] { inner_.Call(to, again, deadline, [](const absl::StatusOr<PeerReply>&) {}); });
 }
 
+void PlantedTermsTransport::RebasePatches(MemberId to, VoteRequest* vote, Callback* done) {
+  RecordBatch batch = *RecordBatch::Decode(vote->object, vote->key.partition);
+  std::vector<uint64_t*> bases;
+  for (CacheWrites& writes : batch.caches.writes) {
+    for (CacheChange& change : writes.changes) {
+      const uint64_t base = *bases.emplace_back(&patched_[{to, change.key}]);
+      if (base != 0 && change.patch.base != 0) change.patch.base = base;
+    }
+  }
+  vote->object = batch.Encode();
+  *done = [bases, ballot = batch.caches.ballot, inner = std::move(*done)](absl::StatusOr<PeerReply> reply) mutable {
+    for (uint64_t* const base : bases) {
+      if (reply.ok()) *base = std::max(*base, ballot);
+    }
+    inner(std::move(reply));
+  };
+}
+
 void PlantedTermsTransport::Spoil(const VoteRequest& vote, VoteReply* reply) const {
   const VoteKind kind = vote.kind;
   if (kind == VoteKind::kLoad && reply->granted) {
@@ -185,6 +203,7 @@ void PlantedTermsTransport::Call(MemberId to, PeerRequest request, MonotonicTime
   if (auto* vote = std::get_if<VoteRequest>(&request); vote != nullptr) {
     Spoil(vote);
     if (bug_ == PlantedBug::kLateBatches && vote->kind == VoteKind::kBatch) RepeatEarlierBatch(to, *vote, deadline);
+    if (bug_ == PlantedBug::kBlindPatches && vote->kind == VoteKind::kBatch) RebasePatches(to, vote, &done);
     if (bug_ == PlantedBug::kAppliedAtOnce && vote->kind == VoteKind::kEntry) {
       VoteRequest settle = *vote;
       settle.kind = VoteKind::kSettle;

@@ -33,6 +33,8 @@ class PlantedTermsTransport final : public Transport {
   void Spoil(VoteRequest* vote) const;
   void SpoilBatch(PartitionId partition, std::string* bytes) const;
   void RepeatEarlierBatch(MemberId to, const VoteRequest& vote, MonotonicTime deadline);
+  // Gives each patch the base that `to` has acknowledged last.
+  void RebasePatches(MemberId to, VoteRequest* vote, Callback* done);
   void Spoil(const VoteRequest& vote, VoteReply* reply) const;
   bool SkipsCopy(MemberId to, const PeerRequest& request);
 
@@ -43,6 +45,7 @@ class PlantedTermsTransport final : public Transport {
   const std::function<RingPtr()> ring_;
   std::map<std::pair<MemberId, PartitionId>, std::string> earlier_;
   std::set<std::pair<MemberId, RecordKey>> copied_;
+  std::map<std::pair<MemberId, std::string>, uint64_t> patched_;
 };
 
 // Changes a client's request as `bug` says, if it is one of the client port.

@@ -54,6 +54,7 @@ Profile ProfileFor(PlantedBug bug) {
     case kLateBatches:
     case kLocalDeletes:
     case kLocalFlushes:
+    case kBlindPatches:
       return Profile::kCaches;
     default:
       return Profile::kDrawn;

@@ -17,9 +17,9 @@ class CacheLedger {
  public:
   static constexpr size_t kKeys = 8;
 
-  // `hits` and `violations` outlive it.
-  CacheLedger(std::string tag, uint64_t* hits, Violations* violations)
-      : tag_(std::move(tag)), hits_(hits), violations_(violations) {}
+  // `hits` and `violations` outlive it. With `in_hash` the keys are fields of one hash, each in a page of its own.
+  CacheLedger(std::string tag, bool in_hash, uint64_t* hits, Violations* violations)
+      : tag_(std::move(tag)), in_hash_(in_hash), hits_(hits), violations_(violations) {}
 
   TypedStep Change(SimRandom& random);
   TypedStep Flush();
@@ -28,7 +28,13 @@ class CacheLedger {
  private:
   std::string NameOf(size_t key) const { return tag_ + std::to_string(key); }
 
+  CommandWords WriteOfKey(size_t key, const std::string& value, SimRandom& random) const;
+  CommandWords WriteOfField(size_t key, const std::string& value, SimRandom& random) const;
+  TypedStep ReadFields();
+  void CheckHit(size_t key, const std::string& value, int64_t replaced);
+
   const std::string tag_;
+  const bool in_hash_;
   uint64_t* const hits_;
   Violations* const violations_;
   int64_t now_ = 0;

@@ -42,7 +42,10 @@ TypedWorkload::TypedWorkload(TypedOptions options, uint64_t seed, TopologyPlace 
   tracer_.ShowLines(world_.show);
   for (int i = 0; i < options.ledgers; ++i) ledgers_.emplace_back(TagOfLedger(i), violations);
   for (int i = 0; options.cache_bytes > 0 && i < options.ledgers; ++i)
-    caches_.emplace_back(TagOfLedger(i), &counts->hits, violations);
+    caches_.emplace_back(TagOfLedger(i), /*in_hash=*/false, &counts->hits, violations);
+  for (int i = 0; i < options.cached_hashes; ++i)
+    caches_.emplace_back(absl::StrCat(TagOfLedger(i % options.ledgers), "hash", i), /*in_hash=*/true, &counts->hits,
+                         violations);
   for (uint64_t i = 0; options.collections && i < 3; ++i) {
     const auto kind = static_cast<CollectionLedger::Kind>((seed + 2 * i) % CollectionLedger::kKinds);
     collections_.emplace_back(TagOfLedger(0), kind, violations);

@@ -29,6 +29,7 @@ struct TypedOptions {
   int ledgers = 1;
   bool collections = false;  // most commands go to three CollectionLedgers
   size_t cache_bytes = 0;    // not 0: the bucket is a cache of about this size, and all commands go to CacheLedgers
+  int cached_hashes = 0;     // so many further ones have their keys in a hash
   // Half of the commands go to a hash with expiries, a bitmap, long jobs and a bucket that is flushed. The bucket is
   // converted meanwhile, unless it is spread.
   bool swaps = false;

@@ -79,6 +79,26 @@ TEST_F(CacheTableTest, T26ALateBatchRemovesOlderCopiesAndStoresNothing) {
   EXPECT_EQ(table_.usage()->bytes(), 0U);
 }
 
+TEST_F(CacheTableTest, T64APatchCountsOnlyOnItsBaseOrOnceAllPagesHaveCome) {
+  const auto patch = [this](uint64_t ballot, const CachePatch& pages) {
+    Take(ballot, {.key = "k", .item = "head", .patch = pages});
+    const CacheEntry* const entry = table_.Find(kPartition, "k");
+    std::string all;
+    if (entry == nullptr) return all;
+    uint32_t next = 0;
+    for (const CachePage& page : entry->pages()->Read(/*since=*/0, &next, SIZE_MAX).pages) all += page.members;
+    return all;
+  };
+  EXPECT_EQ(patch(1, {0, 3, {{0, "a"}, {1, "b"}, {2, "c"}}}), "abc");
+  EXPECT_EQ(patch(2, {1, 2, {{1, "B"}}}), "aB");
+  EXPECT_EQ(patch(4, {3, 2, {{1, "y"}}}), "");
+  EXPECT_EQ(patch(5, {4, 2, {{0, "x"}}}), "xy");
+  table_.Empty(kPartition);
+  EXPECT_EQ(patch(6, {5, 2, {{0, "z"}}}), "");
+  Take(7, {"k"});
+  EXPECT_EQ(table_.bytes(), 0U);
+}
+
 TEST_F(CacheTableTest, KnowsWhetherKeysOfEarlierTermsAreLeft) {
   Put(0);
   EXPECT_FALSE(table_.HasOlderThan(kPartition, Term(1)));
