@@ -238,6 +238,9 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
   absl::StatusOr<std::unique_ptr<BackupReader>> reader = archive_->Read(*std::move(parts));
   if (!reader.ok()) return reader.status();
   restoring->reader = *std::move(reader);
+  for (const auto& [bucket, route] : restoring->routes) {
+    if (route.to.typed) restoring->reader->ExpectLookups(bucket);
+  }
   restoring->sends = order.action == BackupOrder::Action::kRestore;
   restoring->partition = static_cast<int>(order.share);
   restoring->shares = static_cast<int>(std::max<uint32_t>(order.shares, 1));

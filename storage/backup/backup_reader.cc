@@ -13,9 +13,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/model/ring/stored_key.h"
 #include "core/model/trees/merkle.h"
 #include "core/model/versions/conflict.h"
 #include "storage/backup/backup_paths.h"
+#include "storage/backup/collection_spool.h"
 #include "storage/hints/hint_format.h"
 #include "storage/model/backup_set.h"
 #include "storage/records/generations.h"
@@ -30,6 +32,8 @@ namespace {
 
 constexpr char kReadingRecords[] = "can't read the backup";
 constexpr char kReadingHints[] = "can't read the hints of the backup";
+// Of each remote part. Each partition reads a table of each level, and a table that was closed needs its index again.
+constexpr int kRemoteOpenFilesMin = 48;
 
 // The members that the hints are for. `state` may no longer list one whose hints still wait for an owner. `*whole`
 // becomes false if some can't be read. Then the hints may be for any member.
@@ -101,6 +105,7 @@ struct BackupReader::Part {
   std::unique_ptr<rocksdb::DB> hints;  // null if there are none
   std::vector<MemberId> targets;       // of the hints
   Generations generations;
+  bool has_remote_blobs = false;
   bool whole = true;       // if not, any partition may have records that can't be read
   bool whole_here = true;  // the same for the present partition, as far as it was read
   bool is_of_cut = true;   // of the present partition
@@ -113,8 +118,9 @@ struct BackupReader::Part {
 absl::StatusOr<std::unique_ptr<rocksdb::DB>> BackupReader::Part::Open(const Database& database, int open_files_max) {
   rocksdb::Options options = MakeInspectOptions(StoreOptions(), database.env, &findings);
   options.max_open_files = open_files_max;
-  options.max_file_opening_threads = 1;  // an object store serves only this thread
-  options.table_cache_numshardbits = 0;  // each shard would keep a file at least
+  options.max_file_opening_threads = 1;         // an object store serves only this thread
+  options.table_cache_numshardbits = 0;         // each shard would keep a file at least
+  options.skip_stats_update_on_db_open = true;  // only compactions need them
   // If the list of files was cut short, it may name logs that are gone. RocksDB 7.8 ends the process on that unless it
   // checks the logs.
   options.track_and_verify_wals_in_manifest = true;
@@ -206,12 +212,17 @@ absl::StatusOr<std::unique_ptr<BackupReader>> BackupReader::Open(BackupPlace pla
   return reader;
 }
 
-absl::StatusOr<std::unique_ptr<BackupReader>> BackupReader::OpenStores(std::vector<Stores> parts,
+absl::StatusOr<std::unique_ptr<BackupReader>> BackupReader::OpenStores(std::vector<Stores> parts) {
+  return OpenRemote(BackupPlace(), std::move(parts), nullptr);
+}
+
+absl::StatusOr<std::unique_ptr<BackupReader>> BackupReader::OpenRemote(BackupPlace place, std::vector<Stores> parts,
                                                                        std::shared_ptr<rocksdb::Env> env) {
-  std::unique_ptr<BackupReader> reader(new BackupReader(BackupPlace()));
-  reader->env_ = std::move(env);
-  // Each open table keeps its index in memory.
-  const int open_files_max = reader->place_.open_files_max / std::max(static_cast<int>(parts.size()), 1);
+  std::unique_ptr<BackupReader> reader(new BackupReader(std::move(place)));
+  reader->remote_ = std::move(env);
+  // These files take no descriptors, but each open table keeps its index in memory.
+  const int open_files_max =
+      std::max(BackupPlace().open_files_max / std::max(static_cast<int>(parts.size()), 1), kRemoteOpenFilesMin);
   for (Stores& stores : parts) {
     HENGE_RETURN_IF_ERROR(reader->OpenPart(std::move(stores), open_files_max));
   }
@@ -244,6 +255,8 @@ absl::Status BackupReader::OpenPart(Stores stores, int open_files_max) {
   auto part = std::make_unique<Part>();
   part->manifest = std::move(stores.manifest);
   part->whole = stores.whole;
+  const auto is_blob = [](const BackupFile& file) { return file.path.ends_with(".blob"); };
+  part->has_remote_blobs = remote_ != nullptr && std::ranges::any_of(part->manifest.files, is_blob);
   HENGE_ASSIGN_OR_RETURN(part->data, part->Open(stores.records, open_files_max));
   const absl::Status generations = ReadGenerations(*part->data, &part->generations);
   if (!absl::IsDataLoss(generations)) HENGE_RETURN_IF_ERROR(generations);
@@ -267,10 +280,9 @@ void BackupReader::Merge(Record* into, Object object, Era era) const {
 }
 
 absl::Status BackupReader::ReadHints(Part& part, PartitionId partition) {
-  const std::unique_ptr<rocksdb::Iterator> at = OpenIterator(*part.hints);
   for (MemberId target : part.targets) {
-    const std::string begin = HintRangeBegin(target, partition.value());
-    for (at->Seek(begin); at->Valid() && at->key().starts_with(begin); at->Next()) {
+    const RangeReader at(*part.hints, HintRangeBegin(target, partition.value() + 1));
+    for (at->Seek(HintRangeBegin(target, partition.value())); at->Valid(); at->Next()) {
       const absl::StatusOr<HintKey> key = DecodeHintKey(at->key().ToStringView());
       const absl::StatusOr<StoredHint> hint = DecodeStoredHint(at->key().ToStringView(), at->value().ToStringView());
       absl::StatusOr<Object> object = hint.ok() ? Object::Decode(hint->object) : absl::StatusOr<Object>(hint.status());
@@ -305,7 +317,8 @@ absl::StatusOr<int> BackupReader::NextUsed(int partition) {
   rocksdb::ReadOptions options;
   options.fill_cache = false;
   for (const std::unique_ptr<Part>& part : parts_) {
-    if (!part->whole) return partition;
+    // An iterator reads the value at which it stops, so the search would download large values once more.
+    if (!part->whole || part->has_remote_blobs) return partition;
     const std::unique_ptr<rocksdb::Iterator> record = OpenIterator(*part->data, options);
     record->Seek(PartitionBegin(from));
     // Behind all partitions lies the metadata, whose keys begin with higher bytes.
@@ -333,6 +346,7 @@ absl::StatusOr<int> BackupReader::NextUsed(int partition) {
 absl::Status BackupReader::Enter(PartitionId partition) {
   partition_ = partition.value();
   hints_->by_key.clear();
+  spool_ = std::make_unique<CollectionSpool>(place_);
   std::vector<const BackupManifest*> manifests;
   for (const std::unique_ptr<Part>& part : parts_) manifests.push_back(&part->manifest);
   const std::optional<std::vector<bool>> cut = parts_.empty() ? std::nullopt : PartsOfCut(partition, manifests);
@@ -354,7 +368,41 @@ absl::Status BackupReader::Enter(PartitionId partition) {
   return absl::OkStatus();
 }
 
+void BackupReader::ExpectLookups(BucketId bucket) {
+  if (remote_ != nullptr) spooled_buckets_.insert(bucket);
+}
+
+absl::Status BackupReader::AddRecord(Record record, Page* page) {
+  page->bytes += record.key.key.size() + record.object.EncodedSize();
+  const bool is_page = IsPageBucket(record.key.bucket);
+  if (spooled_buckets_.contains(ListedBucketOf(record.key.bucket)) && (is_page || HoldsPages(record.object))) {
+    HENGE_RETURN_IF_ERROR(spool_->Add(record));
+    if (!is_page && !spool_->is_full()) return absl::OkStatus();
+  }
+  page->records.push_back(std::move(record));
+  return absl::OkStatus();
+}
+
+absl::Status BackupReader::AddRest(PartitionId partition, Page* page) {
+  HENGE_ASSIGN_OR_RETURN(std::optional<Record> head, spool_->NextHead());
+  if (head.has_value()) {
+    page->bytes += head->key.key.size() + head->object.EncodedSize();
+    page->records.push_back(*std::move(head));
+    return absl::OkStatus();
+  }
+  page->done = true;
+  page->unreadable = IsUnreadable(partition);
+  partition_ = -1;
+  return absl::OkStatus();
+}
+
 absl::StatusOr<BackupReader::Record> BackupReader::FindPage(const RecordKey& key) const {
+  if (spooled_buckets_.contains(ListedBucketOf(key.bucket))) {
+    HENGE_ASSIGN_OR_RETURN(std::optional<Record> spooled, spool_->Find(key));
+    if (spooled.has_value()) return *std::move(spooled);
+    // Behind a damaged block the scan skips some records that a lookup can find.
+    if (!spool_->is_full() && std::ranges::all_of(parts_, &Part::whole_here)) return Record{.key = key};
+  }
   const std::string wanted = StorageKey(key);
   const auto hint = hints_->of_pages.find(wanted);
   Record record = hint == hints_->of_pages.end() ? Record{.key = key} : hint->second;
@@ -374,7 +422,7 @@ absl::StatusOr<BackupReader::Record> BackupReader::FindPage(const RecordKey& key
 absl::StatusOr<BackupReader::Page> BackupReader::Read(PartitionId partition, size_t bytes_max, size_t records_max) {
   if (partition_ != partition.value()) HENGE_RETURN_IF_ERROR(Enter(partition));
   Page page;
-  while (page.bytes < bytes_max && page.records.size() < records_max) {
+  while (!page.done && page.bytes < bytes_max && page.records.size() < records_max) {
     std::string least;
     if (!hints_->by_key.empty()) least = hints_->by_key.begin()->first;
     for (const std::unique_ptr<Part>& part : parts_) {
@@ -382,10 +430,8 @@ absl::StatusOr<BackupReader::Page> BackupReader::Read(PartitionId partition, siz
       if (least.empty() || part->at->key().compare(least) < 0) least = part->at->key().ToString();
     }
     if (least.empty()) {
-      page.done = true;
-      page.unreadable = IsUnreadable(partition);
-      partition_ = -1;
-      break;
+      HENGE_RETURN_IF_ERROR(AddRest(partition, &page));
+      continue;
     }
     Record record;
     bool counts = false;
@@ -418,8 +464,7 @@ absl::StatusOr<BackupReader::Page> BackupReader::Read(PartitionId partition, siz
       continue;
     }
     for (Part* part : damaged) part->whole_here = false;  // theirs may have been newer
-    page.bytes += record.key.key.size() + record.object.EncodedSize();
-    page.records.push_back(std::move(record));
+    HENGE_RETURN_IF_ERROR(AddRecord(std::move(record), &page));
   }
   return page;
 }

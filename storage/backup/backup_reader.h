@@ -12,6 +12,7 @@
 #include <memory>
 #include <vector>
 
+#include <set>
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/model/ring/record_key.h"
@@ -24,6 +25,8 @@ class Env;
 }
 
 namespace henge {
+
+class CollectionSpool;
 
 class BackupReader {
  public:
@@ -40,9 +43,10 @@ class BackupReader {
     Database hints;
     bool whole = true;  // not if a file has lost its end
   };
-  // The reader keeps `env`, if that is the environment of the databases.
-  static absl::StatusOr<std::unique_ptr<BackupReader>> OpenStores(std::vector<Stores> parts,
-                                                                  std::shared_ptr<rocksdb::Env> env = nullptr);
+  static absl::StatusOr<std::unique_ptr<BackupReader>> OpenStores(std::vector<Stores> parts);
+  // The same for databases whose bytes `env` downloads. This reader keeps `env`, and avoids reading a value twice.
+  static absl::StatusOr<std::unique_ptr<BackupReader>> OpenRemote(BackupPlace place, std::vector<Stores> parts,
+                                                                  std::shared_ptr<rocksdb::Env> env);
   ~BackupReader();
 
   struct Record {
@@ -66,6 +70,9 @@ class BackupReader {
   // pages of a partition before the next one. A call for another partition begins at its first record.
   absl::StatusOr<Page> Read(PartitionId partition, size_t bytes_max, size_t records_max);
 
+  // Announces, before the first Read(), that FindPage() will be called for the heads of this typed bucket. Read() may
+  // then return those heads at the end of their partition.
+  void ExpectLookups(BucketId bucket);
   // One page of a collection in the partition of the last Read(). Its object is empty if no part has it intact. Read()
   // returns the page as well, and reports its damage.
   absl::StatusOr<Record> FindPage(const RecordKey& key) const;
@@ -82,11 +89,16 @@ class BackupReader {
   absl::Status ReadHints(Part& part, PartitionId partition);
   void Merge(Record* into, Object object, Era era) const;
   bool IsUnreadable(PartitionId partition) const;
+  absl::Status AddRecord(Record record, Page* page);
+  // Adds a head that was held back, or else ends the partition.
+  absl::Status AddRest(PartitionId partition, Page* page);
 
   const BackupPlace place_;
-  std::shared_ptr<rocksdb::Env> env_;
+  std::shared_ptr<rocksdb::Env> remote_;  // null if the files are local
   std::vector<std::unique_ptr<Part>> parts_;
   std::unique_ptr<Hints> hints_;  // of the present partition
+  std::set<BucketId> spooled_buckets_;
+  std::unique_ptr<CollectionSpool> spool_;  // of the present partition
   int partition_ = -1;
 };
 

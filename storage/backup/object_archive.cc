@@ -71,7 +71,8 @@ class ObjectArchive final : public LinkingArchive {
   ObjectArchive(BackupPlace place, std::unique_ptr<ObjectStore> store)
       : LinkingArchive(std::move(place)), store_(std::move(store)) {}
 
-  absl::Status Check() override { return store_->List("", ObjectStore::Depth::kOneLevel).status(); }
+  // The first step of a backup has no time to outlast an outage. Write() reports a store that can't be used.
+  absl::Status Check() override { return absl::OkStatus(); }
 
   absl::StatusOr<std::unique_ptr<PartWriter>> Write(BackupManifest head, const std::string& base) override {
     return BeginObjectWriter(*store_, place(), std::move(head), base);
@@ -85,7 +86,7 @@ class ObjectArchive final : public LinkingArchive {
     return FinishedParts(place(), name, std::move(parts));
   }
   absl::StatusOr<std::unique_ptr<BackupReader>> Read(std::vector<BackupManifest> parts) override {
-    return OpenObjectReader(*store_, std::move(parts));
+    return OpenObjectReader(*store_, place(), std::move(parts));
   }
   absl::Status Delete(const std::string& name, uint64_t number) override;
 

@@ -38,6 +38,7 @@ absl::StatusOr<std::vector<BackupFile>> FindMissingObjects(ObjectStore& store, c
 absl::StatusOr<std::unique_ptr<PartWriter>> BeginObjectWriter(ObjectStore& store, BackupPlace place,
                                                               BackupManifest head, const std::string& base);
 // Reads the tables of the parts in ranges, without a copy on the disk.
-absl::StatusOr<std::unique_ptr<BackupReader>> OpenObjectReader(ObjectStore& store, std::vector<BackupManifest> parts);
+absl::StatusOr<std::unique_ptr<BackupReader>> OpenObjectReader(ObjectStore& store, BackupPlace place,
+                                                               std::vector<BackupManifest> parts);
 
 }  // namespace henge

@@ -3,13 +3,13 @@
 #include <rocksdb/file_system.h>
 
 #include <algorithm>
-#include <list>
 #include <map>
 #include <utility>
 
 #include "core/base/status_macros.h"
 #include "storage/backup/backup_reader.h"
 #include "storage/backup/object_parts.h"
+#include "storage/backup/range_cache.h"
 
 namespace henge {
 namespace {
@@ -18,79 +18,69 @@ using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 
-// RocksDB reads blocks of a few kilobytes, in many files by turns. So the store is asked for larger chunks.
-constexpr size_t kChunkCacheBytes = size_t{128} << 20;
-constexpr size_t kChunksOfPart = 32;
-constexpr size_t kChunkBytesMin = size_t{64} << 10;
-constexpr size_t kChunkBytesMax = size_t{2} << 20;
+// A scan reads a few tables of each part by turns, but may read all its blob files by turns. Each of the two kinds has
+// a cache of its own. They share the memory for windows in proportion to their bytes.
+constexpr size_t kAllWindowsBytes = size_t{96} << 20;
+constexpr double kShareOfWindowsMin = 0.125;
+constexpr size_t kSpentRangesBytes = size_t{16} << 20;
+constexpr size_t kTablesReadByTurns = 32;
+// These are only estimates of RocksDB's formats. If they are too small, opening a file takes more requests.
+constexpr size_t kBlobEndBytes = 64;
+constexpr size_t kTableFooterBytes = 2048;
+
+bool IsBlobFile(const BackupFile& file) { return file.path.ends_with(".blob"); }
+
+RangeCache::Options OptionsOfRanges(const std::vector<BackupManifest>& parts, bool of_blobs) {
+  size_t files = 0;
+  double bytes = 0;
+  double all_bytes = 1;
+  for (const BackupManifest& part : parts) {
+    for (const BackupFile& file : part.files) {
+      all_bytes += static_cast<double>(file.bytes);
+      if (IsBlobFile(file) != of_blobs) continue;
+      bytes += static_cast<double>(file.bytes);
+      ++files;
+    }
+  }
+  const double share = std::clamp(bytes / all_bytes, kShareOfWindowsMin, 1 - kShareOfWindowsMin);
+  return {.window_bytes = static_cast<size_t>(share * kAllWindowsBytes),
+          .windows = of_blobs ? files : std::min(files, kTablesReadByTurns * parts.size()),
+          .spent_bytes = kSpentRangesBytes,
+          .header_bytes = of_blobs ? kBlobEndBytes : 0,
+          .footer_bytes = of_blobs ? kBlobEndBytes : kTableFooterBytes};
+}
 
 struct StoredObject {
-  std::string key;
+  RangeCache* cache = nullptr;
+  size_t number = 0;  // in the cache
   uint64_t bytes = 0;
-};
 
-// Keeps the chunks that were used last.
-class ObjectChunks {
- public:
-  ObjectChunks(ObjectStore& store, size_t parts)
-      : store_(store),
-        chunk_bytes_(std::clamp(kChunkCacheBytes / kChunksOfPart / std::max<size_t>(parts, 1), kChunkBytesMin,
-                                kChunkBytesMax)) {}
-
-  IOStatus Read(const StoredObject& object, uint64_t offset, size_t bytes, rocksdb::Slice* result, char* scratch) {
-    *result = rocksdb::Slice(scratch, 0);
-    size_t got = 0;
-    while (got < bytes && offset + got < object.bytes) {
-      const uint64_t within = (offset + got) % chunk_bytes_;
-      if (const absl::Status fetched = Fetch(object, offset + got - within); !fetched.ok()) {
-        const std::string why(fetched.message());
-        return absl::IsNotFound(fetched) ? IOStatus::PathNotFound(why) : IOStatus::IOError(why);
-      }
-      const std::string& chunk = chunks_.front().bytes;
-      if (within >= chunk.size()) break;
-      got += chunk.copy(scratch + got, bytes - got, within);
-    }
-    *result = rocksdb::Slice(scratch, got);
-    return IOStatus::OK();
+  IOStatus Read(uint64_t offset, std::span<char> out, rocksdb::Slice* result) const {
+    const absl::StatusOr<size_t> got = cache->Read(number, offset, out);
+    *result = rocksdb::Slice(out.data(), got.value_or(0));
+    if (got.ok()) return IOStatus::OK();
+    const std::string why(got.status().message());
+    return absl::IsNotFound(got.status()) ? IOStatus::PathNotFound(why) : IOStatus::IOError(why);
   }
-
- private:
-  struct Chunk {
-    const StoredObject* object = nullptr;
-    uint64_t offset = 0;
-    std::string bytes;
-  };
-
-  // Makes it the first one.
-  absl::Status Fetch(const StoredObject& object, uint64_t offset) {
-    const auto found =
-        std::ranges::find_if(chunks_, [&](const Chunk& one) { return one.object == &object && one.offset == offset; });
-    if (found != chunks_.end()) {
-      chunks_.splice(chunks_.begin(), chunks_, found);
-      return absl::OkStatus();
-    }
-    HENGE_ASSIGN_OR_RETURN(std::string bytes, store_.GetRange(object.key, offset, chunk_bytes_));
-    chunks_.push_front({&object, offset, std::move(bytes)});
-    if (chunks_.size() > kChunkCacheBytes / chunk_bytes_) chunks_.pop_back();
-    return absl::OkStatus();
-  }
-
-  ObjectStore& store_;
-  const size_t chunk_bytes_;
-  std::list<Chunk> chunks_;
 };
 
 class ObjectFile final : public rocksdb::FSRandomAccessFile, public rocksdb::FSSequentialFile {
  public:
-  ObjectFile(ObjectChunks& chunks, const StoredObject& object) : chunks_(chunks), object_(object) {}
+  explicit ObjectFile(const StoredObject& object) : object_(object) {}
+
+  // Otherwise RocksDB reads ahead by itself, into buffers that it drops with each iterator.
+  IOStatus Prefetch(uint64_t /*offset*/, size_t /*bytes*/, const IOOptions& /*options*/,
+                    IODebugContext* /*debug*/) override {
+    return IOStatus::OK();
+  }
 
   IOStatus Read(uint64_t offset, size_t bytes, const IOOptions& /*options*/, rocksdb::Slice* result, char* scratch,
                 IODebugContext* /*debug*/) const override {
-    return chunks_.Read(object_, offset, bytes, result, scratch);
+    return object_.Read(offset, {scratch, bytes}, result);
   }
   IOStatus Read(size_t bytes, const IOOptions& /*options*/, rocksdb::Slice* result, char* scratch,
                 IODebugContext* /*debug*/) override {
-    IOStatus status = chunks_.Read(object_, offset_, bytes, result, scratch);
+    IOStatus status = object_.Read(offset_, {scratch, bytes}, result);
     offset_ += result->size();
     return status;
   }
@@ -100,7 +90,6 @@ class ObjectFile final : public rocksdb::FSRandomAccessFile, public rocksdb::FSS
   }
 
  private:
-  ObjectChunks& chunks_;
   const StoredObject& object_;
   uint64_t offset_ = 0;
 };
@@ -109,11 +98,16 @@ class ObjectFile final : public rocksdb::FSRandomAccessFile, public rocksdb::FSS
 constexpr char kObjectRoot[] = "/dev/null/";
 class ObjectFiles final : public rocksdb::FileSystemWrapper {
  public:
-  ObjectFiles(ObjectStore& store, size_t parts)
-      : FileSystemWrapper(rocksdb::FileSystem::Default()), chunks_(store, parts) {}
+  ObjectFiles(ObjectStore& store, const std::vector<BackupManifest>& parts)
+      : FileSystemWrapper(rocksdb::FileSystem::Default()),
+        tables_(store, OptionsOfRanges(parts, /*of_blobs=*/false)),
+        blobs_(store, OptionsOfRanges(parts, /*of_blobs=*/true)) {}
   const char* Name() const override { return "ObjectFiles"; }
 
-  void Add(const std::string& path, StoredObject object) { objects_[path] = std::move(object); }
+  void Add(const std::string& root, const BackupFile& file, std::string key) {
+    RangeCache& cache = IsBlobFile(file) ? blobs_ : tables_;
+    objects_[root + file.path] = {&cache, cache.Add(std::move(key), file.bytes), file.bytes};
+  }
 
   IOStatus FileExists(const std::string& path, const IOOptions& /*options*/, IODebugContext* /*debug*/) override {
     return objects_.contains(path) ? IOStatus::OK() : IOStatus::NotFound(path);
@@ -145,29 +139,31 @@ class ObjectFiles final : public rocksdb::FileSystemWrapper {
   template <class File>
   IOStatus Open(const std::string& path, std::unique_ptr<File>* file) {
     if (!objects_.contains(path)) return IOStatus::PathNotFound(path);
-    *file = std::make_unique<ObjectFile>(chunks_, objects_.at(path));
+    *file = std::make_unique<ObjectFile>(objects_.at(path));
     return IOStatus::OK();
   }
 
-  ObjectChunks chunks_;
+  RangeCache tables_;  // and the small files
+  RangeCache blobs_;
   std::map<std::string, StoredObject> objects_;  // by path
 };
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<BackupReader>> OpenObjectReader(ObjectStore& store, std::vector<BackupManifest> parts) {
-  const auto files = std::make_shared<ObjectFiles>(store, parts.size());
+absl::StatusOr<std::unique_ptr<BackupReader>> OpenObjectReader(ObjectStore& store, BackupPlace place,
+                                                               std::vector<BackupManifest> parts) {
+  const auto files = std::make_shared<ObjectFiles>(store, parts);
   std::shared_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(files);
   std::vector<BackupReader::Stores> stores;
   for (BackupManifest& part : parts) {
     const std::string root = absl::StrCat(kObjectRoot, part.MemberName(), "/");
     for (const BackupFile& file : part.files) {
-      files->Add(root + file.path, {ObjectPart::Holding(store, part, file).KeyOf(file.path), file.bytes});
+      files->Add(root, file, ObjectPart::Holding(store, part, file).KeyOf(file.path));
     }
     HENGE_ASSIGN_OR_RETURN(const std::vector<BackupFile> missing, FindMissingObjects(store, part));
     stores.push_back({std::move(part), {root + "data", env.get()}, {root + "hints", env.get()}, missing.empty()});
   }
-  return BackupReader::OpenStores(std::move(stores), std::move(env));
+  return BackupReader::OpenRemote(std::move(place), std::move(stores), std::move(env));
 }
 
 }  // namespace henge

@@ -8,6 +8,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/iterator.h>
 #include <rocksdb/options.h>
+#include <rocksdb/sst_file_reader.h>
 
 namespace henge {
 
@@ -20,6 +21,11 @@ inline std::unique_ptr<rocksdb::Iterator> OpenIterator(rocksdb::DB& db, rocksdb:
   options.ignore_range_deletions = true;
   return std::unique_ptr<rocksdb::Iterator>(
       db.NewIterator(options, family != nullptr ? family : db.DefaultColumnFamily()));
+}
+
+// The same for a single table.
+inline std::unique_ptr<rocksdb::Iterator> OpenIterator(rocksdb::SstFileReader& table) {
+  return std::unique_ptr<rocksdb::Iterator>(table.NewIterator(rocksdb::ReadOptions()));
 }
 
 // Reads the keys of a database up to a given one, past the cache.

@@ -1,7 +1,9 @@
 """A bucket in memory with pages of two entries, and with the faults that a real store shows only now and then."""
 
+import base64
 import hashlib
 import itertools
+import json
 import re
 import threading
 import urllib.parse
@@ -9,6 +11,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from xml.sax.saxutils import escape, unescape
 
 PAGE = 2
+AGENT = "container-agent"  # the key at which it hands out a container's credentials
 
 
 def xml(top, *parts, **fields):
@@ -30,6 +33,7 @@ class FakeS3(ThreadingHTTPServer):
         self.objects, self.uploads, self.ids, self.lock = {}, {}, itertools.count(1), threading.Lock()
         self.region, self.key_id, self.token, self.roles = "us-east-1", None, None, []
         self.fault = lambda *_: None
+        self.expiration, self.downloaded = "2999-01-01T00:00:00Z", 0
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def __exit__(self, *_):
@@ -85,7 +89,16 @@ class FakeS3(ThreadingHTTPServer):
         self.objects[key] = b"".join(wanted)
         return 200, " \n" + xml("CompleteMultipartUploadResult")
 
+    def serve_agent(self, authorization: str | None) -> tuple[int, str]:
+        self.roles.append(authorization)
+        self.token = f"session+/{len(self.roles)}="
+        return 200, json.dumps(
+            {"AccessKeyId": "OFPOD", "SecretAccessKey": "s", "Token": self.token, "Expiration": self.expiration}
+        )
+
     def serve(self, method, key, query, headers, body):
+        if key == AGENT:
+            return self.serve_agent(headers["Authorization"])
         if b"WebIdentityToken=" in body[:1000] and "Authorization" not in headers:
             self.roles.append(dict(urllib.parse.parse_qsl(body.decode())))
             self.token = f"session-{len(self.roles)}"
@@ -94,7 +107,7 @@ class FakeS3(ThreadingHTTPServer):
                 AccessKeyId="OFROLE",
                 SecretAccessKey="s",
                 SessionToken=self.token,
-                Expiration="2999-01-01T00:00:00Z",
+                Expiration=self.expiration,
             )
             return 200, xml("AssumeRoleWithWebIdentityResponse", xml("AssumeRoleWithWebIdentityResult", keys))
         self.key_id, region = re.search(r"Credential=(\w+)/\d+/([\w-]+)/s3/", headers["Authorization"]).groups()
@@ -104,6 +117,8 @@ class FakeS3(ThreadingHTTPServer):
             return error(400, "ExpiredToken")
         if headers["x-amz-content-sha256"] != hashlib.sha256(body).hexdigest():
             return error(400, "XAmzContentSHA256Mismatch")
+        if method == "PUT" and headers["Content-MD5"] != base64.b64encode(hashlib.md5(body).digest()).decode():
+            return error(400, "InvalidRequest")  # as with Object Lock
         if "uploads" in query or "uploadId" in query:
             return self.serve_upload(method, key, query, body)
         if "delete" in query:
@@ -140,6 +155,7 @@ class Handler(BaseHTTPRequestHandler):
         if fault in (None, "lose"):
             with self.server.lock:
                 reply = self.server.serve(self.command, key, query, self.headers, body)
+                self.server.downloaded += len(reply[1]) if reply[0] == 206 else 0
         if isinstance(fault, str):
             self.close_connection = True
             return
