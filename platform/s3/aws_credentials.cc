@@ -4,6 +4,8 @@
 #include <filesystem>
 #include <map>
 
+#include <nlohmann/json.hpp>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -12,6 +14,7 @@
 #include "absl/time/clock.h"
 #include "core/base/status_macros.h"
 #include "platform/os/read_text_file.h"
+#include "platform/s3/container_url.h"
 #include "platform/s3/s3_reply.h"
 
 namespace henge {
@@ -45,20 +48,28 @@ absl::StatusOr<AwsKeys> AwsCredentials::Find(const S3Place& place) {
   AwsKeys keys{variable_("AWS_ACCESS_KEY_ID"), variable_("AWS_SECRET_ACCESS_KEY"), variable_("AWS_SESSION_TOKEN")};
   if (!keys.id.empty() || !keys.secret.empty()) return TrimmedKeys(std::move(keys), "the environment of the node");
   if (const std::string token_file = variable_("AWS_WEB_IDENTITY_TOKEN_FILE"); !token_file.empty()) {
-    if (absl::Now() < renew_at_) return of_role_;
-    if (absl::Status renewed = AssumeRole(place, token_file); !renewed.ok()) {
-      // The present keys outlast an outage of STS.
-      renew_at_ = std::min(absl::Now() + absl::Minutes(1), expiry_);
-      if (absl::Now() >= expiry_) return renewed;
-    }
-    return of_role_;
+    return KeysOfRole([&] { return AssumeRole(place, token_file); });
   }
   if (const std::string path = variable_("AWS_SHARED_CREDENTIALS_FILE"); !path.empty()) return ReadProfile(path);
-  const std::string usual = variable_("HOME") + "/.aws/credentials";
-  if (std::error_code unseen; std::filesystem::exists(usual, unseen)) return ReadProfile(usual);
-  return absl::FailedPreconditionError(
+  absl::StatusOr<AwsKeys> of_file = absl::FailedPreconditionError(
       "this node has no credentials for S3: give it AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, s3.credentials_file, "
-      "or AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN");
+      "AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN, or a role through EKS Pod Identity or ECS");
+  const std::string usual = variable_("HOME") + "/.aws/credentials";
+  if (std::error_code unseen; std::filesystem::exists(usual, unseen)) of_file = ReadProfile(usual);
+  if (of_file.ok()) return of_file;
+  HENGE_ASSIGN_OR_RETURN(const std::string agent, FindContainerUrl(variable_));
+  if (agent.empty()) return of_file;
+  return KeysOfRole([&] { return AskContainerAgent(agent); });
+}
+
+absl::StatusOr<AwsKeys> AwsCredentials::KeysOfRole(absl::FunctionRef<absl::Status()> renew) {
+  if (absl::Now() < renew_at_) return of_role_;
+  if (absl::Status renewed = renew(); !renewed.ok()) {
+    // The present keys outlast an outage of their source.
+    renew_at_ = std::min(absl::Now() + absl::Minutes(1), expiry_);
+    if (absl::Now() >= expiry_) return renewed;
+  }
+  return of_role_;
 }
 
 absl::StatusOr<AwsKeys> AwsCredentials::ReadProfile(const std::string& path) const {
@@ -100,12 +111,49 @@ absl::Status AwsCredentials::AssumeRole(const S3Place& place, const std::string&
             absl::StrCat(doing, refused.message())};
   }
   const pugi::xml_node given = reply.root().first_element_by_path("AssumeRoleWithWebIdentityResult/Credentials");
-  HENGE_ASSIGN_OR_RETURN(of_role_, TrimmedKeys({given.child_value("AccessKeyId"), given.child_value("SecretAccessKey"),
-                                                given.child_value("SessionToken")},
-                                               "the reply of STS"));
+  if (given.empty())
+    return absl::UnavailableError(doing + "the reply has no credentials: does the endpoint speak STS?");
+  return KeepKeys(
+      {given.child_value("AccessKeyId"), given.child_value("SecretAccessKey"), given.child_value("SessionToken")},
+      given.child_value("Expiration"), "the reply of STS");
+}
+
+// The path of the URL is a secret on ECS, and the reply may cite the token. So no error shows either.
+absl::Status AwsCredentials::AskContainerAgent(const std::string& url) {
+  const std::string doing = "can't get the container's credentials: ";
+  std::string token = variable_("AWS_CONTAINER_AUTHORIZATION_TOKEN");
+  if (const std::string file = variable_("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"); !file.empty()) {
+    HENGE_ASSIGN_OR_RETURN(token, ReadSecretFile(file));
+  }
+  absl::StripAsciiWhitespace(&token);
+  if (std::ranges::any_of(token, absl::ascii_iscntrl)) {
+    return absl::FailedPreconditionError(doing + "its authorization token is not one line of text: correct it");
+  }
+  // Without TLS the agent is on this machine, and a proxy would see the secrets.
+  HttpRequest request{.url = url, .avoids_proxy = !absl::StartsWithIgnoreCase(url, "https:")};
+  if (!token.empty()) request.headers.push_back("Authorization: " + token);
+  const absl::StatusOr<HttpReply> reply = http_.Send(request);
+  if (!reply.ok()) return {reply.status().code(), absl::StrCat(doing, reply.status().message())};
+  if (reply->status != 200) {
+    const std::string what = absl::StrCat(doing, "the agent answers HTTP ", reply->status);
+    if (IsTransientHttpStatus(reply->status)) return absl::UnavailableError(what);
+    return absl::PermissionDeniedError(what + ": check the role of the pod or task, and the log of the agent");
+  }
+  const nlohmann::json given = nlohmann::json::parse(reply->body, nullptr, /*allow_exceptions=*/false);
+  if (!given.is_object()) return absl::UnavailableError(doing + "the reply is no whole JSON object");
+  const auto text = [&given](const char* name) {
+    const auto field = given.find(name);
+    return field != given.end() && field->is_string() ? field->get<std::string>() : "";
+  };
+  return KeepKeys({text("AccessKeyId"), text("SecretAccessKey"), text("Token")}, text("Expiration"),
+                  "the reply of the container's agent");
+}
+
+absl::Status AwsCredentials::KeepKeys(AwsKeys keys, const std::string& expiration, const std::string& source) {
+  HENGE_ASSIGN_OR_RETURN(of_role_, TrimmedKeys(std::move(keys), source));
   // Halfway, so that a clock that is somewhat wrong does no harm. Without a time they serve for one request.
   const absl::Time now = absl::Now();
-  if (!absl::ParseTime(absl::RFC3339_full, given.child_value("Expiration"), &expiry_, nullptr)) expiry_ = now;
+  if (!absl::ParseTime(absl::RFC3339_full, expiration, &expiry_, nullptr)) expiry_ = now;
   renew_at_ = now + (expiry_ - now) / 2;
   return absl::OkStatus();
 }

@@ -1,13 +1,11 @@
 #include "platform/s3/http_client.h"
 
 #include <curl/curl.h>
-#include <openssl/sha.h>
 
 #include <array>
 #include <memory>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 
@@ -39,12 +37,6 @@ size_t TakeHttpHeader(char* data, size_t /*one*/, size_t bytes, void* reply) {
   return bytes;
 }
 
-std::string Sha256InHex(std::string_view bytes) {
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
-  SHA256(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(), digest.data());
-  return absl::BytesToHexString({reinterpret_cast<const char*>(digest.data()), digest.size()});
-}
-
 absl::Status StatusOfCurl(CURLcode code, const char* details) {
   const std::string why = details[0] == '\0' ? curl_easy_strerror(code) : details;
   if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
@@ -67,20 +59,13 @@ absl::StatusOr<HttpReply> HttpClient::Send(const HttpRequest& request) {
   const auto set = [&](CURLoption option, auto value) {
     if (code == CURLE_OK) code = curl_easy_setopt(curl_, option, value);
   };
-  std::vector<std::string> headers = request.headers;
-  if (request.keys != nullptr) {
-    // The store checks the body by this hash.
-    headers.push_back("x-amz-content-sha256: " + Sha256InHex(request.body));
-    if (!request.keys->token.empty()) headers.push_back("x-amz-security-token: " + request.keys->token);
-    set(CURLOPT_AWS_SIGV4, absl::StrCat("aws:amz:", request.region, ":s3").c_str());
-    set(CURLOPT_USERNAME, request.keys->id.c_str());
-    set(CURLOPT_PASSWORD, request.keys->secret.c_str());
-  }
   std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> list(nullptr, curl_slist_free_all);
-  for (const std::string& header : headers) list.reset(curl_slist_append(list.release(), header.c_str()));
+  for (const std::string& header : request.headers) list.reset(curl_slist_append(list.release(), header.c_str()));
   HttpReply reply;
   std::array<char, CURL_ERROR_SIZE> details{};
   set(CURLOPT_URL, request.url.c_str());
+  set(CURLOPT_PATH_AS_IS, CurlLong{1});
+  if (request.avoids_proxy) set(CURLOPT_PROXY, "");
   set(CURLOPT_PROTOCOLS_STR, "http,https");
   set(CURLOPT_HTTP_VERSION, CurlLong{CURL_HTTP_VERSION_1_1});
   set(CURLOPT_CUSTOMREQUEST, request.method);

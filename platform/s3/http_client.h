@@ -1,4 +1,4 @@
-// HTTP requests through libcurl, which also signs them. It keeps its connections between requests.
+// HTTP requests through libcurl. It keeps its connections between requests.
 //
 // Owned by the S3 store. One thread uses it, and its calls block.
 #pragma once
@@ -14,19 +14,12 @@
 
 namespace henge {
 
-struct AwsKeys {
-  std::string id;
-  std::string secret;
-  std::string token;  // of temporary keys
-};
-
 struct HttpRequest {
   const char* method = "GET";
-  std::string url;  // encoded, with its query in sorted order: Debian 12's libcurl signs it as it is
+  std::string url;  // encoded; it is sent as it is
   std::vector<std::string> headers = {};
   std::string_view body = {};
-  const AwsKeys* keys = nullptr;  // null: it isn't signed
-  std::string region = {};
+  bool avoids_proxy = false;   // whatever the environment says
   bool may_take_long = false;  // the server may be silent for minutes before it answers
 };
 

@@ -34,6 +34,8 @@ constexpr S3Meaning kS3Meanings[] = {
     {"InvalidRange", kOutOfRange, ""},
     {"SlowDown", kUnavailable, ""},
     {"Throttling", kUnavailable, ""},
+    {"ThrottlingException", kUnavailable, ""},
+    {"KMS.ThrottlingException", kUnavailable, ""},
     {"InternalError", kUnavailable, ""},
     {"ServiceUnavailable", kUnavailable, ""},
     {"RequestTimeout", kUnavailable, ""},
@@ -48,11 +50,14 @@ constexpr S3Meaning kS3Meanings[] = {
 S3Meaning MeaningOfHttp(int status) {
   if (status == 401 || status == 403) return {"", kPermissionDenied, ": check the credentials of the node"};
   if (status == 416) return {"", kOutOfRange, ""};
-  const bool passes = status == 408 || status == 429 || (status >= 500 && status != 501 && status != 507);
-  return {"", passes ? kUnavailable : kFailedPrecondition, ""};
+  return {"", IsTransientHttpStatus(status) ? kUnavailable : kFailedPrecondition, ""};
 }
 
 }  // namespace
+
+bool IsTransientHttpStatus(int status) {
+  return status == 408 || status == 429 || (status >= 500 && status != 501 && status != 507);
+}
 
 S3Reply::S3Reply(HttpReply http, bool has_data) : http_(std::move(http)) {
   if (http_.body.empty() || (has_data && http_.status / 100 == 2)) return;

@@ -11,6 +11,9 @@
 
 namespace henge {
 
+// Whether a request that got this status may succeed later.
+bool IsTransientHttpStatus(int status);
+
 class S3Reply {
  public:
   // `has_data`: the body of a success is an object. Any other body may hold an error, also after the status 200.

@@ -11,6 +11,7 @@
 #include <sstream>
 #include <utility>
 
+#include <optional>
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
@@ -18,14 +19,13 @@
 #include "core/base/status_macros.h"
 #include "platform/s3/aws_credentials.h"
 #include "platform/s3/s3_reply.h"
+#include "platform/s3/s3_signature.h"
 
 namespace henge {
 namespace {
 
-// No third attempt begins later than this after the first. A command waits for a listing, but a transfer costs a whole
-// backup.
-constexpr absl::Duration kListingPatience = absl::Seconds(5);
-constexpr absl::Duration kTransferPatience = absl::Seconds(20);
+// A request fails only if an attempt fails that began this long after its first failure.
+constexpr std::chrono::seconds kS3OutageMax{20};
 constexpr absl::Duration kS3PauseFirst = absl::Milliseconds(100);
 constexpr absl::Duration kS3PauseMax = absl::Seconds(4);
 constexpr size_t kKeysOfDeleteMax = 1000;
@@ -35,10 +35,9 @@ struct S3Call {
   const char* method = "GET";
   std::string key = {};  // with the prefix; empty: the bucket
   std::map<std::string, std::string> query = {};
-  std::vector<std::string> headers = {};
+  std::map<std::string, std::string> headers = {};
   std::string_view body = {};
   const char* result = nullptr;  // the element that a success has at its top
-  absl::Duration patience = kListingPatience;
   bool may_take_long = false;
 };
 using S3ReplyPtr = std::unique_ptr<S3Reply>;
@@ -71,12 +70,7 @@ class S3Store final : public ObjectStore {
   }
   absl::StatusOr<std::string> GetRange(const std::string& key, uint64_t offset, size_t bytes) override;
   absl::Status Put(const std::string& key, std::string_view bytes) override {
-    return Send({.doing = "write",
-                 .method = "PUT",
-                 .key = place_.prefix + key,
-                 .body = bytes,
-                 .patience = kTransferPatience})
-        .status();
+    return Send({.doing = "write", .method = "PUT", .key = place_.prefix + key, .body = bytes}).status();
   }
   absl::Status Delete(std::span<const std::string> keys) override;
   absl::StatusOr<Upload> BeginUpload(const std::string& key) override;
@@ -101,16 +95,14 @@ class S3Store final : public ObjectStore {
 
 absl::StatusOr<S3ReplyPtr> S3Store::SendOnce(const S3Call& call, bool* corrected) {
   HENGE_ASSIGN_OR_RETURN(const AwsKeys keys, credentials_.Find(place_));
-  HttpRequest request{call.method, place_.BucketUrl(), call.headers,      call.body,
-                      &keys,       place_.region,      call.may_take_long};
-  if (!call.key.empty() || !place_.path_style) request.url += "/" + UrlEncoded(call.key, "/");
-  const char* separator = "?";
-  for (const auto& [name, value] : call.query) {
-    absl::StrAppend(&request.url, std::exchange(separator, "&"), name, "=", UrlEncoded(value));
+  S3Request plain{call.method, call.key, call.query, call.headers, call.body};
+  if (call.method[0] == 'P') plain.headers["content-type"] = "application/octet-stream";
+  // A delete of many objects needs it, and so does each write to a bucket with Object Lock, even an empty one.
+  if (!call.body.empty() || std::string_view(call.method) == "PUT") {
+    plain.headers["content-md5"] = Md5InBase64(call.body);
   }
-  if (call.method[0] == 'P') request.headers.emplace_back("content-type: application/octet-stream");
-  // A delete of many objects needs it, and so does each write to a bucket with Object Lock.
-  if (!call.body.empty()) request.headers.push_back("content-md5: " + Md5InBase64(call.body));
+  HttpRequest request = SignS3Request(std::move(plain), place_, keys, absl::Now());
+  request.may_take_long = call.may_take_long;
   HENGE_ASSIGN_OR_RETURN(HttpReply http, http_.Send(request));
   auto reply = std::make_unique<S3Reply>(std::move(http), /*has_data=*/call.method[0] == 'G' && call.result == nullptr);
   absl::Status verdict = reply->Verdict({keys.secret, keys.token});
@@ -129,16 +121,17 @@ absl::StatusOr<S3ReplyPtr> S3Store::SendOnce(const S3Call& call, bool* corrected
 }
 
 absl::StatusOr<S3ReplyPtr> S3Store::Send(const S3Call& call) {
-  const auto begun = std::chrono::steady_clock::now();
+  std::optional<std::chrono::steady_clock::time_point> failed_at;
   absl::Duration pause = kS3PauseFirst;
   bool was_corrected = false;
   for (int attempts = 1;; ++attempts) {
+    const bool is_last = failed_at.has_value() && std::chrono::steady_clock::now() - *failed_at >= kS3OutageMax;
     bool corrected = false;
     absl::StatusOr<S3ReplyPtr> reply = SendOnce(call, &corrected);
     if (reply.ok()) return reply;
     if (corrected && !std::exchange(was_corrected, true)) continue;
-    const bool is_late = attempts > 1 && absl::FromChrono(std::chrono::steady_clock::now() - begun) >= call.patience;
-    if (!absl::IsUnavailable(reply.status()) || is_late) {
+    if (!failed_at.has_value()) failed_at = std::chrono::steady_clock::now();
+    if (!absl::IsUnavailable(reply.status()) || is_last) {
       return absl::Status(
           reply.status().code(),
           absl::StrCat("can't ", call.doing, " s3://", place_.bucket, "/", call.key.empty() ? place_.prefix : call.key,
@@ -174,10 +167,10 @@ absl::StatusOr<ObjectStore::Listing> S3Store::List(const std::string& prefix, De
 }
 
 absl::StatusOr<std::string> S3Store::GetRange(const std::string& key, uint64_t offset, size_t bytes) {
-  absl::StatusOr<S3ReplyPtr> reply = Send({.doing = "read",
-                                           .key = place_.prefix + key,
-                                           .headers = {absl::StrCat("range: bytes=", offset, "-", offset + bytes - 1)},
-                                           .patience = kTransferPatience});
+  absl::StatusOr<S3ReplyPtr> reply =
+      Send({.doing = "read",
+            .key = place_.prefix + key,
+            .headers = {{"range", absl::StrCat("bytes=", offset, "-", offset + bytes - 1)}}});
   if (absl::IsOutOfRange(reply.status())) return "";
   HENGE_RETURN_IF_ERROR(reply.status());
   HttpReply& http = (*reply)->http();
@@ -215,8 +208,7 @@ absl::StatusOr<ObjectStore::Upload> S3Store::BeginUpload(const std::string& key)
                                                        .method = "POST",
                                                        .key = place_.prefix + key,
                                                        .query = {{"uploads", ""}},
-                                                       .result = "InitiateMultipartUploadResult",
-                                                       .patience = kTransferPatience}));
+                                                       .result = "InitiateMultipartUploadResult"}));
   Upload upload{.key = key, .id = reply->root().child_value("UploadId")};
   if (upload.id.empty()) return Misfit(key, "it gives an upload no id");
   return upload;
@@ -229,8 +221,7 @@ absl::Status S3Store::UploadPart(Upload* upload, std::string_view bytes) {
             .method = "PUT",
             .key = place_.prefix + upload->key,
             .query = {{"partNumber", absl::StrCat(upload->tags.size() + 1)}, {"uploadId", upload->id}},
-            .body = bytes,
-            .patience = kTransferPatience}));
+            .body = bytes}));
   upload->bytes += bytes.size();
   if (upload->tags.emplace_back(reply->Header("etag")).empty()) return Misfit(upload->key, "it gives a part no ETag");
   return absl::OkStatus();
@@ -251,7 +242,6 @@ absl::Status S3Store::EndUpload(const Upload& upload) {
                                                  .query = {{"uploadId", upload.id}},
                                                  .body = body,
                                                  .result = "CompleteMultipartUploadResult",
-                                                 .patience = kTransferPatience,
                                                  .may_take_long = true});
   if (!absl::IsNotFound(ended.status())) return ended.status();
   // An earlier attempt may have ended it, and lost its reply.

@@ -6,7 +6,7 @@ import subprocess
 import unittest
 
 from backup_case import BUILD, KEY_ID, PREFIX, SECRET, BackupCase
-from fake_s3 import FakeS3, error
+from fake_s3 import AGENT, FakeS3, error
 
 LARGE = [f"large{i}" for i in range(120)]
 
@@ -111,6 +111,30 @@ class BackupsTest(BackupCase):
         self.store.token = "expired"
         self.assertEqual(self.names(nodes), {"first": ""})
         self.assertEqual([role["WebIdentityToken"] for role in self.store.roles], ["a+token", "another"])
+
+    def test_the_credentials_of_a_container_are_kept_and_renewed(self) -> None:
+        file = self.new_folder() / "token"
+        variables = {
+            "AWS_CONTAINER_CREDENTIALS_FULL_URI": f"{self.store.endpoint}/v1/{AGENT}",
+            "AWS_CONTAINER_AUTHORIZATION_TOKEN": "Basic a+b",
+        }
+        self.names(self.start(self.store.endpoint, variables=variables))
+        nodes = self.start(self.store.endpoint, variables={**variables, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE": file})
+        file.write_text("two\nlines")
+        self.assertIn("not one line", self.henge(nodes, "backup list", fails=True))
+        file.write_text("first\n")
+        faults = iter([(403, SECRET), (200, '{"AccessKeyId": 1}'), (500, ""), (200, '{"Access')])
+        self.store.fault = lambda *_: next(faults, None)
+        self.assertIn("the agent answers HTTP 403", self.henge(nodes, "backup list", fails=True))
+        self.assertIn("agent lacks", self.henge(nodes, "backup list", fails=True))
+        self.names(nodes)
+        file.write_text("second")
+        self.names(nodes)
+        self.store.token, self.store.expiration = "expired", "2000-01-01T00:00:00Z"
+        self.names(nodes)
+        file.write_text("third")
+        self.names(nodes)
+        self.assertEqual((self.store.key_id, self.store.roles), ("OFPOD", ["Basic a+b", "first", "second", "third"]))
 
     def test_tls_with_the_bucket_in_the_host(self):
         pki = self.new_folder()

@@ -21,8 +21,8 @@ constexpr std::chrono::seconds kStepTimeMin{60};  // a node may first have to wr
 constexpr std::chrono::seconds kHoldTime{15};
 constexpr std::chrono::seconds kLookInterval{5};  // the nodes stop after 30 s in which nobody looked
 constexpr std::chrono::seconds kSilenceMax{20};
-constexpr std::chrono::seconds kFindingTime{25};  // for one backup
-constexpr std::chrono::seconds kListingTime{60};
+constexpr std::chrono::seconds kReachingTime{25};
+constexpr std::chrono::seconds kListingTime{90};  // a node asks an object store for each manifest, and outlasts outages
 constexpr std::chrono::milliseconds kLookPause{200};
 
 // A wait for a silent member ends sooner if --timeout says so.
@@ -84,12 +84,17 @@ std::vector<absl::Status> BackupNodes::OrderAll(const std::vector<size_t>& wante
 absl::StatusOr<std::vector<SeenPart>> BackupNodes::Find(const std::string& name) const {
   std::vector<std::future<absl::StatusOr<BackupsView>>> pending;
   pending.reserve(nodes_.size());
-  // A node asks an object store for each manifest, and repeats requests that fail.
-  AdminOptions options = context_.ForAdmin();
-  options.timeout = std::max(options.timeout, Bounded(name.empty() ? kListingTime : kFindingTime, context_.flags()));
-  for (const Node& node : nodes_) {
-    pending.push_back(std::async(std::launch::async, GetBackups, node.address, std::optional(name), options));
-  }
+  AdminOptions reaching = context_.ForAdmin();
+  AdminOptions listing = reaching;
+  reaching.timeout = std::max(reaching.timeout, Bounded(kReachingTime, context_.flags()));
+  listing.timeout = std::max(listing.timeout, Bounded(kListingTime, context_.flags()));
+  // Only a node that responds is worth the longer wait.
+  const auto find = [=](const std::string& address) -> absl::StatusOr<BackupsView> {
+    absl::Status reached = FetchClusterState(address, reaching).status();
+    if (absl::IsUnavailable(reached) || absl::IsDeadlineExceeded(reached)) return reached;
+    return GetBackups(address, name, listing);
+  };
+  for (const Node& node : nodes_) pending.push_back(std::async(std::launch::async, find, node.address));
   std::map<std::pair<std::string, std::string>, SeenPart> found;
   absl::Status last;
   std::set<std::string> reasons;
