@@ -4,6 +4,7 @@
 
 #include "coordinator/channels/channel_call.h"
 #include "coordinator/channels/sentinel_board.h"
+#include "coordinator/channels/slot_roster.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/messages/key_state.h"
@@ -180,6 +181,11 @@ std::string ChannelList() {
   return ChannelCall{.op = ChannelCall::Op::kList, .kind = ChannelKind::kSharded, .names = {"c*"}}.Encode().body;
 }
 std::string Subscribers() { return ChannelAnswer{.quiet = true, .counts = {300}, .names = {"channel"}}.Encode(); }
+
+std::string NoteOfRoster() {
+  const SlotRoster::Entry entry{MemberId(2), 9, 1, SlotSet(0b110), SlotSet(0b111)};
+  return RosterNote{9, true, {300, 7}, SlotRoster{{entry}, true}}.Encode();
+}
 
 std::string NoteOfSentinel() {
   return EncodeMessage(SentinelNote{{300, MemberId(2), "b:1"}, true, "a:1", true, "c d"});
@@ -395,6 +401,7 @@ constexpr GoldenFormat kFormats[] = {
     {"channel-list", ChannelList, ChannelCallAgain},
     {"channel-answer", Subscribers, ChannelAnswerAgain},
     {"sentinel-note", NoteOfSentinel, SentinelNoteAgain},
+    {"roster-note", NoteOfRoster, DecodeAndEncode<RosterNote>},
     {"vote-ask", Vote<VoteKind::kAsk>, CallAgain},
     {"vote-promise", Vote<VoteKind::kPromise>, CallAgain},
     {"vote-confirm", Vote<VoteKind::kConfirm>, CallAgain},

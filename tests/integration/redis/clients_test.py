@@ -120,6 +120,31 @@ class ClusterTest(PlainTest):
                              TIMEOUT_S)
 
 
+class OldMapTest(unittest.TestCase):
+    def test_clients_that_came_while_a_node_was_away_list_and_flush_all_keys(self) -> None:
+        java = [*STEPS["java"][-1][:-1], "Listing.java"]
+        programs = [("python", [PYTHON, "listing.py"]), ("java", [*java, "jedis"]), ("java", [*java, "lettuce"]),
+                    ("node", ["node", "listing.mjs", "ioredis"]), ("node", ["node", "listing.mjs", "node-redis"])]
+        nodes = self.enterContext(three_nodes("--resp-cluster-listen", "127.0.0.1:0"))
+        nodes.change_bucket("create wide --kind typed --placement spread --redis-db 0")
+        nodes.kill(2)
+        clients = []
+        for language, program in programs:
+            clients.append(self.enterContext(subprocess.Popen(
+                [*program, str(nodes.port(0, "resp_cluster"))], cwd=FOLDER / language, stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE, text=True)))
+            self.assertEqual(clients[-1].stdout.readline(), "2\n")
+        nodes.bring_back(2)
+        plain = [self.enterContext(Connection(port)) for port in nodes.resp_ports]
+        nodes.await_that("the new map", lambda: all(one.call("CLUSTER", "NODES").count(b"master") == 3 for one in plain),
+                         TIMEOUT_S)
+        for client in clients:
+            with self.subTest(client.args[-2]):
+                plain[0].call("MSET", *(word for i in range(300) for word in (f"key:{i}", "1")))
+                counts, _ = client.communicate("\n", timeout=TIMEOUT_S)
+                self.assertEqual((counts, plain[0].call("DBSIZE")), ("300 300 300\n", b":0\r\n"))
+
+
 class SentinelTest(unittest.TestCase):
     def test_clients_move_on_when_their_node_dies(self):
         programs = {"python": [PYTHON, "sentinel.py"], "node": ["node", "sentinel.mjs"],
