@@ -21,8 +21,10 @@ from redis_nodes import BUILD, TIMEOUT_S, RedisNodes, processes, run  # noqa: E4
 def spawn(command, yields=False, **settings):
     """Without a preexec_fn, whose fork may hang beside gRPC's threads."""
     assert not yields
+    environment = processes.environment()
+    environment.pop("GRPC_POLL_STRATEGY", None)  # the SDK may have set it, and nodes should run as usual
     return subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], stdin=subprocess.DEVNULL,
-                            start_new_session=True, env=processes.environment(), **settings)
+                            start_new_session=True, env=environment, **settings)
 
 
 processes._spawn = spawn

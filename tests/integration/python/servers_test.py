@@ -49,6 +49,19 @@ class ServersTest(SdkTest):
             ["1", "2"],
         )
 
+    def test_a_child_shares_no_epoll_set_with_its_siblings(self) -> None:
+        """They would take each other's events, but only now and then, so this looks at the cause."""
+        self.assertEqual(
+            self.printed("""
+            with client:
+                client.put("epoll", b"")
+            if os.fork() == 0:
+                print(sum("eventpoll" in os.readlink(entry) for entry in os.scandir("/proc/self/fd")))
+                os._exit(0)
+            os.wait()"""),
+            ["0"],
+        )
+
     def total(self, name):
         return sum(self.nodes.figure(i, name) for i in range(self.SIZE))
 

@@ -124,8 +124,9 @@ class OperatorTest(PortTest):
         self.assertNotEqual(successor, before)
         subscriber("PSUBSCRIBE", "*")
         self.nodes.bring_back(dead)
+        back = self.nodes.resp_port(dead)
         self.assertEqual(subscriber.read()[2:],
-                         ["+slave", f"slave 127.0.0.1:{before} 127.0.0.1 {before} @ any 127.0.0.1 {successor}"])
+                         ["+slave", f"slave 127.0.0.1:{back} 127.0.0.1 {back} @ any 127.0.0.1 {successor}"])
         self.assertEqual([named(i) for i in (dead, witness, last)], [successor] * 3)
         self.nodes.kill(dead)
         self.nodes.kill(last)

@@ -8,11 +8,19 @@ import sys
 import threading
 from time import monotonic, sleep
 
+import grpc
+
 from ._errors import NotApplied
 
 GEVENT_THREADS = 256  # each channel waits in one of gevent's pool, which starts them on demand
 END_S = 1.0
 END_POLL_S = 0.005
+CLOSES_EPOLL_SINCE = (1, 56)
+
+# An older gRPC keeps its epoll set after its last channel. Forked children would share that set, and take each other's
+# events. poll() keeps nothing in the kernel. gRPC reads the variable once, at its first use in the process.
+if tuple(map(int, grpc.__version__.split(".")[:2])) < CLOSES_EPOLL_SINCE:
+    os.environ.setdefault("GRPC_POLL_STRATEGY", "poll")
 
 
 def _native_threads() -> set[int]:
