@@ -14,6 +14,8 @@ constexpr uint8_t kItemTypeBits = 0x07;
 constexpr uint8_t kItemStaleBit = 0x08;
 constexpr uint8_t kItemPlaceholderBit = 0x10;
 constexpr uint8_t kItemExpiringFieldsBit = 0x20;
+// A string has no fields, so release 0.4 ignores this bit there.
+constexpr uint8_t kItemWasReadBit = kItemExpiringFieldsBit;
 constexpr uint8_t kItemPagedBit = 0x40;
 
 void PackMembers(const MemberIndex& index, ByteWriter* out) {
@@ -34,6 +36,7 @@ void PackMembers(const MemberIndex& index, ByteWriter* out) {
 // All that comes before the string or the members. `form` has further bits of the first byte.
 void PackItemHead(const TypedKey& key, const CacheMarks& marks, uint8_t form, ByteWriter* out) {
   out->Byte(static_cast<uint8_t>(key.type()) | (marks.stale ? kItemStaleBit : 0) |
+            (marks.was_read && key.type() == KeyType::kString ? kItemWasReadBit : 0) |
             (marks.placeholder ? kItemPlaceholderBit : 0) | form);
   out->Varint(marks.cas);
   out->Varint(static_cast<uint64_t>(marks.claimed_until_ms));
@@ -102,7 +105,8 @@ void UnpackItem(std::string_view item, const HeadWrite& write, int64_t expires_a
             .claimed_until_ms = static_cast<int64_t>(in.VarintUpTo(INT64_MAX)),
             .flags = static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)),
             .stale = (first & kItemStaleBit) != 0,
-            .placeholder = (first & kItemPlaceholderBit) != 0};
+            .placeholder = (first & kItemPlaceholderBit) != 0,
+            .was_read = type == KeyType::kString && (first & kItemWasReadBit) != 0};
   const uint64_t newest = IsCollection(type) ? in.VarintUpTo(INT64_MAX / 2) : 0;
   const bool has_expiries = type == KeyType::kHash && (first & kItemExpiringFieldsBit) != 0;
   std::vector<std::tuple<std::string_view, std::string_view, uint64_t>> members;
