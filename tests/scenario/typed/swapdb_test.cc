@@ -76,8 +76,8 @@ TEST_F(SwapDbScenario, T63ASequencerRunsNoJobWithAFormerNumber) {
   ASSERT_EQ(Await(BeginSwap(other_)).replies.at(0), kOk);
   Node& node = scene_.node(other_).node();
   bool ended = false;
-  node.shard(node.ShardOfPartition(HomeOfBucket("redis-0")))
-      .CoordinateJob(call, scene_.node(other_).clock().Now(), [&ended](SequencedCall&) { ended = true; });
+  Shard& shard = node.shard(node.ShardOfPartition(HomeOfBucket("redis-0")));
+  shard.CoordinateJob(call, shard.now(), [&ended](SequencedCall&) { ended = true; });
   ASSERT_TRUE(scene_.Until([&ended] { return ended; }, kPatience));
   EXPECT_EQ(call->reply.result.need, JobResult::Need::kSuccessor);
 }
