@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "coordinator/channels/channel_call.h"
+#include "coordinator/channels/member_summary.h"
 #include "coordinator/channels/sentinel_board.h"
 #include "coordinator/channels/slot_roster.h"
 #include "core/base/status_macros.h"
@@ -194,6 +195,22 @@ std::string NoteOfSentinel() {
 absl::StatusOr<std::string> SentinelNoteAgain(const std::string& bytes) {
   HENGE_ASSIGN_OR_RETURN(const SentinelNote note, DecodeMessage<SentinelNote>(bytes, "a note"));
   return EncodeMessage(note);
+}
+
+std::string NewsOfSubscribers() {
+  const SubscriberNews news{.base = 299, .counts = {{ChannelKind::kPattern, "c*", 2}}};
+  return ChannelCall{.op = ChannelCall::Op::kSubscribers, .session = 9, .sequence = 300, .news = news}.Encode().body;
+}
+std::string SummaryOfMember() { return EncodeMessage(MemberSummary{3, 300, 1, 0, 2, {{BucketId(5), 57}}}); }
+std::string NoTouchJob() {
+  return CommandJob{
+      .databases = {{0, BucketId(2), Role::kRead}}, .commands = {CommandWords{"get", "k"}}, .no_touch = true}
+      .Encode();
+}
+
+absl::StatusOr<std::string> MemberSummaryAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const MemberSummary summary, DecodeMessage<MemberSummary>(bytes, "a summary"));
+  return EncodeMessage(summary);
 }
 
 absl::StatusOr<std::string> ChannelCallAgain(const std::string& bytes) {
@@ -433,6 +450,9 @@ constexpr GoldenFormat kFormats[] = {
     {"item-job-refusal", JobItemRefusal, JobItemReplyAgain},
     {"job-long", LongJob, DecodeAndEncode<CommandJob>},
     {"job-result-selection", SelectingResult, DecodeAndEncode<JobResult>},
+    {"job-no-touch", NoTouchJob, DecodeAndEncode<CommandJob>},
+    {"channel-subscribers", NewsOfSubscribers, ChannelCallAgain},
+    {"member-summary", SummaryOfMember, MemberSummaryAgain},
     {"swap-call", SwapQuestion, DecodeAndEncode<SwapCall>},
     {"swap-answer", SwapChanges, DecodeAndEncode<SwapAnswer>},
     {"swap-call-shard", SwapQuestionToShard, DecodeAndEncode<SwapCall>},

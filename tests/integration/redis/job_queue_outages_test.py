@@ -4,6 +4,7 @@ Each node has a worker, and a producer adds jobs all the time. No worker may exi
 that was acknowledged must run.
 """
 
+import re
 import tempfile
 import time
 import unittest
@@ -48,8 +49,9 @@ class OutagesTest(unittest.TestCase):
     def await_workers(self):
         for node in range(3):
             with Connection(self.nodes.resp_port(node)) as connection:
+                line = re.compile(rb" laddr=\S+:%d .* cmd=b" % self.nodes.resp_port(node))
                 self.until(f"the worker of node {node}",
-                           lambda connection=connection: b" cmd=b" in connection.call("CLIENT", "LIST"))
+                           lambda connection=connection, line=line: line.search(connection.call("CLIENT", "LIST")))
 
     def check(self, library):
         for node in range(3):

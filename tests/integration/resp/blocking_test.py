@@ -15,8 +15,7 @@ class BlockingTest(PortTest):
         cls.start(size=3)
 
     def await_blocked(self, node, count):
-        observer = self.connect(node)
-        self.until(f"{count} blocked clients", lambda: observer.info("clients")["blocked_clients"] == str(count))
+        self.until(f"{count} blocked clients", lambda: self.nodes.figure(node, "henge_resp_blocked_clients") == count)
 
     def await_places(self, count):
         self.until(f"{count} places in line",

@@ -25,8 +25,7 @@ class SwapTest(PortTest):
         readers = [self.select(number, node) for node in range(3)]
         for node, reader in enumerate(readers):
             reader.send(encode("XREAD", "BLOCK", 20000, "STREAMS", "news", "$"))
-            asking = self.connect(node)
-            self.until("the wait", lambda asking=asking: asking.info("clients")["blocked_clients"] == "1")
+            self.until("the wait", lambda node=node: self.nodes.figure(node, "henge_resp_blocked_clients") == 1)
         return readers
 
     def assert_all_get_the_next_entry(self, client, readers):

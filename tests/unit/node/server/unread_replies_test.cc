@@ -48,6 +48,18 @@ TEST_F(UnreadRepliesTest, BeyondTheBoundTheClientsThatReadNothingGoFirst) {
   EXPECT_EQ(unread_.figures().ended, 1u);
 }
 
+TEST_F(UnreadRepliesTest, ASparedCallGoesLastButCannotPassTheBound) {
+  const auto spared = Begin("spared"), other = Begin("other");
+  spared->Spare(true);
+  spared->Add(70);
+  other->Add(40);
+  other->KeepBound();
+  EXPECT_THAT(ended_, ElementsAre("other"));
+  spared->Add(40);
+  spared->KeepBound();
+  EXPECT_THAT(ended_, ElementsAre("other", "spared"));
+}
+
 TEST_F(UnreadRepliesTest, ACallThatWasEndedCountsUntilItsBytesAreFree) {
   const auto first = Begin("first"), second = Begin("second");
   first->Add(101);

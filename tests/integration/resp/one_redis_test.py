@@ -1,0 +1,122 @@
+"""The plain port stands for one Redis: it answers for the keys, clients and subscribers of all five nodes."""
+
+import re
+import signal
+import time
+import unittest
+
+from wire import Client, PortTest, encode
+
+NODES = range(5)
+CALL = "return redis.call(unpack(ARGV))"
+
+
+class OneRedisTest(PortTest):
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.start(size=len(NODES))
+        cls.nodes.change_bucket("create spread --kind typed --redis-db 1 --placement spread")
+        cls.nodes.change_bucket("create cache --kind cache --redis-db 2 --max-memory 16MiB")
+
+    def clients(self) -> list[Client]:
+        return [self.connect(node) for node in NODES]
+
+    def test_each_node_counts_all_keys(self) -> None:
+        for number in 1, 2, 3:
+            self.select(number).lines("FLUSHDB", *(f"SET key:{i} v" for i in range(57)))
+        self.select(4).lines("SET gone 1", "DEL gone")
+        wanted = ["keys=57,expires=0,avg_ttl=0"] * 3 + [None]
+        clients = self.clients()
+        self.until("the counts", lambda: all([info.get(f"db{number}") for number in (1, 2, 3, 4)] == wanted
+                                             for info in (client.info("keyspace") for client in clients)))
+
+    def test_clients_of_other_nodes_are_listed_counted_unblocked_and_killed(self) -> None:
+        workers, admin = self.clients(), self.connect()
+        ids = [worker.lines("CLIENT SETNAME worker", "CLIENT ID")[1] for worker in workers]
+        self.assertEqual(len(set(ids)), len(workers))
+        listed = re.findall(r"(?m)^id=(\d+) .* name=worker ", admin("CLIENT", "LIST"))
+        self.assertCountEqual(map(int, listed), ids)
+        for worker in workers[1:3]:
+            worker.send(encode("BLPOP", "never", 0))
+        self.until("the counts", lambda: {"connected_clients": "6", "blocked_clients": "2"}.items()
+                   <= admin.info().items())
+        self.assertEqual(admin.lines(f"CLIENT UNBLOCK {ids[1]}", f"CLIENT UNBLOCK {ids[2]} ERROR",
+                                     f"CLIENT UNBLOCK {ids[3]}", "CLIENT UNBLOCK -1"), [1, 1, 0, 0])
+        self.assertIsNone(workers[1].read())
+        self.assertRegex(workers[2].read(), "^-UNBLOCKED")
+        self.assertEqual(admin.lines("CLIENT KILL MAXAGE 9999", f"CLIENT KILL ID {ids[4]}", "CLIENT KILL TYPE normal"),
+                         [0, 1, 4])
+        self.assertEqual([worker.rest() for worker in workers], [b""] * len(workers))
+
+    def test_invalidations_reach_a_listener_at_another_node(self) -> None:
+        reader, listener = self.connect(1), self.connect(2)
+        number, _ = listener.lines("CLIENT ID", "SUBSCRIBE __redis__:invalidate")
+        self.assertEqual(reader.lines(f"CLIENT TRACKING ON REDIRECT {number}", "GET kept"), ["+OK", None])
+        reader("SET", "kept", 1)
+        self.assertEqual(listener.read(), ["message", "__redis__:invalidate", ["kept"]])
+
+    def test_the_monitor_and_the_slow_log_show_other_nodes(self) -> None:
+        monitor, admin, client = self.connect(), self.connect(1), self.connect(2)
+        self.assertEqual(monitor("MONITOR"), "+OK")
+        admin("CONFIG", "SET", "slowlog-log-slower-than", 0)
+        client("ECHO", "far")
+        admin("CONFIG", "SET", "slowlog-log-slower-than", -1)
+        self.assertIn(["ECHO", "far"], [entry[3] for entry in admin("SLOWLOG", "GET")])
+        self.assertEqual([admin("SLOWLOG", "RESET"), client("SLOWLOG", "LEN")], ["+OK", 0])
+        self.assertRegex(str([monitor.read() for _ in range(3)]), '"ECHO" "far"')
+
+    def test_scripts_and_functions_count_the_subscribers_of_all_nodes(self) -> None:
+        client, subscribers = self.connect(), self.clients()
+        for count, subscriber in enumerate(subscribers, 1):
+            subscriber("SUBSCRIBE", "news")
+            self.assertEqual(client("EVAL_RO", CALL, 0, "PUBSUB", "NUMSUB", "news"), ["news", count])
+        subscribers[1]("PSUBSCRIBE", "n*s")
+        subscribers[2]("PSUBSCRIBE", "n*s")
+        subscribers[3]("SSUBSCRIBE", "news")
+        subscribers[4]("UNSUBSCRIBE")
+        replies = {"PUBLISH news m": 6, "PUBLISH nods m": 2, "PUBLISH other m": 0, "SPUBLISH news m": 1,
+                   "PUBSUB NUMPAT": 1, "PUBSUB CHANNELS n*": ["news"], "PUBSUB SHARDCHANNELS": ["news"],
+                   "PUBSUB SHARDNUMSUB news x": ["news", 1, "x", 0]}
+        self.assertEqual({line: client("EVAL", CALL, 0, *line.split()) for line in replies}, replies)
+        client("FUNCTION", "LOAD", "#!lua name=news\n"
+               "redis.register_function('tell', function() return redis.call('PUBLISH', 'news', 'm') end)")
+        self.assertEqual(client.lines("MULTI", "FCALL tell 0", "PUBLISH news m", "EXEC")[-1], [6, 6])
+        for line in "PUBSUB", "PUBSUB NONSENSE", "PUBSUB NUMPAT x", "PUBSUB CHANNELS a b":
+            self.assertRegex(client("EVAL", CALL, 0, *line.split()), "^-ERR")
+        for subscriber in subscribers:
+            subscriber.close()
+        self.until("their end", lambda: client("EVAL", CALL, 0, "PUBLISH", "news", "m") == 0)
+
+    def test_reads_after_no_touch_are_no_uses(self) -> None:
+        for number in 0, 2:
+            writer = self.select(number)
+            writer("SET", "cold", 1)
+            before = writer("OBJECT", "FREQ", "cold")
+            for node in 1, 2:
+                reader = self.select(number, node)
+                self.assertEqual(reader.lines("CLIENT NO-TOUCH ON", *["GET cold"] * 50)[0], "+OK")
+            self.assertLessEqual(writer("OBJECT", "FREQ", "cold"), before)
+            for _ in range(50):
+                reader("TOUCH", "cold")
+            self.assertGreater(writer("OBJECT", "FREQ", "cold"), before)
+
+    def test_small_questions_of_tools(self) -> None:
+        client, began = self.connect(), int(time.time())
+        self.assertEqual(client.lines("MODULE LIST", "CLIENT NO-EVICT ON", "CLIENT NO-TOUCH ON", "CLIENT NO-EVICT x"),
+                         [[], "+OK", "+OK", "-ERR syntax error"])
+        self.assertGreaterEqual(client("LASTSAVE"), began)
+        self.assertIn(" flags=eT ", client("CLIENT", "INFO"))
+        self.assertIn(" flags=N ", client.lines("RESET", "CLIENT INFO")[1])
+
+    def test_without_a_majority_a_node_answers_and_hides_no_database(self) -> None:
+        client = self.select(5)
+        client("SET", "k", 1)
+        for node in NODES[1:]:
+            self.addCleanup(self.nodes.nodes[node].send_signal, signal.SIGCONT)
+            self.nodes.freeze(node)
+        self.assertLessEqual({"db1", "db2", "db5"}, set(client.info()))
+        self.assertIn("cmd=client|list", client("CLIENT", "LIST"))
+
+
+if __name__ == "__main__":
+    unittest.main()
