@@ -30,13 +30,15 @@ LABEL org.opencontainers.image.title="Henge" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}"
-# iproute2: `henge chaos run --compose` cuts links with it.
+# iproute2: `henge chaos run --compose` cuts links with it. curl: the chart's autoscaler calls Kubernetes with it.
+# A user id that the image doesn't know, as on OpenShift, has the group 0. So that group may write the data directory.
 RUN apt-get update \
  && apt-get install -y --no-install-recommends \
-      ca-certificates iproute2 libc-ares2 libcpp-httplib0.11 libcsv3 libcurl4 libedit2 libfmt9 libhiredis0.14 libjemalloc2 \
+      ca-certificates curl iproute2 libc-ares2 libcpp-httplib0.11 libcsv3 libcurl4 libedit2 libfmt9 libhiredis0.14 libjemalloc2 \
       liblz4-1 libprometheus-cpp-core1.0 libpugixml1v5 libre2-9 libsnappy1v5 libspdlog1.10 libssl3 libyaml-0-2 libzstd1 \
  && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log \
- && install -d -o 10001 -g 10001 -m 0700 /var/lib/henge /certificates /authorities
+ && install -d -o 10001 -g 10001 -m 0700 /certificates /authorities \
+ && install -d -o 10001 -g 0 -m 0770 /var/lib/henge
 COPY deploy/debian/copyright /usr/share/doc/henge/copyright
 COPY --from=programs /src/build/image/henge* /usr/bin/
 COPY --from=programs /src/build/image/libhenge-faults.so /usr/lib/henge/preload/

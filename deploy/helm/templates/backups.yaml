@@ -1,3 +1,4 @@
+{{- include "henge.defaults" . }}
 {{- with .Values.backup }}
 {{- if .schedule }}
 apiVersion: batch/v1

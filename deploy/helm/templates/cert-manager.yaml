@@ -1,3 +1,4 @@
+{{- include "henge.defaults" . }}
 {{- if .Values.tls.certManager.enabled }}
 {{- $name := include "henge.name" . }}
 apiVersion: cert-manager.io/v1
@@ -7,8 +8,8 @@ metadata:
   labels: {{- include "henge.labels" . | nindent 4 }}
 spec:
   selfSigned: {}
-{{- range $port, $hosts := include "henge.certificates" . | fromJson }}
-{{- /* The authority of the peers must sign nothing else, so it is always the chart's own. */}}
+{{- range $port, $wanted := include "henge.certificates" . | fromJson }}
+{{- /* The authorities of peers and of sites must sign nothing else, so they are always the chart's own. */}}
 {{- $issuer := ternary $.Values.tls.certManager.issuerRef dict (eq $port "client") }}
 {{- if not $issuer }}
 {{- $ca := printf "%s-%s-ca" $name $port }}
@@ -21,7 +22,7 @@ metadata:
   labels: {{- include "henge.labels" $ | nindent 4 }}
 spec:
   isCA: true
-  commonName: {{ $ca }}
+  commonName: {{ trunc 54 $wanted.subject }}-{{ $port }}-ca
   secretName: {{ $ca }}
   duration: 87600h
   privateKey: {algorithm: ECDSA, rotationPolicy: Never}
@@ -43,9 +44,12 @@ metadata:
   labels: {{- include "henge.labels" $ | nindent 4 }}
 spec:
   secretName: {{ $name }}-{{ $port }}-tls
-  commonName: {{ $name }}
-  dnsNames: {{ toJson $hosts }}
-  usages: [digital signature, server auth{{ if eq $port "peer" }}, client auth{{ end }}]
+  commonName: {{ quote $wanted.subject }}
+  dnsNames: {{ toJson $wanted.names }}
+  {{- with $wanted.addresses }}
+  ipAddresses: {{ toJson . }}
+  {{- end }}
+  usages: [digital signature, server auth{{ if ne $port "client" }}, client auth{{ end }}]
   privateKey: {algorithm: ECDSA}
   issuerRef: {{ toJson $issuer }}
 {{- end }}

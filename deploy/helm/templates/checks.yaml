@@ -1,5 +1,19 @@
+{{- include "henge.defaults" . }}
 {{- /* What the schema can't say. */}}
-{{- if lt (int .Values.nodes) (int .Values.replicas) }}
+{{- if .Values.autoscaling.enabled }}
+{{- $least := include "henge.minNodes" . | int }}
+{{- with .Values.autoscaling }}
+{{- if lt $least (int $.Values.replicas) }}
+{{- fail (printf "autoscaling.minNodes is %d, but each key has %d replicas: raise it" $least (int $.Values.replicas)) }}
+{{- end }}
+{{- if lt (int .maxNodes) $least }}
+{{- fail (printf "autoscaling.maxNodes is %d, but there are at least %d nodes: raise it" (int .maxNodes) $least) }}
+{{- end }}
+{{- if not (or .cpuPercent .diskPercent .requestsPerSecond) }}
+{{- fail "autoscaling has no target: give cpuPercent, diskPercent or requestsPerSecond" }}
+{{- end }}
+{{- end }}
+{{- else if lt (int .Values.nodes) (int .Values.replicas) }}
 {{- fail (printf "nodes is %d, but each key has %d replicas: raise nodes, or install with fewer replicas" (int .Values.nodes) (int .Values.replicas)) }}
 {{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "henge.name" .) }}
@@ -13,6 +27,12 @@
 {{- end }}
 {{- if and .Values.backup.schedule (not (or .Values.backup.url .Values.backup.existingClaim)) }}
 {{- fail "backup.schedule needs backup.url or backup.existingClaim" }}
+{{- end }}
+{{- if and .Values.backup.ca.secret .Values.backup.ca.configMap }}
+{{- fail "backup.ca.secret and backup.ca.configMap are both set: give one" }}
+{{- end }}
+{{- if and .Values.site.enabled (not .Values.site.name) }}
+{{- fail "site.enabled needs site.name, such as east" }}
 {{- end }}
 {{- range .Values.buckets }}
 {{- if ne (eq (.kind | default "") "cache") (hasKey . "maxMemory") }}

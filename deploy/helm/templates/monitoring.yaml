@@ -1,3 +1,4 @@
+{{- include "henge.defaults" . }}
 {{- if .Values.monitoring.enabled }}
 {{- $labels := merge (deepCopy .Values.monitoring.labels) (include "henge.labels" . | fromYaml) }}
 apiVersion: monitoring.coreos.com/v1

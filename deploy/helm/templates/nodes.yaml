@@ -1,3 +1,4 @@
+{{- include "henge.defaults" . }}
 {{- $name := include "henge.name" . }}
 {{- $first := list }}
 {{- $seeds := list }}
@@ -6,12 +7,19 @@
 {{- $first = append $first (printf "%s-%d=%s:7400/%s:7401" $name . $host $host) }}
 {{- $seeds = append $seeds (print $host ":7401") }}
 {{- end }}
+{{- $ports := list "client=7400" "peer=7401" "admin=7402" "resp=6379" "resp-cluster=6380" }}
+{{- if .Values.memcached.enabled }}{{ $ports = append $ports "memcached=11211" }}{{ end }}
+{{- if .Values.site.enabled }}{{ $ports = append $ports "site=7403" }}{{ end }}
+{{- $s3Ca := or .Values.backup.ca.secret .Values.backup.ca.configMap }}
+{{- $account := .Values.serviceAccount.name | default $name }}
+{{- if .Values.serviceAccount.create }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}
+  name: {{ quote $account }}
   labels: {{- include "henge.labels" . | nindent 4 }}
   annotations: {{ toJson .Values.serviceAccount.annotations }}
+{{- end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -31,7 +39,13 @@ metadata:
   annotations: {henge/replicas: {{ quote .Values.replicas }}}
 spec:
   serviceName: {{ $name }}-nodes
-  replicas: {{ .Values.nodes }}
+  {{- /*
+  A number that vanishes from a manifest falls back to 1, so Helm repeats the autoscaler's. `helm template` can't see it,
+  and names none: there a lookup gives not even an empty list.
+  */}}
+  {{- if or (not .Values.autoscaling.enabled) (lookup "apps/v1" "StatefulSet" .Release.Namespace "") }}
+  replicas: {{ include "henge.nodes" . }}
+  {{- end }}
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "henge.selector" . | nindent 6 }}
@@ -42,7 +56,9 @@ spec:
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
       {{- include "henge.pod" . | nindent 6 }}
-      serviceAccountName: {{ $name }}
+      serviceAccountName: {{ quote $account }}
+      # A cloud's identity brings a token of its own.
+      automountServiceAccountToken: false
       priorityClassName: {{ quote .Values.priorityClassName }}
       terminationGracePeriodSeconds: 30
       affinity:
@@ -73,19 +89,31 @@ spec:
             - --cluster-token={{ .Release.Namespace }}.{{ $name }}
             - --auto-commit-joins=yes
             - --access-file=/run/henge/own/access.toml
-            - --resp-listen=0.0.0.0:6379
-            - --resp-cluster-listen=0.0.0.0:6380
             - --tls-peer-ca=/run/henge/peer-tls/ca.crt
             - --tls-peer-cert=/run/henge/peer-tls/tls.crt
             - --tls-peer-key=/run/henge/peer-tls/tls.key
             {{- if .Values.tls.clients }}
             - --tls-cert=/run/henge/client-tls/tls.crt
             - --tls-key=/run/henge/client-tls/tls.key
+            {{- if eq (toString .Values.tls.minVersion) "1.2" }}
+            - --tls-min-version=1.2
+            {{- end }}
             {{- else }}
             - --insecure-any-address=yes
             {{- end }}
-            {{- if .Values.memcached.enabled }}
-            - --memcached-listen=0.0.0.0:11211
+            {{- if .Values.resp.standalone }}
+            - --resp-standalone=yes
+            {{- end }}
+            {{- if .Values.resp.sentinelPublic }}
+            - --resp-sentinel-public=yes
+            {{- end }}
+            {{- if .Values.site.enabled }}
+            - --tls-site-ca=/run/henge/{{ if .Values.site.otherAuthorities }}own/sites-ca.crt{{ else }}site-tls/ca.crt{{ end }}
+            - --tls-site-cert=/run/henge/site-tls/tls.crt
+            - --tls-site-key=/run/henge/site-tls/tls.key
+            {{- end }}
+            {{- if $s3Ca }}
+            - --s3-ca=/run/henge/s3-ca/ca.crt
             {{- end }}
             {{- with .Values.backup }}
             {{- if .existingClaim }}
@@ -103,9 +131,15 @@ spec:
             {{- include "henge.commandEnvironment" . | nindent 12 }}
             - name: HENGE_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: POD_IPS
+              valueFrom: {fieldRef: {fieldPath: status.podIPs}}
+            - {name: PORTS, value: {{ join " " $ports | quote }}}
             - {name: FIRST_MEMBERS, value: {{ join "," $first | quote }}}
             - {name: SEEDS, value: {{ join "," $seeds | quote }}}
             - {name: EXTRA_ACCESS, value: {{ quote .Values.auth.extraAccess }}}
+            {{- if .Values.site.enabled }}
+            - {name: OTHER_SITE_AUTHORITIES, value: {{ quote .Values.site.otherAuthorities }}}
+            {{- end }}
             {{- if .Values.zones.enabled }}
             - name: ZONE
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
@@ -122,6 +156,9 @@ spec:
             - {name: redis-cluster, containerPort: 6380}
             {{- if .Values.memcached.enabled }}
             - {name: memcached, containerPort: 11211}
+            {{- end }}
+            {{- if .Values.site.enabled }}
+            - {name: link, containerPort: 7403}
             {{- end }}
           # The machines hear a moment later that the pod has left its Service. So the node serves until then.
           lifecycle:
@@ -151,6 +188,12 @@ spec:
             {{- if .Values.tls.clients }}
             - {name: client-tls, mountPath: /run/henge/client-tls, readOnly: true}
             {{- end }}
+            {{- if .Values.site.enabled }}
+            - {name: site-tls, mountPath: /run/henge/site-tls, readOnly: true}
+            {{- end }}
+            {{- if $s3Ca }}
+            - {name: s3-ca, mountPath: /run/henge/s3-ca, readOnly: true}
+            {{- end }}
             {{- if .Values.backup.existingClaim }}
             - {name: backups, mountPath: /run/henge/backups}
             {{- end }}
@@ -166,6 +209,21 @@ spec:
         {{- if .Values.tls.clients }}
         - name: client-tls
           secret: {secretName: {{ include "henge.clientSecret" . }}, defaultMode: 0440, items: {{ $items }}}
+        {{- end }}
+        {{- if .Values.site.enabled }}
+        - name: site-tls
+          secret: {secretName: {{ include "henge.siteSecret" . }}, defaultMode: 0440, items: {{ $items }}}
+        {{- end }}
+        {{- if $s3Ca }}
+        - name: s3-ca
+          {{- if .Values.backup.ca.secret }}
+          secret:
+            secretName: {{ quote $s3Ca }}
+          {{- else }}
+          configMap:
+            name: {{ quote $s3Ca }}
+          {{- end }}
+            items: [{key: {{ quote .Values.backup.ca.key }}, path: ca.crt}]
         {{- end }}
         {{- with .Values.backup.existingClaim }}
         - name: backups

@@ -1,3 +1,4 @@
+{{- include "henge.defaults" . }}
 {{- $name := include "henge.name" . }}
 # Each pod has a name of its own. Nodes find each other before they are ready.
 apiVersion: v1
@@ -34,3 +35,21 @@ spec:
     {{- if .Values.memcached.enabled }}
     - {name: memcached, port: 11211}
     {{- end }}
+{{- if .Values.site.enabled }}
+---
+# For other sites. Any node takes shipments for all.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-link
+  labels: {{- include "henge.labels" . | nindent 4 }}
+  annotations: {{ toJson .Values.site.service.annotations }}
+spec:
+  type: {{ .Values.site.service.type }}
+  {{- with .Values.site.service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
+  selector: {{- include "henge.selector" . | nindent 4 }}
+  ports:
+    - {name: link, port: 7403}
+{{- end }}

@@ -1,3 +1,4 @@
+{{- include "henge.defaults" . }}
 apiVersion: v1
 kind: Pod
 metadata:

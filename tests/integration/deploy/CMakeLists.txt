@@ -13,7 +13,7 @@ henge_deploy_test(certificates check 60)
 henge_deploy_test(series cluster 120)
 henge_deploy_test(signals cluster 240)
 henge_deploy_test(prometheus long 300)
-henge_deploy_test(helm long 1200)
+henge_deploy_test(helm long 2400)
 # It needs docker-compose, but no engine, and the YAML package that this brings for Debian's own interpreter.
 set(Python3_EXECUTABLE /usr/bin/python3)
 henge_deploy_test(compose_sites long 300)

@@ -1,4 +1,7 @@
-"""The Helm chart on a real API server, with real nodes: installation, growth, an upgrade, shrinking and a rollback."""
+"""The Helm chart on a real API server, with real nodes: installation, growth, an upgrade, shrinking and a rollback.
+
+Also its autoscaler, two sites, and pods with IPv6.
+"""
 
 import contextlib
 import json
@@ -10,19 +13,22 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.error
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import series
-from kubernetes import WAIT_S, Kubernetes, address_of, find_programs, processes
+from kubernetes import WAIT_S, Kubernetes, find_programs, kill, processes
 
 CHART = os.path.join(series.TOP, "deploy/helm")
 KEYS = 300
+WIDE_BUCKET = "buckets[0].name=wide,buckets[0].kind=typed,buckets[0].placement=spread,buckets[0].redisDb=1"
 
 
 class ValuesTest(unittest.TestCase):
-    def render(self, *values):
+    def render(self, *values, chart=CHART, flags=()):
         return subprocess.run(
-            [find_programs()["helm"], "template", "henge", CHART, *(f"--set={one}" for one in values)],
+            [find_programs()["helm"], "template", "henge", chart, *flags, *(f"--set={one}" for one in values)],
             check=False,
             capture_output=True,
             text=True,
@@ -39,6 +45,12 @@ class ValuesTest(unittest.TestCase):
             ("buckets[0].name=a,buckets[0].kind=list", "kind"),
             ("settings.data_dir=/", "settings.data_dir"),
             ("buckets[0].name=a,buckets[0].kind=cache", "maxMemory"),
+            ("autoscaling.enabled=true,autoscaling.minNodes=2", "minNodes is 2"),
+            ("autoscaling.enabled=true,autoscaling.minNodes=5,autoscaling.maxNodes=4", "maxNodes is 4"),
+            ("autoscaling.enabled=true,autoscaling.cpuPercent=0,autoscaling.diskPercent=0", "no target"),
+            ("site.enabled=true", "site.name"),
+            ("tls.extraHosts={10.0.0.1:6379}", "extraHosts"),
+            ("backup.ca.secret=a,backup.ca.configMap=b", "backup.ca"),
         ]:
             with self.subTest(value):
                 refused = self.render(value)
@@ -53,12 +65,40 @@ class ValuesTest(unittest.TestCase):
         )
         self.assertEqual(text.count("- alert: "), len(series.alert_queries()))
 
+    def test_cert_manager_gets_addresses_and_the_site(self) -> None:
+        text = self.render(
+            "tls.certManager.enabled=true,tls.extraHosts={10.0.0.1,::1},site.enabled=true,site.name=east"
+        )
+        self.assertIn('ipAddresses: ["10.0.0.1","::1"]', text.stdout)
+        self.assertIn('dnsNames: ["east"]\n  usages: [digital signature, server auth, client auth]', text.stdout)
+
+    def test_openshift_assigns_user_and_group(self) -> None:
+        values, flags = "autoscaling.enabled=true", ["--api-versions=security.openshift.io/v1"]
+        assigned = self.render(values, flags=flags).stdout
+        self.assertIn("runAsNonRoot", assigned)
+        self.assertNotRegex(assigned, r"\b(runAsUser|runAsGroup|fsGroup)\b")
+        self.assertIn('"runAsUser":10001', self.render(values, "openshift=false", flags=flags).stdout)
+
+    def test_it_is_a_subchart(self) -> None:
+        parent = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        needs = [{"name": "henge", "version": "*", "condition": "henge.enabled"}]
+        (parent / "Chart.yaml").write_text(
+            json.dumps({"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": needs})
+        )
+        (parent / "charts").mkdir()
+        (parent / "charts/henge").symlink_to(CHART)
+        self.assertIn("kind: StatefulSet", self.render("henge.enabled=true", chart=parent).stdout)
+
+    def test_a_mere_template_leaves_the_size_to_the_autoscaler(self) -> None:
+        self.assertIn("henge-nodes\n  podManagementPolicy", self.render("autoscaling.enabled=true").stdout)
+
 
 class ReleaseTest(unittest.TestCase):
-    def setUp(self):
-        self.cluster = self.enterContext(
-            Kubernetes(self.enterContext(tempfile.TemporaryDirectory(prefix="henge-helm-")))
-        )
+    def start_cluster(self, *, index: int = 0, ipv6: bool = False) -> Kubernetes:
+        """The other methods work on `self.cluster`."""
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="henge-helm-"))
+        self.cluster = self.enterContext(Kubernetes(folder, index=index, ipv6=ipv6))
+        return self.cluster
 
     def helm(self, *arguments):
         done = self.cluster.helm(*arguments)
@@ -88,12 +128,12 @@ class ReleaseTest(unittest.TestCase):
         self.assertEqual(self.cluster.run_pod("exec", spec).wait(WAIT_S), 0, log.read_text())
         return log.read_text()
 
-    def redis(self, number, *lines, tls=True):
-        with socket.create_connection((address_of(number), 6379), WAIT_S) as plain:
+    def redis(self, number, *lines, tls=True, host="henge.shop.svc"):
+        with socket.create_connection((self.cluster.address_of(number), 6379), WAIT_S) as plain:
             trust = tls and ssl.create_default_context(
                 cadata=self.cluster.secret("henge-client-tls")["ca.crt"].decode()
             )
-            with trust.wrap_socket(plain, server_hostname="henge.shop.svc") if trust else plain as connection:
+            with trust.wrap_socket(plain, server_hostname=host) if trust else plain as connection:
                 connection.sendall("".join(f"{line}\r\n" for line in (*lines, "QUIT")).encode())
                 return b"".join(iter(lambda: connection.recv(1 << 16), b"")).decode().split("\r\n")[:-2]
 
@@ -105,7 +145,115 @@ class ReleaseTest(unittest.TestCase):
         replies = self.redis(0, login, "SELECT 1", *(f"GET key{i}" for i in range(KEYS)))
         self.assertEqual(replies[3::2], list(map(str, range(KEYS))))
 
+    def login(self) -> str:
+        return "AUTH " + self.cluster.secret("henge-auth")["password"].decode()
+
+    def fill(self) -> None:
+        replies = self.redis(0, self.login(), "SELECT 1", *(f"SET key{i} {i}" for i in range(KEYS)))
+        self.assertEqual(set(replies), {"+OK"})
+
+    def size(self) -> int:
+        return self.cluster.call(self.cluster.path("statefulsets") + "/henge")["spec"]["replicas"]
+
+    def await_autoscaler(self, text: str, *, under_load: bool = False) -> None:
+        """Waits for `text` in its log, and empties that."""
+        log = self.cluster.folder / "pod-henge-autoscaler.log"
+
+        def has_said_it() -> bool:
+            if under_load:
+                self.fill()
+            self.assertNotIn("stopped", log.read_text())
+            return text in log.read_text()
+
+        processes.wait_until(has_said_it, None, f"the autoscaler's '{text}'", WAIT_S, 0.2)
+        log.write_text("")
+
+    def test_the_autoscaler_follows_the_load(self) -> None:
+        cluster = self.start_cluster(ipv6=True)
+        policy = "enabled=true maxNodes=5 cpuPercent=0 requestsPerSecond=1 interval=1s window=5s coolDown=1s"
+        values = [WIDE_BUCKET, "nodes=4", "autoscaling.minNodes=4", *(f"autoscaling.{one}" for one in policy.split())]
+        self.helm("install", "henge", CHART, "--set=openshift=true," + ",".join(values))
+        self.await_pods(4)
+        for path in cluster.path("secrets"), cluster.path("statefulsets") + "/henge":
+            with self.assertRaisesRegex(urllib.error.HTTPError, "403"):
+                cluster.call(path, token=cluster.token("henge-autoscaler"))
+        self.await_autoscaler("henge-4 has its data", under_load=True)
+        self.upgrade("autoscaling.coolDown=1h")
+        self.assertEqual((self.size(), cluster.starts), (5, 5))
+
+        self.upgrade("autoscaling.coolDown=1s")
+        self.await_autoscaler("henge-4 gives its data")
+        self.assertEqual(self.size(), 5)
+        kill(*cluster.deployed.values())
+        self.await_autoscaler("henge-4 has left and ended")
+        self.assertEqual(self.size(), 4)
+        self.assert_whole(self.login())
+
+        self.upgrade("autoscaling.minNodes=5")  # on the disk of the former member
+        self.await_autoscaler("henge-4 has its data")
+        self.upgrade("autoscaling.enabled=false")
+        self.await_pods(4)
+        self.assertTrue(self.has_equal_shares(4))
+        self.assert_whole(self.login())
+
+    def test_two_sites_share_a_bucket(self) -> None:
+        sites, links = {}, {}
+        for index, name in enumerate(("east", "west")):
+            sites[name] = self.start_cluster(index=index)
+            self.helm(
+                "install", "henge", CHART, f"--set=site.enabled=true,site.name={name},tls.extraHosts={{127.0.0.1}}"
+            )
+            links[name] = self.enterContext(self.cluster.load_balancer("henge-link"))
+        east, west = sites.values()
+        for cluster, other in (west, east), (east, west):
+            self.cluster = cluster
+            self.upgrade("site.otherAuthorities=" + other.secret("henge-site-tls")["ca.crt"].decode())
+            self.await_pods(3)
+        authority, token = east.folder / "west.crt", east.folder / "west.token"
+        authority.write_bytes(west.secret("henge-client-tls")["ca.crt"])
+        token.touch(0o600)
+        token.write_bytes(west.secret("henge-auth")["admin-password"])
+        at = f"--at {self.enterContext(west.load_balancer('henge'))} --at-tls-ca {authority} --at-token-file {token}"
+        self.henge(f"site init east --address {links['east']}")
+        self.henge(f"site add west --address {links['west']} {at}")
+        self.henge("bucket create web --kind typed --redis-db 1 --shared")
+        self.fill()
+        self.henge("site wait")
+        self.cluster = west
+        self.assert_whole(self.login())
+
+    def test_an_upgrade_from_the_former_chart_takes_new_values(self) -> None:
+        cluster = self.start_cluster()
+        commit = Path(series.TOP, "tests/golden/previous_release").read_text().split()[-1]
+        archive = subprocess.check_output(["git", "-C", series.TOP, "archive", commit, "deploy"])
+        subprocess.run(["tar", "-xC", cluster.folder], input=archive, check=True)
+        self.helm("install", "henge", cluster.folder / "deploy/helm", f"--set={WIDE_BUCKET}")
+        self.await_pods(3)
+        self.fill()
+        peers, authority = cluster.secret("henge-peer-tls"), cluster.secret("henge-client-tls")["ca.crt"]
+        self.upgrade(
+            "autoscaling.enabled=true,nodes=4",
+            "resp.standalone=true,resp.sentinelPublic=true,tls.minVersion=1.2,tls.extraHosts={10.0.0.7,fd00::7}",
+            "backup.url=s3://backups,backup.endpoint=https://127.0.0.1:9,backup.ca.secret=henge-client-tls",
+        )
+        self.await_pods(3)
+        self.await_autoscaler("measures the load")
+        self.assertEqual(cluster.secret("henge-peer-tls"), peers)
+        self.assertEqual(cluster.secret("henge-client-tls")["ca.crt"], authority)
+        self.assertEqual(Path(f"/proc/{cluster.pods[0][0].pid}/root/run/henge/s3-ca/ca.crt").read_bytes(), authority)
+        for host in "10.0.0.7", "fd00::7", "henge-1.henge-nodes.shop.svc.cluster.local":
+            self.assertEqual(self.redis(1, self.login(), host=host), ["+OK"])
+        self.assertRegex(self.redis(0, self.login(), "CLUSTER SLOTS")[1], "^-ERR")
+        self.assertEqual(self.redis(0, "SENTINEL get-master-addr-by-name mymaster")[0], "*2")
+        self.assert_whole(self.login())
+
+        self.upgrade(r"settings.store\.free_for_writes=1000000GiB")
+        self.await_pods(3)
+        self.upgrade()  # Its hook ends although no disk has room.
+        self.assertEqual(self.redis(0, self.login(), "SELECT 1", "DEL key0")[-1], ":1")
+
     def test_the_life_of_a_release(self):
+        self.start_cluster()
         self.helm("install", "henge", CHART)
         self.await_pods(3)
         secrets = [self.cluster.secret(f"henge-{name}") for name in ("auth", "client-tls", "peer-tls")]
@@ -114,7 +262,7 @@ class ReleaseTest(unittest.TestCase):
         self.assertEqual(self.redis(1, login, "SET a b", "FLUSHDB"), ["+OK"] * 3)
         self.helm("test", "henge")
 
-        self.upgrade("buckets[0].name=wide,buckets[0].kind=typed,buckets[0].placement=spread,buckets[0].redisDb=1")
+        self.upgrade(WIDE_BUCKET)
         self.assertEqual(set(self.redis(2, login, "SELECT 1", *(f"SET key{i} {i}" for i in range(KEYS)))), {"+OK"})
         self.upgrade("nodes=5")
         processes.wait_until(lambda: self.has_equal_shares(5), None, "equal shares", WAIT_S, 1)
@@ -157,6 +305,7 @@ class ReleaseTest(unittest.TestCase):
         self.helm("test", "henge")
 
     def test_zones_an_own_password_and_plain_clients(self):
+        self.start_cluster()
         self.cluster.call(
             self.cluster.path("secrets"),
             "POST",

@@ -5,11 +5,15 @@ It needs namespaces of its own for mounts and the network. A pod has an address 
 
 import base64
 import contextlib
+import itertools
 import json
 import os
 import re
+import select
 import shlex
 import signal
+import socket
+import socketserver
 import ssl
 import subprocess
 import sys
@@ -17,7 +21,9 @@ import threading
 import time
 import urllib.error
 import urllib.request
+from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import series
 
@@ -26,7 +32,8 @@ from perf import processes, redis_clusters
 
 BUILD = os.environ.get("BUILD_FOLDER", os.path.join(series.TOP, "build"))
 WAIT_S = 300
-SERVER = "https://127.0.0.1:6443"
+ASSIGNED_USER = 1000680000  # of a pod that names none
+PODS_MAX = 8
 PACKAGES = {"helm": "kubernetes-helm", "kube-apiserver": "kubernetes-server", "etcd": "etcd"}
 NOW = "2026-01-01T00:00:00Z"
 
@@ -35,8 +42,8 @@ def find_programs():
     return {name: redis_clusters.peer_program(name, BUILD, package) for name, package in PACKAGES.items()}
 
 
-def address_of(number):
-    return f"127.0.1.{number + 1}"
+def bracketed(address: str) -> str:
+    return f"[{address}]" if ":" in address else address
 
 
 def kill(pod):
@@ -46,37 +53,48 @@ def kill(pod):
 
 
 class Kubernetes:
-    def __init__(self, folder, namespace="shop"):
+    def __init__(self, folder, namespace="shop", *, index: int = 0, ipv6: bool = False):
+        """Clusters that run at the same time differ in their `index`."""
+        self._index, self._ipv6 = index, ipv6
+        self._api_host, self._api_port = "::1" if ipv6 else "127.0.0.1", 6443 + index
+        self._server = f"https://{bracketed(self._api_host)}:{self._api_port}"
         self.folder, self.namespace, self.programs = Path(folder), namespace, find_programs()
         self.pods = {}  # of the StatefulSet, by number: the process and its template
         self.starts = 0
         self.failure = None
+        self.deployed = {}  # the process of each Deployment, by uid and generation
         self._running = {}  # jobs and test pods, by uid
         self._servers, self._stop = processes.Processes(), threading.Event()
         self._thread = threading.Thread(target=self._reconcile)
 
     def __enter__(self):
         folder = self.folder
+        for number in range(PODS_MAX if self._ipv6 else 0):
+            subprocess.run(["ip", "address", "replace", self.address_of(number), "dev", "lo", "nodad"], check=True)
         (folder / "hosts").write_text("127.0.0.1 localhost\n")
         (folder / "tokens").write_text("secret,admin,1,system:masters\n")
         subprocess.run(["openssl", "genrsa", "-out", folder / "accounts.key"], check=True, capture_output=True)
         (folder / "kubeconfig").write_text(
             json.dumps(
                 {
-                    "clusters": [{"name": "c", "cluster": {"server": SERVER, "insecure-skip-tls-verify": True}}],
+                    "clusters": [{"name": "c", "cluster": {"server": self._server, "insecure-skip-tls-verify": True}}],
                     "users": [{"name": "u", "user": {"token": "secret"}}],
                     "current-context": "x",
                     "contexts": [{"name": "x", "context": {"cluster": "c", "user": "u", "namespace": self.namespace}}],
                 }
             )
         )
-        self._servers.start([self.programs["etcd"], "--unsafe-no-fsync"], folder / "etcd.log", cwd=folder)
+        etcd, peers = (f"http://127.0.0.1:{port + 2 * self._index}" for port in (2379, 2380))
+        urls = [f"--listen-client-urls={etcd}", f"--advertise-client-urls={etcd}", f"--listen-peer-urls={peers}"]
+        self._servers.start([self.programs["etcd"], "--unsafe-no-fsync", *urls], folder / "etcd.log", cwd=folder)
         self._servers.start(
             [
                 self.programs["kube-apiserver"],
-                "--etcd-servers=http://127.0.0.1:2379",
+                f"--etcd-servers={etcd}",
                 "--cert-dir=.",
-                "--bind-address=127.0.0.1",
+                f"--bind-address={self._api_host}",
+                f"--secure-port={self._api_port}",
+                "--authorization-mode=RBAC",
                 "--advertise-address=192.0.2.1",
                 "--token-auth-file=tokens",
                 "--service-account-issuer=test",
@@ -101,23 +119,56 @@ class Kubernetes:
     def __exit__(self, *_):
         self._stop.set()
         self._thread.join()
-        for process in [*(process for process, _ in self.pods.values()), *self._running.values()]:
+        for process in [
+            *(process for process, _ in self.pods.values()),
+            *self._running.values(),
+            *self.deployed.values(),
+        ]:
             kill(process)
         self._servers.stop()
 
-    def call(self, path, method="GET", body=None, kind="application/json"):
+    def address_of(self, number: int) -> str:
+        return f"fd00:{self._index + 1}::{number + 1}" if self._ipv6 else f"127.0.{self._index + 1}.{number + 1}"
+
+    @contextlib.contextmanager
+    def load_balancer(self, service: str) -> Iterator[str]:
+        """Yields an address that leads to the Service's first port, at another pod for each connection."""
+        port = self.call(f"{self.path('services')}/{service}")["spec"]["ports"][0]["targetPort"]
+        addresses = itertools.cycle([self.address_of(number) for number in self.pods])
+
+        def relay(client: socket.socket, *_: object) -> None:
+            with contextlib.suppress(OSError), socket.create_connection((next(addresses), port)) as pod:
+                while True:
+                    for end in select.select([client, pod], [], [])[0]:
+                        if not (data := end.recv(1 << 16)):
+                            return
+                        (pod if end is client else client).sendall(data)
+
+        with socketserver.ThreadingTCPServer(("127.0.0.1", 0), relay) as server:
+            server.daemon_threads = True
+            threading.Thread(target=server.serve_forever).start()
+            try:
+                yield f"127.0.0.1:{server.server_address[1]}"
+            finally:
+                server.shutdown()
+
+    def token(self, account: str) -> str:
+        return self.call(f"{self.path('serviceaccounts')}/{account}/token", "POST", {"spec": {}})["status"]["token"]
+
+    def call(self, path, method="GET", body=None, kind="application/json", token="secret"):
         text = body if isinstance(body, str) else json.dumps(body)
         request = urllib.request.Request(
-            SERVER + path,
+            self._server + path,
             body and text.encode(),
             method=method,
-            headers={"Authorization": "Bearer secret", "Content-Type": kind},
+            headers={"Authorization": f"Bearer {token}", "Content-Type": kind},
         )
         with urllib.request.urlopen(request, timeout=WAIT_S, context=ssl._create_unverified_context()) as reply:
             return json.load(reply)
 
     def path(self, kind):
-        group = {"statefulsets": "apis/apps", "jobs": "apis/batch", "cronjobs": "apis/batch"}.get(kind, "api")
+        apps, batch = "apis/apps", "apis/batch"
+        group = {"statefulsets": apps, "deployments": apps, "jobs": batch, "cronjobs": batch}.get(kind, "api")
         return f"/{group}/v1/namespaces/{self.namespace}/{kind}"
 
     def secret(self, name):
@@ -142,7 +193,8 @@ class Kubernetes:
         (container,) = self.pods[number][1]["spec"]["containers"]
         get = container[kind]["httpGet"]
         (port,) = (port["containerPort"] for port in container["ports"] if port["name"] == get["port"])
-        with contextlib.suppress(OSError), urllib.request.urlopen(f"http://{address_of(number)}:{port}{get['path']}"):
+        url = f"http://{bracketed(self.address_of(number))}:{port}{get['path']}"
+        with contextlib.suppress(OSError), urllib.request.urlopen(url):
             return True
         return False
 
@@ -157,25 +209,38 @@ class Kubernetes:
             except urllib.error.HTTPError:
                 assert secret.get("optional"), secret
                 return folder
-            for key in [item["key"] for item in secret.get("items", ())] or files:
-                (folder / key).unlink(missing_ok=True)
-                (folder / key).write_bytes(files[key])
-                (folder / key).chmod(secret["defaultMode"])
+            for item in secret.get("items") or [{"key": key, "path": key} for key in files]:
+                file = folder / item["path"]
+                file.unlink(missing_ok=True)
+                file.write_bytes(files[item["key"]])
+                file.chmod(secret["defaultMode"])
+        return folder
+
+    def _account_volume(self, account: str) -> Path:
+        folder = self.folder / f"account-{account}"
+        folder.mkdir(exist_ok=True)
+        (folder / "token").write_text(self.token(account))
+        (folder / "namespace").write_text(self.namespace)
+        (folder / "ca.crt").write_bytes((self.folder / "apiserver.crt").read_bytes())
         return folder
 
     def run_pod(self, name, spec, number=200):
+        # The pods share one network, so all addresses of its family mean a pod's own.
+        narrowed = "[::]" if self._ipv6 else "0.0.0.0", bracketed(self.address_of(number))
         (container,) = spec["containers"]
         image = dict(
             re.findall(r"(HENGE_\w+)=(\S+)", Path(series.TOP, "deploy/Dockerfile").read_text().split("\nENV")[1])
         )
         fields = {"metadata.name": name, "metadata.labels['topology.kubernetes.io/zone']": f"zone-{number % 3}"}
+        fields["status.podIPs"] = self.address_of(number)
         own = {
             one["name"]: fields[one["valueFrom"]["fieldRef"]["fieldPath"]]
             if "valueFrom" in one
             else one.get("value", "")
             for one in container["env"]
         }
-        environment = {key: value.replace("0.0.0.0", address_of(number)) for key, value in (image | own).items()}
+        environment = {key: value.replace(*narrowed) for key, value in (image | own).items()}
+        environment |= {"KUBERNETES_SERVICE_HOST": self._api_host, "KUBERNETES_SERVICE_PORT": str(self._api_port)}
         mounts = [
             f"mount --bind {self.folder}/hosts /etc/hosts",
             "mount -t tmpfs none /run",
@@ -184,9 +249,11 @@ class Kubernetes:
         for mount in container["volumeMounts"]:
             place = mount["mountPath"]
             mounts.append(f"mkdir -p {place}; mount --bind {self._volume(name, mount['name'], spec)} {place}")
-        words = [
-            word.replace("0.0.0.0", address_of(number)) for word in container["command"] + container.get("args", [])
-        ]
+        if spec["automountServiceAccountToken"]:
+            place = "/run/secrets/kubernetes.io/serviceaccount"
+            mounts.append(f"mkdir -p {place}; mount --bind {self._account_volume(spec['serviceAccountName'])} {place}")
+        user = f"unshare --map-user={spec['securityContext'].get('runAsUser', ASSIGNED_USER)} --map-group=0"
+        words = [word.replace(*narrowed) for word in container["command"] + container.get("args", [])]
         with open(self.folder / f"pod-{name}.log", "a") as log:
             return subprocess.Popen(
                 [
@@ -194,7 +261,7 @@ class Kubernetes:
                     "--mount",
                     "sh",
                     "-ec",
-                    f"{'; '.join(mounts)}; exec setpriv --pdeathsig KILL {shlex.join(words)}",
+                    f"{'; '.join(mounts)}; exec {user} setpriv --pdeathsig KILL {shlex.join(words)}",
                 ],
                 env={"PATH": f"{BUILD}/bin:/usr/bin:/bin", **environment},
                 stdout=log,
@@ -211,7 +278,7 @@ class Kubernetes:
         name, spec = nodes["metadata"]["name"], nodes["spec"]
         domain, template = f"{spec['serviceName']}.{self.namespace}.svc", spec["template"]
         hosts = "127.0.0.1 localhost kubernetes.default.svc\n" + "".join(
-            f"{address_of(i)} {name}-{i}.{domain}\n" for i in range(spec["replicas"])
+            f"{self.address_of(i)} {name}-{i}.{domain}\n" for i in range(spec["replicas"])
         )
         with open(self.folder / "hosts", "r+") as file:  # no pod must find it empty
             file.write(hosts.ljust(4096))
@@ -224,6 +291,13 @@ class Kubernetes:
             self.pods[number] = self.run_pod(f"{name}-{number}", template["spec"], number), template
             self.starts += 1
         assert all(process.poll() is None for process, _ in self.pods.values()), "a node has ended"
+
+    def _reconcile_deployments(self, deployments: list[dict[str, Any]]) -> None:
+        wanted = {(one["metadata"]["uid"], one["metadata"]["generation"]): one for one in deployments}
+        for key in [key for key, process in self.deployed.items() if key not in wanted or process.poll() is not None]:
+            kill(self.deployed.pop(key))
+        for key in wanted.keys() - self.deployed.keys():
+            self.deployed[key] = self.run_pod(wanted[key]["metadata"]["name"], wanted[key]["spec"]["template"]["spec"])
 
     def _reconcile_task(self, kind, task):
         name, uid = task["metadata"]["name"], task["metadata"]["uid"]
@@ -249,6 +323,7 @@ class Kubernetes:
             while not self._stop.is_set():
                 for nodes in self.call(self.path("statefulsets"))["items"]:
                     self._reconcile_set(nodes)
+                self._reconcile_deployments(self.call(self.path("deployments"))["items"])
                 tasks = [(kind, task) for kind in ("jobs", "pods") for task in self.call(self.path(kind))["items"]]
                 for uid in self._running.keys() - {task["metadata"]["uid"] for _, task in tasks}:
                     kill(self._running.pop(uid))
