@@ -9,9 +9,6 @@
 namespace henge {
 namespace {
 
-// So many collections of the largest size fill a cache.
-constexpr size_t kLargestCollectionsOfCache = 10;
-
 std::string CachedCollectionTooLarge(size_t bytes_max, bool knows_pages) {
   return absl::StrCat("OOM a collection in a cache may take at most ", bytes_max, " bytes of memory",
                       knows_pages ? ", which is a tenth of the cache or 1 MiB: remove members, or raise --max-memory"
@@ -77,9 +74,8 @@ void JobKeyspace::CheckCacheRoom() {
   int64_t unevictable = 0;
   const bool was_aborted = aborted();
   const bool knows_pages = ring_->state().level >= kLevelOfCachePages;
-  const size_t share =
-      knows_pages ? first_bucket_->cache.value_or(CacheSettings()).bytes_max / kLargestCollectionsOfCache : 0;
-  const size_t collection_bytes_max = std::max(share, kValueBytesMax);
+  const size_t collection_bytes_max =
+      knows_pages ? first_bucket_->cache.value_or(CacheSettings()).collection_bytes_max() : kValueBytesMax;
   for (const Undo& before : std::span(undo_).subspan(first_undo_)) {
     const LoadedKey& key = *before.key;
     const size_t bytes = key.HeldCacheBytes();

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include <algorithm>
 #include "absl/status/status.h"
 #include "core/base/byte_codec.h"
 #include "core/base/ids.h"
@@ -38,7 +39,14 @@ struct CacheSettings {
   uint64_t bytes_max = 0;  // on each node
   EvictionPolicy eviction = EvictionPolicy::kAllKeysLru;
 
+  // So many collections of the largest size fill a cache.
+  static constexpr size_t kLargestCollectionsOfCache = 10;
+
   bool operator==(const CacheSettings&) const = default;
+  // Of memory, from kLevelOfCachePages on.
+  size_t collection_bytes_max() const {
+    return std::max<size_t>(bytes_max / kLargestCollectionsOfCache, kValueBytesMax);
+  }
 };
 
 // What clients may do with a bucket at this site (S4, S21). The numbers are those on disk.
