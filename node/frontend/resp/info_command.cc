@@ -8,7 +8,6 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_format.h"
-#include "coordinator/census/key_census.h"
 #include "core/base/text.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
@@ -25,7 +24,7 @@ struct InfoPage {
   const NodeFigures& node;
   const SiteReport& sites;        // empty unless the client wants that section
   const SlotMap* slots;           // null unless the client wants the keys of this node's slots
-  const ClusterSummary& members;  // empty at the cluster port, or if no wanted section covers the cluster
+  const ClusterSummary& members;  // empty if no wanted section covers the cluster
   PortContext& port = session.port();
   const RingPtr ring = port.node.ring();
   const PortStats::Report stats = port.stats.Read();
@@ -35,7 +34,7 @@ struct InfoPage {
     absl::StrAppend(&text, name, ":", value, "\r\n");
   }
   uint64_t OfAllMembers(uint64_t MemberSummary::*figure, uint64_t of_node) const {
-    if (members.empty()) return of_node;
+    if (members.empty() || session.at_cluster_port()) return of_node;
     uint64_t sum = 0;
     for (const auto& [member, summary] : members) sum += summary.*figure;
     return sum;
@@ -189,13 +188,9 @@ void InfoOfSites(InfoPage& page) {
   }
 }
 
-// An estimate from the number of this node's copies. None if there is no key.
+// An estimate from the keys of all members, since this node may list slots of which it has no copy. None if it is 0.
 std::optional<uint64_t> KeysOfOwnSlots(const InfoPage& page, const Bucket& bucket) {
-  const auto keys = std::ranges::find(page.node.keys, bucket.id, &BucketKeys::bucket);
-  const uint64_t copies =
-      keys != page.node.keys.end() ? keys->live : page.node.figures.Of("henge_cache_keys", bucket.name);
-  const uint64_t owned = SlotsOwnedBy(page.port.node.self(), *page.ring, bucket);
-  const uint64_t live = owned == 0 ? 0 : page.slots->own.PartOf(copies * kPartitionCount / owned);
+  const uint64_t live = page.slots->own.PartOf(KeysOfDatabase(page.members, *page.ring, bucket).value_or(0));
   if (live == 0) return std::nullopt;
   return live;
 }
@@ -269,7 +264,7 @@ void CollectInfoOfNode(RespSession& session, InfoCall call) {
 
 void CollectInfoOfMembers(RespSession& session, InfoCall call) {
   const bool is_wanted = IsAskedFor(kInfoOfClients, call.words) || IsAskedFor(kInfoOfKeyspace, call.words);
-  if (!is_wanted || session.at_cluster_port()) return CollectInfoOfNode(session, std::move(call));
+  if (!is_wanted) return CollectInfoOfNode(session, std::move(call));
   auto then = [call = std::move(call)](RespSession& caller, ClusterSummary members) mutable {
     call.members = std::move(members);
     CollectInfoOfNode(caller, std::move(call));
@@ -291,7 +286,9 @@ void CollectInfo(RespSession& session, CommandWords words, SlotMapPtr slots) {
 
 // Health checks and connecting clients send INFO, so it must not wait long for a silent member.
 void AnswerInfo(RespSession& session, CommandWords& words) {
-  const SlotMapPtr slots = session.at_cluster_port() ? session.port().slots.Last() : nullptr;
+  // A client that names the section may add up the nodes' counts, so it waits for the present share.
+  const bool counts_keys = std::ranges::any_of(words, [](const std::string& word) { return IsWord(word, "keyspace"); });
+  const SlotMapPtr slots = session.at_cluster_port() && !counts_keys ? session.port().slots.Last() : nullptr;
   if (!session.at_cluster_port() || slots != nullptr) return CollectInfo(session, std::move(words), slots);
   AwaitSlotMap(session, [words = std::move(words)](RespSession& caller, const SlotMapPtr& map, bool) mutable {
     CollectInfo(caller, std::move(words), map);
