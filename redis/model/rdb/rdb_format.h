@@ -50,11 +50,14 @@ enum class RdbType : uint8_t {
   kValkeyHashWithExpiries = 22,
   kHashWithExpiries = 24,
   kHashListpackWithExpiries = 25,
+  kStream4 = 26,  // with the ids of idempotent producers
+  kStream5 = 27,  // with entries that XNACK has released
+  kArray = 28,
 };
 
 // Markers that a file may have in place of a type byte.
 enum class RdbOpcode : uint8_t {
-  kValkeySlotImport = 243,
+  kKeyMetadata = 243,  // in Valkey: slots that are being imported
   kSlotInfo = 244,
   kFunction = 245,
   kModuleData = 247,
@@ -75,6 +78,9 @@ inline constexpr int kRdbVersionOfRedis7 = 10;
 inline constexpr int kRdbVersionOfRedis74 = 12;
 // From 9 on Valkey counts from here, and its new types have numbers that Redis uses otherwise.
 inline constexpr int kRdbVersionOfValkey9 = 80;
+
+// It holds the pending entries that XNACK has released. Redis shows them under this name, too.
+inline constexpr char kConsumerOfReleased[] = "";
 
 // The flags of an entry in a stream's listpack.
 inline constexpr int64_t kRdbEntryDeleted = 1;

@@ -33,6 +33,7 @@ class RdbInput {
   // Of the bytes that were read, up to an error.
   uint64_t offset() const { return offset_; }
   uint64_t checksum() const { return checksum_; }
+  void RestartChecksum() { checksum_ = 0; }
   bool AtEnd();
 
   uint8_t Byte();

@@ -138,9 +138,28 @@ class StreamDecoder : CollectionDecoder {
     }
     Add(RdbSection::kState, {last.Text(), absl::StrCat(AsCount(std::max(added, entries_))), deleted.Text()});
     Repeat([this, last] { ReadGroup(last); });
+    if (type_ >= RdbType::kStream4) SkipProducers();
   }
 
  private:
+  // The time and the number of the deliveries of each entry that no consumer has named yet.
+  using Unclaimed = std::map<RdbStreamId, std::pair<int64_t, int64_t>>;
+
+  // What XADD with IDMP remembers. Henge has no such option.
+  void SkipProducers() {
+    in_.Length();  // for how long
+    in_.Length();  // how many ids of each producer
+    Repeat([this] {
+      in_.String();
+      Repeat([this] {
+        in_.String();
+        Id();
+      });
+    });
+    in_.Length();  // the ids that were ever added
+    in_.Length();  // the duplicates among them
+  }
+
   RdbStreamId Id() { return {in_.Length(), in_.Length()}; }
 
   RdbStreamId IdOfBytes(std::string_view bytes) {
@@ -208,7 +227,7 @@ class StreamDecoder : CollectionDecoder {
     const RdbStreamId last = Id();
     const int64_t read = type_ == RdbType::kStream1 ? EstimateRead(last, end) : static_cast<int64_t>(in_.Length());
     Add(RdbSection::kGroup, {group, last.Text(), absl::StrCat(std::max<int64_t>(read, -1))});
-    std::map<RdbStreamId, std::pair<int64_t, int64_t>> pending;
+    Unclaimed pending;
     Repeat([&] {
       const RdbStreamId id = IdOfBytes(in_.Raw(kRawStreamIdBytes));
       pending[id] = {AsCount(in_.LittleEndian(8)), AsCount(in_.Length())};
@@ -216,16 +235,24 @@ class StreamDecoder : CollectionDecoder {
     Repeat([&] {
       const std::string consumer = in_.String();
       Add(RdbSection::kConsumer, {group, consumer, absl::StrCat(AsCount(in_.LittleEndian(8)))});
-      if (type_ == RdbType::kStream3) in_.LittleEndian(8);  // when it last got an entry
-      Repeat([&] {
-        const auto entry = pending.extract(IdOfBytes(in_.Raw(kRawStreamIdBytes)));
-        if (entry.empty()) return in_.Fail("a consumer has an entry that its group doesn't list");
-        const auto [delivered_at_ms, deliveries] = entry.mapped();
-        Add(RdbSection::kPending,
-            {group, consumer, entry.key().Text(), absl::StrCat(delivered_at_ms), absl::StrCat(deliveries)});
-      });
+      if (type_ >= RdbType::kStream3) in_.LittleEndian(8);  // when it last got an entry
+      ReadPendingOf(group, consumer, pending);
     });
+    if (type_ >= RdbType::kStream5) {
+      if (!pending.empty()) Add(RdbSection::kConsumer, {group, kConsumerOfReleased, "0"});
+      ReadPendingOf(group, kConsumerOfReleased, pending);
+    }
     if (!pending.empty()) in_.Fail("a pending entry has no consumer");
+  }
+
+  void ReadPendingOf(const std::string& group, const std::string& consumer, Unclaimed& pending) {
+    Repeat([&] {
+      const auto entry = pending.extract(IdOfBytes(in_.Raw(kRawStreamIdBytes)));
+      if (entry.empty()) return in_.Fail("a consumer has an entry that its group doesn't list");
+      const auto [delivered_at_ms, deliveries] = entry.mapped();
+      Add(RdbSection::kPending,
+          {group, consumer, entry.key().Text(), absl::StrCat(delivered_at_ms), absl::StrCat(deliveries)});
+    });
   }
 
   RdbInput& in_;
@@ -255,9 +282,43 @@ bool ReadPackedValue(CollectionDecoder& decoder, RdbType type) {
   return true;
 }
 
+// Each of a module's numbers and strings has a mark.
+void SkipMarkedData(RdbInput& in) {
+  enum Mark : uint8_t { kEnd, kSigned, kUnsigned, kFloat, kDouble, kString };
+  for (uint64_t mark = in.Length(); mark != kEnd; mark = in.Length()) {
+    if (mark == kSigned || mark == kUnsigned) {
+      in.Length();
+    } else if (mark == kFloat || mark == kDouble) {
+      in.Raw(mark == kFloat ? sizeof(float) : sizeof(double));
+    } else if (mark == kString) {
+      in.String();
+    } else {
+      in.Fail("the data of a module are damaged");
+    }
+  }
+}
+
+void SkipSparseArray(RdbInput& in) {
+  enum Tag : uint8_t { kString, kInteger, kDouble, kShortString };
+  uint64_t left = in.Length();
+  if (in.Length() != 0) in.Length();  // the cursor of ARINSERT
+  for (; left > 0 && in.ok(); --left) {
+    in.Length();  // the index
+    const uint64_t tag = in.Length();
+    if (tag == kString || tag == kShortString) {
+      in.String();
+    } else if (tag == kInteger || tag == kDouble) {
+      in.Raw(sizeof(uint64_t));
+    } else {
+      in.Fail("an array is damaged");
+    }
+  }
+}
+
 }  // namespace
 
 void ReadRdbValue(RdbInput& in, uint8_t type, int version, RdbRowSink sink) {
+  if (const std::optional<std::string> lack = SkipForeignRdbValue(in, type, version)) return in.Fail(*lack);
   CollectionDecoder decoder(in, sink);
   const bool of_valkey = version >= kRdbVersionOfValkey9;
   switch (const auto known = static_cast<RdbType>(type)) {
@@ -280,6 +341,10 @@ void ReadRdbValue(RdbInput& in, uint8_t type, int version, RdbRowSink sink) {
     case RdbType::kStream2:
     case RdbType::kStream3:
       return StreamDecoder(in, sink, known).Read();
+    case RdbType::kStream4:
+    case RdbType::kStream5:
+      if (!of_valkey) return StreamDecoder(in, sink, known).Read();
+      break;
     case RdbType::kValkeyHashWithExpiries:
       if (of_valkey) return decoder.ReadValkeyHashWithExpiries();
       break;
@@ -290,33 +355,37 @@ void ReadRdbValue(RdbInput& in, uint8_t type, int version, RdbRowSink sink) {
       if (of_valkey) break;
       in.LittleEndian(8);  // the earliest expiry
       return decoder.ReadPacked(Packing::kListpack, RdbSection::kField, /*with_expiries=*/true);
-    case RdbType::kModule:
-      return in.Fail(absl::StrCat("Henge has no type ", SkipRdbModule(in), ", which is that of a module"));
     default:
       if (ReadPackedValue(decoder, known)) return;
   }
   in.Fail(absl::StrCat("the type ", int{type}, " is unknown"));
 }
 
-// Its id has nine letters of 6 bits each, and a version of 10 bits. Each of its numbers and strings has a mark.
+// Its id has nine letters of 6 bits each, and a version of 10 bits.
 std::string SkipRdbModule(RdbInput& in) {
   constexpr std::string_view kLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-  enum Mark : uint8_t { kEnd, kSigned, kUnsigned, kFloat, kDouble, kString };
   const uint64_t id = in.Length();
   std::string name;
   for (int shift = 58; shift >= 10; shift -= 6) name += kLetters[id >> shift & 63];
-  for (uint64_t mark = in.Length(); mark != kEnd; mark = in.Length()) {
-    if (mark == kSigned || mark == kUnsigned) {
-      in.Length();
-    } else if (mark == kFloat || mark == kDouble) {
-      in.Raw(mark == kFloat ? sizeof(float) : sizeof(double));
-    } else if (mark == kString) {
-      in.String();
-    } else {
-      in.Fail("the data of a module are damaged");
-    }
-  }
+  SkipMarkedData(in);
   return name;
+}
+
+void SkipRdbKeyMetadata(RdbInput& in) {
+  constexpr size_t kClassBytes = 4;
+  for (uint64_t left = in.Length(); left > 0 && in.ok(); --left) {
+    in.Raw(kClassBytes);
+    SkipMarkedData(in);
+  }
+}
+
+std::optional<std::string> SkipForeignRdbValue(RdbInput& in, uint8_t type, int version) {
+  if (type == static_cast<uint8_t>(RdbType::kModule)) {
+    return absl::StrCat("Henge has no type ", SkipRdbModule(in), ", which is a module's");
+  }
+  if (type != static_cast<uint8_t>(RdbType::kArray) || version >= kRdbVersionOfValkey9) return std::nullopt;
+  SkipSparseArray(in);
+  return "Henge has no type array";
 }
 
 std::optional<RdbPayload> RdbPayload::Open(std::string_view payload) {
@@ -334,7 +403,12 @@ std::optional<RdbPayload> RdbPayload::Open(std::string_view payload) {
 std::string RdbPayload::Read(size_t string_bytes_max, absl::FunctionRef<bool(RdbSection, RdbRow)> goes_on) const {
   RdbInput in([rest = value]() mutable { return std::exchange(rest, {}); }, string_bytes_max);
   in.LimitUnpacked(2 * std::min(string_bytes_max, SIZE_MAX / 2));
-  ReadRdbValue(in, in.Byte(), version, [&](RdbSection section, RdbRow row) {
+  uint8_t type = in.Byte();
+  if (type == static_cast<uint8_t>(RdbOpcode::kKeyMetadata)) {
+    SkipRdbKeyMetadata(in);
+    type = in.Byte();
+  }
+  ReadRdbValue(in, type, version, [&](RdbSection section, RdbRow row) {
     if (!goes_on(section, std::move(row))) in.Fail("the reading was stopped");
   });
   if (!in.AtEnd()) in.Fail("bytes follow the value");

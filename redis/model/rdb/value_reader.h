@@ -1,4 +1,4 @@
-// Reads one value of Redis 5 to 7.4 or of Valkey 9, in any of the forms that these write. Pure.
+// Reads one value of Redis 5 to 8.8 or of Valkey up to 9, in any of the forms that these write. Pure.
 #pragma once
 
 #include <optional>
@@ -15,11 +15,15 @@ namespace henge {
 using RdbRowSink = absl::FunctionRef<void(RdbSection, RdbRow)>;
 
 // `type` is its first byte, and `version` that of the file or the payload. `in` tells of an error, which may come after
-// some rows. The type of a module is one, too.
+// some rows. A type that Henge lacks is one, too.
 void ReadRdbValue(RdbInput& in, uint8_t type, int version, RdbRowSink sink);
 
 // Passes over the value or the data of a module, and returns the name of its type.
 std::string SkipRdbModule(RdbInput& in);
+// Passes over what modules have attached to a key, after RdbOpcode::kKeyMetadata.
+void SkipRdbKeyMetadata(RdbInput& in);
+// If Henge lacks this type, passes over the value and returns a phrase that says so. Otherwise it reads nothing.
+std::optional<std::string> SkipForeignRdbValue(RdbInput& in, uint8_t type, int version);
 
 // The value in a reply of DUMP.
 struct RdbPayload {
