@@ -11,6 +11,7 @@
 #include <cstring>
 #include <utility>
 
+#include <openssl/err.h>
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "core/base/status_macros.h"
@@ -45,14 +46,32 @@ bool BindToHost(int descriptor, const std::string& host) {
   return !own.empty() && bind(descriptor, Generic(own.front()), own.front().size) == 0;
 }
 
+absl::Status LoadTlsFiles(const RespRoute& route, SSL_CTX* context) {
+  const auto unusable = [](const std::string& path, const char* content) {
+    return absl::InvalidArgumentError(absl::StrCat("can't use ", path, ": name a PEM file with ", content));
+  };
+  const TlsOptions& files = route.tls;
+  if (route.trusts_system) {
+    SSL_CTX_set_default_verify_paths(context);
+  } else if (SSL_CTX_load_verify_file(context, files.ca.c_str()) != 1) {
+    return unusable(files.ca, "the certificates of authorities");
+  }
+  if (files.certificate.empty()) return absl::OkStatus();
+  if (SSL_CTX_use_certificate_chain_file(context, files.certificate.c_str()) != 1) {
+    return unusable(files.certificate, "a certificate");
+  }
+  if (SSL_CTX_use_PrivateKey_file(context, files.key.c_str(), SSL_FILETYPE_PEM) != 1) {
+    return unusable(files.key, "the key of the certificate");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<RespConnection> RespConnection::Open(const RespRoute& route, Timeout timeout) {
   RespConnection connection;
   HENGE_RETURN_IF_ERROR(connection.Connect(route, timeout));
-  if (!route.tls.ca.empty() && !connection.Encrypt(route)) {
-    return absl::UnavailableError(absl::StrCat("the TLS handshake with ", route.address, " has failed"));
-  }
+  if (route.trusts_system || !route.tls.ca.empty()) HENGE_RETURN_IF_ERROR(connection.Encrypt(route));
   redisReader* const reader = redisReaderCreate();
   if (reader == nullptr) return absl::ResourceExhaustedError("no memory is left for a connection");
   connection.reader_.reset(reader, redisReaderFree);
@@ -74,17 +93,30 @@ absl::Status RespConnection::Connect(const RespRoute& route, Timeout timeout) {
   return absl::UnavailableError(absl::StrCat("can't connect to ", route.address, ": ", why));
 }
 
-bool RespConnection::Encrypt(const RespRoute& route) {
+absl::Status RespConnection::Encrypt(const RespRoute& route) {
   const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
-  if (context == nullptr || SSL_CTX_load_verify_file(context.get(), route.tls.ca.c_str()) != 1 ||
-      SSL_CTX_use_certificate_chain_file(context.get(), route.tls.certificate.c_str()) != 1 ||
-      SSL_CTX_use_PrivateKey_file(context.get(), route.tls.key.c_str(), SSL_FILETYPE_PEM) != 1) {
-    return false;
+  if (context != nullptr) {
+    HENGE_RETURN_IF_ERROR(LoadTlsFiles(route, context.get()));
+    SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
+    tls_.reset(SSL_new(context.get()), SSL_free);
   }
-  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
-  tls_.reset(SSL_new(context.get()), SSL_free);
-  return tls_ != nullptr && SSL_set1_host(tls_.get(), SplitHostPort(route.address).host.c_str()) == 1 &&
-         SSL_set_fd(tls_.get(), socket_.get()) == 1 && SSL_connect(tls_.get()) == 1;
+  if (tls_ == nullptr) return absl::ResourceExhaustedError("no memory is left for a connection");
+  const std::string host = SplitHostPort(route.address).host;
+  // The proxies of hosted servers choose the database by this name.
+  if (NumericAddressOf(route.address).empty()) SSL_set_tlsext_host_name(tls_.get(), host.c_str());
+  ERR_clear_error();
+  if (SSL_set1_host(tls_.get(), host.c_str()) == 1 && SSL_set_fd(tls_.get(), socket_.get()) == 1 &&
+      SSL_connect(tls_.get()) == 1) {
+    return absl::OkStatus();
+  }
+  if (const auto verdict = SSL_get_verify_result(tls_.get()); verdict != X509_V_OK) {
+    return absl::UnauthenticatedError(absl::StrCat("the certificate of ", route.address, " is refused (",
+                                                   X509_verify_cert_error_string(verdict), ")"));
+  }
+  const char* const reason = ERR_reason_error_string(ERR_get_error());
+  return absl::UnavailableError(absl::StrCat("the TLS handshake with ", route.address, " has failed (",
+                                             reason == nullptr ? "no answer" : reason,
+                                             "): check that the port speaks TLS, and whether it wants a certificate"));
 }
 
 void RespConnection::SetTimeout(Timeout timeout) {

@@ -24,6 +24,7 @@ struct RespRoute {
   std::string address;      // HOST:PORT
   std::string source = {};  // the host that the connection comes from; empty: any
   TlsOptions tls = {};
+  bool trusts_system = false;  // TLS with the authorities of this machine, in place of `tls.ca`
 };
 
 class RespConnection {
@@ -31,7 +32,8 @@ class RespConnection {
   using Words = std::vector<std::string>;
   using Timeout = std::chrono::milliseconds;  // for each wait
 
-  // With TLS the process must ignore SIGPIPE.
+  // With TLS the process must ignore SIGPIPE. INVALID_ARGUMENT: a file of TLS is unusable. UNAUTHENTICATED: the
+  // server's certificate is refused.
   static absl::StatusOr<RespConnection> Open(const RespRoute& route, Timeout timeout);
 
   // An error of the server is a value. After UNAVAILABLE the commands may have run, and the connection is useless.
@@ -44,7 +46,7 @@ class RespConnection {
  private:
   absl::Status Connect(const RespRoute& route, Timeout timeout);
   void SetTimeout(Timeout timeout);
-  bool Encrypt(const RespRoute& route);
+  absl::Status Encrypt(const RespRoute& route);
   absl::Status Send(std::string_view bytes);
   absl::StatusOr<RespValue> Receive();
   absl::Status Broken();
