@@ -74,8 +74,9 @@ LAYERS = {
     "tools/autoscale": ("core/base",),
     "tools/resp": (*PURE, "platform/os", "platform/net", "client"),
     "tools/chaos": (*CORE, "platform/os", "platform/net", "platform/tls", "client", "tools/resp"),
+    "tools/cli/replay": (*PURE, *REDIS),
     "tools/cli": ("core/base", "core/model", "platform/os", "platform/net", "platform/tls", "client", "tools/bench",
-                  "tools/autoscale", "tools/chaos", "tools/resp", *MODELS, "node/model"),
+                  "tools/autoscale", "tools/chaos", "tools/resp", "tools/cli/replay", *MODELS, "node/model"),
 }
 _IMPURE = ("coroutine", "filesystem", "fstream", "iostream", "unistd.h")
 GENERATED = "proto/henge/"

@@ -32,6 +32,7 @@ constexpr std::pair<const char*, const char*> kImportSamples[] = {
                 "\n"
                 R"({"key":"h","type":"hash","fields":[["f","v"]],"expires_at_ms":0})"
                 "\n"},
+    {"a.aof", "#TS:1\r\n*1\r\n$5\r\nMULTI\r\n*3\r\n$4\r\nSADD\r\n$1\r\nk\r\n$1\r\nv\r\n*1\r\n$4\r\nEXEC\r\n"},
     {"a.tsv", "a\\x01\tb\\n\nc\td\n"},
     {"a.csv", "\xef\xbb\xbfkey;value\r\na;\"b\"\"\n\"\r\n"},
     {"a.json", R"({"a": 1.50, "b": "x"})"},

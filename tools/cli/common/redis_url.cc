@@ -44,13 +44,10 @@ std::string PercentDecoded(std::string_view text) {
 bool IsRedisUrl(std::string_view text) { return text.starts_with(kRedisScheme) || text.starts_with(kRedisTlsScheme); }
 
 absl::StatusOr<RedisUrl> ParseRedisUrl(std::string_view text) {
-  if (text.starts_with(kRedisTlsScheme)) {
-    return absl::InvalidArgumentError(
-        "the import speaks no TLS with Redis: use a port without it, or a tunnel such as stunnel");
-  }
-  if (!text.starts_with(kRedisScheme)) return BadRedisUrl("is not one of Redis");
-  text.remove_prefix(kRedisScheme.size());
+  if (!IsRedisUrl(text)) return BadRedisUrl("is not one of Redis");
   RedisUrl url;
+  if (text.starts_with(kRedisTlsScheme)) url.tls.emplace();
+  text.remove_prefix(url.tls.has_value() ? kRedisTlsScheme.size() : kRedisScheme.size());
   // The last one, since people don't escape those in their passwords.
   if (const size_t at = text.rfind('@'); at != kNowhere) {
     const std::string_view login = text.substr(0, at);

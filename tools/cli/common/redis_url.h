@@ -1,4 +1,4 @@
-// The address of a Redis server as its clients write it: redis://[[USER]:PASSWORD@]HOST[:PORT][/DB]. Pure.
+// The address of a Redis server as its clients write it: redis[s]://[[USER]:PASSWORD@]HOST[:PORT][/DB]. Pure.
 #pragma once
 
 #include <optional>
@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "henge/tls.h"
 
 namespace henge::cli {
 
@@ -15,6 +16,7 @@ struct RedisUrl {
   std::string user;
   std::string password;
   std::optional<int> database;
+  std::optional<TlsOptions> tls;  // present for rediss://, though the URL names no files
 };
 
 // By its scheme alone.

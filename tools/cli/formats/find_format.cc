@@ -30,7 +30,8 @@ constexpr std::pair<std::string_view, FileFormat> kExtensions[] = {
     {".jsonl", FileFormat::kJsonLines}, {".ndjson", FileFormat::kJsonLines}, {".json", FileFormat::kJson},
     {".tsv", FileFormat::kTsv},         {".csv", FileFormat::kCsv},          {".yaml", FileFormat::kYaml},
     {".yml", FileFormat::kYaml},        {".toml", FileFormat::kToml},        {".ini", FileFormat::kIni},
-    {".env", FileFormat::kEnv},         {".rdb", FileFormat::kRdb},          {".properties", FileFormat::kProperties}};
+    {".env", FileFormat::kEnv},         {".rdb", FileFormat::kRdb},          {".properties", FileFormat::kProperties},
+    {".aof", FileFormat::kAof}};
 
 std::optional<FileFormat> FormatByName(const std::string& path) {
   std::string name = absl::AsciiStrToLower(std::filesystem::path(path).filename().string());
@@ -191,17 +192,19 @@ std::string_view FirstLine(TextInput& input) {
 absl::StatusOr<FileFormat> FindFormat(TextInput& input, const std::string& path, const ReadOptions& options) {
   if (!options.names_columns() && IsExportLine(FirstLine(input))) return FileFormat::kJsonLines;
   const std::string_view head = input.Peek(kHeadBytes);
+  const std::optional<FileFormat> named = FormatByName(path);
+  if (BeginsAsRdb(head) && named.has_value() && IsOfRedis(*named)) return *named;
+  if (BeginsAsAof(head)) return FileFormat::kAof;
   if (BeginsAsRdb(head)) return FileFormat::kRdb;
   const HeadLines lines = LinesOfHead(head);
   if (lines.empty()) HENGE_RETURN_IF_ERROR(input.status());
   // An empty dump is a copy that has failed.
-  if (FormatByName(path) == FileFormat::kRdb && lines.empty()) return FileFormat::kRdb;
+  if (named.has_value() && IsOfRedis(*named) && lines.empty()) return *named;
   if (lines.empty()) return FileFormat::kJsonLines;
   if (IsExportCsvHeader(absl::StrSplit(std::string(lines[0].substr(0, kNameBytesMax)), ','))) return FileFormat::kCsv;
   if (lines[0].starts_with("```") && lines[0].find('\t') == std::string_view::npos) {
     return StopAtLine(1, "the file begins with ```, as code in Markdown does: remove those lines");
   }
-  const std::optional<FileFormat> named = FormatByName(path);
   const bool named_json = named == FileFormat::kJson || named == FileFormat::kJsonLines;
   // A record of more than the head is not whole there.
   const bool long_export = lines[0].size() == head.size() && !input.ended() && head.starts_with("{\"key");
@@ -245,6 +248,8 @@ absl::Status ReadRecords(const Reading& reading) {
       return ReadTomlRecords(reading);
     case FileFormat::kRdb:
       return ReadRdbRecords(reading);
+    case FileFormat::kAof:
+      return ReadAofRecords(reading);
     case FileFormat::kIni:
     case FileFormat::kEnv:
     case FileFormat::kProperties:

@@ -11,7 +11,7 @@ namespace henge::cli {
 namespace {
 
 constexpr std::string_view kFormatNames[] = {"jsonl", "tsv",  "tsv-plain", "csv", "json",       "consul", "etcd",
-                                             "yaml",  "toml", "ini",       "env", "properties", "rdb"};
+                                             "yaml",  "toml", "ini",       "env", "properties", "rdb",    "aof"};
 constexpr size_t kCitedBytesMax = 40;
 
 }  // namespace

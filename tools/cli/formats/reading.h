@@ -32,6 +32,7 @@ enum class FileFormat : uint8_t {
   kEnv,
   kProperties,
   kRdb,
+  kAof,
   kJsonRecords,  // as kJsonLines, but a record may have several lines, or other fields. It has no name of its own
 };
 
@@ -41,6 +42,8 @@ std::string FormatName(FileFormat format);
 std::optional<FileFormat> FormatNamed(std::string_view name);
 // What the numbers of its records count: "line" or "entry".
 const char* UnitOf(FileFormat format);
+// Whether its records are the keys of Redis databases.
+inline bool IsOfRedis(FileFormat format) { return format == FileFormat::kRdb || format == FileFormat::kAof; }
 
 // One row of CSV, or one entry of a document. Both have room for the largest value, written with escapes.
 inline constexpr size_t kEntryBytesMax = size_t{8} << 20;
@@ -59,7 +62,7 @@ struct ReadOptions {
   std::optional<char> delimiter;
   std::optional<bool> header;
   std::optional<Nesting> nesting;
-  std::optional<int> redis_db;  // the only database of an RDB file that is read
+  std::optional<int> redis_db;  // the only database of a Redis file that is read
 
   bool names_columns() const { return !key_column.empty() || !value_column.empty(); }
 };
@@ -84,7 +87,7 @@ class ReadNotes {
   std::vector<Note> notes_;
 };
 
-// Gets a record, or why there is none at this place. `number` rises from call to call. An error ends the reading.
+// Gets a record, or why there is none at this place. `number` rises from key to key. An error ends the reading.
 using RecordSink = std::function<absl::Status(uint64_t number, absl::StatusOr<ImportRecord> record)>;
 
 struct Reading {
@@ -104,9 +107,11 @@ absl::Status ReadTomlRecords(const Reading& reading);
 absl::Status ReadSettingRecords(const Reading& reading);  // INI, env and properties
 // Before the keys of each database comes a record that names it as a bucket, with its number.
 absl::Status ReadRdbRecords(const Reading& reading);
+absl::Status ReadAofRecords(const Reading& reading);  // the same, but it keeps all keys in memory
 
-// Whether these first bytes are those of an RDB file.
+// Whether these first bytes are those of an RDB file, or of an append-only file. They may be both.
 bool BeginsAsRdb(std::string_view head);
+bool BeginsAsAof(std::string_view head);
 
 ImportRecord StartOfDatabase(int number);
 ImportRecord PlainRecord(std::string key, std::string value);

@@ -1,5 +1,6 @@
 #include "tools/cli/transfer/collection_digest.h"
 
+#include <algorithm>
 #include <set>
 
 #include "core/base/hash.h"
@@ -16,17 +17,19 @@ void CollectionDigest::Add(const CollectionPart& part) {
       for (size_t i = 0; i < row.size(); ++i) {
         if (i != time_column) hash = Hash64(row[i], hash);
       }
-      if (seen.insert(hash).second) sums_[section] += hash;
+      const bool expires = section == kHashFields && row.size() > 2;
+      if (seen.insert(hash).second) (expires ? expiring_[std::stoll(row[2])] : sums_[section]) += hash;
     }
   }
 }
 
-bool CollectionDigest::Matches(const CollectionDigest& wanted) const {
+bool CollectionDigest::Matches(const CollectionDigest& wanted, int64_t now_ms) const {
   std::array<uint64_t, kSectionCount> sums = sums_;
   for (const Section implied : {kStreamState, kStreamConsumers}) {
     if (wanted.sums_[implied] == 0) sums[implied] = 0;
   }
-  return sums == wanted.sums_;
+  return sums == wanted.sums_ && std::equal(expiring_.upper_bound(now_ms), expiring_.end(),
+                                            wanted.expiring_.upper_bound(now_ms), wanted.expiring_.end());
 }
 
 }  // namespace henge::cli

@@ -14,6 +14,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "core/base/quantity.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/command_message.h"
@@ -44,6 +46,7 @@ constexpr std::chrono::milliseconds kNewDatabasePause{20};
 struct ImportFlags {
   SourceFlags source;
   std::string from;  // a URL of Redis
+  TlsOptions from_tls;
   bool dry_run = false;
   bool blind = false;
   bool merge = false;
@@ -60,32 +63,41 @@ struct ImportFlags {
 };
 
 // The file that is read, by name, size and time of its last change: after a change its lines are others.
-ResumeScope ScopeOf(Context& context, const Client& client, const ImportFlags& flags) {
+ResumeScope ScopeOf(Context& context, const Client& client, const ImportFlags& flags, const ImportSource& source) {
   std::error_code unused;
   const std::string path = std::filesystem::absolute(flags.source.file, unused).lexically_normal().string();
-  const bool regular = std::filesystem::is_regular_file(path, unused);
-  const auto changed = regular ? std::filesystem::last_write_time(path, unused).time_since_epoch().count() : 0;
+  std::vector<uint64_t> sizes;
+  std::vector<int64_t> changes;
+  for (const std::string& file : source.files()) {
+    sizes.push_back(std::filesystem::file_size(file, unused));
+    changes.push_back(std::filesystem::last_write_time(file, unused).time_since_epoch().count());
+  }
   constexpr const char* kModes[] = {"replace", "merge", "blind", "if-absent"};
   return {{"command", "import"},
           {"way to read the file", flags.source.TextOfOptions()},
           {"cluster", Hex(client.cluster_id())},
           {"bucket", context.flags().bucket},
           {"mode", kModes[static_cast<size_t>(flags.mode())]},
-          {"file", regular ? path : "standard input"},
-          {"size of the file", regular ? absl::StrCat(std::filesystem::file_size(path, unused)) : ""},
-          {"last change of the file", regular ? absl::StrCat(changed) : ""}};
+          {"file", sizes.empty() ? "standard input" : path},
+          {"size of the file", absl::StrJoin(sizes, " ")},
+          {"last change of the file", absl::StrJoin(changes, " ")}};
 }
+
+// Release 0.4 counted the parts of a dump's keys. Its positions lack this prefix, and such an import begins again.
+const char* PrefixOfPosition(const ImportSource& source) { return source.has_databases() ? "key " : ""; }
 
 struct Start {
   uint64_t skip = 0;     // this many lines
   bool goes_on = false;  // an earlier run may have written some of the others already
 };
 
-absl::StatusOr<Start> FindStart(const ImportFlags& flags, const ResumeFile& resume) {
+absl::StatusOr<Start> FindStart(const ImportFlags& flags, const ImportSource& source, const ResumeFile& resume) {
   HENGE_ASSIGN_OR_RETURN(const auto saved, resume.Read());
   if (!saved.has_value()) return Start{.skip = flags.skip};
   uint64_t lines = 0;
-  if (absl::SimpleAtoi(saved->at, &lines)) return Start{.skip = std::max(lines, flags.skip), .goes_on = true};
+  absl::string_view at = saved->at;
+  if (!absl::ConsumePrefix(&at, PrefixOfPosition(source))) at = "0";
+  if (absl::SimpleAtoi(at, &lines)) return Start{.skip = std::max(lines, flags.skip), .goes_on = true};
   return absl::FailedPreconditionError(
       absl::StrCat("the resume file ", flags.resume_file, " holds no number of lines: remove it to start again"));
 }
@@ -144,7 +156,9 @@ ExitCode Summarise(Context& context, const ImportEnd& end) {
 absl::Status Pump(ImportSource& source, uint64_t skip, const ResumeFile& resume, ImportRun& run, std::mutex& err_mutex,
                   Progress& progress, const std::function<absl::Status(const ImportRecord&)>& enter) {
   uint64_t saved_at = skip;
-  auto save = [&](uint64_t open_line) { return resume.Write({.at = absl::StrCat(open_line - 1)}); };
+  auto save = [&](uint64_t open_line) {
+    return resume.Write({.at = absl::StrCat(PrefixOfPosition(source), open_line - 1)});
+  };
   HENGE_RETURN_IF_ERROR(save(skip + 1));  // so that the next run knows of this one, however soon it ends
   bool given_up = false;
   const absl::Status read = source.Read([&](uint64_t line, absl::StatusOr<ImportRecord> record) -> absl::Status {
@@ -196,9 +210,6 @@ absl::Status EnterBucket(Context& context, ImportRun& run) {
 }
 
 absl::Status EnterBucketOfFile(Context& context, ImportRun& run, const ImportRecord& start, ImportEnd* end) {
-  if (context.flags().bucket != CommonFlags().bucket) {
-    return absl::InvalidArgumentError("the file says into which buckets its records go: leave out --bucket");
-  }
   BucketOptions bucket = *start.bucket;
   HENGE_RETURN_IF_ERROR(LeaveOutTakenNumber(context, &bucket));
   end->lacks_number |= bucket.redis_db != start.bucket->redis_db;
@@ -237,6 +248,17 @@ absl::Status CheckDatabases(Context& context, const std::set<int>& databases, co
                    ": import the databases one by one, and that one with --bucket. Name each ", how));
 }
 
+// For a bucket that the source names. `databases` are those so far: a long pipe has not been read beforehand.
+absl::Status CheckNamedBucket(Context& context, const ImportSource& source, const BucketOptions& bucket,
+                              std::set<int>* databases) {
+  if (source.has_databases()) {
+    databases->insert(*bucket.redis_db);
+    return CheckDatabases(context, *databases, kDatabaseOfFile);
+  }
+  if (context.flags().bucket == CommonFlags().bucket) return absl::OkStatus();
+  return absl::InvalidArgumentError("the file says into which buckets its records go: leave out --bucket");
+}
+
 absl::StatusOr<std::unique_ptr<ImportSource>> OpenRedis(Context& context, const ImportFlags& flags) {
   if (!flags.source.file.empty() || !flags.source.format.empty() || !flags.source.TextOfOptions().empty() ||
       flags.skip > 0 || !flags.resume_file.empty() || flags.merge) {
@@ -244,6 +266,11 @@ absl::StatusOr<std::unique_ptr<ImportSource>> OpenRedis(Context& context, const 
         "--from reads no file: leave out the file and its options, --skip, --resume-file and --merge");
   }
   HENGE_ASSIGN_OR_RETURN(RedisUrl url, ParseRedisUrl(flags.from));
+  if (url.tls.has_value()) {
+    url.tls = flags.from_tls;
+  } else if (!flags.from_tls.ca.empty() || !flags.from_tls.certificate.empty()) {
+    return absl::InvalidArgumentError("--from-ca and --from-cert are for TLS: begin the URL with rediss://");
+  }
   if (url.password.empty()) url.password = context.terminal().environment("REDISCLI_AUTH");
   HENGE_ASSIGN_OR_RETURN(std::unique_ptr<RedisSource> source, RedisSource::Open(url, context.flags().timeout));
   std::set<int> databases;
@@ -257,8 +284,8 @@ absl::StatusOr<std::unique_ptr<ImportSource>> OpenSource(Context& context, const
   if (IsRedisUrl(flags.source.file)) return absl::InvalidArgumentError("the URL of a Redis goes after --from");
   HENGE_ASSIGN_OR_RETURN(RecordSource file,
                          RecordSource::Open(flags.source, context.terminal().in, /*skips_first_line=*/flags.skip > 0));
-  if (file.format() == FileFormat::kRdb && flags.merge) {
-    return absl::InvalidArgumentError("an RDB file has no contexts: leave out --merge");
+  if (file.has_databases() && flags.merge) {
+    return absl::InvalidArgumentError("a file of Redis has no contexts: leave out --merge");
   }
   HENGE_RETURN_IF_ERROR(CheckDatabases(context, file.databases(), kDatabaseOfFile));
   return std::unique_ptr<ImportSource>(std::make_unique<RecordSource>(std::move(file)));
@@ -274,11 +301,15 @@ ExitCode Import(Context& context, const ImportFlags& flags) {
   const auto opened = OpenSource(context, flags);
   if (!opened.ok()) return context.Fail(opened.status());
   ImportSource* const source = opened->get();
-  if (flags.dry_run) return PreviewImport(context, *source, flags.skip);
+  std::set<int> databases;
+  const auto check_bucket = [&](const BucketOptions& named) {
+    return CheckNamedBucket(context, *source, named, &databases);
+  };
+  if (flags.dry_run) return PreviewImport(context, *source, {flags.skip, flags.merge, check_bucket});
   auto client = context.Connect();
   if (!client.ok()) return context.Fail(client.status());
-  const ResumeFile resume(flags.resume_file, ScopeOf(context, *client, flags));
-  const absl::StatusOr<Start> start = FindStart(flags, resume);
+  const ResumeFile resume(flags.resume_file, ScopeOf(context, *client, flags, *source));
+  const absl::StatusOr<Start> start = FindStart(flags, *source, resume);
   if (!start.ok()) return context.Fail(start.status());
   const bool again = flags.blind && start->goes_on;
   std::mutex err_mutex;  // errors come from the client's threads
@@ -295,13 +326,10 @@ ExitCode Import(Context& context, const ImportFlags& flags) {
                 flags.concurrency, on_error);
   if (const absl::Status entered = EnterBucket(context, run); !entered.ok()) return context.Fail(entered);
   ImportEnd end;
-  std::set<int> databases;
   const auto enter = [&](const ImportRecord& record) -> absl::Status {
     progress.Clear();
-    if (flags.from.empty() && source->format_name() != "rdb") return EnterBucketOfFile(context, run, record, &end);
-    // A long pipe has not been read beforehand.
-    databases.insert(*record.bucket->redis_db);
-    HENGE_RETURN_IF_ERROR(CheckDatabases(context, databases, kDatabaseOfFile));
+    HENGE_RETURN_IF_ERROR(check_bucket(*record.bucket));
+    if (!source->has_databases()) return EnterBucketOfFile(context, run, record, &end);
     return context.flags().bucket_given ? absl::OkStatus()
                                         : EnterDatabase(context, *client, run, *record.bucket->redis_db);
   };
@@ -325,11 +353,16 @@ void DeclareImportCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<ImportFlags>();
   CLI::App* command = app.add_subcommand("import", "Write the records of a file, in place of what their keys hold");
   AddSourceOptions(*command, flags->source);
-  command
-      ->add_option(
-          "--from", flags->from,
-          "Copy a running Redis, redis://[USER:PASSWORD@]HOST:PORT[/DB], into the same databases or into --bucket")
-      ->type_name("URL");
+  CLI::Option* from = command->add_option(
+      "--from", flags->from,
+      "Copy a running Redis, redis[s]://[USER:PASSWORD@]HOST:PORT[/DB], into the same databases or into --bucket");
+  from->type_name("URL");
+  const auto add_tls_file = [&](const char* name, std::string& path, const char* text) {
+    return command->add_option(name, path, text)->type_name("FILE")->needs(from);
+  };
+  add_tls_file("--from-ca", flags->from_tls.ca, "The authority of that Redis's certificate; by default this machine's");
+  CLI::Option* cert = add_tls_file("--from-cert", flags->from_tls.certificate, "A client's certificate for that Redis");
+  cert->needs(add_tls_file("--from-key", flags->from_tls.key, "The key of that certificate")->needs(cert));
   command->add_flag("--dry-run", flags->dry_run, "Check the file, show its first records, and write nothing");
   command->add_flag("--merge", flags->merge,
                     "Replace only what the export had seen: later writes stay, as siblings. Needs the contexts");

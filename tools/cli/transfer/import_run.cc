@@ -8,13 +8,12 @@
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
 #include "tools/cli/transfer/part_order.h"
+#include "tools/cli/transfer/rules/record_fit.h"
 #include "tools/cli/transfer/typed_write.h"
 
 namespace henge::cli {
 namespace {
 
-// Enough to keep a cluster busy. With more, a record could spend all its time behind the others.
-constexpr uint64_t kBytesInFlightMax = uint64_t{16} << 20;
 // A sequencer takes about as long for a member, however short, as for so many bytes.
 constexpr uint64_t kWeightOfMemberBytes = 512;
 
@@ -58,6 +57,7 @@ void LeaveOut(const std::vector<std::string>& present, ImportRecord* record) {
 ImportRun::ImportRun(Client client, CallOptions options, ImportMode mode, size_t in_flight_max, OnError on_error)
     : client_(std::move(client)),
       options_(std::move(options)),
+      timeout_(options_.timeout.value_or(ClientOptions().timeout)),
       mode_(mode),
       mode_here_(mode),
       on_error_(std::move(on_error)),
@@ -68,14 +68,13 @@ ImportRun::~ImportRun() {
 }
 
 bool ImportRun::Add(uint64_t line, ImportRecord record) {
-  if (mode_ == ImportMode::kMerge && record.context.empty() && !typed_.has_value()) {
+  if (mode_ == ImportMode::kMerge && record.context.empty() && !typed_) {
     // The other lines will have none either.
     std::lock_guard lock(mutex_);
-    misuse_ = absl::InvalidArgumentError(
-        absl::StrCat("line ", line, ": it has no context, which --merge needs: export with --with-context"));
+    misuse_ = MergeWithoutContext(line);
     return false;
   }
-  auto item = std::make_shared<Item>(Item{.line = line, .record = std::move(record)});
+  auto item = std::make_shared<Item>(Item{.line = line, .record = std::move(record), .patience = Patience(timeout_)});
   item->bytes = item->record.key.size() + ValueBytes(item->record);
   item->weight = item->bytes;
   if (item->record.collection.has_value()) {
@@ -84,7 +83,7 @@ bool ImportRun::Add(uint64_t line, ImportRecord record) {
   {
     std::unique_lock lock(mutex_);
     ended_.wait(lock, [&] {
-      const bool room = in_flight_ == 0 || bytes_in_flight_ + item->weight <= kBytesInFlightMax;
+      const bool room = pace_.HasRoomFor(item->weight);
       const bool free = in_flight_ < health_.window() && keys_.count(item->record.key) == 0;
       return (room && free) || !health_.verdict().ok();
     });
@@ -92,16 +91,15 @@ bool ImportRun::Add(uint64_t line, ImportRecord record) {
     if (!item->record.begins_key() && !Continues(item)) return true;
     if (!item->record.ends_key()) last_part_ = item;
     ++in_flight_;
-    bytes_in_flight_ += item->weight;
+    pace_.Begin(item->weight);
+    item->begun = SendPace::Clock::now();
     keys_.insert(item->record.key);
     open_lines_.insert(item->line);
   }
-  if (typed_.has_value()) {
+  if (const absl::Status fits = CheckRecordShape(item->record, options_.bucket, typed_); !fits.ok()) {
+    End(item, fits);
+  } else if (typed_) {
     WriteTyped(item);
-  } else if (item->record.collection.has_value()) {
-    End(item,
-        absl::InvalidArgumentError(absl::StrCat("it is a ", item->record.collection->type, ", and '", options_.bucket,
-                                                "' is no typed bucket: name one with --bucket")));
   } else if (mode_here_ == ImportMode::kBlind) {
     Write(item);
   } else if (mode_here_ == ImportMode::kIfAbsent) {
@@ -115,12 +113,10 @@ bool ImportRun::Add(uint64_t line, ImportRecord record) {
 absl::Status ImportRun::UseBucket(const BucketOptions& bucket) {
   HENGE_RETURN_IF_ERROR(Wait());
   options_.bucket = bucket.name;
-  typed_.reset();
-  if (bucket.kind == "typed" || bucket.kind == "cache")
-    typed_.emplace(client_, RedisOptions{.bucket = bucket.name, .timeout = options_.timeout});
+  typed_ = bucket.kind == "typed" || bucket.kind == "cache";
   // Elsewhere the run reads by itself, if it is to.
-  options_.blind = !typed_.has_value();
-  const bool has_siblings = bucket.conflict == NameOf(ConflictPolicy::kSiblings) && !typed_.has_value();
+  options_.blind = !typed_;
+  const bool has_siblings = bucket.conflict == NameOf(ConflictPolicy::kSiblings) && !typed_;
   sloppy_ = bucket.mode != NameOf(BucketMode::kStrict) && !options_.quorum.strict;
   mode_here_ = mode_ == ImportMode::kMerge && !has_siblings ? ImportMode::kIfAbsent : mode_;
   return absl::OkStatus();
@@ -150,26 +146,31 @@ bool ImportRun::Continues(const ItemPtr& item) {
   return last_part_->goes_on;
 }
 
+CallOptions ImportRun::OptionsOf(const Item& item) const {
+  CallOptions options = options_;
+  options.timeout = item.patience.timeout();
+  return options;
+}
+
 void ImportRun::WriteTyped(const ItemPtr& item) {
   const ImportRecord& record = item->record;
-  if (record.values.size() > 1) {
-    return End(item, absl::InvalidArgumentError("it has siblings, and a typed bucket keeps one value: choose one"));
-  }
   const bool if_absent = mode_here_ == ImportMode::kIfAbsent && record.begins_key();
   // Puts share one stream, which is faster than a call for each record.
   const bool fits_put = !record.collection.has_value() && !record.key.empty() && ValueBytes(record) <= kValueBytesMax;
   if (fits_put && !if_absent && item->next_value == 0) return Write(item);
-  WriteTypedRecord(*typed_, record, if_absent, [this, item](const absl::Status& status) {
-    item->kept = absl::IsAlreadyExists(status);
-    End(item, item->kept ? absl::OkStatus() : status);
-  });
+  WriteTypedRecord(client_, options_.bucket, item->patience, record, if_absent,
+                   [this, item](const absl::Status& status) {
+                     item->kept = absl::IsAlreadyExists(status);
+                     End(item, item->kept ? absl::OkStatus() : status);
+                   });
 }
 
 void ImportRun::Read(const ItemPtr& item) {
   const int parts = owners_missing_ ? kReadPartsWithoutOwners : kReadParts;
-  const CallOptions options = WithPartOfTime(options_, sloppy_ ? parts : 1);
+  const CallOptions options = WithPartOfTime(OptionsOf(*item), sloppy_ ? parts : 1);
   client_.GetAsync(item->record.key, options, [this, item](absl::StatusOr<ReadResult> read) {
     if (read.ok()) return OnRead(item, *std::move(read));
+    if (!sloppy_ && item->patience.Extend(read.status())) return Read(item);
     if (!sloppy_ || !IsOutOfReach(read.status())) return End(item, read.status());
     if (absl::IsUnavailable(read.status())) owners_missing_ = true;
     ReadOneOwner(item);
@@ -178,7 +179,8 @@ void ImportRun::Read(const ItemPtr& item) {
 
 void ImportRun::ReadOneOwner(const ItemPtr& item) {
   item->unread = true;
-  CallOptions options = WithPartOfTime(options_, kReadParts);
+  item->begun = SendPace::Clock::now();  // the wait for missing owners is no sign of load
+  CallOptions options = WithPartOfTime(OptionsOf(*item), kReadParts);
   options.quorum.replicas = 1;
   client_.GetAsync(item->record.key, options, [this, item](absl::StatusOr<ReadResult> read) {
     if (!read.ok() && !IsOutOfReach(read.status())) return End(item, read.status());
@@ -202,7 +204,7 @@ void ImportRun::WriteIfAbsent(const ItemPtr& item) {
   const auto unless_found = [item](const ReadResult& now) {
     return now.found() ? Change::Nothing() : Change::Write(item->record.values.back());
   };
-  const CallOptions options = WithExpiry(options_, item->record.expires_at_ms.back());
+  const CallOptions options = WithExpiry(OptionsOf(*item), item->record.expires_at_ms.back());
   client_.UpdateAsync(item->record.key, unless_found, nullptr, options, [this, item](const WriteResult& result) {
     item->kept = result.ok() && result.outcome == Outcome::kNotApplied;
     if (item->kept) return End(item, absl::OkStatus());
@@ -216,14 +218,22 @@ void ImportRun::WriteIfAbsent(const ItemPtr& item) {
 void ImportRun::Write(const ItemPtr& item) {
   const ImportRecord& record = item->record;
   const size_t i = record.values.size() - ++item->next_value;
-  const CallOptions options = WithExpiry(options_, record.expires_at_ms[i]);
+  const CallOptions options = WithExpiry(OptionsOf(*item), record.expires_at_ms[i]);
   client_.PutAsync(record.key, record.values[i], item->context, options,
                    [this, item](const WriteResult& result) { OnWritten(item, result); });
 }
 
 void ImportRun::OnWritten(const ItemPtr& item, const WriteResult& result) {
   // A new sequencer may not know whether the put has run. Twice does no harm.
-  if (typed_.has_value() && absl::IsUnknown(result.status)) return WriteTyped(item);
+  if (typed_ && absl::IsUnknown(result.status)) return WriteTyped(item);
+  // With --if-absent, a first sibling that has arrived would keep the others out.
+  const bool may_repeat = mode_here_ != ImportMode::kIfAbsent || item->record.values.size() == 1;
+  if (may_repeat && item->patience.Extend(result.status)) {
+    item->next_value = 0;
+    if (typed_) return WriteTyped(item);
+    // The put may have been applied. After a new read, it doesn't become a sibling of itself.
+    return mode_here_ == ImportMode::kIfAbsent ? WriteIfAbsent(item) : Read(item);
+  }
   const bool expired = absl::IsOutOfRange(result.status);
   item->any_written |= result.ok();
   if (!result.ok() && !expired) return End(item, result.status);
@@ -234,13 +244,13 @@ void ImportRun::OnWritten(const ItemPtr& item, const WriteResult& result) {
 void ImportRun::End(const ItemPtr& item, const absl::Status& status) {
   std::lock_guard lock(mutex_);
   --in_flight_;
-  bytes_in_flight_ -= item->weight;
+  pace_.End(item->weight, item->begun, SendPace::Clock::now());
   keys_.erase(item->record.key);
   const bool expired = absl::IsOutOfRange(status);
   const bool settled = status.ok() || expired || absl::IsInvalidArgument(status);
   item->goes_on = status.ok() && !item->kept && !item->record.ends_key();
   if (settled && !item->goes_on) open_lines_.erase(item->line);
-  const bool at_fault = health_.Note(item->line, expired ? absl::OkStatus() : status);
+  const bool at_fault = health_.Note(item->line, expired ? absl::OkStatus() : status, pace_.ShareOf(item->weight));
   if (item->kept) {
     ++figures_.kept;
   } else if (status.ok()) {
@@ -255,7 +265,7 @@ void ImportRun::End(const ItemPtr& item, const absl::Status& status) {
       const std::string why = absl::StrCat("part ", item->record.collection->number,
                                            " failed, so the key is incomplete: ", status.message());
       on_error_(item->line, &item->record.key, absl::Status(status.code(), why));
-    } else if (at_fault || typed_.has_value()) {
+    } else if (at_fault || typed_) {
       on_error_(item->line, &item->record.key, status);
     }
   }

@@ -19,6 +19,7 @@
 #include "henge/client.h"
 #include "henge/redis.h"
 #include "tools/cli/formats/export_line.h"
+#include "tools/cli/transfer/rules/send_pace.h"
 #include "tools/cli/transfer/run_health.h"
 
 namespace henge::cli {
@@ -75,6 +76,8 @@ class ImportRun {
   struct Item {
     uint64_t line;
     ImportRecord record;
+    Patience patience;
+    SendPace::Clock::time_point begun = {};
     std::string context = {};  // covers what the record replaces
     size_t next_value = 0;
     bool any_written = false;
@@ -88,6 +91,7 @@ class ImportRun {
 
   // For a later part of a collection, under the lock, when the one before has ended. False if it is to be left out.
   bool Continues(const ItemPtr& item);
+  CallOptions OptionsOf(const Item& item) const;
   void WriteTyped(const ItemPtr& item);
   void Read(const ItemPtr& item);
   void ReadOneOwner(const ItemPtr& item);
@@ -99,10 +103,11 @@ class ImportRun {
 
   Client client_;
   CallOptions options_;
+  const Millis timeout_;  // of a first attempt
   const ImportMode mode_;
   ImportMode mode_here_;                     // in the present bucket
   bool sloppy_ = false;                      // the same
-  std::optional<Redis> typed_;               // the present bucket, if it is typed
+  bool typed_ = false;                       // the same
   std::atomic<bool> owners_missing_{false};  // a read has found too few
   const OnError on_error_;
 
@@ -114,7 +119,7 @@ class ImportRun {
   std::set<uint64_t> open_lines_;  // in flight, or failed with an error that may pass
   ItemPtr last_part_;              // of the latest collection in several parts
   size_t in_flight_ = 0;
-  uint64_t bytes_in_flight_ = 0;
+  SendPace pace_{timeout_};
   ImportFigures figures_;
 };
 

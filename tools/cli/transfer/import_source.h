@@ -18,6 +18,10 @@ class ImportSource {
   virtual absl::Status Read(const RecordSink& sink) = 0;
 
   virtual std::string format_name() const = 0;
+  // Whether the buckets that it names are just the numbers of Redis databases.
+  virtual bool has_databases() const = 0;
+  // The paths of what it reads, unless that is standard input or a server.
+  virtual std::vector<std::string> files() const { return {}; }
   // Where a record stands, for messages: "line 3" or "entry 3".
   virtual std::string Place(uint64_t number) const = 0;
   // The number of the last record.

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/hash.h"
 #include "core/base/status_macros.h"
+#include "tools/cli/formats/dumps/aof_manifest.h"
 #include "tools/cli/formats/find_format.h"
 #include "tools/cli/output/output_file.h"
 #include "tools/cli/transfer/part_order.h"
@@ -56,7 +57,7 @@ absl::Status CheckOptionsFit(FileFormat format, const ReadOptions& options) {
   if (options.names_columns() && !csv && !has_lists && format != FileFormat::kJsonRecords) {
     misfit = "--key-column and --value-column don't";
   }
-  if (options.redis_db.has_value() && format != FileFormat::kRdb) misfit = "--redis-db doesn't";
+  if (options.redis_db.has_value() && !IsOfRedis(format)) misfit = "--redis-db doesn't";
   if (misfit == nullptr) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(misfit, " fit the format ", FormatName(format),
                                                  ": leave that out, or name another format with --format"));
@@ -82,7 +83,9 @@ std::string SourceFlags::TextOfOptions() const {
 }
 
 void AddSourceOptions(CLI::App& command, SourceFlags& flags) {
-  command.add_option("FILE", flags.file, "The records, perhaps in gzip; without it, or for '-', standard input")
+  command
+      .add_option("FILE", flags.file,
+                  "The records, perhaps in gzip, or an appendonlydir; without it, or for '-', standard input")
       ->type_name("FILE");
   command.add_option("--format", flags.format, "The format; by default found by the file's content and name")
       ->check(CLI::IsMember(FormatNames()));
@@ -100,7 +103,7 @@ void AddSourceOptions(CLI::App& command, SourceFlags& flags) {
       .add_option("--nested", flags.nested,
                   "Store an object within an object as keys a.b or a/b, or as one value in JSON")
       ->check(CLI::IsMember({"dots", "slashes", "json"}));
-  command.add_option("--redis-db", flags.redis_db, "Of an RDB file, only this database")
+  command.add_option("--redis-db", flags.redis_db, "Of an RDB or append-only file, only this database")
       ->type_name("N")
       ->check(CLI::NonNegativeNumber);
 }
@@ -110,32 +113,66 @@ absl::StatusOr<RecordSource> RecordSource::Open(const SourceFlags& flags, std::i
   RecordSource source;
   source.skips_first_line_ = skips_first_line;
   HENGE_ASSIGN_OR_RETURN(source.options_, ReadOptionsOf(flags));
+  if (flags.from_file() && (flags.format.empty() || flags.format == FormatName(FileFormat::kAof))) {
+    HENGE_ASSIGN_OR_RETURN(source.paths_, FilesOfAofDirectory(flags.file));
+  }
+  const bool is_directory = !source.paths_.empty();
+  if (is_directory) {
+    source.format_ = FileFormat::kAof;
+  } else {
+    HENGE_RETURN_IF_ERROR(source.OpenInput(flags, standard_input));
+  }
+  HENGE_RETURN_IF_ERROR(CheckOptionsFit(source.format_, source.options_));
+  if (source.has_databases() && !flags.encoding.empty()) {
+    return absl::InvalidArgumentError("a file of Redis is no text: leave out --encoding");
+  }
+  const bool may_be_part = source.has_databases() && !is_directory;
+  bool is_only_base = may_be_part && BeginsAsAofBase(source.input_->Peek(kHeadBytes));
+  if (source.format_ == FileFormat::kAof) {
+    HENGE_RETURN_IF_ERROR(source.ReplayLog());
+    if (source.log_->commands() > 0) is_only_base = false;
+  } else if (!IsOfLines(source.format_)) {
+    HENGE_RETURN_IF_ERROR(source.Check(flags.encoding));
+  }
+  if (is_only_base || (may_be_part && IsNameOfAofPart(flags.file))) {
+    source.notes_.Add(
+        "warning: this is only the base or an increment of an appendonlydir, so keys may be stale or missing: import "
+        "the whole directory");
+  }
+  return source;
+}
+
+absl::Status RecordSource::OpenInput(const SourceFlags& flags, std::istream& standard_input) {
   if (flags.from_file()) {
     std::error_code unused;
     errno = EISDIR;
     if (std::filesystem::is_directory(flags.file, unused)) return FileError("read", flags.file);
-    source.file_ = std::make_unique<std::ifstream>(flags.file, std::ios::binary);
-    if (!*source.file_) return FileError("read", flags.file);
+    file_ = std::make_unique<std::ifstream>(flags.file, std::ios::binary);
+    if (!*file_) return FileError("read", flags.file);
     // A pipe has no size.
     if (std::filesystem::is_regular_file(flags.file, unused)) {
-      source.bytes_total_ = static_cast<double>(std::filesystem::file_size(flags.file, unused));
+      bytes_total_ = static_cast<double>(std::filesystem::file_size(flags.file, unused));
+      paths_ = {flags.file};
     }
   }
-  source.input_ = std::make_unique<TextInput>(flags.from_file() ? *source.file_ : standard_input, flags.encoding);
+  input_ = std::make_unique<TextInput>(flags.from_file() ? *file_ : standard_input, flags.encoding);
   if (const std::optional<FileFormat> named = FormatNamed(flags.format); named.has_value()) {
-    const bool other_fields = named == FileFormat::kJsonLines && source.options_.names_columns();
-    source.format_ = other_fields ? FileFormat::kJsonRecords : *named;
+    const bool other_fields = named == FileFormat::kJsonLines && options_.names_columns();
+    format_ = other_fields ? FileFormat::kJsonRecords : *named;
   } else {
-    HENGE_ASSIGN_OR_RETURN(source.format_, FindFormat(*source.input_, flags.file, source.options_));
-    if (source.format_ > FileFormat::kTsv)
-      source.notes_.Add(absl::StrCat("read as --format ", FormatName(source.format_)));
+    HENGE_ASSIGN_OR_RETURN(format_, FindFormat(*input_, flags.file, options_));
+    if (format_ > FileFormat::kTsv) notes_.Add(absl::StrCat("read as --format ", FormatName(format_)));
   }
-  HENGE_RETURN_IF_ERROR(CheckOptionsFit(source.format_, source.options_));
-  if (source.format_ == FileFormat::kRdb && !flags.encoding.empty()) {
-    return absl::InvalidArgumentError("an RDB file is no text: leave out --encoding");
+  return absl::OkStatus();
+}
+
+absl::Status RecordSource::ReplayLog() {
+  log_ = std::make_unique<AppendOnlyLog>();
+  HENGE_RETURN_IF_ERROR(input_ == nullptr ? log_->ReplayFiles(paths_, notes_) : log_->Replay(*input_, notes_));
+  for (const int number : log_->Databases()) {
+    if (options_.redis_db.value_or(number) == number) databases_.insert(number);
   }
-  if (!IsOfLines(source.format_)) HENGE_RETURN_IF_ERROR(source.Check(flags.encoding));
-  return source;
+  return absl::OkStatus();
 }
 
 absl::Status RecordSource::Check(const std::string& encoding) {
@@ -159,7 +196,7 @@ absl::Status RecordSource::Check(const std::string& encoding) {
 
 absl::Status RecordSource::Read(const RecordSink& sink) {
   // Lines may well be a log of writes, and their keys are of several buckets, as those of an RDB file are.
-  std::vector<uint64_t> recent(IsOfLines(format_) || format_ == FileFormat::kRdb ? 0 : kRecentKeySlots);
+  std::vector<uint64_t> recent(IsOfLines(format_) || has_databases() ? 0 : kRecentKeySlots);
   PartOrder order(sink);
   const RecordSink watch = [&](uint64_t number, absl::StatusOr<ImportRecord> record) {
     position_ = number;
@@ -175,7 +212,8 @@ absl::Status RecordSource::Read(const RecordSink& sink) {
     }
     return order.Add(number, std::move(record));
   };
-  absl::Status status = ReadRecords({format_, *input_, options_, watch, notes_, skips_first_line_});
+  absl::Status status = log_ != nullptr ? log_->Read(options_, watch, notes_)
+                                        : ReadRecords({format_, *input_, options_, watch, notes_, skips_first_line_});
   if (!absl::IsCancelled(status)) status.Update(order.End());
   return status;
 }

@@ -12,6 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "tools/bench/command_line.h"
+#include "tools/cli/formats/dumps/append_only_log.h"
 #include "tools/cli/formats/reading.h"
 #include "tools/cli/transfer/import_source.h"
 
@@ -46,25 +47,31 @@ class RecordSource final : public ImportSource {
                                            bool skips_first_line = false);
 
   FileFormat format() const { return format_; }
-  // Of an RDB file: those with keys that Open() has seen.
+  // Of a Redis file: those with keys that Open() has seen.
   const std::set<int>& databases() const { return databases_; }
 
   absl::Status Read(const RecordSink& sink) override;
   std::string format_name() const override { return FormatName(format_); }
+  bool has_databases() const override { return IsOfRedis(format_); }
+  std::vector<std::string> files() const override { return paths_; }
   std::string Place(uint64_t number) const override;
   uint64_t position() const override { return position_; }
   double share() const override {
-    return bytes_total_ > 0 ? static_cast<double>(input_->bytes_read()) / bytes_total_ : -1;
+    return bytes_total_ > 0 && log_ == nullptr ? static_cast<double>(input_->bytes_read()) / bytes_total_ : -1;
   }
   std::vector<std::string> notes() const override { return notes_.Texts(); }
   std::vector<std::string> libraries() const override { return notes_.libraries; }
 
  private:
   RecordSource() = default;
+  absl::Status OpenInput(const SourceFlags& flags, std::istream& standard_input);
   absl::Status Check(const std::string& encoding);
+  absl::Status ReplayLog();
 
   std::unique_ptr<std::ifstream> file_;  // null = standard input
-  std::unique_ptr<TextInput> input_;
+  std::unique_ptr<TextInput> input_;     // null for an appendonlydir
+  std::unique_ptr<AppendOnlyLog> log_;   // only of that format
+  std::vector<std::string> paths_;
   FileFormat format_ = FileFormat::kJsonLines;
   ReadOptions options_;
   ReadNotes notes_;

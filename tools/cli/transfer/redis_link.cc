@@ -27,11 +27,25 @@ std::vector<RedisValue> ValuesOfReplies(std::vector<RespValue> replies) {
 }  // namespace
 
 absl::StatusOr<RedisLink> RedisLink::Open(const RedisUrl& url, std::chrono::milliseconds timeout) {
-  absl::StatusOr<RespConnection> opened =
-      RespConnection::Open({JoinHostPort(url.host, absl::StrCat(url.port))}, timeout);
+  const RespRoute route{.address = JoinHostPort(url.host, absl::StrCat(url.port)),
+                        .tls = url.tls.value_or(TlsOptions()),
+                        .trusts_system = url.tls.has_value() && url.tls->ca.empty()};
+  absl::StatusOr<RespConnection> opened = RespConnection::Open(route, timeout);
+  if (absl::IsInvalidArgument(opened.status())) return opened.status();
+  if (absl::IsUnauthenticated(opened.status())) {
+    return absl::UnauthenticatedError(
+        absl::StrCat("Redis: ", Escape(std::string(opened.status().message())),
+                     ": use a host that it names, and give its authority with --from-ca"));
+  }
   if (!opened.ok())
     return absl::UnavailableError(absl::StrCat("Redis: ", Escape(std::string(opened.status().message()))));
   RedisLink link(absl::StrCat("Redis at ", Escape(url.host), ":", url.port), *std::move(opened), timeout);
+  // Any reply will do. A server that misses TLS or a certificate ends the connection only now.
+  if (const absl::Status heard = link.Pipeline({{"PING"}}).status(); !heard.ok()) {
+    return absl::UnavailableError(absl::StrCat(
+        heard.message(), url.tls.has_value() ? ". If it wants a client's certificate, give --from-cert and --from-key"
+                                             : ". If it wants TLS, write rediss://"));
+  }
   if (url.user.empty() && url.password.empty()) return link;
   std::vector<std::string> login = {"AUTH", url.password};
   if (!url.user.empty()) login.insert(login.begin() + 1, url.user);

@@ -28,6 +28,7 @@ class RedisSource final : public ImportSource {
 
   absl::Status Read(const RecordSink& sink) override;
   std::string format_name() const override { return "redis"; }
+  bool has_databases() const override { return true; }
   std::string Place(uint64_t number) const override;
   uint64_t position() const override { return position_; }
   double share() const override;

@@ -6,6 +6,8 @@ namespace henge::cli {
 namespace {
 
 constexpr size_t kFirstWindow = 8;
+// So many failures in a row end a run whose requests go one at a time.
+constexpr size_t kLoneFailuresMax = 4;
 
 // The next request may fare better.
 bool MayPass(const absl::Status& status) {
@@ -21,7 +23,7 @@ bool IsOfCluster(const absl::Status& status) {
 
 size_t RunHealth::window() const { return any_success_ ? in_flight_max_ : std::min(in_flight_max_, kFirstWindow); }
 
-bool RunHealth::Note(uint64_t line, const absl::Status& status) {
+bool RunHealth::Note(uint64_t line, const absl::Status& status, double share) {
   if (status.ok()) {
     any_success_ = true;
     in_a_row_ = 0;
@@ -32,7 +34,8 @@ bool RunHealth::Note(uint64_t line, const absl::Status& status) {
     trouble_.line = line;
     trouble_.status = status;
   }
-  ++in_a_row_;
+  const auto places = static_cast<size_t>(std::min(share, 1.0) * static_cast<double>(window()));
+  in_a_row_ += std::max<size_t>(places / kLoneFailuresMax, 1);
   if (verdict_.ok() && (!MayPass(status) || in_a_row_ >= window())) verdict_ = status;
   return false;
 }

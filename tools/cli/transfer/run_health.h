@@ -24,7 +24,8 @@ class RunHealth {
 
   // The end of the request for a line. Returns whether the record itself is at fault, which is worth a message;
   // troubles of the cluster would repeat themselves, and trouble() keeps the first.
-  bool Note(uint64_t line, const absl::Status& status);
+  // `share` is the part of the bytes in flight that the request may take. Few large ones fit, so each counts more.
+  bool Note(uint64_t line, const absl::Status& status, double share = 0);
   // All requests have ended.
   void End();
 

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "tools/cli/transfer/rules/record_fit.h"
 
 namespace henge::cli {
 namespace {
@@ -45,6 +46,12 @@ void AddPartCommands(const std::string& key, const CollectionPart& part, Command
   if (part.number == 1) commands.push_back({"DEL", key});
   if (part.type == "stream") return AddStreamCommands(key, part, commands);
   if (part.type == "string" && part.number == 1) commands.push_back({"SET", key, ""});
+  if (part.number == 1 && part.more && !part.sections[kStringPieces].empty()) {
+    // A node keeps a bitmap in pieces. Any other string it would write whole for each part, until that has 8 MiB.
+    const MemberRow& last = part.sections[kStringPieces].back();
+    const uint64_t bits = 8 * (std::stoull(last[0]) + last[1].size());
+    if (!last[1].empty()) commands.push_back({"SETBIT", key, absl::StrCat(bits - 1), "0"});
+  }
   for (const MemberRow& piece : part.sections[kStringPieces]) commands.push_back({"SETRANGE", key, piece[0], piece[1]});
   constexpr std::pair<Section, const char*> kAdders[] = {
       {kHashFields, "HSET"}, {kSetMembers, "SADD"}, {kMemberScores, "ZADD"}, {kListItems, "RPUSH"}};
@@ -78,8 +85,11 @@ RedisBatch BatchOfRecord(const ImportRecord& record) {
 // Its calls keep it alive.
 class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
  public:
-  TypedWrite(const Redis& redis, const ImportRecord& record, bool if_absent, TypedWriteDone done)
-      : redis_(redis),
+  TypedWrite(const Client& client, std::string bucket, Patience patience, const ImportRecord& record, bool if_absent,
+             TypedWriteDone done)
+      : client_(client),
+        bucket_(std::move(bucket)),
+        patience_(patience),
         key_(record.key),
         batch_(BatchOfRecord(record)),
         if_absent_(if_absent),
@@ -97,11 +107,13 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
   void Attempt() {
     ++attempts_;
     if (!watches_) return Write();
-    redis_.ExecuteBatchAsync({.commands = {{"WATCH", key_}, {measure_, key_}}},
-                             [self = shared_from_this()](const RedisResult& seen) { self->OnSeen(seen); });
+    Target().ExecuteBatchAsync({.commands = {{"WATCH", key_}, {measure_, key_}}},
+                               [self = shared_from_this()](const RedisResult& seen) { self->OnSeen(seen); });
   }
 
  private:
+  Redis Target() const { return Redis(client_, {.bucket = bucket_, .timeout = patience_.timeout()}); }
+
   void OnSeen(const RedisResult& seen) {
     if (!seen.ok()) return OnEnded(seen);
     const int64_t size = seen.values[1].integer;
@@ -118,7 +130,7 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
   }
 
   void Write() {
-    redis_.ExecuteBatchAsync(batch_, [self = shared_from_this()](const RedisResult& result) {
+    Target().ExecuteBatchAsync(batch_, [self = shared_from_this()](const RedisResult& result) {
       self->may_have_run_ |= result.outcome == Outcome::kUnknown;
       self->OnEnded(result);
     });
@@ -128,12 +140,15 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
     // Twice the same transaction leaves the same key, unless it appends. Then the length tells whether it has run.
     const bool lost =
         (absl::IsUnavailable(result.status) || absl::IsUnknown(result.status)) && result.outcome == Outcome::kUnknown;
+    if (patience_.Extend(result.status)) return Attempt();
     if ((lost || absl::IsAborted(result.status)) && attempts_ < kTypedWriteAttemptsMax) return Attempt();
     const bool refused = absl::IsFailedPrecondition(result.status) || absl::IsOutOfRange(result.status);
     done_(refused ? absl::InvalidArgumentError(result.status.message()) : result.status);
   }
 
-  const Redis& redis_;
+  const Client& client_;
+  const std::string bucket_;
+  Patience patience_;
   const std::string key_;
   RedisBatch batch_;
   const bool if_absent_;
@@ -149,12 +164,12 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
 
 }  // namespace
 
-void WriteTypedRecord(const Redis& redis, const ImportRecord& record, bool if_absent, TypedWriteDone done) {
+void WriteTypedRecord(const Client& client, const std::string& bucket, Patience patience, const ImportRecord& record,
+                      bool if_absent, TypedWriteDone done) {
   if (const absl::Status fits = CheckValueSizes(record, /*typed=*/true); !fits.ok()) return done(fits);
   // PEXPIREAT with such a time would delete what the key holds.
-  const int64_t expiry = record.expires_at_ms.front().value_or(0);
-  if (expiry != 0 && expiry <= absl::ToUnixMillis(absl::Now())) return done(absl::OutOfRangeError("it has expired"));
-  std::make_shared<TypedWrite>(redis, record, if_absent, std::move(done))->Attempt();
+  if (HasExpired(record, absl::ToUnixMillis(absl::Now()))) return done(absl::OutOfRangeError("it has expired"));
+  std::make_shared<TypedWrite>(client, bucket, patience, record, if_absent, std::move(done))->Attempt();
 }
 
 }  // namespace henge::cli

@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "henge/redis.h"
 #include "tools/cli/formats/export_line.h"
+#include "tools/cli/transfer/rules/send_pace.h"
 
 namespace henge::cli {
 
@@ -13,7 +14,8 @@ namespace henge::cli {
 // bucket refuses it.
 using TypedWriteDone = std::function<void(const absl::Status&)>;
 
-// `record` has a part or one value. `done` runs once, at once or on an IO thread; `redis` must live until then.
-void WriteTypedRecord(const Redis& redis, const ImportRecord& record, bool if_absent, TypedWriteDone done);
+// `record` has a part or one value. `done` runs once, at once or on an IO thread; `client` must live until then.
+void WriteTypedRecord(const Client& client, const std::string& bucket, Patience patience, const ImportRecord& record,
+                      bool if_absent, TypedWriteDone done);
 
 }  // namespace henge::cli

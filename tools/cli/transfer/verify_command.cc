@@ -28,10 +28,11 @@ struct VerifyFlags {
 };
 
 void PrintJson(Context& context, const VerifyFigures& figures, const absl::Status& status, double seconds) {
-  Json json = status.ok() ? Json{{"ok", figures.equal == figures.total()}} : FailureJson(status);
+  Json json = status.ok() ? Json{{"ok", figures.ok()}} : FailureJson(status);
   json["equal"] = figures.equal;
   json["different"] = figures.different;
   json["missing"] = figures.missing;
+  json["expired"] = figures.expired;
   json["failed"] = figures.failed;
   json["replicas_answered_min"] = figures.answered_min;
   json["replicas_behind"] = figures.behind;
@@ -51,7 +52,7 @@ ExitCode Summarise(Context& context, const RecordSource& source, const VerifyRun
   }
   for (const std::string& note : source.notes()) context.Say(note);
   // The replies about hashes tell nothing of replicas.
-  const bool only_hashes = figures.answered_min == 0 && figures.equal + figures.different > 0;
+  const bool only_hashes = figures.answered_min == 0 && figures.equal + figures.different + figures.expired > 0;
   const std::string replicas =
       only_hashes
           ? ""
@@ -59,8 +60,9 @@ ExitCode Summarise(Context& context, const RecordSource& source, const VerifyRun
                          " answered each read, ", figures.behind, " answers were behind");
   context.Say(absl::StrCat("verified ", figures.total(), " records in ", HumanDuration(seconds), ": ", figures.equal,
                            " equal (", HumanBytes(figures.bytes), "), ", figures.different, " different, ",
-                           figures.missing, " missing, ", figures.failed, " not read", replicas));
-  return figures.equal == figures.total() ? ExitCode::kOk : ExitCode::kError;
+                           figures.missing, " missing, ", figures.failed, " not read",
+                           figures.expired == 0 ? "" : absl::StrCat(", ", figures.expired, " had expired"), replicas));
+  return figures.ok() ? ExitCode::kOk : ExitCode::kError;
 }
 
 absl::Status UseDatabase(Context& context, int number, VerifyRun& run) {
@@ -86,7 +88,7 @@ ExitCode Verify(Context& context, const VerifyFlags& flags) {
   const absl::Status read = source->Read([&](uint64_t line, absl::StatusOr<ImportRecord> record) -> absl::Status {
     if (!record.ok()) {
       run.AddBad(line, record.status());
-    } else if (record->bucket.has_value() && source->format() == FileFormat::kRdb) {
+    } else if (record->bucket.has_value() && source->has_databases()) {
       if (!context.flags().bucket_given) HENGE_RETURN_IF_ERROR(UseDatabase(context, *record->bucket->redis_db, run));
     } else if (record->bucket.has_value()) {
       if (context.flags().bucket != CommonFlags().bucket) {

@@ -7,11 +7,32 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "core/base/status_macros.h"
+#include "tools/cli/output/encoding.h"
 #include "tools/cli/transfer/collection_reader.h"
+#include "tools/cli/transfer/rules/record_fit.h"
 
 namespace henge::cli {
 namespace {
+
+constexpr char kKeyIsMissing[] = "the key isn't there";
+constexpr char kKeyDiffers[] = "the key holds another value than the file says";
+
+// Takes the versions whose time is over out of both sides, and returns the file's others.
+std::vector<std::string> LeaveOutExpired(const ImportRecord& wanted, std::vector<std::string>* held) {
+  const int64_t now_ms = absl::ToUnixMillis(absl::Now());
+  std::vector<std::string> live;
+  std::vector<std::string> expired;
+  for (size_t i = 0; i < wanted.values.size(); ++i) {
+    (HasExpired(wanted.expires_at_ms[i], now_ms) ? expired : live).push_back(wanted.values[i]);
+  }
+  for (const std::string& value : expired) {
+    if (std::ranges::count(*held, value) > std::ranges::count(live, value))
+      held->erase(std::ranges::find(*held, value));
+  }
+  return live;
+}
 
 bool IsOfOtherType(const absl::Status& status) { return absl::StrContains(status.message(), "WRONGTYPE"); }
 
@@ -20,6 +41,7 @@ bool IsOfOtherType(const absl::Status& status) { return absl::StrContains(status
 VerifyRun::VerifyRun(Client client, CallOptions options, size_t in_flight_max, OnComplaint on_complaint)
     : client_(std::move(client)),
       options_(std::move(options)),
+      timeout_(options_.timeout.value_or(ClientOptions().timeout)),
       on_complaint_(std::move(on_complaint)),
       health_(in_flight_max) {}
 
@@ -38,32 +60,47 @@ bool VerifyRun::Add(uint64_t line, ImportRecord record) {
     std::lock_guard lock(mutex_);
     return health_.verdict().ok();
   }
+  const uint64_t bytes = record.key.size() + ValueBytes(record);
   {
     std::unique_lock lock(mutex_);
-    ended_.wait(lock, [&] { return in_flight_ < health_.window() || !health_.verdict().ok(); });
+    ended_.wait(lock,
+                [&] { return (in_flight_ < health_.window() && pace_.HasRoomFor(bytes)) || !health_.verdict().ok(); });
     if (!health_.verdict().ok()) return false;
     ++in_flight_;
+    pace_.Begin(bytes);
   }
-  auto wanted = std::make_shared<ImportRecord>(std::move(record));
-  // Only commands can name the empty key.
-  if (wanted->collection.has_value() || wanted->key.empty()) {
-    const Redis redis(client_, {.bucket = options_.bucket, .timeout = options_.timeout});
-    redis.ExecuteBatchAsync({.commands = {{wanted->collection.has_value() ? "HGETALL" : "GET", wanted->key}}},
-                            [this, line, wanted](const RedisResult& read) {
-                              std::lock_guard lock(mutex_);
-                              JudgeTyped(line, *wanted, read);
-                              --in_flight_;
-                              ended_.notify_all();
-                            });
-    return true;
-  }
-  client_.GetAsync(wanted->key, options_, [this, line, wanted](absl::StatusOr<ReadResult> read) {
-    std::lock_guard lock(mutex_);
-    Judge(line, *wanted, read);
-    --in_flight_;
-    ended_.notify_all();
-  });
+  Read(std::make_shared<Item>(Item{line, std::move(record), Patience(timeout_), bytes, SendPace::Clock::now()}));
   return true;
+}
+
+void VerifyRun::Read(const std::shared_ptr<Item>& item) {
+  const ImportRecord& wanted = item->wanted;
+  CallOptions options = options_;
+  options.timeout = item->patience.timeout();
+  // Only commands can name the empty key.
+  if (wanted.collection.has_value() || wanted.key.empty()) {
+    const Redis redis(client_, {.bucket = options.bucket, .timeout = options.timeout});
+    redis.ExecuteBatchAsync({.commands = {{wanted.collection.has_value() ? "HGETALL" : "GET", wanted.key}}},
+                            [this, item](const RedisResult& read) {
+                              if (item->patience.Extend(read.status)) return Read(item);
+                              std::lock_guard lock(mutex_);
+                              JudgeTyped(*item, read);
+                              End(*item);
+                            });
+    return;
+  }
+  client_.GetAsync(wanted.key, options, [this, item](absl::StatusOr<ReadResult> read) {
+    if (item->patience.Extend(read.status())) return Read(item);
+    std::lock_guard lock(mutex_);
+    Judge(*item, read);
+    End(*item);
+  });
+}
+
+void VerifyRun::End(const Item& item) {
+  --in_flight_;
+  pace_.End(item.bytes, item.begun, SendPace::Clock::now());
+  ended_.notify_all();
 }
 
 absl::Status VerifyRun::UseBucket(const std::string& bucket) {
@@ -82,38 +119,58 @@ void VerifyRun::AddPart(uint64_t line, const ImportRecord& record) {
   if (record.begins_key()) wanted_ = {};
   wanted_.Add(*record.collection);
   if (!record.ends_key()) return;
-  const Redis redis(client_, {.bucket = options_.bucket, .timeout = options_.timeout});
+  Item item{line, record, Patience(timeout_)};
+  const CommandCaller call = [&](const std::vector<std::string>& command) {
+    while (true) {
+      const Redis redis(client_, {.bucket = options_.bucket, .timeout = item.patience.timeout()});
+      absl::StatusOr<RedisValue> reply = CallerOf(redis)(command);
+      if (!item.patience.Extend(reply.status())) return reply;
+    }
+  };
   CollectionDigest held;
   const absl::StatusOr<bool> found =
-      ReadCollection({record.key, record.collection->type}, CallerOf(redis), [&held](const CollectionPart& part) {
+      ReadCollection({record.key, record.collection->type}, call, [&held](const CollectionPart& part) {
         held.Add(part);
         return absl::OkStatus();
       });
-  const bool missing = found.ok() && !*found && redis.Execute({"TYPE", record.key}).value().text == "none";
+  const bool missing = found.ok() && !*found && call({"TYPE", record.key}).value_or(RedisValue()).text == "none";
   std::lock_guard lock(mutex_);
-  if (health_.Note(line, found.status())) on_complaint_(line, std::string(found.status().message()));
-  if (!found.ok()) {
-    ++figures_.failed;
-  } else if (held.Matches(wanted_)) {
+  if (!IsComparable(item, found.status())) return;
+  if (!held.Matches(wanted_, absl::ToUnixMillis(absl::Now()))) {
+    ++(missing ? figures_.missing : figures_.different);
+    Complain(item, missing ? kKeyIsMissing : kKeyDiffers);
+  } else if (missing) {
+    ++figures_.expired;  // all its fields
+  } else {
     ++figures_.equal;
     figures_.bytes += record.key.size() + wanted_.bytes();
-  } else {
-    ++(missing ? figures_.missing : figures_.different);
-    on_complaint_(line, missing ? "the key isn't there" : "the key holds another value than the file says");
   }
 }
 
-void VerifyRun::JudgeTyped(uint64_t line, const ImportRecord& wanted, const RedisResult& read) {
-  const bool at_fault = health_.Note(line, read.status);
-  if (!read.ok()) {
-    ++(IsOfOtherType(read.status) ? figures_.different : figures_.failed);
-    if (at_fault) on_complaint_(line, std::string(read.status.message()));
-    return;
+bool VerifyRun::IsComparable(const Item& item, const absl::Status& read) {
+  const bool at_fault = health_.Note(item.line, read, pace_.ShareOf(item.bytes));
+  // Only now, since it may have expired during the read.
+  if (HasExpired(item.wanted, absl::ToUnixMillis(absl::Now()))) {
+    ++figures_.expired;
+    return false;
   }
+  if (!read.ok()) ++(IsOfOtherType(read) ? figures_.different : figures_.failed);
+  if (at_fault) Complain(item, read.message());
+  return read.ok();
+}
+
+void VerifyRun::Complain(const Item& item, absl::string_view what) {
+  constexpr size_t kShownBytesMax = 200;
+  on_complaint_(item.line, absl::StrCat(what, " (key '", OneLine(item.wanted.key, kShownBytesMax), "')"));
+}
+
+void VerifyRun::JudgeTyped(const Item& item, const RedisResult& read) {
+  if (!IsComparable(item, read.status)) return;
+  const ImportRecord& wanted = item.wanted;
   const std::vector<RedisValue>& parts = read.value().elements;
   if (wanted.collection.has_value() ? parts.empty() : read.value().is_null()) {
     ++figures_.missing;
-    return on_complaint_(line, "the key isn't there");
+    return Complain(item, kKeyIsMissing);
   }
   std::map<std::string_view, std::string_view> ours, theirs;
   if (wanted.collection.has_value()) {
@@ -122,38 +179,34 @@ void VerifyRun::JudgeTyped(uint64_t line, const ImportRecord& wanted, const Redi
   for (size_t i = 1; i < parts.size(); i += 2) theirs[parts[i - 1].text] = parts[i].text;
   if (wanted.collection.has_value() ? ours != theirs : wanted.values != std::vector{read.value().text}) {
     ++figures_.different;
-    return on_complaint_(line, "the key holds another value than the file says");
+    return Complain(item, kKeyDiffers);
   }
   ++figures_.equal;
   figures_.bytes += wanted.key.size() + ValueBytes(wanted);
 }
 
-void VerifyRun::Judge(uint64_t line, ImportRecord& wanted, absl::StatusOr<ReadResult>& read) {
-  const bool at_fault = health_.Note(line, read.status());
-  if (!read.ok()) {
-    ++(IsOfOtherType(read.status()) ? figures_.different : figures_.failed);
-    if (at_fault) on_complaint_(line, std::string(read.status().message()));
-    return;
-  }
+void VerifyRun::Judge(const Item& item, absl::StatusOr<ReadResult>& read) {
+  // The clock is read here first, so a record without a live version is never compared.
+  std::vector<std::string> wanted;
+  if (read.ok()) wanted = LeaveOutExpired(item.wanted, &read->values);
+  if (!IsComparable(item, read.status())) return;
   figures_.answered_min = any_read_ ? std::min(figures_.answered_min, read->facts.answered) : read->facts.answered;
   any_read_ = true;
   figures_.behind += read->facts.stale;
   if (!read->found()) {
     ++figures_.missing;
-    return on_complaint_(line, "the key isn't there");
+    return Complain(item, kKeyIsMissing);
   }
-  std::sort(wanted.values.begin(), wanted.values.end());
+  std::sort(wanted.begin(), wanted.end());
   std::sort(read->values.begin(), read->values.end());
-  if (read->values != wanted.values) {
+  if (read->values != wanted) {
     ++figures_.different;
-    return on_complaint_(line, read->values.size() == wanted.values.size()
-                                   ? "the key holds another value than the file says"
-                                   : absl::StrCat("the key holds ", read->values.size(),
-                                                  " versions, and the file says ", wanted.values.size()));
+    if (read->values.size() == wanted.size()) return Complain(item, kKeyDiffers);
+    return Complain(
+        item, absl::StrCat("the key holds ", read->values.size(), " versions, and the file says ", wanted.size()));
   }
   ++figures_.equal;
-  figures_.bytes += wanted.key.size();
-  for (const std::string& value : wanted.values) figures_.bytes += value.size();
+  figures_.bytes += item.bytes;
 }
 
 absl::Status VerifyRun::Wait() {

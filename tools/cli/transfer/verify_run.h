@@ -6,6 +6,7 @@
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <string>
 
@@ -15,6 +16,7 @@
 #include "henge/redis.h"
 #include "tools/cli/formats/export_line.h"
 #include "tools/cli/transfer/collection_digest.h"
+#include "tools/cli/transfer/rules/send_pace.h"
 #include "tools/cli/transfer/run_health.h"
 
 namespace henge::cli {
@@ -23,12 +25,14 @@ struct VerifyFigures {
   uint64_t equal = 0;
   uint64_t different = 0;
   uint64_t missing = 0;
+  uint64_t expired = 0;       // by the file's own times, so the cluster need not have them
   uint64_t failed = 0;        // not read, or no record
   uint64_t bytes = 0;         // of keys and values that are equal
   uint32_t answered_min = 0;  // the fewest replicas that took part in a read
   uint64_t behind = 0;        // answers from replicas that lacked a version, over all reads
 
-  uint64_t total() const { return equal + different + missing + failed; }
+  uint64_t total() const { return equal + different + missing + expired + failed; }
+  bool ok() const { return equal + expired == total(); }
 };
 
 class VerifyRun {
@@ -56,19 +60,36 @@ class VerifyRun {
   RunHealth::Trouble trouble() const;
 
  private:
+  struct Item {
+    uint64_t line;
+    ImportRecord wanted;
+    Patience patience;
+    uint64_t bytes = 0;
+    SendPace::Clock::time_point begun = {};
+  };
+
   // After the last part it reads the key, on the calling thread.
   void AddPart(uint64_t line, const ImportRecord& record);
-  void JudgeTyped(uint64_t line, const ImportRecord& wanted, const RedisResult& read);
-  void Judge(uint64_t line, ImportRecord& wanted, absl::StatusOr<ReadResult>& read);
+  void Read(const std::shared_ptr<Item>& item);
+
+  // The others run under the lock.
+  void JudgeTyped(const Item& item, const RedisResult& read);
+  void Judge(const Item& item, absl::StatusOr<ReadResult>& read);
+  // Whether there is a value to compare. If not, the record is counted here.
+  bool IsComparable(const Item& item, const absl::Status& read);
+  void Complain(const Item& item, absl::string_view what);
+  void End(const Item& item);
 
   Client client_;
   CallOptions options_;
+  const Millis timeout_;  // of a first attempt
   const OnComplaint on_complaint_;
   CollectionDigest wanted_;  // the parts so far of the latest collection
 
   mutable std::mutex mutex_;
   std::condition_variable ended_;
   RunHealth health_;
+  SendPace pace_{timeout_};
   size_t in_flight_ = 0;
   bool any_read_ = false;
   VerifyFigures figures_;

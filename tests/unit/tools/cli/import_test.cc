@@ -317,9 +317,9 @@ TEST_F(ImportTest, NoWriteFailsWhenANodeDiesOnTheWay) {
   EXPECT_EQ(store_.size(), 5000u);
 }
 
-TEST_F(ImportTest, ADryRunShowsTheFirstRecordsAndAsksNoNode) {
-  environment_["HENGE_ENDPOINTS"] = "nowhere";
-  const CliResult result = Run({"import", "--dry-run"}, "a\tC:\\temp\n\tno key\n");
+TEST_F(ImportTest, ADryRunShowsTheFirstRecordsAndNeedsNoNode) {
+  environment_["HENGE_ENDPOINTS"] = "127.0.0.1:0";
+  const CliResult result = Run({"import", "--dry-run", "-t", "100ms"}, "a\tC:\\temp\n\tno key\n");
   EXPECT_EQ(result.out, "KEY  VALUE\na    C:<tab>emp\n");
   EXPECT_THAT(result.err, AllOf(HasSubstr("line 2: "), HasSubstr("1 line had escapes"), HasSubstr("1 would fail")));
   EXPECT_EQ(result.code, ExitCode::kError);

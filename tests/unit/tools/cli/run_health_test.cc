@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tools/cli/transfer/rules/send_pace.h"
+
 namespace henge::cli {
 namespace run_health_test {
 
@@ -44,6 +46,34 @@ TEST(RunHealthTest, AFewRecordsThatAllMetTroubleCountAsTheClusters) {
   shaky.Note(2, absl::UnavailableError("down"));
   shaky.End();
   EXPECT_TRUE(shaky.verdict().ok());
+}
+
+TEST(RunHealthTest, AFewLargeRecordsThatFailInARowEndTheRun) {
+  RunHealth health(256);
+  health.Note(1, absl::OkStatus());
+  for (uint64_t line = 2; line < 6; ++line) {
+    EXPECT_TRUE(health.verdict().ok());
+    health.Note(line, absl::DeadlineExceededError("late"), /*share=*/2);
+  }
+  EXPECT_FALSE(health.verdict().ok());
+}
+
+TEST(SendPaceTest, EarlyAnswersOpenTheWindowAndSlowOnesHalveItOnce) {
+  using std::chrono::seconds;
+  SendPace pace(seconds(4));
+  const SendPace::Clock::time_point start(seconds(1));
+  const auto send_window = [&](seconds took) {
+    const uint64_t bytes = pace.window();
+    pace.Begin(bytes);
+    EXPECT_FALSE(pace.HasRoomFor(1));
+    pace.End(bytes, start, start + took);
+  };
+  EXPECT_TRUE(pace.HasRoomFor(2 * SendPace::kBytesMax));
+  for (int i = 0; i < 20; ++i) send_window(seconds(0));
+  EXPECT_EQ(pace.window(), SendPace::kBytesMax);
+  send_window(seconds(2));
+  send_window(seconds(3));
+  EXPECT_EQ(pace.window(), SendPace::kBytesMax / 2);
 }
 
 }  // namespace run_health_test

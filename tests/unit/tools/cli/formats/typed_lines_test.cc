@@ -52,7 +52,7 @@ TEST(RedisUrls, EachPartIsRead) {
 
 TEST(RedisUrls, NoErrorRepeatsThePassword) {
   for (const char* text :
-       {"redis://u:secret", "redis://u:secret:1", "redis://:secret@", "redis://:secret@h:70000", "rediss://:secret@h",
+       {"redis://u:secret", "redis://u:secret:1", "redis://:secret@", "redis://:secret@h:70000", "rediss://:secret@",
         "http://:secret@h", "redis://h?password=secret", "redis://:secret@h/-1"}) {
     const absl::Status status = ParseRedisUrl(text).status();
     EXPECT_TRUE(absl::IsInvalidArgument(status)) << text;

@@ -1,0 +1,105 @@
+#include "tools/cli/formats/dumps/dump_records.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "core/base/limits.h"
+#include "core/base/status_macros.h"
+#include "tools/cli/formats/part_spool.h"
+#include "tools/cli/output/encoding.h"
+
+namespace henge::cli {
+namespace {
+
+static_assert(static_cast<int>(RdbSection::kField) == kHashFields &&
+              static_cast<int>(RdbSection::kItem) == kListItems &&
+              static_cast<int>(RdbSection::kPending) == kStreamPending);
+
+// The rows of one key, until it is known to be whole.
+class RdbKey {
+ public:
+  RdbKey(const std::string& key, int64_t now_ms) : key_(key), now_ms_(now_ms) {}
+
+  void Add(RdbSection section, RdbRow row) {
+    if (!refusal_.ok()) return;
+    if (section == RdbSection::kString) {
+      if (row[0].size() > kTypedValueBytesMax) {
+        refusal_ = CutString(key_, row[0], keep_);
+      } else {
+        text_ = std::move(row[0]);
+      }
+      return;
+    }
+    if (section == RdbSection::kField && row.size() > 2 && std::stoll(row[2]) <= now_ms_) return;
+    if (section == RdbSection::kConsumer) row.resize(2);
+    if (section == RdbSection::kEntry) entries_.push_back(RdbStreamId::Parse(row[0]));
+    // No command makes a deleted entry pending, so verify must not look for it either.
+    if (section == RdbSection::kPending && !std::ranges::binary_search(entries_, RdbStreamId::Parse(row[2]))) return;
+    const auto own = static_cast<Section>(section);
+    if (!cutter_.has_value()) cutter_.emplace(key_, std::string(kSectionForms[own].type), keep_);
+    refusal_ = NormalizeRow(own, &row);
+    if (refusal_.ok()) refusal_ = cutter_->Add(own, std::move(row));
+  }
+
+  // Why it can't be imported.
+  absl::Status End() {
+    if (refusal_.ok() && cutter_.has_value()) refusal_ = cutter_->End().status();
+    return refusal_;
+  }
+
+  // An empty collection gives no record, as Redis leaves it out too.
+  absl::Status Pass(int64_t expires_at_ms, const std::function<absl::Status(ImportRecord)>& to) {
+    ImportRecord record;
+    record.key = key_;
+    record.expires_at_ms.emplace_back(expires_at_ms);
+    if (text_.has_value()) {
+      record.values.push_back(*std::move(text_));
+      return to(std::move(record));
+    }
+    return parts_.Replay([&](CollectionPart part) {
+      ImportRecord with_part = record;
+      with_part.collection = std::move(part);
+      return to(std::move(with_part));
+    });
+  }
+
+ private:
+  const std::string& key_;
+  const int64_t now_ms_;
+  std::optional<std::string> text_;
+  std::vector<RdbStreamId> entries_;  // ascending
+  PartSpool parts_;
+  const PartSink keep_ = parts_.sink();
+  std::optional<PartCutter> cutter_;
+  absl::Status refusal_;
+};
+
+}  // namespace
+
+DumpRecords::DumpRecords(const ReadOptions& options, const RecordSink& sink)
+    : options_(options), sink_(sink), now_ms_(absl::ToUnixMillis(absl::Now())) {}
+
+absl::Status DumpRecords::Add(const DumpedKey& key, RowSource rows, std::optional<uint64_t> offset) {
+  const bool wanted = options_.redis_db.value_or(key.database) == key.database;
+  RdbKey value(key.name, now_ms_);
+  absl::Status refusal = rows([&](RdbSection section, RdbRow row) {
+    if (wanted) value.Add(section, std::move(row));
+  });
+  if (absl::IsDataLoss(refusal)) return refusal;
+  if (!wanted) return absl::OkStatus();
+  refusal.Update(value.End());
+  if (std::exchange(told_database_, key.database) != key.database) {
+    HENGE_RETURN_IF_ERROR(sink_(++number_, StartOfDatabase(key.database)));
+  }
+  ++number_;
+  if (refusal.ok()) {
+    return value.Pass(key.expires_at_ms, [this](ImportRecord record) { return sink_(number_, std::move(record)); });
+  }
+  const std::string place = offset.has_value() ? absl::StrCat(", offset ", *offset) : "";
+  return sink_(number_, absl::InvalidArgumentError(absl::StrCat("key ", Cited(key.name), place, ": ",
+                                                                Escape(std::string(refusal.message())))));
+}
+
+}  // namespace henge::cli

@@ -1,0 +1,53 @@
+// Walks an RDB file of Redis or Valkey: a header, keys between opcodes, an end mark and a checksum. One thread uses it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "tools/cli/formats/text_input.h"
+#include "tools/cli/replay/log_replay.h"
+
+namespace henge::cli {
+
+// That of Redis, for a value and for a word of a command.
+inline constexpr size_t kRedisStringBytesMax = size_t{512} << 20;
+
+class RdbFile {
+ public:
+  // `input` outlives it.
+  explicit RdbFile(TextInput& input) : input_(input) {}
+
+  // Once. Leaves the input behind the dump. FAILED_PRECONDITION if that is damaged. The rows of a damaged key end with
+  // DATA_LOSS.
+  absl::Status Read(DumpedKeySink sink);
+
+  uint64_t offset() const { return in_.offset(); }
+  // Where the latest key begins.
+  uint64_t key_offset() const { return key_offset_; }
+  const std::vector<std::string>& libraries() const { return libraries_; }
+
+ private:
+  std::string_view NextBytes();
+  void ConsumeWhatWasRead();
+  absl::Status Damage(const std::string& where) const;
+  void SkipLengths(uint64_t count);
+  // False if it is the type of a key instead.
+  bool ReadOpcode(RdbOpcode opcode);
+  absl::Status ReadKey(uint8_t type, DumpedKeySink sink);
+
+  TextInput& input_;
+  RdbInput in_{[this] { return NextBytes(); }, kRedisStringBytesMax};
+  uint64_t consumed_ = 0;  // of `input_`
+  int version_ = 0;
+  int database_ = 0;
+  int64_t expires_at_ms_ = 0;  // of the next key
+  uint64_t key_offset_ = 0;
+  std::optional<std::string> last_key_;
+  std::vector<std::string> libraries_;
+};
+
+}  // namespace henge::cli

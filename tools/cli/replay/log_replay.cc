@@ -1,0 +1,223 @@
+#include "tools/cli/replay/log_replay.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
+#include "core/model/ring/slot.h"
+#include "redis/keys/value_rows.h"
+#include "redis/lua/function_library.h"
+#include "redis/lua/script_engine.h"
+#include "redis/model/rdb/function_payload.h"
+#include "tools/cli/replay/logged_commands.h"
+#include "tools/cli/replay/replay_keyspace.h"
+
+namespace henge::cli {
+namespace {
+
+// With this as the present, no command takes a logged expiry for a deletion.
+constexpr int64_t kBeforeAllExpiriesMs = 0;
+constexpr size_t kShownBytesMax = 100;
+
+std::string ShownName(const CommandWords& words) { return absl::AsciiStrToUpper(words[0].substr(0, kShownBytesMax)); }
+
+absl::Status CantReplay(const CommandWords& words, const std::string& why) {
+  return absl::FailedPreconditionError(absl::StrCat("Henge can't replay ", ShownName(words), " (",
+                                                    why.substr(0, kShownBytesMax),
+                                                    "): let Redis run BGREWRITEAOF, and import again"));
+}
+
+// That of a database or a slot.
+absl::StatusOr<int> NumberAt(const CommandWords& words, size_t at) {
+  int number = 0;
+  if (at < words.size() && absl::SimpleAtoi(words[at], &number) && number >= 0) return number;
+  return CantReplay(words, "it lacks a number");
+}
+
+// The word that names the other database of MOVE or COPY, or 0.
+size_t PlaceOfTarget(const CommandWords& words) {
+  if (words[0] == "move") return 2;
+  for (size_t at = 3; words[0] == "copy" && at < words.size(); ++at) {
+    if (IsWord(words[at], "db")) return at + 1;
+  }
+  return 0;
+}
+
+}  // namespace
+
+LogReplay::LogReplay(int64_t now_ms)
+    : now_ms_(now_ms), keys_(std::make_unique<ReplayKeyspace>()), scripts_(std::make_unique<ScriptEngine>(nullptr)) {}
+
+LogReplay::~LogReplay() = default;
+
+std::string LogReplay::Call(const CommandSpec& spec, const CommandWords& words,
+                            absl::FunctionRef<void(CommandCall&)> work) {
+  std::string reply;
+  ReplyWriter writer(RespVersion::kTwo, &reply);
+  WorkBudget budget(
+      keys_->length(), [] { return true; }, keys_->command_bytes_max());
+  CommandCall call{spec, words, *keys_, writer, /*reply_begin=*/0, budget, *scripts_};
+  work(call);
+  return reply.starts_with('-') ? reply.substr(1, reply.find('\r') - 1) : keys_->error();
+}
+
+void LogReplay::Load(const DumpedKey& key, RowSource rows) {
+  const CommandWords words = {"restore", key.name};
+  const CommandSpec& spec = *FindKeyCommand(words[0]);
+  keys_->BeginCommand(key.database, key.database, kBeforeAllExpiriesMs);
+  keys_->Delete(key.name);
+  const absl::Status status = rows([&](RdbSection section, RdbRow row) {
+    // A call for each row, since the work of one is bounded.
+    Call(spec, words, [&](CommandCall& call) { RestoreRow(call, section, std::move(row)); });
+  });
+  if (!status.ok()) keys_->Lose(key.name, std::string(status.message()));
+  if (keys_->aborted()) keys_->Lose(key.name, keys_->error());
+  keys_->SetExpiry(key.name, key.expires_at_ms);
+}
+
+absl::Status LogReplay::LoadLibrary(const std::string& text) {
+  const absl::StatusOr<LibraryText> library = ReadLibraryText(text);
+  if (!library.ok()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("a library of functions is refused: ", library.status().message()));
+  }
+  libraries_[std::string(library->name)] = text;
+  return absl::OkStatus();
+}
+
+absl::Status LogReplay::Run(CommandWords words) {
+  std::string& name = words[0];
+  absl::AsciiStrToLower(&name);
+  if (HasNoKeptEffect(name)) return absl::OkStatus();
+  if (name == "select" || name == "swapdb" || name == "flushdb" || name == "flushall") return RunOnDatabases(words);
+  if (words.size() < 2) return CantReplay(words, "it names no key");
+  if (name == "trimslots" || name == "cluster") return RunOnSlots(words);
+  if (name == "function") return RunOnLibraries(words);
+  // Redis logs the effects of a script instead, by default since release 5.
+  if (name.starts_with("eval") || name.starts_with("fcall")) return CantReplay(words, "it is a script");
+  SimplifyLoggedCommand(words);
+  return RunOnKeys(std::move(words));
+}
+
+absl::Status LogReplay::RunOnDatabases(const CommandWords& words) {
+  auto& databases = keys_->databases();
+  if (words[0] == "flushall") {
+    databases.clear();
+  } else if (words[0] == "flushdb") {
+    databases.erase(selected_);
+  } else if (words[0] == "select") {
+    HENGE_ASSIGN_OR_RETURN(selected_, NumberAt(words, 1));
+  } else {
+    HENGE_ASSIGN_OR_RETURN(const int one, NumberAt(words, 1));
+    HENGE_ASSIGN_OR_RETURN(const int other, NumberAt(words, 2));
+    databases[one].swap(databases[other]);
+  }
+  return absl::OkStatus();
+}
+
+// A node of a cluster has given slots away: TRIMSLOTS RANGES count first last ..., or CLUSTER FLUSHSLOT slot.
+absl::Status LogReplay::RunOnSlots(const CommandWords& words) {
+  std::vector<std::pair<int, int>> ranges;
+  if (IsWord(words[1], "flushslot")) {
+    HENGE_ASSIGN_OR_RETURN(const int slot, NumberAt(words, 2));
+    ranges.emplace_back(slot, slot);
+  }
+  for (size_t at = 3; IsWord(words[1], "ranges") && at < words.size(); at += 2) {
+    HENGE_ASSIGN_OR_RETURN(const int first, NumberAt(words, at));
+    HENGE_ASSIGN_OR_RETURN(const int last, NumberAt(words, at + 1));
+    ranges.emplace_back(first, last);
+  }
+  if (ranges.empty()) return CantReplay(words, "its subcommand is unknown");
+  for (auto& [number, keys] : keys_->databases()) {
+    std::erase_if(keys, [&ranges](const auto& key) {
+      const auto slot = static_cast<int>(PartitionOf(key.first).value());
+      return std::ranges::any_of(ranges, [slot](auto range) { return range.first <= slot && slot <= range.second; });
+    });
+  }
+  return absl::OkStatus();
+}
+
+absl::Status LogReplay::RunOnLibraries(const CommandWords& words) {
+  if (IsWord(words[1], "load")) return LoadLibrary(words.back());
+  if (IsWord(words[1], "delete")) {
+    libraries_.erase(words.back());
+  } else if (IsWord(words[1], "flush")) {
+    libraries_.clear();
+  } else if (IsWord(words[1], "restore") && words.size() > 2) {
+    if (IsWord(words.back(), "flush")) libraries_.clear();
+    const auto texts = ReadFunctionPayload(words[2], keys_->command_bytes_max());
+    if (!texts.ok()) return CantReplay(words, std::string(texts.status().message()));
+    for (const std::string& text : *texts) HENGE_RETURN_IF_ERROR(LoadLibrary(text));
+  } else {
+    return CantReplay(words, "its subcommand is unknown");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status LogReplay::RunOnKeys(CommandWords words) {
+  int target = selected_;
+  if (const size_t at = PlaceOfTarget(words); at != 0) {
+    HENGE_ASSIGN_OR_RETURN(target, NumberAt(words, at));
+    words[at] = absl::StrCat(target == selected_ ? ReplayKeyspace::kOwnDatabase : ReplayKeyspace::kTargetDatabase);
+  }
+  keys_->BeginCommand(selected_, target, NeedsPresentTime(words) ? now_ms_ : kBeforeAllExpiriesMs);
+  const CommandRow* const row = FindLoggedRow(words);
+  if (row == nullptr) {
+    // The commands of modules and arrays name their key first.
+    keys_->Lose(words[1], absl::StrCat("it was written by ", ShownName(words), ", and Henge has no such command"));
+    return absl::OkStatus();
+  }
+  if (const std::optional<std::string> wrong = CheckWords(&row->spec, words)) return CantReplay(words, *wrong);
+  const std::string error = Call(row->spec, words, [row](CommandCall& call) { row->Run(call); });
+  if (error.empty()) return absl::OkStatus();
+
+  // It has succeeded in Redis, or it wouldn't be in the log.
+  std::vector<std::string_view> written;
+  AppendKeys(row->spec, words, &written);
+  if (written.empty() || target != selected_) return CantReplay(words, error);
+  if (words[0].ends_with("store") || words[0] == "bitop") written.resize(1);
+  for (const std::string_view key : written) keys_->Lose(key, std::string(CantReplay(words, error).message()));
+  return absl::OkStatus();
+}
+
+std::vector<int> LogReplay::Databases() const {
+  std::vector<int> numbers;
+  for (const auto& [number, keys] : keys_->databases()) {
+    if (!keys.empty()) numbers.push_back(number);
+  }
+  return numbers;
+}
+
+std::vector<std::string> LogReplay::Libraries() const {
+  std::vector<std::string> texts;
+  texts.reserve(libraries_.size());
+  for (const auto& [name, text] : libraries_) texts.push_back(text);
+  return texts;
+}
+
+absl::Status LogReplay::WalkKeys(DumpedKeySink sink) {
+  const CommandSpec& spec = *FindKeyCommand("dump");
+  for (const auto& [number, keys] : keys_->databases()) {
+    for (const auto& [name, value] : keys) {
+      const DumpedKey key{number, name, std::min(value.expires_at_ms, kExpiresAtMsMax)};
+      const auto rows = [&, loss = value.loss](RdbRowSink to) {
+        if (loss != nullptr) return absl::InvalidArgumentError(*loss);
+        keys_->BeginCommand(key.database, key.database, kBeforeAllExpiriesMs);
+        const std::string error = Call(spec, {"dump", key.name}, [to](CommandCall& call) {
+          VisitRowsOfKey(call, call.keys.TypeOf(call.key()), [to](RdbSection section, const RdbRow& row) {
+            to(section, row);
+            return true;
+          });
+        });
+        return error.empty() ? absl::OkStatus() : absl::InvalidArgumentError(error);
+      };
+      HENGE_RETURN_IF_ERROR(sink(key, rows));
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace henge::cli

@@ -1,0 +1,106 @@
+// All databases of one Redis in memory, for the replay of its log. Owned by a LogReplay; one thread uses it.
+//
+// Nothing expires here: Redis logs a deletion when it removes a key or a field, and may renew one until then.
+//
+// A *lost* key is one whose value is unknown. Commands see an empty string, and what they compute from it is lost, too.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "redis/keyspace.h"
+
+namespace henge::cli {
+
+class ReplayKeyspace final : public Keyspace {
+ public:
+  // An index that owns its elements.
+  struct OwnedMembers {
+    explicit OwnedMembers(KeyType type) : index(type) {}
+    ~OwnedMembers();
+    OwnedMembers(const OwnedMembers&) = delete;
+    OwnedMembers& operator=(const OwnedMembers&) = delete;
+
+    MemberIndex index;
+  };
+  struct Value {
+    std::string text;
+    std::unique_ptr<OwnedMembers> members;  // null for a string
+    int64_t expires_at_ms = 0;
+    const std::string* loss = nullptr;  // why the key is lost
+  };
+  using Database = std::map<std::string, Value, std::less<>>;
+
+  // Redis may have more databases than Henge's commands accept. So those know theirs by these two numbers.
+  static constexpr int kOwnDatabase = 0;
+  static constexpr int kTargetDatabase = 1;
+
+  // Comes before each command. `target` is the database into which it moves or copies.
+  void BeginCommand(int own, int target, int64_t now_ms);
+  // Of the abort, if there was one. An abort undoes nothing.
+  const std::string& error() const { return error_; }
+  // The key keeps its expiry, and an earlier reason.
+  void Lose(std::string_view key, const std::string& why);
+  std::map<int, Database>& databases() { return databases_; }
+
+  int64_t now_ms() const override { return now_ms_; }
+  uint64_t Random() override { return writes_; }
+  const JobDatabase& database() const override { return database_; }
+  bool Select(int number) override;
+  KeyType TypeOf(std::string_view key) override;
+  void Delete(std::string_view key) override;
+  int64_t ExpiresAt(std::string_view key) override;
+  void SetExpiry(std::string_view key, int64_t expires_at_ms) override;
+  int64_t VersionOf(std::string_view /*key*/) override { return 0; }
+  bool HasChanged(std::string_view /*key*/, int64_t /*version*/) override { return false; }
+  std::vector<std::string> AllKeys() override;
+  size_t value_bytes_max() const override { return kPiecedTextBytesMax; }
+  std::string_view Text(std::string_view key) override;
+  void SetText(std::string_view key, std::string text) override;
+  void SetBits(std::string_view key, std::string text) override { SetText(key, std::move(text)); }
+  void Add(std::string_view key, int64_t delta) override;
+  size_t WriteText(std::string_view key, size_t offset, std::string_view bytes, TextEdit edit) override;
+  const MemberIndex& Members(std::string_view key) override;
+  void SetMember(std::string_view key, KeyType type, std::string_view name, std::string_view value,
+                 Winner winner) override;
+  void AddToMember(std::string_view key, KeyType type, std::string_view name, int64_t delta) override;
+  void DeleteMember(std::string_view key, std::string_view name) override;
+  void SetFieldExpiry(std::string_view key, std::string_view name, int64_t expires_at_ms) override;
+  Origin OriginOfNextWrite(std::string_view /*key*/) override { return {.stamp = writes_ + 1}; }
+  void Publish(ChannelMessage /*message*/) override {}
+  void Abort(std::string error) override;
+  bool aborted() const override { return !error_.empty(); }
+  RunLength length() const override { return RunLength::kLong; }
+  size_t command_bytes_max() const override { return kPiecedTextBytesMax; }
+
+ private:
+  Database& Selection() { return databases_[database_.number == kOwnDatabase ? own_ : target_]; }
+  // Null if it is absent.
+  Value* Find(std::string_view key);
+  Value& FindOrCreate(std::string_view key);
+  void PutMember(std::string_view key, KeyType type, std::string_view name, std::string_view value,
+                 int64_t expires_at_ms);
+
+  std::map<int, Database> databases_;
+  std::set<std::string> losses_;
+  uint64_t writes_ = 0;  // of members
+
+  // Of the present command:
+  JobDatabase database_{.number = kOwnDatabase, .role = Role::kWrite};
+  int own_ = 0;
+  int target_ = 0;
+  int64_t now_ms_ = 0;
+  std::string error_;
+  const std::string* read_loss_ = nullptr;
+  Database::value_type* found_ = nullptr;  // a command asks for one key many times
+  // It may still look at what it has removed.
+  std::vector<Element::Ptr> removed_members_;
+  std::vector<Database::node_type> removed_keys_;
+};
+
+}  // namespace henge::cli

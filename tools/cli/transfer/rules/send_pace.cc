@@ -1,0 +1,33 @@
+#include "tools/cli/transfer/rules/send_pace.h"
+
+namespace henge::cli {
+namespace {
+
+// An answer is slow after this part of the timeout, and early before half of that.
+constexpr int kSlowAnswerParts = 4;
+
+}  // namespace
+
+void SendPace::End(uint64_t bytes, Clock::time_point begun, Clock::time_point now) {
+  // Short records that leave the window empty tell nothing about a larger one.
+  const bool was_used = 2 * in_flight_ >= window_;
+  in_flight_ -= bytes;
+  // The requests of a former window have had their effect.
+  if (begun < halved_at_) return;
+  const Clock::duration slow = timeout_ / kSlowAnswerParts;
+  if (now - begun > slow) {
+    window_ = std::max(window_ / 2, kBytesMin);
+    halved_at_ = now;
+  } else if (was_used && now - begun < slow / 2) {
+    window_ = std::min(window_ + bytes / 2, kBytesMax);
+  }
+}
+
+bool Patience::Extend(const absl::Status& status) {
+  if (!absl::IsDeadlineExceeded(status) || repeats_ == kRepeatsMax) return false;
+  ++repeats_;
+  timeout_ *= 2;
+  return true;
+}
+
+}  // namespace henge::cli
