@@ -61,12 +61,14 @@ Task<void> DroppedRecords::EraseFormerTablets() {
     const StateVersion version = ring_->version();
     co_await SleepUntil(env_.executor, env_.clock.Now() + pause);
     const std::set<PartitionId> partitions = FormerWithRecords();
-    pause = options_.delay;
+    bool some_stay = false;
     for (const PartitionId partition : partitions) {
       const bool gone = co_await EraseIn(partition);
-      if (!gone && FormerWithRecords().contains(partition)) pause = options_.retry_time;
+      if (!gone && FormerWithRecords().contains(partition)) some_stay = true;
     }
-    if (pause == options_.delay && ring_->version() == version) break;
+    if (!some_stay && ring_->version() == version) break;
+    // The first retries come soon, since the pass for dropped buckets may only have been in the way.
+    pause = some_stay ? std::min(2 * pause, options_.retry_time) : options_.delay;
   }
 }
 
