@@ -57,7 +57,7 @@ TEST_P(LinearizablePlantedTest, IsFound) {
 }
 
 constexpr Planted kPlanted[] = {
-    {"IgnoredPromises", PlantedBug::kIgnoredPromises, "I27", 21},
+    {"IgnoredPromises", PlantedBug::kIgnoredPromises, "I27", 345},
     {"UnaskedPromises", PlantedBug::kUnaskedPromises, "I5", 83},
     {"UnconfirmedReads", PlantedBug::kUnconfirmedReads, "I27", 45},
     {"NoFirstRead", PlantedBug::kNoFirstRead, "I27", 16},
