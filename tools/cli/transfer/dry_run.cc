@@ -96,7 +96,7 @@ class Preview {
   bool Admit(uint64_t number, const ImportRecord& record) {
     if (record.begins_key()) key_bytes_ = 0;
     if (!key_bytes_.has_value()) return false;
-    *key_bytes_ += ValueBytes(record);
+    *key_bytes_ += HeldBytes(record);
     const absl::Status fits = bucket_.has_value()
                                   ? CheckRecordFits(record, *key_bytes_, *bucket_)
                                   : CheckRecordFits(record, *key_bytes_, {.typed = record.collection.has_value()});

@@ -10,6 +10,9 @@
 namespace henge::cli {
 namespace {
 
+// For its version and its places in the indexes, beside its own bytes.
+constexpr uint64_t kHeldMemberBytes = 80;
+
 absl::Status CheckFitsCache(const ImportRecord& record, uint64_t key_bytes, const CacheSettings& cache) {
   uint64_t bytes_max = std::min<uint64_t>(cache.bytes_max, kTypedValueBytesMax);
   if (record.collection.has_value()) {
@@ -20,7 +23,7 @@ absl::Status CheckFitsCache(const ImportRecord& record, uint64_t key_bytes, cons
   }
   if (key_bytes <= bytes_max) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      absl::StrCat("it has over ", bytes_max, " bytes, which is the limit in this cache: use a typed bucket"));
+      absl::StrCat("it takes over ", bytes_max, " bytes, which is the limit in this cache: use a typed bucket"));
 }
 
 }  // namespace
@@ -37,6 +40,14 @@ absl::Status CheckRecordShape(const ImportRecord& record, const std::string& buc
   if (typed || !record.collection.has_value()) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat("it is a ", record.collection->type, ", and '", bucket,
                                                  "' is no typed bucket: name one with --bucket"));
+}
+
+uint64_t HeldBytes(const ImportRecord& record) {
+  uint64_t bytes = ValueBytes(record);
+  if (record.collection.has_value()) {
+    for (const auto& rows : record.collection->sections) bytes += kHeldMemberBytes * rows.size();
+  }
+  return bytes;
 }
 
 absl::Status CheckRecordFits(const ImportRecord& record, uint64_t key_bytes, const Bucket& bucket) {

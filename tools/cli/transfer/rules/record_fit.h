@@ -16,7 +16,9 @@ bool HasExpired(const ImportRecord& record, int64_t now_ms);
 
 // Only a typed bucket has collections, and it has no siblings.
 absl::Status CheckRecordShape(const ImportRecord& record, const std::string& bucket, bool typed);
-// That, and the limits of the nodes. `key_bytes` are those of the values in this part and the parts before it.
+// The bytes of its values, or about the memory of its members in a node.
+uint64_t HeldBytes(const ImportRecord& record);
+// Checks the shape, and the limits of the nodes. `key_bytes` are the HeldBytes of this part and the parts before it.
 absl::Status CheckRecordFits(const ImportRecord& record, uint64_t key_bytes, const Bucket& bucket);
 
 absl::Status MergeWithoutContext(uint64_t line);
