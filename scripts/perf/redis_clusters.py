@@ -27,8 +27,13 @@ def redis_cli(port: int, *words: str, text: str = "") -> str:
 def peer_program(name: str, build: str, package: str = "") -> str:
     """The one in PATH, or else that of a conda-forge package (by default of this name),
     which goes into the build folder."""
+    return shutil.which(name) or conda_program(name, build, package)
+
+
+def conda_program(name: str, build: str, package: str = "") -> str:
+    """As peer_program, even if PATH has one of this name."""
     prefix = os.path.abspath(os.path.join(build, "peers", name))
-    path = shutil.which(name) or os.path.join(prefix, "bin", name)
+    path = os.path.join(prefix, "bin", name)
     if os.path.exists(path):
         return path
     installer = next(filter(None, map(shutil.which, ("micromamba", "mamba", "conda"))), None)
