@@ -12,6 +12,16 @@ namespace {
 
 std::string DefaultDatabaseName(int number) { return absl::StrCat("redis-", number); }
 
+// If SWAPDB has given the usual name another number, it takes the name that belongs to that one.
+std::string NameOfNewDatabase(const ClusterState& state, int number) {
+  for (int step = 0; step < kRedisDatabases; ++step) {
+    const Bucket* const there = state.FindBucket(DefaultDatabaseName(number));
+    if (there == nullptr || there->exchange == 0 || !there->redis_db.has_value()) break;
+    number = *there->redis_db;
+  }
+  return DefaultDatabaseName(number);
+}
+
 }  // namespace
 
 const Bucket* FindDatabase(const ClusterState& state, int number) {
@@ -22,7 +32,7 @@ const Bucket* FindDatabase(const ClusterState& state, int number) {
 
 std::string DatabaseName(const ClusterState& state, int number) {
   const Bucket* bucket = FindDatabase(state, number);
-  return bucket == nullptr ? DefaultDatabaseName(number) : bucket->name;
+  return bucket == nullptr ? NameOfNewDatabase(state, number) : bucket->name;
 }
 
 PartitionId HomeOfBucket(std::string_view name) {
@@ -34,7 +44,7 @@ PartitionId HomeOfBucket(std::string_view name) {
 
 absl::StatusOr<ClusterState> CreateDatabase(const ClusterState& state, int number) {
   if (FindDatabase(state, number) != nullptr) return absl::AlreadyExistsError("the database exists already");
-  const std::string name = DefaultDatabaseName(number);
+  const std::string name = NameOfNewDatabase(state, number);
   const Bucket* there = state.FindBucket(name);
   if (there == nullptr) return CreateTypedBucket(state, name, BucketPlacement::kTogether, {.redis_db = number});
   if (there->typed && !there->redis_db.has_value() && !there->shared())

@@ -78,6 +78,13 @@ def dialogue(port, commands):
         return replies.read().split(b"MN\r\n")[:-1]
 
 
+class SteadyMemcached(MemcachedServer):
+    """A counter would lose its marks whenever a background thread holds it during an increment."""
+
+    def _command(self, node: int) -> list[str]:
+        return [*super()._command(node), "-o", "no_lru_maintainer,no_lru_crawler"]
+
+
 class MemcachedTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -112,7 +119,7 @@ class MemcachedTest(unittest.TestCase):
     def test_random_flags_of_meta_commands(self) -> None:
         """SEEDS="7 8 9" tries other commands."""
         folder = self.enterContext(processes.scratch_folder("henge-memcached"))
-        ports = self.port, self.enterContext(MemcachedServer(folder, BUILD, 64)).port
+        ports = self.port, self.enterContext(SteadyMemcached(folder, BUILD, 64)).port
         links = [self.enterContext(socket.create_connection(("127.0.0.1", port), TIMEOUT_S)) for port in ports]
         servers = [self.enterContext(link.makefile("rwb")) for link in links]
         for seed in os.environ.get("SEEDS", "1 2 3").split():

@@ -25,6 +25,8 @@ def random_flags(draw: random.Random, name: str) -> list[str]:
         flags["M"] = draw.choice("I+D-")
         if flags["M"] in "D-":
             flags["D"] = "0"  # Memcached pads a number that becomes shorter.
+    if name == "ma" and "T" in flags:
+        flags["D"] = "0"  # It loses the lifetime of one that becomes longer.
     if name == "ms":
         left_out += "Ns"
     if name == "mg" and "N" in flags:

@@ -163,6 +163,11 @@ class RoleTest(EncryptedTest):
         stranger.send(b"*11\r\n")
         self.assertRegex(stranger.read(), "unauthenticated multibulk length")
 
+    def test_swapdb_needs_the_role_write_in_both_databases(self) -> None:
+        for lines in ["SWAPDB 0 1"], ["SWAPDB 1 0"], ["MULTI", "SWAPDB 0 1", "EXEC"]:
+            self.assertRegex(self.login("writer").lines(*lines)[-1], "^-NOPERM")
+        self.assert_audited(decision="denied", principal="writer", request="swapdb", bucket="redis-1")
+
     def test_each_command_of_a_pipeline_has_the_identity_of_its_moment(self):
         replies = self.encrypted().lines("GET k", "AUTH secret-writer", "SET k v", "AUTH secret-wrong", "SET k v",
                                          "AUTH ops secret-reader", "AUTH reader secret-reader", "SET k w", "GET k",

@@ -35,7 +35,7 @@ class SwapDbTest(PortTest):
     def test_watching_and_tracking_clients_notice(self) -> None:
         client, present, absent, tracking = (self.select(5, node % 3) for node in range(4))
         client.lines("MULTI", "SET k five", "SELECT 6", "SET k six", "EXEC")
-        self.assertEqual(tracking.lines("HELLO 3", "CLIENT TRACKING ON", "GET k")[-1], "five")
+        self.assertEqual(tracking.lines("HELLO 3", "CLIENT TRACKING ON", "GET none")[1:], ["+OK", None])
         self.assertEqual([present("WATCH", "k"), absent("WATCH", "none"), client("SWAPDB", 5, 6)], ["+OK"] * 3)
         self.assertEqual([one.lines("MULTI", "GET k", "EXEC")[-1] for one in (present, absent)], [None, ["six"]])
         self.assertEqual(tracking.read(), ("invalidate", None))
@@ -46,6 +46,12 @@ class SwapDbTest(PortTest):
         replies = client.lines("MULTI", "SWAPDB 7 8", "LRANGE k 0 -1", "DBSIZE", "SELECT 7", "EXPIRETIME k",
                                "HGET only f", "EXEC")
         self.assertEqual(replies[-1], ["+OK", ["a", "b"], 1, "+OK", 4000000000, "v"])
+
+    def test_a_swapped_database_is_created_again_after_its_drop(self) -> None:
+        client = self.select(12)
+        self.assertEqual(client.lines("SET k v", "SWAPDB 12 13"), ["+OK"] * 2)
+        self.nodes.change_bucket("drop redis-13 --yes")
+        self.assertEqual(client.lines("GET k", "SELECT 13", "GET k"), [None, "+OK", "v"])
 
     def test_refusals(self) -> None:
         client = self.select(9)
