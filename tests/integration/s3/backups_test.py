@@ -69,6 +69,7 @@ class BackupsTest(BackupCase):
         self.store.fault = lambda method, key, query: refusal if "delete" in query else None
         self.assertIn("AccessDenied", self.henge(nodes, "backup delete first --yes", fails=True))
         self.store.fault = lambda *_: None
+        self.store.objects[f"{PREFIX}/first/n1/manifest"] = b""  # the delete copies it, which is an empty upload
         self.henge(nodes, "backup delete first --yes")
         self.assertEqual(list(self.store.objects.values()), [b"photo"])
 

@@ -8,6 +8,7 @@ from backup_case import BUILD, KEY_ID, SECRET, TIMEOUT_S, BackupCase, KeyedNodes
 from perf import processes, redis_clusters
 
 KEYS = [*(f"large{i}" for i in range(120)), "small"]
+EMPTY = "-d", "", "-H", "content-md5: 1B2M2Y8AsgTpgAmY7PhCfg=="
 RETENTION = (
     "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>"
     "<Rule><DefaultRetention><Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>"
@@ -53,10 +54,17 @@ class MinioTest(BackupCase):
 
     def test_a_listing_goes_on_after_a_thousand_objects(self) -> None:
         # A paging token has the last key in Base64, where these tildes make a '+'.
-        self.assertTrue(self.put("/p/a~~~[1000-2001]", "-d", "", "-H", "content-md5: 1B2M2Y8AsgTpgAmY7PhCfg=="))
+        self.assertTrue(self.put("/p/a~~~[1000-2001]", *EMPTY))
         nodes = self.start_at("p")
         self.henge(nodes, "backup create first")
         self.assertEqual(self.names(nodes), {"first": ""})
+
+    def test_an_empty_object_is_uploaded(self) -> None:
+        # A delete first copies the manifest.
+        self.assertTrue(self.put("/p/cut/n1/manifest", *EMPTY))
+        nodes = self.start_at("p")
+        self.henge(nodes, "backup delete cut --yes")
+        self.assertEqual(self.names(nodes), {})
 
 
 if __name__ == "__main__":
