@@ -66,6 +66,30 @@ class CollectionsTest(unittest.TestCase):
         scanned = self.nodes.attempt("-b", "small", "import", text=lines)
         self.assertEqual((scanned.returncode, scanned.stderr.count("none of the key's members")), (ERROR, 3))
 
+    def test_what_has_expired_is_no_difference(self) -> None:
+        past = 1_000_000_000_000
+        records = [{"key": "text", "value": "v", "expires_at_ms": past},
+                   {"key": "set", "type": "set", "members": ["a"], "expires_at_ms": past},
+                   {"key": "hash", "type": "hash", "fields": [["a", "1", past], ["b", "1", LATER]]}]
+        self.use("expired")
+        self.expect("import --dry-run", records, records=1, expired=2)
+        self.expect("import", records, written=1, expired=2)
+        self.expect("verify", records, ok=True, equal=1, expired=2)
+        self.redis("del hash")
+        self.assertIn("(key 'hash')", self.expect("verify", records, ok=False, missing=1))
+
+    def test_a_dry_run_refuses_what_the_bucket_refuses(self) -> None:
+        records = [{"key": "", "value": "v"}, {"key": "k" * 4093, "value": "v"},
+                   {"key": "long", "value": "v" * 1_100_000},
+                   {"key": "two", "siblings": [{"value": "a"}, {"value": "b"}]}, *parts_of_list("a", "b")]
+        for bucket, options, failed in (("together", "typed", 2), ("apart", "typed --placement spread", 2),
+                                        ("versions", "versioned", 3)):
+            self.bucket = bucket
+            self.nodes.henge("bucket", "create", self.bucket, "--kind", *options.split())
+            self.assertIn("key '", self.expect("import --dry-run", records, records=5 - failed, failed=failed))
+            self.expect("import", records, written=5 - failed, failed=failed)
+
+
     def test_large_collections_go_in_parts(self):
         reads = ("lrange list 0 -1", "sintercard 1 set", "zrange zset 0 -1 withscores", "xrange stream - +",
                  "xinfo stream stream", "pfcount visitors", "hlen hash")
