@@ -37,10 +37,10 @@ absl::StatusOr<int> NumberAt(const CommandWords& words, size_t at) {
   return CantReplay(words, "it lacks a number");
 }
 
-// The word that names the other database of MOVE or COPY, or 0.
+// The word that names the other database of MOVE or COPY, or 0. Of several the last one counts.
 size_t PlaceOfTarget(const CommandWords& words) {
   if (words[0] == "move") return 2;
-  for (size_t at = 3; words[0] == "copy" && at < words.size(); ++at) {
+  for (size_t at = words.size() - 1; words[0] == "copy" && at >= 3; --at) {
     if (IsWord(words[at], "db")) return at + 1;
   }
   return 0;

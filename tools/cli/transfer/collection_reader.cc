@@ -295,7 +295,8 @@ class CollectionReader {
           HENGE_ASSIGN_OR_RETURN(const RedisValue entry, Ask({"XRANGE", read_.key, id, id}));
           if (entry.elements.empty()) continue;
         }
-        const int64_t at_ms = now_ms - std::clamp<int64_t>(facts[2].integer, 0, now_ms);
+        // An entry that XNACK has released is idle for -1 ms, and anyone may claim it.
+        const int64_t at_ms = facts[2].integer < 0 ? 0 : now_ms - std::min(facts[2].integer, now_ms);
         HENGE_RETURN_IF_ERROR(parts_.Add(
             kStreamPending, {group, facts[1].text, id, absl::StrCat(at_ms), absl::StrCat(facts[3].integer)}));
       }

@@ -220,8 +220,13 @@ absl::Status EnterBucketOfFile(Context& context, ImportRun& run, const ImportRec
 
 // The first command makes a database, and needs no admin for it. Its node may hear of that before the endpoint does.
 absl::Status EnterDatabase(Context& context, const Client& client, ImportRun& run, int number) {
-  const auto until = std::chrono::steady_clock::now() + context.flags().timeout;
-  HENGE_RETURN_IF_ERROR(Redis(client, {.database = number}).Execute({"WATCH", "any"}).status);
+  Patience patience(context.flags().timeout, /*awaits_owners=*/true);
+  absl::Status used;
+  do {
+    used = Redis(client, {.database = number, .timeout = patience.timeout()}).Execute({"WATCH", "any"}).status;
+  } while (patience.Extend(used));
+  HENGE_RETURN_IF_ERROR(used);
+  const auto until = std::chrono::steady_clock::now() + patience.timeout();
   do {
     HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
     if (const Bucket* bucket = FindDatabase(ring.state(), number); bucket != nullptr) {

@@ -74,7 +74,9 @@ bool ImportRun::Add(uint64_t line, ImportRecord record) {
     misuse_ = MergeWithoutContext(line);
     return false;
   }
-  auto item = std::make_shared<Item>(Item{.line = line, .record = std::move(record), .patience = Patience(timeout_)});
+  // Where owners have no stand-ins, or have answered before, they are more likely busy than gone.
+  const Patience patience(timeout_, /*awaits_owners=*/typed_ || figures().written > 0);
+  auto item = std::make_shared<Item>(Item{.line = line, .record = std::move(record), .patience = patience});
   item->bytes = item->record.key.size() + ValueBytes(item->record);
   item->weight = item->bytes;
   if (item->record.collection.has_value()) {
@@ -170,9 +172,9 @@ void ImportRun::Read(const ItemPtr& item) {
   const CallOptions options = WithPartOfTime(OptionsOf(*item), sloppy_ ? parts : 1);
   client_.GetAsync(item->record.key, options, [this, item](absl::StatusOr<ReadResult> read) {
     if (read.ok()) return OnRead(item, *std::move(read));
-    if (!sloppy_ && item->patience.Extend(read.status())) return Read(item);
+    if (sloppy_ && absl::IsUnavailable(read.status())) owners_missing_ = true;
+    if (!(sloppy_ && owners_missing_) && item->patience.Extend(read.status())) return Read(item);
     if (!sloppy_ || !IsOutOfReach(read.status())) return End(item, read.status());
-    if (absl::IsUnavailable(read.status())) owners_missing_ = true;
     ReadOneOwner(item);
   });
 }

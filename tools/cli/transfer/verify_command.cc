@@ -1,4 +1,4 @@
-// verify: compares the cluster with a file, key by key and byte for byte.
+// verify: compares the cluster with a file, key by key.
 #include <CLI/App.hpp>
 #include <memory>
 #include <mutex>

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "core/base/status_macros.h"
+#include "redis/model/types/hyperloglog.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/transfer/collection_reader.h"
 #include "tools/cli/transfer/rules/record_fit.h"
@@ -32,6 +33,15 @@ std::vector<std::string> LeaveOutExpired(const ImportRecord& wanted, std::vector
       held->erase(std::ranges::find(*held, value));
   }
   return live;
+}
+
+// After the same commands, the HyperLogLogs of Redis and Henge may differ in their encodings and cached counts.
+bool IsSameValue(const std::string& held, const std::string& wanted) {
+  if (held == wanted) return true;
+  HyperLogLog ours;
+  HyperLogLog theirs;
+  if (!ours.Merge(held) || !theirs.Merge(wanted) || ours.Count() != theirs.Count()) return false;
+  return ours.Merge(wanted) && ours.Count() == theirs.Count();
 }
 
 bool IsOfOtherType(const absl::Status& status) { return absl::StrContains(status.message(), "WRONGTYPE"); }
@@ -69,7 +79,8 @@ bool VerifyRun::Add(uint64_t line, ImportRecord record) {
     ++in_flight_;
     pace_.Begin(bytes);
   }
-  Read(std::make_shared<Item>(Item{line, std::move(record), Patience(timeout_), bytes, SendPace::Clock::now()}));
+  Read(std::make_shared<Item>(Item{line, std::move(record), Patience(timeout_, /*awaits_owners=*/figures().equal > 0),
+                                   bytes, SendPace::Clock::now()}));
   return true;
 }
 
@@ -119,7 +130,7 @@ void VerifyRun::AddPart(uint64_t line, const ImportRecord& record) {
   if (record.begins_key()) wanted_ = {};
   wanted_.Add(*record.collection);
   if (!record.ends_key()) return;
-  Item item{line, record, Patience(timeout_)};
+  Item item{line, record, Patience(timeout_, /*awaits_owners=*/figures().equal > 0)};
   const CommandCaller call = [&](const std::vector<std::string>& command) {
     while (true) {
       const Redis redis(client_, {.bucket = options_.bucket, .timeout = item.patience.timeout()});
@@ -199,7 +210,7 @@ void VerifyRun::Judge(const Item& item, absl::StatusOr<ReadResult>& read) {
   }
   std::sort(wanted.begin(), wanted.end());
   std::sort(read->values.begin(), read->values.end());
-  if (read->values != wanted) {
+  if (!std::ranges::equal(read->values, wanted, IsSameValue)) {
     ++figures_.different;
     if (read->values.size() == wanted.size()) return Complain(item, kKeyDiffers);
     return Complain(

@@ -10,8 +10,9 @@
 namespace henge::cli {
 namespace {
 
-// For its version and its places in the indexes, beside its own bytes.
-constexpr uint64_t kHeldMemberBytes = 80;
+// For its version and its places in the indexes, beside its own bytes. A score or a position takes more.
+constexpr uint64_t kHeldMemberBytes = 76;
+constexpr uint64_t kHeldRankBytes = 22;
 
 absl::Status CheckFitsCache(const ImportRecord& record, uint64_t key_bytes, const CacheSettings& cache) {
   uint64_t bytes_max = std::min<uint64_t>(cache.bytes_max, kTypedValueBytesMax);
@@ -45,7 +46,9 @@ absl::Status CheckRecordShape(const ImportRecord& record, const std::string& buc
 uint64_t HeldBytes(const ImportRecord& record) {
   uint64_t bytes = ValueBytes(record);
   if (record.collection.has_value()) {
-    for (const auto& rows : record.collection->sections) bytes += kHeldMemberBytes * rows.size();
+    const CollectionPart& part = *record.collection;
+    const uint64_t each = kHeldMemberBytes + (part.type == "hash" || part.type == "set" ? 0 : kHeldRankBytes);
+    for (const auto& rows : part.sections) bytes += each * rows.size();
   }
   return bytes;
 }

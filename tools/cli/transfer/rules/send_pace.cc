@@ -24,7 +24,8 @@ void SendPace::End(uint64_t bytes, Clock::time_point begun, Clock::time_point no
 }
 
 bool Patience::Extend(const absl::Status& status) {
-  if (!absl::IsDeadlineExceeded(status) || repeats_ == kRepeatsMax) return false;
+  const bool is_late = absl::IsDeadlineExceeded(status) || (awaits_owners_ && absl::IsUnavailable(status));
+  if (!is_late || repeats_ == kRepeatsMax) return false;
   ++repeats_;
   timeout_ *= 2;
   return true;

@@ -42,7 +42,8 @@ class Patience {
  public:
   static constexpr int kRepeatsMax = 3;
 
-  explicit Patience(std::chrono::milliseconds timeout) : timeout_(timeout) {}
+  // A node says UNAVAILABLE of owners that are late, and of those that are gone. With `awaits_owners` that counts, too.
+  Patience(std::chrono::milliseconds timeout, bool awaits_owners) : timeout_(timeout), awaits_owners_(awaits_owners) {}
 
   std::chrono::milliseconds timeout() const { return timeout_; }
   // Whether to repeat a request that has ended so.
@@ -50,6 +51,7 @@ class Patience {
 
  private:
   std::chrono::milliseconds timeout_;
+  bool awaits_owners_;
   int repeats_ = 0;
 };
 
