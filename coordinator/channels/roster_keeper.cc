@@ -9,6 +9,13 @@ RosterKeeper::RosterKeeper(Host host, ChannelHub& hub, Executor& loop)
   hub_.ServeRosters([this](const std::string& question) { return Answer(question); });
 }
 
+void RosterKeeper::Restore(const std::string& saved) {
+  const RosterNote note = RosterNote::Decode(saved).value_or(RosterNote{});
+  if (!note.roster.has_value()) return;
+  roster_ = *note.roster;
+  stamp_ = note.stamp;
+}
+
 void RosterKeeper::Read(const std::set<MemberId>& members, ChannelHub::Done<Census> done) {
   Exchange(Note(/*with_roster=*/false), members, std::move(done));
 }

@@ -1,4 +1,4 @@
-// A member's copy of the slot roster, in memory. The members compare their copies whenever a client needs one, and that
+// A member's copy of the slot roster. The members compare their copies whenever a client needs one, and that
 // with the greatest stamp wins.
 //
 // Owned by the Redis port, and outlives the loop; control loop only.
@@ -33,6 +33,9 @@ class RosterKeeper {
   RosterKeeper& operator=(const RosterKeeper&) = delete;
 
   const SlotRoster& roster() const { return roster_; }
+  // For the member's next process, which passes it to Restore() before any other call.
+  std::string Save() const { return Note(/*with_roster=*/true); }
+  void Restore(const std::string& saved);
   // These need release level 5. At `done`, roster() is the newest of `members`, so a concurrent change may have won.
   void Read(const std::set<MemberId>& members, ChannelHub::Done<Census> done);
   void Write(SlotRoster roster, const std::set<MemberId>& members, ChannelHub::Done<Census> done);

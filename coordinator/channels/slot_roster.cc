@@ -7,6 +7,8 @@ namespace henge {
 namespace {
 
 constexpr uint8_t kRosterNoteVersion = 1;
+// Clients choose the names. The clients of further libraries get the common listers.
+constexpr size_t kAudiencesMax = 32;
 
 // It doesn't look at the ring, so that nodes with different rings agree.
 void DealOutUnlistedSlots(SlotsOfMembers* listers) {
@@ -57,6 +59,45 @@ SlotsOfMembers SlotRoster::Listers(const PortRuns& runs) const {
   SlotsOfMembers listers = std::move(by_seniority.begin()->second);
   DealOutUnlistedSlots(&listers);
   return listers;
+}
+
+SlotsOfMembers SlotRoster::ListersFor(const Audience& audience, const PortRuns& runs) const {
+  PortRuns known = runs;
+  std::erase_if(known, [&audience](const auto& one) { return std::ranges::count(audience.known, one.first) == 0; });
+  if (known.empty()) return Listers(runs);
+  SlotsOfMembers listers = Listers(known);
+  if (!listers.empty()) return listers;
+  // They have returned, and no client has asked for a map since.
+  for (const auto& [member, run] : known) listers.try_emplace(member);
+  DealOutUnlistedSlots(&listers);
+  return listers;
+}
+
+bool SlotRoster::HasLostAllListers(const PortRuns& runs) const {
+  const auto still_lists = [&runs](const Entry& entry) {
+    return entry.listed.any() && runs.contains(entry.member) && runs.at(entry.member) == entry.run;
+  };
+  return !entries.empty() && std::ranges::none_of(entries, still_lists);
+}
+
+void SlotRoster::NoteAudience(const std::string& library, bool forgets, const SlotsOfMembers& map) {
+  std::vector<MemberId> all;
+  for (const auto& [member, slots] : map) all.push_back(member);
+  const auto audience = std::ranges::find(audiences, library, &Audience::library);
+  if (audience == audiences.end()) {
+    if (audiences.size() < kAudiencesMax) audiences.push_back({library, forgets, all, all});
+    return;
+  }
+  const auto in_map = [&map](std::vector<MemberId> members) {
+    std::erase_if(members, [&map](MemberId member) { return !map.contains(member); });
+    return members;
+  };
+  if (forgets) audience->forgets = true;
+  audience->known = in_map(audience->known);
+  // No node is in all of their maps. An old node is missing only from those of its absences, and a newcomer from all
+  // before its join, too.
+  if (audience->known.empty()) audience->known = in_map(audience->first);
+  if (audience->known.empty() || audience->forgets) audience->known = std::move(all);
 }
 
 SlotSet SlotRoster::SlotsEverOf(MemberId member) const {

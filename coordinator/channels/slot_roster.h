@@ -44,17 +44,35 @@ struct SlotRoster {
     static auto Fields(auto& m) { return field::List(m.member, field::Fixed(m.run), m.rank, m.listed, m.ever); }
   };
 
+  // The clients of one library. Their maps may lack the listers, after those have all been away.
+  struct Audience {
+    std::string library;               // empty for the clients that name none
+    bool forgets = false;              // they drop a node whose connection breaks
+    std::vector<MemberId> first = {};  // the nodes of their first map
+    std::vector<MemberId> known = {};  // those that may list for them
+
+    bool operator==(const Audience&) const = default;
+    static auto Fields(auto& m) { return field::List(m.library, m.forgets, m.first, m.known); }
+  };
+
   std::vector<Entry> entries = {};
-  bool lasting = false;  // a client library has got a map, which it may keep without any connection
+  bool lasting = false;  // some client may have a map, but no connection
+  std::vector<Audience> audiences = {};
 
   // Gives each slot to one of the listers. Empty if the last map has none of `runs`.
   SlotsOfMembers Listers(const PortRuns& runs) const;
+  // The same among the nodes that `audience` knows, if any is in reach.
+  SlotsOfMembers ListersFor(const Audience& audience, const PortRuns& runs) const;
+  // Whether each lister has restarted or is out of reach, which has ended its connections.
+  bool HasLostAllListers(const PortRuns& runs) const;
   SlotSet SlotsEverOf(MemberId member) const;
   // Before a client gets `map`. It has all slots, and only members of `runs` that have some.
   void Announce(const SlotsOfMembers& map, const PortRuns& runs);
+  // After that, for each library whose clients get it.
+  void NoteAudience(const std::string& library, bool forgets, const SlotsOfMembers& map);
 
   bool operator==(const SlotRoster&) const = default;
-  static auto Fields(auto& m) { return field::List(m.entries, m.lasting); }
+  static auto Fields(auto& m) { return field::List(m.entries, m.lasting, m.audiences); }
 };
 
 struct RosterStamp {

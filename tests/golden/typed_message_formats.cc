@@ -185,7 +185,8 @@ std::string Subscribers() { return ChannelAnswer{.quiet = true, .counts = {300},
 
 std::string NoteOfRoster() {
   const SlotRoster::Entry entry{MemberId(2), 9, 1, SlotSet(0b110), SlotSet(0b111)};
-  return RosterNote{9, true, {300, 7}, SlotRoster{{entry}, true}}.Encode();
+  const SlotRoster::Audience audience{"a", true, {MemberId(1), MemberId(2)}, {MemberId(2)}};
+  return RosterNote{9, true, {300, 7}, SlotRoster{{entry}, true, {audience}}}.Encode();
 }
 
 std::string NoteOfSentinel() {

@@ -1,6 +1,7 @@
 // The settings of one connection. A plain value of its session; RESET makes a new one.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -86,6 +87,8 @@ struct ClientTracking {
 
 enum class ReplyMode : uint8_t { kOn, kOff, kSkipNext };
 
+inline constexpr size_t kBaseLibraryBytesMax = 32;
+
 struct ClientState {
   RespVersion protocol = RespVersion::kTwo;
   int database = 0;
@@ -94,6 +97,7 @@ struct ClientState {
   std::string library_version;
   bool no_evict = false;
   bool no_touch = false;
+  bool has_seen_role = false;  // in INFO
   std::optional<OpenTransaction> transaction;
   std::shared_ptr<const SlotShare> scanned;  // at the cluster port: what its last SCAN from cursor 0 has covered
   ClientWatches watched;
@@ -102,6 +106,8 @@ struct ClientState {
   std::shared_ptr<Mailbox> monitor;  // null without MONITOR
   InvalidKeys redirected;            // from other connections
 
+  // Frameworks add their own names in brackets, but not on all connections.
+  std::string base_library() const { return library.substr(0, std::min(library.find('('), kBaseLibraryBytesMax)); }
   // Its client takes each reply for a message.
   bool only_listens() const { return protocol == RespVersion::kTwo && subscriptions.any(); }
 };

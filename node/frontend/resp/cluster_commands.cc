@@ -109,7 +109,11 @@ void WriteClusterInfo(ReplyWriter& out, const ShownSlots& map) {
 
 MapReader ReaderOfMap(RespSession& session) {
   const int own_connections = session.at_cluster_port() && session.state().scanned == nullptr ? 1 : 0;
-  return {.is_library = !session.state().library.empty(),
+  const ClientState& state = session.state();
+  // Older releases of ioredis and Lettuce name no library, but the connection that fetches maps.
+  return {.library = state.base_library(),
+          .is_library = !state.library.empty() || !state.name.empty(),
+          .forgets = state.name.find("-cluster(refresher)") != std::string::npos,
           .is_alone = session.port().slots.connections() == own_connections};
 }
 
@@ -140,7 +144,7 @@ void AddSlotOfTag(const SlotMap& map, std::string_view pattern, SlotShare* share
 // The slots that the running command about all keys covers.
 std::shared_ptr<const SlotShare> ChooseShare(RespSession& session, const SlotMap& map, const CommandWords& words) {
   const std::string_view name = session.command()->spec.name;
-  auto share = std::make_shared<SlotShare>(map.own);
+  auto share = std::make_shared<SlotShare>(map.ShareFor(session.state().base_library()));
   // For these it does no harm if several nodes cover a slot.
   if (name.starts_with("flush") || name == "randomkey") share->slots = map.ever;
   if (name == "keys") AddSlotOfTag(map, words[1], share.get());
@@ -300,7 +304,7 @@ void AwaitSlotMap(RespSession& session, SlotMapStep then, std::optional<MapReade
   auto found = [&service = session.port().service, done = std::move(done)](SlotMapPtr map) mutable {
     done(std::move(map), service.Check().ok());
   };
-  session.port().slots.Find(std::move(found), reader);
+  session.port().slots.Find(std::move(found), std::move(reader));
 }
 
 void AnswerForOwnSlots(RespSession& session, CommandWords& words) {

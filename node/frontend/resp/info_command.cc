@@ -25,6 +25,7 @@ struct InfoPage {
   const SiteReport& sites;        // empty unless the client wants that section
   const SlotMap* slots;           // null unless the client wants the keys of this node's slots
   const ClusterSummary& members;  // empty if no wanted section covers the cluster
+  const CommandWords& words;
   PortContext& port = session.port();
   const RingPtr ring = port.node.ring();
   const PortStats::Report stats = port.stats.Read();
@@ -108,7 +109,8 @@ void InfoOfStats(InfoPage& page) {
 }
 
 void InfoOfReplication(InfoPage& page) {
-  const std::optional<HostPort> master = ShownMaster(page.session);
+  const std::optional<HostPort> master = ShownMaster(page.session, page.words);
+  page.session.state().has_seen_role = true;
   page.Add("role", master.has_value() ? "slave" : "master");
   if (master.has_value()) {
     page.Add("master_host", master->host);
@@ -190,7 +192,8 @@ void InfoOfSites(InfoPage& page) {
 
 // An estimate from the keys of all members, since this node may list slots of which it has no copy. None if it is 0.
 std::optional<uint64_t> KeysOfOwnSlots(const InfoPage& page, const Bucket& bucket) {
-  const uint64_t live = page.slots->own.PartOf(KeysOfDatabase(page.members, *page.ring, bucket).value_or(0));
+  const SlotShare& share = page.slots->ShareFor(page.session.state().base_library());
+  const uint64_t live = share.PartOf(KeysOfDatabase(page.members, *page.ring, bucket).value_or(0));
   if (live == 0) return std::nullopt;
   return live;
 }
@@ -251,7 +254,7 @@ struct InfoCall {
 
 void CollectInfoOfNode(RespSession& session, InfoCall call) {
   auto write = [call = std::move(call)](RespSession& caller, const NodeFigures& figures) {
-    InfoPage page{caller, figures, call.sites, call.slots.get(), call.members};
+    InfoPage page{caller, figures, call.sites, call.slots.get(), call.members, call.words};
     for (const InfoSection& section : kInfoSections) {
       if (!IsAskedFor(section, call.words)) continue;
       absl::StrAppend(&page.text, page.text.empty() ? "" : "\r\n", "# ", section.title, "\r\n");

@@ -41,6 +41,7 @@ struct RespOptions {
   size_t command_bytes_max = kLongJobBytesMax;
   size_t large_commands_bytes_max = 0;  // of all connections together
   NodeSigns signs = {};
+  MetaStore* notes = nullptr;  // null: the slot roster doesn't outlast the process
 };
 
 // The values that CONFIG SET has given to settings without an effect.
@@ -74,7 +75,7 @@ struct PortContext {
   ScriptCache scripts = {};
   InertSettings settings = {};
   KeyService service{node, clock, options.signs};
-  SlotDirectory slots{node, clock, options.endpoint, options.run_id};
+  SlotDirectory slots{node, clock, options.endpoint, options.run_id, options.notes};
   SentinelWatch sentinel{node, clock, service, options.endpoint.plain, options.sentinel_names};
   SlowLog slow_log = {};
   Monitors monitors = {};

@@ -46,10 +46,11 @@ std::string_view KeyOfEvent(const ChannelMessage& event) {
 }
 
 // Whoever follows one key or one hash tag may have subscribed only at the node that its map names.
-bool IsEventOfNode(const SlotMap& map, const ChannelMessage& event, const std::optional<std::string>& pattern) {
+bool IsEventOfNode(const SlotMap& map, const ClientState& client, const ChannelMessage& event,
+                   const std::optional<std::string>& pattern) {
   const bool is_aimed =
       event.channel.starts_with("__keyspace@") && (!pattern.has_value() || HashTag(*pattern) != *pattern);
-  return (is_aimed ? map.ever : map.own.slots)[PartitionOf(KeyOfEvent(event)).value()];
+  return (is_aimed ? map.ever : map.ShareFor(client.base_library()).slots)[PartitionOf(KeyOfEvent(event)).value()];
 }
 
 // At the cluster port it leaves out the key events of other nodes' slots, and without `slots` it ends before the first.
@@ -63,7 +64,8 @@ void WriteLetters(RespSession& session, const SlotMapPtr& slots) {
   ReplyWriter out = session.push();
   for (const auto& [message, pattern] : *letters) {
     if (message->database >= 0 && !session.MayRead(message->database)) continue;
-    if (message->database >= 0 && slots != nullptr && !IsEventOfNode(*slots, *message, pattern)) continue;
+    if (message->database >= 0 && slots != nullptr && !IsEventOfNode(*slots, session.state(), *message, pattern))
+      continue;
     out.Push(pattern.has_value() ? 4 : 3);
     if (pattern.has_value()) {
       out.Bulk("pmessage");

@@ -182,7 +182,7 @@ void AnswerForOwnSlots(RespSession& session, CommandWords& words);
 
 // Clients that a sentinel has sent to a replica refuse a node that calls itself a master, and others refuse to write to
 // a replica. So only the former get a master's address here, which ROLE and INFO then show.
-std::optional<HostPort> ShownMaster(RespSession& session);
+std::optional<HostPort> ShownMaster(RespSession& session, const CommandWords& words);
 // A guest has no token, but resp_sentinel_public lets it find the nodes. IsOpenToGuest() is false for anybody else.
 bool IsSentinelGuest(RespSession& session);
 bool IsOpenToGuest(RespSession& session, const PortCall& call);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include "core/base/text.h"
 #include "node/frontend/resp/resp_session.h"
 #include "platform/net/host_port.h"
 #include "redis/arguments.h"
@@ -14,14 +15,42 @@ namespace {
 // Of a connection without a token.
 constexpr size_t kGuestSubscriptionsMax = 32;
 constexpr size_t kGuestNameBytesMax = 64;
-constexpr size_t kReaderLibraryBytesMax = 32;
 
-// A client comes to a replica by a new connection, so only its host and its library tell who it is. Frameworks add
-// their own names in brackets, but not on all connections.
-std::string ReaderOf(RespSession& session) {
-  const std::string& library = session.state().library;
-  return absl::StrCat(SplitHostPort(session.facts().remote).host, " ",
-                      library.substr(0, std::min(library.find('('), kReaderLibraryBytesMax)));
+// How a library asks a sentinel for replicas, and then checks the role of one, in its own spelling. None of these minds
+// the role of a server that it was given directly. Others, such as Lettuce's MasterReplica, would stop writing.
+struct RoleCheck {
+  std::string_view library;
+  std::string_view command;
+  std::string_view question = {};  // empty: any
+};
+constexpr RoleCheck kRoleChecks[] = {
+    {"ioredis", "info"},
+    {"iovalkey", "info"},
+    {"rueidis", "ROLE"},
+    {"valkey", "ROLE"},
+    {"predis", "ROLE"},
+    {"redis-rs", "ROLE"},
+    {"redis-rb", "ROLE"},
+    {"redis-client", "ROLE"},
+    {"", "info", "sentinel slaves"},    // older releases of ioredis
+    {"", "ROLE", "SENTINEL replicas"},  // Ruby's clients
+};
+
+// A client comes to a replica by a new connection, so only its host and its library tell who it is.
+std::string ReaderOf(RespSession& session, std::string_view command) {
+  return absl::StrCat(SplitHostPort(session.facts().remote).host, " ", session.state().base_library(), " ",
+                      AbslText(command));
+}
+
+// Empty if the client that asks for replicas with `words` is not known to check their role.
+std::string CheckingReaderOf(RespSession& session, const CommandWords& words) {
+  const std::string library = session.state().base_library();
+  const std::string question = absl::StrCat(words[0], " ", words[1]);
+  for (const RoleCheck& check : kRoleChecks) {
+    if (check.library != library) continue;
+    if (check.question.empty() || check.question == question) return ReaderOf(session, check.command);
+  }
+  return "";
 }
 
 bool MayGuestSubscribe(RespSession& session, ChannelKind kind, const CommandWords& words) {
@@ -123,7 +152,7 @@ void WriteSentinelQuorum(SentinelView& view) {
 template <void (*kWrite)(SentinelView&), bool kSendsToReplicas = false>
 void AnswerAsSentinel(RespSession& session, CommandWords& words) {
   std::string name = words.size() > 2 ? std::move(words[2]) : "";
-  std::string reader = kSendsToReplicas ? ReaderOf(session) : "";
+  std::string reader = kSendsToReplicas ? CheckingReaderOf(session, words) : "";
   auto done = session.Await<SentinelRoles>([name](RespSession& caller, const SentinelRoles& roles) {
     SentinelView view{caller, roles, name};
     kWrite(view);
@@ -163,10 +192,12 @@ constexpr PortCommand kSentinelRows[] = {
 
 }  // namespace
 
-std::optional<HostPort> ShownMaster(RespSession& session) {
-  if (session.at_cluster_port()) return std::nullopt;
-  const std::optional<std::string> master = session.port().sentinel.MasterShownTo(ReaderOf(session));
-  if (!master.has_value()) return std::nullopt;
+std::optional<HostPort> ShownMaster(RespSession& session, const CommandWords& words) {
+  // The check is part of a library's handshake. A later question is the application's own.
+  if (session.at_cluster_port() || words.size() > 1 || session.state().has_seen_role) return std::nullopt;
+  const std::optional<std::string> master = session.port().sentinel.MasterShownTo(ReaderOf(session, words[0]));
+  // If the nodes advertise one load balancer, a client that was sent to the master may have come here.
+  if (!master.has_value() || *master == session.port().options.endpoint.plain) return std::nullopt;
   return SplitHostPort(*master);
 }
 

@@ -23,9 +23,9 @@ void AnswerLastSave(RespSession& session, CommandWords&) {
   session.reply().Integer(session.port().clock.WallNow().time_since_epoch() / std::chrono::seconds(1));
 }
 
-void AnswerRole(RespSession& session, CommandWords&) {
+void AnswerRole(RespSession& session, CommandWords& words) {
   ReplyWriter out = session.reply();
-  if (const std::optional<HostPort> master = ShownMaster(session)) {
+  if (const std::optional<HostPort> master = ShownMaster(session, words)) {
     out.Array(5);
     out.Bulk("slave");
     out.Bulk(master->host);

@@ -13,6 +13,7 @@ namespace {
 constexpr Duration kSlotMapLife = std::chrono::milliseconds(250);
 // For one search. Nodes that reach different members could undo each other's changes for ever.
 constexpr int kRosterWritesMax = 3;
+constexpr char kSlotRosterNote[] = "slot-roster";
 
 // `members` is a map that is not empty.
 template <class Members>
@@ -41,29 +42,55 @@ SlotsOfMembers SlotsOfMasters(const SlotMap& map) {
   return slots;
 }
 
+bool IsMapOfMinority(const SlotMap& map) { return 2 * map.addresses.size() < map.ring->state().members.size(); }
+
 // The listers may well be serving the clients of the other side, whose maps must not lose them.
 bool IsCutOffFromListers(const SlotMap& map, const SlotRoster& roster) {
   const auto is_lister_in_reach = [&map](const SlotRoster::Entry& entry) {
     return entry.listed.any() && map.masters.contains(entry.member);
   };
-  return 2 * map.addresses.size() < map.ring->state().members.size() && !roster.entries.empty() &&
-         std::ranges::none_of(roster.entries, is_lister_in_reach);
+  return IsMapOfMinority(map) && !roster.entries.empty() && std::ranges::none_of(roster.entries, is_lister_in_reach);
 }
 
-// Clients know only nodes with slots. With few tablets all listers may lack one, so the first then gets the last slot.
-void KeepListerInMap(const SlotsOfMembers& listers, SlotMap* map) {
-  const auto has_slots = [map](const auto& lister) { return !map->masters.at(lister.first).empty(); };
-  if (listers.empty() || std::ranges::any_of(listers, has_slots)) return;
-  constexpr int kLastSlot = kPartitionCount - 1;
-  for (auto& [member, ranges] : map->masters) {
-    if (ranges.empty() || ranges.back().second != kLastSlot) continue;
-    --ranges.back().second;
-    if (ranges.back().first == kLastSlot) ranges.pop_back();
+// Clients know only nodes with slots. With few tablets all listers may lack one, so the first then gets one of the
+// last.
+void KeepListersInMap(const SlotRoster& roster, const PortRuns& runs, SlotMap* map) {
+  int slot = kPartitionCount;
+  const auto keep = [map, &slot](const SlotsOfMembers& listers) {
+    const auto has_slots = [map](const auto& lister) { return !map->masters.at(lister.first).empty(); };
+    if (listers.empty() || std::ranges::any_of(listers, has_slots)) return;
+    --slot;
+    for (auto& [member, ranges] : map->masters) {
+      if (ranges.empty() || ranges.back().second != slot) continue;
+      --ranges.back().second;
+      if (ranges.back().first == slot) ranges.pop_back();
+    }
+    map->masters.at(listers.begin()->first).emplace_back(slot, slot);
+  };
+  keep(roster.Listers(runs));
+  for (const SlotRoster::Audience& audience : roster.audiences) keep(roster.ListersFor(audience, runs));
+}
+
+void TakeSharesOfRoster(const SlotRoster& roster, const PortRuns& runs, MemberId self, SlotMap* map) {
+  if (const SlotsOfMembers listers = roster.Listers(runs); !listers.empty()) {
+    map->own = ShareOfLister(listers, self);
   }
-  map->masters.at(listers.begin()->first).emplace_back(kLastSlot, kLastSlot);
+  map->ever = map->own.slots | roster.SlotsEverOf(self);
+  for (const SlotRoster::Audience& audience : roster.audiences) {
+    const SlotsOfMembers listers = roster.ListersFor(audience, runs);
+    if (listers.empty()) continue;
+    const SlotShare share = ShareOfLister(listers, self);
+    map->ever |= share.slots;
+    map->own_by_library.emplace(audience.library, share);
+  }
 }
 
 }  // namespace
+
+const SlotShare& SlotMap::ShareFor(const std::string& library) const {
+  const auto found = own_by_library.find(library);
+  return found == own_by_library.end() ? own : found->second;
+}
 
 SlotMap MakeSlotMap(RingPtr ring, MemberId self, RespAddresses addresses) {
   SlotMap map{std::move(ring), std::move(addresses)};
@@ -94,22 +121,25 @@ std::string ClusterNodeId(const ClusterState& state, MemberId member) {
                       absl::Hex(state.origin().value(), absl::kZeroPad16));
 }
 
-SlotDirectory::SlotDirectory(Node& node, Clock& clock, RespEndpoint own, std::string_view run_id)
+SlotDirectory::SlotDirectory(Node& node, Clock& clock, RespEndpoint own, std::string_view run_id, MetaStore* notes)
     : node_(node),
       clock_(clock),
       own_(std::move(own)),
+      notes_(notes),
       keeper_({.self = node.self(),
                .run = Hash64(run_id),
                .has_clients = [this] { return connections_ > 0; },
-               .on_change = [this] { Outdate(); }},
-              node.channels(), node.executor(0)) {}
+               .on_change = [this] { NoteNewRoster(); }},
+              node.channels(), node.executor(0)) {
+  if (notes_ == nullptr) return;
+  // If it can't be read, the other members have copies.
+  const std::optional<std::string> saved = notes_->ReadMeta(kSlotRosterNote).value_or(std::nullopt);
+  if (saved.has_value()) keeper_.Restore(*saved);
+}
 
 void SlotDirectory::Find(absl::AnyInvocable<void(SlotMapPtr)> done, std::optional<MapReader> reader) {
-  node_.executor(0).Post([this, reader, done = std::move(done)]() mutable {
-    if (reader.has_value()) {
-      const MapReader others = search_.readers.value_or(*reader);
-      search_.readers = MapReader{others.is_library || reader->is_library, others.is_alone && reader->is_alone};
-    }
+  node_.executor(0).Post([this, reader = std::move(reader), done = std::move(done)]() mutable {
+    if (reader.has_value()) search_.readers.push_back(*std::move(reader));
     search_.waiting.push_back(std::move(done));
     if (search_.waiting.size() > 1) return;
     node_.channels().FindAddresses([this](RespAddresses addresses) {
@@ -133,25 +163,30 @@ void SlotDirectory::ApplyRoster(const RosterKeeper::Census& census) {
   if (census.runs.empty()) return Finish(MapOfRing());
   SlotMap map = *MapOfRing();
   SlotRoster roster = keeper_.roster();
-  const std::optional<MapReader> readers = IsCutOffFromListers(map, roster) ? std::nullopt : search_.readers;
-  if (readers.has_value() && readers->is_alone && !census.others_have_clients && !roster.lasting) roster = {};
-  KeepListerInMap(roster.Listers(census.runs), &map);
-  if (readers.has_value()) {
+  // The first node of a cluster that restarts is alone, but not cut off.
+  if (!IsMapOfMinority(map)) has_met_majority_ = true;
+  const bool announces = !search_.readers.empty() && !(has_met_majority_ && IsCutOffFromListers(map, roster));
+  if (announces && roster.HasLostAllListers(census.runs)) roster.lasting = true;
+  const bool is_unused = !census.others_have_clients && std::ranges::all_of(search_.readers, &MapReader::is_alone);
+  if (announces && is_unused && !roster.lasting) roster = {};
+  KeepListersInMap(roster, census.runs, &map);
+  if (announces) {
     std::erase_if(roster.entries, [&](const SlotRoster::Entry& entry) {
       return entry.rank == 0 && map.ring->state().FindMember(entry.member) == nullptr;
     });
-    roster.Announce(SlotsOfMasters(map), census.runs);
-    if (readers->is_library) roster.lasting = true;
+    const SlotsOfMembers slots = SlotsOfMasters(map);
+    roster.Announce(slots, census.runs);
+    for (const MapReader& reader : search_.readers) {
+      roster.NoteAudience(reader.library, reader.forgets, slots);
+      if (reader.is_library) roster.lasting = true;
+    }
   }
   if (roster != keeper_.roster() && search_.writes < kRosterWritesMax) {
     ++search_.writes;
     return keeper_.Write(std::move(roster), MastersOf(map),
                          [this](const RosterKeeper::Census& later) { ApplyRoster(later); });
   }
-  if (const SlotsOfMembers listers = keeper_.roster().Listers(census.runs); !listers.empty()) {
-    map.own = ShareOfLister(listers, node_.self());
-    map.ever = map.own.slots | keeper_.roster().SlotsEverOf(node_.self());
-  }
+  TakeSharesOfRoster(keeper_.roster(), census.runs, node_.self(), &map);
   Finish(std::make_shared<const SlotMap>(std::move(map)));
 }
 
@@ -184,7 +219,10 @@ void SlotDirectory::Finish(const SlotMapPtr& map) {
   for (auto& done : ended.waiting) done(map);
 }
 
-void SlotDirectory::Outdate() {
+void SlotDirectory::NoteNewRoster() {
+  // No client waits for the disk: the note matters only if all members restart together.
+  if (notes_ != nullptr)
+    notes_->CommitMeta(kSlotRosterNote, keeper_.Save(), node_.executor(0), [](const absl::Status&) {});
   const std::lock_guard lock(mutex_);
   found_at_ = clock_.Now() - kSlotMapLife;
 }

@@ -18,6 +18,7 @@
 #include "coordinator/channels/channel_hub.h"
 #include "coordinator/channels/roster_keeper.h"
 #include "core/model/ring/slot_share.h"
+#include "core/runtime/meta_store.h"
 #include "node/shards/node.h"
 
 namespace henge {
@@ -33,8 +34,11 @@ struct SlotMap {
   bool has_cluster_ports = false;
   // What this node lists. Over the nodes of a client's map, of any age, each slot comes once.
   SlotShare own = {};
+  std::map<std::string, SlotShare> own_by_library = {};  // in its place, for the libraries that have got a map
   // With the slots that some client may take for this node's.
   SlotSet ever = {};
+
+  const SlotShare& ShareFor(const std::string& library) const;
 };
 using SlotMapPtr = std::shared_ptr<const SlotMap>;
 
@@ -46,14 +50,17 @@ std::string ClusterNodeId(const ClusterState& state, MemberId member);
 
 // A client that is to get a map.
 struct MapReader {
-  bool is_library = false;
-  bool is_alone = false;  // no connection to this node's cluster port may rely on an older map
+  std::string library;
+  bool is_library = false;  // it may be one without a name
+  bool forgets = false;     // as in SlotRoster::Audience
+  bool is_alone = false;    // no connection to this node's cluster port may rely on an older map
 };
 
 // Asks the members for their addresses and the roster, and keeps the last map. Owned by the PortContext; thread-safe.
 class SlotDirectory {
  public:
-  SlotDirectory(Node& node, Clock& clock, RespEndpoint own, std::string_view run_id);
+  // It reads the roster from `notes`, which blocks. They may be null, and outlive the loop.
+  SlotDirectory(Node& node, Clock& clock, RespEndpoint own, std::string_view run_id, MetaStore* notes);
 
   // `done` runs on the control loop. With a `reader`, the members have the map in their rosters by then.
   void Find(absl::AnyInvocable<void(SlotMapPtr)> done, std::optional<MapReader> reader = std::nullopt);
@@ -70,7 +77,7 @@ class SlotDirectory {
   // All who ask while the members are being asked share the result.
   struct Search {
     std::vector<absl::AnyInvocable<void(SlotMapPtr)>> waiting = {};
-    std::optional<MapReader> readers = {};
+    std::vector<MapReader> readers = {};
     RespAddresses addresses = {};
     int writes = 0;
   };
@@ -79,17 +86,19 @@ class SlotDirectory {
   void ApplyRoster(const RosterKeeper::Census& census);
   const SlotMapPtr& MapOfRing();
   void Finish(const SlotMapPtr& map);
-  void Outdate();
+  void NoteNewRoster();
 
   Node& node_;
   Clock& clock_;
   const RespEndpoint own_;
+  MetaStore* const notes_;
   std::atomic<int> connections_ = 0;
 
   // Control loop only.
   RosterKeeper keeper_;
   Search search_;
-  SlotMapPtr of_ring_;  // without regard to the roster
+  bool has_met_majority_ = false;  // since the start
+  SlotMapPtr of_ring_;             // without regard to the roster
 
   mutable std::mutex mutex_;
   // Protected by mutex_. Only the control loop changes them.

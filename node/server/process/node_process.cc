@@ -307,6 +307,7 @@ void NodeProcess::Impl::MakeServers() {
     RespOptions options = RespOptionsOf(config_, ports_.resp->descriptor_bound(), security_.client_tls_server());
     options.signs = {.connected = [this](MemberId member) { return hub_->IsConnected(member); },
                      .service = [this] { return signals_.service(); }};
+    options.notes = engine_.get();
     resp_ = std::make_unique<RespServer>(std::move(options), std::move(ports_.resp), *node_, clock_, unread_, threads_);
     if (ports_.resp_cluster != nullptr) resp_->AddClusterPort(std::move(ports_.resp_cluster));
   }

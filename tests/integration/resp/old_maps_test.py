@@ -11,6 +11,8 @@ SlotMap = dict[int, set[int]]  # by the node's number
 
 
 class OldMapsTest(PortTest):
+    library = "test"  # that the connections name
+
     def begin(self, flags: str) -> None:
         settings = ("--shards", "1", "--resp-cluster-listen", "127.0.0.1:0")
         self.nodes = self.enterContext(Nodes(self.new_folder(), settings, size=3))
@@ -25,18 +27,19 @@ class OldMapsTest(PortTest):
     def fill(self, client: Client) -> None:
         self.assertEqual(set(client.lines(*(f"SET {key} 1" for key in KEYS))), {"+OK"})
 
-    def fetch(self, node: int, library: bool = True) -> SlotMap:
+    def fetch(self, node: int, library: str | None = None) -> SlotMap:
         slots: SlotMap = {}
         with contextlib.closing(Client(self.nodes.resp_port(node))) as client:
-            if library:
-                client("CLIENT", "SETINFO", "lib-name", "test")
+            client("CLIENT", "SETINFO", "lib-name", library or self.library)
             for first, last, master in client("CLUSTER", "SLOTS"):
                 slots.setdefault(int(master[2][:8], 16) - 1, set()).update(range(first, last + 1))
         self.assertEqual(sum(map(len, slots.values())), 16384)
         return slots
 
     def master(self, node: int) -> Client:
-        return self.enterContext(contextlib.closing(Client(self.nodes.port(node, "resp_cluster"))))
+        client = self.enterContext(contextlib.closing(Client(self.nodes.port(node, "resp_cluster"))))
+        client("CLIENT", "SETINFO", "lib-name", self.library)
+        return client
 
     def assert_whole(self, *maps: SlotMap) -> None:
         for slots in maps:
@@ -54,12 +57,12 @@ class OldMapsTest(PortTest):
             for client in clients:
                 client.close()
 
-    def restart(self, node: int, library: bool = True) -> SlotMap:
+    def restart(self, node: int, library: str | None = None) -> SlotMap:
         """Returns the map of the time without it."""
         self.nodes.kill(node)
         without = self.fetch((node + 1) % 3, library)
         self.nodes.bring_back(node)
-        self.await_nodes(0, 1, 2)
+        self.await_nodes(*range(len(self.nodes.nodes)))
         return without
 
 
@@ -88,6 +91,28 @@ class ChangesTest(OldMapsTest):
             maps.append(self.restart(node))
             self.assert_whole(maps[0], *maps[-2:], self.fetch(node))
 
+    def test_an_idle_client_across_a_join_and_a_rolling_restart(self) -> None:
+        self.begin("--placement spread --tablets 16")
+        idle = self.fetch(0)
+        self.nodes.join()
+        self.commit_plan()
+        self.assertEqual(len(self.fetch(0)), 4)
+        for library in "other", self.library:
+            for node in range(3):
+                busy = self.restart(node, library)
+            self.assert_whole(idle, self.fetch(3))
+        self.assert_whole(busy)
+
+    def test_an_idle_client_across_a_restart_of_all_nodes(self) -> None:
+        self.library = ""
+        self.begin("--placement spread")
+        idle = self.restart(2)
+        self.nodes.stop(0, 1, 2)
+        self.nodes.bring_back(0, 1, 2)
+        self.await_nodes(0, 1, 2)
+        self.assert_whole(idle)
+        self.assert_whole(idle, self.fetch(2))
+
     def test_the_only_master_returns(self) -> None:
         self.begin("--placement spread --tablets 1")
         (master,) = self.fetch(0)
@@ -107,8 +132,9 @@ class ChangesTest(OldMapsTest):
 
     def test_a_node_lists_again_once_no_client_can_have_an_old_map(self) -> None:
         self.begin("--placement spread")
+        self.library = ""
         held = self.master(0)
-        self.assert_whole(self.restart(2, library=False), self.fetch(2, library=False))
+        self.assert_whole(self.restart(2), self.fetch(2))
         held.close()
         returned = self.master(2)
         self.until("its share", lambda: returned.lines("CLUSTER SLOTS", "DBSIZE")[1] > 0)

@@ -81,24 +81,31 @@ class OperatorTest(PortTest):
         self.addCleanup(self.nodes.bring_back, 2)
         self.assertEqual(second("EVALSHA", loaded, 0), 7)
 
-    def replicas(self, client: Client) -> set[int]:
-        return {int(one[one.index("port") + 1]) for one in client("SENTINEL", "REPLICAS", "one")}
+    def client_of(self, library: str, node: int = 0) -> Client:
+        client = self.connect(node)
+        client("CLIENT", "SETINFO", "lib-name", library)
+        return client
+
+    def slaves(self, library: str, question: str, *lines: str) -> set[int]:
+        """The ports that call themselves slaves in the reply to the last line, after a question for the replicas."""
+        self.client_of(library).lines(f"{question} one")
+        replies = {self.nodes.resp_port(i): self.client_of(library, i).lines(*lines)[-1] for i in range(3)}
+        return {port for port, reply in replies.items() if reply[0] == "slave" or "role:slave" in reply}
 
     def test_a_node_is_a_replica_only_for_a_client_that_was_sent_to_one(self) -> None:
-        readers = [self.connect(i) for i in range(3)]
-        for reader in readers:
-            reader("CLIENT", "SETINFO", "lib-name", "reader")
-        self.until("two replicas", lambda: len(self.replicas(readers[0])) == 2)
-        master = int(readers[0]("SENTINEL", "get-master-addr-by-name", "one")[1])
-        ports = self.nodes.resp_ports
-        roles = [("master" if port == master else "slave",) * 2 for port in ports]
-
-        def shown() -> list[tuple[str, str]]:
-            self.assertEqual(self.replicas(readers[0]), set(ports) - {master})
-            return [(reader("ROLE")[0], reader.info("replication")["role"]) for reader in readers]
-
-        self.until("the roles", lambda: shown() == roles)
-        self.assertEqual([self.connect(i)("ROLE")[0] for i in range(3)], ["master"] * 3)
+        sentinel = self.connect()
+        self.until("two replicas", lambda: len(sentinel("SENTINEL", "REPLICAS", "one")) == 2)
+        replicas = {int(one[one.index("port") + 1]) for one in sentinel("SENTINEL", "REPLICAS", "one")}
+        master = int(sentinel("SENTINEL", "get-master-addr-by-name", "one")[1])
+        self.assertEqual(replicas, set(self.nodes.resp_ports) - {master})
+        checks = [("ioredis", "sentinel slaves", "info"), ("", "sentinel slaves", "info"),
+                  ("rueidis", "SENTINEL REPLICAS", "ROLE")]
+        self.until("the roles", lambda: all(self.slaves(*check) == replicas for check in checks))
+        for direct in (("", "sentinel slaves", "info replication"), ("", "SENTINEL SLAVES", "INFO"),
+                       ("", "SENTINEL SLAVES", "ROLE"), ("Lettuce", "SENTINEL SLAVES", "ROLE"),
+                       ("SE.Redis", "SENTINEL replicas", "INFO replication"),
+                       ("ioredis", "sentinel slaves", "info", "info")):
+            self.assertEqual(self.slaves(*direct), set(), direct)
 
     def test_sentinels_name_one_living_node_and_announce_the_next(self):
         def named(node):

@@ -88,6 +88,22 @@ TEST_F(SlotRosterScenarioTest, ANodeListsNothingAfterARestartThatNoClientHasSeen
   ExpectListers({MemberId(1), MemberId(2)});
 }
 
+TEST_F(SlotRosterScenarioTest, OneSavedCopyOutlastsARestartOfAllNodes) {
+  scene_.node(3).Kill();
+  scene_.Run(kGossipTime);
+  AnnounceAt(1);
+  const auto saved = present_.at(2)->Save();
+  for (const int number : {1, 2}) scene_.node(number).Kill();
+  scene_.Run(kGossipTime);
+  for (const int number : {1, 2, 3}) {
+    scene_.Start(number);
+    AddKeeper(number);
+  }
+  present_.at(2)->Restore(saved);
+  scene_.Run(kGossipTime);
+  ExpectListers({MemberId(1), MemberId(2)});
+}
+
 TEST_F(SlotRosterScenarioTest, TheLargerSideOfANetworkPartitionKeepsItsListers) {
   scene_.Isolate(3);
   scene_.Run(kGossipTime);

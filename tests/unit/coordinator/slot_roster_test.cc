@@ -71,6 +71,25 @@ TEST(SlotRosterTest, EachClientWithASurvivingNodeGetsEachSlotOnce) {
   }
 }
 
+TEST(SlotRosterTest, AfterAJoinAndARollingRestartEachLibraryKnowsItsLister) {
+  PortRuns runs = ThreePorts();
+  SlotRoster roster;
+  const auto announce = [&] {
+    roster.Announce(MapOf(runs), runs);
+    roster.NoteAudience("keeps", /*forgets=*/false, MapOf(runs));
+    roster.NoteAudience("forgets", /*forgets=*/true, MapOf(runs));
+  };
+  announce();
+  runs[MemberId(4)] = 1;
+  for (const auto& [member, run] : ThreePorts()) {
+    runs.erase(member);
+    announce();
+    runs[member] = run + 1;
+  }
+  EXPECT_TRUE(ShareOfLister(roster.ListersFor(roster.audiences[0], runs), MemberId(1)).slots.all());
+  EXPECT_TRUE(ShareOfLister(roster.ListersFor(roster.audiences[1], runs), MemberId(4)).slots.all());
+}
+
 TEST(SlotRosterTest, ANoteIsReadWholeOrRefused) {
   SlotRoster roster;
   roster.Announce(MapOf(ThreePorts()), ThreePorts());
