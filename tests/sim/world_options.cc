@@ -235,7 +235,8 @@ void UseTypes(SimRandom random, Profile profile, WorldOptions* o) {
               .think_time_mean = o->duration / (30 + random.Below(100))};
   if (profile == Profile::kCaches) o->typed.cache_bytes = 300 + random.Below(2000);
   if (SimRandom hashes = random.Split("hashes"); profile == Profile::kCaches && hashes.OneIn(2)) {
-    o->typed.cached_hashes = static_cast<int>(2 + hashes.Below(4));
+    o->typed.cached_hashes = static_cast<int>(2 + hashes.Below(3));
+    o->typed.think_time_mean /= 4;
     // The least has room for one full hash. In the greatest, a hash is loaded in one step.
     o->typed.cache_bytes = size_t{52'000} << hashes.Below(1 + hashes.Below(5));
   }

@@ -5,10 +5,12 @@
 #include <utility>
 #include <vector>
 
+#include <map>
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/stored_key.h"
+#include "sequencer/cache/cache_holder.h"
 #include "tests/sim/cluster/drawn_tablets.h"
 
 namespace henge::sim {
@@ -22,6 +24,28 @@ constexpr size_t kLoggedBytes = 140;
 constexpr uint32_t kPagesLookedFor = 200;
 
 std::string TagOfLedger(int ledger) { return absl::StrCat("{ledger", ledger, "}"); }
+std::string NameOfCachedHash(int hash, int ledgers) { return absl::StrCat(TagOfLedger(hash % ledgers), "hash", hash); }
+
+// A client sees a wrong page only if its holder takes over before the page is written again. This sees it at once
+// (T64).
+void CompareCachedPages(const TopologyPlace& world, const std::string& name, Violations* violations) {
+  std::map<std::pair<RecordKey, uint64_t>, std::string> copies;
+  for (const auto& machine : world.nodes) {
+    if (!machine->running()) continue;
+    Node& node = machine->node();
+    const RingPtr ring = node.ring();
+    const Bucket* const bucket = ring->state().FindBucket(kTypedBucket);
+    if (bucket == nullptr) continue;
+    const RecordKey key = StoredKey(*bucket, name);
+    HeldCache* const cache = node.shard(node.ShardOfPartition(key.partition)).caches().Of(key.bucket);
+    const CacheEntry* const entry = cache == nullptr ? nullptr : cache->table.Find(key.partition, key.key);
+    if (entry == nullptr || entry->pages() == nullptr) continue;
+    uint32_t next = 0;
+    const std::string pages = entry->pages()->Read(/*since=*/0, &next, SIZE_MAX).Encode();
+    if (copies.try_emplace({key, entry->ballot}, pages).first->second != pages)
+      violations->push_back({"I35", "two holders have different pages under one ballot of " + name});
+  }
+}
 
 }  // namespace
 
@@ -44,8 +68,7 @@ TypedWorkload::TypedWorkload(TypedOptions options, uint64_t seed, TopologyPlace 
   for (int i = 0; options.cache_bytes > 0 && i < options.ledgers; ++i)
     caches_.emplace_back(TagOfLedger(i), /*in_hash=*/false, &counts->hits, violations);
   for (int i = 0; i < options.cached_hashes; ++i)
-    caches_.emplace_back(absl::StrCat(TagOfLedger(i % options.ledgers), "hash", i), /*in_hash=*/true, &counts->hits,
-                         violations);
+    caches_.emplace_back(NameOfCachedHash(i, options.ledgers), /*in_hash=*/true, &counts->hits, violations);
   for (uint64_t i = 0; options.collections && i < 3; ++i) {
     const auto kind = static_cast<CollectionLedger::Kind>((seed + 2 * i) % CollectionLedger::kKinds);
     collections_.emplace_back(TagOfLedger(0), kind, violations);
@@ -234,6 +257,8 @@ TypedStep TypedWorkload::NextStep(User& user) {
   // The first one is never held up by a write, so it meets sequencers that were replaced.
   const uint64_t dice = &user == &users_.front() ? 0 : user.random.Below(10);
   if (!caches_.empty()) {
+    for (int i = 0; i < options_.cached_hashes; ++i)
+      CompareCachedPages(world_, NameOfCachedHash(i, options_.ledgers), violations_);
     CacheLedger& cache = caches_[user.random.Below(caches_.size())];
     if (dice < 6) return cache.Read(user.random.Below(CacheLedger::kKeys));
     // While a member is silent, the flush of a cache with a partition for each slot takes thousands of terms.
