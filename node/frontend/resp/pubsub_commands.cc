@@ -1,6 +1,8 @@
 // Publish and subscribe. The node's ChannelHub has the subscriptions, and reaches the other members.
 #include <chrono>
+#include <functional>
 #include <iterator>
+#include <memory>
 #include <set>
 
 #include "node/frontend/resp/resp_session.h"
@@ -95,6 +97,43 @@ void ConfirmSteps(RespSession& session, ChannelKind kind, const SubscriptionStep
   }
 }
 
+// The names of the running command and of its repetitions in a pipeline, which share one round trip to the members.
+// Each command of a guest has to be checked by itself.
+std::vector<CommandWords> TakeNamesOfCalls(RespSession& session, CommandWords& words) {
+  std::vector<CommandWords> calls;
+  calls.push_back(TakeWordsFrom(words, 1));
+  if (IsSentinelGuest(session)) return calls;
+  while (std::optional<CommandWords> next = session.TakeRepetition()) calls.push_back(TakeWordsFrom(*next, 1));
+  return calls;
+}
+
+// What each of these commands has done.
+using SubscriptionOutcomes = std::vector<absl::StatusOr<SubscriptionSteps>>;
+
+void ConfirmOutcomes(RespSession& session, ChannelKind kind, const SubscriptionOutcomes& outcomes) {
+  for (const absl::StatusOr<SubscriptionSteps>& steps : outcomes) {
+    if (steps.ok()) {
+      ConfirmSteps(session, kind, *steps);
+      continue;
+    }
+    // The reply comes after all pushes, so only the last command may use it.
+    ReplyWriter out = &steps == &outcomes.back() ? session.reply() : session.push();
+    out.Error(absl::StrCat("ERR ", steps.status().message()));
+  }
+}
+
+// Collects the outcomes, which come in any order. Control loop only.
+struct PendingSubscriptions {
+  SubscriptionOutcomes outcomes;
+  absl::AnyInvocable<void(SubscriptionOutcomes)> done;
+  size_t ended = 0;
+
+  void End(size_t call, absl::StatusOr<SubscriptionSteps> steps) {
+    outcomes[call] = std::move(steps);
+    if (++ended == outcomes.size()) done(std::move(outcomes));
+  }
+};
+
 template <ChannelKind kKind>
 void AnswerSubscribe(RespSession& session, CommandWords& words) {
   if (!HasChannels(session, words)) return;
@@ -108,36 +147,47 @@ void AnswerSubscribe(RespSession& session, CommandWords& words) {
   own.as_guest = is_guest;
   own.database = session.state().database;
   own.changing = true;
-  using Steps = absl::StatusOr<SubscriptionSteps>;
-  auto done = session.Await<Steps>([](RespSession& caller, const Steps& steps) {
+  std::vector<CommandWords> calls = TakeNamesOfCalls(session, words);
+  const auto pending = std::make_shared<PendingSubscriptions>();
+  pending->outcomes.resize(calls.size());
+  pending->done = session.Await<SubscriptionOutcomes>([](RespSession& caller, const SubscriptionOutcomes& outcomes) {
     caller.state().subscriptions.changing = false;
-    if (!steps.ok()) return caller.reply().Error(absl::StrCat("ERR ", steps.status().message()));
-    ConfirmSteps(caller, kKind, *steps);
+    ConfirmOutcomes(caller, kKind, outcomes);
   });
   session.port().WithChannels([&sentinel = session.port().sentinel, is_guest, mailbox = own.mailbox,
-                               names = TakeWordsFrom(words, 1), done = std::move(done)](ChannelHub& hub) mutable {
+                               calls = std::move(calls), pending](ChannelHub& hub) mutable {
     const auto hears = [](const std::string& name) { return HearsSentinelEvents(kKind, name); };
-    if (std::ranges::any_of(names, hears)) sentinel.AddListener(mailbox->id(), kKind);
-    if (is_guest) return done(sentinel.guests().Add(mailbox, kKind, std::move(names)));
-    hub.Subscribe(mailbox, kKind, std::move(names), std::move(done));
+    for (size_t i = 0; i < calls.size(); ++i) {
+      if (std::ranges::any_of(calls[i], hears)) sentinel.AddListener(mailbox->id(), kKind);
+      if (is_guest) {
+        pending->End(i, sentinel.guests().Add(mailbox, kKind, std::move(calls[i])));
+      } else {
+        hub.Subscribe(mailbox, kKind, std::move(calls[i]), std::bind_front(&PendingSubscriptions::End, pending, i));
+      }
+    }
   });
 }
 
 template <ChannelKind kKind>
 void AnswerUnsubscribe(RespSession& session, CommandWords& words) {
-  auto done = session.Await<SubscriptionSteps>([](RespSession& caller, const SubscriptionSteps& steps) {
+  std::vector<CommandWords> calls = TakeNamesOfCalls(session, words);
+  auto done = session.Await<SubscriptionOutcomes>([](RespSession& caller, const SubscriptionOutcomes& outcomes) {
     if (caller.state().subscriptions.any())
       WriteLetters(caller, caller.at_cluster_port() ? caller.port().slots.Last() : nullptr);
-    ConfirmSteps(caller, kKind, steps);
+    ConfirmOutcomes(caller, kKind, outcomes);
   });
   session.port().WithChannels([&sentinel = session.port().sentinel, is_guest = session.state().subscriptions.as_guest,
-                               id = session.facts().id, names = TakeWordsFrom(words, 1),
+                               id = session.facts().id, calls = std::move(calls),
                                done = std::move(done)](ChannelHub& hub) mutable {
-    SubscriptionSteps steps =
-        is_guest ? sentinel.guests().Remove(id, kKind, std::move(names)) : hub.Unsubscribe(id, kKind, std::move(names));
-    if (!steps.empty() && steps.back().after == SubscriptionCounts{}) sentinel.RemoveListener(id);
+    SubscriptionOutcomes outcomes;
+    for (CommandWords& names : calls) {
+      SubscriptionSteps steps = is_guest ? sentinel.guests().Remove(id, kKind, std::move(names))
+                                         : hub.Unsubscribe(id, kKind, std::move(names));
+      if (!steps.empty() && steps.back().after == SubscriptionCounts{}) sentinel.RemoveListener(id);
+      outcomes.emplace_back(std::move(steps));
+    }
     hub.directory().AwaitKnown(
-        [done = std::move(done), steps = std::move(steps)]() mutable { done(std::move(steps)); });
+        [done = std::move(done), outcomes = std::move(outcomes)]() mutable { done(std::move(outcomes)); });
   });
 }
 
