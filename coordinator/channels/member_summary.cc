@@ -18,9 +18,12 @@ std::optional<uint64_t> KeysOfDatabase(const ClusterSummary& summary, const Ring
     const auto at = held.find(owner);
     return at != held.end() && at->second.live == 0;
   };
+  // While a node can ask no other member, its own copy has to suffice.
+  const bool asks_members = ring.state().level >= kLevelOfSharedClients;
   for (size_t i = 0; i < bucket.tablets.size(); ++i) {
     const auto owners = ring.Owners(bucket.tablets[i].partition);
-    if (2 * std::ranges::count_if(owners, holds_none) <= std::ssize(owners)) return 0;
+    const auto needed = asks_members ? std::ssize(owners) / 2 + 1 : 1;
+    if (std::ranges::count_if(owners, holds_none) < needed) return 0;
   }
   return std::nullopt;
 }

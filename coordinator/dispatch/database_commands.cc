@@ -268,6 +268,9 @@ Task<absl::Status> TryToSwapDatabases(DispatchCall* call, DatabasePair numbers) 
   DispatchCore& core = call->core();
   absl::Status status = CheckMaySwap(*call, numbers);
   if (!status.ok() || numbers[0] == numbers[1]) co_return status;
+  // This refusal must not leave new databases behind. A cluster that is being founded has no version yet.
+  status = CheckFeature("SWAPDB", kLevelOfTablets, core.ring->state().level);
+  if (!status.ok() && core.ring->version() > StateVersion(1)) co_return status;
   NumberExchange sides;
   for (size_t i = 0; i < sides.size(); ++i) {
     const Bucket* const bucket = FindDatabase(core.ring->state(), numbers[i]);

@@ -15,6 +15,9 @@
 namespace henge {
 namespace {
 
+// The filters go to each member in one message.
+constexpr size_t kClientFiltersBytesMax = size_t{8} << 20;
+
 constexpr size_t kClientNameBytesMax = 1024;
 
 bool IsVisible(unsigned char c) { return absl::ascii_isgraph(c); }
@@ -96,6 +99,9 @@ struct ClientFilter {
   // The same for several names, each followed by its value.
   std::string AddAll(const std::vector<std::string>& words) {
     if (words.size() % 2 != 0) return std::string(kSyntaxError);
+    if (MemoryOfWords(words) > kClientFiltersBytesMax) {
+      return absl::StrCat("ERR the filters have at most ", kClientFiltersBytesMax >> 20, " MiB: divide the command");
+    }
     for (size_t i = 0; i < words.size(); i += 2) {
       if (std::string error = Add(words[i], words[i + 1]); !error.empty()) return error;
     }

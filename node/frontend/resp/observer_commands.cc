@@ -1,8 +1,8 @@
 // SLOWLOG and MONITOR: the commands of all nodes' clients. They show keys and values, so only an administrator sees
 // those of other users.
+#include <algorithm>
 #include <chrono>
 
-#include <algorithm>
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_format.h"
 #include "node/frontend/resp/member_port.h"
@@ -25,16 +25,26 @@ ChannelCall QuestionForSlowEntries(RespSession& session, size_t most) {
 // The logs of all nodes together show no more than one of them holds.
 int64_t SlowEntriesKept(RespSession& session) { return std::min(session.port().slow_log.capacity(), kSlowEntriesMax); }
 
-void WriteSlowEntries(ReplyWriter out, const PortAnswers& answers, size_t most) {
+// Otherwise the ids of the slow log count from 0, so a tool can follow it by the greatest id that it has seen.
+bool ShowsSeveralSlowLogs(RespSession& session) {
+  const RingPtr ring = session.port().node.ring();
+  return !session.at_cluster_port() && ring->state().level >= kLevelOfSharedClients && ring->state().members.size() > 1;
+}
+
+void WriteSlowEntries(RespSession& session, const PortAnswers& answers, size_t most) {
+  const bool are_several = ShowsSeveralSlowLogs(session);
   std::vector<SlowEntry> entries;
   for (const auto& [member, answer] : answers) {
     for (const std::string& bytes : answer.names) {
       absl::StatusOr<SlowEntry> entry = DecodeMessage<SlowEntry>(bytes, "a slow command");
-      if (entry.ok()) entries.push_back(*std::move(entry));
+      if (!entry.ok()) continue;
+      if (!are_several) entry->id %= static_cast<int64_t>(kIdsOfMember);
+      entries.push_back(*std::move(entry));
     }
   }
   std::ranges::stable_sort(entries, std::greater(), &SlowEntry::unix_ms);
   entries.resize(std::min(entries.size(), most));
+  ReplyWriter out = session.reply();
   out.Array(entries.size());
   for (const SlowEntry& entry : entries) {
     out.Array(6);
@@ -54,7 +64,7 @@ void AnswerSlowlogGet(RespSession& session, CommandWords& words) {
   const auto most = static_cast<size_t>(std::min(count < 0 ? INT64_MAX : count, SlowEntriesKept(session)));
   AskPorts(session, QuestionForSlowEntries(session, most), [most](RespSession& caller, const PortAnswers& answers) {
     caller.ForgetTimeWaited();
-    WriteSlowEntries(caller.reply(), answers, most);
+    WriteSlowEntries(caller, answers, most);
   });
 }
 

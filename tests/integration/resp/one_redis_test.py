@@ -1,5 +1,6 @@
 """The plain port stands for one Redis: it answers for the keys, clients and subscribers of all five nodes."""
 
+import contextlib
 import re
 import signal
 import time
@@ -14,7 +15,7 @@ CALL = "return redis.call(unpack(ARGV))"
 class OneRedisTest(PortTest):
     @classmethod
     def setUpClass(cls) -> None:
-        cls.start(size=len(NODES))
+        cls.start("--resp-cluster-listen", "127.0.0.1:0", size=len(NODES))
         cls.nodes.change_bucket("create spread --kind typed --redis-db 1 --placement spread")
         cls.nodes.change_bucket("create cache --kind cache --redis-db 2 --max-memory 16MiB")
 
@@ -86,6 +87,24 @@ class OneRedisTest(PortTest):
         for subscriber in subscribers:
             subscriber.close()
         self.until("their end", lambda: client("EVAL", CALL, 0, "PUBLISH", "news", "m") == 0)
+
+    def test_the_slow_log_of_one_node_has_small_ids(self) -> None:
+        with contextlib.closing(Client(self.nodes.port(3, "resp_cluster"))) as client:
+            client.lines("CONFIG SET slowlog-log-slower-than 0", "PING", "CONFIG SET slowlog-log-slower-than -1")
+            self.assertLess(client("SLOWLOG", "GET")[0][0], 2**31)
+
+    def test_huge_filters_go_to_no_member(self) -> None:
+        self.assertRegex(str(self.connect()("CLIENT", "KILL", "USER", "x" * (9 << 20))), "^-ERR the filters")
+
+    def test_each_pipelined_subscription_has_its_own_outcome(self) -> None:
+        client, subscriber, too_long = self.connect(), self.connect(1), "SUBSCRIBE " + "x" * 9000
+        refusal = "-ERR a channel name has at most 8192 bytes"
+        self.assertEqual(subscriber.lines("SUBSCRIBE a", too_long, "SUBSCRIBE b", too_long),
+                         [["subscribe", "a", 1], refusal, ["subscribe", "b", 2], refusal])
+        self.assertEqual(client("EVAL", CALL, 0, "PUBSUB", "NUMSUB", "a", "b"), ["a", 1, "b", 1])
+        self.assertEqual(subscriber.lines("UNSUBSCRIBE b", "UNSUBSCRIBE", "UNSUBSCRIBE", "PING"),
+                         [["unsubscribe", "b", 1], ["unsubscribe", "a", 0], ["unsubscribe", None, 0], "+PONG"])
+        self.assertEqual(client("EVAL", CALL, 0, "PUBSUB", "NUMSUB", "a", "b"), ["a", 0, "b", 0])
 
     def test_reads_after_no_touch_are_no_uses(self) -> None:
         for number in 0, 2:
