@@ -56,7 +56,8 @@ void SentinelWatch::Find(const std::string& name, std::string reader, ChannelHub
   has_clients_ = true;
   if (!name.empty() && names_.size() < kSentinelNamesMax && name.size() <= kSentinelNameBytesMax) names_.insert(name);
   board_.Find({.reader = std::move(reader)}, [this, done = std::move(done)](SentinelRoles roles) mutable {
-    Announce(roles);
+    // Look() tells the subscribers, and needs only a first state to compare with.
+    if (!looking_ || !announced_.has_value()) Announce(roles);
     done(std::move(roles));
   });
 }
@@ -91,9 +92,13 @@ void SentinelWatch::Look() {
   looking_ = !listeners_.empty();
   if (!looking_) return;
   board_.Find({.makes_first_appointment = has_clients_}, [this](const SentinelRoles& roles) {
-    // Where nobody uses Sentinel, an application that subscribes to "*" expects only its own messages.
-    if (has_clients_ || roles.master.epoch > 0) Announce(roles);
-    node_.executor(0).RunAt(clock_.Now() + kSentinelLookPause, [this] { Look(); });
+    // The news waits until the clients of a failed master have found the next one. ioredis 5 gives up for good if it
+    // hears of a switch while it asks a sentinel.
+    node_.executor(0).RunAt(clock_.Now() + kSentinelLookPause, [this, roles] {
+      // Where nobody uses Sentinel, an application that subscribes to "*" expects only its own messages.
+      if (has_clients_ || roles.master.epoch > 0) Announce(roles);
+      Look();
+    });
   });
 }
 
