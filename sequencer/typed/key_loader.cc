@@ -7,6 +7,7 @@
 #include "core/model/messages/ballots.h"
 #include "core/model/ring/stored_key.h"
 #include "core/runtime/timer_await.h"
+#include "redis/model/types/text_pieces.h"
 #include "sequencer/typed/alone_round.h"
 
 namespace henge {
@@ -137,10 +138,14 @@ Task<absl::StatusOr<Era>> KeyLoader::LoadRecords(std::span<RecordLoad> records, 
   }
   absl::Status status = floor.ok() ? tenure_->Check() : floor.status();
   for (size_t i = 0; i < records.size() && status.ok(); ++i) {
-    const bool pauses = records[i].page != 0 && (i + 1) % kPagesOfTurn == 0;
+    // The pages that a long string has replaced are empty. Their repairs share a batch, since each has that string.
+    const LoadedKey& key = *records[i].key;
+    const bool shares_batch =
+        i > 0 && records[i - 1].key.get() == &key && key.head.string.text().size() > kPieceBytes && !HasPieces(key);
+    const bool pauses = !shares_batch && records[i].page != 0 && (i + 1) % kPagesOfTurn == 0;
     if (pauses) co_await SleepUntil(core.env.executor, core.env.clock.Now());
     if (pauses) status = tenure_->Check();
-    if (awaits_room && !tenure_->HasRoom()) status = co_await tenure_->AwaitRoom();
+    if (awaits_room && !shares_batch && !tenure_->HasRoom()) status = co_await tenure_->AwaitRoom();
     if (status.ok()) status = Install(&records[i]);
   }
   tenure_->keys.Trim();
@@ -153,7 +158,8 @@ Task<absl::StatusOr<Era>> KeyLoader::AskHolders(std::span<RecordLoad> records, W
   for (std::span<RecordLoad> rest = records; !rest.empty();) {
     if (absl::Status holds = tenure_->Check(); !holds.ok()) co_return holds;
     LoadRequest load;
-    for (const RecordLoad& loading : rest) {
+    const std::span<RecordLoad> asked = rest.first(std::min(rest.size(), kLoadKeysMax));
+    for (const RecordLoad& loading : asked) {
       load.keys.push_back(PageKey(loading.key->key, loading.page));
       load.digests.push_back(ObjectDigest(loading.objects[0]));
     }
@@ -167,7 +173,7 @@ Task<absl::StatusOr<Era>> KeyLoader::AskHolders(std::span<RecordLoad> records, W
       votes = co_await round;
     }
     if (!votes.status.ok() && (votes.refused || witnesses.members.empty())) tenure_->End(votes.promised);
-    const absl::StatusOr<size_t> taken = TakeAnswers(votes, witnesses, rest, &floor);
+    const absl::StatusOr<size_t> taken = TakeAnswers(votes, witnesses, asked, &floor);
     if (!taken.ok()) co_return taken.status();
     rest = rest.subspan(*taken);
   }

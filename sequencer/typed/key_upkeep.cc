@@ -8,6 +8,7 @@
 #include "core/model/messages/ballots.h"
 #include "core/model/ring/stored_key.h"
 #include "core/runtime/timer_await.h"
+#include "redis/model/types/text_pieces.h"
 #include "sequencer/typed/key_loader.h"
 
 namespace henge {
@@ -18,6 +19,13 @@ constexpr size_t kUpkeepKeysMax = 65'536;
 constexpr Duration kUpkeepPause = std::chrono::seconds(1);
 // After an owner has not answered.
 constexpr Duration kSettlePause = std::chrono::seconds(5);
+// An empty page takes about as long to write as so many bytes of a string, beside those of its key.
+constexpr size_t kWeightOfEmptyPageBytes = 1024;
+
+// Each batch has the head, and with it a whole string that has replaced the pages. So a long one takes more of them.
+size_t FurtherPagesOfStep(const LoadedKey& key) {
+  return HasPieces(key) ? 0 : key.head.string.text().size() / (kWeightOfEmptyPageBytes + key.key.key.size());
+}
 
 // Reaping erases a lapsed key only if it has no pages.
 bool AwaitsClear(const LoadedKey& key) {
@@ -84,7 +92,7 @@ Task<void> KeyUpkeep::Step() {
     if (key != nullptr) key->in_upkeep = false;
     if (key == nullptr || !may_write || !NeedsUpkeep(*key)) continue;
     if (core.ring->state().IsDropped(key->key.bucket, tenure.partition())) continue;
-    const size_t room = kLoadKeysMax - 1 - records.size() - pages;
+    const size_t room = kLoadKeysMax - 1 - records.size() - pages + FurtherPagesOfStep(*key);
     if (key->head.pages > 0 && key->complete() && key->collection->NeedsSweep()) {
       const size_t count = key->collection->Sweep(room);
       if (count > 0) tenure.AddKey(key, /*stores=*/false);
@@ -135,12 +143,17 @@ Task<absl::Status> KeyUpkeep::Settle(std::span<RecordLoad> records) {
   const absl::StatusOr<Era> floor = co_await loader_.LoadRecords(records, std::move(all));
   if (!floor.ok()) co_return floor.status();
   bool changed = false;
+  // Its head is in the open batch, and may fill that alone. A further release adds nothing to it.
+  const LoadedKey* releasing = nullptr;
   for (const RecordLoad& record : records) {
-    if (absl::Status room = co_await loader_.tenure().AwaitRoom(); !room.ok()) co_return room;
+    if (record.key.get() != releasing) {
+      if (absl::Status room = co_await loader_.tenure().AwaitRoom(); !room.ok()) co_return room;
+    }
     const BucketId bucket = record.key->key.bucket;
     changed =
         SettleRecord(record, tenure.IsShared(bucket) ? std::min({*floor, joint, tenure.FloorOf(bucket)}) : *floor);
     if (changed) tenure.AddKey(record.key, /*stores=*/false);
+    releasing = changed && record.page > record.key->head.pages ? record.key.get() : nullptr;
     // The load has written it again, for an owner that was behind.
     if (!changed && record.page != 0 && record.page == record.key->head.pages) Consider(record.key);
   }
