@@ -15,7 +15,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/strip.h"
 #include "core/base/quantity.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/command_message.h"
@@ -83,21 +82,16 @@ ResumeScope ScopeOf(Context& context, const Client& client, const ImportFlags& f
           {"last change of the file", absl::StrJoin(changes, " ")}};
 }
 
-// Release 0.4 counted the parts of a dump's keys. Its positions lack this prefix, and such an import begins again.
-const char* PrefixOfPosition(const ImportSource& source) { return source.has_databases() ? "key " : ""; }
-
 struct Start {
   uint64_t skip = 0;     // this many lines
   bool goes_on = false;  // an earlier run may have written some of the others already
 };
 
-absl::StatusOr<Start> FindStart(const ImportFlags& flags, const ImportSource& source, const ResumeFile& resume) {
+absl::StatusOr<Start> FindStart(const ImportFlags& flags, const ResumeFile& resume) {
   HENGE_ASSIGN_OR_RETURN(const auto saved, resume.Read());
   if (!saved.has_value()) return Start{.skip = flags.skip};
   uint64_t lines = 0;
-  absl::string_view at = saved->at;
-  if (!absl::ConsumePrefix(&at, PrefixOfPosition(source))) at = "0";
-  if (absl::SimpleAtoi(at, &lines)) return Start{.skip = std::max(lines, flags.skip), .goes_on = true};
+  if (absl::SimpleAtoi(saved->at, &lines)) return Start{.skip = std::max(lines, flags.skip), .goes_on = true};
   return absl::FailedPreconditionError(
       absl::StrCat("the resume file ", flags.resume_file, " holds no number of lines: remove it to start again"));
 }
@@ -156,9 +150,7 @@ ExitCode Summarise(Context& context, const ImportEnd& end) {
 absl::Status Pump(ImportSource& source, uint64_t skip, const ResumeFile& resume, ImportRun& run, std::mutex& err_mutex,
                   Progress& progress, const std::function<absl::Status(const ImportRecord&)>& enter) {
   uint64_t saved_at = skip;
-  auto save = [&](uint64_t open_line) {
-    return resume.Write({.at = absl::StrCat(PrefixOfPosition(source), open_line - 1)});
-  };
+  auto save = [&](uint64_t open_line) { return resume.Write({.at = absl::StrCat(open_line - 1)}); };
   HENGE_RETURN_IF_ERROR(save(skip + 1));  // so that the next run knows of this one, however soon it ends
   bool given_up = false;
   const absl::Status read = source.Read([&](uint64_t line, absl::StatusOr<ImportRecord> record) -> absl::Status {
@@ -314,7 +306,7 @@ ExitCode Import(Context& context, const ImportFlags& flags) {
   auto client = context.Connect();
   if (!client.ok()) return context.Fail(client.status());
   const ResumeFile resume(flags.resume_file, ScopeOf(context, *client, flags, *source));
-  const absl::StatusOr<Start> start = FindStart(flags, *source, resume);
+  const absl::StatusOr<Start> start = FindStart(flags, resume);
   if (!start.ok()) return context.Fail(start.status());
   const bool again = flags.blind && start->goes_on;
   std::mutex err_mutex;  // errors come from the client's threads

@@ -25,29 +25,40 @@ class RdbKey {
   void Add(RdbSection section, RdbRow row) {
     if (!refusal_.ok()) return;
     if (section == RdbSection::kString) {
+      if (row[0].size() > kValueBytesMax) {
+        refusal_ = CutString(key_, row[0], count_);
+      } else {
+        lines_ = 1;
+      }
       if (row[0].size() > kTypedValueBytesMax) {
-        refusal_ = CutString(key_, row[0], keep_);
+        refusal_.Update(CutString(key_, row[0], keep_));
       } else {
         text_ = std::move(row[0]);
       }
       return;
     }
-    if (section == RdbSection::kField && row.size() > 2 && std::stoll(row[2]) <= now_ms_) return;
     if (section == RdbSection::kConsumer) row.resize(2);
     if (section == RdbSection::kEntry) entries_.push_back(RdbStreamId::Parse(row[0]));
-    // No command makes a deleted entry pending, so verify must not look for it either.
-    if (section == RdbSection::kPending && !std::ranges::binary_search(entries_, RdbStreamId::Parse(row[2]))) return;
     const auto own = static_cast<Section>(section);
     if (!cutter_.has_value()) cutter_.emplace(key_, std::string(kSectionForms[own].type), keep_);
+    if (IsLeftOut(section, row)) {
+      refusal_ = counter_.Add(own, std::move(row));
+      return;
+    }
     refusal_ = NormalizeRow(own, &row);
+    if (refusal_.ok()) refusal_ = counter_.Add(own, row);
     if (refusal_.ok()) refusal_ = cutter_->Add(own, std::move(row));
   }
 
   // Why it can't be imported.
   absl::Status End() {
     if (refusal_.ok() && cutter_.has_value()) refusal_ = cutter_->End().status();
+    if (refusal_.ok()) refusal_ = counter_.End().status();
     return refusal_;
   }
+
+  // After End: how many it would have in an export, with the rows that are left out.
+  uint64_t lines() const { return lines_; }
 
   // An empty collection gives no record, as Redis leaves it out too.
   absl::Status Pass(int64_t expires_at_ms, const std::function<absl::Status(ImportRecord)>& to) {
@@ -66,6 +77,12 @@ class RdbKey {
   }
 
  private:
+  bool IsLeftOut(RdbSection section, const RdbRow& row) const {
+    if (section == RdbSection::kField) return row.size() > 2 && std::stoll(row[2]) <= now_ms_;
+    // No command makes a deleted entry pending, so verify must not look for it either.
+    return section == RdbSection::kPending && !std::ranges::binary_search(entries_, RdbStreamId::Parse(row[2]));
+  }
+
   const std::string& key_;
   const int64_t now_ms_;
   std::optional<std::string> text_;
@@ -73,6 +90,12 @@ class RdbKey {
   PartSpool parts_;
   const PartSink keep_ = parts_.sink();
   std::optional<PartCutter> cutter_;
+  uint64_t lines_ = 0;
+  const PartSink count_ = [this](const CollectionPart& /*part*/) {
+    ++lines_;
+    return absl::OkStatus();
+  };
+  PartCutter counter_{key_, /*type=*/"", count_};
   absl::Status refusal_;
 };
 
@@ -93,7 +116,7 @@ absl::Status DumpRecords::Add(const DumpedKey& key, RowSource rows, std::optiona
   if (std::exchange(told_database_, key.database) != key.database) {
     HENGE_RETURN_IF_ERROR(sink_(++number_, StartOfDatabase(key.database)));
   }
-  ++number_;
+  number_ += refusal.ok() ? value.lines() : 1;
   if (refusal.ok()) {
     return value.Pass(key.expires_at_ms, [this](ImportRecord record) { return sink_(number_, std::move(record)); });
   }

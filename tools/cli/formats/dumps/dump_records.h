@@ -1,6 +1,7 @@
 // Turns the keys of a dump or of a replayed log into the records of an import. One thread uses it.
 //
-// All parts of a key have one number. So the numbers stay the same when fields expire before an import is resumed.
+// For --skip and resume files, a key counts once for each line that it would have in an export. Expired fields count
+// too, so that time changes no number. All its parts get its last number, so that it is skipped only as a whole.
 #pragma once
 
 #include <cstdint>
