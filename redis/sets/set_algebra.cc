@@ -50,7 +50,8 @@ class SetCombination {
       } else if (weighs && IsWord(word, "aggregate") && left >= 1) {
         const std::string_view name = call_.words[++at];
         aggregate_ = IsWord(name, "min") ? Aggregate::kMin : IsWord(name, "max") ? Aggregate::kMax : Aggregate::kSum;
-        if (aggregate_ == Aggregate::kSum && !IsWord(name, "sum")) return call_.Refuse(kSyntaxError);
+        counts_ = IsWord(name, "count");
+        if (aggregate_ == Aggregate::kSum && !counts_ && !IsWord(name, "sum")) return call_.Refuse(kSyntaxError);
       } else if (result_ == SetResult::kCount && IsWord(word, "limit") && left >= 1) {
         const std::optional<int64_t> limit = ReadCount(call_, ++at, 0, "ERR LIMIT can't be negative");
         if (!limit) return false;
@@ -80,11 +81,11 @@ class SetCombination {
   struct Input {
     const MemberIndex* index = nullptr;
     double weight = 1;
-
-    double ScoreOf(const Element& member) const {
-      return member.type() == KeyType::kSet ? weight : weight * member.score();
-    }
   };
+
+  double ScoreOf(const Input& input, const Element& member) const {
+    return counts_ || member.type() == KeyType::kSet ? input.weight : input.weight * member.score();
+  }
 
   double Combined(double so_far, double next) const {
     if (aggregate_ == Aggregate::kSum) return ZeroIfNan(so_far + next);
@@ -106,7 +107,7 @@ class SetCombination {
     for (const Input& input : inputs_) {
       input.index->Walk(0, /*backwards=*/false, [&](const Element& member) {
         if (!SpendOnSearch(member)) return false;
-        const double score = ZeroIfNan(input.ScoreOf(member));
+        const double score = ZeroIfNan(ScoreOf(input, member));
         const size_t place = place_of_name.try_emplace(member.name(), scored_.size()).first->second;
         if (place == scored_.size()) {
           Keep(member, score);
@@ -122,12 +123,12 @@ class SetCombination {
   void FilterFirstInput() {
     inputs_[0].index->Walk(0, /*backwards=*/false, [this](const Element& member) {
       if (!call_.Spend(kStepsOfElement)) return false;
-      double score = ZeroIfNan(inputs_[0].ScoreOf(member));
+      double score = ZeroIfNan(ScoreOf(inputs_[0], member));
       for (size_t i = 1; i < inputs_.size(); ++i) {
         if (!SpendOnSearch(member)) return false;
         const Element* other = inputs_[i].index->Find(member.name());
         if ((other != nullptr) != (operation_ == SetOperation::kIntersection)) return true;
-        if (other != nullptr) score = Combined(score, inputs_[i].ScoreOf(*other));
+        if (other != nullptr) score = Combined(score, ScoreOf(inputs_[i], *other));
       }
       Keep(member, score);
       return scored_.size() < limit_;
@@ -153,6 +154,7 @@ class SetCombination {
   SetResult result_;
   std::vector<Input> inputs_;
   Aggregate aggregate_ = Aggregate::kSum;
+  bool counts_ = false;  // each score is taken for 1
   bool with_scores_ = false;
   size_t limit_ = SIZE_MAX;
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <span>
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -11,6 +12,7 @@
 #include "redis/keys/value_rows.h"
 #include "redis/lua/function_library.h"
 #include "redis/lua/script_engine.h"
+#include "redis/lua/script_text.h"
 #include "redis/model/rdb/function_payload.h"
 #include "tools/cli/replay/logged_commands.h"
 #include "tools/cli/replay/replay_keyspace.h"
@@ -30,7 +32,15 @@ absl::Status CantReplay(const CommandWords& words, const std::string& why) {
                                                     "): let Redis run BGREWRITEAOF, and import again"));
 }
 
-// That of a database or a slot.
+bool IsOnDatabases(std::string_view name) {
+  return name == "select" || name == "swapdb" || name == "flushdb" || name == "flushall";
+}
+
+WorkBudget BudgetOfReplay(const Keyspace& keys) {
+  return {keys.length(), [] { return true; }, keys.command_bytes_max()};
+}
+
+// That of a database or a slot, or a count.
 absl::StatusOr<int> NumberAt(const CommandWords& words, size_t at) {
   int number = 0;
   if (at < words.size() && absl::SimpleAtoi(words[at], &number) && number >= 0) return number;
@@ -46,7 +56,70 @@ size_t PlaceOfTarget(const CommandWords& words) {
   return 0;
 }
 
+// For a script that is logged as such, Redis sorts these replies, which would else depend on its hash tables.
+void SortIfUnordered(std::string_view name, std::string* reply) {
+  constexpr std::string_view kUnordered[] = {"smembers", "sinter", "sunion", "sdiff", "hkeys", "hvals", "keys"};
+  if (std::ranges::count(kUnordered, name) == 0) return;
+  absl::StatusOr<RespValue> value = ParseRespValue(*reply);
+  if (!value.ok() || value->kind != RespValue::Kind::kArray) return;
+  std::ranges::sort(value->elements, {}, &RespValue::text);
+  reply->clear();
+  ReplyWriter writer(RespVersion::kTwo, reply);
+  writer.Array(value->elements.size());
+  for (const RespValue& element : value->elements) writer.Bulk(element.text);
+}
+
 }  // namespace
+
+// The commands of one script. It ends at any doubt, since nobody can tell which keys a wrong reply would spoil.
+class LogReplay::Script final : public ScriptHost {
+ public:
+  Script(LogReplay& replay, WorkBudget& budget) : replay_(replay), budget_(budget) {}
+
+  bool Call(const CommandWords& words, RespVersion protocol, std::string* reply) override {
+    std::string own;
+    status_.Update(Run(words, protocol, &own));
+    reply->append(own);
+    return status_.ok();
+  }
+  std::optional<bool> Permits(std::string_view /*command*/) override { return true; }
+  // Redis begins each such script with math.randomseed(0), which gives this state.
+  uint64_t Random() override { return 0x330E; }
+
+  const absl::Status& status() const { return status_; }
+
+ private:
+  absl::Status Run(CommandWords words, RespVersion protocol, std::string* reply) {
+    absl::AsciiStrToLower(words.data());
+    ReplyWriter writer(protocol, reply);
+    if (IsOnDatabases(words[0])) {
+      writer.Ok();
+      return replay_.RunOnDatabases(words);
+    }
+    const CommandRow* const row = FindCommandRow(words[0]);
+    if (row == nullptr || row->spec.flags.find("noscript") != std::string_view::npos || CheckWords(&row->spec, words)) {
+      return CantReplay(words, "a script calls it");
+    }
+    ReplayKeyspace& keys = *replay_.keys_;
+    std::vector<std::string_view> names;
+    AppendKeys(row->spec, words, &names);
+    const ReplayKeyspace::Database& database = keys.databases()[replay_.selected_];
+    for (const std::string_view name : names) {
+      const auto key = database.find(name);
+      if (key != database.end() && key->second.loss != nullptr) return CantReplay(words, *key->second.loss);
+    }
+    HENGE_RETURN_IF_ERROR(replay_.Begin(words).status());
+    CommandCall call{row->spec, words, keys, writer, /*reply_begin=*/0, budget_, *replay_.scripts_};
+    call.in_script = true;
+    row->Run(call);
+    SortIfUnordered(words[0], reply);
+    return keys.aborted() ? CantReplay(words, keys.error()) : absl::OkStatus();
+  }
+
+  LogReplay& replay_;
+  WorkBudget& budget_;
+  absl::Status status_;
+};
 
 LogReplay::LogReplay(int64_t now_ms)
     : now_ms_(now_ms), keys_(std::make_unique<ReplayKeyspace>()), scripts_(std::make_unique<ScriptEngine>(nullptr)) {}
@@ -57,8 +130,7 @@ std::string LogReplay::Call(const CommandSpec& spec, const CommandWords& words,
                             absl::FunctionRef<void(CommandCall&)> work) {
   std::string reply;
   ReplyWriter writer(RespVersion::kTwo, &reply);
-  WorkBudget budget(
-      keys_->length(), [] { return true; }, keys_->command_bytes_max());
+  WorkBudget budget = BudgetOfReplay(*keys_);
   CommandCall call{spec, words, *keys_, writer, /*reply_begin=*/0, budget, *scripts_};
   work(call);
   return reply.starts_with('-') ? reply.substr(1, reply.find('\r') - 1) : keys_->error();
@@ -92,12 +164,12 @@ absl::Status LogReplay::Run(CommandWords words) {
   std::string& name = words[0];
   absl::AsciiStrToLower(&name);
   if (HasNoKeptEffect(name)) return absl::OkStatus();
-  if (name == "select" || name == "swapdb" || name == "flushdb" || name == "flushall") return RunOnDatabases(words);
+  if (IsOnDatabases(name)) return RunOnDatabases(words);
   if (words.size() < 2) return CantReplay(words, "it names no key");
   if (name == "trimslots" || name == "cluster") return RunOnSlots(words);
   if (name == "function") return RunOnLibraries(words);
-  // Redis logs the effects of a script instead, by default since release 5.
-  if (name.starts_with("eval") || name.starts_with("fcall")) return CantReplay(words, "it is a script");
+  if (name == "script" || name == "eval" || name == "evalsha") return RunScript(words);
+  if (name.starts_with("fcall")) return CantReplay(words, "a log has only the effects of a function");
   SimplifyLoggedCommand(words);
   return RunOnKeys(std::move(words));
 }
@@ -157,13 +229,43 @@ absl::Status LogReplay::RunOnLibraries(const CommandWords& words) {
   return absl::OkStatus();
 }
 
-absl::Status LogReplay::RunOnKeys(CommandWords words) {
+// Redis 5 and 6 log scripts in place of their effects if lua-replicate-commands is off.
+absl::Status LogReplay::RunScript(const CommandWords& words) {
+  if (words[0] == "script") {
+    if (IsWord(words[1], "load")) bodies_.try_emplace(ScriptSha1(words.back()), words.back());
+    return absl::OkStatus();
+  }
+  const auto body = words[0] == "eval" ? bodies_.try_emplace(ScriptSha1(words[1]), words[1]).first
+                                       : bodies_.find(absl::AsciiStrToLower(words[1]));
+  if (body == bodies_.end()) return CantReplay(words, "the log lacks its script");
+  HENGE_ASSIGN_OR_RETURN(const int key_count, NumberAt(words, 2));
+  const auto rest = std::span(words).subspan(3);
+  if (key_count > std::ssize(rest)) return CantReplay(words, "it lacks keys");
+
+  const int selected = selected_;
+  WorkBudget budget = BudgetOfReplay(*keys_);
+  Script host(*this, budget);
+  const absl::StatusOr<RespValue> result =
+      scripts_->Run({body->second, body->second, rest.first(key_count), rest.subspan(key_count)}, host, budget);
+  selected_ = selected;
+  HENGE_RETURN_IF_ERROR(host.status());
+  if (!result.ok()) return CantReplay(words, std::string(result.status().message()));
+  // The log doesn't say whether it has failed in Redis, too.
+  return result->kind == RespValue::Kind::kError ? CantReplay(words, result->text) : absl::OkStatus();
+}
+
+absl::StatusOr<int> LogReplay::Begin(CommandWords& words) {
   int target = selected_;
   if (const size_t at = PlaceOfTarget(words); at != 0) {
     HENGE_ASSIGN_OR_RETURN(target, NumberAt(words, at));
     words[at] = absl::StrCat(target == selected_ ? ReplayKeyspace::kOwnDatabase : ReplayKeyspace::kTargetDatabase);
   }
   keys_->BeginCommand(selected_, target, NeedsPresentTime(words) ? now_ms_ : kBeforeAllExpiriesMs);
+  return target;
+}
+
+absl::Status LogReplay::RunOnKeys(CommandWords words) {
+  HENGE_ASSIGN_OR_RETURN(const int target, Begin(words));
   const CommandRow* const row = FindLoggedRow(words);
   if (row == nullptr) {
     // The commands of modules and arrays name their key first.

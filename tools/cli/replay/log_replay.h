@@ -57,16 +57,22 @@ class LogReplay {
   absl::Status WalkKeys(DumpedKeySink sink);
 
  private:
+  class Script;
+
   absl::Status RunOnDatabases(const CommandWords& words);
   absl::Status RunOnSlots(const CommandWords& words);
   absl::Status RunOnLibraries(const CommandWords& words);
   absl::Status RunOnKeys(CommandWords words);
+  absl::Status RunScript(const CommandWords& words);
+  // Prepares the keyspace for the command. Returns the database into which it writes.
+  absl::StatusOr<int> Begin(CommandWords& words);
   // Runs `work` as the handler of a command. Returns its error, or an empty text.
   std::string Call(const CommandSpec& spec, const CommandWords& words, absl::FunctionRef<void(CommandCall&)> work);
 
   const int64_t now_ms_;
   const std::unique_ptr<ReplayKeyspace> keys_;
-  const std::unique_ptr<ScriptEngine> scripts_;   // each call needs one, though no script runs
+  const std::unique_ptr<ScriptEngine> scripts_;
+  std::map<std::string, std::string> bodies_;     // of scripts, by SHA-1
   std::map<std::string, std::string> libraries_;  // by name
   int selected_ = 0;
 };

@@ -141,7 +141,7 @@ constexpr CommandRow kNewerBitOpRow = {{"bitop", -4, "write", {2, -1, 1}, Role::
 }  // namespace
 
 bool HasNoKeptEffect(std::string_view name) {
-  return IsOneOf(name, {"ping", "replconf", "publish", "spublish", "script", "pfdebug", "xcfgset", "xidmprecord"});
+  return IsOneOf(name, {"ping", "replconf", "publish", "spublish", "pfdebug", "xcfgset", "xidmprecord"});
 }
 
 void SimplifyLoggedCommand(CommandWords& words) {
@@ -174,7 +174,7 @@ bool NeedsPresentTime(const CommandWords& words) {
   if (name == "restore") return words.size() > 2 && words[2] != "0" && PlaceOf(words, 4, {"absttl"}) == words.size();
   if (IsOneOf(name, {"getex", "hsetex", "hgetex"}))
     return PlaceOf(words, 2, {"ex", "px"}) < PlaceOf(words, 2, {"fields"});
-  return name.starts_with('x') || name.ends_with("expire") || name.ends_with("setex");
+  return name.starts_with('x') || name.ends_with("expire") || name.ends_with("setex") || name.ends_with("ttl");
 }
 
 }  // namespace henge::cli

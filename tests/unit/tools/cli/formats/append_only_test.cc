@@ -74,6 +74,19 @@ TEST(AppendOnlyTest, DamageGivesNoKey) {
   EXPECT_THAT(Replayed(Log({"SET a 1", "EVALSHA 0 0"})), ElementsAre(HasSubstr("run BGREWRITEAOF")));
 }
 
+TEST(AppendOnlyTest, ALoggedScriptRunsAsInRedis5) {
+  EXPECT_THAT(Replayed(Log({"SADD s 9 10", "EVAL redis.call('rpush','l',unpack(redis.call('smembers',KEYS[1]))) 1 s",
+                            "EVAL redis.call('select',40);redis.call('set','r',math.random(1000)) 0", "DEL s"})),
+              ElementsAre("0 l@0 10 9", "40 r@0 171"));
+}
+
+TEST(AppendOnlyTest, AScriptInDoubtGivesNoKey) {
+  for (const char* script : {"EVAL redis.pcall('get','lost') 0", "EVAL redis.pcall('json.get','a') 0", "EVAL error() 0",
+                             "EVAL return 2 a", "EVAL return"}) {
+    EXPECT_THAT(Replayed(Log({"SET a 1", "JSON.SET lost $ 1", script})), ElementsAre(HasSubstr("run BGREWRITEAOF")));
+  }
+}
+
 TEST(AppendOnlyTest, KeysMoveBetweenAnyDatabases) {
   EXPECT_THAT(
       Replayed(Log({"SET old 1", "FLUSHALL", "RPUSH a x y", "MOVE a 40", "SELECT 40", "COPY a b DB 1", "SWAPDB 1 2"})),
