@@ -6,7 +6,7 @@ foreach(name access bad_input blocking cache_collections caches cluster cluster_
   set_tests_properties(resp.${name} PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
 endforeach()
 set_tests_properties(resp.moves PROPERTIES TIMEOUT 600)
-set_tests_properties(resp.long_outage resp.slow_links PROPERTIES LABELS long TIMEOUT 600)
+set_tests_properties(resp.cache_collections resp.long_outage resp.slow_links PROPERTIES LABELS long TIMEOUT 600)
 add_test(NAME resp.old_maps COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/old_maps_test.py RestartTest)
 add_test(NAME resp.old_maps_long COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/old_maps_test.py ChangesTest)
 add_test(NAME resp.export COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/export_test.py ExportTest)

@@ -1,4 +1,4 @@
-"""Large collections in a cache: their bound, and how they outlast restarts and a conversion."""
+"""Long jobs in a cache, and large collections that outlast restarts and a conversion."""
 
 import unittest
 
@@ -22,13 +22,6 @@ class CacheCollectionsTest(PortTest):
     def has_three_copies(self) -> bool:
         self.connect()("EXISTS", *"hlzsx")
         return len({self.nodes.figure(i, "henge_cache_bytes") for i in range(3)}) == 1
-
-    def test_a_collection_may_take_a_tenth(self) -> None:
-        self.assertEqual(self.client("RPUSH", "l", *MEMBERS, *MEMBERS), 2400)
-        self.assertRegex(self.client("RPUSH", "l", *MEMBERS), f"-OOM .* at most {3 << 20} bytes .* raise --max-memory")
-        self.nodes.change_bucket("set c --max-memory 8MiB")
-        self.assertRegex(self.client("RPUSH", "l", "more"), f"-OOM .* at most {1 << 20} bytes")
-        self.assertEqual(self.client.lines("LPOP l", "LLEN l"), [MEMBERS[0], 2399])
 
     def test_a_script_deletes_more_keys_than_a_short_run_may_change(self) -> None:
         script = "local n = 0 for i = 1, 3000 do n = n + redis.call(ARGV[1], ARGV[2] .. i, 'v') end return n"

@@ -83,6 +83,15 @@ class CacheTest(PortTest):
         self.assertEqual(self.henge("-b c get k").stdout.strip(), "kept")
         self.assertEqual(self.client("KEYS", "*"), ["k"])
 
+    def test_a_collection_may_take_a_tenth(self) -> None:
+        items = ["v" * 1000] * 1200
+        self.nodes.change_bucket("set c --max-memory 30MiB")
+        self.assertEqual(self.client("RPUSH", "l", *items, *items), 2400)
+        self.assertRegex(self.client("RPUSH", "l", *items), f"-OOM .* at most {3 << 20} bytes .* raise --max-memory")
+        self.nodes.change_bucket("set c --max-memory 8MiB")
+        self.assertRegex(self.client("RPUSH", "l", "more"), f"-OOM .* at most {1 << 20} bytes")
+        self.assertEqual(self.client.lines("LPOP l", "LLEN l"), [items[0], 2399])
+
     def test_reads_that_share_their_work_count_as_one_hit_each(self):
         def total(metric):
             return sum(self.nodes.figure(i, metric) for i in range(3))

@@ -192,6 +192,7 @@ TEST(CacheSeedsTest, ABugInEachRuleIsFound) {
     bool found = false;
     for (uint64_t seed = 1; seed <= 300 && !found; ++seed) {
       WorldOptions options = WorldOptions::FromSeed(seed, Profile::kCaches);
+      if ((options.typed.cached_hashes > 0) != (bug == kBlindPatches)) continue;
       options.bug = bug;
       found =
           options.replicas > 2 && std::ranges::count(RunWorld(options).violations, "I35", &Violation::invariant) > 0;
