@@ -94,10 +94,10 @@ of the peers names each member that the schema allows, so that growth changes no
 {{- define "henge.podSecurityContext" -}}
 {{- $assigned := .Values.openshift }}
 {{- if eq (toString $assigned) "auto" }}
-{{- /* Pods that OpenShift has admitted with a fixed user keep it, since it owns their files. */}}
+{{- /* Pods that OpenShift has admitted with a fixed user keep it, since it owns their files. A scaling account lacks that right. */}}
 {{- $before := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "henge.name" .) }}
 {{- $admitted := and (dig "status" "replicas" 0 $before) (dig "spec" "template" "spec" "securityContext" "runAsUser" 0 $before) }}
-{{- $assigned = and (.Capabilities.APIVersions.Has "security.openshift.io/v1") (not $admitted) }}
+{{- $assigned = and (.Capabilities.APIVersions.Has "security.openshift.io/v1") (or .ScalingAccount (not $admitted)) }}
 {{- end }}
 {{- $context := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
 {{- if not $assigned }}
@@ -149,7 +149,7 @@ and `env`. With a scaling `account` it gets the script scale, and with a `claim`
 are optional, because a hook may run before they are made.
 */}}
 {{- define "henge.commandPod" -}}
-{{- include "henge.pod" .top }}
+{{- include "henge.pod" (set (pick .top "Values" "Release" "Capabilities") "ScalingAccount" .account) }}
 automountServiceAccountToken: {{ not (empty .account) }}
 {{- with .account }}
 serviceAccountName: {{ . }}

@@ -196,6 +196,41 @@ class ReleaseTest(unittest.TestCase):
         self.assertTrue(self.has_equal_shares(4))
         self.assert_whole(self.login())
 
+    def test_the_autoscaler_outlasts_others_who_set_the_size(self) -> None:
+        cluster = self.start_cluster()
+        policy = "enabled=true maxNodes=2 cpuPercent=0 requestsPerSecond=1 interval=1s window=5s coolDown=10s"
+        values = [WIDE_BUCKET, "nodes=1", "replicas=1", *(f"autoscaling.{one}" for one in policy.split())]
+        self.helm("install", "henge", CHART, "--set=" + ",".join(values))
+        self.await_pods(1)
+        self.await_autoscaler("henge-1 has its data", under_load=True)
+        with ThreadPoolExecutor() as pool:
+            back = pool.submit(self.helm, "rollback", "henge", "1")
+            self.await_autoscaler("blocked by other-autoscaler", under_load=True)
+            self.await_autoscaler("henge-1 has its data", under_load=True)
+            back.result()
+
+        self.upgrade("autoscaling.minNodes=2")
+        scale = cluster.path("statefulsets") + "/henge/scale"
+        cluster.call(scale, "PATCH", {"spec": {"replicas": 1}}, "application/merge-patch+json")
+        self.await_autoscaler("henge-1 is a member, and gets its pod back")
+        self.await_pods(2)
+        self.assert_whole(self.login())
+
+    def test_on_openshift_only_admitted_accounts_keep_their_user(self) -> None:
+        cluster = self.start_cluster()
+        version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
+        names = {"plural": "marks", "kind": "Mark"}
+        spec = {"group": "security.openshift.io", "scope": "Cluster", "names": names, "versions": [version]}
+        definition = {"metadata": {"name": "marks.security.openshift.io"}, "spec": spec}
+        cluster.call("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", "POST", definition)
+        self.helm("install", "henge", CHART, "--set=nodes=1,replicas=1,openshift=false")
+        status = cluster.path("statefulsets") + "/henge/status"
+        cluster.call(status, "PATCH", {"status": {"replicas": 1}}, "application/merge-patch+json")
+        self.upgrade("openshift=auto,autoscaling.enabled=true")
+        for kind, user in ("statefulsets", 10001), ("deployments", None):
+            (one,) = cluster.call(cluster.path(kind))["items"]
+            self.assertEqual(one["spec"]["template"]["spec"]["securityContext"].get("runAsUser"), user)
+
     def test_two_sites_share_a_bucket(self) -> None:
         sites, links = {}, {}
         for index, name in enumerate(("east", "west")):
