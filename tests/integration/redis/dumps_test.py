@@ -28,6 +28,7 @@ XADD s 1-1 a 1; XADD s 2-1 a 1; XADD s 3-1 a 1; XADD s 4-1 a 1; XGROUP CREATE s 
 XCFGSET s IDMP-MAXSIZE 50; XADD s IDMP p i * a 1; XADD s IDMPAUTO p * a 1; XACKDEL s g IDS 1 1-1;
 SET a 1; SET a 2 IFEQ 1; SET a 3 IFNE 1; SET gone 1; DELEX gone IFEQ 1; MSETEX 2 m ab n cde NX EX 9000;
 MSETEX 1 m xy KEEPTTL; INCREX i BYINT 5 EX 9000; HSETEX h FIELDS 1 c 1 EX 9000; HEXPIRE h 8000 FIELDS 1 c LT;
+ZADD z 5 a inf b; SADD t a c; ZUNIONSTORE z1 2 z t WEIGHTS 2 3 AGGREGATE COUNT; ZINTERSTORE z2 2 z t AGGREGATE COUNT;
 BITOP DIFF b1 m n a; BITOP DIFF1 b2 m n a; BITOP ANDOR b3 m n a; BITOP ONE b4 m n a;
 LMOVE jobs busy LEFT RIGHT; SPOP set 7; RENAME wide wider; MOVE board 3; PFADD visitors eve; SWAPDB 0 3
 """
@@ -186,15 +187,39 @@ class LoadTest(unittest.TestCase):
         cls.henge = cls.enterClassContext(Connection(cls.nodes.resp_port(0)))
         cls.nodes.change_bucket("create main --kind typed --redis-db 0")
 
-    def commands_run(self) -> float:
-        return sum(self.nodes.figure(i, "henge_typed_replies_total") for i in range(3))
+    def total(self, name: str) -> float:
+        return sum(self.nodes.figure(i, f"henge_typed_{name}_total") for i in range(3))
 
     def test_a_long_string_is_not_written_again_for_each_part(self) -> None:
-        text, before = b"x" * (4 << 20), self.commands_run()
+        text, before = b"x" * (4 << 20), self.total("replies")
         dump = b"REDIS0011\xfe\0\0\x04long\x80" + len(text).to_bytes(4) + text + b"\xff" + bytes(8)
         subprocess.run(self.nodes.henge_command("-t", "30s", "import"), input=dump, capture_output=True, check=True)
-        self.assertLess(self.commands_run() - before, 8)
+        self.assertLess(self.total("replies") - before, 8)
         self.assertEqual(bulk(self.henge.call("GET", "long")), text)
+
+    def test_a_long_string_is_not_written_again_for_the_pages_that_it_replaces(self) -> None:
+        pages, text = 1000, b"x" * (3 << 20)
+        self.henge.pipeline([["SETBIT", "paged", 1 << 20, 1], ["SETRANGE", "paged", 0, b"y" * 4096 * (pages + 2)]])
+        batches, loads = self.total("batches"), self.total("page_loads")
+        self.henge.call("SET", "paged", text)
+
+        def has_read_all() -> bool:
+            is_done = self.total("page_loads") - loads >= pages
+            self.assertLess(self.total("batches") - batches, 8)
+            return is_done
+
+        self.nodes.await_that("the reads before the release of the pages", has_read_all, TIMEOUT_S)
+        self.assertEqual(bulk(self.henge.call("GET", "paged")), text)
+        self.assertTrue(has_read_all())
+
+    def test_skip_counts_the_parts_of_a_key_and_leaves_out_only_whole_keys(self) -> None:
+        items = 2500  # These are three parts, after the entry of the database.
+        dump = b"REDIS0011\xfe\0\1\1l\x80" + items.to_bytes(4) + b"\1i" * items + b"\0\1k\1v\xff" + bytes(8)
+        for skip, written in ((2, 2), (4, 1)):
+            done = subprocess.run(self.nodes.henge_command("-o", "json", "import", "--skip", str(skip)), input=dump,
+                                  capture_output=True, check=True)
+            self.assertEqual(json.loads(done.stdout)["written"], written)
+        self.assertEqual(self.henge.call("LLEN", "l"), b":%d\r\n" % items)
 
     def test_an_import_outlasts_a_stall_of_all_nodes(self) -> None:
         timeout_s = 2
