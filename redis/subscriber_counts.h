@@ -1,9 +1,10 @@
 // How many subscribers each channel and pattern has. Pure.
 //
-// A copy shares its memory with the original, and a change copies only a small part. So each change of the cluster's
-// subscriptions makes a new snapshot, which the scripts of all shards read without a lock.
+// A copy shares its memory with the original, and a change copies one path of a hash trie. So each change of the
+// cluster's subscriptions makes a new snapshot, which the scripts of all shards read without a lock.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -37,7 +38,7 @@ struct ChannelCount {
 
 class SubscriberCounts {
  public:
-  bool empty() const { return parts_.empty(); }
+  bool empty() const;
   size_t names(ChannelKind kind) const;
   uint32_t Of(ChannelKind kind, const std::string& name) const;
   // Visits the names with subscribers, until `visit` returns false.
@@ -49,14 +50,9 @@ class SubscriberCounts {
   bool ChangesSince(const SubscriberCounts& earlier, size_t bytes_max, std::vector<ChannelCount>* changes) const;
 
  private:
-  using PartId = std::pair<ChannelKind, uint8_t>;  // with a hash of the name
-  using Part = std::map<std::string, uint32_t>;
+  struct Trie;
 
-  static PartId PartOf(ChannelKind kind, const std::string& name);
-  // Null if it would be empty.
-  const Part* Find(PartId id) const;
-
-  std::map<PartId, std::shared_ptr<const Part>> parts_;
+  std::array<std::shared_ptr<const Trie>, kChannelKinds> roots_;  // null without names
 };
 
 using SubscriberCountsPtr = std::shared_ptr<const SubscriberCounts>;
