@@ -60,8 +60,8 @@ Task<absl::Status> ItemCopier::ReadPage() {
   // The partitions of single slots follow each other, so they share a page.
   CacheContents all{.end = plan_.source.tablets.is_per_slot() ? kRingSegments : first + kPartitionSegments};
   std::set<MemberId> owners;
-  for (uint16_t p = source.value(); p < all.end / kPartitionSegments; ++p) {
-    for (const MemberId owner : plan_.first_ring->Owners(PartitionId(p))) owners.insert(owner);
+  for (uint32_t p = source.value(); p < all.end / kPartitionSegments; ++p) {
+    for (const MemberId owner : plan_.first_ring->Owners(PartitionId(static_cast<uint16_t>(p)))) owners.insert(owner);
   }
   const ControlRequest request{ControlKind::kCaches, question.Encode()};
   std::vector<Completion<absl::StatusOr<PeerReply>>> calls;

@@ -5,9 +5,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
-#include <map>
 #include "coordinator/scan/scan_cursor.h"
 #include "coordinator/swaps/key_copier.h"
 

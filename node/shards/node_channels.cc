@@ -1,8 +1,8 @@
 // Connects pub/sub with the other members, and with the key events and scripts of this node's sequencers.
-#include <utility>
-
 #include <algorithm>
 #include <memory>
+#include <utility>
+
 #include "node/shards/node.h"
 #include "sequencer/cache/cache_holder.h"
 

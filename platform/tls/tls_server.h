@@ -3,13 +3,13 @@
 // It does no input or output on connections: the owner brings the bytes that have come, and sends those that it gets.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <mutex>
 #include <set>
 #include <string>
 #include <string_view>
 
-#include <cstdint>
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "platform/tls/credentials.h"

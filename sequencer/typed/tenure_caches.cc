@@ -1,9 +1,9 @@
 #include "sequencer/typed/tenure_caches.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
-#include <chrono>
 #include "core/model/messages/ballots.h"
 #include "core/runtime/timer_await.h"
 #include "redis/model/types/cache_item.h"

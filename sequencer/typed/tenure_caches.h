@@ -6,13 +6,13 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
-#include <map>
-#include <memory>
 #include "absl/container/inlined_vector.h"
 #include "sequencer/model/cache/cache_message.h"
 #include "sequencer/terms/vote_round.h"

@@ -10,9 +10,9 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
-#include <set>
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/model/ring/record_key.h"

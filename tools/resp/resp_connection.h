@@ -7,10 +7,10 @@
 
 #include <chrono>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
-#include <span>
 #include "absl/status/statusor.h"
 #include "core/model/messages/resp_value.h"
 #include "henge/tls.h"

@@ -1,13 +1,13 @@
 // A bucket: a namespace of keys with one conflict policy and its own defaults, as the cluster state lists it.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include <algorithm>
 #include "absl/status/status.h"
 #include "core/base/byte_codec.h"
 #include "core/base/ids.h"

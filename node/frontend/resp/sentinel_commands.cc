@@ -1,9 +1,9 @@
 // SENTINEL: each node is a sentinel too. For any service it names one living node as the master, and the others as its
 // replicas (coordinator/channels/sentinel_board.h).
-#include <utility>
-
 #include <algorithm>
 #include <array>
+#include <utility>
+
 #include "core/base/text.h"
 #include "node/frontend/resp/resp_session.h"
 #include "platform/net/host_port.h"

@@ -4,17 +4,17 @@
 // Clients thus keep old maps, and the slot roster sees to it that their listings are whole all the same.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
-#include <atomic>
-#include <optional>
-#include <string_view>
 #include "coordinator/channels/channel_hub.h"
 #include "coordinator/channels/roster_keeper.h"
 #include "core/model/ring/slot_share.h"

@@ -7,9 +7,9 @@
 #include <deque>
 #include <mutex>
 #include <string>
+#include <tuple>
 #include <vector>
 
-#include <tuple>
 #include "core/base/time.h"
 #include "node/frontend/resp/client_state.h"
 

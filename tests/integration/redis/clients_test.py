@@ -136,8 +136,8 @@ class OldMapTest(unittest.TestCase):
             self.assertEqual(clients[-1].stdout.readline(), "2\n")
         nodes.bring_back(2)
         plain = [self.enterContext(Connection(port)) for port in nodes.resp_ports]
-        nodes.await_that("the new map", lambda: all(one.call("CLUSTER", "NODES").count(b"master") == 3 for one in plain),
-                         TIMEOUT_S)
+        nodes.await_that("the new map",
+                         lambda: all(one.call("CLUSTER", "NODES").count(b"master") == 3 for one in plain), TIMEOUT_S)
         for client in clients:
             with self.subTest(client.args[-2]):
                 plain[0].call("MSET", *(word for i in range(300) for word in (f"key:{i}", "1")))

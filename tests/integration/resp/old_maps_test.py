@@ -77,7 +77,8 @@ class RestartTest(OldMapsTest):
         self.assertIn(self.master(2)("RANDOMKEY"), KEYS)
         clients = [self.master(node) for node in during]
         self.until("the sum of INFO", lambda: len(KEYS) == sum(
-            int(client.info("keyspace").get("db0", "keys=0").split(",")[0].removeprefix("keys=")) for client in clients))
+            int(client.info("keyspace").get("db0", "keys=0").split(",")[0].removeprefix("keys="))
+            for client in clients))
 
 
 class ChangesTest(OldMapsTest):

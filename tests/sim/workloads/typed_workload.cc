@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <utility>
 #include <vector>
 
-#include <map>
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/model/ring/bucket_changes.h"

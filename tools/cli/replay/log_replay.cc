@@ -1,9 +1,9 @@
 #include "tools/cli/replay/log_replay.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
-#include <span>
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"

@@ -18,7 +18,7 @@ namespace henge {
 namespace collection_spool_test {
 
 class CollectionSpoolTest : public ::testing::Test {
- protected:
+ public:
   CollectionSpoolTest() {
     for (uint32_t i = 0; i < 600; ++i) {
       const RecordKey key{PartitionOf("a"), BucketId(i % 3 == 0 ? 1 : 1 | kPageBucketBit), absl::StrCat("{a}", i)};

@@ -45,7 +45,7 @@ struct CountingStore final : ObjectStore {
 };
 
 class RangeCacheTest : public ::testing::Test {
- protected:
+ public:
   static constexpr size_t kObjects = 100;
 
   void ExpectRead(size_t number, size_t offset, size_t bytes) {
