@@ -3,7 +3,9 @@
 #include <string>
 #include <vector>
 
+#include "core/runtime/task_scope.h"
 #include "sequencer/model/swaps/swap_changes.h"
+#include "sequencer/sequencer.h"
 #include "tests/scenario/typed/dispatcher_scene.h"
 
 namespace henge::sim {
@@ -74,11 +76,14 @@ TEST_F(SwapDbScenario, T63ASequencerRunsNoJobWithAFormerNumber) {
   call->job = {.databases = {{0, FindDatabase(State(1), 0)->id, Role::kRead}},
                .commands = {CommandWords{"get", "zero"}}};
   ASSERT_EQ(Await(BeginSwap(other_)).replies.at(0), kOk);
-  Node& node = scene_.node(other_).node();
-  bool ended = false;
+  Node& node = scene_.node(owners_[0]).node();
   Shard& shard = node.shard(node.ShardOfPartition(HomeOfBucket("redis-0")));
-  shard.CoordinateJob(call, shard.now(), [&ended](SequencedCall&) { ended = true; });
-  ASSERT_TRUE(scene_.Until([&ended] { return ended; }, kPatience));
+  call->key = {HomeOfBucket("redis-0"), call->job.databases[0].bucket, tag_};
+  call->typed = true;
+  call->deadline = shard.now() + seconds(1);
+  TaskScope tasks;
+  tasks.Spawn(shard.sequencer().Serve(call));
+  scene_.Run(seconds(2));
   EXPECT_EQ(call->reply.result.need, JobResult::Need::kSuccessor);
 }
 
