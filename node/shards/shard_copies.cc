@@ -1,6 +1,9 @@
 // A shard's part in conversions and splits. The SwapMember has checked that it knows the state which a call needs.
 #include <set>
+#include <span>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "core/model/ring/slot.h"
 #include "core/model/ring/stored_key.h"
@@ -51,6 +54,27 @@ absl::Status CheckCopies(const SwapCall& call, const ClusterState& state) {
   return absl::OkStatus();
 }
 
+// A conversion may give a node a larger share of the cache. That must not cost an item that the policy would keep.
+absl::Status StoreCopiedItems(BucketId bucket, PartitionId target, std::span<CopiedKey> items, CacheHolder* caches) {
+  HeldCache* const cache = caches->Of(bucket);
+  if (cache == nullptr) return absl::OkStatus();
+  const int64_t now_ms = caches->now().wall_ms;
+  std::vector<std::string_view> must_stay;
+  for (const CopiedKey& item : items) {
+    const bool expires = item.expires_at_ms != 0;
+    const bool exists = !item.bytes.empty() && (!expires || item.expires_at_ms > now_ms);
+    const bool is_last_step = item.next_page >= item.patch.count;
+    if (exists && is_last_step && !cache->table.MayEvict(expires)) must_stay.emplace_back(item.key.key);
+  }
+  caches->StoreItems(bucket, target, items);
+  for (const std::string_view key : must_stay) {
+    if (cache->table.Find(target, key) != nullptr) continue;
+    return absl::FailedPreconditionError(
+        "it has no room for its new share of the cache: delete keys, change --max-memory or --eviction, or --cancel");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 void Shard::ServeSwap(const SwapCall& call, SwapDone done) {
@@ -93,7 +117,8 @@ void Shard::StoreCopies(SwapCall call, DiskClass disk, SwapDone done) {
   if (source->cache.has_value()) {
     if (call.epoch != ring_->Epoch(target)) return done(absl::UnavailableError("it has another cluster state"));
     if (absl::Status in_order = copies_.AdmitItems(call); !in_order.ok()) return done(std::move(in_order));
-    caches().StoreItems(call.copies.front().key.bucket, target, call.copies);
+    absl::Status stored = StoreCopiedItems(call.copies.front().key.bucket, target, call.copies, &caches());
+    if (!stored.ok()) return done(std::move(stored));
     return done(SwapAnswer());
   }
   if (absl::Status room = CheckDisk(disk, WriteClass::kCopy); !room.ok()) return done(std::move(room));

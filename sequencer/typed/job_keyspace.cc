@@ -184,7 +184,7 @@ void JobKeyspace::NoteSlotOf(const LoadedKey& key) {
 
 // A script may name keys that it doesn't use.
 bool JobKeyspace::CrossedSlots(const CommandWords* words) const {
-  if (first_call_ == nullptr || is_cache() || !first_bucket_->tablets.is_together()) return false;
+  if (first_call_ == nullptr || !first_bucket_->tablets.is_together()) return false;
   if (words != nullptr && first_call_->Has(CommandSpec::kSplits)) return false;
   if (crosses_slots_ || words == nullptr || first_call_->keys.counted_at == 0) return crosses_slots_;
   std::vector<std::string_view> keys;

@@ -134,6 +134,26 @@ class TabletsTest(PortTest):
         self.assertEqual(writer.result(), list(range(1, int(client("GET", "count")) + 1)))
         self.assertEqual([client("MGET", *KEYS), client("TTL", KEYS[0]) > 0], [KEYS, True])
 
+    def test_a_dry_run_names_the_commands_that_cross_slots_in_a_cache(self) -> None:
+        self.nodes.change_bucket("create near --kind cache --max-memory 1MiB --placement together --redis-db 13")
+        self.select(13).lines("MSET a 1 b 2", "RENAME a b")
+        crossed = self.run_henge("bucket convert near --placement spread --dry-run")["cross_slot"]
+        self.assertEqual([use["command"] for use in crossed], ["rename"])
+
+    def test_a_conversion_waits_for_room_in_a_cache_that_evicts_nothing(self) -> None:
+        self.nodes.change_bucket("create kept --kind cache --max-memory 16MiB --eviction noeviction --redis-db 14")
+        client = self.select(14)
+        self.assertEqual(set(client.lines(*(f"SETRANGE {key} 19999 v" for key in KEYS))), {20_000})
+        self.assertEqual(client("SADD", "paged", *(key * 200 for key in KEYS)), len(KEYS))
+        self.nodes.change_bucket("set kept --max-memory 1MiB")
+        command = self.nodes.henge_command("bucket", "convert", "kept", "--placement", "together")
+        with subprocess.Popen(["timeout", str(TIMEOUT_S), *command], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              text=True) as converting:
+            self.assertTrue(any("has no room" in line for line in converting.stdout or ()))
+            self.run_henge("bucket set kept --max-memory 16MiB")
+            self.assertEqual(converting.wait(), 0)
+        self.assertEqual([client("EXISTS", *KEYS), client("SCARD", "paged")], [len(KEYS)] * 2)
+
 
 if __name__ == "__main__":
     unittest.main()
