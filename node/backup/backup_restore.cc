@@ -239,7 +239,7 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
   if (!reader.ok()) return reader.status();
   restoring->reader = *std::move(reader);
   for (const auto& [bucket, route] : restoring->routes) {
-    if (route.to.typed) restoring->reader->ExpectLookups(bucket);
+    if (route.to.typed) restoring->reader->ExpectLookups(bucket, HoldsPages);
   }
   restoring->sends = order.action == BackupOrder::Action::kRestore;
   restoring->partition = static_cast<int>(order.share);

@@ -368,14 +368,15 @@ absl::Status BackupReader::Enter(PartitionId partition) {
   return absl::OkStatus();
 }
 
-void BackupReader::ExpectLookups(BucketId bucket) {
-  if (remote_ != nullptr) spooled_buckets_.insert(bucket);
+void BackupReader::ExpectLookups(BucketId bucket, HasPagesFn has_pages) {
+  if (remote_ != nullptr) spooled_buckets_.emplace(bucket, has_pages);
 }
 
 absl::Status BackupReader::AddRecord(Record record, Page* page) {
   page->bytes += record.key.key.size() + record.object.EncodedSize();
   const bool is_page = IsPageBucket(record.key.bucket);
-  if (spooled_buckets_.contains(ListedBucketOf(record.key.bucket)) && (is_page || HoldsPages(record.object))) {
+  const auto spooled = spooled_buckets_.find(ListedBucketOf(record.key.bucket));
+  if (spooled != spooled_buckets_.end() && (is_page || spooled->second(record.object))) {
     HENGE_RETURN_IF_ERROR(spool_->Add(record));
     if (!is_page && !spool_->is_full()) return absl::OkStatus();
   }

@@ -10,7 +10,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <set>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -71,8 +70,9 @@ class BackupReader {
   absl::StatusOr<Page> Read(PartitionId partition, size_t bytes_max, size_t records_max);
 
   // Announces, before the first Read(), that FindPage() will be called for the heads of this typed bucket. Read() may
-  // then return those heads at the end of their partition.
-  void ExpectLookups(BucketId bucket);
+  // then return those heads at the end of their partition. Only the caller can tell which heads have pages.
+  using HasPagesFn = bool (*)(const Object& head);
+  void ExpectLookups(BucketId bucket, HasPagesFn has_pages);
   // One page of a collection in the partition of the last Read(). Its object is empty if no part has it intact. Read()
   // returns the page as well, and reports its damage.
   absl::StatusOr<Record> FindPage(const RecordKey& key) const;
@@ -97,7 +97,7 @@ class BackupReader {
   std::shared_ptr<rocksdb::Env> remote_;  // null if the files are local
   std::vector<std::unique_ptr<Part>> parts_;
   std::unique_ptr<Hints> hints_;  // of the present partition
-  std::set<BucketId> spooled_buckets_;
+  std::map<BucketId, HasPagesFn> spooled_buckets_;
   std::unique_ptr<CollectionSpool> spool_;  // of the present partition
   int partition_ = -1;
 };
