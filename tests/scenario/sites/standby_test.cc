@@ -319,8 +319,8 @@ TEST_F(StandbyTest, I52EachCaseOfTheTableMergesAsItSays) {
 }
 
 TEST(MergeCasesTest, EachWritingCommandHasOne) {
-  // MOVE needs two databases. It is COPY and DEL.
-  std::string used = " move ";
+  // MOVE and SWAPDB need two databases. They are COPY and DEL.
+  std::string used = " move swapdb ";
   for (const MergeCase& one : AllMergeCases()) absl::StrAppend(&used, " ", absl::AsciiStrToLower(one.first), " ");
   for (const auto rows :
        {StringRows(), BitmapRows(), SetRows(), SortedSetRows(), SortedRangeRows(), GeoRows(), HyperLogLogRows(),

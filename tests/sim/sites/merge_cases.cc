@@ -48,7 +48,7 @@ constexpr TypeWrites kTypeWrites[] = {
     {"XADD K 1 f v; XADD K 2 f v; XGROUP CREATE K g 0; XREADGROUP GROUP g c COUNT 1 STREAMS K >; XADD O 5 f v",
      "XADD K 9 f v",
      "XDEL K 1 | XTRIM K MAXLEN 1 | XSETID K 7 | XGROUP CREATE K h 0 | XREADGROUP GROUP g c STREAMS K > | XACK K g 1 | "
-     "XCLAIM K g d 0 1 | XAUTOCLAIM K g d 0 0"},
+     "XCLAIM K g d 0 1 | XAUTOCLAIM K g d 0 0 | XACKDEL K g ACKED IDS 1 1 | XDELEX K DELREF IDS 1 1"},
 };
 
 constexpr const char* kWaysToDelete[] = {"DEL K",         "UNLINK K",          "EXPIRE K 0",
