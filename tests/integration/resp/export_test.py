@@ -15,7 +15,7 @@ LARGE = [f"{i:02}".ljust(200_000, "x") for i in range(90)]  # together more than
 class ExportCase(PortTest):
     @classmethod
     def setUpClass(cls):
-        cls.start()
+        cls.start("--limits-command-size=16MiB")  # A reply may have twice as much.
         cls.port = cls.nodes.resp_port(0)
 
     def setUp(self):
@@ -66,7 +66,7 @@ class LongExportTest(ExportCase):
         self.assertIn("wrong number of arguments for 'xinfo|groups'", self.client("XINFO", "GROUPS", "s", "LIMIT"))
 
     def test_changing_keys_beyond_a_reply_are_named(self):
-        with busy_keys.sliding(self.port, ("list", "hash"), 90, 200_000):
+        with busy_keys.sliding(self.port, ("list", "hash"), 180, 200_000):
             self.assertIn("key 'list': it keeps changing", self.henge("export", "--prefix", "list", status=1).stderr)
             done = self.henge("export", "--incomplete")
         self.assertIn("left out key 'list'", done.stderr)
