@@ -345,11 +345,19 @@ Task<void> ReapMember::RaiseLater(PartitionId partition, Era era) {
 
 Task<void> ReapMember::CatchUpIn(PartitionId partition, CatchUp learned) {
   bool clean = true;
-  if (learned.discard && parts_.engine.ReadRoot(partition) != 0) {
-    // From here on nothing is merged: older content is stale, and newer content is ahead.
-    PartitionEras closed = parts_.books.eras.Of(partition);
+  if (learned.discard) {
+    // From here on nothing is merged: older content is stale, and newer content is ahead. An empty partition needs
+    // that too, since the old disk may have hints for it.
+    PartitionEras old = parts_.books.eras.Of(partition);
+    PartitionEras closed = old;
     closed.floor = learned.eras.floor;
     parts_.books.eras.Set(partition, closed);
+    if (parts_.engine.ReadRoot(partition) != 0) parts_.recovery.BeginDiscard(partition);
+    old.floor = std::min(old.floor, old.era);  // a discard that has failed leaves it closed
+    // The note is committed after the merges that are on their way to the disk, so the discard sees those.
+    co_await Store(partition, old);
+  }
+  if (learned.discard && parts_.engine.ReadRoot(partition) != 0) {
     parts_.recovery.BeginDiscard(partition);
     clean = co_await Discard(partition);
   }

@@ -80,6 +80,12 @@ TEST(SeedsTest, AnOldCopyBeforeTheStoresAreBoundIsNoLoss) {
   EXPECT_TRUE(result.violations.empty()) << Show(result);
 }
 
+// An old disk has a hint for a partition of which it has no record, and that its node has got since (I7).
+TEST(SeedsTest, P24AHintOnAnOldDiskBringsNoErasedValueBack) {
+  const RunResult result = RunWorld(WorldOptions::FromSeed(289));
+  EXPECT_TRUE(result.violations.empty()) << Show(result);
+}
+
 // A restarted node took each record of a table that it had not opened yet for a broken one (I5).
 TEST(SeedsTest, SeedsWithTablesThatAreNotOpenAreClean) {
   for (uint64_t seed : {29, 60}) {
