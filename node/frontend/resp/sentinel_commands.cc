@@ -34,12 +34,14 @@ constexpr RoleCheck kRoleChecks[] = {
     {"redis-client", "ROLE"},
     {"", "info", "sentinel slaves"},    // older releases of ioredis
     {"", "ROLE", "SENTINEL replicas"},  // Ruby's clients
+    {"", "role", "sentinel slaves"},    // redis-rb 4
+    {"", "ROLE", "SENTINEL slaves"},    // Predis 1 and 2
 };
 
 // A client comes to a replica by a new connection, so only its host and its library tell who it is.
-std::string ReaderOf(RespSession& session, std::string_view command) {
-  return absl::StrCat(SplitHostPort(session.facts().remote).host, " ", session.state().base_library(), " ",
-                      AbslText(command));
+std::string ReaderOf(RespSession& session, const RoleCheck& check) {
+  return absl::StrCat(SplitHostPort(session.facts().remote).host, " ", AbslText(check.library), " ",
+                      AbslText(check.question));
 }
 
 // Empty if the client that asks for replicas with `words` is not known to check their role.
@@ -48,7 +50,7 @@ std::string CheckingReaderOf(RespSession& session, const CommandWords& words) {
   const std::string question = absl::StrCat(words[0], " ", words[1]);
   for (const RoleCheck& check : kRoleChecks) {
     if (check.library != library) continue;
-    if (check.question.empty() || check.question == question) return ReaderOf(session, check.command);
+    if (check.question.empty() || check.question == question) return ReaderOf(session, check);
   }
   return "";
 }
@@ -195,10 +197,14 @@ constexpr PortCommand kSentinelRows[] = {
 std::optional<HostPort> ShownMaster(RespSession& session, const CommandWords& words) {
   // The check is part of a library's handshake. A later question is the application's own.
   if (session.at_cluster_port() || words.size() > 1 || session.state().has_seen_role) return std::nullopt;
-  const std::optional<std::string> master = session.port().sentinel.MasterShownTo(ReaderOf(session, words[0]));
-  // If the nodes advertise one load balancer, a client that was sent to the master may have come here.
-  if (!master.has_value() || *master == session.port().options.endpoint.plain) return std::nullopt;
-  return SplitHostPort(*master);
+  const std::string library = session.state().base_library();
+  for (const RoleCheck& check : kRoleChecks) {
+    if (check.library != library || check.command != words[0]) continue;
+    const std::optional<std::string> master = session.port().sentinel.MasterShownTo(ReaderOf(session, check));
+    // If the nodes advertise one load balancer, a client that was sent to the master may have come here.
+    if (master.has_value() && *master != session.port().options.endpoint.plain) return SplitHostPort(*master);
+  }
+  return std::nullopt;
 }
 
 bool IsSentinelGuest(RespSession& session) {

@@ -99,13 +99,15 @@ class OperatorTest(PortTest):
         master = int(sentinel("SENTINEL", "get-master-addr-by-name", "one")[1])
         self.assertEqual(replicas, set(self.nodes.resp_ports) - {master})
         checks = [("ioredis", "sentinel slaves", "info"), ("", "sentinel slaves", "info"),
-                  ("rueidis", "SENTINEL REPLICAS", "ROLE")]
+                  ("", "sentinel slaves", "role"), ("rueidis", "SENTINEL REPLICAS", "ROLE")]
         self.until("the roles", lambda: all(self.slaves(*check) == replicas for check in checks))
         for direct in (("", "sentinel slaves", "info replication"), ("", "SENTINEL SLAVES", "INFO"),
                        ("", "SENTINEL SLAVES", "ROLE"), ("Lettuce", "SENTINEL SLAVES", "ROLE"),
                        ("SE.Redis", "SENTINEL replicas", "INFO replication"),
                        ("ioredis", "sentinel slaves", "info", "info")):
             self.assertEqual(self.slaves(*direct), set(), direct)
+        # This comes last, since it changes the answer to ROLE for all nameless clients of this host.
+        self.until("the roles for Predis", lambda: self.slaves("", "SENTINEL slaves", "ROLE") == replicas)
 
     def test_sentinels_name_one_living_node_and_announce_the_next(self):
         def named(node):
@@ -135,10 +137,10 @@ class OperatorTest(PortTest):
         self.assertEqual(subscriber.read()[2:],
                          ["+slave", f"slave 127.0.0.1:{back} 127.0.0.1 {back} @ any 127.0.0.1 {successor}"])
         self.assertEqual([named(i) for i in (dead, witness, last)], [successor] * 3)
+        alone = self.connect(witness)
         self.nodes.kill(dead)
         self.nodes.kill(last)
         self.addCleanup(self.nodes.bring_back, last)
-        alone = self.connect(witness)
         self.until("no answer", lambda: alone("SENTINEL", "get-master-addr-by-name", "one") is None)
 
 
