@@ -9,7 +9,7 @@ from wire import PortTest
 # isort: split
 import busy_keys
 
-LARGE = [f"{i:02}".ljust(200_000, "x") for i in range(90)]  # together more than a reply
+LARGE = [f"{i:03}".ljust(200_000, "x") for i in range(180)]  # together more than a reply
 
 
 class ExportCase(PortTest):
@@ -37,7 +37,7 @@ class ExportCase(PortTest):
 class ExportTest(ExportCase):
     def test_large_members_are_scanned_exported_and_imported(self):
         for member in LARGE:
-            self.client("HSET", "H", member[:2], member)
+            self.client("HSET", "H", member[:3], member)
             self.client("SADD", "S", member)
             self.client("ZADD", "Z", 1, member)
         self.export_and_import()
@@ -46,7 +46,7 @@ class ExportTest(ExportCase):
             while cursor != "0":
                 cursor, more = self.client(f"{key}SCAN", key, cursor)
                 words += more
-            self.assertTrue(sorted(word for word in words if len(word) > 2) == LARGE, key)
+            self.assertTrue(sorted(word for word in words if len(word) > 3) == LARGE, key)
 
     def test_keys_that_change_are_exported_at_one_instant(self):
         with busy_keys.sliding(self.port, busy_keys.TYPES, 1200, 0):
@@ -66,7 +66,7 @@ class LongExportTest(ExportCase):
         self.assertIn("wrong number of arguments for 'xinfo|groups'", self.client("XINFO", "GROUPS", "s", "LIMIT"))
 
     def test_changing_keys_beyond_a_reply_are_named(self):
-        with busy_keys.sliding(self.port, ("list", "hash"), 180, 200_000):
+        with busy_keys.sliding(self.port, ("list", "hash"), len(LARGE), 200_000):
             self.assertIn("key 'list': it keeps changing", self.henge("export", "--prefix", "list", status=1).stderr)
             done = self.henge("export", "--incomplete")
         self.assertIn("left out key 'list'", done.stderr)
