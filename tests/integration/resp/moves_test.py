@@ -153,11 +153,12 @@ class MovesTest(PortTest):
         self.commit_plan()
         self.await_figure(3, "henge_aae_bytes_total")
         filler = self.nodes.small_disk() / "other"
-        with self.assertRaisesRegex(OSError, "No space"), filler.open("wb", buffering=0) as file:
-            while True:
-                file.write(bytes(1 << 20))
 
         def is_full():
+            # The node deletes a table that it can't finish, so the disk may have to be filled again.
+            with self.assertRaisesRegex(OSError, "No space"), filler.open("ab", buffering=0) as file:
+                while True:
+                    file.write(bytes(1 << 20))
             free = self.nodes.figure(3, "henge_disk_free_bytes")
             return free is not None and free < 4 << 20
         self.nodes.await_that("the full disk", is_full, STEP_S)

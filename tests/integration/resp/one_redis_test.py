@@ -16,6 +16,7 @@ class OneRedisTest(PortTest):
     @classmethod
     def setUpClass(cls) -> None:
         cls.start("--resp-cluster-listen", "127.0.0.1:0", size=len(NODES))
+        cls.nodes.await_links()
         cls.nodes.change_bucket("create spread --kind typed --redis-db 1 --placement spread")
         cls.nodes.change_bucket("create cache --kind cache --redis-db 2 --max-memory 16MiB")
 
@@ -28,8 +29,14 @@ class OneRedisTest(PortTest):
         self.select(4).lines("SET gone 1", "DEL gone")
         wanted = ["keys=57,expires=0,avg_ttl=0"] * 3 + [None]
         clients = self.clients()
-        self.until("the counts", lambda: all([info.get(f"db{number}") for number in (1, 2, 3, 4)] == wanted
-                                             for info in (client.info("keyspace") for client in clients)))
+        cache = self.select(2)
+
+        def all_count_them() -> bool:
+            # A cache is counted by its copies, and restores a missing one only when the key is used.
+            cache.lines(*(f"SET key:{i} v" for i in range(57)))
+            return all([info.get(f"db{number}") for number in (1, 2, 3, 4)] == wanted
+                       for info in (client.info("keyspace") for client in clients))
+        self.until("the counts", all_count_them)
 
     def test_clients_of_other_nodes_are_listed_counted_unblocked_and_killed(self) -> None:
         workers, admin = self.clients(), self.connect()
@@ -52,9 +59,14 @@ class OneRedisTest(PortTest):
     def test_invalidations_reach_a_listener_at_another_node(self) -> None:
         reader, listener = self.connect(1), self.connect(2)
         number, _ = listener.lines("CLIENT ID", "SUBSCRIBE __redis__:invalidate")
-        self.assertEqual(reader.lines(f"CLIENT TRACKING ON REDIRECT {number}", "GET kept"), ["+OK", None])
-        reader("SET", "kept", 1)
-        self.assertEqual(listener.read(), ["message", "__redis__:invalidate", ["kept"]])
+        self.assertEqual(reader("CLIENT", "TRACKING", "ON", "REDIRECT", number), "+OK")
+
+        # A member that joins the tracking late invalidates all keys instead.
+        def names_the_key() -> bool:
+            reader("GET", "kept")
+            reader("SET", "kept", 1)
+            return listener.read() == ["message", "__redis__:invalidate", ["kept"]]
+        self.until("the key's name", names_the_key)
 
     def test_the_monitor_and_the_slow_log_show_other_nodes(self) -> None:
         monitor, admin, client = self.connect(), self.connect(1), self.connect(2)

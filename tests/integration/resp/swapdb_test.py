@@ -10,6 +10,7 @@ class SwapDbTest(PortTest):
     @classmethod
     def setUpClass(cls) -> None:
         cls.start("--resp-cluster-listen", "127.0.0.1:0", size=3)
+        cls.nodes.await_links()
 
     def test_each_node_serves_the_new_numbers_in_buckets_of_each_kind(self) -> None:
         self.nodes.change_bucket("create pages --kind cache --max-memory 8MiB --redis-db 1")
@@ -35,7 +36,10 @@ class SwapDbTest(PortTest):
     def test_watching_and_tracking_clients_notice(self) -> None:
         client, present, absent, tracking = (self.select(5, node % 3) for node in range(4))
         client.lines("MULTI", "SET k five", "SELECT 6", "SET k six", "EXEC")
-        self.assertEqual(tracking.lines("HELLO 3", "CLIENT TRACKING ON", "GET none")[1:], ["+OK", None])
+        self.assertEqual(tracking.lines("HELLO 3", "CLIENT TRACKING ON")[1], "+OK")
+        # A member that joins the tracking late invalidates all keys, so a push may come first.
+        tracking.send(encode("GET", "none"))
+        self.until("the reply", lambda: tracking.read() is None)
         self.assertEqual([present("WATCH", "k"), absent("WATCH", "none"), client("SWAPDB", 5, 6)], ["+OK"] * 3)
         self.assertEqual([one.lines("MULTI", "GET k", "EXEC")[-1] for one in (present, absent)], [None, ["six"]])
         self.assertEqual(tracking.read(), ("invalidate", None))

@@ -77,6 +77,14 @@ class Nodes(RedisNodes):
     def _ready(self):
         return all(Path(self._ready_file(i)).exists() for i in range(self.size))
 
+    def await_links(self):
+        """A node is ready with a majority, but some commands ask all members."""
+        def reaches_all(i):
+            with contextlib.closing(Client(self.resp_port(i))) as client:
+                return (f"cluster_known_nodes:{self.size}" in client("CLUSTER", "INFO")
+                        and client.info("henge")["henge_members_alive"] == str(self.size))
+        self.await_that("all links", lambda: all(map(reaches_all, range(self.size))), TIMEOUT_S)
+
     def log(self, i):
         return Path(self._log(i)).read_text()
 
