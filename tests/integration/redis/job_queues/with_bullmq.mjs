@@ -43,6 +43,6 @@ if (role === "work") {
   }
   for (const [number, job] of jobs.entries()) assert.equal(await job.waitUntilFinished(events, 60000), 2 * number);
   assert.deepEqual(await queue.getJobCounts("completed", "failed"), { completed: jobs.length, failed: 0 });
-  assert.equal((await queue.getWorkers()).length, 1);
+  assert.equal((await queue.getWorkers()).length, 2);
   await Promise.all([queue.close(), events.close()]);
 }
