@@ -16,6 +16,8 @@ find_package(Threads REQUIRED)
 find_package(absl REQUIRED)
 find_package(Protobuf REQUIRED)
 find_package(gRPC CONFIG REQUIRED)
+# pkg_check_modules() below caches a bare name here, which RocksDB 9 would take for a path at the next configuration.
+unset(ZSTD_LIBRARIES CACHE)
 find_package(RocksDB CONFIG REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(spdlog REQUIRED)
