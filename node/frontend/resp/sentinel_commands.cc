@@ -114,6 +114,10 @@ void WriteSentinelMasters(SentinelView& view) {
 }
 
 void WriteMasterAddress(SentinelView& view) {
+  // Predis asks the next sentinel only after this error, and redis-rb only after a null.
+  if (!view.roles.serves && view.session.state().base_library() == "predis") {
+    return view.out.Error("IDONTKNOW this node can serve no key: ask another sentinel");
+  }
   if (!view.roles.serves) return view.out.NullArray();
   const HostPort parts = SplitHostPort(view.roles.master.address);
   view.out.Array(2);

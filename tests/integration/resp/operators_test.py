@@ -137,11 +137,12 @@ class OperatorTest(PortTest):
         self.assertEqual(subscriber.read()[2:],
                          ["+slave", f"slave 127.0.0.1:{back} 127.0.0.1 {back} @ any 127.0.0.1 {successor}"])
         self.assertEqual([named(i) for i in (dead, witness, last)], [successor] * 3)
-        alone = self.connect(witness)
+        alone, predis = self.connect(witness), self.client_of("predis", witness)
         self.nodes.kill(dead)
         self.nodes.kill(last)
         self.addCleanup(self.nodes.bring_back, last)
         self.until("no answer", lambda: alone("SENTINEL", "get-master-addr-by-name", "one") is None)
+        self.assertRegex(predis("SENTINEL", "get-master-addr-by-name", "one"), "^-IDONTKNOW ")
 
 
 if __name__ == "__main__":
