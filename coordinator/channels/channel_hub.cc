@@ -234,23 +234,33 @@ void ChannelHub::FindAddresses(Done<RespAddresses> done) {
   });
 }
 
-ChannelHub::Done<ChannelHub::Answers> ChannelHub::WithNotes(Done<std::map<MemberId, std::string>> done) {
-  return [done = std::move(done)](const Answers& answers) mutable {
-    std::map<MemberId, std::string> notes;
-    for (const auto& [member, answer] : answers) notes[member] = answer.names.empty() ? "" : answer.names.front();
-    done(std::move(notes));
-  };
+std::set<MemberId> ChannelHub::LivingPeers() const {
+  std::set<MemberId> living;
+  for (const auto& [member, peer] : peers_) {
+    if (!is_dead_(member)) living.insert(member);
+  }
+  return living;
 }
 
-void ChannelHub::AskSentinels(std::string note, Done<std::map<MemberId, std::string>> done) {
-  AskAll({.op = ChannelCall::Op::kSentinel, .names = {std::move(note)}}, ChannelScope::kCluster,
-         WithNotes(std::move(done)));
+void ChannelHub::AskSentinel(MemberId member, std::string note, Done<absl::StatusOr<std::string>> done) {
+  const ChannelCall question{.op = ChannelCall::Op::kSentinel, .names = {std::move(note)}};
+  env_.transport.Call(member, question.Encode(), env_.clock.Now() + kChannelPatience,
+                      [done = std::move(done)](const absl::StatusOr<PeerReply>& reply) mutable {
+                        const absl::StatusOr<ChannelAnswer> answer = ChannelAnswer::Decode(reply);
+                        if (!answer.ok()) return done(answer.status());
+                        done(answer->names.empty() ? "" : answer->names.front());
+                      });
 }
 
 void ChannelHub::AskRosters(std::string note, const std::set<MemberId>& members,
                             Done<std::map<MemberId, std::string>> done) {
-  AskAll({.op = ChannelCall::Op::kRoster, .names = {std::move(note)}}, ChannelScope::kCluster,
-         WithNotes(std::move(done)), &members);
+  auto take_notes = [done = std::move(done)](const Answers& answers) mutable {
+    std::map<MemberId, std::string> notes;
+    for (const auto& [member, answer] : answers) notes[member] = answer.names.empty() ? "" : answer.names.front();
+    done(std::move(notes));
+  };
+  AskAll({.op = ChannelCall::Op::kRoster, .names = {std::move(note)}}, ChannelScope::kCluster, std::move(take_notes),
+         &members);
 }
 
 }  // namespace henge

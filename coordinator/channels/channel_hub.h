@@ -88,14 +88,18 @@ class ChannelHub : public ControlService {
   // To the subscribers of this node alone.
   void PublishHere(ChannelMessage message) { Deliver(std::make_shared<const ChannelMessage>(std::move(message))); }
 
+  // The other members, without the dead.
+  std::set<MemberId> LivingPeers() const;
+
   // These cover the members that answer within kChannelPatience.
   void Count(ChannelKind kind, std::vector<std::string> names, Done<std::vector<int64_t>> done,
              ChannelScope scope = ChannelScope::kCluster);
   void List(ChannelKind kind, std::string pattern, Done<absl::StatusOr<std::set<std::string>>> done,
             ChannelScope scope = ChannelScope::kCluster);
   void FindAddresses(Done<RespAddresses> done);
-  // Brings the note of a SentinelBoard to all boards, from release level 5 on. A member without one answers "".
-  void AskSentinels(std::string note, Done<std::map<MemberId, std::string>> done);
+  // Brings the note of a SentinelBoard to that of one of LivingPeers(), from release level 5 on. A member without a
+  // board answers "".
+  void AskSentinel(MemberId member, std::string note, Done<absl::StatusOr<std::string>> done);
   // The same for a RosterKeeper, with this member and `members`.
   void AskRosters(std::string note, const std::set<MemberId>& members, Done<std::map<MemberId, std::string>> done);
   // `op` is one about scripts. The scripts that are found are kept here, too. Before release level 4, no other member
@@ -127,7 +131,6 @@ class ChannelHub : public ControlService {
   void AnswerAboutScripts(const ChannelCall& question, ChannelAnswer* answer) const;
   void AskAll(const ChannelCall& question, ChannelScope scope, Done<Answers> done,
               const std::set<MemberId>* only = nullptr);
-  static Done<Answers> WithNotes(Done<std::map<MemberId, std::string>> done);
   void NoteChanged(ChannelKind kind, const SubscriptionSteps& steps);
 
   const MemberId self_;

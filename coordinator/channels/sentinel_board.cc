@@ -25,8 +25,8 @@ MemberId BestSentinelMaster(const Ring& ring, const std::map<MemberId, std::stri
 
 }  // namespace
 
-SentinelBoard::SentinelBoard(Host host, ChannelHub& hub, Executor& loop)
-    : host_(std::move(host)), hub_(hub), loop_(loop) {
+SentinelBoard::SentinelBoard(Host host, ChannelHub& hub, Executor& loop, Clock& clock)
+    : host_(std::move(host)), hub_(hub), loop_(loop), clock_(clock) {
   hub_.ServeSentinels([this](const std::string& question) { return Answer(question); });
 }
 
@@ -44,28 +44,80 @@ std::string SentinelBoard::Answer(const std::string& question) {
   return EncodeMessage(own);
 }
 
-void SentinelBoard::Exchange(std::string reader, ChannelHub::Done<Notes> done) {
-  // By way of the loop, since the hub's callbacks must not call it.
-  auto finish = [this, done = std::move(done)](Notes notes) mutable {
-    for (const auto& [member, note] : notes) master_ = std::max(master_, note.master);
+// Here and below, answers come by way of the loop, since the hub's callbacks must not call it.
+void SentinelBoard::ExchangeAddresses(ChannelHub::Done<Notes> done) {
+  hub_.FindAddresses([this, done = std::move(done)](const RespAddresses& addresses) mutable {
+    Notes notes;
+    for (const auto& [member, endpoint] : addresses) notes[member] = {.address = endpoint.plain, .serves = true};
     notes[host_.self] = OwnNote();
     loop_.Post([notes = std::move(notes), done = std::move(done)]() mutable { done(std::move(notes)); });
-  };
-  if (host_.ring()->state().level < kLevelOfTablets) {
-    return hub_.FindAddresses([finish = std::move(finish)](const RespAddresses& addresses) mutable {
-      Notes notes;
-      for (const auto& [member, endpoint] : addresses) notes[member] = {.address = endpoint.plain, .serves = true};
-      finish(std::move(notes));
-    });
-  }
+  });
+}
+
+void SentinelBoard::Exchange(std::string reader, ChannelHub::Done<Notes> done) {
+  if (host_.ring()->state().level < kLevelOfTablets) return ExchangeAddresses(std::move(done));
+  const auto round = std::make_shared<Round>(
+      Round{.done = std::move(done), .has_reader = !reader.empty(), .missing = hub_.LivingPeers()});
+  std::erase_if(previous_, [&round](const auto& one) { return !round->missing.contains(one.first); });
   SentinelNote own = OwnNote();
   own.reader = std::move(reader);
-  hub_.AskSentinels(EncodeMessage(own),
-                    [finish = std::move(finish)](const std::map<MemberId, std::string>& answers) mutable {
-                      Notes notes;
-                      for (const auto& [member, answer] : answers) notes[member] = SentinelNoteOrEmpty(answer);
-                      finish(std::move(notes));
-                    });
+  host_.on_question(own.reaches_master, own.reader);
+  for (const MemberId member : round->missing) {
+    hub_.AskSentinel(member, EncodeMessage(own), [this, round, member](absl::StatusOr<std::string> answer) {
+      loop_.Post([this, round, member, answer = std::move(answer)] {
+        TakeAnswer(*round, member, answer);
+        Advance(round);
+      });
+    });
+  }
+  if (round->missing.empty()) loop_.Post([this, round] { Advance(round); });
+}
+
+void SentinelBoard::TakeAnswer(Round& round, MemberId member, const absl::StatusOr<std::string>& answer) {
+  round.missing.erase(member);
+  previous_.erase(member);
+  if (!answer.ok()) return;
+  const SentinelNote note = SentinelNoteOrEmpty(*answer);
+  master_ = std::max(master_, note.master);
+  round.notes.emplace(member, note);
+  previous_.emplace(member, note);
+}
+
+void SentinelBoard::Advance(const std::shared_ptr<Round>& round) {
+  using Phase = Round::Phase;
+  if (round->phase == Phase::kFinished) return;
+  round->notes[host_.self] = OwnNote();
+  if (round->missing.empty()) {
+    round->phase = Phase::kFinished;
+    round->done(round->notes);
+  } else if (round->phase == Phase::kAwaitingMajority && IsMajority(round->notes)) {
+    round->phase = Phase::kInGracePeriod;
+    loop_.RunAt(clock_.Now() + kSentinelGracePeriod, [this, round] {
+      if (round->phase == Phase::kInGracePeriod) round->phase = Phase::kOverdue;
+      Advance(round);
+    });
+  } else if (round->phase == Phase::kOverdue) {
+    Notes notes = WithPreviousNotes(*round);
+    if (!Stands(notes) || (round->has_reader && RolesBy(notes).replicas.empty())) return;
+    round->phase = Phase::kFinished;
+    round->done(std::move(notes));
+  }
+}
+
+SentinelBoard::Notes SentinelBoard::WithPreviousNotes(const Round& round) const {
+  Notes notes = round.notes;
+  for (const auto& [member, previous] : previous_) {
+    if (!round.missing.contains(member) || !host_.reaches(member)) continue;
+    // A replica that hasn't heard of the reader would fail its check of the role.
+    if (round.has_reader && member != master_.member) continue;
+    // What it knew of the master then is no evidence now.
+    notes[member] = {.address = previous.address, .serves = previous.serves};
+  }
+  return notes;
+}
+
+bool SentinelBoard::IsMajority(const Notes& notes) const {
+  return 2 * notes.size() > host_.ring()->state().members.size();
 }
 
 bool SentinelBoard::Stands(const Notes& notes) const {
@@ -97,9 +149,8 @@ void SentinelBoard::Find(SentinelQuestion question, ChannelHub::Done<SentinelRol
   auto conclude = [this, told = master_, first = question.makes_first_appointment,
                    done = std::move(done)](const Notes& notes) mutable {
     SentinelRoles roles = RolesBy(notes);
-    const RingPtr ring = host_.ring();
-    const bool may_appoint = ring->state().level >= kLevelOfTablets && roles.serves &&
-                             2 * notes.size() > ring->state().members.size() && (first || master_.epoch > 0);
+    const bool may_appoint = host_.ring()->state().level >= kLevelOfTablets && roles.serves && IsMajority(notes) &&
+                             (first || master_.epoch > 0);
     if (may_appoint && !Stands(notes)) master_ = {master_.epoch + 1, roles.master.member, roles.master.address};
     if (master_ == told) return done(std::move(roles));
     // The members must know their roles before the client checks them.

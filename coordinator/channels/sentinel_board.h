@@ -5,19 +5,29 @@
 // until its member says that it serves no key, or no member that answers can reach it. Only a member that hears from a
 // majority makes a new one, so neither a restart nor the end of a network partition brings a former master back.
 //
+// Clients give a sentinel little time. So while the appointment stands and a majority has answered, a member that is
+// late counts with its previous note. Only a new appointment waits for all members, or for their timeouts.
+//
 // Owned by the Redis port, and outlives the loop; control loop only.
 #pragma once
 
+#include <chrono>
 #include <compare>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
+#include <set>
 #include <string>
 #include <tuple>
 
 #include "coordinator/channels/channel_hub.h"
 
 namespace henge {
+
+// How long the other members are awaited once a majority has answered. Two such waits fit into a timeout of 100 ms,
+// which is common among Sentinel's clients.
+inline constexpr Duration kSentinelGracePeriod = std::chrono::milliseconds(40);
 
 // The greater of two wins.
 struct MasterAppointment {
@@ -65,7 +75,7 @@ class SentinelBoard {
     std::function<void(bool is_replica, const std::string& reader)> on_question;
   };
 
-  SentinelBoard(Host host, ChannelHub& hub, Executor& loop);
+  SentinelBoard(Host host, ChannelHub& hub, Executor& loop, Clock& clock);
   SentinelBoard(const SentinelBoard&) = delete;
   SentinelBoard& operator=(const SentinelBoard&) = delete;
 
@@ -77,16 +87,34 @@ class SentinelBoard {
   // A member without a Redis port has an empty one.
   using Notes = std::map<MemberId, SentinelNote>;
 
+  // One exchange of notes, shared by its calls and its timer.
+  struct Round {
+    enum class Phase : uint8_t { kAwaitingMajority, kInGracePeriod, kOverdue, kFinished };
+
+    ChannelHub::Done<Notes> done;
+    bool has_reader = false;
+    std::set<MemberId> missing = {};  // their calls have neither returned nor failed
+    Notes notes = {};
+    Phase phase = Phase::kAwaitingMajority;
+  };
+
   SentinelNote OwnNote() const;
   std::string Answer(const std::string& question);
   void Exchange(std::string reader, ChannelHub::Done<Notes> done);
+  void ExchangeAddresses(ChannelHub::Done<Notes> done);
+  void TakeAnswer(Round& round, MemberId member, const absl::StatusOr<std::string>& answer);
+  void Advance(const std::shared_ptr<Round>& round);
+  Notes WithPreviousNotes(const Round& round) const;
+  bool IsMajority(const Notes& notes) const;
   bool Stands(const Notes& notes) const;
   SentinelRoles RolesBy(const Notes& notes) const;
 
   const Host host_;
   ChannelHub& hub_;
   Executor& loop_;
+  Clock& clock_;
   MasterAppointment master_;
+  Notes previous_;  // of the members whose latest call has returned, however late
 };
 
 }  // namespace henge

@@ -17,6 +17,10 @@ constexpr char kReplicaUpChannel[] = "+slave";
 constexpr char kReplicaDownChannel[] = "+sdown";
 
 constexpr Duration kSentinelLookPause = std::chrono::milliseconds(500);
+// The port opens before the node has reached the others. For so long, a question waits for that rather than getting no
+// master, which some clients take for a wrong name of the service.
+constexpr Duration kSentinelStartupTime = std::chrono::seconds(3);
+constexpr Duration kSentinelStartupPause = std::chrono::milliseconds(20);
 // Clients choose the names.
 constexpr size_t kSentinelNamesMax = 64;
 constexpr size_t kSentinelNameBytesMax = 256;
@@ -43,19 +47,29 @@ SentinelWatch::SentinelWatch(Node& node, Clock& clock, KeyService& service, std:
                              const std::vector<std::string>& names)
     : node_(node),
       clock_(clock),
+      startup_ends_at_(clock.Now() + kSentinelStartupTime),
       board_({.self = node.self(),
               .address = std::move(address),
               .ring = [&node] { return node.ring(); },
               .serves = [&service] { return service.Check().ok(); },
               .reaches = [&service](MemberId member) { return service.Reaches(member); },
               .on_question = [this](bool is_replica, const std::string& reader) { NoteQuestion(is_replica, reader); }},
-             node.channels(), node.executor(0)),
+             node.channels(), node.executor(0), clock),
       names_(names.begin(), names.end()) {}
 
 void SentinelWatch::Find(const std::string& name, std::string reader, ChannelHub::Done<SentinelRoles> done) {
   has_clients_ = true;
   if (!name.empty() && names_.size() < kSentinelNamesMax && name.size() <= kSentinelNameBytesMax) names_.insert(name);
-  board_.Find({.reader = std::move(reader)}, [this, done = std::move(done)](SentinelRoles roles) mutable {
+  AskBoard({.reader = std::move(reader)}, std::move(done));
+}
+
+void SentinelWatch::AskBoard(const SentinelQuestion& question, ChannelHub::Done<SentinelRoles> done) {
+  board_.Find(question, [this, question, done = std::move(done)](SentinelRoles roles) mutable {
+    if (!roles.serves && clock_.Now() < startup_ends_at_) {
+      auto again = [this, question, done = std::move(done)]() mutable { AskBoard(question, std::move(done)); };
+      node_.executor(0).RunAt(clock_.Now() + kSentinelStartupPause, std::move(again));
+      return;
+    }
     // Look() tells the subscribers, and needs only a first state to compare with.
     if (!looking_ || !announced_.has_value()) Announce(roles);
     done(std::move(roles));

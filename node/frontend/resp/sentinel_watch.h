@@ -41,6 +41,7 @@ class SentinelWatch {
   std::optional<std::string> MasterShownTo(const std::string& reader) const;
 
  private:
+  void AskBoard(const SentinelQuestion& question, ChannelHub::Done<SentinelRoles> done);
   void NoteQuestion(bool is_replica, const std::string& reader);
   void Look();
   void Announce(const SentinelRoles& roles);
@@ -48,6 +49,7 @@ class SentinelWatch {
 
   Node& node_;
   Clock& clock_;
+  const MonotonicTime startup_ends_at_;
   SentinelBoard board_;
   std::set<std::string> names_;
   std::optional<SentinelRoles> announced_;  // what clients have heard of last

@@ -1,10 +1,12 @@
 """SLOWLOG, MONITOR, the use of keys, SENTINEL, and scripts behind a load balancer, on three nodes."""
 
+import contextlib
 import hashlib
 import subprocess
+import time
 import unittest
 
-from wire import Client, PortTest
+from wire import Client, FixedPortNodes, PortTest
 
 
 class OperatorTest(PortTest):
@@ -88,8 +90,12 @@ class OperatorTest(PortTest):
 
     def slaves(self, library: str, question: str, *lines: str) -> set[int]:
         """The ports that call themselves slaves in the reply to the last line, after a question for the replicas."""
-        self.client_of(library).lines(f"{question} one")
-        replies = {self.nodes.resp_port(i): self.client_of(library, i).lines(*lines)[-1] for i in range(3)}
+        def last_reply(node, *sent):
+            with contextlib.closing(self.client_of(library, node)) as client:
+                return client.lines(*sent)[-1]
+
+        last_reply(0, f"{question} one")
+        replies = {self.nodes.resp_port(i): last_reply(i, *lines) for i in range(3)}
         return {port for port, reply in replies.items() if reply[0] == "slave" or "role:slave" in reply}
 
     def test_a_node_is_a_replica_only_for_a_client_that_was_sent_to_one(self) -> None:
@@ -143,6 +149,24 @@ class OperatorTest(PortTest):
         self.addCleanup(self.nodes.bring_back, last)
         self.until("no answer", lambda: alone("SENTINEL", "get-master-addr-by-name", "one") is None)
         self.assertRegex(predis("SENTINEL", "get-master-addr-by-name", "one"), "^-IDONTKNOW ")
+
+
+class StartingSentinelTest(PortTest):
+    def test_it_waits_for_the_others_before_it_names_no_master(self):
+        def names_none():
+            try:
+                client = self.connect()
+            except OSError:
+                return False
+            return client("SENTINEL", "get-master-addr-by-name", "any") is None
+
+        self.nodes = self.enterContext(FixedPortNodes(self.new_folder(), size=3))
+        for i in range(3):
+            self.nodes.kill(i)
+        started_at = time.monotonic()
+        self.nodes.start(0)
+        self.until("no master", names_none)
+        self.assertGreaterEqual(time.monotonic() - started_at, 3)
 
 
 if __name__ == "__main__":

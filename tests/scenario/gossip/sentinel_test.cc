@@ -5,6 +5,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "coordinator/channels/sentinel_board.h"
 #include "tests/sim/cluster/scene.h"
@@ -12,6 +13,7 @@
 namespace henge::sim::sentinel_test {
 
 constexpr Duration kGossipTime = std::chrono::seconds(20);
+constexpr Duration kClientTimeout = std::chrono::milliseconds(100);
 
 class SentinelScenarioTest : public ::testing::Test {
  protected:
@@ -21,27 +23,39 @@ class SentinelScenarioTest : public ::testing::Test {
     ASSERT_GE(scene_.node(1).node().ring()->state().level, kLevelOfTablets);
     first_ = NamedBy(1);
     other_ = first_ % scene_.size() + 1;
+    third_ = other_ % scene_.size() + 1;
   }
 
-  // Each member claims to serve, as one does that serves alone.
+  // A member that is cut off still claims to serve, as one does that serves alone.
   void AddBoard(int number) {
     Node& node = scene_.node(number).node();
-    const SentinelBoard::Host host{
-        .self = node.self(),
-        .address = absl::StrCat("n", number, ":6379"),
-        .ring = [&node] { return node.ring(); },
-        .serves = [] { return true; },
-        .reaches = [&node](MemberId member) { return node.gossip().liveness()->Of(member) == Liveness::kAlive; },
-        .on_question = [](bool, const std::string&) {}};
-    present_[number] = &boards_.emplace_back(host, node.channels(), node.executor(0));
+    const auto reaches = [this, &node](MemberId member) {
+      return !all_are_suspected_ && node.gossip().liveness()->Of(member) == Liveness::kAlive;
+    };
+    const SentinelBoard::Host host{.self = node.self(),
+                                   .address = absl::StrCat("n", number, ":6379"),
+                                   .ring = [&node] { return node.ring(); },
+                                   .serves = [this, number] { return !out_of_service_.contains(number); },
+                                   .reaches = reaches,
+                                   .on_question = [](bool, const std::string&) {}};
+    present_[number] = &boards_.emplace_back(host, node.channels(), node.executor(0), scene_.node(number).clock());
   }
 
-  int NamedBy(int number) {
+  SentinelRoles RolesAt(int number, Duration timeout, const SentinelQuestion& question = {}) {
     roles_.reset();
-    scene_.node(number).node().executor(0).Post(
-        [this, number] { present_.at(number)->Find({}, [this](const SentinelRoles& roles) { roles_ = roles; }); });
-    EXPECT_TRUE(scene_.Until([this] { return roles_.has_value(); }, kGossipTime));
-    return static_cast<int>(roles_.value_or(SentinelRoles{}).master.member.value());
+    scene_.node(number).node().executor(0).Post([this, number, question] {
+      present_.at(number)->Find(question, [this](const SentinelRoles& roles) { roles_ = roles; });
+    });
+    EXPECT_TRUE(scene_.Until([this] { return roles_.has_value(); }, timeout)) << "at " << number;
+    return roles_.value_or(SentinelRoles{});
+  }
+
+  int NamedBy(int number, Duration timeout = kGossipTime) {
+    return static_cast<int>(RolesAt(number, timeout).master.member.value());
+  }
+
+  void Delay(int from, int to) {
+    scene_.network().SetLink(static_cast<HostId>(from), static_cast<HostId>(to), {.delay_min = 2 * kClientTimeout});
   }
 
   void ExpectAllName(int master) {
@@ -51,9 +65,12 @@ class SentinelScenarioTest : public ::testing::Test {
   std::deque<SentinelBoard> boards_;
   std::map<int, SentinelBoard*> present_;
   std::optional<SentinelRoles> roles_;
+  std::set<int> out_of_service_;
+  bool all_are_suspected_ = false;
   Scene scene_{{.nodes = 3}};
   int first_ = 0;
   int other_ = 0;
+  int third_ = 0;
 };
 
 TEST_F(SentinelScenarioTest, TheSuccessorStaysAfterARestart) {
@@ -92,6 +109,74 @@ TEST_F(SentinelScenarioTest, OneBrokenLinkChangesNothing) {
   scene_.CutBoth(first_, other_);
   scene_.Run(kGossipTime);
   ExpectAllName(first_);
+}
+
+TEST_F(SentinelScenarioTest, AHungReplicaMakesNoClientTimeOut) {
+  ExpectAllName(first_);
+  scene_.node(other_).Pause();
+  const SimTime paused_at = scene_.scheduler().now();
+  while (scene_.scheduler().now() < paused_at + kGossipTime) {
+    ASSERT_EQ(NamedBy(first_, kClientTimeout), first_);
+    ASSERT_EQ(NamedBy(third_, kClientTimeout), first_);
+    if (scene_.scheduler().now() > paused_at + kChannelPatience) {
+      ASSERT_EQ(RolesAt(first_, kClientTimeout).replicas.size(), 1U);
+    }
+    scene_.Run(kClientTimeout);
+  }
+}
+
+TEST_F(SentinelScenarioTest, AHungMasterDelaysOnlyTheReplyThatReplacesIt) {
+  scene_.node(first_).Pause();
+  const SimTime end = scene_.scheduler().now() + kGossipTime;
+  int master = first_;
+  while (scene_.scheduler().now() < end) {
+    const SimTime asked_at = scene_.scheduler().now();
+    const int named = NamedBy(other_, kChannelPatience + kClientTimeout);
+    if (named == master) {
+      ASSERT_LT(scene_.scheduler().now(), asked_at + kClientTimeout);
+    } else {
+      ASSERT_EQ(master, first_);
+    }
+    master = named;
+    scene_.Run(kClientTimeout);
+  }
+  EXPECT_NE(master, first_);
+}
+
+TEST_F(SentinelScenarioTest, ASlowReplicaStaysListedUnlessTheClientChecksItsRole) {
+  ExpectAllName(first_);
+  Delay(first_, other_);
+  EXPECT_EQ(RolesAt(first_, kClientTimeout).replicas.size(), 2U);
+  EXPECT_EQ(RolesAt(first_, kClientTimeout, {.reader = "checks"}).replicas.size(), 1U);
+  // The only replica is worth the wait.
+  out_of_service_.insert(third_);
+  EXPECT_EQ(RolesAt(first_, kChannelPatience, {.reader = "checks"}).replicas.size(), 1U);
+}
+
+TEST_F(SentinelScenarioTest, ASlowMasterStaysUntilItStopsServing) {
+  Delay(first_, other_);
+  EXPECT_EQ(NamedBy(other_, kClientTimeout), first_);
+  out_of_service_.insert(first_);
+  NamedBy(other_);
+  scene_.Run(kChannelPatience);
+  EXPECT_NE(NamedBy(other_), first_);
+}
+
+TEST_F(SentinelScenarioTest, ASlowMasterOutlastsAFalseSuspicion) {
+  Delay(first_, other_);
+  all_are_suspected_ = true;
+  EXPECT_EQ(NamedBy(other_), first_);
+}
+
+TEST_F(SentinelScenarioTest, AFormerMasterWaitsForASlowMajority) {
+  scene_.Isolate(first_);
+  scene_.Run(kGossipTime);
+  const int successor = NamedBy(other_);
+  scene_.Heal();
+  scene_.Run(kGossipTime);
+  Delay(other_, first_);
+  Delay(third_, first_);
+  EXPECT_EQ(NamedBy(first_), successor);
 }
 
 }  // namespace henge::sim::sentinel_test

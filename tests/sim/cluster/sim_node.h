@@ -125,6 +125,7 @@ class SimNode {
   void Resume() { process_->Resume(); }
   bool paused() const { return paused_; }
   void set_paused(bool paused) { paused_ = paused; }
+  Clock& clock() { return process_->clock(); }
   void JumpClock(Duration by);
   const WallLog& wall_log() const { return wall_log_; }
   // Leaves `bytes` of free space on the disk.
