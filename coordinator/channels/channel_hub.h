@@ -97,9 +97,8 @@ class ChannelHub : public ControlService {
   void List(ChannelKind kind, std::string pattern, Done<absl::StatusOr<std::set<std::string>>> done,
             ChannelScope scope = ChannelScope::kCluster);
   void FindAddresses(Done<RespAddresses> done);
-  // Brings the note of a SentinelBoard to that of one of LivingPeers(), from release level 5 on. A member without a
-  // board answers "".
-  void AskSentinel(MemberId member, std::string note, Done<absl::StatusOr<std::string>> done);
+  // Brings the note of a SentinelBoard to another member, from release level 5 on. One without a board answers "".
+  void AskSentinel(MemberId member, std::string note, Duration timeout, Done<absl::StatusOr<std::string>> done);
   // The same for a RosterKeeper, with this member and `members`.
   void AskRosters(std::string note, const std::set<MemberId>& members, Done<std::map<MemberId, std::string>> done);
   // `op` is one about scripts. The scripts that are found are kept here, too. Before release level 4, no other member

@@ -30,10 +30,13 @@ SentinelBoard::SentinelBoard(Host host, ChannelHub& hub, Executor& loop, Clock& 
   hub_.ServeSentinels([this](const std::string& question) { return Answer(question); });
 }
 
+bool SentinelBoard::FollowsAnother() const {
+  return master_.epoch > 0 && master_.member != host_.self &&
+         host_.ring()->state().FindMember(master_.member) != nullptr;
+}
+
 SentinelNote SentinelBoard::OwnNote() const {
-  const bool follows =
-      master_.epoch > 0 && master_.member != host_.self && host_.ring()->state().FindMember(master_.member) != nullptr;
-  return {master_, follows && host_.reaches(master_.member), host_.address, host_.serves()};
+  return {master_, FollowsAnother() && host_.reaches(master_.member), host_.address, host_.serves()};
 }
 
 std::string SentinelBoard::Answer(const std::string& question) {
@@ -41,7 +44,19 @@ std::string SentinelBoard::Answer(const std::string& question) {
   master_ = std::max(master_, theirs.master);
   const SentinelNote own = OwnNote();
   host_.on_question(own.reaches_master, theirs.reader);
+  loop_.Post([this] { FetchPreviousNotes(); });
   return EncodeMessage(own);
+}
+
+bool SentinelBoard::LacksPreviousNotes(const std::set<MemberId>& members) const {
+  return std::ranges::any_of(members, [this](MemberId one) { return !previous_.contains(one) && host_.reaches(one); });
+}
+
+// A client comes here only once its usual sentinel hangs, and then it is too late to ask that one.
+void SentinelBoard::FetchPreviousNotes() {
+  if (fetching_ || !LacksPreviousNotes(hub_.LivingPeers())) return;
+  fetching_ = true;
+  Exchange("", [this](const Notes&) { fetching_ = false; });
 }
 
 // Here and below, answers come by way of the loop, since the hub's callbacks must not call it.
@@ -55,32 +70,44 @@ void SentinelBoard::ExchangeAddresses(ChannelHub::Done<Notes> done) {
 }
 
 void SentinelBoard::Exchange(std::string reader, ChannelHub::Done<Notes> done) {
-  if (host_.ring()->state().level < kLevelOfTablets) return ExchangeAddresses(std::move(done));
-  const auto round = std::make_shared<Round>(
-      Round{.done = std::move(done), .has_reader = !reader.empty(), .missing = hub_.LivingPeers()});
-  std::erase_if(previous_, [&round](const auto& one) { return !round->missing.contains(one.first); });
+  const RingPtr ring = host_.ring();
+  if (ring->state().level < kLevelOfTablets) return ExchangeAddresses(std::move(done));
+  std::erase_if(previous_, [&ring](const auto& one) { return ring->state().FindMember(one.first) == nullptr; });
+  const auto round = std::make_shared<Round>(Round{.done = std::move(done), .has_reader = !reader.empty()});
   SentinelNote own = OwnNote();
   own.reader = std::move(reader);
   host_.on_question(own.reaches_master, own.reader);
-  for (const MemberId member : round->missing) {
-    hub_.AskSentinel(member, EncodeMessage(own), [this, round, member](absl::StatusOr<std::string> answer) {
-      loop_.Post([this, round, member, answer = std::move(answer)] {
-        TakeAnswer(*round, member, answer);
-        Advance(round);
-      });
-    });
+  const std::string note = EncodeMessage(own);
+  for (const MemberId member : hub_.LivingPeers()) Ask(round, member, note, kChannelPatience);
+  // A member that returns from a network partition spreads for a moment that the others are dead.
+  if (FollowsAnother() && !round->missing.contains(master_.member)) {
+    Ask(round, master_.member, note, kSentinelGracePeriod);
   }
   if (round->missing.empty()) loop_.Post([this, round] { Advance(round); });
 }
 
+void SentinelBoard::Ask(const std::shared_ptr<Round>& round, MemberId member, const std::string& note,
+                        Duration timeout) {
+  round->missing.insert(member);
+  hub_.AskSentinel(member, note, timeout, [this, round, member](absl::StatusOr<std::string> answer) {
+    loop_.Post([this, round, member, answer = std::move(answer)] {
+      TakeAnswer(*round, member, answer);
+      Advance(round);
+    });
+  });
+}
+
 void SentinelBoard::TakeAnswer(Round& round, MemberId member, const absl::StatusOr<std::string>& answer) {
   round.missing.erase(member);
-  previous_.erase(member);
-  if (!answer.ok()) return;
+  if (!answer.ok()) {
+    // An unknown member that is out of reach stays unknown, so that its note is fetched when it comes.
+    if (previous_.contains(member) || host_.reaches(member)) previous_[member].last_call_failed = true;
+    return;
+  }
   const SentinelNote note = SentinelNoteOrEmpty(*answer);
   master_ = std::max(master_, note.master);
   round.notes.emplace(member, note);
-  previous_.emplace(member, note);
+  previous_[member] = {.address = note.address, .serves = note.serves};
 }
 
 void SentinelBoard::Advance(const std::shared_ptr<Round>& round) {
@@ -97,6 +124,7 @@ void SentinelBoard::Advance(const std::shared_ptr<Round>& round) {
       Advance(round);
     });
   } else if (round->phase == Phase::kOverdue) {
+    if (LacksPreviousNotes(round->missing)) return;
     Notes notes = WithPreviousNotes(*round);
     if (!Stands(notes) || (round->has_reader && RolesBy(notes).replicas.empty())) return;
     round->phase = Phase::kFinished;
@@ -108,10 +136,11 @@ SentinelBoard::Notes SentinelBoard::WithPreviousNotes(const Round& round) const 
   Notes notes = round.notes;
   for (const auto& [member, previous] : previous_) {
     if (!round.missing.contains(member) || !host_.reaches(member)) continue;
+    const bool is_master = member == master_.member;
+    if (is_master && previous.last_call_failed) continue;  // Stands() goes by the others then.
     // A replica that hasn't heard of the reader would fail its check of the role.
-    if (round.has_reader && member != master_.member) continue;
-    // What it knew of the master then is no evidence now.
-    notes[member] = {.address = previous.address, .serves = previous.serves};
+    const bool is_fit = !previous.last_call_failed && (is_master || !round.has_reader);
+    notes[member] = {.address = previous.address, .serves = previous.serves && is_fit};
   }
   return notes;
 }

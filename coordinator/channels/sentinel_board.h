@@ -6,7 +6,8 @@
 // majority makes a new one, so neither a restart nor the end of a network partition brings a former master back.
 //
 // Clients give a sentinel little time. So while the appointment stands and a majority has answered, a member that is
-// late counts with its previous note. Only a new appointment waits for all members, or for their timeouts.
+// late counts with its previous note. A board fetches the notes that it lacks as soon as any member is asked. A new
+// appointment waits for all members, or for their timeouts.
 //
 // Owned by the Redis port, and outlives the loop; control loop only.
 #pragma once
@@ -98,10 +99,21 @@ class SentinelBoard {
     Phase phase = Phase::kAwaitingMajority;
   };
 
+  // What earlier calls have shown of a member, however late they ended.
+  struct Previous {
+    std::string address;
+    bool serves = false;
+    bool last_call_failed = false;
+  };
+
+  bool FollowsAnother() const;
   SentinelNote OwnNote() const;
   std::string Answer(const std::string& question);
   void Exchange(std::string reader, ChannelHub::Done<Notes> done);
   void ExchangeAddresses(ChannelHub::Done<Notes> done);
+  void Ask(const std::shared_ptr<Round>& round, MemberId member, const std::string& note, Duration timeout);
+  bool LacksPreviousNotes(const std::set<MemberId>& members) const;
+  void FetchPreviousNotes();
   void TakeAnswer(Round& round, MemberId member, const absl::StatusOr<std::string>& answer);
   void Advance(const std::shared_ptr<Round>& round);
   Notes WithPreviousNotes(const Round& round) const;
@@ -114,7 +126,8 @@ class SentinelBoard {
   Executor& loop_;
   Clock& clock_;
   MasterAppointment master_;
-  Notes previous_;  // of the members whose latest call has returned, however late
+  std::map<MemberId, Previous> previous_;
+  bool fetching_ = false;
 };
 
 }  // namespace henge

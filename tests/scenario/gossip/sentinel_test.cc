@@ -24,6 +24,7 @@ class SentinelScenarioTest : public ::testing::Test {
     first_ = NamedBy(1);
     other_ = first_ % scene_.size() + 1;
     third_ = other_ % scene_.size() + 1;
+    scene_.Run(kChannelPatience);
   }
 
   // A member that is cut off still claims to serve, as one does that serves alone.
@@ -112,7 +113,6 @@ TEST_F(SentinelScenarioTest, OneBrokenLinkChangesNothing) {
 }
 
 TEST_F(SentinelScenarioTest, AHungReplicaMakesNoClientTimeOut) {
-  ExpectAllName(first_);
   scene_.node(other_).Pause();
   const SimTime paused_at = scene_.scheduler().now();
   while (scene_.scheduler().now() < paused_at + kGossipTime) {
@@ -166,6 +166,25 @@ TEST_F(SentinelScenarioTest, ASlowMasterOutlastsAFalseSuspicion) {
   Delay(first_, other_);
   all_are_suspected_ = true;
   EXPECT_EQ(NamedBy(other_), first_);
+}
+
+TEST_F(SentinelScenarioTest, AMasterThatAnswersStaysThoughGossipCallsItDead) {
+  scene_.Isolate(first_);
+  scene_.Run(kGossipTime);
+  scene_.Heal();
+  ASSERT_EQ(scene_.node(other_).node().channels().LivingPeers().size(), 1U);
+  EXPECT_EQ(NamedBy(other_), first_);
+}
+
+TEST_F(SentinelScenarioTest, TheFirstRepliesAfterARestartListASlowSentinel) {
+  scene_.node(other_).Kill();
+  NamedBy(third_);
+  scene_.Start(other_);
+  AddBoard(other_);
+  scene_.Run(kGossipTime);
+  Delay(third_, other_);
+  EXPECT_EQ(RolesAt(third_, kClientTimeout).sentinels.size(), 3U);
+  EXPECT_EQ(RolesAt(other_, kChannelPatience).sentinels.size(), 3U);
 }
 
 TEST_F(SentinelScenarioTest, AFormerMasterWaitsForASlowMajority) {
