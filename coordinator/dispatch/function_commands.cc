@@ -9,6 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "coordinator/dispatch/function_store.h"
 #include "core/base/status_macros.h"
+#include "core/model/ring/databases.h"
 #include "redis/arguments.h"
 #include "redis/glob.h"
 #include "redis/lua/script_engine.h"

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/base/release_level.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/messages/messages.h"
 #include "core/model/ring/bucket.h"

@@ -13,6 +13,7 @@
 #include "core/base/text.h"
 #include "storage/records/key_format.h"
 #include "storage/records/stored_record.h"
+#include "storage/rocksdb/batch_parts.h"
 #include "storage/rocksdb/database/range_reader.h"
 #include "storage/rocksdb/database/rocks_options.h"
 #include "storage/rocksdb/database/rocks_status.h"
