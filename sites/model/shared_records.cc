@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/model/ring/fence.h"
+#include "core/model/ring/slot.h"
 
 namespace henge {
 
