@@ -160,6 +160,8 @@ void AnswerAsSentinel(RespSession& session, CommandWords& words) {
   std::string name = words.size() > 2 ? std::move(words[2]) : "";
   std::string reader = kSendsToReplicas ? CheckingReaderOf(session, words) : "";
   auto done = session.Await<SentinelRoles>([name](RespSession& caller, const SentinelRoles& roles) {
+    // The node has begun to stop meanwhile. A later question would end the connection too, and all clients move on.
+    if (!roles.serves && !caller.port().node.door().Check().ok()) return caller.End();
     SentinelView view{caller, roles, name};
     kWrite(view);
   });
