@@ -9,6 +9,7 @@
 #include "absl/time/time.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
+#include "storage/model/backup_set.h"
 #include "tools/cli/backup/backup_nodes.h"
 #include "tools/cli/backup/backup_steps.h"
 #include "tools/cli/common/cluster_view.h"
