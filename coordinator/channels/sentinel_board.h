@@ -99,7 +99,7 @@ class SentinelBoard {
     Phase phase = Phase::kAwaitingMajority;
   };
 
-  // What earlier calls have shown of a member, however late they ended.
+  // The last known state of a member. Calls that end after their round update it, too.
   struct Previous {
     std::string address;
     bool serves = false;
