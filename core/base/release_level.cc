@@ -9,8 +9,8 @@ namespace henge {
 namespace {
 
 constexpr uint32_t kMinorsOfMajor = 100;
-constexpr ReleaseLevel kAllLevels[] = {ReleaseLevel(1), ReleaseLevel(2), ReleaseLevel(3), ReleaseLevel(4),
-                                       ReleaseLevel(5)};
+constexpr ReleaseLevel kAllLevels[] = {ReleaseLevel(1), ReleaseLevel(2), ReleaseLevel(3),
+                                       ReleaseLevel(4), ReleaseLevel(5), ReleaseLevel(6)};
 
 static_assert(kKnownLevels.oldest == kLevelFirst, "a stopped store of any release opens in every later one");
 

@@ -29,7 +29,7 @@ struct LevelRange {
 };
 
 // Those of this release. docs/upgrade.md says what it brings.
-inline constexpr LevelRange kKnownLevels{ReleaseLevel(1), ReleaseLevel(5)};
+inline constexpr LevelRange kKnownLevels{ReleaseLevel(1), ReleaseLevel(6)};
 
 // From this level on, nodes take a lease on a key before they make a conditional version in a strict bucket (P43).
 inline constexpr ReleaseLevel kLevelOfLeases{2};
@@ -69,6 +69,14 @@ inline constexpr ReleaseLevel kLevelOfCachePages{5};
 // From this level on, members tell each other about their Redis clients and subscribers, and a job may ask that its
 // keys don't count as used.
 inline constexpr ReleaseLevel kLevelOfSharedClients{5};
+
+// From this level on, a put or a delete may replace whatever the key holds, and a conditional write takes a lease in a
+// sloppy bucket too.
+inline constexpr ReleaseLevel kLevelOfReplacingWrites{6};
+// From this level on, a replica lists the keys under a hash tag in order.
+inline constexpr ReleaseLevel kLevelOfRanges{6};
+// From this level on, a plan may change the number of copies.
+inline constexpr ReleaseLevel kLevelOfReplicaChanges{6};
 
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();

@@ -3,6 +3,6 @@
 
 namespace henge {
 
-inline constexpr char kHengeVersion[] = "0.5.0";
+inline constexpr char kHengeVersion[] = "0.6.0";
 
 }  // namespace henge
