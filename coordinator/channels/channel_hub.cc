@@ -242,10 +242,9 @@ std::set<MemberId> ChannelHub::LivingPeers() const {
   return living;
 }
 
-void ChannelHub::AskSentinel(MemberId member, std::string note, Duration timeout,
-                             Done<absl::StatusOr<std::string>> done) {
+void ChannelHub::AskSentinel(MemberId member, std::string note, Done<absl::StatusOr<std::string>> done) {
   const ChannelCall question{.op = ChannelCall::Op::kSentinel, .names = {std::move(note)}};
-  env_.transport.Call(member, question.Encode(), env_.clock.Now() + timeout,
+  env_.transport.Call(member, question.Encode(), env_.clock.Now() + kChannelPatience,
                       [done = std::move(done)](const absl::StatusOr<PeerReply>& reply) mutable {
                         const absl::StatusOr<ChannelAnswer> answer = ChannelAnswer::Decode(reply);
                         if (!answer.ok()) return done(answer.status());

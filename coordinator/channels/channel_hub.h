@@ -98,7 +98,7 @@ class ChannelHub : public ControlService {
             ChannelScope scope = ChannelScope::kCluster);
   void FindAddresses(Done<RespAddresses> done);
   // Brings the note of a SentinelBoard to another member, from release level 5 on. One without a board answers "".
-  void AskSentinel(MemberId member, std::string note, Duration timeout, Done<absl::StatusOr<std::string>> done);
+  void AskSentinel(MemberId member, std::string note, Done<absl::StatusOr<std::string>> done);
   // The same for a RosterKeeper, with this member and `members`.
   void AskRosters(std::string note, const std::set<MemberId>& members, Done<std::map<MemberId, std::string>> done);
   // `op` is one about scripts. The scripts that are found are kept here, too. Before release level 4, no other member

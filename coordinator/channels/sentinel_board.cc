@@ -78,18 +78,22 @@ void SentinelBoard::Exchange(std::string reader, ChannelHub::Done<Notes> done) {
   own.reader = std::move(reader);
   host_.on_question(own.reaches_master, own.reader);
   const std::string note = EncodeMessage(own);
-  for (const MemberId member : hub_.LivingPeers()) Ask(round, member, note, kChannelPatience);
+  for (const MemberId member : hub_.LivingPeers()) Ask(round, member, note);
   // A member that returns from a network partition spreads for a moment that the others are dead.
   if (FollowsAnother() && !round->missing.contains(master_.member)) {
-    Ask(round, master_.member, note, kSentinelGracePeriod);
+    Ask(round, master_.member, note);
+    loop_.RunAt(clock_.Now() + kSentinelGracePeriod, [this, round, master = master_.member] {
+      if (!round->missing.contains(master)) return;
+      TakeAnswer(*round, master, absl::DeadlineExceededError("the master is late"));
+      Advance(round);
+    });
   }
   if (round->missing.empty()) loop_.Post([this, round] { Advance(round); });
 }
 
-void SentinelBoard::Ask(const std::shared_ptr<Round>& round, MemberId member, const std::string& note,
-                        Duration timeout) {
+void SentinelBoard::Ask(const std::shared_ptr<Round>& round, MemberId member, const std::string& note) {
   round->missing.insert(member);
-  hub_.AskSentinel(member, note, timeout, [this, round, member](absl::StatusOr<std::string> answer) {
+  hub_.AskSentinel(member, note, [this, round, member](absl::StatusOr<std::string> answer) {
     loop_.Post([this, round, member, answer = std::move(answer)] {
       TakeAnswer(*round, member, answer);
       Advance(round);

@@ -111,7 +111,7 @@ class SentinelBoard {
   std::string Answer(const std::string& question);
   void Exchange(std::string reader, ChannelHub::Done<Notes> done);
   void ExchangeAddresses(ChannelHub::Done<Notes> done);
-  void Ask(const std::shared_ptr<Round>& round, MemberId member, const std::string& note, Duration timeout);
+  void Ask(const std::shared_ptr<Round>& round, MemberId member, const std::string& note);
   bool LacksPreviousNotes(const std::set<MemberId>& members) const;
   void FetchPreviousNotes();
   void TakeAnswer(Round& round, MemberId member, const absl::StatusOr<std::string>& answer);

@@ -15,6 +15,16 @@ SuspicionSettings SuspicionOf(const SwimSettings& settings) {
   return suspicion;
 }
 
+// In a whole table, "dead" counts only as a suspicion.
+std::vector<SwimUpdate> AsHearsay(std::vector<SwimUpdate> updates, MemberId from) {
+  for (SwimUpdate& update : updates) {
+    if (update.liveness != Liveness::kDead) continue;
+    update.liveness = Liveness::kSuspect;
+    update.accuser = from;
+  }
+  return updates;
+}
+
 }  // namespace
 
 Swim::Swim(SwimSettings settings, MemberId self, std::string address, uint64_t seed, MonotonicTime now)
@@ -187,7 +197,7 @@ SwimAnswer Swim::Answer(MemberId to, const std::vector<SwimUpdate>& heard) {
 }
 
 void Swim::OnCall(MonotonicTime now, MemberId from, const SwimCall& call, uint64_t token, SwimOutput* out) {
-  Absorb(now, from, call.updates, call.kind == SwimKind::kPushPull, out);
+  Absorb(now, from, call.kind == SwimKind::kPushPull ? AsHearsay(call.updates, from) : call.updates, out);
   switch (call.kind) {
     case SwimKind::kPing:
     case SwimKind::kGossip:
@@ -218,7 +228,10 @@ void Swim::OnAnswer(MonotonicTime now, uint64_t id, const std::optional<SwimAnsw
   under_way_.erase(at);
   const SwimTable::Entry* entry = table_.Find(call.to);
   const bool was_dead = entry != nullptr && entry->liveness == Liveness::kDead;
-  if (answer.has_value()) Absorb(now, call.to, answer->updates, call.purpose == Purpose::kPushPull, out);
+  if (answer.has_value()) {
+    const bool whole = call.purpose == Purpose::kPushPull;
+    Absorb(now, call.to, whole ? AsHearsay(answer->updates, call.to) : answer->updates, out);
+  }
   const bool mine = probe_.has_value() && call.probe == probe_->number;
   switch (call.purpose) {
     case Purpose::kProbe:
@@ -242,16 +255,16 @@ void Swim::OnAnswer(MonotonicTime now, uint64_t id, const std::optional<SwimAnsw
       // After a cut has healed, its two sides have much to tell each other.
       if (was_dead && answer.has_value()) PushPull(call.to, out);
       return;
+    case Purpose::kChallenge:
     case Purpose::kGossip:
     case Purpose::kPushPull:
       return;
   }
 }
 
-void Swim::Absorb(MonotonicTime now, MemberId from, const std::vector<SwimUpdate>& updates, bool hearsay,
-                  SwimOutput* out) {
+void Swim::Absorb(MonotonicTime now, MemberId from, const std::vector<SwimUpdate>& updates, SwimOutput* out) {
   for (const SwimUpdate& update : updates) {
-    Report(table_.Apply(now, from, update, hearsay), update, out);
+    Report(table_.Apply(now, from, update), update, out);
   }
 }
 

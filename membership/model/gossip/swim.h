@@ -5,12 +5,14 @@
 // connection. Equal inputs and an equal seed give equal outputs. One loop.
 //
 // Invariants: at most one probe runs at a time; the number of members bounds the calls under way; no member is
-// forgotten. The nodes together ask each dead member again about once a second, forever.
+// forgotten. The nodes together ask each dead member again about once a second, forever. A member is dead here only
+// after it has left this node's own challenge unrefuted (P60).
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -34,7 +36,7 @@ struct SwimSettings {
   Duration push_pull_interval = std::chrono::seconds(30);  // for up to 16 members; longer in proportion for more
   Duration reconnect_interval_max = std::chrono::seconds(30);
   SuspicionSettings suspicion;
-  // Off: there is no local health and no confirmation, a helper's "no answer" doesn't count, and probers don't tell a
+  // Off: there is no local health and no confirmation, a helper's "no answer" doesn't count, and no call tells a
   // suspect that it is one.
   bool lifeguard = true;
   int health_max = 8;
@@ -95,12 +97,13 @@ class Swim {
   const SwimFigures& figures() const { return figures_; }
 
  private:
-  enum class Purpose : uint8_t { kProbe, kHelp, kRelay, kGossip, kPushPull, kReconnect };
+  enum class Purpose : uint8_t { kProbe, kHelp, kRelay, kGossip, kPushPull, kReconnect, kChallenge };
   struct UnderWay {
     Purpose purpose;
     MemberId to;
     uint64_t relay_token = 0;
     uint64_t probe = 0;
+    uint64_t incarnation = 0;  // of a challenge: the suspected one
   };
   struct Probe {
     uint64_t number = 0;
@@ -116,11 +119,13 @@ class Swim {
   void StartProbe(MonotonicTime now, SwimOutput* out);
   void AskHelpers(MonotonicTime now, SwimOutput* out);
   void EndProbe(MonotonicTime now, SwimOutput* out);
+  // Pings each new suspect, which refutes the suspicion in its answer if this node can reach it.
+  void ChallengeSuspects(SwimOutput* out);
   void Gossip(SwimOutput* out);
   void PushPull(MemberId with, SwimOutput* out);
   void Reconnect(MonotonicTime now, SwimOutput* out);
   void Send(UnderWay call, SwimKind kind, MemberId target, Duration timeout, SwimOutput* out);
-  void Absorb(MonotonicTime now, MemberId from, const std::vector<SwimUpdate>& updates, bool hearsay, SwimOutput* out);
+  void Absorb(MonotonicTime now, MemberId from, const std::vector<SwimUpdate>& updates, SwimOutput* out);
   void Report(SwimTable::Verdict verdict, const SwimUpdate& update, SwimOutput* out);
   SwimAnswer Answer(MemberId to, const std::vector<SwimUpdate>& heard);
 
@@ -142,6 +147,7 @@ class Swim {
   uint64_t next_id_ = 1;
   uint64_t probe_number_ = 0;
   std::map<uint64_t, UnderWay> under_way_;
+  std::set<MemberId> challenging_;  // at most one challenge is under way for each member
   std::optional<Probe> probe_;
   std::vector<MemberId> round_;  // members still to be probed, the next one last
   MonotonicTime next_probe_;

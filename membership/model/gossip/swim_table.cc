@@ -35,7 +35,7 @@ const SwimTable::Entry* SwimTable::Find(MemberId member) const {
   return at == entries_.end() ? nullptr : &at->second;
 }
 
-SwimTable::Verdict SwimTable::Apply(MonotonicTime now, MemberId from, const SwimUpdate& update, bool hearsay) {
+SwimTable::Verdict SwimTable::Apply(MonotonicTime now, MemberId from, const SwimUpdate& update) {
   auto at = entries_.find(update.member);
   // Only a later cluster state has this member. Its news comes again once this node has that state.
   if (at == entries_.end()) return Verdict::kOld;
@@ -62,12 +62,6 @@ SwimTable::Verdict SwimTable::Apply(MonotonicTime now, MemberId from, const Swim
     if (update.incarnation <= entry.incarnation) return Verdict::kOld;
     entry.incarnation = update.incarnation;
     return Verdict::kOld;
-  }
-  if (hearsay) {
-    SwimUpdate suspicion = update;
-    suspicion.liveness = Liveness::kSuspect;
-    suspicion.accuser = from;
-    return ApplySuspect(now, suspicion, entry);
   }
   entry.liveness = Liveness::kDead;
   entry.incarnation = update.incarnation;

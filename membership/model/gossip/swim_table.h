@@ -45,6 +45,7 @@ class SwimTable {
     MonotonicTime suspect_since{};
     MonotonicTime suspect_until{};
     std::vector<MemberId> accusers;  // distinct, the latest last; no more than shorten the suspicion
+    bool challenged = false;         // this node's own call about the suspicion has ended without a refutation
     // How often this entry was told; kQuiet = it is not told.
     int transmits = kQuiet;
   };
@@ -63,21 +64,23 @@ class SwimTable {
   // Takes the cluster state's members; `self` stays in any case.
   void SetMembers(std::span<const MemberId> members);
 
-  // Takes an update that `from` has told. With `hearsay`, "dead" said by another node counts only as a suspicion of a
-  // member that is not dead here. After a cut has healed, each side holds the other one dead, and the members must
-  // first get a chance to refute.
-  Verdict Apply(MonotonicTime now, MemberId from, const SwimUpdate& update, bool hearsay);
+  // Takes an update that `from` has told. Its "dead" counts only as a suspicion, since `from` may be the one that was
+  // cut off (P60).
+  Verdict Apply(MonotonicTime now, MemberId from, const SwimUpdate& update);
   // This node got no answer from `member`.
   Verdict Suspect(MonotonicTime now, MemberId member);
-  // Declares the members dead whose suspicion has run out, and returns them.
+  // This node has called `member` to tell it of the suspicion of `incarnation`, and the call has ended.
+  void NoteChallenged(MemberId member, uint64_t incarnation);
+  // Declares the challenged members dead whose suspicion has run out, and returns them.
   std::vector<MemberId> Expire(MonotonicTime now);
-  // When the first suspicion runs out; MonotonicTime::max() without any.
+  // When Expire has work next; MonotonicTime::max() without any challenged suspect.
   MonotonicTime NextExpiry() const;
 
   SwimUpdate Own() const { return UpdateOf(self_); }
   SwimUpdate UpdateOf(MemberId member) const;
   bool HasNews() const;
-  // Appends the least told news: at most `count` updates, none about `except`. They count as told.
+  // Appends the least told news: at most `count` updates, none about `except`. They count as told. A death is told as
+  // this node's suspicion, because nodes of 0.5 would believe it unchecked.
   void TakeNews(size_t count, MemberId except, std::vector<SwimUpdate>* out);
   std::vector<SwimUpdate> All() const;
 

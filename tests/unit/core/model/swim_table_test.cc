@@ -18,13 +18,13 @@ class SwimTableTest : public testing::Test {
     table_.SetMembers(std::vector<MemberId>{kOwner, kB, kC, kD, kE});
   }
   Verdict Alive(MemberId who, uint64_t incarnation, MemberId from, std::string address = "") {
-    return table_.Apply(now_, from, {who, Liveness::kAlive, incarnation, {}, std::move(address)}, false);
+    return table_.Apply(now_, from, {who, Liveness::kAlive, incarnation, {}, std::move(address)});
   }
   Verdict Suspected(MemberId who, uint64_t incarnation, MemberId by) {
-    return table_.Apply(now_, by, {who, Liveness::kSuspect, incarnation, by, ""}, false);
+    return table_.Apply(now_, by, {who, Liveness::kSuspect, incarnation, by, ""});
   }
-  Verdict Dead(MemberId who, uint64_t incarnation, MemberId from, bool hearsay = false) {
-    return table_.Apply(now_, from, {who, Liveness::kDead, incarnation, {}, ""}, hearsay);
+  Verdict Dead(MemberId who, uint64_t incarnation, MemberId from) {
+    return table_.Apply(now_, from, {who, Liveness::kDead, incarnation, {}, ""});
   }
   Liveness Of(MemberId member) { return table_.Find(member)->liveness; }
 
@@ -66,12 +66,6 @@ TEST_F(SwimTableTest, ADeadMemberIsKeptAndComesBackAtAnotherAddress) {
   EXPECT_EQ(Alive(kB, 2, kB, "new:1"), Verdict::kChanged);
   EXPECT_EQ(table_.Find(kB)->address, "new:1");
   EXPECT_EQ(table_.entries().size(), 5u);
-}
-
-TEST_F(SwimTableTest, TheDeathOfALiveMemberByHearsayIsASuspicion) {
-  Alive(kB, 1, kB);
-  EXPECT_EQ(Dead(kB, 1, kC, /*hearsay=*/true), Verdict::kChanged);
-  EXPECT_EQ(Of(kB), Liveness::kSuspect);
 }
 
 TEST_F(SwimTableTest, WhatIsWrongAboutThisNodeIsRefutedAboveIt) {
