@@ -210,7 +210,7 @@ void CallRouter::EndTermIfCutOff(PartitionId partition) {
   const std::span<const MemberId> owners = core_.ring->Owners(partition);
   const auto connected = std::ranges::count_if(
       owners, [this](MemberId owner) { return owner == core_.self || core_.env.transport.IsConnected(owner); });
-  if (std::cmp_less(connected, QuorumOf(*core_.ring, owners))) terms_.End(partition, held->term);
+  if (std::cmp_less(connected, QuorumOf(*core_.ring, partition))) terms_.End(partition, held->term);
 }
 
 absl::Status CallRouter::CheckGoesOn(const SequencedCall& call) const {

@@ -52,7 +52,7 @@ bool StoppingPeers::MajorityIsGoing(PartitionId partition) {
     ++reached;
     if (!until_.contains(owner)) ++staying;
   }
-  const size_t quorum = QuorumOf(*core_.ring, owners);
+  const size_t quorum = QuorumOf(*core_.ring, partition);
   return staying < quorum && staying < reached;
 }
 

@@ -58,7 +58,7 @@ absl::StatusOr<SegmentKeys> HeldCacheKeys(const Ring& ring, const Bucket& cache,
   for (uint32_t p = first; p * kPartitionSegments < all.end; ++p) {
     const PartitionId partition(static_cast<uint16_t>(p));
     if (!cache.tablets.Uses(partition)) continue;
-    if (SilentOwners(ring, partition, answers) >= QuorumOf(ring, ring.Owners(partition))) return CacheOutOfReach();
+    if (SilentOwners(ring, partition, answers) >= QuorumOf(ring, partition)) return CacheOutOfReach();
   }
   SegmentKeys keys;
   for (const std::string& key : all.keys) {

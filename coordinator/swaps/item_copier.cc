@@ -153,7 +153,7 @@ Task<absl::StatusOr<std::vector<CopiedKey>>> ItemCopier::Read(const ChangedKeys*
     auto reading = AwaitSwapAnswers(std::move(calls));
     absl::StatusOr<std::vector<SwapAnswer>> answers = co_await reading;
     if (!answers.ok()) co_return answers.status();
-    const size_t quorum = QuorumOf(*plan_.first_ring, plan_.first_ring->Owners(partition));
+    const size_t quorum = QuorumOf(*plan_.first_ring, partition);
     const bool agree = AddNewestItems(*std::move(answers), quorum, &items);
     // No pause has time for a term in each slot. A batch in doubt shows as a difference, and its outcome as a change.
     if (!agree && plan_.source.tablets.is_per_slot()) settling.push_back(AskToSettle(partition, /*pause=*/0, deadline));

@@ -72,6 +72,11 @@ std::vector<MoveWaitFor> WaitsOf(const PartitionLayout& layout, const ReportFn& 
   return waits;
 }
 
+void SwapLists(PartitionLayout* layout) {
+  std::swap(layout->owners, layout->move->others);
+  if (layout->move->replicas != 0) std::swap(layout->replicas, layout->move->replicas);
+}
+
 bool MustCompare(const PartitionLayout& before, const PartitionLayout& now, MemberId member) {
   if (!Holds(now, member)) return false;
   const bool copies = now.move.has_value() && now.move->step == MoveStep::kCopying && !IsListed(now.owners, member);

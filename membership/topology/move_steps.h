@@ -24,11 +24,13 @@ struct PartitionLayout {
   PreferenceList owners;
   LayoutEpoch epoch;
   std::optional<PartitionMove> move;  // none: the partition is settled
+  uint32_t replicas = 0;              // the N of `owners`; 0 if nothing depends on it
 
   bool operator==(const PartitionLayout&) const = default;
 };
 
 PartitionLayout LayoutOf(const ClusterState& state, PartitionId partition);
+// After the last call for a state, SettleReplicas must follow if the N of a partition may have changed.
 void SetLayout(ClusterState* state, PartitionId partition, PartitionLayout layout);
 
 // The report of one member on one partition.
@@ -60,6 +62,9 @@ struct MoveWaitFor {
 
 // Whom the move of `layout` waits for. Empty: the next step may begin.
 std::vector<MoveWaitFor> WaitsOf(const PartitionLayout& layout, const ReportFn& report);
+
+// The two lists of a move change places, each with its N.
+void SwapLists(PartitionLayout* layout);
 
 // Whether `member` has to compare its copy with all other holders as it learns `now`. It has to if it holds the
 // partition newly, and if the copying begins only now (P26). `before` is the layout that it knew.

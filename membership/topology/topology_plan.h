@@ -57,6 +57,8 @@ struct TopologyPlan {
   bool counts_new = true;     // new members get their whole share (Member::is_new)
   bool only_tablets = false;  // the members have their shares of the ring, so it can only even out tablets
   std::shared_ptr<const ClusterState> basis = {};  // the state that was planned from
+  uint32_t replicas = 0;                           // the N that the partitions in `resized` get
+  std::vector<PartitionId> resized = {};           // ascending; each of them moves, even if its owners stay the same
 };
 
 // Whether a plan from `earlier` may still be committed in `later`. Splits may follow each other faster than an operator
@@ -64,7 +66,7 @@ struct TopologyPlan {
 bool DiffersOnlyBySplits(const ClusterState& earlier, const ClusterState& later);
 
 // Plans from the present members. FAILED_PRECONDITION: partitions are still moving, no member may own anything, or
-// fewer members than replicas would be left although there are enough now.
+// fewer members than replicas would be left although there are enough now, or are there for another N.
 //
 // No `absent` member takes part, because each move of its partitions would wait for it, and no other plan could begin.
 // So partitions that it owns or would get stay as they are. If there are any, another plan has to follow.

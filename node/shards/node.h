@@ -287,6 +287,7 @@ class Node {
   ControlPlane control_plane_;
   std::unique_ptr<StateKeeper> keeper_;
   std::unique_ptr<RecoveryNote> recovery_note_;
+  std::map<PartitionId, LayoutEpoch> gathered_;  // in which epoch each was gathered last (P58). Control loop only
   std::unique_ptr<LossService> losses_;
   std::unique_ptr<LeafService> leaves_;
   std::unique_ptr<SeekService> seeks_;

@@ -71,6 +71,9 @@ class AntiEntropy {
   Duration Jittered(Duration duration);
   Recovery::Others OthersOf(PartitionId partition) const;
   void SettleRecovery();
+  // Tells the recovery which partitions this node has to gather by the present ring (P58).
+  void NoteGathering();
+  void SettleGathering();
 
   struct PeerRounds {
     std::optional<MonotonicTime> finished;  // the end of the last complete round

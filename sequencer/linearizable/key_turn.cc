@@ -24,7 +24,7 @@ MonotonicTime RememberedSince(const Votes& votes, PartitionId partition, Monoton
   for (const auto& [member, reply] : votes.answers) {
     if (reply.whole && votes.ring->IsOwner(partition, member)) times.push_back(now - reply.remembers);
   }
-  const size_t quorum = QuorumOf(*votes.ring, votes.ring->Owners(partition));
+  const size_t quorum = QuorumOf(*votes.ring, partition);
   HENGE_CHECK(times.size() >= quorum);
   std::ranges::sort(times);
   return times[quorum - 1];
@@ -240,7 +240,7 @@ std::optional<CommandResult> KeyTurn::FindEarlierAttempt(const SequencedCall& ca
 }
 
 void KeyTurn::NoteQuorum(const Votes& votes) {
-  const auto quorum = static_cast<uint32_t>(QuorumOf(*votes.ring, votes.ring->Owners(key_.partition)));
+  const auto quorum = static_cast<uint32_t>(QuorumOf(*votes.ring, key_.partition));
   for (size_t i = 0; i < results_.size(); ++i) {
     ClientReply& reply = results_[i].reply;
     if (absl::IsDeadlineExceeded(reply.status) || absl::IsResourceExhausted(reply.status) ||

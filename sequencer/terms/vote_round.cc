@@ -67,7 +67,7 @@ void VoteRound::Begin() {
   const bool own_first = request_.kind == VoteKind::kPromise;
   const bool few = request_.kind == VoteKind::kConfirm && votes_.ring->Others(request_.key.partition).empty();
   if (few) {
-    size_t missing = QuorumOf(*votes_.ring, votes_.ring->Owners(request_.key.partition)) - 1;
+    size_t missing = QuorumOf(*votes_.ring, request_.key.partition) - 1;
     for (size_t i = 1; i < holders_.size() && missing > 0 && !finished_; ++i) {
       if (core_.reach.IsSilent(holders_[i].member, Duration{0}, begun_)) continue;
       Ask(i);
@@ -304,7 +304,7 @@ void VoteRound::Finish(bool met) {
 
 std::string VoteRound::Describe() const {
   const Ring& ring = *votes_.ring;
-  std::string text = absl::StrCat(QuorumOf(ring, ring.Owners(request_.key.partition)), " owners of partition ",
+  std::string text = absl::StrCat(QuorumOf(ring, request_.key.partition), " owners of partition ",
                                   request_.key.partition.value(), " must agree (");
   for (const Holder& holder : holders_) {
     const absl::string_view agreed = holder.whole ? "agrees" : "it is still rebuilding its copy";

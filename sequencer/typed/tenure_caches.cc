@@ -160,7 +160,7 @@ TenureCaches::Source TenureCaches::Choose(const LoadedKey& key, const Votes& vot
     return {tenure_.core.self, {own->ballot, own->expires_at_ms, std::string(own->item())}, /*is_written=*/true};
   OfCache& state = StateOf(key.key.bucket);
   const std::span<const MemberId> owners = votes.ring->Owners(tenure_.partition());
-  const size_t quorum = QuorumOf(*votes.ring, owners);
+  const size_t quorum = QuorumOf(*votes.ring, tenure_.partition());
   const auto order = [](const CacheCopy* copy) { return std::pair(copy->ballot, copy->item.size()); };
   const auto newest = static_cast<size_t>(std::ranges::max_element(copies, {}, order) - copies.begin());
   size_t holding = 0;

@@ -425,7 +425,7 @@ void TypedSequencer::Reply(Job* job, const absl::Status& status) {
   if (status.ok() && job->effect == Job::Effect::kLostResult) {
     reply.status = absl::UnknownError("an earlier attempt has run, but its reply was lost and could not be kept");
   }
-  reply.facts.needed = static_cast<uint32_t>(QuorumOf(*core_.ring, core_.ring->Owners(call.key.partition)));
+  reply.facts.needed = static_cast<uint32_t>(QuorumOf(*core_.ring, call.key.partition));
   if (!reply.status.ok()) {
     ++core_.metrics.job_retries_unknown;
     reply.outcome = MutationOutcome::kUnknown;

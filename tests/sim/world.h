@@ -129,10 +129,11 @@ struct RunResult {
   Duration convergence{0};
   uint64_t moves_committed = 0, moves_turned_back = 0, members_left = 0, members_joined = 0;
   uint64_t tablets_split = 0;
-  uint64_t copies_checked = 0;      // of keys, when reads began to count from a new owner (I14)
-  uint64_t deaths = 0;              // times that a node found a member dead
-  uint64_t double_mints = 0;        // mutations that a retry minted again (P8)
-  uint64_t releases_installed = 0;  // by operators, to and fro
+  uint64_t replicas_raised = 0, replicas_lowered = 0;  // decided states in which partitions have got another N
+  uint64_t copies_checked = 0;                         // of keys, when reads began to count from a new owner (I14)
+  uint64_t deaths = 0;                                 // times that a node found a member dead
+  uint64_t double_mints = 0;                           // mutations that a retry minted again (P8)
+  uint64_t releases_installed = 0;                     // by operators, to and fro
   BackupFigures backups;
   Meetings meetings;
 };

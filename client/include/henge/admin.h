@@ -396,6 +396,10 @@ struct PlanView {
   uint32_t reordered = 0;      // partitions that would keep their owners, in another order
   bool only_tablets = false;   // the members have their shares of the ring, so the plan can only even out tablets
   uint64_t valid_since = 0;    // versions from this one on name the plan too, since only splits followed; 0: unknown
+  // The number of copies that is asked for, and that the plan gives all partitions; 0 if the node doesn't say.
+  uint32_t replicas = 0;
+  // How many partitions have another number of copies now, by that number.
+  std::map<uint32_t, uint32_t> other_replicas = {};
 };
 
 absl::StatusOr<PlanView> GetPlan(std::string_view endpoints, const AdminOptions& options);
@@ -416,6 +420,9 @@ struct TopologyOrder {
     kResume,
     kPauseSplits,  // cancels the split of a tablet, and begins no other until kResumeSplits
     kResumeSplits,
+    // The next plan gives each key `replicas` copies. FAILED_PRECONDITION names the bucket or the members that don't
+    // allow it.
+    kSetReplicas,
   };
   Action action = Action::kSet;
   std::string name;
@@ -424,6 +431,7 @@ struct TopologyOrder {
   uint64_t planned = 0;  // PlanView::state_version. ABORTED if more than splits have changed the state
   bool force = false;    // although the plan breaks rules, or although data may be lost
   std::string successor;
+  uint32_t replicas = 0;
 };
 absl::StatusOr<uint64_t> ChangeTopology(std::string_view endpoints, const TopologyOrder& order,
                                         const AdminOptions& options);

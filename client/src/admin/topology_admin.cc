@@ -33,6 +33,8 @@ v1::TopologyAction ToWire(TopologyOrder::Action action) {
       return v1::TOPOLOGY_ACTION_PAUSE_SPLITS;
     case TopologyOrder::Action::kResumeSplits:
       return v1::TOPOLOGY_ACTION_RESUME_SPLITS;
+    case TopologyOrder::Action::kSetReplicas:
+      return v1::TOPOLOGY_ACTION_SET_REPLICAS;
   }
   return v1::TOPOLOGY_ACTION_UNSPECIFIED;
 }

@@ -11,6 +11,7 @@ inline v1::ClusterStateRequest StateRequest() {
   request.set_knows_typed(true);
   request.set_knows_caches(true);
   request.set_knows_tablets(true);
+  request.set_knows_replica_changes(true);
   return request;
 }
 

@@ -24,9 +24,13 @@ PromiseKeys FindPromiseKeys() {
   return keys;
 }
 
-bool HasQuorumIn(const Ring& ring, std::span<const MemberId> list, std::span<const MemberId> agreed) {
+size_t QuorumOfList(std::span<const MemberId> list, uint32_t replicas) {
+  return std::min<size_t>(list.size(), replicas / 2 + 1);
+}
+
+bool HasQuorumIn(std::span<const MemberId> list, uint32_t replicas, std::span<const MemberId> agreed) {
   const auto has_agreed = [agreed](MemberId member) { return std::ranges::find(agreed, member) != agreed.end(); };
-  return static_cast<size_t>(std::ranges::count_if(list, has_agreed)) >= QuorumOf(ring, list);
+  return static_cast<size_t>(std::ranges::count_if(list, has_agreed)) >= QuorumOfList(list, replicas);
 }
 
 }  // namespace
@@ -55,12 +59,15 @@ std::vector<MemberId> HoldersOf(const Ring& ring, PartitionId partition) {
   return holders;
 }
 
-size_t QuorumOf(const Ring& ring, std::span<const MemberId> list) {
-  return std::min<size_t>(list.size(), ring.state().replicas / 2 + 1);
+size_t QuorumOf(const Ring& ring, PartitionId partition) {
+  return QuorumOfList(ring.Owners(partition), ring.state().ReplicasOf(partition));
 }
 
 bool IsQuorum(const Ring& ring, PartitionId partition, std::span<const MemberId> whole, std::span<const MemberId> all) {
-  return HasQuorumIn(ring, ring.Owners(partition), whole) && HasQuorumIn(ring, ring.Others(partition), all);
+  const uint32_t of_owners = ring.state().ReplicasOf(partition);
+  const PartitionMove* const move = ring.MoveOf(partition);
+  const uint32_t of_others = move != nullptr && move->replicas != 0 ? move->replicas : of_owners;
+  return HasQuorumIn(ring.Owners(partition), of_owners, whole) && HasQuorumIn(ring.Others(partition), of_others, all);
 }
 
 }  // namespace henge

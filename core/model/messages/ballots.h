@@ -32,8 +32,8 @@ RecordKey PromiseKey(PartitionId partition);
 // The owners, then the other members that hold the partition while it moves.
 std::vector<MemberId> HoldersOf(const Ring& ring, PartitionId partition);
 
-// How many members of a list decide. A list that has lost members needs as many as a full one, or all (T10).
-size_t QuorumOf(const Ring& ring, std::span<const MemberId> list);
+// How many owners decide. A list that has lost members needs as many as a full one of its own N, or all (T10, P59).
+size_t QuorumOf(const Ring& ring, PartitionId partition);
 
 // Whether the holders that have agreed are a quorum in both lists of the partition (T10). `whole` are those among `all`
 // that have lost no data. Only they count as owners (T9).

@@ -63,7 +63,7 @@ struct ClusterState {
   // given up, or has yet to take over the new id.
   std::vector<ClusterId> former;
   StateVersion version;
-  uint32_t replicas = kReplicasDefault;   // N; a partition has min(N, members) owners
+  uint32_t replicas = kReplicasDefault;   // N, or the greatest one while it changes. No list of owners is longer
   std::vector<Member> members;            // by id
   std::vector<Bucket> buckets;            // by id
   BucketId next_bucket_id = BucketId(1);  // above every id that a bucket ever had: ids are never used again (P34)
@@ -88,8 +88,19 @@ struct ClusterState {
   std::vector<BucketSwap> swaps = {};  // at most one for each bucket
   SiteState sites = {};                // clients needn't know it
   bool splits_paused = false;          // by an operator: no tablet begins to split
+  // The N that an operator has asked for, and that the next plan gives all partitions. 0 if it is `replicas`.
+  uint32_t replicas_wanted = 0;
+  // The N of each partition's owners, while N changes or after a change was aborted. Empty if all have `replicas`.
+  // core/model/ring/replica_count.h keeps these fields in their canonical form.
+  std::vector<uint8_t> partition_replicas = {};
 
   bool operator==(const ClusterState&) const = default;
+
+  uint32_t WantedReplicas() const { return replicas_wanted != 0 ? replicas_wanted : replicas; }
+  // The N for which the partition's owners were chosen. The list is shorter if members lack, or were lost.
+  uint32_t ReplicasOf(PartitionId partition) const {
+    return partition.value() < partition_replicas.size() ? partition_replicas[partition.value()] : replicas;
+  }
 
   const Member* FindMember(MemberId id) const;
   Member* FindMember(MemberId id);

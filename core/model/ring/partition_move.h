@@ -27,6 +27,7 @@ struct PartitionMove {
   PreferenceList others;     // up to kCopying the new list, from kSwitched on the former one
   bool paused = false;       // begins no further step, and copies nothing, until an operator resumes it
   bool turned_back = false;  // by an operator, after the lists had changed places; never together with `paused`
+  uint32_t replicas = 0;     // the N of `others`, if the move changes it; 0 if both lists have the same
 
   bool operator==(const PartitionMove&) const = default;
 
@@ -34,6 +35,9 @@ struct PartitionMove {
   bool BothHold() const { return step >= MoveStep::kOpening && step <= MoveStep::kSwitched; }
   // Whether requests of the epoch `before` are served (P33). The steps on both sides of it fit together (P25).
   bool Serves(LayoutEpoch epoch) const { return step != MoveStep::kPlanned && epoch == before; }
+  // Whether the members of both lists have to gather what the other owners hold now, because the new list has a lower N
+  // than `of_owners` (P58).
+  bool Gathers(uint32_t of_owners) const { return step == MoveStep::kCopying && replicas != 0 && replicas < of_owners; }
 };
 
 // A plan may move every partition, and each change copies the moves: a B-tree copies a node of them at once.

@@ -95,6 +95,12 @@ bool Ring::Holds(PartitionId partition, MemberId member) const {
   return std::find(others.begin(), others.end(), member) != others.end();
 }
 
+bool Ring::Gathers(PartitionId partition, MemberId member) const {
+  const PartitionMove* move = MoveOf(partition);
+  return move != nullptr && move->Gathers(state_.ReplicasOf(partition)) && IsOwner(partition, member) &&
+         std::find(move->others.begin(), move->others.end(), member) != move->others.end();
+}
+
 LayoutEpoch Ring::Epoch(PartitionId partition) const {
   if (partition.value() >= std::min(state_.epochs.size(), run_start_.size())) return LayoutEpoch(0);
   return state_.epochs[run_start_[partition.value()]];

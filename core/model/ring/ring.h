@@ -36,6 +36,9 @@ class Ring {
   std::span<const MemberId> Others(PartitionId partition) const;
   // Whether `member` keeps a replica: it is an owner, or one of the others.
   bool Holds(PartitionId partition, MemberId member) const;
+  // Whether `member` is an owner that stays while the partition's N falls, and has to compare its copy with all other
+  // holders in the present step (P58).
+  bool Gathers(PartitionId partition, MemberId member) const;
   LayoutEpoch Epoch(PartitionId partition) const;
   // The conflict policy of `bucket`; kSiblings for an unknown one.
   ConflictPolicy ConflictOf(BucketId bucket) const;

@@ -41,6 +41,8 @@ Recovery::Loss* Recovery::Find(PartitionId partition) {
 }
 
 void Recovery::Ended(PartitionId partition, MemberId peer, Ticket ticket, PeerCopy copy) {
+  const auto gathering = gathering_.find(partition);
+  if (gathering != gathering_.end() && ticket >= gathering->second.noted) gathering->second.heard.insert(peer);
   Loss* const loss = Find(partition);
   if (loss == nullptr || ticket < loss->noted || discarding_.contains(partition)) return;
   loss->heard.insert(peer);
@@ -86,6 +88,37 @@ void Recovery::Settle(PartitionId partition, const Others& others) {
 void Recovery::Drop(PartitionId partition) {
   if (recovering_.erase(partition) + unconfirmed_.erase(partition) > 0) news_.whole.push_back(partition);
   if (unsourced_.erase(partition) > 0) news_.sourced.push_back(partition);
+}
+
+bool Recovery::Gather(const std::map<PartitionId, LayoutEpoch>& partitions) {
+  std::erase_if(gathering_, [&partitions](const auto& one) { return !partitions.contains(one.first); });
+  bool any_begins = false;
+  for (const auto& [partition, epoch] : partitions) {
+    const auto known = to_gather_.find(partition);
+    if (known != to_gather_.end() && known->second == epoch) continue;
+    gathering_[partition] = {.noted = ++losses_, .heard = {}};
+    any_begins = true;
+  }
+  to_gather_ = partitions;
+  return any_begins;
+}
+
+bool Recovery::GathersFrom(PartitionId partition, MemberId peer) const {
+  const auto found = gathering_.find(partition);
+  return found != gathering_.end() && !found->second.heard.contains(peer);
+}
+
+std::vector<PartitionId> Recovery::GatheringPartitions() const {
+  std::vector<PartitionId> all;
+  all.reserve(gathering_.size());
+  for (const auto& [partition, gathering] : gathering_) all.push_back(partition);
+  return all;
+}
+
+void Recovery::SettleGathering(PartitionId partition, const std::vector<MemberId>& holders) {
+  const auto is_awaited = [this, partition](MemberId holder) { return GathersFrom(partition, holder); };
+  if (std::ranges::any_of(holders, is_awaited) || gathering_.erase(partition) == 0) return;
+  news_.gathered[partition] = to_gather_.at(partition);
 }
 
 }  // namespace henge

@@ -5,6 +5,9 @@
 // strict requests. After an exchange with all other owners it is whole. If none of them had a whole copy, the partition
 // is reported as lost (docs/design/0013-anti-entropy.md).
 //
+// An owner that stays while the partition's N falls has lost nothing, so all its answers count. But it *gathers*: the
+// move waits until it has had an exchange with every other holder (P58). That is not stored. A restart begins it anew.
+//
 // A value owned by one loop; pure: the owner stores a loss before anything depends on it.
 #pragma once
 
@@ -38,8 +41,10 @@ struct RecoveryNews {
   std::vector<PartitionId> whole;
   std::vector<PartitionId> sourced;  // they need a whole copy no longer
   std::vector<PartitionId> lost;     // also in `sourced`
+  // Each with the epoch in which the gathering began.
+  std::map<PartitionId, LayoutEpoch> gathered = {};
 
-  bool empty() const { return unconfirmed.empty() && whole.empty() && sourced.empty(); }
+  bool empty() const { return unconfirmed.empty() && whole.empty() && sourced.empty() && gathered.empty(); }
 };
 
 class Recovery {
@@ -64,7 +69,7 @@ class Recovery {
   bool NeedsSource(PartitionId partition) const { return unsourced_.contains(partition); }
   size_t size() const { return recovering_.size(); }
   size_t unconfirmed() const { return unconfirmed_.size(); }
-  bool empty() const { return recovering_.empty() && unconfirmed_.empty(); }
+  bool empty() const { return recovering_.empty() && unconfirmed_.empty() && gathering_.empty(); }
   // The recovering partitions, then the unconfirmed ones.
   std::vector<PartitionId> Partitions() const;
 
@@ -88,6 +93,16 @@ class Recovery {
   void Settle(PartitionId partition, const Others& others);
   // This node holds `partition` no longer.
   void Drop(PartitionId partition);
+
+  // Names all partitions that this node has to gather, each with its epoch. Those that were named with the same epoch
+  // before go on, or stay done. Exchanges that are under way don't count for the others. True if there are such others.
+  bool Gather(const std::map<PartitionId, LayoutEpoch>& partitions);
+  // Whether `partition` is being gathered, and has had no exchange with `peer`.
+  bool GathersFrom(PartitionId partition, MemberId peer) const;
+  std::vector<PartitionId> GatheringPartitions() const;
+  // Ends the gathering of `partition` if it has had an exchange with all `holders`.
+  void SettleGathering(PartitionId partition, const std::vector<MemberId>& holders);
+
   // What has changed since the last call.
   RecoveryNews TakeNews() { return std::exchange(news_, {}); }
 
@@ -105,6 +120,8 @@ class Recovery {
   std::map<PartitionId, Loss> recovering_;
   std::map<PartitionId, Loss> unconfirmed_;
   std::set<PartitionId> unsourced_;  // of both
+  std::map<PartitionId, LayoutEpoch> to_gather_;
+  std::map<PartitionId, Loss> gathering_;  // those of them that are not done
   std::set<PartitionId> discarding_;
   RecoveryNews news_;
 };

@@ -84,7 +84,7 @@ class AdminServer {
   std::mutex mutex_;
   // Protected by mutex_: the encoding of one cluster state, made once for all requests.
   RingPtr encoded_of_;
-  std::array<std::string, 5> encoded_;  // by the kinds of buckets that the client knows
+  std::array<std::string, 6> encoded_;  // by the parts of a state that the client knows
 
   // Of the control loop: the counters as of the last two notes. The status tells what came since the older one.
   FigureList counters_before_;

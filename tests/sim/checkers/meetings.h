@@ -15,14 +15,15 @@ enum class Happening : uint8_t {
   kRestore,
   kMove,
   kLargeValue,
+  kReplicaChange,
   kCrash,
   kFreeze,
   kSplit,
   kBadLink,
   kFullDisk
 };
-inline constexpr std::array kHappeningNames = {"flush", "conversion", "backup", "restore",  "move",     "large-value",
-                                               "crash", "freeze",     "split",  "bad-link", "full-disk"};
+inline constexpr std::array kHappeningNames = {"flush",    "conversion", "backup", "restore", "move",     "large-value",
+                                               "replicas", "crash",      "freeze", "split",   "bad-link", "full-disk"};
 
 class Meetings {
  public:

@@ -5,6 +5,7 @@
 //      not been removed.
 // I14: When reads begin to count from a new owner, it holds all that the owners held when the copying began. A former
 //      owner that an abort brings back holds all that it held itself: like any replica, it may have missed writes.
+//      If the partition's N falls, each owner that stays counts as a new one (P58).
 #pragma once
 
 #include <functional>
@@ -28,6 +29,9 @@ class MoveWatch {
 
   // How often a new owner of a key with records was checked.
   uint64_t checked() const { return checked_; }
+  // In how many versions partitions have got a higher N, and a lower one.
+  uint64_t raised() const { return raised_; }
+  uint64_t lowered() const { return lowered_; }
   const Violations& violations() const { return violations_; }
 
  private:
@@ -40,12 +44,14 @@ class MoveWatch {
 
   void CheckLists(const Ring& before, const Ring& now);
   void CheckKey(const RecordKey& key, const Ring& before, const Ring& now);
+  void CheckReplicas(const Ring& before, const Ring& now);
   bool StillHeld(const RecordKey& key, const Ring& ring, const VersionVector& held) const;
 
   const Monitor& monitor_;
   const KeysFn keys_;
   std::map<std::string, ToCopy> to_copy_;
   uint64_t checked_ = 0;
+  uint64_t raised_ = 0, lowered_ = 0;
   Violations violations_;
 };
 

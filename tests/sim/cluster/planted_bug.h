@@ -30,6 +30,7 @@ enum class PlantedBug : uint8_t {
   kRevivingTouches,      // a touched record replaces the receiver's, whatever has replaced or deleted the value (P41)
   kHastyMoves,           // members say that they know each step of a move and hold whole copies (P25, P26 absent)
   kDropUnsent,           // former holders delete records that they have not sent to the owners (P28 absent)
+  kUngatheredCopies,     // owners that stay while N falls say at once that they have gathered (P58 absent)
   kReapEarly,            // owners erase before the other members have closed the round (P21 absent)
   kForgetFloor,          // members take records of any era, and don't find out that a disk is old (P22, P24 absent)
   kForgetLevels,         // members say that they have marked their stores for the next release, and have not

@@ -65,6 +65,7 @@ EverythingPlan EverythingPlan::FromSeed(uint64_t seed, PlantedBug bug) {
   const bool is_calm = random.OneIn(4);
   for (size_t kind = 0; kind < kHappeningNames.size(); ++kind) {
     const auto what = static_cast<Happening>(kind);
+    if (what == Happening::kReplicaChange) continue;
     double chance = IsFault(what) ? 0.4 : 0.6;
     if (what == Happening::kMove) chance = plan.nodes > kReplicasDefault ? 0.25 : 0;
     if (is_calm && IsFault(what)) chance = 0;

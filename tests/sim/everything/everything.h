@@ -34,6 +34,13 @@ struct EverythingPlan {
   size_t other_tablets = 0;    // the bank goes from together to `tablets`, to these, and back to together
   uint64_t tablet_splits = 0;  // the most that an operator orders
 
+  struct ReplicaChange {
+    uint32_t replicas = 0;
+    Duration aborts_after{0};  // the operator aborts the plan then, and goes on to the next change; 0: never
+  };
+  uint32_t replicas = kReplicasDefault;             // at the start
+  std::vector<ReplicaChange> replica_changes = {};  // one after the other, by the event kReplicaChange
+
   static EverythingPlan FromSeed(uint64_t seed, PlantedBug bug = PlantedBug::kNone);
   bool Has(Happening what) const;
   bool has_faults() const;

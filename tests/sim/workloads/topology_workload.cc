@@ -71,6 +71,8 @@ StateChange TopologyWorkload::ChangeOf(Order order, const std::string& name) {
       return LetStay(name);
     case Order::kTurnBack:
       return TurnMovesBack();
+    case Order::kSetReplicas:
+      break;
   }
   return nullptr;
 }

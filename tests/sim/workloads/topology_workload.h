@@ -22,11 +22,12 @@
 namespace henge::sim {
 
 struct TopologyWorkloadOptions {
-  int orders = 0;              // within the run
-  int joins = 0;               // new machines
-  MoveDriverOptions moves;     // of all nodes
-  bool sides_shrink = false;   // each side of a cut orders the other side to leave (H32)
-  bool leavers_return = true;  // members that have left start once more, from old copies of their disks (H33)
+  int orders = 0;                 // within the run
+  int joins = 0;                  // new machines
+  MoveDriverOptions moves;        // of all nodes
+  bool sides_shrink = false;      // each side of a cut orders the other side to leave (H32)
+  bool leavers_return = true;     // members that have left start once more, from old copies of their disks (H33)
+  bool changes_replicas = false;  // operators also ask for another N
 };
 
 class TopologyWorkload {
@@ -49,7 +50,7 @@ class TopologyWorkload {
   uint64_t joined() const { return joins_.joined(); }
 
  private:
-  enum class Order : uint8_t { kWeigh, kMoveToZone, kLeave, kStay, kTurnBack };
+  enum class Order : uint8_t { kWeigh, kMoveToZone, kLeave, kStay, kTurnBack, kSetReplicas };
 
   void Act();
   Order DrawOrder();

@@ -49,6 +49,7 @@ TOPOLOGY_ACTION_REPLACE: TopologyAction
 TOPOLOGY_ACTION_RESUME: TopologyAction
 TOPOLOGY_ACTION_RESUME_SPLITS: TopologyAction
 TOPOLOGY_ACTION_SET: TopologyAction
+TOPOLOGY_ACTION_SET_REPLICAS: TopologyAction
 TOPOLOGY_ACTION_STAY: TopologyAction
 TOPOLOGY_ACTION_UNSPECIFIED: TopologyAction
 UPGRADE_ACTION_FINISH: UpgradeAction
@@ -286,11 +287,12 @@ class ChangeTopologyReply(_message.Message):
     def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., state_version: _Optional[int] = ...) -> None: ...
 
 class ChangeTopologyRequest(_message.Message):
-    __slots__ = ["action", "force", "name", "planned", "successor", "weight", "zone"]
+    __slots__ = ["action", "force", "name", "planned", "replicas", "successor", "weight", "zone"]
     ACTION_FIELD_NUMBER: _ClassVar[int]
     FORCE_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PLANNED_FIELD_NUMBER: _ClassVar[int]
+    REPLICAS_FIELD_NUMBER: _ClassVar[int]
     SUCCESSOR_FIELD_NUMBER: _ClassVar[int]
     WEIGHT_FIELD_NUMBER: _ClassVar[int]
     ZONE_FIELD_NUMBER: _ClassVar[int]
@@ -298,10 +300,11 @@ class ChangeTopologyRequest(_message.Message):
     force: bool
     name: str
     planned: int
+    replicas: int
     successor: str
     weight: int
     zone: str
-    def __init__(self, action: _Optional[_Union[TopologyAction, str]] = ..., name: _Optional[str] = ..., weight: _Optional[int] = ..., zone: _Optional[str] = ..., planned: _Optional[int] = ..., force: bool = ..., successor: _Optional[str] = ...) -> None: ...
+    def __init__(self, action: _Optional[_Union[TopologyAction, str]] = ..., name: _Optional[str] = ..., weight: _Optional[int] = ..., zone: _Optional[str] = ..., planned: _Optional[int] = ..., force: bool = ..., successor: _Optional[str] = ..., replicas: _Optional[int] = ...) -> None: ...
 
 class ClusterStateReply(_message.Message):
     __slots__ = ["digest", "state", "version"]
@@ -314,16 +317,18 @@ class ClusterStateReply(_message.Message):
     def __init__(self, state: _Optional[bytes] = ..., version: _Optional[int] = ..., digest: _Optional[int] = ...) -> None: ...
 
 class ClusterStateRequest(_message.Message):
-    __slots__ = ["knows_caches", "knows_linearizable", "knows_tablets", "knows_typed"]
+    __slots__ = ["knows_caches", "knows_linearizable", "knows_replica_changes", "knows_tablets", "knows_typed"]
     KNOWS_CACHES_FIELD_NUMBER: _ClassVar[int]
     KNOWS_LINEARIZABLE_FIELD_NUMBER: _ClassVar[int]
+    KNOWS_REPLICA_CHANGES_FIELD_NUMBER: _ClassVar[int]
     KNOWS_TABLETS_FIELD_NUMBER: _ClassVar[int]
     KNOWS_TYPED_FIELD_NUMBER: _ClassVar[int]
     knows_caches: bool
     knows_linearizable: bool
+    knows_replica_changes: bool
     knows_tablets: bool
     knows_typed: bool
-    def __init__(self, knows_linearizable: bool = ..., knows_typed: bool = ..., knows_caches: bool = ..., knows_tablets: bool = ...) -> None: ...
+    def __init__(self, knows_linearizable: bool = ..., knows_typed: bool = ..., knows_caches: bool = ..., knows_tablets: bool = ..., knows_replica_changes: bool = ...) -> None: ...
 
 class CompareReplicasReply(_message.Message):
     __slots__ = []
@@ -747,7 +752,7 @@ class PendingHints(_message.Message):
     def __init__(self, target: _Optional[int] = ..., hints: _Optional[int] = ..., bytes: _Optional[int] = ..., since_ms: _Optional[int] = ..., awaited: _Optional[int] = ...) -> None: ...
 
 class PlanReply(_message.Message):
-    __slots__ = ["broken_rules", "copies", "copies_begun", "copies_left", "copy_bytes", "copying", "ending", "left_ms", "members", "only_tablets", "paused", "paused_longer", "paused_ms", "planned", "refusal", "reordered", "short_of_copies", "state_version", "time_ms", "unkept_rules", "valid_since", "waits"]
+    __slots__ = ["broken_rules", "copies", "copies_begun", "copies_left", "copy_bytes", "copying", "ending", "left_ms", "members", "only_tablets", "other_replicas", "paused", "paused_longer", "paused_ms", "planned", "refusal", "reordered", "replicas", "short_of_copies", "state_version", "time_ms", "unkept_rules", "valid_since", "waits"]
     class OfMember(_message.Message):
         __slots__ = ["data_bytes", "gains", "gains_bytes", "gives", "gives_bytes", "holds_up", "name", "owned_after", "owned_before", "room_bytes", "share_permille", "status", "weight", "zone"]
         DATA_BYTES_FIELD_NUMBER: _ClassVar[int]
@@ -779,6 +784,13 @@ class PlanReply(_message.Message):
         weight: int
         zone: str
         def __init__(self, name: _Optional[str] = ..., status: _Optional[str] = ..., zone: _Optional[str] = ..., weight: _Optional[int] = ..., owned_before: _Optional[int] = ..., owned_after: _Optional[int] = ..., gains: _Optional[int] = ..., gives: _Optional[int] = ..., share_permille: _Optional[int] = ..., data_bytes: _Optional[int] = ..., room_bytes: _Optional[int] = ..., holds_up: _Optional[int] = ..., gains_bytes: _Optional[int] = ..., gives_bytes: _Optional[int] = ...) -> None: ...
+    class OtherReplicasEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: int
+        value: int
+        def __init__(self, key: _Optional[int] = ..., value: _Optional[int] = ...) -> None: ...
     class Wait(_message.Message):
         __slots__ = ["name", "partitions", "reason"]
         NAME_FIELD_NUMBER: _ClassVar[int]
@@ -798,12 +810,14 @@ class PlanReply(_message.Message):
     LEFT_MS_FIELD_NUMBER: _ClassVar[int]
     MEMBERS_FIELD_NUMBER: _ClassVar[int]
     ONLY_TABLETS_FIELD_NUMBER: _ClassVar[int]
+    OTHER_REPLICAS_FIELD_NUMBER: _ClassVar[int]
     PAUSED_FIELD_NUMBER: _ClassVar[int]
     PAUSED_LONGER_FIELD_NUMBER: _ClassVar[int]
     PAUSED_MS_FIELD_NUMBER: _ClassVar[int]
     PLANNED_FIELD_NUMBER: _ClassVar[int]
     REFUSAL_FIELD_NUMBER: _ClassVar[int]
     REORDERED_FIELD_NUMBER: _ClassVar[int]
+    REPLICAS_FIELD_NUMBER: _ClassVar[int]
     SHORT_OF_COPIES_FIELD_NUMBER: _ClassVar[int]
     STATE_VERSION_FIELD_NUMBER: _ClassVar[int]
     TIME_MS_FIELD_NUMBER: _ClassVar[int]
@@ -820,19 +834,21 @@ class PlanReply(_message.Message):
     left_ms: int
     members: _containers.RepeatedCompositeFieldContainer[PlanReply.OfMember]
     only_tablets: bool
+    other_replicas: _containers.ScalarMap[int, int]
     paused: int
     paused_longer: bool
     paused_ms: int
     planned: int
     refusal: str
     reordered: int
+    replicas: int
     short_of_copies: int
     state_version: int
     time_ms: int
     unkept_rules: _containers.RepeatedScalarFieldContainer[str]
     valid_since: int
     waits: _containers.RepeatedCompositeFieldContainer[PlanReply.Wait]
-    def __init__(self, state_version: _Optional[int] = ..., refusal: _Optional[str] = ..., copies: _Optional[int] = ..., broken_rules: _Optional[_Iterable[str]] = ..., unkept_rules: _Optional[_Iterable[str]] = ..., members: _Optional[_Iterable[_Union[PlanReply.OfMember, _Mapping]]] = ..., planned: _Optional[int] = ..., copying: _Optional[int] = ..., ending: _Optional[int] = ..., waits: _Optional[_Iterable[_Union[PlanReply.Wait, _Mapping]]] = ..., paused: _Optional[int] = ..., copies_begun: _Optional[int] = ..., copies_left: _Optional[int] = ..., copy_bytes: _Optional[int] = ..., time_ms: _Optional[int] = ..., short_of_copies: _Optional[int] = ..., left_ms: _Optional[int] = ..., paused_ms: _Optional[int] = ..., paused_longer: bool = ..., reordered: _Optional[int] = ..., only_tablets: bool = ..., valid_since: _Optional[int] = ...) -> None: ...
+    def __init__(self, state_version: _Optional[int] = ..., refusal: _Optional[str] = ..., copies: _Optional[int] = ..., broken_rules: _Optional[_Iterable[str]] = ..., unkept_rules: _Optional[_Iterable[str]] = ..., members: _Optional[_Iterable[_Union[PlanReply.OfMember, _Mapping]]] = ..., planned: _Optional[int] = ..., copying: _Optional[int] = ..., ending: _Optional[int] = ..., waits: _Optional[_Iterable[_Union[PlanReply.Wait, _Mapping]]] = ..., paused: _Optional[int] = ..., copies_begun: _Optional[int] = ..., copies_left: _Optional[int] = ..., copy_bytes: _Optional[int] = ..., time_ms: _Optional[int] = ..., short_of_copies: _Optional[int] = ..., left_ms: _Optional[int] = ..., paused_ms: _Optional[int] = ..., paused_longer: bool = ..., reordered: _Optional[int] = ..., only_tablets: bool = ..., valid_since: _Optional[int] = ..., replicas: _Optional[int] = ..., other_replicas: _Optional[_Mapping[int, int]] = ...) -> None: ...
 
 class PlanRequest(_message.Message):
     __slots__ = []

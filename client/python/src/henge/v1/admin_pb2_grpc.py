@@ -166,7 +166,7 @@ class AdminServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def ChangeTopology(self, request, context):
-        """Changes a member's weight, zone or stay, begins the moves of a plan, or turns them back.
+        """Changes a member's weight, zone or stay, or the number of copies. Begins the moves of a plan, or turns them back.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
