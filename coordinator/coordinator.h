@@ -124,6 +124,9 @@ enum class Via : uint8_t {
   kAsFallback,  // by a peer that reached no owner: coordinated here, owner or not
 };
 
+struct RangeQuery;  // coordinator/range/range_query.h
+struct RangeResult;
+
 class Coordinator {
  public:
   // `hints` outlives the coordinator. If it is null, this node uses no fallbacks, and is no fallback itself.
@@ -161,6 +164,11 @@ class Coordinator {
               ReplyOutlet* outlet = nullptr);
   // The same for a kCommand or a kQuery, whose reply goes into the call. `now` is that of the caller's last look.
   void HandleJob(SequencedCallPtr call, Via via, JobDone done, MonotonicTime now, Duration waited = Duration{0});
+
+  // Serves one page of a range, also if this node is no owner. `replicas` answers for this node's own records and
+  // hints, and outlives the coordinator. `done` runs as `reply` does for Handle.
+  using RangeDone = absl::AnyInvocable<void(RangeResult&&)>;
+  void HandleRange(RangeQuery&& query, PeerHandler& replicas, RangeDone done);
 
   // Refuses new requests (UNAVAILABLE). `idle` runs when the last request has been answered.
   void Drain(Closure idle);

@@ -78,7 +78,7 @@ bool HasPassed(const ScanCursor& cursor, BucketId bucket, std::string_view key) 
   });
 }
 
-std::string SealScanCursor(const ScanCursor& cursor, ClusterId cluster) {
+std::string SealScanCursor(const ScanCursor& cursor, ClusterId cluster, ScanPart /*part*/) {
   std::string bytes;
   ByteWriter out(&bytes);
   out.Byte(cursor.is_of_together ? kTogetherCursorFormat : kFormat);
@@ -92,7 +92,7 @@ std::string SealScanCursor(const ScanCursor& cursor, ClusterId cluster) {
   return bytes;
 }
 
-absl::StatusOr<ScanCursor> OpenScanCursor(std::string_view sealed, ClusterId cluster) {
+absl::StatusOr<ScanCursor> OpenScanCursor(std::string_view sealed, ClusterId cluster, ScanPart /*part*/) {
   if (sealed.empty()) return ScanCursor{};
   auto refused = [] {
     return absl::InvalidArgumentError(

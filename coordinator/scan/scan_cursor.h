@@ -18,6 +18,12 @@
 
 namespace henge {
 
+// One of the parts of a parallel scan, counted from 0.
+struct ScanPart {
+  uint32_t index = 0;
+  uint32_t count = 1;
+};
+
 struct ScanCursor {
   int partition = 0;            // the next one to read from; kPartitionCount at the end of the ring
   std::string in_partition;     // the storage's cursor; empty = from its start
@@ -46,9 +52,9 @@ ScanCursor InListedTablet(ScanCursor cursor, const TabletMap& tablets);
 // Whether the scan has had the client's `key` before a split.
 bool HasPassed(const ScanCursor& cursor, BucketId bucket, std::string_view key);
 
-std::string SealScanCursor(const ScanCursor& cursor, ClusterId cluster);
+std::string SealScanCursor(const ScanCursor& cursor, ClusterId cluster, ScanPart part = {});
 
-// INVALID_ARGUMENT if it is damaged or belongs to another cluster. An empty `sealed` is the start of the ring.
-absl::StatusOr<ScanCursor> OpenScanCursor(std::string_view sealed, ClusterId cluster);
+// INVALID_ARGUMENT if it is damaged or belongs to another cluster or part. An empty `sealed` is the start of the ring.
+absl::StatusOr<ScanCursor> OpenScanCursor(std::string_view sealed, ClusterId cluster, ScanPart part = {});
 
 }  // namespace henge

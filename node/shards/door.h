@@ -35,6 +35,7 @@ struct Caller {
 };
 
 class Door;
+struct RangeQuery;
 struct ScanQuery;
 struct WatchQuery;
 
@@ -65,6 +66,7 @@ class Visit {
   // Errors as Door::CheckRight().
   absl::StatusOr<Pass<ClientRequest>> Admit(ClientRequest&& request) const;
   absl::StatusOr<Pass<ScanQuery>> Admit(ScanQuery&& query) const;
+  absl::StatusOr<Pass<RangeQuery>> Admit(RangeQuery&& query) const;
   // A watch lasts: its front end has to ask for a pass again before it sends anything.
   absl::StatusOr<Pass<WatchQuery>> Admit(WatchQuery&& query) const;
   // Fails only for a caller whom the rules don't know. A command for which it lacks the role gets the reply NOPERM.

@@ -160,6 +160,9 @@ class Node {
   }
   void CloseWatch(WatcherId watcher) { watches_->Close(watcher); }
 
+  // Answers on the loop of the range's partition. Any thread.
+  void Range(Pass<RangeQuery>&& pass, Coordinator::RangeDone done);
+
   // These answer on the control loop. Any thread.
   void Scan(Pass<ScanQuery> pass, ScanCoordinator::Done done);
   void Explain(ExplainQuery query, Explainer::Done done);

@@ -77,6 +77,7 @@ class Shard : public PeerHandler {
   // Loop only, as all of this class.
   // `outlet`: as for Coordinator::Handle.
   void HandleClient(Pass<ClientRequest>&& pass, Coordinator::ReplyFn reply, ReplyOutlet* outlet = nullptr);
+  void HandleRange(Pass<RangeQuery>&& pass, Coordinator::RangeDone done);
   // Any shard serves any commands. `reply` runs once, on this loop, perhaps within the call.
   void HandleCommands(Pass<CommandRequest>&& pass, absl::AnyInvocable<void(CommandReply)> reply);
   void HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply, ReplyOutlet* outlet);

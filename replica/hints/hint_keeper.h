@@ -62,6 +62,9 @@ class HintKeeper : public LocalHints {
   // Serves a peer's HintRequest, or its ReadRequest with `from_hints`.
   void HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadline, PeerHandler::ReplyFn reply);
 
+  // Serves a ScanRequest with `from_hints` (P57).
+  void ServeRange(ScanRequest request, PeerHandler::ReplyFn reply);
+
   // To be called when all owners refuse the hint because it is older than a round of reaping. If this node's own era
   // shows the same, its disk is an old copy (P24). Then the hint keeps only versions that this process has minted, and
   // is removed if there are none. Otherwise the hint stays, and the result is UNAVAILABLE.

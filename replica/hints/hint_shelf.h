@@ -118,6 +118,9 @@ class HintShelf {
   // A page of this shard's hints for `target`. Damaged ones are set aside.
   void ReadPage(MemberId target, std::string cursor, size_t bytes_max, size_t items_max, HintStore::PageDone done);
 
+  // The first durable hints of `range`, for all targets. Damaged ones are left out.
+  void ReadRange(PartitionId partition, const RecordRange& range, size_t bytes_max, HintStore::PageDone done);
+
   // Call these before and after a pass over all hints for `target`. EndPass returns whether more hints than before
   // can't be read.
   Pass BeginPass(MemberId target);

@@ -97,6 +97,13 @@ class HintStore {
   using ReadDone = absl::AnyInvocable<void(std::vector<ReadResult>)>;
   virtual void Read(std::vector<HintKey> keys, Executor& loop, ReadDone done) = 0;
 
+  // The hints of one partition for some targets, as StoreEngine::ReadRange reads records. A key counts once towards the
+  // range's limit, whatever its targets are.
+  struct RangeQuery {
+    PartitionId partition;
+    std::vector<MemberId> targets;
+    RecordRange keys;
+  };
   // Selects the hints for `target` in the partitions of one shard, in storage order after `cursor` (empty = from the
   // start). A page ends once it has `bytes_max` bytes or `items_max` hints. So even a larger hint fits. Where the disk
   // is damaged, the page goes on with the next partition that can be read.
@@ -107,6 +114,7 @@ class HintStore {
     std::string cursor;
     size_t bytes_max = 0;
     size_t items_max = 0;
+    std::optional<RangeQuery> range = {};  // selects these hints instead; of the rest only `bytes_max` counts
   };
   // Partitions that a page has passed over. Some of their hints may be missing in it.
   struct Damage {

@@ -190,6 +190,14 @@ class StoreEngine : public MetaStore {
   virtual void ScanKeys(PartitionId partition, BucketId only, std::string cursor, size_t bytes_max, Executor& loop,
                         ScanDone done) = 0;
 
+  // Reads the first durable records of `range` in its order, on a read worker (P56). The page ends at the range's
+  // limit, or once it has `bytes_max`. Its cursor is the last key that it covers. Broken records are left out as in
+  // Scan, so a page may be empty before the last one.
+  virtual void ReadRange(PartitionId /*partition*/, const RecordRange& /*range*/, size_t /*bytes_max*/, Executor& loop,
+                         ScanDone done) {
+    loop.Post([done = std::move(done)]() mutable { done(absl::UnimplementedError("this store has no ranges")); });
+  }
+
   // The records as the batches leave them that Commit() has got by now. While it lives, the disk keeps those that are
   // replaced. It may outlive the engine. Null if the store has failed.
   using Snapshot = std::shared_ptr<const void>;

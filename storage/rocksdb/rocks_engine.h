@@ -43,6 +43,8 @@ class RocksEngine final : public StoreEngine {
   void Scan(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) override;
   void ScanKeys(PartitionId partition, BucketId only, std::string cursor, size_t bytes_max, Executor& loop,
                 ScanDone done) override;
+  void ReadRange(PartitionId partition, const RecordRange& range, size_t bytes_max, Executor& loop,
+                 ScanDone done) override;
   void Seek(PartitionId from, BucketId bucket, std::string prefix, Executor& loop, SeekDone done) override;
   void TakeSnapshot(Executor& loop, absl::AnyInvocable<void(Snapshot)> done) override;
   void ReadSnapshot(SnapshotRead read, Executor& loop, ScanDone done) override;
@@ -105,6 +107,7 @@ class RocksEngine final : public StoreEngine {
   absl::Status ReadStatus(const rocksdb::Status& status, std::string_view doing);
   absl::StatusOr<Page> ReadPage(const ScanJob& job);
   absl::StatusOr<Page> ReadNamed(ScanJob& job);
+  absl::StatusOr<Page> ReadRangePage(PartitionId partition, const RecordRange& range, size_t bytes_max);
   absl::StatusOr<int> FindPartition(const SeekJob& job);
   // The places of a bucket, from its note at first. With their mutex held.
   BucketPlaces& PlacesOf(BucketId bucket);

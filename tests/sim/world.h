@@ -59,6 +59,7 @@ enum class Profile : uint8_t {
   kChurn,         // operators change the topology
   kHotKeys,       // the same, while forty clients strictly read and write ten keys
   kUpdates,       // clients only count up keys, under many faults (I10)
+  kRanges,        // clients write, delete and list the keys under hash tags, in half of the runs during moves
   kLinearizable,  // clients use linearizable keys, locks and watches, with 1, 2, 3 or 5 replicas (I27 to I29)
   kTyped,         // the same clusters and faults, with Redis commands on a typed bucket (I30 to I32)
   kCollections,   // the same, mostly on collections with pages (I33, I34)
@@ -84,6 +85,7 @@ struct WorldOptions {
   Duration clocks_apart{0};  // the wall clocks of two nodes differ by as much, at most
   StateWorkloadOptions state;
   TopologyWorkloadOptions topology;
+  int range_clients = 0;
   int backups = 0;  // that operators take and restore
   PlantedBug bug = PlantedBug::kNone;
   bool blackout_at_rest = false;  // all nodes lose power once more before the last reads
@@ -118,6 +120,7 @@ struct RunResult {
   UpdateFigures updates;
   SequencedCounts sequenced;
   TypedCounts typed;
+  uint64_t ranges_checked = 0, range_keys_checked = 0;
   uint64_t full_disks = 0;
   HintLedgerFigures hints;                         // I15
   HandoffFigures handoff;                          // I15

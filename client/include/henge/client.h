@@ -12,6 +12,7 @@
 // any node and follows its changes. Each request goes straight to an owner of its key, over one pipelined stream per
 // node. The client retries what is safe to retry, within the call's deadline. It throws no exceptions.
 //
+// henge/range.h reads the keys under a hash tag in order.
 // henge/lock.h has locks and elections, henge/watch.h has watches, and henge/redis.h has the commands of Redis.
 #pragma once
 
@@ -238,9 +239,13 @@ struct ScanOptions {
   std::string bucket = "default";
   std::string prefix;
   uint32_t page_bytes = 1 << 20;
-  uint32_t replicas = 0;  // how many owners of each key must answer; 0 = a majority
+  uint32_t replicas = 0;  // how many owners of each key must answer; 0 = the bucket's R
   std::optional<Millis> timeout;
   bool strict = false;  // as for a strict read; a strict bucket is always scanned so
+  // A parallel scan reads only this part, counted from 0, of so many. Each part has its own cursor, and each key is in
+  // exactly one part. More than one part needs a cluster of release 0.6.
+  uint32_t part = 0;
+  uint32_t parts = 1;
 };
 
 class ScanRange;

@@ -15,6 +15,7 @@
 #include "core/base/time.h"
 #include "core/model/messages/client_op.h"
 #include "core/model/messages/list_message.h"
+#include "core/model/messages/record_range.h"
 #include "core/model/messages/vote_message.h"
 #include "core/model/ring/record_key.h"
 #include "core/model/trees/leaf_diff.h"
@@ -228,6 +229,10 @@ struct ScanRequest {
   Era era = {};                      // as in ReadRequest
   std::vector<uint64_t> known = {};  // the RecordHash of the caller's records after `cursor`, ascending
   BucketId only = {};                // not 0: a client's scan that needs no records of other buckets
+  // Instead: the first records of this range, in its order (P56). `cursor`, `known` and `only` are then unused. The
+  // reply's cursor is the last key that the page covers.
+  std::optional<RecordRange> range = {};
+  bool from_hints = false;  // with `range`: the callee's durable hints, one item for each key and target (P57)
 };
 // The most hashes that one request may name.
 inline constexpr size_t kScanKnownMax = size_t{1} << 16;

@@ -191,6 +191,10 @@ class MonitoredEngine : public StoreEngine {
                 ScanDone done) override {
     engine_->ScanKeys(partition, only, std::move(cursor), bytes_max, loop, std::move(done));
   }
+  void ReadRange(PartitionId partition, const RecordRange& range, size_t bytes_max, Executor& loop,
+                 ScanDone done) override {
+    engine_->ReadRange(partition, range, bytes_max, loop, std::move(done));
+  }
   void Seek(PartitionId from, BucketId bucket, std::string prefix, Executor& loop, SeekDone done) override {
     engine_->Seek(from, bucket, std::move(prefix), loop, std::move(done));
   }

@@ -40,6 +40,8 @@ enum class PlantedBug : uint8_t {
   kThinBackups,          // a backup that lacks parts passes for a whole one
   kPassHintsOver,        // for a minute the delivery finds no hints, as if it had not restarted (H20)
   kForgetExpiries,       // values are stored as if they lasted forever (H23)
+  kOverreachingRanges,   // a range goes on beyond the end of a replica's page (P56 absent)
+  kLiveOnlyRanges,       // a replica leaves deleted keys out of its page of a range (P56 absent)
   kSharedLeases,         // owners give a lease to all who ask for it (P43 absent)
   kIgnoredRoots,         // a replica stores a record unread, whatever its own Merkle root is (P44 absent)
   kEqualLeaves,          // a replica says "same" whatever its own Merkle leaf is (P47 absent)

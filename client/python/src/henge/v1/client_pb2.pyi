@@ -147,6 +147,52 @@ class HashField(_message.Message):
     value: bytes
     def __init__(self, name: _Optional[bytes] = ..., value: _Optional[bytes] = ...) -> None: ...
 
+class RangeReply(_message.Message):
+    __slots__ = ["code", "cursor", "done", "entries", "facts", "message", "now_ms"]
+    CODE_FIELD_NUMBER: _ClassVar[int]
+    CURSOR_FIELD_NUMBER: _ClassVar[int]
+    DONE_FIELD_NUMBER: _ClassVar[int]
+    ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    FACTS_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    NOW_MS_FIELD_NUMBER: _ClassVar[int]
+    code: int
+    cursor: bytes
+    done: bool
+    entries: _containers.RepeatedCompositeFieldContainer[ScanEntry]
+    facts: Facts
+    message: str
+    now_ms: int
+    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., entries: _Optional[_Iterable[_Union[ScanEntry, _Mapping]]] = ..., cursor: _Optional[bytes] = ..., done: bool = ..., now_ms: _Optional[int] = ..., facts: _Optional[_Union[Facts, _Mapping]] = ...) -> None: ...
+
+class RangeRequest(_message.Message):
+    __slots__ = ["asks_others", "bucket", "budget_us", "bytes_max", "cursor", "end", "limit", "mode", "prefix", "quorum", "reverse", "start"]
+    ASKS_OTHERS_FIELD_NUMBER: _ClassVar[int]
+    BUCKET_FIELD_NUMBER: _ClassVar[int]
+    BUDGET_US_FIELD_NUMBER: _ClassVar[int]
+    BYTES_MAX_FIELD_NUMBER: _ClassVar[int]
+    CURSOR_FIELD_NUMBER: _ClassVar[int]
+    END_FIELD_NUMBER: _ClassVar[int]
+    LIMIT_FIELD_NUMBER: _ClassVar[int]
+    MODE_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    QUORUM_FIELD_NUMBER: _ClassVar[int]
+    REVERSE_FIELD_NUMBER: _ClassVar[int]
+    START_FIELD_NUMBER: _ClassVar[int]
+    asks_others: bool
+    bucket: str
+    budget_us: int
+    bytes_max: int
+    cursor: bytes
+    end: bytes
+    limit: int
+    mode: QuorumMode
+    prefix: bytes
+    quorum: int
+    reverse: bool
+    start: bytes
+    def __init__(self, bucket: _Optional[str] = ..., prefix: _Optional[bytes] = ..., start: _Optional[bytes] = ..., end: _Optional[bytes] = ..., reverse: bool = ..., limit: _Optional[int] = ..., cursor: _Optional[bytes] = ..., bytes_max: _Optional[int] = ..., quorum: _Optional[int] = ..., mode: _Optional[_Union[QuorumMode, str]] = ..., budget_us: _Optional[int] = ..., asks_others: bool = ...) -> None: ...
+
 class Reply(_message.Message):
     __slots__ = ["busy_key", "code", "context", "expires_at_ms", "facts", "id", "message", "now_ms", "number", "outcome", "own", "retry_after_ms", "siblings", "values", "version"]
     BUSY_KEY_FIELD_NUMBER: _ClassVar[int]
@@ -256,7 +302,7 @@ class ScanEntry(_message.Message):
     def __init__(self, key: _Optional[bytes] = ..., values: _Optional[_Iterable[bytes]] = ..., context: _Optional[bytes] = ..., expires_at_ms: _Optional[_Iterable[int]] = ..., version: _Optional[int] = ..., type: _Optional[str] = ..., fields: _Optional[_Iterable[_Union[HashField, _Mapping]]] = ..., members_omitted: bool = ...) -> None: ...
 
 class ScanPageReply(_message.Message):
-    __slots__ = ["code", "cursor", "done", "entries", "message", "now_ms", "partitions_done"]
+    __slots__ = ["code", "cursor", "done", "entries", "message", "now_ms", "partitions_done", "parts"]
     CODE_FIELD_NUMBER: _ClassVar[int]
     CURSOR_FIELD_NUMBER: _ClassVar[int]
     DONE_FIELD_NUMBER: _ClassVar[int]
@@ -264,6 +310,7 @@ class ScanPageReply(_message.Message):
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     NOW_MS_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_DONE_FIELD_NUMBER: _ClassVar[int]
+    PARTS_FIELD_NUMBER: _ClassVar[int]
     code: int
     cursor: bytes
     done: bool
@@ -271,10 +318,11 @@ class ScanPageReply(_message.Message):
     message: str
     now_ms: int
     partitions_done: int
-    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., entries: _Optional[_Iterable[_Union[ScanEntry, _Mapping]]] = ..., cursor: _Optional[bytes] = ..., done: bool = ..., partitions_done: _Optional[int] = ..., now_ms: _Optional[int] = ...) -> None: ...
+    parts: int
+    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., entries: _Optional[_Iterable[_Union[ScanEntry, _Mapping]]] = ..., cursor: _Optional[bytes] = ..., done: bool = ..., partitions_done: _Optional[int] = ..., now_ms: _Optional[int] = ..., parts: _Optional[int] = ...) -> None: ...
 
 class ScanPageRequest(_message.Message):
-    __slots__ = ["asks_others", "bucket", "budget_us", "bytes_max", "cursor", "knows_collections", "knows_tablets", "knows_types", "prefix", "quorum", "strict"]
+    __slots__ = ["asks_others", "bucket", "budget_us", "bytes_max", "cursor", "knows_collections", "knows_tablets", "knows_types", "part", "parts", "prefix", "quorum", "strict"]
     ASKS_OTHERS_FIELD_NUMBER: _ClassVar[int]
     BUCKET_FIELD_NUMBER: _ClassVar[int]
     BUDGET_US_FIELD_NUMBER: _ClassVar[int]
@@ -283,6 +331,8 @@ class ScanPageRequest(_message.Message):
     KNOWS_COLLECTIONS_FIELD_NUMBER: _ClassVar[int]
     KNOWS_TABLETS_FIELD_NUMBER: _ClassVar[int]
     KNOWS_TYPES_FIELD_NUMBER: _ClassVar[int]
+    PARTS_FIELD_NUMBER: _ClassVar[int]
+    PART_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     QUORUM_FIELD_NUMBER: _ClassVar[int]
     STRICT_FIELD_NUMBER: _ClassVar[int]
@@ -294,10 +344,12 @@ class ScanPageRequest(_message.Message):
     knows_collections: bool
     knows_tablets: bool
     knows_types: bool
+    part: int
+    parts: int
     prefix: bytes
     quorum: int
     strict: bool
-    def __init__(self, bucket: _Optional[str] = ..., cursor: _Optional[bytes] = ..., bytes_max: _Optional[int] = ..., quorum: _Optional[int] = ..., budget_us: _Optional[int] = ..., prefix: _Optional[bytes] = ..., asks_others: bool = ..., strict: bool = ..., knows_types: bool = ..., knows_collections: bool = ..., knows_tablets: bool = ...) -> None: ...
+    def __init__(self, bucket: _Optional[str] = ..., cursor: _Optional[bytes] = ..., bytes_max: _Optional[int] = ..., quorum: _Optional[int] = ..., budget_us: _Optional[int] = ..., prefix: _Optional[bytes] = ..., asks_others: bool = ..., strict: bool = ..., knows_types: bool = ..., knows_collections: bool = ..., knows_tablets: bool = ..., part: _Optional[int] = ..., parts: _Optional[int] = ...) -> None: ...
 
 class ServerFrame(_message.Message):
     __slots__ = ["replies", "state_version", "time_us"]

@@ -94,6 +94,11 @@ class KvStub(object):
                 request_serializer=henge_dot_v1_dot_client__pb2.ScanPageRequest.SerializeToString,
                 response_deserializer=henge_dot_v1_dot_client__pb2.ScanPageReply.FromString,
                 )
+        self.Range = channel.unary_unary(
+                '/henge.v1.Kv/Range',
+                request_serializer=henge_dot_v1_dot_client__pb2.RangeRequest.SerializeToString,
+                response_deserializer=henge_dot_v1_dot_client__pb2.RangeReply.FromString,
+                )
 
 
 class KvServicer(object):
@@ -203,6 +208,14 @@ class KvServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def Range(self, request, context):
+        """The live keys under a hash tag in a versioned bucket, sorted, one page for each call. It asks only the owners of
+        the tag's partition, and is fastest at one of them. A page may be short or empty before the last one.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_KvServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -285,6 +298,11 @@ def add_KvServicer_to_server(servicer, server):
                     servicer.Scan,
                     request_deserializer=henge_dot_v1_dot_client__pb2.ScanPageRequest.FromString,
                     response_serializer=henge_dot_v1_dot_client__pb2.ScanPageReply.SerializeToString,
+            ),
+            'Range': grpc.unary_unary_rpc_method_handler(
+                    servicer.Range,
+                    request_deserializer=henge_dot_v1_dot_client__pb2.RangeRequest.FromString,
+                    response_serializer=henge_dot_v1_dot_client__pb2.RangeReply.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -565,5 +583,22 @@ class Kv(object):
         return grpc.experimental.unary_unary(request, target, '/henge.v1.Kv/Scan',
             henge_dot_v1_dot_client__pb2.ScanPageRequest.SerializeToString,
             henge_dot_v1_dot_client__pb2.ScanPageReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def Range(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/henge.v1.Kv/Range',
+            henge_dot_v1_dot_client__pb2.RangeRequest.SerializeToString,
+            henge_dot_v1_dot_client__pb2.RangeReply.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
