@@ -46,15 +46,21 @@ void LargeWork::RepeatLater() {
   });
 }
 
+std::string LargeWork::NoticeOf(size_t bytes, bool for_holders) {
+  std::string notice;
+  ByteWriter out(&notice);
+  out.Raw(kBusyNotice);
+  out.Byte(for_holders ? 1 : 0);
+  out.Varint(bytes);
+  return notice;
+}
+
 void LargeWork::Announce(const Work& work, bool for_holders) {
   const MonotonicTime until = env_.clock.Now() + BusyTimeOf(work.bytes);
   if (!for_holders && until < own_until_ + kBusyNoticePause / 2) return;
   own_until_ = std::max(own_until_, until);
   VoteRequest notice{.key = PromiseKey(work.partition), .epoch = ring_->Epoch(work.partition)};
-  ByteWriter out(&notice.object);
-  out.Raw(kBusyNotice);
-  out.Byte(for_holders ? 1 : 0);
-  out.Varint(work.bytes);
+  notice.object = NoticeOf(work.bytes, for_holders);
   for (const Member& member : ring_->state().members) {
     if (member.id == self_ || !env_.transport.IsConnected(member.id)) continue;
     env_.transport.Call(member.id, notice, until, [](const absl::StatusOr<PeerReply>&) {});

@@ -7,6 +7,7 @@
 
 #include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "core/model/messages/vote_message.h"
@@ -31,6 +32,8 @@ class LargeWork {
   Token Begin(PartitionId partition, size_t bytes);
   // A smaller batch is making progress on a slow link. Those who wait for this node can't see that.
   void NoteSlowTransfer(PartitionId partition);
+  // The object of a kAsk. With `for_holders`, the holders of its partition pass it on.
+  static std::string NoticeOf(size_t bytes, bool for_holders);
   // False if the request is no such notice.
   bool TakeNotice(MemberId from, const VoteRequest& request);
 
