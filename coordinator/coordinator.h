@@ -84,6 +84,8 @@ struct CoordinatorFigures : FigureSet {
                           {"operation", "read"}};
   Histogram replica_writes{this, "henge_replica_request_duration_seconds", "", {"operation", "write"}};
   Counter shared_reads{this, "henge_requests_shared_total", "Reads that got the reply to an equal one of their turn."};
+  Counter range_pages{this, "henge_range_pages_total", "Pages of ranges that this node was to coordinate."};
+  Counter range_calls{this, "henge_range_replica_requests_total", "Requests to replicas for them, its own included."};
   Counter forwarded{this, "henge_requests_forwarded_total", "Requests that an owner coordinated instead."};
   Counter as_fallback{this, "henge_requests_as_fallback_total",
                       "Requests that this node coordinated as a fallback, not as an owner (P12)."};
