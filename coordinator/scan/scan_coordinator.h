@@ -51,7 +51,7 @@ struct ScanQuery {
   std::string prefix;
   uint32_t bytes_max = 0;  // 0 = the default
   uint32_t quorum = 0;
-  bool has_quorum = false;  // else the R of a versioned bucket, or a majority of the owners
+  bool has_quorum = false;  // else the bucket's R
   bool patient = false;     // the client asks no other node
   Duration budget{0};       // 0 = the default
   bool strict = false;      // only owners count that a strict read would count (P15)
@@ -59,8 +59,9 @@ struct ScanQuery {
   bool with_expired = false;
   // Leave out values, fields and contexts. `bytes_max` then bounds what is read of the bucket, with its deleted keys.
   bool keys_only = false;
-  bool any_owner = false;   // unless the scan is strict, fewer owners than the quorum will do if no more answer
-  bool reads_pages = true;  // else the fields of a hash with pages are omitted
+  bool any_owner = false;    // unless the scan is strict, fewer owners than the quorum will do if no more answer
+  bool reads_pages = true;   // else the fields of a hash with pages are omitted
+  bool of_majority = false;  // without `has_quorum`: a majority of the owners, whatever the bucket's R is
   ScanPart part = {};
 };
 
