@@ -126,7 +126,7 @@ enum class Via : uint8_t {
   kAsFallback,  // by a peer that reached no owner: coordinated here, owner or not
 };
 
-struct RangeQuery;  // coordinator/range/range_query.h
+struct RangeQuery;  // core/model/messages/range_message.h
 struct RangeResult;
 
 class Coordinator {

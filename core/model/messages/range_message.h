@@ -1,0 +1,46 @@
+// A client's request for one page of a range, and its answer, as plain values. They never leave their node.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/base/time.h"
+#include "core/model/messages/messages.h"
+
+namespace henge {
+
+// As henge.v1.RangeRequest.
+struct RangeQuery {
+  std::string bucket = "default";
+  std::string prefix = {};
+  std::string start = {};  // empty = none
+  std::string end = {};    // empty = none
+  bool reverse = false;
+  uint32_t limit = 0;       // 0 = the default
+  std::string cursor = {};  // sealed; empty = the first page
+  uint32_t bytes_max = 0;   // 0 = the default
+  Consistency consistency = {};
+  Duration budget{0};    // 0 = the default
+  bool patient = false;  // the client asks no other node
+};
+
+// A key with at least one value. The fields are as in ClientReply.
+struct RangeEntry {
+  std::string key;
+  std::vector<std::string> values;
+  std::vector<int64_t> expires_at_ms;
+  std::string context;
+};
+
+struct RangeResult {
+  absl::Status status;
+  std::vector<RangeEntry> entries = {};
+  std::string cursor = {};  // sealed
+  bool done = false;
+  int64_t now_ms = 0;  // if a value expires: this node's wall time, from which the time left counts
+  ReplyFacts facts = {};
+};
+
+}  // namespace henge
