@@ -104,7 +104,11 @@ struct CoordinatorFigures : FigureSet {
   Counter read_repairs{
       this, "henge_read_repairs_total", "Read repairs: replicas that a read found stale.", {"kind", "async"}};
   Counter read_repairs_awaited{this, "henge_read_repairs_total", "", {"kind", "sync"}};  // before the answer (P14)
-  Counter blind_writes{this, "henge_blind_writes_total", "Mutations without a context."};
+  Counter blind_writes{this, "henge_blind_writes_total", "Puts that replace nothing, because they have no context."};
+  Counter second_rounds{this, "henge_replace_second_rounds_total",
+                        "Replacing writes that needed a second round, because the replicas differed."};
+  Counter unleased_writes{this, "henge_unleased_writes_total",
+                          "Conditional writes made without a lease, because no majority of the owners was in reach."};
   Counter op_id_hits{this, "henge_repeated_mutations_total", "Mutations that an earlier attempt had applied (P8)."};
   Counter amnesia_events{this, "henge_amnesia_total",
                          "Losses of acknowledged versions, found by the amnesia check (P7)."};

@@ -105,7 +105,7 @@ void ForwardRound::Ask(size_t index) {
   if (IsMutation(request_.op)) forward.request.valid_until = std::min(late_at, ValidUntil());
   const ConflictPolicy conflict = core_->ring->ConflictOf(key_.bucket);
   const bool waits_if_lost =
-      UndoesLaterWrites(request_.op, !request_.context.empty(), conflict) && core_->env.transport.IsConnected(member);
+      UndoesLaterWrites(request_.op, ReplacesAll(request_), conflict) && core_->env.transport.IsConnected(member);
   core_->env.transport.Call(member, std::move(forward), deadline_,
                             [round = shared_from_this(), index, waits_if_lost](absl::StatusOr<PeerReply> reply) {
                               if (waits_if_lost && absl::IsUnavailable(reply.status())) {

@@ -51,7 +51,7 @@ absl::Status TakeForwardReply(absl::StatusOr<PeerReply> answer, SequencedCall* c
 }  // namespace
 
 bool MustWaitOut(const ClientRequest& request) {
-  return UndoesLaterWrites(request.op, /*has_context=*/false, ConflictPolicy::kNone);
+  return UndoesLaterWrites(request.op, ReplacesAll(request), ConflictPolicy::kNone);
 }
 
 // The claim of a blocked command is as short as any other write.

@@ -27,6 +27,8 @@ struct MintCommand {
   bool if_unchanged = false;  // mints only over versions that `context` covers
   bool again = false;         // mints even if the record holds this op_id: lost history may cover that version (P7)
   uint64_t stamp = 0;         // of the new version, under a lease (P43); 0: the replica's clock makes one
+  bool replace = false;       // mints over all versions in the newest local record, too (P50)
+  std::shared_ptr<const ClientPresence> client = {};  // nothing is minted once it has left (P51); null: not known
 };
 
 struct MintResult {
@@ -39,6 +41,7 @@ struct MintResult {
   std::optional<Context> next_context;
   std::optional<RecordBase> base;  // lets equal replicas store `object` without a read (P44)
   std::shared_ptr<void> room;      // the share of a large `object` in a memory limit; to be held until the write ends
+  bool incomplete = false;         // the local record would not count for a read (P15)
 };
 
 class LocalReplica {

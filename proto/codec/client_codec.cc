@@ -35,6 +35,13 @@ absl::Status CheckRequest(ClientOp op, const v1::Request& in) {
   if (!TraitsOf(op).has_value && !in.value().empty()) {
     return absl::InvalidArgumentError(absl::StrCat("a ", AbslText(TraitsOf(op).name), " has no value"));
   }
+  if (in.replace() && op != ClientOp::kPut && op != ClientOp::kDelete) {
+    return absl::InvalidArgumentError("only a put or a delete takes `replace`: leave it out");
+  }
+  if (in.replace() && (!in.context().empty() || in.if_unchanged())) {
+    return absl::InvalidArgumentError(
+        "`replace` replaces all values of the key, so it takes no context and no `if_unchanged`: leave one side out");
+  }
   if (in.mode() != v1::QUORUM_MODE_SLOPPY && in.mode() != v1::QUORUM_MODE_STRICT) {
     return absl::InvalidArgumentError(absl::StrCat("unknown quorum mode ", static_cast<int>(in.mode())));
   }
@@ -56,6 +63,8 @@ void FactsToProto(const ReplyFacts& facts, v1::Facts* out) {
   out->set_linearizable(facts.linearizable);
   out->set_typed(facts.typed);
   out->set_sites(facts.sites);
+  out->set_partial(facts.partial);
+  out->set_leased(facts.leased);
 }
 
 ReplyFacts FactsFromProto(const v1::Facts& in) {
@@ -73,6 +82,8 @@ ReplyFacts FactsFromProto(const v1::Facts& in) {
   facts.linearizable = in.linearizable();
   facts.typed = in.typed();
   facts.sites = in.sites();
+  facts.partial = in.partial();
+  facts.leased = in.leased();
   return facts;
 }
 
@@ -105,6 +116,7 @@ void ClientRequestToProto(ClientRequest request, v1::Request* out) {
   out->set_holder(request.holder);
   out->set_wait(request.wait);
   out->set_sites(request.sites);
+  out->set_replace(request.replace);
   out->set_retry_age_us(static_cast<uint64_t>(std::chrono::ceil<std::chrono::microseconds>(request.retry_age).count()));
 }
 
@@ -134,6 +146,7 @@ absl::StatusOr<ClientRequest> ClientRequestFromProto(v1::Request* in) {
   request.holder = in->holder();
   request.wait = in->wait();
   request.sites = in->sites();
+  request.replace = in->replace();
   request.retry_age = TimeFromWire(in->retry_age_us()).time_since_epoch();
   return request;
 }

@@ -5,6 +5,7 @@
 #include "core/base/remote_clock.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/slot.h"
+#include "core/model/versions/vv_codec.h"
 #include "proto/codec/client_codec.h"
 #include "proto/codec/peer_codec.h"
 #include "proto/codec/tree_codec.h"
@@ -15,13 +16,32 @@ namespace {
 
 void ToProto(TreeReply reply, v1::PeerAnswer* out) { TreeReplyToProto(std::move(reply), out->mutable_tree()); }
 
-void ToProto(const MergeReply& reply, v1::PeerAnswer* out) {
-  out->mutable_merge()->set_minter_counter(reply.minter_counter);
+// For the acks of owners and of fallbacks.
+template <class Ack, class Answer>
+void AckToProto(const Ack& ack, Answer* answer) {
+  answer->set_minter_counter(ack.minter_counter);
+  answer->clear_others();
+  if (!ack.others.has_value()) return;
+  EncodeVv(ack.others->vv, answer->mutable_others()->mutable_vector());
+  answer->mutable_others()->set_stamp(ack.others->hlc_max);
 }
 
-void ToProto(const HintReply& reply, v1::PeerAnswer* out) {
-  out->mutable_hint()->set_minter_counter(reply.minter_counter);
+template <class Ack, class Answer>
+absl::StatusOr<PeerReply> AckFromProto(Ack ack, const Answer& answer) {
+  ack.minter_counter = answer.minter_counter();
+  if (!answer.has_others()) return ack;
+  ByteReader in(answer.others().vector());
+  ack.others = Context{.vv = DecodeVv(&in), .hlc_max = answer.others().stamp()};
+  if (!in.AtEnd()) return absl::InternalError("the ack of a peer has a broken version vector");
+  return ack;
 }
+
+void ToProto(const MergeReply& reply, v1::PeerAnswer* out) {
+  AckToProto(reply, out->mutable_merge());
+  out->mutable_merge()->set_incomplete(reply.incomplete);
+}
+
+void ToProto(const HintReply& reply, v1::PeerAnswer* out) { AckToProto(reply, out->mutable_hint()); }
 
 void ToProto(const LeaseReply& reply, v1::PeerAnswer* out) {
   out->mutable_lease()->set_granted(reply.granted);
@@ -148,7 +168,7 @@ absl::StatusOr<PeerReply> PeerReplyFromProto(v1::PeerAnswer* in) {
   if (in->code() != 0) return StatusFromWire(in->code(), in->message());
   switch (in->answer_case()) {
     case v1::PeerAnswer::kMerge:
-      return MergeReply{in->merge().minter_counter()};
+      return AckFromProto(MergeReply{.incomplete = in->merge().incomplete()}, in->merge());
     case v1::PeerAnswer::kRead:
       return FromProto(in->mutable_read());
     case v1::PeerAnswer::kForward: {
@@ -165,7 +185,7 @@ absl::StatusOr<PeerReply> PeerReplyFromProto(v1::PeerAnswer* in) {
     case v1::PeerAnswer::kControl:
       return ControlReply{std::move(*in->mutable_control()->mutable_body())};
     case v1::PeerAnswer::kHint:
-      return HintReply{in->hint().minter_counter()};
+      return AckFromProto(HintReply{}, in->hint());
     case v1::PeerAnswer::kLease:
       return LeaseReply{in->lease().granted(), in->lease().stamp_before()};
     case v1::PeerAnswer::kVote:

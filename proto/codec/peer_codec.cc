@@ -55,6 +55,14 @@ void ActorToProto(const Actor& actor, v1::WireActor* out) {
 
 Actor ActorFromProto(const v1::WireActor& in) { return {StoreId(in.store()), Lifetime(in.lifetime()), in.epoch()}; }
 
+// The calls are used again, so an absent field must be cleared.
+template <class Call>
+void ReplacingToProto(const OpId& op_id, Call* call) {
+  if (op_id.IsNone()) return call->clear_replacing();
+  call->mutable_replacing()->set_high(op_id.high);
+  call->mutable_replacing()->set_low(op_id.low);
+}
+
 void BaseToProto(const RecordBase& base, v1::WireBase* out) {
   out->set_root(base.root);
   out->set_hash(base.record.hash);
@@ -71,6 +79,7 @@ void ToProto(MergeRequest request, v1::PeerCall* out) {
   KeyToProto(std::move(request.key), request.epoch, request.era, call->mutable_key());
   call->set_object(std::move(request.object));
   call->set_cause(static_cast<uint32_t>(request.cause));
+  ReplacingToProto(request.replacing, call);
   if (request.base.has_value()) {
     BaseToProto(*request.base, call->mutable_base());
   } else {
@@ -86,6 +95,7 @@ void ToProto(HintRequest request, v1::PeerCall* out) {
   call->set_target(request.target.value());
   call->set_object(std::move(request.object));
   call->set_needed(request.needed);
+  ReplacingToProto(request.replacing, call);
   if (!request.minter.has_value()) return call->clear_minter();
   ActorToProto(*request.minter, call->mutable_minter());
 }
@@ -160,6 +170,7 @@ absl::StatusOr<PeerRequest> FromProto(v1::MergeCall* in) {
   HENGE_ASSIGN_OR_RETURN(request.key, KeyFromProto(in->mutable_key()));
   request.object = std::move(*in->mutable_object());
   if (in->has_minter()) request.minter = ActorFromProto(in->minter());
+  request.replacing = {in->replacing().high(), in->replacing().low()};
   if (in->has_base()) request.base = BaseFromProto(in->base());
   if (in->cause() <= static_cast<uint32_t>(MergeCause::kExchange)) request.cause = static_cast<MergeCause>(in->cause());
   return request;
@@ -177,6 +188,7 @@ absl::StatusOr<PeerRequest> FromProto(v1::HintCall* in) {
   request.target = MemberId(in->target());
   request.object = std::move(*in->mutable_object());
   request.needed = in->needed();
+  request.replacing = {in->replacing().high(), in->replacing().low()};
   if (in->has_minter()) request.minter = ActorFromProto(in->minter());
   return request;
 }

@@ -71,7 +71,7 @@ struct CallOptions {
   // Prefer it to expires_at, which this machine's clock decides. Without either the bucket's TTL holds.
   std::optional<Millis> ttl;
   Expiry expires_at;  // for puts and touches; OUT_OF_RANGE if that time has passed
-  // For puts without a context: don't read first. The value replaces nothing and becomes a sibling of what is there.
+  // For puts without a context: the value replaces nothing, and becomes a sibling of what is there.
   // Only for keys that are new, or whose concurrent values are wanted.
   bool blind = false;
   // For writes to a shared bucket: wait until so many other sites have the write, but not beyond the timeout. The write
@@ -83,18 +83,20 @@ struct CallOptions {
 struct Facts {
   uint64_t state_version = 0;
   uint32_t needed = 0;              // the quorum
-  uint32_t answered = 0;            // reads: replicas that answered in time
+  uint32_t answered = 0;            // reads: replicas that answered in time; replacing writes: owners seen
   uint32_t stale = 0;               // reads: of those, how many were behind
-  uint32_t primaries = 0;           // writes: owners with a durable copy
+  uint32_t primaries = 0;           // writes: owners with a durable copy; reads: owners that answered
   uint32_t fallbacks = 0;           // writes: fallbacks with a durable copy; reads: fallbacks among those that answered
   uint32_t durable = 0;             // writes: nodes with a durable copy
   bool fallback_available = false;  // whether the cluster has members that could stand in
   uint32_t coordinator = 0;         // member id
-  bool without_owner = false;       // reads, touches: no owner answered; they saw what fallbacks hold, others may exist
+  bool without_owner = false;       // no owner answered: the call saw what fallbacks hold, and others may exist
   int attempts = 1;                 // by this client
   bool linearizable = false;        // the bucket is
   bool typed = false;               // likewise
   uint32_t sites = 0;               // writes with CallOptions::sites: other sites with a durable copy
+  bool partial = false;  // a sloppy call saw fewer than R owners: values that only the others hold appear later
+  bool leased = false;   // conditional writes: a majority of the owners has let this write alone through
 };
 
 // The result of a read. `values` has one entry per live sibling, the newest first: none if the key is absent or
@@ -122,11 +124,10 @@ enum class Outcome { kApplied, kNotApplied, kUnknown };
 struct WriteResult {
   absl::Status status;
   Outcome outcome = Outcome::kUnknown;
-  std::string context;  // covers this write: pass it to the next one; empty if other versions exist: read first
+  std::string context;  // for the next write: it covers this one, and no value that the writer has not seen
   uint32_t siblings = 0;
   Facts facts;  // of a write that failed: how far the last node came that tried it
-  // The key could not be read before this put, because too few of its owners were in reach. So the value replaced
-  // nothing, and may have siblings.
+  // No owner of the key was in reach. So the value replaced only what fallbacks hold, and may get siblings.
   bool blind = false;
   // In a linearizable bucket: the version of this write. After ABORTED that of `present`, and 0 if there is none.
   uint64_t version = 0;
@@ -136,15 +137,18 @@ struct WriteResult {
   bool ok() const { return status.ok(); }
 };
 
-// The condition of a write to a linearizable bucket.
+// The condition of a write. Unchanged() is for all kinds of bucket; versioned ones serve no other.
 struct WriteCondition {
   static WriteCondition Absent() { return {}; }
   // From a read or a write of the key. A key without a value has version 0.
   static WriteCondition Version(uint64_t version) { return {version, std::nullopt}; }
   static WriteCondition Value(std::string value) { return {0, std::move(value)}; }
+  // Nobody has written the key since the read that returned `context`. The key may have had no value then.
+  static WriteCondition Unchanged(std::string context) { return {0, std::nullopt, std::move(context)}; }
 
   uint64_t version = 0;
   std::optional<std::string> value;
+  std::optional<std::string> context = {};
 };
 
 // The decision of an Update function. The new value expires when the old one would have, unless the change or
@@ -173,15 +177,16 @@ struct RetryPolicy {
   Millis backoff_max{1000};
   // If no call to a node has succeeded for this long, the calls that wait for it are retried on other nodes. New calls
   // avoid it too, but for a few that test whether it is back. 0 = calls wait until their deadline.
-  // After a lost connection, a touch and any write to a last-writer-wins bucket wait as long before they go to another
-  // node. The first one may still make them, and would undo later writes. If they have no such time, they fail.
+  // After a lost connection, a touch and a last-writer-wins write with a context wait as long before they go to another
+  // node. The first one may still make them, and would undo later writes. If they have no such time, they fail. A put
+  // or a delete without a context waits only for a few of the node's usual answers.
   Millis patience{500};
   // All calls of a client share these tokens, which keep retries from feeding an overload. A retry takes retry_cost, if
   // the failed attempt made the cluster work, and waits if there are too few. Successes and time give them back.
   int quota_tokens = 500;
   int retry_cost = 14;
-  // A call ends after so many attempts, even if it has time left. 0 = only the deadline ends it. The read before a put
-  // and each step of an Update count by themselves.
+  // A call ends after so many attempts, even if it has time left. 0 = only the deadline ends it. Each step of an
+  // Update counts by itself.
   int attempts_max = 0;
 };
 
@@ -271,16 +276,13 @@ class Client {
 
   // A read of an absent key is OK with no values.
   absl::StatusOr<ReadResult> Get(std::string_view key, CallOptions options = {});
-  // Replaces what `context` covers. Without a context the client reads the key first, with the default quorum, and
-  // replaces what it saw. If too few owners are in reach for that, a sloppy put is made all the same
-  // (WriteResult::blind). If other writers fill the record with versions after that read, the client reads again, until
-  // the deadline. FAILED_PRECONDITION ends a put with a context instead, and one whose outcome is unknown by then.
-  // In a linearizable or typed bucket a put without a context needs no read, and one with a context is a
-  // compare-and-set. The same holds for a delete.
+  // Replaces what `context` covers. Without a context it replaces what the key holds, which is all that a read would
+  // show. If too few owners are in reach, a sloppy put is made all the same (Facts::partial). A put with a context
+  // fails with FAILED_PRECONDITION if the key has too many other versions. In a linearizable bucket it is a
+  // compare-and-set.
   WriteResult Put(std::string_view key, std::string_view value, std::string_view context = {},
                   CallOptions options = {});
-  // Without a context the client reads first, with the default quorum, and deletes what it saw. All attempts carry that
-  // one context, so that a late retry can't delete a newer write.
+  // As Put. Without a context it needs an owner of the key: otherwise their values would come back.
   WriteResult Delete(std::string_view key, std::string_view context = {}, CallOptions options = {});
 
   // Gives the values of the key the expiry in `options`, or else the bucket's TTL from now on. They are not read or
@@ -290,8 +292,9 @@ class Client {
   // As Touch: the values never expire.
   WriteResult Persist(std::string_view key, CallOptions options = {});
 
-  // For linearizable buckets. ABORTED if the condition doesn't hold; WriteResult::present then shows the key. Each call
-  // takes effect at most once, however often the client retries it.
+  // ABORTED if the condition doesn't hold; in a linearizable bucket WriteResult::present then shows the key. Each call
+  // takes effect at most once, however often the client retries it. In a sloppy bucket the condition is checked against
+  // a majority of the owners while one is in reach (Facts::leased), and otherwise against those that are.
   WriteResult PutIf(std::string_view key, std::string_view value, WriteCondition condition, CallOptions options = {});
   WriteResult DeleteIf(std::string_view key, WriteCondition condition, CallOptions options = {});
   // Adds to a value that is a decimal integer; see WriteResult::number. A key without a value counts as 0, and only
@@ -341,9 +344,10 @@ class Client {
   // - In a linearizable bucket exactly once. In a typed one too, unless both sides of a split write the key.
   // - In a strict bucket exactly once, whatever fails. All writers of the key must use Update, with the
   //   default quorums or larger ones. The same holds for strict quorums, if all writers use them.
-  // - In a sloppy bucket exactly once while the owners of the key are in reach. Clients that are served by different
-  //   sides of a failure write siblings. Each change is in one of them, and `resolver` has to keep them all. Without a
-  //   resolver, a change is lost if `fn` ignores the value that it is in.
+  // - In a sloppy bucket exactly once while a majority of the key's owners is in reach (Facts::leased). Clients that
+  // are
+  //   served by different sides of a failure write siblings. Each change is in one of them, and `resolver` has to keep
+  //   them all. Without a resolver, a change is lost if `fn` ignores the value that it is in.
   //   After such a failure, `fn` may also get a value that has its change already. So make changes that count once even
   //   if they are made twice: add an item with an id of its own, not 1 to a sum.
   //

@@ -39,6 +39,7 @@ struct Call {
   // (P14).
   bool may_give_way = false;
   bool if_unchanged = false;  // of a mutation: only if the context covers all versions
+  bool replace = false;       // of a put or a delete: the node replaces all that the key holds (P50)
   uint32_t sites = 0;         // of a mutation: other sites that the reply waits for
   bool asks_others = false;   // another node is connected, and gets the next attempt
 
@@ -70,6 +71,7 @@ struct Call {
   WriteDone write_done;  // of a mutation
 
   bool is_mutation() const { return IsMutation(op); }
+  bool replaces_all() const { return ReplacesAll(op, replace, !context.empty()); }
   size_t bytes() const { return key.size() + value.size() + context.size() + expected.size(); }
   // Its weight in a SendWindow: its bytes, and an allowance for the work that every call makes.
   size_t weight() const { return bytes() + 1024; }

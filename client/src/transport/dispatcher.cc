@@ -65,7 +65,7 @@ bool MayUndoLaterWrites(const Call& call, const RingPtr& ring) {
   const Bucket* bucket = ring == nullptr ? nullptr : ring->state().FindBucket(call.bucket);
   const ConflictPolicy conflict =
       bucket == nullptr || bucket->typed ? ConflictPolicy::kLastWriterWins : bucket->conflict;
-  return UndoesLaterWrites(call.op, !call.context.empty(), conflict);
+  return UndoesLaterWrites(call.op, call.replaces_all(), conflict);
 }
 
 // The last attempt may say that it wrote nothing. An earlier one may still have been applied, and the error says so.

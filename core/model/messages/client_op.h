@@ -68,14 +68,19 @@ constexpr bool IsLockOp(ClientOp op) {
   return op == ClientOp::kLock || op == ClientOp::kRenew || op == ClientOp::kUnlock;
 }
 
+// Whether the operation replaces all that a versioned key holds, rather than what a context covers (P50).
+constexpr bool ReplacesAll(ClientOp op, bool replace, bool has_context) {
+  return !has_context && (op == ClientOp::kDelete || (op == ClientOp::kPut && replace));
+}
+
 // Whether a node that begins the operation late undoes what was written meanwhile (P8). A touch changes when that
-// expires, a delete without a context covers it, and in a last-writer-wins bucket the later stamp wins. In a
+// expires, a write that `replaces_all` covers it, and in a last-writer-wins bucket the later stamp wins. In a
 // linearizable bucket it would take effect twice, unless it names its lock's holder. Any other mutation leaves a
 // version beside it.
-constexpr bool UndoesLaterWrites(ClientOp op, bool has_context, ConflictPolicy conflict) {
+constexpr bool UndoesLaterWrites(ClientOp op, bool replaces_all, ConflictPolicy conflict) {
   if (op == ClientOp::kTouch || op == ClientOp::kPersist) return true;
   if (!IsMutation(op) || IsLockOp(op)) return false;
-  return conflict != ConflictPolicy::kSiblings || (op == ClientOp::kDelete && !has_context);
+  return conflict != ConflictPolicy::kSiblings || replaces_all;
 }
 
 }  // namespace henge

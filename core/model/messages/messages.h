@@ -20,6 +20,7 @@
 #include "core/model/ring/record_key.h"
 #include "core/model/trees/leaf_diff.h"
 #include "core/model/trees/merkle.h"
+#include "core/model/versions/context.h"
 #include "core/model/versions/dot.h"
 #include "core/model/versions/mint.h"
 #include "core/model/versions/record_summary.h"
@@ -80,7 +81,14 @@ struct ClientRequest {
   // Only within its node: its client, if the front end can tell when that leaves, and since when it could begin (T51).
   std::shared_ptr<const ClientPresence> client = {};
   MonotonicTime ready_at = {};
+  // A put or a delete without a context replaces all that the key holds (P50). Such a delete does so in any case.
+  bool replace = false;
 };
+
+// Whether the request replaces versions that its client has not named.
+inline bool ReplacesAll(const ClientRequest& request) {
+  return ReplacesAll(request.op, request.replace, !request.context.empty());
+}
 
 // The certainty about a mutation after its reply (P13).
 enum class MutationOutcome : uint8_t {
@@ -93,18 +101,20 @@ enum class MutationOutcome : uint8_t {
 struct ReplyFacts {
   StateVersion state_version;
   uint32_t needed = 0;              // the quorum that was asked for
-  uint32_t answered = 0;            // replicas that answered a read in time
+  uint32_t answered = 0;            // replicas that answered a read in time; owners that a replacing write has seen
   uint32_t stale = 0;               // of those, how many were behind
-  uint32_t primaries = 0;           // owners with a durable copy (P10)
+  uint32_t primaries = 0;           // owners with a durable copy (P10); owners that answered a read
   uint32_t fallbacks = 0;           // nodes with a durable hint for an owner
   uint32_t durable = 0;             // distinct nodes with a durable copy
   bool fallback_available = false;  // whether this cluster can use fallbacks at all
-  // Of a sloppy read or touch: no owner answered (P14). It saw what stand-ins hold; with UNAVAILABLE that is nothing.
+  // No owner answered a sloppy read, touch or replacing put (P14). It saw only what stand-ins hold.
   bool without_owner = false;
   MemberId coordinator;
   bool linearizable = false;  // the bucket is
   bool typed = false;         // likewise
   uint32_t sites = 0;         // other sites that have the write, if the request has named some
+  bool partial = false;       // a sloppy read, touch or replacing write has seen fewer than R owners
+  bool leased = false;        // a conditional write was made under the key's lease (P43)
 };
 
 struct ClientReply {
@@ -115,7 +125,7 @@ struct ClientReply {
   uint32_t own = 0;    // the place in `values`, from 1, of what the request's op_id wrote; 0 = it is not there
   int64_t now_ms = 0;  // kGet, if a value expires: the node's wall time, from which the time left counts
   // Sealed. kGet: covers `values`, also if there are none. kPut, kDelete: covers the client's context and the new
-  // version; empty if that would cover versions that the client has not seen. kTouch, kPersist: the client's own.
+  // version, and no value that the client has not seen (P52). kTouch, kPersist: covers what the client's did.
   std::string context;
   uint32_t siblings = 0;       // live siblings after the operation, as the coordinator knows them
   int64_t retry_after_ms = 0;  // with RESOURCE_EXHAUSTED
@@ -145,9 +155,13 @@ struct MergeRequest {
   MergeCause cause = MergeCause::kWrite;
   Era era;  // of the partition when the object was read or minted; a merged one has the oldest era of its parts (P21)
   std::optional<RecordBase> base = {};  // of a record that the sender has just minted (P44)
+  OpId replacing = {};                  // of a replacing write, whose reply names the other versions (P50); else none
 };
 struct MergeReply {
   uint64_t minter_counter = 0;  // this replica's vv entry for `minter` after the merge
+  // Only a replacing write gets these. `others` covers the merged record, if that holds another version (P50).
+  std::optional<Context> others = {};
+  bool incomplete = false;  // the record would not count for a read (P15, P24)
 };
 
 // Asks for the durable record. If that has the digest `known_digest`, the reply says `same` and leaves out the bytes.
@@ -184,9 +198,11 @@ struct HintRequest {
   std::optional<Actor> minter;  // for the belt (P7)
   uint32_t needed = 1;          // W of the write: so many owners must hold it before the hint may go (P17)
   Era era;                      // as in MergeRequest
+  OpId replacing = {};          // as in MergeRequest
 };
 struct HintReply {
-  uint64_t minter_counter = 0;  // the hint's vv entry for `minter` after the merge
+  uint64_t minter_counter = 0;         // the hint's vv entry for `minter` after the merge
+  std::optional<Context> others = {};  // as in MergeReply, for all hints of the key
 };
 
 // Asks an owner for the lease on a key, which a coordinator needs before it makes a conditional version (P43).

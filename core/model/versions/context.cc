@@ -12,6 +12,8 @@ namespace {
 
 constexpr uint8_t kWithoutEra = 1;
 constexpr uint8_t kWithEra = 2;
+// Also says whether an owner was seen, and may name the client's own version.
+constexpr uint8_t kWithOwn = 3;
 constexpr size_t kChecksumBytes = 8;
 constexpr uint64_t kKeyHashSeed = 0x636f6e74'00000000;  // "cont", then the bucket id
 constexpr uint64_t kChecksumSeed = 0x636f6e74'73756d00;
@@ -24,19 +26,39 @@ absl::Status Corrupt() {
   return Refused("is truncated or corrupt: pass the bytes of the last read of this key unchanged, or read it again");
 }
 
+// The client's own version takes the form of a vector with at most one entry.
+void WriteOwnPart(const Context& context, std::string* out) {
+  ByteWriter(out).Byte(context.without_owner ? 1 : 0);
+  VersionVector own;
+  if (context.own.has_value()) own.Raise(context.own->actor, context.own->counter);
+  EncodeVv(own, out);
+}
+
+// Returns false for bytes that SealContext doesn't write.
+bool ReadOwnPart(ByteReader* in, Context* context) {
+  const uint8_t without_owner = in->Byte();
+  const VersionVector own = DecodeVv(in);
+  if (without_owner > 1 || own.size() > 1 || (without_owner == 0 && own.empty())) return false;
+  context->without_owner = without_owner == 1;
+  if (!own.empty()) context->own = Dot{own.entries()[0].actor, own.entries()[0].counter};
+  return true;
+}
+
 }  // namespace
 
 std::string SealContext(const Context& context, ClusterId cluster, BucketId bucket, std::string_view key) {
-  const bool has_era = context.era != Era();
+  const bool has_own = context.own.has_value() || context.without_owner;
+  const bool has_era = has_own || context.era != Era();
   std::string sealed;
   sealed.reserve(1 + 8 + 8 + 8 + VarintSize(context.era.value()) + EncodedVvSize(context.vv) + kChecksumBytes);
   ByteWriter out(&sealed);
-  out.Byte(has_era ? kWithEra : kWithoutEra);
+  out.Byte(has_own ? kWithOwn : has_era ? kWithEra : kWithoutEra);
   out.Fixed64(cluster.value());
   out.Fixed64(KeyHash(bucket, key));
   out.Fixed64(context.hlc_max);
   if (has_era) out.Varint(context.era.value());
   EncodeVv(context.vv, &sealed);
+  if (has_own) WriteOwnPart(context, &sealed);
   out.Fixed64(Hash64(sealed, kChecksumSeed));
   return sealed.size() <= kContextBytesMax ? sealed : std::string();
 }
@@ -54,16 +76,17 @@ absl::StatusOr<Context> OpenContext(std::string_view sealed, ClusterId cluster, 
 
   ByteReader in(body);
   const uint8_t version = in.Byte();
-  if (version != kWithoutEra && version != kWithEra) {
-    return Refused(absl::StrCat("has format version ", version, ", this node knows up to ", kWithEra,
+  if (version < kWithoutEra || version > kWithOwn) {
+    return Refused(absl::StrCat("has format version ", version, ", this node knows up to ", kWithOwn,
                                 ": read the key again through this node"));
   }
   const ClusterId of_cluster(in.Fixed64());
   const uint64_t of_key = in.Fixed64();
   Context context;
   context.hlc_max = in.Fixed64();
-  if (version == kWithEra) context.era = Era(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)));
+  if (version >= kWithEra) context.era = Era(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)));
   context.vv = DecodeVv(&in);
+  if (version == kWithOwn && !ReadOwnPart(&in, &context)) return Corrupt();
   if (!in.AtEnd() || (version == kWithEra && context.era == Era())) return Corrupt();
   if (of_cluster != cluster) {
     return Refused("was made by another cluster: read the key from this cluster before writing to it");

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -20,6 +21,10 @@ struct Context {
   // The partition's era when the client got it; 0 = not told, or no round had begun. After a later round of reaping the
   // record may show nothing of what the client wrote with this context.
   Era era = Era();
+  // The client's own last version, if `vv` can't cover it without covering a value that the client has not seen (P52).
+  std::optional<Dot> own = {};
+  // No owner has shown the client what the key holds. A delete with this context must then reach one (P53).
+  bool without_owner = false;
 
   bool operator==(const Context&) const = default;
 };

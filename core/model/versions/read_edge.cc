@@ -38,6 +38,7 @@ Context ReadContext(const Object& object) { return {object.vv(), object.MaxHlc()
 
 std::optional<Context> WriteContext(const Object& object, const Context& client, const Dot& dot) {
   Context next = client;
+  next.own.reset();
   next.vv.Raise(dot.actor, dot.counter);
   for (const Sibling& sibling : object.siblings()) {
     if (sibling.dot == dot) {
@@ -47,6 +48,24 @@ std::optional<Context> WriteContext(const Object& object, const Context& client,
     }
   }
   return next;
+}
+
+Context ContextWithOwn(Context client, const Dot& dot) {
+  client.own = dot;
+  return client;
+}
+
+std::optional<Context> OtherVersions(const Object& object, const OpId& op_id, ConflictPolicy conflict) {
+  const std::vector<Sibling>& siblings = object.siblings();
+  const bool keeps_siblings = conflict == ConflictPolicy::kSiblings;
+  // A version leaves only for one whose writer has seen it. If a single one has taken its place, that one is later.
+  if (keeps_siblings && siblings.size() == 1) return std::nullopt;
+  // A concurrent delete hides no value, unless the last writer wins.
+  const auto is_other = [&](const Sibling& sibling) {
+    return sibling.op_id != op_id && !(keeps_siblings && sibling.tombstone);
+  };
+  if (std::none_of(siblings.begin(), siblings.end(), is_other)) return std::nullopt;
+  return ReadContext(object);
 }
 
 bool HasUnseen(const Object& object, const VersionVector& seen) {

@@ -9,6 +9,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
+#include "core/model/versions/conflict.h"
 #include "core/model/versions/context.h"
 #include "core/model/versions/dot.h"
 #include "core/model/versions/object.h"
@@ -31,6 +32,13 @@ Context ReadContext(const Object& object);
 // The context of a reply to a write: `client` joined with the new version `dot`. None if that would cover a value in
 // `object` that the client has not seen: its next write would remove that value.
 std::optional<Context> WriteContext(const Object& object, const Context& client, const Dot& dot);
+
+// The context of a reply to a write for which there is no WriteContext. It names the new version `dot` alone (P52).
+Context ContextWithOwn(Context client, const Dot& dot);
+
+// Returns the context that replaces all of `object`, if that holds a version which the replacing write `op_id` has yet
+// to replace (P50). `object` must cover the version of that write.
+std::optional<Context> OtherVersions(const Object& object, const OpId& op_id, ConflictPolicy conflict);
 
 // Whether `object` has a version, deleted or not, that `seen` does not cover.
 bool HasUnseen(const Object& object, const VersionVector& seen);

@@ -130,6 +130,7 @@ class AdminServer::Service : public v1::Admin::CallbackService {
     reply->set_state(server_.Encoded(ring, *request));
     reply->set_version(ring->version().value());
     reply->set_digest(ring->digest());
+    reply->set_level(ring->state().level.value());
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     reactor->Finish(grpc::Status::OK);
     return reactor;

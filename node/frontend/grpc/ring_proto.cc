@@ -39,6 +39,7 @@ void FillRing(const Ring& ring, v1::RingReply* reply) {
   reply->set_cluster(ClusterHeaderValue(state.origin()));
   reply->set_version(state.version.value());
   reply->set_leases(state.level >= kLevelOfLeases);
+  reply->set_replacing_writes(state.level >= kLevelOfReplacingWrites);
   for (const Member& member : state.members) {
     v1::RingNode* const node = reply->add_nodes();
     node->set_id(member.id.value());

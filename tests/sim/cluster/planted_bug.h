@@ -85,6 +85,10 @@ enum class PlantedBug : uint8_t {
   kFixedTimeouts,        // no peer counts as busy, and small messages wait behind large ones (T50 absent)
   kIgnoredDepartures,    // a command that was held up begins although its client has left (T51 absent)
   kUncutBackups,         // a restore merges all parts, whichever batches they have (T52 absent)
+  kOneRoundReplaces,     // the acks of a replacing write name no other versions (P50 absent)
+  kLateReplaces,         // a node begins a replacing write however late it comes (P51 absent)
+  kOwnerlessDeletes,     // a delete that reaches no owner counts as a success (P53 absent)
+  kEmptyReceipts,        // the reply to a put beside other values has no context (P52 absent)
   kUncopiedItems,        // other holders drop what a split sends them (T62 absent); only a scenario shows it
 };
 

@@ -1,5 +1,6 @@
 #include "tests/sim/cluster/sim_client.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -62,14 +63,15 @@ SimClient::~SimClient() {
   for (auto& [id, call] : calls_) scheduler_.Cancel(call.timer);
 }
 
-void SimClient::Call(MemberId to, const ClientRequest& request, Duration timeout, Callback done) {
+void SimClient::Call(MemberId to, const ClientRequest& request, Duration timeout, Callback done, Duration validity) {
   const uint64_t id = next_id_++;
   v1::ClientFrame frame;
   v1::Request* out = frame.add_requests();
   ClientRequestToProto(request, out);
   out->set_id(id);
   if (IsMutation(request.op)) {
-    const auto until = clocks_[network_.ConnectionBetween(here_.host, HostOf(to))].At(Now() + timeout);
+    const auto until =
+        clocks_[network_.ConnectionBetween(here_.host, HostOf(to))].At(Now() + std::min(timeout, validity));
     if (until.has_value()) out->set_valid_until_us(TimeToWire(*until));
   }
   Send(id, to, frame.SerializeAsString(), timeout, std::move(done), /*greets=*/false);

@@ -60,9 +60,10 @@ class SimClient final : public SimPort {
   SimClient(const SimClient&) = delete;
   SimClient& operator=(const SimClient&) = delete;
 
-  // Sends `request` to `to`; `done` runs exactly once, never inside Call. A mutation is valid until `timeout` has
-  // passed, if this client has heard from the node on the present connection.
-  void Call(MemberId to, const ClientRequest& request, Duration timeout, Callback done);
+  // Sends `request` to `to`; `done` runs exactly once, never inside Call. A mutation is valid until `timeout` or
+  // `validity` has passed, if this client has heard from the node on the present connection.
+  void Call(MemberId to, const ClientRequest& request, Duration timeout, Callback done,
+            Duration validity = Duration::max());
   // Asks `to` for its time, as when a stream begins. `done` gets an empty reply, or an error as from Call.
   void Greet(MemberId to, Duration timeout, Callback done);
   // Whether this client has heard from the node on the present connection.

@@ -307,14 +307,16 @@ class ChangeTopologyRequest(_message.Message):
     def __init__(self, action: _Optional[_Union[TopologyAction, str]] = ..., name: _Optional[str] = ..., weight: _Optional[int] = ..., zone: _Optional[str] = ..., planned: _Optional[int] = ..., force: bool = ..., successor: _Optional[str] = ..., replicas: _Optional[int] = ...) -> None: ...
 
 class ClusterStateReply(_message.Message):
-    __slots__ = ["digest", "state", "version"]
+    __slots__ = ["digest", "level", "state", "version"]
     DIGEST_FIELD_NUMBER: _ClassVar[int]
+    LEVEL_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     digest: int
+    level: int
     state: bytes
     version: int
-    def __init__(self, state: _Optional[bytes] = ..., version: _Optional[int] = ..., digest: _Optional[int] = ...) -> None: ...
+    def __init__(self, state: _Optional[bytes] = ..., version: _Optional[int] = ..., digest: _Optional[int] = ..., level: _Optional[int] = ...) -> None: ...
 
 class ClusterStateRequest(_message.Message):
     __slots__ = ["knows_caches", "knows_linearizable", "knows_replica_changes", "knows_tablets", "knows_typed"]
@@ -982,20 +984,22 @@ class RingRange(_message.Message):
     def __init__(self, first: _Optional[int] = ..., last: _Optional[int] = ..., owners: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class RingReply(_message.Message):
-    __slots__ = ["buckets", "cluster", "leases", "nodes", "ranges", "version"]
+    __slots__ = ["buckets", "cluster", "leases", "nodes", "ranges", "replacing_writes", "version"]
     BUCKETS_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_FIELD_NUMBER: _ClassVar[int]
     LEASES_FIELD_NUMBER: _ClassVar[int]
     NODES_FIELD_NUMBER: _ClassVar[int]
     RANGES_FIELD_NUMBER: _ClassVar[int]
+    REPLACING_WRITES_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     buckets: _containers.RepeatedCompositeFieldContainer[RingBucket]
     cluster: str
     leases: bool
     nodes: _containers.RepeatedCompositeFieldContainer[RingNode]
     ranges: _containers.RepeatedCompositeFieldContainer[RingRange]
+    replacing_writes: bool
     version: int
-    def __init__(self, cluster: _Optional[str] = ..., version: _Optional[int] = ..., nodes: _Optional[_Iterable[_Union[RingNode, _Mapping]]] = ..., ranges: _Optional[_Iterable[_Union[RingRange, _Mapping]]] = ..., buckets: _Optional[_Iterable[_Union[RingBucket, _Mapping]]] = ..., leases: bool = ...) -> None: ...
+    def __init__(self, cluster: _Optional[str] = ..., version: _Optional[int] = ..., nodes: _Optional[_Iterable[_Union[RingNode, _Mapping]]] = ..., ranges: _Optional[_Iterable[_Union[RingRange, _Mapping]]] = ..., buckets: _Optional[_Iterable[_Union[RingBucket, _Mapping]]] = ..., leases: bool = ..., replacing_writes: bool = ...) -> None: ...
 
 class RingRequest(_message.Message):
     __slots__ = []

@@ -110,14 +110,16 @@ class ExecuteRequest(_message.Message):
     def __init__(self, bucket: _Optional[str] = ..., redis_db: _Optional[int] = ..., commands: _Optional[_Iterable[_Union[ExecuteRequest.Command, _Mapping]]] = ..., transaction: bool = ..., watched: _Optional[_Iterable[_Union[ExecuteRequest.Watched, _Mapping]]] = ..., budget_us: _Optional[int] = ..., retry: bool = ..., wait_id: _Optional[int] = ..., ends_wait: bool = ...) -> None: ...
 
 class Facts(_message.Message):
-    __slots__ = ["answered", "coordinator", "durable", "fallback_available", "fallbacks", "linearizable", "needed", "primaries", "sites", "stale", "state_version", "typed", "without_owner"]
+    __slots__ = ["answered", "coordinator", "durable", "fallback_available", "fallbacks", "leased", "linearizable", "needed", "partial", "primaries", "sites", "stale", "state_version", "typed", "without_owner"]
     ANSWERED_FIELD_NUMBER: _ClassVar[int]
     COORDINATOR_FIELD_NUMBER: _ClassVar[int]
     DURABLE_FIELD_NUMBER: _ClassVar[int]
     FALLBACKS_FIELD_NUMBER: _ClassVar[int]
     FALLBACK_AVAILABLE_FIELD_NUMBER: _ClassVar[int]
+    LEASED_FIELD_NUMBER: _ClassVar[int]
     LINEARIZABLE_FIELD_NUMBER: _ClassVar[int]
     NEEDED_FIELD_NUMBER: _ClassVar[int]
+    PARTIAL_FIELD_NUMBER: _ClassVar[int]
     PRIMARIES_FIELD_NUMBER: _ClassVar[int]
     SITES_FIELD_NUMBER: _ClassVar[int]
     STALE_FIELD_NUMBER: _ClassVar[int]
@@ -129,15 +131,17 @@ class Facts(_message.Message):
     durable: int
     fallback_available: bool
     fallbacks: int
+    leased: bool
     linearizable: bool
     needed: int
+    partial: bool
     primaries: int
     sites: int
     stale: int
     state_version: int
     typed: bool
     without_owner: bool
-    def __init__(self, state_version: _Optional[int] = ..., needed: _Optional[int] = ..., answered: _Optional[int] = ..., stale: _Optional[int] = ..., primaries: _Optional[int] = ..., fallbacks: _Optional[int] = ..., durable: _Optional[int] = ..., fallback_available: bool = ..., coordinator: _Optional[int] = ..., without_owner: bool = ..., linearizable: bool = ..., typed: bool = ..., sites: _Optional[int] = ...) -> None: ...
+    def __init__(self, state_version: _Optional[int] = ..., needed: _Optional[int] = ..., answered: _Optional[int] = ..., stale: _Optional[int] = ..., primaries: _Optional[int] = ..., fallbacks: _Optional[int] = ..., durable: _Optional[int] = ..., fallback_available: bool = ..., coordinator: _Optional[int] = ..., without_owner: bool = ..., linearizable: bool = ..., typed: bool = ..., sites: _Optional[int] = ..., partial: bool = ..., leased: bool = ...) -> None: ...
 
 class HashField(_message.Message):
     __slots__ = ["name", "value"]
@@ -228,7 +232,7 @@ class Reply(_message.Message):
     def __init__(self, id: _Optional[int] = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., outcome: _Optional[_Union[Outcome, str]] = ..., values: _Optional[_Iterable[bytes]] = ..., context: _Optional[bytes] = ..., siblings: _Optional[int] = ..., retry_after_ms: _Optional[int] = ..., facts: _Optional[_Union[Facts, _Mapping]] = ..., expires_at_ms: _Optional[_Iterable[int]] = ..., own: _Optional[int] = ..., now_ms: _Optional[int] = ..., busy_key: bool = ..., version: _Optional[int] = ..., number: _Optional[int] = ...) -> None: ...
 
 class Request(_message.Message):
-    __slots__ = ["asks_others", "bucket", "budget_us", "condition", "context", "delta", "expected", "expires_at_ms", "holder", "id", "if_unchanged", "key", "mode", "op", "op_id_high", "op_id_low", "quorum", "retry", "retry_age_us", "sites", "ttl_ms", "valid_until_us", "value", "version", "wait"]
+    __slots__ = ["asks_others", "bucket", "budget_us", "condition", "context", "delta", "expected", "expires_at_ms", "holder", "id", "if_unchanged", "key", "mode", "op", "op_id_high", "op_id_low", "quorum", "replace", "retry", "retry_age_us", "sites", "ttl_ms", "valid_until_us", "value", "version", "wait"]
     ASKS_OTHERS_FIELD_NUMBER: _ClassVar[int]
     BUCKET_FIELD_NUMBER: _ClassVar[int]
     BUDGET_US_FIELD_NUMBER: _ClassVar[int]
@@ -246,6 +250,7 @@ class Request(_message.Message):
     OP_ID_HIGH_FIELD_NUMBER: _ClassVar[int]
     OP_ID_LOW_FIELD_NUMBER: _ClassVar[int]
     QUORUM_FIELD_NUMBER: _ClassVar[int]
+    REPLACE_FIELD_NUMBER: _ClassVar[int]
     RETRY_AGE_US_FIELD_NUMBER: _ClassVar[int]
     RETRY_FIELD_NUMBER: _ClassVar[int]
     SITES_FIELD_NUMBER: _ClassVar[int]
@@ -271,6 +276,7 @@ class Request(_message.Message):
     op_id_high: int
     op_id_low: int
     quorum: int
+    replace: bool
     retry: bool
     retry_age_us: int
     sites: int
@@ -279,7 +285,7 @@ class Request(_message.Message):
     value: bytes
     version: int
     wait: bool
-    def __init__(self, id: _Optional[int] = ..., op: _Optional[_Union[Op, str]] = ..., bucket: _Optional[str] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., context: _Optional[bytes] = ..., op_id_high: _Optional[int] = ..., op_id_low: _Optional[int] = ..., retry: bool = ..., expires_at_ms: _Optional[int] = ..., ttl_ms: _Optional[int] = ..., quorum: _Optional[int] = ..., mode: _Optional[_Union[QuorumMode, str]] = ..., budget_us: _Optional[int] = ..., if_unchanged: bool = ..., asks_others: bool = ..., valid_until_us: _Optional[int] = ..., sites: _Optional[int] = ..., condition: _Optional[_Union[Condition, str]] = ..., version: _Optional[int] = ..., expected: _Optional[bytes] = ..., delta: _Optional[int] = ..., holder: _Optional[int] = ..., wait: bool = ..., retry_age_us: _Optional[int] = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., op: _Optional[_Union[Op, str]] = ..., bucket: _Optional[str] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., context: _Optional[bytes] = ..., op_id_high: _Optional[int] = ..., op_id_low: _Optional[int] = ..., retry: bool = ..., expires_at_ms: _Optional[int] = ..., ttl_ms: _Optional[int] = ..., quorum: _Optional[int] = ..., mode: _Optional[_Union[QuorumMode, str]] = ..., budget_us: _Optional[int] = ..., if_unchanged: bool = ..., replace: bool = ..., asks_others: bool = ..., valid_until_us: _Optional[int] = ..., sites: _Optional[int] = ..., condition: _Optional[_Union[Condition, str]] = ..., version: _Optional[int] = ..., expected: _Optional[bytes] = ..., delta: _Optional[int] = ..., holder: _Optional[int] = ..., wait: bool = ..., retry_age_us: _Optional[int] = ...) -> None: ...
 
 class ScanEntry(_message.Message):
     __slots__ = ["context", "expires_at_ms", "fields", "key", "members_omitted", "type", "values", "version"]
