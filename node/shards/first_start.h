@@ -21,12 +21,13 @@ struct FirstStart {
   std::vector<InitialMember> members;  // of a single node: its name alone, since it may move
 };
 
-// The settings that differ from the first start, without addresses, and both values: "replicas is 2, and 3 in the
-// data". The token's values are left out. Empty if nothing differs.
+// The settings that differ from the first start, without addresses, and both values: "the zone of n1 is b, and a
+// in the data". The token's values are left out, and so is `replicas`, which counts only once. Empty if nothing
+// differs.
 std::string DifferenceFrom(const FirstStart& known, const FirstStart& configured);
 
 // Checks `*configured` against what the store knows. Members may have moved: `*configured` then gets their first
-// addresses. A single node without a token then gets its own, drawn at the
+// addresses, and the first N. A single node without a token then gets its own, drawn at the
 // first start (P30). FAILED_PRECONDITION with the differences; the store is unchanged.
 absl::Status CheckFirstStart(MetaStore& store, Random& random, FirstStart* configured);
 

@@ -62,8 +62,8 @@ struct ClusterLook {
   std::vector<std::string> broken_rules;
   std::string refusal;      // why there is no plan; empty if there is one
   std::string unconverged;  // why the replicas may differ; empty: they hold the same
-  // The plan would change the present owners even if nobody came or went: an operator has changed a weight or a zone,
-  // or copies are missing.
+  // The plan would change the present owners even if nobody came or went: an operator has changed a weight, a zone
+  // or the number of copies, or copies are missing.
   bool staged = false;
   // Of the autoscalers that want to change the cluster, the oldest first. Only the first one may.
   std::vector<std::string> claims;

@@ -56,8 +56,11 @@ class WriteTally : public NodeTally {
   WriteTally(int needed, int candidates);
   ~WriteTally() override;
 
+  // Replaces the numbers of the constructor, because the owners may have changed since. To be called before AlsoNeed.
+  void Replan(int needed, int candidates) { needed_ = needed, candidates_ = candidates; }
   // The partition moves, so the write needs a quorum of `others` as well (P27). With `majority` that is a majority;
-  // else as many of them may miss it as of `owners`. To be called before the first answer.
+  // else as many of them may miss it as of `owners`, but a shorter list needs W copies, or half of its members. To be
+  // called before the first answer.
   void AlsoNeed(std::span<const MemberId> owners, std::span<const MemberId> others, bool majority = false);
 
   // `node` holds the copy of `target` durably: an owner its own, a fallback that of the owner for which it stands in.

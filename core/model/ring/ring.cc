@@ -101,6 +101,15 @@ bool Ring::Gathers(PartitionId partition, MemberId member) const {
          std::find(move->others.begin(), move->others.end(), member) != move->others.end();
 }
 
+int Ring::QuorumOfRound(PartitionId partition, int needed) const {
+  const PartitionMove* move = MoveOf(partition);
+  if (move == nullptr || move->step != MoveStep::kSwitched) return needed;
+  const int owners = static_cast<int>(Owners(partition).size());
+  const int former = static_cast<int>(move->others.size());
+  if (owners == former) return needed;
+  return owners > former && needed > former / 2 ? std::max(needed, owners / 2 + 1) : std::min(needed, owners);
+}
+
 LayoutEpoch Ring::Epoch(PartitionId partition) const {
   if (partition.value() >= std::min(state_.epochs.size(), run_start_.size())) return LayoutEpoch(0);
   return state_.epochs[run_start_[partition.value()]];

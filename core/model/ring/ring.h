@@ -39,6 +39,9 @@ class Ring {
   // Whether `member` is an owner that stays while the partition's N falls, and has to compare its copy with all other
   // holders in the present step (P58).
   bool Gathers(PartitionId partition, MemberId member) const;
+  // How many owners a round of a request needs that begins now. The request may have chosen `needed` before the lists
+  // of a move changed places, and a majority of the former list may be none of the owners (P59).
+  int QuorumOfRound(PartitionId partition, int needed) const;
   LayoutEpoch Epoch(PartitionId partition) const;
   // The conflict policy of `bucket`; kSiblings for an unknown one.
   ConflictPolicy ConflictOf(BucketId bucket) const;
