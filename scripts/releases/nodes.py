@@ -6,6 +6,7 @@ import json
 import os
 import signal
 import subprocess
+from collections.abc import Callable
 from typing import Any
 
 from perf import processes
@@ -74,8 +75,10 @@ class Nodes:
 
     def converge(self) -> None:
         """Waits until all members answer at their present addresses, and hold the same records."""
-        processes.wait_until(lambda: self.attempt("wait-converged").returncode == 0, self._processes,
-                             "the convergence", WAIT_S)
+        self.wait_until(lambda: self.attempt("wait-converged").returncode == 0, "the convergence")
+
+    def wait_until(self, holds: Callable[[], bool], what: str) -> None:
+        processes.wait_until(holds, self._processes, what, WAIT_S)
 
     def redis(self) -> Connection:
         return Connection(self.redis_port)

@@ -12,16 +12,22 @@ from .nodes import Nodes
 Command = tuple[object, ...]
 
 # Database 0 is made by its first use.
-BUCKETS = ("stock --kind typed --mode strict --placement spread --redis-db 1",
+BUCKETS = ("stock --kind typed --mode strict --placement spread --tablets per-slot --redis-db 1",
            "control --kind linearizable --redis-db 2",
            "pages --kind cache --max-memory 1MiB --eviction allkeys-lfu --redis-db 3",
-           "converted --kind typed --redis-db 4")
-TYPED, LINEARIZABLE, CONVERTED = (0, 1), 2, 4
+           "converted --kind typed --redis-db 4",
+           "split --kind typed --tablets 1 --redis-db 5")
+TYPED, LINEARIZABLE, CONVERTED, SPLIT = (0, 1), 2, 4, 5
+SWAPPED = (6, 7)  # made by their first use, too
+FILLED = (*TYPED, CONVERTED, SPLIT, *SWAPPED)
+SPLIT_TABLETS = 4  # at least
+RENEWALS = 4
 LIBRARY = "#!lua name=pinned\nredis.register_function('read_key', function(keys) return redis.call('GET', keys[1]) end)"
 FAR_BIT = 100_000_000  # such a bitmap lies in pages
 SIZES = {"small": 8, "paged": 150}
 PARTED_SIZE = 1100  # an export gives such a collection several lines
 EXPIRES_AT_MS = 4_300_000_000_000
+LIFETIME_S = 2_500_000_000
 READS: dict[bytes, list[Command]] = {
     b"+none\r\n": [],
     b"+string\r\n": [("GET",)],
@@ -76,10 +82,26 @@ def changes(prefix: str, size: int) -> Iterator[Command]:
     yield "SET", f"{prefix}:replaced", "text"
 
 
+def expiring_counters(key: str, fields: tuple[str, str] = ("m0", "m1")) -> Iterator[Command]:
+    """As a rate limiter counts: each increment renews its field. The second field has fractions."""
+    for renewal in range(RENEWALS):
+        yield "HINCRBY", key, fields[0], 3
+        yield "HINCRBYFLOAT", key, fields[1], 0.25
+        yield "HEXPIRE", key, LIFETIME_S + renewal, "FIELDS", 2, *fields
+
+
 def typed_keys(name: str) -> Iterator[Command]:
     yield from strings(name)
     yield "SETBIT", f"{name}:bitmap", 77, 1
     yield "PFADD", f"{name}:sparse", "a", "b"
+    # Both rounds count in the same fields. In between, m2 expires.
+    for label, size in SIZES.items():
+        key = f"limits:{label}"
+        if name == "early":
+            yield "HSET", key, *(word for i in range(size) for word in (f"other{i}", i))
+        yield from expiring_counters(key)
+        yield "HINCRBY", key, "m2", len(name)
+        yield "HPEXPIRE", key, 1 if name == "early" else 1000 * LIFETIME_S, "FIELDS", 1, "m2"
     for label, size in SIZES.items():
         yield from collections(f"{name}:{label}", size)
         # In the second round another sequencer changes these keys.
@@ -108,24 +130,39 @@ def create_buckets(nodes: Nodes) -> None:
 
 def write_round(nodes: Nodes, name: str) -> None:
     """`name` is "early", and after a restart "late"."""
-    for database in (*TYPED, CONVERTED):
+    for database in FILLED:
         bits = [("SETBIT", "far", FAR_BIT + len(name), 1), ("SETBIT", "far", len(name), 1)]
-        run(nodes, [("SELECT", database), *typed_keys(name), *bits])
+        run(nodes, [("SELECT", database), *typed_keys(name), *bits, ("APPEND", "numbers", database)])
     if name == "early":
         run(nodes, [("FUNCTION", "LOAD", LIBRARY)])
         nodes.henge("bucket", "convert", "converted", "--placement", "spread")
+        run(nodes, [("SWAPDB", *SWAPPED)])
     run(nodes, [("SELECT", LINEARIZABLE), *strings(name)])
     nodes.henge("put", "-b", "control", f"{name}:schema", "v1", "--if-absent")
     nodes.henge("put", "-b", "control", f"{name}:schema", "v2", "--if-value", "v1")
 
 
+def split_tablets(nodes: Nodes) -> None:
+    """Waits for the splits that further shards cause, and then stops them: other machines have yet other shards."""
+    def has_split() -> bool:
+        return int(nodes.json("bucket", "show", "split")["tablets"]) >= SPLIT_TABLETS
+    nodes.wait_until(has_split, "the splits")
+    nodes.henge("cluster", "pause", "--splits")
+    nodes.converge()
+
+
+def record(nodes: Nodes, reads: list[Command]) -> list[tuple[Command, str]]:
+    """Each read with its reply in Latin-1."""
+    return [(read, reply.decode("latin-1")) for read, reply in zip(reads, run(nodes, reads), strict=True)]
+
+
 def read_all(nodes: Nodes) -> list[tuple[Command, str]]:
-    """Reads of each key that was ever written, and their replies in Latin-1."""
+    """Reads of each key that was ever written, and their replies."""
     written = [*typed_keys("early"), *typed_keys("late")]
     keys = sorted({str(command[1]) for command in written if command[0] not in ("XGROUP", "XREADGROUP")})
     reads: list[Command] = []
-    for database in (*TYPED, CONVERTED):
-        reads += [("SELECT", database), ("FCALL", "read_key", 1, "counter")]
+    for database in FILLED:
+        reads += [("SELECT", database), ("FCALL", "read_key", 1, "counter"), ("GET", "numbers")]
         reads += [("STRLEN", "far"), ("BITCOUNT", "far"), ("BITPOS", "far", 1), ("BITPOS", "far", 1, 1)]
         kinds = run(nodes, [("SELECT", database), *(("TYPE", key) for key in keys)])[1:]
         for key, kind in zip(keys, kinds, strict=True):
@@ -135,4 +172,4 @@ def read_all(nodes: Nodes) -> list[tuple[Command, str]]:
     reads.append(("SELECT", LINEARIZABLE))
     for name in ("early", "late"):
         reads += [("GET", f"{name}:schema"), *(("GET", command[1]) for command in strings(name))]
-    return [(read, reply.decode("latin-1")) for read, reply in zip(reads, run(nodes, reads), strict=True)]
+    return record(nodes, reads)

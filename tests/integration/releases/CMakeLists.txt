@@ -3,7 +3,7 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 function(henge_releases_test name label)
   add_test(NAME releases.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
-  set_tests_properties(releases.${name} PROPERTIES LABELS ${label} TIMEOUT 300
+  set_tests_properties(releases.${name} PROPERTIES LABELS ${label} TIMEOUT 480
                        ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR};CXX=${CMAKE_CXX_COMPILER};SANITIZER=${HENGE_SANITIZER}")
 endfunction()
 

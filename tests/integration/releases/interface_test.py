@@ -35,6 +35,7 @@ class VersionTest(unittest.TestCase):
     def test_all_places_name_the_present_release(self):
         for path, pattern in (("deploy/Dockerfile", r"ARG VERSION=(\d+\.\d+)"),
                               ("deploy/kubernetes/henge.yaml", r"image: henge:(\d+\.\d+)"),
+                              ("deploy/helm/Chart.yaml", r"(?m)^(?:version|appVersion): (\d+\.\d+)"),
                               ("client/python/src/henge/__init__.py", r'__version__ = "(\d+\.\d+)'),
                               ("client/examples/quickstart/CMakeLists.txt", r"find_package\(henge (\S+)"),
                               ("client/examples/sessions/CMakeLists.txt", r"find_package\(henge (\S+)")):

@@ -16,6 +16,7 @@ RECORDS = 2 * (3 * 59 + 4) - 1
 VERSIONED = ("default", "carts", "ledger")
 WITHOUT_REDIS = ("0.1", "0.2")
 WITHOUT_SITES = (*WITHOUT_REDIS, "0.3")
+WITHOUT_TABLETS = (*WITHOUT_SITES, "0.4")
 
 
 def contents(export):
@@ -47,6 +48,7 @@ class StoredTest(unittest.TestCase):
                 with tarfile.open(os.path.join(GOLDEN, release, "stored.tar.xz")) as archive:
                     archive.extractall(folder)
                 self.has_redis = release not in WITHOUT_REDIS
+                self.has_tablets = release not in WITHOUT_TABLETS
                 check(folder)
 
     def assert_whole(self, nodes):
@@ -65,6 +67,9 @@ class StoredTest(unittest.TestCase):
         commands, replies = zip(*json.loads(read(nodes.folder, "replies.json")), strict=True)
         self.assertLessEqual({f"+{kind}\r\n" for kind in ("string", "hash", "set", "zset", "list", "stream")},
                              set(replies))
+        self.assert_replies(nodes, commands, replies)
+
+    def assert_replies(self, nodes, commands, replies):
         for command, reply, wanted in zip(commands, redis_data.run(nodes, commands), replies, strict=True):
             self.assertEqual(reply.decode("latin-1"), wanted, command)
 
@@ -78,6 +83,18 @@ class StoredTest(unittest.TestCase):
                     self.assertEqual(redis.call("HINCRBY", "early:paged:hash", "m149", 1), b":155\r\n")
                     self.assertEqual(redis.call("RPUSH", "late:paged:list", "new"), b":151\r\n")
                     self.assertEqual(redis.call("RPOP", "late:paged:list", 2), b"*2\r\n$3\r\nnew\r\n$4\r\nm149\r\n")
+
+    def assert_split_and_swapped_databases_go_on(self, nodes):
+        buckets = {bucket["name"]: bucket for bucket in nodes.json("bucket", "list")}
+        self.assertGreaterEqual(int(buckets["split"]["tablets"]), redis_data.SPLIT_TABLETS)
+        self.assertEqual([buckets["redis-7"]["redis_db"], buckets["redis-6"]["redis_db"]], [6, 7])
+        # Each round has appended the number of its database.
+        swapped = [("SELECT", 6), ("GET", "numbers"), ("SWAPDB", 6, 7), ("GET", "numbers")]
+        self.assertEqual(redis_data.run(nodes, swapped)[1::2], [b"$2\r\n76\r\n", b"$2\r\n67\r\n"])
+        for database in redis_data.FILLED:
+            for key in "limits:small", "limits:paged":
+                counted = [("SELECT", database), *redis_data.expiring_counters(key), ("HMGET", key, "m0", "m1", "m2")]
+                self.assertEqual(redis_data.run(nodes, counted)[-1].split()[2::2], [b"36", b"3", b"4"], (database, key))
 
     def test_a_stopped_cluster_starts(self):
         def check(folder):
@@ -95,6 +112,8 @@ class StoredTest(unittest.TestCase):
                 if self.has_redis:
                     self.assert_same_replies(nodes)
                     self.assert_redis_keys_go_on(nodes)
+                if self.has_tablets:
+                    self.assert_split_and_swapped_databases_go_on(nodes)
         self.each_release(check)
 
     def test_an_incremental_backup_is_restored(self):
@@ -116,6 +135,8 @@ class StoredTest(unittest.TestCase):
                     archive.extractall(folder)
                 with site_data.two_sites(PROGRAMS, folder) as sites:
                     self.assert_sites_meet(*sites)
+                    if release not in WITHOUT_TABLETS:
+                        self.assert_forced_homes_hold(folder, *sites)
                 self.assertIn("BatchAdopted", read(folder, "east", "n1.log"))
 
     def assert_sites_meet(self, east, west):
@@ -131,6 +152,16 @@ class StoredTest(unittest.TestCase):
             self.assertEqual(redis_data.run(site, reads), [b"$2\r\n21\r\n", b":300\r\n", b":0\r\n", b":4\r\n"])
             for name in site_data.NAMES:
                 self.assertEqual(site.henge("get", "-b", "carts", "-o", "raw", name), f"of {name}")
+
+    def assert_forced_homes_hold(self, folder, east, west):
+        for site in (east, west):
+            self.assert_replies(site, *zip(*json.loads(read(folder, "replies.json")), strict=True))
+        # Each of the two counters has had three rounds of increments: a shared one, and one at each site.
+        for database, queue in (site_data.WEB, "queue"), (site_data.JOBS, "waiting"):
+            counted = [("SELECT", database), ("HINCRBY", "limits", "m0", 1), ("LPOP", queue)]
+            self.assertEqual(redis_data.run(west, counted)[1], b":37\r\n")
+            with east.redis() as redis:
+                self.assertRegex(redis.pipeline([("SELECT", database), ("LPOP", queue)])[1], b"^-READONLY")
 
     def test_an_export_is_imported(self):
         def check(folder):
