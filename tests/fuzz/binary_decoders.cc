@@ -86,6 +86,7 @@ void AddBinaryDecoders(std::vector<Decoder>* all) {
   for (const golden::GoldenFormat& format : golden::TypedDiskFormats()) AddGolden(format, "typed-records", all);
   for (const golden::GoldenFormat& format : golden::TypedMessageFormats()) AddGolden(format, "peer-frames", all);
   for (const golden::GoldenFormat& format : golden::SiteFormats()) AddGolden(format, "peer-frames", all);
+  for (const golden::GoldenFormat& format : golden::NoticeFormats()) AddGolden(format, "peer-frames", all);
   all->push_back({"peer-frames", "reap-outlook", {EncodeReapOutlook({})}, [](auto bytes) {
                     return DecodeReapOutlook(bytes).ok();
                   }});

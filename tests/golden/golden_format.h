@@ -28,6 +28,8 @@ std::span<const GoldenFormat> TypedDiskFormats();
 std::span<const GoldenFormat> TypedMessageFormats();
 // What sites store and send.
 std::span<const GoldenFormat> SiteFormats();
+// What members tell each other beside their calls on keys.
+std::span<const GoldenFormat> NoticeFormats();
 
 // For a type with Encode() and Decode().
 template <class T>
@@ -35,6 +37,12 @@ absl::StatusOr<std::string> DecodeAndEncode(const std::string& bytes) {
   const absl::StatusOr<T> value = T::Decode(bytes);
   if (!value.ok()) return value.status();
   return value->Encode();
+}
+
+// For bytes that are found or understood only if this release makes the same ones, such as a key.
+template <std::string (*make)()>
+absl::StatusOr<std::string> MadeAgain(const std::string& /*bytes*/) {
+  return make();
 }
 
 }  // namespace henge::golden

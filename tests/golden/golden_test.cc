@@ -37,7 +37,8 @@ constexpr GoldenFile kFiles[] = {{"disk", DiskFormats},
                                  {"messages", MessageFormats},
                                  {"typed-disk", TypedDiskFormats, 3},
                                  {"typed-messages", TypedMessageFormats, 3},
-                                 {"sites", SiteFormats, 4}};
+                                 {"sites", SiteFormats, 4},
+                                 {"notices", NoticeFormats, 5}};
 
 // Formats that the present release reads from a release, and writes in another form: "0.1/disk/object".
 const std::set<std::string> kWrittenAnew = {};

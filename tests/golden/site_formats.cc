@@ -132,6 +132,19 @@ std::string UpgradingState() {
   return state.Encode();
 }
 
+SiteMap MapWithTablets() {
+  const PartitionId partitions[] = {PartitionId(7), kPartition};
+  SiteMap map = Map();
+  map.shares.front().tablets = TabletMap::Spread(partitions);
+  return map;
+}
+
+std::string StateOfUpgradedSites() {
+  ClusterState state = *ClusterState::Decode(State());
+  state.level = state.sites.level = kLevelOfSiteCuts;
+  return state.Encode();
+}
+
 std::string SharedHead() {
   const HeadWrite east{{Era(7), 1}, 1'700'000'000'000};
   const HeadWrite west{{Era(7), 2}, 1'700'000'000'001};
@@ -237,6 +250,8 @@ constexpr GoldenFormat kFormats[] = {
     OfMember<[] {
       return StagingNews{kWest, kPartition, 900};
     }>("site-staging"),
+    OfLink<[] { return MapExchange{MapWithTablets()}; }>("link-map-with-tablets"),
+    {"state-with-upgraded-sites", StateOfUpgradedSites, DecodeAndEncode<ClusterState>},
 };
 
 }  // namespace site_formats

@@ -183,12 +183,6 @@ Bucket Together() {
 std::string HeadKeyBytes() { return StorageKey(StoredKey(Together(), "key")); }
 std::string PageKeyBytes() { return StorageKey(PageKey(StoredKey(Together(), "key"), 300)); }
 
-// A key is found only if this release makes the same bytes for it.
-template <std::string (*make)()>
-absl::StatusOr<std::string> MadeAgain(const std::string& /*bytes*/) {
-  return make();
-}
-
 std::string TypedState() {
   ClusterState state = *MakeInitialState("token", 3, {{"n1", "h1:7400", "h1:7401"}});
   state.version = StateVersion(9);
@@ -277,6 +271,17 @@ std::string PageOfPieces() {
   return page.Encode();
 }
 
+// What a stream notes during a network partition (T53).
+std::string StreamMarks() {
+  using enum StreamMember;
+  Head head = EmptyHead(KeyType::kStream);
+  for (const std::string& prefix :
+       {StreamPrefix(kStray), StreamPrefix(kOwed, {"group"}), StreamPrefix(kGiven, {"group"})}) {
+    AddMember(head, KeyType::kStream, WithStreamId(prefix, kEntryId), "");
+  }
+  return head.Encode();
+}
+
 constexpr GoldenFormat kFormats[] = {
     {"head-string", [] { return Text(PartKind::kValue, "text").Encode(); }, DecodeAndEncode<Head>},
     {"head-bitmap", [] { return Text(PartKind::kBits, "\x81").Encode(); }, DecodeAndEncode<Head>},
@@ -315,6 +320,7 @@ constexpr GoldenFormat kFormats[] = {
     {"state-exchanges", StateWithExchanges, DecodeAndEncode<ClusterState>},
     {"tablet-counts", TabletCountsNote, MadeAgain<TabletCountsNote>},
     {"tablet-key", TabletKeyBytes, MadeAgain<TabletKeyBytes>},
+    {"stream-marks", StreamMarks, MadeAgain<StreamMarks>},
 };
 
 }  // namespace typed_disk_formats

@@ -131,6 +131,22 @@ absl::StatusOr<std::string> ItemAgain(const std::string& bytes) {
   return PackItem(key, marks);
 }
 
+std::string ReadItem() {
+  TypedKey key;
+  CacheMarks marks;
+  UnpackItem(TextItem(), kItemWrite, 0, &key, &marks);
+  return PackItem(key, {.cas = 300, .was_read = true});
+}
+
+std::string ItemWithExpiringField() {
+  TypedKey key;
+  CacheMarks marks;
+  UnpackItem(HashItem(), kItemWrite, 0, &key, &marks);
+  key.collection->SetExpiry(kItemWrite, "a", kNowMs + 5000);
+  key.head.newest = uint64_t{kNowMs + 2} << 16;
+  return PackItem(key, marks);
+}
+
 std::string BatchOfCaches() {
   const CacheChange kept{.key = "key", .item = TextItem(), .expires_at_ms = kNowMs, .frequency = 5, .is_new = false};
   const CacheWrites writes{.bucket = BucketId(2), .flushes = true, .changes = {kept, {.key = "{key}deleted"}}};
@@ -462,6 +478,8 @@ constexpr GoldenFormat kFormats[] = {
     {"cache-patch", Patch, DecodeAndEncode<CachePatch>},
     {"cache-page-question", PageQuestion, DecodeAndEncode<CachePageQuestion>},
     {"cache-batch-patch", BatchWithPatch, BodyAgain<RecordBatch>},
+    {"cache-item-read", ReadItem, ItemAgain},
+    {"cache-item-expiring-field", ItemWithExpiringField, ItemAgain},
 };
 
 }  // namespace typed_message_formats
