@@ -118,7 +118,7 @@ TEST_F(FormerLevelScenario, EntriesBeginWithTheLevelAndNoCommandFailsForIt) {
     scene_.Run(milliseconds(500));
   }
   int64_t count = 0;
-  for (int after = 0; after < 20 && count < 5000; after += State(other_).level == kLevelOfWholeBatches ? 1 : 0) {
+  for (int after = 0; after < 20 && count < 5000; after += State(other_).level >= kLevelOfWholeBatches ? 1 : 0) {
     const CommandEnd end = Run(other_, {"INCR", "n"});
     ASSERT_EQ(end.value.integer, ++count) << end.value.text;
     scene_.Run(milliseconds(5));
