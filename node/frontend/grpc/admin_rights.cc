@@ -1,11 +1,41 @@
 #include "node/frontend/grpc/admin_rights.h"
 
+#include <memory>
+#include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/status_macros.h"
+#include "core/model/ring/databases.h"
 
 namespace henge {
+namespace {
+
+// A bucket that takes a number gets all that clients write to that database. So the caller must also be an
+// administrator of the name by which the roles of that database go until then.
+absl::Status CheckMayTakeNumber(const Door& door, const Caller& caller, const ClusterState& state,
+                                const v1::ChangeBucketRequest& request) {
+  const int number = request.redis_db();
+  if (!request.has_redis_db() || number < 0 || number >= kRedisDatabases) return absl::OkStatus();
+  const std::string holder = DatabaseName(state, number);
+  if (caller.principal != nullptr && caller.principal->RoleIn(holder) >= Role::kAdmin) return absl::OkStatus();
+  const std::string about = absl::StrCat("database ", number, " for ", request.name());
+  const absl::Status denial = door.CheckRight(caller, {"ChangeBucket", Role::kAdmin, holder, about});
+  return {denial.code(), absl::StrCat("the roles of Redis database ", number, " go by the name ", holder,
+                                      ", so its number was not given away: ", denial.message())};
+}
+
+absl::Status CheckRightsIn(const ClusterState& state, const Door& door, const Caller& caller,
+                           const v1::ChangeBucketRequest& request) {
+  if (door.rules() == nullptr) return absl::OkStatus();
+  if (caller.principal != nullptr && caller.principal->RoleIn(kAllBuckets) >= Role::kAdmin) return absl::OkStatus();
+  const Bucket* const bucket = state.FindBucket(request.name());
+  if (bucket == nullptr || !bucket->shared()) return CheckMayTakeNumber(door, caller, state, request);
+  return door.CheckRight(caller, {"ChangeBucket", Role::kAdmin, kAllBuckets, request.name() + " shared"});
+}
+
+}  // namespace
 
 Need NeedOf(const v1::RingRequest&) { return {"GetRing"}; }
 Need NeedOf(const v1::ClusterStateRequest&) { return {"GetClusterState"}; }
@@ -63,6 +93,15 @@ Need NeedOf(const v1::BackupRequest& request) {
           absl::StrCat(v1::BackupAction_Name(request.action()), " ", request.name())};
 }
 Need NeedOf(const v1::BackupsRequest&) { return {"GetBackups", Role::kRead, kAllBuckets}; }
+
+StateChange WithinRights(const Door& door, const grpc::CallbackServerContext& context,
+                         const v1::ChangeBucketRequest& request, StateChange change) {
+  return [&door, client = std::make_shared<ClientIdentity>(ProofOf(context), "unary"), request,
+          change = std::move(change)](const ClusterState& state) -> absl::StatusOr<ClusterState> {
+    HENGE_RETURN_IF_ERROR(CheckRightsIn(state, door, client->By(door), request));
+    return change(state);
+  };
+}
 
 bool MaySeeStatus(const Door& door, const grpc::CallbackServerContext& context) {
   ClientIdentity client(ProofOf(context), "unary");

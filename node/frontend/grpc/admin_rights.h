@@ -7,6 +7,7 @@
 
 #include "core/model/messages/access_rules.h"
 #include "henge/v1/admin.pb.h"
+#include "membership/state/state_change.h"
 #include "node/frontend/grpc/call_identity.h"
 #include "node/shards/door.h"
 
@@ -34,6 +35,12 @@ template <class Request>
 grpc::ServerUnaryReactor* Refuse(const Door& door, grpc::CallbackServerContext* context, const Request& request) {
   return RefuseCall(door, context, NeedOf(request));
 }
+
+// `change` is that of a request which Refuse() has let pass. Who has a database's number, and which buckets are shared,
+// may change until it is decided. So the result checks the roles that depend on those, in each state that it is given.
+// `door` must outlive it.
+StateChange WithinRights(const Door& door, const grpc::CallbackServerContext& context,
+                         const v1::ChangeBucketRequest& request, StateChange change);
 
 // Whether the client may see the whole status of a node. Supervisors have no credentials: everybody may see the rest,
 // which says whether the node serves.

@@ -224,7 +224,8 @@ class AdminServer::Service : public v1::Admin::CallbackService {
     } else if (is_shared && order->redis_db.value_or(-1) >= 0 && order->redis_db != present->redis_db) {
       RenumberSharedBucketOf(server_.node_, *request, *std::move(change), BudgetOf(*context), std::move(answer));
     } else {
-      server_.node_.ChangeState(*std::move(change), BudgetOf(*context), std::move(answer));
+      server_.node_.ChangeState(WithinRights(server_.node_.door(), *context, *request, *std::move(change)),
+                                BudgetOf(*context), std::move(answer));
     }
     return reactor;
   }
