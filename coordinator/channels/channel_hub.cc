@@ -4,6 +4,7 @@
 
 #include "coordinator/channels/answer_round.h"
 #include "core/base/check.h"
+#include "redis/sessions/reserved_channels.h"
 
 namespace henge {
 
@@ -52,7 +53,11 @@ ChannelAnswer ChannelHub::Receive(Peer& peer, const ChannelCall& call) {
     return {.quiet = true};
   }
   ChannelAnswer answer;
-  for (const ChannelMessagePtr& message : call.messages) answer.counts.push_back(Deliver(message));
+  for (const ChannelMessagePtr& message : call.messages) {
+    // A member of release 0.5 passes on whatever its clients publish. Of a node's own messages, only key events travel.
+    const bool is_forged = message->database < 0 && IsReservedChannel(message->channel);
+    answer.counts.push_back(is_forged ? 0 : Deliver(message));
+  }
   return answer;
 }
 

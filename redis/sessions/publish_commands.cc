@@ -5,6 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "redis/command_table.h"
 #include "redis/glob.h"
+#include "redis/sessions/reserved_channels.h"
 
 namespace henge {
 namespace {
@@ -25,6 +26,7 @@ int64_t CountPatternSubscribers(CommandCall& call, const SubscriberCounts& count
 template <bool Sharded>
 void RunPublish(CommandCall& call) {
   const std::string& channel = call.words[1];
+  if (IsReservedChannel(channel)) return AnswerOnReservedChannel(channel, call.reply);
   call.keys.Publish({.channel = channel, .payload = call.words[2], .sharded = Sharded});
   const SubscriberCountsPtr counts = call.keys.Subscribers();
   if (Sharded) return call.reply.Integer(counts->Of(ChannelKind::kSharded, channel));

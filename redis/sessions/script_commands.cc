@@ -62,6 +62,14 @@ class CommandsOfScript final : public ScriptHost {
   bool read_only_;
 };
 
+// A cluster client follows such an error to the address in it, and shows its token there. Another client may have
+// written the function. Some libraries compare only the start of the code, and some skip "ERR" before it.
+bool ReadsAsRedirection(std::string_view error) {
+  if (error.starts_with("ERR ")) error.remove_prefix(4);
+  const bool has_code = error.starts_with("MOVED") || error.starts_with("ASK") || error.starts_with("REDIRECT");
+  return has_code && error.find(':', error.find(' ')) != std::string_view::npos;
+}
+
 void WriteScriptValue(const RespValue& value, ReplyWriter& reply) {
   using Kind = RespValue::Kind;
   const bool three = reply.protocol() == RespVersion::kThree;
@@ -72,6 +80,7 @@ void WriteScriptValue(const RespValue& value, ReplyWriter& reply) {
     case Kind::kSimple:
       return reply.Simple(text);
     case Kind::kError:
+      if (ReadsAsRedirection(text)) return reply.Error("ERR a script may not redirect its client: " + value.text);
       return reply.Error(text);
     case Kind::kInteger:
       return reply.Integer(value.integer);

@@ -7,6 +7,7 @@
 
 #include "node/frontend/resp/resp_session.h"
 #include "redis/arguments.h"
+#include "redis/sessions/reserved_channels.h"
 
 namespace henge {
 namespace {
@@ -191,24 +192,36 @@ void AnswerUnsubscribe(RespSession& session, CommandWords& words) {
   });
 }
 
-// The messages of a pipeline travel together.
+// The reply to a message that is not published, or nothing.
+std::string ReplyInPlaceOfPublishing(const ChannelMessage& message) {
+  if (message.channel.size() > kChannelNameBytesMax || message.payload.size() > kPublishedBytesMax) {
+    return ErrorReply(absl::StrCat("ERR a channel name has at most ", kChannelNameBytesMax, " bytes, and a message ",
+                                   kPublishedBytesMax >> 20, " MiB"));
+  }
+  std::string reply;
+  if (IsReservedChannel(message.channel)) {
+    AnswerOnReservedChannel(message.channel, ReplyWriter(RespVersion::kTwo, &reply));
+  }
+  return reply;
+}
+
+// The messages of a pipeline travel together, up to the first that is refused.
 template <ChannelKind kKind>
 void AnswerPublish(RespSession& session, CommandWords& words) {
   if (!HasChannels(session, words)) return;
   std::vector<ChannelMessage> messages;
-  bool too_large = false;
+  std::string refusal;
   for (std::optional<CommandWords> next = std::move(words); next.has_value(); next = session.TakeRepetition()) {
     ChannelMessage message{std::move((*next)[1]), std::move((*next)[2]), kKind == ChannelKind::kSharded};
-    too_large = message.channel.size() > kChannelNameBytesMax || message.payload.size() > kPublishedBytesMax;
-    if (too_large) break;
+    refusal = ReplyInPlaceOfPublishing(message);
+    if (!refusal.empty()) break;
     messages.push_back(std::move(message));
   }
-  auto done = session.Await<std::vector<int64_t>>([too_large](RespSession& caller, const std::vector<int64_t>& counts) {
-    for (const int64_t receivers : counts) caller.reply().Integer(receivers);
-    if (!too_large) return;
-    caller.reply().Error(absl::StrCat("ERR a channel name has at most ", kChannelNameBytesMax, " bytes, and a message ",
-                                      kPublishedBytesMax >> 20, " MiB"));
-  });
+  auto done = session.Await<std::vector<int64_t>>(
+      [refusal = std::move(refusal)](RespSession& caller, const std::vector<int64_t>& counts) {
+        for (const int64_t receivers : counts) caller.reply().Integer(receivers);
+        caller.reply().Raw(refusal);
+      });
   session.port().WithChannels([messages = std::move(messages), done = std::move(done)](ChannelHub& hub) mutable {
     hub.Publish(std::move(messages), std::move(done));
   });

@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "platform/net/host_port.h"
 #include "redis/glob.h"
 
@@ -27,6 +28,13 @@ constexpr size_t kSentinelNameBytesMax = 256;
 // The time that a client has to connect to a replica and to check its role. One that is later asks a sentinel again.
 constexpr Duration kSentinelReaderLife = std::chrono::seconds(5);
 constexpr size_t kSentinelReadersMax = 4096;
+
+// Clients split an event into words, some of them at any space of Unicode. A name of several words could put a false
+// address in the place of the master's.
+bool IsFitForEvents(const std::string& name) {
+  return !name.empty() && name.size() <= kSentinelNameBytesMax &&
+         std::ranges::all_of(name, [](unsigned char c) { return absl::ascii_isgraph(c); });
+}
 
 std::string SpacedAddress(const std::string& address) {
   const HostPort parts = SplitHostPort(address);
@@ -59,7 +67,7 @@ SentinelWatch::SentinelWatch(Node& node, Clock& clock, KeyService& service, std:
 
 void SentinelWatch::Find(const std::string& name, std::string reader, ChannelHub::Done<SentinelRoles> done) {
   has_clients_ = true;
-  if (!name.empty() && names_.size() < kSentinelNamesMax && name.size() <= kSentinelNameBytesMax) names_.insert(name);
+  if (names_.size() < kSentinelNamesMax && IsFitForEvents(name)) names_.insert(name);
   AskBoard({.reader = std::move(reader)}, std::move(done));
 }
 

@@ -90,6 +90,11 @@ TEST_F(HengedExecute, CommandsAndTransactionsHaveStructuredReplies) {
             Outcome::kApplied);
 }
 
+TEST_F(HengedExecute, NothingIsPublishedOnAReservedChannel) {
+  EXPECT_THAT(redis_->Execute({"PUBLISH", "+switch-master", "m"}).status.ToString(), HasSubstr("only the nodes"));
+  EXPECT_EQ(redis_->Execute({"PUBLISH", "+15551234567", "m"}).status, absl::OkStatus());
+}
+
 TEST_F(HengedExecute, TheOlderCallsSeeStringsAndOlderClientsMisreadNothing) {
   ASSERT_EQ(client_->Put("k", "40", {}, in_).status, absl::OkStatus());
   EXPECT_EQ(client_->Increment("k", 2, in_).number, 42);

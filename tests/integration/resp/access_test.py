@@ -118,7 +118,7 @@ class ClientSettingsTest(EncryptedTest):
         self.assertEqual(guest("SENTINEL", "get-master-addr-by-name", "any"),
                          ["127.0.0.1", str(self.nodes.resp_port(0))])
         guest.lines("SUBSCRIBE +switch-master", "PSUBSCRIBE *")
-        self.assertEqual(application.lines("PUBLISH news private", "PUBLISH +switch-master private"), [0, 0])
+        self.assertEqual(application.lines("PUBLISH news private", "PUBLISH +news private"), [0, 0])
         for line in ("GET k", "INFO", "MULTI", "SUBSCRIBE news", "PSUBSCRIBE news*", "PUBLISH +switch-master x",
                      "PUBSUB CHANNELS", "CLIENT LIST", "CLIENT TRACKING ON BCAST", "SUBSCRIBE +" + "x" * 64):
             self.assertEqual(guest.lines(line), [NOAUTH], line)

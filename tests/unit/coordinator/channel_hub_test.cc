@@ -143,6 +143,19 @@ TEST_F(ChannelHubTest, ExpiredEventsGoAgainToASlowMemberAndArriveOnce) {
   EXPECT_EQ(one_.figures().dropped, 0U);
 }
 
+// The sender stands for a member of release 0.5, which refuses no channel.
+TEST_F(ChannelHubTest, AClientsMessageOnAReservedChannelIsNotTakenFromAMember) {
+  two_.Subscribe(inbox_, ChannelKind::kPattern, {"*"}, [](const auto&) {});
+  one_.Publish({{"+switch-master", "false"},
+                {"__keyevent@0__:del", "false"},
+                {.channel = "__keyevent@0__:del", .payload = "key", .database = 0},
+                {"news", "text"}},
+               [this](const std::vector<int64_t>& counts) { counts_ = counts; });
+  for (size_t call = 0; call < wire_.sent.size(); ++call) Carry(call);
+  EXPECT_THAT(inbox_->payloads, ElementsAre("key", "text"));
+  EXPECT_THAT(counts_, ElementsAre(0, 0, 1, 1));
+}
+
 TEST_F(ChannelHubTest, ACallThatIsCutShortIsRefused) {
   Publish("a");
   const std::string body = std::get<ControlRequest>(wire_.sent.at(0).request).body;
