@@ -50,8 +50,9 @@ def share_buckets(east: Nodes, west: Nodes) -> None:
 def fail_over(east: Nodes, west: Nodes) -> None:
     """East is lost with writes to `jobs` that it has not shipped. West goes on as the home, and east returns."""
     take = ("XREADGROUP", "GROUP", "workers", "ada", "COUNT", 1, "STREAMS", "events", ">")
-    run(east, [("SELECT", JOBS), ("RPUSH", "waiting", *range(5)), ("XGROUP", "CREATE", "events", "workers", 0, "MKSTREAM"),
-               ("XADD", "events", "1-1", "at", "both"), *expiring_counters("limits")])
+    run(east, [("SELECT", JOBS), ("RPUSH", "waiting", *range(5)),
+               ("XGROUP", "CREATE", "events", "workers", 0, "MKSTREAM"), ("XADD", "events", "1-1", "at", "both"),
+               *expiring_counters("limits")])
     east.henge("site", "wait")
     west.stop("n1")
     run(east, [("SELECT", JOBS), ("LMOVE", "waiting", "active", "LEFT", "RIGHT"), ("RPUSH", "waiting", "east"),
@@ -93,10 +94,11 @@ def write_sites(east: Nodes, west: Nodes) -> None:
 
 
 def read_after_meeting(east: Nodes, west: Nodes) -> list[tuple[Command, str]]:
-    """Starts the sites, whose stores change thereby. Returns reads, and the replies that both give once they have met."""
+    """Starts the sites, which changes their stores. Returns reads, and the replies of both once they have met."""
     limits: list[Command] = [("HMGET", "limits", "m0", "m1"), ("HPEXPIRETIME", "limits", "FIELDS", 2, "m0", "m1")]
     reads: list[Command] = [
-        ("SELECT", WEB), *limits, ("ZSCORE", "best", "ada"), ("LRANGE", "queue", 0, -1), ("SORT_RO", "members", "ALPHA"),
+        ("SELECT", WEB), *limits, ("ZSCORE", "best", "ada"), ("LRANGE", "queue", 0, -1),
+        ("SORT_RO", "members", "ALPHA"),
         ("SELECT", JOBS), *limits, ("LRANGE", "waiting", 0, -1), ("LRANGE", "active", 0, -1),
         ("XRANGE", "events", "-", "+"), ("XPENDING", "events", "workers"),
         ("SELECT", TABLETS), *(("GET", f"spread:{i}") for i in range(8))]

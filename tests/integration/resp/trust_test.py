@@ -114,12 +114,14 @@ class TrustTest(PortTest):
         self.addCleanup(self.nodes.await_state)
         self.addCleanup(self.nodes.bring_back, dead)
         news = [guest.read()[2] for _ in range(2)]
-        self.assertEqual(news, [f"{name} 127.0.0.1 {before} 127.0.0.1 {master(witness)}" for name in ("mymaster", "other")])
+        switch = f"127.0.0.1 {before} 127.0.0.1 {master(witness)}"
+        self.assertEqual(news, [f"mymaster {switch}", f"other {switch}"])
 
     def test_the_administrator_of_a_bucket_takes_no_number_of_others(self) -> None:
         for kind in "typed", "linearizable", "cache --max-memory 1MiB":
             self.assert_denied("tenant", f"bucket create mine --kind {kind} --redis-db 5", "redis-5")
-        exported = [{"bucket": "mine", "kind": "typed", "placement": "together", "redis_db": 5}, {"key": "k", "value": "v"}]
+        exported = [{"bucket": "mine", "kind": "typed", "placement": "together", "redis_db": 5},
+                    {"key": "k", "value": "v"}]
         self.assert_denied("tenant", "import", "redis-5", "".join(json.dumps(line) + "\n" for line in exported))
         self.assert_denied("tenant", "bucket create mine --kind typed --redis-db 5 --shared", "all buckets")
         self.assert_allowed("tenant", "bucket create mine --kind typed")
