@@ -15,16 +15,6 @@ SuspicionSettings SuspicionOf(const SwimSettings& settings) {
   return suspicion;
 }
 
-// In a whole table, "dead" counts only as a suspicion.
-std::vector<SwimUpdate> AsHearsay(std::vector<SwimUpdate> updates, MemberId from) {
-  for (SwimUpdate& update : updates) {
-    if (update.liveness != Liveness::kDead) continue;
-    update.liveness = Liveness::kSuspect;
-    update.accuser = from;
-  }
-  return updates;
-}
-
 }  // namespace
 
 Swim::Swim(SwimSettings settings, MemberId self, std::string address, uint64_t seed, MonotonicTime now)
@@ -126,6 +116,21 @@ void Swim::EndProbe(MonotonicTime now, SwimOutput* out) {
   // A silent helper is a sign of this node's bad health; a helper that says "no answer" is a sign of the target's.
   AddHealth(probe.helpers > 0 ? probe.helpers - probe.helpers_heard : 1);
   Report(table_.Suspect(now, probe.target), {.member = probe.target}, out);
+  ChallengeSuspects(out);
+}
+
+void Swim::ChallengeSuspects(SwimOutput* out) {
+  // The call ends before the shortest suspicion does, so it delays no detection.
+  const Duration timeout = std::min(settings_.probe_interval, settings_.suspicion.min);
+  for (const auto& [member, entry] : table_.entries()) {
+    if (entry.liveness != Liveness::kSuspect || entry.challenged) continue;
+    if (!settings_.lifeguard) {
+      table_.NoteChallenged(member, entry.incarnation);
+    } else if (challenging_.insert(member).second) {
+      Send({.purpose = Purpose::kChallenge, .to = member, .incarnation = entry.incarnation}, SwimKind::kPing,
+           MemberId(), timeout, out);
+    }
+  }
 }
 
 void Swim::Gossip(SwimOutput* out) {
@@ -197,7 +202,7 @@ SwimAnswer Swim::Answer(MemberId to, const std::vector<SwimUpdate>& heard) {
 }
 
 void Swim::OnCall(MonotonicTime now, MemberId from, const SwimCall& call, uint64_t token, SwimOutput* out) {
-  Absorb(now, from, call.kind == SwimKind::kPushPull ? AsHearsay(call.updates, from) : call.updates, out);
+  Absorb(now, from, call.updates, out);
   switch (call.kind) {
     case SwimKind::kPing:
     case SwimKind::kGossip:
@@ -228,10 +233,7 @@ void Swim::OnAnswer(MonotonicTime now, uint64_t id, const std::optional<SwimAnsw
   under_way_.erase(at);
   const SwimTable::Entry* entry = table_.Find(call.to);
   const bool was_dead = entry != nullptr && entry->liveness == Liveness::kDead;
-  if (answer.has_value()) {
-    const bool whole = call.purpose == Purpose::kPushPull;
-    Absorb(now, call.to, whole ? AsHearsay(answer->updates, call.to) : answer->updates, out);
-  }
+  if (answer.has_value()) Absorb(now, call.to, answer->updates, out);
   const bool mine = probe_.has_value() && call.probe == probe_->number;
   switch (call.purpose) {
     case Purpose::kProbe:
@@ -256,6 +258,10 @@ void Swim::OnAnswer(MonotonicTime now, uint64_t id, const std::optional<SwimAnsw
       if (was_dead && answer.has_value()) PushPull(call.to, out);
       return;
     case Purpose::kChallenge:
+      challenging_.erase(call.to);
+      table_.NoteChallenged(call.to, call.incarnation);
+      // A later suspicion may have come meanwhile.
+      return ChallengeSuspects(out);
     case Purpose::kGossip:
     case Purpose::kPushPull:
       return;
@@ -263,9 +269,13 @@ void Swim::OnAnswer(MonotonicTime now, uint64_t id, const std::optional<SwimAnsw
 }
 
 void Swim::Absorb(MonotonicTime now, MemberId from, const std::vector<SwimUpdate>& updates, SwimOutput* out) {
+  // News has waited at its teller, half an interval on average. Counted from then, a suspicion ends everywhere about
+  // when it does at the first accuser.
+  const MonotonicTime since = now - settings_.gossip_interval / 2;
   for (const SwimUpdate& update : updates) {
-    Report(table_.Apply(now, from, update), update, out);
+    Report(table_.Apply(since, from, update), update, out);
   }
+  ChallengeSuspects(out);
 }
 
 void Swim::Report(SwimTable::Verdict verdict, const SwimUpdate& update, SwimOutput* out) {

@@ -49,25 +49,10 @@ SwimTable::Verdict SwimTable::Apply(MonotonicTime now, MemberId from, const Swim
   if (its_own_word && !CanBeExceeded(entry.incarnation) && update.incarnation < entry.incarnation) {
     return BeginAgain(update, entry);
   }
-  switch (update.liveness) {
-    case Liveness::kAlive:
-      return ApplyAlive(update, entry);
-    case Liveness::kSuspect:
-      return ApplySuspect(now, update, entry);
-    case Liveness::kDead:
-      break;
-  }
-  if (update.incarnation < entry.incarnation || entry.liveness == Liveness::kDead) {
-    // A dead entry still learns the incarnation that the member has to exceed.
-    if (update.incarnation <= entry.incarnation) return Verdict::kOld;
-    entry.incarnation = update.incarnation;
-    return Verdict::kOld;
-  }
-  entry.liveness = Liveness::kDead;
-  entry.incarnation = update.incarnation;
-  entry.accusers.clear();
-  entry.transmits = 0;
-  return Verdict::kChanged;
+  if (update.liveness == Liveness::kAlive) return ApplyAlive(update, entry);
+  SwimUpdate suspicion = update;
+  if (update.liveness == Liveness::kDead) suspicion.accuser = from;
+  return ApplySuspect(now, suspicion, entry);
 }
 
 SwimTable::Verdict SwimTable::ApplyOwn(const SwimUpdate& update) {
@@ -121,6 +106,7 @@ SwimTable::Verdict SwimTable::Suspect(MonotonicTime now, MemberId member) {
 SwimTable::Verdict SwimTable::ApplySuspect(MonotonicTime now, const SwimUpdate& update, Entry& entry) {
   if (update.incarnation < entry.incarnation) return Verdict::kOld;
   if (entry.liveness == Liveness::kDead) {
+    // A dead entry still learns the incarnation that the member has to exceed.
     entry.incarnation = update.incarnation;
     return Verdict::kOld;
   }
@@ -128,6 +114,7 @@ SwimTable::Verdict SwimTable::ApplySuspect(MonotonicTime now, const SwimUpdate& 
     entry.liveness = Liveness::kSuspect;
     entry.incarnation = update.incarnation;
     entry.suspect_since = now;
+    entry.challenged = false;
     entry.accusers.assign(1, update.accuser);
     SetSuspicionEnd(entry);
     entry.transmits = 0;
@@ -157,10 +144,15 @@ void SwimTable::SetSuspicionEnd(Entry& entry) const {
   entry.suspect_until = entry.suspect_since + suspicion_.max - shortened;
 }
 
+void SwimTable::NoteChallenged(MemberId member, uint64_t incarnation) {
+  auto at = entries_.find(member);
+  if (at != entries_.end() && at->second.incarnation == incarnation) at->second.challenged = true;
+}
+
 std::vector<MemberId> SwimTable::Expire(MonotonicTime now) {
   std::vector<MemberId> dead;
   for (auto& [member, entry] : entries_) {
-    if (entry.liveness != Liveness::kSuspect || entry.suspect_until > now) continue;
+    if (entry.liveness != Liveness::kSuspect || !entry.challenged || entry.suspect_until > now) continue;
     entry.liveness = Liveness::kDead;
     entry.accusers.clear();
     entry.transmits = 0;
@@ -173,7 +165,7 @@ std::vector<MemberId> SwimTable::Expire(MonotonicTime now) {
 MonotonicTime SwimTable::NextExpiry() const {
   MonotonicTime next = MonotonicTime::max();
   for (const auto& [member, entry] : entries_) {
-    if (entry.liveness == Liveness::kSuspect) next = std::min(next, entry.suspect_until);
+    if (entry.liveness == Liveness::kSuspect && entry.challenged) next = std::min(next, entry.suspect_until);
   }
   return next;
 }
@@ -205,7 +197,11 @@ void SwimTable::TakeNews(size_t count, MemberId except, std::vector<SwimUpdate>*
   for (const auto& [transmits, member] : news) {
     ++entries_[member].transmits;
     // This node's own entry leads every message anyway.
-    if (member != self_) out->push_back(UpdateOf(member));
+    if (member == self_) continue;
+    SwimUpdate& update = out->emplace_back(UpdateOf(member));
+    if (update.liveness != Liveness::kDead) continue;
+    update.liveness = Liveness::kSuspect;
+    update.accuser = self_;
   }
 }
 

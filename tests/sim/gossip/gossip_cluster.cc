@@ -50,7 +50,7 @@ void GossipCluster::At(MonotonicTime when, int node, std::function<void()> act) 
 }
 
 MonotonicTime GossipCluster::ReadyAt(Node& node) {
-  if (!node.slow) return now_;
+  if (!node.slow) return std::max(now_, node.stalled_until);
   while (now_ >= std::max(node.awake_until, node.stalled_until)) {
     node.stalled_until = std::max(now_, node.awake_until) + std::chrono::milliseconds(500 + random_.Below(3500));
     node.awake_until = node.stalled_until + std::chrono::milliseconds(100 + random_.Below(900));
@@ -124,15 +124,18 @@ void GossipCluster::Carry(int from, SwimSend send) {
     nodes_[from].swim->OnAnswer(now_, id, std::nullopt, &output);
     Obey(from, std::move(output));
   });
+  const bool tapped = tap_ && send.call.kind != SwimKind::kPushPull;
+  if (tapped) tap_(from, to, send.call.updates);
   const std::string bytes = send.call.Encode();
   bytes_ += bytes.size() + kEnvelopeBytes;
   if (cut_ && cut_(from, to)) return;
   const uint64_t caller_run = nodes_[from].run;
-  At(now_ + Latency(), to, [this, from, to, id, bytes, caller_run] {
+  At(now_ + Latency(), to, [this, from, to, id, bytes, caller_run, tapped] {
     auto call = SwimCall::Decode(bytes);
     HENGE_CHECK(call.ok());
     const uint64_t token = next_token_++;
-    waiting_[token] = [this, from, to, id, caller_run](SwimAnswer answer) {
+    waiting_[token] = [this, from, to, id, caller_run, tapped](SwimAnswer answer) {
+      if (tapped) tap_(to, from, answer.updates);
       const std::string reply = answer.Encode();
       bytes_ += reply.size() + kEnvelopeBytes;
       if ((cut_ && cut_(to, from)) || nodes_[from].run != caller_run) return;

@@ -47,6 +47,11 @@ class GossipCluster {
   void SetCut(std::function<bool(int from, int to)> cut) { cut_ = std::move(cut); }
   // From now on the node runs in bursts of 0.1 to 1 s, between stalls of 0.5 to 4 s. Events wait during a stall.
   void MakeSlow(int node);
+  // The node's events wait for `span`, while its clock goes on.
+  void Freeze(int node, Duration span) { nodes_[node].stalled_until = now_ + span; }
+  // `tap` sees the updates of each call and answer that is not a push-pull, and may change them.
+  using Tap = std::function<void(int from, int to, std::vector<SwimUpdate>& updates)>;
+  void SetTap(Tap tap) { tap_ = std::move(tap); }
   // Hands a call to node `to`, as if `from` had sent it.
   void Inject(int from, int to, const SwimCall& call);
 
@@ -99,6 +104,7 @@ class GossipCluster {
   std::vector<MemberId> members_;
   std::map<uint64_t, std::function<void(SwimAnswer)>> waiting_;  // by token
   std::function<bool(int, int)> cut_;
+  Tap tap_;
   std::vector<Seen> seen_;
   uint64_t bytes_ = 0;
 };

@@ -100,7 +100,7 @@ TEST_F(GossipRefusals, ASpoofedLastIncarnationKeepsNobodyDead) {
     EXPECT_TRUE(rig_.Ask(at, at == 1 ? 2 : 1,
                          rig_.Sealed(Ping({{.member = MemberId(3), .liveness = Liveness::kDead, .incarnation = last}})))
                     .ok());
-    EXPECT_EQ(rig_.View(at, 3), Liveness::kDead);
+    EXPECT_EQ(rig_.View(at, 3), Liveness::kSuspect);
   }
   rig_.loop.Pass(seconds(40));
   for (int at : {1, 2}) {

@@ -26,6 +26,11 @@ class SwimTableTest : public testing::Test {
   Verdict Dead(MemberId who, uint64_t incarnation, MemberId from) {
     return table_.Apply(now_, from, {who, Liveness::kDead, incarnation, {}, ""});
   }
+  void LetDie(MemberId who) {
+    table_.Suspect(now_, who);
+    table_.NoteChallenged(who, table_.Find(who)->incarnation);
+    ASSERT_EQ(table_.Expire(now_ + SuspicionSettings().max), std::vector<MemberId>{who});
+  }
   Liveness Of(MemberId member) { return table_.Find(member)->liveness; }
 
   MonotonicTime now_{};
@@ -46,6 +51,7 @@ TEST_F(SwimTableTest, OnlyAHigherIncarnationRefutesASuspicion) {
 TEST_F(SwimTableTest, ConfirmationsShortenASuspicionAndRepeatsDoNot) {
   Alive(kB, 1, kB);
   Suspected(kB, 1, kC);
+  table_.NoteChallenged(kB, 1);
   EXPECT_EQ(table_.NextExpiry(), now_ + seconds(15));
   Suspected(kB, 1, kC);
   EXPECT_EQ(table_.NextExpiry(), now_ + seconds(15));
@@ -61,11 +67,32 @@ TEST_F(SwimTableTest, ConfirmationsShortenASuspicionAndRepeatsDoNot) {
 
 TEST_F(SwimTableTest, ADeadMemberIsKeptAndComesBackAtAnotherAddress) {
   Alive(kB, 1, kB, "old:1");
-  Dead(kB, 1, kC);
+  LetDie(kB);
   EXPECT_EQ(Alive(kB, 1, kB, "new:1"), Verdict::kOld);
   EXPECT_EQ(Alive(kB, 2, kB, "new:1"), Verdict::kChanged);
   EXPECT_EQ(table_.Find(kB)->address, "new:1");
   EXPECT_EQ(table_.entries().size(), 5u);
+}
+
+TEST_F(SwimTableTest, P60_AnotherNodesVerdictIsItsSuspicion) {
+  Alive(kB, 1, kB);
+  EXPECT_EQ(Dead(kB, 1, kC), Verdict::kChanged);
+  EXPECT_EQ(Dead(kB, 1, kD), Verdict::kOld);
+  EXPECT_EQ(Of(kB), Liveness::kSuspect);
+  EXPECT_EQ(table_.Find(kB)->accusers, (std::vector{kC, kD}));
+}
+
+TEST_F(SwimTableTest, P60_ASuspicionRunsOutOnlyAfterItsOwnChallenge) {
+  const MonotonicTime late = now_ + seconds(60);
+  Suspected(kB, 1, kC);
+  EXPECT_EQ(table_.NextExpiry(), MonotonicTime::max());
+  EXPECT_TRUE(table_.Expire(late).empty());
+  table_.NoteChallenged(kB, 1);
+  Suspected(kB, 2, kC);
+  table_.NoteChallenged(kB, 1);
+  EXPECT_TRUE(table_.Expire(late).empty()) << "the member has refuted the suspicion that was challenged";
+  table_.NoteChallenged(kB, 2);
+  EXPECT_EQ(table_.Expire(late), std::vector<MemberId>{kB});
 }
 
 TEST_F(SwimTableTest, WhatIsWrongAboutThisNodeIsRefutedAboveIt) {
@@ -120,7 +147,7 @@ TEST_F(SwimTableTest, TheLastIncarnationDoesNotKeepThisNodeDead) {
 
 TEST_F(SwimTableTest, AMemberAtTheLastIncarnationBeginsAgainByItsOwnWord) {
   EXPECT_EQ(Alive(kB, kIncarnationMax - 1, kB), Verdict::kChanged);
-  EXPECT_EQ(Dead(kB, kIncarnationMax - 1, kC), Verdict::kChanged);
+  LetDie(kB);
   EXPECT_EQ(Alive(kB, 7, kC), Verdict::kOld) << "only the member itself may begin again";
   EXPECT_EQ(Of(kB), Liveness::kDead);
   EXPECT_EQ(Alive(kB, 7, kB, "b:1"), Verdict::kChanged);

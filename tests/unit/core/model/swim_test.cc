@@ -141,6 +141,21 @@ TEST_F(SwimTest, ARestartedMemberIsToldTheIncarnationThatItHasToExceed) {
   EXPECT_EQ(told[1].incarnation, 8u);
 }
 
+TEST_F(SwimTest, P60_EachSuspectGetsOneChallengeAtATime) {
+  SwimOutput out;
+  for (uint64_t incarnation : {1, 2, 3}) {
+    swim_.OnCall(now_, kC, {.updates = {{kB, Liveness::kDead, incarnation, {}, ""}}}, incarnation, &out);
+  }
+  ASSERT_EQ(out.sends.size(), 1u);
+  EXPECT_EQ(out.sends[0].to, kB);
+  swim_.OnAnswer(now_, out.sends[0].id, std::nullopt, &out);
+  ASSERT_EQ(out.sends.size(), 2u) << "the latest suspicion has had none yet";
+  EXPECT_EQ(out.sends[1].call.updates.at(1), (SwimUpdate{kB, Liveness::kSuspect, 3, kC, ""}));
+  swim_.OnAnswer(now_, out.sends[1].id, SwimAnswer{.updates = {{kB, Liveness::kAlive, 4, {}, ""}}}, &out);
+  EXPECT_EQ(swim_.Snapshot()->Of(kB), Liveness::kAlive);
+  EXPECT_EQ(out.sends.size(), 2u);
+}
+
 TEST_F(SwimTest, ForgeriesAreCountedAndReported) {
   SwimOutput out;
   swim_.OnCall(now_, kB, {.updates = {{kSelf, Liveness::kDead, UINT64_MAX, {}, ""}}}, 1, &out);
