@@ -30,13 +30,10 @@ SentinelBoard::SentinelBoard(Host host, ChannelHub& hub, Executor& loop, Clock& 
   hub_.ServeSentinels([this](const std::string& question) { return Answer(question); });
 }
 
-bool SentinelBoard::FollowsAnother() const {
-  return master_.epoch > 0 && master_.member != host_.self &&
-         host_.ring()->state().FindMember(master_.member) != nullptr;
-}
-
 SentinelNote SentinelBoard::OwnNote() const {
-  return {master_, FollowsAnother() && host_.reaches(master_.member), host_.address, host_.serves()};
+  const bool follows =
+      master_.epoch > 0 && master_.member != host_.self && host_.ring()->state().FindMember(master_.member) != nullptr;
+  return {master_, follows && host_.reaches(master_.member), host_.address, host_.serves()};
 }
 
 std::string SentinelBoard::Answer(const std::string& question) {
@@ -79,15 +76,6 @@ void SentinelBoard::Exchange(std::string reader, ChannelHub::Done<Notes> done) {
   host_.on_question(own.reaches_master, own.reader);
   const std::string note = EncodeMessage(own);
   for (const MemberId member : hub_.LivingPeers()) Ask(round, member, note);
-  // A member that returns from a network partition spreads for a moment that the others are dead.
-  if (FollowsAnother() && !round->missing.contains(master_.member)) {
-    Ask(round, master_.member, note);
-    loop_.RunAt(clock_.Now() + kSentinelGracePeriod, [this, round, master = master_.member] {
-      if (!round->missing.contains(master)) return;
-      TakeAnswer(*round, master, absl::DeadlineExceededError("the master is late"));
-      Advance(round);
-    });
-  }
   if (round->missing.empty()) loop_.Post([this, round] { Advance(round); });
 }
 

@@ -106,7 +106,6 @@ class SentinelBoard {
     bool last_call_failed = false;
   };
 
-  bool FollowsAnother() const;
   SentinelNote OwnNote() const;
   std::string Answer(const std::string& question);
   void Exchange(std::string reader, ChannelHub::Done<Notes> done);

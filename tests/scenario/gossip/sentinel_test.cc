@@ -168,12 +168,21 @@ TEST_F(SentinelScenarioTest, ASlowMasterOutlastsAFalseSuspicion) {
   EXPECT_EQ(NamedBy(other_), first_);
 }
 
-TEST_F(SentinelScenarioTest, AMasterThatAnswersStaysThoughGossipCallsItDead) {
-  scene_.Isolate(first_);
-  scene_.Run(kGossipTime);
-  scene_.Heal();
-  ASSERT_EQ(scene_.node(other_).node().channels().LivingPeers().size(), 1U);
-  EXPECT_EQ(NamedBy(other_), first_);
+// The heal comes while the member that was cut off still tells its verdicts on the others.
+TEST_F(SentinelScenarioTest, P60_TheMasterStaysWhenAnotherMemberReturns) {
+  const MemberId master(static_cast<uint32_t>(first_));
+  for (int length = 4; length <= 16; ++length) {
+    scene_.Isolate(third_);
+    scene_.Run(std::chrono::seconds(length));
+    scene_.Heal();
+    const SimTime end = scene_.scheduler().now() + std::chrono::seconds(4);
+    while (scene_.scheduler().now() < end) {
+      ASSERT_TRUE(scene_.node(other_).node().channels().LivingPeers().contains(master)) << length << " s";
+      ASSERT_EQ(NamedBy(other_), first_) << length << " s";
+      scene_.Run(kClientTimeout / 4);
+    }
+    scene_.Run(kGossipTime);
+  }
 }
 
 TEST_F(SentinelScenarioTest, TheFirstRepliesAfterARestartListASlowSentinel) {
