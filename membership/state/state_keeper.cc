@@ -67,6 +67,7 @@ absl::StatusOr<StateCall> StateKeeper::Open(MemberId from, std::string_view body
   if (absl::Status known = CheckPeerCluster(ring()->state(), call->sender.cluster, from, call->sender.version);
       !known.ok()) {
     if (SaysNotKnownYet(known)) return call->ask == StateAsk::kLearn ? std::move(call) : known;
+    if (IsFormerMember(ring()->state(), call->sender.cluster, from)) return known;
     // A member that was given up goes on asking for as long as its process runs.
     const std::string who = absl::StrCat(from.value(), "/", call->sender.cluster.value());
     if (foreign_said_.MaySay(who, home_.clock.Now())) {

@@ -277,6 +277,8 @@ void PeerLink::OnEnded(std::shared_ptr<PeerConnection> connection, const absl::S
 }
 
 void PeerLink::Report(const absl::Status& why) {
+  // The door reports this, since only it knows whether this node has left in order.
+  if (SaysGivenUp(why)) return;
   // These errors need an operator: no further attempt can help.
   const bool refused =
       why.code() == absl::StatusCode::kFailedPrecondition || why.code() == absl::StatusCode::kAlreadyExists ||

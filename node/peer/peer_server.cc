@@ -223,6 +223,13 @@ absl::Status PeerServer::CheckCaller(const v1::PeerHello& hello, const std::stri
   const RingPtr ring = ring_();
   absl::Status known =
       CheckPeerCluster(ring->state(), ClusterId(hello.cluster()), member, StateVersion(hello.state_version()));
+  if (IsFormerMember(ring->state(), ClusterId(hello.cluster()), member)) {
+    if (MaySay(&foreign_said_, absl::StrCat("former/", hello.member()))) {
+      tracer_.Event(Severity::kInfo, "FormerMemberRefused",
+                    {{"address", address}, {"member_id", uint64_t{hello.member()}}});
+    }
+    return known;
+  }
   if (!known.ok() && !SaysNotKnownYet(known)) {
     if (hello.cluster() != identity_.cluster.value() && on_foreign_) on_foreign_(ClusterId(hello.cluster()));
     return RefuseForeign(hello, address, std::move(known));

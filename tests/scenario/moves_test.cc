@@ -337,6 +337,7 @@ TEST(MovesTest, P19AMemberThatLeavesGivesAllAwayAndIsForgotten) {
     return s.scene().Count("LeftCluster", 5) == 1;
   };
   ASSERT_TRUE(s.scene().Until(forgotten, kMoveMax));
+  EXPECT_EQ(s.scene().Count("ForeignStateRefused"), 0) << "the refusal by which it learns that is no trouble";
   const ClientReply refused = s.scene().Get(5, "key1");
   EXPECT_TRUE(absl::IsUnavailable(refused.status)) << refused.status;
   s.scene().node(5).PowerLoss();

@@ -101,6 +101,11 @@ absl::Status CheckPeerCluster(const ClusterState& state, ClusterId theirs, Membe
                    id, " without it. Its data directory is left as it is; it never comes back as this member"));
 }
 
+bool IsFormerMember(const ClusterState& state, ClusterId theirs, MemberId from) {
+  return theirs == state.cluster && from != MemberId() && from <= state.removed_max &&
+         state.FindMember(from) == nullptr;
+}
+
 bool SaysGivenUp(const absl::Status& refusal) {
   return absl::IsPermissionDenied(refusal) && absl::StartsWith(refusal.message(), kFormerMember);
 }

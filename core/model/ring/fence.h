@@ -24,6 +24,9 @@ absl::Status CheckRecordKey(const Ring& ring, const RecordKey& key);
 // survivor that has yet to take over the new id, or no member of this cluster.
 absl::Status CheckPeerCluster(const ClusterState& state, ClusterId theirs, MemberId from, StateVersion version = {});
 
+// Whether `from` was a member under the present id of this cluster. It calls until it is refused, and so learns that.
+bool IsFormerMember(const ClusterState& state, ClusterId theirs, MemberId from);
+
 // Whether a member's `refusal` to talk is that PERMISSION_DENIED. A proxy before the member, or a stranger that has its
 // address, may answer with the same code, and says nothing about this node.
 bool SaysGivenUp(const absl::Status& refusal);
