@@ -196,11 +196,13 @@ ClusterHealth HealthBy(const Ring& ring, const std::map<MemberId, MemberReport>&
     ++answering;
     const v1::NodeStatusReply& status = *report.status;
     const bool serves = status.state() == "serving" || status.state() == "recovering";
-    if (!serves || status.cluster() != ring.cluster().value()) continue;
+    const bool waits = status.state() == "waiting";
+    if (!(serves || waits) || status.cluster() != ring.cluster().value()) continue;
     ServingMember& abilities = serving[member] =
         AbilitiesOf(status.recovering_partitions(), status.disk(), MetricsOf(status));
+    abilities.waiting = waits;
     for (const v1::PeerStatus& peer : status.peers()) {
-      if (!peer.connected()) abilities.unreached.insert(MemberId(peer.member()));
+      if (!Reaches(peer.connected(), peer.liveness())) abilities.unreached.insert(MemberId(peer.member()));
     }
   }
   return HealthOf(ring, serving, answering);
@@ -284,6 +286,9 @@ absl::StatusOr<std::string> ConsoleData::ClusterJson(const ConsoleCaller& caller
   cluster.set_summary(TextOf(health));
   cluster.set_serving(static_cast<uint32_t>(health.serving));
   cluster.set_may_fail(static_cast<uint32_t>(health.may_fail));
+  for (const std::string& side : TextsOfSides(health)) {
+    AddProblems("", {{"links are broken: " + side, "henge doctor"}}, &cluster);
+  }
   ProblemsToProto(state, look.members, &cluster);
   for (const Bucket& bucket : state.buckets) BucketToProto(bucket, cluster.add_buckets());
   LargestTabletsToProto(*ring, look.members, &cluster);

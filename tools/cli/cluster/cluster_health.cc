@@ -8,9 +8,10 @@
 namespace henge::cli {
 namespace {
 
-bool Serves(const MemberAnswer& answer, const Ring& ring) {
+bool ServesOrWaits(const MemberAnswer& answer, const Ring& ring) {
   return answer.status.ok() && answer.status->cluster == ring.cluster().value() &&
-         (answer.status->state == "serving" || answer.status->state == "recovering");
+         (answer.status->state == "serving" || answer.status->state == "recovering" ||
+          answer.status->state == "waiting");
 }
 
 uint64_t RecordsOf(const NodeStatus& status) {
@@ -24,12 +25,13 @@ uint64_t RecordsOf(const NodeStatus& status) {
 ClusterHealth HealthOf(const Ring& ring, const std::vector<MemberAnswer>& answers) {
   std::map<MemberId, ServingMember> serving;
   for (const MemberAnswer& answer : answers) {
-    if (!Serves(answer, ring)) continue;
+    if (!ServesOrWaits(answer, ring)) continue;
     const NodeStatus& status = *answer.status;
     ServingMember& abilities = serving[answer.member->id] =
         AbilitiesOf(status.recovering_partitions, status.disk, MetricsOf(status));
+    abilities.waiting = status.state == "waiting";
     for (const PeerView& peer : status.peers) {
-      if (!peer.connected) abilities.unreached.insert(MemberId(peer.member));
+      if (!Reaches(peer.connected, peer.liveness)) abilities.unreached.insert(MemberId(peer.member));
     }
   }
   const auto answering =

@@ -156,6 +156,7 @@ void PrintForPeople(Context& context, const Ring& ring, const std::vector<Member
     const std::string peers = PeersText(ring.state(), *answer.status, all_peers);
     if (!peers.empty()) context.out() << name << " sees " << peers << '\n';
   }
+  for (const std::string& side : TextsOfSides(health)) context.out() << side << '\n';
   context.out() << Summary(health) << '\n';
 }
 
@@ -276,6 +277,20 @@ std::vector<std::string> ProblemLines(const ClusterState& state, const std::vect
   return lines;
 }
 
+Json SidesJson(const ClusterHealth& health) {
+  Json sides = Json::array();
+  for (const ClusterSide& side : health.sides) {
+    sides.push_back({{"members", side.members},
+                     {"cannot_reach", side.unreached},
+                     {"serving", side.serving},
+                     {"quorum", side.whole()},
+                     {"partitions_unreadable", side.unreadable},
+                     {"partitions_unwritable", side.unwritable},
+                     {"buckets_without_quorum", side.without_quorum}});
+  }
+  return sides;
+}
+
 void PrintJson(Context& context, const Ring& ring, const std::vector<MemberAnswer>& answers,
                const ClusterHealth& health, const std::optional<SitesView>& sites) {
   Json json = {{"cluster", Hex(ring.cluster().value())},
@@ -291,7 +306,9 @@ void PrintJson(Context& context, const Ring& ring, const std::vector<MemberAnswe
                {"problems", ProblemLines(ring.state(), answers)},
                {"partitions_unreadable", health.unreadable},
                {"partitions_unwritable", health.unwritable},
-               {"buckets_without_quorum", health.without_quorum}};
+               {"buckets_without_quorum", health.without_quorum},
+               {"network_partitioned", health.partitioned},
+               {"sides", SidesJson(health)}};
   json["keys"] = Json::array();
   for (const ClusterKeys& keys : CountKeys(ring.state(), answers)) {
     json["keys"].push_back(
@@ -366,7 +383,8 @@ ExitCode Status(Context& context, bool all_peers) {
 void DeclareStatusCommand(CLI::App& app, Action& chosen) {
   CLI::App* command = app.add_subcommand("status", "Show each node and bucket, and whether the cluster has its quorum");
   command->footer(
-      "Exit status: 0 if all keys can be read and written, also while a member is away; 4 if some can't.\n"
+      "Exit status: 0 if all keys can be read and written, also while a member is away; 4 if some can't,\n"
+      "even if only through some of the members that serve.\n"
       "KEYS counts keys with a value, each once. KEYS HELD counts those that one node holds. RECORDS KEPT also counts\n"
       "deleted and expired keys. '~' stands before an estimate.");
   auto all_peers = std::make_shared<bool>(false);

@@ -70,7 +70,7 @@ void CheckReach(const ExaminedCluster& cluster, const Remedy& remedy, std::vecto
 
 std::string FixOfService(const std::string& state, const std::string& name) {
   if (state == "second") return "stop one of the two processes of this member, and delete the copy of its data";
-  if (state == "waiting") return "start the members that don't answer";
+  if (state == "waiting") return "start the members that don't answer, or mend the links to them";
   if (state == "stalled") {
     return absl::StrCat("on ", name,
                         ": journalctl -k -n 50; thaw the disk if it is frozen (fsfreeze -u), or replace it");

@@ -85,7 +85,8 @@ TEST(MarginTest, ABrokenLinkTakesTheMarginButNoQuorum) {
 TEST(MarginTest, AKeyHasNoQuorumIfNoMemberReachesOne) {
   const ClusterState state = InZones({"", "", ""});
   std::map<MemberId, ServingMember> serving = {{MemberId(1), {.unreached = {MemberId(2)}}}, {MemberId(2), {}}};
-  EXPECT_TRUE(HealthWith(state, serving).whole());
+  EXPECT_TRUE(HealthWith(state, serving).has_quorum());
+  EXPECT_FALSE(HealthWith(state, serving).whole()) << "the clients of n1 get errors";
   serving[MemberId(2)].unreached = {MemberId(1)};
   EXPECT_EQ(HealthWith(state, serving).unreadable, kPartitionCount);
 }

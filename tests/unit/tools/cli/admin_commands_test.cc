@@ -174,6 +174,23 @@ TEST_F(AdminCommandsTest, AMemberThatHasLeftAndStoppedIsForgottenSoon) {
                                          Not(HasSubstr("unreachable"))));
 }
 
+TEST_F(AdminCommandsTest, StatusSaysWhoCanNotReachWhom) {
+  statuses_[0].set_state("waiting");
+  statuses_[0].mutable_peers(1)->set_connected(false);
+  for (size_t i = 0; i < 3; ++i) {
+    statuses_[i].mutable_peers(0)->set_liveness("dead");
+    cluster_.node(i).SetStatus(statuses_[i]);
+  }
+  EXPECT_THAT(Run({"status"}).out,
+              HasSubstr("n1 can't reach n2, n3. Through it, no key can be read or written\n"
+                        "n2, n3 can't reach n1. Through them, all keys can be read and written\n"
+                        "2 of 3 members serve. The network is partitioned. Only n2, n3 can read and write all keys\n"));
+  json document = json::parse(Run({"status", "-o", "json"}).out);
+  EXPECT_EQ(document["network_partitioned"], true);
+  EXPECT_EQ(document["sides"][0]["cannot_reach"], json({"n2", "n3"}));
+  EXPECT_EQ(document["sides"][0]["quorum"], false);
+}
+
 TEST_F(AdminCommandsTest, EachNodeSaysWhomItHoldsAlive) {
   statuses_[0].mutable_peers(0)->set_liveness("alive");
   statuses_[0].mutable_peers(1)->set_liveness("dead");
