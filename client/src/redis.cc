@@ -98,7 +98,7 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
     }
     request_.set_retry(round_.may_have_run());
     const SteadyDuration time = deadline_ - now + (adds_waits_ ? round_.wait : SteadyDuration{});
-    const auto budget = std::chrono::ceil<std::chrono::microseconds>(sdk::ServerBudget(time));
+    const auto budget = std::chrono::ceil<std::chrono::microseconds>(sdk::ServerBudget(node->TimeAtNode(time)));
     request_.set_budget_us(static_cast<uint64_t>(budget.count()));
     ++round_.open;
     StartExecute(
@@ -107,6 +107,7 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
           if (round == self->round_.number) self->OnEnded(node, std::move(status), reply);
         });
     round_.asked_at = now;
+    round_.time_for_answer = node->TimeForAnswer();
     if (round_.wait == SteadyDuration{}) AskAnotherIfSilent(*engine, node, now);
   }
 
@@ -123,6 +124,7 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
     SteadyDuration wait = {};    // of a blocking command
     SteadyDuration waited = {};  // by which it has moved the deadline
     SteadyTime asked_at = {};
+    SteadyDuration time_for_answer = {};  // of the node that was asked last
 
     bool may_have_run() const { return open > 0 || !lost.ok(); }
   };
@@ -213,8 +215,9 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
     AttemptFailure failure{.code = status.code(), .cause = cause, .did_nothing = true};
     if (absl::IsResourceExhausted(status)) failure.retry_after = kExecuteBusyPause;
     const SteadyTime now = SteadyClock::now();
+    const SteadyDuration left = deadline_ - now - round_.time_for_answer;
     const sdk::RetryVerdict verdict =
-        sdk::DecideRetry(engine.options().retry, failure, round_.attempts, deadline_ - now, engine.random().Next());
+        sdk::DecideRetry(engine.options().retry, failure, round_.attempts, left, engine.random().Next());
     if (!verdict.retry) return Fail(std::move(status));
     engine.loop().RunAt(now + verdict.delay, [self = shared_from_this()] { self->Ask(); });
   }

@@ -78,7 +78,8 @@ class Client::Impl::PageRun : public std::enable_shared_from_this<PageRun> {
     const SteadyDuration time = has_other ? std::min(left, Patience(impl->engine().options().retry)) : left;
     cut_short_ = time < left;
     request_.set_asks_others(has_other);
-    const auto budget = std::chrono::duration_cast<std::chrono::microseconds>(sdk::ServerBudget(time)).count();
+    const auto budget =
+        std::chrono::duration_cast<std::chrono::microseconds>(sdk::ServerBudget(node_->TimeAtNode(time))).count();
     request_.set_budget_us(static_cast<uint64_t>(std::max<int64_t>(budget, 1)));
     // On the loop of the connection, which learns from the answer.
     sdk::UnaryCall<v1::ScanPageReply>::Run(
@@ -121,8 +122,9 @@ class Client::Impl::PageRun : public std::enable_shared_from_this<PageRun> {
       failure.cause = sdk::AttemptFailure::Cause::kLate;
       ++moves_;
     }
+    const SteadyDuration left = deadline_ - now - node_->TimeForAnswer();
     const sdk::RetryVerdict verdict =
-        sdk::DecideRetry(engine.options().retry, failure, attempts_, deadline_ - now, engine.random().Next());
+        sdk::DecideRetry(engine.options().retry, failure, attempts_, left, engine.random().Next());
     if (!verdict.retry) return done_(node_->Explain(std::move(status)));
     engine.loop().RunAt(now + verdict.delay, [self = shared_from_this()] { self->Ask(); });
   }

@@ -65,7 +65,8 @@ struct Call {
   // The connections of this round of attempts, only for comparison: the next attempt prefers others.
   std::array<const void*, 4> tried{};
   const void* tried_last = nullptr;
-  Lane* lane = nullptr;  // of its connection: where it waits or is in flight
+  SteadyDuration time_for_answer{0};  // Connection::TimeForAnswer() of the last attempt
+  Lane* lane = nullptr;               // of its connection: where it waits or is in flight
 
   ReadDone read_done;    // of a read
   WriteDone write_done;  // of a mutation

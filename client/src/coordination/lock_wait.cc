@@ -68,7 +68,7 @@ absl::StatusOr<LockGrant> LockWait::Ask(SteadyTime wait_until) {
   call_.asks_others = view->HasOther(*node);
   call_.deadline = now + wait + kLockAnswerTime;
   v1::Request request;
-  FillRequest(call_, now, &request);
+  FillRequest(call_, now + node->round_trip(), &request);
   request.set_wait(wait > SteadyDuration::zero());
   // The node waits for nearly all of the budget, if that ends first.
   if (request.wait() && now + wait >= wait_until) {

@@ -27,7 +27,7 @@ constexpr size_t kSpareFrames = 2;
 // wait for the first node that is back.
 constexpr SteadyDuration kReconnectLookMax = std::chrono::milliseconds(200);
 constexpr SteadyDuration kAvoidance = std::chrono::milliseconds(100);
-// A struck node gets one trial call per interval, which waits this long for an answer.
+// A struck node gets one trial call per interval, which waits this long for an answer, besides the round trip.
 constexpr SteadyDuration kTrialInterval = std::chrono::milliseconds(1000);
 constexpr SteadyDuration kTrialPatience = std::chrono::milliseconds(100);
 // This many failures in a row, without a success, strike a node. A single call may fail because of its own key.
@@ -36,6 +36,14 @@ constexpr int kFailuresToStrike = 3;
 constexpr SteadyDuration kWaitingLook = std::chrono::milliseconds(20);
 // How late the answer to a call that has expired may come before the node counts as gone.
 constexpr SteadyDuration kLateAnswerTime = std::chrono::milliseconds(200);
+// Answers that take longer are late because of the node's work, not its distance.
+constexpr SteadyDuration kRoundTripMax = std::chrono::milliseconds(500);
+
+// A refusal may come at once from a slow node, and a failure late from a quick one.
+bool WasServed(const v1::Reply& reply) {
+  const bool is_absent = reply.code() == static_cast<uint32_t>(absl::StatusCode::kNotFound);
+  return reply.code() == 0 || (is_absent && reply.outcome() != v1::OUTCOME_NOT_APPLIED);
+}
 
 }  // namespace
 
@@ -118,7 +126,7 @@ SteadyDuration Connection::Patience(const Call& call) const {
   // A node that waits for other sites is not slow, and another one would have to wait for them, too.
   if (patience_ == SteadyDuration::max() || call.sites > 0) return SteadyDuration::max();
   const SteadyDuration first =
-      struck_.load(std::memory_order_relaxed) ? std::min(patience_, kTrialPatience) : patience_;
+      struck_.load(std::memory_order_relaxed) ? std::min(patience_, kTrialPatience + round_trip()) : patience_;
   return BackoffAfter(call.moves, first, kPatienceDoublingsMax);
 }
 
@@ -152,6 +160,19 @@ void Connection::NoteSilence(SteadyTime now) {
   if (Useless(now, patience_)) Strike(now);
 }
 
+RecentLatency* Connection::LatencyOf(const Call& call) {
+  // Conditional writes at two owners would compete for the key's lease. Locks and other sites make a quick node wait.
+  if (call.if_unchanged || call.sites > 0 || IsLockOp(call.op)) return nullptr;
+  return call.is_mutation() ? &write_latency_ : &read_latency_;
+}
+
+SteadyDuration Connection::round_trip() const {
+  const auto [less, more] = std::minmax({read_latency_.latency(), write_latency_.latency()});
+  const SteadyDuration known = less > SteadyDuration::zero() ? less : more;
+  return std::min(known > SteadyDuration::zero() ? known : greeting_took_.load(std::memory_order_relaxed),
+                  kRoundTripMax);
+}
+
 bool Connection::Send(CallPtr& call, SteadyTime now, When when) {
   SteadyTime due;
   bool sweep_sooner = false;
@@ -178,7 +199,8 @@ SteadyTime Connection::Transmit(CallPtr call, SteadyTime now) {
   const SteadyDuration patience = Patience(*call);
   const SteadyTime due = call->deadline - now > patience ? now + patience : call->deadline;
   v1::Request* request = AddRequest(call->bytes() + call->bucket.size() + kRequestOverheadBytes);
-  FillRequest(*call, now, request);
+  call->time_for_answer = TimeForAnswer();
+  FillRequest(*call, call->deadline - TimeAtNode(call->deadline - now), request);
   if (call->is_mutation()) {
     const std::optional<MonotonicTime> until = node_clock_.At(MonotonicTime(due.time_since_epoch()));
     if (until.has_value()) request->set_valid_until_us(TimeToWire(*until));
@@ -259,6 +281,9 @@ void Connection::Retire(std::unique_ptr<Frame> frame) {
 
 void Connection::OnReady(Session& session) {
   const MonotonicTime now(SteadyClock::now().time_since_epoch());
+  greeting_took_.store(session.round_trip(), std::memory_order_relaxed);
+  read_latency_.Forget();
+  write_latency_.Forget();
   {
     std::lock_guard lock(mutex_);
     if (closed_) return;
@@ -300,7 +325,10 @@ void Connection::OnFrame(Session&, v1::ServerFrame& frame) {
   }
   for (int i = 0; i < frame.replies_size(); ++i) {
     // Null if the call's deadline came first.
-    if (taken_[i] != nullptr) sink_.OnReply(std::move(taken_[i]), *this, *frame.mutable_replies(i));
+    if (taken_[i] == nullptr) continue;
+    RecentLatency* const latency = WasServed(frame.replies(i)) ? LatencyOf(*taken_[i]) : nullptr;
+    if (latency != nullptr) latency->NoteAnswer(heard_at_ - taken_[i]->since, heard_at_);
+    sink_.OnReply(std::move(taken_[i]), *this, *frame.mutable_replies(i));
   }
   taken_.clear();
   if (frame.state_version() != 0) sink_.OnStateVersion(frame.state_version());
@@ -373,7 +401,7 @@ SteadyTime Connection::Sweep(SteadyTime now) {
     if (lanes_.AnyWaits()) sweep_at_ = std::min(sweep_at_, now + kWaitingLook);
     const bool expired = std::any_of(due.begin(), due.end(), [now](const CallPtr& c) { return c->deadline <= now; });
     // A node that has sent nothing since these calls counts as gone: its other calls are retried elsewhere.
-    if (expired && heard_at_ < oldest_sent) give_up_at_ = std::min(give_up_at_, now + kLateAnswerTime);
+    if (expired && heard_at_ < oldest_sent) give_up_at_ = std::min(give_up_at_, now + kLateAnswerTime + round_trip());
     if (give_up_at_ <= now) {
       give_up_at_ = SteadyTime::max();
       if (session_ != nullptr) session_->Cancel();

@@ -5,6 +5,7 @@
 // room wait here (Lanes). No call completes under the lock.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <deque>
 #include <memory>
@@ -18,6 +19,7 @@
 #include "client/src/calls/random_ids.h"
 #include "client/src/transport/channel.h"
 #include "client/src/transport/io_loop.h"
+#include "client/src/transport/recent_latency.h"
 #include "client/src/transport/session.h"
 #include "client/src/transport/tls_advice.h"
 #include "core/base/remote_clock.h"
@@ -97,6 +99,15 @@ class Connection final : public SessionOwner,
   void NoteAnswer(SteadyTime now);
   void NoteSilence(SteadyTime now);
 
+  // That of calls like `call` at this node. Null if the call keeps to its first owner, however slow that is (P61).
+  RecentLatency* LatencyOf(const Call& call);
+  // The time that the node's quickest answers have lately taken, or else its greeting.
+  SteadyDuration round_trip() const;
+  // How much of `time` the node has for a call, without the ways there and back. At least half of it.
+  SteadyDuration TimeAtNode(SteadyDuration time) const { return time - std::min(round_trip(), time / 2); }
+  // With less time, the answer of a node that uses all of its part comes too late.
+  SteadyDuration TimeForAnswer() const { return 2 * round_trip(); }
+
   enum class When { kNow, kWithFlush };
   // Moves `call` into the next frame and returns true. If the connection isn't ready, leaves `call` alone and returns
   // false. With kWithFlush the caller must call Flush() afterwards, once for several calls. On the loop's thread, the
@@ -158,6 +169,9 @@ class Connection final : public SessionOwner,
   std::atomic<bool> tried_{false};
   std::atomic<bool> struck_{false};
   std::atomic<SteadyTime::rep> avoid_until_{SteadyTime::min().time_since_epoch().count()};
+  std::atomic<SteadyDuration> greeting_took_{SteadyDuration::zero()};
+  RecentLatency read_latency_;
+  RecentLatency write_latency_;
 
   // On the loop's thread only.
   int failures_ = 0;    // connections that have ended since the node's last answer

@@ -281,7 +281,10 @@ void Dispatcher::OnExpired(CallPtr call, Connection& from) {
   std::string what = absl::StrCat("no answer from ", AbslText(from.address()), " before the deadline");
   // A node waits for missing owners until shortly before the deadline. On a busy machine its report comes too late.
   const std::vector<std::string> missing = topology_->view()->OwnersNotConnected(*call);
-  if (!missing.empty()) {
+  if (call->deadline - call->since < call->time_for_answer) {
+    what = absl::StrCat("too little time was left for ", AbslText(from.address()), ", whose answers take ",
+                        std::chrono::ceil<Millis>(from.round_trip()).count(), " ms: give the call a longer timeout");
+  } else if (!missing.empty()) {
     absl::StrAppend(&what, ". It may have waited for ", absl::StrJoin(missing, " and "),
                     ", to which this client has no connection");
   }
@@ -303,7 +306,9 @@ void Dispatcher::OnUnsent(CallPtr call, Connection& from) {
 
 void Dispatcher::RetryOrEnd(IoLoop& loop, CallPtr call, const AttemptFailure& failure, absl::Status status) {
   if (closed_.load()) return EndSoon(loop, std::move(call), Cancelled());
-  const SteadyDuration left = call->deadline - SteadyClock::now();
+  // An attempt whose answer can't come back in time would only hide this error.
+  SteadyDuration left = call->deadline - SteadyClock::now();
+  if (failure.cause == AttemptFailure::Cause::kAnswered) left -= call->time_for_answer;
   const RetryVerdict verdict = DecideRetry(options_.retry, failure, call->attempts, left, random_.Next());
   if (!verdict.retry) return EndSoon(loop, std::move(call), std::move(status));
   call->last_error = std::move(status);
@@ -321,7 +326,9 @@ void Dispatcher::RetryLater(IoLoop& loop, CallPtr call, SteadyDuration delay, in
       return Again(loop, std::move(call));
     }
     const SteadyDuration pause = kQuotaPause / 2 + SteadyDuration(random_.Next() % kQuotaPause.count());
-    if (now + pause + kAttemptTimeMin < call->deadline) return RetryLater(loop, std::move(call), pause, cost);
+    if (now + pause + call->time_for_answer + kAttemptTimeMin < call->deadline) {
+      return RetryLater(loop, std::move(call), pause, cost);
+    }
     absl::Status status = call->last_error;
     End(std::move(call), std::move(status));
   });

@@ -57,10 +57,31 @@ Connection* RingView::Find(PartitionId partition, absl::FunctionRef<bool(Connect
   return nullptr;
 }
 
+Connection* RingView::PreferQuick(Connection* first, const Call& call, PartitionId partition, SteadyTime now) const {
+  RecentLatency* const latency = first->LatencyOf(call);
+  // A node that doesn't serve has admitted this call as its trial.
+  if (latency == nullptr || latency->IsQuick() || ring_ == nullptr || !first->Serves(now)) return first;
+  Connection* best = first;
+  const auto compare = [&](Connection* other) {
+    const bool is_fit = other->Serves(now) && !WasTried(call, other);
+    if (is_fit && best->LatencyOf(call)->IsMuchSlowerThan(*other->LatencyOf(call), now)) best = other;
+  };
+  bool has_all_owners = true;
+  for (MemberId owner : ring_->Owners(partition)) {
+    Connection* const connection = FindMember(owner);
+    has_all_owners = has_all_owners && connection != nullptr;
+    if (connection != nullptr) compare(connection);
+  }
+  // With endpoints_only, another endpoint may forward the call to an owner that this client can't ask.
+  for (size_t i = 0; i < all_.size() && !has_all_owners; ++i)
+    compare(all_[(partition.value() + i) % all_.size()].get());
+  return best == first || latency->TakeTrial(now) ? first : best;
+}
+
 Connection* RingView::Choose(Call& call, SteadyTime now) const {
   const PartitionId partition = PartitionOfCall(call);
   const auto fresh = [&](Connection* connection) { return IsFresh(call, connection, now); };
-  if (Connection* connection = Find(partition, fresh)) return connection;
+  if (Connection* connection = Find(partition, fresh)) return PreferQuick(connection, call, partition, now);
   if (call.tried_last != nullptr) {
     call.tried.fill(call.tried_last);
     if (Connection* connection = Find(partition, fresh)) return connection;

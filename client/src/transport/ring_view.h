@@ -18,8 +18,8 @@ class RingView {
   RingView(RingPtr ring, std::vector<std::shared_ptr<Connection>> all);
 
   // Chooses the node for a call: the first owner of its key that is connected, takes calls and wasn't tried; else any
-  // such node. If there is none, a new round begins, in which only the last node counts as tried. At last it is any
-  // connected node. Null if no node is connected.
+  // such node. A much quicker one goes before it (P61). If there is none, a new round begins, in which only the last
+  // node counts as tried. At last it is any connected node. Null if no node is connected.
   Connection* Choose(Call& call, SteadyTime now) const;
   // The first node for which `fits` is true: owners first, in preference order. Null if there is none.
   Connection* Find(PartitionId partition, absl::FunctionRef<bool(Connection*)> fits) const;
@@ -34,6 +34,8 @@ class RingView {
 
  private:
   Connection* FindMember(MemberId member) const;
+  // `first`, or a node that has lately been much quicker with such calls.
+  Connection* PreferQuick(Connection* first, const Call& call, PartitionId partition, SteadyTime now) const;
   PartitionId PartitionOfCall(const Call& call) const;
 
   const RingPtr ring_;

@@ -44,6 +44,7 @@ void Session::OnStarted(bool ok) {
     connect_alarm_.Cancel();
     return Finish();
   }
+  started_at_ = SteadyClock::now();
   Hold();
   stream_->ReadInitialMetadata(static_cast<IoTag*>(&greeted_));
 }
@@ -56,6 +57,7 @@ void Session::OnGreeted(bool) {
     return Finish();
   }
   connected_ = true;
+  round_trip_ = SteadyClock::now() - started_at_;
   TakeTime();
   Hold();
   Read();

@@ -45,6 +45,8 @@ class Session {
 
   // From OnReady on: the node's running clock as the stream began (v1::ServerFrame.time_us), or 0 if it didn't say.
   uint64_t node_time_us() const { return node_time_us_; }
+  // From OnReady on: how long the node's greeting took.
+  SteadyDuration round_trip() const { return round_trip_; }
 
   // Keeps the session alive for a Write that follows. Call it under the owner's lock.
   void HoldForWrite() { Hold(); }
@@ -101,6 +103,8 @@ class Session {
   const std::string cluster_;
   std::string foreign_cluster_;
   uint64_t node_time_us_ = 0;
+  SteadyTime started_at_;  // when the stream was open, after any dialling
+  SteadyDuration round_trip_{0};
   absl::Status refusal_;  // why the client ended the stream, if it did
   grpc::ClientContext context_;
   std::unique_ptr<grpc::ClientAsyncReaderWriter<v1::ClientFrame, v1::ServerFrame>> stream_;

@@ -5,6 +5,7 @@ import os
 import queue
 import random
 import threading
+import zlib
 from collections.abc import Sequence
 from dataclasses import dataclass
 from time import monotonic
@@ -12,6 +13,7 @@ from time import monotonic
 from ._bounds import InFlight, RetryQuota
 from ._channel import Dialer
 from ._errors import TRANSIENT, Closed, Code, Forked, WrongCluster, refusal
+from ._latency import RecentLatency
 from ._link import Link
 from ._node import TRIAL_INTERVAL_S, Node
 from ._process import fit_to_green_threads, forks
@@ -20,6 +22,7 @@ from ._retry import Cause, Failure
 from ._ring import Ring
 from ._steps import Steps, run, sleep
 from .v1 import admin_pb2
+from .v1 import client_pb2 as pb
 
 SETTLE_S = 0.25  # for the other nodes, once the first is connected
 CONNECT_POLL_S = 0.005
@@ -157,32 +160,67 @@ class Cluster:
         for address in before.keys() - self._nodes.keys():
             before[address].close()
 
-    def choose(self, owners: Sequence[Member], tried: list[str]) -> tuple[Node, Link] | None:
-        """The first healthy owner that the call has not tried, or else the next best node. It is added to `tried`."""
+    def choose(self, owners: Sequence[Member], tried: list[str],
+               request: pb.Request | None = None) -> tuple[Node, Link] | None:
+        """The first healthy owner that the call has not tried, or else the next best node. It is added to `tried`.
+
+        For a `request`, a node that has lately been much quicker goes before it (P61).
+        """
         nodes, now = self._nodes, monotonic()
         best = nodes.get(owners[0].address) if owners and not tried else None
         link = best.link if best else None
-        if not best or not link or best.health.avoid_until > now:
-            places = {owner.address: place for place, owner in enumerate(owners)}
-            turns = {address: turn for turn, address in enumerate(tried)}
-
-            def rank(choice: tuple[Node, Link]) -> tuple[float, ...]:
-                address, health = choice[0].address, choice[0].health
-                return (tried[-1:] == [address], health.avoid_until > now, turns.get(address, -1),
-                        places.get(address, len(owners) + self.random.random()))
-
-            ready = [(node, link) for node in nodes.values() if (link := node.link)]
-            if not ready:
-                return None
-            best, link = min(ready, key=rank)
-        if best.health.suspect:
-            best.health.avoid_until = now + TRIAL_INTERVAL_S
-        tried.append(best.address)
+        choice = (best, link) if best and link and best.health.avoid_until <= now else None
+        if not (choice := choice or self._next_best(owners, tried, request, now)):
+            return None
+        health = choice[0].health
+        if health.suspect:
+            health.avoid_until = now + TRIAL_INTERVAL_S
+        elif request and (latency := health.latency_of(request)) and not latency.is_quick():
+            quicker = self._quicker_than(latency, owners, tried, request, now)
+            if quicker and not latency.take_trial(now):
+                choice = quicker
+        tried.append(choice[0].address)
         del tried[:-len(nodes)]
-        return best, link
+        return choice
+
+    def _next_best(self, owners: Sequence[Member], tried: list[str], request: pb.Request | None,
+                   now: float) -> tuple[Node, Link] | None:
+        nodes = self._nodes
+        places = {owner.address: place for place, owner in enumerate(owners)}
+        turns = {address: turn for turn, address in enumerate(tried)}
+        # An endpoint may be an owner under another name, so the conditional writes of a key keep to one here, too.
+        first = zlib.crc32(request.key) if request and request.if_unchanged else self.random.getrandbits(32)
+        for place, address in enumerate(sorted(nodes)):
+            places.setdefault(address, len(owners) + (first + place) % len(nodes))
+
+        def rank(choice: tuple[Node, Link]) -> tuple[float, ...]:
+            address, health = choice[0].address, choice[0].health
+            return tried[-1:] == [address], health.avoid_until > now, turns.get(address, -1), places[address]
+
+        return min(((node, link) for node in nodes.values() if (link := node.link)), key=rank, default=None)
+
+    def _quicker_than(self, latency: RecentLatency, owners: Sequence[Member], tried: list[str], request: pb.Request,
+                      now: float) -> tuple[Node, Link] | None:
+        nodes, quicker = self._nodes, None
+        others = [node for owner in owners if (node := nodes.get(owner.address))]
+        if len(others) < len(owners):
+            # With endpoints_only, another endpoint may forward the call to an owner that this client can't ask.
+            others += self.random.sample(list(nodes.values()), len(nodes))
+        for node in others:
+            health, link = node.health, node.link
+            if not link or health.suspect or health.avoid_until > now or node.address in tried:
+                continue
+            if (its := health.latency_of(request)) and latency.is_much_slower_than(its, now):
+                latency, quicker = its, (node, link)
+        return quicker
 
     def has_other(self, than: Node) -> bool:
         return any(node.link and node is not than for node in self._nodes.values())
+
+    def not_connected(self, members: Sequence[Member]) -> list[str]:
+        """The names of those whose connection is down."""
+        nodes = self._nodes
+        return [member.name for member in members if (node := nodes.get(member.address)) and not node.link]
 
     def why_none(self) -> Failure:
         if self.closed:

@@ -158,7 +158,8 @@ class _Round:
             choice = self._cluster.choose(self._owners, self._attempts.tried)
             if not choice or not choice[0].health.suspect or choice[0] in probed:
                 return choice
-            answer = yield from choice[1].ask("Kv/Execute", pb.ExecuteRequest(), pb.ExecuteReply, PROBE_S)
+            time = PROBE_S + choice[0].health.round_trip()
+            answer = yield from choice[1].ask("Kv/Execute", pb.ExecuteRequest(), pb.ExecuteReply, time)
             if not isinstance(answer, Failure):
                 choice[0].health.note_served()
                 return choice
@@ -166,7 +167,8 @@ class _Round:
 
     def _send(self, node: Node, link: Link) -> None:
         time = self._attempts.deadline - monotonic() + self._wait
-        self._request.retry, self._request.budget_us = bool(self._open or self._lost), budget_us(time)
+        self._attempts.round_trip = round_trip = node.health.round_trip()
+        self._request.retry, self._request.budget_us = bool(self._open or self._lost), budget_us(time, round_trip)
         self._open[self._calls.enter_context(link.begin("Kv/Execute", self._request, pb.ExecuteReply, time))] = node
 
     def _collect(self) -> Steps[pb.ExecuteReply | Failure | None]:

@@ -46,6 +46,7 @@ class Link:
         self._waiting: dict[int, Slot[pb.Reply | Failure]] = {}
         self._ended = False
         self._clock = (float("-inf"), 0.0)  # the lead of the node's clock, and when that was heard
+        self.greeting_took = 0.0
         self._starting = threading.Lock()  # gRPC can't start a call while its channel closes
         self._closed = False
         self._tasks: queue.SimpleQueue[Callable[[], object] | None] = queue.SimpleQueue()
@@ -179,7 +180,9 @@ class Link:
                     return self._gone
                 stub: Any = self._channel.stream_stream("/henge.v1.Kv/Session", None, pb.ServerFrame.FromString)
                 stream = stub(self._frames(), metadata=self._metadata)
+            opened = monotonic()
             greeting = dict(stream.initial_metadata() or ())
+            self.greeting_took = monotonic() - opened
             if greeting.get("henge-cluster") == cluster:
                 self._hear(int(greeting["henge-time-us"]))
                 on_ready()

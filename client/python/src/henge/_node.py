@@ -7,25 +7,43 @@ from time import monotonic
 
 from ._channel import Dialer
 from ._errors import Code
+from ._latency import RecentLatency
 from ._link import Link
 from ._retry import Cause, Failure
 from ._steps import Steps, run
 from .v1 import admin_pb2
+from .v1 import client_pb2 as pb
 
 RECONNECT_FIRST_S, RECONNECT_MAX_S = 0.05, 1.0
 AVOID_S = 0.1
 TRIAL_INTERVAL_S = 1.0
 FAILURES_TO_SUSPECT = 3
+ROUND_TRIP_MAX_S = 0.5  # answers that take longer are late because of the node's work, not its distance
 
 
 class Health:
     """Threads share it without a lock: a lost update only sends a call to another node."""
 
-    def __init__(self) -> None:
+    def __init__(self, greeting_took: float = 0) -> None:
         self.served_at = float("-inf")
         self.avoid_until = 0.0
         self.suspect = False  # it gets one trial call in each interval
+        self.reads, self.writes = RecentLatency(), RecentLatency()
+        self._greeting_took = greeting_took
         self._failures = 0
+
+    def latency_of(self, request: pb.Request) -> RecentLatency | None:
+        """None if the request keeps to its first owner, however slow that is (P61)."""
+        if request.op == pb.OP_GET:
+            return self.reads
+        # Conditional writes at two owners would compete for the key's lease. Locks and other sites make a node wait.
+        keeps = request.if_unchanged or request.sites or request.op in (pb.OP_LOCK, pb.OP_RENEW, pb.OP_UNLOCK)
+        return None if keeps else self.writes
+
+    def round_trip(self) -> float:
+        """The time that the node's quickest answers have lately taken, or else its greeting."""
+        reads, writes = self.reads.latency, self.writes.latency
+        return min(min(reads, writes) or reads or writes or self._greeting_took, ROUND_TRIP_MAX_S)
 
     def note_served(self) -> None:
         self.served_at, self._failures = monotonic(), 0
@@ -95,7 +113,8 @@ class Node:
 
     def _serve(self, link: Link) -> Failure:
         def on_ready() -> None:
-            self.health, self.link, self.failure, self._pause = Health(), link, None, RECONNECT_FIRST_S
+            self.health = Health(link.greeting_took)
+            self.link, self.failure, self._pause = link, None, RECONNECT_FIRST_S
 
         cluster = run(self.fetch_ring(link, self._connect_timeout))
         if isinstance(cluster, Failure):

@@ -1,6 +1,7 @@
 """One request for one key, through all its attempts."""
 
 import dataclasses
+import math
 from time import monotonic
 from typing import Any
 
@@ -13,7 +14,7 @@ from ._scope import Scope
 from ._steps import Steps
 from .v1 import client_pb2 as pb
 
-TRIAL_S = 0.1  # for the answer of a suspect node
+TRIAL_S = 0.1  # for the answer of a suspect node, besides the round trip
 
 
 def read_of(key: bytes, reply: pb.Reply) -> Read:
@@ -61,7 +62,7 @@ class Request:
     def _attempt(self) -> Steps[pb.Reply]:
         cluster, attempts = self._scope.cluster, self.attempts
         while True:
-            choice = cluster.choose(cluster.ring.owners(self._scope.bucket, self._key), attempts.tried)
+            choice = cluster.choose(cluster.ring.owners(self._scope.bucket, self._key), attempts.tried, self.message)
             answer = (yield from self._ask(*choice)) if choice else cluster.why_none()
             if not isinstance(answer, Failure):
                 attempts.succeed()
@@ -75,15 +76,16 @@ class Request:
         if now >= deadline:
             return Failure(Cause.UNSENT, Code.DEADLINE_EXCEEDED, "no time is left for the call: give a longer timeout")
         timeout = cluster.settings.failover_timeout
-        timeout = self.attempts.stretched(min(timeout, TRIAL_S) if node.health.suspect else timeout)
+        self.attempts.round_trip = round_trip = node.health.round_trip()
+        timeout = self.attempts.stretched(min(timeout, TRIAL_S + round_trip) if node.health.suspect else timeout)
         # A node that waits for other sites is not slow, and another one would have to wait for them, too.
         due = until = deadline if message.sites else min(now + timeout, deadline)
-        message.budget_us, message.asks_others = budget_us(deadline - now), cluster.has_other(node)
+        message.budget_us, message.asks_others = budget_us(deadline - now, round_trip), cluster.has_other(node)
         if self._writes:
             message.valid_until_us = max(int(link.node_time(due) * 1e6), 1)
             if self.attempts.doubt is not None:
                 message.retry, message.retry_age_us = True, int((due - self._begun) * 1e6) + 1
-        slot = link.send(self._frame)
+        slot, sent = link.send(self._frame), now
         try:
             while slot.value is None and now < until:
                 yield slot, until
@@ -94,13 +96,26 @@ class Request:
             link.forget(message.id)
         answer = slot.value
         if answer is None:
-            node.health.note_silence(timeout)
-            return Failure(Cause.SILENT, Code.DEADLINE_EXCEEDED, f"no answer from {node.address} in time")
+            return self._judge_silence(node, timeout, deadline - sent)
         if not isinstance(answer, Failure):
-            return self._judge(node, answer)
+            judged = self._judge(node, answer)
+            if judged is answer and (latency := node.health.latency_of(message)):
+                latency.note_answer((now := monotonic()) - sent, now)
+            return judged
         if answer.may_have_run and self._may_undo_later_writes():
             return dataclasses.replace(answer, valid_for=max(due - monotonic(), 0))
         return answer
+
+    def _judge_silence(self, node: Node, timeout: float, time: float) -> Failure:
+        """`time` was left when the request was sent."""
+        if time < 2 * (round_trip := self.attempts.round_trip):
+            return Failure(Cause.SILENT, Code.DEADLINE_EXCEEDED, f"too little time was left for {node.address}, whose "
+                           f"answers take {math.ceil(round_trip * 1000)} ms: give the call a longer timeout")
+        node.health.note_silence(timeout)
+        message, cluster = f"no answer from {node.address} in time", self._scope.cluster
+        if missing := cluster.not_connected(cluster.ring.owners(self._scope.bucket, self._key)):
+            message += f". It may have waited for {' and '.join(missing)}, to which this client has no connection"
+        return Failure(Cause.SILENT, Code.DEADLINE_EXCEEDED, message)
 
     def _may_undo_later_writes(self) -> bool:
         op, bucket = self.message.op, self._scope.known_bucket()

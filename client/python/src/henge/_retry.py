@@ -47,8 +47,9 @@ def refused(code: int, message: str) -> Failure:
     return Failure(Cause.REFUSED, code, message, BUSY_PAUSE_S if code == Code.RESOURCE_EXHAUSTED else 0)
 
 
-def budget_us(left: float) -> int:
-    """The node's part of the time. The rest is for the way back."""
+def budget_us(left: float, round_trip: float = 0) -> int:
+    """The node's part of the time. The rest is for the ways there and back."""
+    left -= min(round_trip, left / 2)
     return max(int((left - min(left / 10, RETURN_MAX_S)) * 1e6), 1)
 
 
@@ -73,6 +74,8 @@ class Attempts:
     tokens = 0  # that the last attempt has cost
     slow = 0  # attempts that took too long
     doubt: str | None = None  # why a write may have been applied
+    round_trip = 0.0  # to the node of the last attempt
+    _answer = ""  # of the last node that gave one
 
     def __init__(self, deadline: float, quota: RetryQuota) -> None:
         self.deadline, self._quota = deadline, quota
@@ -83,8 +86,13 @@ class Attempts:
 
     def retry(self, failure: Failure) -> Steps[None]:
         """Pauses before the next attempt, or raises the error of the call."""
+        deadline = self.deadline
+        if failure.cause in (Cause.REFUSED, Cause.FAILED):
+            # An attempt whose answer may come too late (see budget_us) would only hide this one.
+            deadline -= 2 * self.round_trip
+            self._answer = failure.message
         # The application may have seeded the common generator, in all its processes alike.
-        pause = pause_after(failure, self.count, self.deadline - monotonic(), random.SystemRandom().random())
+        pause = pause_after(failure, self.count, deadline - monotonic(), random.SystemRandom().random())
         if pause is None:
             raise self.error(failure)
         if pause > 0:
@@ -94,7 +102,7 @@ class Attempts:
         is_free = is_failover or not failure.may_have_run or failure.code == Code.RESOURCE_EXHAUSTED
         while not is_free and not self._quota.take(monotonic()):
             pause = QUOTA_PAUSE_S * (0.5 + random.SystemRandom().random())
-            if monotonic() + pause + ATTEMPT_MIN_S >= self.deadline:
+            if monotonic() + pause + ATTEMPT_MIN_S >= deadline:
                 raise self.error(failure)
             yield sleep(pause)
         self.tokens = 0 if is_free else RETRY_COST
@@ -105,7 +113,10 @@ class Attempts:
         self._quota.refund(1 + 2 * self.tokens)
 
     def error(self, failure: Failure) -> Error:
-        message = failure.message + (f" (tried {self.count} times)" if self.count > 1 else "")
+        message = failure.message
+        if failure.cause is Cause.SILENT and self._answer not in ("", self.doubt):
+            message += f"; before that: {self._answer}"
+        message += f" (tried {self.count} times)" if self.count > 1 else ""
         if self.doubt is None:
             return refusal(failure.code, message)
         before = "" if self.doubt == failure.message else f"{self.doubt}; then: "

@@ -37,7 +37,8 @@ class Scan:
         self._request.asks_others = cluster.has_other(node)
         if self._request.asks_others:  # the node returns what it has by then, so this loses no work
             time = min(time, attempts.stretched(2 * cluster.settings.failover_timeout))
-        self._request.budget_us = budget_us(time)
+        attempts.round_trip = node.health.round_trip()
+        self._request.budget_us = budget_us(time, attempts.round_trip)
         page = yield from link.ask("Kv/Scan", self._request, pb.ScanPageReply, time)
         if isinstance(page, Failure):
             if page.cause is Cause.SILENT:

@@ -76,7 +76,8 @@ class Tenure:
         node, link = choice
         wait = max(min(wait_until - asked, of.ttl / 3, NODE_WAIT_MAX_S), 0)
         # The node waits for nearly all of the budget, if that ends first.
-        budget = int((wait + GRANT_S) * 1e6) if 0 < wait_until - asked <= wait else budget_us(wait + ANSWER_S)
+        budget = (int((wait + GRANT_S) * 1e6) if 0 < wait_until - asked <= wait
+                  else budget_us(wait + ANSWER_S, node.health.round_trip()))
         request = pb.Request(bucket=of.scope.bucket, key=of.key, value=of.value, wait=wait > 0, budget_us=budget,
                              asks_others=cluster.has_other(node), holder=self._fields["holder"],
                              ttl_ms=self._fields["ttl_ms"])

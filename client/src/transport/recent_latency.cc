@@ -1,0 +1,46 @@
+#include "client/src/transport/recent_latency.h"
+
+#include <algorithm>
+#include <atomic>
+
+#include "client/src/calls/steady_time.h"
+
+namespace henge::sdk {
+
+void RecentLatency::NoteAnswer(SteadyDuration took, SteadyTime now) {
+  if (window_answers_ == 0) {
+    window_began_ = now - took;
+    window_min_ = took;
+  }
+  window_min_ = std::min(window_min_, took);
+  if (++window_answers_ >= kWindowAnswersMin && now - window_began_ >= kWindow) {
+    previous_min_ = window_min_;
+    window_answers_ = 0;
+  }
+  latency_.store(std::min(previous_min_, window_min_), std::memory_order_relaxed);
+  answered_at_.store(now, std::memory_order_relaxed);
+}
+
+void RecentLatency::Forget() {
+  previous_min_ = SteadyDuration::zero();
+  window_answers_ = 0;
+  latency_.store(SteadyDuration::zero(), std::memory_order_relaxed);
+}
+
+bool RecentLatency::IsMuchSlowerThan(const RecentLatency& other, SteadyTime now) const {
+  const bool is_known = now - other.answered_at_.load(std::memory_order_relaxed) < kMemory;
+  return latency() > 2 * (is_known ? other.latency() : SteadyDuration::zero()) + kMargin;
+}
+
+SteadyDuration RecentLatency::TrialPause() const { return std::min(kLatenciesPerTrial * latency(), kTrialPauseMax); }
+
+bool RecentLatency::TakeTrial(SteadyTime now) {
+  if (avoided_.fetch_add(1, std::memory_order_relaxed) + 1 < kCallsPerTrial) return false;
+  SteadyTime tried_at = tried_at_.load(std::memory_order_relaxed);
+  // One caller wins the trial.
+  if (now - tried_at < TrialPause() || !tried_at_.compare_exchange_strong(tried_at, now)) return false;
+  avoided_.store(0, std::memory_order_relaxed);
+  return true;
+}
+
+}  // namespace henge::sdk
